@@ -17,6 +17,7 @@ export interface ReviewParts<T extends ReviewedConnection> {
   readonly refuse: (connection: T, refusal: CertificateRefusal) => void;
   /** How long others wait at most. */
   readonly sliceMs: number;
+  readonly monotonicNowMs: () => number;
 }
 
 export class CertificateReview<T extends ReviewedConnection> {
@@ -33,12 +34,14 @@ export class CertificateReview<T extends ReviewedConnection> {
     const number = ++this.#current;
     const waiting = [...this.#parts.connections()].filter((each) => each.tls !== null);
     const known = new Map<string, CertificateRefusal | null>();
+    const { monotonicNowMs, sliceMs } = this.#parts;
     const slice = (): void => {
-      const endMs = performance.now() + this.#parts.sliceMs;
-      while (number === this.#current && waiting.length > 0 && performance.now() < endMs) {
+      const endMs = monotonicNowMs() + sliceMs;
+      // The clock is asked after a look, so that a machine that stands still for the whole slice gets on as well.
+      while (number === this.#current && waiting.length > 0) {
         this.#look(waiting.pop() as T, known);
+        if (monotonicNowMs() >= endMs) return void setImmediate(slice);
       }
-      if (number === this.#current && waiting.length > 0) setImmediate(slice);
     };
     slice();
   }

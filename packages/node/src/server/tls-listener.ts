@@ -73,6 +73,7 @@ export class TlsListener<T extends TlsConnection> {
       examine: ({ certificate }) => this.#refusalOf(certificate?.chain ?? []),
       refuse: parts.onRefused,
       sliceMs: REVIEW_SLICE_MS,
+      monotonicNowMs: () => performance.now(),
     });
   }
 
