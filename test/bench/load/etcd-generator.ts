@@ -44,6 +44,7 @@ export async function runEtcdPuts(job: LoadJob): Promise<LoadResult> {
   const cpu = process.cpuUsage(cpuStart);
   return {
     operations,
+    startedAtMs: performance.timeOrigin + firstMs,
     measuredMs: job.durationMs,
     operationsPerSecond: operations / (job.durationMs / 1000),
     latencyP50Ms: histogram.percentileMs(0.5),

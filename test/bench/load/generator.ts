@@ -10,6 +10,8 @@ import { RequestUnit } from "./request.ts";
 
 const READ_BUFFER_BYTES = 256 * 1024;
 const CONNECT_TIMEOUT_MS = 10_000;
+/** At a time: less than the 511 that servers let wait to be accepted. */
+const CONNECTING_MAX = 250;
 /** After the end of the measured time, replies that are under way may still come. */
 const DRAIN_MS = 15_000;
 
@@ -56,12 +58,12 @@ export class Generator {
   }
 
   async #connectAll(): Promise<void> {
-    const ready: Promise<void>[] = [];
-    for (let index = 0; index < this.#job.connections; index++) {
-      const port = this.#job.ports[index % this.#job.ports.length];
-      ready.push(this.#connectLane(port));
+    const { connections, ports } = this.#job;
+    for (let first = 0; first < connections; first += CONNECTING_MAX) {
+      const length = Math.min(CONNECTING_MAX, connections - first);
+      const portOf = (at: number): number => ports[(first + at) % ports.length];
+      await Promise.all(Array.from({ length }, (_, at) => this.#connectLane(portOf(at))));
     }
-    await Promise.all(ready);
   }
 
   #connectLane(port: number): Promise<void> {
@@ -162,7 +164,7 @@ export class Generator {
       this.#busyLanes = this.#lanes.length;
       for (const lane of this.#lanes) this.#send(lane);
     });
-    return this.#result(endedMs - startedMs, cpuMs);
+    return this.#result(startedMs, endedMs - startedMs, cpuMs);
   }
 
   #send(lane: Lane): void {
@@ -213,13 +215,14 @@ export class Generator {
     }
   }
 
-  #result(measuredMs: number, cpuMs: number): LoadResult {
+  #result(startedMs: number, measuredMs: number, cpuMs: number): LoadResult {
     const counters = this.#lanes.map((lane) => lane.counter);
     const unreplicated = this.#unreplicated;
     const errors = counters.reduce((sum, counter) => sum + counter.errorReplies, 0);
     const firstError = counters.map((counter) => counter.firstError).find((text) => text !== "");
     return {
       operations: this.#operations,
+      startedAtMs: performance.timeOrigin + startedMs,
       measuredMs,
       operationsPerSecond: this.#operations / (measuredMs / 1000),
       latencyP50Ms: this.#histogram.percentileMs(0.5),

@@ -68,6 +68,8 @@ export interface SteadyResult {
 export interface LoadResult {
   /** SETs or GETs answered within the measured time; a WAIT is part of its SET. */
   readonly operations: number;
+  /** When that began, Unix ms. */
+  readonly startedAtMs: number;
   readonly measuredMs: number;
   readonly operationsPerSecond: number;
   /** From sending a unit (a command, or a pipeline of them) to its last reply. */

@@ -21,7 +21,9 @@ export interface Peer {
   readonly version: string;
   /** Where clients connect, the leader (or master) first. */
   readonly ports: readonly number[];
-  /** The same with TLS, where it is spoken. */
+  /** Of all its processes, where clients do not connect to each. */
+  readonly allPorts?: readonly number[];
+  /** `ports` with TLS, where it is spoken. */
   readonly tlsPorts?: readonly number[];
   /** How late its event loop was since the last call, where it tells. */
   readonly takeLoopDelays?: () => Promise<LoopDelays>;
@@ -37,6 +39,7 @@ export async function waitUntil(
   what: string,
   timeoutMs: number,
   check: () => Promise<boolean>,
+  pollMs: number = POLL_MS,
 ): Promise<void> {
   const deadlineMs = Date.now() + timeoutMs;
   let last = "";
@@ -51,7 +54,7 @@ export async function waitUntil(
       }
       last = `: ${error.message}`;
     }
-    await delay(POLL_MS);
+    await delay(pollMs);
   }
   throw new BenchError(`${what} did not happen in ${timeoutMs / 1000} s${last}`);
 }

@@ -17,13 +17,18 @@ const COMMON = ["--bind", "127.0.0.1", "--save", "", "--protected-mode", "yes"];
 /**
  * One master and two replicas, each with an append-only file that is synced before a write is
  * answered. With WAIT 1 a client gets what Ferrite gives without asking: a second machine has it.
+ * `wayTo`: the port at which the replicas reach the master.
  */
-export async function startReplicatedRedis(folder: string): Promise<Peer> {
+export async function startReplicatedRedis(
+  folder: string,
+  wayTo: (masterPort: number) => Promise<number> = (port) => Promise.resolve(port),
+): Promise<Peer> {
   const base = await freePortBase([0, 1, 2]);
+  const master = ["127.0.0.1", String(await wayTo(base))];
   const durable = ["--appendonly", "yes", "--appendfsync", "always"];
   const servers = [startServer(folder, base, durable)];
   for (let index = 1; index <= REPLICA_COUNT; index++) {
-    const replica = [...durable, "--replicaof", "127.0.0.1", String(base)];
+    const replica = [...durable, "--replicaof", ...master];
     servers.push(startServer(folder, base + index, replica));
   }
   const peer = redisPeer("redis, 3 nodes, AOF always", [base], servers);
@@ -37,7 +42,7 @@ export async function startReplicatedRedis(folder: string): Promise<Peer> {
       online === String(REPLICA_COUNT) && states.every((state) => state.includes("state=online"))
     );
   });
-  return peer;
+  return { ...peer, allPorts: servers.map((_, index) => base + index) };
 }
 
 /** One server that writes nothing to disk: the fastest Redis there is. */

@@ -1,0 +1,58 @@
+/** A proxy on loopback that hands on all bytes a fixed time after they came: a long line, where the kernel has no `netem`. */
+import { once } from "node:events";
+import { connect, createServer, type AddressInfo, type Server, type Socket } from "node:net";
+
+/** Shared by the lines of a cluster, and changed while they are in use. */
+export interface Delay {
+  /** In each direction. Timers make it up to a millisecond longer: who needs to know it measures it. */
+  oneWayMs: number;
+}
+
+export class DelayLine {
+  readonly #server: Server;
+  readonly #sockets = new Set<Socket>();
+
+  /** Nobody need listen on `targetPort` yet. */
+  static async before(targetPort: number, delay: Delay): Promise<DelayLine> {
+    const line = new DelayLine(targetPort, delay);
+    await once(line.#server.listen(0, "127.0.0.1"), "listening");
+    return line;
+  }
+
+  private constructor(targetPort: number, delay: Delay) {
+    this.#server = createServer({ noDelay: true }, (inbound) => {
+      const outbound = connect({ host: "127.0.0.1", port: targetPort, noDelay: true });
+      this.#pass(inbound, outbound, delay);
+      this.#pass(outbound, inbound, delay);
+    });
+  }
+
+  get port(): number {
+    return (this.#server.address() as AddressInfo).port;
+  }
+
+  async close(): Promise<void> {
+    for (const socket of this.#sockets) socket.destroy();
+    await new Promise((resolve) => this.#server.close(resolve));
+  }
+
+  #pass(source: Socket, destination: Socket, delay: Delay): void {
+    const waiting: { readonly dueMs: number; readonly bytes: Buffer }[] = [];
+    const deliver = (): void => {
+      while (waiting.length > 0 && waiting[0].dueMs <= performance.now()) {
+        destination.write(waiting.shift()!.bytes);
+      }
+      if (waiting.length > 0) setTimeout(deliver, waiting[0].dueMs - performance.now());
+    };
+    this.#sockets.add(source);
+    source.on("data", (bytes: Buffer) => {
+      if (waiting.push({ dueMs: performance.now() + delay.oneWayMs, bytes }) === 1) deliver();
+    });
+    // Why a connection broke is for the servers to say.
+    source.on("error", () => destination.destroy());
+    source.on("close", () => {
+      this.#sockets.delete(source);
+      destination.destroy();
+    });
+  }
+}

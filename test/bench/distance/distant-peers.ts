@@ -1,0 +1,42 @@
+/** Three nodes of Ferrite, and three of Redis, with a long line between each two. Clients are next to them. */
+import { TestCluster } from "../../e2e/harness/cluster.ts";
+import type { Peer } from "../peers/peer.ts";
+import { startReplicatedRedis } from "../peers/redis.ts";
+import { DelayLine, type Delay } from "./delay-line.ts";
+
+export type DistantPeer = Pick<Peer, "ports" | "stop">;
+
+export async function startDistantFerrite(delay: Delay): Promise<DistantPeer> {
+  const lines: DelayLine[] = [];
+  const cluster = await TestCluster.start({
+    peerAddress: async ({ peerPort }) => {
+      const line = await DelayLine.before(peerPort, delay);
+      lines.push(line);
+      return `127.0.0.1:${line.port}`;
+    },
+  });
+  const leader = await cluster.leader();
+  const ports = cluster.nodes.map(({ port }) => port);
+  return {
+    ports: [...ports.slice(leader), ...ports.slice(0, leader)],
+    stop: async () => {
+      await cluster.close();
+      await Promise.all(lines.map((line) => line.close()));
+    },
+  };
+}
+
+export async function startDistantRedis(folder: string, delay: Delay): Promise<DistantPeer> {
+  const lines: DelayLine[] = [];
+  const redis = await startReplicatedRedis(folder, async (masterPort) => {
+    lines.push(await DelayLine.before(masterPort, delay));
+    return lines[0].port;
+  });
+  return {
+    ports: redis.ports,
+    stop: async () => {
+      await redis.stop();
+      await Promise.all(lines.map((line) => line.close()));
+    },
+  };
+}

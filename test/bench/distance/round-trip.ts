@@ -1,0 +1,28 @@
+/** How long a byte takes there and back on a line like those between the servers. */
+import { once } from "node:events";
+import { connect, createServer, type AddressInfo } from "node:net";
+import { median } from "../statistics.ts";
+import { DelayLine, type Delay } from "./delay-line.ts";
+
+const TRIPS = 31;
+
+export async function roundTripMs(delay: Delay): Promise<number> {
+  const echo = createServer({ noDelay: true }, (socket) => socket.pipe(socket));
+  await once(echo.listen(0, "127.0.0.1"), "listening");
+  const line = await DelayLine.before((echo.address() as AddressInfo).port, delay);
+  const socket = connect({ host: "127.0.0.1", port: line.port, noDelay: true });
+  try {
+    const times: number[] = [];
+    for (let trip = 0; trip < TRIPS; trip++) {
+      const sinceMs = performance.now();
+      socket.write("x");
+      await once(socket, "data");
+      times.push(performance.now() - sinceMs);
+    }
+    return median(times);
+  } finally {
+    socket.destroy();
+    await line.close();
+    echo.close();
+  }
+}

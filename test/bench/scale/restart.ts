@@ -1,0 +1,95 @@
+/** From the start of a process that was killed to its first answer with a key: one node of Ferrite, one redis-server with AOF. */
+import { mkdirSync } from "node:fs";
+import { join } from "node:path";
+import { ferriteProgram } from "../../e2e/harness/ferrite-program.ts";
+
+import { freePortBase } from "../peers/free-ports.ts";
+import { infoField, waitUntil } from "../peers/peer.ts";
+import { respCall } from "../peers/resp-call.ts";
+import { ServerProcess } from "../peers/server-process.ts";
+import { fullSettings } from "../settings.ts";
+import { median } from "../statistics.ts";
+import { fill } from "./sizes.ts";
+
+const START_TIMEOUT_MS = 300_000;
+const LOOK_MS = 5;
+
+interface Restarted {
+  readonly name: string;
+  readonly port: number;
+  readonly start: () => ServerProcess;
+}
+
+/** Medians in ms, by the name of the server. */
+export async function measureRestarts(
+  folder: string,
+  keyCount: number,
+  rounds: number,
+): Promise<ReadonlyMap<string, number>> {
+  const servers = [
+    await ferrite(folder),
+    await redis(folder, "redis, AOF as it rewrites it", []),
+    await redis(folder, "redis, AOF of commands", ["--auto-aof-rewrite-percentage", "0"]),
+  ];
+  for (const server of servers) {
+    await whileRunning(server, 0, async () => {
+      await fill(server.port, { keyCount, valueBytes: fullSettings.valueBytes });
+      // A child of redis-server would outlive it.
+      await waitUntil("the end of a rewrite", START_TIMEOUT_MS, async () => {
+        return (await infoField(server.port, "persistence", "aof_rewrite_in_progress")) !== "1";
+      });
+    });
+  }
+  const times = servers.map((): number[] => []);
+  for (let round = 0; round < rounds; round++) {
+    for (const [at, server] of servers.entries()) {
+      times[at].push(await whileRunning(server, keyCount));
+    }
+  }
+  return new Map(servers.map(({ name }, at) => [name, median(times[at])]));
+}
+
+/** Resolves to the time that it took to have so many keys. It is killed at the end. */
+async function whileRunning(
+  { name, port, start }: Restarted,
+  keyCount: number,
+  work?: () => Promise<void>,
+): Promise<number> {
+  const sinceMs = performance.now();
+  const server = start();
+  try {
+    const hasAll = async (): Promise<boolean> =>
+      Number(await respCall(port, "DBSIZE")) === keyCount;
+    await waitUntil(`start of ${name}`, START_TIMEOUT_MS, hasAll, LOOK_MS).catch(
+      (error: unknown) => {
+        server.assertRunning();
+        throw error;
+      },
+    );
+    const tookMs = performance.now() - sinceMs;
+    await work?.();
+    return tookMs;
+  } finally {
+    await server.stop("SIGKILL");
+  }
+}
+
+async function ferrite(folder: string): Promise<Restarted> {
+  const port = await freePortBase([0, 1]);
+  const args = [await ferriteProgram(), "start", "--data-dir", join(folder, "restarted")];
+  args.push("--port", String(port), "--http-port", String(port + 1));
+  const log = join(folder, "restarted.log");
+  const start = (): ServerProcess => new ServerProcess("ferrite", process.execPath, args, log);
+  return { name: "ferrite", port, start };
+}
+
+async function redis(folder: string, name: string, more: readonly string[]): Promise<Restarted> {
+  const port = await freePortBase([0]);
+  const data = join(folder, `restarted-${port}`);
+  mkdirSync(data, { mode: 0o700 });
+  const args = ["--port", String(port), "--dir", data, "--bind", "127.0.0.1", "--save", ""];
+  args.push("--appendonly", "yes", "--appendfsync", "always", ...more);
+  const start = (): ServerProcess =>
+    new ServerProcess(name, "redis-server", args, join(data, "log"));
+  return { name, port, start };
+}

@@ -1,0 +1,47 @@
+/** What a load costs the processes of a peer. */
+import { readFileSync } from "node:fs";
+import { setTimeout as delay } from "node:timers/promises";
+import { threadTimes } from "../budget/thread-times.ts";
+import type { LoadJob, LoadResult } from "../load/job.ts";
+import { runLoad } from "../load/run-load.ts";
+import { infoField, type Peer } from "../peers/peer.ts";
+
+export interface Cost {
+  readonly load: LoadResult;
+  /** Processor time of all its processes for one request. */
+  readonly requestUs: number;
+  /** The most that the process which was asked had in memory meanwhile. */
+  readonly residentBytes: number;
+}
+
+const LOOK_MS = 100;
+
+export async function costOf(peer: Peer, job: Omit<LoadJob, "ports">): Promise<Cost> {
+  const processes = await Promise.all(
+    (peer.allPorts ?? peer.ports).map(async (port) =>
+      Number(await infoField(port, "server", "process_id")),
+    ),
+  );
+  const looks: { readonly atMs: number; readonly timeUs: number; readonly bytes: number }[] = [];
+  const look = (): void => {
+    const times = processes.flatMap((id) => [...threadTimes(id).values()]);
+    const timeUs = times.reduce((sum, one) => sum + one, 0);
+    looks.push({ atMs: Date.now(), timeUs, bytes: residentBytesOf(processes[0]) });
+  };
+  look();
+  const timer = setInterval(look, LOOK_MS);
+  const load = await runLoad({ ...job, ports: [peer.ports[0]] }).finally(async () => {
+    await delay(LOOK_MS);
+    clearInterval(timer);
+  });
+  const first = looks.findLast(({ atMs }) => atMs <= load.startedAtMs) ?? looks[0];
+  const last = looks.findLast(({ atMs }) => atMs <= load.startedAtMs + load.measuredMs) ?? first;
+  const requests = (load.operationsPerSecond * (last.atMs - first.atMs)) / 1000;
+  const residentBytes = Math.max(...looks.map(({ bytes }) => bytes));
+  return { load, requestUs: (last.timeUs - first.timeUs) / requests, residentBytes };
+}
+
+function residentBytesOf(processId: number): number {
+  const status = readFileSync(`/proc/${processId}/status`, "utf8");
+  return Number(/^VmRSS:\s+(\d+) kB$/m.exec(status)?.[1]) * 1024;
+}
