@@ -10,6 +10,7 @@
  */
 import type { Entry, EntryKind, Index, Term } from "@ferrite/raft";
 import { readU32, readU64, writeU32, writeU64 } from "./little-endian.ts";
+import { copyShared } from "./shared-copy.ts";
 
 const entryHeaderBytes = 16;
 
@@ -38,7 +39,7 @@ export function writeEntries(into: Uint8Array, at: number, entries: readonly Ent
     writeU32(into, position, data.length);
     writeU32(into, position + 4, entry.kind);
     writeU64(into, position + 8, entry.term);
-    into.set(data, position + entryHeaderBytes);
+    copyShared(data, into, position + entryHeaderBytes);
     position += entryHeaderBytes + data.length;
   }
   return position;

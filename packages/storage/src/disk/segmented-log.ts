@@ -29,6 +29,7 @@ import { recordBodyBytesMax, sealExtentBytes } from "./record-format.ts";
 import { segmentFileName, segmentHeaderBytes } from "./segment-format.ts";
 import { SegmentReserve } from "./segment-reserve.ts";
 import { VoteFile } from "./vote-file.ts";
+import { copyShared } from "./shared-copy.ts";
 import { WaitingRecords } from "./waiting-records.ts";
 
 /** Sizes of segments for a single large record are rounded up to this. */
@@ -155,7 +156,7 @@ export class SegmentedLog {
     if (entries !== null) {
       const sizeBytes = entries.bytes.length;
       const builder = this.#builderFor(entries.firstIndex, sizeBytes);
-      builder.reserve(sizeBytes).set(entries.bytes, builder.entriesAt);
+      copyShared(entries.bytes, builder.reserve(sizeBytes), builder.entriesAt);
       this.#added(builder, { ...entries, sizeBytes });
     }
     if (hardState !== null) {
