@@ -2,8 +2,8 @@
  * Cuts a byte stream into frames, however it was chopped up on the way.
  *
  * A frame that lies whole in one received chunk is handed out in place. One that spans chunks is gathered in a buffer
- * of its own. Neither is ever reused: Node gives each received chunk its own memory, so views into a frame
- * (log entries, batches) stay valid for as long as somebody keeps them.
+ * of its own, which is never reused: views into it (log entries, batches) stay valid for as long as somebody keeps them.
+ * Nothing of a chunk is kept here once `push` has returned.
  *
  * A frame that comes in pieces (fragment.ts) is handed out when it is whole, like any other; each of its bytes goes from
  * the received chunk straight to its place in it.

@@ -9,9 +9,11 @@ export class FrameReader {
   #buffer: Buffer = NOTHING;
   #position = 0;
   #end = 0;
+  #isLent = false;
 
-  /** Turns to the body in `buffer[start, end)`. */
-  open(buffer: Buffer, start: number, end: number): void {
+  /** Turns to the body in `buffer[start, end)`. `isLent`: the next read of the link writes over it. */
+  open(buffer: Buffer, start: number, end: number, isLent = false): void {
+    this.#isLent = isLent;
     this.#buffer = buffer;
     this.#position = start;
     this.#end = end;
@@ -55,8 +57,13 @@ export class FrameReader {
     return readNodeId(this.#buffer, this.#advance(NODE_ID_BYTES));
   }
 
-  /** A view, not a copy: received buffers are never reused (see frame-decoder.ts). */
+  /** They may be kept. Of a frame that is lent all that is left is copied, once: most frames have no such bytes. */
   bytes(length: number): Buffer {
+    if (this.#isLent) {
+      const rest = Buffer.allocUnsafeSlow(this.remainingBytes);
+      this.#buffer.copy(rest, 0, this.#position, this.#end);
+      this.open(rest, 0, rest.length);
+    }
     const start = this.#advance(length);
     return this.#buffer.subarray(start, start + length);
   }

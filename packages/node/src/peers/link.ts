@@ -8,6 +8,7 @@
  * this link and nothing else.
  */
 import type { TLSSocket } from "node:tls";
+import { readTlsIntoStaticBuffer } from "../machine/tls-static-read.ts";
 import { PeerError } from "./errors.ts";
 import {
   FRAGMENT_BYTES,
@@ -35,6 +36,8 @@ const LINGER_MS = 1000;
 /** RFC 8446, 7.5. */
 const BINDING_LABEL = "EXPORTER-ferrite-link";
 const BINDING_BYTES = 32;
+/** What a record of TLS holds at most, and so what is read at a time. */
+const READ_BUFFER_BYTES = 16 * 1024;
 
 export interface LinkHandlers {
   /** The peer's hello: the first, and each later one. */
@@ -74,6 +77,8 @@ export class PeerLink implements FrameSink {
   readonly #decoder: FrameDecoder;
   readonly #reader = new FrameReader();
   readonly #outbound: OutboundQueue;
+  /** What was read last into the buffer that each read uses; null where reads come as events, with memory of their own. */
+  #lent: Buffer | null = null;
   #ends: LinkEnds | null = null;
   #ending = false;
   #ended = false;
@@ -103,9 +108,7 @@ export class PeerLink implements FrameSink {
     });
     socket.setNoDelay(true);
     socket.setKeepAlive(true, services.limits.keepAliveIdleMs);
-    socket.on("data", (chunk: Buffer) => {
-      this.#received(chunk);
-    });
+    this.#read(socket);
     socket.on("error", (error) => {
       this.#error ??= error;
     });
@@ -115,6 +118,19 @@ export class PeerLink implements FrameSink {
         resolve();
       });
     });
+  }
+
+  /** Memory of its own for each record would be most of what a follower allocates, and has to collect. */
+  #read(socket: TLSSocket): void {
+    const buffer = Buffer.allocUnsafeSlow(READ_BUFFER_BYTES);
+    if (socket.readableLength === 0) {
+      readTlsIntoStaticBuffer(socket, buffer, (length) => {
+        this.#lent = buffer.subarray(0, length);
+        this.#received(this.#lent);
+      });
+    }
+    // Begins the reading either way.
+    socket.on("data", (chunk: Buffer) => this.#received(chunk));
   }
 
   /** Which end began it. */
@@ -259,7 +275,7 @@ export class PeerLink implements FrameSink {
       throw new PeerError("wrongGroup", `A frame is for group ${header.group}.`);
     }
     const reader = this.#reader;
-    reader.open(buffer, start, end);
+    reader.open(buffer, start, end, buffer === this.#lent);
     if (header.kind === FrameKind.Hello || header.kind === FrameKind.Refusal) {
       this.#onHandshakeFrame(header.kind, end - start);
       return;

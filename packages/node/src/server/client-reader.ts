@@ -4,7 +4,7 @@ import type { TLSSocket } from "node:tls";
 import type { ByteStream } from "./byte-stream.ts";
 import type { ServerLogger } from "../logging/server-logger.ts";
 import { readIntoStaticBuffer } from "./static-read.ts";
-import { readTlsIntoStaticBuffer } from "./tls-static-read.ts";
+import { readTlsIntoStaticBuffer } from "../machine/tls-static-read.ts";
 
 /** What takes bytes: they may be overwritten as soon as `receive` returns. */
 export interface ByteReceiver {

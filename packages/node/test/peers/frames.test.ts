@@ -30,14 +30,18 @@ function encode(payloads: readonly LinkPayload[], writer = new FrameWriter()): B
   return bytes;
 }
 
-function decoderInto(decoded: Decoded[], frameBytesMax = 1 << 20): FrameDecoder {
+function decoderInto(
+  decoded: Decoded[],
+  frameBytesMax = 1 << 20,
+  isLent: (buffer: Buffer) => boolean = () => false,
+): FrameDecoder {
   const reader = new FrameReader();
   return new FrameDecoder(frameBytesMax, {
     onFrame(header, buffer, start, end) {
       if (header.group !== GROUP_ID) {
         throw new PeerError("wrongGroup", `group ${header.group}`);
       }
-      reader.open(buffer, start, end);
+      reader.open(buffer, start, end, isLent(buffer));
       const payload = readPayload(header.kind, reader, ENDS);
       decoded.push({ payload, senderTimeMs: header.senderTimeMs });
     },
@@ -46,11 +50,14 @@ function decoderInto(decoded: Decoded[], frameBytesMax = 1 << 20): FrameDecoder 
 
 function decode(bytes: Buffer, cuts: readonly number[] = []): Decoded[] {
   const decoded: Decoded[] = [];
-  const decoder = decoderInto(decoded);
+  let chunk = bytes;
+  const decoder = decoderInto(decoded, undefined, (buffer) => buffer === chunk);
   let start = 0;
   for (const cut of [...cuts, bytes.length]) {
-    // A copy: what a socket hands out is memory of its own, and must not change when the next chunk comes.
-    decoder.push(Buffer.from(bytes.subarray(start, cut)));
+    chunk = Buffer.from(bytes.subarray(start, cut));
+    decoder.push(chunk);
+    // As the next read of a link does.
+    chunk.fill(0xee);
     start = cut;
   }
   return decoded;
