@@ -16,6 +16,7 @@ import type { Reply } from "../resp/reply.ts";
 import type { ByteStream } from "./byte-stream.ts";
 import type { ClientIdentity } from "./client-state.ts";
 import { UnreadRequestGate } from "./unread-request.ts";
+import { prefetchRequests } from "../state/prefetch.ts";
 import { ClientStream } from "./client-stream.ts";
 import { ConnectionContext } from "./command-runner.ts";
 import type { ConnectionHost } from "./connection-host.ts";
@@ -179,6 +180,7 @@ export class Connection extends ClientStream implements WriteClient {
   #decode(buffer: Buffer, from: number, to: number): number {
     const decoder = this.decoder;
     let at = from;
+    let prefetchedTo = from;
     this.#decoding = true;
     while (at < to && this.#stall === Stall.None) {
       const end = decoder.decode(buffer, at, to, sharedArgv);
@@ -203,9 +205,16 @@ export class Connection extends ClientStream implements WriteClient {
       }
       this.#reads.consumedBytes += end - at;
       at = end;
+      if (at < to && at >= prefetchedTo) prefetchedTo = this.#prefetch(buffer, at, to);
     }
     this.#decoding = false;
     return this.#stall === Stall.Closing ? to : at;
+  }
+
+  /** A read is mostly followed by reads. Returns up to where it need not be asked again. */
+  #prefetch(buffer: Buffer, from: number, to: number): number {
+    if (this.lastCommand?.kind !== "read" || this.user === null) return from;
+    return prefetchRequests(this.host.view.replica.keyspace.prefetcher, buffer, from, to);
   }
 
   // ---- standing still -------------------------------------------------------------------------------------------

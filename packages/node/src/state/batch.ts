@@ -208,6 +208,13 @@ export class BatchReader {
     return true;
   }
 
+  /** Goes on from where `other` stands; only the records are read. */
+  follow(other: BatchReader): void {
+    this.buffer = other.buffer;
+    this.#at = other.#at;
+    this.#left = other.#left;
+  }
+
   /** Moves to the next record; false at the end (or where the bytes end too early). */
   next(): boolean {
     if (this.#left === 0) return false;

@@ -36,6 +36,7 @@ import { KeyChanges } from "./key-changes.ts";
 import { isInternalWrite } from "./internal-writes.ts";
 import { MembersInApply, checkLevel } from "./members-in-apply.ts";
 import { InternalWritesInApply, type WritePlace } from "./internal-writes-in-apply.ts";
+import { prefetchRecords } from "./prefetch.ts";
 import { applyEviction, applyExpiry } from "./removals-in-apply.ts";
 import { CommandsOfLevel } from "./scripts/commands-of-level.ts";
 import { Scripts, type ScriptsRecord } from "./scripts/scripts.ts";
@@ -355,7 +356,9 @@ export class StateMachine {
     const reader = this.#reader;
     const { waiting } = this;
     const { clients, place } = begun;
+    let prefetched = 0;
     while (reader.next()) {
+      if (--prefetched <= 0) prefetched = prefetchRecords(this.keyspace.prefetcher, reader);
       const client = clients === null ? undefined : clients[begun.ran];
       begun.ran++;
       const reply = client === undefined ? this.#silent : client.replyForWrite();

@@ -8,6 +8,7 @@
  */
 
 import type { BroughtUse, UseCounting } from "./entries/access-clock.ts";
+import type { KeyPrefetcher } from "./entries/key-prefetcher.ts";
 import type { ByteRange, EntryRef, KeyspaceSnapshot } from "./entries/ports.ts";
 import type { CollectionLimits } from "./values/collection-limits.ts";
 import type { Hashes } from "./values/hashes.ts";
@@ -22,6 +23,7 @@ import type { VectorSets } from "./values/vector-sets.ts";
 export type { ByteRange, EntryRef, KeyspaceSnapshot, SnapshotBytes } from "./entries/ports.ts";
 export type { UseCounting } from "./entries/access-clock.ts";
 export type { KeyObserver } from "./entries/key-observer.ts";
+export type { KeyPrefetcher } from "./entries/key-prefetcher.ts";
 export { ValueType } from "./values/value-type.ts";
 export type { SketchType } from "./values/sketches.ts";
 export type { ListSide } from "./values/list-writer.ts";
@@ -50,6 +52,7 @@ export interface KeyspaceApi {
   readonly streams: Streams;
   readonly sketches: Sketches;
   readonly vectorSets: VectorSets;
+  readonly prefetcher: KeyPrefetcher;
   /**
    * Whose keys are found, made and walked over. Who runs something for a client sets it before and back to what it was afterwards;
    * everything else goes by 0.

@@ -14,6 +14,7 @@ import type { BroughtUse } from "./entries/access-clock.ts";
 import { assertInvariant, KeyspaceError } from "./entries/errors.ts";
 import { KeyHasher, type Hasher } from "./entries/hash.ts";
 import type { KeyObserver } from "./entries/key-observer.ts";
+import { KeyPrefetcher } from "./entries/key-prefetcher.ts";
 import { KeyWalks } from "./entries/key-walks.ts";
 import { HAS_PAGES, LiveEntries } from "./entries/live-entries.ts";
 import { RestoreSession, type TakeString } from "./restore-session.ts";
@@ -51,6 +52,7 @@ export class Keyspace implements KeyspaceApi {
   readonly streams: Streams;
   readonly sketches: Sketches;
   readonly vectorSets: VectorSets;
+  readonly prefetcher: KeyPrefetcher;
   readonly #live: LiveEntries;
   readonly #walks: KeyWalks;
   readonly #pages: Pages;
@@ -62,6 +64,7 @@ export class Keyspace implements KeyspaceApi {
   constructor(options: KeyspaceOptions, hasher: Hasher = new KeyHasher(options.hashSeed)) {
     this.#hashSeed = options.hashSeed;
     this.#live = new LiveEntries(hasher, options);
+    this.prefetcher = new KeyPrefetcher(this.#live);
     this.#walks = new KeyWalks(this.#live);
     this.#pages = new Pages(options);
     this.#strings = new Strings(this.#live);

@@ -30,6 +30,8 @@ import { ExternalValues } from "./external-values.ts";
 import { CLASS_BYTES, sizeClassOf } from "./size-classes.ts";
 import { WideEntries } from "./wide-entries.ts";
 
+const CACHE_LINE_WORDS = 16;
+
 export class EntryStore {
   readonly arena: Arena;
   readonly external: ExternalValues = new ExternalValues();
@@ -281,6 +283,13 @@ export class EntryStore {
   /** Ids of its external key and value, those it has. */
   externalIds(ref: number): number[] {
     return this.isWide(ref) ? this.#wide.externalIds(ref) : [];
+  }
+
+  /** Reads a word of each of the first two cache lines of its block; behind a short one, of its neighbour. */
+  firstWords(ref: number): number {
+    const words = this.arena.words[ref >>> CHUNK_SHIFT];
+    const word = (ref & UNIT_MASK) << 1;
+    return words[word] ^ words[Math.min(word + CACHE_LINE_WORDS, words.length - 1)];
   }
 
   keyEquals(ref: number, key: Uint8Array, start: number, end: number): boolean {

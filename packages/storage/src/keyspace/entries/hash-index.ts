@@ -103,7 +103,22 @@ export class HashIndex implements KeyOrder {
     }
   }
 
-  /** The same where all keys are numbers of 48 bits, lowest byte first: by the lower 32 of them and the upper 16. */
+  /** What stands where a search for `hash` begins. */
+  hashAtHome(hash: number): number {
+    const segment = this.#directory[hash >>> this.#shift];
+    return segment.slots[segment.home(hash)];
+  }
+
+  /** An entry with this hash, whatever its key, or 0. */
+  firstOfHash(hash: number): number {
+    const segment = this.#directory[hash >>> this.#shift];
+    const slots = segment.slots;
+    let at = segment.home(hash);
+    while (slots[at + 1] !== 0 && slots[at] < hash) at += 2;
+    return slots[at] === hash ? slots[at + 1] : 0;
+  }
+
+  /** As `find`, where all keys are numbers of 48 bits, lowest byte first: by the lower 32 of them and the upper 16. */
   findNumber(hash: number, low: number, high: number): number {
     const recent = (this.#recent ??= new Uint32Array(RECENT_PLACES));
     const place = hash & (RECENT_PLACES - 1);
