@@ -23,9 +23,11 @@ export interface ProposalLimits {
   readonly batchBytesMax: number;
   /** One command's bytes. */
   readonly commandBytesMax: number;
-  /** Batches on their way at once. */
+  /** Batches on their way at once: enough for a line on which they take a tenth of a second. */
   readonly inflightBatchesMax: number;
-  /** While others are on their way, a batch is gathered for this long at most. */
+  /** With this much on its way no more are sent, if it is in four batches or more. */
+  readonly inflightBatchBytesMax: number;
+  /** While others are on their way, a batch gathers until the last of them was sent so long ago, at most. */
   readonly gatherMsMax: number;
   /** A batch of this size gathers no more. */
   readonly gatherBytesMax: number;
@@ -77,8 +79,9 @@ export const DEFAULT_REPLICA_LIMITS: ReplicaLimits = {
   queueBytesMax: 64 * 1024 * 1024,
   batchBytesMax: 1024 * 1024,
   commandBytesMax: 72 * 1024 * 1024,
-  inflightBatchesMax: 4,
-  gatherMsMax: 10,
+  inflightBatchesMax: 32,
+  inflightBatchBytesMax: 4 * 1024 * 1024,
+  gatherMsMax: 5,
   gatherBytesMax: 256 * 1024,
   timeoutMs: 10_000,
   resendAfterMs: 1000,

@@ -149,16 +149,43 @@ describe("a node's stream of writes", () => {
     expect(proposals.hasGathered(1)).toBe(false);
   });
 
-  it("gathers for no longer than gatherMsMax", () => {
+  it("gathers until gatherMsMax after the last batch, and not at all when that is over", () => {
     proposals = make({ gatherMsMax: 10 });
     submit();
     submit();
     proposals.pump(accept, 0);
     submit(undefined, 5);
-    proposals.pump(accept, 14);
+    proposals.pump(accept, 9);
     expect(sent).toHaveLength(1);
-    proposals.pump(accept, 15);
-    expect(sent.map((batch) => batch.clients.length)).toEqual([2, 1]);
+    proposals.pump(accept, 10);
+    submit(undefined, 20);
+    proposals.pump(accept, 20);
+    expect(sent.map((batch) => batch.clients.length)).toEqual([2, 1, 1]);
+  });
+
+  it("lets no write wait for an answer to others that takes a tenth of a second", () => {
+    proposals = make(DEFAULT_REPLICA_LIMITS);
+    for (let nowMs = 0; nowMs <= 100; nowMs++) {
+      submit(undefined, nowMs);
+      proposals.pump(accept, nowMs);
+      const unsent = nowMs + 1 - sent.reduce((sum, { clients }) => sum + clients.length, 0);
+      expect(unsent).toBeLessThan(DEFAULT_REPLICA_LIMITS.gatherMsMax);
+    }
+  });
+
+  it("sends no more than four batches once they have inflightBatchBytesMax", () => {
+    const sentOf = (inflightBatchBytesMax: number): number => {
+      proposals = make({ inflightBatchBytesMax });
+      sent = [];
+      for (let round = 0; round < 10; round++) {
+        submit();
+        proposals.pump(accept, 0);
+      }
+      return sent.length;
+    };
+    expect(sentOf(1)).toBe(4);
+    expect(sentOf(6 * sent[0].bytes.length)).toBe(6);
+    expect(sentOf(6 * sent[0].bytes.length + 1)).toBe(7);
   });
 
   it("gathers no more than gatherBytesMax", () => {

@@ -8,7 +8,7 @@
  *
  * Every batch costs all nodes the same, however few writes are in it: while some are on their way, the next gathers until it
  * has as many writes as they have together. So a lone client never waits for others, and with many clients about half of
- * them are in one batch.
+ * them are in one batch. It does not wait long: where nodes are far apart, batches follow each other every few milliseconds.
  *
  * Batches are numbered in order and sent in order. When the leader changes or a batch got lost, everything that is not applied yet
  * is sent again under the same numbers: apply drops what it has seen (state/sessions.ts). A write whose time is up is
@@ -143,15 +143,28 @@ export class Proposals {
   }
 
   #maySend(nowMs: number): boolean {
-    if (nowMs < this.#holdUntilMs || this.#sent >= this.#limits.inflightBatchesMax) return false;
-    return this.#sent < this.#batches.length || this.#isGathered(nowMs);
+    if (nowMs < this.#holdUntilMs) return false;
+    const isThere = this.#sent < this.#batches.length || this.#isGathered(nowMs);
+    return isThere && this.#hasRoom();
+  }
+
+  #hasRoom(): boolean {
+    const { inflightBatchesMax, inflightBatchBytesMax } = this.#limits;
+    if (this.#sent >= inflightBatchesMax) return false;
+    return this.#sent < INFLIGHT_BATCHES_MIN || this.#sentBytes() < inflightBatchBytesMax;
+  }
+
+  #sentBytes(): number {
+    let sentBytes = 0;
+    for (let at = 0; at < this.#sent; at++) sentBytes += this.#batches[at].bytes.length;
+    return sentBytes;
   }
 
   #isGathered(nowMs: number): boolean {
     const { count, sizeBytes } = this.#builder;
     if (count === 0) return false;
     const { gatherBytesMax, gatherMsMax } = this.#limits;
-    if (sizeBytes >= gatherBytesMax || nowMs - this.#fillingSinceMs >= gatherMsMax) return true;
+    if (sizeBytes >= gatherBytesMax || nowMs - this.#lastSentAtMs >= gatherMsMax) return true;
     let onTheirWay = 0;
     for (let at = 0; at < this.#sent; at++) onTheirWay += this.#batches[at].clients.length;
     return count >= onTheirWay;
@@ -231,9 +244,7 @@ export class Proposals {
 
   /** What is large is long on its way to the leader, to the followers and to their disks: a copy of it would not help. */
   #patienceMs(): number {
-    let sentBytes = 0;
-    for (let at = 0; at < this.#sent; at++) sentBytes += this.#batches[at].bytes.length;
-    return this.#limits.resendAfterMs + Math.floor(sentBytes / OUTCOME_BYTES_PER_MS);
+    return this.#limits.resendAfterMs + Math.floor(this.#sentBytes() / OUTCOME_BYTES_PER_MS);
   }
 
   /** The node stops: everything open is answered. */
@@ -341,6 +352,8 @@ export class Proposals {
   }
 }
 
+/** So many may be on their way however large they are: links, disks and apply each have one to work on. */
+const INFLIGHT_BATCHES_MIN = 4;
 /** A cluster that is slower than this (16 MiB/s) is sent large batches a second time. */
 const OUTCOME_BYTES_PER_MS = 16 * 1024;
 
