@@ -2,6 +2,9 @@
  * `pnpm budget [rows of the bench]`: what a request costs in processor time, by stage of its way and by process. It says the same
  * on a busy machine, where a ratio does not. Needs a build: the program is run as it is compiled, file by file.
  *
+ * Each row runs twice: times are taken of nodes as they are, and divided into stages by profiles of others. A profiler takes
+ * much of the time itself.
+ *
  *   --seconds N     measured time of a row
  *   --functions N   also the functions that take most
  *   --profiles DIR  keeps the profiles, which browsers' developer tools open
@@ -21,11 +24,13 @@ import type { Row } from "../rows/row.ts";
 import { fullSettings } from "../settings.ts";
 import { sharesOf, type Span } from "./cpu-profile.ts";
 import { renderBudget, type NodeBudget, type RowBudget } from "./render-budget.ts";
-import { threadTimes, timesSince } from "./thread-times.ts";
+import { threadTimes, timesSince, type Thread } from "./thread-times.ts";
 
 const DEFAULT_ROWS = ["set-50", "set-50-p16", "get", "get-p16"];
 /** Connecting and the first round trips, before processor time is taken. */
 const SETTLE_MS = 500;
+/** Before the first row: ten seconds after its start a node loads its HTTP routes. */
+const START_MS = 12_000;
 
 const program = fileURLToPath(new URL("../../../packages/cli/dist/bin.js", import.meta.url));
 
@@ -33,8 +38,8 @@ interface Measured {
   readonly row: Row;
   readonly span: Span;
   readonly operationsPerSecond: number;
-  /** By process: microseconds of each thread. */
-  readonly times: ReadonlyMap<number, ReadonlyMap<string, number>>;
+  /** By process, the leader first: microseconds of each thread. */
+  readonly times: ReadonlyMap<number, ReadonlyMap<Thread, number>>;
 }
 
 const nowUs = (): number => Number(process.hrtime.bigint() / 1000n);
@@ -60,22 +65,24 @@ async function measure(row: Row, peers: PeerSet, number: number): Promise<Measur
 }
 
 /** The profiles are there once the processes have ended. */
-function budgets(folder: string, rows: readonly Measured[]): readonly RowBudget[] {
-  const spans = rows.map(({ span }) => span);
-  const shares = new Map(
-    [...rows[0].times.keys()].map((id) => {
-      const file = readdirSync(folder).find(
-        (name) => name.split(".")[3] === String(id) && name.split(".")[4] === "0",
-      );
-      if (file === undefined) throw new BenchError(`process ${id} has left no profile`);
-      return [id, sharesOf(join(folder, file), spans)] as const;
-    }),
-  );
-  return rows.map(({ row, span, operationsPerSecond, times }, at) => {
+function budgets(
+  folder: string,
+  timed: readonly Measured[],
+  profiled: readonly Measured[],
+): readonly RowBudget[] {
+  const spans = profiled.map(({ span }) => span);
+  const shares = [...profiled[0].times.keys()].map((id) => {
+    const file = readdirSync(folder).find(
+      (name) => name.split(".")[3] === String(id) && name.split(".")[4] === "0",
+    );
+    if (file === undefined) throw new BenchError(`process ${id} has left no profile`);
+    return sharesOf(join(folder, file), spans);
+  });
+  return timed.map(({ row, span, operationsPerSecond, times }, at) => {
     const operations = (operationsPerSecond * (span.toUs - span.fromUs)) / 1e6;
-    const nodes = [...times].map(([id, threads]): NodeBudget => ({
+    const nodes = [...times.values()].map((threads, node): NodeBudget => ({
       threadsUs: new Map([...threads].map(([name, time]) => [name, time / operations])),
-      shares: shares.get(id)![at],
+      shares: shares[node][at],
     }));
     return { title: row.title, operationsPerSecond, nodes };
   });
@@ -100,21 +107,28 @@ const rows = ids.map((id) => {
 const folder = mkdtempSync(join(tmpdir(), "ferrite-budget-"));
 const profiles = resolve(values.profiles ?? join(folder, "profiles"));
 mkdirSync(profiles, { recursive: true });
-const peers = new PeerSet(folder, {
-  ferrite: (data) =>
-    startFerrite(data, [], {
-      program,
-      environment: { NODE_OPTIONS: `--cpu-prof --cpu-prof-dir=${profiles}` },
-    }),
-});
+
+async function measureRows(name: string, environment: Record<string, string>): Promise<Measured[]> {
+  const peers = new PeerSet(join(folder, name), {
+    ferrite: (data) => startFerrite(data, [], { program, environment }),
+  });
+  try {
+    await peers.get("ferrite");
+    await delay(START_MS);
+    const measured: Measured[] = [];
+    for (const [at, row] of rows.entries()) measured.push(await measure(row, peers, at + 1));
+    return measured;
+  } finally {
+    await peers.close();
+  }
+}
+
 try {
-  const measured: Measured[] = [];
-  for (const [at, row] of rows.entries()) measured.push(await measure(row, peers, at + 1));
-  await peers.close();
-  for (const budget of budgets(profiles, measured)) {
+  const timed = await measureRows("timed", {});
+  const profiler = { NODE_OPTIONS: `--cpu-prof --cpu-prof-dir=${profiles}` };
+  for (const budget of budgets(profiles, timed, await measureRows("profiled", profiler))) {
     process.stdout.write(`${renderBudget(budget, Number(values.functions))}\n\n`);
   }
 } finally {
-  await peers.close();
   rmSync(folder, { recursive: true, force: true });
 }

@@ -1,9 +1,10 @@
 import type { Shares } from "./cpu-profile.ts";
 import { STAGES, type Stage } from "./stages.ts";
+import type { Thread } from "./thread-times.ts";
 
 export interface NodeBudget {
   /** Microseconds for one request, by thread. */
-  readonly threadsUs: ReadonlyMap<string, number>;
+  readonly threadsUs: ReadonlyMap<Thread, number>;
   /** How the thread "main" spends its time. */
   readonly shares: Shares;
 }
@@ -29,8 +30,9 @@ export function renderBudget(
     (stage: Stage) =>
     (node: NodeBudget): number =>
       (node.shares.stages.get(stage) ?? 0) * mainUs(node);
-  const threads = new Set(nodes.flatMap((node) => [...node.threadsUs.keys()]));
-  threads.delete("main");
+  const inThread = (thread: Thread): number[] =>
+    nodes.map((node) => node.threadsUs.get(thread) ?? 0);
+  const busiestUs = Math.max(...inThread("main"), ...inThread("log"));
   const total = (node: NodeBudget): number =>
     [...node.threadsUs.values()].reduce((sum, one) => sum + one, 0);
   const lines = [
@@ -39,13 +41,12 @@ export function renderBudget(
     "| µs a request | leader | follower | follower | all |",
     "|---|---:|---:|---:|---:|",
     ...STAGES.map((stage) => row(stage, nodes.map(inStage(stage)))),
-    ...[...threads].map((name) =>
-      row(
-        `threads "${name}"`,
-        nodes.map((node) => node.threadsUs.get(name) ?? 0),
-      ),
-    ),
+    row("*the thread that serves*", inThread("main")),
+    row("thread of the log", inThread("log")),
+    row("other threads", inThread("others")),
     row("**all**", nodes.map(total)),
+    "",
+    `With a core for each thread, the busiest allows ${Math.round(1e6 / busiestUs).toLocaleString("en-US")}/s.`,
   ];
   for (const [at, node] of nodes.entries()) {
     const most = [...node.shares.functions].toSorted(([, one], [, other]) => other - one);

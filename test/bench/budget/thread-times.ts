@@ -1,22 +1,32 @@
 /** Processor time of the threads of a process, as Linux counts it (proc(5)). */
 import { readdirSync, readFileSync } from "node:fs";
 
-/** By name of the thread, in microseconds. The one that serves is "main". */
-export function threadTimes(processId: number): ReadonlyMap<string, number> {
-  const times = new Map<string, number>();
-  for (const thread of readdirSync(`/proc/${processId}/task`)) {
-    const folder = `/proc/${processId}/task/${thread}`;
-    const name =
-      thread === String(processId) ? "main" : readFileSync(`${folder}/comm`, "utf8").trim();
-    const [nanoseconds] = readFileSync(`${folder}/schedstat`, "utf8").split(" ");
-    times.set(name, (times.get(name) ?? 0) + Number(nanoseconds) / 1000);
-  }
-  return times;
+/** The one that serves, the one that writes the log, and those of the collector, the compiler, snapshots and gossip. */
+export type Thread = "main" | "log" | "others";
+
+/** In microseconds. */
+export function threadTimes(processId: number): ReadonlyMap<Thread, number> {
+  const fileOf = (thread: string, name: string): string =>
+    readFileSync(`/proc/${processId}/task/${thread}/${name}`, "utf8");
+  const timeUsOf = (thread: string): number =>
+    Number(fileOf(thread, "schedstat").split(" ")[0]) / 1000;
+  const writtenBytesOf = (thread: string): number =>
+    Number(/^write_bytes: (\d+)$/m.exec(fileOf(thread, "io"))?.[1]);
+  // Node.js gives its threads no names: that of the log has written most to the disk.
+  const [log, ...others] = readdirSync(`/proc/${processId}/task`)
+    .filter((thread) => thread !== String(processId))
+    .map((thread) => ({ timeUs: timeUsOf(thread), writtenBytes: writtenBytesOf(thread) }))
+    .toSorted((one, other) => other.writtenBytes - one.writtenBytes);
+  return new Map([
+    ["main", timeUsOf(String(processId))],
+    ["log", log?.timeUs ?? 0],
+    ["others", others.reduce((sum, { timeUs }) => sum + timeUs, 0)],
+  ]);
 }
 
 export function timesSince(
-  before: ReadonlyMap<string, number>,
-  after: ReadonlyMap<string, number>,
-): ReadonlyMap<string, number> {
+  before: ReadonlyMap<Thread, number>,
+  after: ReadonlyMap<Thread, number>,
+): ReadonlyMap<Thread, number> {
   return new Map([...after].map(([name, time]) => [name, time - (before.get(name) ?? 0)]));
 }

@@ -1,6 +1,5 @@
 /** What a load costs the processes of a peer. */
 import { readFileSync } from "node:fs";
-import { setTimeout as delay } from "node:timers/promises";
 import { threadTimes } from "../budget/thread-times.ts";
 import type { LoadJob, LoadResult } from "../load/job.ts";
 import { runLoad } from "../load/run-load.ts";
@@ -30,10 +29,9 @@ export async function costOf(peer: Peer, job: Omit<LoadJob, "ports">): Promise<C
   };
   look();
   const timer = setInterval(look, LOOK_MS);
-  const load = await runLoad({ ...job, ports: [peer.ports[0]] }).finally(async () => {
-    await delay(LOOK_MS);
-    clearInterval(timer);
-  });
+  const load = await runLoad({ ...job, ports: [peer.ports[0]] }).finally(() =>
+    clearInterval(timer),
+  );
   const first = looks.findLast(({ atMs }) => atMs <= load.startedAtMs) ?? looks[0];
   const last = looks.findLast(({ atMs }) => atMs <= load.startedAtMs + load.measuredMs) ?? first;
   const requests = (load.operationsPerSecond * (last.atMs - first.atMs)) / 1000;

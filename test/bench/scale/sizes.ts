@@ -16,12 +16,18 @@ export interface Size {
 }
 
 const FILL_BOUND_MS = 900_000;
-const FILL_BYTES = 8 * 1024;
+/** Of the values that a client which fills sends at once. */
+const FILL_BYTES = 4096;
+const VALUES_BYTES = 100_000 * 1024;
 const RULES = 100;
 const PASSWORD = "password-of-the-bench";
 
-const { keyCount, valueBytes } = fullSettings;
-const usual: Work = { connections: 50, pipeline: 1, keyCount, valueBytes };
+const usual: Work = {
+  connections: 50,
+  pipeline: 1,
+  keyCount: fullSettings.keyCount,
+  valueBytes: fullSettings.valueBytes,
+};
 const shown = (count: number): string => count.toLocaleString("en-US");
 
 function keys(count: number): Size {
@@ -34,8 +40,10 @@ function connections(count: number): Size {
   return { what: "connections", title: `${shown(count)} connections`, work };
 }
 
+/** Together they are as large each time, and so are snapshots. */
 function values(kibibytes: number): Size {
-  const work = { ...usual, connections: 10, keyCount: 100, valueBytes: kibibytes * 1024 };
+  const valueBytes = kibibytes * 1024;
+  const work = { ...usual, connections: 10, keyCount: VALUES_BYTES / valueBytes, valueBytes };
   return { what: "values", title: `values of ${shown(kibibytes)} KiB, 10 clients`, work };
 }
 
@@ -73,7 +81,7 @@ export async function fill(
     kind: "fill",
     ports: [port],
     connections: 20,
-    pipeline: Math.ceil(FILL_BYTES / 2 / work.valueBytes),
+    pipeline: Math.ceil(FILL_BYTES / work.valueBytes),
     keyCount: work.keyCount,
     valueBytes: work.valueBytes,
     warmupMs: 0,
