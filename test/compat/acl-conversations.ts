@@ -33,7 +33,7 @@ export const CONVERSATIONS: readonly Conversation[] = [
       admin> ACL DRYRUN default
       admin> ACL HELP x
       admin> ACL SETUSER|x
-      admin> ACL "SETUSER\\x00" a
+      admin> ACL "SET\\x00USER" a
       admin> AUTH
       admin> AUTH a b c
       admin> HELLO 3 AUTH

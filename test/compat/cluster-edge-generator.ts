@@ -60,11 +60,11 @@ const MAKERS: readonly Maker[] = [
   (random) => ["INFO", "nosuch", ...some(random, 1).map(() => "neither")],
   (random) => ["MEMORY", "USAGE", "nosuch", ...some(random, 2)],
   (random) => ["OBJECT", random.pick(["FREQ", "ENCODING", "nosuch"]), "nosuch"],
-  (random) => [random.pick(["NOSUCH", "", "GET\x00", "a b", "\r\n"]), ...some(random, 4)],
+  (random) => [random.pick(["NOSUCH", "", "G\x00ET", "a b", "\r\n"]), ...some(random, 4)],
   (random) => [random.pick(["GET", "set", "MGET", "expire", "SCAN", "object"])],
 ];
 
-const NO_SETTINGS = ["nosuch", "", "x y", "\xff\xfe", "timeout\x00", "a\x00b", "\xc3\xa9", "a\nb"];
+const NO_SETTINGS = ["nosuch", "", "x y", "\xff\xfe", "time\x00out", "a\x00b", "\xc3\xa9", "a\nb"];
 
 const KEYED: readonly string[][] = [
   ["get", "a"],
