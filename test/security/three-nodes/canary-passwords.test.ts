@@ -29,6 +29,8 @@ const WRITES = 1500;
 const TOKEN_FILE = "http-tokens";
 /** What must be found, or the search finds nothing at all. */
 const BAIT = "bait-that-may-be-found-everywhere";
+/** Logs in at every node, and so with no canary: what a node was told stays in its freed memory until that is used again. */
+const ASKER = ["asker", "told-to-every-node"] as const;
 /** The main thread keeps the configuration that is in force: what the node was started with, and its CONFIG SET. */
 const OWN_CONFIGURATION =
   /^(requirepass-file|requirepass-environment|config-set|cluster-token|join-token|auth-token) \(plain\) in the heap of main\./;
@@ -285,6 +287,7 @@ describe("tokens over HTTP", () => {
 
 describe("afterwards", () => {
   beforeAll(async () => {
+    await ok("ACL", "SETUSER", ASKER[0], "on", `>${ASKER[1]}`, "~*", "+@all");
     await ok("SET", "bait", BAIT);
     await administrator.call("CLIENT", "SETNAME", BAIT);
     await stranger(["AUTH", BAIT, "wrong"]);
@@ -307,7 +310,7 @@ describe("afterwards", () => {
     let baits = 0;
     for (const node of NODES) {
       const client = await cluster.client(node);
-      expect(await client.call("AUTH", password)).toBe("OK");
+      expect(await client.call("AUTH", ...ASKER)).toBe("OK");
       const answers = client.pipeline([
         ["INFO", "everything"],
         ["CONFIG", "GET", "*"],
@@ -399,7 +402,8 @@ describe("afterwards", () => {
     expect(hasBait).toBe(true);
     // What it was started with is in its memory in more forms than strings.
     const own = /^(requirepass-file|cluster-token|join-token) /;
-    expect([...found].filter((each) => !own.test(each))).toEqual([]);
+    const strange = [...found].filter((each) => !own.test(each));
+    expect(strange, strange.join("\n")).toEqual([]);
   });
 
   it("none of them is in a file of any node, also when they have stopped: log, snapshots, ACL file, trail, output (S13, F101, D2)", async () => {
