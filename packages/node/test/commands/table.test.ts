@@ -76,6 +76,19 @@ describe("The table", () => {
     );
   });
 
+  test("takes no name with a zero byte behind it for the name", () => {
+    for (const command of table.commands) {
+      expect(table.resolve(toArgv(`${command.name}\x00`, "x")), command.name).toBeNull();
+      if (command.kind !== "container") continue;
+      for (const subcommand of command.subcommands) {
+        const [, name] = subcommand.name.split("|");
+        const rest = Array.from({ length: Math.abs(subcommand.arity) - 2 }, () => "x");
+        expect(table.lookup(toArgv(command.name, name, ...rest))).toBe(subcommand);
+        expect(table.lookup(toArgv(command.name, `${name}\x00`, ...rest))).toBeNull();
+      }
+    }
+  });
+
   test("finds nothing with a wrong number of arguments, and says so", () => {
     expect(table.lookup(toArgv("get"))).toBeNull();
     expect(table.refusal(toArgv("get"))).toBe("ERR wrong number of arguments for 'get' command");

@@ -23,6 +23,11 @@ describe("CONFIG SET answers as Redis 7.0 does", () => {
       "ERR Unknown option or number of arguments for CONFIG SET - 'nosuch'",
     ],
     [
+      "a name with a zero byte behind it",
+      [["timeout\x00", "1"]],
+      "ERR Unknown option or number of arguments for CONFIG SET - 'timeout\x00'",
+    ],
+    [
       "an unknown name behind a good one",
       [
         ["maxclients", "5"],
