@@ -5,6 +5,7 @@ import { writeFileSync } from "node:fs";
 import { createServer, type AddressInfo, type Socket } from "node:net";
 import { join } from "node:path";
 import { beforeEach, describe, expect, it, onTestFinished } from "vitest";
+import { freePorts } from "../../../../test/e2e/harness/free-ports.ts";
 import { Chain, type SealedRecord } from "../../src/audit/chain.ts";
 import { KeyNames } from "../../src/audit/key-names.ts";
 import { RETRY_DELAY_MS_MAX, SYSLOG_SETTLES_MS } from "../../src/audit/limits.ts";
@@ -20,7 +21,6 @@ import {
   temporaryDirectory,
   until,
 } from "./trail-world.ts";
-import { quietPort } from "../server/support/quiet-port.ts";
 
 const COUNT = 10;
 const TIMEOUT_MS = 60_000;
@@ -67,12 +67,22 @@ describe("Records for a syslog server over TLS", () => {
       ["s_server", "-accept", `127.0.0.1:${port}`, ...files, version, "-Verify", "2"].concat(
         "-verify_return_error",
       ),
-      { stdio: ["pipe", "pipe", "ignore"] },
+      { stdio: ["pipe", "pipe", "pipe"] },
     );
-    const heard = { text: "", stop: () => process.kill() };
-    onTestFinished(() => void process.kill());
+    let complaints = "";
+    let hasEnded = false;
+    const ended = once(process, "close").then(() => (hasEnded = true));
+    /** It has its port until it has ended, which may be long after the signal. */
+    const stop = async (): Promise<void> => {
+      process.kill();
+      await ended;
+    };
+    const heard = { text: "", stop };
+    onTestFinished(stop);
+    process.stderr.on("data", (bytes: Buffer) => (complaints += bytes.toString("latin1")));
     process.stdout.on("data", (bytes: Buffer) => (heard.text += bytes.toString("latin1")));
-    await until(() => heard.text.includes("ACCEPT"));
+    await until(() => hasEnded || heard.text.includes("ACCEPT"), "the start of the server");
+    if (hasEnded) throw new Error(`the server did not start: ${complaints}`);
     return heard;
   }
 
@@ -92,7 +102,7 @@ describe("Records for a syslog server over TLS", () => {
   it.each(["-tls1_3", "-tls1_2"])(
     "wait while it refuses this node's certificate, and arrive when it takes it (%s)",
     async (version) => {
-      const port = await quietPort();
+      const [port] = await freePorts(1);
       const refusing = await listen(port, "theirs.crt", version);
       const { queue, clock } = open(port);
       for (const record of sealed()) queue.enqueue(record);
@@ -104,7 +114,7 @@ describe("Records for a syslog server over TLS", () => {
       }
       expect(queue.queuedRecords).toBe(COUNT);
       expect(sequencesIn(refusing.text)).toEqual([]);
-      refusing.stop();
+      await refusing.stop();
 
       const taking = await listen(port, "ours.crt", version);
       await until(() => {
@@ -120,7 +130,7 @@ describe("Records for a syslog server over TLS", () => {
   );
 
   it("count as dropped when the node stops before they were taken", async () => {
-    const port = await quietPort();
+    const [port] = await freePorts(1);
     await listen(port, "theirs.crt", "-tls1_3");
     const { queue } = open(port);
     for (const record of sealed()) queue.enqueue(record);
@@ -129,7 +139,7 @@ describe("Records for a syslog server over TLS", () => {
   });
 
   it("count as delivered when the node stops and the server has read to the end", async () => {
-    const port = await quietPort();
+    const [port] = await freePorts(1);
     const heard = await listen(port, "ours.crt", "-tls1_3");
     const { queue } = open(port);
     for (const record of sealed()) queue.enqueue(record);
