@@ -4,8 +4,9 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
+import { freePortBase } from "../bench/peers/free-ports.ts";
 import { FERRITE } from "./harness/cluster.ts";
-import { freePorts } from "./harness/free-ports.ts";
+import { clusterOffsets } from "./harness/dev-ports.ts";
 
 interface Report {
   readonly passed: boolean;
@@ -17,13 +18,11 @@ interface Report {
 let folder: string;
 let end: () => Promise<void>;
 
-/** Peers are 10,000 above, where the system does not yet take ports for outgoing connections. */
-const BASE_PORT_MAX = 22_500;
 const ATTEMPTS_MAX = 5;
 
 beforeAll(async () => {
   folder = mkdtempSync(join(tmpdir(), "ferrite-drills-"));
-  for (let attempt = 1; !(await startDev(await freeBasePort())); attempt++) {
+  for (let attempt = 1; !(await startDev(await freePortBase(clusterOffsets(3)))); attempt++) {
     if (attempt === ATTEMPTS_MAX) throw new Error("the cluster did not come up");
   }
 });
@@ -31,13 +30,6 @@ afterAll(async () => {
   await end();
   rmSync(folder, { recursive: true, force: true });
 });
-
-async function freeBasePort(): Promise<number> {
-  for (;;) {
-    const [port] = await freePorts(1);
-    if (port < BASE_PORT_MAX) return port;
-  }
-}
 
 /** False when it has ended: another of its ports was taken. */
 async function startDev(basePort: number): Promise<boolean> {

@@ -7,11 +7,7 @@ import { closeSync, openSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { freePortBase } from "../bench/peers/free-ports.ts";
 import { until } from "../e2e/harness/cluster.ts";
-
-/** Where `ferrite dev` puts the ports of its nodes, from the base port; a lone node is given them in the same way. */
-const NODE_STEP = 100;
-const HTTP_OFFSET = 1701;
-const OFFSETS_OF_A_NODE = [0, 1, HTTP_OFFSET, 10_000];
+import { clientOffsets, clusterOffsets, HTTP_OFFSET } from "../e2e/harness/dev-ports.ts";
 
 /** Also on a machine that has much else to do. */
 const READY_TIMEOUT_MS = 150_000;
@@ -23,13 +19,10 @@ export interface Ports {
   readonly http: readonly number[];
 }
 
-/** Ports for a cluster of so many nodes, all free now. */
+/** Ports for a cluster of so many nodes, all free now. A lone node is given them as `ferrite dev` would. */
 export async function freeClusterPorts(nodeCount: number): Promise<Ports> {
-  const steps = Array.from({ length: nodeCount }, (_, at) => at * NODE_STEP);
-  const base = await freePortBase(
-    steps.flatMap((step) => OFFSETS_OF_A_NODE.map((offset) => step + offset)),
-  );
-  const clients = steps.map((step) => base + step);
+  const base = await freePortBase(clusterOffsets(nodeCount));
+  const clients = clientOffsets(nodeCount).map((step) => base + step);
   return { base, clients, http: clients.map((port) => port + HTTP_OFFSET) };
 }
 

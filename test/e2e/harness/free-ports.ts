@@ -5,9 +5,9 @@
  */
 import { createServer } from "node:net";
 
-/** Linux takes 32,768 and above by default; what is below 20,000 is left to people and to the benchmark. */
-const FIRST = 20_000;
-const LAST = 32_000;
+/** Linux takes 32,768 and above by default. Embedded clusters take theirs from 20,000 on, and know nothing of `takePort`. */
+const FIRST = 11_000;
+const LAST = 20_000;
 const ATTEMPTS_MAX = 1_000;
 
 /** Never handed out twice by one process: a server that is down for a while keeps its port. */

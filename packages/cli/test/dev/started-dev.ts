@@ -5,8 +5,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { onTestFinished } from "vitest";
-import { takenPorts } from "../../src/dev/free-ports.ts";
-import { planCluster } from "../../src/dev/plan.ts";
+import { freePortBase } from "../../../../test/bench/peers/free-ports.ts";
+import { clusterOffsets } from "../../../../test/e2e/harness/dev-ports.ts";
 
 const FERRITE = fileURLToPath(new URL("../fixtures/fake-ferrite.ts", import.meta.url));
 
@@ -21,14 +21,13 @@ export interface Dev {
   readonly exited: Promise<number | null>;
 }
 
-/** A base port whose whole cluster is free. Below the range that the system gives to clients. */
-export async function freeBasePort(): Promise<number> {
-  for (let attempt = 0; attempt < 50; attempt++) {
-    const basePort = 12_000 + Math.floor(Math.random() * 8000);
-    const options = { nodes: 3, basePort, dataDirectory: "", tls: true, settings: [] };
-    if ((await takenPorts(planCluster(options))).length === 0) return basePort;
-  }
-  throw new Error("no free ports found");
+/** From a base port that is taken to the one that `ferrite dev` offers for it. */
+const OFFER_STEP = 1000;
+
+/** A base port whose whole cluster is free and is given to no other test, and so is the one that would be offered in its place. */
+export function freeBasePort(): Promise<number> {
+  const offsets = clusterOffsets(3);
+  return freePortBase([...offsets, ...offsets.map((offset) => offset + OFFER_STEP)]);
 }
 
 export async function startDev(

@@ -2,13 +2,13 @@ import { createServer } from "node:net";
 import type { AddressInfo } from "node:net";
 import { PassThrough, Duplex } from "node:stream";
 import { afterEach, describe, expect, it } from "vitest";
+import { freePorts } from "../../../../test/e2e/harness/free-ports.ts";
 import { Listener } from "../../src/server/listener.ts";
 import type { ListenOptions } from "../../src/server/listener.ts";
 import { silentLogger } from "../../src/logging/server-logger.ts";
 import { request } from "./support/raw-client.ts";
 import { startTestServer } from "./support/test-server.ts";
 import { until } from "./support/until.ts";
-import { quietPort } from "./support/quiet-port.ts";
 
 const cleanups: (() => unknown)[] = [];
 afterEach(async () => {
@@ -66,7 +66,7 @@ describe("a listener", () => {
 
   it("stops listening on the first address when the second can not be had", async () => {
     const other = createServer();
-    const port = await quietPort();
+    const [port] = await freePorts(1);
     await new Promise<void>((resolve) => other.listen(port, "127.0.0.2", resolve));
     cleanups.push(() => other.close());
     const hosts = ["127.0.0.1", "127.0.0.2"];
