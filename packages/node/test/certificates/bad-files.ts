@@ -226,7 +226,7 @@ export const BAD_FILES: readonly BadFiles[] = [
     code: "badAuthority",
     says: /"CN=Below" with the authority above it, which has ended: renew that one, or leave it out/,
     spoil: (world) => {
-      const ended = makeAuthority("Ended", { untilMs: Date.now() - 1000 });
+      const ended = makeAuthority("Ended", { untilMs: world.clock.nowMs() - 1000 });
       world.write("ca.crt", makeAuthority("Below", { issuer: ended }).pem + ended.pem);
     },
   },
@@ -235,7 +235,7 @@ export const BAD_FILES: readonly BadFiles[] = [
     code: "badAuthority",
     says: /only authorities that have ended/,
     spoil: (world) =>
-      world.write("ca.crt", makeAuthority("Old", { untilMs: Date.now() - 1000 }).pem),
+      world.write("ca.crt", makeAuthority("Old", { untilMs: world.clock.nowMs() - 1000 }).pem),
   },
   {
     what: "authorities that are cut off",

@@ -184,7 +184,8 @@ export function makeListDer(authority: Made, options: ListOptions = {}): Buffer 
     integer(1),
     algorithm.identifier,
     options.issuerName ?? authority.subject,
-    time(options.thisUpdateMs ?? nowMs - 1000),
+    // Not in the future of a test's clock, which has stood since the test began.
+    time(options.thisUpdateMs ?? nowMs - DAY_MS / 24),
     ...(nextUpdateMs === null ? [] : [time(nextUpdateMs ?? nowMs + 7 * DAY_MS)]),
     ...(entries.length === 0 ? [] : [sequence(entries)]),
     ...(extensions.length === 0 ? [] : [der(0xa0, sequence(...extensions))]),

@@ -19,6 +19,10 @@ import { makeAuthority, makeNode, type Made } from "./certificate-maker.ts";
 
 export const NODE_NAME = "n1";
 
+/**
+ * Stands at the moment that it was made, while the machine's goes on: what is to have ended by this clock is dated by this
+ * clock.
+ */
 export class TestClock {
   #nowMs = Date.now();
   #timers: { readonly atMs: number; readonly delayMs: number; readonly run: () => void }[] = [];

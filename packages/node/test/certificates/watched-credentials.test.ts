@@ -96,7 +96,7 @@ describe("Certificates that change while the node runs (S33)", () => {
   it("are good again as soon as the files are, new ones or the old ones", async () => {
     const world = new CredentialWorld();
     const credentials = await world.open();
-    const expired = makeNode(NODE_NAME, world.authority, { untilMs: Date.now() - 1000 });
+    const expired = makeNode(NODE_NAME, world.authority, { untilMs: world.clock.nowMs() - 1000 });
     const good = rotated(world);
     world.writePair(good);
     await credentials.reload("signal");
@@ -111,7 +111,7 @@ describe("Certificates that change while the node runs (S33)", () => {
   it("raise the alarm again for another reason, and keep the time of the first", async () => {
     const world = new CredentialWorld();
     const credentials = await world.open();
-    world.writePair(makeNode(NODE_NAME, world.authority, { untilMs: Date.now() - 1000 }));
+    world.writePair(makeNode(NODE_NAME, world.authority, { untilMs: world.clock.nowMs() - 1000 }));
     await credentials.reload("signal");
     const sinceMs = credentials.health().refused?.sinceMs;
     world.clock.advance(5000);
@@ -188,7 +188,7 @@ describe("CONFIG SET of files", () => {
   it("do not stand in the way of changes of other settings while their own files are bad", async () => {
     const world = new CredentialWorld();
     const credentials = await world.open();
-    world.writePair(makeNode(NODE_NAME, world.authority, { untilMs: Date.now() - 1000 }));
+    world.writePair(makeNode(NODE_NAME, world.authority, { untilMs: world.clock.nowMs() - 1000 }));
     expect(await credentials.prepare(world.source("peers"))).toBeNull();
     credentials.configure({ ...world.options("peers"), warningDays: [14] });
     expect(credentials.health()).toMatchObject({ generation: 1, refused: null });
@@ -240,7 +240,8 @@ describe("Certificates that end", () => {
     world.writePair(
       makeNode(NODE_NAME, world.authority, {
         fromMs: LAST_YEAR_MS,
-        untilMs: Date.now() + 40 * DAY_MS,
+        // Between two looks: one that finds exactly 30 days left says 30.
+        untilMs: world.clock.nowMs() + 40 * DAY_MS + 2000,
       }),
     );
     const credentials = await world.open();

@@ -132,7 +132,7 @@ describe("The certificates of a node", () => {
     certificates.attachAudit({ record: (event) => void world.trail.push(event) });
     world.writePair(makeNode(NODE_NAME, world.authority));
     await certificates.reload("signal");
-    world.writePair(makeNode(NODE_NAME, world.authority, { untilMs: Date.now() - 1000 }));
+    world.writePair(makeNode(NODE_NAME, world.authority, { untilMs: world.clock.nowMs() - 1000 }));
     await certificates.reload("signal");
     world.clock.advance(91 * DAY_MS);
     expect(world.trail.map(({ category, action }) => [category, action])).toEqual([
@@ -155,7 +155,7 @@ describe("The certificates of a node", () => {
     const world = new NodeWorld();
     const certificates = await world.certificates(world.config());
     expect(certificates.warnings()).toEqual([]);
-    world.writePair(makeNode(NODE_NAME, world.authority, { untilMs: Date.now() - 1000 }));
+    world.writePair(makeNode(NODE_NAME, world.authority, { untilMs: world.clock.nowMs() - 1000 }));
     await certificates.reload("signal");
     world.clock.advance(85 * DAY_MS);
     expect(certificates.warnings()).toEqual([
