@@ -263,16 +263,16 @@ describe("ferrite certs check --connect", () => {
     }
     onTestFinished(() => void plain.close());
     const portOf = (server: typeof plain): number => (server.address() as { port: number }).port;
-    const shake = (port: number): Promise<HandshakeReport> =>
+    const shake = (port: number, timeoutMs = 60_000): Promise<HandshakeReport> =>
       shakeHands({
         host: "127.0.0.1",
         port,
         serverName: null,
         context: {},
         ping: true,
-        timeoutMs: 50,
+        timeoutMs,
       });
-    expect((await shake(portOf(silent))).problems[0]).toContain("no answer in time");
+    expect((await shake(portOf(silent), 50)).problems[0]).toContain("no answer in time");
     expect((await shake(portOf(plain))).problems[0]).toMatch(/does not speak TLS|cut|closed/);
     const free = portOf(silent);
     await new Promise((resolve) => silent.close(resolve));

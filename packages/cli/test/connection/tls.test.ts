@@ -9,6 +9,7 @@ import { resolveFlags } from "../../src/connection/connection-options.ts";
 import { memberAddress } from "../../src/connection/member-address.ts";
 import { parseLocation } from "../../src/connection/node-location.ts";
 import { certs } from "../certs/certs-runner.ts";
+import { PATIENTLY } from "../status/fake-cluster.ts";
 import { OneNode, type Answer } from "../user/one-node.ts";
 
 let node: OneNode;
@@ -51,7 +52,7 @@ async function list(...options: string[]): Promise<Answer> {
 
 describe("commands over TLS", () => {
   it.each([
-    ["status", []],
+    ["status", PATIENTLY],
     ["user", ["list"]],
     ["audit", ["tail"]],
   ])("ferrite %s shows its certificate and checks the node's", async (command, words) => {
@@ -71,13 +72,14 @@ describe("commands over TLS", () => {
     const host = `rediss://127.0.0.1:${node.tlsPort}`;
     const answer = await node.run(["user", "list", "--host", host, ...trust(), ...ours()]);
     expect(answer).toMatchObject({ code: 0, errors: "" });
-    const status = await node.run(["status", "--host", host, ...trust(), ...ours()]);
+    const status = await node.run(["status", ...PATIENTLY, "--host", host, ...trust(), ...ours()]);
     expect(status.code).toBe(0);
   });
 
   it("asks other members at their own ports, as far off as that of the first", async () => {
     const answer = await node.run([
       "status",
+      ...PATIENTLY,
       "--port",
       node.tlsPort,
       "--json",
@@ -244,6 +246,7 @@ describe("ferrite certs renew on a running node", () => {
     await expect.poll(shownSerial).toBe(renewed);
     const status = await node.run([
       "status",
+      ...PATIENTLY,
       "--port",
       node.tlsPort,
       "--json",

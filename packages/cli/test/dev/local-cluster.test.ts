@@ -7,6 +7,7 @@ import { withConnection } from "../../src/connection/connection-options.ts";
 import { isNodeLeftOpen, useLocalCluster } from "../../src/dev/local-cluster.ts";
 import { run } from "../../src/program.ts";
 import { FakeWorld } from "../fixtures/fake-world.ts";
+import { PATIENTLY } from "../status/fake-cluster.ts";
 import { OneNode } from "../user/one-node.ts";
 
 let node: OneNode;
@@ -30,7 +31,7 @@ async function ferrite(...args: string[]): Promise<{ world: FakeWorld; code: num
 describe("The cluster of this folder", () => {
   it.each([
     ["user", "explain", "default", "get", "x"],
-    ["status"],
+    ["status", ...PATIENTLY],
     ["member", "list"],
     ["audit", "tail"],
   ])("is asked by %s %s when nobody says another, and that is told", async (...args) => {

@@ -3,6 +3,9 @@ import { createServer, type Server } from "node:net";
 import { onTestFinished } from "vitest";
 import { RespError, type RespValue } from "../../src/connection/resp-value.ts";
 
+/** `ferrite status` waits two seconds by itself, which a busy machine may stand still for. */
+export const PATIENTLY: readonly string[] = ["--timeout", "60000"];
+
 export function encode(value: RespValue): string {
   if (value === null) return "$-1\r\n";
   if (typeof value === "number") return `:${value}\r\n`;

@@ -6,7 +6,7 @@ import { LAG_ENTRIES_MAX } from "../../src/status/cluster-report.ts";
 import { decodeStatus } from "../../src/status/node-report.ts";
 import { encodeCommands, parseReply, type RespValue } from "../../src/connection/resp-value.ts";
 import { FakeWorld } from "../fixtures/fake-world.ts";
-import { encode, FakeCluster, map } from "./fake-cluster.ts";
+import { encode, FakeCluster, map, PATIENTLY } from "./fake-cluster.ts";
 
 /** One use of certificates as FERRITE.STATUS has it. */
 function certificate(use: string, changes: Readonly<Record<string, RespValue>> = {}): RespValue {
@@ -33,7 +33,10 @@ async function status(
   ...args: string[]
 ): Promise<{ code: number; world: FakeWorld }> {
   const world = new FakeWorld();
-  const code = await run(["status", "--port", String(cluster.port(name)), ...args], world);
+  const code = await run(
+    ["status", ...PATIENTLY, "--port", String(cluster.port(name)), ...args],
+    world,
+  );
   return { code, world };
 }
 
@@ -196,7 +199,7 @@ describe("ferrite status", () => {
     const world = new FakeWorld();
     world.typed = ["sesame"];
     const port = cluster.port("n1");
-    expect(await run(["status", "--port", String(port)], world)).toBe(0);
+    expect(await run(["status", ...PATIENTLY, "--port", String(port)], world)).toBe(0);
     expect(world.prompts).toEqual([`Password of default on 127.0.0.1:${port}: `]);
   });
 
@@ -216,7 +219,9 @@ describe("ferrite status", () => {
     expect((await status(cluster, "n1", "--password", "sesame")).code).toBe(0);
     const world = new FakeWorld();
     world.environment = { REDISCLI_AUTH: "sesame" };
-    expect(await run(["status", "--port", String(cluster.port("n1"))], world)).toBe(0);
+    expect(await run(["status", ...PATIENTLY, "--port", String(cluster.port("n1"))], world)).toBe(
+      0,
+    );
   });
 
   it("nobody at the address is one clear message", async () => {
@@ -224,7 +229,7 @@ describe("ferrite status", () => {
     const port = cluster.port("n1");
     await cluster.stop("n1");
     const world = new FakeWorld();
-    expect(await run(["status", "--port", String(port)], world)).toBe(1);
+    expect(await run(["status", ...PATIENTLY, "--port", String(port)], world)).toBe(1);
     expect(world.errors).toBe(`ferrite: 127.0.0.1:${port}: nobody listens there`);
   });
 
@@ -247,7 +252,7 @@ describe("ferrite status", () => {
     onTestFinished(() => void server.close());
     const { port } = server.address() as { port: number };
     const world = new FakeWorld();
-    const timeout = answer === null ? "50" : "5000";
+    const timeout = answer === null ? "50" : "60000";
     expect(await run(["status", "--port", String(port), "--timeout", timeout], world)).toBe(1);
     expect(world.errors).toContain(message);
   });

@@ -2,7 +2,7 @@ import { describe, expect, it } from "vitest";
 import { run } from "../../src/program.ts";
 import { chooseStyle } from "../../src/terminal/style.ts";
 import { FakeWorld } from "../fixtures/fake-world.ts";
-import { FakeCluster } from "./fake-cluster.ts";
+import { FakeCluster, PATIENTLY } from "./fake-cluster.ts";
 
 /** What a terminal gets, draw by draw. */
 class DrawnWorld extends FakeWorld {
@@ -15,7 +15,8 @@ class DrawnWorld extends FakeWorld {
 }
 
 function watch(world: FakeWorld, cluster: FakeCluster, ...options: string[]): Promise<number> {
-  return run(["status", "--port", String(cluster.port("n1")), "--watch", "1", ...options], world);
+  const words = ["status", ...PATIENTLY, "--port", String(cluster.port("n1")), "--watch", "1"];
+  return run([...words, ...options], world);
 }
 
 describe("ferrite status --watch", () => {

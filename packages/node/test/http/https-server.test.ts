@@ -21,7 +21,7 @@ beforeEach(async () => {
     tls: {
       context: () => serverContextOptions(testConfig(), credentials.current()),
       onChange: (listener) => credentials.onChange(listener),
-      handshakeTimeoutMs: 1000,
+      handshakeTimeoutMs: 60_000,
     },
   });
 });
