@@ -187,8 +187,7 @@ describe("The limits of the index of elements", () => {
     expect(sets.index.setCount).toBe(1);
     loop.pass(100_200);
     expect(sets.index.setCount).toBe(0);
-    await new Promise((resolve) => void setTimeout(resolve, 5));
-    expect(sets.vectors.spaces.usedBytes).toBe(0);
+    await expect.poll(() => sets.vectors.spaces.usedBytes).toBe(0);
   });
 
   test("`sentBytesMax`: what the thread can not take yet is looked at here", async () => {

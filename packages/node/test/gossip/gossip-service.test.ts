@@ -150,7 +150,8 @@ describe("the gossip of a node", () => {
     links.said.set(id, real);
     links.tell();
     await until(() => one.service.problem === null);
-    expect(one.row(other).state).toBe("alive");
+    // What a neighbour says of itself comes behind its connection.
+    await until(() => one.row(other).state === "alive");
   });
 
   it("is missed with one warning where its port is taken", async () => {

@@ -75,14 +75,21 @@ describe("the continuous clock", () => {
   });
 
   it("has sources on this machine that agree on how time passes", async () => {
-    const before = [machineTime.runningMs(), machineTime.sinceBootMs(), machineTime.wallMs()];
+    // The process may stand still between two readings, so the running clock is read around the others.
+    const read = (): number[] => [
+      machineTime.runningMs(),
+      machineTime.sinceBootMs(),
+      machineTime.wallMs(),
+      machineTime.runningMs(),
+    ];
+    const before = read();
     await new Promise((resolve) => setTimeout(resolve, 50));
-    const after = [machineTime.runningMs(), machineTime.sinceBootMs(), machineTime.wallMs()];
-    const [running, sinceBoot, wall] = after.map((ms, at) => ms - before[at]);
-    // Between two readings the process may have to wait for a processor.
-    expect(running).toBeGreaterThan(45);
-    expect(sinceBoot).toBeGreaterThan(running - 1000);
-    expect(sinceBoot).toBeLessThan(running + 1000);
-    expect(wall).toBeLessThan(running + 1000);
+    const after = read();
+    const [, sinceBoot, wall] = after.map((ms, at) => ms - before[at]);
+    const [runningMin, runningMax] = [after[0] - before[3], after[3] - before[0]];
+    expect(runningMin).toBeGreaterThan(45);
+    expect(sinceBoot).toBeGreaterThan(runningMin - 1000);
+    expect(sinceBoot).toBeLessThan(runningMax + 1000);
+    expect(wall).toBeLessThan(runningMax + 1000);
   });
 });

@@ -98,7 +98,9 @@ export function describeNetwork(name: string, newWorld: () => NetworkWorld): voi
       const [first, second, third] = await connected(3);
       first.say("hello");
       second.say("bye", "announcements");
-      await world.until(() => third.texts.length === 2 && second.texts.length === 1);
+      await world.until(
+        () => third.texts.length >= 2 && first.texts.length > 0 && second.texts.length > 0,
+      );
       await world.pass();
       expect(third.texts.toSorted()).toEqual(["bye", "hello"]);
       expect(third.authors.toSorted()).toEqual([first.network.key, second.network.key].toSorted());
