@@ -16,7 +16,7 @@ import { consoleDoor } from "../../../src/start/console-door.ts";
 import { AuthThrottle, THROTTLE_SETTINGS_DEFAULT } from "../../../src/security/auth-throttle.ts";
 import { collectingLogger } from "../../server/support/test-logger.ts";
 import { ScannedAnswers } from "../answers/scanned-answers.ts";
-import { startTestServer, type TestServer } from "../../server/support/test-server.ts";
+import { openTestServer, type TestServer } from "../../server/support/test-server.ts";
 
 class CollectingAudit extends AuditOff {
   readonly events: AuditEvent[] = [];
@@ -64,14 +64,19 @@ export class ApiRoom {
 
   static async open(settings: Partial<TokenSettings> = {}): Promise<ApiRoom> {
     const room = new ApiRoom(settings);
-    await room.#open();
+    try {
+      await room.#open();
+    } catch (error) {
+      await room.resp.stop();
+      throw error;
+    }
     return room;
   }
 
   async #open(): Promise<void> {
     const { audit } = this;
     const monotonicNowMs = (): number => this.nowMs;
-    this.resp = await startTestServer();
+    this.resp = await openTestServer();
     this.tokens = await TokenBook.open({
       settings: () => this.settings,
       audit,
@@ -151,5 +156,6 @@ export class ApiRoom {
     this.#http.closeAllConnections();
     this.#http.close();
     await once(this.#http, "close");
+    await this.resp.stop();
   }
 }

@@ -1,6 +1,6 @@
 /** A RespServer on a free port with a fake replica behind it. */
 import type { ConnectionOptions } from "node:tls";
-import { afterEach } from "vitest";
+import { onTestFinished } from "vitest";
 import { requirepassRules } from "../../../src/access/access-service.ts";
 import { defaultAgreedSettings } from "../../../src/commands/agreed-settings.ts";
 import { createCommandTable } from "../../../src/commands/all-commands.ts";
@@ -90,19 +90,23 @@ export class TestServer {
     this.clients.push(client);
     return client;
   }
-}
 
-const running: TestServer[] = [];
-
-afterEach(async () => {
-  for (const test of running.splice(0)) {
-    for (const client of test.clients) client.destroy();
-    await test.server.stop({ lastCallMs: 0, lastAnswersMs: 0, partingMs: 0 });
+  async stop(): Promise<void> {
+    for (const client of this.clients) client.destroy();
+    await this.server.stop({ lastCallMs: 0, lastAnswersMs: 0, partingMs: 0 });
   }
-});
+}
 
 /** Started now, stopped after the test. */
 export async function startTestServer(options: TestServerOptions = {}): Promise<TestServer> {
+  const test = await openTestServer(options);
+  // Files of tests share their modules: an `afterEach` here would hold for the first of them alone.
+  onTestFinished(() => test.stop());
+  return test;
+}
+
+/** Stopped by the caller. */
+export async function openTestServer(options: TestServerOptions = {}): Promise<TestServer> {
   const table = createCommandTable();
   const replica = new FakeReplica(table);
   const elements = options.elementsOf?.(replica);
@@ -151,7 +155,7 @@ export async function startTestServer(options: TestServerOptions = {}): Promise<
   replica.changes.hearer = server.keyNews;
   access.state.onUsersChanged(() => server.reviewClients());
   const addresses = await server.start();
-  const test = new TestServer({
+  return new TestServer({
     server,
     replica,
     clock,
@@ -159,8 +163,6 @@ export async function startTestServer(options: TestServerOptions = {}): Promise<
     warnings,
     port: addresses[0].port,
   });
-  running.push(test);
-  return test;
 }
 
 /** As the node does at the first start of a cluster. */
