@@ -38,6 +38,7 @@ const LOADS: Readonly<Record<string, Load>> = {
   sadd: { words: ["SADD", "set", "element:{n}"], below: MANY },
   zadd: { words: ["ZADD", "zset", "{n}", "element:{n}"], below: MANY },
   xadd: { words: ["XADD", "stream", "*", "field", "element:{n}"], below: MANY },
+  "xadd-max": { words: ["XADD", "stream:{n}", "MAXLEN", "100", "*", "f", "v"], below: 10 },
   lpush: { words: ["LPUSH", "list", "element:{n}"], below: MANY },
   evalsha: {
     words: ["EVALSHA", sha1Hex(Buffer.from(SCRIPT)), "1", "key:{n}", VALUE],

@@ -57,10 +57,8 @@ export class RowWriter implements ByteRange {
   #addHead(kind: number, first: StreamId, id: StreamId): void {
     this.#makeRoom(1 + STREAM_ID_BYTES);
     const bytes = id.buffer;
-    let time = 0;
-    while (time < STREAM_ID_HALF_BYTES && bytes[time] === first.buffer[time]) time += 1;
-    let number = STREAM_ID_HALF_BYTES;
-    while (number < STREAM_ID_BYTES && bytes[number] === 0) number += 1;
+    let time = STREAM_ID_HALF_BYTES - id.timeBytesBeside(first);
+    let number = STREAM_ID_BYTES - id.numberBytes;
     const { buffer } = this;
     buffer[this.end] =
       kind * KIND_STEP + (STREAM_ID_HALF_BYTES - time) * TIME_STEP + STREAM_ID_BYTES - number;

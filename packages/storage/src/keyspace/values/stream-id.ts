@@ -68,6 +68,22 @@ export class StreamId implements ByteRange {
     return this.buffer.subarray(STREAM_ID_HALF_BYTES).every((byte) => byte === BYTE_MAX);
   }
 
+  /** Bytes of the time, from the first one on in which it differs from that of the other. */
+  timeBytesBeside(other: StreamId): number {
+    const { buffer } = this;
+    let place = 0;
+    while (place < STREAM_ID_HALF_BYTES && buffer[place] === other.buffer[place]) place += 1;
+    return STREAM_ID_HALF_BYTES - place;
+  }
+
+  /** Bytes of the number, without leading zeros. */
+  get numberBytes(): number {
+    const { buffer } = this;
+    let place = STREAM_ID_HALF_BYTES;
+    while (place < STREAM_ID_BYTES && buffer[place] === 0) place += 1;
+    return STREAM_ID_BYTES - place;
+  }
+
   /** Below 0, 0 or above 0. */
   compare(other: StreamId): number {
     return this.compareAt(other.buffer, 0);

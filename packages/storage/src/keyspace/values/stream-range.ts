@@ -57,6 +57,7 @@ export class StreamRange {
     for (;;) {
       if (!this.#isOpen) {
         this.#rows.openRow(this.#rank, entry);
+        entry.passBefore(this.#from);
         this.#isOpen = true;
       }
       while (entry.next()) {
@@ -104,6 +105,7 @@ export class StreamRange {
     const { entry } = this;
     let count = 0;
     this.#rows.openRow(rank, entry);
+    entry.passBefore(from);
     while (count < most && entry.next()) {
       if (entry.isDeleted || entry.id.compare(from) < 0) continue;
       if (entry.id.compare(to) > 0) break;

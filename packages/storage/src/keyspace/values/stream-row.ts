@@ -23,6 +23,12 @@ export const KIND_STEP = 81;
 export const TIME_STEP = 9;
 
 const NO_BYTES = Buffer.alloc(0);
+const HEAD_DELETED_MIN = KIND_DELETED * KIND_STEP;
+/** By head: the bytes of the id that follow it. */
+const ID_BYTES = Uint8Array.from({ length: 256 }, (_, head) => {
+  const lengths = head % KIND_STEP;
+  return Math.floor(lengths / TIME_STEP) + (lengths % TIME_STEP);
+});
 
 /** Walks over a row. Valid until the next change. */
 export class RowReader {
@@ -79,6 +85,29 @@ export class RowReader {
     return true;
   }
 
+  /** Passes the deleted entries that come next, without reading them. It stands on none then, as after `open`. */
+  passDeleted(): void {
+    const { buffer } = this;
+    const end = this.#end;
+    let at = this.#behind();
+    while (at < end && buffer[at] >= HEAD_DELETED_MIN) at += 1 + ID_BYTES[buffer[at]];
+    this.#standBefore(at);
+  }
+
+  /** The same for entries that come before the id, deleted or not; for none when the row does not begin before it. */
+  passBefore(id: StreamId): void {
+    if (id.compare(this.first) <= 0) return;
+    const { buffer } = this;
+    const end = this.#end;
+    const timeBytes = id.timeBytesBeside(this.first);
+    const { numberBytes } = id;
+    let at = this.#behind();
+    while (at < end && isBefore(buffer, at, id.buffer, timeBytes, numberBytes)) {
+      at = this.#behindEntry(at);
+    }
+    this.#standBefore(at);
+  }
+
   /** To the entry at this offset. */
   standAt(offset: number): void {
     this.#read(this.#start + offset);
@@ -124,6 +153,25 @@ export class RowReader {
     return at;
   }
 
+  #standBefore(at: number): void {
+    this.#at = at;
+    this.#stringsLeft = 0;
+  }
+
+  #behindEntry(entry: number): number {
+    const { buffer } = this;
+    const head = buffer[entry];
+    let at = entry + 1 + ID_BYTES[head];
+    if (head >= HEAD_DELETED_MIN) return at;
+    let left = this.#fieldsCount;
+    if (head >= KIND_OWN * KIND_STEP) {
+      left = 2 * lengthAt(buffer, at);
+      at = startAt(buffer, at);
+    }
+    for (; left > 0; left -= 1) at = endAt(buffer, at);
+    return at;
+  }
+
   #read(at: number): void {
     const { buffer } = this;
     const head = buffer[at];
@@ -162,4 +210,32 @@ export class RowReader {
     }
     return at;
   }
+}
+
+/**
+ * Whether the entry at `entry` comes before an id that is higher than the first of its row, and would be written with so many bytes.
+ * What is written with fewer bytes is lower.
+ */
+function isBefore(
+  buffer: Uint8Array,
+  entry: number,
+  id: Uint8Array,
+  idTimeBytes: number,
+  idNumberBytes: number,
+): boolean {
+  const lengths = buffer[entry] % KIND_STEP;
+  const numberBytes = lengths % TIME_STEP;
+  const timeBytes = ID_BYTES[lengths] - numberBytes;
+  if (timeBytes < idTimeBytes) return true;
+  let at = entry + 1;
+  for (let place = STREAM_ID_HALF_BYTES - timeBytes; place < STREAM_ID_HALF_BYTES; place += 1) {
+    if (buffer[at] !== id[place]) return buffer[at] < id[place];
+    at += 1;
+  }
+  if (numberBytes < idNumberBytes) return true;
+  for (let place = STREAM_ID_BYTES - numberBytes; place < STREAM_ID_BYTES; place += 1) {
+    if (buffer[at] !== id[place]) return buffer[at] < id[place];
+    at += 1;
+  }
+  return false;
 }

@@ -124,6 +124,7 @@ export class StreamRows {
   find(id: StreamId, rank: number, reader: RowReader): boolean {
     if (rank >= this.#head.rows.count) return false;
     this.openRow(rank, reader);
+    reader.passBefore(id);
     while (reader.next()) {
       const order = reader.id.compare(id);
       if (order >= 0 && !reader.isDeleted) return order === 0;
@@ -184,6 +185,9 @@ export class StreamRows {
     }
     const reader = this.#reader;
     this.openRow(rank, reader);
+    reader.passBefore(id);
+    if (!reader.next()) return true;
+    // The last one decides: XSETID lets entries follow deleted ones of higher ids.
     while (reader.next());
     return reader.id.compare(id) < 0;
   }
@@ -200,6 +204,8 @@ export class StreamRows {
     const reader = this.#reader;
     const writer = this.#writer.clear();
     this.openRow(0, reader);
+    // Trimming by id ends at a deleted entry, too.
+    if (minId === null) reader.passDeleted();
     const start = reader.endOffset;
     let end = start;
     let deleted = 0;
@@ -237,8 +243,8 @@ export class StreamRows {
     head.firstId.toFirst();
     for (let rank = 0; head.length > 0 && rank < head.rows.count; rank += 1) {
       this.openRow(rank, reader);
-      while (reader.next()) {
-        if (reader.isDeleted) continue;
+      reader.passDeleted();
+      if (reader.next()) {
         head.firstId.copyOf(reader.id);
         return;
       }
