@@ -1,5 +1,5 @@
 /** Everything that can be wrong with the certificate and key of a node, made anew for the place where it is put. */
-import { chmodSync, mkdirSync, rmSync } from "node:fs";
+import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import {
   CLIENT_AUTH,
   DAY_MS,
@@ -34,15 +34,20 @@ export interface BadFiles {
   readonly uses?: readonly Use[];
   /** Whether a passphrase file is set. */
   readonly hasPassphrase?: boolean;
+  /** Never by way of a good pair: a node that runs would take it when the test stands still there. */
   readonly spoil: (place: Place) => void;
 }
 
 const PASSPHRASE = "correct horse battery staple";
 
-/** Takes away what is there, whatever it is, and puts a pair in its place. */
-export function putPair(place: Place, made: Made): Made {
+/** Takes away what is there, whatever it is. */
+function removePair(place: Place): void {
   for (const file of [place.certFile, place.keyFile])
     rmSync(file, { recursive: true, force: true });
+}
+
+export function putPair(place: Place, made: Made): Made {
+  removePair(place);
   writeSecret(place.keyFile, made.keyPem);
   writeSecret(place.certFile, made.pem);
   return made;
@@ -71,8 +76,8 @@ function certificate(changes: CertificateOptions): BadFiles["spoil"] {
 
 function content(file: "certFile" | "keyFile", make: (good: Made) => string): BadFiles["spoil"] {
   return (place) => {
-    const good = putGoodPair(place);
-    writeSecret(place[file], make(good));
+    const good = place.room.node(place.name);
+    putPair(place, { ...good, [file === "certFile" ? "pem" : "keyPem"]: make(good) });
   };
 }
 
@@ -82,8 +87,8 @@ export const BAD_FILES: readonly BadFiles[] = [
     file: "keyFile",
     says: /does not belong to/,
     spoil: (place) => {
-      putGoodPair(place);
-      writeSecret(place.keyFile, place.room.node(place.name).keyPem);
+      const { keyPem } = place.room.node(place.name);
+      putPair(place, { ...place.room.node(place.name), keyPem });
     },
   },
   {
@@ -127,8 +132,9 @@ export const BAD_FILES: readonly BadFiles[] = [
     file: "certFile",
     says: /does not exist/,
     spoil: (place) => {
-      putGoodPair(place);
-      rmSync(place.certFile);
+      const { keyPem } = place.room.node(place.name);
+      removePair(place);
+      writeSecret(place.keyFile, keyPem);
     },
   },
   {
@@ -136,8 +142,9 @@ export const BAD_FILES: readonly BadFiles[] = [
     file: "keyFile",
     says: /is a directory/,
     spoil: (place) => {
-      putGoodPair(place);
-      rmSync(place.keyFile);
+      const { pem } = place.room.node(place.name);
+      removePair(place);
+      writeSecret(place.certFile, pem);
       mkdirSync(place.keyFile);
     },
   },
@@ -205,8 +212,10 @@ function unreadable(): readonly BadFiles[] {
       file: "keyFile",
       says: /this user may not/,
       spoil: (place) => {
-        putGoodPair(place);
-        chmodSync(place.keyFile, 0);
+        const { pem, keyPem } = place.room.node(place.name);
+        removePair(place);
+        writeSecret(place.certFile, pem);
+        writeFileSync(place.keyFile, keyPem, { mode: 0 });
       },
     },
   ];
