@@ -119,11 +119,10 @@ describe("while clients work over mutual TLS on all nodes", () => {
     await pause(Math.max(3_000, leftMs() * 0.2));
     await rotateLeaves([1, 2, 0]);
     for (const user of ["worker", "victim"]) await deployment.issueClient(user);
-    const connectionsBefore = [...workers, ...victims].map((client) => client.connections);
     for (const client of [...workers, ...victims]) client.reconnect();
     await until("all clients show new certificates", () =>
       [...workers, ...victims].every(
-        (client, at) => client.connections > connectionsBefore[at] || client.failures.length > 0,
+        (client) => client.hasReconnected || client.failures.length > 0,
       ),
     );
     deployment.trust(["second"], names);
@@ -149,12 +148,15 @@ describe("while clients work over mutual TLS on all nodes", () => {
         `${Math.round(goneMs)} ms after its list was there (made in ${Math.round(deployedAtMs - revokedAtMs)} ms)`,
     );
     expect(workers.flatMap((client) => client.failures)).toEqual([]);
-    // Nothing was lost or done twice.
+    // Nothing was lost or done twice. This node may not have heard yet of what the others have acknowledged last.
+    const reader = await cluster.client(0);
+    expect(await reader.call("FERRITE.CONSISTENCY", "linearizable")).toBe("OK");
     for (const client of [...workers, ...victims]) {
-      const counted = Number(await cluster.call(0, "GET", client.counterKey));
+      const counted = Number(await reader.call("GET", client.counterKey));
       expect(counted).toBeGreaterThanOrEqual(client.increments);
       expect(counted).toBeLessThanOrEqual(client.increments + client.failures.length);
     }
+    reader.close();
     const last = await serials();
     expect(last.every((serial, node) => serial !== first[node])).toBe(true);
   });

@@ -20,7 +20,9 @@ export class SteadyClient {
   #client: RespClient | null = null;
   #running: Promise<void> | null = null;
   #stopping = false;
-  #renew = false;
+  /** How often it was told to connect anew, and how often before it began the connection that it has. */
+  #renewalsAsked = 0;
+  #renewalsDone = 0;
   #answered = 0;
   #increments = 0;
   #connections = 0;
@@ -66,7 +68,12 @@ export class SteadyClient {
 
   /** The next pipeline goes over a new connection. */
   reconnect(): void {
-    this.#renew = true;
+    this.#renewalsAsked++;
+  }
+
+  /** Whether its connection was begun after the last `reconnect`: one that was on its way then shows the certificate of before. */
+  get hasReconnected(): boolean {
+    return this.#renewalsDone === this.#renewalsAsked;
   }
 
   async stop(): Promise<void> {
@@ -76,10 +83,12 @@ export class SteadyClient {
   }
 
   async #connect(): Promise<void> {
+    const asked = this.#renewalsAsked;
     const next = await this.#options.connect();
     this.#client?.close();
     this.#client = next;
     this.#connections++;
+    this.#renewalsDone = asked;
   }
 
   async #work(): Promise<void> {
@@ -87,8 +96,10 @@ export class SteadyClient {
     let dueMs = performance.now();
     for (let round = 1; !this.#stopping && this.failures.length === 0; round++) {
       try {
-        if (this.#renew || (pipelinesPerConnection > 0 && round % pipelinesPerConnection === 0)) {
-          this.#renew = false;
+        if (
+          !this.hasReconnected ||
+          (pipelinesPerConnection > 0 && round % pipelinesPerConnection === 0)
+        ) {
           await this.#connect();
         }
         await this.#pipeline(round);
