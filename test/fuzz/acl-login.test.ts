@@ -16,6 +16,7 @@ import { silentLogger } from "../../packages/node/src/logging/server-logger.ts";
 import { CATALOGUE, NOW_MS } from "./acl-words.ts";
 import { announceSeed, roundName, roundRandom, rounds } from "./fuzz-seed.ts";
 import { mutateStream, randomBytes } from "./mutate.ts";
+import { threadMs } from "./thread-time.ts";
 
 /** FUZZ_FACTOR=10 makes it four hundred thousand. */
 const ROUNDS = rounds(40_000);
@@ -162,11 +163,11 @@ async function judge(
     origin: "remote",
     address: "203.0.113.7",
   };
-  const startedMs = performance.now();
+  const startedMs = threadMs();
   try {
     const result = await check.authenticate(attempt);
     const isIn = result.kind === "accepted";
-    const tookMs = performance.now() - startedMs;
+    const tookMs = threadMs() - startedMs;
     const problem =
       isIn !== isRight({ name, password })
         ? `it is ${result.kind}`

@@ -10,6 +10,7 @@ import { missingRedis, startRedis, type RedisServer } from "../compat/redis-serv
 import { encodeWords } from "../compat/requests.ts";
 import { announceSeed, roundName, roundRandom, rounds } from "./fuzz-seed.ts";
 import { damageFile } from "./mutate.ts";
+import { threadMs } from "./thread-time.ts";
 
 const ROUNDS = rounds(2000);
 const FOOTER_BYTES = 10;
@@ -77,10 +78,10 @@ describe.skipIf(missing !== null)("Dumped values with changed bytes", () => {
       ours.clear();
       ask("SADD", "key", "old", "values");
       const before = ours.keyspace.usedBytes;
-      const began = performance.now();
+      const began = threadMs();
       const payload = Buffer.concat([value, payloadFooter(value)]);
       const reply = ask("RESTORE", "key", "0", payload, "REPLACE");
-      expect(performance.now() - began, roundName(round)).toBeLessThan(RESTORE_MS_MAX);
+      expect(threadMs() - began, roundName(round)).toBeLessThan(RESTORE_MS_MAX);
       const grown = ours.keyspace.usedBytes - before;
       expect(grown, roundName(round)).toBeLessThan(value.length * GROWTH_MAX + GROWTH_ROOM_BYTES);
       if (reply === "+OK\r\n") restored++;
