@@ -1,5 +1,5 @@
 import { createServer, type AddressInfo } from "node:net";
-import { describe, expect, test } from "vitest";
+import { describe, expect, test, vi } from "vitest";
 
 import type { LoadJob } from "../bench/load/job.ts";
 import { keysDrawn, keysInOrder } from "../bench/load/key-sequence.ts";
@@ -136,12 +136,14 @@ test("A flood logs in, keeps its rate whatever the server does, and counts refus
   });
   await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
   const { port } = server.address() as AddressInfo;
+  // Time passes only as it is looked at, so that a machine that stands still takes nothing from the rate.
+  let nowMs = 0;
+  vi.spyOn(performance, "now").mockImplementation(() => (nowMs += 20));
   const result = await new SteadyGenerator({
     kind: "denied",
     port,
     connections: 2,
     perSecond: 1000,
-    // So long that a moment in which the machine does something else does not count.
     durationMs: 3000,
     login: { user: "flooder", password: "x" },
   }).run();

@@ -91,16 +91,18 @@ describe("A program", () => {
 });
 
 test("A step beside others has the lowest priority, and the same counts", async () => {
-  const { root } = new PlantedTree();
+  const tree = new PlantedTree();
+  const { root } = tree;
   // Somebody may have given the test another one since it began.
   const compare =
     "const { getPriority } = require('node:os'); process.exitCode = getPriority() > getPriority(process.ppid) ? 0 : 1";
-  // It begins before its priority is set.
-  const step = programStep(["--eval", `setTimeout(() => { ${compare} }, 200)`], 30_000);
+  // It begins before its priority is set, and is told by a file when that is done.
+  const waiting = `const look = setInterval(() => { if (!require('node:fs').existsSync('begun')) return; clearInterval(look); ${compare} }, 5)`;
+  const step = programStep(["--eval", waiting], 30_000);
   const beside = { ...quiet, output: "atItsEnd" } as const;
-  expect(await runStep(root, step, new ResultFile(root, false), beside)).toMatchObject({
-    passed: 1,
-  });
+  const running = runStep(root, step, new ResultFile(root, false), beside);
+  tree.write("begun", "");
+  expect(await running).toMatchObject({ passed: 1 });
   expect(await runStep(root, step, new ResultFile(root, false), quiet)).toMatchObject({
     failed: 1,
   });
