@@ -36,6 +36,11 @@ const NO_DOCKER = "there is no container engine on this machine";
 const NO_KUBERNETES = "there is no cluster behind this machine; deploy/kubernetes/try has one";
 const PASSPHRASE = "made-up-test-passphrase";
 
+/** A person types more slowly than a write reaches the third node: a linearizable read there waits for it. */
+function caughtUp(port: number): Scene {
+  return { before: `printf 'ferrite.consistency linearizable\\ndbsize\\n' | redis-cli -p ${port}` };
+}
+
 /** Puts the page's program in this language into a file. */
 function savedAs(language: string, file: string): string {
   return `sed -n '/^\`\`\`${language}$/,/^\`\`\`$/p' "$PAGE" | sed '1d;$d' > ${file}`;
@@ -46,6 +51,7 @@ export const READERS: Readonly<Record<string, Reader>> = {
     has: 'cd "$CHECKOUT"',
     scenes: {
       "npm start": { printsWhenBegun: DEV_IS_UP },
+      "redis-cli -p 6579 get greeting": caughtUp(6579),
       "npm test": { notRun: "it runs this test" },
       "npm start -- --base-port 7379 --data-dir .ferrite-two": { printsWhenBegun: DEV_IS_UP },
       "npm run -s ferrite -- start --data-dir data --port 6779 --http-port 8780": {
@@ -176,6 +182,7 @@ POLICY`]: NO_VAULT,
     has: 'cd "$CHECKOUT"',
     scenes: {
       "npm start": { printsWhenBegun: DEV_IS_UP },
+      "redis-cli -p 6579 get greeting": caughtUp(6579),
       "ferrite status --port 6479": { isRefused: true },
       "ferrite start --data-dir restored --set node-name=restored --port 6779 --http-port 8780": {
         printsWhenBegun: NODE_IS_UP,
@@ -264,7 +271,10 @@ done`]: { notRun: NO_KUBERNETES },
       "node --experimental-strip-types stream.mts": { before: savedAs("ts", "stream.mts") },
     },
   },
-  "docs/vector-sets.md": { has: CLUSTER },
+  "docs/vector-sets.md": {
+    has: CLUSTER,
+    scenes: { "redis-cli -p 6479 vsim films ele Alien count 2 withscores": caughtUp(6479) },
+  },
   "docs/security.md": {
     has: CLUSTER,
     scenes: {
