@@ -189,6 +189,11 @@ function workingDirectory(pid: number): string[] {
   }
 }
 
+/** Those that do not stand still are ending at this moment. */
 function resumeIfThere(pid: number): void {
-  if (existsSync(`/proc/${pid}`)) process.kill(pid, "SIGCONT");
+  try {
+    process.kill(pid, "SIGCONT");
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== "ESRCH") throw error;
+  }
 }
