@@ -184,7 +184,12 @@ export async function serveNode(core: NodeCore, parts: Parts): Promise<ServedNod
   const booting = new AbortController();
   parts.add("first users", () => booting.abort());
   const clusterReady = async (signal: AbortSignal): Promise<void> => {
-    await firstLevelRaised(view.membership, signal);
+    await firstLevelRaised({
+      level: () => view.membership.featureLevel(),
+      supportedLevels: () => view.members().map(({ id }) => links.members.featureLevelOf(id)),
+      monotonicNowMs: () => performance.now(),
+      signal,
+    });
     await beginSettings({
       settings: running.replica.settings,
       onMembersChanged: (listener) => running.replica.members.onChanged(listener),
