@@ -90,7 +90,12 @@ export function nodePids(dataDirectory: string): number[] {
   return ["node1", "node2", "node3"]
     .map((name) => join(dataDirectory, `${name}.pid`))
     .filter((path) => existsSync(path))
-    .map((path) => Number(readFileSync(path, "utf8")));
+    .flatMap((path) =>
+      readFileSync(path, "utf8")
+        .split("\n")
+        .filter((line) => line !== "")
+        .map(Number),
+    );
 }
 
 /** Resolves when the process has ended. There is no event for a process that is not our child. */
