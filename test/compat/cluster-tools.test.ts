@@ -32,10 +32,12 @@ const BENCHMARKS = [
 let cluster: TestCluster;
 beforeAll(async () => {
   cluster = await TestCluster.start();
+  await cluster.newestLevel();
   const client = await cluster.client(0);
   const sets = Array.from({ length: KEYS }, (_, at) => ["SET", `tool:${at}`, "v".repeat(at + 1)]);
   await Promise.all(client.pipeline([...sets, ...COLLECTIONS]));
   client.close();
+  await cluster.caughtUp();
 });
 afterAll(async () => {
   await cluster.close();

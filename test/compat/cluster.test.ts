@@ -49,6 +49,7 @@ describe.skipIf(missing !== null)("A cluster answers as redis-server does", () =
     [redisPort] = await freePorts(1);
     redis = await startRedis(redisPort);
     cluster = await TestCluster.start();
+    await cluster.newestLevel();
   });
   afterAll(async () => {
     const sum = compared.reduce((total, one) => total + one.compared, 0);
@@ -179,6 +180,8 @@ describe.skipIf(missing !== null)("A cluster answers as redis-server does", () =
     afterAll(async () => {
       await setPassword(controls, "");
       for (const session of controls) await session.close();
+      // The next tests come to other nodes, without the password.
+      await cluster.caughtUp();
     });
 
     test.each(PASSWORD_STREAMS)("$name", async ({ sent }) => {

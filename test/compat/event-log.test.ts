@@ -30,6 +30,7 @@ async function connectNodeRedis(node: number) {
 
 beforeAll(async () => {
   cluster = await TestCluster.start();
+  await cluster.newestLevel();
   producer = connectIoRedis(0);
   first = connectIoRedis(1);
   second = await connectNodeRedis(2);

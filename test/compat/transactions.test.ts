@@ -36,6 +36,7 @@ describe.skipIf(missing !== null)("As with redis-server:", () => {
   beforeAll(async () => {
     redis = await startRedis();
     cluster = await TestCluster.start({ settings: { "read-consistency": "linearizable" } });
+    await cluster.newestLevel();
     nodes = cluster.nodes.map(
       ({ name, port }) => new SocketTarget(name, { host: "127.0.0.1", port }),
     );
@@ -61,6 +62,8 @@ describe.skipIf(missing !== null)("As with redis-server:", () => {
         }
         const [reply] = await sessions.get(who)!.exchange([encodeWords(words)]);
         said.push(`${who}> ${words.join(" ")}: ${withoutFacts(escapeBytes(reply))}`);
+        // The next one may log in at another node.
+        if (words[0] === "ACL" && targets === nodes) await cluster.caughtUp();
       }
       return said;
     } finally {

@@ -180,6 +180,7 @@ describe.skipIf(missing !== null)("Clients that wait", () => {
   beforeAll(async () => {
     redis = await startRedis();
     cluster = await TestCluster.start();
+    await cluster.newestLevel();
   });
   afterAll(async () => {
     await cluster.close();

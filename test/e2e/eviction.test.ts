@@ -12,6 +12,7 @@ const PORTIONS = 6;
 let cluster: TestCluster;
 beforeAll(async () => {
   cluster = await TestCluster.start({ settings: { maxmemory: String(LIMIT_BYTES) } });
+  await cluster.newestLevel();
 });
 afterAll(async () => {
   await cluster.close();

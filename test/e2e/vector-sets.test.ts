@@ -18,6 +18,7 @@ beforeAll(async () => {
       "log-cache-bytes": "1mb",
     },
   });
+  await cluster.newestLevel();
 });
 afterAll(async () => {
   await cluster?.close();

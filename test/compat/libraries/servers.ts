@@ -22,6 +22,7 @@ export function useServers(settings: Readonly<Record<string, string>> = {}): Ser
   let cluster: TestCluster | null = null;
   beforeAll(async () => {
     if (redisPort === 0) cluster = await TestCluster.start({ settings });
+    await cluster?.newestLevel();
   });
   afterAll(async () => {
     await cluster?.close();

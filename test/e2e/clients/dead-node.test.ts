@@ -7,6 +7,7 @@ import { TestCluster } from "../harness/cluster.ts";
 let cluster: TestCluster;
 beforeAll(async () => {
   cluster = await TestCluster.start();
+  await cluster.newestLevel();
 });
 afterAll(async () => {
   await cluster.close();

@@ -7,6 +7,7 @@ import { createWriteStream, existsSync, mkdtempSync, readFileSync, rmSync } from
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { ensureDevelopmentCertificates, type PeerCertificateFiles } from "@ferrite/cli";
+import { FEATURE_LEVEL_MAX } from "../../../packages/node/src/members/feature-level.ts";
 import { ferriteProgram } from "./ferrite-program.ts";
 import { freePorts } from "./free-ports.ts";
 import { RespClient, RespError, type RespValue } from "./resp-client.ts";
@@ -259,6 +260,32 @@ export class TestCluster {
       await pause(POLL_MS);
     }
     throw new Error("no node leads");
+  }
+
+  /** Until every node knows all commands. Those of a new cluster wait a second for that, and then are ready without. */
+  async newestLevel(): Promise<void> {
+    for (const { index, name } of this.nodes) {
+      await until(`${name} is at the newest feature level`, async () => {
+        return (await this.status(index)).get("feature_level") === FEATURE_LEVEL_MAX;
+      });
+    }
+  }
+
+  /** Until every node has applied what was answered before. Not even a change of users waits for one that stands still. */
+  async caughtUp(): Promise<void> {
+    for (const { index, name } of this.nodes) {
+      await until(`${name} has caught up`, async () => {
+        const client = await this.client(index);
+        try {
+          const replies = await Promise.all(
+            client.pipeline([["FERRITE.CONSISTENCY", "linearizable"], ["DBSIZE"]]),
+          );
+          return !replies.some((reply) => reply instanceof RespError);
+        } finally {
+          client.close();
+        }
+      });
+    }
   }
 
   /** The facts of FERRITE.STATUS, without the members. */
