@@ -1,9 +1,10 @@
 /** Moving out to a redis-server of version 8, which REDIS_8_SERVER has to name, and to one of 7.0, which knows less. */
 import { join } from "node:path";
-import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
+import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import type { NodeSession } from "../../packages/cli/src/connection/node-session.ts";
 import { OneNode } from "../../packages/cli/test/user/one-node.ts";
 import { RandomVectors } from "../../packages/node/test/vectors/random-vectors.ts";
+import { eventually } from "../e2e/harness/eventually.ts";
 import { freePorts } from "../e2e/harness/free-ports.ts";
 import { openSession } from "./key-contents.ts";
 import { missingRedis, missingRedis8, startRedis, startRedis8 } from "./redis-server.ts";
@@ -31,7 +32,7 @@ describe.skipIf(missing !== null)("The file of ferrite export", () => {
     node = await OneNode.start();
     ours = openSession(Number(node.port));
     // A new cluster takes it once its node has said what it knows.
-    await vi.waitFor(async () => expect(await ours.askOne("BF.ADD", "seen", "a")).toBe(1));
+    await eventually(async () => expect(await ours.askOne("BF.ADD", "seen", "a")).toBe(1));
     await ours.ask([
       ["SET", "text", "1"],
       ["HSET", "hash", "a", "1", "b", "2"],
@@ -72,7 +73,7 @@ describe.skipIf(missing !== null)("The file of ferrite export", () => {
     const theirs = openSession(port);
     try {
       // It answers while it loads the file, but not this.
-      await vi.waitFor(async () => expect(await theirs.askOne("DBSIZE")).toBe(8), 10_000);
+      await eventually(async () => expect(await theirs.askOne("DBSIZE")).toBe(8));
       for (const name of Object.keys(SETS)) await compare(theirs, name);
       expect(await theirs.askOne("VEMB", "small", "zero")).toEqual(["0", "0"]);
       expect(await theirs.askOne("HPEXPIRETIME", "hash", "FIELDS", "1", "a")).toEqual([
