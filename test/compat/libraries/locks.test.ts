@@ -1,5 +1,5 @@
 /** Redlock: one at a time, through any node, also while the leader dies. */
-import { Redlock } from "@sesamecare-oss/redlock";
+import { Redlock, type Lock } from "@sesamecare-oss/redlock";
 import { Redis } from "ioredis";
 import { afterAll, expect, test } from "vitest";
 import { eventually } from "./eventually.ts";
@@ -19,7 +19,12 @@ afterAll(() => {
 });
 
 function connect(node: number): Redis {
-  const client = new Redis({ port: servers.port(node), host: "127.0.0.1" });
+  // By default it gives up on a node that is away for ten seconds, which a start on a busy machine may take.
+  const client = new Redis({
+    port: servers.port(node),
+    host: "127.0.0.1",
+    maxRetriesPerRequest: null,
+  });
   client.on("error", () => undefined);
   clients.push(client);
   return client;
@@ -32,6 +37,19 @@ async function count(client: Redis): Promise<void> {
   await client.set("turns", seen + 1);
 }
 
+/**
+ * A release whose answer has died with its node is sent again by ioredis, and finds the lock gone. Redlock takes that for a
+ * failure, and would try as often as it tries to get a lock.
+ */
+async function release(locks: Redlock, lock: Lock, client: Redis): Promise<void> {
+  await eventually("the lock is released", () =>
+    locks.release(lock, { retryCount: 0 }).then(
+      () => true,
+      async () => (await client.get(lock.resources[0])) !== lock.value,
+    ),
+  );
+}
+
 test("a lock keeps all others out", async () => {
   const programs = Array.from({ length: PROGRAMS }, async (_, program) => {
     const client = connect(program);
@@ -40,7 +58,7 @@ test("a lock keeps all others out", async () => {
     for (let turn = 0; turn < TURNS; turn++) {
       const lock = await locks.acquire(["lock:turns"], LOCKED_MS);
       await count(client);
-      await lock.release();
+      await release(locks, lock, client);
     }
   });
   await Promise.all([...programs, servers.loseLeader()]);
