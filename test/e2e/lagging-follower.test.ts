@@ -30,6 +30,8 @@ beforeAll(async () => {
       "log-cache-bytes": "1mb",
       // Longer than a test waits: what is answered is answered for another reason.
       "proposal-timeout-ms": "120000",
+      // A follower that hears nothing for longer refuses everybody, also for a moment after its snapshot.
+      "acl-max-staleness-ms": "600000",
     },
   });
 });
