@@ -1,7 +1,7 @@
 /** What members tell each other besides the log: three processes on libp2p. */
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { report, TestCluster, until } from "./harness/cluster.ts";
-import type { RespValue } from "./harness/resp-client.ts";
+import { RespError, type RespValue } from "./harness/resp-client.ts";
 import { eventually } from "./harness/eventually.ts";
 
 type Row = ReadonlyMap<string, RespValue>;
@@ -108,7 +108,11 @@ describe("gossip of three nodes", () => {
     const leader = await cluster.leader();
     const [removed, left] = [0, 1, 2].filter((index) => index !== leader);
     await until("it has two neighbours", async () => (await gossip(left)).get("neighbours") === 2);
-    await cluster.call(leader, "FERRITE.MEMBER", "REMOVE", cluster.nodes[removed].name);
+    // It is refused while the one that is to be left stands still.
+    await eventually(async () => {
+      const words = ["FERRITE.MEMBER", "REMOVE", cluster.nodes[removed].name, "WAIT", "100000"];
+      expect(await cluster.call(leader, ...words)).not.toBeInstanceOf(RespError);
+    });
     const removedMs = Date.now();
     await until("one neighbour is left", async () => (await gossip(left)).get("neighbours") === 1);
     const tookMs = Date.now() - removedMs;
