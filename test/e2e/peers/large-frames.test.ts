@@ -5,10 +5,11 @@ import { CutFrame } from "../../../packages/node/src/peers/fragment.ts";
 import { FRAGMENT_BYTES, HEADER_BYTES } from "../../../packages/node/src/peers/frame.ts";
 import { FrameWriter } from "../../../packages/node/src/peers/frame-writer.ts";
 import { payloadBodyBytes, writePayload } from "../../../packages/node/src/peers/payload-codec.ts";
+import { systemPeerClock, type PeerClock } from "../../../packages/node/src/peers/ports.ts";
 import type { Genesis } from "../../../packages/node/src/members/member.ts";
 import type { PeerPayload } from "../../../packages/node/src/replica/transport.ts";
 import { PeerRoom, freeAddresses } from "./peer-fixture.ts";
-import type { Received, TestNode } from "./peer-fixture.ts";
+import type { NodeChanges, Received, TestNode } from "./peer-fixture.ts";
 import { RawPeer, helloOf } from "./raw-peer.ts";
 import { TcpProxy } from "./tcp-proxy.ts";
 
@@ -34,7 +35,10 @@ afterEach(async () => {
 });
 
 /** Two connected nodes; the first reaches the second over a line that carries so much. */
-async function slowPair(bytesPerMs: number): Promise<readonly [TestNode, TestNode]> {
+async function slowPair(
+  bytesPerMs: number,
+  changes: NodeChanges = {},
+): Promise<readonly [TestNode, TestNode]> {
   const names = ["node-1", "node-2"];
   const addresses = await freeAddresses(names);
   const proxy = await TcpProxy.to(addresses["node-2"], { bytesPerMs });
@@ -42,7 +46,7 @@ async function slowPair(bytesPerMs: number): Promise<readonly [TestNode, TestNod
   const seen = [{ ...addresses, "node-2": proxy.address }, addresses];
   const nodes: TestNode[] = [];
   for (const [i, name] of names.entries()) {
-    nodes.push(await room.node(name, await room.nodeFiles(name), seen[i]));
+    nodes.push(await room.node(name, await room.nodeFiles(name), seen[i], changes));
   }
   await Promise.all(nodes.map((node) => node.network.start()));
   await Promise.all(nodes.map((node) => node.network.form()));
@@ -102,10 +106,17 @@ describe("while a large value is on its way", () => {
   });
 
   it("a planned stop still delivers all of it", async () => {
-    const [first, second] = await slowPair(64 * 1024);
+    // A stop gives the peer a second, which a busy machine may stand still for: from then on seconds are minutes.
+    let slowness = 1;
+    const clock: PeerClock = {
+      ...systemPeerClock,
+      after: (delayMs, run) => systemPeerClock.after(delayMs * slowness, run),
+    };
+    const [first, second] = await slowPair(64 * 1024, { clock });
     const large = randomBytes(8 * MEBIBYTE);
     first.network.send(second.identity.id, { kind: "forward", batch: large });
     first.network.send(second.identity.id, { kind: "copiesAnswer", requestId: 7, count: 1 });
+    slowness = 60;
     await first.network.stop();
     await second.receivedCount(2);
     const { payload } = second.received[0];

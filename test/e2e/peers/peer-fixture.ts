@@ -26,6 +26,7 @@ import type { PeerLimits } from "../../../packages/node/src/peers/limits.ts";
 import type { Genesis, NodeIdentity } from "../../../packages/node/src/members/member.ts";
 import { PeerNetwork } from "../../../packages/node/src/peers/network.ts";
 import type { PeerNetworkOptions } from "../../../packages/node/src/peers/options.ts";
+import { systemPeerClock, type PeerClock } from "../../../packages/node/src/peers/ports.ts";
 import type { PeerPayload, TransportEvents } from "../../../packages/node/src/replica/transport.ts";
 import { freePorts } from "../harness/free-ports.ts";
 
@@ -76,7 +77,7 @@ export class TestNode {
   readonly #credentials: LiveCredentials | null;
   readonly #happenings: Happenings;
 
-  constructor(options: PeerNetworkOptions, happenings: Happenings) {
+  constructor(options: PeerNetworkOptions, happenings: Happenings, clock: PeerClock) {
     this.identity = options.identity;
     this.#credentials = options.credentials;
     this.#happenings = happenings;
@@ -114,7 +115,11 @@ export class TestNode {
       this.refusals.push(refusal);
       happenings.happened();
     };
-    this.network = new PeerNetwork({ ...options, persistGenesis }, events, { logger, onRefused });
+    this.network = new PeerNetwork({ ...options, persistGenesis }, events, {
+      logger,
+      onRefused,
+      clock,
+    });
   }
 
   /** Reads the certificate files again, as a signal would. */
@@ -162,6 +167,7 @@ export class TestNode {
 /** What a test may change of a node. */
 export type NodeChanges = Partial<Omit<PeerNetworkOptions, "limits">> & {
   readonly limits?: Partial<PeerLimits>;
+  readonly clock?: PeerClock;
 };
 
 function withoutWatching(ports: CertificatePorts): CertificatePorts {
@@ -209,7 +215,7 @@ export class PeerRoom {
     name: string,
     tls: TlsFiles | null,
     addresses: Readonly<Record<string, string>>,
-    changes: NodeChanges = {},
+    { clock = systemPeerClock, ...changes }: NodeChanges = {},
   ): Promise<TestNode> {
     const policy = changes.policy ?? (() => ({ allowedSan: [], closeExpired: true }));
     const own = addresses[name] ?? "127.0.0.1:0";
@@ -234,7 +240,7 @@ export class PeerRoom {
       ...changes,
       limits: { ...DEFAULT_PEER_LIMITS, repeatedLogIntervalMs: 1, ...changes.limits },
     };
-    const node = new TestNode(options, this.happenings);
+    const node = new TestNode(options, this.happenings, clock);
     this.#nodes.push(node);
     return node;
   }
