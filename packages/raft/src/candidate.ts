@@ -15,6 +15,8 @@ export class Candidate implements RoleBehaviour {
   readonly #state: RaftState;
   readonly #transitions: Transitions;
   readonly #votes: Map<NodeId, boolean> = new Map<NodeId, boolean>();
+  /** That have passed without the own vote. */
+  #timeouts = 0;
 
   constructor(role: "preCandidate" | "candidate", state: RaftState, transitions: Transitions) {
     this.role = role;
@@ -49,10 +51,10 @@ export class Candidate implements RoleBehaviour {
     if (!this.#state.clock.isDue(patienceTicks(this.#state))) {
       return;
     }
-    if (mayCampaign(this.#state)) {
-      this.#transitions.campaign("preVote");
-    } else {
+    if (!mayCampaign(this.#state)) {
       this.#transitions.becomeFollower(this.#state.term, null);
+    } else if (!this.#waitsOnForDisk()) {
+      this.#transitions.campaign("preVote");
     }
   }
 
@@ -62,6 +64,9 @@ export class Candidate implements RoleBehaviour {
 
   step(message: Message): void {
     if (message.kind === "voteResponse" && this.role === "candidate") {
+      if (message.from === this.#state.id) {
+        this.#state.clock.ownVoteCame();
+      }
       this.#count(message.from, message.granted);
     } else if (message.kind === "preVoteResponse" && this.role === "preCandidate") {
       this.#countPreVote(message);
@@ -94,6 +99,21 @@ export class Candidate implements RoleBehaviour {
 
   leave(): void {
     this.#votes.clear();
+  }
+
+  /** At the end of a timeout: whether another one begins in this term, because the own vote is not on disk yet. */
+  #waitsOnForDisk(): boolean {
+    const { id, clock } = this.#state;
+    if (this.#votes.has(id)) {
+      return false;
+    }
+    this.#timeouts += 1;
+    if (this.#timeouts >= clock.ownVoteTimeouts) {
+      clock.ownVoteIsLate();
+      return false;
+    }
+    clock.restart();
+    return true;
   }
 
   #requestVotes(kind: VoteRequest["kind"], campaign: CampaignKind): void {

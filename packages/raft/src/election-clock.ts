@@ -10,6 +10,8 @@ export const hurriedDelayTicksMax: number = 4;
 const HURRIED_DIVISOR = 8;
 /** After saying yes to another's pre-vote a node gives it this many ticks before it competes. */
 const COURTESY_TICKS = 3;
+/** Timeouts for which a candidate waits for its own vote at most. */
+const OWN_VOTE_TIMEOUTS_MAX = 64;
 
 export class ElectionClock {
   readonly #electionTimeoutTicks: number;
@@ -21,6 +23,7 @@ export class ElectionClock {
   #hurryTicks = 0;
   /** For so long this node elects nobody, itself included. */
   #promisedTicks: number;
+  #ownVoteTimeouts = 1;
 
   /** `promisedTicks`: what this node may have promised before it was started. */
   constructor(electionTimeoutTicks: number, prng: Prng, promisedTicks: number) {
@@ -83,9 +86,24 @@ export class ElectionClock {
     this.#timeoutTicks = base + this.#prng.below(base);
   }
 
+  /** For so many timeouts a candidate waits until its own vote is on disk. */
+  get ownVoteTimeouts(): number {
+    return this.#ownVoteTimeouts;
+  }
+
+  /** The next vote stands behind this one, and would come too late as well if it were given the same time. */
+  ownVoteIsLate(): void {
+    this.#ownVoteTimeouts = Math.min(2 * this.#ownVoteTimeouts, OWN_VOTE_TIMEOUTS_MAX);
+  }
+
+  ownVoteCame(): void {
+    this.#ownVoteTimeouts = 1;
+  }
+
   /** There is a leader to follow now: no reason to hurry is left. */
   followLeader(): void {
     this.#hurryTicks = 0;
+    this.#ownVoteTimeouts = 1;
     this.restart();
   }
 

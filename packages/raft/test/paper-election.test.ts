@@ -59,6 +59,31 @@ describe("paper 5.2: leader election", () => {
     expect(node.hardStates.at(-1)).toMatchObject({ term: 1, vote: "a" });
   });
 
+  test.each([3, 10])("a node alone is elected when a write takes %i election timeouts", (slow) => {
+    const node = new Bench({ id: "a", voters: ["a"] });
+    node.holdWrites = true;
+    node.tickUntilCampaign();
+    for (let writes = 0; writes < 10 && node.core.role() !== "leader"; writes += 1) {
+      node.tick(slow * ELECTION_TICKS).persistOldest();
+    }
+    expect(node.core.role()).toBe("leader");
+  });
+
+  test("a candidate whose vote never reaches the disk waits ever longer for it, up to a limit", () => {
+    const node = new Bench({ id: "a", voters: ["a"] });
+    node.holdWrites = true;
+    node.tickUntilCampaign();
+    for (const timeouts of [1, 2, 4, 8, 16, 32, 64, 64, 64]) {
+      const term = node.core.term();
+      node.tick(timeouts * ELECTION_TICKS - 1);
+      expect(node.core.term()).toBe(term);
+      for (let left = timeouts * ELECTION_TICKS; left > 0 && node.core.term() === term; left -= 1) {
+        node.tick();
+      }
+      expect(node.core.term()).toBe(term + 1);
+    }
+  });
+
   test.each([
     { voters: ["a", "b", "c"], grants: ["b"], role: "leader" },
     { voters: ["a", "b", "c"], grants: [], role: "candidate" },

@@ -80,6 +80,12 @@ export class Bench {
     return this.drain();
   }
 
+  /** Of that, the first write only: a disk that does one after the other. */
+  persistOldest(): this {
+    this.#completeWrites(this.#held.findIndex(({ hardState }) => hardState !== null) + 1);
+    return this.drain();
+  }
+
   tick(count = 1): this {
     for (let tick = 0; tick < count; tick += 1) {
       this.core.tick();
@@ -150,9 +156,8 @@ export class Bench {
     return this.step(appendAnswer({ from: peer, to: this.id, term: this.core.term(), matchIndex }));
   }
 
-  #completeWrites(): void {
-    const held = this.#held;
-    this.#held = [];
+  #completeWrites(count = this.#held.length): void {
+    const held = this.#held.splice(0, count);
     for (const ready of held) {
       if (ready.hardState !== null) {
         this.hardStates.push(ready.hardState);
