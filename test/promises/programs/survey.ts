@@ -21,9 +21,7 @@ export async function surveyCheckout(root: string, release: string): Promise<Sur
   const program = join(root, "packages/cli/dist/bin.js");
   const folder = mkdtempSync(join(tmpdir(), "ferrite-survey-"));
   const ports = await freeClusterPorts(3);
-  // The programs read through one node what they have just written through another, which may be behind.
-  const reads = ["--set", "read-consistency=linearizable"];
-  const words = [...devWords(ports), ...reads, "--nodes", "3", "--data-dir", ".ferrite"];
+  const words = [...devWords(ports), "--nodes", "3", "--data-dir", ".ferrite"];
   const ferrite = await LaunchedFerrite.start({ program, folder, words, httpPorts: ports.http });
   try {
     const surface = {
