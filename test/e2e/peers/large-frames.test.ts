@@ -5,11 +5,10 @@ import { CutFrame } from "../../../packages/node/src/peers/fragment.ts";
 import { FRAGMENT_BYTES, HEADER_BYTES } from "../../../packages/node/src/peers/frame.ts";
 import { FrameWriter } from "../../../packages/node/src/peers/frame-writer.ts";
 import { payloadBodyBytes, writePayload } from "../../../packages/node/src/peers/payload-codec.ts";
-import { systemPeerClock, type PeerClock } from "../../../packages/node/src/peers/ports.ts";
 import type { Genesis } from "../../../packages/node/src/members/member.ts";
 import type { PeerPayload } from "../../../packages/node/src/replica/transport.ts";
 import { PeerRoom, freeAddresses } from "./peer-fixture.ts";
-import type { NodeChanges, Received, TestNode } from "./peer-fixture.ts";
+import type { Received, TestNode } from "./peer-fixture.ts";
 import { RawPeer, helloOf } from "./raw-peer.ts";
 import { TcpProxy } from "./tcp-proxy.ts";
 
@@ -35,10 +34,7 @@ afterEach(async () => {
 });
 
 /** Two connected nodes; the first reaches the second over a line that carries so much. */
-async function slowPair(
-  bytesPerMs: number,
-  changes: NodeChanges = {},
-): Promise<readonly [TestNode, TestNode]> {
+async function slowPair(bytesPerMs: number): Promise<readonly [TestNode, TestNode]> {
   const names = ["node-1", "node-2"];
   const addresses = await freeAddresses(names);
   const proxy = await TcpProxy.to(addresses["node-2"], { bytesPerMs });
@@ -46,7 +42,7 @@ async function slowPair(
   const seen = [{ ...addresses, "node-2": proxy.address }, addresses];
   const nodes: TestNode[] = [];
   for (const [i, name] of names.entries()) {
-    nodes.push(await room.node(name, await room.nodeFiles(name), seen[i], changes));
+    nodes.push(await room.node(name, await room.nodeFiles(name), seen[i]));
   }
   await Promise.all(nodes.map((node) => node.network.start()));
   await Promise.all(nodes.map((node) => node.network.form()));
@@ -106,17 +102,10 @@ describe("while a large value is on its way", () => {
   });
 
   it("a planned stop still delivers all of it", async () => {
-    // A stop gives the peer a second, which a busy machine may stand still for: from then on seconds are minutes.
-    let slowness = 1;
-    const clock: PeerClock = {
-      ...systemPeerClock,
-      after: (delayMs, run) => systemPeerClock.after(delayMs * slowness, run),
-    };
-    const [first, second] = await slowPair(64 * 1024, { clock });
+    const [first, second] = await slowPair(64 * 1024);
     const large = randomBytes(8 * MEBIBYTE);
     first.network.send(second.identity.id, { kind: "forward", batch: large });
     first.network.send(second.identity.id, { kind: "copiesAnswer", requestId: 7, count: 1 });
-    slowness = 60;
     await first.network.stop();
     await second.receivedCount(2);
     const { payload } = second.received[0];

@@ -26,7 +26,6 @@ import type { PeerLimits } from "../../../packages/node/src/peers/limits.ts";
 import type { Genesis, NodeIdentity } from "../../../packages/node/src/members/member.ts";
 import { PeerNetwork } from "../../../packages/node/src/peers/network.ts";
 import type { PeerNetworkOptions } from "../../../packages/node/src/peers/options.ts";
-import { systemPeerClock, type PeerClock } from "../../../packages/node/src/peers/ports.ts";
 import type { PeerPayload, TransportEvents } from "../../../packages/node/src/replica/transport.ts";
 import { freePorts } from "../harness/free-ports.ts";
 
@@ -77,7 +76,7 @@ export class TestNode {
   readonly #credentials: LiveCredentials | null;
   readonly #happenings: Happenings;
 
-  constructor(options: PeerNetworkOptions, happenings: Happenings, clock: PeerClock) {
+  constructor(options: PeerNetworkOptions, happenings: Happenings) {
     this.identity = options.identity;
     this.#credentials = options.credentials;
     this.#happenings = happenings;
@@ -115,11 +114,7 @@ export class TestNode {
       this.refusals.push(refusal);
       happenings.happened();
     };
-    this.network = new PeerNetwork({ ...options, persistGenesis }, events, {
-      logger,
-      onRefused,
-      clock,
-    });
+    this.network = new PeerNetwork({ ...options, persistGenesis }, events, { logger, onRefused });
   }
 
   /** Reads the certificate files again, as a signal would. */
@@ -167,7 +162,6 @@ export class TestNode {
 /** What a test may change of a node. */
 export type NodeChanges = Partial<Omit<PeerNetworkOptions, "limits">> & {
   readonly limits?: Partial<PeerLimits>;
-  readonly clock?: PeerClock;
 };
 
 function withoutWatching(ports: CertificatePorts): CertificatePorts {
@@ -215,7 +209,7 @@ export class PeerRoom {
     name: string,
     tls: TlsFiles | null,
     addresses: Readonly<Record<string, string>>,
-    { clock = systemPeerClock, ...changes }: NodeChanges = {},
+    changes: NodeChanges = {},
   ): Promise<TestNode> {
     const policy = changes.policy ?? (() => ({ allowedSan: [], closeExpired: true }));
     const own = addresses[name] ?? "127.0.0.1:0";
@@ -240,7 +234,7 @@ export class PeerRoom {
       ...changes,
       limits: { ...DEFAULT_PEER_LIMITS, repeatedLogIntervalMs: 1, ...changes.limits },
     };
-    const node = new TestNode(options, this.happenings, clock);
+    const node = new TestNode(options, this.happenings);
     this.#nodes.push(node);
     return node;
   }
