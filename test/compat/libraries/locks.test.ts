@@ -40,14 +40,17 @@ async function count(client: Redis): Promise<void> {
 /**
  * A release whose answer has died with its node is sent again by ioredis, and finds the lock gone. Redlock takes that for a
  * failure, and would try as often as it tries to get a lock.
+ * True when the lock was found gone.
  */
-async function release(locks: Redlock, lock: Lock, client: Redis): Promise<void> {
+async function release(locks: Redlock, lock: Lock, client: Redis): Promise<boolean> {
+  let wasGone = false;
   await eventually("the lock is released", () =>
     locks.release(lock, { retryCount: 0 }).then(
       () => true,
-      async () => (await client.get(lock.resources[0])) !== lock.value,
+      async () => (wasGone = (await client.get(lock.resources[0])) !== lock.value),
     ),
   );
+  return wasGone;
 }
 
 test("a lock keeps all others out", async () => {
@@ -55,11 +58,14 @@ test("a lock keeps all others out", async () => {
     const client = connect(program);
     const locks = new Redlock([client], { retryCount: 20_000, retryDelay: 10, retryJitter: 10 });
     locks.on("error", () => undefined);
+    let foundGone = 0;
     for (let turn = 0; turn < TURNS; turn++) {
       const lock = await locks.acquire(["lock:turns"], LOCKED_MS);
       await count(client);
-      await release(locks, lock, client);
+      if (await release(locks, lock, client)) foundGone++;
     }
+    // One leader dies, and with it one answer at most.
+    expect(foundGone).toBeLessThanOrEqual(1);
   });
   await Promise.all([...programs, servers.loseLeader()]);
   const reader = connect(1);
