@@ -108,12 +108,13 @@ describe("gossip of three nodes", () => {
     const leader = await cluster.leader();
     const [removed, left] = [0, 1, 2].filter((index) => index !== leader);
     await until("it has two neighbours", async () => (await gossip(left)).get("neighbours") === 2);
+    let removedMs = 0;
     // It is refused while the one that is to be left stands still.
     await eventually(async () => {
       const words = ["FERRITE.MEMBER", "REMOVE", cluster.nodes[removed].name, "WAIT", "100000"];
+      removedMs = Date.now();
       expect(await cluster.call(leader, ...words)).not.toBeInstanceOf(RespError);
     });
-    const removedMs = Date.now();
     await until("one neighbour is left", async () => (await gossip(left)).get("neighbours") === 1);
     const tookMs = Date.now() - removedMs;
     report(`a member that was removed is hung up on after ${tookMs} ms`);
