@@ -69,6 +69,23 @@ describe("paper 5.2: leader election", () => {
     expect(node.core.role()).toBe("leader");
   });
 
+  test("a candidate whose vote has come in time gives the next one a single timeout again", () => {
+    const node = new Bench({ id: "a" });
+    const campaign = (): void => {
+      node.step(vote({ kind: "preVoteResponse", from: "b", to: "a", term: node.core.term() + 1 }));
+      expect(node.core.role()).toBe("candidate");
+    };
+    node.tickUntilCampaign().holdWrites = true;
+    for (const timeouts of [1, 2]) {
+      campaign();
+      node.tick(timeouts * 2 * ELECTION_TICKS);
+    }
+    campaign();
+    node.persist().tick(2 * ELECTION_TICKS);
+    campaign();
+    expect(node.tick(2 * ELECTION_TICKS).core.role()).toBe("preCandidate");
+  });
+
   test("a candidate whose vote never reaches the disk waits ever longer for it, up to a limit", () => {
     const node = new Bench({ id: "a", voters: ["a"] });
     node.holdWrites = true;
