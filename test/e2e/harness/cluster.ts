@@ -262,7 +262,7 @@ export class TestCluster {
     throw new Error("no node leads");
   }
 
-  /** Until every node knows all commands. Those of a new cluster wait a second for that, and then are ready without. */
+  /** Until every node knows all commands. Those of a new cluster are ready without when a founder is a second late. */
   async newestLevel(): Promise<void> {
     for (const { index, name } of this.nodes) {
       await until(`${name} is at the newest feature level`, async () => {

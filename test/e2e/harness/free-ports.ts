@@ -18,11 +18,16 @@ export async function freePorts(count: number): Promise<number[]> {
   const ports: number[] = [];
   for (let attempt = 0; ports.length < count; attempt++) {
     if (attempt === ATTEMPTS_MAX) throw new Error(`no ${count} free ports in ${FIRST} to ${LAST}`);
-    const port = FIRST + Math.floor(Math.random() * (LAST - FIRST));
+    const port = randomPort();
     if (!(await takePort(port))) continue;
     ports.push(port);
   }
   return ports;
+}
+
+/** One to try `takePort` with. */
+export function randomPort(): number {
+  return FIRST + Math.floor(Math.random() * (LAST - FIRST));
 }
 
 /** False when somebody listens there, or has been given it. */
