@@ -1,8 +1,11 @@
 /** Which clients may have which keys in their caches, by the clients' ids: those of clients that are gone stay until the key changes. */
+import { OldestEntries } from "../machine/oldest-entries.ts";
+
 const NOBODY: ReadonlySet<number> = new Set();
 
 export class ReadKeys {
   readonly #readers = new Map<string, Set<number>>();
+  readonly #oldest = new OldestEntries(this.#readers);
   #itemCount = 0;
 
   get keyCount(): number {
@@ -32,7 +35,7 @@ export class ReadKeys {
 
   /** The key that was first read longest ago. */
   oldest(): string | undefined {
-    return this.#readers.keys().next().value;
+    return this.#oldest.key();
   }
 
   clear(): void {

@@ -1,4 +1,5 @@
 /** How often answers were given by this node since its start, for those that were given most recently. */
+import { OldestEntries } from "../../machine/oldest-entries.ts";
 
 /** The one that was not asked for the longest is forgotten for one more. */
 export const COUNTED_ANSWERS_MAX = 10_000;
@@ -13,14 +14,14 @@ export type UsedKey = readonly [key: string, use: AnswerUse];
 export class AnswerUses {
   /** By key, the one that was used longest ago first. */
   readonly #uses = new Map<string, AnswerUse>();
+  readonly #oldest = new OldestEntries(this.#uses);
 
   add(key: string, nowMs: number): void {
     const count = (this.#uses.get(key)?.count ?? 0) + 1;
     this.#uses.delete(key);
     this.#uses.set(key, { count, lastAtMs: nowMs });
     if (this.#uses.size <= COUNTED_ANSWERS_MAX) return;
-    const [oldest] = this.#uses.keys();
-    this.#uses.delete(oldest);
+    this.#uses.delete(this.#oldest.key()!);
   }
 
   forget(key: string): void {

@@ -1,0 +1,26 @@
+/**
+ * The key of a Map that was set longest ago. An iterator finds it only behind all that were deleted before it: where the oldest of a
+ * million goes for each new one, that takes a hundred times as long as all else. So some are taken at once.
+ */
+const TAKEN_AT_ONCE = 1024;
+
+export class OldestEntries<Key, Value extends object> {
+  readonly #map: ReadonlyMap<Key, Value>;
+  /** The oldest last. */
+  #taken: (readonly [Key, Value])[] = [];
+
+  /** A key that is deleted and set again has another value. */
+  constructor(map: ReadonlyMap<Key, Value>) {
+    this.#map = map;
+  }
+
+  /** Undefined: there is none. */
+  key(): Key | undefined {
+    for (let last = this.#taken.at(-1); last !== undefined; last = this.#taken.at(-1)) {
+      if (this.#map.get(last[0]) === last[1]) return last[0];
+      this.#taken.pop();
+    }
+    this.#taken = this.#map.entries().take(TAKEN_AT_ONCE).toArray().toReversed();
+    return this.#taken.at(-1)?.[0];
+  }
+}
