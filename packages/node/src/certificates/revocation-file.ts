@@ -51,7 +51,6 @@ async function readByThread(file: RawFile): Promise<readonly RevocationListConte
   const bytes = new Uint8Array(file.bytes);
   const worker = new Worker(new URL(name, import.meta.url), {
     workerData: { ...file, bytes },
-    transferList: [bytes.buffer],
     execArgv: [],
     // Keys and passwords can be given by the environment; this thread has no use for it.
     env: {},

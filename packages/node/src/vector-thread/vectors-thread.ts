@@ -108,9 +108,7 @@ export class VectorsThread {
     if (this.#batch.isEmpty || this.#isClosed) return;
     this.#sentAtMs = this.#options.loop.nowMs();
     this.#sentBytes += this.#batch.bytes;
-    const changes = this.#batch.take();
-    const moved = [changes.words.buffer, changes.floats.buffer];
-    this.#post({ kind: "change", changes }, moved as ArrayBuffer[]);
+    this.#post({ kind: "change", changes: this.#batch.take() });
   }
 
   /** All vectors of a space are gone. */
@@ -123,7 +121,7 @@ export class VectorsThread {
 
   #sendRows(rows: VectorRows): void {
     this.#sentBytes += rows.words.byteLength;
-    this.#post({ kind: "rows", rows }, [rows.words.buffer as ArrayBuffer]);
+    this.#post({ kind: "rows", rows });
   }
 
   clear(): void {
@@ -154,9 +152,10 @@ export class VectorsThread {
     await worker?.terminate();
   }
 
-  #post(request: VectorRequest, moved: ArrayBuffer[] = []): void {
+  #post(request: VectorRequest): void {
     this.#worker ??= this.#start();
-    this.#worker.postMessage(request, moved);
+    // oxlint-disable-next-line unicorn/require-post-message-target-origin -- a thread has no origin
+    this.#worker.postMessage(request);
   }
 
   #start(): Worker {

@@ -7,11 +7,9 @@ import type { NearestFew } from "./nearest-few.ts";
 import type { Neighbour } from "./neighbour.ts";
 import type { Reach } from "./reach.ts";
 import { type RowForm, WORD_BYTES } from "./row-form.ts";
-import { forgetRows, loadRows } from "./scan-memory.ts";
+import { CHUNK_BYTES, forgetRows, loadRows } from "./scan-memory.ts";
 import type { VectorMemory } from "./vector-memory.ts";
 
-/** Copied at once: still in the processor's nearer memories when it is scored. */
-const CHUNK_BYTES = 1024 * 1024;
 const GROWTH = 1.25;
 /** With fewer rows in use than this share the rest is given back. */
 const FILL_MIN = 0.25;

@@ -12,19 +12,20 @@ export interface SimilarityKernel {
   similarities(): Similarities;
 }
 
-export function similarityKernel(): SimilarityKernel {
-  return compiledKernel() ?? plainKernel();
+/** `pages`: of its memory at first. */
+export function similarityKernel(pages = 1): SimilarityKernel {
+  return compiledKernel(pages) ?? plainKernel(pages);
 }
 
-export function plainKernel(): SimilarityKernel {
-  const memory = new PlainMemory(1);
+export function plainKernel(pages = 1): SimilarityKernel {
+  const memory = new PlainMemory(pages);
   return { memory, similarities: () => new PlainSimilarities(memory.buffer) };
 }
 
 /** Null: the machine has no such instructions, or no addresses are left for another memory. */
-export function compiledKernel(): SimilarityKernel | null {
+export function compiledKernel(pages = 1): SimilarityKernel | null {
   const module = compiledModule();
-  const memory = module === null ? null : compiledMemory();
+  const memory = module === null ? null : compiledMemory(pages);
   if (module === null || memory === null) return null;
   const { exports } = new webAssembly!.Instance(module, { vectors: { memory } });
   return { memory, similarities: () => exports as Similarities };
@@ -40,9 +41,9 @@ function compiledModule(): object | null {
   return compiled;
 }
 
-function compiledMemory(): PagedMemory | null {
+function compiledMemory(pages: number): PagedMemory | null {
   try {
-    return new webAssembly!.Memory({ initial: 1, maximum: PAGES_MAX });
+    return new webAssembly!.Memory({ initial: pages, maximum: PAGES_MAX });
   } catch (error) {
     // Each takes 10 GB of addresses, whatever it holds, and a process has them for about 13,000.
     if (error instanceof RangeError) return null;

@@ -30,7 +30,9 @@ export class PlainMemory implements PagedMemory {
 
   grow(pages: number): number {
     const before = this.buffer.byteLength;
-    this.buffer = this.buffer.transfer(before + pages * PAGE_BYTES);
+    const grown = new Uint8Array(before + pages * PAGE_BYTES);
+    grown.set(new Uint8Array(this.buffer));
+    this.buffer = grown.buffer;
     return before / PAGE_BYTES;
   }
 }

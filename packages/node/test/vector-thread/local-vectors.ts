@@ -19,10 +19,10 @@ export class LocalVectors extends EventEmitter {
     return this.#held.length > 0;
   }
 
-  postMessage(request: VectorRequest, moved: ArrayBuffer[]): void {
+  postMessage(request: VectorRequest): void {
     this.requests++;
     if (request.kind === "search") this.searches++;
-    this.#held.push(structuredClone(request, { transfer: moved }));
+    this.#held.push(structuredClone(request));
     setImmediate(() => this.answer());
   }
 

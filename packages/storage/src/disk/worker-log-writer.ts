@@ -22,6 +22,12 @@ export interface OpenLogOptions extends Omit<LogOptions, "randomSalt" | "randomB
   readonly ringBytes?: number;
 }
 
+/**
+ * A write that is too large for the ring is copied to the worker up to this size, and moved beyond it. Once a thread has moved any memory,
+ * V8 asks at every access to a buffer whether that is still there: commands take a tenth or more longer from then on.
+ */
+const copiedBytesMax = 64 * 1024 * 1024;
+
 /** A message to the worker; `onDone` when it is carried out durably. */
 type Request =
   | { readonly kind: "write"; readonly write: PreparedWrite; readonly onDone: () => void }
@@ -227,7 +233,7 @@ export class WorkerLogWriter implements KeyedLogWriter {
     return this.#putMessage(MessageKind.largeWrite, 0, onDone, () => {
       const bytes = new Uint8Array(write.sizeBytes);
       putWrite(write, bytes, 0);
-      this.#transfers.postMessage(bytes, [bytes.buffer]);
+      this.#transfers.postMessage(bytes, bytes.length > copiedBytesMax ? [bytes.buffer] : []);
     });
   }
 

@@ -34,8 +34,8 @@ export class VirtualVectors extends EventEmitter {
     return this as unknown as Worker;
   }
 
-  postMessage(request: VectorRequest, moved: ArrayBuffer[]): void {
-    this.#requests.push(structuredClone(request, { transfer: moved }));
+  postMessage(request: VectorRequest): void {
+    this.#requests.push(structuredClone(request));
     this.#goOn();
   }
 

@@ -95,16 +95,16 @@ export class HashingService implements Hashing {
   }
 
   run(job: HashingJob, order: HashingOrder): Promise<HashingOutcome> {
-    // A copy of its own, so that it can be handed to the thread without leaving one here.
-    const own = { ...job, digest: new Uint8Array(job.digest) };
+    // In memory that both threads see, so that no copy is made on the way which nobody could wipe.
+    const own = { ...job, digest: new Uint8Array(new SharedArrayBuffer(job.digest.length)) };
+    own.digest.set(job.digest);
     job.digest.fill(0);
     return new Promise((resolve) => {
       const pending: Pending = {
         job: own,
         isAnswered: order.isAnswered ?? (() => false),
         settle: (outcome) => {
-          // Its memory is the thread's once it was handed over, and is wiped there.
-          if (own.digest.length > 0) own.digest.fill(0);
+          own.digest.fill(0);
           resolve(outcome);
         },
       };
@@ -153,8 +153,8 @@ export class HashingService implements Hashing {
       const id = this.#nextId++;
       this.#inWorker.set(id, pending);
       const request: HashingRequest = { id, job: pending.job };
-      // Moved, not copied: no digest stays behind on this side.
-      worker.postMessage(request, [pending.job.digest.buffer as ArrayBuffer]);
+      // oxlint-disable-next-line unicorn/require-post-message-target-origin -- a thread has no origin
+      worker.postMessage(request);
     }
     // The process does not end while somebody waits for an answer, and is not held by an idle thread.
     if (this.#inWorker.size > 0) worker.ref();
