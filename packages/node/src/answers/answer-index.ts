@@ -11,7 +11,7 @@ import type { ServerLogger } from "../logging/server-logger.ts";
 import { DurationCounts } from "../machine/duration-counts.ts";
 import { eventLoop, type EventLoop } from "../machine/event-loop.ts";
 import { placePrefix, splitAnswerKey, type AnswerPlace } from "./answer-place.ts";
-import { copyEmbedding, DIMENSIONS_MAX } from "./answer-record.ts";
+import { copyEmbedding, DIMENSIONS_MAX, dimensionsIn } from "./answer-record.ts";
 import { AnswerSearch } from "./answer-search.ts";
 import { AnswerTable } from "./answer-table.ts";
 import type { AnswersFacts, AnswersView, FoundAnswer, PlaceFacts } from "./answers-view.ts";
@@ -156,7 +156,7 @@ export class AnswerIndex implements AnswersView, AnswersFacts {
     if (space === null) return null;
     const key = this.#table.keyOf(space.last);
     const value = this.#stored.living(key);
-    const isOne = value !== null && copyEmbedding(value, this.#embedding) === dimensions;
+    const isOne = value !== null && dimensionsIn(value) === dimensions;
     return isOne ? key : null;
   }
 

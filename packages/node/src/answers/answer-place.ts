@@ -28,14 +28,21 @@ const ALSO_ESCAPED = /[!'()*]/g;
 const PLAIN = /^[\w.~/-]*$/;
 const PLAIN_KEY = /^answer(?::[\w.~/-]*){4}$/;
 
+/** One request asks for the prefix of its place several times. */
+let last = { model: "", scope: "", conversation: "", prefix: `${ANSWER_PREFIX}:::` };
+
 /** @throws URIError for half of a surrogate pair, which is no character */
-export function answerKey({ model, scope, conversation }: AnswerPlace, id: string): string {
-  return ANSWER_PREFIX + [model, scope, conversation, id].map(escaped).join(":");
+export function answerKey(place: AnswerPlace, id: string): string {
+  return placePrefix(place) + escaped(id);
 }
 
 /** What all keys of a place begin with. */
-export function placePrefix(place: AnswerPlace): string {
-  return answerKey(place, "");
+export function placePrefix({ model, scope, conversation }: AnswerPlace): string {
+  if (model !== last.model || scope !== last.scope || conversation !== last.conversation) {
+    const prefix = `${ANSWER_PREFIX}${escaped(model)}:${escaped(scope)}:${escaped(conversation)}:`;
+    last = { model, scope, conversation, prefix };
+  }
+  return last.prefix;
 }
 
 /** Null: it is the key of something else, or was not written by `answerKey`. */

@@ -28,25 +28,27 @@ export interface Answer {
 
 export function writeAnswer(answer: Answer): Buffer {
   const { embedding, partEnds } = answer;
-  const question = Buffer.from(answer.question);
-  const text = Buffer.from(answer.answer);
-  const bytes = Buffer.alloc(
+  const questionBytes = Buffer.byteLength(answer.question);
+  const textBytes = Buffer.byteLength(answer.answer);
+  const bytes = Buffer.allocUnsafe(
     HEAD_BYTES +
       embedding.length * FLOAT_BYTES +
-      question.length +
-      text.length +
+      questionBytes +
+      textBytes +
       partEnds.length * END_BYTES,
   );
-  bytes[0] = FORMAT;
+  bytes.writeUInt16LE(FORMAT, 0);
   bytes.writeUInt16LE(embedding.length, 2);
-  bytes.writeUInt32LE(question.length, 4);
-  bytes.writeUInt32LE(text.length, 8);
+  bytes.writeUInt32LE(questionBytes, 4);
+  bytes.writeUInt32LE(textBytes, 8);
   bytes.writeUInt32LE(partEnds.length, 12);
   bytes.writeUInt32LE(answer.tokens, 16);
   bytes.writeUInt32LE(answer.milliseconds, 20);
+  bytes.writeUInt32LE(0, 24);
+  bytes.writeUInt32LE(0, 28);
   let at = writeNumbers(bytes, embedding);
-  at += question.copy(bytes, at);
-  at += text.copy(bytes, at);
+  at += bytes.write(answer.question, at);
+  at += bytes.write(answer.answer, at);
   for (const end of partEnds) at = bytes.writeUInt32LE(end, at);
   return bytes;
 }
@@ -115,7 +117,7 @@ export function readQuestion(bytes: Buffer, bytesMax: number): string | null {
 }
 
 /** 0: these bytes are no answer. */
-function dimensionsIn(bytes: Buffer): number {
+export function dimensionsIn(bytes: Buffer): number {
   if (bytes.length < HEAD_BYTES || bytes[0] !== FORMAT) return 0;
   const dimensions = bytes.readUInt16LE(2);
   const textBytes = bytes.readUInt32LE(4) + bytes.readUInt32LE(8);

@@ -31,6 +31,12 @@ export interface AnswerSearchPorts {
   readonly loop: EventLoop;
 }
 
+interface Candidates {
+  /** Those that the thread has named and that are there, in no order: there can be millions. */
+  readonly found: FoundAnswer[];
+  readonly namedCount: number;
+}
+
 /** The thread's order is about right: so many more candidates than wanted have the right ones among them. */
 const SPARE_CANDIDATES = 10;
 const CANDIDATES_PER_ANSWER = 2;
@@ -74,7 +80,7 @@ export class AnswerSearch {
     return this.#search(place, query, async (space, getsOn) => {
       const least = similarityMin - ROUNDING;
       const search = { kind: "within", space: space.number, query, similarityMin: least } as const;
-      return await this.#candidates(space, search, { similarityMin, getsOn });
+      return (await this.#candidates(space, search, { similarityMin, getsOn }))?.found ?? null;
     });
   }
 
@@ -140,23 +146,31 @@ export class AnswerSearch {
   ): Promise<readonly FoundAnswer[] | null> {
     if (count < 1) return [];
     let wanted = Math.min(count, space.count) * CANDIDATES_PER_ANSWER + SPARE_CANDIDATES;
+    let kind: "rivals" | "nearest" = count === 1 ? "rivals" : "nearest";
     for (;;) {
-      const search = { kind: "nearest", space: space.number, query, count: wanted } as const;
-      const found = await this.#candidates(space, search, { similarityMin: -1, getsOn });
-      if (found === null) return null;
-      if (found.length >= count || wanted >= space.count) {
+      const search = { kind, space: space.number, query, count: wanted };
+      const candidates = await this.#candidates(space, search, { similarityMin: -1, getsOn });
+      if (candidates === null) return null;
+      const { found, namedCount } = candidates;
+      // Who was left out could not be nearer than a rival: but that one may be gone.
+      const isEnough =
+        kind === "rivals"
+          ? found.length === namedCount
+          : found.length >= count || wanted >= space.count;
+      if (isEnough) {
         return found.sort((one, other) => other.similarity - one.similarity).slice(0, count);
       }
-      wanted *= MORE_CANDIDATES;
+      if (kind === "nearest") wanted *= MORE_CANDIDATES;
+      kind = "nearest";
     }
   }
 
-  /** Those that the thread names and that are there, in no order: there can be millions. Null: the thread was lost. */
+  /** Null: the thread was lost. */
   async #candidates(
     space: AnswerSpace,
     search: Exclude<VectorSearch, { readonly kind: "some" }>,
     { similarityMin, getsOn }: { readonly similarityMin: number; readonly getsOn: () => void },
-  ): Promise<FoundAnswer[] | null> {
+  ): Promise<Candidates | null> {
     const { thread, limits, loop } = this.#ports;
     const table = this.#ports.table();
     const { time } = table;
@@ -175,7 +189,7 @@ export class AnswerSearch {
       const answer = this.#compare(space, table.idOf(row), search.query);
       if (answer !== null && answer.similarity >= similarityMin) found.push(answer);
     }
-    return found;
+    return { found, namedCount: rows.length };
   }
 
   /** Null: it is gone. Its similarity is not a number when its key has now an embedding without direction. */

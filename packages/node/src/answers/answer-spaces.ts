@@ -31,7 +31,9 @@ export class AnswerSpaces {
   }
 
   find(prefix: string, dimensions: number): AnswerSpace | null {
-    return this.#of(prefix).find((space) => space.dimensions === dimensions) ?? null;
+    let space = this.#byPrefix.get(prefix) ?? null;
+    while (space !== null && space.dimensions !== dimensions) space = space.other;
+    return space;
   }
 
   /** There is one answer more. */

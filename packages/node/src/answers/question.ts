@@ -2,8 +2,11 @@
 import { hash } from "node:crypto";
 import { readQuestion } from "./answer-record.ts";
 
+/** All but a single space. */
+const OTHER_BLANKS = /\s{2,}|[^\S ]/g;
+
 export function plainQuestion(question: string): string {
-  return question.trim().toLowerCase().split(/\s+/).join(" ");
+  return question.trim().toLowerCase().replaceAll(OTHER_BLANKS, " ");
 }
 
 /** Of an answer as it is stored. Null: these bytes are none, or the question is longer. */
@@ -14,5 +17,5 @@ export function plainQuestionIn(value: Buffer, bytesMax: number): string | null 
 
 /** 31 bits: two texts can have the same. Not one that is quick to compute, as whoever writes answers could make many collide. */
 export function textHash(text: string): number {
-  return hash("sha256", text, "buffer").readUInt32BE(0) >>> 1;
+  return Number.parseInt(hash("sha256", text, "hex").slice(0, 8), 16) >>> 1;
 }

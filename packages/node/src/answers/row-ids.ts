@@ -6,15 +6,15 @@ import type { WordRows } from "./word-rows.ts";
 export const ID_WORDS = 4;
 const UUID_LENGTH = 36;
 const DASH = 0x2d;
-const DASHES_AT: ReadonlySet<number> = new Set([8, 13, 18, 23]);
 const DIGITS_OF_WORD = 8;
-/** Of each byte. */
-const DIGITS = Array.from({ length: 256 }, (_, byte) => byte.toString(16).padStart(2, "0"));
+const DIGITS = Buffer.from("0123456789abcdef");
 /** Odd, and nobody else's: whoever writes ids by hand can not make many fall into one list. */
 const FACTORS = Array.from({ length: ID_WORDS }, () => randomBytes(4).readInt32LE() | 1);
 
 /** Of the UUID that was read last. */
 const words = new Uint32Array(ID_WORDS);
+/** Where one is written: a text that is put together of twenty takes longer. */
+const text = Buffer.alloc(UUID_LENGTH, DASH);
 
 export class RowIds {
   readonly #rows: WordRows;
@@ -40,11 +40,15 @@ export class RowIds {
   get(row: number): string {
     const other = this.#others.size === 0 ? undefined : this.#others.get(row);
     if (other !== undefined) return other;
-    const [first, second, third, fourth] = [0, 1, 2, 3].map((word) =>
-      this.#rows.get(row, this.#first + word),
-    );
-    const middle = `${upper(second)}-${lower(second)}-${upper(third)}`;
-    return `${upper(first)}${lower(first)}-${middle}-${lower(third)}${upper(fourth)}${lower(fourth)}`;
+    let at = 0;
+    for (let word = 0; word < ID_WORDS; word++) {
+      const value = this.#rows.get(row, this.#first + word);
+      for (let digit = DIGITS_OF_WORD - 1; digit >= 0; digit--) {
+        if (isDashAt(at)) at++;
+        text[at++] = DIGITS[(value >>> (4 * digit)) & 0xf];
+      }
+    }
+    return text.toString("latin1");
   }
 
   forget(row: number): void {
@@ -70,9 +74,12 @@ function readUuid(id: string): boolean {
   let digits = 0;
   for (let at = 0; at < UUID_LENGTH; at++) {
     const code = id.charCodeAt(at);
-    if (code === DASH && DASHES_AT.has(at)) continue;
+    if (isDashAt(at)) {
+      if (code !== DASH) return false;
+      continue;
+    }
     const digit = digitOf(code);
-    if (digit < 0 || DASHES_AT.has(at)) return false;
+    if (digit < 0) return false;
     value = (value << 4) | digit;
     if (++digits % DIGITS_OF_WORD === 0) words[digits / DIGITS_OF_WORD - 1] = value;
   }
@@ -85,10 +92,6 @@ function digitOf(code: number): number {
   return code >= 0x61 && code <= 0x66 ? code - 0x57 : -1;
 }
 
-function upper(word: number): string {
-  return DIGITS[word >>> 24] + DIGITS[(word >>> 16) & 0xff];
-}
-
-function lower(word: number): string {
-  return DIGITS[(word >>> 8) & 0xff] + DIGITS[word & 0xff];
+function isDashAt(at: number): boolean {
+  return at === 8 || at === 13 || at === 18 || at === 23;
 }

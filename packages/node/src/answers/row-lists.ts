@@ -58,14 +58,14 @@ export class RowLists {
 
   /** By as many of the lowest bits as there are lists for; one bit less where the list is not divided yet. */
   #listOf(hash: number): number {
-    const mask = 2 ** (32 - Math.clz32(this.#listCount - 1)) - 1;
+    const mask = (1 << (32 - Math.clz32(this.#listCount - 1))) - 1;
     const list = hash & mask;
     return list < this.#listCount ? list : hash & (mask >>> 1);
   }
 
   #divide(): void {
     const added = this.#listCount;
-    const divided = added - 2 ** (31 - Math.clz32(added));
+    const divided = added - (1 << (31 - Math.clz32(added)));
     this.#heads.set(added, 0, NO_ROW);
     this.#listCount++;
     let row = this.#heads.get(divided, 0);

@@ -20,19 +20,16 @@ export function encodeMultibulk(argv: Argv): Buffer {
 
 /** The same for arguments that do not lie in one buffer. Strings are UTF-8. */
 export function encodeRequest(words: readonly (string | Uint8Array)[]): Buffer {
-  const parts = words.map((word) =>
-    typeof word === "string"
-      ? Buffer.from(word)
-      : Buffer.from(word.buffer, word.byteOffset, word.length),
-  );
-  let size = headerSize(parts.length);
-  for (const part of parts) size += headerSize(part.length) + part.length + 2;
+  const lengths = words.map((word) => Buffer.byteLength(word));
+  let size = headerSize(words.length);
+  for (const length of lengths) size += headerSize(length) + length + 2;
   const out = Buffer.allocUnsafe(size);
-  let at = writeHeader(out, 0, 0x2a, parts.length);
-  for (const part of parts) {
-    at = writeHeader(out, at, 0x24, part.length);
-    at += part.copy(out, at);
-    at = writeLineEnd(out, at);
+  let at = writeHeader(out, 0, 0x2a, words.length);
+  for (const [index, word] of words.entries()) {
+    at = writeHeader(out, at, 0x24, lengths[index]);
+    if (typeof word === "string") out.write(word, at);
+    else out.set(word, at);
+    at = writeLineEnd(out, at + lengths[index]);
   }
   return out;
 }

@@ -1,6 +1,6 @@
 /** What the main thread and a thread with vectors say to each other. Each does what it is told in order. */
 
-/** Many changes, in two pieces of memory that are moved and not copied. */
+/** Many changes, in two pieces of memory. */
 export interface VectorChanges {
   /** Three for each: the number of the space, that of the vector, and how many dimensions the vector has. 0: it is gone. */
   readonly words: Uint32Array;
@@ -18,6 +18,13 @@ export interface VectorRows {
 export type VectorSearch =
   | {
       readonly kind: "nearest";
+      readonly space: number;
+      readonly query: Float32Array;
+      readonly count: number;
+    }
+  /** Of those `count` the ones that may be the very nearest. */
+  | {
+      readonly kind: "rivals";
       readonly space: number;
       readonly query: Float32Array;
       readonly count: number;

@@ -128,9 +128,9 @@ export class VectorSpaces {
     if (space === undefined) return new Uint32Array(0);
     if (search.kind === "some") return Uint32Array.from(space.some(search.count));
     const neighbours =
-      search.kind === "nearest"
-        ? space.nearest(search.query, search.count)
-        : space.within(search.query, search.similarityMin);
+      search.kind === "within"
+        ? space.within(search.query, search.similarityMin)
+        : space[search.kind](search.query, search.count);
     return Uint32Array.from(neighbours, ({ id }) => id);
   }
 }

@@ -13,6 +13,8 @@ export class CompactQuery {
   factor = 0;
   /** Between what is looked for and these numbers, at most. */
   errorAngle = 0;
+  /** Of what is found the very nearest alone matters. */
+  wantsBest = false;
 
   constructor(dimensions: number) {
     this.numbers = new Int8Array(dimensions);
@@ -21,12 +23,16 @@ export class CompactQuery {
   /** @param numbers of length 1 */
   write(numbers: Float64Array): void {
     let largest = 0;
-    for (const number of numbers) largest = Math.max(largest, Math.abs(number));
+    for (let dimension = 0; dimension < numbers.length; dimension++) {
+      const size = Math.abs(numbers[dimension]);
+      if (size > largest) largest = size;
+    }
     const steps = NUMBER_MAX / largest;
     let sum = 0;
     let squares = 0;
     for (let dimension = 0; dimension < this.numbers.length; dimension++) {
-      const number = Math.round(numbers[dimension] * steps);
+      // Math.round asks of each whether it goes up, which no processor can guess.
+      const number = Math.floor(numbers[dimension] * steps + 0.5) | 0;
       this.numbers[dimension] = number;
       sum += number;
       squares += number * number;

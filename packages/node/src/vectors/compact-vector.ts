@@ -27,15 +27,18 @@ export class CompactVector {
     const steps = Math.sqrt(form.dimensions) / STEP;
     let product = 0;
     let squares = 0;
-    this.words.fill(0);
-    for (let dimension = 0; dimension < form.dimensions; dimension++) {
-      const number = numbers[dimension];
-      const code = Math.min(Math.max(Math.floor(number * steps) + 8, 0), CODE_MAX);
-      const level = 2 * code - CODE_MAX;
-      product += number * level;
-      squares += level * level;
-      this.#codes[byteOf(dimension)] |= code << shiftOf(dimension);
+    const codes = this.#codes;
+    for (let at = 0; at < form.blocks * BLOCK_BYTES; at++) {
+      const dimension = 2 * at - (at & (BLOCK_BYTES - 1));
+      const lower = codeOf(numbers[dimension] * steps);
+      const upper = codeOf(numbers[dimension + BLOCK_BYTES] * steps);
+      const lowerLevel = 2 * lower - CODE_MAX;
+      const upperLevel = 2 * upper - CODE_MAX;
+      product += numbers[dimension] * lowerLevel + numbers[dimension + BLOCK_BYTES] * upperLevel;
+      squares += lowerLevel * lowerLevel + upperLevel * upperLevel;
+      codes[at] = lower | (upper << 4);
     }
+    this.words.fill(0, form.scaleAt);
     this.floats[form.scaleAt] = 1 / product;
     this.floats[form.slackAt] = Math.sqrt(Math.max(0, squares / (product * product) - 1));
   }
@@ -48,6 +51,12 @@ export class CompactVector {
   get scale(): number {
     return this.floats[this.form.scaleAt];
   }
+}
+
+function codeOf(steps: number): number {
+  const code = (steps + 8) | 0;
+  if (code < 0) return 0;
+  return code > CODE_MAX ? CODE_MAX : code;
 }
 
 function byteOf(dimension: number): number {

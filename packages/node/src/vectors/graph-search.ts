@@ -17,6 +17,8 @@ const LANDMARK_SHARE = 128;
 const ENTRIES = 4;
 /** A search holds so many of the best while it goes on: with more it misses less, and takes longer. */
 const HELD_MIN = 192;
+/** The same where the walk ends once the best is far ahead: only those that find nothing near go so far. */
+const HELD_FOR_BEST = 320;
 /** The same for the neighbours of a new vector. */
 const HELD_LINKING = 72;
 
@@ -57,7 +59,7 @@ export class GraphSearch {
 
   /** Slots, best first, with similarities as the query has them. They last until the next search. */
   nearest(query: CompactQuery, count: number): NearestFew {
-    return this.#search(query, Math.max(count, HELD_MIN));
+    return this.#search(query, Math.max(count, query.wantsBest ? HELD_FOR_BEST : HELD_MIN));
   }
 
   /** What a new vector may be linked with, with true similarities. */
@@ -75,7 +77,7 @@ export class GraphSearch {
   #search(query: CompactQuery, count: number): NearestFew {
     this.#landmarks.nearest(query, this.#entries.reset(ENTRIES));
     this.#rows.memory.ask(query);
-    this.#walk.nearest(this.#entries, this.#near.reset(count));
+    this.#walk.nearest(query, this.#entries, this.#near.reset(count));
     return this.#near.sort();
   }
 }

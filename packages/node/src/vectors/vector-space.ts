@@ -10,6 +10,11 @@ export type { Neighbour } from "./neighbour.ts";
 
 /** Vectors of so many bytes are looked through in less time than a search in a graph takes. */
 const SCANNED_BYTES = 512 * 1024;
+/**
+ * Who seems less similar than another by this, divided by the root of the dimensions, is so. A similarity is off by 0.11 of that
+ * (standard deviation) where it is 0, and by less where it is greater: the difference of two by 0.15, of which this is five times.
+ */
+const RIVAL_GAP = 0.75;
 
 export class VectorSpace {
   readonly dimensions: number;
@@ -68,19 +73,19 @@ export class VectorSpace {
 
   /** Best first, at most `count`. Whoever needs the very nearest asks for some more and scores them again. */
   nearest(query: Float32Array, count: number): readonly Neighbour[] {
-    this.#ask(query);
-    const found = this.#bench.found.reset(Math.min(count, this.size));
-    this.#vectors.nearest(this.#bench.query, found);
-    found.sort();
-    return Array.from({ length: found.size }, (_, place) => ({
-      id: found.items[place],
-      similarity: found.similarities[place] * this.#bench.query.factor,
-    }));
+    this.#ask(query, false);
+    return this.#nearest(count, Infinity);
+  }
+
+  /** Those that may be the very nearest, to be scored again; best first, at most `count`. Found sooner than by `nearest`. */
+  rivals(query: Float32Array, count: number): readonly Neighbour[] {
+    this.#ask(query, true);
+    return this.#nearest(count, RIVAL_GAP / Math.sqrt(this.#bench.form.dimensions));
   }
 
   /** All that may be as similar, in no order, and some that are not quite: whoever asks scores them again. */
   within(query: Float32Array, similarityMin: number): readonly Neighbour[] {
-    this.#ask(query);
+    this.#ask(query, false);
     const found: Neighbour[] = [];
     this.#vectors.within(this.#bench.query, new Reach(similarityMin, this.#bench.query), found);
     return found;
@@ -98,9 +103,23 @@ export class VectorSpace {
     return this.#vectors.work();
   }
 
-  #ask(query: Float32Array): void {
+  /** `gapMax`: in similarity, from the first to the last. */
+  #nearest(count: number, gapMax: number): readonly Neighbour[] {
+    const { query } = this.#bench;
+    const found = this.#bench.found.reset(Math.min(count, this.size));
+    this.#vectors.nearest(query, found);
+    found.sort().scale(query.factor);
+    const { items, similarities, size } = found;
+    const nearest: Neighbour[] = [];
+    for (let place = 0; place < size && similarities[0] - similarities[place] <= gapMax; place++) {
+      nearest.push({ id: items[place], similarity: similarities[place] });
+    }
+    return nearest;
+  }
+
+  #ask(query: Float32Array, wantsBest: boolean): void {
     this.#check(query);
-    this.#bench.ask(query);
+    this.#bench.ask(query, wantsBest);
   }
 
   #check({ length }: Float32Array): void {

@@ -31,24 +31,25 @@ export class Workbench {
   }
 
   /** Fills `query`. */
-  ask(numbers: Float32Array): void {
+  ask(numbers: Float32Array, wantsBest: boolean): void {
     this.#turn(numbers);
+    this.query.wantsBest = wantsBest;
     this.query.write(this.#numbers);
   }
 
   /** Leaves the vector in `#numbers`, turned and of length 1. */
   #turn(vector: Float32Array): void {
     let squares = 0;
-    for (const number of vector) squares += number * number;
+    for (let place = 0; place < vector.length; place++) squares += vector[place] * vector[place];
     const length = Math.sqrt(squares);
     if (!(length > 0 && length < Infinity)) {
       throw new RangeError("A vector without a direction is near nothing.");
     }
-    this.#numbers.fill(0);
-    for (let place = 0; place < vector.length; place++) {
-      this.#numbers[place] = vector[place] / length;
-    }
-    this.#rotation.turn(this.#numbers);
+    const numbers = this.#numbers;
+    const factor = 1 / length;
+    for (let place = 0; place < vector.length; place++) numbers[place] = vector[place] * factor;
+    numbers.fill(0, vector.length);
+    this.#rotation.turn(numbers);
   }
 }
 

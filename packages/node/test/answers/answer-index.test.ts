@@ -104,6 +104,16 @@ describe("The index of answers", () => {
     expect((await book.index.nearest(SHOP, RIGHT, 1)).map(({ key }) => key)).toEqual([living]);
   });
 
+  it("finds the next when the time of one is up that was far nearer than all others", async () => {
+    const { book } = makeLocal();
+    book.run("PEXPIRE", book.write(SHOP, "1", [1, 0]), "10");
+    const next = book.write(SHOP, "2", [1, 1]);
+    book.write(SHOP, "3", [0, 1]);
+    await book.index.ready();
+    book.nowMs += 11;
+    expect((await book.index.nearest(SHOP, RIGHT, 1)).map(({ key }) => key)).toEqual([next]);
+  });
+
   it("does not read an answer again that only has another expiry", async () => {
     const { book, threads } = makeLocal();
     const key = book.write(SHOP, "1", [1, 0]);

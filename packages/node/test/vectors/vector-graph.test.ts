@@ -25,16 +25,23 @@ function remove(id: number): void {
   expect(space.remove(id)).toBe(true);
 }
 
-/** Of 50 searches, how many find the very nearest among 16. */
+/** Of 50 searches, how many find the very nearest among 16, and among its rivals. */
 function searchesThatFind(): number {
   return Array.from({ length: 50 }, () => random.next()).filter((query) => {
     const [best] = exact.nearest(query);
-    return space.nearest(query, 16).some(({ id }) => id === best.id);
+    const searches = [space.nearest(query, 16), space.rivals(query, 16)];
+    return searches.every((found) => found.some(({ id }) => id === best.id));
   }).length;
 }
 
 test("a graph finds the nearest", () => {
   expect(searchesThatFind()).toBeGreaterThanOrEqual(49);
+});
+
+test("who is far ahead has no rivals", () => {
+  for (let id = 0; id < COUNT; id += 100) {
+    expect(space.rivals(exact.vectors.get(id)!, 16).map((found) => found.id)).toEqual([id]);
+  }
 });
 
 test("removed vectors hide nobody, before they are put in order and after", () => {

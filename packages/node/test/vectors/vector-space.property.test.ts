@@ -53,6 +53,9 @@ function compare(space: VectorSpace, exact: ExactSpace, query: Float32Array, cou
   expect(new Set(found).size).toBe(found.length);
   expect(found.every((id) => exact.vectors.has(id))).toBe(true);
   if (all.length > 0) expect(found).toContain(all[0].id);
+  const rivals = space.rivals(query, count + 15).map(({ id }) => id);
+  expect(rivals.every((id) => exact.vectors.has(id))).toBe(true);
+  if (all.length > 0) expect(rivals).toContain(all[0].id);
 
   const similarityMin = all[Math.min(count, all.length - 1)]?.similarity ?? 0;
   const within = new Set(space.within(query, similarityMin).map(({ id }) => id));

@@ -9,7 +9,7 @@
 import {
   answerKey,
   NOBODYS_ID,
-  readAnswerKey,
+  splitAnswerKey,
   type AnswerPlace,
 } from "../../answers/answer-place.ts";
 import { readAnswer, writeAnswer, type Answer } from "../../answers/answer-record.ts";
@@ -245,14 +245,19 @@ export class AnswerService {
       return { hit, outcome: "sameText", similarity: nearness(embedding, same.answer.embedding) };
     }
     if (lateness !== null) throw lateness;
-    for (const near of await this.#view.nearest(place, embedding, CANDIDATES)) {
-      const similarity = rounded(near.similarity);
-      if (similarity < similarityMin) return { hit: null, outcome: "miss", similarity };
-      const found = await this.#take(asker, near.key);
-      if (found !== null) {
-        const hit = { ...found, similarity, isExact: false, place };
-        return { hit, outcome: "hit", similarity };
+    // The very nearest alone is found sooner, and is nearly always there.
+    for (const count of [1, CANDIDATES]) {
+      const nearest = await this.#view.nearest(place, embedding, count);
+      for (const near of nearest) {
+        const similarity = rounded(near.similarity);
+        if (similarity < similarityMin) return { hit: null, outcome: "miss", similarity };
+        const found = await this.#take(asker, near.key);
+        if (found !== null) {
+          const hit = { id: found.id, answer: found.answer, similarity, isExact: false, place };
+          return { hit, outcome: "hit", similarity };
+        }
       }
+      if (nearest.length < count) break;
     }
     return { hit: null, outcome: "miss", similarity: null };
   }
@@ -270,7 +275,7 @@ export class AnswerService {
 
   async #take(asker: Asker, key: string): Promise<Pick<Hit, "id" | "answer"> | null> {
     const answer = await this.read(asker, key);
-    const id = readAnswerKey(key)?.id;
+    const id = splitAnswerKey(key)?.id;
     if (answer === null || id === undefined) return null;
     this.uses.add(key, this.#nowMs());
     return { id, answer };
