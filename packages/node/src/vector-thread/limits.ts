@@ -19,12 +19,16 @@ export const NEAR = {
 export const LINKING = {
   /** Vectors that came within this time are followed by more. */
   busyMs: 50,
+  /** Other threads are busy when they take this share of a core in such a time, unless the machine has so many cores. */
+  othersBusyShare: 0.4,
+  loadWindowMs: 50,
+  spareCoresFrom: 4,
   /** A pause is so many times as long as the step before. */
   busyPauses: 12,
   /** So many times the time of searches is given to linking without pauses; not more than this, in ms, is put by. */
   searchShare: 4,
   paidMsMax: 1000,
-  /** When so much waits there are no pauses: a search would take several milliseconds. */
+  /** When so much waits while more comes there are no pauses: a search would take several milliseconds. */
   waitingBytesMax: 33_554_432,
 } as const;
 

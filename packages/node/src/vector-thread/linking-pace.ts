@@ -1,7 +1,7 @@
 /**
- * How fast vectors are linked. While more come in, it gets a small part of the time: who sends them needs the processors, which may be
- * those of other nodes, too. A vector that waits is found as well, but each that waits makes every search longer. So searches pay for
- * order: whatever time they take is given to linking, several times over.
+ * How fast vectors are linked. While more come in, or the node is busy with clients, it gets a small part of the time: they need the
+ * processors, which may be those of other nodes, too. A vector that waits is found as well, but each that waits makes every search longer.
+ * So searches pay for order: whatever time they take is given to linking, several times over.
  */
 import { LINKING } from "./limits.ts";
 
@@ -10,6 +10,8 @@ export interface LinkingStep {
   /** When it began, since the last vectors came. */
   readonly sinceChangeMs: number;
   readonly waitingBytes: number;
+  /** See others-load.ts. */
+  readonly othersAreBusy: boolean;
 }
 
 export class LinkingPace {
@@ -21,8 +23,10 @@ export class LinkingPace {
   }
 
   /** The pause behind a step; 0: there is none. */
-  pauseMs({ tookMs, sinceChangeMs, waitingBytes }: LinkingStep): number {
-    if (sinceChangeMs >= LINKING.busyMs || waitingBytes >= LINKING.waitingBytesMax) return 0;
+  pauseMs({ tookMs, sinceChangeMs, waitingBytes, othersAreBusy }: LinkingStep): number {
+    const comesMore = sinceChangeMs < LINKING.busyMs;
+    const givesWay = comesMore ? waitingBytes < LINKING.waitingBytesMax : othersAreBusy;
+    if (!givesWay) return 0;
     this.#paidMs -= tookMs;
     if (this.#paidMs >= 0) return 0;
     this.#paidMs = 0;

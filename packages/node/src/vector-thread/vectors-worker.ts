@@ -1,6 +1,7 @@
 /** A thread with vectors. Started by vectors-thread.ts only; it waits for what it is told. */
 import { parentPort } from "node:worker_threads";
 import { LinkingPace } from "./linking-pace.ts";
+import { OthersLoad } from "./others-load.ts";
 import type { VectorReport, VectorRequest } from "./vector-messages.ts";
 import { VectorSpaces } from "./vector-spaces.ts";
 
@@ -9,6 +10,7 @@ if (owner === null) throw new Error("vectors are kept in a worker thread only");
 
 const spaces = new VectorSpaces();
 const pace = new LinkingPace();
+const others = new OthersLoad();
 let isTidying = false;
 let changedAtMs = 0;
 let toldBytes = 0;
@@ -31,6 +33,7 @@ const tidy = (): void => {
     tookMs: performance.now() - sinceMs,
     sinceChangeMs: sinceMs - changedAtMs,
     waitingBytes: spaces.waitingBytes,
+    othersAreBusy: others.isBusy(sinceMs),
   });
   if (pauseMs > 0) setTimeout(tidy, pauseMs);
   else setImmediate(tidy);

@@ -2,6 +2,7 @@ import { expect, test } from "vitest";
 import { silentLogger } from "../../src/logging/server-logger.ts";
 import { GATHERED_MS, LINKING } from "../../src/vector-thread/limits.ts";
 import { LinkingPace } from "../../src/vector-thread/linking-pace.ts";
+import { OthersLoad } from "../../src/vector-thread/others-load.ts";
 import { VectorsThread } from "../../src/vector-thread/vectors-thread.ts";
 import { LocalVectors } from "./local-vectors.ts";
 
@@ -56,7 +57,7 @@ test("changes that come one by one go over together, and at once with a search",
 });
 
 test("linking gives way while vectors come in, until many wait or somebody searches", () => {
-  const busy = { tookMs: 1, sinceChangeMs: 0, waitingBytes: 0 };
+  const busy = { tookMs: 1, sinceChangeMs: 0, waitingBytes: 0, othersAreBusy: false };
   const pace = new LinkingPace();
   expect(pace.pauseMs(busy)).toBe(LINKING.busyPauses);
   expect(pace.pauseMs({ ...busy, sinceChangeMs: LINKING.busyMs })).toBe(0);
@@ -67,4 +68,36 @@ test("linking gives way while vectors come in, until many wait or somebody searc
   expect(pauses.filter((ms) => ms === 0)).toHaveLength(LINKING.searchShare / 2);
   pace.searched(1e9);
   expect(pace.pauseMs({ ...busy, tookMs: LINKING.paidMsMax + 1 })).toBeGreaterThan(0);
+});
+
+test("linking gives way to a node that is busy, however many wait, until somebody searches", () => {
+  const waitingBytes = LINKING.waitingBytesMax;
+  const step = { tookMs: 1, sinceChangeMs: LINKING.busyMs, waitingBytes, othersAreBusy: true };
+  const pace = new LinkingPace();
+  expect(pace.pauseMs(step)).toBe(LINKING.busyPauses);
+  pace.searched(1);
+  expect(pace.pauseMs(step)).toBe(0);
+});
+
+test.each([
+  { cores: LINKING.spareCoresFrom - 1, isKnown: true, busy: [false, false, true, true, false] },
+  { cores: LINKING.spareCoresFrom, isKnown: true, busy: [false, false, false, false, false] },
+  { cores: 1, isKnown: false, busy: [false, false, false, false, false] },
+])("other threads are busy by their share of a core: $cores cores", ({ cores, isKnown, busy }) => {
+  const windowMs = LINKING.loadWindowMs;
+  const busyMs = windowMs * LINKING.othersBusyShare;
+  let takenMs = 1000;
+  const load = new OthersLoad({ cores, othersMs: () => (isKnown ? takenMs : null) });
+  const looks = [
+    [0, 0],
+    [windowMs, busyMs - 1],
+    [2 * windowMs, busyMs],
+    [3 * windowMs - 1, 0],
+    [3 * windowMs, 0],
+  ];
+  const seen = looks.map(([nowMs, moreMs]) => {
+    takenMs += moreMs;
+    return load.isBusy(nowMs);
+  });
+  expect(seen).toEqual(busy);
 });
