@@ -1,4 +1,4 @@
-import { statfsSync } from "node:fs";
+import { readFileSync, statfsSync } from "node:fs";
 import { availableParallelism, cpus, loadavg, release, totalmem, type } from "node:os";
 
 export interface Machine {
@@ -14,6 +14,17 @@ export interface Machine {
 
 const TMPFS_MAGIC = 0x01021994;
 const RAMFS_MAGIC = 0x858458f6;
+
+/** Returns what tells which share of the processors' time the host of this virtual machine has given to others since (Linux). */
+export function watchStolenTime(): () => number {
+  const ticks = (): readonly number[] =>
+    readFileSync("/proc/stat", "latin1").split(/ +/, 9).slice(1).map(Number);
+  const before = ticks();
+  return () => {
+    const passed = ticks().map((count, at) => count - before[at]);
+    return passed.at(-1)! / passed.reduce((sum, count) => sum + count, 0);
+  };
+}
 
 /** What the numbers were measured on. */
 export function describeMachine(dataFolder: string): Machine {

@@ -6,7 +6,7 @@ import { embeddingAt, type Embeddings } from "./made-embeddings.ts";
 const INSERTING_CLIENTS = 50;
 /** Requests that are written down before they are sent: to write numbers takes longer than to send them. */
 const PREPARED_MAX = 10_000;
-const MODEL = "bench";
+export const MODEL = "bench";
 /** Before queries are timed: V8 compiles what runs often. */
 const WARM_QUERIES = 3000;
 

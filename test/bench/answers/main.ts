@@ -14,14 +14,13 @@ import { startFerrite } from "../peers/ferrite.ts";
 import { infoField } from "../peers/peer.ts";
 import { untilAtRest } from "../peers/until-at-rest.ts";
 import { askAnswers, insertAnswers, type Hits } from "./answer-load.ts";
+import { answersMetric, httpPortOf } from "./http-port.ts";
 import { makeEmbeddings, type Embeddings } from "./made-embeddings.ts";
 import { trueNearest } from "./true-nearest.ts";
 import { measureLibraries, type LibraryResult } from "./vector-libraries.ts";
 
 const QUERIES = 500;
 const FEW = 1000;
-/** Of a node of a development cluster, above its port for clients. */
-const HTTP_OFFSET = 1701;
 
 const { values } = parseArgs({
   options: {
@@ -40,9 +39,8 @@ function part(all: Embeddings, first: number, end: number): Embeddings {
 
 /** What the answers take of a node: in its keyspace, and in its index. */
 async function keptBytes(port: number): Promise<number> {
-  const metrics = await (await fetch(`http://127.0.0.1:${port + HTTP_OFFSET}/metrics`)).text();
-  const vectorBytes = /^ferrite_answers_vector_bytes (\S+)$/m.exec(metrics)?.[1];
-  return Number(await infoField(port, "memory", "used_memory_dataset")) + Number(vectorBytes);
+  const vectorBytes = await answersMetric(port, "vector_bytes");
+  return Number(await infoField(port, "memory", "used_memory_dataset")) + vectorBytes;
 }
 
 /** At once, and when the nodes have put the answers in order. */
@@ -56,7 +54,7 @@ async function measureFerrite(
     const processes = await Promise.all(
       ferrite.ports.map(async (each) => Number(await infoField(each, "server", "process_id"))),
     );
-    const http = port + HTTP_OFFSET;
+    const http = httpPortOf(port);
     const before = await keptBytes(port);
     await insertAnswers(http, stored, { first: 0, end: FEW });
     const few = await askAnswers(http, queries, nearest.few);

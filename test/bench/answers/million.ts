@@ -1,0 +1,119 @@
+/**
+ * `pnpm answers-gaps`: how long others wait at one node while a million answers are written, put in order, read again after a start, and
+ * expire; and how many GETs it serves meanwhile. They are written as keys: that is quicker than HTTP, and harder on the index.
+ *
+ *   --entries N      default 1000000
+ */
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { setTimeout as delay } from "node:timers/promises";
+import { parseArgs } from "node:util";
+import { answerKey } from "../../../packages/node/src/answers/answer-place.ts";
+import { writeAnswer } from "../../../packages/node/src/answers/answer-record.ts";
+import { RespClient, RespError } from "../../e2e/harness/resp-client.ts";
+import { BenchError } from "../errors.ts";
+import { runLoad } from "../load/run-load.ts";
+import { watchStolenTime } from "../machine.ts";
+import { waitUntil, type Peer } from "../peers/peer.ts";
+import { startSingleFerrite } from "../peers/single-ferrite.ts";
+import { askAnswers, MODEL } from "./answer-load.ts";
+import { answersMetric, httpPortOf } from "./http-port.ts";
+import { embeddingAt, makeEmbeddings } from "./made-embeddings.ts";
+
+const DIMENSIONS = 384;
+const PIPELINE = 100;
+const PLACE = { model: MODEL, scope: "", conversation: "" };
+const GETS = { connections: 50, pipeline: 1, keyCount: 1000, valueBytes: 64, seed: 1 } as const;
+const GET_ROUNDS = 5;
+const ORDERING_MS = 10_000;
+const STEP_TIMEOUT_MS = 600_000;
+
+const { values } = parseArgs({ options: { entries: { type: "string", default: "1000000" } } });
+const entries = Number(values.entries);
+const made = makeEmbeddings(DIMENSIONS, entries);
+
+function keyOf(place: number): string {
+  return answerKey(PLACE, `00000000-0000-7000-8000-${String(place).padStart(12, "0")}`);
+}
+
+function insertion(place: number): readonly (string | Buffer)[] {
+  const texts = { question: `What is said about ${place}?`, answer: `This, about ${place}.` };
+  const embedding = embeddingAt(made, place);
+  const record = writeAnswer({ ...texts, embedding, partEnds: [], tokens: 0, milliseconds: 0 });
+  return ["SET", keyOf(place), record];
+}
+
+async function forAll(
+  port: number,
+  command: (place: number) => readonly (string | Buffer)[],
+): Promise<void> {
+  const client = await RespClient.connect(port, "127.0.0.1");
+  try {
+    for (let first = 0; first < entries; first += PIPELINE) {
+      const length = Math.min(PIPELINE, entries - first);
+      const commands = Array.from({ length }, (_, at) => command(first + at));
+      const replies = await Promise.all(client.pipeline(commands));
+      const refusal = replies.find((reply) => reply instanceof RespError);
+      if (refusal !== undefined) throw new BenchError(refusal.text);
+    }
+  } finally {
+    client.close();
+  }
+}
+
+function untilKnown(port: number, count: number): Promise<void> {
+  const isSo = async (): Promise<boolean> => (await answersMetric(port, "indexed")) === count;
+  return waitUntil(`an index of ${count}`, STEP_TIMEOUT_MS, isSo, 500);
+}
+
+/** The median of some rounds. */
+async function getsPerSecond(port: number): Promise<number> {
+  const rates: number[] = [];
+  for (let round = 0; round < GET_ROUNDS; round++) {
+    const job = { ...GETS, kind: "get", ports: [port], warmupMs: 300, durationMs: 1000 } as const;
+    rates.push((await runLoad(job)).operationsPerSecond);
+  }
+  return Math.round(rates.toSorted((one, other) => one - other)[GET_ROUNDS >> 1]);
+}
+
+async function step(node: Peer, name: string, work: () => Promise<number | void>): Promise<void> {
+  await node.takeLoopDelays!();
+  const sinceMs = performance.now();
+  const stolen = watchStolenTime();
+  const gets = (await work()) ?? "";
+  const seconds = (performance.now() - sinceMs) / 1000;
+  const { own, all } = await node.takeLoopDelays!();
+  const times = [seconds, own.p999Ms, own.maxMs, all.maxMs].map((time) => time.toFixed(1));
+  console.log(`| ${[name, ...times, gets, (stolen() * 100).toFixed(0)].join(" | ")} |`);
+}
+
+const folder = mkdtempSync(join(tmpdir(), "ferrite-answers-"));
+let node = await startSingleFerrite(folder);
+try {
+  let [port] = node.ports;
+  await runLoad({ ...GETS, kind: "fill", ports: [port], warmupMs: 0, durationMs: 10_000 });
+  // The index begins when somebody asks.
+  await askAnswers(httpPortOf(port), made, [0]);
+  await getsPerSecond(port);
+  console.log(
+    "| | s | own, p99.9, ms | own, longest | loop, longest | GET/s | taken by the host, % |",
+  );
+  console.log(`|---|${"---:|".repeat(6)}`);
+  await step(node, "no answers", () => getsPerSecond(port));
+  await step(node, "written", () => forAll(port, insertion).then(() => untilKnown(port, entries)));
+  await step(node, "being put in order", () => getsPerSecond(port));
+  await node.stop();
+  node = await startSingleFerrite(folder);
+  [port] = node.ports;
+  await step(node, "read after a start", () => untilKnown(port, entries));
+  await step(node, "their vectors too", () => delay(ORDERING_MS));
+  const atMs = String(Date.now() + entries / 20);
+  await forAll(port, (place) => ["PEXPIREAT", keyOf(place), atMs]);
+  await delay(Number(atMs) - Date.now());
+  await step(node, "all expire at once", () => untilKnown(port, 0));
+  await step(node, "no answers again", () => getsPerSecond(port));
+} finally {
+  await node.stop();
+  rmSync(folder, { recursive: true, force: true });
+}
