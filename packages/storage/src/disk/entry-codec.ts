@@ -36,13 +36,26 @@ export function writeEntries(into: Uint8Array, at: number, entries: readonly Ent
   let position = at;
   for (const entry of entries) {
     const data = entry.data;
-    writeU32(into, position, data.length);
-    writeU32(into, position + 4, entry.kind);
-    writeU64(into, position + 8, entry.term);
+    writeEntryHeader(into, position, entry);
     copyShared(data, into, position + entryHeaderBytes);
     position += entryHeaderBytes + data.length;
   }
   return position;
+}
+
+/** The same bytes as header and data of each entry in turn; no data is copied. */
+export function entryParts(entries: readonly Entry[]): readonly Uint8Array[] {
+  return entries.flatMap((entry) => {
+    const header = new Uint8Array(entryHeaderBytes);
+    writeEntryHeader(header, 0, entry);
+    return [header, entry.data];
+  });
+}
+
+function writeEntryHeader(into: Uint8Array, at: number, entry: Entry): void {
+  writeU32(into, at, entry.data.length);
+  writeU32(into, at + 4, entry.kind);
+  writeU64(into, at + 8, entry.term);
 }
 
 /** The term of the last of `count` entries, or -1 when the bytes do not hold exactly `count` entries. */

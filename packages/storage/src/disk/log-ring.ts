@@ -18,8 +18,8 @@ export const MessageKind = {
   skip: 0,
   /** A write in the encoding of `write-codec.ts`. */
   write: 1,
-  /** A write too large for the ring: its bytes are the next message on the worker's port. */
-  largeWrite: 2,
+  /** A piece of a write that is too large for one message: `large-write.ts`. */
+  piece: 2,
   /** index u64, term u64. */
   reset: 3,
   close: 4,

@@ -6,6 +6,7 @@
 import type { AtRestKeys } from "./at-rest-keys.ts";
 import { shortageOf } from "./errors.ts";
 import type { Shortage } from "./errors.ts";
+import { PieceJoiner } from "./large-write.ts";
 import { readU64 } from "./little-endian.ts";
 import { MessageKind } from "./log-ring.ts";
 import type { LogRing } from "./log-ring.ts";
@@ -31,8 +32,6 @@ export interface LoopSignals {
   takeUrgent(): UrgentRequest;
   /** An urgent request is carried out. */
   answered(id: number): void;
-  /** The bytes of the oldest large write. */
-  takeLargeWrite(): Uint8Array;
   /** The keys that were sent first and not taken yet. */
   takeKeys(): AtRestKeys;
   /** The first `count` rolls that were asked for are carried out. */
@@ -49,6 +48,7 @@ export class LogWorkerLoop {
   readonly #log: SegmentedLog;
   readonly #ring: LogRing;
   readonly #signals: LoopSignals;
+  readonly #pieces = new PieceJoiner();
   /** Messages taken from the ring, and those of them that are carried out durably. */
   #taken = 0;
   #done = 0;
@@ -124,8 +124,8 @@ export class LogWorkerLoop {
       case MessageKind.write:
         appendFromBytes(this.#log, payload);
         return;
-      case MessageKind.largeWrite:
-        appendFromBytes(this.#log, this.#signals.takeLargeWrite());
+      case MessageKind.piece:
+        this.#takePiece(payload);
         return;
       case MessageKind.reset:
         this.#reset = { index: readU64(payload, 0), term: readU64(payload, 8) };
@@ -142,6 +142,13 @@ export class LogWorkerLoop {
         return;
       case MessageKind.skip:
         return;
+    }
+  }
+
+  #takePiece(piece: Uint8Array): void {
+    const write = this.#pieces.take(piece);
+    if (write !== null) {
+      appendFromBytes(this.#log, write);
     }
   }
 

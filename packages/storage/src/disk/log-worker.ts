@@ -20,7 +20,7 @@ export interface LogWorkerData {
   readonly options: LogOptions;
   readonly position: LogPosition;
   readonly ringMemory: SharedArrayBuffer;
-  /** Large writes and keys, in the order of their messages in the ring. */
+  /** Keys, in the order of their messages in the ring. */
   readonly transfers: MessagePort;
   /** Urgent requests, which do not wait for their turn. */
   readonly urgent: MessagePort;
@@ -60,7 +60,6 @@ function run(data: LogWorkerData): void {
       space: (lacks) => post({ kind: "space", lacks }),
       takeUrgent: () => takeTransfer(data.urgent) as UrgentRequest,
       answered: (id) => post({ kind: "answered", id }),
-      takeLargeWrite: () => takeTransfer(data.transfers) as Uint8Array,
       takeKeys: () => takeTransfer(data.transfers) as AtRestKeys,
       rolled: (count) => post({ kind: "rolled", count }),
       nowMs: () => performance.now(),

@@ -5,6 +5,8 @@ import type { Index, Term } from "@ferrite/raft";
 import type { AtRestKeys } from "./at-rest-keys.ts";
 import { StorageError } from "./errors.ts";
 import { checkAtRestKeys } from "./file-envelope.ts";
+import { piecesOf, putPiece } from "./large-write.ts";
+import type { WritePiece } from "./large-write.ts";
 import { writeU64 } from "./little-endian.ts";
 import type { LogOptions } from "./log-options.ts";
 import type { LogPosition } from "./log-recovery.ts";
@@ -22,15 +24,10 @@ export interface OpenLogOptions extends Omit<LogOptions, "randomSalt" | "randomB
   readonly ringBytes?: number;
 }
 
-/**
- * A write that is too large for the ring is copied to the worker up to this size, and moved beyond it. Once a thread has moved any memory,
- * V8 asks at every access to a buffer whether that is still there: commands take a tenth or more longer from then on.
- */
-const copiedBytesMax = 64 * 1024 * 1024;
-
 /** A message to the worker; `onDone` when it is carried out durably. */
 type Request =
   | { readonly kind: "write"; readonly write: PreparedWrite; readonly onDone: () => void }
+  | { readonly kind: "piece"; readonly piece: WritePiece; readonly onDone: () => void }
   | {
       readonly kind: "reset";
       readonly position: { readonly index: Index; readonly term: Term };
@@ -131,7 +128,17 @@ export class WorkerLogWriter implements KeyedLogWriter {
   }
 
   submit(write: LogWrite, onDurable: () => void): void {
-    this.#send({ kind: "write", write: prepareWrite(write), onDone: onDurable });
+    const prepared = prepareWrite(write);
+    const { payloadBytesMax } = this.#ring;
+    if (prepared.sizeBytes <= payloadBytesMax) {
+      this.#send({ kind: "write", write: prepared, onDone: onDurable });
+      return;
+    }
+    const pieces = piecesOf(prepared, payloadBytesMax);
+    for (const piece of pieces) {
+      const onDone = piece === pieces.at(-1) ? onDurable : () => undefined;
+      this.#send({ kind: "piece", piece, onDone });
+    }
   }
 
   keepVote(vote: Vote, onKept: () => void): void {
@@ -208,7 +215,16 @@ export class WorkerLogWriter implements KeyedLogWriter {
   /** False when the ring is full. */
   #put(request: Request): boolean {
     if (request.kind === "write") {
-      return this.#putWrite(request.write, request.onDone);
+      const { write, onDone } = request;
+      return this.#putMessage(MessageKind.write, write.sizeBytes, onDone, (bytes, at) =>
+        putWrite(write, bytes, at),
+      );
+    }
+    if (request.kind === "piece") {
+      const { piece, onDone } = request;
+      return this.#putMessage(MessageKind.piece, piece.sizeBytes, onDone, (bytes, at) =>
+        putPiece(piece, bytes, at),
+      );
     }
     if (request.kind === "reset") {
       return this.#putMessage(MessageKind.reset, 16, request.onDone, (bytes, at) => {
@@ -221,19 +237,6 @@ export class WorkerLogWriter implements KeyedLogWriter {
         // oxlint-disable-next-line unicorn/require-post-message-target-origin -- a port has no origin
         this.#transfers.postMessage(request.keys);
       }
-    });
-  }
-
-  #putWrite(write: PreparedWrite, onDone: () => void): boolean {
-    if (write.sizeBytes <= this.#ring.payloadBytesMax) {
-      return this.#putMessage(MessageKind.write, write.sizeBytes, onDone, (bytes, at) =>
-        putWrite(write, bytes, at),
-      );
-    }
-    return this.#putMessage(MessageKind.largeWrite, 0, onDone, () => {
-      const bytes = new Uint8Array(write.sizeBytes);
-      putWrite(write, bytes, 0);
-      this.#transfers.postMessage(bytes, bytes.length > copiedBytesMax ? [bytes.buffer] : []);
     });
   }
 

@@ -8,7 +8,7 @@
  *    +-------------------+----------------+----------------+---------------+------------+---------+
  */
 import type { HardState } from "@ferrite/raft";
-import { entriesSizeBytes, writeEntries } from "./entry-codec.ts";
+import { entriesSizeBytes, entryParts, writeEntries } from "./entry-codec.ts";
 import type { EncodedEntries } from "./entry-codec.ts";
 import { StorageError } from "./errors.ts";
 import { decodeHardState, encodeHardState } from "./hard-state-codec.ts";
@@ -34,13 +34,24 @@ export function prepareWrite(write: LogWrite): PreparedWrite {
 
 /** Puts the write at `at`; takes `sizeBytes` bytes. */
 export function putWrite(prepared: PreparedWrite, into: Uint8Array, at: number): void {
+  writeHeader(prepared, into, at);
+  into.set(prepared.hardState, at + headerBytes);
+  writeEntries(into, at + headerBytes + prepared.hardState.length, prepared.write.entries);
+}
+
+/** The same bytes in parts; no data is copied. */
+export function writeParts(prepared: PreparedWrite): readonly Uint8Array[] {
+  const header = new Uint8Array(headerBytes);
+  writeHeader(prepared, header, 0);
+  return [header, prepared.hardState, ...entryParts(prepared.write.entries)];
+}
+
+function writeHeader(prepared: PreparedWrite, into: Uint8Array, at: number): void {
   const { entries } = prepared.write;
   writeU32(into, at, prepared.hardState.length);
   writeU32(into, at + 4, entries.length);
   writeU64(into, at + 8, entries[0]?.index ?? 0);
   writeU64(into, at + 16, entries.at(-1)?.term ?? 0);
-  into.set(prepared.hardState, at + headerBytes);
-  writeEntries(into, at + headerBytes + prepared.hardState.length, entries);
 }
 
 /** Hands the write in `bytes` to the log. */

@@ -41,9 +41,6 @@ class Bench {
         this.told.push(`answered ${id}`);
         this.onAnswer(id);
       },
-      takeLargeWrite: () => {
-        throw new Error("no large write was given");
-      },
       takeKeys: () => this.keys.shift()!,
       rolled: (count) => this.told.push(`rolled ${count}`),
       nowMs: () => performance.now(),

@@ -107,6 +107,24 @@ describe("the log's worker thread", () => {
       await closed(again.writer);
     }));
 
+  it("says once that a write in many pieces is durable, and not before it is", () =>
+    withLog(async (home, events) => {
+      const { writer } = await openLog(optionsIn(home), events);
+      const written = entries(1, 1, 1, 1_000_000);
+      const ends: Promise<void>[] = [];
+      await new Promise<void>((resolve) => {
+        writer.submit({ hardState: hardState(1), entries: written }, () => {
+          ends.push(writer.terminate());
+          resolve();
+        });
+      });
+      await Promise.all(ends);
+      expect(ends).toHaveLength(1);
+      const again = await openLog(optionsIn(home), noEvents);
+      expect(plain(again.recovered.entries)).toEqual(plain(written));
+      await closed(again.writer);
+    }));
+
   it("a worker that ends unexpectedly is told once; what was acknowledged is there", () =>
     withLog(async (home, events) => {
       const failed = Promise.withResolvers<void>();

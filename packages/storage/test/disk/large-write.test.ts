@@ -1,0 +1,24 @@
+import { expect, it } from "vitest";
+import { PieceJoiner, piecesOf, putPiece } from "../../src/disk/large-write.ts";
+import { prepareWrite, putWrite } from "../../src/disk/write-codec.ts";
+import { entries, hardState } from "./log-fixtures.ts";
+
+it("pieces of any size make the bytes of the write, and nothing before the last", () => {
+  const joiner = new PieceJoiner();
+  for (let pieceBytesMax = 9; pieceBytesMax < 300; pieceBytesMax += 1) {
+    const write = prepareWrite({
+      hardState: pieceBytesMax % 2 === 0 ? hardState(3) : null,
+      entries: [...entries(1, 2, 1, 40), ...entries(3, 1, 2, 0), ...entries(4, 1, 2, 70)],
+    });
+    const whole = Buffer.alloc(write.sizeBytes);
+    putWrite(write, whole, 0);
+    const taken = piecesOf(write, pieceBytesMax).map((piece) => {
+      expect(piece.sizeBytes).toBeLessThanOrEqual(pieceBytesMax);
+      const bytes = new Uint8Array(new SharedArrayBuffer(piece.sizeBytes + 1));
+      putPiece(piece, bytes, 1);
+      return joiner.take(bytes.subarray(1));
+    });
+    expect(taken.pop()).toEqual(whole);
+    expect(taken.filter((bytes) => bytes !== null)).toEqual([]);
+  }
+});
