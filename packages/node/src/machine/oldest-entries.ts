@@ -7,7 +7,7 @@ const TAKEN_AT_ONCE = 1024;
 export class OldestEntries<Key, Value extends object> {
   readonly #map: ReadonlyMap<Key, Value>;
   /** The oldest last. */
-  #taken: (readonly [Key, Value])[] = [];
+  readonly #taken: (readonly [Key, Value])[] = [];
 
   /** A key that is deleted and set again has another value. */
   constructor(map: ReadonlyMap<Key, Value>) {
@@ -20,7 +20,8 @@ export class OldestEntries<Key, Value extends object> {
       if (this.#map.get(last[0]) === last[1]) return last[0];
       this.#taken.pop();
     }
-    this.#taken = this.#map.entries().take(TAKEN_AT_ONCE).toArray().toReversed();
+    for (const entry of this.#map) if (this.#taken.push(entry) === TAKEN_AT_ONCE) break;
+    this.#taken.reverse();
     return this.#taken.at(-1)?.[0];
   }
 }
