@@ -5,7 +5,7 @@
 import { restingHeartbeatInterval } from "@ferrite/raft";
 import type { ReplicaLimits } from "./options.ts";
 import type { ReplicaParts } from "./replica-parts.ts";
-import { EXPIRY_CYCLE_MS, hasWork } from "./writes/expiry-cycle.ts";
+import { hasWork } from "./writes/expiry-cycle.ts";
 
 /** A heartbeat may be late by this part of the interval. */
 const QUIET_HEARTBEATS = 1.25;
@@ -18,7 +18,7 @@ export function ticksUntilDue(parts: ReplicaParts, tickMs: number): number {
   const timeoutMs = Math.min(blockedWrites.dueAtMs, blockedReads.dueAtMs) - parts.monotonicMs();
   return Math.min(
     core.ticksUntilDue(),
-    expires ? Math.ceil(EXPIRY_CYCLE_MS / tickMs) : Infinity,
+    expires ? Math.ceil(parts.entries.expiryPauseMs / tickMs) : Infinity,
     Math.max(1, Math.ceil(timeoutMs / tickMs)),
   );
 }

@@ -71,6 +71,11 @@ export class EntryWriter {
     });
   }
 
+  /** Short while there is much to remove. */
+  get expiryPauseMs(): number {
+    return this.#keyExpiry.pauseMs;
+  }
+
   /** Another term or leader: what was appended before may be gone. */
   leaderChanged(): void {
     this.#forwarded.forget();

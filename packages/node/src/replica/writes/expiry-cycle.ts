@@ -6,7 +6,7 @@ import { SWEPT_FIELDS_MAX, type EntryRef, type KeyspaceApi } from "@ferrite/stor
 import { BatchBuilder, BatchKind, NODE_ACTOR_ID, NO_ORIGIN } from "../../state/batch.ts";
 
 /** Redis looks ten times a second; so do we, and at once again while there is much to remove. */
-export const EXPIRY_CYCLE_MS = 100;
+const EXPIRY_CYCLE_MS = 100;
 const BUSY_CYCLE_MS = 10;
 /** Keys named in one entry, and entries looked at to find them: well below 1 ms of work. */
 export const EXPIRY_KEYS_PER_CYCLE = 512;
@@ -16,6 +16,12 @@ export class ExpiryCycle {
   /** By database. */
   readonly #builders: Map<number, BatchBuilder> = new Map();
   #nextAtMs = 0;
+  #pauseMs = EXPIRY_CYCLE_MS;
+
+  /** Between the last look and the next. */
+  get pauseMs(): number {
+    return this.#pauseMs;
+  }
 
   reset(): void {
     this.#nextAtMs = 0;
@@ -47,7 +53,8 @@ export class ExpiryCycle {
     const fields = keyspace.hashes.visitDue(logicalNowMs, SWEPT_FIELDS_MAX, name);
     const hasMore =
       found >= EXPIRY_KEYS_PER_CYCLE / 4 || fields >= SWEPT_FIELDS_MAX || keyspace.hasWaste;
-    this.#nextAtMs = monotonicNowMs + (hasMore ? BUSY_CYCLE_MS : EXPIRY_CYCLE_MS);
+    this.#pauseMs = hasMore ? BUSY_CYCLE_MS : EXPIRY_CYCLE_MS;
+    this.#nextAtMs = monotonicNowMs + this.#pauseMs;
     if (found === 0) return keyspace.hasWaste ? [this.#builderOf(0).seal(NO_ORIGIN)] : [];
     const named = [...this.#builders].filter(([, { count }]) => count > 0);
     return named.map(([database, builder]) => builder.seal(NO_ORIGIN, database));
