@@ -58,7 +58,11 @@ async function measureFerrite(
     const before = await keptBytes(port);
     await insertAnswers(http, stored, { first: 0, end: FEW });
     const few = await askAnswers(http, queries, nearest.few);
-    const addedPerSecond = await insertAnswers(http, stored, { first: FEW, end: stored.count });
+    // V8 compiles during the first half.
+    const half = Math.ceil((FEW + stored.count) / 2);
+    const firstPerSecond = await insertAnswers(http, stored, { first: FEW, end: half });
+    const laterPerSecond = await insertAnswers(http, stored, { first: half, end: stored.count });
+    const addedPerSecond = 2 / (1 / firstPerSecond + 1 / laterPerSecond);
     const all = await askAnswers(http, queries, nearest.all);
     await untilAtRest(async () => {
       const times = processes.flatMap((id) => [...threadTimes(id).values()]);
@@ -69,7 +73,13 @@ async function measureFerrite(
     const name = ferrite.version;
     return [
       { name: `${name}, at once`, few, all, addedPerSecond, bytesEach },
-      { name: `${name}, at rest`, few, all: ordered, addedPerSecond, bytesEach },
+      {
+        name: `${name}, at rest; the second half of the new ones`,
+        few,
+        all: ordered,
+        addedPerSecond: laterPerSecond,
+        bytesEach,
+      },
     ];
   } finally {
     await ferrite.stop();

@@ -12,10 +12,11 @@ import { parseArgs } from "node:util";
 import { answerKey } from "../../../packages/node/src/answers/answer-place.ts";
 import { writeAnswer } from "../../../packages/node/src/answers/answer-record.ts";
 import { RespClient, RespError } from "../../e2e/harness/resp-client.ts";
+import { threadTimes, timesSince } from "../budget/thread-times.ts";
 import { BenchError } from "../errors.ts";
 import { runLoad } from "../load/run-load.ts";
 import { watchStolenTime } from "../machine.ts";
-import { waitUntil, type Peer } from "../peers/peer.ts";
+import { infoField, waitUntil, type Peer } from "../peers/peer.ts";
 import { startSingleFerrite } from "../peers/single-ferrite.ts";
 import { askAnswers, MODEL } from "./answer-load.ts";
 import { answersMetric, httpPortOf } from "./http-port.ts";
@@ -25,7 +26,7 @@ const DIMENSIONS = 384;
 const PIPELINE = 100;
 const PLACE = { model: MODEL, scope: "", conversation: "" };
 const GETS = { connections: 50, pipeline: 1, keyCount: 1000, valueBytes: 64, seed: 1 } as const;
-const GET_ROUNDS = 5;
+const GETS_MS = 5000;
 const ORDERING_MS = 10_000;
 const STEP_TIMEOUT_MS = 600_000;
 
@@ -67,25 +68,32 @@ function untilKnown(port: number, count: number): Promise<void> {
   return waitUntil(`an index of ${count}`, STEP_TIMEOUT_MS, isSo, 500);
 }
 
-/** The median of some rounds. */
-async function getsPerSecond(port: number): Promise<number> {
-  const rates: number[] = [];
-  for (let round = 0; round < GET_ROUNDS; round++) {
-    const job = { ...GETS, kind: "get", ports: [port], warmupMs: 300, durationMs: 1000 } as const;
-    rates.push((await runLoad(job)).operationsPerSecond);
-  }
-  return Math.round(rates.toSorted((one, other) => one - other)[GET_ROUNDS >> 1]);
+/** How many a second, and which share of a core the threads that do not serve take meanwhile: that says the same on a noisy machine. */
+async function gets(port: number): Promise<string> {
+  const processId = Number(await infoField(port, "server", "process_id"));
+  const load = runLoad({
+    ...GETS,
+    kind: "get",
+    ports: [port],
+    warmupMs: 1000,
+    durationMs: GETS_MS,
+  });
+  await delay(1000);
+  const before = threadTimes(processId);
+  await delay(GETS_MS);
+  const othersMs = timesSince(before, threadTimes(processId)).get("others")! / 1000;
+  return `${(await load).operationsPerSecond.toFixed(0)} | ${((othersMs / GETS_MS) * 100).toFixed(0)}`;
 }
 
-async function step(node: Peer, name: string, work: () => Promise<number | void>): Promise<void> {
+async function step(node: Peer, name: string, work: () => Promise<string | void>): Promise<void> {
   await node.takeLoopDelays!();
   const sinceMs = performance.now();
   const stolen = watchStolenTime();
-  const gets = (await work()) ?? "";
+  const served = (await work()) ?? " | ";
   const seconds = (performance.now() - sinceMs) / 1000;
   const { own, all } = await node.takeLoopDelays!();
   const times = [seconds, own.p999Ms, own.maxMs, all.maxMs].map((time) => time.toFixed(1));
-  console.log(`| ${[name, ...times, gets, (stolen() * 100).toFixed(0)].join(" | ")} |`);
+  console.log(`| ${[name, ...times, served, (stolen() * 100).toFixed(0)].join(" | ")} |`);
 }
 
 const folder = mkdtempSync(join(tmpdir(), "ferrite-answers-"));
@@ -95,14 +103,14 @@ try {
   await runLoad({ ...GETS, kind: "fill", ports: [port], warmupMs: 0, durationMs: 10_000 });
   // The index begins when somebody asks.
   await askAnswers(httpPortOf(port), made, [0]);
-  await getsPerSecond(port);
+  await gets(port);
   console.log(
-    "| | s | own, p99.9, ms | own, longest | loop, longest | GET/s | taken by the host, % |",
+    "| | s | own, p99.9, ms | own, longest | loop, longest | GET/s | other threads, % | taken by the host, % |",
   );
-  console.log(`|---|${"---:|".repeat(6)}`);
-  await step(node, "no answers", () => getsPerSecond(port));
+  console.log(`|---|${"---:|".repeat(7)}`);
+  await step(node, "no answers", () => gets(port));
   await step(node, "written", () => forAll(port, insertion).then(() => untilKnown(port, entries)));
-  await step(node, "being put in order", () => getsPerSecond(port));
+  await step(node, "being put in order", () => gets(port));
   await node.stop();
   node = await startSingleFerrite(folder);
   [port] = node.ports;
@@ -112,7 +120,7 @@ try {
   await forAll(port, (place) => ["PEXPIREAT", keyOf(place), atMs]);
   await delay(Number(atMs) - Date.now());
   await step(node, "all expire at once", () => untilKnown(port, 0));
-  await step(node, "no answers again", () => getsPerSecond(port));
+  await step(node, "no answers again", () => gets(port));
 } finally {
   await node.stop();
   rmSync(folder, { recursive: true, force: true });
