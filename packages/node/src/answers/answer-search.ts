@@ -38,7 +38,7 @@ interface Candidates {
 }
 
 /** The thread's order is about right: so many more candidates than wanted have the right ones among them. */
-const SPARE_CANDIDATES = 10;
+const SPARE_CANDIDATES = 14;
 const CANDIDATES_PER_ANSWER = 2;
 /** When too many of them were gone. */
 const MORE_CANDIDATES = 4;

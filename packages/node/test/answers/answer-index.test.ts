@@ -114,6 +114,15 @@ describe("The index of answers", () => {
     expect((await book.index.nearest(SHOP, RIGHT, 1)).map(({ key }) => key)).toEqual([next]);
   });
 
+  it("finds the very nearest among 16 that their compact forms can not tell apart", async () => {
+    const { book } = makeLocal();
+    const keys = Array.from({ length: 16 }, (_, id) => book.write(SHOP, `${id}`, [1, id / 10_000]));
+    for (const [id, key] of keys.entries()) {
+      const [found] = await book.index.nearest(SHOP, Float32Array.of(1, id / 10_000), 1);
+      expect(found.key).toBe(key);
+    }
+  });
+
   it("does not read an answer again that only has another expiry", async () => {
     const { book, threads } = makeLocal();
     const key = book.write(SHOP, "1", [1, 0]);
