@@ -47,12 +47,7 @@ it("a node that starts answers LOADING to PING until it serves", async () => {
   expect(await cluster.call(0, "SET", "k", "v")).toBe("OK");
   await Promise.all(NODES.map((node) => cluster.end(node, "SIGKILL")));
   cluster.spawn(0);
-  await until("node 0 listens", () =>
-    cluster.call(0, "ECHO", "there").then(
-      () => true,
-      () => false,
-    ),
-  );
+  await cluster.answers(0);
   const client = await cluster.client(0);
   for (const words of [["PING"], ["GET", "k"], ["SET", "k", "w"], ["CLUSTER", "INFO"]]) {
     expect(await textOf(client, ...words)).toBe(LOADING);

@@ -210,6 +210,16 @@ export class TestCluster {
     );
   }
 
+  /** Until a node answers clients, ready or not. That a connection is taken says less: a start tries its ports for a moment. */
+  async answers(index: number): Promise<void> {
+    await until(`${this.nodes[index].name} answers`, () =>
+      this.call(index, "ECHO", "there").then(
+        () => true,
+        () => false,
+      ),
+    );
+  }
+
   /** Until a node has ended and its log is whole. */
   isRunning(index: number): boolean {
     return this.#children[index] !== null;

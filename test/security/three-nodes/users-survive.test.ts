@@ -182,15 +182,7 @@ describe("a node that listens and does not reach the others", () => {
     expect(await cluster.call(others[1], "ACL", "SETUSER", "kept", "off")).toBe("OK");
     links.isolate(alone);
     cluster.spawn(alone, links.settings(alone));
-    await until("it listens", () =>
-      RespClient.connect(cluster.nodes[alone].port).then(
-        (client) => {
-          client.close();
-          return true;
-        },
-        () => false,
-      ),
-    );
+    await cluster.answers(alone);
     const startedAtMs = performance.now();
     let asked = 0;
     while (performance.now() - startedAtMs < 1500) {
