@@ -1,118 +1,14 @@
 #!/usr/bin/env node
-/** The program `ferrite`: the real world handed to the command line. */
-import { closeSync, openSync } from "node:fs";
-import { hostname } from "node:os";
-import { setFlagsFromString } from "node:v8";
-import { FERRITE_VERSION } from "@ferrite/node/version";
+/** The program `ferrite`: what has to happen before the rest of it is loaded. */
 import { releaseProblem } from "./node-release.ts";
-import { endProcess, endThreads, watchThreads } from "./process-end.ts";
-import { run } from "./program.ts";
-import { tuneEngine } from "./start/engine.ts";
 import { takeHugePages } from "./start/huge-pages.ts";
-import { systemdNotify } from "./start/systemd-notify.ts";
-import { screenOf } from "./terminal/screen.ts";
-import { standardInput } from "./terminal/standard-input.ts";
-import { chooseStyle } from "./terminal/style.ts";
-import { withTypedCommands } from "./terminal/typed-command.ts";
-import { READER_GONE_EXIT_CODE, type World } from "./world.ts";
-
-const isTerminal = process.stdout.isTTY;
-const script = process.argv[1] ?? "";
-
-/** The last lines before the end wait for so long for a slow reader. */
-const FLUSH_TIMEOUT_MS = 1000;
-
-/** Where lines go: Node.js's own streams, until something begins that outlives them. */
-let output: Readonly<Record<"stdout" | "stderr", { write(text: string): void }>> = process;
-let flushOutput = (): Promise<unknown> => Promise.resolve();
-
-const notices = screenOf(process.stderr, process.env);
-
-const world: World = {
-  print: (line) => output.stdout.write(`${line}\n`),
-  async writeBytes(pieces) {
-    let writtenBytes = 0;
-    for await (const piece of pieces) {
-      await new Promise<void>((resolve, reject) => {
-        process.stdout.write(piece, (error) => (error ? reject(error) : resolve()));
-      });
-      writtenBytes += piece.length;
-    }
-    return writtenBytes;
-  },
-  complain: (line) => {
-    notices?.clearLine();
-    output.stderr.write(`${withTypedCommands(world, line)}\n`);
-  },
-  async outliveOutput() {
-    const { standardError, standardOutput } = await import("@ferrite/node/logging");
-    const outputs = { stdout: standardOutput(), stderr: standardError() };
-    output = outputs;
-    flushOutput = () =>
-      Promise.all(Object.values(outputs).map((lines) => lines.flush(FLUSH_TIMEOUT_MS)));
-  },
-  style: chooseStyle(process.env, isTerminal, process.stdout.columns),
-  isTerminal,
-  screens: {
-    output: screenOf(process.stdout, process.env),
-    notices,
-  },
-  terminalIsGone: () => isTerminal && !canOpenTerminal(),
-  input: standardInput(process.stdin, process.stderr),
-  environment: process.env,
-  workingDirectory: process.cwd(),
-  hostname: hostname(),
-  version: FERRITE_VERSION,
-  self: { executable: process.execPath, args: [...process.execArgv, script] },
-  async startNode(options) {
-    tuneEngine(setFlagsFromString);
-    const { startNode } = await import("@ferrite/node");
-    return startNode(options);
-  },
-  notifySystemd: (assignments) => systemdNotify(assignments, process.env),
-  process: {
-    pid: process.pid,
-    on: process.on.bind(process),
-    off: process.off.bind(process),
-    send: process.send?.bind(process),
-    disconnect() {
-      // The parent may have gone first.
-      if (process.connected) process.disconnect?.();
-    },
-    exit: endProcess,
-  },
-};
-
-process.stdout.on("error", (error: NodeJS.ErrnoException) => {
-  if (error.code === "EPIPE") process.exit(READER_GONE_EXIT_CODE);
-  world.complain(`ferrite: standard output can not be written: ${error.message}`);
-  process.exit(1);
-});
-// There is nowhere left to tell it; the exit status still does.
-process.stderr.on("error", () => undefined);
-watchThreads();
-
-/** A process whose terminal was closed has none that it could open. */
-function canOpenTerminal(): boolean {
-  try {
-    closeSync(openSync("/dev/tty", "r"));
-    return true;
-  } catch {
-    // There is nothing to tell: that it can not be opened is the answer.
-    return false;
-  }
-}
 
 const problem = releaseProblem(process.versions.node);
 if (problem !== null) {
-  world.complain(`ferrite: ${problem}. "npm start" brings its own.`);
+  process.stderr.write(`ferrite: ${problem}. "npm start" brings its own.\n`);
   process.exit(1);
 }
 
 if (process.argv[2] === "start") takeHugePages(process);
 
-const code = await run(process.argv.slice(2), world);
-await flushOutput();
-await endThreads();
-// What a node that failed leaves open must not keep the process alive.
-endProcess(code);
+await import("./main.ts");

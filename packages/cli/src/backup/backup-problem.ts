@@ -1,10 +1,12 @@
 /** What a backup, or the disk of a node, was refused for, as one clear message. */
 import { BackupError } from "@ferrite/node/backup";
+import type { NodeConfig } from "@ferrite/node/config";
 import { CliError } from "../errors.ts";
+import { describeStartFailure } from "../start/start-failure.ts";
 import { KEY_VARIABLE } from "./backup-secret.ts";
 
 /** Others stay what they are. */
-export function inOurWords(error: unknown): unknown {
+function inOurWords(error: unknown): unknown {
   if (!(error instanceof BackupError)) return error;
   const { code, message } = error;
   const how = `give the passphrase or key in --key-file or ${KEY_VARIABLE}`;
@@ -19,4 +21,11 @@ export async function telling<T>(work: () => Promise<T>): Promise<T> {
   } catch (error) {
     throw inOurWords(error);
   }
+}
+
+/** As a start would tell it: the same disk, the same keys. */
+export function asAtStart(error: unknown, config: NodeConfig): Error {
+  const told = inOurWords(error);
+  if (told instanceof CliError) return told;
+  return new CliError("dataDirectory", describeStartFailure(told, config), { cause: error });
 }

@@ -5,8 +5,6 @@ import { CliError } from "../errors.ts";
 import { readSettings } from "../start/given-settings.ts";
 import { addSettingOptions } from "../start/setting-options.ts";
 import type { World } from "../world.ts";
-import { offlineLogger } from "./offline-logger.ts";
-import { failure } from "./restore-command.ts";
 
 interface RecoverFlags extends Readonly<Record<string, unknown>> {
   readonly fromSurvivor?: boolean;
@@ -40,6 +38,8 @@ export function recoverCommand(world: World): Command {
 async function recover(world: World, options: RecoverFlags): Promise<void> {
   const { config } = readSettings(world, options);
   const { Recovery } = await import("@ferrite/node/backup");
+  const { asAtStart } = await import("./backup-problem.ts");
+  const { offlineLogger } = await import("./offline-logger.ts");
   try {
     const recovery = new Recovery(config, offlineLogger(world, config));
     try {
@@ -64,7 +64,7 @@ async function recover(world: World, options: RecoverFlags): Promise<void> {
       recovery.close();
     }
   } catch (error) {
-    throw failure(error, config);
+    throw asAtStart(error, config);
   }
 }
 

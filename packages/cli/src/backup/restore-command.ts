@@ -4,12 +4,9 @@ import { wholeNumber } from "../connection/connection-options.ts";
 import { CliError } from "../errors.ts";
 import { readSettings } from "../start/given-settings.ts";
 import { addSettingOptions } from "../start/setting-options.ts";
-import { describeStartFailure } from "../start/start-failure.ts";
 import { shortPath } from "../terminal/short-path.ts";
 import type { World } from "../world.ts";
-import { inOurWords } from "./backup-problem.ts";
 import type { KeyFlags } from "./backup-secret.ts";
-import { offlineLogger } from "./offline-logger.ts";
 
 const NOTES = `
 It takes the settings of \`ferrite start\`, from the same places, and writes the data directory that a node with them
@@ -58,6 +55,8 @@ async function restore(world: World, path: string, options: RestoreFlags): Promi
   const to = index === null && timeMs === null ? null : { index, timeMs };
   const { checkEmpty, createCluster } = await import("@ferrite/node/backup");
   const { loadRestored } = await import("./restore-source.ts");
+  const { asAtStart } = await import("./backup-problem.ts");
+  const { offlineLogger } = await import("./offline-logger.ts");
   try {
     checkEmpty(config.dataDir);
     const key = keyFile === undefined ? {} : { keyFile };
@@ -72,7 +71,7 @@ async function restore(world: World, path: string, options: RestoreFlags): Promi
     );
     world.print(`start ${config.nodeName} on it, then let others join: ferrite member add NAME`);
   } catch (error) {
-    throw failure(error, config);
+    throw asAtStart(error, config);
   }
 }
 
@@ -81,11 +80,4 @@ function readTime(text: string): number {
   const timeMs = /^\d{4}-\d\d-\d\dT/.test(text) ? Date.parse(text) : Number.NaN;
   if (Number.isFinite(timeMs)) return timeMs;
   throw new InvalidArgumentError("It must be a time like 2026-03-01T06:30:00Z.");
-}
-
-/** As a start would tell it: the same disk, the same keys. */
-export function failure(error: unknown, config: Parameters<typeof describeStartFailure>[1]): Error {
-  const told = inOurWords(error);
-  if (told instanceof CliError) return told;
-  return new CliError("dataDirectory", describeStartFailure(told, config), { cause: error });
 }

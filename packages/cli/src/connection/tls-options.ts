@@ -2,7 +2,7 @@
 import type { Command } from "commander";
 import { CliError } from "../errors.ts";
 import type { World } from "../world.ts";
-import { readContext, type TlsContext } from "./tls-context.ts";
+import type { TlsContext } from "./tls-context.ts";
 
 export interface TlsFlags {
   readonly tls?: boolean;
@@ -68,6 +68,7 @@ export async function readTls(world: World, flags: TlsFlags): Promise<TlsSetting
     throw new CliError("badArgument", "--insecure checks nothing: leave it out, or --cacert");
   }
   if (insecure) warnInsecure(world);
+  const { readContext } = await import("./tls-context.ts");
   return {
     context: await readContext(world, { cacert, cert, key, keyPassphraseFile }),
     verify: !insecure,

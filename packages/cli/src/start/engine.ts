@@ -26,7 +26,10 @@ export const ENGINE_FLAGS: readonly string[] = [
   "--invocation-count-for-turbofan=500",
 ];
 
-/** For this process and all its threads. Called once, before the server is loaded. */
+/**
+ * For this process and all its threads. Called once, when the node has started: with other flags than its own, Node.js throws away the
+ * compiled form of its modules and compiles each anew, in every thread.
+ */
 export function tuneEngine(setFlags: SetFlags): void {
   for (const flag of ENGINE_FLAGS) setFlags(flag);
 }

@@ -2,8 +2,9 @@
  * One request to Vault over HTTP. Neither token nor secret is in an error, whatever the other side sends back. Redirects
  * are not followed: the token would go where somebody else says.
  */
-import { request as requestPlain, type IncomingMessage } from "node:http";
+import type { IncomingMessage } from "node:http";
 import { request as requestTls } from "node:https";
+import { plainHttp } from "../machine/plain-http.ts";
 import { AtRestError } from "./errors.ts";
 
 /** Transit's answers have some hundred bytes. */
@@ -74,7 +75,7 @@ function send(ask: VaultRequest): Promise<{ readonly status: number; readonly te
           },
           onAnswer,
         )
-      : requestPlain(ask.url, options, onAnswer);
+      : plainHttp().request(ask.url, options, onAnswer);
     request.on("error", (error) => reject(unavailable(ask, error)));
     request.end(body);
   });

@@ -2,7 +2,7 @@
  * Settings that the whole cluster has alike, because what a write does depends on them: how collections are kept, and what is
  * evicted. They are in the replicated state (state/cluster-settings.ts), under these names.
  */
-import { defaultCollectionLimits, type CollectionLimits } from "@ferrite/storage";
+import { defaultCollectionLimits, type CollectionLimits } from "@ferrite/storage/collection-limits";
 import { APPLICATIONS_LEVEL, COLLECTIONS_LEVEL } from "../members/feature-level.ts";
 
 /** In the order in which Redis names them. */

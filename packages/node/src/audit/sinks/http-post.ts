@@ -1,6 +1,7 @@
 /** One POST of JSON with everything that a sink wants of it: a deadline, no redirects, an answer of bounded size. */
-import { request as requestPlain, type IncomingMessage } from "node:http";
+import type { IncomingMessage } from "node:http";
 import { request as requestTls } from "node:https";
+import { plainHttp } from "../../machine/plain-http.ts";
 import { AuditError } from "../errors.ts";
 import { BatchRefused } from "./sink.ts";
 
@@ -78,7 +79,7 @@ function send(target: HttpTarget, body: Buffer, signal: AbortSignal): Promise<In
       url.protocol === "https:"
         ? // What NODE_EXTRA_CA_CERTS names as an authority is one, also when it is an intermediate one.
           requestTls(url, { ...options, rejectUnauthorized: true, allowPartialTrustChain: true })
-        : requestPlain(url, options);
+        : plainHttp().request(url, options);
     request.on("response", resolve);
     request.on("error", reject);
     request.end(body);

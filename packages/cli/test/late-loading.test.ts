@@ -1,0 +1,49 @@
+/** One `import` in the wrong place makes every command load the whole server, which takes longer than most commands do. */
+import { spawnSync } from "node:child_process";
+import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { expect, test } from "vitest";
+
+const PROGRAM = join(import.meta.dirname, "../src/bin.ts");
+const PRELOAD = join(import.meta.dirname, "fixtures/loaded-modules-preload.ts");
+const SLOW_TO_LOAD = [
+  "/packages/raft/src/index.ts",
+  "/packages/storage/src/index.ts",
+  "/packages/node/src/state/",
+  "/node_modules/zod/",
+  "/node_modules/pino/",
+  "/node_modules/@peculiar/",
+];
+
+function loadedBy(...words: readonly string[]): readonly string[] {
+  const folder = mkdtempSync(join(tmpdir(), "ferrite-loaded-"));
+  const file = join(folder, "loaded");
+  try {
+    const flags = ["--conditions=@ferrite/source", "--import", PRELOAD];
+    spawnSync(process.execPath, [...flags, PROGRAM, ...words], {
+      cwd: folder,
+      env: { LOADED_FILE: file },
+    });
+    return readFileSync(file, "utf8").split("\n");
+  } finally {
+    rmSync(folder, { recursive: true });
+  }
+}
+
+function slowAmong(loaded: readonly string[]): readonly string[] {
+  return SLOW_TO_LOAD.filter((part) => loaded.some((url) => url.includes(part)));
+}
+
+test("a command loads no more of the server than its settings before it has a use for it", () => {
+  const loaded = loadedBy("status", "--help");
+  expect(loaded).toContainEqual(expect.stringContaining("/restore-command.ts"));
+  expect(slowAmong(loaded)).toEqual([]);
+});
+
+test("one that has is seen to load it, and no client for WebSockets with `node:http`", () => {
+  const loaded = loadedBy("restore", "there-is-no-such.backup");
+  expect(slowAmong(loaded)).toEqual(SLOW_TO_LOAD);
+  expect(loaded).toContain("node:https");
+  expect(loaded).not.toContain("node:http");
+});
