@@ -11,6 +11,8 @@ export interface BenchSettings {
   readonly memoryKeyCount: number;
   /** How long fixed buffers are filled before the memory row takes its first look. */
   readonly memoryWarmupMs: number;
+  /** How long a server is left alone before it is taken to be at rest. */
+  readonly settleMs: number;
   readonly valueBytes: number;
   /** False if the run is too short to be compared with anything. */
   readonly conclusive: boolean;
@@ -24,6 +26,7 @@ export const fullSettings: BenchSettings = {
   keyCount: 100_000,
   memoryKeyCount: 1_000_000,
   memoryWarmupMs: 15_000,
+  settleMs: 4000,
   valueBytes: 64,
   conclusive: true,
 };
@@ -37,6 +40,7 @@ export const quickSettings: BenchSettings = {
   keyCount: 5000,
   memoryKeyCount: 20_000,
   memoryWarmupMs: 500,
+  settleMs: 200,
   valueBytes: 64,
   conclusive: false,
 };

@@ -11,8 +11,8 @@ const CONNECTIONS = 50;
 const FILL_PART = 1000;
 /** So many that hardly one comes twice: to add what is there already is no write, and Redis answers it without a sync. */
 const NEW_ELEMENTS = 1_000_000_000;
-/** More than are popped in the time of a round, also by a fast machine. */
-const POPPED = 300_000;
+/** More than are popped in a millisecond, also by a fast machine. */
+const POPPED_PER_MS = 60;
 const SCRIPT =
   "local old = redis.call('GET', KEYS[1]) redis.call('SET', KEYS[1], ARGV[1]) return old";
 
@@ -21,8 +21,8 @@ interface Load {
   readonly title: string;
   /** See `LoadJob.command`. */
   readonly command: readonly string[];
-  /** Commands to send before, once for each measurement. */
-  readonly prepare?: () => Iterable<readonly string[]>;
+  /** Commands to send before, once for each measurement. `popped`: more elements than it can take out. */
+  readonly prepare?: (popped: number) => Iterable<readonly string[]>;
   readonly isRead?: true;
   /** Numbers are drawn from so many; default: as many as there are keys in other rows. */
   readonly numberCount?: number;
@@ -37,7 +37,8 @@ function side(label: string, peer: PeerName, kind: LoadKind, load: Load): Side {
       const { warmupMs, durationMs, keyCount, valueBytes } = round.settings;
       // Any node answers reads: the rounds go round. Those that do not count have numbers below zero.
       const node = load.isRead === true ? Math.abs(round.number) % ports.length : 0;
-      for (const words of load.prepare?.() ?? []) await respCall(ports[0], ...words);
+      const popped = POPPED_PER_MS * (warmupMs + durationMs);
+      for (const words of load.prepare?.(popped) ?? []) await respCall(ports[0], ...words);
       const result = await runLoad({
         kind,
         command: load.command,
@@ -77,14 +78,14 @@ const named = (number: number): readonly string[] => [
   `element:${String(number).padStart(12, "0")}`,
 ];
 const scored = (number: number): readonly string[] => [String(number), ...named(number)];
-const listOf = (count: number) => (): Iterable<readonly string[]> =>
+const listOf = (count: number): Iterable<readonly string[]> =>
   filling("RPUSH", "bench:list", count, named);
 
 const writes: readonly Load[] = [
   { id: "lpush", title: "LPUSH", command: ["LPUSH", "bench:lpush", "element:{n}"] },
   { id: "rpush", title: "RPUSH", command: ["RPUSH", "bench:rpush", "element:{n}"] },
-  { id: "lpop", title: "LPOP", command: ["LPOP", "bench:list"], prepare: listOf(POPPED) },
-  { id: "rpop", title: "RPOP", command: ["RPOP", "bench:list"], prepare: listOf(POPPED) },
+  { id: "lpop", title: "LPOP", command: ["LPOP", "bench:list"], prepare: listOf },
+  { id: "rpop", title: "RPOP", command: ["RPOP", "bench:list"], prepare: listOf },
   {
     id: "sadd",
     title: "SADD",
@@ -100,7 +101,7 @@ const writes: readonly Load[] = [
     id: "spop",
     title: "SPOP",
     command: ["SPOP", "bench:set"],
-    prepare: () => filling("SADD", "bench:set", POPPED, named),
+    prepare: (popped) => filling("SADD", "bench:set", popped, named),
   },
   {
     id: "zadd",
@@ -112,7 +113,7 @@ const writes: readonly Load[] = [
     id: "zpopmin",
     title: "ZPOPMIN",
     command: ["ZPOPMIN", "bench:zset"],
-    prepare: () => filling("ZADD", "bench:zset", POPPED, scored),
+    prepare: (popped) => filling("ZADD", "bench:zset", popped, scored),
   },
   {
     id: "mset",
@@ -133,7 +134,7 @@ const reads: readonly Load[] = [
     id: `lrange-${count}`,
     title: `LRANGE of ${count}`,
     command: ["LRANGE", "bench:list", "0", String(count - 1)],
-    prepare: listOf(FILL_PART),
+    prepare: () => listOf(FILL_PART),
   })),
   {
     id: "hgetall",

@@ -11,8 +11,6 @@ import type { Measurement, Round, Row, Side } from "./row.ts";
 
 const KEY = "gap:collection";
 const FILL = { connections: 10, pipeline: 32, warmupMs: 0, durationMs: 120_000, seed: 1 } as const;
-/** In which what is deleted has surely gone. */
-const SETTLE_MS = 3000;
 /** What the project promises of the event loop, where a node need not share its processor with the clients that are measured. */
 const OWN_P999_MS = 5;
 const OWN_MAX_MS = 20;
@@ -30,7 +28,7 @@ function side(
     measure: async (round: Round): Promise<Measurement> => {
       const { ports, takeLoopDelays } = await round.peers.get(peer);
       const [port] = ports;
-      const { memoryKeyCount: keyCount, valueBytes } = round.settings;
+      const { memoryKeyCount: keyCount, settleMs, valueBytes } = round.settings;
       const fill = (): Promise<unknown> =>
         runLoad({ ...FILL, kind: "fill", command, ports: [port], keyCount, valueBytes });
       const steps: readonly (readonly [string, () => Promise<unknown>])[] = [
@@ -47,7 +45,7 @@ function side(
       try {
         for (const [name, step] of steps) {
           await step();
-          if (!name.startsWith("written")) await delay(SETTLE_MS);
+          if (!name.startsWith("written")) await delay(settleMs);
           const { p999Ms, maxMs } = pinger.take();
           details[`${name}P999Ms`] = p999Ms;
           details[`${name}MaxMs`] = maxMs;

@@ -8,8 +8,7 @@ import type { Measurement, Round, Row, Side } from "./row.ts";
 const FILL_BOUND_MS = 300_000;
 /** Buffers and garbage of the loading itself go within this time, in both servers. */
 const SETTLE_MS_MAX = 20_000;
-const SETTLE_STEP_MS = 1000;
-/** The server is at rest when its memory has not fallen by a thousandth in so many steps. */
+/** The server is at rest when its memory has not fallen by a thousandth in so many steps, which take `settleMs` together. */
 const SETTLE_STEPS = 4;
 
 interface MemoryUse {
@@ -28,12 +27,12 @@ async function memoryUse(port: number): Promise<MemoryUse> {
   };
 }
 
-async function memoryAtRest(port: number): Promise<MemoryUse> {
+async function memoryAtRest(port: number, settleMs: number): Promise<MemoryUse> {
   const deadlineMs = Date.now() + SETTLE_MS_MAX;
   let least = await memoryUse(port);
   let steps = 0;
   while (steps < SETTLE_STEPS && Date.now() < deadlineMs) {
-    await delay(SETTLE_STEP_MS);
+    await delay(settleMs / SETTLE_STEPS);
     const now = await memoryUse(port);
     steps = now.used < least.used * 0.999 ? 0 : steps + 1;
     least = now.used < least.used ? now : least;
@@ -55,14 +54,14 @@ function memorySide(label: string, name: PeerName, command?: readonly string[]):
     label,
     peer: name,
     measure: async (round: Round): Promise<Measurement> => {
-      const { memoryKeyCount, memoryWarmupMs, valueBytes } = round.settings;
+      const { memoryKeyCount, memoryWarmupMs, settleMs, valueBytes } = round.settings;
       await round.peers.stopAllBut([]);
       const peer = await round.peers.get(name);
       const port = peer.ports[0];
       const load = { ...LOAD, ports: [port], valueBytes };
       const warm = { ...load, keyCount: WARM_KEY_COUNT, durationMs: memoryWarmupMs };
       await runLoad({ ...warm, kind: "set" });
-      const before = await memoryAtRest(port);
+      const before = await memoryAtRest(port, settleMs);
       const keys = {
         ...load,
         ...(command === undefined ? {} : { command }),
@@ -70,7 +69,7 @@ function memorySide(label: string, name: PeerName, command?: readonly string[]):
         durationMs: FILL_BOUND_MS,
       };
       const fill = await runLoad({ ...keys, kind: "fill" });
-      const after = await memoryAtRest(port);
+      const after = await memoryAtRest(port, settleMs);
       return {
         value: (after.used - before.used) / memoryKeyCount,
         details: {
