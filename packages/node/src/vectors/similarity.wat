@@ -63,20 +63,21 @@
         (br $next)))))
 
   ;; Scores the rows that are listed. They lie anywhere, and waiting for memory takes longer than all sums: so a first loop touches
-  ;; each of them, which the processor does for many at a time.
+  ;; each 64 bytes of them, which the processor does for many at a time.
   (func (export "scoreListed") (param $count i32)
-    (local $listed i32) (local $end i32) (local $row i32) (local $codeBytes i32) (local $touched i32)
+    (local $listed i32) (local $end i32) (local $row i32) (local $codeBytes i32) (local $touched i32) (local $last i32)
     (local.set $codeBytes (i32.shl (i32.load (i32.const 0)) (i32.const 4)))
     (local.set $listed (i32.const 4160))
     (local.set $end (i32.add (local.get $listed) (i32.shl (local.get $count) (i32.const 2))))
     (if (i32.eqz (local.get $count)) (then (return)))
     (loop $touch
       (local.set $row (call $rowOf (i32.load (local.get $listed))))
-      (local.set $touched (i32.or
-        (i32.or (local.get $touched) (i32.load (local.get $row)))
-        (i32.or
-          (i32.or (i32.load offset=64 (local.get $row)) (i32.load offset=128 (local.get $row)))
-          (i32.load (i32.add (local.get $row) (local.get $codeBytes))))))
+      (local.set $last (i32.add (local.get $row) (local.get $codeBytes)))
+      (loop $line
+        (local.set $touched (i32.or (local.get $touched) (i32.load (local.get $row))))
+        (local.set $row (i32.add (local.get $row) (i32.const 64)))
+        (br_if $line (i32.lt_u (local.get $row) (local.get $last))))
+      (local.set $touched (i32.or (local.get $touched) (i32.load (local.get $last))))
       (local.set $listed (i32.add (local.get $listed) (i32.const 4)))
       (br_if $touch (i32.lt_u (local.get $listed) (local.get $end))))
     ;; Stored, or it would be left out.
