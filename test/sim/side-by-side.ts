@@ -27,8 +27,8 @@ export function addTally(sum: Tally, part: Tally): void {
     sum.faults[kind] = (sum.faults[kind] ?? 0) + count;
 }
 
-/** Of the seeds that one process takes at a time: pieces are small, so that none is left alone with the slow ones. */
-const PIECE_SEEDS = 50;
+/** Of the seeds that one process takes. It compiles during its first fifty; with far more it would be left alone at the end for long. */
+const PIECE_SEEDS_MAX = 250;
 
 /**
  * Runs `count` seeds from `from` on in `jobs` processes of the same program, each piece with `--seeds`, `--from`, `--tally` and what
@@ -44,10 +44,11 @@ export async function runSideBySide(options: {
   const sum = newTally();
   let next = options.from;
   const end = options.from + options.count;
+  const pieceSeeds = Math.min(PIECE_SEEDS_MAX, Math.ceil(options.count / options.jobs));
   const work = async (): Promise<void> => {
     while (next < end) {
       const from = next;
-      const count = Math.min(PIECE_SEEDS, end - from);
+      const count = Math.min(pieceSeeds, end - from);
       next += count;
       addTally(sum, await runPiece(options, from, count));
     }
