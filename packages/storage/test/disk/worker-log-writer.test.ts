@@ -107,6 +107,26 @@ describe("the log's worker thread", () => {
       await closed(again.writer);
     }));
 
+  it("keeps nothing of a write when it ends between its pieces, and goes on from the one before", () =>
+    withLog(async (home, events) => {
+      const { writer } = await openLog(optionsIn(home), events);
+      const before = entries(1, 1);
+      await submitted(writer, 1, 1);
+      const large = { hardState: hardState(2), entries: entries(2, 20, 2, 50_000) };
+      let isDurable = false;
+      writer.submit(large, () => (isDurable = true));
+      // The worker takes what has fitted into the ring; this thread stands still, and so adds nothing.
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 200);
+      await writer.terminate();
+      expect(isDurable).toBe(false);
+      const again = await openLog(optionsIn(home), noEvents);
+      expect(plain(again.recovered.entries)).toEqual(plain(before));
+      expect(again.recovered.hardState).toBeNull();
+      again.writer.submit(large, () => undefined);
+      await closed(again.writer);
+      expect(plain(recoverCopy(home, null).entries)).toEqual(plain([...before, ...large.entries]));
+    }));
+
   it("says once that a write in many pieces is durable, and not before it is", () =>
     withLog(async (home, events) => {
       const { writer } = await openLog(optionsIn(home), events);
