@@ -7,6 +7,7 @@ import { expect, test } from "vitest";
 
 const PROGRAM = join(import.meta.dirname, "../src/bin.ts");
 const PRELOAD = join(import.meta.dirname, "fixtures/loaded-modules-preload.ts");
+const TIMEOUT_MS = 240_000;
 const SLOW_TO_LOAD = [
   "/packages/raft/src/index.ts",
   "/packages/storage/src/index.ts",
@@ -21,10 +22,14 @@ function loadedBy(...words: readonly string[]): readonly string[] {
   const file = join(folder, "loaded");
   try {
     const flags = ["--conditions=@ferrite/source", "--import", PRELOAD];
-    spawnSync(process.execPath, [...flags, PROGRAM, ...words], {
+    const { error } = spawnSync(process.execPath, [...flags, PROGRAM, ...words], {
       cwd: folder,
       env: { LOADED_FILE: file },
+      // Right after a look at a pipe Node.js follows no link to a package, and takes no types out of files below node_modules.
+      stdio: "ignore",
+      timeout: TIMEOUT_MS,
     });
+    if (error !== undefined) throw error;
     return readFileSync(file, "utf8").split("\n");
   } finally {
     rmSync(folder, { recursive: true });
@@ -41,9 +46,15 @@ test("a command loads no more of the server than its settings before it has a us
   expect(slowAmong(loaded)).toEqual([]);
 });
 
-test("one that has is seen to load it, and no client for WebSockets with `node:http`", () => {
-  const loaded = loadedBy("restore", "there-is-no-such.backup");
+test("a node is seen to load all of it, once, and no client for WebSockets with `node:http`", () => {
+  // Files that hold no certificate: it ends before it listens anywhere.
+  const files = ["cert", "key"].flatMap((kind) => ["--set", `tls-${kind}-file=${PROGRAM}`]);
+  const loaded = loadedBy("start", "--data-dir", "data", ...files);
   expect(slowAmong(loaded)).toEqual(SLOW_TO_LOAD);
+  expect(loaded.filter((url) => url.endsWith("/cli/src/program.ts"))).toHaveLength(1);
+  for (const user of ["/http-post.ts", "/vault-request.ts"]) {
+    expect(loaded).toContainEqual(expect.stringContaining(user));
+  }
   expect(loaded).toContain("node:https");
   expect(loaded).not.toContain("node:http");
 });
