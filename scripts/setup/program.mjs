@@ -1,6 +1,6 @@
 // @ts-check
 /**
- * The program `ferrite` of a checkout, in a few files. A node imports nearly a thousand modules; read one by one they take
+ * The program `ferrite` of a checkout, in a few files. A node imports some two thousand modules; read one by one they take
  * three quarters of the processor time of a start. The package that others install has them as they are: what it takes of
  * third parties are its ordinary dependencies.
  */
