@@ -147,7 +147,8 @@ export class KeyFollower implements KeyListener {
   #work(): void {
     const { limits, loop } = this.#ports;
     const endsAtMs = loop.nowMs() + limits.sliceMs;
-    let hasMore = true;
+    // One step at least: the machine may stand still for the whole slice.
+    let hasMore = this.#step();
     while (hasMore && loop.nowMs() < endsAtMs) hasMore = this.#step();
     this.#ports.paused(hasMore);
     this.#tellWaiters();

@@ -120,14 +120,15 @@ export class VectorFeeder {
     });
   }
 
-  /** For this part of a slice; the rest is done by itself. */
+  /** For this part of a slice, and one vector at least; the rest is done by itself. */
   work(share: number): void {
     const { thread, limits, loop } = this.#ports;
     const endsAtMs = loop.nowMs() + limits.sliceMs * share;
     let space = this.#next();
-    while (space !== null && thread.hasRoom && loop.nowMs() < endsAtMs) {
+    while (space !== null && thread.hasRoom) {
       this.#send(space);
       if (space.unsent === NO_ROW) space = this.#next();
+      if (loop.nowMs() >= endsAtMs) break;
     }
     thread.send();
     this.#tellSearches();

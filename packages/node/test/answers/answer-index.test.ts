@@ -1,9 +1,10 @@
 import { Registry } from "prom-client";
 import { afterEach, describe, expect, it } from "vitest";
 import type { AnswerPlace } from "../../src/answers/answer-place.ts";
-import { eventLoop, type PlannedCall } from "../../src/machine/event-loop.ts";
+import type { PlannedCall } from "../../src/machine/event-loop.ts";
 import { registerAnswersMetrics } from "../../src/metrics/answers-metrics.ts";
 import { RESTARTS } from "../../src/vector-thread/limits.ts";
+import { countedLoop, SlowLoop } from "../machine/counted-loops.ts";
 import { until } from "../server/support/until.ts";
 import { answerBytes, Book, type BookOptions } from "./book.ts";
 import { LocalVectors } from "../vector-thread/local-vectors.ts";
@@ -154,7 +155,7 @@ describe("The index of answers", () => {
       planned.push(run);
       return { refresh: () => undefined, close: () => undefined };
     };
-    const { book, threads } = makeLocal({ loop: { ...eventLoop, after } });
+    const { book, threads } = makeLocal({ loop: { ...countedLoop(), after } });
     const key = book.write(SHOP, "1", [1, 0], "Where?");
     await book.index.ready();
     for (let loss = 1; loss <= RESTARTS.waitedForMax + 1; loss++) {
@@ -295,28 +296,42 @@ describe("The limits of the index of answers", () => {
   });
 
   it("gives up a search that takes too long, and takes only so many", async () => {
-    const { book, threads } = makeLocal({ limits: { searchMsMax: 20, searchesMax: 2 } });
+    const loop = new SlowLoop();
+    const { book, threads } = makeLocal({ limits: { searchMsMax: 20, searchesMax: 2 }, loop });
     book.write(SHOP, "1", [1, 0]);
     await book.index.ready();
     threads[0].isHeld = true;
     const searches = [1, 2, 3].map(() => book.index.nearest(SHOP, RIGHT, 1));
+    loop.pass(20);
     const codes = (await Promise.allSettled(searches)).map(
       (outcome) => outcome.status === "rejected" && (outcome.reason as { code: string }).code,
     );
     expect(codes).toEqual(["TOO_SLOW", "TOO_SLOW", "BUSY"]);
     threads[0].isHeld = false;
     threads[0].answer();
-    // Those that were given up come to their end. On a busy machine the time may be short for one more, too.
+    // Those that were given up come to their end.
     const search = (): Promise<unknown> => book.index.nearest(SHOP, RIGHT, 1).catch(() => []);
     await expect.poll(search).toHaveLength(1);
   });
 
   it("says that vectors are still on their way", async () => {
-    const { book, threads } = makeLocal({ limits: { searchMsMax: 20, sentBytesMax: 1 } });
+    const loop = new SlowLoop();
+    const { book, threads } = makeLocal({ limits: { searchMsMax: 20, sentBytesMax: 1 }, loop });
     for (let id = 0; id < 3; id++) book.run("SET", `answer:gpt-4:shop::${id}`, answerBytes([1, 0]));
     await book.index.ready();
     threads[0].isHeld = true;
     const search = book.index.nearest(SHOP, RIGHT, 1);
+    loop.pass(20);
     await expect(search).rejects.toMatchObject({ code: "STILL_READING" });
+  });
+
+  it("gets on in every slice, also when the machine stands still for all of it", async () => {
+    const { book, threads } = makeLocal({ loop: countedLoop(1000) });
+    book.write(SHOP, "0", [0, 1]);
+    await book.index.ready();
+    expect(threads).toHaveLength(1);
+    const key = book.write(SHOP, "1", [1, 0], "Where?");
+    expect(book.index.toQuestion(SHOP, "where?")).toBe(key);
+    expect(await book.index.nearest(SHOP, RIGHT, 1)).toMatchObject([{ key }]);
   });
 });

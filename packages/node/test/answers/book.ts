@@ -9,6 +9,7 @@ import type { EventLoop } from "../../src/machine/event-loop.ts";
 import { silentLogger } from "../../src/logging/server-logger.ts";
 import { KeyNews } from "../../src/server/key-news.ts";
 import { Evaluator } from "../commands/evaluator.ts";
+import { countedLoop } from "../machine/counted-loops.ts";
 
 export interface BookOptions {
   readonly limits?: Partial<AnswerLimits>;
@@ -33,6 +34,7 @@ export class Book {
       logger: { ...silentLogger, warn: note, error: note },
       // Those of tests are few; the thread is to have them, unless a test says otherwise.
       limits: { nearNumbersMax: 0, ...limits },
+      loop: countedLoop(),
       ...others,
     });
   }

@@ -1,5 +1,5 @@
 import { afterEach, describe, expect, test } from "vitest";
-import type { EventLoop, PlannedCall } from "../../src/machine/event-loop.ts";
+import { SlowLoop } from "../machine/counted-loops.ts";
 import { namesIn, SearchedSets } from "./searched-sets.ts";
 
 let sets: SearchedSets;
@@ -103,39 +103,6 @@ describe("A search of a large vector set", () => {
     expect(await third).toMatch(/^-WRONGTYPE/);
   });
 });
-
-/** Each look at the clock takes a millisecond. */
-class SlowLoop implements EventLoop {
-  time = 0;
-  turns = 0;
-  readonly planned: { readonly atMs: number; readonly run: () => void }[] = [];
-
-  nowMs(): number {
-    return ++this.time;
-  }
-
-  soon(run: () => void): void {
-    setImmediate(() => {
-      this.turns++;
-      run();
-    });
-  }
-
-  after(delayMs: number, run: () => void): PlannedCall {
-    const call = { atMs: this.time + delayMs, run };
-    this.planned.push(call);
-    const close = (): void => void this.planned.splice(this.planned.indexOf(call), 1);
-    return { refresh: () => undefined, close };
-  }
-
-  /** Lets time pass, and runs what was planned until then. */
-  pass(milliseconds: number): void {
-    this.time += milliseconds;
-    const due = this.planned.filter(({ atMs }) => atMs <= this.time);
-    for (const call of due) this.planned.splice(this.planned.indexOf(call), 1);
-    for (const { run } of due) run();
-  }
-}
 
 describe("The limits of the index of elements", () => {
   test("`sliceMs`: looking at every element is left off and gone on with", async () => {

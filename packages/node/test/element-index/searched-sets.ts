@@ -6,6 +6,7 @@ import type { EventLoop } from "../../src/machine/event-loop.ts";
 import { silentLogger } from "../../src/logging/server-logger.ts";
 import { encodeRequest } from "../../src/resp/multibulk.ts";
 import { Evaluator } from "../commands/evaluator.ts";
+import { countedLoop } from "../machine/counted-loops.ts";
 import { LocalVectors } from "../vector-thread/local-vectors.ts";
 
 export class SearchedSets {
@@ -14,12 +15,12 @@ export class SearchedSets {
   vectors: LocalVectors = new LocalVectors();
   readonly index: ElementIndex;
 
-  constructor(limits: Partial<ElementIndexLimits> = {}, loop?: EventLoop) {
+  constructor(limits: Partial<ElementIndexLimits> = {}, loop: EventLoop = countedLoop()) {
     this.index = new ElementIndex({
       state: this,
       logger: silentLogger,
       limits: { costAtOnceMax: 0, lookIntervalMs: 5, ...limits },
-      ...(loop === undefined ? {} : { loop }),
+      loop,
       startWorker: () => {
         this.vectors = new LocalVectors();
         return this.vectors.worker;

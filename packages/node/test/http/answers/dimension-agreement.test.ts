@@ -1,14 +1,8 @@
 /** A place has one number of dimensions, also while the index is behind. */
 import { expect, it } from "vitest";
 import { DimensionAgreement } from "../../../src/http/answers/dimension-agreement.ts";
-import { eventLoop, type EventLoop } from "../../../src/machine/event-loop.ts";
 import { Book } from "../../answers/book.ts";
-
-/** Each look at the clock takes a millisecond. */
-function slowLoop(): EventLoop {
-  let nowMs = 0;
-  return { ...eventLoop, nowMs: () => ++nowMs };
-}
+import { countedLoop } from "../../machine/counted-loops.ts";
 
 const place = { model: "m", scope: "begun", conversation: "" };
 const elsewhere = { ...place, scope: "other" };
@@ -16,7 +10,7 @@ const elsewhere = { ...place, scope: "other" };
 for (let others = 0; others < 6; others++) {
   it(`refuses others when the place was begun behind ${others} answers that are not looked at yet`, async () => {
     // One key at a time.
-    const book = new Book({ limits: { sliceMs: 1.5 }, loop: slowLoop() });
+    const book = new Book({ limits: { sliceMs: 1 }, loop: countedLoop(1) });
     const agreement = new DimensionAgreement(book.index, { keyChanges: () => 0 });
     await book.index.ready();
     for (let at = 0; at < others; at++) book.write(elsewhere, `other-${at}`, [1, 0]);
