@@ -58,15 +58,15 @@ export const CHEAP_PASSWORDS: PasswordWork = {
 export const NOW_MS = 1_800_000_000_000;
 
 const ASKED_KEYS = ["a", "key:1", "\xff\x00", ""];
+const ASKED = Array.from({ length: CATALOGUE.size }, (_, id) =>
+  [KeyAccess.Read, KeyAccess.ReadWrite].map((access) =>
+    request(id, ASKED_KEYS[id % ASKED_KEYS.length], access),
+  ),
+).flat();
 
 /** The verdicts on every command, with some keys, channels and first arguments: two users that agree here mean the same. */
 export function decisionsOf(user: User): string {
-  const verdicts: number[] = [];
-  for (let id = 0; id < CATALOGUE.size; id++) {
-    const key = ASKED_KEYS[id % ASKED_KEYS.length];
-    verdicts.push(user.check(request(id, key, KeyAccess.Read)));
-    verdicts.push(user.check(request(id, key, KeyAccess.ReadWrite)));
-  }
+  const verdicts: number[] = ASKED.map((asked) => user.check(asked));
   const channels = ["a", "*", "key:1"].map((channel) => Buffer.from(channel));
   for (const channel of channels) {
     verdicts.push(

@@ -71,7 +71,7 @@ class FileReader {
   readonly #errors: AclFileError[] = [];
 
   constructor(catalogue: CommandCatalogue, limits: AclLimits) {
-    this.#index = new CatalogueIndex(catalogue);
+    this.#index = CatalogueIndex.of(catalogue);
     this.#limits = limits;
   }
 

@@ -12,6 +12,8 @@ export function closestName(word: string, candidates: Iterable<string>): string 
   let bestDistance = Math.min(DISTANCE_MAX, Math.floor(word.length / 2)) + 1;
   for (const candidate of candidates) {
     if (candidate === lastPart) part = candidate;
+    // An edit changes the length by one at most.
+    if (Math.abs(candidate.length - word.length) >= bestDistance) continue;
     const distance = editDistance(word, candidate);
     if (distance < bestDistance) {
       best = candidate;
@@ -29,7 +31,8 @@ export function didYouMean(word: string, candidates: Iterable<string>): string {
 
 /** Levenshtein distance with one row of memory. */
 function editDistance(left: string, right: string): number {
-  const row: number[] = Array.from({ length: right.length + 1 }, (_, index) => index);
+  const row: number[] = [];
+  for (let j = 0; j <= right.length; j++) row.push(j);
   for (let i = 1; i <= left.length; i++) {
     let diagonal = row[0] ?? 0;
     row[0] = i;
