@@ -2,12 +2,13 @@
  * One process, one mutation: puts it into the sources and runs the simulator until something notices it. Started by
  * main.ts, which reads the one line of JSON that this prints.
  *
- *   node --conditions=@ferrite/source hunt.ts MUTATION|none SECONDS_MAX PLAN_JSON
+ *   node --conditions=@ferrite/source hunt.ts MUTATION|none SECONDS_MAX PLAN_JSON [PREPARED_SOURCES]
  */
 import { MUTATIONS } from "./catalogue/all.ts";
 import { checkName } from "./check-name.ts";
 import { loadMutation } from "./loader.ts";
 import type { Hunt } from "./mutation.ts";
+import { usePreparedSources } from "./prepared-sources.ts";
 
 export interface HuntResult {
   /** Null: nothing was noticed. */
@@ -23,10 +24,11 @@ export interface HuntResult {
   readonly elapsedMs: number;
 }
 
-const [name = "", secondsMax = "60", plan = "[]"] = process.argv.slice(2);
+const [name = "", secondsMax = "60", plan = "[]", prepared = ""] = process.argv.slice(2);
 const hunts = JSON.parse(plan) as readonly Hunt[];
 const mutation = MUTATIONS.find(({ id }) => id === name);
 if (mutation === undefined && name !== "none") throw new RangeError(`no mutation ${name}`);
+if (prepared !== "") usePreparedSources(prepared);
 const loaded = mutation === undefined ? null : loadMutation(mutation);
 
 // Only now: what is imported from here on is the mutated code.

@@ -9,13 +9,16 @@
  * noticed, when it does not run at all, or when the code as it is fails one of the same runs.
  */
 import { execFile } from "node:child_process";
-import { writeFileSync } from "node:fs";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { parseArgs, promisify } from "node:util";
 import { MUTATIONS } from "./catalogue/all.ts";
 import type { HuntResult } from "./hunt.ts";
 import type { Hunt, Mutation } from "./mutation.ts";
 import { NOT_APPLICABLE } from "./not-applicable.ts";
+import { prepareSources } from "./prepared-sources.ts";
 
 /** One mutation's hunt, however many seeds are left; beside other suites it has a part of a processor. */
 const HUNT_SECONDS_MAX = 240;
@@ -45,7 +48,12 @@ function print(line: string): void {
   process.stdout.write(`${line}\n`);
 }
 
-async function hunt(name: string, secondsMax: number, hunts: readonly Hunt[]): Promise<HuntResult> {
+async function hunt(
+  name: string,
+  secondsMax: number,
+  hunts: readonly Hunt[],
+  prepared = "",
+): Promise<HuntResult> {
   const program = fileURLToPath(new URL("hunt.ts", import.meta.url));
   const { stdout } = await run(
     process.execPath,
@@ -56,6 +64,7 @@ async function hunt(name: string, secondsMax: number, hunts: readonly Hunt[]): P
       name,
       String(secondsMax),
       JSON.stringify(hunts),
+      prepared,
     ],
     { timeout: (secondsMax + 60) * 1000 },
   );
@@ -85,13 +94,14 @@ interface Hunted {
 }
 
 /** Hunts for all that are chosen, so many at a time as there are jobs. */
-async function huntAll(): Promise<Hunted> {
+async function huntAll(prepared: string): Promise<Hunted> {
   const catches: Catch[] = [];
   const missed: string[] = [];
   const left = chosen().values();
   const work = async (): Promise<void> => {
     for (const mutation of left) {
-      const { caught, runs, elapsedMs } = await hunt(mutation.id, HUNT_SECONDS_MAX, mutation.hunts);
+      const result = await hunt(mutation.id, HUNT_SECONDS_MAX, mutation.hunts, prepared);
+      const { caught, runs, elapsedMs } = result;
       const seconds = `${(elapsedMs / 1000).toFixed(1)} s`;
       if (caught === null) {
         missed.push(mutation.id);
@@ -146,7 +156,11 @@ function writeDown(path: string, catches: readonly Catch[]): void {
 if (values.list) {
   list();
 } else {
-  const { catches, missed } = await huntAll();
+  const folder = mkdtempSync(join(tmpdir(), "ferrite-mutations-"));
+  process.once("exit", () => rmSync(folder, { recursive: true, force: true }));
+  const prepared = join(folder, "sources");
+  await prepareSources(prepared);
+  const { catches, missed } = await huntAll(prepared);
   const isHarmless = await proveHarmless(catches);
   const count = catches.length + missed.length;
   print(
