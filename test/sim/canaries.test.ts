@@ -6,11 +6,22 @@ import { simulate } from "./world/world.ts";
 /** A defect put in on purpose must be found within so many seeds. */
 const SEEDS_MAX = 400;
 
+/** Tried first, which saves minutes: `pnpm sim --canary NAME` names one. When it no longer catches, the others are tried. */
+const KNOWN_SEEDS: Readonly<Record<string, number | undefined>> = {
+  "commit-old-term": 75,
+  "lose-vote": 14,
+  "settle-early": 9,
+  "honour-stale": 3,
+  "reuse-nonces": 2,
+  "in-the-clear": 2,
+};
+
 describe("the simulated cluster", () => {
   it.each(Object.entries(CANARIES))(
     "catches a core that is broken on purpose: %s",
-    async (_name, canary) => {
-      for (let seed = 1; seed <= SEEDS_MAX; seed++) {
+    async (name, canary) => {
+      const all = Array.from({ length: SEEDS_MAX }, (_, at) => at + 1);
+      for (const seed of new Set([KNOWN_SEEDS[name] ?? 1, ...all])) {
         if ((await simulate({ seed, canary })).problems.length > 0) return;
       }
       expect.fail(`${SEEDS_MAX} seeds did not catch it`);

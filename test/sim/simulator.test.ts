@@ -1,6 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { COMMON_FAULTS } from "./fault-kinds.ts";
 import { keptSeeds } from "./kept-seeds.ts";
+import type { SimulationResult } from "./world/simulation.ts";
 import { simulate } from "./world/world.ts";
 
 /** A few of many: `pnpm sim --seeds N` runs as many as there is time for. */
@@ -9,10 +10,19 @@ const SEEDS = 12;
 /** Every common kind of fault must have struck within so many seeds; the rare ones main.ts looks for among more. */
 const FAULT_SEEDS_MAX = 100;
 
+const firstRuns = new Map<number, SimulationResult>();
+
+/** Several tests look at the same run. */
+async function firstRun(seed: number): Promise<SimulationResult> {
+  const result = firstRuns.get(seed) ?? (await simulate({ seed }));
+  firstRuns.set(seed, result);
+  return result;
+}
+
 describe("the simulated cluster", () => {
   it("keeps its promises under faults, for every one of some seeds", async () => {
     for (let seed = 1; seed <= SEEDS; seed++) {
-      const { problems } = await simulate({ seed });
+      const { problems } = await firstRun(seed);
       expect({ seed, problems }).toEqual({ seed, problems: [] });
     }
   });
@@ -23,15 +33,15 @@ describe("the simulated cluster", () => {
   ])(
     "replays a seed to the byte, what is on its $disks disks included",
     async ({ disks, seed }) => {
-      const first = await simulate({ seed });
+      const first = await firstRun(seed);
       expect(first.faults.has("node key rotated")).toBe(disks === "encrypted");
       expect((await simulate({ seed })).traceHash).toBe(first.traceHash);
-      expect((await simulate({ seed: seed + 1 })).traceHash).not.toBe(first.traceHash);
+      expect((await firstRun(seed + 1)).traceHash).not.toBe(first.traceHash);
     },
   );
 
   it("keeps them with the first faults only, too: the beginning of a run is the same", async () => {
-    const whole = await simulate({ seed: 5 });
+    const whole = await firstRun(5);
     const part = await simulate({ seed: 5, strikesMax: Math.floor(whole.strikes / 2) });
     expect(part.problems).toEqual([]);
     expect(part.strikes).toBeLessThanOrEqual(whole.strikes);
@@ -46,7 +56,7 @@ describe("the simulated cluster", () => {
   it("really strikes: every kind of fault happens within some seeds", async () => {
     const missing = new Set(COMMON_FAULTS);
     for (let seed = 1; seed <= FAULT_SEEDS_MAX && missing.size > 0; seed++) {
-      for (const kind of (await simulate({ seed })).faults.keys()) missing.delete(kind);
+      for (const kind of (await firstRun(seed)).faults.keys()) missing.delete(kind);
     }
     expect([...missing]).toEqual([]);
   });
