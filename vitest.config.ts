@@ -1,3 +1,4 @@
+import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { defineConfig } from "vitest/config";
 
@@ -20,6 +21,12 @@ const shared = {
 } as const;
 
 /**
+ * Their files share a process, and Node.js itself loads the modules: to load them for each file took half of the time, and a call from
+ * one module to another is slower through Vite.
+ */
+const SHARING: ReadonlySet<string> = new Set(["unit", "sim"]);
+
+/**
  * `timeoutMs` bounds one test and one hook: a test that hangs is a failure, not a wait. It leaves room for a machine of which other
  * suites take most.
  */
@@ -29,7 +36,7 @@ function project(name: string, include: string[], timeoutMs: number, fileParalle
     test: {
       name,
       include,
-      setupFiles: [fileURLToPath(new URL("test/same-seeds.ts", import.meta.url))],
+      setupFiles: ["test/same-seeds.ts", "test/stalls.ts"].map((file) => join(root, file)),
       pool: "forks" as const,
       // Worker threads started by the code under test inherit this and so find sources too.
       execArgv: [`--conditions=${sourceCondition}`, "--disable-warning=ExperimentalWarning"],
@@ -37,8 +44,8 @@ function project(name: string, include: string[], timeoutMs: number, fileParalle
       hookTimeout: timeoutMs,
       teardownTimeout: 10_000,
       fileParallelism,
-      // Half of the time of a unit test's file went into a process and modules of its own.
-      isolate: name !== "unit",
+      isolate: !SHARING.has(name),
+      experimental: { viteModuleRunner: !SHARING.has(name) },
       restoreMocks: true,
       // A second is the default, which a busy machine may stand still for.
       expect: { poll: { timeout: 60_000, interval: 20 } },

@@ -3,7 +3,7 @@ import { connect, createServer, type AddressInfo, type Server, type Socket } fro
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
+import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import type { ByteStream } from "../../src/server/byte-stream.ts";
 import { directSocket } from "../../src/server/direct-socket.ts";
 import { until } from "./support/until.ts";
@@ -190,9 +190,9 @@ describe("other sockets", () => {
     await connectTo();
     const internals = process as unknown as { binding: (name: string) => unknown };
     const { binding } = internals;
-    for (const taken of [() => ({}), refuse, undefined]) {
-      vi.resetModules();
-      const fresh = await import("../../src/server/direct-socket.ts");
+    for (const [at, taken] of [() => ({}), refuse, undefined].entries()) {
+      const anew = new URL(`../../src/server/direct-socket.ts?${at}`, import.meta.url);
+      const fresh = (await import(anew.href)) as { directSocket: typeof directSocket };
       internals.binding = taken as typeof binding;
       expect(fresh.directSocket(accepted)).toBe(accepted);
       internals.binding = binding;
