@@ -23,8 +23,10 @@ export const LINKING = {
   othersBusyShare: 0.4,
   loadWindowMs: 50,
   spareCoresFrom: 4,
-  /** A pause is so many times as long as the step before. */
+  /** While more come, a pause is so many times as long as the step before. */
   busyPauses: 12,
+  /** The same while other threads are busy: on few cores each step holds up their clients. */
+  othersBusyPauses: 60,
   /** So many times the time of searches is given to linking without pauses; not more than this, in ms, is put by. */
   searchShare: 4,
   paidMsMax: 1000,

@@ -30,6 +30,6 @@ export class LinkingPace {
     this.#paidMs -= tookMs;
     if (this.#paidMs >= 0) return 0;
     this.#paidMs = 0;
-    return tookMs * LINKING.busyPauses;
+    return tookMs * (comesMore ? LINKING.busyPauses : LINKING.othersBusyPauses);
   }
 }
