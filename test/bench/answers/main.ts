@@ -39,8 +39,9 @@ function part(all: Embeddings, first: number, end: number): Embeddings {
 
 /** What the answers take of a node: in its keyspace, and in its index. */
 async function keptBytes(port: number): Promise<number> {
-  const vectorBytes = await answersMetric(port, "vector_bytes");
-  return Number(await infoField(port, "memory", "used_memory_dataset")) + vectorBytes;
+  const keyspaceBytes = Number(await infoField(port, "memory", "used_memory_dataset"));
+  const tableBytes = await answersMetric(port, "table_bytes");
+  return keyspaceBytes + tableBytes + (await answersMetric(port, "vector_bytes"));
 }
 
 /** At once, and when the nodes have put the answers in order. */

@@ -12,21 +12,18 @@ import { parseArgs } from "node:util";
 import { answerKey } from "../../../packages/node/src/answers/answer-place.ts";
 import { writeAnswer } from "../../../packages/node/src/answers/answer-record.ts";
 import { RespClient, RespError } from "../../e2e/harness/resp-client.ts";
-import { threadTimes, timesSince } from "../budget/thread-times.ts";
 import { BenchError } from "../errors.ts";
-import { runLoad } from "../load/run-load.ts";
 import { watchStolenTime } from "../machine.ts";
-import { infoField, waitUntil, type Peer } from "../peers/peer.ts";
+import { waitUntil, type Peer } from "../peers/peer.ts";
 import { startSingleFerrite } from "../peers/single-ferrite.ts";
 import { askAnswers, MODEL } from "./answer-load.ts";
+import { fillForGets, gets, getsByTurns } from "./gets-beside.ts";
 import { answersMetric, httpPortOf } from "./http-port.ts";
 import { embeddingAt, makeEmbeddings } from "./made-embeddings.ts";
 
 const DIMENSIONS = 384;
 const PIPELINE = 100;
 const PLACE = { model: MODEL, scope: "", conversation: "" };
-const GETS = { connections: 50, pipeline: 1, keyCount: 1000, valueBytes: 64, seed: 1 } as const;
-const GETS_MS = 5000;
 const ORDERING_MS = 10_000;
 const STEP_TIMEOUT_MS = 600_000;
 
@@ -68,23 +65,6 @@ function untilKnown(port: number, count: number): Promise<void> {
   return waitUntil(`an index of ${count}`, STEP_TIMEOUT_MS, isSo, 500);
 }
 
-/** How many a second, and which share of a core the threads that do not serve take meanwhile: that says the same on a noisy machine. */
-async function gets(port: number): Promise<string> {
-  const processId = Number(await infoField(port, "server", "process_id"));
-  const load = runLoad({
-    ...GETS,
-    kind: "get",
-    ports: [port],
-    warmupMs: 1000,
-    durationMs: GETS_MS,
-  });
-  await delay(1000);
-  const before = threadTimes(processId);
-  await delay(GETS_MS);
-  const othersMs = timesSince(before, threadTimes(processId)).get("others")! / 1000;
-  return `${(await load).operationsPerSecond.toFixed(0)} | ${((othersMs / GETS_MS) * 100).toFixed(0)}`;
-}
-
 async function step(node: Peer, name: string, work: () => Promise<string | void>): Promise<void> {
   await node.takeLoopDelays!();
   const sinceMs = performance.now();
@@ -100,7 +80,7 @@ const folder = mkdtempSync(join(tmpdir(), "ferrite-answers-"));
 let node = await startSingleFerrite(folder);
 try {
   let [port] = node.ports;
-  await runLoad({ ...GETS, kind: "fill", ports: [port], warmupMs: 0, durationMs: 10_000 });
+  await fillForGets(port);
   // The index begins when somebody asks.
   await askAnswers(httpPortOf(port), made, [0]);
   await gets(port);
@@ -111,6 +91,7 @@ try {
   await step(node, "no answers", () => gets(port));
   await step(node, "written", () => forAll(port, insertion).then(() => untilKnown(port, entries)));
   await step(node, "being put in order", () => gets(port));
+  const compared = await getsByTurns(port, mkdtempSync(join(folder, "other-")));
   await node.stop();
   node = await startSingleFerrite(folder);
   [port] = node.ports;
@@ -121,6 +102,7 @@ try {
   await delay(Number(atMs) - Date.now());
   await step(node, "all expire at once", () => untilKnown(port, 0));
   await step(node, "no answers again", () => gets(port));
+  console.log(`\nGETs while answers are put in order, to those of a node without any: ${compared}`);
 } finally {
   await node.stop();
   rmSync(folder, { recursive: true, force: true });

@@ -185,6 +185,10 @@ export class AnswerIndex implements AnswersView, AnswersFacts {
     return this.#table.spaces.placeCount;
   }
 
+  get tableBytes(): number {
+    return this.#table.usedBytes;
+  }
+
   get vectorBytes(): number {
     return this.#thread.usedBytes;
   }

@@ -1,5 +1,5 @@
 /**
- * Which answers there are, without their text and their vectors: 60 bytes for each, outside of the heap.
+ * Which answers there are, without their text and their vectors: 64 bytes for each, outside of the heap.
  *
  *   row, 14 words:   id (4) | space | since | by id (3) | by question (3) | of its space (2)
  *
@@ -39,6 +39,11 @@ export class AnswerTable {
 
   get count(): number {
     return this.#count;
+  }
+
+  /** By the most answers that it has had; without the places, and ids that are no UUIDs. */
+  get usedBytes(): number {
+    return this.#rows.usedBytes + this.#byId.usedBytes + this.#byQuestion.usedBytes;
   }
 
   /** For `wasThere`. */

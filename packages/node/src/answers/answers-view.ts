@@ -59,6 +59,8 @@ export interface AnswersView {
 export interface AnswersFacts {
   readonly knownAnswers: number;
   readonly knownPlaces: number;
+  /** What it takes to find them by id and question. */
+  readonly tableBytes: number;
   /** What their vectors take in the thread that searches. */
   readonly vectorBytes: number;
   /** Threads that were lost with all vectors. */

@@ -26,6 +26,11 @@ export class RowLists {
     this.#heads.set(0, 0, NO_ROW);
   }
 
+  /** Beside the rows. */
+  get usedBytes(): number {
+    return this.#heads.usedBytes;
+  }
+
   add(row: number, hash: number): void {
     this.#rows.set(row, this.#hash, hash);
     this.#link(row, this.#listOf(hash));

@@ -13,6 +13,10 @@ export class WordRows {
     this.#width = width;
   }
 
+  get usedBytes(): number {
+    return this.#pieces.length * ROWS * this.#width * Uint32Array.BYTES_PER_ELEMENT;
+  }
+
   /** Any row up to the greatest that was set. */
   get(row: number, word: number): number {
     return this.#pieces[row >>> ROW_BITS][(row & (ROWS - 1)) * this.#width + word];

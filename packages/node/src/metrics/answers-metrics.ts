@@ -19,6 +19,10 @@ export function registerAnswersMetrics(registry: Registry, source: AnswersMetric
     name: "ferrite_answers_vector_bytes",
     help: "Memory that their vectors take beside the keyspace.",
   };
+  const table = {
+    name: "ferrite_answers_table_bytes",
+    help: "Memory beside the keyspace by which they are found by id and question.",
+  };
   const searches = {
     name: "ferrite_answers_search_duration_seconds",
     help: "How long searches by meaning took.",
@@ -36,5 +40,6 @@ export function registerAnswersMetrics(registry: Registry, source: AnswersMetric
   followGauge(registry, answers, () => source.knownAnswers);
   followGauge(registry, places, () => source.knownPlaces);
   followGauge(registry, bytes, () => source.vectorBytes);
+  followGauge(registry, table, () => source.tableBytes);
   registry.registerMetric(new DurationHistogram(searches, () => source.searchDurations));
 }

@@ -51,6 +51,15 @@ describe("The index of answers", () => {
     expect(metrics).toMatch(/\nferrite_answers_vector_bytes [1-9]/);
   });
 
+  it("says what its table takes: 64 bytes an answer, in pieces of 1,024", async () => {
+    const { book } = makeLocal();
+    for (let id = 0; id < 2000; id++) book.write(SHOP, `${id}`, [1, 0], `${id}?`);
+    await book.index.ready();
+    const registry = new Registry();
+    registerAnswersMetrics(registry, book.index);
+    expect(await registry.metrics()).toContain(`\nferrite_answers_table_bytes ${2048 * 64}\n`);
+  });
+
   it("costs nothing while nobody asks", async () => {
     const { book, threads } = makeLocal();
     book.write(SHOP, "1", [1, 0]);

@@ -55,6 +55,7 @@ export class FakeNode {
       answers: {
         knownAnswers: 3,
         knownPlaces: 2,
+        tableBytes: 128,
         vectorBytes: 400,
         vectorLosses: 0,
         searchRefusal: null,
