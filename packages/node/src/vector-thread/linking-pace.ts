@@ -30,6 +30,7 @@ export class LinkingPace {
     this.#paidMs -= tookMs;
     if (this.#paidMs >= 0) return 0;
     this.#paidMs = 0;
-    return tookMs * (comesMore ? LINKING.busyPauses : LINKING.othersBusyPauses);
+    const pauses = comesMore ? LINKING.busyPauses : LINKING.othersBusyPauses;
+    return Math.min(tookMs * pauses, LINKING.pauseMsMax);
   }
 }

@@ -79,6 +79,13 @@ test("linking gives way to a node that is busy, however many wait, until somebod
   expect(pace.pauseMs(step)).toBe(0);
 });
 
+test("`pauseMsMax`: linking goes on soon after the machine stood still in a step", () => {
+  for (const sinceChangeMs of [0, LINKING.busyMs]) {
+    const step = { tookMs: 60_000, sinceChangeMs, waitingBytes: 0, othersAreBusy: true };
+    expect(new LinkingPace().pauseMs(step)).toBe(LINKING.pauseMsMax);
+  }
+});
+
 test.each([
   { cores: LINKING.spareCoresFrom - 1, isKnown: true, busy: [false, false, true, true, false] },
   { cores: LINKING.spareCoresFrom, isKnown: true, busy: [false, false, false, false, false] },
