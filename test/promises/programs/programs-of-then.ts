@@ -2,7 +2,9 @@
 import { mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { until } from "../../e2e/harness/cluster.ts";
 import { runProgram } from "../../e2e/harness/program.ts";
+import { RespClient } from "../../e2e/harness/resp-client.ts";
 import { pathWithFerrite } from "../ferrite-command.ts";
 import { freeClusterPorts, type Ports } from "../launch.ts";
 
@@ -24,6 +26,7 @@ export async function runProgramsOfThen(
   for (const name of readdirSync(folder).filter((file) => /\.(sh|ts)$/.test(file))) {
     const directory = mkdtempSync(join(tmpdir(), "ferrite-program-"));
     try {
+      await lead("node1", world.cluster.clients[0]);
       const own = await freeClusterPorts(1);
       const [runner, ...words] = name.endsWith(".sh")
         ? ["sh"]
@@ -50,4 +53,19 @@ export async function runProgramsOfThen(
     }
   }
   return printed;
+}
+
+/** What is printed can depend on who leads: `WAIT 1` is answered 1 by a follower, and 2 by a leader that knows of both copies. */
+async function lead(name: string, port: number): Promise<void> {
+  const client = await RespClient.connect(port);
+  try {
+    await until(`${name} leads`, async () => {
+      const role = await client.call("ROLE");
+      if (Array.isArray(role) && role[0] === "master") return true;
+      await client.call("FERRITE.LEADER", "TRANSFER", name);
+      return false;
+    });
+  } finally {
+    client.close();
+  }
 }
