@@ -1,7 +1,7 @@
 #!/usr/bin/env node
 /** The program `ferrite`: what has to happen before the rest of it is loaded. */
 import { releaseProblem } from "./node-release.ts";
-import { takeHugePages } from "./start/huge-pages.ts";
+import { beginAnew } from "./start/begin-anew.ts";
 
 const problem = releaseProblem(process.versions.node);
 if (problem !== null) {
@@ -9,6 +9,6 @@ if (problem !== null) {
   process.exit(1);
 }
 
-if (process.argv[2] === "start") takeHugePages(process);
+if (process.argv[2] === "start") beginAnew(process);
 
 await import("./main.ts");

@@ -1,6 +1,8 @@
 /** One node of a development cluster: a child process that runs `ferrite start`. */
 import { spawn, type ChildProcess } from "node:child_process";
 import { closeSync, openSync } from "node:fs";
+import { availableParallelism } from "node:os";
+import { engineThreadWords } from "../start/engine-threads.ts";
 import { withHugePages } from "../start/huge-pages.ts";
 import type { FromNode, NodeStatus, ToNode } from "../start/supervision.ts";
 import type { World } from "../world.ts";
@@ -34,9 +36,10 @@ export class ChildNode {
     this.#events = events;
     const log = openSync(plan.logFile, "a", 0o600);
     const { executable, args } = world.self;
+    const threads = engineThreadWords(availableParallelism(), args, world.environment);
     this.#process = spawn(
       executable,
-      [...args, "start", "--config", plan.configFile, "--supervised"],
+      [...threads, ...args, "start", "--config", plan.configFile, "--supervised"],
       {
         stdio: ["ignore", log, log, "ipc"],
         env: nodeEnvironment(world.environment),

@@ -2,13 +2,12 @@
  * Memory of a node in pages of 2 MiB instead of 4 KiB. Keys are read all over memory, and for most of them the processor had to find the
  * page first: to find one among a million takes a third less processor time with them.
  *
- * The kernel gives such pages to who asks, and the C library asks when its environment says so as the process begins. So the program
- * takes its own place once more, with the same id, before it has done anything. Redis advises against them for the copies that it makes of
- * pages while a child saves; a node has no such child.
+ * The kernel gives such pages to who asks, and the C library asks when its environment says so as the process begins
+ * (begin-anew.ts). Redis advises against them for the copies that it makes of pages while a child saves; a node has no such child.
  */
 import { readFileSync } from "node:fs";
 
-type Environment = Readonly<Record<string, string | undefined>>;
+export type Environment = Readonly<Record<string, string | undefined>>;
 
 const VARIABLE = "GLIBC_TUNABLES";
 const TUNABLE = "glibc.malloc.hugetlb";
@@ -26,27 +25,8 @@ export function withHugePages(environment: Environment): Record<string, string> 
   return { ...Object.fromEntries(all), [VARIABLE]: tunables };
 }
 
-export interface Replaceable {
-  readonly env: Environment;
-  readonly execPath: string;
-  readonly execArgv: readonly string[];
-  readonly argv: readonly string[];
-  /** A parent speaks to this process through a channel that would be lost. */
-  readonly connected?: boolean;
-  /** Not in Node.js before 22.15. */
-  execve?(file: string, args: readonly string[], environment: Record<string, string>): void;
-}
-
-/** Begins the process anew, unless it has such pages, or can not get them. */
-export function takeHugePages(
-  process: Replaceable,
-  kernelSetting: string = readKernelSetting(),
-): void {
-  if (!kernelSetting.includes("[madvise]")) return;
-  const environment = withHugePages(process.env);
-  if (environment === null || process.connected === true || process.execve === undefined) return;
-  const { execPath, execArgv, argv } = process;
-  process.execve(execPath, [execPath, ...execArgv, ...argv.slice(1)], environment);
+export function hasToAskForHugePages(kernelSetting: string = readKernelSetting()): boolean {
+  return kernelSetting.includes("[madvise]");
 }
 
 function readKernelSetting(): string {

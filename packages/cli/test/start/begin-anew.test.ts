@@ -1,7 +1,9 @@
 import { expect, it, vi } from "vitest";
-import { takeHugePages, withHugePages, type Replaceable } from "../../src/start/huge-pages.ts";
+import { beginAnew, type Replaceable } from "../../src/start/begin-anew.ts";
+import { hasToAskForHugePages, withHugePages } from "../../src/start/huge-pages.ts";
 
-const MADVISE = "always [madvise] never\n";
+const MADVISE = { cores: 8, asksForHugePages: hasToAskForHugePages("always [madvise] never\n") };
+const SMALL = { cores: 2, asksForHugePages: false };
 
 function aProcess(
   more: Partial<Replaceable> = {},
@@ -18,7 +20,7 @@ function aProcess(
 
 it("begins a node anew with the same words, in an environment that asks for large pages", () => {
   const process = aProcess();
-  takeHugePages(process, MADVISE);
+  beginAnew(process, MADVISE);
   expect(process.execve).toHaveBeenCalledExactlyOnceWith(
     "/usr/bin/node",
     ["/usr/bin/node", "--enable-source-maps", "/opt/ferrite/bin.js", "start", "--port", "7000"],
@@ -31,18 +33,45 @@ it("does so once, and not against what somebody has set", () => {
   expect(env["GLIBC_TUNABLES"]).toBe("glibc.malloc.check=1:glibc.malloc.hugetlb=1");
   const against = { GLIBC_TUNABLES: "glibc.malloc.hugetlb=0" };
   for (const process of [aProcess({ env }), aProcess({ env: against })]) {
-    takeHugePages(process, MADVISE);
+    beginAnew(process, MADVISE);
     expect(process.execve).not.toHaveBeenCalled();
   }
 });
 
 it("goes on as it is where that brings nothing, or would lose its parent", () => {
   const supervised = aProcess({ connected: true });
-  takeHugePages(supervised, MADVISE);
+  beginAnew(supervised, MADVISE);
+  beginAnew(supervised, SMALL);
   const others = aProcess();
   for (const setting of ["[always] madvise never", "always madvise [never]", ""]) {
-    takeHugePages(others, setting);
+    beginAnew(others, { cores: 5, asksForHugePages: hasToAskForHugePages(setting) });
   }
   expect([supervised.execve.mock.calls, others.execve.mock.calls]).toEqual([[], []]);
-  expect(() => takeHugePages(aProcess({ execve: undefined as never }), MADVISE)).not.toThrow();
+  expect(() => beginAnew(aProcess({ execve: undefined as never }), MADVISE)).not.toThrow();
+});
+
+it.each([
+  [1, 1],
+  [2, 1],
+  [3, 2],
+  [4, 3],
+])("leaves one of %i cores to the thread that serves: V8 gets %i", (cores, threads) => {
+  const process = aProcess({ execArgv: [] });
+  beginAnew(process, { ...SMALL, cores });
+  expect(process.execve).toHaveBeenCalledExactlyOnceWith(
+    "/usr/bin/node",
+    ["/usr/bin/node", `--v8-pool-size=${threads}`, ...process.argv.slice(1)],
+    { LANG: "C" },
+  );
+});
+
+it("says how many threads once, and not against what somebody has set", () => {
+  for (const process of [
+    aProcess({ execArgv: ["--v8-pool-size=1"] }),
+    aProcess({ execArgv: ["--v8_pool_size", "6"] }),
+    aProcess({ env: { NODE_OPTIONS: "--max-old-space-size=512 --v8-pool-size=4" } }),
+  ]) {
+    beginAnew(process, SMALL);
+    expect(process.execve).not.toHaveBeenCalled();
+  }
 });
