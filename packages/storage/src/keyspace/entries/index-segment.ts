@@ -23,6 +23,7 @@ const LOAD_MAX = 0.85;
 const LOAD_MIN = 0.55;
 /** ...so that this part is taken. The steps are small because all segments fill at the same pace. */
 const LOAD_AFTER_REBUILD = 0.75;
+const HASH_SCALE = 2 ** -32;
 const PADDING_SLOTS = 24;
 /** Object, typed array and ArrayBuffer of a segment, besides its slots; measured on Node 22. */
 const SEGMENT_OVERHEAD_BYTES = 250;
@@ -40,7 +41,6 @@ export class IndexSegment {
   capacity: number;
   /** Moves the prefix out of a hash. */
   readonly #shift: number;
-  #scale = 0;
 
   constructor(depth: number, prefix: number, count: number) {
     this.depth = depth;
@@ -67,7 +67,7 @@ export class IndexSegment {
 
   /** The word at which a search for `hash` begins. */
   home(hash: number): number {
-    return ((((hash << this.#shift) >>> 0) * this.#scale) | 0) << 1;
+    return ((((hash << this.#shift) >>> 0) * this.capacity * HASH_SCALE) | 0) << 1;
   }
 
   /** The word where `reference`, which must be here, has its slot. */
@@ -186,7 +186,6 @@ export class IndexSegment {
 
   #reset(capacity: number, slotCount: number): void {
     this.capacity = capacity;
-    this.#scale = capacity / 2 ** 32;
     this.countMax = Math.floor(capacity * LOAD_MAX);
     this.slots = new Uint32Array(slotCount * 2);
     this.count = 0;
