@@ -38,7 +38,10 @@ function keyOf(place: number): string {
 function insertion(place: number): readonly (string | Buffer)[] {
   const texts = { question: `What is said about ${place}?`, answer: `This, about ${place}.` };
   const embedding = embeddingAt(made, place);
-  const record = writeAnswer({ ...texts, embedding, partEnds: [], tokens: 0, milliseconds: 0 });
+  const record = writeAnswer(
+    { ...texts, embedding, partEnds: [], tokens: 0, milliseconds: 0 },
+    true,
+  );
   return ["SET", keyOf(place), record];
 }
 

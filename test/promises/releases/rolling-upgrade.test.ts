@@ -6,6 +6,7 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { FERRITE, report, TestCluster, until } from "../../e2e/harness/cluster.ts";
 import type { RespValue } from "../../e2e/harness/resp-client.ts";
 import { Load } from "../../e2e/load/load.ts";
+import { post } from "../stored-data/answers-life.ts";
 import { releasedProgram } from "./released-program.ts";
 
 interface Release {
@@ -14,6 +15,8 @@ interface Release {
   readonly lacksSettings: readonly string[];
   /** What it does not know, so that nobody may do it beside it. */
   readonly lacks: readonly (readonly string[])[];
+  /** It has the semantic cache. */
+  readonly hasAnswers?: true;
 }
 
 const RELEASES: readonly Release[] = [
@@ -30,6 +33,7 @@ const RELEASES: readonly Release[] = [
   { commit: "e527d27", lacksSettings: [], lacks: [["MULTI"], ["WATCH", "key"]] },
   {
     commit: "7575496",
+    hasAnswers: true,
     lacksSettings: [],
     lacks: [
       ["VADD", "vectors", "VALUES", "2", "1", "2", "a"],
@@ -42,7 +46,7 @@ const WRITES = 64;
 
 type Version = "released" | "today's";
 
-describe.each(RELEASES)("A cluster of $commit", ({ commit, lacksSettings, lacks }) => {
+describe.each(RELEASES)("A cluster of $commit", ({ commit, lacksSettings, lacks, hasAnswers }) => {
   /** So far: each has keys of its own. */
   let exchanges = 0;
   const runs: Version[] = ["released", "released", "released"];
@@ -102,7 +106,22 @@ describe.each(RELEASES)("A cluster of $commit", ({ commit, lacksSettings, lacks 
         expect(await call(...words)).toMatchObject({ text: expect.stringContaining(refusal) });
       }
     }
+    if (hasAnswers) await useAnswers();
     await haveEqualStates();
+  }
+
+  /** An answer that any node has taken in is found by every node. */
+  async function useAnswers(): Promise<void> {
+    for (const { name, httpPort } of cluster.nodes) {
+      const asked = { model_id: `${exchanges}/${name}`, embedding: [0.5, -0.25, 0.3, 0.1] };
+      await post({ port: httpPort }, "/insert", { ...asked, query_text: "?", response: name });
+      for (const { httpPort: port } of cluster.nodes) {
+        await until(`the answer of ${name} is found`, async () => {
+          const found = await post({ port }, "/query", { ...asked, threshold: 1 });
+          return found["response"] === name;
+        });
+      }
+    }
   }
 
   /** By hashes of all that they hold, at one position of the log. */

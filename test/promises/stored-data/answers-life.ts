@@ -78,7 +78,11 @@ export async function askAgain(
   return await Promise.all(answers);
 }
 
-async function post({ port, token }: HttpAccess, path: string, fields: Fields): Promise<Fields> {
+export async function post(
+  { port, token }: HttpAccess,
+  path: string,
+  fields: Fields,
+): Promise<Fields> {
   const reply = await fetch(`http://127.0.0.1:${port}${path}`, {
     method: "POST",
     headers: {

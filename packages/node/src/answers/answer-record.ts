@@ -1,14 +1,17 @@
 /**
  * An answer as the value of its key, a string. All numbers are little-endian.
  *
- *   byte  0         1       2            4             8                12          16             20          24            28
- *         | format | 0     | dimensions | question u32 | answer u32     | parts u32 | tokens u32   | ms u32    | 0 u32       |
- *   32    | embedding, float32 each | question, UTF-8 | answer, UTF-8 | where each part of the answer ends, u32 |
+ *   byte  0        1          2            4              8            12          16           20       24        28
+ *         | format | exponent | dimensions | question u32 | answer u32 | parts u32 | tokens u32 | ms u32 | far u32 | 0 u32 |
+ *   32    | embedding | question, UTF-8 | answer, UTF-8 | where each part of the answer ends, u32 |
  *
+ * In format 1 the embedding is a float32 for each dimension, and `exponent` and `far` are 0. In format 2 it is packed (packed-floats.ts).
  * When it was made and when it ends are known by the key. Parts are those in which a streamed answer came.
  */
+import { packedBytes, packFloats, packingOf, unpackFloats } from "./packed-floats.ts";
 
-const FORMAT = 1;
+const PLAIN_FORMAT = 1;
+const FORMAT = 2;
 const HEAD_BYTES = 32;
 const FLOAT_BYTES = 4;
 const END_BYTES = 4;
@@ -26,50 +29,51 @@ export interface Answer {
   readonly milliseconds: number;
 }
 
-export function writeAnswer(answer: Answer): Buffer {
+/** `mayPack`: every member can read format 2. It is taken where it is shorter: not for an embedding of many zeros. */
+export function writeAnswer(answer: Answer, mayPack: boolean): Buffer {
   const { embedding, partEnds } = answer;
+  const { greatestExponent, farCount } = packingOf(embedding);
+  const isPacked = mayPack && packedBytes(embedding.length, farCount) < embedding.byteLength;
+  const questionAt =
+    HEAD_BYTES + (isPacked ? packedBytes(embedding.length, farCount) : embedding.byteLength);
   const questionBytes = Buffer.byteLength(answer.question);
   const textBytes = Buffer.byteLength(answer.answer);
   const bytes = Buffer.allocUnsafe(
-    HEAD_BYTES +
-      embedding.length * FLOAT_BYTES +
-      questionBytes +
-      textBytes +
-      partEnds.length * END_BYTES,
+    questionAt + questionBytes + textBytes + partEnds.length * END_BYTES,
   );
-  bytes.writeUInt16LE(FORMAT, 0);
+  bytes[0] = isPacked ? FORMAT : PLAIN_FORMAT;
+  bytes[1] = isPacked ? greatestExponent : 0;
   bytes.writeUInt16LE(embedding.length, 2);
   bytes.writeUInt32LE(questionBytes, 4);
   bytes.writeUInt32LE(textBytes, 8);
   bytes.writeUInt32LE(partEnds.length, 12);
   bytes.writeUInt32LE(answer.tokens, 16);
   bytes.writeUInt32LE(answer.milliseconds, 20);
-  bytes.writeUInt32LE(0, 24);
+  bytes.writeUInt32LE(isPacked ? farCount : 0, 24);
   bytes.writeUInt32LE(0, 28);
-  let at = writeNumbers(bytes, embedding);
-  at += bytes.write(answer.question, at);
+  if (isPacked) packFloats(embedding, greatestExponent, bytes, HEAD_BYTES);
+  else writeNumbers(bytes, embedding);
+  let at = questionAt + bytes.write(answer.question, questionAt);
   at += bytes.write(answer.answer, at);
   for (const end of partEnds) at = bytes.writeUInt32LE(end, at);
   return bytes;
 }
 
-/** Returns where they end. */
-function writeNumbers(bytes: Buffer, numbers: Float32Array): number {
+function writeNumbers(bytes: Buffer, numbers: Float32Array): void {
   if (IS_LITTLE_ENDIAN) {
     const { buffer, byteOffset, byteLength } = numbers;
     bytes.set(new Uint8Array(buffer, byteOffset, byteLength), HEAD_BYTES);
-    return HEAD_BYTES + byteLength;
+    return;
   }
   let at = HEAD_BYTES;
   for (const number of numbers) at = bytes.writeFloatLE(number, at);
-  return at;
 }
 
 /** Null: these bytes are none, whoever has put them there. */
 export function readAnswer(bytes: Buffer): Answer | null {
   const embedding = readEmbedding(bytes);
   if (embedding === null) return null;
-  const questionAt = HEAD_BYTES + embedding.length * FLOAT_BYTES;
+  const questionAt = questionStart(bytes);
   const answerAt = questionAt + bytes.readUInt32LE(4);
   const partsAt = answerAt + bytes.readUInt32LE(8);
   const partEnds = Array.from({ length: bytes.readUInt32LE(12) }, (_, part) =>
@@ -86,7 +90,7 @@ export function readAnswer(bytes: Buffer): Answer | null {
 }
 
 /** The embedding alone, copied. Null: these bytes are no answer. */
-export function readEmbedding(bytes: Buffer): Float32Array | null {
+function readEmbedding(bytes: Buffer): Float32Array | null {
   const embedding = new Float32Array(dimensionsIn(bytes));
   return copyEmbedding(bytes, embedding) === 0 ? null : embedding;
 }
@@ -95,6 +99,11 @@ export function readEmbedding(bytes: Buffer): Float32Array | null {
 export function copyEmbedding(bytes: Buffer, target: Float32Array): number {
   const dimensions = dimensionsIn(bytes);
   if (dimensions === 0) return 0;
+  if (bytes[0] === FORMAT) {
+    const packing = { greatestExponent: bytes[1], farCount: bytes.readUInt32LE(24) };
+    const isWhole = unpackFloats(bytes, HEAD_BYTES, packing, target.subarray(0, dimensions));
+    return isWhole ? dimensions : 0;
+  }
   if (IS_LITTLE_ENDIAN) {
     const sizeBytes = dimensions * FLOAT_BYTES;
     const into = new Uint8Array(target.buffer, target.byteOffset, sizeBytes);
@@ -109,19 +118,23 @@ export function copyEmbedding(bytes: Buffer, target: Float32Array): number {
 
 /** The question alone. Null: these bytes are no answer, or it is longer. */
 export function readQuestion(bytes: Buffer, bytesMax: number): string | null {
-  const dimensions = dimensionsIn(bytes);
-  if (dimensions === 0) return null;
+  if (dimensionsIn(bytes) === 0) return null;
   const length = bytes.readUInt32LE(4);
-  const start = HEAD_BYTES + dimensions * FLOAT_BYTES;
+  const start = questionStart(bytes);
   return length > bytesMax ? null : bytes.toString("utf8", start, start + length);
 }
 
 /** 0: these bytes are no answer. */
 export function dimensionsIn(bytes: Buffer): number {
-  if (bytes.length < HEAD_BYTES || bytes[0] !== FORMAT) return 0;
+  if (bytes.length < HEAD_BYTES || (bytes[0] !== FORMAT && bytes[0] !== PLAIN_FORMAT)) return 0;
   const dimensions = bytes.readUInt16LE(2);
   const textBytes = bytes.readUInt32LE(4) + bytes.readUInt32LE(8);
-  const sizeBytes =
-    HEAD_BYTES + dimensions * FLOAT_BYTES + textBytes + bytes.readUInt32LE(12) * END_BYTES;
+  const sizeBytes = questionStart(bytes) + textBytes + bytes.readUInt32LE(12) * END_BYTES;
   return bytes.length === sizeBytes && dimensions <= DIMENSIONS_MAX ? dimensions : 0;
+}
+
+function questionStart(bytes: Buffer): number {
+  const dimensions = bytes.readUInt16LE(2);
+  if (bytes[0] === PLAIN_FORMAT) return HEAD_BYTES + dimensions * FLOAT_BYTES;
+  return HEAD_BYTES + packedBytes(dimensions, bytes.readUInt32LE(24));
 }

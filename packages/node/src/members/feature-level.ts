@@ -8,10 +8,11 @@
  *   2  collections and all other commands on keys that came with them, settings of the cluster, evictions
  *   3  transactions, commands that wait, scripts, probabilistic structures
  *   4  vector sets, payloads of Redis 8, databases other than 0; what is put right in the effect of earlier commands
+ *   5  answers of language models with packed embeddings
  */
 
 /** The highest level this version understands. */
-export const FEATURE_LEVEL_MAX = 4;
+export const FEATURE_LEVEL_MAX = 5;
 
 /** Members are part of the replicated state from this level on. */
 export const MEMBER_WRITES_LEVEL = 1;
@@ -33,6 +34,9 @@ export const DATABASES_LEVEL = 4;
 
 /** Commands that did something wrong in apply do it right from here on: before, members of the version before would come to another state. */
 export const CORRECTIONS_LEVEL = 4;
+
+/** A member of the version before would keep such an answer, and never find it. */
+export const PACKED_ANSWERS_LEVEL = 5;
 
 /** The lowest level of a cluster that this version can still be a member of. */
 export const FEATURE_LEVEL_MIN = 0;

@@ -6,7 +6,7 @@ import { needsConfirmation } from "../commands/consistency-levels.ts";
 import type { AnswersDoor } from "../http/answers/answers-door.ts";
 import { HttpError } from "../http/http-error.ts";
 import type { TokenScope } from "../http/tokens/token.ts";
-import { APPLICATIONS_LEVEL } from "../members/feature-level.ts";
+import { APPLICATIONS_LEVEL, PACKED_ANSWERS_LEVEL } from "../members/feature-level.ts";
 import type { RespServer } from "../server/server.ts";
 import { consoleDoor } from "./console-door.ts";
 
@@ -47,6 +47,7 @@ export function answersDoor(server: RespServer): AnswersDoor {
       const { membership } = server.replica;
       return membership.featureLevel() < APPLICATIONS_LEVEL ? null : server.replica.keyChanges();
     },
+    mayPack: () => server.replica.membership.featureLevel() >= PACKED_ANSWERS_LEVEL,
     mayRead(name, key) {
       const user = server.guard.users().get(name);
       if (user === undefined) return false;

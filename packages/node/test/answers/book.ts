@@ -95,12 +95,15 @@ export class Book {
 }
 
 export function answerBytes(embedding: readonly number[], question = "?"): Buffer {
-  return writeAnswer({
-    embedding: Float32Array.from(embedding),
-    question,
-    answer: "!",
-    partEnds: [],
-    tokens: 0,
-    milliseconds: 0,
-  });
+  return writeAnswer(
+    {
+      embedding: Float32Array.from(embedding),
+      question,
+      answer: "!",
+      partEnds: [],
+      tokens: 0,
+      milliseconds: 0,
+    },
+    true,
+  );
 }

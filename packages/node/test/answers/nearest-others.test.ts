@@ -30,7 +30,12 @@ function write(
 ): string {
   const key = answerKey(place, `${written++}`);
   const more = { question, answer, partEnds: [], tokens: 0, milliseconds: 0 };
-  book.run("SET", key, writeAnswer({ embedding: Float32Array.from(embedding), ...more }));
+  // Both formats, by turns.
+  const record = writeAnswer(
+    { embedding: Float32Array.from(embedding), ...more },
+    written % 2 === 0,
+  );
+  book.run("SET", key, record);
   return key;
 }
 

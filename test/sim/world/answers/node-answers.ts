@@ -97,6 +97,7 @@ function linearizableDoor(server: RespServer, door: AnswersDoor): AnswersDoor {
       return refusal;
     },
     keyChanges: () => door.keyChanges(),
+    mayPack: () => door.mayPack(),
     mayRead: (user, key) => door.mayRead(user, key),
     isCatchingUp: () => door.isCatchingUp(),
     confirmsReads: true,

@@ -101,7 +101,8 @@ export class AnswerService {
     const sinceMs = performance.now();
     const id = this.#ids.next();
     const expiry = ttlSeconds === null ? [] : ["PX", String(Math.max(ttlSeconds * 1000, 1))];
-    const words = ["SET", answerKey(place, id), writeAnswer(answer), ...expiry] as const;
+    const record = writeAnswer(answer, this.#door.mayPack());
+    const words = ["SET", answerKey(place, id), record, ...expiry] as const;
     const problem = await this.#dimensions.insert(
       place,
       answer.embedding.length,

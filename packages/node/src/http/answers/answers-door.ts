@@ -25,6 +25,8 @@ export interface AnswersDoor {
   ): HttpError | null;
   /** How many changes of keys this node has applied. Null: there is a member that can not judge by them. */
   keyChanges(): number | null;
+  /** Whether all members can read an answer whose embedding is packed. */
+  mayPack(): boolean;
   /** Whether a user (a byte string) may read this key now. Nobody is told of it. */
   mayRead(user: string, key: string): boolean;
   /** Whether this node still applies what it had applied before its start. */

@@ -1,0 +1,87 @@
+/**
+ * Numbers of 32 bits in 28, without any loss: the exponents of an embedding lie near each other.
+ *
+ *   | sign and fraction, 3 bytes each | how far the exponent is below the greatest, 4 bits each | far exponents, a byte each |
+ *
+ * Of two distances the first has the lower half of their byte. 15 says that the exponent is the next of the far ones, as that of a zero is.
+ */
+
+const REST_BYTES = 3;
+const FAR = 15;
+const EXPONENT_SHIFT = 23;
+
+/** What has to be known to unpack them. */
+export interface Packing {
+  readonly greatestExponent: number;
+  readonly farCount: number;
+}
+
+export function packedBytes(count: number, farCount: number): number {
+  return count * REST_BYTES + ((count + 1) >>> 1) + farCount;
+}
+
+export function packingOf(numbers: Float32Array): Packing {
+  const words = wordsOf(numbers);
+  let greatestExponent = 0;
+  for (let place = 0; place < words.length; place++) {
+    greatestExponent = Math.max(greatestExponent, exponentOf(words[place]));
+  }
+  let farCount = 0;
+  for (let place = 0; place < words.length; place++) {
+    if (greatestExponent - exponentOf(words[place]) >= FAR) farCount++;
+  }
+  return { greatestExponent, farCount };
+}
+
+/** Writes `packedBytes` from `start` on. */
+export function packFloats(
+  numbers: Float32Array,
+  greatestExponent: number,
+  bytes: Uint8Array,
+  start: number,
+): void {
+  const words = wordsOf(numbers);
+  const distancesAt = start + words.length * REST_BYTES;
+  let farAt = start + packedBytes(words.length, 0);
+  for (let place = 0, at = start; place < words.length; place++, at += REST_BYTES) {
+    const word = words[place];
+    bytes[at] = word;
+    bytes[at + 1] = word >>> 8;
+    bytes[at + 2] = ((word >>> 16) & 0x7f) | ((word >>> 24) & 0x80);
+    const distance = Math.min(greatestExponent - exponentOf(word), FAR);
+    if (distance === FAR) bytes[farAt++] = exponentOf(word);
+    if ((place & 1) === 0) bytes[distancesAt + (place >>> 1)] = distance;
+    else bytes[distancesAt + (place >>> 1)] |= distance << 4;
+  }
+}
+
+/** Fills `numbers`. False: these bytes were not packed in this way, and the numbers mean nothing. */
+export function unpackFloats(
+  bytes: Uint8Array,
+  start: number,
+  { greatestExponent, farCount }: Packing,
+  numbers: Float32Array,
+): boolean {
+  const words = wordsOf(numbers);
+  const distancesAt = start + words.length * REST_BYTES;
+  let farAt = start + packedBytes(words.length, 0);
+  const end = farAt + farCount;
+  for (let place = 0, at = start; place < words.length; place++, at += REST_BYTES) {
+    const distance = (bytes[distancesAt + (place >>> 1)] >>> ((place & 1) << 2)) & FAR;
+    if (distance === FAR && farAt === end) return false;
+    const exponent = distance === FAR ? bytes[farAt++] : greatestExponent - distance;
+    if (exponent < 0) return false;
+    const high = bytes[at + 2];
+    const fraction = bytes[at] | (bytes[at + 1] << 8) | ((high & 0x7f) << 16);
+    words[place] = ((high & 0x80) << 24) | (exponent << EXPONENT_SHIFT) | fraction;
+  }
+  return farAt === end;
+}
+
+function wordsOf(numbers: Float32Array): Int32Array {
+  return new Int32Array(numbers.buffer, numbers.byteOffset, numbers.length);
+}
+
+function exponentOf(word: number): number {
+  return (word >>> EXPONENT_SHIFT) & 0xff;
+}
