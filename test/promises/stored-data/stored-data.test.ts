@@ -16,7 +16,14 @@ import { freeClusterPorts, LaunchedFerrite, type Ports } from "../launch.ts";
 import { TEST_PASSWORDS } from "./life.ts";
 import { unpack } from "./unpack.ts";
 
-const FORMATS: readonly string[] = ["9a2ab65", "cb91b46", "e527d27", "7575496", "4c34383"];
+const FORMATS: readonly string[] = [
+  "9a2ab65",
+  "cb91b46",
+  "e527d27",
+  "7575496",
+  "4c34383",
+  "237dcf7",
+];
 
 /** An expired user is removed by the cluster some moments after the start. */
 const SETTLED = { timeout: 100_000, interval: 200 };
@@ -39,6 +46,14 @@ it.each(KINDS)("has keys of every type in the newest format, $name", ({ name }) 
   const collections = ["hash", "list", "set", "stream", "string", "zset"];
   const sketches = ["CMSk-TYPE", "MBbloom--", "MBbloomCF", "TDIS-TYPE", "TopK-TYPE"];
   expect([...types].toSorted()).toEqual([...sketches, ...collections, "vectorset"].toSorted());
+});
+
+it.each(KINDS)("has packed answers in the newest format, $name", ({ name }) => {
+  const path = join(import.meta.dirname, FORMATS.at(-1)!, `${name}.json`);
+  const { keys } = JSON.parse(readFileSync(path, "utf8")) as RecordedContents;
+  const answers = Object.entries(keys).filter(([key]) => key.startsWith("answer:"));
+  const formats = answers.map(([, { value }]) => (value as string).charCodeAt(0));
+  expect(new Set(formats)).toContain(2);
 });
 
 const cases = FORMATS.flatMap((format) => KINDS.map((kind) => ({ format, kind, of: kind.name })));
