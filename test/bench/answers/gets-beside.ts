@@ -4,6 +4,7 @@ import { threadTimes, timesSince } from "../budget/thread-times.ts";
 import { runLoad } from "../load/run-load.ts";
 import { infoField } from "../peers/peer.ts";
 import { startSingleFerrite } from "../peers/single-ferrite.ts";
+import { fill } from "../scale/sizes.ts";
 import { median } from "../statistics.ts";
 
 const GETS = { connections: 50, pipeline: 1, keyCount: 1000, valueBytes: 64, seed: 1 } as const;
@@ -12,8 +13,9 @@ const GETS_MS = 5000;
 const ROUNDS = 9;
 const ROUND_MS = 2000;
 
-export async function fillForGets(port: number): Promise<void> {
-  await runLoad({ ...GETS, kind: "fill", ports: [port], warmupMs: 0, durationMs: 10_000 });
+/** `moreKeys`: besides those that are asked for. */
+export function fillForGets(port: number, moreKeys = 0): Promise<void> {
+  return fill(port, { keyCount: GETS.keyCount + moreKeys, valueBytes: GETS.valueBytes });
 }
 
 /** How many a second, and which share of a core the threads that do not serve take meanwhile: that says the same on a noisy machine. */
@@ -29,9 +31,13 @@ export async function gets(port: number): Promise<string> {
 
 /**
  * The ratio to a node without answers, which is started in `folder`: median and range of the rounds. The one with answers is held still
- * while it is the other's turn, or its work would slow down both.
+ * while it is the other's turn, or its work would slow down both. `plainKeys`: what the other has in their place; a key is found more slowly among many.
  */
-export async function getsByTurns(port: number, folder: string): Promise<string> {
+export async function getsByTurns(
+  port: number,
+  folder: string,
+  plainKeys: number,
+): Promise<string> {
   const processId = await processIdOf(port);
   const alone = async <Result>(work: () => Promise<Result>): Promise<Result> => {
     process.kill(processId, "SIGSTOP");
@@ -44,7 +50,7 @@ export async function getsByTurns(port: number, folder: string): Promise<string>
   const other = await startSingleFerrite(folder);
   try {
     const [otherPort] = other.ports;
-    await alone(() => fillForGets(otherPort).then(() => perSecond(otherPort, GETS_MS)));
+    await alone(() => fillForGets(otherPort, plainKeys).then(() => perSecond(otherPort, GETS_MS)));
     const ours = (): Promise<number> => perSecond(port, ROUND_MS);
     const theirs = (): Promise<number> => alone(() => perSecond(otherPort, ROUND_MS));
     const ratios: number[] = [];

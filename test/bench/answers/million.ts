@@ -94,7 +94,8 @@ try {
   await step(node, "no answers", () => gets(port));
   await step(node, "written", () => forAll(port, insertion).then(() => untilKnown(port, entries)));
   await step(node, "being put in order", () => gets(port));
-  const compared = await getsByTurns(port, mkdtempSync(join(folder, "other-")));
+  const toEmpty = await getsByTurns(port, mkdtempSync(join(folder, "other-")), 0);
+  const toFull = await getsByTurns(port, mkdtempSync(join(folder, "other-")), entries);
   await node.stop();
   node = await startSingleFerrite(folder);
   [port] = node.ports;
@@ -105,7 +106,8 @@ try {
   await delay(Number(atMs) - Date.now());
   await step(node, "all expire at once", () => untilKnown(port, 0));
   await step(node, "no answers again", () => gets(port));
-  console.log(`\nGETs while answers are put in order, to those of a node without any: ${compared}`);
+  console.log(`\nGETs while answers are put in order, to those of a node without any: ${toEmpty}`);
+  console.log(`The same to those of a node with as many plain keys: ${toFull}`);
 } finally {
   await node.stop();
   rmSync(folder, { recursive: true, force: true });

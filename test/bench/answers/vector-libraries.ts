@@ -39,6 +39,10 @@ export async function measureLibraries(python: string, job: LibraryJob): Promise
     return JSON.parse(stdout) as LibraryResults;
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === "ENOENT") return { found: [], missing: [python] };
-    throw new BenchError(`${python}: ${(error as Error).message}`);
+    // The message has the whole command, with a number for each query.
+    const { code, stderr } = error as { readonly code?: unknown; readonly stderr?: string };
+    const reason =
+      stderr === undefined ? (error as Error).message : `ended with ${String(code)}\n${stderr}`;
+    throw new BenchError(`${python}: ${reason}`);
   }
 }
