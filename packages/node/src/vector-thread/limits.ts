@@ -25,8 +25,6 @@ export const LINKING = {
   spareCoresFrom: 4,
   /** While more come, a pause is so many times as long as the step before. */
   busyPauses: 12,
-  /** The same while other threads are busy: on few cores each step holds up their clients. */
-  othersBusyPauses: 60,
   /** A step seems as long as the machine stood still in it, and searches do not end a pause. */
   pauseMsMax: 250,
   /** So many times the time of searches is given to linking without pauses; not more than this, in ms, is put by. */

@@ -30,7 +30,8 @@ export class LinkingPace {
     this.#paidMs -= tookMs;
     if (this.#paidMs >= 0) return 0;
     this.#paidMs = 0;
-    const pauses = comesMore ? LINKING.busyPauses : LINKING.othersBusyPauses;
-    return Math.min(tookMs * pauses, LINKING.pauseMsMax);
+    // However short a step is: it pushes a busy thread off its core, and the system takes milliseconds to spread them again.
+    if (!comesMore) return LINKING.pauseMsMax;
+    return Math.min(tookMs * LINKING.busyPauses, LINKING.pauseMsMax);
   }
 }

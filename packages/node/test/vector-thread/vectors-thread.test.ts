@@ -74,7 +74,7 @@ test("linking gives way to a node that is busy, however many wait, until somebod
   const waitingBytes = LINKING.waitingBytesMax;
   const step = { tookMs: 1, sinceChangeMs: LINKING.busyMs, waitingBytes, othersAreBusy: true };
   const pace = new LinkingPace();
-  expect(pace.pauseMs(step)).toBe(LINKING.othersBusyPauses);
+  expect(pace.pauseMs(step)).toBe(LINKING.pauseMsMax);
   pace.searched(1);
   expect(pace.pauseMs(step)).toBe(0);
 });
