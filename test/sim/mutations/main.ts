@@ -10,7 +10,7 @@
  */
 import { execFile } from "node:child_process";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { constants, tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { parseArgs, promisify } from "node:util";
@@ -158,6 +158,9 @@ if (values.list) {
 } else {
   const folder = mkdtempSync(join(tmpdir(), "ferrite-mutations-"));
   process.once("exit", () => rmSync(folder, { recursive: true, force: true }));
+  for (const signal of ["SIGINT", "SIGTERM"] as const) {
+    process.once(signal, () => process.exit(128 + constants.signals[signal]));
+  }
   const prepared = join(folder, "sources");
   await prepareSources(prepared);
   const { catches, missed } = await huntAll(prepared);
