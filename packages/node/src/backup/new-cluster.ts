@@ -17,7 +17,8 @@ import { SnapshotTaker } from "../replica/snapshots/snapshot-taker.ts";
 import { persistGenesis } from "../start/genesis-file.ts";
 import { persistIdentity } from "../start/identity.ts";
 import { prepareNodeAtRest } from "../start/node-at-rest.ts";
-import type { StateHeader, StateMachine } from "../state/state-machine.ts";
+import type { StateHeader } from "../state/state-header.ts";
+import type { StateMachine } from "../state/state-machine.ts";
 
 export interface NewClusterOptions {
   readonly fileSystem: FileSystem;

@@ -4,7 +4,7 @@
  */
 import { decodeMessagePack } from "@ferrite/storage";
 import { SNAPSHOT_HEADER_BYTES_MAX } from "../state/snapshot-format.ts";
-import type { StateHeader } from "../state/state-machine.ts";
+import type { StateHeader } from "../state/state-header.ts";
 import { BackupError } from "./errors.ts";
 
 export interface StateFacts {

@@ -6,7 +6,7 @@ import { writeVectorSet } from "../commands/dump/dumped-vector-set.ts";
 import { VectorSetLinker } from "../commands/dump/linked-vector-set.ts";
 import { typeName } from "../commands/value-types.ts";
 import { ValueOutput } from "../rdb/value-output.ts";
-import type { StateHeader } from "../state/state-machine.ts";
+import type { StateHeader } from "../state/state-header.ts";
 import { BackupError } from "./errors.ts";
 import { keyspaceStart, stateHeader } from "./state-head.ts";
 

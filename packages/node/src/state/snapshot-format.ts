@@ -6,7 +6,7 @@
 import { decodeMessagePack, encodeMessagePack, type Keyspace } from "@ferrite/storage";
 import { isAnchor, type AnchorRecord } from "./anchors.ts";
 import { ReplicaError } from "./errors.ts";
-import type { StateHeader } from "./state-machine.ts";
+import type { StateHeader } from "./state-header.ts";
 
 /** What the first versions wrote, and read still as long as the cluster is at feature level 0. */
 const FORMAT = 2;

@@ -4,7 +4,7 @@
  * The same entries give the same state and the same replies on every node; the node that holds the clients is merely the
  * one that keeps the replies.
  */
-import type { UserTable, UserTableRecord } from "@ferrite/acl";
+import type { UserTable } from "@ferrite/acl";
 import {
   EntryKind,
   decodeConfiguration,
@@ -18,60 +18,35 @@ import {
   COLLECTIONS_LEVEL,
   FEATURE_LEVEL_MAX,
 } from "../members/feature-level.ts";
-import { Computations, type ComputationRecord } from "../commands/computations.ts";
+import { Computations } from "../commands/computations.ts";
 import { MembersTable } from "../members/members-table.ts";
-import type { MembersSnapshot } from "../members/member-schema.ts";
 import type { Member } from "../members/member.ts";
 import { SilentReply } from "../resp/encoder.ts";
 import type { Reply } from "../resp/reply.ts";
-import { Anchors, type AnchorRecord } from "./anchors.ts";
+import { Anchors } from "./anchors.ts";
 import { BatchKind, BatchReader } from "./batch.ts";
-import { ClusterSettings, type ClusterSettingsRecord } from "./cluster-settings.ts";
-import { canonicalJson } from "./canonical-json.ts";
-import type { ChangeStampsRecord } from "./change-stamps.ts";
+import { ClusterSettings } from "./cluster-settings.ts";
 import { CommandsInApply } from "./commands-in-apply.ts";
 import { readCommandRecord } from "./command-record.ts";
 import { ReplicaError, unreadableEntry } from "./errors.ts";
 import { KeyChanges } from "./key-changes.ts";
 import { isInternalWrite } from "./internal-writes.ts";
-import { MembersInApply, checkLevel } from "./members-in-apply.ts";
+import { MembersInApply } from "./members-in-apply.ts";
 import { InternalWritesInApply, type WritePlace } from "./internal-writes-in-apply.ts";
 import { prefetchRecords } from "./prefetch.ts";
 import { applyEviction, applyExpiry } from "./removals-in-apply.ts";
 import { CommandsOfLevel } from "./scripts/commands-of-level.ts";
-import { Scripts, type ScriptsRecord } from "./scripts/scripts.ts";
+import { Scripts } from "./scripts/scripts.ts";
 import { Sessions } from "./sessions.ts";
+import { headerOf, partsHash, restoreParts, type StateHeader } from "./state-header.ts";
 import { isTransaction } from "./transaction-record.ts";
 import { TransactionsInApply } from "./transactions-in-apply.ts";
 import { WaitingService, type ServicePlace } from "./waiting-service.ts";
-import type { WaitingClientsRecord } from "./waiting-clients.ts";
 import { WriteCheck, type AccessPorts } from "./write-check.ts";
 import type { WriteClient, WriteLookup } from "./write-client.ts";
 import { ApplyContext } from "./apply-context.ts";
 import type { ApplyListener } from "./apply-listener.ts";
 import type { ApplyPace } from "./apply-pace.ts";
-
-/** Of a snapshot: all of the state that is not in the keyspace's own records. */
-export interface StateHeader {
-  readonly sessions: ReturnType<Sessions["records"]>;
-  readonly timeMs: number;
-  readonly users: UserTableRecord;
-  readonly anchors: readonly AnchorRecord[];
-  /** Absent in what versions wrote that had none. */
-  readonly members?: MembersSnapshot;
-  /** Absent as long as none was agreed on. */
-  readonly settings?: ClusterSettingsRecord;
-  /** Clients that stand in line for keys. Absent as long as nobody has. */
-  readonly waiting?: WaitingClientsRecord;
-  /** Absent as long as there are none. */
-  readonly scripts?: ScriptsRecord;
-  /** Of the keyspace, whose large collections lie in the order of its hash. Absent in what versions wrote that had none. */
-  readonly hashSeed?: number;
-  /** Values that clients compute. Absent as long as there are none. */
-  readonly computations?: readonly ComputationRecord[];
-  /** When keys changed last. Absent below the feature level that needs it. */
-  readonly changes?: ChangeStampsRecord;
-}
 
 export interface StateMachineOptions {
   readonly commands: WriteLookup;
@@ -239,23 +214,7 @@ export class StateMachine {
   }
 
   header(): StateHeader {
-    const settings = this.settings.record();
-    const waiting = this.waiting.clients.record();
-    const scripts = this.scripts.record();
-    const computations = this.computations.record();
-    return {
-      sessions: this.sessions.records(),
-      timeMs: this.#timeMs,
-      users: this.users.record(),
-      anchors: this.anchors.records(),
-      members: this.members.record(),
-      ...(settings === null ? {} : { settings }),
-      ...(waiting === null ? {} : { waiting }),
-      ...(scripts === null ? {} : { scripts }),
-      ...(computations === null ? {} : { computations }),
-      ...(this.members.level < COLLECTIONS_LEVEL ? {} : { hashSeed: this.keyspace.hashSeed }),
-      ...(this.members.level < APPLICATIONS_LEVEL ? {} : { changes: this.changes.stamps.record() }),
-    };
+    return headerOf(this);
   }
 
   /**
@@ -266,18 +225,7 @@ export class StateMachine {
     header: StateHeader,
     at: { readonly index: number; readonly term: number; readonly configuration: Configuration },
   ): void {
-    readable("users", () => this.users.restore(header.users));
-    readable("members", () => this.members.restore(header.members));
-    readable("settings", () => this.settings.restore(header.settings ?? null));
-    readable("changes", () => this.changes.stamps.restore(header.changes ?? null));
-    readable("waiting clients", () => this.waiting.clients.restore(header.waiting ?? null));
-    readable("scripts", () => this.scripts.restore(header.scripts ?? null));
-    readable("computations", () => this.computations.restore(header.computations ?? null));
-    const { level, levelVersion: version } = this.members;
-    checkLevel({ level, version, supportedLevel: this.supportedLevel }, "BAD_SNAPSHOT");
-    if (header.hashSeed !== undefined) this.keyspace.hashSeed = header.hashSeed;
-    this.sessions.restore(header.sessions);
-    this.anchors.restore(header.anchors);
+    restoreParts(this, header);
     this.#timeMs = header.timeMs;
     this.#appliedIndex = at.index;
     this.#appliedTerm = at.term;
@@ -291,22 +239,7 @@ export class StateMachine {
 
   /** What of the state hash is not in the keyspace. */
   restHash(): string {
-    const settings = this.settings.record();
-    const waiting = this.waiting.clients.record();
-    const scripts = this.scripts.digest();
-    const computations = this.computations.record();
-    const small = canonicalJson([
-      this.sessions.records(),
-      this.anchors.records(),
-      this.members.record(),
-      // Members of versions that know of none have the same hash before there are any.
-      ...(settings === null ? [] : [settings]),
-      ...(this.members.level < APPLICATIONS_LEVEL ? [] : [this.changes.stamps.digest()]),
-      ...(waiting === null ? [] : [waiting]),
-      ...(scripts === null ? [] : [scripts]),
-      ...(computations === null ? [] : [computations]),
-    ]);
-    return `${this.#timeMs}-${this.users.stateHash()}-${small}`;
+    return partsHash(this);
   }
 
   /** Null: all is done with it. Else its commands are to run. */
@@ -444,17 +377,5 @@ export class StateMachine {
     });
     listener.removing?.(null);
     if (removed > 0) listener.evicted?.(removed);
-  }
-}
-
-/** @throws ReplicaError BAD_SNAPSHOT with what `restore` throws */
-function readable(what: string, restore: () => void): void {
-  try {
-    restore();
-  } catch (error) {
-    const reason = (error as Error).message;
-    throw new ReplicaError("BAD_SNAPSHOT", `the ${what} in the snapshot: ${reason}`, {
-      cause: error,
-    });
   }
 }

@@ -2,7 +2,7 @@
 import { inScenario, type Mutation } from "../mutation.ts";
 
 const BOOTSTRAP = "packages/node/src/peers/bootstrap.ts";
-const MACHINE = "packages/node/src/state/state-machine.ts";
+const HEADER = "packages/node/src/state/state-header.ts";
 const SEATS = "packages/node/src/members/seats.ts";
 const TABLE = "packages/node/src/members/members-table.ts";
 const WANTED = "packages/node/src/members/wanted-configuration.ts";
@@ -101,8 +101,8 @@ export const members: readonly Mutation[] = [
     source: "https://github.com/etcd-io/etcd/issues/20793",
     patches: [
       {
-        file: MACHINE,
-        find: '    readable("members", () => this.members.restore(header.members));\n',
+        file: HEADER,
+        find: '  readable("members", () => parts.members.restore(header.members));\n',
         replace: "",
       },
     ],

@@ -5,7 +5,7 @@ const FORMAT = "packages/node/src/state/snapshot-format.ts";
 const FOLLOWER = "packages/raft/src/follower.ts";
 const INSTALLER = "packages/node/src/replica/snapshots/snapshot-installer.ts";
 const KEEPER = "packages/node/src/replica/snapshots/snapshot-keeper.ts";
-const MACHINE = "packages/node/src/state/state-machine.ts";
+const HEADER = "packages/node/src/state/state-header.ts";
 const RECEIVER = "packages/raft/src/snapshot-receiver.ts";
 const SEGMENTED = "packages/storage/src/disk/segmented-log.ts";
 const SINK = "packages/storage/src/disk/file-snapshot-sink.ts";
@@ -202,8 +202,8 @@ export const snapshots: readonly Mutation[] = [
     source: "Thesis, 6.3",
     patches: [
       {
-        file: MACHINE,
-        find: "    this.sessions.restore(header.sessions);\n",
+        file: HEADER,
+        find: "  parts.sessions.restore(header.sessions);\n",
         replace: "",
       },
     ],

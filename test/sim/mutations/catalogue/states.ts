@@ -4,7 +4,7 @@ import { inScenario, type Mutation } from "../mutation.ts";
 const CHECKS = "packages/node/src/replica/checks/state-checks.ts";
 const PORTS = "packages/node/src/replica/checks/replica-checks.ts";
 const VERDICT = "packages/node/src/replica/checks/state-verdict.ts";
-const MACHINE = "packages/node/src/state/state-machine.ts";
+const HEADER = "packages/node/src/state/state-header.ts";
 
 const SOURCE = "https://github.com/etcd-io/etcd/issues/14039";
 
@@ -167,9 +167,9 @@ export const states: readonly Mutation[] = [
     source: "Found here by the simulator",
     patches: [
       {
-        file: MACHINE,
-        find: "    const small = canonicalJson([",
-        replace: "    const small = JSON.stringify([",
+        file: HEADER,
+        find: "  const small = canonicalJson([",
+        replace: "  const small = JSON.stringify([",
       },
     ],
     hunts: [inScenario("restored-and-compared")],

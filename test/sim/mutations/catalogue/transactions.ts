@@ -2,7 +2,7 @@
 import { inFaults, type Mutation } from "../mutation.ts";
 
 const IN_APPLY = "packages/node/src/state/transactions-in-apply.ts";
-const MACHINE = "packages/node/src/state/state-machine.ts";
+const HEADER = "packages/node/src/state/state-header.ts";
 
 export const transactions: readonly Mutation[] = [
   {
@@ -28,9 +28,9 @@ export const transactions: readonly Mutation[] = [
     source: "What apply goes by has to be in snapshots",
     patches: [
       {
-        file: MACHINE,
-        find: "this.scripts.restore(header.scripts ?? null)",
-        replace: "this.scripts.restore(null)",
+        file: HEADER,
+        find: "parts.scripts.restore(header.scripts ?? null)",
+        replace: "parts.scripts.restore(null)",
       },
     ],
     hunts: [inFaults(40)],
@@ -73,9 +73,9 @@ export const transactions: readonly Mutation[] = [
     source: "What apply goes by has to be in snapshots",
     patches: [
       {
-        file: MACHINE,
-        find: "this.changes.stamps.restore(header.changes ?? null)",
-        replace: "this.changes.stamps.restore(null)",
+        file: HEADER,
+        find: "parts.changes.stamps.restore(header.changes ?? null)",
+        replace: "parts.changes.stamps.restore(null)",
       },
     ],
     hunts: [inFaults(40)],

@@ -3,7 +3,7 @@ import { inFaults, inScenario, type Mutation } from "../mutation.ts";
 
 const SERVICE = "packages/node/src/state/waiting-service.ts";
 const BLOCKED = "packages/node/src/replica/blocking/blocked-writes.ts";
-const MACHINE = "packages/node/src/state/state-machine.ts";
+const HEADER = "packages/node/src/state/state-header.ts";
 
 const SOURCE = "An element goes to one client, and none is lost with a connection or a node";
 
@@ -62,8 +62,8 @@ export const waiters: readonly Mutation[] = [
     source: SOURCE,
     patches: [
       {
-        file: MACHINE,
-        find: "      ...(waiting === null ? {} : { waiting }),\n",
+        file: HEADER,
+        find: "    ...(waiting === null ? {} : { waiting }),\n",
         replace: "",
       },
     ],
