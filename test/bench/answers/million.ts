@@ -4,11 +4,13 @@
  *
  *   --entries N      default 1000000
  */
+import { execFileSync } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { parseArgs } from "node:util";
+import { withHugePages } from "../../../packages/cli/src/start/huge-pages.ts";
 import { answerKey } from "../../../packages/node/src/answers/answer-place.ts";
 import { writeAnswer } from "../../../packages/node/src/answers/answer-record.ts";
 import { RespClient, RespError } from "../../e2e/harness/resp-client.ts";
@@ -25,6 +27,9 @@ const DIMENSIONS = 384;
 const PIPELINE = 100;
 const PLACE = { model: MODEL, scope: "", conversation: "" };
 const ORDERING_MS = 10_000;
+/** About what an answer takes, and how many are written in a ms. */
+const ANSWER_BYTES = 2000;
+const ANSWERS_PER_MS = 20;
 const STEP_TIMEOUT_MS = 600_000;
 
 const { values } = parseArgs({ options: { entries: { type: "string", default: "1000000" } } });
@@ -79,6 +84,15 @@ async function step(node: Peer, name: string, work: () => Promise<string | void>
   console.log(`| ${[name, ...times, served, (stolen() * 100).toFixed(0)].join(" | ")} |`);
 }
 
+/** The longest gap of a program that only takes as much memory, in pages such as a node's. */
+function bareGapMs(): string {
+  const program = join(import.meta.dirname, "bare-growth.ts");
+  const words = [program, String(entries * ANSWER_BYTES), String(entries / ANSWERS_PER_MS)];
+  const env = withHugePages(process.env) ?? process.env;
+  return execFileSync(process.execPath, words, { env, encoding: "utf8" }).trim();
+}
+
+console.log(`The longest gap of a program that only takes as much memory: ${bareGapMs()} ms\n`);
 const folder = mkdtempSync(join(tmpdir(), "ferrite-answers-"));
 let node = await startSingleFerrite(folder);
 try {
@@ -101,7 +115,7 @@ try {
   [port] = node.ports;
   await step(node, "read after a start", () => untilKnown(port, entries));
   await step(node, "their vectors too", () => delay(ORDERING_MS));
-  const atMs = String(Date.now() + entries / 20);
+  const atMs = String(Date.now() + entries / ANSWERS_PER_MS);
   await forAll(port, (place) => ["PEXPIREAT", keyOf(place), atMs]);
   await delay(Number(atMs) - Date.now());
   await step(node, "all expire at once", () => untilKnown(port, 0));
