@@ -10,7 +10,8 @@ import { median } from "../statistics.ts";
 const GETS = { connections: 50, pipeline: 1, keyCount: 1000, valueBytes: 64, seed: 1 } as const;
 const WARMUP_MS = 1000;
 const GETS_MS = 5000;
-const ROUNDS = 9;
+/** Single rounds lie a fifth below and above the median. */
+const ROUNDS = 25;
 const ROUND_MS = 2000;
 
 /** `moreKeys`: besides those that are asked for. */
