@@ -9,6 +9,8 @@
 const REST_BYTES = 3;
 const FAR = 15;
 const EXPONENT_SHIFT = 23;
+const SIGN = 1 << 31;
+const FRACTION = 0x7f_ffff;
 
 /** What has to be known to unpack them. */
 export interface Packing {
@@ -63,17 +65,20 @@ export function unpackFloats(
   numbers: Float32Array,
 ): boolean {
   const words = wordsOf(numbers);
-  const distancesAt = start + words.length * REST_BYTES;
-  let farAt = start + packedBytes(words.length, 0);
+  const count = words.length;
+  const view = new DataView(bytes.buffer, bytes.byteOffset + start, packedBytes(count, farCount));
+  let distancesAt = count * REST_BYTES;
+  let farAt = packedBytes(count, 0);
   const end = farAt + farCount;
-  for (let place = 0, at = start; place < words.length; place++, at += REST_BYTES) {
-    const distance = (bytes[distancesAt + (place >>> 1)] >>> ((place & 1) << 2)) & FAR;
-    if (distance === FAR && farAt === end) return false;
-    const exponent = distance === FAR ? bytes[farAt++] : greatestExponent - distance;
+  let distances = 0;
+  for (let place = 0, at = 0; place < count; place++, at += REST_BYTES) {
+    distances = (place & 1) === 0 ? view.getUint8(distancesAt++) : distances >>> 4;
+    let exponent = greatestExponent - (distances & FAR);
+    if ((distances & FAR) === FAR) exponent = farAt < end ? view.getUint8(farAt++) : -1;
     if (exponent < 0) return false;
-    const high = bytes[at + 2];
-    const fraction = bytes[at] | (bytes[at + 1] << 8) | ((high & 0x7f) << 16);
-    words[place] = ((high & 0x80) << 24) | (exponent << EXPONENT_SHIFT) | fraction;
+    // Four bytes are read quicker than three, and the distances always follow.
+    const rest = view.getInt32(at, true);
+    words[place] = ((rest << 8) & SIGN) | (exponent << EXPONENT_SHIFT) | (rest & FRACTION);
   }
   return farAt === end;
 }
