@@ -3,6 +3,7 @@
  * before it exits, and so for ever.
  */
 import type { Worker } from "node:worker_threads";
+import { canExecve } from "./execve-support.ts";
 
 /** Calls that are carried out by threads which Node.js keeps for them. */
 const CALLS_OF_THREADS = /^(FSReq|GetAddrInfo|GetNameInfo)/;
@@ -40,7 +41,7 @@ export function endProcess(code: number): never {
  */
 function endWithThreads(code: number): void {
   const { execPath } = process;
-  // Not there before Node.js 22.15.
-  process.execve?.(execPath, [execPath, "--eval", `process.exit(${code})`], {});
+  if (canExecve(process))
+    process.execve?.(execPath, [execPath, "--eval", `process.exit(${code})`], {});
   process.kill(process.pid, "SIGKILL");
 }

@@ -1,16 +1,16 @@
 /** What can only be said as a process begins: a node's takes its own place once more, with the same id, before it has done anything. */
 import { availableParallelism } from "node:os";
+import { canExecve, type ExecveFacts } from "../execve-support.ts";
 import { engineThreadWords } from "./engine-threads.ts";
 import { hasToAskForHugePages, withHugePages, type Environment } from "./huge-pages.ts";
 
-export interface Replaceable {
+export interface Replaceable extends ExecveFacts {
   readonly env: Environment;
   readonly execPath: string;
   readonly execArgv: readonly string[];
   readonly argv: readonly string[];
   /** A parent speaks to this process through a channel that would be lost. */
   readonly connected?: boolean;
-  /** Not in Node.js before 22.15. */
   execve?(file: string, args: readonly string[], environment: Environment): void;
 }
 
@@ -21,12 +21,16 @@ export interface Machine {
 
 /** Returns when the process is as it should be, or can not be replaced. */
 export function beginAnew(process: Replaceable, machine: Machine = thisMachine()): void {
-  if (process.connected === true || process.execve === undefined) return;
+  if (process.connected === true || !canExecve(process)) return;
   const { env, execPath, execArgv, argv } = process;
   const environment = machine.asksForHugePages ? withHugePages(env) : null;
   const words = engineThreadWords(machine.cores, execArgv, env);
   if (environment === null && words.length === 0) return;
-  process.execve(execPath, [execPath, ...words, ...execArgv, ...argv.slice(1)], environment ?? env);
+  process.execve?.(
+    execPath,
+    [execPath, ...words, ...execArgv, ...argv.slice(1)],
+    environment ?? env,
+  );
 }
 
 function thisMachine(): Machine {

@@ -9,6 +9,7 @@ function aProcess(
   more: Partial<Replaceable> = {},
 ): Replaceable & { execve: ReturnType<typeof vi.fn> } {
   return {
+    platform: "linux",
     env: { LANG: "C" },
     execPath: "/usr/bin/node",
     execArgv: ["--enable-source-maps"],
@@ -74,4 +75,13 @@ it("says how many threads once, and not against what somebody has set", () => {
     beginAnew(process, SMALL);
     expect(process.execve).not.toHaveBeenCalled();
   }
+});
+
+it.each([
+  ["on Windows", { platform: "win32" }],
+  ["without the permission to start programs", { permission: { has: () => false } }],
+])("goes on as it is %s, where Node.js would throw", (_, facts) => {
+  const process = aProcess(facts);
+  beginAnew(process, SMALL);
+  expect(process.execve).not.toHaveBeenCalled();
 });
