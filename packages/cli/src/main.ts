@@ -5,7 +5,7 @@ import { setFlagsFromString } from "node:v8";
 import { FERRITE_VERSION } from "@ferrite/node/version";
 import { endProcess, endThreads, watchThreads } from "./process-end.ts";
 import { run } from "./program.ts";
-import { tuneEngine } from "./start/engine.ts";
+import { settleGlobals, tuneEngine } from "./start/engine.ts";
 import { systemdNotify } from "./start/systemd-notify.ts";
 import { screenOf } from "./terminal/screen.ts";
 import { standardInput } from "./terminal/standard-input.ts";
@@ -62,6 +62,7 @@ const world: World = {
   version: FERRITE_VERSION,
   self: { executable: process.execPath, args: [...process.execArgv, script] },
   async startNode(options) {
+    settleGlobals(globalThis);
     const { startNode } = await import("@ferrite/node");
     const node = await startNode(options);
     tuneEngine(setFlagsFromString);

@@ -26,7 +26,7 @@ export class Outbox {
 
   /** A later acknowledgement to the same leader says all that an earlier one did: one per Ready is enough. */
   acknowledge(response: AppendResponse): void {
-    const earlier = this.#messagesAfterPersist[this.#acknowledgementAt];
+    const earlier = this.#acknowledgement;
     if (
       earlier?.kind === "appendResponse" &&
       earlier.to === response.to &&
@@ -39,6 +39,12 @@ export class Outbox {
     }
     this.#acknowledgementAt = this.#messagesAfterPersist.length;
     this.#messagesAfterPersist.push(response);
+  }
+
+  /** An array that is asked for -1 looks for a property of that name, which is slow. */
+  get #acknowledgement(): Message | undefined {
+    const at = this.#acknowledgementAt;
+    return at < 0 ? undefined : this.#messagesAfterPersist[at];
   }
 
   readConfirmed(requestId: number, index: Index): void {

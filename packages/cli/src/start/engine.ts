@@ -33,3 +33,14 @@ export const ENGINE_FLAGS: readonly string[] = [
 export function tuneEngine(setFlags: SetFlags): void {
   for (const flag of ENGINE_FLAGS) setFlags(flag);
 }
+
+/**
+ * Node.js keeps these behind getters of the global object, which compiled code has to call at each mention. As plain values they are
+ * constants to it.
+ */
+export function settleGlobals(global: object): void {
+  for (const name of ["Buffer", "performance", "process"]) {
+    const value: unknown = Reflect.get(global, name);
+    Object.defineProperty(global, name, { value, writable: true, configurable: true });
+  }
+}

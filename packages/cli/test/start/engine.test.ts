@@ -1,6 +1,6 @@
 import { spawnSync } from "node:child_process";
 import { expect, test } from "vitest";
-import { ENGINE_FLAGS, tuneEngine } from "../../src/start/engine.ts";
+import { ENGINE_FLAGS, settleGlobals, tuneEngine } from "../../src/start/engine.ts";
 
 /** What V8 says when it is asked for its options: each on a line of its own, by its name. */
 function optionsOfV8(): string {
@@ -31,4 +31,18 @@ test("the engine is given each setting once", () => {
   tuneEngine((flag) => given.push(flag));
   expect(given).toEqual([...new Set(ENGINE_FLAGS)]);
   expect(given.length).toBeGreaterThan(0);
+});
+
+test("globals behind getters become the values that those gave, and stay hidden from a listing", () => {
+  const global = {};
+  for (const name of ["Buffer", "performance", "process"]) {
+    Object.defineProperty(global, name, Object.getOwnPropertyDescriptor(globalThis, name)!);
+  }
+  settleGlobals(global);
+  expect(Object.getOwnPropertyDescriptor(global, "Buffer")).toEqual({
+    value: Buffer,
+    writable: true,
+    enumerable: false,
+    configurable: true,
+  });
 });

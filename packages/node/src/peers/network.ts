@@ -320,6 +320,10 @@ export class PeerNetwork implements Transport, MemberLinks, GossipIntroductions,
       clearImmediate(this.#flushPlanned);
       this.#flushPlanned = null;
     }
+    // Most of a round's calls find nothing, and `clear` makes a new table all the same.
+    if (this.#unflushed.size === 0) {
+      return;
+    }
     for (const link of this.#unflushed) {
       link.flush();
     }

@@ -14,35 +14,62 @@ const CHUNK_BYTES_KEPT_MAX = 1024 * 1024;
 /** Bytes kept per size. */
 const KEPT_BYTES_PER_SIZE = 2 * 1024 * 1024;
 
-export class ChunkPool {
-  readonly #free = new Map<number, Buffer[]>();
+/** Memory with its views. To make one, or only to ask a Buffer for its memory, takes longer than to write a short answer. */
+export class Chunk {
+  readonly bytes: Buffer;
+  readonly words: DataView;
+  readonly #memory: ArrayBufferLike;
+  #front: Buffer;
 
-  /** A chunk of at least `bytes` bytes with old contents. */
-  acquire(bytes: number): Buffer {
-    const size = chunkSize(bytes);
-    return this.#free.get(size)?.pop() ?? Buffer.allocUnsafeSlow(size);
+  constructor(memory: ArrayBufferLike) {
+    this.#memory = memory;
+    this.bytes = Buffer.from(memory);
+    this.words = new DataView(memory);
+    this.#front = this.bytes;
   }
 
-  /** Takes back a chunk, or a view that starts where its chunk starts, once nobody reads it any more. */
-  release(view: Buffer): void {
-    const size = view.buffer.byteLength;
-    if (view.byteOffset !== 0 || size > CHUNK_BYTES_KEPT_MAX || size !== chunkSize(size)) return;
-    let free = this.#free.get(size);
-    if (free === undefined) this.#free.set(size, (free = []));
-    if ((free.length + 1) * size > KEPT_BYTES_PER_SIZE) return;
-    free.push(view.length === size ? view : Buffer.from(view.buffer, 0, size));
+  /** Its first bytes. An answer is often as long as the one before it. */
+  front(length: number): Buffer {
+    if (this.#front.length !== length) this.#front = Buffer.from(this.#memory, 0, length);
+    return this.#front;
+  }
+}
+
+export class ChunkPool {
+  /** By the number of doublings. */
+  readonly #free: Chunk[][] = Array.from({ length: doublings(CHUNK_BYTES_KEPT_MAX) + 1 }, () => []);
+
+  /** A chunk of at least `bytes` bytes with old contents. */
+  acquire(bytes: number): Chunk {
+    const count = doublings(bytes);
+    const kept = count < this.#free.length ? this.#free[count].pop() : undefined;
+    return kept ?? new Chunk(Buffer.allocUnsafeSlow(CHUNK_BYTES_MIN * 2 ** count).buffer);
+  }
+
+  /** Takes back a chunk once nobody reads it any more. */
+  takeBack(chunk: Chunk): void {
+    const size = chunk.bytes.length;
+    if (size > CHUNK_BYTES_KEPT_MAX) return;
+    const free = this.#free[doublings(size)];
+    if ((free.length + 1) * size <= KEPT_BYTES_PER_SIZE) free.push(chunk);
+  }
+
+  /** The same for a view that starts where its memory does, if that has the size of a chunk. */
+  release({ buffer, byteOffset }: Buffer): void {
+    const size = buffer.byteLength;
+    if (byteOffset !== 0 || size !== CHUNK_BYTES_MIN * 2 ** doublings(size)) return;
+    this.takeBack(new Chunk(buffer));
   }
 
   /** Bytes waiting to be lent. */
   get freeBytes(): number {
-    let total = 0;
-    for (const [size, free] of this.#free) total += size * free.length;
-    return total;
+    return this.#free.flat().reduce((total, chunk) => total + chunk.bytes.length, 0);
   }
 }
 
-function chunkSize(bytes: number): number {
-  let size = CHUNK_BYTES_MIN;
-  while (size < bytes) size *= 2;
-  return size;
+/** How often the smallest chunk has to be doubled to hold so many. */
+function doublings(bytes: number): number {
+  let count = 0;
+  for (let size = CHUNK_BYTES_MIN; size < bytes; size *= 2) count += 1;
+  return count;
 }

@@ -6,7 +6,7 @@
  * holds none.
  */
 import { formatDouble } from "./double.ts";
-import { CHUNK_BYTES_MIN, ChunkPool } from "./chunk-pool.ts";
+import { Chunk, CHUNK_BYTES_MIN, ChunkPool } from "./chunk-pool.ts";
 import type { Reply } from "./reply.ts";
 
 export { SilentReply } from "./silent-reply.ts";
@@ -38,7 +38,14 @@ const STEEP_GROWTH_BYTES_MAX = 16 * 1024;
 /** Up to here a copy byte by byte is faster than a call into the runtime (measured: 15 to 37 ns a call, 1 ns a byte). */
 const LOOP_COPY_BYTES_MAX = 24;
 
-const EMPTY: Buffer = Buffer.alloc(0);
+/** As a word of two bytes, lowest byte first. */
+const LINE_END = 0x0a0d;
+/** By length, of up to two digits: the first four bytes in front of a string. Behind one digit that is all, behind two a line feed follows. */
+const HEADS: Int32Array = Int32Array.from({ length: 100 }, (_, length) =>
+  Buffer.from(`$${length}\r\n`).readInt32LE(),
+);
+
+const NO_CHUNK = new Chunk(new ArrayBuffer(0));
 
 export class RespReply implements Reply {
   protocol: 2 | 3 = 2;
@@ -47,9 +54,11 @@ export class RespReply implements Reply {
   hasOverflowed = false;
   readonly #pool: ChunkPool;
   readonly #bytesMax: () => number;
-  #buffer: Buffer = EMPTY;
-  #length = 0;
+  #chunk: Chunk = NO_CHUNK;
+  /** The bytes of the chunk, and their number. */
+  #buffer: Buffer = NO_CHUNK.bytes;
   #capacity = 0;
+  #length = 0;
 
   /** `bytesMax`: bytes that may wait, asked for when much does. One command can ask for more than there is memory. */
   constructor(pool: ChunkPool = new ChunkPool(), bytesMax: () => number = () => Infinity) {
@@ -67,9 +76,8 @@ export class RespReply implements Reply {
    * back to the pool when they are sent.
    */
   takePending(): Buffer {
-    const taken = this.#buffer.subarray(0, this.#length);
-    this.#buffer = EMPTY;
-    this.#capacity = 0;
+    const taken = this.peekPending();
+    this.#writeTo(NO_CHUNK);
     this.#length = 0;
     return taken;
   }
@@ -79,7 +87,7 @@ export class RespReply implements Reply {
    * answer may be added between.
    */
   peekPending(): Buffer {
-    return this.#buffer.subarray(0, this.#length);
+    return this.#chunk.front(this.#length);
   }
 
   /** Where the next answer will start; see `truncate`. */
@@ -95,9 +103,8 @@ export class RespReply implements Reply {
 
   /** Drops all pending bytes and returns the buffer to the pool. */
   discard(): void {
-    if (this.#capacity > 0) this.#pool.release(this.#buffer);
-    this.#buffer = EMPTY;
-    this.#capacity = 0;
+    if (this.#capacity > 0) this.#pool.takeBack(this.#chunk);
+    this.#writeTo(NO_CHUNK);
     this.#length = 0;
   }
 
@@ -143,42 +150,37 @@ export class RespReply implements Reply {
     }
   }
 
-  /**
-   * Answers a bulk string whose bytes the caller writes himself, to `room` from the returned offset on, before anything else
-   * happens. Below 0: the client is lost.
-   */
   bulkRoom(length: number): number {
     if (this.hasOverflowed) return -1;
     if (this.#length + length + BULK_BYTES_BESIDES > this.#capacity) {
       this.#reserve(length + BULK_BYTES_BESIDES);
     }
+    const { words } = this.#chunk;
+    let at = this.#length;
     if (length < 100) {
       // Most are so short, and a large answer has thousands of them.
-      const out = this.#buffer;
-      let next = this.#length;
-      out[next++] = DOLLAR;
-      const tens = (length * 205) >>> 11;
-      if (tens > 0) out[next++] = ZERO + tens;
-      out[next] = ZERO + length - tens * 10;
-      out[next + 1] = CARRIAGE_RETURN;
-      out[next + 2] = LINE_FEED;
-      this.#length = next + 3;
-    } else this.#header(DOLLAR, length);
-    const at = this.#length;
-    this.#length = at + length;
-    this.#lineEnd();
+      words.setInt32(at, HEADS[length], true);
+      at += 4;
+      if (length >= 10) words.setUint8(at++, LINE_FEED);
+    } else {
+      this.#header(DOLLAR, length);
+      at = this.#length;
+    }
+    words.setInt16(at + length, LINE_END, true);
+    this.#length = at + length + 2;
     return at;
   }
 
-  get room(): Buffer {
-    return this.#buffer;
+  get room(): DataView {
+    return this.#chunk.words;
   }
 
-  writeInPlace(bytes: number, write: (view: DataView, at: number) => number): void {
-    if (this.hasOverflowed) return;
-    this.#reserve(bytes);
-    const { buffer, byteOffset, length } = this.#buffer;
-    this.#length = write(new DataView(buffer, byteOffset, length), this.#length);
+  get writtenBytes(): number {
+    return this.#length;
+  }
+
+  set writtenBytes(bytes: number) {
+    this.#length = bytes;
   }
 
   bulkText(text: string): void {
@@ -233,7 +235,10 @@ export class RespReply implements Reply {
   }
 
   double(value: number): void {
-    this.decimal(formatDouble(value));
+    // Most scores are whole numbers, which need no text on their way. 0 may be -0.
+    if (value <= 0 || !Number.isSafeInteger(value)) this.decimal(formatDouble(value));
+    else if (this.protocol === 3) this.#header(COMMA, value);
+    else this.#bulkInteger(value);
   }
 
   decimal(text: string): void {
@@ -272,6 +277,12 @@ export class RespReply implements Reply {
     this.#length += bytes.length;
   }
 
+  #bulkInteger(value: number): void {
+    const digits = countDigits(value);
+    const at = this.bulkRoom(digits);
+    if (at >= 0) writeDigits(this.#buffer, at + digits, value);
+  }
+
   #null3(): void {
     this.#reserve(3);
     this.#buffer[this.#length] = UNDERSCORE;
@@ -294,18 +305,7 @@ export class RespReply implements Reply {
       buffer[at++] = ZERO + rest;
     } else {
       at += countDigits(rest);
-      let digit = at;
-      while (rest > 0x3fffffff) {
-        const next = Math.floor(rest / 10);
-        buffer[--digit] = ZERO + (rest - next * 10);
-        rest = next;
-      }
-      let small = rest | 0;
-      while (small > 0) {
-        const next = (small / 10) | 0;
-        buffer[--digit] = ZERO + (small - next * 10);
-        small = next;
-      }
+      writeDigits(buffer, at, rest);
     }
     buffer[at] = CARRIAGE_RETURN;
     buffer[at + 1] = LINE_FEED;
@@ -345,13 +345,17 @@ export class RespReply implements Reply {
   }
 
   #grow(bytes: number): void {
-    const old = this.#buffer;
     const growth = this.#capacity < STEEP_GROWTH_BYTES_MAX ? 4 : 2;
     const next = this.#pool.acquire(Math.max(bytes, this.#capacity * growth));
-    if (this.#length > 0) old.copy(next, 0, 0, this.#length);
-    if (this.#capacity > 0) this.#pool.release(old);
-    this.#buffer = next;
-    this.#capacity = next.length;
+    if (this.#length > 0) this.#buffer.copy(next.bytes, 0, 0, this.#length);
+    if (this.#capacity > 0) this.#pool.takeBack(this.#chunk);
+    this.#writeTo(next);
+  }
+
+  #writeTo(chunk: Chunk): void {
+    this.#chunk = chunk;
+    this.#buffer = chunk.bytes;
+    this.#capacity = chunk.bytes.length;
   }
 }
 
@@ -374,4 +378,21 @@ function countDigits(value: number): number {
     digits++;
   }
   return digits;
+}
+
+/** Of a whole number above 0, so that they end before `end`. */
+function writeDigits(buffer: Buffer, end: number, value: number): void {
+  let digit = end;
+  let rest = value;
+  while (rest > 0x3fffffff) {
+    const next = Math.floor(rest / 10);
+    buffer[--digit] = ZERO + (rest - next * 10);
+    rest = next;
+  }
+  let small = rest | 0;
+  while (small > 0) {
+    const next = (small / 10) | 0;
+    buffer[--digit] = ZERO + (small - next * 10);
+    small = next;
+  }
 }

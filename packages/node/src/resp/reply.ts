@@ -23,8 +23,16 @@ export interface Reply {
   bulk(bytes: Uint8Array): void;
   /** A range of a buffer as bulk string, copied at once. */
   bulkRange(buffer: Uint8Array, start: number, end: number): void;
-  /** Only where the bytes go to a client: lets `write` put up to `bytes` of RESP at an offset of a view; it returns where they end. */
-  writeInPlace?(bytes: number, write: (view: DataView, at: number) => number): void;
+  /**
+   * Only where the bytes go to a client: a bulk string whose bytes the caller writes himself, to `room` from the returned offset on, before
+   * anything else happens. Below 0: the client is lost.
+   */
+  bulkRoom?(length: number): number;
+  readonly room?: DataView;
+  /** Of `room`: who writes whole bulk strings behind them says so here. */
+  writtenBytes?: number;
+  /** The same: bytes that are RESP already. */
+  raw?(bytes: Uint8Array): void;
   /** UTF-8. */
   bulkText(text: string): void;
   /** `$-1` in RESP2, `_` in RESP3. */

@@ -75,7 +75,7 @@ export class FlushRound {
       client.isListed = false;
       client.flush();
     }
-    listeners.length = 0;
+    if (listeners.length > 0) listeners.length = 0;
   }
 
   #end(): void {
@@ -84,7 +84,7 @@ export class FlushRound {
     const clients = this.#clients;
     // Settling one may add others; they are appended and visited too.
     for (let index = 0; index < clients.length; index++) clients[index].flush();
-    clients.length = 0;
+    if (clients.length > 0) clients.length = 0;
   }
 
   #schedule(): void {

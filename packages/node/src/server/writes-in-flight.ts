@@ -16,6 +16,8 @@ export class WritesInFlight {
   /** Whether it is looked how long they take, and above that bit how EXEC was written; beside `#commands`. */
   #facts: number[] = [];
   #head = 0;
+  /** Behind the newest. An array that is emptied gives up its memory, and would ask for new with each write. */
+  #tail = 0;
 
   get count(): number {
     return this.added - this.answered;
@@ -25,44 +27,47 @@ export class WritesInFlight {
   add(command: RunnableCommand, sizeBytes: number, isTimed = false, spelling = 0): void {
     this.added++;
     this.bytes += sizeBytes;
-    this.#commands.push(command);
-    this.#facts.push((spelling << 1) | (isTimed ? 1 : 0));
+    this.#commands[this.#tail] = command;
+    this.#facts[this.#tail++] = (spelling << 1) | (isTimed ? 1 : 0);
   }
 
   /** The newest was refused: it is not on its way. */
   takeBack(sizeBytes: number): void {
     this.added--;
     this.bytes -= sizeBytes;
-    this.#commands.pop();
-    this.#facts.pop();
+    this.#tail--;
   }
 
   get isOldestTimed(): boolean {
-    return (this.#facts[this.#head] & 1) === 1;
+    return this.#head < this.#tail && (this.#facts[this.#head] & 1) === 1;
   }
 
   get oldestSpelling(): number {
-    return this.#facts[this.#head] >> 1;
+    return this.#head < this.#tail ? this.#facts[this.#head] >> 1 : 0;
   }
 
   get oldest(): RunnableCommand | undefined {
-    return this.#commands[this.#head];
+    return this.#head < this.#tail ? this.#commands[this.#head] : undefined;
   }
 
   /** The oldest is answered. Returns it. */
   end(): RunnableCommand {
-    const command = this.#commands[this.#head];
+    const command = this.oldest;
     if (command === undefined) throw new Error("invariant: an answer without a write");
     this.answered++;
     this.#head++;
-    if (this.#head === this.#commands.length) {
-      this.#commands.length = 0;
-      this.#facts.length = 0;
+    if (this.#head === this.#tail) {
+      if (this.#commands.length > KEPT_MAX) {
+        this.#commands = [];
+        this.#facts = [];
+      }
       this.#head = 0;
+      this.#tail = 0;
       this.bytes = 0;
-    } else if (this.#head >= COMPACT_AT && this.#head * 2 >= this.#commands.length) {
+    } else if (this.#head >= COMPACT_AT && this.#head * 2 >= this.#tail) {
       this.#commands.splice(0, this.#head);
       this.#facts.splice(0, this.#head);
+      this.#tail -= this.#head;
       this.#head = 0;
     }
     return command;
@@ -70,3 +75,5 @@ export class WritesInFlight {
 }
 
 const COMPACT_AT = 1024;
+/** Places that a connection without writes holds on to. */
+const KEPT_MAX = 32;

@@ -1,6 +1,8 @@
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { CHUNK_BYTES_MIN, ChunkPool } from "../../src/resp/chunk-pool.ts";
+import { formatDouble } from "../../src/resp/double.ts";
+import { encodeReply } from "../../src/resp/encoded-reply.ts";
 import { RespReply, SilentReply } from "../../src/resp/encoder.ts";
 import type { Reply } from "../../src/resp/reply.ts";
 
@@ -192,10 +194,30 @@ test("A reply over its limit is dropped and says so, and takes no memory for the
 test("The pool keeps a bounded number of bytes per size", () => {
   const pool = new ChunkPool();
   const chunks = Array.from({ length: 5_000 }, () => pool.acquire(1));
-  for (const chunk of chunks) pool.release(chunk);
+  for (const chunk of chunks) pool.takeBack(chunk);
   expect(pool.freeBytes).toBe(2 * 1024 * 1024);
-  pool.release(pool.acquire(4 * 1024 * 1024));
+  pool.takeBack(pool.acquire(4 * 1024 * 1024));
   expect(pool.freeBytes).toBe(2 * 1024 * 1024);
+});
+
+test("A whole score is answered as its text is, in both protocols", () => {
+  const wholes = [1, 9, 10, 2 ** 30 - 1, 2 ** 30, 1_800_000_000_000, 2 ** 53 - 1, 2 ** 53, 1e17];
+  for (const protocol of [2, 3] as const) {
+    for (const score of [0, -0, 0.5, NaN, ...wholes, ...wholes.map((whole) => -whole)]) {
+      expect(encodeReply(protocol, (reply) => reply.double(score))).toEqual(
+        encodeReply(protocol, (reply) => reply.decimal(formatDouble(score))),
+      );
+    }
+  }
+});
+
+test("A chunk that is used again shows each answer at its own length", () => {
+  const reply = new RespReply();
+  for (const number of [7, 8, 1000, 9]) {
+    reply.integer(number);
+    expect(reply.peekPending().toString()).toBe(`:${number}\r\n`);
+    reply.discard();
+  }
 });
 
 test("A silent reply takes every answer and says RESP2", () => {

@@ -22,12 +22,22 @@ const noBytes: Uint8Array = new Uint8Array(0);
 const encoder = new TextEncoder();
 const decoder = new TextDecoder("utf-8", { fatal: true });
 
+/** Every record repeats the vote, which seldom changes. */
+let lastVote = { text: "", bytes: noBytes };
+
+function voteBytes(text: string): Uint8Array {
+  if (text !== lastVote.text) {
+    lastVote = { text, bytes: encoder.encode(text) };
+  }
+  return lastVote.bytes;
+}
+
 /** Throws `limitExceeded` when the vote is longer than `nodeIdBytesMax`. */
 export function encodeHardState(hardState: HardState | null): Uint8Array {
   if (hardState === null) {
     return noBytes;
   }
-  const vote = hardState.vote === null ? noBytes : encoder.encode(hardState.vote);
+  const vote = hardState.vote === null ? noBytes : voteBytes(hardState.vote);
   if (vote.length > nodeIdBytesMax) {
     throw new StorageError(
       "limitExceeded",

@@ -30,7 +30,7 @@ const SAMPLES: Readonly<Record<string, Sample>> = {
   },
   attrib: ({ reply, client }) => {
     // RESP2 has no attributes.
-    if (client.protocol === 3) reply.writeInPlace?.(ATTRIBUTE.length, writeAttribute);
+    if (client.protocol === 3) reply.raw?.(ATTRIBUTE);
     reply.bulkText("Some real reply following the attribute");
   },
   push: ({ reply, client }) => {
@@ -46,11 +46,6 @@ const SAMPLES: Readonly<Record<string, Sample>> = {
 };
 
 const ATTRIBUTE = Buffer.from("|1\r\n$14\r\nkey-popularity\r\n*2\r\n$7\r\nkey:123\r\n:90\r\n");
-
-function writeAttribute(view: DataView, at: number): number {
-  for (const [index, byte] of ATTRIBUTE.entries()) view.setUint8(at + index, byte);
-  return at + ATTRIBUTE.length;
-}
 
 export function replySample(context: LaterContext): void {
   const name = context.argv.latin1(2).toLowerCase();

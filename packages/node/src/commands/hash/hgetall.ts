@@ -1,4 +1,4 @@
-import { BulkRow } from "../../resp/bulk-row.ts";
+import { BulkRow } from "../bulk-row.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { openHashToRead } from "./open-hash.ts";
 
@@ -32,6 +32,7 @@ function runHgetall(context: KeyContext): void {
   const { keyspace, reply } = context;
   const { hashes } = keyspace;
   reply.map(hashes.length);
+  if (hashes.readPacked(reply)) return;
   row.begin(reply);
   while (hashes.next()) {
     row.add(hashes.buffer, hashes.fieldStart, hashes.fieldEnd);

@@ -1,4 +1,4 @@
-import { BulkRow } from "../../resp/bulk-row.ts";
+import { BulkRow } from "../bulk-row.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { openHashToRead } from "./open-hash.ts";
 

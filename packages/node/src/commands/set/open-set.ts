@@ -1,6 +1,6 @@
 /** How set commands get at the sets they are about. */
 import { ValueType, type SetReader } from "@ferrite/storage";
-import { BulkRow } from "../../resp/bulk-row.ts";
+import { BulkRow } from "../bulk-row.ts";
 import { ArgumentRange } from "../argument-range.ts";
 import type { KeyContext } from "../command.ts";
 import { findOfType, findOfTypeToRead, OTHER_TYPE } from "../lookup.ts";
@@ -27,12 +27,6 @@ export function openSetToWrite(context: KeyContext, index: number): SetReader | 
 export function replyMembers({ reply }: KeyContext, set: SetReader): void {
   reply.set(set.length);
   row.begin(reply);
-  while (set.next()) addMember(row, set);
+  while (set.next()) row.add(set.buffer, set.start, set.end);
   row.end();
-}
-
-/** Adds the member on which a set stands. */
-export function addMember(answer: BulkRow, { buffer, start, end, isIntegers }: SetReader): void {
-  if (isIntegers) answer.addPassing(buffer, start, end);
-  else answer.add(buffer, start, end);
 }

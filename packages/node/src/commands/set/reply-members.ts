@@ -1,8 +1,7 @@
 /** Answers of which nobody knows how long they are before the last member is found. */
 import type { SetReader } from "@ferrite/storage";
-import { BulkRow } from "../../resp/bulk-row.ts";
+import { BulkRow } from "../bulk-row.ts";
 import type { KeyContext } from "../command.ts";
-import { addMember } from "./open-set.ts";
 
 const row = new BulkRow();
 
@@ -15,7 +14,7 @@ export function replyFound(
   const begin = reply.beginSet();
   row.begin(reply);
   const isFound = find((member) => {
-    addMember(row, member);
+    row.add(member.buffer, member.start, member.end);
     count++;
   });
   row.end();

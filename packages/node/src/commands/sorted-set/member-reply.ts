@@ -1,5 +1,5 @@
 import type { SortedSetWalk } from "@ferrite/storage";
-import { BulkRow } from "../../resp/bulk-row.ts";
+import { BulkRow } from "../bulk-row.ts";
 import type { Reply } from "../../resp/reply.ts";
 
 /**
@@ -28,6 +28,7 @@ export function replyMembers(
     while (replyMember(reply, walk, form));
     return;
   }
+  if (!walk.isReverse) return walk.readMembers(reply);
   row.begin(reply);
   while (walk.next()) row.add(walk.buffer, walk.start, walk.end);
   row.end();

@@ -48,7 +48,7 @@ export class CommandAnswer implements Reply {
     this.value = undefined;
     this.isError = false;
     this.hasOverflowed = false;
-    this.#open.length = 0;
+    if (this.#open.length > 0) this.#open.length = 0;
     this.#floorBytes = meter.bytesLeft - bytesLeft;
   }
 

@@ -9,7 +9,7 @@
  */
 import { DIGITS_MARK_MIN, DIGITS_MARKED_BYTES } from "./prefixed.ts";
 
-export const CHARACTERS: Uint8Array = Buffer.from("0123456789-.:,+\0", "latin1");
+const CHARACTERS: Uint8Array = Buffer.from("0123456789-.:,+\0", "latin1");
 export const NONE = 15;
 /** Shorter ones gain nothing. */
 const TEXT_BYTES_MIN = 3;
@@ -54,25 +54,32 @@ export function packDigits(
   }
 }
 
-/** The two characters of each byte, as they lie in memory. */
+/** The two characters of each byte, the first one in the lower byte. */
 const PAIRS: Uint16Array = Uint16Array.from(
   { length: 256 },
   (_, pair) => CHARACTERS[pair >>> 4] | (CHARACTERS[pair & 15] << 8),
 );
 
-/** Writes the text of `packed[start, end)` to the beginning of `text` and returns how many characters it has. */
-export function unpackDigits(
+/** How many half bytes of `packed[start, end)` stand before those that are left over; the first one always counts. */
+export function halvesInUse(packed: Uint8Array, start: number, end: number): number {
+  let last = end - 1;
+  while (last > start && packed[last] === 0xff) last -= 1;
+  return (last - start) * 2 + ((packed[last] & 15) === NONE ? 1 : 2);
+}
+
+/** Writes the characters of `count` half bytes, of which `skipped` (0 or 1) are passed in the byte at `start`. */
+export function unpackHalves(
   packed: Uint8Array,
   start: number,
-  end: number,
-  text: Uint16Array,
-): number {
-  for (let at = start; at < end; at += 1) text[at - start] = PAIRS[packed[at]];
-  let halves = (end - start) * 2;
-  for (let at = end - 1; at >= start && (packed[at] & 15) === NONE; at -= 1) {
-    halves -= 1;
-    if (packed[at] >>> 4 !== NONE) break;
-    halves -= 1;
-  }
-  return halves;
+  skipped: number,
+  count: number,
+  text: DataView,
+  at: number,
+): void {
+  const behind = at + count;
+  let from = start;
+  let to = at;
+  if (skipped > 0 && count > 0) text.setUint8(to++, CHARACTERS[packed[from++] & 15]);
+  for (; to + 1 < behind; to += 2) text.setUint16(to, PAIRS[packed[from++]], true);
+  if (to < behind) text.setUint8(to, CHARACTERS[packed[from] >>> 4]);
 }

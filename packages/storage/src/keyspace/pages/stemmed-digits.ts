@@ -3,16 +3,13 @@
  * once for the list. Of each only the digits are packed (digits.ts), behind a half byte that says so: no text of digits alone
  * begins with it.
  */
-import { CHARACTERS, DIGITS_TEXT_BYTES_MAX, HALF_BYTES, MARKS, NONE } from "./digits.ts";
+import { DIGITS_TEXT_BYTES_MAX, HALF_BYTES, MARKS, NONE } from "./digits.ts";
 
 /** Shorter ones gain little, longer ones would have to be copied for each element that is read. */
 const STEM_BYTES_MIN = 3;
 export const STEM_BYTES_MAX = 40;
 /** The least for which there is a mark. */
 const HALVES_MIN = 3;
-
-/** A byte behind the last digit. */
-const EMPTY = 0xff;
 
 /** How long the stem of an element is; 0 when it has none that is worth keeping. */
 export function stemBytes(bytes: Uint8Array, start: number, end: number): number {
@@ -53,33 +50,4 @@ export function packStemmed(
     target[to] = (high << 4) | low;
     from += 2;
   }
-}
-
-/** How many digits are in `packed[start, end)`. */
-export function stemmedDigits(packed: Uint8Array, start: number, end: number): number {
-  let last = end - 1;
-  while (last > start && packed[last] === EMPTY) last -= 1;
-  const digits = (last - start) * 2 + 1;
-  return (packed[last] & 15) === NONE ? digits - 1 : digits;
-}
-
-/** Writes them to `text[at, behind)`: so many places as there are digits. */
-export function unpackStemmed(
-  packed: Uint8Array,
-  start: number,
-  text: Uint8Array,
-  at: number,
-  behind: number,
-): void {
-  if (at === behind) return;
-  text[at] = CHARACTERS[packed[start] & 15];
-  let from = start + 1;
-  let to = at + 1;
-  for (; to + 1 < behind; to += 2) {
-    const pair = packed[from];
-    text[to] = CHARACTERS[pair >>> 4];
-    text[to + 1] = CHARACTERS[pair & 15];
-    from += 1;
-  }
-  if (to < behind) text[to] = CHARACTERS[packed[from] >>> 4];
 }

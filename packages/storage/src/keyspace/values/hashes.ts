@@ -17,6 +17,7 @@ import {
   stringBytes,
   writeString,
 } from "../pages/prefixed.ts";
+import { StringRows, type ElementSink } from "../pages/string-rows.ts";
 import { TreeCursor } from "../pages/tree-cursor.ts";
 import { TREE_ROOT_BYTES, TreeRoot } from "../pages/tree-root.ts";
 import { TreeWalk, type TreeElement } from "../pages/tree-walk.ts";
@@ -33,6 +34,8 @@ const PACKED_TYPE_BYTE = (ENCODING_PACKED << 4) | ValueType.Hash;
 const PAGED_TYPE_BYTE = (ENCODING_PAGED << 4) | ValueType.Hash;
 const NO_BYTES = Buffer.alloc(0);
 const NO_RANGE: ByteRange = { buffer: NO_BYTES, start: 0, end: 0 };
+
+const packedRows = new StringRows(0);
 
 export class Hashes {
   readonly paged: HashPages;
@@ -200,6 +203,14 @@ export class Hashes {
     this.valueStart = startAt(buffer, this.fieldEnd);
     this.valueEnd = this.valueStart + lengthAt(buffer, this.fieldEnd);
     this.#next = this.valueEnd;
+    return true;
+  }
+
+  /** Hands on each field and its value if it is packed; false, and nothing, if not. */
+  readPacked(sink: ElementSink): boolean {
+    if (this.#isPaged) return false;
+    this.begin();
+    packedRows.read(this.buffer, this.#next, 2 * this.length, sink);
     return true;
   }
 

@@ -2,17 +2,10 @@
  * Reads the elements of lists where they lie: in the entry of the key (| count u16 | elements |) or in the leaves of its tree.
  * A piece is the one or a leaf of the other.
  */
-import { copyBytes } from "../entries/copy-bytes.ts";
 import type { EntryRef } from "../entries/ports.ts";
-import { DIGITS_TEXT_BYTES_MAX, unpackDigits } from "../pages/digits.ts";
-import { DIGITS_MARK_MIN, endAt, SHORT_BYTES_MAX, startAt } from "../pages/prefixed.ts";
+import { endAt } from "../pages/prefixed.ts";
 import type { Row, RowTree } from "../pages/row-tree.ts";
-import {
-  isStemmed,
-  STEM_BYTES_MAX,
-  stemmedDigits,
-  unpackStemmed,
-} from "../pages/stemmed-digits.ts";
+import { StringRows, type ElementSink } from "../pages/string-rows.ts";
 import { TREE_ROOT_BYTES, TreeRoot } from "../pages/tree-root.ts";
 import { ENCODING_PACKED, type CollectionEntries } from "./collection-entries.ts";
 import type { ElementRow } from "./element-row.ts";
@@ -20,15 +13,6 @@ import type { TreesInValue } from "./paged-value.ts";
 
 /** Bytes before the elements of a packed list. */
 export const PACKED_HEAD_BYTES = 2;
-
-/** Takes elements one by one. A reply is one. Their bytes are theirs only during the call. */
-export interface ElementSink {
-  bulkRange(buffer: Buffer, start: number, end: number): void;
-  /** Who can gives room for an element of this length instead, which is to be written at once: see `room`. Below 0: none. */
-  bulkRoom?(length: number): number;
-  /** Where `bulkRoom` has made room, from the offset that it returned on. */
-  readonly room?: Buffer;
-}
 
 /** Where to look for equal elements. */
 export interface ElementSearch {
@@ -50,16 +34,7 @@ export class ListElements {
   readonly #trees: TreesInValue;
   readonly #tree: RowTree;
   readonly #root: TreeRoot = new TreeRoot();
-  /** For texts of digits: the same memory twice. */
-  readonly #text: Buffer = Buffer.alloc(DIGITS_TEXT_BYTES_MAX);
-  readonly #textPairs: Uint16Array = new Uint16Array(
-    this.#text.buffer,
-    this.#text.byteOffset,
-    DIGITS_TEXT_BYTES_MAX / 2,
-  );
-  /** The same for texts that begin with the stem of the list, which stands there already. */
-  readonly #stemmed: Buffer = Buffer.alloc(STEM_BYTES_MAX + DIGITS_TEXT_BYTES_MAX);
-  #stemBytes = 0;
+  readonly #rows: StringRows = new StringRows(0);
   /** Where elements begin, for walks from back to front. */
   readonly #offsets: number[] = [];
 
@@ -117,7 +92,7 @@ export class ListElements {
     for (let next = rank; next < end; next = this.rank + this.count) {
       this.findPiece(ref, next);
       const here = Math.min(end, this.rank + this.count) - next;
-      this.#readRow(this.offsetOf(next - this.rank), here, sink);
+      this.#rows.read(this.buffer, this.offsetOf(next - this.rank), here, sink);
     }
   }
 
@@ -125,8 +100,7 @@ export class ListElements {
   readFound(ref: EntryRef, sink: ElementSink): void {
     this.#openStem(ref);
     const { at } = this.#tree;
-    this.buffer = at.buffer;
-    this.#readRow(at.leafStart + at.offset, 1, sink);
+    this.#rows.read(at.buffer, at.leafStart + at.offset, 1, sink);
   }
 
   /** Hands on `count` elements from `rank` down, which are there. */
@@ -138,15 +112,14 @@ export class ListElements {
       const offsets = this.#offsetsUpTo(next - this.rank);
       const first = Math.max(last + 1 - this.rank, 0);
       for (let place = next - this.rank; place >= first; place -= 1) {
-        this.#readRow(offsets[place], 1, sink);
+        this.#rows.read(this.buffer, offsets[place], 1, sink);
       }
     }
   }
 
   /** Hands on what is in a row that was made for a list without a stem. */
   readPlain({ buffer, start, count }: Row, sink: ElementSink): void {
-    this.buffer = buffer as Buffer;
-    this.#readRow(start, count, sink);
+    this.#rows.read(buffer as Buffer, start, count, sink);
   }
 
   /** Visits the ranks of elements equal to the one in `wanted` until `visit` says false. */
@@ -173,50 +146,13 @@ export class ListElements {
     }
   }
 
+  /** A packed list has none, and no element that asks for one. */
   #openStem(ref: EntryRef): void {
-    this.#stemBytes = 0;
     if (this.isPacked(ref)) return;
     const { entries } = this.#entries.live.store;
-    const from = entries.valueStart(ref) + TREE_ROOT_BYTES;
-    const to = entries.valueStart(ref) + entries.valueLength(ref);
-    this.#stemBytes = to - from;
-    copyBytes(entries.valueBuffer(ref), from, to, this.#stemmed, 0);
-  }
-
-  #readRow(start: number, count: number, sink: ElementSink): void {
-    const { buffer } = this;
-    let at = start;
-    for (let left = count; left > 0; left -= 1) {
-      const mark = buffer[at];
-      if (mark <= SHORT_BYTES_MAX) {
-        const end = at + 1 + mark;
-        sink.bulkRange(buffer, at + 1, end);
-        at = end;
-        continue;
-      }
-      const end = endAt(buffer, at);
-      const from = startAt(buffer, at);
-      if (mark < DIGITS_MARK_MIN) sink.bulkRange(buffer, from, end);
-      else if (isStemmed(buffer, from)) this.#readStemmed(from, end, sink);
-      else sink.bulkRange(this.#text, 0, unpackDigits(buffer, from, end, this.#textPairs));
-      at = end;
-    }
-  }
-
-  #readStemmed(start: number, end: number, sink: ElementSink): void {
-    const { buffer } = this;
-    const stem = this.#stemmed;
-    const stemBytes = this.#stemBytes;
-    const length = stemBytes + stemmedDigits(buffer, start, end);
-    const at = sink.bulkRoom === undefined ? -1 : sink.bulkRoom(length);
-    if (at < 0) {
-      unpackStemmed(buffer, start, stem, stemBytes, length);
-      sink.bulkRange(stem, 0, length);
-      return;
-    }
-    const room = sink.room!;
-    for (let offset = 0; offset < stemBytes; offset += 1) room[at + offset] = stem[offset];
-    unpackStemmed(buffer, start, room, at + stemBytes, at + length);
+    const start = entries.valueStart(ref);
+    const end = start + entries.valueLength(ref);
+    this.#rows.useStem(entries.valueBuffer(ref), start + TREE_ROOT_BYTES, end);
   }
 
   /** Valid until the next call. */

@@ -6,15 +6,11 @@ import { PAGE_ID_BYTES } from "../pages/page-id.ts";
 import { endAt, SHORT_BYTES_MAX } from "../pages/prefixed.ts";
 import { RowTree, type Row } from "../pages/row-tree.ts";
 import { STEM_BYTES_MAX, stemBytes } from "../pages/stemmed-digits.ts";
+import type { ElementSink } from "../pages/string-rows.ts";
 import { TREE_ROOT_BYTES, TreeRoot } from "../pages/tree-root.ts";
 import { ENCODING_PACKED, ENCODING_PAGED, type CollectionEntries } from "./collection-entries.ts";
 import { ElementRow } from "./element-row.ts";
-import {
-  ListElements,
-  PACKED_HEAD_BYTES,
-  type ElementSearch,
-  type ElementSink,
-} from "./list-elements.ts";
+import { ListElements, PACKED_HEAD_BYTES, type ElementSearch } from "./list-elements.ts";
 import { ListWriter, type ListSide } from "./list-writer.ts";
 import { TreesInValue } from "./paged-value.ts";
 import { ValueType } from "./value-type.ts";

@@ -1,5 +1,6 @@
 /** Walks over members of a sorted set in their order, or backwards. Valid until the next change. */
 import { endAt, lengthAt, SHORT_BYTES_MAX, startAt } from "../pages/prefixed.ts";
+import { StringRows, type ElementSink } from "../pages/string-rows.ts";
 import { readScore, SCORE_BYTES } from "./score-bytes.ts";
 
 /** Some members that lie one behind the other: a packed set, or a leaf. */
@@ -14,6 +15,8 @@ export interface MemberRow {
 
 /** The row that has the member of this rank. */
 export type RowOf = (rank: number) => MemberRow;
+
+const members = new StringRows(SCORE_BYTES);
 
 export class SortedSetWalk {
   /** Where the member lies on which it stands. */
@@ -55,6 +58,21 @@ export class SortedSetWalk {
     this.start = from + SCORE_BYTES;
     this.#at = this.end;
     return true;
+  }
+
+  /** Hands on all its members, without their scores, in the place of `next`. Not for one that is reverse. */
+  readMembers(sink: ElementSink): void {
+    while (this.#left > 0) {
+      this.#enterRow();
+      const count = Math.min(this.#left, this.#leftInRow);
+      members.read(this.buffer, this.#at, count, sink);
+      this.#left -= count;
+    }
+  }
+
+  /** Whether it goes from the highest score down. */
+  get isReverse(): boolean {
+    return this.#isReverse;
   }
 
   #enterRow(): void {

@@ -11,7 +11,8 @@
  * head = kind * 81 + bytes of the time * 9 + bytes of the number. Numbers of fields are written like lengths (`prefixed.ts`).
  * Values that are short texts of digits are packed (`digits.ts`). Deleted entries keep their ids, because Redis trims by the last id of a node, deleted or not.
  */
-import { DIGITS_TEXT_BYTES_MAX, unpackDigits } from "../pages/digits.ts";
+import { wordsOf } from "../entries/words.ts";
+import { DIGITS_TEXT_BYTES_MAX, halvesInUse, unpackHalves } from "../pages/digits.ts";
 import { DIGITS_MARK_MIN, endAt, lengthAt, startAt } from "../pages/prefixed.ts";
 import { STREAM_ID_BYTES, STREAM_ID_HALF_BYTES, StreamId } from "./stream-id.ts";
 
@@ -59,11 +60,7 @@ export class RowReader {
   /** The next of the row's fields, or 0 when the entry has its own. */
   #sharedField = 0;
   readonly #text: Buffer = Buffer.alloc(DIGITS_TEXT_BYTES_MAX);
-  readonly #textPairs: Uint16Array = new Uint16Array(
-    this.#text.buffer,
-    this.#text.byteOffset,
-    DIGITS_TEXT_BYTES_MAX / 2,
-  );
+  readonly #textWords: DataView = wordsOf(this.#text);
 
   /** Before the first entry of the row `buffer[start, end)`, which stands under the id at `idStart` of the same buffer. */
   open(buffer: Buffer, idStart: number, start: number, end: number): void {
@@ -143,7 +140,8 @@ export class RowReader {
     const isPacked = mark >= DIGITS_MARK_MIN;
     this.valueBuffer = isPacked ? this.#text : buffer;
     this.valueStart = isPacked ? 0 : start;
-    this.valueEnd = isPacked ? unpackDigits(buffer, start, end, this.#textPairs) : end;
+    this.valueEnd = isPacked ? halvesInUse(buffer, start, end) : end;
+    if (isPacked) unpackHalves(buffer, start, 0, this.valueEnd, this.#textWords, 0);
   }
 
   #behind(): number {

@@ -1,6 +1,6 @@
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
-import { BulkRow } from "../../src/resp/bulk-row.ts";
+import { BulkRow } from "../../src/commands/bulk-row.ts";
 import { RespReply } from "../../src/resp/encoder.ts";
 
 const source = Buffer.from(Array.from({ length: 5000 }, (_, at) => at * 7));
@@ -12,16 +12,14 @@ test("answers as single strings do, whatever their lengths and wherever they lie
     start: fc.nat(4000),
     length: fc.oneof({ weight: 5, arbitrary: fc.nat(30) }, fc.nat(300)),
     from: fc.constantFrom(source, source, source, other),
-    isPassing: fc.boolean(),
   });
   fc.assert(
     fc.property(fc.array(strings, { maxLength: 1200, size: "max" }), (wanted) => {
       const together = new RespReply();
       const single = new RespReply();
       row.begin(together);
-      for (const { start, length, from, isPassing } of wanted) {
-        if (isPassing && length > 20) row.addPassing(from, start, start + length);
-        else row.add(from, start, start + length);
+      for (const { start, length, from } of wanted) {
+        row.add(from, start, start + length);
         single.bulkRange(from, start, start + length);
       }
       row.end();

@@ -1,0 +1,41 @@
+/** Memory of the keyspace four bytes at a time: short strings are copied in a third of the time that their bytes take one by one. */
+
+const WORD_BYTES = 4;
+
+/** To make a view takes as long as to copy ten strings. It goes with its memory. */
+const views = new WeakMap<Uint8Array, DataView>();
+
+/** For memory that stays: each new one costs an entry in a table. */
+export function wordsOf(bytes: Uint8Array): DataView {
+  let view = views.get(bytes);
+  if (view === undefined) {
+    view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+    views.set(bytes, view);
+  }
+  return view;
+}
+
+/** Copies `length` bytes, to other memory. */
+export function copyWords(
+  source: DataView,
+  start: number,
+  length: number,
+  target: DataView,
+  at: number,
+): void {
+  const last = length - WORD_BYTES;
+  if (last < 0) {
+    for (let done = 0; done < length; done += 1) {
+      target.setUint8(at + done, source.getUint8(start + done));
+    }
+    return;
+  }
+  for (let done = 0; done < last; done += WORD_BYTES) {
+    target.setInt32(at + done, source.getInt32(start + done, true), true);
+  }
+  // It may have bytes in it that are there already.
+  target.setInt32(at + last, source.getInt32(start + last, true), true);
+}
+
+/** What is longer is copied faster by the engine. */
+export const WORD_COPY_BYTES_MAX = 99;
