@@ -2,6 +2,7 @@ import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 
 import { BenchError } from "../errors.ts";
+import { startBare } from "./bare.ts";
 import { startEncryptedFerrite } from "./encrypted-ferrite.ts";
 import { startEtcd } from "./etcd.ts";
 import { startFerrite } from "./ferrite.ts";
@@ -14,6 +15,7 @@ export type PeerName =
   | "ferrite"
   | "singleFerrite"
   | "encryptedFerrite"
+  | "bare"
   | "replicatedRedis"
   | "memoryRedis"
   | "tlsRedis"
@@ -25,6 +27,7 @@ const usualStarters: Starters = {
   ferrite: (folder) => startFerrite(folder),
   singleFerrite: startSingleFerrite,
   encryptedFerrite: startEncryptedFerrite,
+  bare: startBare,
   replicatedRedis: startReplicatedRedis,
   memoryRedis: startMemoryRedis,
   tlsRedis: startTlsRedis,
@@ -36,6 +39,7 @@ const programs: Readonly<Record<PeerName, readonly string[]>> = {
   ferrite: [],
   singleFerrite: [],
   encryptedFerrite: [],
+  bare: [],
   replicatedRedis: ["redis-server"],
   memoryRedis: ["redis-server"],
   tlsRedis: ["redis-server"],

@@ -1,18 +1,20 @@
 import { accessRows } from "./access-rows.ts";
 import { atRestRows } from "./at-rest-rows.ts";
+import { bareRows } from "./bare-rows.ts";
 import { collectionRows } from "./collection-rows.ts";
 import { gapRows } from "./gap-rows.ts";
 import { handoverRows } from "./handover-rows.ts";
 import { memoryRows } from "./memory-rows.ts";
 import { messageRows } from "./message-rows.ts";
-import { readRows } from "./read-rows.ts";
+import { readRowsOf } from "./read-rows.ts";
 import type { Row } from "./row.ts";
 import { tlsRows } from "./tls-rows.ts";
 import { writeRows } from "./write-rows.ts";
 
 export const allRows: readonly Row[] = [
   ...writeRows,
-  ...readRows,
+  ...readRowsOf("ferrite"),
+  ...bareRows,
   ...messageRows,
   ...collectionRows,
   ...handoverRows,

@@ -35,13 +35,18 @@ function readSide(label: string, name: PeerName, pipeline: number): Side {
   };
 }
 
-function readRow(id: string, pipeline: number, bars: { floor: number; goal: number }): Row {
+function readRow(
+  peer: PeerName,
+  id: string,
+  pipeline: number,
+  bars: { floor: number; goal: number },
+): Row {
   const pipelined = pipeline > 1 ? `pipeline ${pipeline}` : "no pipeline";
   return {
     id,
     title: `GET, any node, ${CONNECTIONS} clients, ${pipelined}`,
     unit: "op/s",
-    ours: readSide("ferrite", "ferrite", pipeline),
+    ours: readSide(peer, peer, pipeline),
     theirs: readSide("redis, no persistence", "memoryRedis", pipeline),
     ...bars,
     moreIsBetter: true,
@@ -49,7 +54,7 @@ function readRow(id: string, pipeline: number, bars: { floor: number; goal: numb
   };
 }
 
-export const readRows: readonly Row[] = [
-  readRow("get", 1, { floor: 0.75, goal: 1 }),
-  readRow("get-p16", 16, { floor: 0.9, goal: 1.3 }),
+export const readRowsOf = (peer: PeerName): readonly Row[] => [
+  readRow(peer, "get", 1, { floor: 0.75, goal: 1 }),
+  readRow(peer, "get-p16", 16, { floor: 0.9, goal: 1.3 }),
 ];

@@ -46,6 +46,7 @@ export function writeSide(label: string, peer: PeerName, load: WriteLoad): Side 
 }
 
 function againstRedis(
+  peer: PeerName,
   id: string,
   connections: number,
   pipeline: number,
@@ -57,7 +58,7 @@ function againstRedis(
     id,
     title: `SET, ${connections} clients${pipelined}`,
     unit: "op/s",
-    ours: writeSide("ferrite", "ferrite", { kind: "set", ...load }),
+    ours: writeSide(peer, peer, { kind: "set", ...load }),
     theirs: writeSide("redis, AOF always, SET + WAIT 1", "replicatedRedis", {
       kind: "setWait",
       ...load,
@@ -110,24 +111,28 @@ function againstEtcd(
   };
 }
 
-const throughFollower: Row = {
+const throughFollower = (peer: PeerName): Row => ({
   id: "set-follower",
   title: "SET through a follower, 50 clients",
   unit: "op/s",
-  ours: writeSide("follower", "ferrite", { kind: "set", connections: 50, pipeline: 1, port: 1 }),
-  theirs: writeSide("leader", "ferrite", { kind: "set", connections: 50, pipeline: 1, port: 0 }),
+  ours: writeSide("follower", peer, { kind: "set", connections: 50, pipeline: 1, port: 1 }),
+  theirs: writeSide("leader", peer, { kind: "set", connections: 50, pipeline: 1, port: 0 }),
   floor: 0.75,
   goal: 0.95,
   moreIsBetter: true,
   once: false,
-};
+});
+
+export const setRowsOf = (peer: PeerName): readonly Row[] => [
+  throughFollower(peer),
+  againstRedis(peer, "set-50", 50, 1, { floor: 1.25, goal: 1.7 }),
+  againstRedis(peer, "set-200", 200, 1, { floor: 1.5, goal: 2.2 }),
+  againstRedis(peer, "set-50-p16", 50, 16, { floor: 1.5, goal: 2.3 }),
+];
 
 /** In groups by the other side, so that each is started once. */
 export const writeRows: readonly Row[] = [
-  throughFollower,
-  againstRedis("set-50", 50, 1, { floor: 1.25, goal: 1.7 }),
-  againstRedis("set-200", 200, 1, { floor: 1.5, goal: 2.2 }),
-  againstRedis("set-50-p16", 50, 16, { floor: 1.5, goal: 2.3 }),
+  ...setRowsOf("ferrite"),
   transactions,
   againstEtcd("set-etcd-50", 50, { floor: 4, goal: 7 }),
   againstEtcd("set-etcd-200", 200, { floor: 5, goal: 8 }),

@@ -1,0 +1,69 @@
+/** Clients of a bare node. Their requests are counted and not read; every answer was made before. */
+import { createServer } from "node:net";
+import type { ByteStream } from "../../../packages/node/src/server/byte-stream.ts";
+import { directSocket } from "../../../packages/node/src/server/direct-socket.ts";
+import { readIntoStaticBuffer } from "../../../packages/node/src/server/static-read.ts";
+import { fullSettings } from "../settings.ts";
+
+const READ_BUFFER_BYTES = 256 * 1024;
+const ANSWERS_MAX = 64;
+const STAR = 0x2a;
+/** `*3`, a SET. All else is answered as a GET. */
+const SET_WORDS = 0x33;
+
+/** By their number. */
+const repeated = (answer: string): readonly Buffer[] =>
+  Array.from({ length: ANSWERS_MAX + 1 }, (_, count) => Buffer.from(answer.repeat(count)));
+const OKS = repeated("+OK\r\n");
+const VALUES = repeated(
+  `$${fullSettings.valueBytes}\r\n${"x".repeat(fullSettings.valueBytes)}\r\n`,
+);
+
+const ignore = (): void => undefined;
+
+/** Who waits for how many answers. */
+export interface Waiting {
+  readonly client: ByteStream;
+  readonly count: number;
+}
+
+export function answerWrites(waiting: readonly Waiting[]): void {
+  for (const { client, count } of waiting) client.write(OKS[count], ignore);
+}
+
+/** `onWrites` gets what a client has sent: it lies at the start of `bytes` until it returns. */
+export function serveClients(
+  port: number,
+  onWrites: (waiting: Waiting, bytes: Buffer, length: number) => void,
+): void {
+  const bytes = Buffer.allocUnsafe(READ_BUFFER_BYTES);
+  let readers: Waiting[] = [];
+  const answerReads = (): void => {
+    for (const { client, count } of readers) client.write(VALUES[count], ignore);
+    readers = [];
+  };
+  const server = createServer({ noDelay: true, pauseOnConnect: true }, (accepted) => {
+    const socket = readIntoStaticBuffer(accepted, bytes, (_, length) => {
+      const waiting = { client, count: countRequests(bytes, length) };
+      if (bytes[1] === SET_WORDS) onWrites(waiting, bytes, length);
+      // Together, as Redis does it: a client that is woken finds many.
+      else if (readers.push(waiting) === 1) setImmediate(answerReads);
+    });
+    if (socket === null) throw new Error("this Node.js has no short way to read a socket");
+    const client = directSocket(socket);
+    socket.on("error", () => socket.destroy());
+    socket.on("end", () => socket.end());
+  });
+  server.listen(port, "127.0.0.1");
+}
+
+/** The bench sends requests of one length, and a connection's in one piece: only the first is looked through. */
+function countRequests(bytes: Buffer, length: number): number {
+  let firstBytes = 1;
+  while (firstBytes < length && bytes[firstBytes] !== STAR) firstBytes += 1;
+  const count = length / firstBytes;
+  if (!Number.isInteger(count) || count > ANSWERS_MAX) {
+    throw new Error(`${length} bytes are not up to ${ANSWERS_MAX} requests of ${firstBytes}`);
+  }
+  return count;
+}

@@ -1,0 +1,74 @@
+/** The log of a bare node: a thread of its own writes what has come over the zeros of one file, round and round, and syncs it. */
+import { fdatasyncSync, openSync, writeSync } from "node:fs";
+import { isMainThread, parentPort, Worker, workerData } from "node:worker_threads";
+
+/** Of the file, and of the memory that is written to the same places of it. Far more than the bench has under way. */
+const LOG_BYTES = 16 * 1024 * 1024;
+const ZERO_BYTES = 4096;
+
+interface Shared {
+  readonly path: string;
+  readonly bytes: Uint8Array;
+  /** One word: how many bytes were handed over, modulo 2^32. */
+  readonly end: Int32Array;
+}
+
+export class BareLog {
+  readonly #shared: Shared;
+  /** Of the batches that are not durable yet. */
+  readonly #ends: number[] = [];
+  #end = 0;
+  #durableCount = 0;
+
+  /** `onDurable`: with the number of all batches that are. */
+  constructor(path: string, onDurable: (count: number) => void) {
+    const bytes = new Uint8Array(new SharedArrayBuffer(LOG_BYTES));
+    this.#shared = { path, bytes, end: new Int32Array(new SharedArrayBuffer(4)) };
+    const thread = new Worker(new URL(import.meta.url), { workerData: this.#shared });
+    thread.on("message", (end: number) => {
+      this.#durableCount += this.#ends.splice(0, this.#ends.indexOf(end) + 1).length;
+      onDurable(this.#durableCount);
+    });
+  }
+
+  append(batch: Uint8Array): void {
+    const { bytes, end } = this.#shared;
+    const at = this.#end & (LOG_BYTES - 1);
+    const fitting = LOG_BYTES - at;
+    if (batch.length <= fitting) bytes.set(batch, at);
+    else {
+      bytes.set(batch.subarray(0, fitting), at);
+      bytes.set(batch.subarray(fitting));
+    }
+    this.#end = (this.#end + batch.length) | 0;
+    this.#ends.push(this.#end);
+    Atomics.store(end, 0, this.#end);
+  }
+
+  /** What was appended is written. */
+  flush(): void {
+    Atomics.notify(this.#shared.end, 0);
+  }
+}
+
+/** Until the process ends. */
+function keepWriting({ path, bytes, end }: Shared): void {
+  const file = openSync(path, "w", 0o600);
+  const zeros = new Uint8Array(ZERO_BYTES);
+  for (let at = 0; at < LOG_BYTES; at += ZERO_BYTES) writeSync(file, zeros);
+  fdatasyncSync(file);
+  for (let written = 0; ;) {
+    Atomics.wait(end, 0, written);
+    const until = Atomics.load(end, 0);
+    while (written !== until) {
+      const at = written & (LOG_BYTES - 1);
+      const length = Math.min((until - written) | 0, LOG_BYTES - at);
+      written = (written + writeSync(file, bytes, at, length, at)) | 0;
+    }
+    fdatasyncSync(file);
+    // oxlint-disable-next-line unicorn/require-post-message-target-origin -- a port has no origin
+    parentPort?.postMessage(written);
+  }
+}
+
+if (!isMainThread) keepWriting(workerData);

@@ -1,0 +1,161 @@
+/**
+ * A bare node: what Node.js has to do for Ferrite's promise, and nothing else. A write is answered when two of three have synced its
+ * bytes, which travel over mutual TLS. No request is parsed, checked or applied, nothing has a checksum, nobody is elected, no key is kept.
+ * What it reaches, Ferrite could only reach if all of that took no time.
+ */
+import { readFileSync } from "node:fs";
+import { connect, createServer, type TLSSocket } from "node:tls";
+import type { CertificateFiles } from "../peers/make-certificate.ts";
+import { serveClients } from "./clients.ts";
+import { Frame, Link } from "./link.ts";
+import { BareLog } from "./log.ts";
+import { OwnWrites } from "./own-writes.ts";
+
+export interface BareNode {
+  readonly isLeader: boolean;
+  readonly port: number;
+  readonly leaderPeerPort: number;
+  readonly logPath: string;
+  readonly certificates: CertificateFiles;
+}
+
+/** As in Ferrite, the follower that no majority needs is sent so many batches at a time. */
+const SPARE_BATCHES = 8;
+const FOLLOWER_COUNT = 2;
+
+const node: BareNode = JSON.parse(process.argv[2]);
+const credentials = {
+  ca: readFileSync(node.certificates.authority),
+  cert: readFileSync(node.certificates.certificate),
+  key: readFileSync(node.certificates.key),
+};
+const own = new OwnWrites();
+
+/** Makes a function that has `work` done once, after the I/O that is ready. */
+function rounds(work: () => void): () => void {
+  let isPlanned = false;
+  const run = (): void => {
+    isPlanned = false;
+    work();
+  };
+  return () => {
+    if (!isPlanned) setImmediate(run);
+    isPlanned = true;
+  };
+}
+
+function serve(planRound: () => void): void {
+  serveClients(node.port, (waiting, bytes, length) => {
+    own.add(waiting, bytes, length);
+    planRound();
+  });
+}
+
+interface Follower {
+  readonly link: Link;
+  durable: number;
+  unsentCount: number;
+  /** The last batch that came from its clients, and what it was told to be committed. */
+  awaited: number;
+  told: number;
+}
+
+function lead(): void {
+  const followers: Follower[] = [];
+  let appended = 0;
+  let durable = 0;
+  let prompt: Follower | undefined;
+  const append = (batch: Buffer, from: Follower | null): void => {
+    appended += 1;
+    log.append(batch);
+    for (const follower of followers) {
+      follower.link.addBatch(batch, follower === from);
+      follower.unsentCount += 1;
+    }
+  };
+  const planRound = rounds(() => {
+    if (own.isGathered) {
+      append(own.seal(), null);
+      own.placed(appended);
+    }
+    const [one, other] = followers;
+    const committed = Math.max(
+      Math.min(one.durable, other.durable),
+      Math.min(durable, Math.max(one.durable, other.durable)),
+    );
+    for (const follower of followers) {
+      if (follower.told < Math.min(committed, follower.awaited)) {
+        follower.link.addCount(Frame.committed, committed);
+        follower.told = committed;
+      }
+      if (follower === (prompt ?? one) || follower.unsentCount >= SPARE_BATCHES) {
+        follower.link.flush();
+        follower.unsentCount = 0;
+      }
+    }
+    log.flush();
+    own.answerUpTo(committed);
+    if (own.isGathered) planRound();
+  });
+  const log = new BareLog(node.logPath, (count) => {
+    durable = count;
+    planRound();
+  });
+  const takeIn = (socket: TLSSocket): void => {
+    const link = new Link(socket, {
+      batch(bytes) {
+        append(bytes, follower);
+        follower.awaited = appended;
+        prompt = follower;
+        planRound();
+      },
+      count(_, count) {
+        follower.durable = count;
+        planRound();
+      },
+    });
+    const follower: Follower = { link, durable: 0, unsentCount: 0, awaited: 0, told: 0 };
+    if (followers.push(follower) === FOLLOWER_COUNT) serve(planRound);
+  };
+  createServer({ ...credentials, requestCert: true }, takeIn).listen(
+    node.leaderPeerPort,
+    "127.0.0.1",
+    () => console.log("listening"),
+  );
+}
+
+function follow(socket: TLSSocket): void {
+  let appended = 0;
+  let committed = 0;
+  const planRound = rounds(() => {
+    if (own.isGathered) link.addBatch(own.seal(), false);
+    link.flush();
+    log.flush();
+    own.answerUpTo(committed);
+    if (own.isGathered) planRound();
+  });
+  const log = new BareLog(node.logPath, (count) => {
+    link.addCount(Frame.durable, count);
+    link.flush();
+  });
+  const link = new Link(socket, {
+    batch(bytes, isOwn) {
+      appended += 1;
+      log.append(bytes);
+      if (isOwn) own.placed(appended);
+      planRound();
+    },
+    count(_, count) {
+      committed = count;
+      planRound();
+    },
+  });
+  serve(planRound);
+}
+
+if (node.isLeader) lead();
+else {
+  const socket = connect({ ...credentials, host: "127.0.0.1", port: node.leaderPeerPort }, () =>
+    follow(socket),
+  );
+}

@@ -1,0 +1,49 @@
+/** The writes of a bare node's clients, gathered by Ferrite's rule: until they are as many as those on their way. */
+import { answerWrites, type Waiting } from "./clients.ts";
+
+/** Far more than the bench has under way. */
+const GATHERED_BYTES_MAX = 4 * 1024 * 1024;
+
+export class OwnWrites {
+  readonly #bytes = Buffer.allocUnsafe(GATHERED_BYTES_MAX);
+  #length = 0;
+  #gathered: Waiting[] = [];
+  /** Oldest first. */
+  readonly #onTheirWay: Waiting[][] = [];
+  #clientsOnTheirWay = 0;
+  /** Places in the log of those batches of which it is known. */
+  readonly #places: number[] = [];
+
+  add(waiting: Waiting, bytes: Buffer, length: number): void {
+    this.#length += bytes.copy(this.#bytes, this.#length, 0, length);
+    this.#gathered.push(waiting);
+  }
+
+  get isGathered(): boolean {
+    return this.#gathered.length > 0 && this.#gathered.length >= this.#clientsOnTheirWay;
+  }
+
+  /** The batch, which is there until the next `add`. */
+  seal(): Buffer {
+    const batch = this.#bytes.subarray(0, this.#length);
+    this.#onTheirWay.push(this.#gathered);
+    this.#clientsOnTheirWay += this.#gathered.length;
+    this.#gathered = [];
+    this.#length = 0;
+    return batch;
+  }
+
+  /** The oldest batch that had no place is the `place`th of the log. */
+  placed(place: number): void {
+    this.#places.push(place);
+  }
+
+  answerUpTo(place: number): void {
+    while (this.#places.length > 0 && this.#places[0] <= place) {
+      this.#places.shift();
+      const waiting = this.#onTheirWay.shift()!;
+      this.#clientsOnTheirWay -= waiting.length;
+      answerWrites(waiting);
+    }
+  }
+}

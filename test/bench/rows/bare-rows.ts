@@ -1,0 +1,8 @@
+/** Rows of SET and GET once more, with bare nodes (`bare/node-main.ts`) in Ferrite's place: how far Node.js gets at all. */
+import { readRowsOf } from "./read-rows.ts";
+import type { Row } from "./row.ts";
+import { setRowsOf } from "./write-rows.ts";
+
+export const bareRows: readonly Row[] = [...setRowsOf("bare"), ...readRowsOf("bare")].map((row) =>
+  Object.assign(row, { id: `bare-${row.id}`, title: `bare nodes: ${row.title}` }),
+);
