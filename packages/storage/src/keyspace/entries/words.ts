@@ -1,8 +1,8 @@
-/** Memory of the keyspace four bytes at a time: short strings are copied in a third of the time that their bytes take one by one. */
+/** Memory of the keyspace four bytes at a time, for short strings. */
 
 const WORD_BYTES = 4;
 
-/** To make a view takes as long as to copy ten strings. It goes with its memory. */
+/** To make a view takes longer than to copy several strings. It goes with its memory. */
 const views = new WeakMap<Uint8Array, DataView>();
 
 /** For memory that stays: each new one costs an entry in a table. */

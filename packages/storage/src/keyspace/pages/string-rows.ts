@@ -1,6 +1,6 @@
 /**
  * Hands on strings that lie one behind the other (prefixed.ts). A reply is given short ones as the bulk strings of RESP, in one loop that
- * writes into its memory: that takes a third of the time of a call for each.
+ * writes into its memory: that takes half the time of a call for each.
  */
 import { copyBytes } from "../entries/copy-bytes.ts";
 import { copyWords, wordsOf } from "../entries/words.ts";
