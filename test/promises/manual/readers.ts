@@ -170,7 +170,9 @@ POLICY`]: NO_VAULT,
       // Its cluster is open to everybody.
       "ferrite doctor --security": { isRefused: true },
       "ferrite start --config .ferrite/node3.conf": {
-        before: `kill -9 "$(cut -d ' ' -f 1 .ferrite/node3/lock)"`,
+        // The page is about a node that does not run.
+        before: `node3=$(cut -d ' ' -f 1 .ferrite/node3/lock) && kill -9 "$node3" &&
+          while kill -0 "$node3" 2> /dev/null; do sleep 0.1; done`,
         printsWhenBegun: NODE_IS_UP,
       },
       "systemctl start ferrite": NO_SYSTEMD,

@@ -1,6 +1,6 @@
 /**
  * One process per data directory. The lock is a file that names its owner (lock-owner.ts). A lock whose owner is gone is
- * taken over.
+ * taken over; one that is just ending, as right after `kill -9`, is waited for.
  *
  * It guards against starting a node twice on one machine. It can not see processes in another container or machine
  * that mount the same directory.
@@ -8,7 +8,7 @@
 import { linkSync, readFileSync, renameSync, rmSync, unlinkSync, writeFileSync } from "node:fs";
 import { makeDirectoryDurably } from "./durable-directory.ts";
 import { StorageError, systemErrorCode } from "./errors.ts";
-import { describeProcess, isAlive } from "./lock-owner.ts";
+import { describeProcess, settledState } from "./lock-owner.ts";
 import { NodeFileSystem } from "./node-file-system.ts";
 import { inSpareRoom } from "./spare-room.ts";
 
@@ -17,6 +17,8 @@ const lockFileName = "lock";
 const lockBytesMax = 1024;
 /** How often a lock that changes hands is looked at again. */
 const attemptsMax = 10;
+/** How long an owner that is ending is waited for. */
+const endingWaitMsMax = 10_000;
 
 export interface DataDirectoryLock {
   release(): void;
@@ -26,20 +28,23 @@ export interface DataDirectoryLock {
  * Makes the directory (mode 0700) when it is not there, and takes its lock. The mode of one that is there is left alone:
  * it may be shared, and the files in it are 0600.
  *
- * Throws `directoryLocked`, naming the owner, when a living process holds it.
+ * Throws `directoryLocked`, naming the owner, when a living process holds it, or an ending one after `waitMsMax`.
  */
-export function lockDataDirectory(directory: string): DataDirectoryLock {
+export function lockDataDirectory(
+  directory: string,
+  waitMsMax: number = endingWaitMsMax,
+): DataDirectoryLock {
   makeDirectoryDurably(directory);
   const path = `${directory}/${lockFileName}`;
   // Before anything is written: the spare room is that of the process that is there.
-  refuseLiving(path, readLock(path));
+  refuseLiving(path, readLock(path), waitMsMax);
   const mine = describeProcess(process.pid);
   const temporaryPath = `${path}.${process.pid}.tmp`;
   try {
     inSpareRoom(new NodeFileSystem(), directory, () => {
       writeFileSync(temporaryPath, mine, { mode: 0o600 });
     });
-    takeLock(path, temporaryPath);
+    takeLock(path, temporaryPath, waitMsMax);
   } finally {
     rmSync(temporaryPath, { force: true });
   }
@@ -56,21 +61,33 @@ export function lockDataDirectory(directory: string): DataDirectoryLock {
 /** The id of the living process that uses the directory, or null. It reads only. @throws a system error but for "not there" */
 export function dataDirectoryOwner(directory: string): number | null {
   const owner = readLock(`${directory}/${lockFileName}`);
-  return owner !== null && isAlive(owner) ? Number(owner.split(" ")[0]) : null;
+  if (owner === null || settledState(owner, endingWaitMsMax) === "gone") {
+    return null;
+  }
+  return Number(owner.split(" ")[0]);
 }
 
-function refuseLiving(path: string, owner: string | null): void {
-  if (owner !== null && isAlive(owner)) {
-    throw new StorageError(
-      "directoryLocked",
-      `The data directory is used by process ${owner.split(" ")[0]} (lock file ${path}). Stop that process or use ` +
-        `another data directory`,
-    );
+function refuseLiving(path: string, owner: string | null, waitMsMax: number): void {
+  if (owner === null) {
+    return;
   }
+  const state = settledState(owner, waitMsMax);
+  if (state === "gone") {
+    return;
+  }
+  const advice =
+    state === "running"
+      ? "Stop that process or use another data directory"
+      : `It is ending, but after ${waitMsMax} ms the system still holds one of its threads, as it does when a disk does ` +
+        `not answer. Start again when it is gone`;
+  throw new StorageError(
+    "directoryLocked",
+    `The data directory is used by process ${owner.split(" ")[0]} (lock file ${path}). ${advice}`,
+  );
 }
 
 /** A hard link appears with its contents or not at all, and fails when the name is taken. */
-function takeLock(path: string, temporaryPath: string): void {
+function takeLock(path: string, temporaryPath: string, waitMsMax: number): void {
   for (let attempt = 0; attempt < attemptsMax; attempt += 1) {
     try {
       linkSync(temporaryPath, path);
@@ -82,7 +99,7 @@ function takeLock(path: string, temporaryPath: string): void {
     }
     const owner = readLock(path);
     if (owner !== null) {
-      refuseLiving(path, owner);
+      refuseLiving(path, owner, waitMsMax);
       moveStaleLock(path, { owner, aside: `${path}.${process.pid}.stale` });
     }
   }

@@ -1,10 +1,11 @@
-import { spawn, spawnSync } from "node:child_process";
+import { spawn, spawnSync, type ChildProcessWithoutNullStreams } from "node:child_process";
 import { once } from "node:events";
 import { mkdtempSync, readFileSync, readdirSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname } from "node:path";
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, onTestFinished } from "vitest";
 import { dataDirectoryOwner, lockDataDirectory } from "../../src/disk/data-directory.ts";
+import { describeProcess } from "../../src/disk/lock-owner.ts";
 import { storageErrorOf } from "./log-fixtures.ts";
 
 async function withDirectory(test: (directory: string) => Promise<void> | void): Promise<void> {
@@ -63,15 +64,17 @@ describe("the lock of a data directory", () => {
       lock.release();
     }));
 
-  it("stands against a living other process", () =>
+  it("stands against a living other process, and is taken right after its kill", () =>
     withDirectory(async (directory) => {
       const words = ["--input-type=module", "-e", holdingProgram(directory)];
       const child = spawn(process.execPath, words, { stdio: ["ignore", "pipe", "inherit"] });
       await once(child.stdout, "data");
       const error = storageErrorOf(() => lockDataDirectory(directory));
       expect(error.message).toContain(`process ${child.pid}`);
+      expect(error.message).toContain("Stop that process");
       child.kill("SIGKILL");
-      await once(child, "exit");
+      // Elsewhere a process is not seen to end before its parent has heard of it.
+      if (process.platform !== "linux") await once(child, "exit");
       lockDataDirectory(directory).release();
     }));
 
@@ -104,6 +107,53 @@ describe("the lock of a data directory", () => {
         }
       }),
   );
+});
+
+const hasPython = spawnSync("python3", ["-c", "import ctypes"]).status === 0;
+
+/** Only a program that can end one thread alone shows this state at will: Node.js can not. */
+describe.skipIf(process.platform !== "linux" || !hasPython)("an owner that is ending", () => {
+  /** Its first thread is gone; another one stays until half a second after it was sent a byte. */
+  async function endingOwner(directory: string): Promise<ChildProcessWithoutNullStreams> {
+    const child = spawn("python3", [
+      "-c",
+      "import ctypes, os, threading, time\n" +
+        "threading.Thread(target=lambda: (os.read(0, 1), time.sleep(0.5), os._exit(0))).start()\n" +
+        "ctypes.CDLL(None).pthread_exit(None)",
+    ]);
+    onTestFinished(() => void child.kill("SIGKILL"));
+    const stat = (): string => readFileSync(`/proc/${child.pid}/stat`, "utf8");
+    await expect.poll(stat, { timeout: 20_000 }).toMatch(/\) Z /);
+    lockDataDirectory(directory).release();
+    writeFileSync(`${directory}/lock`, describeProcess(Number(child.pid)));
+    return child;
+  }
+
+  it("is waited for by who takes the lock", () =>
+    withDirectory(async (directory) => {
+      const child = await endingOwner(directory);
+      await new Promise((written) => child.stdin.write("x", written));
+      const lock = lockDataDirectory(directory);
+      expect(readdirSync(`/proc/${child.pid}/task`)).toHaveLength(1);
+      expect(dataDirectoryOwner(directory)).toBe(process.pid);
+      lock.release();
+    }));
+
+  it("is waited for by who asks whether a node runs", () =>
+    withDirectory(async (directory) => {
+      const child = await endingOwner(directory);
+      await new Promise((written) => child.stdin.write("x", written));
+      expect(dataDirectoryOwner(directory)).toBeNull();
+    }));
+
+  it("keeps the lock when a thread of it outlasts the wait, and the refusal says why", () =>
+    withDirectory(async (directory) => {
+      const child = await endingOwner(directory);
+      const error = storageErrorOf(() => lockDataDirectory(directory, 50));
+      expect(error.code).toBe("directoryLocked");
+      expect(error.message).toContain(`process ${child.pid}`);
+      expect(error.message).toContain("after 50 ms the system still holds one of its threads");
+    }));
 });
 
 describe("a new data directory", () => {
