@@ -60,7 +60,8 @@ export class LineOutput {
   /** `descriptor`: a pipe or socket must not block, or the whole thread waits for who reads it. */
   constructor(descriptor: number) {
     this.#descriptor = descriptor;
-    this.#isFile = fstatSync(descriptor).isFile();
+    // Node.js keeps the result of a plain stat where its module loader looks: after one of a pipe, that follows no more links.
+    this.#isFile = fstatSync(descriptor, { bigint: true }).isFile();
   }
 
   /** One line or more, each with its end. */

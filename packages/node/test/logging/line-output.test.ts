@@ -6,7 +6,10 @@ import {
   openSync,
   readFileSync,
   readSync,
+  realpathSync,
   rmSync,
+  symlinkSync,
+  writeFileSync,
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -151,4 +154,19 @@ describe("lines of a log in a file", () => {
     await vi.waitFor(() => expect(written()).toHaveLength(lines.length), SOON);
     expect(new Set(written()).size).toBe(lines.length);
   });
+});
+
+it("leaves Node.js able to find a module behind a link, when the output is a pipe", () => {
+  const folder = realpathSync(directory);
+  const source = new URL("../../src/logging/line-output.ts", import.meta.url).href;
+  writeFileSync(join(folder, "real.mjs"), "");
+  symlinkSync("real.mjs", join(folder, "link.mjs"));
+  writeFileSync(
+    join(folder, "main.mjs"),
+    `import { LineOutput } from ${JSON.stringify(source)};
+     new LineOutput(1);
+     console.log(import.meta.resolve("./link.mjs"));`,
+  );
+  const ran = spawnSync(process.execPath, [join(folder, "main.mjs")], { encoding: "utf8" });
+  expect(ran.stdout, ran.stderr).toMatch(/\/real\.mjs\n$/);
 });
