@@ -1,4 +1,7 @@
-/** Bulk strings that lie near each other in the keyspace, copied word by word: in half the time of as many single answers. */
+/**
+ * Bulk strings that lie near each other in the keyspace and are found one by one, copied word by word. What lies in an unbroken row
+ * is written by the keyspace itself (storage's `string-rows.ts`).
+ */
 import { copyWords, WORD_COPY_BYTES_MAX, wordsOf } from "@ferrite/storage";
 import type { Reply } from "../resp/reply.ts";
 

@@ -149,7 +149,7 @@ export class Replica implements WritePath, TransportEvents {
     if (refusal !== null) return refusal;
     const error = this.#proposals.submit(buffer, range.start, range.end, {
       client,
-      nowMs: this.#ports.clock.monotonicMs(),
+      clock: this.#ports.clock,
       userId: from.userId,
       aclRevision: from.aclRevision ?? this.#applied.machine.users.revision,
     });

@@ -74,7 +74,7 @@ function write(): void {
     writeApplied: () => undefined,
     writeFailed: () => undefined,
   };
-  const from = { client, nowMs: 0, userId: 0, aclRevision: 0 };
+  const from = { client, clock: { monotonicMs: () => 0 }, userId: 0, aclRevision: 0 };
   expect(proposals.submit(bytes, 0, bytes.length, from)).toBeNull();
   proposals.pump(writer.sendOwn, 0);
 }

@@ -43,7 +43,8 @@ function make(limits: Partial<ProposalLimits> = {}): Proposals {
 
 function submit(text = "*1\r\n$4\r\nPING\r\n", nowMs = 0): string | null {
   const bytes = Buffer.from(text);
-  return proposals.submit(bytes, 0, bytes.length, { client, nowMs, userId: 0, aclRevision: 0 });
+  const clock = { monotonicMs: () => nowMs };
+  return proposals.submit(bytes, 0, bytes.length, { client, clock, userId: 0, aclRevision: 0 });
 }
 
 function refuse(
@@ -85,7 +86,12 @@ describe("a node's stream of writes", () => {
       [7, 3],
       [7, 4],
     ]) {
-      proposals.submit(bytes, 0, bytes.length, { client, nowMs: 0, userId, aclRevision });
+      proposals.submit(bytes, 0, bytes.length, {
+        client,
+        clock: { monotonicMs: () => 0 },
+        userId,
+        aclRevision,
+      });
     }
     proposals.pump(accept, 0);
     const found = sent.map((batch) => {

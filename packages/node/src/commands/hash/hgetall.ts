@@ -31,8 +31,9 @@ function runHgetall(context: KeyContext): void {
   if (!openHashToRead(context)) return;
   const { keyspace, reply } = context;
   const { hashes } = keyspace;
-  reply.map(hashes.length);
-  if (hashes.readPacked(reply)) return;
+  const { length } = hashes;
+  reply.map(length);
+  if (hashes.readPacked(length, reply)) return;
   row.begin(reply);
   while (hashes.next()) {
     row.add(hashes.buffer, hashes.fieldStart, hashes.fieldEnd);

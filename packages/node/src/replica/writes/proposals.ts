@@ -26,7 +26,8 @@ type Refusal = Extract<PeerPayload, { readonly kind: "forwardRefused" }>;
 /** Where a write comes from. */
 export interface ProposalSource {
   readonly client: WriteClient;
-  readonly nowMs: number;
+  /** Asked for the first write of a batch only. */
+  readonly clock: { monotonicMs(): number };
   readonly userId: number;
   /** Of the users against whom the write was checked. */
   readonly aclRevision: number;
@@ -117,7 +118,7 @@ export class Proposals {
       this.#seal();
     }
     if (this.#builder.count === 0) {
-      this.#fillingSinceMs = from.nowMs;
+      this.#fillingSinceMs = from.clock.monotonicMs();
       this.#fillingAclRevision = from.aclRevision;
     }
     this.#builder.add(buffer, start, end, from.userId);

@@ -206,11 +206,11 @@ export class Hashes {
     return true;
   }
 
-  /** Hands on each field and its value if it is packed; false, and nothing, if not. */
-  readPacked(sink: ElementSink): boolean {
+  /** Hands on each field and its value if it is packed; false, and nothing, if not. `length` is its own, which takes a walk to count. */
+  readPacked(length: number, sink: ElementSink): boolean {
     if (this.#isPaged) return false;
     this.begin();
-    packedRows.read(this.buffer, this.#next, 2 * this.length, sink);
+    packedRows.read(this.buffer, this.#next, 2 * length, sink);
     return true;
   }
 
