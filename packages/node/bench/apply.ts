@@ -17,6 +17,8 @@ const ROUND_COMMANDS = 20_000;
 const ROUNDS = 5;
 /** Until V8 has compiled what they run, and collections are large. */
 const UNCOUNTED_ROUNDS = 3;
+/** More than all rounds take out. */
+const FILLED_ELEMENTS = 250_000;
 const DIGITS = 12;
 const TIME_MS = 1_800_000_000_000;
 const NODE = uuidBytes("00112233-4455-4677-8899-aabbccddeeff");
@@ -29,6 +31,8 @@ interface Load {
   readonly words: readonly string[];
   readonly below: number;
   readonly prepare?: readonly string[];
+  /** Gives the command what it takes: runs before, with the numbers in their order. */
+  readonly fill?: readonly string[];
 }
 
 const MANY = 1_000_000_000;
@@ -40,6 +44,9 @@ const LOADS: Readonly<Record<string, Load>> = {
   xadd: { words: ["XADD", "stream", "*", "field", "element:{n}"], below: MANY },
   "xadd-max": { words: ["XADD", "stream:{n}", "MAXLEN", "100", "*", "f", "v"], below: 10 },
   lpush: { words: ["LPUSH", "list", "element:{n}"], below: MANY },
+  lpop: { words: ["LPOP", "list"], below: 1, fill: ["RPUSH", "list", "element:{n}"] },
+  spop: { words: ["SPOP", "set"], below: 1, fill: ["SADD", "set", "element:{n}"] },
+  zpopmin: { words: ["ZPOPMIN", "zset"], below: 1, fill: ["ZADD", "zset", "{n}", "element:{n}"] },
   evalsha: {
     words: ["EVALSHA", sha1Hex(Buffer.from(SCRIPT)), "1", "key:{n}", VALUE],
     below: 100_000,
@@ -74,19 +81,16 @@ function request(words: readonly string[]): Buffer {
 class Requests {
   readonly #bytes: Buffer;
   readonly #places: readonly number[];
-  readonly #below: number;
 
-  constructor({ words, below }: Load) {
+  constructor(words: readonly string[]) {
     const mark = "#".repeat(DIGITS);
     this.#bytes = request(words.map((word) => word.replace("{n}", mark)));
     this.#places = [...this.#bytes.toString().matchAll(new RegExp(mark, "g"))].map(
       ({ index }) => index,
     );
-    this.#below = below;
   }
 
-  next(): Buffer {
-    const number = random(this.#below);
+  with(number: number): Buffer {
     for (const place of this.#places) {
       for (let at = place + DIGITS - 1, rest = number; at >= place; at -= 1) {
         this.#bytes[at] = 0x30 + (rest % 10);
@@ -107,16 +111,25 @@ class Applied {
     members: [],
     access,
   });
-  readonly #requests: Requests;
+  readonly #next: () => Buffer;
 
-  constructor(load: Load) {
-    this.#requests = new Requests(load);
-    const { prepare } = load;
+  constructor({ words, below, prepare, fill }: Load) {
+    const requests = new Requests(words);
+    this.#next = () => requests.with(random(below));
     if (prepare !== undefined) {
       this.#machine.apply(
         this.#entry(1, 1, () => request(prepare)),
         listener,
       );
+    }
+    if (fill !== undefined) this.#fill(new Requests(fill));
+  }
+
+  #fill(requests: Requests): void {
+    for (let number = 0; number < FILLED_ELEMENTS;) {
+      const index = this.#machine.appliedIndex + 1;
+      const entry = this.#entry(index, BATCH_COMMANDS, () => requests.with(number++));
+      this.#machine.apply(entry, listener);
     }
   }
 
@@ -124,7 +137,7 @@ class Applied {
   run(): number {
     const first = this.#machine.appliedIndex + 1;
     const entries = Array.from({ length: ROUND_COMMANDS / BATCH_COMMANDS }, (_, at) =>
-      this.#entry(first + at, BATCH_COMMANDS, () => this.#requests.next()),
+      this.#entry(first + at, BATCH_COMMANDS, this.#next),
     );
     const before = process.cpuUsage();
     for (const entry of entries) this.#machine.apply(entry, listener);
