@@ -41,15 +41,20 @@ class Pair {
     if (there?.size === 0) this.twin.delete(key);
   }
 
-  deleteAt(key: string, rank: number): void {
+  takeAt(key: string, rank: number): void {
     const there = this.twin.get(key);
     if (there === undefined) return;
     const place = rank % there.size;
     const reader = this.keyspace.sets.open(findText(this.keyspace, key, NOW_MS));
     reader.seek(place);
-    there.delete(textOf(reader));
+    const member = textOf(reader);
+    there.delete(member);
     this.#edit(key);
-    const left = this.keyspace.sets.deleteAt(place);
+    const taken: string[] = [];
+    const left = this.keyspace.sets.takeAt(place, {
+      bulkRange: (buffer, start, end) => taken.push(textOf({ buffer, start, end })),
+    });
+    expect(taken).toEqual([member]);
     expect(left !== 0).toBe(there.size > 0);
     if (there.size === 0) this.twin.delete(key);
   }
@@ -178,7 +183,7 @@ const step: fc.Arbitrary<Step> = fc.oneof(
   },
   {
     weight: 10,
-    arbitrary: fc.tuple(key, fc.nat()).map((gone) => (pair: Pair) => pair.deleteAt(...gone)),
+    arbitrary: fc.tuple(key, fc.nat()).map((gone) => (pair: Pair) => pair.takeAt(...gone)),
   },
   {
     weight: 3,

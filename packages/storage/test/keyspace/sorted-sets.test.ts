@@ -59,6 +59,16 @@ class Pair {
     this.members.splice(from, to - from);
   }
 
+  takeAt(place: number): void {
+    if (this.members.length < 2) return;
+    const rank = place % this.members.length;
+    let member = "";
+    const score = this.keyspace.sortedSets.takeAt(this.ref, rank, {
+      bulkRange: (buffer, start, end) => (member += buffer.toString("latin1", start, end)),
+    });
+    expect([{ member, score }]).toEqual(this.members.splice(rank, 1));
+  }
+
   /** Goes on with a keyspace that was restored from a snapshot. */
   restore(): void {
     const hash = this.keyspace.stateHash();
@@ -156,6 +166,14 @@ const steps: fc.Arbitrary<Step> = fc.oneof(
           (pair) =>
             pair.removeRange(rank, count),
       ),
+  },
+  {
+    weight: 4,
+    arbitrary: fc.nat({ max: 100 }).map(
+      (rank): Step =>
+        (pair) =>
+          pair.takeAt(rank),
+    ),
   },
   { weight: 1, arbitrary: fc.constant<Step>((pair) => pair.restore()) },
   { weight: 2, arbitrary: fc.constant<Step>((pair) => pair.keyspace.makeRoom()) },

@@ -1,4 +1,3 @@
-import type { SetReader } from "@ferrite/storage";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 import { SYNTAX_ERROR } from "../error-texts.ts";
@@ -42,11 +41,12 @@ function runSpop(context: WriteContext): void {
   }
   const set = openSetToWrite(context, 1);
   if (set === null) return;
-  if (set.length === 0) {
+  const { length } = set;
+  if (length === 0) {
     reply.nullBulk();
     return;
   }
-  pop(context, set, randomRank(context, set.length));
+  context.keyspace.sets.takeAt(randomRank(context, length), reply);
   tellRemoval(context, 1, KeyEvent.Set, "spop", context.keyspace.sets.isMissing);
 }
 
@@ -75,15 +75,8 @@ function popSeveral(context: WriteContext): void {
   let removed = 0;
   drawRanks(context, { count, length }, (rank) => {
     // Those before it that are gone already do not count.
-    pop(context, set, rank - removed);
+    keyspace.sets.takeAt(rank - removed, reply);
     removed++;
   });
   if (count > 0) tellRemoval(context, 1, KeyEvent.Set, "spop", false);
-}
-
-/** Answers with the member of a rank and removes it. */
-function pop({ keyspace, reply }: WriteContext, set: SetReader, rank: number): void {
-  set.seek(rank);
-  reply.bulkRange(set.buffer, set.start, set.end);
-  set.open(keyspace.sets.deleteAt(rank));
 }

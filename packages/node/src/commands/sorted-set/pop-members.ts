@@ -8,6 +8,7 @@ import { tellRemoval } from "../removal-events.ts";
 import { replyMembers, type MemberForm } from "./member-reply.ts";
 
 export type PoppedEnd = "lowest" | "highest";
+type PoppedForm = Exclude<MemberForm, "alone">;
 
 /** ZPOPMIN and ZPOPMAX: with a count, RESP3 has pairs. */
 export function popFromKey(context: WriteContext, end: PoppedEnd): void {
@@ -37,16 +38,24 @@ export function popMembers(
   context: WriteContext,
   index: number,
   ref: EntryRef,
-  options: { readonly end: PoppedEnd; readonly count: number; readonly form: MemberForm },
+  options: { readonly end: PoppedEnd; readonly count: number; readonly form: PoppedForm },
 ): void {
   const { keyspace, reply } = context;
   const { sortedSets } = keyspace;
   const length = sortedSets.length(ref);
   const count = Math.min(options.count, length);
   const isReverse = options.end === "highest";
-  const walk = sortedSets.walk(ref, isReverse ? length - 1 : 0, count, isReverse);
-  replyMembers(reply, { walk, count }, options.form);
   const from = isReverse ? length - count : 0;
-  const left = sortedSets.removeRange(ref, { from, to: from + count });
-  tellRemoval(context, index, KeyEvent.SortedSet, isReverse ? "zpopmax" : "zpopmin", left === 0);
+  const { form } = options;
+  if (count === 1 && length > 1) {
+    if (form === "pairs") reply.array(1);
+    if (form !== "bare") reply.array(2);
+    reply.double(sortedSets.takeAt(ref, from, reply));
+  } else {
+    const walk = sortedSets.walk(ref, isReverse ? length - 1 : 0, count, isReverse);
+    replyMembers(reply, { walk, count }, form);
+    sortedSets.removeRange(ref, { from, to: from + count });
+  }
+  const event = isReverse ? "zpopmax" : "zpopmin";
+  tellRemoval(context, index, KeyEvent.SortedSet, event, count === length);
 }

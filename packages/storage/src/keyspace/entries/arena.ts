@@ -40,6 +40,10 @@ const SLAB_FILL_MIN = 0.99;
 /** Slabs emptied at once: some ms of work. */
 const SLABS_COMPACTED_MAX = 16;
 
+export const CACHE_LINE_WORDS = 16;
+/** A page that is searched is longer only with one element alone, of which nobody reads all. */
+const FETCHED_BYTES_MAX = 1088;
+
 /** What the books say about one slab. */
 const SLAB_BOOK_BYTES = 1 + 2 + 2 + 4 + 4 + 4;
 
@@ -153,6 +157,20 @@ export class Arena {
     }
     this.words[address >>> CHUNK_SHIFT][(address & UNIT_MASK) << 1] = this.#slabFree[slab]!;
     this.#slabFree[slab] = address;
+  }
+
+  /**
+   * Reads a word of each cache line at the start of a block, and returns their sum. Where they are not at hand they are so all waited
+   * for at once, the first one too, which says what is in the others.
+   */
+  fetch(address: number): number {
+    const words = this.words[address >>> CHUNK_SHIFT];
+    const bytes = CLASS_BYTES[this.#slabClass[address >>> SLAB_SHIFT]];
+    const first = (address & UNIT_MASK) << 1;
+    const last = first + (Math.min(bytes, FETCHED_BYTES_MAX) >>> 2) - 1;
+    let sum = words[last] | 0;
+    for (let word = first; word < last; word += CACHE_LINE_WORDS) sum ^= words[word];
+    return sum;
   }
 
   /** Gains slabs by moving blocks of those that are little used into others. `moved` is told of each, behind its copy. */

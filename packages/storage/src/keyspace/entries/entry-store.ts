@@ -3,7 +3,7 @@
  *
  * A reference is the arena address of the entry's block. It stays valid until the entry is destroyed or reshaped.
  */
-import { Arena, CHUNK_SHIFT, UNIT_MASK } from "./arena.ts";
+import { Arena, CACHE_LINE_WORDS, CHUNK_SHIFT, UNIT_MASK } from "./arena.ts";
 import { copyBytes } from "./copy-bytes.ts";
 import {
   DATABASES,
@@ -29,8 +29,6 @@ import { assertInvariant } from "./errors.ts";
 import { ExternalValues } from "./external-values.ts";
 import { CLASS_BYTES, sizeClassOf } from "./size-classes.ts";
 import { WideEntries } from "./wide-entries.ts";
-
-const CACHE_LINE_WORDS = 16;
 
 export class EntryStore {
   readonly arena: Arena;
@@ -331,6 +329,13 @@ export class EntryStore {
     const word = (ref & UNIT_MASK) << 1;
     const keyWord = word + (headerBytes(words[word]) >>> 2);
     return (words[keyWord] | 0) === low && (words[keyWord + 1] & 0xffff) === high;
+  }
+
+  /** The lower 32 bits of such a key. */
+  keyNumberLow(ref: number): number {
+    const words = this.arena.words[ref >>> CHUNK_SHIFT];
+    const word = (ref & UNIT_MASK) << 1;
+    return words[word + (headerBytes(words[word]) >>> 2)] | 0;
   }
 
   /** Orders an entry's key and a range bytewise: below 0, 0 or above 0. */

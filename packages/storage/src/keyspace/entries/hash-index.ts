@@ -54,7 +54,7 @@ export class HashIndex implements KeyOrder {
   #segmentBytes = 0;
   /** Entries a segment will have when all that `expect` announced are there; 0 when nothing is expected. */
   #expectedCount = 0;
-  /** By the end of the hash: the entry that `findNumber` has found there last, while it is there. */
+  /** By the end of its number: the entry that `findNumber` has found there last, while it is there. */
   #recent: Uint32Array | null = null;
   /** Segments by depth, to see when the directory can be halved. */
   readonly #segmentsAtDepth: number[] = Array.from({ length: DEPTH_MAX + 1 }, () => 0);
@@ -120,10 +120,6 @@ export class HashIndex implements KeyOrder {
 
   /** As `find`, where all keys are numbers of 48 bits, lowest byte first: by the lower 32 of them and the upper 16. */
   findNumber(hash: number, low: number, high: number): number {
-    const recent = (this.#recent ??= new Uint32Array(RECENT_PLACES));
-    const place = hash & (RECENT_PLACES - 1);
-    const known = recent[place];
-    if (known !== 0 && this.#entries.keyIsNumber(known, low, high)) return known;
     const segment = this.#directory[hash >>> this.#shift];
     const slots = segment.slots;
     let at = segment.home(hash);
@@ -134,11 +130,17 @@ export class HashIndex implements KeyOrder {
         return 0;
       }
       if (there === hash && this.#entries.keyIsNumber(reference, low, high)) {
-        recent[place] = reference;
+        (this.#recent ??= new Uint32Array(RECENT_PLACES))[low & (RECENT_PLACES - 1)] = reference;
         return reference;
       }
       at += 2;
     }
+  }
+
+  /** An entry that `findNumber` has found, and whose number ends as this one does; or 0. */
+  recentOfNumber(low: number): number {
+    const recent = this.#recent;
+    return recent === null ? 0 : recent[low & (RECENT_PLACES - 1)];
   }
 
   /**
@@ -188,7 +190,7 @@ export class HashIndex implements KeyOrder {
     const at = segment.wordOf(hash, reference);
     assertInvariant(at >= 0, "an entry to remove is not in the index");
     segment.removeAt(at);
-    this.#replaceRecent(hash, reference, 0);
+    this.#replaceRecent(reference, 0);
     this.#size -= 1;
     this.#sizes[this.#entries.shelfOf(reference)] -= 1;
     if (segment.count <= MERGE_COUNT && this.#mergeUpwards(segment)) {
@@ -204,13 +206,12 @@ export class HashIndex implements KeyOrder {
     const entries = this.#entries;
     const shelf = entries.shelfOfDatabase(database);
     const segments = new Set(this.#directory);
+    this.#recent = null;
     for (const segment of segments) {
       const before = segment.count;
-      segment.removeWhere((reference, hash) => {
-        if (entries.shelfOf(reference) !== shelf || !mayGo(reference, hash)) return false;
-        this.#replaceRecent(hash, reference, 0);
-        return true;
-      });
+      segment.removeWhere(
+        (reference, hash) => entries.shelfOf(reference) === shelf && mayGo(reference, hash),
+      );
       const removed = before - segment.count;
       if (removed === 0) continue;
       this.#size -= removed;
@@ -229,13 +230,15 @@ export class HashIndex implements KeyOrder {
     const at = segment.wordOf(hash, reference);
     assertInvariant(at >= 0, "an entry to move is not in the index");
     segment.slots[at + 1] = moved;
-    this.#replaceRecent(hash, reference, moved);
+    this.#replaceRecent(reference, moved);
   }
 
-  #replaceRecent(hash: number, reference: number, moved: number): void {
+  /** The block of an entry that has moved is free already: its number is read where it is now. */
+  #replaceRecent(reference: number, moved: number): void {
     const recent = this.#recent;
-    const place = hash & (RECENT_PLACES - 1);
-    if (recent !== null && recent[place] === reference) recent[place] = moved;
+    if (recent === null) return;
+    const place = this.#entries.keyNumberLow(moved === 0 ? reference : moved) & (RECENT_PLACES - 1);
+    if (recent[place] === reference) recent[place] = moved;
   }
 
   /**

@@ -10,6 +10,7 @@ import type { EntryFields } from "./entry-layout.ts";
 import type { Hasher } from "./hash.ts";
 import type { KeyObserver } from "./key-observer.ts";
 import { checkExpiry, checkKeyLength, checkValueLength } from "./limit-checks.ts";
+import { spliceNarrow } from "./narrow-splice.ts";
 import { SnapshotEpochs } from "./snapshot-epochs.ts";
 import { Store } from "./store.ts";
 
@@ -129,20 +130,19 @@ export class LiveEntries {
   resizeValue(ref: EntryRef, length: number): EntryRef {
     checkValueLength(length);
     const { store, epochs } = this;
-    const { entries, index, volatile } = store;
-    // Most calls only say that the value is about to be written.
+    const { entries } = store;
     if (!epochs.isRunning && entries.valueLength(ref) === length) return ref;
     if (epochs.isRunning) {
       epochs.preserve(store, ref, this.hashOf(ref));
     }
     const moved = entries.resizeValue(ref, length, epochs.mayChange(entries.valueBuffer(ref)));
-    if (moved !== ref) {
-      index.replace(this.hashOf(moved), ref, moved);
-      if (entries.hasExpiry(moved)) {
-        volatile.set(entries.volatilePlace(moved), moved, entries.expireAtMs(moved));
-      }
-    }
+    if (moved !== ref) this.#follow(ref, moved);
     return moved;
+  }
+
+  /** `resizeValue` for a write in place that keeps the length: the entry stays where it is, its Buffer may be another. */
+  prepareWrite(ref: EntryRef): void {
+    if (this.epochs.isRunning) this.resizeValue(ref, this.store.entries.valueLength(ref));
   }
 
   /**
@@ -150,6 +150,16 @@ export class LiveEntries {
    * returns the entry, which may have moved.
    */
   splice(ref: EntryRef, at: number, removed: number, added: number): EntryRef {
+    const { store, epochs } = this;
+    const { entries } = store;
+    if (epochs.isRunning) epochs.preserve(store, ref, this.hashOf(ref));
+    const narrow = spliceNarrow(entries.arena, ref, at, removed, added);
+    if (narrow === 0) return this.#spliceWide(ref, at, removed, added);
+    if (narrow !== ref) this.#follow(ref, narrow);
+    return narrow;
+  }
+
+  #spliceWide(ref: EntryRef, at: number, removed: number, added: number): EntryRef {
     const { entries } = this.store;
     const length = entries.valueLength(ref);
     const result = length - removed + added;
@@ -337,13 +347,14 @@ export class LiveEntries {
 
   /** See Keyspace.makeRoom. */
   makeRoom(): void {
+    this.store.entries.arena.compact((from, to) => this.#follow(from, to));
+  }
+
+  /** Lets the index and the table of volatile keys point to where an entry has moved. */
+  #follow(from: EntryRef, to: EntryRef): void {
     const { entries, index, volatile } = this.store;
-    entries.arena.compact((from, to) => {
-      index.replace(this.hashOf(to), from, to);
-      if (entries.hasExpiry(to)) {
-        volatile.set(entries.volatilePlace(to), to, entries.expireAtMs(to));
-      }
-    });
+    index.replace(this.hashOf(to), from, to);
+    if (entries.hasExpiry(to)) volatile.set(entries.volatilePlace(to), to, entries.expireAtMs(to));
   }
 
   /** Frees an entry that is no longer in the index. */

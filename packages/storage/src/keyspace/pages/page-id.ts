@@ -4,12 +4,14 @@ export const TWO_32 = 0x100000000;
 
 export function readPageId(buffer: Uint8Array, at: number): number {
   const low = buffer[at] | (buffer[at + 1] << 8) | (buffer[at + 2] << 16) | (buffer[at + 3] << 24);
-  return (buffer[at + 4] | (buffer[at + 5] << 8)) * TWO_32 + (low >>> 0);
+  const high = buffer[at + 4] | (buffer[at + 5] << 8);
+  // Apart, so that the engine goes on with a small integer until it has met a large one.
+  return high === 0 && low >= 0 ? low : high * TWO_32 + (low >>> 0);
 }
 
 export function writePageId(buffer: Uint8Array, at: number, id: number): void {
-  const low = id >>> 0;
-  const high = Math.floor(id / TWO_32);
+  const low = id | 0;
+  const high = id >= 0 && id < TWO_32 ? 0 : Math.floor(id / TWO_32);
   buffer[at] = low;
   buffer[at + 1] = low >>> 8;
   buffer[at + 2] = low >>> 16;

@@ -208,8 +208,8 @@ export class PageTree {
     const { live } = this.#pages;
     const { entries } = live.store;
     for (let height = fromHeight; height <= root.height; height += 1) {
-      const there = this.at.refs[height];
-      const page = live.resizeValue(there, entries.valueLength(there));
+      const page = this.at.refs[height];
+      live.prepareWrite(page);
       const buffer = entries.valueBuffer(page);
       const child = entries.valueStart(page) + this.at.offsets[height];
       setInnerCount(buffer, child, innerCount(buffer, child) + change);
@@ -219,8 +219,8 @@ export class PageTree {
   /** The inner page on the way at this height, ready to be written in place. */
   #ownInner(height: number): EntryRef {
     const page = this.#pages.find(this.at.ids[height]);
-    const { live } = this.#pages;
-    return live.resizeValue(page, live.store.entries.valueLength(page));
+    this.#pages.live.prepareWrite(page);
+    return page;
   }
 
   /** Until the leaf that has the element of this rank is short enough, or has nothing else. */

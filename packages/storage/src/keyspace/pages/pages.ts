@@ -38,6 +38,8 @@ export class Pages {
   readonly #key: Buffer = Buffer.alloc(PAGE_ID_BYTES);
   /** Another number after every change of where children lie in inner pages: each comes with a page that is made or let go. */
   changes = 0;
+  /** Says nothing, but bytes whose sum nobody could ask for would not be read. */
+  fetched = 0;
   /** Spares the look into the books before each command. */
   #mayHaveBuried = true;
 
@@ -60,7 +62,21 @@ export class Pages {
   lookup(id: number): EntryRef {
     const low = id | 0;
     const high = id < TWO_32 ? 0 : Math.floor(id / TWO_32);
-    return this.live.store.index.findNumber(hashOf(low, high), low, high);
+    const { entries, index } = this.live.store;
+    const known = index.recentOfNumber(low);
+    if (known !== 0 && entries.keyIsNumber(known, low, high)) return known;
+    return index.findNumber(hashOf(low, high), low, high);
+  }
+
+  /**
+   * Has the processor fetch a page that is about to be searched, and its slot in the index, which is needed when it grows or shrinks.
+   * Nothing depends on it.
+   */
+  fetch(id: number): void {
+    const { entries, index } = this.live.store;
+    const slot = index.hashAtHome(hashOf(id | 0, 0));
+    const ref = index.recentOfNumber(id | 0) || this.find(id);
+    this.fetched = (slot ^ entries.arena.fetch(ref)) & 0xff;
   }
 
   /** Makes a page of `length` undefined bytes and returns its number. */
@@ -164,7 +180,8 @@ export class Pages {
   #openBooks(): EntryRef {
     const there = this.lookup(BOOKS);
     if (there !== 0) {
-      return this.live.resizeValue(there, this.live.store.entries.valueLength(there));
+      this.live.prepareWrite(there);
+      return there;
     }
     const made = this.#insert(BOOKS, PAGE_ID_BYTES);
     const { entries } = this.live.store;

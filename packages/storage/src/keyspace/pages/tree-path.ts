@@ -11,9 +11,7 @@ import { endAt, lengthAt, SHORT_BYTES_MAX, startAt } from "./prefixed.ts";
 import type { TreeRoot } from "./tree-root.ts";
 import type { TreeShape } from "./tree-shape.ts";
 
-const CACHE_LINE_BYTES = 64;
-/** A leaf is longer only with one element alone, of which nobody reads all. */
-const FETCHED_BYTES_MAX = 1024;
+const NO_BYTES = Buffer.alloc(0);
 
 export class TreePath {
   readonly #pages: Pages;
@@ -31,8 +29,6 @@ export class TreePath {
   readonly #ranks: number[] = [];
   #uncounted = 0;
   #leafRank = 0;
-  /** Says nothing, but bytes whose sum nobody could ask for would not be read. */
-  fetched = 0;
 
   /** By height, from 1: an inner page, and the offset of its last child, as they were after `#lastKnownAt` of `Pages.changes`. */
   readonly #lastIds: number[] = [];
@@ -48,7 +44,7 @@ export class TreePath {
   place = 0;
 
   /** Of the element that was found, or of the first one behind the place where it would be. */
-  buffer: Buffer = Buffer.alloc(0);
+  buffer: Buffer = NO_BYTES;
   keyStart = 0;
   keyEnd = 0;
   valueStart = 0;
@@ -101,22 +97,10 @@ export class TreePath {
     const head = headOf(key, start, end);
     for (let height = root.height; height > 0; height -= 1) {
       id = this.#childOfKey(height, id, head, key, start, end);
+      this.#pages.fetch(id);
     }
     this.#enterLeaf(id);
-    this.#fetchLeaf();
     return this.#toKeyInLeaf(head, key, start, end);
-  }
-
-  /**
-   * Reads a byte of each of the leaf's cache lines. They are seldom at hand, and so are all waited for at once: the search alone would
-   * wait for one after the other.
-   */
-  #fetchLeaf(): void {
-    const { buffer, leafStart } = this;
-    const end = Math.min(this.leafEnd, leafStart + FETCHED_BYTES_MAX);
-    let sum = 0;
-    for (let at = leafStart; at < end; at += CACHE_LINE_BYTES) sum += buffer[at];
-    this.fetched = sum;
   }
 
   /** Nearly all keys are told apart by what they begin with. */
@@ -149,8 +133,11 @@ export class TreePath {
     this.#leafRank = 0;
     this.#uncounted = 0;
     this.leafCount = root.count;
+    // The pages of a small tree are at hand, and those at the ends of any.
+    const isSeldomThere = root.height > 1 && rank > 0 && rank < root.count - 1;
     for (let height = root.height; height > 0; height -= 1) {
       id = this.#childOfRank(height, id, rank);
+      if (isSeldomThere) this.#pages.fetch(id);
     }
     this.#enterLeaf(id);
   }

@@ -84,18 +84,18 @@ export class PackedSortedSets {
     const from = this.#offset;
     this.#seek(ref, member.buffer, 0, member.end);
     const to = this.#offset;
-    const own = live.resizeValue(ref, entries.valueLength(ref));
-    const buffer = entries.valueBuffer(own);
-    const start = entries.valueStart(own);
+    live.prepareWrite(ref);
+    const buffer = entries.valueBuffer(ref);
+    const start = entries.valueStart(ref);
     const size = stringBytes(member);
     if (to > from) {
       copyBytes(buffer, start + from + size, start + to, buffer, start + from);
-      this.#write(own, to - size, member);
+      this.#write(ref, to - size, member);
     } else {
       copyBytes(buffer, start + to, start + from, buffer, start + to + size);
-      this.#write(own, to, member);
+      this.#write(ref, to, member);
     }
-    return own;
+    return ref;
   }
 
   /** Removes the member that was found. Returns 0 when nothing is left, and so the key is gone. */

@@ -5,6 +5,7 @@
 import type { ByteRange, EntryRef } from "../entries/ports.ts";
 import { PageTree } from "../pages/page-tree.ts";
 import { lengthAt, startAt } from "../pages/prefixed.ts";
+import type { ElementSink } from "../pages/string-rows.ts";
 import { TreeCursor } from "../pages/tree-cursor.ts";
 import { TreePath } from "../pages/tree-path.ts";
 import { TREE_ROOT_BYTES, TreeRoot } from "../pages/tree-root.ts";
@@ -130,14 +131,13 @@ export class PagedSortedSets {
       this.#entries.remove(ref);
       return 0;
     }
-    const scores = this.trees.read(ref, SCORES, this.#scoresRoot);
     if (to - from === 1) {
       this.#order.seek(order, from);
-      const { buffer, keyStart, keyEnd } = this.#order.at;
-      const hashed = this.#hashed.set(buffer, keyStart + SCORE_BYTES, keyEnd);
-      this.#order.removeFound(order);
-      this.#scores.delete(scores, hashed.buffer, 0, hashed.end);
-    } else if (to - from <= left) {
+      this.#removeSought(ref);
+      return ref;
+    }
+    const scores = this.trees.read(ref, SCORES, this.#scoresRoot);
+    if (to - from <= left) {
       this.#copyMembers(order, from, to, (bytes, start, end) => {
         const hashed = this.#hashed.set(bytes, start + SCORE_BYTES, end);
         this.#scores.delete(scores, hashed.buffer, 0, hashed.end);
@@ -152,6 +152,27 @@ export class PagedSortedSets {
     this.trees.write(ref, SCORES, scores);
     this.trees.write(ref, ORDER, order);
     return ref;
+  }
+
+  /** Hands on the member of this rank, which is not the only one, and removes it. Returns its score. */
+  takeAt(ref: EntryRef, rank: number, sink: ElementSink): number {
+    this.#order.seek(this.trees.read(ref, ORDER, this.#orderRoot), rank);
+    const { buffer, keyStart, keyEnd } = this.#order.at;
+    const score = readScore(buffer, keyStart);
+    sink.bulkRange(buffer, keyStart + SCORE_BYTES, keyEnd);
+    this.#removeSought(ref);
+    return score;
+  }
+
+  /** The member on which the order stands. */
+  #removeSought(ref: EntryRef): void {
+    const { buffer, keyStart, keyEnd } = this.#order.at;
+    const hashed = this.#hashed.set(buffer, keyStart + SCORE_BYTES, keyEnd);
+    this.#order.removeFound(this.#orderRoot);
+    const scores = this.trees.read(ref, SCORES, this.#scoresRoot);
+    this.#scores.delete(scores, hashed.buffer, 0, hashed.end);
+    this.trees.write(ref, SCORES, scores);
+    this.trees.write(ref, ORDER, this.#orderRoot);
   }
 
   /** Gives an entry whose value has room for the roots what a packed set had. `row` is a copy. */

@@ -80,7 +80,7 @@ export class TreesInValue implements PagedValue {
   write(ref: EntryRef, place: number, root: TreeRoot): void {
     const { live } = this.#entries;
     const { entries } = live.store;
-    live.resizeValue(ref, entries.valueLength(ref));
+    live.prepareWrite(ref);
     root.write(entries.valueBuffer(ref), entries.valueStart(ref) + place * TREE_ROOT_BYTES);
   }
 }

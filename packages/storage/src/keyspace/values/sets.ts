@@ -5,10 +5,11 @@
 import type { ByteRange, EntryRef } from "../entries/ports.ts";
 import { PageTree } from "../pages/page-tree.ts";
 import { endAt, lengthAt, startAt, stringBytes, writeString } from "../pages/prefixed.ts";
+import type { ElementSink } from "../pages/string-rows.ts";
 import { TREE_ROOT_BYTES, TreeRoot } from "../pages/tree-root.ts";
 import { INTEGER_TEXT_BYTES_MAX } from "./canonical-integer.ts";
 import type { CollectionEntries } from "./collection-entries.ts";
-import { HashedKey } from "./hashed-key.ts";
+import { HASH_PREFIX_BYTES, HashedKey } from "./hashed-key.ts";
 import { Int64 } from "./int64.ts";
 import { findInteger, widened, widthOf, writeInteger } from "./integer-row.ts";
 import { TreesInValue, type PagedValue } from "./paged-value.ts";
@@ -121,14 +122,23 @@ export class Sets {
     return place >= 0;
   }
 
-  /** Removes the member of this rank, which has to be there. Returns the entry, 0 when the key went with its last member. */
-  deleteAt(rank: number): EntryRef {
+  /**
+   * Hands on the member of this rank, which has to be there, and removes it. Returns the entry, 0 when the key went with its last
+   * member.
+   */
+  takeAt(rank: number, sink: ElementSink): EntryRef {
     if (this.#layout === "tree") {
-      this.#tree.remove(this.#root, rank, 1);
+      const { at } = this.#tree;
+      this.#tree.seek(this.#root, rank);
+      sink.bulkRange(at.buffer, at.keyStart + HASH_PREFIX_BYTES, at.keyEnd);
+      this.#tree.removeFound(this.#root);
       this.#trees.write(this.#ref, 0, this.#root);
       this.#removeEmpty();
       return this.#ref;
     }
+    const member = this.#own.open(this.#ref);
+    member.seek(rank);
+    sink.bulkRange(member.buffer, member.start, member.end);
     if (this.#layout === "integers") {
       this.#cut(rank * this.#width, this.#width);
       return this.#ref;

@@ -16,11 +16,12 @@ export interface MemberRow {
 /** The row that has the member of this rank. */
 export type RowOf = (rank: number) => MemberRow;
 
+const NO_BYTES = Buffer.alloc(0);
 const members = new StringRows(SCORE_BYTES);
 
 export class SortedSetWalk {
   /** Where the member lies on which it stands. */
-  buffer: Buffer = Buffer.alloc(0);
+  buffer: Buffer = NO_BYTES;
   start = 0;
   end = 0;
   readonly #rowOf: RowOf;

@@ -3,6 +3,7 @@
  * members and one by score and member.
  */
 import type { ByteRange, EntryRef } from "../entries/ports.ts";
+import type { ElementSink } from "../pages/string-rows.ts";
 import { ENCODING_PACKED, ENCODING_PAGED, type CollectionEntries } from "./collection-entries.ts";
 import type { LexBound, LexRange } from "./lex-range.ts";
 import { PackedSortedSets } from "./packed-sorted-sets.ts";
@@ -121,6 +122,17 @@ export class SortedSets {
     return this.isPacked(ref)
       ? this.#packed.removeRange(ref, range)
       : this.#large.removeRange(ref, range);
+  }
+
+  /** Hands on the member of this rank, which is not the only one, and removes it. Returns its score. The entry may have moved then. */
+  takeAt(ref: EntryRef, rank: number, sink: ElementSink): number {
+    if (!this.isPacked(ref)) return this.#large.takeAt(ref, rank, sink);
+    const walk = this.walk(ref, rank, 1, false);
+    walk.next();
+    const { score } = walk;
+    sink.bulkRange(walk.buffer, walk.start, walk.end);
+    this.#packed.removeRange(ref, { from: rank, to: rank + 1 });
+    return score;
   }
 
   /** Over `count` members that are there, from the one of this rank on. */

@@ -62,8 +62,8 @@ export class StreamHead {
   /** Into the entry from which it was read. */
   write(live: LiveEntries): void {
     const { entries } = live.store;
-    const ref = live.resizeValue(this.ref, STREAM_HEAD_BYTES);
-    this.ref = ref;
+    const { ref } = this;
+    live.prepareWrite(ref);
     const buffer = entries.valueBuffer(ref);
     const start = entries.valueStart(ref);
     this.rows.write(buffer, start);
