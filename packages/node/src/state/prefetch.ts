@@ -3,6 +3,7 @@ import type { KeyPrefetcher } from "@ferrite/storage";
 import { Argv } from "../resp/argv.ts";
 import { BatchReader } from "./batch.ts";
 import { commandStart, readCommand } from "./command-record.ts";
+import { isTransaction, TRANSACTION_HEADER_BYTES } from "./transaction-record.ts";
 
 type Prefetcher = Pick<KeyPrefetcher, "isOfUse" | "isFull" | "add" | "fetch">;
 
@@ -23,13 +24,9 @@ export function prefetchRequests(
   to: number,
 ): number {
   if (!prefetcher.isOfUse) return to;
-  let at = from;
-  for (let left = COMMANDS_MAX; left > 0 && at < to && !prefetcher.isFull; left--) {
-    const end = addKeys(prefetcher, buffer, at, to);
-    at = end < 0 ? to : end;
-  }
+  const end = addRequests(prefetcher, buffer, from, to);
   prefetcher.fetch();
-  return at;
+  return end;
 }
 
 /** For the records that `reader` comes to next. Returns for how many it need not be asked again. */
@@ -39,10 +36,22 @@ export function prefetchRecords(prefetcher: Prefetcher, reader: BatchReader): nu
   ahead.follow(reader);
   for (; count < COMMANDS_MAX && !prefetcher.isFull && ahead.next(); count++) {
     const { buffer, recordStart, recordEnd } = ahead;
-    addKeys(prefetcher, buffer, commandStart(buffer, recordStart, recordEnd), recordEnd);
+    if (isTransaction(buffer, recordStart, recordEnd)) {
+      addRequests(prefetcher, buffer, recordStart + TRANSACTION_HEADER_BYTES, recordEnd);
+    } else addKeys(prefetcher, buffer, commandStart(buffer, recordStart, recordEnd), recordEnd);
   }
   prefetcher.fetch();
   return count;
+}
+
+/** Returns where those end that were taken; `to` when there are no more. */
+function addRequests(prefetcher: Prefetcher, buffer: Buffer, from: number, to: number): number {
+  let at = from;
+  for (let left = COMMANDS_MAX; left > 0 && at < to && !prefetcher.isFull; left--) {
+    const end = addKeys(prefetcher, buffer, at, to);
+    at = end < 0 ? to : end;
+  }
+  return at;
 }
 
 /**

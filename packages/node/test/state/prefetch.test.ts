@@ -4,6 +4,10 @@ import { encodeRequest } from "../../src/resp/multibulk.ts";
 import { BatchBuilder, BatchKind, BatchReader, NO_ORIGIN } from "../../src/state/batch.ts";
 import { inDatabase } from "../../src/state/command-record.ts";
 import { prefetchRecords, prefetchRequests } from "../../src/state/prefetch.ts";
+import {
+  TRANSACTION_HEADER_BYTES,
+  writeTransactionHeader,
+} from "../../src/state/transaction-record.ts";
 
 /** Notes what it is given. */
 class Noted {
@@ -52,6 +56,24 @@ describe("guessing the keys of what runs next", () => {
     expect(noted.fetched).toEqual(["a", "b", "c", "d", "e"]);
     reader.next();
     expect(reader.recordStart).toBe(recordEnd + 8);
+  });
+
+  it("takes those of the commands in a transaction", () => {
+    const commands = Buffer.concat(["SET a 1", "PING", "INCR b"].map(request));
+    const record = Buffer.concat([Buffer.alloc(TRANSACTION_HEADER_BYTES), commands]);
+    writeTransactionHeader(record, {
+      database: 0,
+      commands: 3,
+      commandBytes: commands.length,
+      aclRevision: 0,
+      changes: 0,
+      watchedKeys: 0,
+    });
+    const noted = new Noted();
+    const reader = readerOf([request("SET runs 1"), record, request("SET c 1")]);
+    reader.next();
+    expect(prefetchRecords(noted, reader)).toBe(2);
+    expect(noted.fetched).toEqual(["a", "b", "c"]);
   });
 
   it("takes sixteen requests at a time, and says where they end", () => {
