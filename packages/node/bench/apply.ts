@@ -126,7 +126,8 @@ class Applied {
   }
 
   #fill(requests: Requests): void {
-    for (let number = 0; number < FILLED_ELEMENTS;) {
+    let number = 0;
+    for (let left = FILLED_ELEMENTS; left > 0; left -= BATCH_COMMANDS) {
       const index = this.#machine.appliedIndex + 1;
       const entry = this.#entry(index, BATCH_COMMANDS, () => requests.with(number++));
       this.#machine.apply(entry, listener);

@@ -41,7 +41,7 @@ class Pair {
     if (there?.size === 0) this.twin.delete(key);
   }
 
-  takeAt(key: string, rank: number): void {
+  deleteAt(key: string, rank: number): void {
     const there = this.twin.get(key);
     if (there === undefined) return;
     const place = rank % there.size;
@@ -51,8 +51,8 @@ class Pair {
     there.delete(member);
     this.#edit(key);
     const taken: string[] = [];
-    const left = this.keyspace.sets.takeAt(place, {
-      bulkRange: (buffer, start, end) => taken.push(textOf({ buffer, start, end })),
+    const left = this.keyspace.sets.deleteAt(place, {
+      bulkRange: (buffer, start, end) => taken.push(buffer.toString("latin1", start, end)),
     });
     expect(taken).toEqual([member]);
     expect(left !== 0).toBe(there.size > 0);
@@ -183,7 +183,7 @@ const step: fc.Arbitrary<Step> = fc.oneof(
   },
   {
     weight: 10,
-    arbitrary: fc.tuple(key, fc.nat()).map((gone) => (pair: Pair) => pair.takeAt(...gone)),
+    arbitrary: fc.tuple(key, fc.nat()).map((gone) => (pair: Pair) => pair.deleteAt(...gone)),
   },
   {
     weight: 3,

@@ -46,7 +46,7 @@ function runSpop(context: WriteContext): void {
     reply.nullBulk();
     return;
   }
-  context.keyspace.sets.takeAt(randomRank(context, length), reply);
+  context.keyspace.sets.deleteAt(randomRank(context, length), reply);
   tellRemoval(context, 1, KeyEvent.Set, "spop", context.keyspace.sets.isMissing);
 }
 
@@ -75,7 +75,7 @@ function popSeveral(context: WriteContext): void {
   let removed = 0;
   drawRanks(context, { count, length }, (rank) => {
     // Those before it that are gone already do not count.
-    keyspace.sets.takeAt(rank - removed, reply);
+    keyspace.sets.deleteAt(rank - removed, reply);
     removed++;
   });
   if (count > 0) tellRemoval(context, 1, KeyEvent.Set, "spop", false);

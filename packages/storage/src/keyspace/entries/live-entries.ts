@@ -124,8 +124,8 @@ export class LiveEntries {
 
   /**
    * Makes the value `length` bytes long, keeps bytes up to the smaller length (new ones are undefined), and returns the entry,
-   * which may have moved. To be called before any write in place, also for the same length: a running snapshot saves the old
-   * image here.
+   * which may have moved. It, `splice` or `prepareWrite` comes before any write in place: a running snapshot saves the old
+   * image there.
    */
   resizeValue(ref: EntryRef, length: number): EntryRef {
     checkValueLength(length);

@@ -123,14 +123,14 @@ export class Sets {
   }
 
   /**
-   * Hands on the member of this rank, which has to be there, and removes it. Returns the entry, 0 when the key went with its last
-   * member.
+   * Removes the member of this rank, which has to be there; `sink` gets it before. Returns the entry, 0 when the key went with its
+   * last member.
    */
-  takeAt(rank: number, sink: ElementSink): EntryRef {
+  deleteAt(rank: number, sink?: ElementSink): EntryRef {
     if (this.#layout === "tree") {
       const { at } = this.#tree;
       this.#tree.seek(this.#root, rank);
-      sink.bulkRange(at.buffer, at.keyStart + HASH_PREFIX_BYTES, at.keyEnd);
+      sink?.bulkRange(at.buffer, at.keyStart + HASH_PREFIX_BYTES, at.keyEnd);
       this.#tree.removeFound(this.#root);
       this.#trees.write(this.#ref, 0, this.#root);
       this.#removeEmpty();
@@ -138,7 +138,7 @@ export class Sets {
     }
     const member = this.#own.open(this.#ref);
     member.seek(rank);
-    sink.bulkRange(member.buffer, member.start, member.end);
+    sink?.bulkRange(member.buffer, member.start, member.end);
     if (this.#layout === "integers") {
       this.#cut(rank * this.#width, this.#width);
       return this.#ref;
