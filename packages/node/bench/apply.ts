@@ -45,6 +45,7 @@ const LOADS: Readonly<Record<string, Load>> = {
   "xadd-max": { words: ["XADD", "stream:{n}", "MAXLEN", "100", "*", "f", "v"], below: 10 },
   lpush: { words: ["LPUSH", "list", "element:{n}"], below: MANY },
   lpop: { words: ["LPOP", "list"], below: 1, fill: ["RPUSH", "list", "element:{n}"] },
+  rpop: { words: ["RPOP", "list"], below: 1, fill: ["RPUSH", "list", "element:{n}"] },
   spop: { words: ["SPOP", "set"], below: 1, fill: ["SADD", "set", "element:{n}"] },
   zpopmin: { words: ["ZPOPMIN", "zset"], below: 1, fill: ["ZADD", "zset", "{n}", "element:{n}"] },
   evalsha: {
