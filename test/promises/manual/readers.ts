@@ -75,7 +75,7 @@ export const READERS: Readonly<Record<string, Reader>> = {
   "docs/backups.md": { has: CLUSTER },
   "docs/benchmarks.md": {
     scenes: {
-      "pnpm bench --rounds 5 --seconds 2 --rows set-50,set-200,set-50-p16,set-follower,get,get-p16,memory":
+      "pnpm bench --rounds 7 --seconds 2 --rows set-50,set-200,set-50-p16,set-follower,get,get-p16,memory":
         SUITE,
       "pnpm answers --python python3": SUITE,
     },
