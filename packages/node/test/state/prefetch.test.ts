@@ -76,6 +76,28 @@ describe("guessing the keys of what runs next", () => {
     expect(noted.fetched).toEqual(["a", "b", "c"]);
   });
 
+  it("stays within a transaction that is cut or damaged", () => {
+    const commands = ["SET a 1", "MSET b 1 c 2"].map(request);
+    const whole = Buffer.concat([Buffer.alloc(TRANSACTION_HEADER_BYTES, 1), ...commands]);
+    const place = fc.integer({ min: 1, max: whole.length - 1 });
+    fc.assert(
+      fc.property(fc.array(fc.tuple(place, fc.nat(255))), place, (changes, last) => {
+        const bytes = Buffer.from(whole);
+        for (const [at, byte] of changes) bytes[at] = byte;
+        const noted = new Noted();
+        const reader = readerOf([request("PING"), bytes.subarray(0, last + 1), request("PING")]);
+        reader.next();
+        expect(prefetchRecords(noted, reader)).toBe(2);
+        reader.next();
+        const { recordStart, recordEnd } = reader;
+        expect(
+          noted.ranges.filter(([from, to]) => from < recordStart || to < from || to > recordEnd),
+        ).toEqual([]);
+      }),
+      { numRuns: 1000 },
+    );
+  });
+
   it("takes sixteen requests at a time, and says where they end", () => {
     const noted = new Noted();
     const requests = Array.from({ length: 17 }, (_, at) => request(`GET k${at}`));

@@ -41,7 +41,7 @@ const SLAB_FILL_MIN = 0.99;
 const SLABS_COMPACTED_MAX = 16;
 
 export const CACHE_LINE_WORDS = 16;
-/** A page that is searched is longer only with one element alone, of which nobody reads all. */
+/** As much as a page has that is searched by key. Longer ones are walked, and the processor follows that by itself. */
 const FETCHED_BYTES_MAX = 1088;
 
 /** What the books say about one slab. */
@@ -160,8 +160,8 @@ export class Arena {
   }
 
   /**
-   * Reads a word of each cache line at the start of a block, and returns their sum. Where they are not at hand they are so all waited
-   * for at once, the first one too, which says what is in the others.
+   * Reads a word of each cache line at the start of a block, so that all are waited for at once: else the header would have to come
+   * before the others are asked for. What it returns means nothing.
    */
   fetch(address: number): number {
     const words = this.words[address >>> CHUNK_SHIFT];
