@@ -70,7 +70,7 @@ export interface RecoveredLog {
 
 /** Where a snapshot is written, by this node or from the leader's chunks. Calls are carried out in order. */
 export interface SnapshotSink {
-  /** Bytes are owned by the sink. `onWritten` is called when they are written (not yet durable). */
+  /** `onWritten` is called when the bytes are written (not yet durable). They are the sink's until then, and the caller's again after it. */
   write(bytes: Uint8Array, onWritten: (error: Error | null) => void): void;
   /** fsync, rename, directory fsync; then it is the newest snapshot. */
   commit(onDurable: (error: Error | null) => void): void;

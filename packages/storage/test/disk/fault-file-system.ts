@@ -180,7 +180,7 @@ export class FaultFileSystem implements FileSystem {
       node.bytes = resized(node.bytes, end);
     }
     node.bytes.set(bytes, position);
-    node.unsynced.push({ position, bytes: bytes.slice() });
+    node.unsynced.push({ position, bytes: new Uint8Array(bytes) });
   }
 
   #handle(node: FileNode, path: string): FileHandle {

@@ -105,6 +105,22 @@ export function snapshotStoreSuite(name: string, makeHome: () => StoreHome): voi
         }
       }));
 
+    it("needs no bytes again that it has called written", () =>
+      withHome(async (home) => {
+        const body = bodyOf(1, 600_000);
+        const first = await home.open();
+        const sink = first.create(metaAt(42));
+        const piece = Buffer.alloc(100_000);
+        for (let at = 0; at < body.length; at += piece.length) {
+          piece.set(body.subarray(at, at + piece.length));
+          expect(await write(sink, piece)).toBeNull();
+          piece.fill(0);
+        }
+        expect(await commit(sink)).toBeNull();
+        const whole = { offsetBytes: 0, lengthBytes: body.length };
+        expect((await read(first, first.latest()!, whole)).equals(body)).toBe(true);
+      }));
+
     it("stores an empty snapshot", () =>
       withHome(async (home) => {
         const first = await home.open();

@@ -3,44 +3,16 @@
  * meanwhile is kept in its old form by the keyspace (design decision 6), so that the file holds the state at exactly one index.
  */
 import type { SnapshotMeta } from "@ferrite/raft";
-import type {
-  KeyspaceSnapshot,
-  SnapshotBytes,
-  SnapshotSink,
-  SnapshotStore,
-} from "@ferrite/storage";
-import { asBuffer } from "../../state/batch.ts";
+import type { KeyspaceSnapshot, SnapshotSink, SnapshotStore } from "@ferrite/storage";
 import { encodeHeader } from "../../state/snapshot-format.ts";
 import type { StateMachine } from "../../state/state-machine.ts";
+import { SliceBytes } from "./slice-bytes.ts";
 
 /** Index slots visited in one slice: well below 1 ms of work. */
 export const SLICE_SLOTS = 1024;
 export const SLICE_BYTES: number = 256 * 1024;
 /** Bytes handed to the disk and not written yet; the walk waits beyond it. */
 export const UNWRITTEN_BYTES_MAX: number = 8 * 1024 * 1024;
-
-/** A reused buffer for one slice's records. */
-class SliceBytes implements SnapshotBytes {
-  #buffer: Buffer = Buffer.allocUnsafeSlow(2 * SLICE_BYTES);
-  length = 0;
-
-  append(source: Uint8Array, start: number, end: number): void {
-    const needed = this.length + (end - start);
-    if (needed > this.#buffer.length) {
-      const grown = Buffer.allocUnsafeSlow(Math.max(needed, this.#buffer.length * 2));
-      this.#buffer.copy(grown, 0, 0, this.length);
-      this.#buffer = grown;
-    }
-    asBuffer(source).copy(this.#buffer, this.length, start, end);
-    this.length = needed;
-  }
-
-  take(): Buffer {
-    const bytes = Buffer.from(this.#buffer.subarray(0, this.length));
-    this.length = 0;
-    return bytes;
-  }
-}
 
 /** What a snapshot is taken of. */
 export type SnapshotState = Pick<
@@ -59,7 +31,7 @@ export class SnapshotTaker {
   readonly #meta: SnapshotMeta;
   readonly #walk: KeyspaceSnapshot;
   readonly #sink: SnapshotSink;
-  readonly #slice: SliceBytes = new SliceBytes();
+  readonly #slice: SliceBytes = new SliceBytes(2 * SLICE_BYTES);
   #unwrittenBytes = 0;
   #sizeBytes = 0;
   #state: "walking" | "committing" | "ended" = "walking";
@@ -92,7 +64,8 @@ export class SnapshotTaker {
     if (!this.isRunnable) return;
     const done = this.#walk.step(this.#slice, { slots: SLICE_SLOTS, bytes: SLICE_BYTES });
     if (this.#slice.length >= SLICE_BYTES || (done && this.#slice.length > 0)) {
-      this.#write(this.#slice.take());
+      const bytes = this.#slice.take();
+      this.#write(bytes, () => this.#slice.giveBack(bytes));
     }
     if (!done) return;
     this.#state = "committing";
@@ -111,11 +84,12 @@ export class SnapshotTaker {
     this.#state = "ended";
   }
 
-  #write(bytes: Buffer): void {
+  #write(bytes: Buffer, onWritten?: () => void): void {
     this.#unwrittenBytes += bytes.length;
     this.#sizeBytes += bytes.length;
     this.#sink.write(bytes, (error) => {
       this.#unwrittenBytes -= bytes.length;
+      onWritten?.();
       if (error === null || this.#state === "ended") return;
       this.cancel();
       this.#events.onFailed(error);
