@@ -89,14 +89,14 @@ export async function createApi(options: ApiOptions): Promise<HandleRequest> {
   });
   // The node serves clients meanwhile: all at once would keep them waiting for some 40 ms.
   for (const route of ROUTES) {
-    addRoute(server, route, node);
     await nextTurn();
+    addRoute(server, route, node);
   }
   for (const path of new Set([...PROBES, ...ROUTES].map((route) => route.path))) {
-    refuseOtherMethods(server, path);
     await nextTurn();
+    refuseOtherMethods(server, path);
   }
-  addConsolePage(server);
+  await addConsolePage(server);
   await server.ready();
   const direct = new DirectRoutes(ROUTES, { gate, node, onError });
   return (request, response) => {

@@ -1,6 +1,7 @@
 /** The console's page: plain files that a browser gets as they are, from memory. */
 import { existsSync } from "node:fs";
 import { readFile } from "node:fs/promises";
+import { setImmediate as nextTurn } from "node:timers/promises";
 import type { FastifyInstance } from "fastify";
 
 /** Beside this file; where only this package was compiled, in its sources. */
@@ -49,13 +50,15 @@ const HEADERS = {
   "cache-control": "no-cache",
 } as const;
 
-export function addConsolePage(server: FastifyInstance): void {
+export async function addConsolePage(server: FastifyInstance): Promise<void> {
   const pages = [
     ["/console", "index.html", "text/html; charset=utf-8"] as const,
     ...Object.entries(FILES).map(([name, type]) => [`/console/${name}`, name, type] as const),
   ];
   const read = new Map<string, Promise<Buffer>>();
   for (const [url, name, type] of pages) {
+    // The node serves clients meanwhile, and the router compiles code for each path.
+    await nextTurn();
     server.get(url, { config: { isPage: true } }, async (_request, reply) => {
       const bytes = read.get(name) ?? readPageFile(name);
       read.set(name, bytes);
