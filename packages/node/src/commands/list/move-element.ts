@@ -6,6 +6,8 @@ import { findOfType, OTHER_TYPE } from "../lookup.ts";
 import { tellRemoval } from "../removal-events.ts";
 import { popEvent, pushEvent } from "./side.ts";
 
+const NO_BYTES = Buffer.alloc(0);
+
 /** Takes an element from an end of the list in argument 1 and puts it at an end of the one in argument 2. */
 export function moveElement(context: WriteContext, from: ListSide, to: ListSide): void {
   const { keyspace, reply } = context;
@@ -41,7 +43,7 @@ function move(context: WriteContext, source: EntryRef, from: ListSide, to: ListS
 }
 
 class CopiedElement {
-  bytes: Buffer = Buffer.alloc(0);
+  bytes: Buffer = NO_BYTES;
 
   bulkRange(buffer: Buffer, start: number, end: number): void {
     this.bytes = Buffer.from(buffer.subarray(start, end));
