@@ -25,7 +25,12 @@ export interface Sequence {
 }
 
 /** Why a difference is none, or null when it is one. */
-export type Explain = (words: readonly string[], theirs: Buffer, ours: Buffer) => string | null;
+export type Explain = (
+  words: readonly string[],
+  theirs: Buffer,
+  ours: Buffer,
+  earlier: readonly (readonly string[])[],
+) => string | null;
 
 /** Runs sequences of made-up requests, one per seed, on both; keys are cleared before each. */
 export async function compareSessions(
@@ -69,7 +74,7 @@ export async function compareSequences(
       const theirReply = expected[index];
       const ourReply = actual[index];
       if (theirReply.equals(ourReply)) continue;
-      const reason = options.explain(words, theirReply, ourReply);
+      const reason = options.explain(words, theirReply, ourReply, sequence.slice(0, index));
       if (reason !== null) {
         explained.set(reason, (explained.get(reason) ?? 0) + 1);
         continue;

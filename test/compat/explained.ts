@@ -12,12 +12,14 @@ const LAST_MOMENT_REASON = "expiries are stored up to the year 287396";
 /** How much later the one may be asked than the other. */
 const CLOCK_TOLERANCE_MS = 5000;
 const IDLE_TOLERANCE_SECONDS = CLOCK_TOLERANCE_MS / 1000;
+const LAST_CURSOR = "$1\r\n0\r\n";
 
-/** Why this difference is none, or null when it is one. `words` is the request. */
+/** Why this difference is none, or null when it is one. `words` is the request, `earlier` those before it. */
 export function explainDifference(
   words: readonly string[],
   redis: Buffer,
   ferrite: Buffer,
+  earlier: readonly (readonly string[])[] = [],
 ): string | null {
   const command = words[0].toUpperCase();
   const theirs = readReply(redis)!.node;
@@ -35,8 +37,11 @@ export function explainDifference(
     case "SUNION":
     case "SDIFF":
     case "SPOP":
-    case "SSCAN":
       return sameElements(theirs, ours) ? "large collections have no order" : null;
+    case "SSCAN":
+      return sameElements(theirs, ours)
+        ? "large collections have no order"
+        : explainStep(theirs, ours);
     case "HRANDFIELD":
     case "SRANDMEMBER":
       return explainRandom(words, theirs, ours);
@@ -50,7 +55,10 @@ export function explainDifference(
         ? "large collections have no order"
         : null;
     case "MEMORY":
-      return numberOf(theirs) > 0 && numberOf(ours) > 0 ? "values are laid out otherwise" : null;
+      if (numberOf(theirs) > 0 && numberOf(ours) > 0) return "values are laid out otherwise";
+      return numberOf(theirs) > 0 && isNull(ours) && wasSetToExpired(words[2], earlier)
+        ? "Redis tells the size of a key that has expired until it has removed it"
+        : null;
     case "SORT":
     case "SORT_RO":
       return explainSort(words, theirs, ours);
@@ -100,6 +108,31 @@ export function explainDifference(
         ? "0 and -0 are one score"
         : null;
   }
+}
+
+/** Redis has stopped within a set that Ferrite keeps packed, and so gives at once. */
+function explainStep(theirs: ReplyNode, ours: ReplyNode): string | null {
+  if (theirs.kind !== "aggregate" || ours.kind !== "aggregate") return null;
+  const [[theirCursor, part], [ourCursor, all]] = [theirs.items ?? [], ours.items ?? []];
+  if (part?.kind !== "aggregate" || all?.kind !== "aggregate") return null;
+  if (printReply(theirCursor) === LAST_CURSOR || printReply(ourCursor) !== LAST_CURSOR) return null;
+  const members = new Set(all.items?.map(printReply));
+  return part.items?.every((member) => members.has(printReply(member))) === true
+    ? "COUNT is a wish: a small set is given at once"
+    : null;
+}
+
+/** Whether the last request that has this word in it gave the key a moment of expiry in the past. */
+function wasSetToExpired(key: string, earlier: readonly (readonly string[])[]): boolean {
+  const last = earlier.findLast((words) => words.includes(key, 1));
+  if (last === undefined || !/^set$/i.test(last[0]) || last[1] !== key) return false;
+  const option = last.findLastIndex((word, at) => at > 2 && /^[ep]xat$/i.test(word));
+  if (option < 0) return false;
+  return Number(last[option + 1]) * (/^e/i.test(last[option]) ? 1000 : 1) < Date.now();
+}
+
+function isNull(node: ReplyNode): boolean {
+  return /^(\$-1|_)\r\n$/.test(printReply(node));
 }
 
 /** Distances that were stored: sums of sines, of which the C library rounds one in a thousand otherwise. */

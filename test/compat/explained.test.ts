@@ -1,0 +1,47 @@
+/** Explanations that would hide defects if they were any wider. */
+import { describe, expect, test } from "vitest";
+import { explainDifference } from "./explained.ts";
+
+const bulk = (text: string): string => `$${text.length}\r\n${text}\r\n`;
+const step = (cursor: string, ...members: string[]): Buffer =>
+  Buffer.from(`*2\r\n${bulk(cursor)}*${members.length}\r\n${members.map(bulk).join("")}`);
+
+describe("a step of SSCAN", () => {
+  const words = ["SSCAN", "set", "0", "COUNT", "1"];
+
+  test("may be the whole set where Redis gives a part", () => {
+    expect(explainDifference(words, step("4", "b"), step("0", "a", "b"))).toContain("COUNT");
+  });
+
+  test.each([
+    ["lacks a member that Redis gives", step("4", "c"), step("0", "a", "b")],
+    ["has more than the whole set of Redis", step("0", "b"), step("0", "a", "b")],
+    ["is another part", step("4", "b"), step("2", "a", "b")],
+    ["is an error", step("4", "b"), Buffer.from("-ERR no\r\n")],
+  ])("is a difference when it %s", (_, redis, ferrite) => {
+    expect(explainDifference(words, redis, ferrite)).toBeNull();
+  });
+});
+
+describe("no size for a key of which Redis tells one", () => {
+  const explain = (earlier: string[]): string | null =>
+    explainDifference(
+      ["MEMORY", "USAGE", "key"],
+      Buffer.from(":64\r\n"),
+      Buffer.from("$-1\r\n"),
+      earlier.map((request) => request.split(" ")),
+    );
+
+  test.each([[["SET key v PXAT 1"]], [["set key v exat 1 XX", "GET other"]]])(
+    "is explained after %j",
+    (earlier) => expect(explain(earlier)).toContain("expired"),
+  );
+
+  test.each([
+    [[]],
+    [["SET key v"]],
+    [["SET key v EXAT 99999999999"]],
+    [["SET other key PXAT 1"]],
+    [["SET key v PXAT 1", "SET key v"]],
+  ])("is a difference after %j", (earlier: string[]) => expect(explain(earlier)).toBeNull());
+});
