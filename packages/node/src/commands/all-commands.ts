@@ -32,6 +32,7 @@ import { tDigestCommands } from "./t-digest/index.ts";
 import { topKCommands } from "./top-k/index.ts";
 import { transactionCommands } from "./transactions/index.ts";
 import { vectorSetCommands } from "./vector-set/index.ts";
+import { inOneShape } from "./one-shape.ts";
 import { CommandTable } from "./table.ts";
 
 const FAMILIES: readonly (readonly CommandSpec[])[] = [
@@ -77,6 +78,7 @@ export function createCommandTable(): CommandTable {
     byName: (name) => table.byName(name),
     resolve: (argv) => table.resolve(argv),
   };
-  const table: CommandTable = new CommandTable([...FAMILIES.flat(), commandCommand(view)]);
+  const commands = [...FAMILIES.flat(), commandCommand(view)];
+  const table: CommandTable = new CommandTable(commands.map(inOneShape));
   return table;
 }
