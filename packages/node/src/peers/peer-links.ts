@@ -131,7 +131,10 @@ export class PeerLinks {
 
   /** What the disk said of itself on a link that is open; null without one. */
   helloOf(id: NodeId): Hello | null {
-    return this.#all().find((each) => each.isOpen && each.hello?.nodeId === id)?.hello ?? null;
+    // Asked for each batch of messages. Who is not known by its id yet is looked for among all.
+    const peer = this.#peers.withId(id);
+    const links = peer === undefined ? this.#all() : linksOf(peer);
+    return links.find((each) => each.isOpen && each.hello?.nodeId === id)?.hello ?? null;
   }
 
   /** What the member says of its datagrams on a link that is open; null without one, or when it takes none. */

@@ -18,20 +18,35 @@ export class Deliveries {
 
   /** Returns how often it was given. */
   deliver(publication: Publication): number {
-    return this.#subscriptions.each(publication, (listened) => this.#give(listened, publication));
+    return this.#subscriptions.each(publication, (listened) => this.#give(listened, [publication]));
   }
 
-  #give(listened: Listened, publication: Publication): void {
+  /** The same for each in turn. Those that follow each other on one channel cost its listeners as much as one. */
+  deliverAll(publications: readonly Publication[]): readonly number[] {
+    const receivers: number[] = [];
+    while (receivers.length < publications.length) {
+      const run = runFrom(publications, receivers.length);
+      const hearers: Listened[] = [];
+      const count = this.#subscriptions.each(run[0], (listened) => hearers.push(listened));
+      // Who listens in two ways hears each message twice before the next.
+      const parts = hearers.length > 1 ? run.map((publication) => [publication]) : [run];
+      for (const part of parts) for (const listened of hearers) this.#give(listened, part);
+      for (let left = run.length; left > 0; left--) receivers.push(count);
+    }
+    return receivers;
+  }
+
+  #give(listened: Listened, run: readonly Publication[]): void {
     const [two, three] = this.#rolls;
     let isInTwo = false;
     let isInThree = false;
     for (const client of listened.clients) {
       if (client.protocol === 3) {
-        if (!isInThree) write(three, 3, listened, publication);
+        if (!isInThree) write(three, 3, listened, run);
         isInThree = true;
         client.hear(three.memory, three.start, three.end);
       } else {
-        if (!isInTwo) write(two, 2, listened, publication);
+        if (!isInTwo) write(two, 2, listened, run);
         isInTwo = true;
         client.hear(two.memory, two.start, two.end);
       }
@@ -39,19 +54,40 @@ export class Deliveries {
   }
 }
 
-/** A push of RESP3, and the same as an array in RESP2. */
+/** The one at `from`, and those of the same channel right behind it. */
+function runFrom(publications: readonly Publication[], from: number): readonly Publication[] {
+  let to = from + 1;
+  while (to < publications.length && isOfOneChannel(publications[from], publications[to])) to++;
+  return publications.slice(from, to);
+}
+
+function isOfOneChannel(one: Publication, other: Publication): boolean {
+  if (one.isShard !== other.isShard || one.channel.length !== other.channel.length) return false;
+  for (let at = 0; at < one.channel.length; at++) {
+    if (one.channel[at] !== other.channel[at]) return false;
+  }
+  return true;
+}
+
+/** Pushes of RESP3, and the same as arrays in RESP2. */
 function write(
   roll: MessageRoll,
   protocol: 2 | 3,
   listened: Listened,
-  { channel, message }: Publication,
+  run: readonly Publication[],
 ): void {
   const head = (listened.heads[protocol - 2] ??= headOf(protocol, listened));
-  if (listened.kind === "pattern") {
-    roll.begin(head, channel.length + message.length, 2);
-    roll.bulk(channel);
-  } else roll.begin(head, message.length, 1);
-  roll.bulk(message);
+  const namesChannel = listened.kind === "pattern";
+  let bytes = 0;
+  for (const { channel, message } of run) {
+    bytes += head.length + (namesChannel ? channel.length : 0) + message.length;
+  }
+  roll.begin(bytes, run.length * (namesChannel ? 2 : 1));
+  for (const { channel, message } of run) {
+    roll.raw(head);
+    if (namesChannel) roll.bulk(channel);
+    roll.bulk(message);
+  }
 }
 
 /** All that is the same in every message: of a channel its name, too. */

@@ -27,7 +27,8 @@ class Sender {
 
 export interface InboxPorts {
   readonly post: Post;
-  deliver(publication: Publication): number;
+  /** Returns how often each was given. */
+  deliverAll(publications: readonly Publication[]): readonly number[];
   nowMs(): number;
 }
 
@@ -95,7 +96,7 @@ export class Inbox {
 
   #deliver(from: NodeId, requestId: number, batch: Buffer): void {
     const { post } = this.#ports;
-    const bytes = countsOf(readMessages(batch).map((each) => this.#ports.deliver(each)));
+    const bytes = countsOf(this.#ports.deliverAll(readMessages(batch)));
     post.send(from, { kind: "receivers", requestId, bytes });
     post.flush();
   }

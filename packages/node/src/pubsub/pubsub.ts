@@ -51,7 +51,7 @@ export class PubSub implements PubSubView, MessageReceiver {
     this.#outbox = new Outbox(post, this.#questions, (milliseconds, run) =>
       ports.after(milliseconds, run),
     );
-    this.#inbox = new Inbox({ post, nowMs, deliver: (publication) => this.deliver(publication) });
+    this.#inbox = new Inbox({ post, nowMs, deliverAll: (batch) => this.deliverAll(batch) });
     post.receiver = this;
   }
 
@@ -102,6 +102,13 @@ export class PubSub implements PubSubView, MessageReceiver {
   deliver(publication: Publication): number {
     const receivers = this.#deliveries.deliver(publication);
     this.counters.delivered += receivers;
+    return receivers;
+  }
+
+  /** What another node has sent. Returns how often each was given. */
+  deliverAll(publications: readonly Publication[]): readonly number[] {
+    const receivers = this.#deliveries.deliverAll(publications);
+    for (const count of receivers) this.counters.delivered += count;
     return receivers;
   }
 

@@ -1,6 +1,7 @@
 /** Many messages at a time: who hears what, in which order, and in how many writes. */
 import * as fc from "fast-check";
 import { expect, it } from "vitest";
+import type { Publication } from "../../src/commands/views/pubsub-view.ts";
 import { PUSHED_STEP_BYTES } from "../../src/server/limits.ts";
 import type { RawClient } from "../server/support/raw-client.ts";
 import { startTestServer, type TestServer } from "../server/support/test-server.ts";
@@ -22,6 +23,8 @@ const burst = fc.record({
   channel: fc.constantFrom(...CHANNELS),
   /** Some fill the memory that messages share, or need more than that. */
   bytes: fc.oneof({ weight: 9, arbitrary: fc.nat(200) }, fc.constantFrom(30_000, 70_000)),
+  /** So many come together from another node, behind one of the channel before; 0: one is published here. */
+  inBatch: fc.nat(4),
   /** How this one is told apart from what came just before: not at all, in another event, in another turn. */
   pause: fc.constantFrom("none", "none", "event", "turn"),
   /** Something else is pushed to everybody behind it. */
@@ -47,9 +50,12 @@ function heard(
   return (channels.includes(channel) ? direct : "") + byPatterns.join("");
 }
 
+function publication(channel: string, text: string): Publication {
+  return { isShard: false, channel: Buffer.from(channel), message: Buffer.from(text) };
+}
+
 function publish({ server }: TestServer, channel: string, text: string): number {
-  const publication = { isShard: false, channel: Buffer.from(channel), message: Buffer.from(text) };
-  return server.pubsub.deliver(publication);
+  return server.pubsub.deliver(publication(channel, text));
 }
 
 async function subscribed(test: TestServer, ...channels: string[]): Promise<RawClient> {
@@ -77,13 +83,20 @@ it("everybody hears what he listens to, whole and in its order, however messages
           clients.push(client);
         }
         const expected = listeners.map(() => "");
-        for (const [index, { channel, bytes, pause, isFollowed }] of bursts.entries()) {
-          const text = String(index).padEnd(bytes, ".");
-          publish(test, channel, text);
+        for (const [index, { channel, bytes, inBatch, pause, isFollowed }] of bursts.entries()) {
+          const said = Array.from({ length: inBatch + 1 }, (_, place) => ({
+            name: place === 0 && inBatch > 0 ? (bursts[index - 1]?.channel ?? channel) : channel,
+            text: `${index}-${place}`.padEnd(bytes, "."),
+          }));
+          const { pubsub } = test.server;
+          const batch = said.map(({ name, text }) => publication(name, text));
+          const receivers = inBatch === 0 ? [pubsub.deliver(batch[0])] : pubsub.deliverAll(batch);
+          expect(receivers).toEqual(batch.map((each) => pubsub.receivers(each)));
           if (isFollowed)
             for (const client of test.server.clients()) client.push(Buffer.from("+x\r\n"));
           for (const [at, each] of listeners.entries()) {
-            expected[at] += heard(each, channel, text) + (isFollowed ? "+x\r\n" : "");
+            expected[at] += said.map(({ name, text }) => heard(each, name, text)).join("");
+            if (isFollowed) expected[at] += "+x\r\n";
           }
           if (pause === "event") await new Promise<void>((resolve) => process.nextTick(resolve));
           if (pause === "turn") await new Promise((resolve) => setImmediate(resolve));
@@ -96,6 +109,23 @@ it("everybody hears what he listens to, whole and in its order, however messages
     ),
     { numRuns: 40 },
   );
+});
+
+it("a batch keeps a shard channel apart from the channel of the same name", async () => {
+  const test = await startTestServer();
+  const plain = await subscribed(test, "a");
+  const sharded = await test.connect();
+  await sharded.ask("SSUBSCRIBE", "a");
+  const batch = [
+    publication("a", ""),
+    { ...publication("a", "2"), isShard: true },
+    publication("b", "3"),
+  ];
+  expect(test.server.pubsub.deliverAll(batch)).toEqual([1, 1, 0]);
+  expect(test.server.pubsub.counters.delivered).toBe(2);
+  const pushed = (...words: string[]): string => `*3\r\n${words.map(bulk).join("")}`;
+  expect(await plain.ask("PING")).toBe(pushed("message", "a", ""));
+  expect(await sharded.ask("PING")).toBe(pushed("smessage", "a", "2"));
 });
 
 it("what events of one turn say reaches a listener in one write", async () => {
