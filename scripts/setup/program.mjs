@@ -22,6 +22,8 @@ const ENTRY = "bin.js";
 const STAMP = "made-from";
 /** What a node serves as it is lies in folders of this name, here in one beside the program. */
 const PAGE = "page";
+/** The program keeps its compiled form in a folder of this name, if there is one. */
+const COMPILED = "compiled";
 /** Files of earlier programs stay for so long: one that runs may still import them. */
 const KEPT_MS = 3_600_000;
 
@@ -79,10 +81,22 @@ export async function makeProgram(root) {
     mkdirSync(join(folder, PAGE), { recursive: true });
     writeWhole(join(folder, PAGE, basename(path)), readFileSync(path));
   }
+  mkdirSync(join(folder, COMPILED), { recursive: true });
   writeWhole(join(folder, STAMP), madeFrom);
-  for (const name of readdirSync(folder)) {
+  removeOld(folder);
+}
+
+/**
+ * All files that were just made are new; what is compiled of them is written again when it is missing.
+ * @param {string} folder
+ */
+function removeOld(folder) {
+  for (const name of readdirSync(folder, { recursive: true, encoding: "utf8" })) {
     const path = join(folder, name);
-    if (name !== PAGE && statSync(path).mtimeMs < Date.now() - KEPT_MS) rmSync(path);
+    // A program that starts now writes under a name that is gone a moment later.
+    const facts = statSync(path, { throwIfNoEntry: false });
+    if (facts?.isFile() === true && facts.mtimeMs < Date.now() - KEPT_MS)
+      rmSync(path, { force: true });
   }
 }
 

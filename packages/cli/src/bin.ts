@@ -2,6 +2,7 @@
 /** The program `ferrite`: what has to happen before the rest of it is loaded. */
 import { releaseProblem } from "./node-release.ts";
 import { beginAnew } from "./start/begin-anew.ts";
+import { useCompiledCode } from "./start/compiled-code.ts";
 
 const problem = releaseProblem(process.versions.node);
 if (problem !== null) {
@@ -10,5 +11,6 @@ if (problem !== null) {
 }
 
 if (process.argv[2] === "start") beginAnew(process);
+useCompiledCode(import.meta.dirname);
 
 await import("./main.ts");

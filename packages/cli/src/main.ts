@@ -5,6 +5,7 @@ import { setFlagsFromString } from "node:v8";
 import { FERRITE_VERSION } from "@ferrite/node/version";
 import { endProcess, endThreads, watchThreads } from "./process-end.ts";
 import { run } from "./program.ts";
+import { keepCompiledCode } from "./start/compiled-code.ts";
 import { settleGlobals, tuneEngine } from "./start/engine.ts";
 import { systemdNotify } from "./start/systemd-notify.ts";
 import { screenOf } from "./terminal/screen.ts";
@@ -65,6 +66,7 @@ const world: World = {
     settleGlobals(globalThis);
     const { startNode } = await import("@ferrite/node");
     const node = await startNode(options);
+    keepCompiledCode();
     tuneEngine(setFlagsFromString);
     return node;
   },
