@@ -79,7 +79,6 @@ async function takeSnapshot(
   store: FileSnapshotStore,
   self: Member,
 ): Promise<void> {
-  const outcome: { done: boolean; error: Error | null } = { done: false, error: null };
   const configuration: Configuration = {
     voters: [self.id],
     votersOutgoing: [],
@@ -93,20 +92,19 @@ async function takeSnapshot(
     configuration,
     header: () => headerFor(machine, self),
   };
-  const taker = new SnapshotTaker(state, store, {
-    onTaken: () => {
-      outcome.done = true;
-    },
-    onFailed: (error) => {
-      outcome.done = true;
-      outcome.error = error;
-    },
+  await new Promise<void>((resolve, reject) => {
+    const work = (): void => {
+      taker.step();
+      if (taker.isRunnable) soon();
+    };
+    const soon = (): void => void nextTurn().then(work).catch(reject);
+    const taker = new SnapshotTaker(state, store, {
+      onRunnable: soon,
+      onTaken: () => resolve(),
+      onFailed: reject,
+    });
+    soon();
   });
-  while (!outcome.done) {
-    taker.step();
-    await nextTurn();
-  }
-  if (outcome.error !== null) throw outcome.error;
 }
 
 /** Keys, users and time go on. Who wrote, and who was a member, is over with the old cluster. */

@@ -27,6 +27,16 @@ describe("the bytes of a snapshot's slices", () => {
     expect(buffers.size).toBe(2);
   });
 
+  it("use the buffer again that a large value has outgrown", () => {
+    const slice = new SliceBytes(8);
+    const usual = taken(slice, "a");
+    slice.giveBack(usual);
+    taken(slice, "b");
+    const large = taken(slice, "abc", "x".repeat(100));
+    expect(taken(slice, "def").buffer).toBe(usual.buffer);
+    expect(String(large)).toBe(`abc${"x".repeat(100)}`);
+  });
+
   it("keep no buffer that a large value has grown", () => {
     const slice = new SliceBytes(8);
     const large = taken(slice, "abc", "x".repeat(100));

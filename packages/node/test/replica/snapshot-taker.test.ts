@@ -1,7 +1,11 @@
 import type { SnapshotSink, SnapshotStore } from "@ferrite/storage";
 import { describe, expect, it } from "vitest";
 import { createCommandTable } from "../../src/commands/all-commands.ts";
-import { SLICE_BYTES, SnapshotTaker } from "../../src/replica/snapshots/snapshot-taker.ts";
+import {
+  SLICE_BYTES,
+  SnapshotTaker,
+  UNWRITTEN_BYTES_MAX,
+} from "../../src/replica/snapshots/snapshot-taker.ts";
 import { accessPorts } from "../../src/start/access-ports.ts";
 import { StateMachine } from "../../src/state/state-machine.ts";
 
@@ -9,7 +13,7 @@ const TABLE = createCommandTable();
 const KEY_COUNT = 3000;
 const VALUE_BYTES = 1000;
 
-function filledMachine(): StateMachine {
+function filledMachine(keyCount = KEY_COUNT): StateMachine {
   const machine = new StateMachine({
     commands: TABLE,
     hashSeed: 1,
@@ -17,7 +21,7 @@ function filledMachine(): StateMachine {
     members: [],
     access: accessPorts(TABLE),
   });
-  for (let number = 0; number < KEY_COUNT; number++) {
+  for (let number = 0; number < keyCount; number++) {
     const buffer = Buffer.alloc(VALUE_BYTES, `${number}:`);
     const [key, value] = [8, VALUE_BYTES].map((end) => ({ buffer, start: 0, end }));
     machine.keyspace.setString(key, value, { expireAtMs: 0, nowMs: 1 });
@@ -45,6 +49,7 @@ function snapshotOf(behind: number): { readonly bytes: Buffer; readonly bufferCo
   const store = { create: () => sink } as unknown as SnapshotStore;
   let sizeBytes = 0;
   const taker = new SnapshotTaker(filledMachine(), store, {
+    onRunnable: () => expect.unreachable(),
     onTaken: (meta) => (sizeBytes = meta.sizeBytes),
     onFailed: (error) => expect.unreachable(error.message),
   });
@@ -65,5 +70,22 @@ describe("a snapshot of many slices", () => {
     expect(lagging.bytes.equals(prompt.bytes)).toBe(true);
     // The header has one of its own.
     expect([prompt.bufferCount, lagging.bufferCount]).toEqual([1 + 2, 1 + 2 + 3]);
+  });
+
+  it("waits for a disk that is far behind, and says once when it can go on", () => {
+    const waiting: (() => void)[] = [];
+    const write: SnapshotSink["write"] = (_, onWritten) => waiting.push(() => onWritten(null));
+    const store = { create: () => ({ write }) } as unknown as SnapshotStore;
+    const keyCount = (2 * UNWRITTEN_BYTES_MAX) / VALUE_BYTES;
+    const told: boolean[] = [];
+    const taker: SnapshotTaker = new SnapshotTaker(filledMachine(keyCount), store, {
+      onRunnable: () => told.push(taker.isRunnable),
+      onTaken: () => expect.unreachable(),
+      onFailed: (error) => expect.unreachable(error.message),
+    });
+    for (let step = 0; step < keyCount && taker.isRunnable; step++) taker.step();
+    expect([taker.isRunnable, told]).toEqual([false, []]);
+    for (const finish of waiting) finish();
+    expect(told).toEqual([true]);
   });
 });

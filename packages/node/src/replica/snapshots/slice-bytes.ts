@@ -22,6 +22,7 @@ export class SliceBytes implements SnapshotBytes {
     if (needed > this.#buffer.length) {
       const grown = Buffer.allocUnsafeSlow(Math.max(needed, this.#buffer.length * 2));
       this.#buffer.copy(grown, 0, 0, this.length);
+      this.giveBack(this.#buffer);
       this.#buffer = grown;
     }
     asBuffer(source).copy(this.#buffer, this.length, start, end);

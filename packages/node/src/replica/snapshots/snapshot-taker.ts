@@ -21,6 +21,8 @@ export type SnapshotState = Pick<
 >;
 
 export interface SnapshotTakerEvents {
+  /** It has waited for the disk, and can go on. */
+  onRunnable(): void;
   /** It is durable and the newest. */
   onTaken(meta: SnapshotMeta): void;
   onFailed(error: Error): void;
@@ -88,8 +90,10 @@ export class SnapshotTaker {
     this.#unwrittenBytes += bytes.length;
     this.#sizeBytes += bytes.length;
     this.#sink.write(bytes, (error) => {
+      const hasWaited = !this.isRunnable;
       this.#unwrittenBytes -= bytes.length;
       onWritten?.();
+      if (error === null && hasWaited && this.isRunnable) this.#events.onRunnable();
       if (error === null || this.#state === "ended") return;
       this.cancel();
       this.#events.onFailed(error);
