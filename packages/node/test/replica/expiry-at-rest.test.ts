@@ -23,3 +23,18 @@ it.each([1, 3])(
     for (const { replica } of cluster.nodes) replica.stop();
   },
 );
+
+it("keys that are written faster than one entry a cycle removes them do not pile up", () => {
+  const cluster = new TestCluster(1, { tickMs: 10 });
+  cluster.settle();
+  const leader = cluster.leader();
+  const perCycle = 3 * EXPIRY_KEYS_PER_CYCLE;
+  const script = `for n = 1, ${perCycle} do redis.call('SET', ARGV[1] .. n, 'v', 'PX', 15) end`;
+  for (let cycle = 0; cycle < 3 * CYCLES; cycle++) {
+    leader.write(0, "EVAL", script, "0", `${cycle}:`);
+    cluster.run(10);
+  }
+  expect(leader.replica.keyspace.size).toBeGreaterThanOrEqual(perCycle);
+  expect(leader.replica.keyspace.size).toBeLessThan(5 * perCycle);
+  leader.replica.stop();
+});

@@ -1,6 +1,11 @@
 import { Keyspace, SWEPT_FIELDS_MAX } from "@ferrite/storage";
 import { beforeEach, describe, expect, it } from "vitest";
-import { ExpiryCycle, hasWork } from "../../src/replica/writes/expiry-cycle.ts";
+import {
+  EXPIRY_KEYS_PER_CYCLE,
+  EXPIRY_SHARES_MAX,
+  ExpiryCycle,
+  hasWork,
+} from "../../src/replica/writes/expiry-cycle.ts";
 import { BatchReader } from "../../src/state/batch.ts";
 
 const NOW_MS = 1_800_000_000_000;
@@ -55,6 +60,26 @@ describe("the leader's look for what has expired", () => {
     expect(hasWork(keyspace)).toBe(true);
     expect(named(cycle.tick(keyspace, NOW_MS + 10, 0))).toEqual([]);
     expect(named(cycle.tick(keyspace, NOW_MS + 11, 100))).toEqual(["due"]);
+  });
+
+  it("names more keys the more were changed since it looked, up to a limit, in entries of the usual size", () => {
+    const most = EXPIRY_SHARES_MAX * EXPIRY_KEYS_PER_CYCLE;
+    for (let n = 0; n < 2 * most; n++) {
+      keyspace.setString(range(`k${n}`), range("v"), { expireAtMs: NOW_MS, nowMs: NOW_MS });
+    }
+    const looks = [0, 1000, 1000, 1_000_000].map((changes, look) =>
+      cycle.tick(keyspace, NOW_MS + 1, 10 * look, changes),
+    );
+    expect(looks.map((entries) => new Set(named(entries)).size)).toEqual([512, 2048, 512, most]);
+    for (const entry of looks.flat()) expect(named([entry])).toHaveLength(EXPIRY_KEYS_PER_CYCLE);
+  });
+
+  it("does the same for fields of hashes", () => {
+    for (let n = 0; n < 20; n++) addHash(`h${n}`, SWEPT_FIELDS_MAX / 2, NOW_MS);
+    const hashesOfEntries = (changes: number, atMs: number): readonly number[] =>
+      cycle.tick(keyspace, NOW_MS + 1, atMs, changes).map((entry) => named([entry]).length);
+    expect(hashesOfEntries(0, 0)).toEqual([2]);
+    expect(hashesOfEntries(1000, 10)).toEqual([2, 2, 2, 2]);
   });
 
   it("names keys and hashes of every database as what they are", () => {

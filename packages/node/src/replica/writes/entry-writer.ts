@@ -139,9 +139,9 @@ export class EntryWriter {
   /** Leader only: names what has expired. */
   tick(monotonicMs: number): void {
     const { clock } = this.#ports;
-    const { keyspace, users } = this.#ports.machine();
+    const { keyspace, users, changes } = this.#ports.machine();
     const keys = this.expiresActively
-      ? this.#keyExpiry.tick(keyspace, clock.nowMs(), monotonicMs)
+      ? this.#keyExpiry.tick(keyspace, clock.nowMs(), monotonicMs, changes.stamps.count)
       : [];
     for (const entry of keys) this.#propose(entry);
     const expired = this.#userExpiry.tick(users.nextExpiryMs, clock.nowMs(), monotonicMs);

@@ -11,12 +11,19 @@ const BUSY_CYCLE_MS = 10;
 /** Keys named in one entry, and entries looked at to find them: well below 1 ms of work. */
 export const EXPIRY_KEYS_PER_CYCLE = 512;
 export const EXPIRY_EXAMINED_PER_CYCLE = 4096;
+/**
+ * Clients can write keys that expire faster than one such entry a cycle removes them. So for every so many changes since the last cycle
+ * there is that work once more, up to a multiple of it.
+ */
+const CHANGES_PER_SHARE = EXPIRY_KEYS_PER_CYCLE / 2;
+export const EXPIRY_SHARES_MAX = 32;
 
 export class ExpiryCycle {
   /** By database. */
   readonly #builders: Map<number, BatchBuilder> = new Map();
   #nextAtMs = 0;
   #pauseMs = EXPIRY_CYCLE_MS;
+  #changesBefore = 0;
 
   /** Between the last look and the next. */
   get pauseMs(): number {
@@ -28,36 +35,51 @@ export class ExpiryCycle {
   }
 
   /**
-   * Unstamped entries that remove what has expired at `logicalNowMs`, one for each database that has something. One without keys lets
-   * all nodes free more of a large collection that is gone.
+   * Unstamped entries that remove what has expired at `logicalNowMs`, each of one database. One without keys lets all nodes free more
+   * of a large collection that is gone. `changes`: how often keys have been changed so far, other than by expiring.
    */
-  tick(keyspace: KeyspaceApi, logicalNowMs: number, monotonicNowMs: number): readonly Buffer[] {
+  tick(
+    keyspace: KeyspaceApi,
+    logicalNowMs: number,
+    monotonicNowMs: number,
+    changes = 0,
+  ): readonly Buffer[] {
     if (monotonicNowMs < this.#nextAtMs || !hasWork(keyspace)) return [];
+    const earned = Math.floor(Math.max(0, changes - this.#changesBefore) / CHANGES_PER_SHARE);
+    const shares = Math.min(1 + earned, EXPIRY_SHARES_MAX);
+    this.#changesBefore = changes;
+    const entries: Buffer[] = [];
     let found = 0;
-    const name = (ref: EntryRef): void => {
+    /** Of hashes that were named since an entry was last ended for them. */
+    let openFields = 0;
+    const name = (ref: EntryRef, fields = 0): void => {
       const start = keyspace.keyStart(ref);
       const end = start + keyspace.keyLength(ref);
-      this.#builderOf(keyspace.databaseOf(ref)).add(
-        keyspace.keyBuffer(ref),
-        start,
-        end,
-        NODE_ACTOR_ID,
-      );
+      const database = keyspace.databaseOf(ref);
+      const builder = this.#builderOf(database);
+      builder.add(keyspace.keyBuffer(ref), start, end, NODE_ACTOR_ID);
       found++;
+      openFields += fields;
+      if (builder.count < EXPIRY_KEYS_PER_CYCLE && openFields < SWEPT_FIELDS_MAX) return;
+      // Nobody else runs within an entry.
+      entries.push(builder.seal(NO_ORIGIN, database));
+      if (openFields >= SWEPT_FIELDS_MAX) openFields = 0;
     };
     keyspace.collectExpired(
       logicalNowMs,
-      { limit: EXPIRY_KEYS_PER_CYCLE, examineMax: EXPIRY_EXAMINED_PER_CYCLE },
+      { limit: shares * EXPIRY_KEYS_PER_CYCLE, examineMax: shares * EXPIRY_EXAMINED_PER_CYCLE },
       name,
     );
-    const fields = keyspace.hashes.visitDue(logicalNowMs, SWEPT_FIELDS_MAX, name);
+    const fields = keyspace.hashes.visitDue(logicalNowMs, shares * SWEPT_FIELDS_MAX, name);
     const hasMore =
       found >= EXPIRY_KEYS_PER_CYCLE / 4 || fields >= SWEPT_FIELDS_MAX || keyspace.hasWaste;
     this.#pauseMs = hasMore ? BUSY_CYCLE_MS : EXPIRY_CYCLE_MS;
     this.#nextAtMs = monotonicNowMs + this.#pauseMs;
     if (found === 0) return keyspace.hasWaste ? [this.#builderOf(0).seal(NO_ORIGIN)] : [];
-    const named = [...this.#builders].filter(([, { count }]) => count > 0);
-    return named.map(([database, builder]) => builder.seal(NO_ORIGIN, database));
+    for (const [database, builder] of this.#builders) {
+      if (builder.count > 0) entries.push(builder.seal(NO_ORIGIN, database));
+    }
+    return entries;
   }
 
   #builderOf(database: number): BatchBuilder {

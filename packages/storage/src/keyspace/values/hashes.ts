@@ -301,13 +301,13 @@ export class Hashes {
     return !this.paged.calendar.isEmpty;
   }
 
-  /** Visits hashes with fields that have expired, until they have `limit` of them together. Returns how many they have. */
-  visitDue(nowMs: number, limit: number, visit: (ref: EntryRef) => void): number {
+  /** Visits hashes with fields that have expired, each with their number, until they have `limit` of them together. Returns how many they have. */
+  visitDue(nowMs: number, limit: number, visit: (ref: EntryRef, fields: number) => void): number {
     let fields = 0;
     this.paged.calendar.visitDue(Math.floor(nowMs), (ref) => {
       this.open(ref, nowMs);
       fields += this.#hidden;
-      visit(ref);
+      visit(ref, this.#hidden);
       return fields < limit;
     });
     return fields;
