@@ -131,10 +131,11 @@ export class PeerLinks {
 
   /** What the disk said of itself on a link that is open; null without one. */
   helloOf(id: NodeId): Hello | null {
-    // Asked for each batch of messages. Who is not known by its id yet is looked for among all.
+    const isIts = (link: PeerLink): boolean => link.isOpen && link.hello?.nodeId === id;
+    // Asked for each batch of messages: all links are looked at only for who has none as a peer, as one that asks to join.
     const peer = this.#peers.withId(id);
-    const links = peer === undefined ? this.#all() : linksOf(peer);
-    return links.find((each) => each.isOpen && each.hello?.nodeId === id)?.hello ?? null;
+    const own = peer === undefined ? undefined : linksOf(peer).find(isIts);
+    return (own ?? this.#all().find(isIts))?.hello ?? null;
   }
 
   /** What the member says of its datagrams on a link that is open; null without one, or when it takes none. */
