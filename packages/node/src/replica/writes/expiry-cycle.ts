@@ -50,20 +50,23 @@ export class ExpiryCycle {
     this.#changesBefore = changes;
     const entries: Buffer[] = [];
     let found = 0;
-    /** Of hashes that were named since an entry was last ended for them. */
-    let openFields = 0;
+    /** Named and in no entry yet. An entry is applied in one go: it has to stay small. */
+    const open = { keys: 0, fields: 0 };
+    const seal = (): void => {
+      for (const [database, builder] of this.#builders) {
+        if (builder.count > 0) entries.push(builder.seal(NO_ORIGIN, database));
+      }
+      open.keys = open.fields = 0;
+    };
     const name = (ref: EntryRef, fields = 0): void => {
       const start = keyspace.keyStart(ref);
       const end = start + keyspace.keyLength(ref);
-      const database = keyspace.databaseOf(ref);
-      const builder = this.#builderOf(database);
+      const builder = this.#builderOf(keyspace.databaseOf(ref));
       builder.add(keyspace.keyBuffer(ref), start, end, NODE_ACTOR_ID);
       found++;
-      openFields += fields;
-      if (builder.count < EXPIRY_KEYS_PER_CYCLE && openFields < SWEPT_FIELDS_MAX) return;
-      // Nobody else runs within an entry.
-      entries.push(builder.seal(NO_ORIGIN, database));
-      if (openFields >= SWEPT_FIELDS_MAX) openFields = 0;
+      open.keys++;
+      open.fields += fields;
+      if (open.keys === EXPIRY_KEYS_PER_CYCLE || open.fields >= SWEPT_FIELDS_MAX) seal();
     };
     keyspace.collectExpired(
       logicalNowMs,
@@ -76,9 +79,7 @@ export class ExpiryCycle {
     this.#pauseMs = hasMore ? BUSY_CYCLE_MS : EXPIRY_CYCLE_MS;
     this.#nextAtMs = monotonicNowMs + this.#pauseMs;
     if (found === 0) return keyspace.hasWaste ? [this.#builderOf(0).seal(NO_ORIGIN)] : [];
-    for (const [database, builder] of this.#builders) {
-      if (builder.count > 0) entries.push(builder.seal(NO_ORIGIN, database));
-    }
+    seal();
     return entries;
   }
 
