@@ -1,5 +1,5 @@
 /**
- * V8's compiled form of the program, kept from one start to the next: to parse it anew is a quarter of a start.
+ * V8's compiled form of the program, kept from one start to the next: to parse it anew is a fifth of a start.
  *
  * It is code that runs, so it lies only where the program's own files do, in a folder that came with them; never among temporary files,
  * where Node.js would put it. Without that folder, or the right to write there, a start takes as long as the first.

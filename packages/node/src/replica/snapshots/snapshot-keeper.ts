@@ -347,7 +347,7 @@ export class SnapshotKeeper {
     const loggedBefore = this.#logBytesSince;
     const keys = this.#machine().keyspace.size;
     this.#taker = new SnapshotTaker(this.#machine(), this.#ports.snapshots, {
-      // Or it would stand until something else happens: on a node at rest a quarter of a second, for every 8 MiB.
+      // Or it would stand until something else happens: on a node at rest up to a quarter of a second, for every 8 MiB.
       onRunnable: () => this.#schedule(),
       onTaken: (meta) => {
         this.#taker = null;
