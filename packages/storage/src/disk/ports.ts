@@ -87,7 +87,11 @@ export interface SnapshotStore {
   latest(): SnapshotMeta | null;
   /** `meta.sizeBytes` is ignored here: it is known at commit. */
   create(meta: SnapshotMeta): SnapshotSink;
-  /** Reads bytes of a committed snapshot, for sending and for restoring. Fewer than asked only at its end. */
+  /**
+   * Reads bytes of a committed snapshot, for sending and for restoring. Fewer than asked only at its end. Reads are answered in
+   * the order in which they were asked for: a follower drops a chunk that comes early, and it takes an election timeout until that
+   * is sent again.
+   */
   read(
     meta: SnapshotMeta,
     range: { readonly offsetBytes: number; readonly lengthBytes: number },

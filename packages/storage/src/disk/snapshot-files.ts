@@ -43,6 +43,8 @@ export class SnapshotFiles implements SnapshotStore {
   readonly #replacing: Map<string, (() => void)[]> = new Map();
   /** Who keeps which file from being removed. */
   readonly #holds: Set<{ readonly path: string }> = new Set();
+  /** Reads that were not answered yet, oldest first; each with its answer once that is there. */
+  readonly #unanswered: { answer: (() => void) | null }[] = [];
   #temporaryCount = 0;
   #keys: AtRestKeys | null;
 
@@ -100,6 +102,20 @@ export class SnapshotFiles implements SnapshotStore {
     range: { readonly offsetBytes: number; readonly lengthBytes: number },
     onRead: OnRead,
   ): void {
+    const read: { answer: (() => void) | null } = { answer: null };
+    this.#unanswered.push(read);
+    this.#read(meta, range, (error, bytes) => {
+      read.answer = () => onRead(error, bytes);
+      while (this.#unanswered[0]?.answer) this.#unanswered.shift()?.answer?.();
+    });
+  }
+
+  /** Reads run side by side in the thread pool, and end in any order. */
+  #read(
+    meta: SnapshotMeta,
+    range: { readonly offsetBytes: number; readonly lengthBytes: number },
+    onRead: OnRead,
+  ): void {
     const held = this.#held.find(
       ({ snapshot }) => snapshot.meta.index === meta.index && snapshot.meta.term === meta.term,
     );
@@ -114,7 +130,10 @@ export class SnapshotFiles implements SnapshotStore {
     held.readSincePrune = true;
     this.#readBlocks(held.snapshot, range, (error, bytes) => {
       held.reads -= 1;
-      if (error === null || !this.#readAgain(held.snapshot, () => this.read(meta, range, onRead))) {
+      if (
+        error === null ||
+        !this.#readAgain(held.snapshot, () => this.#read(meta, range, onRead))
+      ) {
         onRead(error, bytes);
       }
     });

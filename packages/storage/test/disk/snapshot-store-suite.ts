@@ -105,6 +105,29 @@ export function snapshotStoreSuite(name: string, makeHome: () => StoreHome): voi
         }
       }));
 
+    it("answers reads in the order in which they were asked for, however long each takes", () =>
+      withHome(async (home) => {
+        const opened = await home.open();
+        await store(opened, metaAt(42), bodyOf(1, 700_001));
+        // The third needs no disk, and the fourth fails at once.
+        const asked = [
+          [metaAt(42), 700_001],
+          [metaAt(42), 1],
+          [metaAt(42), 0],
+          [metaAt(41), 1],
+          [metaAt(42), 5],
+        ] as const;
+        const answers: (number | "error")[] = [];
+        await new Promise<void>((resolve) => {
+          for (const [meta, lengthBytes] of asked) {
+            opened.read(meta, { offsetBytes: 0, lengthBytes }, (error, bytes) => {
+              if (answers.push(error === null ? bytes.length : "error") === asked.length) resolve();
+            });
+          }
+        });
+        expect(answers).toEqual([700_001, 1, 0, "error", 5]);
+      }));
+
     it("needs no bytes again that it has called written", () =>
       withHome(async (home) => {
         const body = bodyOf(1, 600_000);
