@@ -83,7 +83,8 @@ export class SnapshotFiles implements SnapshotStore {
       start: this.#startOf(meta),
     };
     return new FileSnapshotSink(this.#files, target, {
-      onReplacing: () => this.#replacing.set(path, []),
+      // Reads may wait for another writer of this name already. One that got lost would hold up all after it.
+      onReplacing: () => this.#replacing.set(path, this.#replacing.get(path) ?? []),
       onReplaced: (body) => {
         if (body !== null) {
           this.#committed(meta, body);

@@ -8,6 +8,7 @@ import { snapshotBlockBytes } from "../../src/disk/snapshot-format.ts";
 import { FaultFileSystem } from "./fault-file-system.ts";
 import { viewOf } from "./forging.ts";
 import { atRestKeys, keysOf, storageErrorOf } from "./log-fixtures.ts";
+import { SeededRandom } from "./seeded-random.ts";
 import { bodyOf, metaAt, read, store } from "./snapshot-store-suite.ts";
 
 const directory = "/data/snapshots";
@@ -238,6 +239,38 @@ describe("an encrypted snapshot and the keys it is opened with", () => {
     const again = openOn(disk);
     const whole = await read(again, metaAt(20), { offsetBytes: 0, lengthBytes: bodyBytes });
     expect(whole.equals(Buffer.from(body))).toBe(true);
+  });
+
+  it("answers every read while two write it anew at once", async () => {
+    const { disk } = await stored();
+    for (let seed = 1; seed <= 500; seed += 1) {
+      const random = new SeededRandom(seed);
+      const steps: (() => void)[] = [];
+      const opened = FileSystemSnapshotStore.open(disk, {
+        directory,
+        clusterId: "cluster",
+        groupId: 0,
+        encryption: atRestKeys,
+        schedule: (run) => void steps.push(run),
+      });
+      const writing = new Set([opened.create(metaAt(20)), opened.create(metaAt(20))]);
+      for (const sink of writing) {
+        sink.write(body.subarray(0, 1), () => undefined);
+        sink.commit(() => void writing.delete(sink));
+      }
+      const reads = { asked: 0, answered: 0 };
+      for (let turn = 0; turn < 10_000 && steps.length > 0; turn += 1) {
+        if (writing.size > 0 && turn % 4 === 0) {
+          reads.asked += 1;
+          opened.read(metaAt(20), { offsetBytes: 0, lengthBytes: 1 }, () => {
+            reads.answered += 1;
+          });
+        }
+        steps.splice(random.bytes(1)[0] % steps.length, 1)[0]();
+      }
+      expect(writing.size, `seed ${seed}`).toBe(0);
+      expect(reads.answered, `seed ${seed}`).toBe(reads.asked);
+    }
   });
 
   it("S40: is made with the newest key after a rotation, and both are read", async () => {
