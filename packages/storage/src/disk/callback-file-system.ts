@@ -2,8 +2,10 @@
  * Files for snapshots, with callbacks: a snapshot is long and must not hold up the main thread, and its latency does
  * not matter, so in production it goes through the thread pool. The simulator runs the same store on its virtual disk.
  */
-import { close, constants, fsync, open, read, rename, unlink, write } from "node:fs";
+import { close, constants, fsync, open, read, rename, write } from "node:fs";
+import { callbackify } from "node:util";
 import type { FileHandle, FileSystem } from "./file-system.ts";
+import { removeGradually } from "./gradual-removal.ts";
 
 type Done = (error: Error | null) => void;
 
@@ -95,7 +97,7 @@ export class NodeCallbackFileSystem implements CallbackFileSystem {
   }
 
   remove(path: string, done: Done): void {
-    unlink(path, done);
+    callbackify(removeGradually)(path, done);
   }
 
   syncDirectory(directory: string, done: Done): void {

@@ -7,6 +7,12 @@ import type { ReadableBody } from "./snapshot-blocks.ts";
 import { encodeSnapshotEnd, snapshotBodyBytesMax } from "./snapshot-format.ts";
 import type { SnapshotStart } from "./snapshot-format.ts";
 
+/**
+ * The file is synced whenever it has grown by this much. A sync of the log waits behind all that the device was given before it,
+ * which at the end of a snapshot would be all of the snapshot.
+ */
+export const snapshotSyncBytes: number = 4 * 1024 * 1024;
+
 type Done = (error: Error | null) => void;
 
 /** Where the snapshot goes and how it begins. */
@@ -32,6 +38,8 @@ export interface SinkEvents {
 
 type Step = (file: CallbackFile, done: Done) => void;
 
+const sync: Step = (file, done) => file.sync(done);
+
 export class FileSnapshotSink implements SnapshotSink {
   readonly #files: CallbackFileSystem;
   readonly #target: SinkTarget;
@@ -42,6 +50,7 @@ export class FileSnapshotSink implements SnapshotSink {
   #running = true;
   #file: CallbackFile | null = null;
   #position = 0;
+  #unsyncedBytes = 0;
   #bodyBytes = 0;
   #error: Error | null = null;
   #ended = false;
@@ -73,6 +82,11 @@ export class FileSnapshotSink implements SnapshotSink {
     }
     this.#bodyBytes += bytes.length;
     this.#append(this.#blocks.add(bytes), onWritten);
+    this.#unsyncedBytes += bytes.length;
+    if (this.#unsyncedBytes >= snapshotSyncBytes) {
+      this.#unsyncedBytes = 0;
+      this.#add(sync);
+    }
   }
 
   commit(onDurable: Done): void {
@@ -88,7 +102,7 @@ export class FileSnapshotSink implements SnapshotSink {
     };
     const end = encodeSnapshotEnd(body.blocks, { bodyBytes: this.#bodyBytes, start });
     this.#append(end, () => undefined);
-    this.#add((file, done) => file.sync(done));
+    this.#add(sync);
     this.#add((file, done) => {
       this.#file = null;
       file.close(done);

@@ -6,6 +6,8 @@
 import type { AtRestKeys } from "./at-rest-keys.ts";
 import { shortageOf } from "./errors.ts";
 import type { Shortage } from "./errors.ts";
+import { removalSliceBytes } from "./gradual-removal.ts";
+import type { RemovedRoom } from "./gradual-removal.ts";
 import { PieceJoiner } from "./large-write.ts";
 import { readU64 } from "./little-endian.ts";
 import { MessageKind } from "./log-ring.ts";
@@ -47,11 +49,14 @@ interface Position {
 export class LogWorkerLoop {
   readonly #log: SegmentedLog;
   readonly #ring: LogRing;
+  readonly #removed: RemovedRoom;
   readonly #signals: LoopSignals;
   readonly #pieces = new PieceJoiner();
   /** Messages taken from the ring, and those of them that are carried out durably. */
   #taken = 0;
   #done = 0;
+  /** Bytes taken from the ring since the last slice of a compaction was due. */
+  #takenBytes = 0;
   #compactedIndex = 0;
   #reset: Position | null = null;
   /** Rolls that were asked for, and those that were told to be done. */
@@ -67,7 +72,9 @@ export class LogWorkerLoop {
   /** Writes that were taken wait for space. */
   #blocked = false;
 
-  constructor(log: SegmentedLog, ring: LogRing, signals: LoopSignals) {
+  /** `removed`: what the file system of `log` has not given back yet of the segments that it removed. */
+  constructor(log: SegmentedLog, ring: LogRing, removed: RemovedRoom, signals: LoopSignals) {
+    this.#removed = removed;
     this.#log = log;
     this.#ring = ring;
     this.#signals = signals;
@@ -88,7 +95,7 @@ export class LogWorkerLoop {
       }
       lacks = this.#keepVotes() ?? this.#compact() ?? lacks;
       if (mayTry && lacks === null) {
-        lacks = this.#lackOf(() => this.#log.prepare());
+        lacks = this.#lackAfterCompaction(() => this.#log.prepare());
         this.#noteRolls();
       }
       this.#noteShortage(mayTry, lacks);
@@ -96,9 +103,9 @@ export class LogWorkerLoop {
         // There is no room for what was submitted last: it was never acknowledged, and nobody waits for it any more.
         break;
       }
-      // A roll goes on without writes; on a full disk it waits as they do.
-      const isRolling = this.#log.isRolling && this.#shortage === null;
-      const isIdle = (this.#blocked || this.#ring.isEmpty()) && !isRolling;
+      // A roll and a compaction go on without writes; on a full disk they wait as writes do.
+      const goesOn = (this.#log.isRolling || this.#isCompacting()) && this.#shortage === null;
+      const isIdle = (this.#blocked || this.#ring.isEmpty()) && !goesOn;
       if (!this.#closing && isIdle && this.#ring.wakeCount() === seen) {
         this.#ring.sleep(seen, this.#shortage === null ? Infinity : this.#untilRetryMs());
       }
@@ -114,6 +121,7 @@ export class LogWorkerLoop {
         return;
       }
       this.#takeOne(message.kind, message.payload);
+      this.#takenBytes += message.payload.length;
       this.#ring.release(message.payload.length);
       this.#taken += 1;
     }
@@ -190,7 +198,7 @@ export class LogWorkerLoop {
     if (this.#done === this.#taken) {
       return null;
     }
-    const lacks = this.#lackOf(() => {
+    const lacks = this.#lackAfterCompaction(() => {
       this.#log.sync();
       if (this.#reset !== null) {
         this.#log.reset(this.#reset);
@@ -208,19 +216,41 @@ export class LogWorkerLoop {
     return null;
   }
 
-  /** Returns what is missing to remove what is not needed: some file systems need room for that, too. */
+  #isCompacting(): boolean {
+    return this.#removed.leftBytes > 0 || this.#ring.compactionIndex() > this.#compactedIndex;
+  }
+
+  /**
+   * Gives back a slice more than was written since the last call, so that no write waits for all and the log can not outgrow it; on
+   * a full disk and at the end, all. Returns what is missing for it: some file systems need room for that, too.
+   */
   #compact(): Shortage | null {
-    const index = this.#ring.compactionIndex();
-    if (index <= this.#compactedIndex) {
+    const takenBytes = this.#takenBytes;
+    this.#takenBytes = 0;
+    if (!this.#isCompacting()) {
       return null;
     }
-    const lacks = this.#lackOf(() => this.#log.compact(index));
+    const isUrgent = this.#shortage !== null || this.#closing;
+    const lacks = this.#lackOf(() =>
+      this.#free(isUrgent ? Infinity : removalSliceBytes + takenBytes),
+    );
     if (lacks === null) {
-      this.#compactedIndex = index;
       // What was removed may be the room that was missing.
       this.#retryAtMs = 0;
     }
     return lacks;
+  }
+
+  #free(bytesMax: number): void {
+    const index = this.#ring.compactionIndex();
+    let dueBytes = bytesMax - this.#removed.free(bytesMax);
+    while (dueBytes > 0 && index > this.#compactedIndex) {
+      if (this.#log.compactOldest(index)) {
+        dueBytes -= this.#removed.free(dueBytes);
+      } else {
+        this.#compactedIndex = index;
+      }
+    }
   }
 
   /** A roll is over when the next segment has begun, whatever made it begin. */
@@ -229,6 +259,15 @@ export class LogWorkerLoop {
       this.#rollsDone = this.#rollsAsked;
       this.#signals.rolled(this.#rollsDone);
     }
+  }
+
+  /** The disk is not full while a compaction still has room to give back. */
+  #lackAfterCompaction(action: () => void): Shortage | null {
+    const lacks = this.#lackOf(action);
+    if (lacks === null || !this.#isCompacting()) {
+      return lacks;
+    }
+    return this.#lackOf(() => this.#free(Infinity)) ?? this.#lackOf(action);
   }
 
   /** Null when the action was carried out, else what is missing for it. */

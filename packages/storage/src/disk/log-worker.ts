@@ -7,6 +7,7 @@ import type { MessagePort } from "node:worker_threads";
 import type { AtRestKeys } from "./at-rest-keys.ts";
 import { StorageError } from "./errors.ts";
 import type { Shortage, StorageErrorCode } from "./errors.ts";
+import { GradualRemoval } from "./gradual-removal.ts";
 import type { LogOptions } from "./log-options.ts";
 import type { LogPosition } from "./log-recovery.ts";
 import { LogRing } from "./log-ring.ts";
@@ -53,9 +54,11 @@ function takeTransfer(port: MessagePort): unknown {
 function run(data: LogWorkerData): void {
   const doneMessage: LogWorkerMessage = { kind: "done" };
   const spare = new SpareDescriptors();
+  const removal = new GradualRemoval();
   try {
-    const log = SegmentedLog.resume(new NodeFileSystem(spare), data.options, data.position);
-    const loop = new LogWorkerLoop(log, new LogRing(data.ringMemory), {
+    const fileSystem = new NodeFileSystem(spare, removal);
+    const log = SegmentedLog.resume(fileSystem, data.options, data.position);
+    const loop = new LogWorkerLoop(log, new LogRing(data.ringMemory), removal, {
       done: () => post(doneMessage),
       space: (lacks) => post({ kind: "space", lacks }),
       takeUrgent: () => takeTransfer(data.urgent) as UrgentRequest,
@@ -74,6 +77,7 @@ function run(data: LogWorkerData): void {
       message: error instanceof Error ? error.message : String(error),
     });
   }
+  removal.close();
   spare.close();
   data.transfers.close();
   data.urgent.close();

@@ -16,6 +16,7 @@ import {
 import { makeDirectoryDurably, syncDirectoryNames } from "./durable-directory.ts";
 import { systemErrorCode } from "./errors.ts";
 import type { FileHandle, FileSystem } from "./file-system.ts";
+import type { GradualRemoval } from "./gradual-removal.ts";
 import type { SpareDescriptors } from "./spare-descriptors.ts";
 
 const fileMode = 0o600;
@@ -80,9 +81,11 @@ class NodeFileHandle implements FileHandle {
 
 export class NodeFileSystem implements FileSystem {
   readonly #spare: SpareDescriptors | null;
+  readonly #removal: GradualRemoval | null;
 
-  /** `spare`: open files for the day on which there are no others. */
-  constructor(spare: SpareDescriptors | null = null) {
+  /** `spare`: open files for the day on which there are no others. `removal`: takes over the room of removed files. */
+  constructor(spare: SpareDescriptors | null = null, removal: GradualRemoval | null = null) {
+    this.#removal = removal;
     this.#spare = spare;
   }
 
@@ -125,7 +128,11 @@ export class NodeFileSystem implements FileSystem {
   }
 
   remove(path: string): void {
-    unlinkSync(path);
+    if (this.#removal === null) {
+      unlinkSync(path);
+    } else {
+      this.#removal.remove(path);
+    }
   }
 
   syncDirectory(directory: string): void {

@@ -230,10 +230,20 @@ export class SegmentedLog {
 
   /** Removes segments that hold only entries up to `index`. The one being written stays. */
   compact(index: Index): void {
-    this.#guarded(() => {
-      while (this.#segments.length > 1 && this.#segments[0].lastIndex <= index) {
+    let isRemoved = true;
+    while (isRemoved) {
+      isRemoved = this.compactOldest(index);
+    }
+  }
+
+  /** One step of `compact`. False when there was no such segment. */
+  compactOldest(index: Index): boolean {
+    return this.#guarded(() => {
+      const isCovered = this.#segments.length > 1 && this.#segments[0].lastIndex <= index;
+      if (isCovered) {
         this.#removeOldest();
       }
+      return isCovered;
     });
   }
 

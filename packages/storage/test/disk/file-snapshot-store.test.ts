@@ -5,12 +5,21 @@ import { describe, expect, it } from "vitest";
 import type { AtRestKeys } from "../../src/disk/at-rest-keys.ts";
 import { StorageError } from "../../src/disk/errors.ts";
 import { keySlotAt } from "../../src/disk/file-envelope.ts";
+import { snapshotSyncBytes } from "../../src/disk/file-snapshot-sink.ts";
 import { FileSnapshotStore, FileSystemSnapshotStore } from "../../src/disk/file-snapshot-store.ts";
 import { encodeSnapshotMeta, snapshotMetaBytesMax } from "../../src/disk/snapshot-meta.ts";
 import { FaultFileSystem } from "./fault-file-system.ts";
 import { modes, storageErrorOf } from "./log-fixtures.ts";
 import { SeededRandom } from "./seeded-random.ts";
-import { bodyOf, commit, metaAt, read, snapshotStoreSuite, store } from "./snapshot-store-suite.ts";
+import {
+  bodyOf,
+  commit,
+  metaAt,
+  read,
+  snapshotStoreSuite,
+  store,
+  write,
+} from "./snapshot-store-suite.ts";
 
 const directory = "/data/snapshots";
 const owner = { directory, clusterId: "cluster", groupId: 0 };
@@ -55,6 +64,34 @@ describe.each(modes)("on a $mode disk", ({ encryption }) => {
     await store(opened, metaAt(20), bodyOf(2, 300_000));
     return { disk, newest: `${directory}/${disk.list(directory).at(-1)!}` };
   }
+
+  describe("a large snapshot", () => {
+    const half = new Uint8Array(snapshotSyncBytes / 2);
+
+    it("is synced while it is written, so that no sync of the log waits for all of it", async () => {
+      const disk = new FaultFileSystem();
+      const sink = openOn(disk).create(metaAt(10));
+      const syncs = [];
+      for (let count = 0; count < 5; count += 1) {
+        expect(await write(sink, half)).toBeNull();
+        syncs.push(disk.fileSyncs);
+      }
+      expect(await commit(sink)).toBeNull();
+      expect([...syncs, disk.fileSyncs]).toEqual([0, 0, 1, 1, 2, 3]);
+    });
+
+    it("does not count when one of those syncs failed, though the next one would pass", async () => {
+      const disk = new FaultFileSystem();
+      const opened = openOn(disk);
+      const sink = opened.create(metaAt(10));
+      disk.failSyncs = true;
+      await Promise.all([write(sink, half), write(sink, half), write(sink, half)]);
+      disk.failSyncs = false;
+      expect(await commit(sink)).toMatchObject({ code: "EIO" });
+      expect(opened.latest()).toBeNull();
+      expect(disk.list(directory)).toEqual([]);
+    });
+  });
 
   describe("a damaged snapshot", () => {
     it("R16: is never passed over, at whatever byte it was changed", async () => {

@@ -1,5 +1,7 @@
 import { describe, expect, it } from "vitest";
 import type { AtRestKeys } from "../../src/disk/at-rest-keys.ts";
+import { removalSliceBytes } from "../../src/disk/gradual-removal.ts";
+import type { RemovedRoom } from "../../src/disk/gradual-removal.ts";
 import type { LogOptions } from "../../src/disk/log-options.ts";
 import { LogRing, MessageKind } from "../../src/disk/log-ring.ts";
 import { LogWorkerLoop } from "../../src/disk/log-worker-loop.ts";
@@ -18,9 +20,30 @@ import {
 
 const voteFile = "/data/votes";
 
+/** A disk on which each removed file takes `fileBytes` until they are given back. */
+class SlowDisk extends FaultFileSystem implements RemovedRoom {
+  fileBytes = 0;
+  leftBytes = 0;
+  onFreed: (bytes: number) => void = () => undefined;
+
+  override remove(path: string): void {
+    super.remove(path);
+    this.leftBytes += this.fileBytes;
+  }
+
+  free(bytesMax: number): number {
+    const bytes = Math.min(bytesMax, this.leftBytes);
+    this.leftBytes -= bytes;
+    if (bytes > 0) {
+      this.onFreed(bytes);
+    }
+    return bytes;
+  }
+}
+
 /** The worker's loop on this thread: what it shall do is in the ring before it runs. */
 class Bench {
-  readonly disk: FaultFileSystem = new FaultFileSystem();
+  readonly disk: SlowDisk = new SlowDisk();
   readonly ring: LogRing = LogRing.create(65_536);
   readonly told: string[] = [];
   readonly keys: AtRestKeys[] = [];
@@ -30,7 +53,7 @@ class Bench {
   readonly #loop: LogWorkerLoop;
 
   constructor(options: Partial<LogOptions> = {}) {
-    this.#loop = new LogWorkerLoop(open(this.disk, options).log, this.ring, {
+    this.#loop = new LogWorkerLoop(open(this.disk, options).log, this.ring, this.disk, {
       done: () => this.told.push(`done ${this.ring.takeDone()}`),
       space: (lacks) => {
         this.told.push(lacks === null ? "room" : "full");
@@ -160,6 +183,73 @@ describe("the loop of the log's worker thread", () => {
     expect(bench.disk.exists(segmentPath(1))).toBe(false);
     const after = { index: 6, term: 1 };
     expect(open(bench.disk, { after }).recovered.entries).toHaveLength(6);
+  });
+
+  describe("a compaction of two segments of two slices each", () => {
+    const slice = removalSliceBytes;
+
+    /** Tells each amount that is given back, in slices; `then` is called after each with how many there were. */
+    function compacting(then: (bench: Bench, count: number) => void): Bench {
+      const bench = new Bench();
+      for (let index = 1; index <= 9; index += 1) {
+        bench.write(index, 900);
+      }
+      bench.ring.requestCompaction(6);
+      bench.disk.fileBytes = 2 * slice;
+      let count = 0;
+      bench.disk.onFreed = (bytes) => {
+        bench.told.push(`freed ${Math.round(bytes / slice)}`);
+        count += 1;
+        then(bench, count);
+      };
+      return bench;
+    }
+
+    it("lets a write pass between two slices, and goes on when none comes", () => {
+      const bench = compacting((running, count) => {
+        if (count === 1) {
+          expect(running.disk.exists(segmentPath(2))).toBe(true);
+          running.write(10, 1);
+        } else if (running.disk.leftBytes === 0 && !running.disk.exists(segmentPath(2))) {
+          running.close();
+        }
+      });
+      bench.run();
+      expect(bench.told.filter((told) => told !== "freed 0")).toEqual([
+        "done 9",
+        "freed 1",
+        "done 10",
+        "freed 1",
+        "freed 1",
+        "freed 1",
+        "done 11",
+      ]);
+    });
+
+    it("gives back what was written besides the slice", () => {
+      const bench = compacting((running, count) => {
+        if (count === 1) {
+          expect(slice - running.disk.leftBytes).toBeGreaterThan(9 * 900);
+          running.close();
+        }
+      });
+      bench.run();
+      expect(bench.told).toEqual(["done 9", "freed 1", "done 10", "freed 1", "freed 2"]);
+    });
+
+    it("gives back all at once before it calls the disk full", () => {
+      const bench = compacting((running, count) => {
+        if (count === 1) {
+          running.disk.capacityBytes = running.disk.usedBytes();
+          running.write(10, 3000);
+        } else if (count === 3) {
+          running.disk.capacityBytes = Infinity;
+          running.close();
+        }
+      });
+      bench.run();
+      expect(bench.told).toEqual(["done 9", "freed 1", "freed 1", "freed 2", "done 11"]);
+    });
   });
 
   it("closes on a full disk without acknowledging what has no room", () => {

@@ -132,8 +132,8 @@ export const snapshots: readonly Mutation[] = [
     patches: [
       {
         file: SINK,
-        find: "    this.#add((file, done) => file.sync(done));\n",
-        replace: "",
+        find: "this.#append(end, () => undefined);\n    this.#add(sync);",
+        replace: "this.#append(end, () => undefined);",
       },
     ],
     hunts: [inScenario("snapshot-and-power")],
