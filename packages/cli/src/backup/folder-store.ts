@@ -13,6 +13,8 @@ const PARTIAL = ".partial";
 const PARTIAL_NAME = /\.[0-9a-f]{8}\.partial$/;
 /** Nobody writes one backup for so long. */
 const ABANDONED_MS = 7 * 86_400_000;
+/** Synced at a time: a node that shares the disk waits with its log for all that is synced at once. */
+const SYNC_BYTES = 4 * 1024 * 1024;
 
 export class FolderStore implements BackupStore {
   readonly #directory: string;
@@ -53,9 +55,13 @@ export class FolderStore implements BackupStore {
     try {
       const file = await open(partial, "wx", 0o600);
       try {
+        let syncedBytes = 0;
         for await (const piece of pieces) {
           await file.writeFile(piece);
           sizeBytes += piece.length;
+          if (sizeBytes - syncedBytes < SYNC_BYTES) continue;
+          await file.datasync();
+          syncedBytes = sizeBytes;
         }
         await file.sync();
       } finally {
