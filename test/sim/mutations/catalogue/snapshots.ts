@@ -189,8 +189,8 @@ export const snapshots: readonly Mutation[] = [
     patches: [
       {
         file: SEGMENTED,
-        find: "      while (this.#segments.length > 1 && this.#segments[0].lastIndex <= index) {",
-        replace: "      while (index > 0 && this.#segments.length > 1) {",
+        find: "this.#segments.length > 1 && this.#segments[0].lastIndex <= index;",
+        replace: "index > 0 && this.#segments.length > 1;",
       },
     ],
     hunts: [inScenario("snapshot-and-power")],
