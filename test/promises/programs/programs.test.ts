@@ -5,9 +5,11 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { beforeAll, describe, expect, it } from "vitest";
+import { FERRITE } from "../../e2e/harness/cluster.ts";
 import { findProgram } from "../../e2e/harness/program.ts";
 import { lossesSince, type Surface } from "./surface.ts";
-import { surveyCheckout, type Survey } from "./survey.ts";
+import { surveySettings } from "./survey-settings.ts";
+import { runOnNewCluster, surveyOffers, type Survey } from "./survey.ts";
 
 const ROOT = join(import.meta.dirname, "../../..");
 const RELEASES = readdirSync(import.meta.dirname, { withFileTypes: true })
@@ -31,12 +33,18 @@ it("knows what released versions offered", () => {
   expect(RELEASES.toSorted()).toEqual(["7575496", "9a2ab65", "e527d27"]);
 });
 
+let offers: Surface;
+beforeAll(async () => {
+  if (canRun) offers = await surveyOffers(ROOT);
+});
+
 describe.skipIf(!canRun).each(RELEASES)("Programs of %s", (release) => {
   const folder = join(import.meta.dirname, release);
   const then = JSON.parse(readFileSync(join(folder, "recorded.json"), "utf8")) as Survey;
   let today: Survey;
   beforeAll(async () => {
-    today = await surveyCheckout(ROOT, folder);
+    const surface = { ...offers, ...surveySettings(ROOT, folder) };
+    today = { surface, printed: await runOnNewCluster(folder, FERRITE) };
   });
 
   it("find every command, option, setting, variable, route, metric and export that they had", () => {

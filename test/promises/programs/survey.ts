@@ -2,7 +2,7 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { devWords, freeClusterPorts, LaunchedFerrite } from "../launch.ts";
+import { devWords, freeClusterPorts, LaunchedFerrite, type Ports } from "../launch.ts";
 import { runProgramsOfThen, type Printed } from "./programs-of-then.ts";
 import type { Surface } from "./surface.ts";
 import { surveyCommandLine } from "./survey-command-line.ts";
@@ -18,21 +18,43 @@ export interface Survey {
 
 /** `release` is the folder with the programs and settings files of a released version. */
 export async function surveyCheckout(root: string, release: string): Promise<Survey> {
-  const program = join(root, "packages/cli/dist/bin.js");
+  const surface = { ...(await surveyOffers(root)), ...surveySettings(root, release) };
+  return { surface, printed: await runOnNewCluster(release, compiledProgram(root)) };
+}
+
+/** All of the surface that is the same whichever release it is compared with. */
+export function surveyOffers(root: string): Promise<Surface> {
+  const program = compiledProgram(root);
+  return withCluster(program, async (ports, folder) => ({
+    ...(await surveyServer(ports)),
+    ...(await surveyHttp(ports.http[0])),
+    ...(await surveyCommandLine(program, { ports, folder })),
+    ...surveyExports(root),
+  }));
+}
+
+/** The programs of `release`, with `program` as their `ferrite` and their cluster. */
+export function runOnNewCluster(release: string, program: string): Promise<Printed> {
+  return withCluster(program, (cluster) =>
+    runProgramsOfThen(release, { ferrite: program, cluster }),
+  );
+}
+
+/** File by file, as the package has it. */
+function compiledProgram(root: string): string {
+  return join(root, "packages/cli/dist/bin.js");
+}
+
+async function withCluster<Result>(
+  program: string,
+  use: (ports: Ports, folder: string) => Promise<Result>,
+): Promise<Result> {
   const folder = mkdtempSync(join(tmpdir(), "ferrite-survey-"));
   const ports = await freeClusterPorts(3);
   const words = [...devWords(ports), "--nodes", "3", "--data-dir", ".ferrite"];
   const ferrite = await LaunchedFerrite.start({ program, folder, words, httpPorts: ports.http });
   try {
-    const surface = {
-      ...(await surveyServer(ports)),
-      ...(await surveyHttp(ports.http[0])),
-      ...(await surveyCommandLine(program, { ports, folder })),
-      ...surveySettings(root, release),
-      ...surveyExports(root),
-    };
-    const printed = await runProgramsOfThen(release, { ferrite: program, cluster: ports });
-    return { surface, printed };
+    return await use(ports, folder);
   } finally {
     await ferrite.end("SIGTERM");
     rmSync(folder, { recursive: true, force: true });
