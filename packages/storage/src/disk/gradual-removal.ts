@@ -8,6 +8,7 @@
 import { closeSync, constants, fstatSync, ftruncateSync, openSync, unlinkSync } from "node:fs";
 import type { Stats } from "node:fs";
 import { open, unlink } from "node:fs/promises";
+import { sectorBytes } from "./segment-format.ts";
 
 /** Bytes given back at a time. */
 export const removalSliceBytes: number = 4 * 1024 * 1024;
@@ -15,12 +16,14 @@ export const removalSliceBytes: number = 4 * 1024 * 1024;
 /** Through no symbolic link, and without waiting for the other end of a pipe. */
 const openFlags = constants.O_WRONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK;
 
+/** The first sector stays to the end: who has just opened the file to look at its keys must not take it for a plain one. */
 function bytesToFree({ nlink, size }: Stats): number {
-  return nlink === 0 ? size : 0;
+  return nlink === 0 ? Math.max(0, size - sectorBytes) : 0;
 }
 
 /** Through the thread pool; done when all room is given back. */
 export async function removeGradually(path: string): Promise<void> {
+  // One that can not be opened goes at once; what is wrong with it, the removal will say.
   const file = await open(path, openFlags).catch(() => null);
   try {
     await unlink(path);
@@ -29,7 +32,7 @@ export async function removeGradually(path: string): Promise<void> {
     }
     const sizeBytes = bytesToFree(await file.stat());
     for (let left = sizeBytes - removalSliceBytes; left > 0; left -= removalSliceBytes) {
-      await file.truncate(left);
+      await file.truncate(sectorBytes + left);
     }
   } finally {
     await file?.close();
@@ -72,7 +75,7 @@ export class GradualRemoval implements RemovedRoom {
       return leftBytes;
     }
     try {
-      ftruncateSync(this.#descriptor, leftBytes - bytesMax);
+      ftruncateSync(this.#descriptor, sectorBytes + leftBytes - bytesMax);
     } catch (error) {
       this.close();
       throw error;

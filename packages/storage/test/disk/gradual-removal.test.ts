@@ -18,8 +18,10 @@ import {
   removalSliceBytes,
   removeGradually,
 } from "../../src/disk/gradual-removal.ts";
+import { sectorBytes } from "../../src/disk/segment-format.ts";
 
-const sizeBytes = 2 * removalSliceBytes + 100;
+const freedBytes = 2 * removalSliceBytes + 100;
+const sizeBytes = sectorBytes + freedBytes;
 
 /** A file of more than two slices in a folder of its own; `sizeNow` tells of it also when it has no name. */
 function largeFile(): { home: string; path: string; sizeNow: () => number } {
@@ -52,7 +54,14 @@ describe.each([
     const { home, path, sizeNow } = largeFile();
     await remove(path);
     expect(readdirSync(home)).toEqual([]);
-    expect(sizeNow()).toBe(100);
+    expect(sizeNow()).toBe(sectorBytes + 100);
+  });
+
+  it("keeps its first sector for somebody who has it open", async () => {
+    const { path, sizeNow } = largeFile();
+    truncateSync(path, removalSliceBytes + 100);
+    await remove(path);
+    expect(sizeNow()).toBeGreaterThanOrEqual(sectorBytes);
   });
 
   it("stays whole under another name", async () => {
@@ -83,8 +92,8 @@ describe("a removal between writes", () => {
     removal.remove(path);
     expect([readdirSync(home), sizeNow()]).toEqual([[], sizeBytes]);
     expect(removal.free(100)).toBe(100);
-    expect([sizeNow(), removal.leftBytes]).toEqual([sizeBytes - 100, sizeBytes - 100]);
-    expect(removal.free(Infinity)).toBe(sizeBytes - 100);
+    expect([sizeNow(), removal.leftBytes]).toEqual([sizeBytes - 100, freedBytes - 100]);
+    expect(removal.free(Infinity)).toBe(freedBytes - 100);
     expect(removal.free(Infinity)).toBe(0);
   });
 
@@ -93,7 +102,7 @@ describe("a removal between writes", () => {
     const removal = new GradualRemoval();
     removal.remove(first.path);
     removal.remove(second.path);
-    expect(removal.leftBytes).toBe(sizeBytes);
+    expect(removal.leftBytes).toBe(freedBytes);
     removal.close();
     expect(removal.leftBytes).toBe(0);
   });
