@@ -3,6 +3,8 @@ import { join, relative, sep } from "node:path";
 
 /** Folders that hold what was made or fetched, not what was written. */
 const SKIPPED = new Set(["node_modules", "dist", ".git", "coverage", "results"]);
+/** At the root only: where the README has a single node keep its data. */
+const DATA = "data";
 
 /**
  * Every file below `folder` whose name ends with one of `endings`, as sorted paths relative to
@@ -11,7 +13,10 @@ const SKIPPED = new Set(["node_modules", "dist", ".git", "coverage", "results"])
 export function listFiles(root: string, folder: string, endings: readonly string[]): string[] {
   const found: string[] = [];
   collect(join(root, folder), endings, found);
-  return found.map((path) => relative(root, path).split(sep).join("/")).toSorted();
+  return found
+    .map((path) => relative(root, path).split(sep).join("/"))
+    .filter((path) => !path.startsWith(`${DATA}/`))
+    .toSorted();
 }
 
 function collect(folder: string, endings: readonly string[], found: string[]): void {

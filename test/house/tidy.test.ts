@@ -15,6 +15,11 @@ test("A tree that keeps the rules passes", () => {
   expect(exitCode).toBe(0);
 });
 
+test("The data of the README's single node is no part of the tree; a folder of that name elsewhere is", () => {
+  const tree = new PlantedTree().write("data/log/1.log", "x").write("test/data/log/1.log", "x");
+  expect(checkTidiness(tree.root).problems).toEqual([expect.stringMatching(/^test\/data\/log/)]);
+});
+
 describe("A broken rule is found", () => {
   const unfinished = ["TO", "DO"].join("");
   const focused = ["test", "only"].join(".");
