@@ -31,6 +31,7 @@ import { ReplicaError } from "../state/errors.ts";
 import { Replica } from "../replica/replica.ts";
 import { Ticker, type Ticking } from "../replica/ticker.ts";
 import { restoreSnapshot } from "../replica/snapshots/snapshot-installer.ts";
+import { touchMemory } from "../machine/touch-memory.ts";
 import { StateMachine } from "../state/state-machine.ts";
 import type { AccessPorts } from "../state/write-check.ts";
 import { accessPorts } from "./access-ports.ts";
@@ -175,6 +176,7 @@ function createMachine(
     configuration: initialConfiguration(options.genesis),
     members: options.genesis.members,
     keyspaceChunksMax: options.config.keyspaceChunksMax,
+    touchMemory,
   });
 }
 

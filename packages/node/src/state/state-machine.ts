@@ -65,6 +65,7 @@ export interface StateMachineOptions {
   /** See KeyspaceOptions. */
   readonly keyspaceChunksMax?: number | undefined;
   readonly useCounting?: KeyspaceOptions["useCounting"];
+  readonly touchMemory?: KeyspaceOptions["touchMemory"];
 }
 
 /** An entry of which some commands have run. */
@@ -103,8 +104,8 @@ export class StateMachine {
   #begun: BegunEntry | null = null;
 
   constructor(options: StateMachineOptions) {
-    const { hashSeed, keyspaceChunksMax: chunksMax, useCounting } = options;
-    this.keyspace = new Keyspace({ hashSeed, chunksMax, useCounting });
+    const { hashSeed, keyspaceChunksMax: chunksMax, useCounting, touchMemory } = options;
+    this.keyspace = new Keyspace({ hashSeed, chunksMax, useCounting, touchMemory });
     this.changes = new KeyChanges(this.keyspace);
     this.keyspace.observer = this.changes;
     this.settings = new ClusterSettings(this.keyspace);

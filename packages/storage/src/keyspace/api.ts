@@ -9,7 +9,7 @@
 
 import type { BroughtUse, UseCounting } from "./entries/access-clock.ts";
 import type { KeyPrefetcher } from "./entries/key-prefetcher.ts";
-import type { ByteRange, EntryRef, KeyspaceSnapshot } from "./entries/ports.ts";
+import type { ByteRange, EntryRef, KeyspaceSnapshot, TouchMemory } from "./entries/ports.ts";
 import type { CollectionLimits } from "./values/collection-limits.ts";
 import type { Hashes } from "./values/hashes.ts";
 import type { Lists } from "./values/lists.ts";
@@ -40,6 +40,8 @@ export interface KeyspaceOptions {
   readonly chunksMax?: number | undefined;
   /** How uses are counted; may be changed at any time. As in Redis when absent. */
   readonly useCounting?: Readonly<UseCounting> | undefined;
+  /** Gets memory ready ahead of its use. No answer and no limit depends on whether or when it does. */
+  readonly touchMemory?: TouchMemory | undefined;
 }
 
 export interface KeyspaceApi {

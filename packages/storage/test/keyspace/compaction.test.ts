@@ -1,6 +1,6 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { CHUNK_BYTES } from "../../src/keyspace/entries/arena.ts";
+import { CHUNK_BYTES } from "../../src/keyspace/entries/chunk-supply.ts";
 import { Keyspace } from "../../src/keyspace/keyspace.ts";
 import { CollectedBytes, restored } from "./snapshot-taking.ts";
 import { findText, removeText, setText, valueOf } from "./twin.ts";

@@ -1,6 +1,7 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { Arena, CHUNK_BYTES } from "../../src/keyspace/entries/arena.ts";
+import { Arena } from "../../src/keyspace/entries/arena.ts";
+import { CHUNK_BYTES } from "../../src/keyspace/entries/chunk-supply.ts";
 import { KEY_BYTES_MAX, VALUE_BYTES_MAX } from "../../src/keyspace/entries/entry-layout.ts";
 import { EntryStore } from "../../src/keyspace/entries/entry-store.ts";
 import { Keyspace } from "../../src/keyspace/keyspace.ts";

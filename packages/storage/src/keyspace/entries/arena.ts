@@ -1,7 +1,7 @@
 /**
  * Memory for entries: chunks, cut into slabs, cut into equal blocks.
  *
- *   chunk  1 MiB, one ArrayBuffer      | slab 0 | slab 1 | ...                        | slab 15 |
+ *   chunk  1 MiB (chunk-supply.ts)     | slab 0 | slab 1 | ...                        | slab 15 |
  *   slab   64 KiB, blocks of one class | block | block | block | ...          | (rest < 1 block) |
  *
  *   address  31           17 16     13 12                 0
@@ -9,7 +9,7 @@
  *
  * A block has no header of its own: the entry in it says how long it is, and with that its class. A free block holds
  * the address of the next free block of its slab in its first four bytes. A slab without blocks in use goes back to
- * its chunk and may serve another class next; a chunk without slabs in use goes back to the system, but for one that is
+ * its chunk and may serve another class next; a chunk without slabs in use goes back to the supply, but for one that is
  * kept so that a keyspace at a border does not allocate and release in turn.
  *
  * Addresses below 2^31 (16 GiB) are small integers for the engine; above, up to 32 GiB, all works, only slower.
@@ -17,11 +17,12 @@
  * How many slabs are in use depends on what was there before, how many bytes the blocks take (`blockBytes`) does not. So that
  * whatever is below `blockBytesMax` fits, `compact` gathers the blocks of slabs that are little used.
  */
+import { CHUNK_BYTES, ChunkSupply } from "./chunk-supply.ts";
 import { assertInvariant, KeyspaceError } from "./errors.ts";
+import type { TouchMemory } from "./ports.ts";
 import { sparseSlabs } from "./sparse-slabs.ts";
 import { CLASS_BLOCKS, CLASS_BYTES, CLASS_COUNT, SLAB_BYTES, sizeClassOf } from "./size-classes.ts";
 
-export const CHUNK_BYTES: number = 1024 * 1024;
 const SLABS_PER_CHUNK = CHUNK_BYTES / SLAB_BYTES;
 const ALL_SLABS_FREE = (1 << SLABS_PER_CHUNK) - 1;
 const CHUNK_NUMBER_MAX = 2 ** 15 - 1;
@@ -50,6 +51,7 @@ const SLAB_BOOK_BYTES = 1 + 2 + 2 + 4 + 4 + 4;
 export interface ArenaOptions {
   /** Chunks that may exist at once; 32,767 (about 32 GiB) when absent. */
   readonly chunksMax?: number | undefined;
+  readonly touchMemory?: TouchMemory | undefined;
 }
 
 export class Arena {
@@ -60,6 +62,7 @@ export class Arena {
 
   /** As many bytes of blocks fit, however they came to be there. */
   readonly blockBytesMax: number;
+  readonly #supply: ChunkSupply;
   readonly #chunksMax: number;
   readonly #slabsKeptFree: number;
   /** Slabs that were left when it was last tried to gain some. */
@@ -84,6 +87,7 @@ export class Arena {
   readonly #openSlab: Uint32Array = new Uint32Array(CLASS_COUNT);
 
   constructor(options: ArenaOptions = {}) {
+    this.#supply = new ChunkSupply(options.touchMemory);
     this.#chunksMax = Math.min(options.chunksMax ?? CHUNK_NUMBER_MAX, CHUNK_NUMBER_MAX);
     const slabs = this.#chunksMax * SLABS_PER_CHUNK;
     this.#slabsKeptFree = Math.min(SLABS_KEPT_FREE, Math.floor(slabs * SLABS_KEPT_FREE_PART));
@@ -110,7 +114,9 @@ export class Arena {
 
   /** Bytes taken from the system. */
   get reservedBytes(): number {
-    return this.#chunkCount * (CHUNK_BYTES + SLABS_PER_CHUNK * SLAB_BOOK_BYTES);
+    return (
+      this.#chunkCount * (CHUNK_BYTES + SLABS_PER_CHUNK * SLAB_BOOK_BYTES) + this.#supply.readyBytes
+    );
   }
 
   /** The address of a block of at least `sizeBytes` (1 to `BLOCK_BYTES_MAX`) of undefined content. */
@@ -314,6 +320,7 @@ export class Arena {
   }
 
   #dropChunk(chunk: number): void {
+    this.#supply.giveBack(this.buffers[chunk]);
     this.buffers[chunk] = this.buffers[0]!;
     this.words[chunk] = this.words[0]!;
     this.#freeSlabs[chunk] = 0;
@@ -331,9 +338,9 @@ export class Arena {
         `the keyspace holds ${this.#chunksMax} chunks, its limit`,
       );
     }
-    const memory = new ArrayBuffer(CHUNK_BYTES);
-    this.buffers[chunk] = Buffer.from(memory);
-    this.words[chunk] = new Uint32Array(memory);
+    const bytes = this.#supply.take();
+    this.buffers[chunk] = bytes;
+    this.words[chunk] = new Uint32Array(bytes.buffer, bytes.byteOffset, CHUNK_BYTES >>> 2);
     this.#freeSlabs[chunk] = ALL_SLABS_FREE;
     this.#chunkCount += 1;
     this.#emptyChunks += 1;

@@ -24,3 +24,6 @@ export interface KeyspaceSnapshot {
   /** Ends it early; saved old images are dropped. */
   cancel(): void;
 }
+
+/** Has another thread write anything to `bytes`, so that the system gives their memory. `done` once, later, when it writes no more. */
+export type TouchMemory = (bytes: Uint8Array, done: () => void) => void;

@@ -1,0 +1,122 @@
+import * as fc from "fast-check";
+import { describe, expect, it } from "vitest";
+import {
+  CHUNK_BYTES,
+  ChunkSupply,
+  KEPT_CHUNKS_MAX,
+  READY_CHUNKS,
+  REGION_CHUNKS,
+  SINGLE_CHUNKS_MAX,
+} from "../../src/keyspace/entries/chunk-supply.ts";
+import { Keyspace } from "../../src/keyspace/keyspace.ts";
+import { removeText, setText } from "./twin.ts";
+
+const DIRT = 0xa5;
+
+/** The other thread at its worst: it writes over all that it was given, at the last moment. */
+class LateThread {
+  readonly waiting: (() => void)[] = [];
+
+  readonly touch = (bytes: Uint8Array, done: () => void): void => {
+    this.waiting.push(() => {
+      bytes.fill(DIRT);
+      done();
+    });
+  };
+
+  work(): void {
+    for (let left = READY_CHUNKS; left > 0; left -= 1) this.waiting.shift()?.();
+  }
+}
+
+function supplyWith(count: number) {
+  const thread = new LateThread();
+  const supply = new ChunkSupply(thread.touch);
+  return { thread, supply, chunks: Array.from({ length: count }, () => supply.take()) };
+}
+
+describe("the supply of chunks", () => {
+  it("keeps nothing ready for a small arena, and a few chunks for a larger one", () => {
+    const { thread, supply } = supplyWith(SINGLE_CHUNKS_MAX);
+    expect(thread.waiting).toEqual([]);
+    supply.take();
+    thread.work();
+    expect(supply.readyBytes).toBe(READY_CHUNKS * CHUNK_BYTES);
+    expect(thread.waiting).toEqual([]);
+  });
+
+  it("gives touched chunks while the thread keeps up, from one region to the next", () => {
+    const { thread, supply } = supplyWith(SINGLE_CHUNKS_MAX + 1);
+    for (let taken = 0; taken < 2 * REGION_CHUNKS; taken += 1) {
+      thread.work();
+      expect(supply.take().at(-1)).toBe(DIRT);
+    }
+  });
+
+  it("goes on without a thread that hangs, and gives it no more to do", () => {
+    const { thread, chunks } = supplyWith(2 * REGION_CHUNKS);
+    expect(new Set(chunks.map(({ length }) => length))).toEqual(new Set([CHUNK_BYTES]));
+    expect(thread.waiting).toHaveLength(1);
+  });
+
+  it("uses what was given back before it takes new memory", () => {
+    const { supply, chunks } = supplyWith(SINGLE_CHUNKS_MAX + 3);
+    supply.giveBack(chunks[SINGLE_CHUNKS_MAX]);
+    expect(supply.take()).toBe(chunks[SINGLE_CHUNKS_MAX]);
+  });
+
+  it.each([
+    [KEPT_CHUNKS_MAX, true],
+    [KEPT_CHUNKS_MAX + 1, false],
+  ])("keeps an empty region of which %d chunks were used: %s", (used, isKept) => {
+    // One more is with the thread.
+    const { supply, chunks } = supplyWith(SINGLE_CHUNKS_MAX + used - 1);
+    for (const chunk of chunks.slice(SINGLE_CHUNKS_MAX)) supply.giveBack(chunk);
+    expect(supply.take().buffer === chunks.at(-1)!.buffer).toBe(isKept);
+  });
+
+  it("lets nobody else write to a chunk that is taken, and keeps little once all are back", () => {
+    const step = fc.tuple(fc.constantFrom("take", "giveBack", "work"), fc.nat(REGION_CHUNKS));
+    const property = fc.property(fc.array(step, { maxLength: 15, size: "max" }), (steps) => {
+      const { thread, supply } = supplyWith(0);
+      const held: { readonly chunk: Buffer; readonly mark: number }[] = [];
+      let marks = 0;
+      const giveBack = (from: number, count: number): void => {
+        for (const { chunk, mark } of held.splice(from, count)) {
+          expect(chunk.readUInt32LE(0)).toBe(mark);
+          supply.giveBack(chunk);
+        }
+      };
+      for (const [kind, count] of steps) {
+        if (kind === "work") thread.work();
+        if (kind === "giveBack") giveBack(count % 7, count);
+        for (let left = kind === "take" ? count : 0; left > 0; left -= 1) {
+          const chunk = supply.take();
+          chunk.writeUInt32LE(++marks);
+          held.push({ chunk, mark: marks });
+        }
+      }
+      giveBack(0, held.length);
+      thread.work();
+      expect(supply.readyBytes).toBeLessThanOrEqual(KEPT_CHUNKS_MAX * CHUNK_BYTES);
+    });
+    expect(() => fc.assert(property, { numRuns: 40 })).not.toThrow();
+  });
+});
+
+it("a keyspace holds and counts the same, wherever its chunks come from", () => {
+  const thread = new LateThread();
+  const [plain, supplied] = [undefined, thread.touch].map((touchMemory) => {
+    const keyspace = new Keyspace({ hashSeed: 7, touchMemory });
+    for (let key = 0; key < 6000; key += 1) {
+      setText(keyspace, `key:${key}`, String(key).repeat((key * 37) % 2000));
+      if (key >= 3000) removeText(keyspace, `key:${2 * (key - 3000)}`);
+      if (key % 700 === 0) thread.work();
+    }
+    keyspace.checkInvariants();
+    return keyspace;
+  });
+  expect(supplied.reservedBytes).toBeGreaterThan(plain.reservedBytes);
+  expect(supplied.stateHash()).toBe(plain.stateHash());
+  expect([supplied.usedBytes, supplied.dataBytes]).toEqual([plain.usedBytes, plain.dataBytes]);
+});
