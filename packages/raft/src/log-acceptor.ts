@@ -7,7 +7,7 @@ const ENTRIES_LOST =
   "the leader counts on entries that this node does not have any more: its disk has lost them, or an older copy of it " +
   "was put back. Start it with an empty data directory";
 
-/** Takes, or refuses, what the leader of the current term sent, and answers it. True when it was taken. */
+/** Takes, or refuses, what the leader of the current term sent, and answers unless it is mere news. True when it was taken. */
 export function acceptAppend(state: RaftState, request: AppendRequest): boolean {
   assertAgreesWithCommitted(state, request);
   if (request.previousIndex < state.commitIndex) {
@@ -21,9 +21,24 @@ export function acceptAppend(state: RaftState, request: AppendRequest): boolean 
   }
   appendMissing(state, request);
   const lastSent = request.previousIndex + request.entries.length;
+  const isNews = isNewsOfCommit(state, request);
   state.commitTo(Math.min(request.commit, lastSent));
-  acknowledge(state, request, lastSent);
+  if (!isNews) {
+    acknowledge(state, request, lastSent);
+  }
   return true;
+}
+
+/**
+ * It only says that entries are committed which this leader has sent, and which were acknowledged then: an answer would wake the leader
+ * for nothing. One that misses that acknowledgement asks again, and is answered, as it is no news any more.
+ */
+function isNewsOfCommit(state: RaftState, request: AppendRequest): boolean {
+  return (
+    request.entries.length === 0 &&
+    request.previousTerm === state.term &&
+    Math.min(request.commit, request.previousIndex) > state.commitIndex
+  );
 }
 
 /** Whoever leads has every committed entry (leader completeness), so a leader that has another one is none. */
