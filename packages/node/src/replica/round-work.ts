@@ -38,6 +38,7 @@ export class RoundWork {
     if (reads.isGathering && core.leader() !== null) {
       reads.pump((requestId) => core.readIndex(requestId), nowMs);
     }
+    entries.tellWaiting();
     while (core.hasReady()) this.#carryOut(core.ready());
     // The others work on what is new while this node applies what they have: a batch may take as long as their disks.
     this.#ports.transport.flush();

@@ -54,7 +54,7 @@ beforeEach(() => {
 describe("news of the commit index", () => {
   let told: string[];
   const tell = (commitIndex: number, lastIndex: number): boolean =>
-    forwarded.tellCommit({ commitIndex, lastIndex }, (to) => told.push(to ?? "all"));
+    forwarded.tellCommit({ commitIndex, lastIndex }, () => told.push("all"));
 
   beforeEach(() => {
     told = [];
@@ -63,10 +63,9 @@ describe("news of the commit index", () => {
   it("goes at once to a node whose clients wait, until it has heard of all they wait for", () => {
     receive(1);
     receive(2);
-    expect(tell(1, 9)).toBe(false);
-    expect(tell(2, 9)).toBe(false);
-    expect(tell(3, 9)).toBe(false);
-    expect(told).toEqual([PEER, PEER]);
+    hurried = [];
+    for (const commitIndex of [1, 2, 3]) forwarded.tellWaiting(commitIndex);
+    expect(hurried).toEqual([PEER, PEER]);
   });
 
   it("goes to all, once, when nothing was appended behind it by the next round", () => {

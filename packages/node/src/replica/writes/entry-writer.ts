@@ -85,12 +85,17 @@ export class EntryWriter {
     this.#userExpiry.reset();
   }
 
-  /** Leader only: nodes whose clients wait hear of a new commit index at once. True when a round is to follow. */
+  /** Leader only: nodes whose clients wait hear of a new commit index at once. */
+  tellWaiting(): void {
+    this.#forwarded.tellWaiting(this.#ports.core.commitIndex());
+  }
+
+  /** Leader only: the others hear of it when no append follows. True when a round is to follow. */
   tellCommit(): boolean {
     const { core } = this.#ports;
     if (core.role() !== "leader") return false;
     const ends = { commitIndex: core.commitIndex(), lastIndex: core.lastIndex() };
-    return this.#forwarded.tellCommit(ends, (node) => core.pushCommit(node));
+    return this.#forwarded.tellCommit(ends, () => core.pushCommit());
   }
 
   /** Hands one of this node's batches to the leader. False when it can not be taken now. */

@@ -53,21 +53,25 @@ export class ForwardedWrites {
     this.#awaited.clear();
   }
 
+  /** Nodes whose clients wait hear of a new commit index at once. */
+  tellWaiting(commitIndex: number): void {
+    for (const [node, index] of this.#awaited) {
+      this.#target.hurry(node);
+      if (commitIndex >= index) this.#awaited.delete(node);
+    }
+  }
+
   /**
-   * Nodes whose clients wait hear of a new commit index at once; the others with the next append. When none is on its
+   * The other nodes hear of a new commit index with the next append. When none is on its
    * way by the next round they hear of it then: who writes here and then reads there should not find the past for the
    * rest of a tick. A round later, because the clients that were answered meanwhile write again: with the next append the
    * news costs nobody a message of its own. True when there is to be a next round for that.
    */
   tellCommit(
     log: { readonly commitIndex: number; readonly lastIndex: number },
-    push: (to?: NodeId) => void,
+    push: () => void,
   ): boolean {
     const { commitIndex } = log;
-    for (const [node, index] of this.#awaited) {
-      push(node);
-      if (commitIndex >= index) this.#awaited.delete(node);
-    }
     if (commitIndex < log.lastIndex || commitIndex === this.#told) return false;
     if (commitIndex !== this.#drainedAt) {
       this.#drainedAt = commitIndex;
