@@ -70,8 +70,10 @@ export class ChangeStamps {
     const view = new DataView(ages.buffer, ages.byteOffset, ages.length);
     let used = 0;
     for (let place = 0; place < stamps.length; place++) {
-      const age = count - stamps[place];
-      if (stamps[place] === 0 || age > AGE_MAX) continue;
+      const stamp = stamps[place];
+      if (stamp === 0) continue;
+      const age = count - stamp;
+      if (age > AGE_MAX) continue;
       view.setUint16(used, place, true);
       view.setUint32(used + 2, age, true);
       used += RECORD_BYTES;
@@ -104,8 +106,10 @@ export class ChangeStamps {
     let one = 0;
     let other = 0;
     for (let place = 0; place < stamps.length; place++) {
-      const age = this.#count - stamps[place];
-      if (stamps[place] === 0 || age > AGE_MAX) continue;
+      const stamp = stamps[place];
+      if (stamp === 0) continue;
+      const age = this.#count - stamp;
+      if (age > AGE_MAX) continue;
       one = Math.imul(one ^ place, 0x9e3779b1) + age;
       other = Math.imul(other ^ age, 0x85ebca6b) + place;
     }

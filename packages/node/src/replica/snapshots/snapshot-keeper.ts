@@ -186,8 +186,9 @@ export class SnapshotKeeper {
       this.#askAgain = null;
     }
     this.#installer.caughtUp(machine.appliedIndex);
-    if (this.#taker === null && this.#isDue(machine)) this.#take();
-    this.#taker?.step();
+    // To begin one is work enough for a round.
+    if (this.#taker !== null) this.#taker.step();
+    else if (this.#isDue(machine)) this.#take();
     // Somebody waits for it, and will need the log behind it.
     if (this.#taker !== null && this.#waiting.size > 0) this.#markSending(this.#taker.index);
   }

@@ -11,6 +11,8 @@ import { SliceBytes } from "./slice-bytes.ts";
 /** Index slots visited in one slice: well below 1 ms of work. */
 export const SLICE_SLOTS = 1024;
 export const SLICE_BYTES: number = 256 * 1024;
+/** Room for the record that fills a slice: entries of up to 16 KiB come whole, longer ones in parts. */
+const SLICE_EXCESS_BYTES = 17 * 1024;
 /** Bytes handed to the disk and not written yet; the walk waits beyond it. */
 export const UNWRITTEN_BYTES_MAX: number = 8 * 1024 * 1024;
 
@@ -33,7 +35,7 @@ export class SnapshotTaker {
   readonly #meta: SnapshotMeta;
   readonly #walk: KeyspaceSnapshot;
   readonly #sink: SnapshotSink;
-  readonly #slice: SliceBytes = new SliceBytes(2 * SLICE_BYTES);
+  readonly #slice: SliceBytes = new SliceBytes(SLICE_BYTES + SLICE_EXCESS_BYTES);
   #unwrittenBytes = 0;
   #sizeBytes = 0;
   #state: "walking" | "committing" | "ended" = "walking";
