@@ -1,10 +1,11 @@
 /**
- * How long others wait while one collection of a million elements is written, walked over, expired and deleted. One node alone: three
+ * How long others wait while one collection of a million elements is written, saved, walked over, expired and deleted. One node alone: three
  * and their clients wait for each other's processors, which says nothing of what a node does at a time.
  */
 import { setTimeout as delay } from "node:timers/promises";
 import { Pinger } from "../load/pinger.ts";
 import { runLoad } from "../load/run-load.ts";
+import { infoField, waitUntil } from "../peers/peer.ts";
 import type { PeerName } from "../peers/peer-set.ts";
 import { respCall } from "../peers/resp-call.ts";
 import type { Measurement, Round, Row, Side } from "./row.ts";
@@ -33,9 +34,11 @@ function side(
         runLoad({ ...FILL, kind: "fill", command, ports: [port], keyCount, valueBytes });
       const steps: readonly (readonly [string, () => Promise<unknown>])[] = [
         ["written", fill],
+        ["saved", () => respCall(port, "BGSAVE")],
         ["walked", () => respCall(port, ...walk)],
         ["expired", () => respCall(port, "PEXPIRE", KEY, "1")],
         ["writtenAgain", fill],
+        ["savedAgain", () => respCall(port, "BGSAVE")],
         ["deleted", () => respCall(port, "DEL", KEY)],
       ];
       const pinger = new Pinger(port);
@@ -45,6 +48,9 @@ function side(
       try {
         for (const [name, step] of steps) {
           await step();
+          await waitUntil("the end of a snapshot", FILL.durationMs, async () => {
+            return (await infoField(port, "persistence", "rdb_bgsave_in_progress")) === "0";
+          });
           if (!name.startsWith("written")) await delay(settleMs);
           const { p999Ms, maxMs } = pinger.take();
           details[`${name}P999Ms`] = p999Ms;
@@ -90,4 +96,6 @@ export const gapRows: readonly Row[] = [
   gapRow("gap-hash", "hash", ["HSET", KEY, "field:{n}", "value:{n}"]),
   gapRow("gap-zset", "sorted set", ["ZADD", KEY, "{n}", "member:{n}"]),
   gapRow("gap-list", "list", ["RPUSH", KEY, "element:{n}"]),
+  gapRow("gap-set", "set", ["SADD", KEY, "member:{n}"]),
+  gapRow("gap-stream", "stream", ["XADD", KEY, "*", "field", "value:{n}"]),
 ];
