@@ -10,7 +10,7 @@ const SEEDS_MAX = 400;
 const KNOWN_SEEDS: Readonly<Record<string, number | undefined>> = {
   "commit-old-term": 75,
   "lose-vote": 14,
-  "settle-early": 9,
+  "settle-early": 26,
   "honour-stale": 3,
   "reuse-nonces": 2,
   "in-the-clear": 2,
