@@ -45,3 +45,18 @@ describe("no size for a key of which Redis tells one", () => {
     [["SET key v PXAT 1", "SET key v"]],
   ])("is a difference after %j", (earlier: string[]) => expect(explain(earlier)).toBeNull());
 });
+
+const row = (words: string): Buffer =>
+  Buffer.from(`*${words.split(" ").length}\r\n${words.split(" ").map(bulk).join("")}`);
+
+test.each([
+  ["ZUNION 1 z WITHSCORES", "a -0 -0 2", "a 0 -0 2", true],
+  ["ZUNION 1 z WEIGHTS -0 WITHSCORES", "a 0 b -0", "a -0 b -0", true],
+  ["ZUNION 1 z WEIGHTS 2 WITHSCORES", "a 0", "a -0", false],
+  ["ZUNION 1 z WEIGHTS -1 WITHSCORES", "a 1", "a -1", false],
+  ["ZRANGE z 0 -1 WITHSCORES", "a 0", "a -0", false],
+  ["ZRANGE z 0 -1 WITHSCORES", "a -0", "a 0 b 1", false],
+])("%s: %s and %s differ by a stored -0 alone: %s", (request, redis, ferrite, isExplained) => {
+  const reason = explainDifference(request.split(" "), row(redis), row(ferrite));
+  expect(reason).toBe(isExplained ? "0 and -0 are one score" : null);
+});

@@ -48,10 +48,13 @@ export function explainDifference(
     case "ZRANDMEMBER":
       return itemCount(theirs) === itemCount(ours) ? "what is drawn is a matter of chance" : null;
     case "ZRANGE":
-      if (!withoutSignOfZero(redis).equals(ferrite)) return explainDistances(theirs, ours);
+      if (!isSameButZeros(theirs, ours, false)) return explainDistances(theirs, ours);
       return "0 and -0 are one score";
     case "ZSCAN":
-      return sameElements(readReply(withoutSignOfZero(redis))!.node, ours)
+      return sameElements(
+        readReply(withoutSignOfZero(redis))!.node,
+        readReply(withoutSignOfZero(ferrite))!.node,
+      )
         ? "large collections have no order"
         : null;
     case "MEMORY":
@@ -104,7 +107,7 @@ export function explainDifference(
     case "PEXPIREAT":
       return explainCondition(words);
     default:
-      return command.startsWith("Z") && withoutSignOfZero(redis).equals(ferrite)
+      return command.startsWith("Z") && isSameButZeros(theirs, ours, turnsSigns(words))
         ? "0 and -0 are one score"
         : null;
   }
@@ -151,6 +154,26 @@ function coarseText(node: ReplyNode): string {
 function itemCount(node: ReplyNode): number {
   if (node.kind === "aggregate") return node.items?.length ?? 0;
   return node.kind === "bulk" && node.text !== null ? 1 : NaN;
+}
+
+/** Place by place, as a member may be called "-0", too. `isTurned`: also where the zero of Ferrite is the one with a sign. */
+function isSameButZeros(theirs: ReplyNode, ours: ReplyNode, isTurned: boolean): boolean {
+  if (theirs.kind === "aggregate" && ours.kind === "aggregate") {
+    if (theirs.type !== ours.type || theirs.items?.length !== ours.items?.length) return false;
+    return (theirs.items ?? []).every((item, at) =>
+      isSameButZeros(item, ours.items![at], isTurned),
+    );
+  }
+  const [redis, ferrite] = [theirs, ours].map((node) => Buffer.from(printReply(node), "latin1"));
+  if (redis.equals(ferrite) || withoutSignOfZero(redis).equals(ferrite)) return true;
+  return isTurned && withoutSignOfZero(ferrite).equals(redis);
+}
+
+/** A negative weight makes 0 of the -0 that Redis has stored, and -0 of the 0 that Ferrite has. */
+function turnsSigns(words: readonly string[]): boolean {
+  const weights = words.findIndex((word) => /^weights$/i.test(word));
+  const isCombining = /^z(union|inter)$/i.test(words[0]) && weights > 0;
+  return isCombining && words.slice(weights).some((word) => word.startsWith("-"));
 }
 
 /** Large sorted sets of Redis keep the sign of a zero, small ones do not. */
