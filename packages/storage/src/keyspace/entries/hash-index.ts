@@ -206,12 +206,14 @@ export class HashIndex implements KeyOrder {
     const entries = this.#entries;
     const shelf = entries.shelfOfDatabase(database);
     const segments = new Set(this.#directory);
+    const goes = (reference: number, hash: number): boolean =>
+      entries.shelfOf(reference) === shelf && mayGo(reference, hash);
     this.#recent = null;
     for (const segment of segments) {
+      if (this.#sizes[shelf] === 0) break;
+      if ((segment.shelves(entries) & (1 << shelf)) === 0) continue;
       const before = segment.count;
-      segment.removeWhere(
-        (reference, hash) => entries.shelfOf(reference) === shelf && mayGo(reference, hash),
-      );
+      segment.removeWhere(goes);
       const removed = before - segment.count;
       if (removed === 0) continue;
       this.#size -= removed;

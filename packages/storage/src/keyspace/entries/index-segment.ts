@@ -134,6 +134,16 @@ export class IndexSegment {
     this.count -= 1;
   }
 
+  /** A bit for each shelf that has entries here. No branch depends on an entry, so the processor fetches many of them at once. */
+  shelves(entries: { shelfOf(reference: number): number }): number {
+    const slots = this.slots;
+    let shelves = 0;
+    for (let at = 1; at < slots.length; at += 2) {
+      if (slots[at] !== 0) shelves |= 1 << entries.shelfOf(slots[at]);
+    }
+    return shelves;
+  }
+
   /** Takes out what `mayGo` says, in order. The slots have to be laid out anew afterwards. */
   removeWhere(mayGo: (reference: number, hash: number) => boolean): void {
     const slots = this.slots;
