@@ -1,3 +1,4 @@
+import { fdatasyncSync, fstatSync, readdirSync, statSync } from "node:fs";
 import { mkdtemp, open, readdir, readFile, rm } from "node:fs/promises";
 import type { FileHandle } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -7,17 +8,36 @@ import { FolderStore } from "../../src/backup/folder-store.ts";
 
 const pieces = Array.from({ length: 9 }, (_, index) => Buffer.alloc(1024 * 1024, index));
 
-async function watchedFolder() {
+function isIn(directory: string, file: FileHandle): boolean {
+  const { ino } = fstatSync(file.fd);
+  const inodeOf = (name: string) =>
+    statSync(`${directory}/${name}`, { throwIfNoEntry: false })?.ino;
+  return readdirSync(directory).some((name) => inodeOf(name) === ino);
+}
+
+async function temporaryFolder(): Promise<string> {
   const directory = await mkdtemp(`${tmpdir()}/ferrite-folder-`);
   onTestFinished(() => rm(directory, { recursive: true }));
+  return directory;
+}
+
+async function watchedFolder() {
+  const directory = await temporaryFolder();
   const handle = await open(directory, "r");
   await handle.close();
-  const syncs = vi.spyOn(Object.getPrototypeOf(handle) as FileHandle, "datasync");
+  const syncs = vi.fn<() => Promise<void>>();
+  const allSyncs = vi.spyOn(Object.getPrototypeOf(handle) as FileHandle, "datasync");
+  allSyncs.mockImplementation(async function (this: FileHandle) {
+    fdatasyncSync(this.fd);
+    // Tests share a process, in which an earlier one may still sync a file of its own.
+    if (isIn(directory, this)) await syncs();
+  });
   return { directory, syncs, store: new FolderStore(directory) };
 }
 
 test("a backup is synced every 4 MiB while it is written", async () => {
   const { store, syncs } = await watchedFolder();
+  await new FolderStore(await temporaryFolder()).write("other", Readable.from(pieces));
   expect(await store.write("backup", Readable.from(pieces))).toBe(9 * 1024 * 1024);
   expect(syncs).toHaveBeenCalledTimes(2);
   expect((await readFile(store.pathOf("backup"))).equals(Buffer.concat(pieces))).toBe(true);
