@@ -51,10 +51,7 @@ export function explainDifference(
       if (!isSameButZeros(theirs, ours, false)) return explainDistances(theirs, ours);
       return "0 and -0 are one score";
     case "ZSCAN":
-      return sameElements(
-        readReply(withoutSignOfZero(redis))!.node,
-        readReply(withoutSignOfZero(ferrite))!.node,
-      )
+      return sameElements(readReply(withoutSignOfZero(redis))!.node, ours)
         ? "large collections have no order"
         : null;
     case "MEMORY":
