@@ -16,7 +16,7 @@ export interface ForwardTarget {
   propose(batch: Buffer, writes: number): ProposeResult;
   timeMs(): number;
   seed(): number;
-  /** The node is to have what was appended at once: clients of it wait. */
+  /** The node is to have what was appended, and the commit index, at once: clients of it wait. */
   hurry(node: NodeId): void;
 }
 

@@ -10,7 +10,7 @@ import type { TouchMemory } from "./ports.ts";
 export const CHUNK_BYTES: number = 1024 * 1024;
 /** An arena with no more chunks than these has no region. */
 export const SINGLE_CHUNKS_MAX = 4;
-/** From this size on the C library always maps memory by itself, and gives it back to the system when it is freed. */
+/** From this size on glibc maps new memory apart from its heap, and gives it back to the system when it is freed. */
 export const REGION_CHUNKS = 32;
 /** Kept ready: two large pages. */
 export const READY_CHUNKS = 4;
@@ -61,7 +61,7 @@ export class ChunkSupply {
     return chunk;
   }
 
-  /** Nobody reads it any more. A region goes with the last of its chunks. */
+  /** Nobody reads it any more. A region goes with the last of its chunks, but see `KEPT_CHUNKS_MAX`. */
   giveBack(chunk: Buffer): void {
     const region = this.#regions.get(chunk.buffer);
     if (region === undefined) {
