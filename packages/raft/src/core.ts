@@ -129,6 +129,7 @@ export class RaftCore implements RaftCoreApi {
 
   applied(index: Index): void {
     this.#state.applied(index);
+    this.#state.log.packTo(index);
   }
 
   ownEntryCommitted(index: Index): void {

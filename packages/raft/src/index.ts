@@ -2,6 +2,7 @@ export * from "./types.ts";
 export * from "./ready.ts";
 export type * from "./core-api.ts";
 export type { LogPosition } from "./damage-floor.ts";
+export { PACKED_BYTES_MAX } from "./entry-pack.ts";
 export { RaftCore } from "./core.ts";
 export {
   configurationListMax,

@@ -8,13 +8,20 @@
  * Of the position at `snapshotIndex` only the term is known. Indices have no gaps, terms never fall.
  */
 import { isAtLeast } from "./damage-floor.ts";
+import { EntryPack } from "./entry-pack.ts";
 import { invariant } from "./errors.ts";
 import type { Entry, Index, SnapshotMeta, Term } from "./types.ts";
+
+/** So many entries are packed at once, when as many again lie behind them: those are still on their way to followers. */
+export const PACK_ENTRIES = 64;
 
 export class RaftLog {
   #snapshotIndex: Index;
   #snapshotTerm: Term;
-  #entries: Entry[] = [];
+  /** A pack stands in the place of each entry that it holds. */
+  #entries: (Entry | EntryPack)[] = [];
+  /** No entry behind it is in a pack. */
+  #packedIndex: Index = 0;
   #dataBytes = 0;
 
   constructor(snapshot: Pick<SnapshotMeta, "index" | "term">) {
@@ -95,16 +102,25 @@ export class RaftLog {
     }
     invariant(from >= this.firstIndex, "logIndexOutOfRange", "a slice begins before the log");
     invariant(to <= this.lastIndex, "logIndexOutOfRange", "a slice ends behind the log");
-    return this.#entries.slice(from - this.firstIndex, to - this.firstIndex + 1);
+    const held = this.#entries.slice(from - this.firstIndex, to - this.firstIndex + 1);
+    if (from > this.#packedIndex) {
+      return held as Entry[];
+    }
+    return held.map((one, at) => (one instanceof EntryPack ? one.entryAt(from + at) : one));
   }
 
   /** Bytes of data of the entries from `from` to `to`, both included. */
   dataBytesOf(from: Index, to: Index): number {
     let bytes = 0;
     for (let index = from; index <= to; index += 1) {
-      bytes += this.#entries[index - this.firstIndex]?.data.byteLength ?? 0;
+      bytes += this.#dataBytesAt(index);
     }
     return bytes;
+  }
+
+  #dataBytesAt(index: Index): number {
+    const one: Entry | EntryPack | undefined = this.#entries[index - this.firstIndex];
+    return one instanceof EntryPack ? one.dataBytesAt(index) : (one?.data.byteLength ?? 0);
   }
 
   /** Entries from `from` on with at most `bytesMax` bytes of data together, but at least one if there is any. */
@@ -112,7 +128,7 @@ export class RaftLog {
     let bytes = 0;
     let to = from - 1;
     while (to < this.lastIndex) {
-      bytes += this.#entries[to + 1 - this.firstIndex]?.data.byteLength ?? 0;
+      bytes += this.#dataBytesAt(to + 1);
       if (bytes > bytesMax && to >= from) {
         break;
       }
@@ -142,6 +158,19 @@ export class RaftLog {
     return low;
   }
 
+  /** The entries up to `index` will hardly be asked for again. Changes nothing that can be read. */
+  packTo(index: Index): void {
+    let from = Math.max(this.#packedIndex + 1, this.firstIndex);
+    for (; from + 2 * PACK_ENTRIES <= index; from += PACK_ENTRIES) {
+      const entries = this.slice(from, from + PACK_ENTRIES - 1);
+      const pack = new EntryPack(entries);
+      for (const entry of entries) {
+        if (pack.holds(entry)) this.#entries[entry.index - this.firstIndex] = pack;
+      }
+      this.#packedIndex = from + PACK_ENTRIES - 1;
+    }
+  }
+
   /** Forgets the entries up to and with `index`. */
   compactTo(index: Index): void {
     if (index <= this.#snapshotIndex) {
@@ -158,6 +187,7 @@ export class RaftLog {
   /** Begins anew behind a snapshot. */
   reset(index: Index, term: Term): void {
     this.#entries = [];
+    this.#packedIndex = 0;
     this.#dataBytes = 0;
     this.#snapshotIndex = index;
     this.#snapshotTerm = term;

@@ -23,7 +23,7 @@ export const EntryKind = {
 } as const;
 export type EntryKind = (typeof EntryKind)[keyof typeof EntryKind];
 
-/** One position of the replicated log. `data` is never copied and must never be changed after it is handed in. */
+/** One position of the replicated log. `data` is not copied on its way and must never be changed after it is handed in. */
 export interface Entry {
   readonly index: Index;
   readonly term: Term;
