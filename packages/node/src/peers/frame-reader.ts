@@ -1,5 +1,6 @@
 /** Reads the body of one frame and never beyond it. One reader per link is used again and again. */
 import type { NodeId } from "@ferrite/raft";
+import { entryBytes } from "../state/entry-bytes.ts";
 import { PeerError } from "./errors.ts";
 import { NODE_ID_BYTES, readNodeId } from "./node-id-bytes.ts";
 
@@ -60,7 +61,7 @@ export class FrameReader {
   /** They may be kept. Of a frame that is lent all that is left is copied, once: most frames have no such bytes. */
   bytes(length: number): Buffer {
     if (this.#isLent) {
-      const rest = Buffer.allocUnsafeSlow(this.remainingBytes);
+      const rest = entryBytes(this.remainingBytes);
       this.#buffer.copy(rest, 0, this.#position, this.#end);
       this.open(rest, 0, rest.length);
     }

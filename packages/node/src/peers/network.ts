@@ -57,7 +57,7 @@ export class PeerNetwork implements Transport, MemberLinks, GossipIntroductions,
   #removedText: string | null = null;
   #cancelAsking: () => void = () => undefined;
   /** Links with frames that were queued and not flushed. */
-  readonly #unflushed = new Set<PeerLink>();
+  readonly #unflushed: PeerLink[] = [];
   readonly #gate: PeerGate | null;
   readonly #links: PeerLinks;
   #announce: string;
@@ -304,7 +304,7 @@ export class PeerNetwork implements Transport, MemberLinks, GossipIntroductions,
     if (!link.send(payload)) {
       return false;
     }
-    this.#unflushed.add(link);
+    if (!this.#unflushed.includes(link)) this.#unflushed.push(link);
     // The replica flushes at the end of its round. This is for whoever sends outside of one.
     this.#flushPlanned ??= setImmediate(this.#plannedFlush);
     return true;
@@ -320,14 +320,9 @@ export class PeerNetwork implements Transport, MemberLinks, GossipIntroductions,
       clearImmediate(this.#flushPlanned);
       this.#flushPlanned = null;
     }
-    // Most of a round's calls find nothing, and `clear` makes a new table all the same.
-    if (this.#unflushed.size === 0) {
-      return;
+    while (this.#unflushed.length > 0) {
+      this.#unflushed.shift()!.flush();
     }
-    for (const link of this.#unflushed) {
-      link.flush();
-    }
-    this.#unflushed.clear();
   }
 
   /** Bytes that wait for a peer. */

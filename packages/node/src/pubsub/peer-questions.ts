@@ -4,6 +4,7 @@
  */
 import type { NodeId } from "@ferrite/raft";
 import type { MessageWord } from "../replica/transport.ts";
+import { ReleasingMap } from "../state/releasing-map.ts";
 import { ANSWER_BYTES_PER_MS, ANSWER_MS_MAX } from "./limits.ts";
 import type { Post } from "./post.ts";
 
@@ -25,7 +26,7 @@ interface OpenQuestion {
 export class PeerQuestions {
   readonly #post: Post;
   readonly #nowMs: () => number;
-  readonly #open = new Map<number, OpenQuestion>();
+  readonly #open = new ReleasingMap<number, OpenQuestion>();
   /** Did not answer in time, and have said nothing since. They are asked, and not waited for. */
   readonly #mute = new Set<NodeId>();
   #lastId = 0;

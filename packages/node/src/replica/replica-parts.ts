@@ -4,7 +4,7 @@
  */
 import { RaftCore, type HardState, type NodeId } from "@ferrite/raft";
 import { isAloneIn } from "../members/configuration-roles.ts";
-import { uuidBytes } from "../state/batch.ts";
+import { uuidBytes, uuidText } from "../state/batch.ts";
 import type { StateMachine } from "../state/state-machine.ts";
 import type { WriteClient } from "../state/write-client.ts";
 import { AppliedSide } from "./writes/applied-side.ts";
@@ -142,8 +142,8 @@ export class ReplicaParts {
       monotonicMs,
       isCaughtUp: () => this.service.isCaughtUp,
       submit: calls.submit,
-      tellCommit: (nodeId) => {
-        if (leads()) this.core.pushCommit(nodeId);
+      tellCommit: (nodeKey) => {
+        if (leads()) this.core.pushCommit(uuidText(nodeKey));
       },
     });
     this.absentNodes = new AbsentNodes({

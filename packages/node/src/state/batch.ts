@@ -16,6 +16,7 @@
  * bytes go unchanged to the leader, the log, the followers and apply.
  */
 import { DATABASES } from "@ferrite/storage";
+import { entryBytes } from "./entry-bytes.ts";
 
 export const BATCH_HEADER_BYTES = 64;
 export const RECORD_HEADER_BYTES = 8;
@@ -117,7 +118,7 @@ export class BatchBuilder {
   #takeBytes(): Buffer {
     const bytes = this.#buffer.subarray(0, this.#length);
     if (this.#buffer.length <= BUILDER_KEEP_BYTES) {
-      const copy = Buffer.allocUnsafeSlow(this.#length);
+      const copy = entryBytes(this.#length);
       bytes.copy(copy, BATCH_HEADER_BYTES, BATCH_HEADER_BYTES);
       return copy;
     }

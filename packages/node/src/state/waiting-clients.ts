@@ -7,6 +7,7 @@
 import { nameIn } from "../commands/database.ts";
 import { Argv } from "../resp/argv.ts";
 import { readCommandRecord } from "./command-record.ts";
+import { ReleasingMap } from "./releasing-map.ts";
 import { waiterOf, waiterRecord, type Waiter, type WaiterRecord } from "./waiter.ts";
 
 /** Bytes of requests that wait: in a snapshot's header (snapshot-format.ts) they take twice as many at most. */
@@ -22,8 +23,8 @@ export interface WaitingClientsRecord {
 }
 
 export class WaitingClients {
-  readonly #waiters: Map<number, Waiter> = new Map();
-  readonly #queues: Map<string, Map<string, Map<number, Waiter>>> = new Map();
+  readonly #waiters = new ReleasingMap<number, Waiter>();
+  readonly #queues = new ReleasingMap<string, Map<string, Map<number, Waiter>>>();
   /** How many clients each node has. */
   readonly #counts: Map<string, number> = new Map();
   readonly #argv: Argv = new Argv();
@@ -70,8 +71,18 @@ export class WaitingClients {
   /** Puts a client behind all others. Null when no more can wait. */
   add(client: Omit<Waiter, "id" | "presentAtMs">): Waiter | null {
     if (this.#usedBytes + sizeOf(client) > WAITING_BYTES_MAX) return null;
-    const waiter: Waiter = { ...client, id: this.#lastId + 1, presentAtMs: 0 };
-    this.#lastId++;
+    const { node, userId, aclRevision, request, place, database } = client;
+    const id = ++this.#lastId;
+    const waiter: Waiter = {
+      id,
+      node,
+      userId,
+      aclRevision,
+      request,
+      place,
+      database,
+      presentAtMs: 0,
+    };
     this.#insert(waiter);
     return waiter;
   }
@@ -98,9 +109,10 @@ export class WaitingClients {
   keysOf({ request, place, database }: Pick<Waiter, "request" | "place" | "database">): string[] {
     const argv = this.#argv;
     readCommandRecord(request, 0, request.length, argv);
-    return Array.from({ length: place.count }, (_, at) => {
-      return nameIn(database, argv.latin1(place.first + at));
-    });
+    const keys: string[] = [];
+    for (let at = 0; at < place.count; at++)
+      keys.push(nameIn(database, argv.latin1(place.first + at)));
+    return keys;
   }
 
   /** Null as long as nobody has ever waited: members of versions that do not know of it have the same state until then. */
@@ -134,7 +146,11 @@ function sizeOf({ request }: Pick<Waiter, "request">): number {
   return request.length + WAITER_BYTES;
 }
 
-function entryOf<Key, Value>(map: Map<Key, Value>, key: Key, make: () => Value): Value {
+function entryOf<Key, Value>(
+  map: { get(key: Key): Value | undefined; set(key: Key, value: Value): void },
+  key: Key,
+  make: () => Value,
+): Value {
   let value = map.get(key);
   if (value === undefined) {
     value = make();

@@ -8,10 +8,12 @@ import { UNBLOCKED } from "../../commands/error-texts.ts";
 import type { Argv } from "../../resp/argv.ts";
 import { asBuffer } from "../../state/batch.ts";
 import type { AwaitedReads } from "../../state/key-changes.ts";
+import { ReleasingMap } from "../../state/releasing-map.ts";
 import type { ReadRunner } from "../reads/read-runner.ts";
 import type { BlockedClient, BlockedRequest } from "../write-path.ts";
 
 interface BlockedRead {
+  readonly id: number;
   readonly command: ReadCommand;
   readonly client: BlockedClient;
   readonly awaited: readonly AwaitedRead[];
@@ -27,9 +29,10 @@ export interface BlockedReadsClock {
 export class BlockedReads implements AwaitedReads {
   readonly #runner: ReadRunner;
   readonly #clock: BlockedReadsClock;
-  readonly #reads: Set<BlockedRead> = new Set();
+  readonly #reads = new ReleasingMap<number, BlockedRead>();
+  #lastId = 0;
   /** By the name of the key (`nameIn`), in the order in which they came. */
-  readonly #byKey: Map<string, Map<BlockedRead, Buffer>> = new Map();
+  readonly #byKey = new ReleasingMap<string, Map<BlockedRead, Buffer>>();
   #ready: Set<string> = new Set();
   /** No client's time is up before. */
   dueAtMs: number = Infinity;
@@ -52,7 +55,8 @@ export class BlockedReads implements AwaitedReads {
       client.readAnswered();
       return null;
     }
-    const read = { command, client, awaited, deadlineMs: this.#clock.monotonicMs() + timeoutMs };
+    const deadlineMs = this.#clock.monotonicMs() + timeoutMs;
+    const read = { id: ++this.#lastId, command, client, awaited, deadlineMs };
     this.#add(read);
     return {
       leave: () => void this.#remove(read),
@@ -69,7 +73,7 @@ export class BlockedReads implements AwaitedReads {
     const nowMs = this.#clock.monotonicMs();
     if (nowMs < this.dueAtMs) return;
     this.dueAtMs = Infinity;
-    for (const read of this.#reads) {
+    for (const read of this.#reads.values()) {
       if (read.deadlineMs > nowMs) this.dueAtMs = Math.min(this.dueAtMs, read.deadlineMs);
       else if (this.#remove(read)) answerNothing(read);
     }
@@ -77,7 +81,7 @@ export class BlockedReads implements AwaitedReads {
 
   /** Nobody is served any more. */
   stop(): void {
-    for (const read of this.#reads) {
+    for (const read of this.#reads.values()) {
       this.#remove(read);
       read.client.writeFailed("CLUSTERDOWN this node is stopping");
     }
@@ -124,7 +128,7 @@ export class BlockedReads implements AwaitedReads {
   }
 
   #add(read: BlockedRead): void {
-    this.#reads.add(read);
+    this.#reads.set(read.id, read);
     this.dueAtMs = Math.min(this.dueAtMs, read.deadlineMs);
     for (const { key, request } of read.awaited) {
       const name = nameIn(read.client.database, key);
@@ -137,7 +141,7 @@ export class BlockedReads implements AwaitedReads {
 
   /** False when it was answered already. */
   #remove(read: BlockedRead): boolean {
-    if (!this.#reads.delete(read)) return false;
+    if (!this.#reads.delete(read.id)) return false;
     for (const { key } of read.awaited) {
       const name = nameIn(read.client.database, key);
       const reads = this.#byKey.get(name);

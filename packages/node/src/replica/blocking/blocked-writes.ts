@@ -9,7 +9,8 @@
 import type { Entry } from "@ferrite/raft";
 import { Argv } from "../../resp/argv.ts";
 import { inDatabase, readCommandRecord } from "../../state/command-record.ts";
-import { NODE_ACTOR_ID, uuidText } from "../../state/batch.ts";
+import { NODE_ACTOR_ID } from "../../state/batch.ts";
+import { ReleasingMap } from "../../state/releasing-map.ts";
 import type { StateMachine } from "../../state/state-machine.ts";
 import type { Waiter } from "../../state/waiter.ts";
 import type { WaitingListener } from "../../state/waiting-listener.ts";
@@ -34,8 +35,8 @@ export interface BlockedWritesPorts {
   isCaughtUp(): boolean;
   /** Takes a write; an error text when it can not be taken. `aclRevision`: when it was checked; now when it is left out. */
   submit(bytes: Buffer, userId: number, client: WriteClient, aclRevision?: number): string | null;
-  /** Something has been committed that clients of this other node wait for. */
-  tellCommit(nodeId: string): void;
+  /** Something has been committed that clients of this other node wait for; it is named as by `ownKey`. */
+  tellCommit(nodeKey: string): void;
 }
 
 /** How often it is looked whether the line has clients of this node that are not here. */
@@ -52,7 +53,7 @@ export class BlockedWrites implements WaitingListener, BlockedWritesOffice {
   readonly #ports: BlockedWritesPorts;
   readonly #coming: ComingKeys = new ComingKeys();
   /** By their ids in line. */
-  readonly #inLine: Map<number, BlockedWrite> = new Map();
+  readonly #inLine = new ReleasingMap<number, BlockedWrite>();
   /** What could not be written, and is to be tried again. */
   #again: (() => void)[] = [];
   #reviewAtMs = 0;
@@ -159,7 +160,7 @@ export class BlockedWrites implements WaitingListener, BlockedWritesOffice {
   /** Undefined: of another node, or not here any more. */
   #writeOf(waiter: Waiter): BlockedWrite | undefined {
     if (waiter.node === this.#ports.ownKey()) return this.#inLine.get(waiter.id);
-    this.#ports.tellCommit(uuidText(waiter.node));
+    this.#ports.tellCommit(waiter.node);
     return undefined;
   }
 

@@ -6,6 +6,7 @@ import type { KeyspaceApi } from "@ferrite/storage";
 import { withDatabase } from "../../commands/database.ts";
 import { KeyEvent } from "../../commands/key-event.ts";
 import { keyHash } from "../../state/key-hash.ts";
+import { ReleasingMap } from "../../state/releasing-map.ts";
 import type { KeyListener, KeyNews } from "../key-news.ts";
 
 export interface WatchedKey {
@@ -31,7 +32,7 @@ export interface WatchedState {
 }
 
 export class WatchedKeys implements KeyListener {
-  readonly #byHash: Map<number, WatchedKey[]> = new Map();
+  readonly #byHash = new ReleasingMap<number, WatchedKey[]>();
   readonly #news: KeyNews;
   readonly #state: WatchedState;
 

@@ -44,10 +44,11 @@ export class SlowLog implements SlowLogView {
 export function keptWords(argv: Argv, hidden: (index: number) => string | null): Buffer[] {
   const isCut = argv.count > WORDS_MAX;
   const count = isCut ? WORDS_MAX - 1 : argv.count;
-  const words = Array.from({ length: count }, (_, index) => {
+  const words: Buffer[] = [];
+  for (let index = 0; index < count; index++) {
     const text = hidden(index);
-    return text === null ? keptWord(argv.bytes(index)) : Buffer.from(text);
-  });
+    words.push(text === null ? keptWord(argv.bytes(index)) : Buffer.from(text));
+  }
   if (isCut) words.push(Buffer.from(`... (${argv.count - count} more arguments)`));
   return words;
 }
