@@ -21,6 +21,8 @@ const HELD_MIN = 192;
 const HELD_FOR_BEST = 320;
 /** The same for the neighbours of a new vector. */
 const HELD_LINKING = 72;
+/** The same among landmarks, of which near ones do as well as the nearest. */
+const HELD_LANDMARKS = 16;
 
 export class GraphSearch {
   readonly #rows: GraphRows;
@@ -58,14 +60,18 @@ export class GraphSearch {
   }
 
   /** Slots, best first, with similarities as the query has them. They last until the next search. */
-  nearest(query: CompactQuery, count: number): NearestFew {
-    return this.#search(query, Math.max(count, query.wantsBest ? HELD_FOR_BEST : HELD_MIN));
+  nearest(
+    query: CompactQuery,
+    count: number,
+    held: number = query.wantsBest ? HELD_FOR_BEST : HELD_MIN,
+  ): NearestFew {
+    return this.#search(query, count, held);
   }
 
   /** What a new vector may be linked with, with true similarities. */
   nearVector(vector: CompactVector): NearestFew {
     this.#query.repeat(vector);
-    const near = this.#search(this.#query, HELD_LINKING);
+    const near = this.#search(this.#query, HELD_LINKING, HELD_LINKING);
     near.scale(this.#query.factor);
     return near;
   }
@@ -74,10 +80,10 @@ export class GraphSearch {
     return this.#landmarks.work();
   }
 
-  #search(query: CompactQuery, count: number): NearestFew {
-    this.#landmarks.nearest(query, this.#entries.reset(ENTRIES));
+  #search(query: CompactQuery, count: number, held: number): NearestFew {
+    this.#landmarks.nearest(query, this.#entries.reset(ENTRIES), HELD_LANDMARKS);
     this.#rows.memory.ask(query);
-    this.#walk.nearest(query, this.#entries, this.#near.reset(count));
+    this.#walk.nearest(query, this.#entries, held, this.#near.reset(count));
     return this.#near.sort();
   }
 }

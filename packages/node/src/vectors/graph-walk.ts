@@ -3,7 +3,7 @@ import type { CompactQuery } from "./compact-query.ts";
 import type { GraphLinks } from "./graph-links.ts";
 import { type GraphRows, LIVING } from "./graph-rows.ts";
 import { LeastHeap } from "./least-heap.ts";
-import type { NearestFew } from "./nearest-few.ts";
+import { NearestFew } from "./nearest-few.ts";
 
 const ROUNDS_MAX = 255;
 /** The best is looked for in so many steps at least: the first ones may have led into another crowd. */
@@ -14,6 +14,8 @@ const STEPS_MIN = 64;
  */
 const FAR_FACTOR = 1.5;
 const FAR_MORE = 0.02;
+/** Beyond so many dimensions that becomes less, by their root. */
+const FAR_MORE_DIMENSIONS = 384;
 
 export class GraphWalk {
   readonly #rows: GraphRows;
@@ -23,8 +25,12 @@ export class GraphWalk {
   /** In which walk a slot was last seen. */
   #seen = new Uint8Array(0);
   #round = 0;
-  /** Of the living ones that this walk has met. */
-  #best = -Infinity;
+  /** The best that this walk has met: those that are to be found, or more. */
+  #held = new NearestFew();
+  readonly #more = this.#held;
+  /** What is less similar is far behind the best living one so far. It follows from the similarity of that one and the offset. */
+  #far = -Infinity;
+  #farOffset = Infinity;
 
   constructor(rows: GraphRows, links: GraphLinks) {
     this.#rows = rows;
@@ -37,42 +43,39 @@ export class GraphWalk {
 
   /**
    * The memory of the rows has been asked the query. Removed vectors are passed through, however many there are: the walk ends
-   * when what lies ahead is worse than all of the living ones that were to be found, or far worse than the only one that matters.
+   * when what lies ahead is worse than the `held` best living ones, or far worse than the only one that matters.
    */
-  nearest(query: CompactQuery, entries: NearestFew, found: NearestFew): void {
-    this.#begin();
+  nearest(query: CompactQuery, entries: NearestFew, held: number, found: NearestFew): void {
+    this.#begin(query);
+    this.#held = held > found.capacity ? this.#more.reset(held) : found;
     for (let place = 0; place < entries.size; place++) {
       const slot = entries.items[place];
       this.#seen[slot] = this.#round;
       this.#meet(slot, entries.similarities[place], found);
     }
-    const { memory } = this.#rows;
+    const { listed, scores, similarities } = this.#rows.memory;
     for (let steps = 0; this.#ahead.size > 0; steps++) {
-      const next = -this.#ahead.keys[0];
-      if (next < found.worst) break;
-      if (query.wantsBest && steps >= STEPS_MIN && this.#isFar(next, query.factor)) break;
+      const least = steps < STEPS_MIN ? this.#held.worst : Math.max(this.#held.worst, this.#far);
+      if (-this.#ahead.keys[0] < least) break;
       const slot = this.#ahead.items[0];
       this.#ahead.shift();
       const count = this.#listUnseen(slot);
       if (count === 0) continue;
-      memory.similarities.scoreListed(count);
-      const { listed, scores } = memory;
+      similarities.scoreListed(count);
+      const floor = Math.min(least, found.worst);
       for (let place = 0; place < count; place++) {
-        this.#meet(listed[place], scores[place], found);
+        if (scores[place] > floor) this.#meet(listed[place], scores[place], found);
       }
     }
   }
 
   #meet(slot: number, similarity: number, found: NearestFew): void {
-    if (similarity <= found.worst) return;
     this.#ahead.push(-similarity, slot);
     if (this.#rows.states[slot] !== LIVING) return;
     found.offer(slot, similarity);
-    if (similarity > this.#best) this.#best = similarity;
-  }
-
-  #isFar(similarity: number, factor: number): boolean {
-    return 1 - similarity * factor > FAR_FACTOR * (1 - this.#best * factor) + FAR_MORE;
+    if (similarity < this.#far || this.#held === found) return;
+    this.#held.offer(slot, similarity);
+    this.#far = Math.max(this.#far, FAR_FACTOR * similarity - this.#farOffset);
   }
 
   #listUnseen(from: number): number {
@@ -84,16 +87,19 @@ export class GraphWalk {
     const end = start + this.#links.count(from);
     for (let at = start; at < end; at++) {
       const slot = words[at];
-      if (seen[slot] === round) continue;
+      // Without a branch: the processor can not guess which were seen.
+      listed[count] = slot;
+      count += ((seen[slot] ^ round) + ROUNDS_MAX) >> 8;
       seen[slot] = round;
-      listed[count++] = slot;
     }
     return count;
   }
 
-  #begin(): void {
+  #begin(query: CompactQuery): void {
     this.#ahead.size = 0;
-    this.#best = -Infinity;
+    this.#far = -Infinity;
+    const more = FAR_MORE * Math.sqrt(Math.min(1, FAR_MORE_DIMENSIONS / query.numbers.length));
+    this.#farOffset = query.wantsBest ? (FAR_FACTOR - 1 + more) / query.factor : Infinity;
     if (this.#seen.length < this.#rows.end) {
       this.#seen = new Uint8Array(this.#rows.states.length);
       this.#round = 0;

@@ -8,6 +8,7 @@ export interface Landmarks {
   readonly usedBytes: number;
   add(id: number, vector: CompactVector): void;
   remove(id: number): boolean;
-  nearest(query: CompactQuery, found: NearestFew): void;
+  /** `held`: how many of the best a walk holds, where they are a graph. */
+  nearest(query: CompactQuery, found: NearestFew, held: number): void;
   work(): boolean;
 }

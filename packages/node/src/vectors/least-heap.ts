@@ -50,7 +50,8 @@ export class LeastHeap {
     const { keys, items, size } = this;
     let place = 0;
     for (let child = 1; child < size; child = 2 * place + 1) {
-      if (child + 1 < size && keys[child + 1] < keys[child]) child++;
+      // Added, as the processor can not guess which child it is.
+      if (child + 1 < size) child += Number(keys[child + 1] < keys[child]);
       if (keys[child] >= key) break;
       keys[place] = keys[child]!;
       items[place] = items[child]!;

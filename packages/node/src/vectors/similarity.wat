@@ -37,7 +37,11 @@
     (f32.mul
       (f32.convert_i32_s
         (i32.sub
-          (i32.shl (call $total (local.get $sums)) (i32.const 1))
+          (i32.shl
+            (i32.add
+              (i32.add (i32x4.extract_lane 0 (local.get $sums)) (i32x4.extract_lane 1 (local.get $sums)))
+              (i32.add (i32x4.extract_lane 2 (local.get $sums)) (i32x4.extract_lane 3 (local.get $sums))))
+            (i32.const 1))
           (i32.load (i32.const 8))))
       (f32.load (local.get $row))))
 
@@ -66,12 +70,16 @@
   ;; each 64 bytes of them, which the processor does for many at a time.
   (func (export "scoreListed") (param $count i32)
     (local $listed i32) (local $end i32) (local $row i32) (local $codeBytes i32) (local $touched i32) (local $last i32)
+    ;; For $rowOf, written out: V8 would make a call for each row, as it would for $total above.
+    (local $rowBytes i32)
+    (local.set $rowBytes (i32.load (i32.const 4)))
     (local.set $codeBytes (i32.shl (i32.load (i32.const 0)) (i32.const 4)))
     (local.set $listed (i32.const 4160))
     (local.set $end (i32.add (local.get $listed) (i32.shl (local.get $count) (i32.const 2))))
     (if (i32.eqz (local.get $count)) (then (return)))
     (loop $touch
-      (local.set $row (call $rowOf (i32.load (local.get $listed))))
+      (local.set $row
+        (i32.add (i32.const 12352) (i32.mul (i32.load (local.get $listed)) (local.get $rowBytes))))
       (local.set $last (i32.add (local.get $row) (local.get $codeBytes)))
       (loop $line
         (local.set $touched (i32.or (local.get $touched) (i32.load (local.get $row))))
@@ -84,8 +92,8 @@
     (i32.store (i32.const 12) (local.get $touched))
     (local.set $listed (i32.const 4160))
     (loop $next
-      (f32.store offset=4096 (local.get $listed)
-        (call $similarity (call $rowOf (i32.load (local.get $listed)))))
+      (f32.store offset=4096 (local.get $listed) (call $similarity
+        (i32.add (i32.const 12352) (i32.mul (i32.load (local.get $listed)) (local.get $rowBytes)))))
       (local.set $listed (i32.add (local.get $listed) (i32.const 4)))
       (br_if $next (i32.lt_u (local.get $listed) (local.get $end)))))
 

@@ -81,8 +81,8 @@ export class VectorCollection implements Landmarks {
     return isRemoved;
   }
 
-  nearest(query: CompactQuery, found: NearestFew): void {
-    for (const part of this.#parts()) part.nearest(query, found);
+  nearest(query: CompactQuery, found: NearestFew, held?: number): void {
+    for (const part of this.#parts()) part.nearest(query, found, held);
   }
 
   within(query: CompactQuery, reach: Reach, found: Neighbour[]): void {

@@ -97,8 +97,8 @@ export class VectorGraph {
     return id;
   }
 
-  nearest(query: CompactQuery, found: NearestFew): void {
-    const near = this.#search.nearest(query, found.capacity);
+  nearest(query: CompactQuery, found: NearestFew, held?: number): void {
+    const near = this.#search.nearest(query, found.capacity, held);
     for (let place = 0; place < near.size; place++) {
       const similarity = near.similarities[place];
       if (similarity <= found.worst) break;

@@ -66,3 +66,24 @@ test("when most have gone, so has the memory", () => {
   expect(space.usedBytes).toBeLessThan(before / 10);
   expect(searchesThatFind()).toBe(50);
 });
+
+test.each([
+  ["whose landmarks are a graph too", 64, 8000],
+  ["of long vectors, whose walks end sooner", 1536, 1200],
+])(
+  "a graph %s finds the nearest",
+  (_, dimensions, count) => {
+    const vectors = new RandomVectors(dimensions, 10, 2);
+    const [graph, all] = [new VectorSpace(dimensions, 4), new ExactSpace()];
+    for (let id = 0; id < count; id++) {
+      all.vectors.set(id, vectors.next());
+      graph.add(id, all.vectors.get(id)!);
+    }
+    const missed = Array.from({ length: 50 }, () => vectors.next()).filter((query) => {
+      const [best] = all.nearest(query);
+      return !graph.rivals(query, 16).some(({ id }) => id === best.id);
+    });
+    expect(missed).toHaveLength(0);
+  },
+  60_000,
+);
