@@ -1,6 +1,6 @@
 /**
- * Small entries that are kept only for a follower who may fall behind, in one piece of memory. By itself an entry is three objects of some
- * 250 bytes together: more than a single write has, and each is moved twice by the collector while clients wait.
+ * Small entries that are kept only for a follower who may fall behind, in one piece of memory. By itself an entry is three objects,
+ * and each is moved twice by the collector while clients wait.
  */
 import { EntryKind, type Entry, type Index, type Term } from "./types.ts";
 

@@ -87,7 +87,7 @@ export class GraphWalk {
     const end = start + this.#links.count(from);
     for (let at = start; at < end; at++) {
       const slot = words[at];
-      // Without a branch: the processor can not guess which were seen.
+      // Without a branch: the processor can not guess which were seen. The sum has a ninth bit when the rounds differ.
       listed[count] = slot;
       count += ((seen[slot] ^ round) + ROUNDS_MAX) >> 8;
       seen[slot] = round;
