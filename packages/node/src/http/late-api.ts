@@ -8,6 +8,11 @@ import type { HandleRequest } from "./api/api-server.ts";
  * of before is asked to drain then.
  */
 export const API_LOADED_AFTER_MS = 10_000;
+/** Loading holds the loop a dozen times. A node that is busy waits for a quiet moment, until it is so old and its own code is compiled. */
+export const API_LOADED_WITHIN_MS = 120_000;
+/** A moment is so long, and quiet when the loop has worked for less than this part of it. */
+export const MOMENT_MS = 1000;
+export const QUIET_UTILIZATION = 0.25;
 
 export interface LateApiOptions {
   readonly load: () => Promise<HandleRequest>;
@@ -76,10 +81,18 @@ class LateApi {
   }
 
   loadLater(): void {
+    const beginsAfterMs = API_LOADED_AFTER_MS - MOMENT_MS;
+    const moments = (API_LOADED_WITHIN_MS - beginsAfterMs) / MOMENT_MS;
+    this.#timer = setTimeout(() => this.#loadWhenQuiet(moments), beginsAfterMs).unref();
+  }
+
+  #loadWhenQuiet(momentsLeft: number): void {
+    const before = performance.eventLoopUtilization();
     this.#timer = setTimeout(() => {
-      this.get().catch((error: unknown) => this.#options.onError?.(error as Error));
-    }, API_LOADED_AFTER_MS);
-    this.#timer.unref();
+      const isBusy = performance.eventLoopUtilization(before).utilization >= QUIET_UTILIZATION;
+      if (isBusy && momentsLeft > 1) this.#loadWhenQuiet(momentsLeft - 1);
+      else this.get().catch((error: unknown) => this.#options.onError?.(error as Error));
+    }, MOMENT_MS).unref();
   }
 
   close(): void {

@@ -1,12 +1,18 @@
 /** When what answers more than probes is loaded. */
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
 import type { HandleRequest } from "../../src/http/api/api-server.ts";
-import { API_LOADED_AFTER_MS } from "../../src/http/late-api.ts";
+import {
+  API_LOADED_AFTER_MS,
+  API_LOADED_WITHIN_MS,
+  MOMENT_MS,
+  QUIET_UTILIZATION,
+} from "../../src/http/late-api.ts";
 import type { HttpServerHandle } from "../../src/http/listener.ts";
 import { FakeNode } from "./fakes.ts";
 
 let loads: number;
 let failures: number;
+let utilization: number;
 const errors: string[] = [];
 let server: HttpServerHandle;
 
@@ -14,7 +20,12 @@ const answer: HandleRequest = (_request, response) => void response.end("answere
 
 beforeEach(async () => {
   vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
-  [loads, failures] = [0, 0];
+  [loads, failures, utilization] = [0, 0, 0];
+  vi.spyOn(performance, "eventLoopUtilization").mockImplementation(() => ({
+    idle: 0,
+    active: 0,
+    utilization,
+  }));
   errors.length = 0;
   server = await new FakeNode().start({
     loadApi: () => {
@@ -44,6 +55,23 @@ it("is there a while after the start, before its files can be those of another v
   await vi.advanceTimersByTimeAsync(API_LOADED_AFTER_MS);
   expect(loads).toBe(1);
   expect(await get("/stats")).toBe("answered");
+  expect(loads).toBe(1);
+});
+
+it("a busy node loads it in its first quiet moment", async () => {
+  utilization = QUIET_UTILIZATION;
+  await vi.advanceTimersByTimeAsync(2 * API_LOADED_AFTER_MS);
+  expect(loads).toBe(0);
+  utilization = QUIET_UTILIZATION / 2;
+  await vi.advanceTimersByTimeAsync(MOMENT_MS);
+  expect(loads).toBe(1);
+});
+
+it("one that is never quiet does so after API_LOADED_WITHIN_MS", async () => {
+  utilization = 1;
+  await vi.advanceTimersByTimeAsync(API_LOADED_WITHIN_MS - 1);
+  expect(loads).toBe(0);
+  await vi.advanceTimersByTimeAsync(1);
   expect(loads).toBe(1);
 });
 
