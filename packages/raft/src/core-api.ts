@@ -1,5 +1,6 @@
 /** The door of the core: what a driver may call. `RaftCore` (core.ts) implements it. */
 import type { LogPosition } from "./damage-floor.ts";
+import type { LogMemory } from "./packed-bytes.ts";
 import type { Ready } from "./ready.ts";
 import type {
   Configuration,
@@ -37,6 +38,8 @@ export interface RaftOptions {
    * start with a used disk is quiet for an election timeout, as it may have made one before. Missing means false.
    */
   readonly leases?: boolean;
+  /** For the data of applied entries (packed-bytes.ts). Missing means new memory, which is left to the collector. */
+  readonly memory?: LogMemory;
   /** What the disk held. For an empty disk: the configuration of the bootstrap as snapshot at index 0, term 0. */
   readonly restored: {
     readonly hardState: HardState;

@@ -1,34 +1,31 @@
 /**
- * Small entries that are kept only for a follower who may fall behind, in one piece of memory. By itself an entry is three objects,
- * and each is moved twice by the collector while clients wait.
+ * Entries that are kept only for a follower who may fall behind, as bytes. By itself an entry is three objects and memory of its own:
+ * the collector moves each twice while clients wait, and looks through its whole heap to give that memory back.
  */
+import type { PackedBytes } from "./packed-bytes.ts";
 import { EntryKind, type Entry, type Index, type Term } from "./types.ts";
 
-/** Of the data of one entry. Larger ones are few, and not worth a copy. */
-export const PACKED_BYTES_MAX = 4096;
+/** Of the data of one entry. Larger ones are few, and to copy one would hold up clients. */
+export const PACKED_BYTES_MAX: number = 2 * 1024 * 1024;
 
 export class EntryPack {
   /** Of all that it holds. */
   readonly term: Term;
   readonly #firstIndex: Index;
-  readonly #data: Uint8Array;
-  /** Where the data of each entry begins, and that of the last one ends. */
-  readonly #starts: Uint32Array;
+  readonly #bytes: PackedBytes;
+  /** Where in the bytes the data of each entry begins, and that of the last one ends. */
+  readonly #starts: number[];
 
   /** Copies those that it `holds` of some entries which follow each other. */
-  constructor(entries: readonly Entry[]) {
+  constructor(entries: readonly Entry[], bytes: PackedBytes) {
     const { term, index } = entries[0]!;
     this.term = term;
     this.#firstIndex = index;
-    this.#starts = new Uint32Array(entries.length + 1);
-    let bytes = 0;
+    this.#bytes = bytes;
+    this.#starts = [bytes.end];
     for (const entry of entries) {
-      if (this.holds(entry)) bytes += entry.data.length;
-      this.#starts[entry.index - index + 1] = bytes;
-    }
-    this.#data = new Uint8Array(bytes);
-    for (const entry of entries) {
-      if (this.holds(entry)) this.#data.set(entry.data, this.#starts[entry.index - index]);
+      if (this.holds(entry)) bytes.append(entry.data);
+      this.#starts.push(bytes.end);
     }
   }
 
@@ -37,14 +34,24 @@ export class EntryPack {
     return term === this.term && kind === EntryKind.Normal && data.length <= PACKED_BYTES_MAX;
   }
 
-  dataBytesAt(index: Index): number {
-    const at = index - this.#firstIndex;
-    return this.#starts[at + 1]! - this.#starts[at]!;
+  /** Where in the bytes its data begins. */
+  startOf(index: Index): number {
+    return this.#starts[index - this.#firstIndex]!;
   }
 
-  entryAt(index: Index): Entry {
-    const at = index - this.#firstIndex;
-    const data = this.#data.subarray(this.#starts[at], this.#starts[at + 1]);
-    return { index, term: this.term, kind: EntryKind.Normal, data };
+  dataBytesAt(index: Index): number {
+    return this.startOf(index + 1) - this.startOf(index);
+  }
+
+  /** Those from `from` to `to`, both included, all of which it holds. Their data is copied. */
+  entries(from: Index, to: Index): Entry[] {
+    const start = this.startOf(from);
+    const copied = this.#bytes.copy(start, this.startOf(to + 1));
+    const entries: Entry[] = [];
+    for (let index = from; index <= to; index += 1) {
+      const data = copied.subarray(this.startOf(index) - start, this.startOf(index + 1) - start);
+      entries.push({ index, term: this.term, kind: EntryKind.Normal, data });
+    }
+    return entries;
   }
 }

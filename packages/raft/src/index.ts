@@ -3,6 +3,7 @@ export * from "./ready.ts";
 export type * from "./core-api.ts";
 export type { LogPosition } from "./damage-floor.ts";
 export { PACKED_BYTES_MAX } from "./entry-pack.ts";
+export type { LogMemory } from "./packed-bytes.ts";
 export { RaftCore } from "./core.ts";
 export {
   configurationListMax,

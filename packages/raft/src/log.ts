@@ -10,10 +10,15 @@
 import { isAtLeast } from "./damage-floor.ts";
 import { EntryPack } from "./entry-pack.ts";
 import { invariant } from "./errors.ts";
+import { PackedBytes, type LogMemory } from "./packed-bytes.ts";
 import type { Entry, Index, SnapshotMeta, Term } from "./types.ts";
 
-/** So many entries are packed at once, when as many again lie behind them: those are still on their way to followers. */
-export const PACK_ENTRIES = 64;
+/**
+ * So many entries are packed at once, or as many as have so many bytes, when as much again lies behind them: that is still on its way
+ * to followers.
+ */
+export const PACK_ENTRIES = 32;
+export const PACK_BYTES: number = 256 * 1024;
 
 export class RaftLog {
   #snapshotIndex: Index;
@@ -21,10 +26,15 @@ export class RaftLog {
   /** A pack stands in the place of each entry that it holds. */
   #entries: (Entry | EntryPack)[] = [];
   /** No entry behind it is in a pack. */
-  #packedIndex: Index = 0;
+  #packedIndex: Index;
+  /** Of the data behind it. */
+  #looseBytes = 0;
+  readonly #packed: PackedBytes;
   #dataBytes = 0;
 
-  constructor(snapshot: Pick<SnapshotMeta, "index" | "term">) {
+  constructor(snapshot: Pick<SnapshotMeta, "index" | "term">, memory?: LogMemory) {
+    this.#packed = new PackedBytes(memory);
+    this.#packedIndex = snapshot.index;
     this.#snapshotIndex = snapshot.index;
     this.#snapshotTerm = snapshot.term;
   }
@@ -82,6 +92,7 @@ export class RaftLog {
     );
     this.#entries.push(entry);
     this.#dataBytes += entry.data.byteLength;
+    this.#looseBytes += entry.data.byteLength;
   }
 
   /** Removes the entries from `index` on. */
@@ -91,7 +102,9 @@ export class RaftLog {
       "committedEntryCut",
       "a cut would reach into the snapshot",
     );
-    this.#dataBytes -= this.dataBytesOf(index, this.lastIndex);
+    const cutBytes = this.dataBytesOf(index, this.lastIndex);
+    this.#dataBytes -= cutBytes;
+    this.#looseBytes -= cutBytes;
     this.#entries.length = Math.min(this.#entries.length, index - this.firstIndex);
   }
 
@@ -103,10 +116,7 @@ export class RaftLog {
     invariant(from >= this.firstIndex, "logIndexOutOfRange", "a slice begins before the log");
     invariant(to <= this.lastIndex, "logIndexOutOfRange", "a slice ends behind the log");
     const held = this.#entries.slice(from - this.firstIndex, to - this.firstIndex + 1);
-    if (from > this.#packedIndex) {
-      return held as Entry[];
-    }
-    return held.map((one, at) => (one instanceof EntryPack ? one.entryAt(from + at) : one));
+    return from > this.#packedIndex ? (held as Entry[]) : unpacked(held, from);
   }
 
   /** Bytes of data of the entries from `from` to `to`, both included. */
@@ -160,15 +170,33 @@ export class RaftLog {
 
   /** The entries up to `index` will hardly be asked for again. Changes nothing that can be read. */
   packTo(index: Index): void {
-    let from = Math.max(this.#packedIndex + 1, this.firstIndex);
-    for (; from + 2 * PACK_ENTRIES <= index; from += PACK_ENTRIES) {
-      const entries = this.slice(from, from + PACK_ENTRIES - 1);
-      const pack = new EntryPack(entries);
+    while (index >= this.#packedIndex + 2 * PACK_ENTRIES || this.#looseBytes >= PACK_BYTES) {
+      const from = this.#packedIndex + 1;
+      const to = this.#packEnd(from, index);
+      if (this.#packEnd(to + 1, index) > index) return;
+      const entries = this.slice(from, to);
+      const pack = new EntryPack(entries, this.#packed);
       for (const entry of entries) {
         if (pack.holds(entry)) this.#entries[entry.index - this.firstIndex] = pack;
       }
-      this.#packedIndex = from + PACK_ENTRIES - 1;
+      this.#passTo(to);
     }
+  }
+
+  /** What is up to there and in no pack will be in none. */
+  #passTo(index: Index): void {
+    this.#looseBytes -= this.dataBytesOf(this.#packedIndex + 1, index);
+    this.#packedIndex = Math.max(this.#packedIndex, index);
+  }
+
+  /** The last entry of a pack that begins at `from`; one behind `index` when there are too few up to there. */
+  #packEnd(from: Index, index: Index): Index {
+    let bytes = 0;
+    for (let to = from; to <= index; to += 1) {
+      bytes += this.#dataBytesAt(to);
+      if (bytes >= PACK_BYTES || to + 1 - from === PACK_ENTRIES) return to;
+    }
+    return index + 1;
   }
 
   /** Forgets the entries up to and with `index`. */
@@ -179,17 +207,47 @@ export class RaftLog {
     const term = this.termAt(index);
     invariant(term !== null, "logIndexOutOfRange", "compaction reaches behind the log");
     this.#dataBytes -= this.dataBytesOf(this.firstIndex, index);
+    this.#passTo(index);
     this.#entries = this.#entries.slice(index - this.#snapshotIndex);
     this.#snapshotIndex = index;
     this.#snapshotTerm = term;
+    this.#forgetPacked();
   }
 
   /** Begins anew behind a snapshot. */
   reset(index: Index, term: Term): void {
     this.#entries = [];
-    this.#packedIndex = 0;
+    this.#packedIndex = index;
+    this.#looseBytes = 0;
     this.#dataBytes = 0;
     this.#snapshotIndex = index;
     this.#snapshotTerm = term;
+    this.#forgetPacked();
   }
+
+  /** The bytes before those of the first entry that is in a pack. */
+  #forgetPacked(): void {
+    for (let index = this.firstIndex; index <= this.#packedIndex; index += 1) {
+      const one = this.#entries[index - this.firstIndex];
+      if (one instanceof EntryPack) return this.#packed.forgetBefore(one.startOf(index));
+    }
+    return this.#packed.forgetBefore(this.#packed.end);
+  }
+}
+
+/** What stands in the log from `from` on, as entries. */
+function unpacked(held: readonly (Entry | EntryPack)[], from: Index): Entry[] {
+  const entries: Entry[] = [];
+  while (entries.length < held.length) {
+    const first = entries.length;
+    const one = held[first]!;
+    if (one instanceof EntryPack) {
+      let last = first;
+      while (held[last + 1] === one) last += 1;
+      entries.push(...one.entries(from + first, from + last));
+    } else {
+      entries.push(one);
+    }
+  }
+  return entries;
 }

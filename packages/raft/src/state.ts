@@ -30,7 +30,8 @@ export const committedEntriesPerReadyMax: number = 1024;
 
 export class RaftState {
   readonly id: NodeId;
-  readonly options: RaftOptions;
+  /** Without what was restored: those entries are to go when the log forgets them. */
+  readonly options: Omit<RaftOptions, "restored">;
   readonly log: RaftLog;
   readonly configurations: ConfigurationHistory;
   readonly durability: Durability;
@@ -55,11 +56,11 @@ export class RaftState {
   #hardStateTold: HardState;
   #floor: LogPosition | null;
 
-  constructor(options: RaftOptions) {
-    const { hardState, snapshot, entries } = options.restored;
+  constructor({ restored, ...options }: RaftOptions) {
+    const { hardState, snapshot, entries } = restored;
     this.id = options.id;
     this.options = options;
-    this.log = new RaftLog(snapshot);
+    this.log = new RaftLog(snapshot, options.memory);
     this.configurations = new ConfigurationHistory(snapshot.index, snapshot.configuration);
     for (const entry of entries) {
       this.append(entry);
@@ -70,7 +71,7 @@ export class RaftState {
       new Prng(options.seed, options.id),
       options.leases === true && hardState.term > 0 ? options.electionTimeoutTicks : 0,
     );
-    this.#floor = options.restored.floor ?? null;
+    this.#floor = restored.floor ?? null;
     this.#leaveFloorWhenWhole();
     const end = this.#floor?.index ?? this.log.lastIndex;
     invariant(

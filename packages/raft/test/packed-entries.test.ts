@@ -1,7 +1,8 @@
 /** Applied entries are packed, and whoever reads the log finds what was appended. */
 import { expect, test } from "vitest";
 import { PACKED_BYTES_MAX } from "../src/entry-pack.ts";
-import { PACK_ENTRIES, RaftLog } from "../src/log.ts";
+import { PACK_BYTES, PACK_ENTRIES, RaftLog } from "../src/log.ts";
+import type { LogMemory } from "../src/packed-bytes.ts";
 import { EntryKind, type Entry } from "../src/types.ts";
 import { Bench } from "./harness/bench.ts";
 
@@ -13,8 +14,25 @@ function entryAt(index: number, bytes = index % 13): Entry {
   return { index, term: 1 + Math.floor(index / 97), kind, data: new Uint8Array(bytes).fill(index) };
 }
 
-function logOf(entries: readonly Entry[]): RaftLog {
-  const log = new RaftLog({ index: 0, term: 0 });
+/** Chunks that entries reach over, spoiled when they come back and given again. */
+class ReusedMemory implements LogMemory {
+  readonly chunkBytes = 7;
+  readonly spare: Uint8Array[] = [];
+  takenCount = 0;
+
+  take(): Uint8Array {
+    this.takenCount += 1;
+    return this.spare.pop() ?? new Uint8Array(this.chunkBytes);
+  }
+
+  giveBack(chunk: Uint8Array): void {
+    this.takenCount -= 1;
+    this.spare.push(chunk.fill(0xee));
+  }
+}
+
+function logOf(entries: readonly Entry[], memory?: LogMemory): RaftLog {
+  const log = new RaftLog({ index: 0, term: 0 }, memory);
   for (const entry of entries) log.append(entry);
   return log;
 }
@@ -35,7 +53,7 @@ test.each<[string, (log: RaftLog) => void]>([
   ["behind a snapshot", (log) => log.reset(COUNT + 7, entryAt(COUNT + 7).term)],
 ])("a packed log reads like a plain one %s, and as it grows", (_, change) => {
   const entries = Array.from({ length: COUNT }, (__, at) => entryAt(at + 1));
-  const [packed, plain] = [logOf(entries), logOf(entries)];
+  const [packed, plain] = [logOf(entries, new ReusedMemory()), logOf(entries)];
   packed.packTo(COUNT - 5);
   for (const log of [packed, plain]) change(log);
   expect(allThatCanBeRead(packed)).toEqual(allThatCanBeRead(plain));
@@ -46,6 +64,36 @@ test.each<[string, (log: RaftLog) => void]>([
   expect(allThatCanBeRead(packed)).toEqual(allThatCanBeRead(plain));
 });
 
+test("what was read stays as it is when its chunks take other entries", () => {
+  const entries = Array.from({ length: COUNT }, (_, at) => entryAt(at + 1));
+  const memory = new ReusedMemory();
+  const log = logOf(entries, memory);
+  log.packTo(COUNT);
+  const read = log.slice(1, COUNT);
+  for (let count = 0; count < 5 * COUNT; count += 1) {
+    log.append(entryAt(log.lastIndex + 1));
+    log.packTo(log.lastIndex);
+    log.compactTo(log.lastIndex - COUNT);
+    // One chunk may be partly forgotten, and one partly filled.
+    expect((memory.takenCount - 2) * memory.chunkBytes).toBeLessThan(log.dataBytes);
+    expect(log.slice(log.firstIndex, log.firstIndex)).toEqual([entryAt(log.firstIndex)]);
+  }
+  expect(read).toEqual(entries);
+  log.reset(log.lastIndex + 1, log.lastTerm);
+  expect(memory.takenCount).toBeLessThanOrEqual(1);
+});
+
+test("a few entries are packed once they have PACK_BYTES, and as many lie behind them", () => {
+  const entries = [2, 3, 4, 5].map((index) => entryAt(index, PACK_BYTES / 2));
+  const log = logOf([entryAt(1), ...entries]);
+  log.compactTo(1);
+  const areCopies = (): boolean[] => log.slice(2, 5).map((entry, at) => entry !== entries[at]);
+  log.packTo(4);
+  expect(areCopies()).toEqual([false, false, false, false]);
+  log.packTo(5);
+  expect(areCopies()).toEqual([true, true, false, false]);
+});
+
 test("entries above PACKED_BYTES_MAX and the latest ones are not copied", () => {
   const entries = Array.from({ length: COUNT }, (_, at) => entryAt(at + 1));
   entries[3] = entryAt(4, PACKED_BYTES_MAX);
@@ -53,8 +101,8 @@ test("entries above PACKED_BYTES_MAX and the latest ones are not copied", () => 
   const log = logOf(entries);
   log.packTo(COUNT);
   const read = log.slice(1, COUNT);
-  expect(read).toEqual(entries);
-  expect(read[3].data.buffer).toBe(read[5].data.buffer);
+  expect(read[3] === entries[3]).toBe(false);
+  expect(Buffer.compare(read[3].data, entries[3].data)).toBe(0);
   expect(read[4]).toBe(entries[4]);
   expect(read.at(-PACK_ENTRIES)).toBe(entries.at(-PACK_ENTRIES));
 });

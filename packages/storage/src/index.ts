@@ -60,6 +60,8 @@ export { Keyspace } from "./keyspace/keyspace.ts";
 export { SnapshotReader as KeyspaceSnapshotReader } from "./keyspace/snapshot-reader.ts";
 export type { SnapshotRecord } from "./keyspace/snapshot-reader.ts";
 export { beginStateHash, type KeyspaceHashWalk } from "./keyspace/streamed-state-hash.ts";
+export { CHUNK_BYTES, ChunkSupply, REGION_CHUNKS } from "./keyspace/entries/chunk-supply.ts";
+export type { TouchMemory } from "./keyspace/entries/ports.ts";
 export { KeyspaceError } from "./keyspace/entries/errors.ts";
 export type { KeyspaceErrorCode } from "./keyspace/entries/errors.ts";
 export { DATABASES, KEY_BYTES_MAX, VALUE_BYTES_MAX } from "./keyspace/entries/entry-layout.ts";

@@ -3,12 +3,13 @@ import type {
   Configuration,
   Entry,
   HardState,
+  LogMemory,
   LogPosition,
   NodeId,
   RaftOptions,
   SnapshotMeta,
 } from "@ferrite/raft";
-import type { LogWriter, Shortage, SnapshotStore } from "@ferrite/storage";
+import type { LogWriter, Shortage, SnapshotStore, TouchMemory } from "@ferrite/storage";
 import type { Genesis } from "../members/member.ts";
 import type { StateVerdict } from "../commands/views/state-checks-view.ts";
 import type { WatchedClock } from "./logical-clock.ts";
@@ -142,6 +143,8 @@ export interface ReplicaPorts {
   random(): number;
   /** Runs soon, after the I/O that is ready now. */
   defer(run: () => void): void;
+  /** For the log's cache, as for the keyspace. */
+  readonly touchMemory?: TouchMemory;
   readonly log: LogWriter;
   readonly snapshots: SnapshotStore;
   readonly transport: Transport & { flush(): void };
@@ -189,7 +192,7 @@ export function electionTimeoutTicks(limits: ReplicaLimits): number {
 /** What the core is made from. Times become ticks; a new disk begins with the configuration of the genesis. */
 export function raftOptions(
   options: ReplicaOptions,
-  start: { readonly hardState: HardState; readonly seed: number },
+  start: { readonly hardState: HardState; readonly seed: number; readonly memory: LogMemory },
 ): RaftOptions {
   const { limits, recovered } = options;
   return {
@@ -204,6 +207,7 @@ export function raftOptions(
     uncommittedBytesMax: limits.uncommittedBytesMax,
     snapshotChunkBytes: limits.snapshotChunkBytes,
     leases: limits.leaseReads,
+    memory: start.memory,
     restored: {
       hardState: start.hardState,
       snapshot: recovered.snapshot ?? {

@@ -12,6 +12,7 @@ import { AbsentNodes } from "./blocking/absent-nodes.ts";
 import { BlockedReads } from "./blocking/blocked-reads.ts";
 import { BlockedWrites } from "./blocking/blocked-writes.ts";
 import { ReplicatedAnchors } from "./audit-anchors.ts";
+import { CacheMemory } from "./cache-memory.ts";
 import { CopyCounts } from "./copy-counts.ts";
 import { DiskOffices } from "./disk/disk-offices.ts";
 import { DiskWatch, diskWatchOptions } from "./disk/disk-watch.ts";
@@ -103,8 +104,9 @@ export class ReplicaParts {
   readonly anchors: ReplicatedAnchors;
   readonly checks: StateChecks;
 
-  constructor(options: ReplicaOptions, ports: ReplicaPorts, calls: ReplicaCalls) {
-    const { limits, recovered } = options;
+  /** No function that is made here may name `recovered`: it would hold the first state and log for as long as the node runs. */
+  constructor({ recovered, ...options }: ReplicaOptions, ports: ReplicaPorts, calls: ReplicaCalls) {
+    const { limits } = options;
     this.rounds = new Rounds({
       defer: (run) => ports.defer(run),
       isStopped: () => this.service.isStopped,
@@ -120,9 +122,9 @@ export class ReplicaParts {
     const leads = (): boolean => this.core.role() === "leader";
     this.service = new ServiceState(limits, { monotonicMs, leads });
     const hardState: HardState = recovered.hardState ?? { term: 0, vote: null, commit: 0 };
-    this.core = new RaftCore(
-      raftOptions(options, { hardState, seed: Math.floor(ports.random() * 0xffffffff) }),
-    );
+    const seed = Math.floor(ports.random() * 0xffffffff);
+    const memory = new CacheMemory(limits.logCacheBytesMax, ports.touchMemory);
+    this.core = new RaftCore(raftOptions({ ...options, recovered }, { hardState, seed, memory }));
     const isAlone = (): boolean => isAloneIn(this.machine.configuration, this.nodeId);
     this.disk = new DiskWatch(ports.log, diskWatchOptions(limits, monotonicMs));
     const { electionTimeoutMs } = limits;
@@ -307,6 +309,7 @@ export class ReplicaParts {
     this.settings = new ReplicatedSettings({ machine: () => this.machine, submit });
     this.snapshots = new SnapshotKeeper({
       replica: options,
+      latest: recovered.snapshot,
       core: this.core,
       ports,
       firstRequestId,

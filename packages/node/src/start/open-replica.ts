@@ -144,6 +144,7 @@ export async function openReplica(options: OpenReplicaOptions): Promise<RunningR
       clock: new ContinuousClock(machineTime, (suspendedMs) => signals.suspended(suspendedMs)),
       random: () => Math.random(),
       defer: (run) => void setImmediate(() => failStop.run(() => ticker.run(run))),
+      touchMemory,
       log: signals.delays.ofLog(failStop.log(writer)),
       snapshots,
       transport: links.transport,

@@ -3,16 +3,16 @@
  *
  * Not from Buffer's pool: whatever is cut from that and lives long would hold a whole block of entries. These go in the order in which they came.
  */
-import { PACKED_BYTES_MAX } from "@ferrite/raft";
-
 export const BLOCK_BYTES: number = 32 * 1024;
+/** Longer data gets memory of its own. */
+export const CUT_BYTES_MAX = 4096;
 
 let block: ArrayBuffer = new ArrayBuffer(BLOCK_BYTES);
 let usedBytes = 0;
 
 /** To be filled by the caller. */
 export function entryBytes(length: number): Buffer {
-  if (length > PACKED_BYTES_MAX) return Buffer.allocUnsafeSlow(length);
+  if (length > CUT_BYTES_MAX) return Buffer.allocUnsafeSlow(length);
   if (usedBytes + length > BLOCK_BYTES) {
     block = new ArrayBuffer(BLOCK_BYTES);
     usedBytes = 0;

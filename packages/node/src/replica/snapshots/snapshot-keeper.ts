@@ -34,7 +34,9 @@ const RECEIVE_AGAIN_MS = 1000;
 export interface SnapshotKeeperOptions {
   readonly core: RaftCoreApi;
   readonly ports: ReplicaPorts;
-  readonly replica: Pick<ReplicaOptions, "incarnation" | "limits" | "newMachine" | "recovered">;
+  readonly replica: Pick<ReplicaOptions, "incarnation" | "limits" | "newMachine">;
+  /** On disk at the start. */
+  readonly latest: SnapshotMeta | null;
   readonly firstRequestId: number;
   /** The one that serves. */
   machine(): StateMachine;
@@ -91,7 +93,7 @@ export class SnapshotKeeper {
     this.#ports = options.ports;
     const { replica } = options;
     this.#limits = replica.limits;
-    this.#latest = replica.recovered.snapshot;
+    this.#latest = options.latest;
     this.#entries = options.entries;
     this.#beforeTaking = () => options.beforeTaking();
     this.#schedule = () => options.schedule();

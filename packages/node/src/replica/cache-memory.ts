@@ -1,0 +1,41 @@
+/**
+ * Memory for the log's cache that goes round: what the log has forgotten takes its next entries. So a node under load asks the system
+ * for none, and gives the collector no reason to look through its whole heap.
+ */
+import type { LogMemory } from "@ferrite/raft";
+import { CHUNK_BYTES, ChunkSupply, REGION_CHUNKS, type TouchMemory } from "@ferrite/storage";
+
+/** The cache is cut back when it is over its limit: by then it has the entries of one more round. */
+export const EXTRA_CHUNKS = 4;
+
+export class CacheMemory implements LogMemory {
+  readonly chunkBytes: number = CHUNK_BYTES;
+  readonly #supply: ChunkSupply;
+  readonly #keptChunksMax: number;
+  readonly #spare: Buffer[] = [];
+  /** In the log or spare. */
+  #chunkCount = 0;
+
+  /** The cache may be larger than `cacheBytesMax` for a while; what it took for that goes back afterwards. */
+  constructor(cacheBytesMax: number, touch: TouchMemory | undefined) {
+    this.#keptChunksMax = Math.ceil(cacheBytesMax / CHUNK_BYTES) + EXTRA_CHUNKS;
+    // A small cache has all its chunks soon, and would leave most of a region unused.
+    this.#supply = new ChunkSupply(this.#keptChunksMax < REGION_CHUNKS ? undefined : touch);
+  }
+
+  take(): Buffer {
+    const spare = this.#spare.pop();
+    if (spare !== undefined) return spare;
+    this.#chunkCount += 1;
+    return this.#supply.take();
+  }
+
+  giveBack(chunk: Buffer): void {
+    if (this.#chunkCount <= this.#keptChunksMax) {
+      this.#spare.push(chunk);
+      return;
+    }
+    this.#chunkCount -= 1;
+    this.#supply.giveBack(chunk);
+  }
+}

@@ -1,0 +1,73 @@
+/** What a node has read at its start goes when it is no longer needed, like everything that came later. */
+import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterAll, beforeAll, expect, it } from "vitest";
+import { TestCluster } from "./harness/cluster.ts";
+import { eventually } from "./harness/eventually.ts";
+
+const PRELOAD = new URL("./harness/held-memory-preload.ts", import.meta.url).href;
+const MEBIBYTE = 1024 * 1024;
+const VALUE = "v".repeat(MEBIBYTE / 4);
+/** 32 MiB. */
+const WRITES = 128;
+/** The log's cache, and buffers of links and snapshots that were not there at first. */
+const GROWTH_BYTES_MAX = 16 * MEBIBYTE;
+
+const folder = mkdtempSync(join(tmpdir(), "ferrite-held-"));
+const file = join(folder, "held");
+let cluster: TestCluster;
+beforeAll(async () => {
+  cluster = await TestCluster.start({
+    settings: { "log-cache-bytes": "1mb", "snapshot-log-bytes": "1gb" },
+    environment: { NODE_OPTIONS: `--expose-gc --import=${PRELOAD}`, TEST_HELD_MEMORY: file },
+  });
+});
+afterAll(async () => {
+  await cluster?.close();
+  rmSync(folder, { recursive: true });
+});
+
+async function heldBytes(node: number): Promise<number> {
+  rmSync(file, { force: true });
+  process.kill(cluster.pid(node), "SIGUSR2");
+  let bytes = 0;
+  await eventually(async () => {
+    bytes = Number(readFileSync(file, "latin1"));
+  });
+  return bytes;
+}
+
+async function write(node: number, keyOf: (write: number) => string): Promise<void> {
+  for (let count = 0; count < WRITES; count++) {
+    await eventually(async () => {
+      expect(await cluster.call(node, "SET", keyOf(count), VALUE)).toBe("OK");
+    });
+  }
+}
+
+async function start(node: number): Promise<void> {
+  cluster.spawn(node);
+  await cluster.ready(node);
+  await cluster.caughtUp();
+}
+
+it("holds neither the log of its start, nor the keys that a snapshot has replaced", async () => {
+  const leader = await cluster.leader();
+  const node = (leader + 1) % 3;
+  const bytesMax = (await heldBytes(node)) + GROWTH_BYTES_MAX;
+  await write(node, () => "one");
+  await cluster.end(node, "SIGKILL");
+  await start(node);
+  await expect.poll(() => heldBytes(node)).toBeLessThan(bytesMax);
+
+  await write(node, (count) => `key:${count}`);
+  expect(await cluster.call(node, "SAVE")).toBe("OK");
+  expect(await heldBytes(node)).toBeGreaterThan(bytesMax);
+  await cluster.end(node, "SIGKILL");
+  await write(leader, () => "one");
+  expect(await cluster.call(leader, "FLUSHALL")).toBe("OK");
+  await start(node);
+  await cluster.says(node, "installed a snapshot");
+  await expect.poll(() => heldBytes(node)).toBeLessThan(bytesMax);
+});
