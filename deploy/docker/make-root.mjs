@@ -4,7 +4,7 @@
  *
  *     /usr/local/bin/node                the Node.js of the project
  *     /usr/local/bin/ferrite             starts the program
- *     /usr/local/lib/ferrite/            the program, in the few files that `npm start` runs
+ *     /usr/local/lib/ferrite/            the program, in the few files that `npm start` runs, and the console's page
  *     /lib, /lib64, /usr/lib             what Node.js loads, where it looks for it
  *     /data                              volume, of the user that the node runs as
  */
@@ -21,7 +21,7 @@ import {
 import { dirname, join } from "node:path";
 
 import { prepare, root } from "../../scripts/setup/prepare.mjs";
-import { programPath } from "../../scripts/setup/program.mjs";
+import { PAGE, programPath } from "../../scripts/setup/program.mjs";
 
 const USER = 65_532;
 const PROGRAM = "/usr/local/lib/ferrite";
@@ -64,6 +64,9 @@ for (const [, path = ""] of libraries) copy(path, path, 0o755);
 const program = dirname(programPath(root));
 for (const name of readdirSync(program).filter((each) => each.endsWith(".js"))) {
   copy(join(program, name), join(PROGRAM, name));
+}
+for (const name of readdirSync(join(program, PAGE))) {
+  copy(join(program, PAGE, name), join(PROGRAM, PAGE, name));
 }
 write(join(PROGRAM, "package.json"), '{ "type": "module" }\n');
 copy(join(root, "deploy/docker/health.cjs"), join(PROGRAM, "health.cjs"));

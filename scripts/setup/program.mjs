@@ -21,7 +21,7 @@ const FOLDER = "packages/cli/dist/program";
 const ENTRY = "bin.js";
 const STAMP = "made-from";
 /** What a node serves as it is lies in folders of this name, here in one beside the program. */
-const PAGE = "page";
+export const PAGE = "page";
 /** The program keeps its compiled form in a folder of this name, if there is one. */
 const COMPILED = "compiled";
 /** Files of earlier programs stay for so long: one that runs may still import them. */

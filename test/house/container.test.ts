@@ -1,12 +1,15 @@
 /** What goes into the container image is enough to run, and its health check tells the truth. */
-import { execFile, execFileSync } from "node:child_process";
-import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { execFile, execFileSync, spawn } from "node:child_process";
+import { once } from "node:events";
+import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { createServer, type AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { expect, onTestFinished, test } from "vitest";
 import { parse } from "yaml";
+import { isServed } from "../../scripts/package/assemble.mjs";
+import { freePorts } from "../e2e/harness/free-ports.ts";
 
 const { version } = JSON.parse(
   readFileSync(new URL("../../package.json", import.meta.url), "utf8"),
@@ -42,15 +45,51 @@ test("the health check passes with 200 only, and says why it does not", async ()
   });
 });
 
-test.runIf(isRoot)("the program runs with nothing but what is in the image", () => {
+function makeImage(): string {
   const parent = mkdtempSync(join(tmpdir(), "ferrite-image-"));
   onTestFinished(() => rmSync(parent, { recursive: true, force: true }));
   const image = join(parent, "root");
   execFileSync(process.execPath, [join(folder, "make-root.mjs"), image]);
+  return image;
+}
+
+test.runIf(isRoot)("the program runs with nothing but what is in the image", () => {
+  const image = makeImage();
   const printed = execFileSync("chroot", [image, "/usr/local/bin/ferrite", "--version"], {
     encoding: "utf8",
   });
   expect(printed.trim()).toBe(version);
+});
+
+test.runIf(isRoot)("a node of the image's files serves all of the console", async () => {
+  const image = makeImage();
+  const [port, httpPort] = await freePorts(2);
+  const words = [
+    "--data-dir",
+    join(image, "data"),
+    "--port",
+    `${port}`,
+    "--http-port",
+    `${httpPort}`,
+  ];
+  const program = join(image, "usr/local/lib/ferrite/bin.js");
+  const node = spawn(process.execPath, [program, "start", ...words], { stdio: "ignore" });
+  const ended = once(node, "exit");
+  const get = async (path: string): Promise<string> =>
+    await (await fetch(`http://127.0.0.1:${httpPort}${path}`)).text();
+  try {
+    await expect.poll(() => get("/readyz")).toBe("ok\n");
+    const page = fileURLToPath(
+      new URL("../../packages/node/src/http/console/page", import.meta.url),
+    );
+    for (const name of readdirSync(page).filter(isServed)) {
+      const path = name === "index.html" ? "/console" : `/console/${name}`;
+      expect(await get(path)).toBe(readFileSync(join(page, name), "utf8"));
+    }
+  } finally {
+    node.kill("SIGKILL");
+    await ended;
+  }
 });
 
 test("compose.yaml mounts files that are there", () => {

@@ -55,17 +55,14 @@ export async function addConsolePage(server: FastifyInstance): Promise<void> {
     ["/console", "index.html", "text/html; charset=utf-8"] as const,
     ...Object.entries(FILES).map(([name, type]) => [`/console/${name}`, name, type] as const),
   ];
-  const read = new Map<string, Promise<Buffer>>();
+  const read = new Map<string, Buffer>();
   for (const [url, name, type] of pages) {
     // The node serves clients meanwhile, and the router compiles code for each path.
     await nextTurn();
     server.get(url, { config: { isPage: true } }, async (_request, reply) => {
-      const bytes = read.get(name) ?? readPageFile(name);
+      const bytes = read.get(name) ?? (await readPageFile(name));
       read.set(name, bytes);
-      return reply
-        .headers(HEADERS)
-        .type(type)
-        .send(await bytes);
+      return reply.headers(HEADERS).type(type).send(bytes);
     });
   }
   // Its addresses are relative, so that it works below any path of a proxy.
