@@ -41,6 +41,12 @@ const LOADS: Readonly<Record<string, Load>> = {
   hset: { words: ["HSET", "hash", "element:{n}", VALUE], below: 100_000 },
   sadd: { words: ["SADD", "set", "element:{n}"], below: MANY },
   zadd: { words: ["ZADD", "zset", "{n}", "element:{n}"], below: MANY },
+  xreadgroup: {
+    words: ["XREADGROUP", "GROUP", "group", "consumer", "COUNT", "1", "STREAMS", "stream", ">"],
+    below: 1,
+    prepare: ["XGROUP", "CREATE", "stream", "group", "0", "MKSTREAM"],
+    fill: ["XADD", "stream", "*", "field", "element:{n}"],
+  },
   xadd: { words: ["XADD", "stream", "*", "field", "element:{n}"], below: MANY },
   "xadd-max": { words: ["XADD", "stream:{n}", "MAXLEN", "100", "*", "f", "v"], below: 10 },
   lpush: { words: ["LPUSH", "list", "element:{n}"], below: MANY },

@@ -86,10 +86,27 @@ class Pair {
     const expected = this.elements.map(({ key, value }) => (isPair ? [key, value] : [key]));
     expect(this.#read("next", 0)).toEqual(expected);
     expect(this.#read("previous", this.elements.length - 1)).toEqual(expected.toReversed());
-    if (this.shape.element !== "value") expect(this.#walk()).toEqual(expected);
+    if (this.shape.element !== "value") {
+      expect(this.#walk()).toEqual(expected);
+      this.#expectBehindEach();
+    }
     const pages = checkTree(this.pages, this.shape, this.root);
     expect(this.pages.count).toBe(pages + checkBooks(this.pages));
     this.pages.live.store.checkInvariants((ref) => this.pages.live.hashOf(ref));
+  }
+
+  /** A key that lies just behind an element, also the last of its leaf, leads to the next one, and that to the one after it. */
+  #expectBehindEach(): void {
+    const { tree, root, elements } = this;
+    const isAt = (isThere: boolean, rank: number): boolean =>
+      isThere
+        ? rank < elements.length && this.#copied(tree.at)[0].equals(elements[rank].key)
+        : rank >= elements.length;
+    const wrong = elements.filter(({ key }, rank) => {
+      const isThere = tree.seekKey(root, range(Buffer.concat([key, Buffer.of(0)])));
+      return !isAt(isThere, rank + 1) || !isAt(isThere && tree.next(root), rank + 2);
+    });
+    expect(wrong).toEqual([]);
   }
 
   #walk(): Buffer[][] {

@@ -197,6 +197,11 @@ class Pair {
       expect(Buffer.from(name.buffer.subarray(name.start, name.end)).toString()).toBe(consumer);
       expect(group.pending.deliveries).toBe(deliveries);
     }
+    const walked: number[] = [];
+    for (let isThere = group.seekPending(new StreamId()); isThere; isThere = group.nextPending()) {
+      walked.push(timeOf(group.pendingId));
+    }
+    expect(walked).toEqual([...this.pending.keys()].toSorted((a, b) => a - b));
     for (const consumer of this.consumers) this.#expectOwned(consumer);
   }
 
@@ -205,11 +210,8 @@ class Pair {
     expect(group.findConsumer(textRange(consumer))).toBe(true);
     const { number } = group.consumer;
     const owned: number[] = [];
-    const id = new StreamId();
-    while (group.seekOwned(number, id)) {
-      owned.push(timeOf(group.pendingId));
-      id.copyOf(group.pendingId).increment();
-    }
+    let isThere = group.seekOwned(number, new StreamId());
+    for (; isThere; isThere = group.nextOwned(number)) owned.push(timeOf(group.pendingId));
     const expected = [...this.pending].filter(([, { consumer: owner }]) => owner === consumer);
     expect(owned).toEqual(expected.map(([time]) => time).toSorted((a, b) => a - b));
     expect(group.ownedCount(number)).toBe(owned.length);

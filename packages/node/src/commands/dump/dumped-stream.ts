@@ -6,6 +6,8 @@ import { StreamId, type EntryRef, type KeyspaceApi, type Streams } from "@ferrit
 import { ListpackOutput } from "../../rdb/listpack-output.ts";
 import type { ValueOutput } from "../../rdb/value-output.ts";
 
+const FIRST_ID = new StreamId();
+
 const STREAM = 19;
 const ENTRIES_MAX = 100;
 const HAS_OWN_FIELDS = 0n;
@@ -71,13 +73,10 @@ function writeGroup({ group }: Streams, rank: number, output: ValueOutput): void
   writeId(record.lastId, output);
   output.length(BigInt.asUintN(64, BigInt(record.entriesRead)));
   output.length(record.pending.count);
-  const next = new StreamId();
-  for (let left = record.pending.count; left > 0; left -= 1) {
-    group.seekPending(next);
+  for (let isThere = group.seekPending(FIRST_ID); isThere; isThere = group.nextPending()) {
     output.raw(group.pendingId.buffer);
     writeTime(group.pending.deliveredAtMs, output);
     output.length(BigInt.asUintN(64, BigInt(group.pending.deliveries)));
-    next.copyOf(group.pendingId).increment();
   }
   output.length(record.consumers.count);
   for (let each = 0; each < record.consumers.count; each += 1) writeConsumer(group, each, output);
@@ -88,13 +87,13 @@ function writeConsumer(group: Streams["group"], rank: number, output: ValueOutpu
   output.string(buffer, start, end);
   const { number, seenAtMs } = group.consumer;
   writeTime(seenAtMs, output);
-  const owned = group.ownedCount(number);
-  output.length(owned);
-  const next = new StreamId();
-  for (let left = owned; left > 0; left -= 1) {
-    group.seekOwned(number, next);
+  output.length(group.ownedCount(number));
+  for (
+    let isThere = group.seekOwned(number, FIRST_ID);
+    isThere;
+    isThere = group.nextOwned(number)
+  ) {
     output.raw(group.pendingId.buffer);
-    next.copyOf(group.pendingId).increment();
   }
 }
 

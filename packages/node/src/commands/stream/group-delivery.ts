@@ -16,7 +16,6 @@ export interface Delivery {
 }
 
 const start = new StreamId();
-const last = new StreamId().toLast();
 
 /** New entries for a consumer of the group that is open; null when there are none. */
 export function deliverNew(
@@ -28,17 +27,14 @@ export function deliverNew(
   const { group, range, head } = streams;
   start.copyOf(group.record.lastId);
   if (!start.increment()) return null;
-  const count = range.count(start, last, options.most);
-  if (count === 0) return null;
-  const ids = new IdList();
   range.openForwards(start);
-  for (let left = count; left > 0; left -= 1) {
-    range.next();
-    ids.add(range.entry.id);
-  }
+  if (!range.next()) return null;
+  const ids = new IdList();
+  do ids.add(range.entry.id);
+  while (ids.count < options.most && range.next());
   seeConsumer(context, keyIndex, options.group + 1);
   const consumer = group.consumer.number;
-  for (let place = 0; place < count; place += 1) {
+  for (let place = 0; place < ids.count; place += 1) {
     const id = ids.at(place);
     countRead(head, group.record, id);
     if (!options.isAcknowledged) group.deliver(id, consumer, context.nowMs, 1);

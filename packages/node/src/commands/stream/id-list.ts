@@ -2,7 +2,7 @@
 import { StreamId } from "@ferrite/storage";
 
 const ID_BYTES = 16;
-const ROOM = 64;
+const ROOM = 8;
 
 export class IdList {
   count = 0;
@@ -16,7 +16,7 @@ export class IdList {
       this.#buffer.copy(longer);
       this.#buffer = longer;
     }
-    id.buffer.copy(this.#buffer, at);
+    id.writeTo(this.#buffer, at);
     this.count += 1;
   }
 

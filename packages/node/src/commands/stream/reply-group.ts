@@ -5,7 +5,7 @@ import { replyIfKnown } from "./info-stream.ts";
 import { replyId } from "./stream-id-text.ts";
 import { lagOf } from "./stream-lag.ts";
 
-const from = new StreamId();
+const FIRST_ID = new StreamId();
 
 /** The group of this rank, with `most` entries of each list. */
 export function replyGroupInFull(context: KeyContext, rank: number, most: number): void {
@@ -36,16 +36,15 @@ export function replyGroupInFull(context: KeyContext, rank: number, most: number
 function replyPending({ keyspace, reply }: KeyContext, count: number): void {
   const { group } = keyspace.streams;
   reply.array(count);
-  from.toFirst();
+  group.seekPending(FIRST_ID);
   for (let left = count; left > 0; left -= 1) {
-    group.seekPending(from);
     const owner = group.nameOf(group.pending.consumer);
     reply.array(4);
     replyId(reply, group.pendingId);
     reply.bulkRange(owner.buffer, owner.start, owner.end);
     reply.integer(group.pending.deliveredAtMs);
     reply.integer(group.pending.deliveries);
-    from.copyOf(group.pendingId).increment();
+    group.nextPending();
   }
 }
 
@@ -64,13 +63,12 @@ function replyConsumer({ keyspace, reply }: KeyContext, rank: number, most: numb
   reply.bulkText("pending");
   const count = Math.min(owned, most);
   reply.array(count);
-  from.toFirst();
+  group.seekOwned(number, FIRST_ID);
   for (let left = count; left > 0; left -= 1) {
-    group.seekOwned(number, from);
     reply.array(3);
     replyId(reply, group.pendingId);
     reply.integer(group.pending.deliveredAtMs);
     reply.integer(group.pending.deliveries);
-    from.copyOf(group.pendingId).increment();
+    group.nextOwned(number);
   }
 }

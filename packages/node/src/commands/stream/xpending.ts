@@ -163,13 +163,11 @@ function collect({ keyspace, nowMs }: KeyContext, filter: Filter): IdList {
   const { group } = keyspace.streams;
   const ids = new IdList();
   const owner = filter.consumer === 0 ? 0 : group.consumer.number;
-  let isMore = true;
-  while (isMore && ids.count < filter.most) {
-    const isThere = owner === 0 ? group.seekPending(from) : group.seekOwned(owner, from);
-    if (!isThere || group.pendingId.compare(to) > 0) break;
+  let isThere = owner === 0 ? group.seekPending(from) : group.seekOwned(owner, from);
+  while (isThere && ids.count < filter.most && group.pendingId.compare(to) <= 0) {
     const idleMs = nowMs - group.pending.deliveredAtMs;
     if (filter.minIdleMs === 0 || idleMs >= filter.minIdleMs) ids.add(group.pendingId);
-    isMore = from.copyOf(group.pendingId).increment();
+    isThere = owner === 0 ? group.nextPending() : group.nextOwned(owner);
   }
   return ids;
 }

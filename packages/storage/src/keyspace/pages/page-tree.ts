@@ -59,6 +59,19 @@ export class PageTree {
     this.at.toRank(root, rank);
   }
 
+  /** Lets `at` stand on this key or the first one behind it; false when there is none. */
+  seekKey(root: TreeRoot, { buffer, start, end }: ByteRange): boolean {
+    if (root.count === 0) return false;
+    const { at } = this;
+    at.toKey(root, buffer, start, end);
+    return at.place < at.leafCount || at.toNextLeaf(root);
+  }
+
+  /** Lets `at` stand on the next element; false when there is none. */
+  next(root: TreeRoot): boolean {
+    return this.at.nextInLeaf() || this.at.toNextLeaf(root);
+  }
+
   /** Sets the value of a key, or adds the key (of "key" trees: `value` is null). True when it was not there. */
   put(root: TreeRoot, key: ByteRange, value: ByteRange | null): boolean {
     if (!this.find(root, key.buffer, key.start, key.end)) {

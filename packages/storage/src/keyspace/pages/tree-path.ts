@@ -163,6 +163,14 @@ export class TreePath {
     return this.place < this.leafCount;
   }
 
+  /** From behind the last element of a leaf to the first of the next one, or false. */
+  toNextLeaf(root: TreeRoot): boolean {
+    const { rank } = this;
+    if (rank >= root.count) return false;
+    this.toRank(root, rank);
+    return true;
+  }
+
   /** To another element of this leaf, whose offset is known. */
   standAt(offset: number, place: number): void {
     this.#stand(this.leafStart + offset, place);

@@ -3,7 +3,7 @@
  * made to its trees at once; `close` writes down where they begin now.
  */
 import type { ByteRange } from "../entries/ports.ts";
-import { PAGE_ID_BYTES, writePageId } from "../pages/page-id.ts";
+import { PAGE_ID_BYTES, readPageId, writePageId } from "../pages/page-id.ts";
 import { ConsumerRecord } from "./consumer-record.ts";
 import { GroupRecord } from "./group-record.ts";
 import type { Counter } from "./counter.ts";
@@ -133,11 +133,14 @@ export class StreamGroup {
   /** To the first pending entry with this id or a higher one; false when there is none. */
   seekPending(id: StreamId): boolean {
     const { pending } = this.#trees;
-    const { record } = this;
-    pending.find(record.pending, id.buffer, id.start, id.end);
-    const { rank } = pending.at;
-    if (rank >= record.pending.count) return false;
-    pending.seek(record.pending, rank);
+    if (!pending.seekKey(this.record.pending, id)) return false;
+    this.#readPending();
+    return true;
+  }
+
+  /** To the pending entry behind the one that was found, if nothing has changed since. False behind the last. */
+  nextPending(): boolean {
+    if (!this.#trees.pending.next(this.record.pending)) return false;
     this.#readPending();
     return true;
   }
@@ -151,17 +154,20 @@ export class StreamGroup {
 
   /** `seekPending` among the entries of one consumer. */
   seekOwned(consumer: number, id: StreamId): boolean {
-    const { owned } = this.#trees;
-    const { record } = this;
     this.#setOwned(consumer, id);
-    owned.find(record.owned, this.#owned, 0, OWNED_BYTES);
-    const { rank } = owned.at;
-    if (rank >= record.owned.count) return false;
-    owned.seek(record.owned, rank);
-    const { buffer, keyStart } = owned.at;
-    if (buffer.compare(this.#owned, 0, PAGE_ID_BYTES, keyStart, keyStart + PAGE_ID_BYTES) !== 0) {
-      return false;
-    }
+    return (
+      this.#trees.owned.seekKey(this.record.owned, this.#ownedRange) && this.#readOwned(consumer)
+    );
+  }
+
+  /** `nextPending` behind what `seekOwned` has found. */
+  nextOwned(consumer: number): boolean {
+    return this.#trees.owned.next(this.record.owned) && this.#readOwned(consumer);
+  }
+
+  #readOwned(consumer: number): boolean {
+    const { buffer, keyStart } = this.#trees.owned.at;
+    if (readPageId(buffer, keyStart) !== consumer) return false;
     return this.findPending(this.pendingId.copy(buffer, keyStart + PAGE_ID_BYTES));
   }
 
@@ -186,7 +192,7 @@ export class StreamGroup {
   acknowledge(id: StreamId): boolean {
     const { record } = this;
     if (!this.findPending(id)) return false;
-    this.#trees.pending.delete(record.pending, id.buffer, id.start, id.end);
+    this.#trees.pending.removeFound(record.pending);
     this.#disown(id, this.pending.consumer);
     return true;
   }

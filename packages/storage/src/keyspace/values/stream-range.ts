@@ -51,21 +51,22 @@ export class StreamRange {
     this.#isOpen = false;
   }
 
-  /** To the next entry; one has to be there. */
-  next(): void {
+  /** To the next entry; false when there is none. */
+  next(): boolean {
     const { entry } = this;
-    for (;;) {
+    while (this.#rank < this.#head.rows.count) {
       if (!this.#isOpen) {
         this.#rows.openRow(this.#rank, entry);
         entry.passBefore(this.#from);
         this.#isOpen = true;
       }
       while (entry.next()) {
-        if (!entry.isDeleted && entry.id.compare(this.#from) >= 0) return;
+        if (!entry.isDeleted && entry.id.compare(this.#from) >= 0) return true;
       }
       this.#rank += 1;
       this.#isOpen = false;
     }
+    return false;
   }
 
   /** Behind the last entry up to `to`. */
