@@ -15,6 +15,7 @@ interface Release {
   readonly lacksSettings: readonly string[];
   /** What it does not know, so that nobody may do it beside it. */
   readonly lacks: readonly (readonly string[])[];
+  readonly hasCollections?: true;
   /** It has the semantic cache. */
   readonly hasAnswers?: true;
 }
@@ -30,9 +31,15 @@ const RELEASES: readonly Release[] = [
       ["MULTI"],
     ],
   },
-  { commit: "e527d27", lacksSettings: [], lacks: [["MULTI"], ["WATCH", "key"]] },
+  {
+    commit: "e527d27",
+    hasCollections: true,
+    lacksSettings: [],
+    lacks: [["MULTI"], ["WATCH", "key"]],
+  },
   {
     commit: "7575496",
+    hasCollections: true,
     hasAnswers: true,
     lacksSettings: [],
     lacks: [
@@ -46,7 +53,8 @@ const WRITES = 64;
 
 type Version = "released" | "today's";
 
-describe.each(RELEASES)("A cluster of $commit", ({ commit, lacksSettings, lacks, hasAnswers }) => {
+describe.each(RELEASES)("A cluster of $commit", (release) => {
+  const { commit, lacksSettings, lacks, hasCollections, hasAnswers } = release;
   /** So far: each has keys of its own. */
   let exchanges = 0;
   const runs: Version[] = ["released", "released", "released"];
@@ -106,8 +114,17 @@ describe.each(RELEASES)("A cluster of $commit", ({ commit, lacksSettings, lacks,
         expect(await call(...words)).toMatchObject({ text: expect.stringContaining(refusal) });
       }
     }
+    if (hasCollections) await storeLarge();
     if (hasAnswers) await useAnswers();
     await haveEqualStates();
+  }
+
+  /** Later versions lay these out otherwise, but not beside this one. */
+  async function storeLarge(): Promise<void> {
+    const members = Array.from({ length: 600 }, (_, number) => `member ${number}`);
+    await cluster.call(0, "SADD", "large", ...members);
+    expect(await cluster.call(0, "SUNIONSTORE", "stored set", "large")).toBe(600);
+    expect(await cluster.call(0, "ZUNIONSTORE", "stored sorted set", "1", "large")).toBe(600);
   }
 
   /** An answer that any node has taken in is found by every node. */

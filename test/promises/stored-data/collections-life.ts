@@ -66,6 +66,13 @@ const STREAMS: readonly Command[] = [
   ["XREADGROUP", "GROUP", "readers", "second", "COUNT", "3", "STREAMS", "stream:large", ">"],
 ];
 
+/** Enough members that they are built a page at a time. */
+const STORED: readonly Command[] = [
+  ["SADD", "set:many", ...Array.from({ length: 140 }, (_, at) => `member ${at}`)],
+  ["SUNIONSTORE", "set:stored", "set:many", "set:small"],
+  ["ZUNIONSTORE", "zset:stored", "2", "zset:large", "set:many"],
+];
+
 /** Changes of both forms of each type. What SPOP removes is the same whenever the log is read. */
 const CHANGES: readonly Command[] = [
   ["CONFIG", "SET", "hash-max-listpack-value", "48"],
@@ -85,6 +92,9 @@ const CHANGES: readonly Command[] = [
   ["HPERSIST", "hash:expiring", "FIELDS", "1", "persists"],
   ["ZINCRBY", "zset:small", "2", "a"],
   ["ZREMRANGEBYRANK", "zset:large", "10", "12"],
+  ["SPOP", "set:stored", "3"],
+  ["ZRANGESTORE", "zset:stored-again", "zset:stored", "5", "-5"],
+  ["ZINCRBY", "zset:stored-again", "2", "member 7"],
   ["XACK", "stream:large", "readers", "2-0"],
   ["XCLAIM", "stream:large", "readers", "second", "0", "1-0"],
   ["XDEL", "stream:large", "3-0"],
@@ -96,7 +106,7 @@ export async function writeCollections(client: Redis): Promise<void> {
   for (const [name, value] of Object.entries(AGREED_SETTINGS)) {
     await client.config("SET", name, value);
   }
-  const all = [...STRINGS, ...LISTS, ...SETS, ...HASHES, ...SORTED_SETS, ...STREAMS];
+  const all = [...STRINGS, ...LISTS, ...SETS, ...HASHES, ...SORTED_SETS, ...STREAMS, ...STORED];
   for (const [name, ...words] of all) await client.call(name, ...words);
 }
 

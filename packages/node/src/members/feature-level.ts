@@ -9,10 +9,11 @@
  *   3  transactions, commands that wait, scripts, probabilistic structures
  *   4  vector sets, payloads of Redis 8, databases other than 0; what is put right in the effect of earlier commands
  *   5  answers of language models with packed embeddings
+ *   6  large sets, sorted sets and hashes that a command stores or restores are built a page at a time
  */
 
 /** The highest level this version understands. */
-export const FEATURE_LEVEL_MAX = 5;
+export const FEATURE_LEVEL_MAX = 6;
 
 /** Members are part of the replicated state from this level on. */
 export const MEMBER_WRITES_LEVEL = 1;
@@ -37,6 +38,9 @@ export const CORRECTIONS_LEVEL = 4;
 
 /** A member of the version before would keep such an answer, and never find it. */
 export const PACKED_ANSWERS_LEVEL = 5;
+
+/** A member of the version before would keep the same members in other pages, and so have another hash of its state. */
+export const BUILT_COLLECTIONS_LEVEL = 6;
 
 /** The lowest level of a cluster that this version can still be a member of. */
 export const FEATURE_LEVEL_MIN = 0;

@@ -1,4 +1,5 @@
 import type { ByteRange } from "@ferrite/storage";
+import { BUILT_COLLECTIONS_LEVEL } from "../../members/feature-level.ts";
 import { RdbValueError } from "../../rdb/errors.ts";
 import { payloadContent } from "../../rdb/payload.ts";
 import { ValueInput } from "../../rdb/value-input.ts";
@@ -11,6 +12,7 @@ import { anyExpiry } from "../expire-time.ts";
 import { parseInteger } from "../integer.ts";
 import { findKey } from "../lookup.ts";
 import { STRING_BYTES_MAX } from "../string/value.ts";
+import { BuiltValue } from "./built-value.ts";
 import { payloadVersionMax } from "./payload-version.ts";
 import { RestoredValue } from "./restored-value.ts";
 
@@ -104,7 +106,10 @@ function runRestore(context: WriteContext): void {
 /** False when the value is damaged, or has nothing in it. */
 function build(context: WriteContext, key: ByteRange, content: Buffer): boolean {
   const input = new ValueInput(content.subarray(1), STRING_BYTES_MAX);
-  const value = new RestoredValue(context, key);
+  const value =
+    context.featureLevel >= BUILT_COLLECTIONS_LEVEL
+      ? new BuiltValue(context, key)
+      : new RestoredValue(context, key);
   try {
     readValue(content[0], input, value);
     return value.end();

@@ -19,9 +19,9 @@ import { RestoredVectorSet } from "./restored-vector-set.ts";
 const DEADLINE_END_MS = 2 ** 48;
 
 export class RestoredValue implements ValueVisitor {
-  readonly #keyspace: KeyspaceApi;
-  readonly #key: ByteRange;
-  readonly #nowMs: number;
+  protected readonly keyspace: KeyspaceApi;
+  protected readonly key: ByteRange;
+  protected readonly nowMs: number;
   readonly #featureLevel: number;
   #ref: EntryRef = 0;
   #stream: RestoredStream | null = null;
@@ -35,9 +35,9 @@ export class RestoredValue implements ValueVisitor {
     { keyspace, nowMs, featureLevel }: Pick<WriteContext, "keyspace" | "nowMs" | "featureLevel">,
     key: ByteRange,
   ) {
-    this.#keyspace = keyspace;
-    this.#key = key;
-    this.#nowMs = nowMs;
+    this.keyspace = keyspace;
+    this.key = key;
+    this.nowMs = nowMs;
     this.#featureLevel = featureLevel;
   }
 
@@ -54,54 +54,50 @@ export class RestoredValue implements ValueVisitor {
   }
 
   string(value: Buffer): void {
-    const times = { expireAtMs: 0, nowMs: this.#nowMs };
-    this.#keyspace.setString(this.#key, wholeOf(value), times);
+    const times = { expireAtMs: 0, nowMs: this.nowMs };
+    this.keyspace.setString(this.key, wholeOf(value), times);
     this.#parts = 1;
   }
 
   list(): void {
-    const { writer } = this.#keyspace.lists;
-    writer.beginNew(this.#key, "end", this.#nowMs);
+    const { writer } = this.keyspace.lists;
+    writer.beginNew(this.key, "end", this.nowMs);
     this.#finish = () => writer.end();
   }
 
   element(element: Buffer): void {
-    this.#keyspace.lists.writer.bulkRange(element, 0, element.length);
+    this.keyspace.lists.writer.bulkRange(element, 0, element.length);
     this.#parts += 1;
   }
 
   set(): void {
-    this.#keyspace.sets.edit(this.#key, 0, this.#nowMs);
+    this.keyspace.sets.edit(this.key, 0, this.nowMs);
   }
 
   member(member: Buffer): void {
-    this.#add(this.#keyspace.sets.add(wholeOf(member)));
+    this.putMember(wholeOf(member));
   }
 
   sortedSet(): void {
-    this.#ref = this.#keyspace.sortedSets.make(this.#key, this.#nowMs);
+    this.#ref = this.keyspace.sortedSets.make(this.key, this.nowMs);
   }
 
   scored(member: Buffer, score: number): void {
-    const { sortedSets } = this.#keyspace;
-    this.#add(Number.isNaN(sortedSets.find(this.#ref, member, 0, member.length)));
-    this.#ref = sortedSets.put(this.#ref, score);
+    this.putScored(wholeOf(member), score);
   }
 
   hash(): void {
-    this.#keyspace.hashes.edit(this.#key, 0, this.#nowMs);
+    this.keyspace.hashes.edit(this.key, 0, this.nowMs);
   }
 
   field(name: Buffer, value: Buffer, expireAtMs: number): void {
-    const { hashes } = this.#keyspace;
-    if (expireAtMs >= DEADLINE_END_MS) throw new RdbValueError("a field expires too late");
-    this.#add(hashes.put(wholeOf(name), wholeOf(value)));
-    if (expireAtMs > 0) hashes.setDeadline(wholeOf(name), expireAtMs);
+    checkDeadline(expireAtMs);
+    this.putField(wholeOf(name), wholeOf(value), expireAtMs);
   }
 
   stream(): void {
-    this.#stream = new RestoredStream(this.#keyspace.streams, this.#key, {
-      nowMs: this.#nowMs,
+    this.#stream = new RestoredStream(this.keyspace.streams, this.key, {
+      nowMs: this.nowMs,
       countsRead: this.#featureLevel >= CORRECTIONS_LEVEL,
     });
     this.#finish = () => this.#stream?.end();
@@ -136,20 +132,44 @@ export class RestoredValue implements ValueVisitor {
   vectorSet(facts: VectorSetFacts): void {
     // Older members have no such type, and refuse it as damaged.
     if (this.#featureLevel < VECTOR_SETS_LEVEL) throw new RdbValueError("its type is not known");
-    const { vectorSets } = this.#keyspace;
-    this.#vectorSet = new RestoredVectorSet(vectorSets, this.#key, facts, this.#nowMs);
+    const { vectorSets } = this.keyspace;
+    this.#vectorSet = new RestoredVectorSet(vectorSets, this.key, facts, this.nowMs);
   }
 
   vectorElement(element: VectorElement): void {
     this.#add(this.#vectorSet!.add(element));
   }
 
+  protected putMember(member: ByteRange): void {
+    this.#add(this.keyspace.sets.add(member));
+  }
+
+  protected putScored({ buffer, start, end }: ByteRange, score: number): void {
+    const { sortedSets } = this.keyspace;
+    this.#add(Number.isNaN(sortedSets.find(this.#ref, buffer, start, end)));
+    this.#ref = sortedSets.put(this.#ref, score);
+  }
+
+  protected putField(name: ByteRange, value: ByteRange, expireAtMs: number): void {
+    const { hashes } = this.keyspace;
+    this.#add(hashes.put(name, value));
+    if (expireAtMs > 0) hashes.setDeadline(name, expireAtMs);
+  }
+
   #add(isNew: boolean): void {
-    if (!isNew) throw new RdbValueError("a collection has something twice");
+    checkNew(isNew);
     this.#parts += 1;
   }
 }
 
-function wholeOf(buffer: Buffer): ByteRange {
+export function checkNew(isNew: boolean): void {
+  if (!isNew) throw new RdbValueError("a collection has something twice");
+}
+
+export function checkDeadline(expireAtMs: number): void {
+  if (expireAtMs >= DEADLINE_END_MS) throw new RdbValueError("a field expires too late");
+}
+
+export function wholeOf(buffer: Buffer): ByteRange {
   return { buffer, start: 0, end: buffer.length };
 }

@@ -1,9 +1,9 @@
-import { ValueType } from "@ferrite/storage";
+import { ValueType, type MemberList } from "@ferrite/storage";
 import type { Reply } from "../../resp/reply.ts";
 import { formatFixed } from "../../resp/double.ts";
 import type { KeyContext, WriteContext } from "../command.ts";
 import { findOfTypeToRead, OTHER_TYPE } from "../lookup.ts";
-import { MemberList } from "../sorted-set/member-list.ts";
+import { storeMembers } from "../sorted-set/store-members.ts";
 import { DISTANCE_DIGITS } from "./distance.ts";
 import { findPlaces, type FoundPlace } from "./found-places.ts";
 import { replyPosition } from "./position-reply.ts";
@@ -31,7 +31,7 @@ export function searchPlaces(
   if (write === null || target === 0) replyPlaces(reply, found, { ...request, unitMeters });
   else {
     const event = form.kind === "searchstore" ? "geosearchstore" : "georadiusstore";
-    listPlaces(found, { ...request, unitMeters }).store(write, target, event);
+    storeMembers(write, target, event, listPlaces(write, found, { ...request, unitMeters }));
   }
 }
 
@@ -50,11 +50,12 @@ function replyPlaces(reply: Reply, found: readonly FoundPlace[], answer: Answer)
   }
 }
 
-function listPlaces(found: readonly FoundPlace[], answer: Answer): MemberList {
+function listPlaces(context: KeyContext, found: readonly FoundPlace[], answer: Answer): MemberList {
   const { storesDistance, unitMeters } = answer;
-  const list = new MemberList();
+  const list = context.keyspace.sets.memberList();
   for (const { member, score, distanceMeters } of found) {
-    list.add(member, 0, member.length, storesDistance ? distanceMeters / unitMeters : score);
+    const range = { buffer: member, start: 0, end: member.length };
+    list.add(range, storesDistance ? distanceMeters / unitMeters : score);
   }
   return list;
 }

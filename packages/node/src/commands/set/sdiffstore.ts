@@ -1,6 +1,6 @@
 import type { WriteCommand, WriteContext } from "../command.ts";
-import { storeMembers } from "./member-list.ts";
 import { subtract } from "./set-operations.ts";
+import { storeMembers } from "./store-members.ts";
 
 /** SDIFFSTORE destination key [key ...] */
 export const sdiffstore: WriteCommand = {

@@ -60,15 +60,23 @@ export function subtract(
 }
 
 export function unite(context: KeyContext, first: number, take: (set: SetReader) => void): boolean {
+  if (context.argv.count - first === 1) return walkAll(context, first, take);
+  const taken = context.keyspace.sets.memberList();
+  return walkAll(context, first, (set) => {
+    if (taken.add(set)) take(set);
+  });
+}
+
+/** A member comes once for each set that has it. */
+export function walkAll(
+  context: KeyContext,
+  first: number,
+  take: (set: SetReader) => void,
+): boolean {
   const sets = openSets(context, first, context.argv.count);
   if (sets === null) return false;
-  const taken = new Set<string>();
   for (const set of sets) {
-    while (set.next()) {
-      const { size } = taken;
-      if (sets.length > 1) taken.add(set.buffer.toString("latin1", set.start, set.end));
-      if (sets.length === 1 || taken.size > size) take(set);
-    }
+    while (set.next()) take(set);
   }
   return true;
 }

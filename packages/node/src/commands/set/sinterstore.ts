@@ -1,6 +1,6 @@
 import type { WriteCommand, WriteContext } from "../command.ts";
-import { storeMembers } from "./member-list.ts";
 import { intersect } from "./set-operations.ts";
+import { storeMembers } from "./store-members.ts";
 
 /** SINTERSTORE destination key [key ...] */
 export const sinterstore: WriteCommand = {

@@ -1,6 +1,6 @@
 import type { WriteCommand, WriteContext } from "../command.ts";
-import { storeMembers } from "./member-list.ts";
-import { unite } from "./set-operations.ts";
+import { walkAll } from "./set-operations.ts";
+import { storeMembers } from "./store-members.ts";
 
 /** SUNIONSTORE destination key [key ...] */
 export const sunionstore: WriteCommand = {
@@ -33,5 +33,5 @@ export const sunionstore: WriteCommand = {
 };
 
 function runSunionstore(context: WriteContext): void {
-  storeMembers(context, "sunionstore", (take) => unite(context, 2, take));
+  storeMembers(context, "sunionstore", (take) => walkAll(context, 2, take));
 }

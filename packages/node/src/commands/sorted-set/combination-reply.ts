@@ -1,8 +1,9 @@
+import type { MemberList } from "@ferrite/storage";
 import type { KeyContext, WriteContext } from "../command.ts";
-import { readCombination } from "./combination-request.ts";
-import { inOrder, type Combine } from "./combinations.ts";
-import { MemberList } from "./member-list.ts";
+import { readCombination, type CombinationRequest } from "./combination-request.ts";
+import type { Combine } from "./combinations.ts";
 import { memberForm } from "./member-reply.ts";
+import { storeMembers } from "./store-members.ts";
 
 /** ZUNION, ZINTER and ZDIFF. */
 export function replyCombination(
@@ -14,12 +15,13 @@ export function replyCombination(
   const form = { hasWeights: name !== "zdiff", hasScores: true, hasLimit: false };
   const request = readCombination(context, 1, name, form);
   if (request === null) return;
-  const members = inOrder(combine(request));
+  const members = inOrder(context, request, combine);
   const memberShape = memberForm(reply, request.withScores);
-  reply.array(memberShape === "flat" ? members.length * 2 : members.length);
-  for (const [member, score] of members) {
+  reply.array(memberShape === "flat" ? members.count * 2 : members.count);
+  for (let place = 0; place < members.count; place++) {
+    const { buffer, start, end, score } = members.seek(place);
     if (memberShape === "pairs") reply.array(2);
-    reply.bulk(Buffer.from(member, "latin1"));
+    reply.bulkRange(buffer, start, end);
     if (memberShape !== "alone") reply.double(score);
   }
 }
@@ -33,10 +35,12 @@ export function storeCombination(
   const form = { hasWeights: name !== "zdiffstore", hasScores: false, hasLimit: false };
   const request = readCombination(context, 2, name, form);
   if (request === null) return;
-  const list = new MemberList();
-  for (const [member, score] of inOrder(combine(request))) {
-    const bytes = Buffer.from(member, "latin1");
-    list.add(bytes, 0, bytes.length, score);
-  }
-  list.store(context, 1, name);
+  storeMembers(context, 1, name, inOrder(context, request, combine));
+}
+
+function inOrder(context: KeyContext, request: CombinationRequest, combine: Combine): MemberList {
+  const members = context.keyspace.sets.memberList();
+  combine(request, (member, score) => members.add(member, score, request.aggregate));
+  members.sortByScore();
+  return members;
 }

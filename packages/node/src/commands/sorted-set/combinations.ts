@@ -2,65 +2,44 @@
  * What sorted sets have together, in common, and what only the first one has. Scores are added up in the order in which Redis
  * does it, from the smallest source to the largest, because sums of doubles depend on it.
  */
+import type { ByteRange } from "@ferrite/storage";
 import type { CombinationRequest, WeightedSource } from "./combination-request.ts";
 import { zeroForNaN } from "./combination-request.ts";
 
-/** Scores by members, whose bytes are latin1 characters. */
-export type Combination = Map<string, number>;
-export type Combine = (request: CombinationRequest) => Combination;
+/** Gets a member and its score, in no certain order. */
+export type Take = (member: ByteRange, score: number) => void;
+/** A member may come once for each source: its scores are then to be aggregated as they come. */
+export type Combine = (request: CombinationRequest, take: Take) => void;
 
-export function unite({ sources, aggregate }: CombinationRequest): Combination {
-  const united: Combination = new Map();
+export function unite({ sources }: CombinationRequest, take: Take): void {
   for (const { source, weight } of bySize(sources)) {
-    while (source.next()) {
-      const name = nameOf(source);
-      const score = zeroForNaN(source.score * weight);
-      const there = united.get(name);
-      united.set(name, there === undefined ? score : aggregate(there, score));
-    }
+    while (source.next()) take(source.member, zeroForNaN(source.score * weight));
   }
-  return united;
 }
 
-export function intersect({ sources, aggregate, limit }: CombinationRequest): Combination {
-  const common: Combination = new Map();
-  const [smallest, ...others] = bySize(sources) as [WeightedSource, ...WeightedSource[]];
-  while (smallest.source.next()) {
-    const { buffer, start, end } = smallest.source.member;
-    let score = zeroForNaN(smallest.source.score * smallest.weight);
-    const isCommon = others.every(({ source, weight }) => {
-      const there = source.scoreOf(buffer, start, end);
+export function intersect({ sources, aggregate, limit }: CombinationRequest, take: Take): void {
+  const [{ source: smallest, weight }, ...others] = bySize(sources);
+  let left = limit > 0 ? limit : Infinity;
+  while (left > 0 && smallest.next()) {
+    let score = zeroForNaN(smallest.score * weight);
+    const isCommon = others.every((other) => {
+      const there = other.source.scoreOfThat(smallest);
       if (Number.isNaN(there)) return false;
-      score = aggregate(score, there * weight);
+      score = aggregate(score, there * other.weight);
       return true;
     });
-    if (isCommon) common.set(nameOf(smallest.source), score);
-    if (common.size === limit && limit > 0) break;
+    if (!isCommon) continue;
+    take(smallest.member, score);
+    left -= 1;
   }
-  return common;
 }
 
-export function subtract({ sources }: CombinationRequest): Combination {
-  const left: Combination = new Map();
-  const [{ source: first }, ...others] = sources as [WeightedSource, ...WeightedSource[]];
+export function subtract({ sources }: CombinationRequest, take: Take): void {
+  const [{ source: first }, ...others] = sources;
   while (first.next()) {
-    const { buffer, start, end } = first.member;
-    const isAlone = others.every(({ source }) => Number.isNaN(source.scoreOf(buffer, start, end)));
-    if (isAlone) left.set(nameOf(first), first.score);
+    const isAlone = others.every(({ source }) => Number.isNaN(source.scoreOfThat(first)));
+    if (isAlone) take(first.member, first.score);
   }
-  return left;
-}
-
-/** In the order of a sorted set. */
-export function inOrder(combination: Combination): readonly (readonly [string, number])[] {
-  return [...combination].toSorted(([leftName, left], [rightName, right]) => {
-    if (left !== right) return left < right ? -1 : 1;
-    return leftName < rightName ? -1 : 1;
-  });
-}
-
-function nameOf({ member }: WeightedSource["source"]): string {
-  return member.buffer.toString("latin1", member.start, member.end);
 }
 
 function bySize(sources: readonly WeightedSource[]): readonly WeightedSource[] {

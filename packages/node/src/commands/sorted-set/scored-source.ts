@@ -1,8 +1,11 @@
 /** Sorted sets as ZUNION, ZINTER and ZDIFF read them; and sets, whose members then have the score 1. */
 import {
   ValueType,
+  WALKED_RATIO,
+  type ByteRange,
   type EntryRef,
   type KeyspaceApi,
+  type ScoresReader,
   type SetReader,
   type SortedSetWalk,
 } from "@ferrite/storage";
@@ -13,12 +16,12 @@ import { findKeyToRead } from "../lookup.ts";
 export interface ScoredSource {
   readonly length: number;
   /** The member on which it stands. */
-  readonly member: SetReader | SortedSetWalk;
+  readonly member: ByteRange;
   readonly score: number;
   /** To the next member; false when there is none. */
   next(): boolean;
-  /** NaN when it is not there. */
-  scoreOf(buffer: Uint8Array, start: number, end: number): number;
+  /** Of the member on which another one stands, which walks from its first to its last; NaN when it is not here. Not beside `next`. */
+  scoreOfThat(other: ScoredSource): number;
 }
 
 /** The sources whose keys are arguments `first` to before `behind`; null after a WRONGTYPE answer. */
@@ -57,14 +60,20 @@ class SetSource implements ScoredSource {
     return this.member.next();
   }
 
-  scoreOf(buffer: Uint8Array, start: number, end: number): number {
-    return this.member.has(buffer, start, end) ? 1 : NaN;
+  scoreOfThat(other: ScoredSource): number {
+    const { buffer, start, end } = other.member;
+    const isHere =
+      other instanceof SetSource
+        ? this.member.hasThatOf(other.member)
+        : this.member.has(buffer, start, end);
+    return isHere ? 1 : NaN;
   }
 }
 
 class SortedSetSource implements ScoredSource {
   readonly length: number;
-  readonly member: SortedSetWalk;
+  readonly member: ScoresReader | SortedSetWalk;
+  readonly #byHash: ScoresReader | null;
   readonly #keyspace: KeyspaceApi;
   readonly #ref: EntryRef;
 
@@ -72,7 +81,8 @@ class SortedSetSource implements ScoredSource {
     this.#keyspace = keyspace;
     this.#ref = ref;
     this.length = keyspace.sortedSets.length(ref);
-    this.member = keyspace.sortedSets.walk(ref, 0, this.length, false);
+    this.#byHash = keyspace.sortedSets.walkByHash(ref);
+    this.member = this.#byHash ?? keyspace.sortedSets.walk(ref, 0, this.length, false);
   }
 
   get score(): number {
@@ -83,7 +93,12 @@ class SortedSetSource implements ScoredSource {
     return this.member.next();
   }
 
-  scoreOf(buffer: Uint8Array, start: number, end: number): number {
+  scoreOfThat(other: ScoredSource): number {
+    const beside = other instanceof SortedSetSource ? other.#byHash : null;
+    if (beside !== null && this.#byHash !== null && this.length <= other.length * WALKED_RATIO) {
+      return this.#byHash.scoreOfThat(beside);
+    }
+    const { buffer, start, end } = other.member;
     return this.#keyspace.sortedSets.find(this.#ref, buffer, start, end);
   }
 }

@@ -31,5 +31,8 @@ export const zintercard: ReadCommand = {
 function runZintercard(context: KeyContext): void {
   const form = { hasWeights: false, hasScores: false, hasLimit: true };
   const request = readCombination(context, 1, "zintercard", form);
-  if (request !== null) context.reply.integer(intersect(request).size);
+  if (request === null) return;
+  let count = 0;
+  intersect(request, () => count++);
+  context.reply.integer(count);
 }

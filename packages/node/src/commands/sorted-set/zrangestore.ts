@@ -1,8 +1,8 @@
 import { ValueType } from "@ferrite/storage";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { findOfTypeToRead, OTHER_TYPE } from "../lookup.ts";
-import { MemberList } from "./member-list.ts";
 import { parseRangeRequest, walkRange } from "./range-request.ts";
+import { storeMembers } from "./store-members.ts";
 
 /** ZRANGESTORE dst src min max [BYSCORE | BYLEX] [REV] [LIMIT offset count] */
 export const zrangestore: WriteCommand = {
@@ -65,10 +65,10 @@ function runZrangestore(context: WriteContext): void {
   }
   const ref = findOfTypeToRead(context, 2, ValueType.SortedSet);
   if (ref === OTHER_TYPE) return;
-  const members = new MemberList();
+  const members = keyspace.sets.memberList();
   if (ref !== 0) {
     const { walk } = walkRange(keyspace, ref, request);
-    while (walk.next()) members.add(walk.buffer, walk.start, walk.end, walk.score);
+    while (walk.next()) members.add(walk, walk.score);
   }
-  members.store(context, 1, "zrangestore");
+  storeMembers(context, 1, "zrangestore", members);
 }

@@ -3,15 +3,18 @@ import { innerCount, innerEnd, INNER_HEAD_BYTES } from "./inner-page.ts";
 import { lengthAt, startAt } from "./prefixed.ts";
 import type { TreePath } from "./tree-path.ts";
 
-export interface Cut {
-  /** Bytes and elements before it. */
-  readonly offset: number;
-  readonly place: number;
-  /** The key before it, and the one behind it. */
+/** The key before a cut, and the one behind it. */
+export interface KeysAtCut {
   readonly beforeStart: number;
   readonly beforeEnd: number;
   readonly behindStart: number;
   readonly behindEnd: number;
+}
+
+export interface Cut extends KeysAtCut {
+  /** Bytes and elements before it. */
+  readonly offset: number;
+  readonly place: number;
 }
 
 export interface InnerCut {
@@ -83,7 +86,7 @@ export class LeafCut {
 }
 
 /** The shortest bytes that come behind the key before the cut and not behind the one after it. A copy. */
-export function separatorBetween(buffer: Buffer, cut: Cut): Buffer {
+export function separatorBetween(buffer: Buffer, cut: KeysAtCut): Buffer {
   const lengthMax = Math.min(cut.beforeEnd - cut.beforeStart, cut.behindEnd - cut.behindStart);
   let same = 0;
   while (same < lengthMax && buffer[cut.beforeStart + same] === buffer[cut.behindStart + same]) {

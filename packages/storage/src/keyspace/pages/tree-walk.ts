@@ -20,6 +20,9 @@ export interface TreeElement {
   readonly valueEnd: number;
 }
 
+/** A tree of so many times the elements of another is not walked beside it: each is looked up. */
+export const WALKED_RATIO = 8;
+
 /** Stands on an element itself. */
 export class TreeWalk implements TreeElement {
   buffer: Buffer = Buffer.alloc(0);
@@ -77,7 +80,7 @@ export class TreeWalk implements TreeElement {
 
   /**
    * Passes all elements before a key, and the one that is that key; true when there is one. For keys in rising order, of at least four
-   * bytes, in trees without values: two of them are walked side by side by it. It stands on no element afterwards.
+   * bytes: two trees are walked side by side by it. Of the element that it has found it knows `valueStart` alone.
    */
   nextIs(key: Buffer, start: number, end: number): boolean {
     const head = headOf(key, start, end);
@@ -94,15 +97,22 @@ export class TreeWalk implements TreeElement {
           // Nearly always what they begin with tells.
           const order = there > head ? 1 : compareBytes(buffer, keyStart, keyEnd, key, start, end);
           if (order >= 0) {
-            this.#next = order === 0 ? keyEnd : at;
+            this.#next = order === 0 ? this.#passValue(keyEnd) : at;
             return order === 0;
           }
         }
-        at = keyEnd;
+        at = this.#passValue(keyEnd);
       }
       this.#next = at;
     }
     return false;
+  }
+
+  /** Where the element ends whose key ends at `keyEnd`. */
+  #passValue(keyEnd: number): number {
+    if (!this.#isPair) return keyEnd;
+    this.valueStart = startAt(this.buffer, keyEnd);
+    return endAt(this.buffer, keyEnd);
   }
 
   /** To the next leaf as a whole, which is `buffer[leafStart, leafEnd)`; false behind the last one. */

@@ -23,8 +23,12 @@ export class HashedKey extends PrefixedKey {
 
   /** Takes a copy of the field or member. */
   set(bytes: Uint8Array, start: number, end: number): this {
+    return this.setHashed(this.#hasher.hash(bytes, start, end), bytes, start, end);
+  }
+
+  /** The same for one whose hash is known. */
+  setHashed(hash: number, bytes: Uint8Array, start: number, end: number): this {
     this.copy(bytes, start, end);
-    const hash = this.#hasher.hash(bytes, start, end);
     this.buffer[0] = hash >>> 24;
     this.buffer[1] = hash >>> 16;
     this.buffer[2] = hash >>> 8;

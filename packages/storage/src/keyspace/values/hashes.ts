@@ -26,6 +26,8 @@ import { FieldDeadlines } from "./field-deadlines.ts";
 import { scanByHash } from "./hash-order-scan.ts";
 import { EXPIRING_HASH, HashPages } from "./hash-pages.ts";
 import { HASH_PREFIX_BYTES, HashedKey } from "./hashed-key.ts";
+import { buildHashedTree } from "./hashed-tree.ts";
+import type { MemberList } from "./member-list.ts";
 import { ValueType } from "./value-type.ts";
 
 /** Fields that have expired which one write removes from a hash: about 1 ms of work. */
@@ -110,6 +112,22 @@ export class Hashes {
     this.#key = key;
     this.open(ref, nowMs);
     return this.#hidden > 0 ? this.#sweep() : 0;
+  }
+
+  /**
+   * Makes a large hash of these fields, whose scores are their deadlines, in the place of what the key has. False, and nothing is done,
+   * when so few may be packed.
+   */
+  build(key: ByteRange, fields: MemberList, nowMs: number): boolean {
+    if (fields.count <= this.#entries.limits.hashPackedEntriesMax) return false;
+    const ref = this.#entries.make(key, PAGED_TYPE_BYTE, TREE_ROOT_BYTES, nowMs);
+    const root = buildHashedTree(this.#entries, this.#tree.shape, fields, () => fields.value);
+    this.paged.plain.write(ref, 0, root);
+    this.edit(key, ref, nowMs);
+    for (let place = 0; place < fields.count; place += 1) {
+      if (fields.seek(place).score > 0) this.setDeadline(fields, fields.score);
+    }
+    return true;
   }
 
   /** Whether there is none under the key that is open: not yet, or not any more. */

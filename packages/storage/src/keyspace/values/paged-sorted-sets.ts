@@ -6,16 +6,21 @@ import type { ByteRange, EntryRef } from "../entries/ports.ts";
 import { PageTree } from "../pages/page-tree.ts";
 import { lengthAt, startAt } from "../pages/prefixed.ts";
 import type { ElementSink } from "../pages/string-rows.ts";
+import { TreeBuilder } from "../pages/tree-builder.ts";
 import { TreeCursor } from "../pages/tree-cursor.ts";
 import { TreePath } from "../pages/tree-path.ts";
 import { TREE_ROOT_BYTES, TreeRoot } from "../pages/tree-root.ts";
+import { TreeWalk } from "../pages/tree-walk.ts";
 import type { CollectionEntries } from "./collection-entries.ts";
 import { scanByHash } from "./hash-order-scan.ts";
 import { HASH_PREFIX_BYTES, HashedKey } from "./hashed-key.ts";
+import { buildHashedTree } from "./hashed-tree.ts";
+import type { MemberList } from "./member-list.ts";
 import { TreesInValue } from "./paged-value.ts";
 import type { RankRange } from "./rank-range.ts";
-import { readScore, SCORE_BYTES } from "./score-bytes.ts";
+import { readScore, SCORE_BYTES, writeScore } from "./score-bytes.ts";
 import { ScoredMember } from "./scored-member.ts";
+import { ScoresReader } from "./scores-reader.ts";
 import type { RowOf } from "./sorted-set-walk.ts";
 
 /** Places of the roots in the value. */
@@ -189,6 +194,28 @@ export class PagedSortedSets {
     this.#addScores(scores, order);
     this.trees.write(ref, SCORES, scores);
     this.trees.write(ref, ORDER, order);
+  }
+
+  /** Gives an entry whose value has room for the roots these members, of which there is one at least. */
+  build(ref: EntryRef, members: MemberList): void {
+    const order = new TreeBuilder(this.#entries.pages, this.#order.shape);
+    const scored = new ScoredMember();
+    members.sortByScore();
+    for (let place = 0; place < members.count; place += 1) {
+      const { score, buffer, start, end } = members.seek(place);
+      order.add(scored.set(score, buffer, start, end), null);
+    }
+    this.trees.write(ref, ORDER, order.end());
+    const scores = buildHashedTree(this.#entries, this.#scores.shape, members, () => {
+      writeScore(scored.score.buffer, 0, members.score);
+      return scored.score;
+    });
+    this.trees.write(ref, SCORES, scores);
+  }
+
+  walkByHash(ref: EntryRef): ScoresReader {
+    const root = this.trees.read(ref, SCORES, new TreeRoot());
+    return new ScoresReader(new TreeWalk(this.#entries.pages, this.#scores.shape, root));
   }
 
   /** See hash-order-scan.ts. */

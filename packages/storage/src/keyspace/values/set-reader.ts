@@ -5,7 +5,7 @@ import { endAt, lengthAt, startAt } from "../pages/prefixed.ts";
 import { SharedKeys } from "../pages/shared-keys.ts";
 import { TreeCursor } from "../pages/tree-cursor.ts";
 import { TreeRoot } from "../pages/tree-root.ts";
-import { TreeWalk } from "../pages/tree-walk.ts";
+import { TreeWalk, WALKED_RATIO } from "../pages/tree-walk.ts";
 import { INTEGER_TEXT_BYTES_MAX } from "./canonical-integer.ts";
 import type { CollectionEntries } from "./collection-entries.ts";
 import { scanByHash } from "./hash-order-scan.ts";
@@ -13,9 +13,6 @@ import { HASH_PREFIX_BYTES, HashedKey } from "./hashed-key.ts";
 import { Int64 } from "./int64.ts";
 import { findInteger, readInteger } from "./integer-row.ts";
 import { findPacked, layoutOf, SET_SHAPE, widthOfEncoding, type SetLayout } from "./set-layout.ts";
-
-/** A set of so many times the members of another is not walked beside it: each member is looked up. */
-const WALKED_RATIO = 8;
 
 export class SetReader {
   /** Where the member lies on which it stands. */

@@ -10,8 +10,10 @@ import { TREE_ROOT_BYTES, TreeRoot } from "../pages/tree-root.ts";
 import { INTEGER_TEXT_BYTES_MAX } from "./canonical-integer.ts";
 import type { CollectionEntries } from "./collection-entries.ts";
 import { HASH_PREFIX_BYTES, HashedKey } from "./hashed-key.ts";
+import { buildHashedTree } from "./hashed-tree.ts";
 import { Int64 } from "./int64.ts";
 import { findInteger, widened, widthOf, writeInteger } from "./integer-row.ts";
+import { MemberList } from "./member-list.ts";
 import { TreesInValue, type PagedValue } from "./paged-value.ts";
 import {
   findPacked,
@@ -70,6 +72,21 @@ export class Sets {
     if (ref === 0) return;
     this.#layout = layoutOf(this.#entries.encoding(ref));
     if (this.#layout === "tree") this.#trees.read(ref, 0, this.#root);
+  }
+
+  /** An empty one, for sorted sets and hashes too. */
+  memberList(): MemberList {
+    return new MemberList(this.#entries.live.hasher);
+  }
+
+  /** Makes a large set of these members, in the place of what the key has. False, and nothing is done, when so few may be a small one. */
+  build(key: ByteRange, members: MemberList, nowMs: number): boolean {
+    const entries = this.#entries;
+    if (members.count <= Math.max(PACKED_MEMBERS_MAX, entries.limits.setIntegersMax)) return false;
+    const ref = entries.make(key, PAGED_SET, TREE_ROOT_BYTES, nowMs);
+    const root = buildHashedTree(entries, SET_SHAPE, members, () => null);
+    this.#trees.write(ref, 0, root);
+    return true;
   }
 
   /** Whether there is none under the key that is open to be changed: not yet, or not any more. */

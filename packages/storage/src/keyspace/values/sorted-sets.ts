@@ -6,11 +6,13 @@ import type { ByteRange, EntryRef } from "../entries/ports.ts";
 import type { ElementSink } from "../pages/string-rows.ts";
 import { ENCODING_PACKED, ENCODING_PAGED, type CollectionEntries } from "./collection-entries.ts";
 import type { LexBound, LexRange } from "./lex-range.ts";
+import type { MemberList } from "./member-list.ts";
 import { PackedSortedSets } from "./packed-sorted-sets.ts";
 import { PagedSortedSets, SORTED_SET_ROOTS_BYTES } from "./paged-sorted-sets.ts";
 import type { PagedValue } from "./paged-value.ts";
 import type { RankRange } from "./rank-range.ts";
 import { ScoredMember } from "./scored-member.ts";
+import type { ScoresReader } from "./scores-reader.ts";
 import { SortedSetWalk } from "./sorted-set-walk.ts";
 import { ValueType } from "./value-type.ts";
 
@@ -39,6 +41,14 @@ export class SortedSets {
   /** Makes an empty one in the place of what the key has. Members have to follow at once. */
   make(key: ByteRange, nowMs: number): EntryRef {
     return this.#entries.make(key, PACKED_TYPE_BYTE, 0, nowMs);
+  }
+
+  /** Makes a large one of these members, in the place of what the key has. False, and nothing is done, when so few may be packed. */
+  build(key: ByteRange, members: MemberList, nowMs: number): boolean {
+    if (members.count <= this.#entries.limits.sortedSetPackedEntriesMax) return false;
+    const ref = this.#entries.make(key, PAGED_TYPE_BYTE, SORTED_SET_ROOTS_BYTES, nowMs);
+    this.#large.build(ref, members);
+    return true;
   }
 
   isPacked(ref: EntryRef): boolean {
@@ -139,6 +149,11 @@ export class SortedSets {
   walk(ref: EntryRef, rank: number, count: number, isReverse: boolean): SortedSetWalk {
     const room = this.isPacked(ref) ? this.#packed : this.#large;
     return new SortedSetWalk(room.rows(ref), rank, count, isReverse);
+  }
+
+  /** Over all members of a large one, to be walked beside another; null for one that is packed. */
+  walkByHash(ref: EntryRef): ScoresReader | null {
+    return this.isPacked(ref) ? null : this.#large.walkByHash(ref);
   }
 
   /** Visits members, large sets a part at a time, and returns the cursor to go on from, 0 at the end. */

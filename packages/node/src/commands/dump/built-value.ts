@@ -1,0 +1,65 @@
+/** A restored value of which sets, sorted sets and hashes are gathered first, so that large ones are built a page at a time. */
+import type { MemberList } from "@ferrite/storage";
+import { checkDeadline, checkNew, RestoredValue, wholeOf } from "./restored-value.ts";
+
+/** What becomes of the members of one type. */
+interface Making {
+  /** False when they are too few for that. */
+  build(): boolean;
+  /** Then the value begins, and gets them one by one. */
+  begin(): void;
+  add(member: MemberList): void;
+}
+
+export class BuiltValue extends RestoredValue {
+  readonly #members: MemberList = this.keyspace.sets.memberList();
+  #making: Making | null = null;
+
+  override end(): boolean {
+    const members = this.#members;
+    if (this.#making !== null) {
+      if (this.#making.build()) return true;
+      this.#making.begin();
+      for (let place = 0; place < members.count; place++) this.#making.add(members.seek(place));
+    }
+    return super.end();
+  }
+
+  override set(): void {
+    this.#making = {
+      build: () => this.keyspace.sets.build(this.key, this.#members, this.nowMs),
+      begin: () => super.set(),
+      add: (member) => this.putMember(member),
+    };
+  }
+
+  override member(member: Buffer): void {
+    checkNew(this.#members.add(wholeOf(member)));
+  }
+
+  override sortedSet(): void {
+    this.#making = {
+      build: () => this.keyspace.sortedSets.build(this.key, this.#members, this.nowMs),
+      begin: () => super.sortedSet(),
+      add: (member) => this.putScored(member, member.score),
+    };
+  }
+
+  override scored(member: Buffer, score: number): void {
+    checkNew(this.#members.add(wholeOf(member), score));
+  }
+
+  override hash(): void {
+    this.#making = {
+      build: () => this.keyspace.hashes.build(this.key, this.#members, this.nowMs),
+      begin: () => super.hash(),
+      add: (field) => this.putField(field, field.value, field.score),
+    };
+  }
+
+  override field(name: Buffer, value: Buffer, expireAtMs: number): void {
+    checkDeadline(expireAtMs);
+    checkNew(this.#members.add(wholeOf(name), expireAtMs));
+    this.#members.addValue(wholeOf(value));
+  }
+}

@@ -1,0 +1,114 @@
+/** Makes a tree of elements that come in the order of their keys: each page is written once, and none is searched. */
+import type { ByteRange } from "../entries/ports.ts";
+import { innerBytes, writeInner, type InnerChild } from "./inner-page.ts";
+import { separatorBetween } from "./leaf-cut.ts";
+import type { Pages } from "./pages.ts";
+import { endAt, startAt, stringBytes, writeString } from "./prefixed.ts";
+import { TreeRoot } from "./tree-root.ts";
+import { INNER_BYTES_MAX, type TreeShape } from "./tree-shape.ts";
+
+/** Full pages would each be split by the next element that comes to them. */
+const FILLED_PART = 0.75;
+
+export class TreeBuilder {
+  readonly #pages: Pages;
+  readonly #leafBytes: number;
+  readonly #leaves: InnerChild[] = [];
+  /** The leaf that is being filled: its bytes, where its last element begins, and what tells it from the one before. */
+  #leaf: Buffer;
+  #length = 0;
+  #last = 0;
+  #count = 0;
+  #separator: Buffer = Buffer.alloc(0);
+
+  /** For trees with keys. */
+  constructor(pages: Pages, shape: TreeShape) {
+    this.#pages = pages;
+    this.#leafBytes = shape.leafBytesMax * FILLED_PART;
+    this.#leaf = Buffer.allocUnsafe(shape.leafBytesMax);
+  }
+
+  /** The key comes behind all before it. `value` is null in trees without values. */
+  add(key: ByteRange, value: ByteRange | null): void {
+    const at = this.#length;
+    const end = at + stringBytes(key) + (value === null ? 0 : stringBytes(value));
+    if (end > this.#leaf.length) this.#leaf = Buffer.concat([this.#leaf], end);
+    const behindKey = writeString(this.#leaf, at, key);
+    if (value !== null) writeString(this.#leaf, behindKey, value);
+    if (end > this.#leafBytes && this.#count > 0) this.#cutBefore(at, end);
+    else {
+      this.#last = at;
+      this.#length = end;
+    }
+    this.#count += 1;
+  }
+
+  /** After one element at least. */
+  end(): TreeRoot {
+    this.#writeLeaf();
+    const root = new TreeRoot();
+    let children = this.#leaves;
+    while (children.length > 1) {
+      children = this.#parentsOf(children);
+      root.height += 1;
+    }
+    root.id = children[0].id;
+    root.count = children[0].count;
+    return root;
+  }
+
+  /** The element from `at` to `end` begins the next leaf. */
+  #cutBefore(at: number, end: number): void {
+    const leaf = this.#leaf;
+    this.#writeLeaf();
+    this.#separator = separatorBetween(leaf, {
+      beforeStart: startAt(leaf, this.#last),
+      beforeEnd: endAt(leaf, this.#last),
+      behindStart: startAt(leaf, at),
+      behindEnd: endAt(leaf, at),
+    });
+    leaf.copyWithin(0, at, end);
+    this.#last = 0;
+    this.#length = end - at;
+    this.#count = 0;
+  }
+
+  #writeLeaf(): void {
+    const { entries } = this.#pages.live.store;
+    const id = this.#pages.make(this.#length);
+    entries.writeValue(this.#pages.find(id), this.#leaf, 0, this.#length);
+    this.#leaves.push({ id, count: this.#count, separator: this.#separator });
+  }
+
+  #parentsOf(children: readonly InnerChild[]): InnerChild[] {
+    const parents: InnerChild[] = [];
+    let first = 0;
+    let bytes = 0;
+    for (const [place, { separator }] of children.entries()) {
+      const added = innerBytes(separator.length);
+      // Two at least, however long their separators are: so each height has fewer pages than the one below.
+      if (place - first >= 2 && bytes + added > INNER_BYTES_MAX * FILLED_PART) {
+        parents.push(this.#writeInner(children.slice(first, place), bytes));
+        first = place;
+        bytes = 0;
+      }
+      bytes += added;
+    }
+    parents.push(this.#writeInner(children.slice(first), bytes));
+    return parents;
+  }
+
+  #writeInner(children: readonly InnerChild[], bytes: number): InnerChild {
+    const { entries } = this.#pages.live.store;
+    const id = this.#pages.make(bytes);
+    const page = this.#pages.find(id);
+    let at = entries.valueStart(page);
+    let count = 0;
+    for (const child of children) {
+      writeInner(entries.valueBuffer(page), at, child);
+      at += innerBytes(child.separator.length);
+      count += child.count;
+    }
+    return { id, count, separator: children[0].separator };
+  }
+}
