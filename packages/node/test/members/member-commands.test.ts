@@ -129,7 +129,7 @@ describe("FERRITE.MEMBER", () => {
     membership.goal = 45;
     membership.alarmList = [{ kind: "state", nodeId: "x", text: "differs", sinceMs: 9 }];
     const reply = await client.ask("FERRITE.MEMBER", "LIST");
-    expect(reply).toMatch(/^\*10\r\n\$13\r\nfeature_level\r\n:5\r\n\$10\r\ngoal_index\r\n:45\r\n/);
+    expect(reply).toMatch(/^\*10\r\n\$13\r\nfeature_level\r\n:6\r\n\$10\r\ngoal_index\r\n:45\r\n/);
     expect(reply).toContain(CHANGE_REPLY);
     for (const fact of ["role\r\n$5\r\nvoter", "match_index\r\n:44", "tls_address\r\n$3\r\nh:3"]) {
       expect(reply).toContain(fact);
