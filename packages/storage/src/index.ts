@@ -46,6 +46,8 @@ export { StorageError } from "./disk/errors.ts";
 export { shortageOf } from "./disk/errors.ts";
 export type { Shortage, StorageErrorCode } from "./disk/errors.ts";
 export * from "./keyspace/api.ts";
+export { copyBytes } from "./keyspace/entries/copy-bytes.ts";
+export { compareBytes } from "./keyspace/pages/byte-order.ts";
 export { copyWords, WORD_COPY_BYTES_MAX, wordsOf } from "./keyspace/entries/words.ts";
 export { defaultCollectionLimits } from "./keyspace/values/collection-limits.ts";
 export { StreamId } from "./keyspace/values/stream-id.ts";

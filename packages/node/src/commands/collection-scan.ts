@@ -1,5 +1,6 @@
 /** What HSCAN, SSCAN and ZSCAN do: some elements of a collection at each call, with SCAN's cursors and options. */
 import { ValueType, type EntryRef } from "@ferrite/storage";
+import { ByteStrings } from "./byte-strings.ts";
 import type { KeyContext } from "./command.ts";
 import { findOfTypeToRead, OTHER_TYPE } from "./lookup.ts";
 import { INVALID_CURSOR, parseCursor, parseScanOptions } from "./scan-options.ts";
@@ -27,7 +28,7 @@ export function scanCollection(context: KeyContext, type: ValueType, scan: ScanE
   }
   const ref = findOfTypeToRead(context, 1, type);
   if (ref === OTHER_TYPE) return;
-  const found: Uint8Array[] = [];
+  const found = new ByteStrings();
   let next = 0;
   if (ref !== 0) {
     const options = parseScanOptions(argv, 3, type === ValueType.Hash ? "noValues" : undefined);
@@ -38,12 +39,12 @@ export function scanCollection(context: KeyContext, type: ValueType, scan: ScanE
     const { count, glob, noValues } = options;
     next = scan(ref, { cursor: Number(cursor), count }, (name, value) => {
       if (glob !== null && !glob.matches(name, 0, name.length)) return;
-      found.push(name);
-      if (value !== undefined && !noValues) found.push(value);
+      found.add(name, 0, name.length);
+      if (value !== undefined && !noValues) found.add(value, 0, value.length);
     });
   }
   reply.array(2);
   reply.bulkText(String(next));
-  reply.array(found.length);
-  for (const bytes of found) reply.bulk(bytes);
+  reply.array(found.count);
+  found.handTo(reply);
 }

@@ -108,7 +108,7 @@ export interface KeyspaceApi {
   keyBuffer(ref: EntryRef): Uint8Array;
   keyStart(ref: EntryRef): number;
   valueLength(ref: EntryRef): number;
-  valueBuffer(ref: EntryRef): Uint8Array;
+  valueBuffer(ref: EntryRef): Buffer;
   valueStart(ref: EntryRef): number;
   /** Whether the value is the canonical form of a 64-bit integer (OBJECT ENCODING int). */
   isInteger(ref: EntryRef): boolean;

@@ -1,34 +1,33 @@
 /** In which order SORT answers: by number or text, of the elements themselves or of what BY names. */
 import { CORRECTIONS_LEVEL } from "../../members/feature-level.ts";
+import { ByteStrings } from "../byte-strings.ts";
 import type { KeyContext } from "../command.ts";
 import type { SortOptions } from "./sort-options.ts";
-import type { SortPattern } from "./sort-pattern.ts";
+import { NOTHING, type SortPattern } from "./sort-pattern.ts";
 import { sortWeight } from "./sort-weight.ts";
 
 type Compare = (left: number, right: number) => number;
 
-/** The elements in their order; null when one has no number to go by. */
+/** The places of the elements in their order; null when one has no number to go by. */
 export function inSortOrder(
   context: KeyContext,
-  elements: readonly string[],
+  elements: ByteStrings,
   options: SortOptions,
   isSet: boolean,
-): readonly string[] | null {
+): Uint32Array | null {
   const { by, isAlphabetic, isDescending, isUnsorted, destination } = options;
   // The order of a set means nothing, and must not be kept in a list or given to a script that may write by it.
   const isKept = destination !== 0 || isForScript(context);
   const isUnordered = isSet && isUnsorted && isKept;
-  if (isUnsorted && !isUnordered) {
-    return isDescending && !isSet ? elements.toReversed() : elements;
-  }
+  const places = new Uint32Array(elements.count).map((_, place) => place);
+  if (isUnsorted && !isUnordered) return isDescending && !isSet ? places.toReversed() : places;
   const compare =
     isUnordered || isAlphabetic
       ? byText(context, elements, isUnordered ? null : by)
       : byNumber(context, elements, by);
   if (compare === null) return null;
   const sign = isDescending ? -1 : 1;
-  const order = [...elements.keys()].toSorted((left, right) => sign * compare(left, right));
-  return order.map((place) => elements[place]);
+  return places.toSorted((left, right) => sign * compare(left, right) || left - right);
 }
 
 function isForScript({ isInScript = false, featureLevel = 0 }: KeyContext): boolean {
@@ -38,35 +37,32 @@ function isForScript({ isInScript = false, featureLevel = 0 }: KeyContext): bool
 /** Elements of the same number go by their bytes. What is missing counts as 0. */
 function byNumber(
   context: KeyContext,
-  elements: readonly string[],
+  elements: ByteStrings,
   by: SortPattern | null,
 ): Compare | null {
-  const weights = new Float64Array(elements.length);
-  for (const [place, element] of elements.entries()) {
-    const text = by === null ? element : by.findText(context, element);
+  const weights = new Float64Array(elements.count);
+  for (let place = 0; place < elements.count; place++) {
+    const element = elements.seek(place);
+    const text = by === null ? element : by.find(context, element);
     if (text !== null) weights[place] = sortWeight(text);
     if (Number.isNaN(weights[place])) return null;
   }
   return (left, right) =>
     weights[left] === weights[right]
-      ? compareTexts(elements[left], elements[right])
+      ? elements.compare(left, right)
       : weights[left] - weights[right];
 }
 
-/** What is missing comes first. */
-function byText(context: KeyContext, elements: readonly string[], by: SortPattern | null): Compare {
-  if (by === null) return (left, right) => compareTexts(elements[left], elements[right]);
-  const texts = elements.map((element) => by.findText(context, element));
-  return (left, right) => {
-    const one = texts[left];
-    const other = texts[right];
-    if (one === null || other === null) return Number(other === null) - Number(one === null);
-    return compareTexts(one, other);
-  };
-}
-
-/** By bytes, whatever the language of the machine: all nodes have to agree. */
-function compareTexts(left: string, right: string): number {
-  if (left === right) return 0;
-  return left < right ? -1 : 1;
+/** By bytes, whatever the language of the machine: all nodes have to agree. What is missing comes first. */
+function byText(context: KeyContext, elements: ByteStrings, by: SortPattern | null): Compare {
+  if (by === null) return (left, right) => elements.compare(left, right);
+  const texts = new ByteStrings();
+  const isThere = new Uint8Array(elements.count);
+  for (let place = 0; place < elements.count; place++) {
+    const text = by.find(context, elements.seek(place));
+    isThere[place] = Number(text !== null);
+    const { buffer, start, end } = text ?? NOTHING;
+    texts.add(buffer, start, end);
+  }
+  return (left, right) => isThere[left] - isThere[right] || texts.compare(left, right);
 }

@@ -5,6 +5,13 @@ import { findNamedToRead } from "../lookup.ts";
 
 const ARROW = "->";
 
+export interface Found extends ByteRange {
+  readonly buffer: Buffer;
+}
+
+/** What is kept in the place of something that is missing. */
+export const NOTHING: Found = { buffer: Buffer.alloc(0), start: 0, end: 0 };
+
 export class SortPattern {
   readonly #isElement: boolean;
   /** Null when there is no star: then no key is meant. */
@@ -25,13 +32,12 @@ export class SortPattern {
   }
 
   /** Where the bytes for this element lie, until something changes; null when there are none. */
-  find(context: KeyContext, element: string): ByteRange | null {
-    if (this.#isElement) {
-      return { buffer: Buffer.from(element, "latin1"), start: 0, end: element.length };
-    }
+  find(context: KeyContext, element: Found): Found | null {
+    if (this.#isElement) return element;
     if (this.#prefix === null) return null;
     const { keyspace } = context;
-    const ref = findNamedToRead(context, this.#prefix + element + this.#postfix);
+    const text = element.buffer.toString("latin1", element.start, element.end);
+    const ref = findNamedToRead(context, this.#prefix + text + this.#postfix);
     if (ref === 0) return null;
     if (this.#field !== null) {
       const { hashes } = keyspace;
@@ -44,12 +50,5 @@ export class SortPattern {
     if (keyspace.type(ref) !== ValueType.String) return null;
     const start = keyspace.valueStart(ref);
     return { buffer: keyspace.valueBuffer(ref), start, end: start + keyspace.valueLength(ref) };
-  }
-
-  /** The same as a latin1 text. */
-  findText(context: KeyContext, element: string): string | null {
-    const found = this.find(context, element);
-    if (found === null) return null;
-    return Buffer.from(found.buffer.subarray(found.start, found.end)).toString("latin1");
   }
 }

@@ -1,18 +1,16 @@
 /** The number that a text stands for when elements are sorted, as C's strtod reads it. */
 import { parseDouble } from "../double.ts";
+import type { Found } from "./sort-pattern.ts";
 
 const BLANKS = /^[\t-\r ]+/;
 
-/** NaN when it is none. An empty text is 0, blanks before a number are skipped, and a zero byte ends it. `text` is latin1. */
-export function sortWeight(text: string): number {
-  const weight = parse(text);
+/** NaN when it is none. An empty text is 0, blanks before a number are skipped, and a zero byte ends it. */
+export function sortWeight({ buffer, start, end }: Found): number {
+  const weight = parseDouble(buffer, start, end);
   if (!Number.isNaN(weight)) return weight;
-  const zero = text.indexOf("\0");
-  const ended = zero < 0 ? text : text.slice(0, zero);
-  return ended === "" ? 0 : parse(ended.replace(BLANKS, ""));
-}
-
-function parse(text: string): number {
-  const bytes = Buffer.from(text, "latin1");
+  const zero = buffer.subarray(start, end).indexOf(0);
+  const text = buffer.toString("latin1", start, zero < 0 ? end : start + zero);
+  if (text === "") return 0;
+  const bytes = Buffer.from(text.replace(BLANKS, ""), "latin1");
   return parseDouble(bytes, 0, bytes.length);
 }

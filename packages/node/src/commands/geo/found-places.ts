@@ -1,16 +1,14 @@
 /** Looks for places in a sorted set. */
-import type { EntryRef, KeyspaceApi } from "@ferrite/storage";
+import type { ByteRange, EntryRef, KeyspaceApi } from "@ferrite/storage";
 import { partialSort } from "../partial-sort.ts";
-import { firstScoreIn, positionOf, type Position } from "./cells.ts";
+import { firstScoreIn, positionOf } from "./cells.ts";
 import { searchCells } from "./search-cells.ts";
 import type { SearchRequest } from "./search-request.ts";
 import { distanceWithin, type SearchShape } from "./search-shape.ts";
 
-export interface FoundPlace {
-  /** A copy. */
-  readonly member: Buffer;
+/** Where its member lies in the keyspace, until that changes. There may be millions: it holds no other object of its own. */
+export interface FoundPlace extends ByteRange {
   readonly score: number;
-  readonly position: Position;
   readonly distanceMeters: number;
 }
 
@@ -47,12 +45,10 @@ function placesWithin(
     if (to <= from) continue;
     const walk = sortedSets.walk(ref, from, to - from, false);
     while (walk.next()) {
-      const { score } = walk;
-      const position = positionOf(score);
-      const distanceMeters = distanceWithin(shape, position);
+      const { buffer, start, end, score } = walk;
+      const distanceMeters = distanceWithin(shape, positionOf(score));
       if (Number.isNaN(distanceMeters)) continue;
-      const member = Buffer.from(walk.buffer.subarray(walk.start, walk.end));
-      found.push({ member, score, position, distanceMeters });
+      found.push({ buffer, start, end, score, distanceMeters });
       if (found.length >= enough) return found;
     }
   }

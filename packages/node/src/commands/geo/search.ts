@@ -4,6 +4,7 @@ import { formatFixed } from "../../resp/double.ts";
 import type { KeyContext, WriteContext } from "../command.ts";
 import { findOfTypeToRead, OTHER_TYPE } from "../lookup.ts";
 import { storeMembers } from "../sorted-set/store-members.ts";
+import { positionOf } from "./cells.ts";
 import { DISTANCE_DIGITS } from "./distance.ts";
 import { findPlaces, type FoundPlace } from "./found-places.ts";
 import { replyPosition } from "./position-reply.ts";
@@ -41,21 +42,20 @@ function replyPlaces(reply: Reply, found: readonly FoundPlace[], answer: Answer)
   const { withDistance, withHash, withPosition, unitMeters } = answer;
   const details = Number(withDistance) + Number(withHash) + Number(withPosition);
   reply.array(found.length);
-  for (const { member, score, position, distanceMeters } of found) {
+  for (const { buffer, start, end, score, distanceMeters } of found) {
     if (details > 0) reply.array(1 + details);
-    reply.bulk(member);
+    reply.bulkRange(buffer, start, end);
     if (withDistance) reply.bulkText(formatFixed(distanceMeters / unitMeters, DISTANCE_DIGITS));
     if (withHash) reply.integer(Math.trunc(score));
-    if (withPosition) replyPosition(reply, position);
+    if (withPosition) replyPosition(reply, positionOf(score));
   }
 }
 
 function listPlaces(context: KeyContext, found: readonly FoundPlace[], answer: Answer): MemberList {
   const { storesDistance, unitMeters } = answer;
   const list = context.keyspace.sets.memberList();
-  for (const { member, score, distanceMeters } of found) {
-    const range = { buffer: member, start: 0, end: member.length };
-    list.add(range, storesDistance ? distanceMeters / unitMeters : score);
+  for (const place of found) {
+    list.add(place, storesDistance ? place.distanceMeters / unitMeters : place.score);
   }
   return list;
 }

@@ -35,10 +35,6 @@ export const sscan: ReadCommand = {
 function runSscan(context: KeyContext): void {
   scanCollection(context, ValueType.Set, (ref, { cursor, count }, add) => {
     const set = context.keyspace.sets.open(ref);
-    return set.scan(cursor, count, () => {
-      const member = set.buffer.subarray(set.start, set.end);
-      // The text of an integer is written over by the next one.
-      add(set.isIntegers ? Buffer.from(member) : member);
-    });
+    return set.scan(cursor, count, () => add(set.buffer.subarray(set.start, set.end)));
   });
 }

@@ -1,6 +1,7 @@
 /**
  * Members on their way from some collections into another, or into an answer: copies, as what is stored must not lie in the keyspace.
- * Each is there once, with a score, and fields of a hash with a value. They stand in the order in which they came until they are sorted, and none comes after that.
+ * Each is there once, with a score, and fields of a hash with a value. They stand in the order in which they came until they are
+ * sorted, and none comes after that. Nothing of a member is in V8's heap, which may be smaller than a collection.
  */
 import { copyBytes } from "../entries/copy-bytes.ts";
 import type { Hasher } from "../entries/hash.ts";
@@ -8,13 +9,21 @@ import type { ByteRange } from "../entries/ports.ts";
 import { compareBytes } from "../pages/byte-order.ts";
 
 const ROOM_BYTES = 256;
-/** V8 keeps so few in its own heap, which is cheaper. */
+const ROOM_RECORDS = 32;
+/** V8 makes a typed array of so few cheaply. */
 const SLOTS_MIN = 16;
+
+/** What is known of a member: | start f64 | score f64 | length u32 | hash u32 |. Its value reaches from its end to the next start. */
+const RECORD_BYTES = 24;
+const SCORE = 8;
+const LENGTH = 16;
+const HASH = 20;
 
 /** How the score that a member has, and one with which it comes again, become one. */
 export type JoinScores = (there: number, added: number) => number;
 
 export class MemberList implements ByteRange {
+  count = 0;
   /** The member on which it stands. */
   buffer: Buffer = Buffer.allocUnsafe(ROOM_BYTES);
   start = 0;
@@ -28,24 +37,18 @@ export class MemberList implements ByteRange {
   };
 
   readonly #hasher: Hasher;
-  /** By number, which is the place at which a member came. A value lies between the end of its member and the next start. */
-  readonly #starts: number[] = [0];
-  readonly #ends: number[] = [];
-  readonly #scores: number[] = [];
-  readonly #hashes: number[] = [];
+  #usedBytes = 0;
+  /** By number, which is the place at which a member came. */
+  #records: DataView = viewOf(Buffer.allocUnsafe(ROOM_RECORDS * RECORD_BYTES));
   /** A table by hash, of numbers from 1. At least half of it is empty. */
   #slots = new Uint32Array(SLOTS_MIN);
   /** Numbers in the order that was asked for. */
-  #sorted: readonly number[] | null = null;
+  #sorted: Uint32Array | null = null;
   #isByScore = false;
 
   /** The hasher is that of the keyspace: no client knows its seed, and large collections are in its order. */
   constructor(hasher: Hasher) {
     this.#hasher = hasher;
-  }
-
-  get count(): number {
-    return this.#hashes.length;
   }
 
   /** True when it is new. Without `join`, one that is there keeps its score. */
@@ -54,14 +57,22 @@ export class MemberList implements ByteRange {
     const slot = this.#slotOf(hash, buffer, start, end);
     const there = this.#slots[slot] - 1;
     if (there >= 0) {
-      if (join !== undefined) this.#scores[there] = join(this.#scores[there], score);
+      if (join === undefined) return false;
+      const joined = join(this.#scoreOf(there), score);
+      this.#records.setFloat64(there * RECORD_BYTES + SCORE, joined, true);
       return false;
     }
-    const behind = this.#append(buffer, start, end);
-    this.#ends.push(behind);
-    this.#starts.push(behind);
-    this.#scores.push(score);
-    this.#hashes.push(hash);
+    const at = this.count * RECORD_BYTES;
+    if (at === this.#records.byteLength) {
+      const { buffer: memory, byteOffset } = this.#records;
+      this.#records = viewOf(longer(Buffer.from(memory, byteOffset, at), at * 2));
+    }
+    this.#records.setFloat64(at, this.#usedBytes, true);
+    this.#records.setFloat64(at + SCORE, score, true);
+    this.#records.setUint32(at + LENGTH, end - start, true);
+    this.#records.setUint32(at + HASH, hash, true);
+    this.#append(buffer, start, end);
+    this.count += 1;
     this.#slots[slot] = this.count;
     if (this.count * 2 > this.#slots.length) this.#spread();
     return true;
@@ -69,31 +80,31 @@ export class MemberList implements ByteRange {
 
   /** Of the member that was just added. */
   addValue({ buffer, start, end }: ByteRange): void {
-    this.#starts[this.count] = this.#append(buffer, start, end);
+    this.#append(buffer, start, end);
   }
 
   /** Stands on the member of this place. */
   seek(place: number): this {
     const number = this.#sorted === null ? place : this.#sorted[place];
-    this.start = this.#starts[number];
-    this.end = this.#ends[number];
+    this.start = this.#startOf(number);
+    this.end = this.#endOf(number);
+    this.score = this.#scoreOf(number);
+    this.hash = this.#hashOf(number);
     this.value.start = this.end;
-    this.value.end = this.#starts[number + 1];
-    this.score = this.#scores[number];
-    this.hash = this.#hashes[number];
+    this.value.end = number + 1 < this.count ? this.#startOf(number + 1) : this.#usedBytes;
     return this;
   }
 
   /** As in a sorted set. */
   sortByScore(): void {
     if (this.#isByScore) return;
-    const scores = this.#scores;
-    this.#sorted = scores
-      .map((_, number) => number)
-      .toSorted((left, right) => {
-        if (scores[left] === scores[right]) return this.#compare(left, right);
-        return scores[left] < scores[right] ? -1 : 1;
-      });
+    const numbers = new Uint32Array(this.count).map((_, number) => number);
+    this.#sorted = numbers.toSorted((left, right) => {
+      const one = this.#scoreOf(left);
+      const other = this.#scoreOf(right);
+      if (one === other) return this.#compare(left, right);
+      return one < other ? -1 : 1;
+    });
     this.#isByScore = true;
   }
 
@@ -103,27 +114,43 @@ export class MemberList implements ByteRange {
     const words = new Uint32Array(this.count * 2);
     for (let number = 0; number < this.count; number += 1) {
       words[number * 2] = number;
-      words[number * 2 + 1] = this.#hashes[number];
+      words[number * 2 + 1] = this.#hashOf(number);
     }
     new BigUint64Array(words.buffer).sort();
-    const sorted = this.#hashes.map((_, place) => words[place * 2]);
-    for (let place = 1; place < sorted.length; place += 1) {
+    for (let last = 2; last < words.length; last += 2) {
       // The few of one hash, by their bytes.
-      for (let at = place; at > 0 && words[at * 2 + 1] === words[at * 2 - 1]; at -= 1) {
-        if (this.#compare(sorted[at - 1], sorted[at]) < 0) break;
-        [sorted[at - 1], sorted[at]] = [sorted[at], sorted[at - 1]];
+      for (let at = last; at > 0 && words[at + 1] === words[at - 1]; at -= 2) {
+        if (this.#compare(words[at - 2], words[at]) < 0) break;
+        [words[at - 2], words[at]] = [words[at], words[at - 2]];
       }
     }
-    this.#sorted = sorted;
+    for (let place = 1; place < this.count; place += 1) words[place] = words[place * 2];
+    this.#sorted = words;
     this.#isByScore = false;
   }
 
+  #startOf(number: number): number {
+    return this.#records.getFloat64(number * RECORD_BYTES, true);
+  }
+
+  #endOf(number: number): number {
+    return this.#startOf(number) + this.#records.getUint32(number * RECORD_BYTES + LENGTH, true);
+  }
+
+  #scoreOf(number: number): number {
+    return this.#records.getFloat64(number * RECORD_BYTES + SCORE, true);
+  }
+
+  #hashOf(number: number): number {
+    return this.#records.getUint32(number * RECORD_BYTES + HASH, true);
+  }
+
   #compare(left: number, right: number): number {
-    return this.#compareWith(left, this.buffer, this.#starts[right], this.#ends[right]);
+    return this.#compareWith(left, this.buffer, this.#startOf(right), this.#endOf(right));
   }
 
   #compareWith(number: number, bytes: Uint8Array, start: number, end: number): number {
-    return compareBytes(this.buffer, this.#starts[number], this.#ends[number], bytes, start, end);
+    return compareBytes(this.buffer, this.#startOf(number), this.#endOf(number), bytes, start, end);
   }
 
   /** The slot that has the member, or the empty one where it belongs. */
@@ -133,35 +160,42 @@ export class MemberList implements ByteRange {
     let slot = hash & mask;
     while (slots[slot] !== 0) {
       const number = slots[slot] - 1;
-      if (this.#hashes[number] === hash && this.#compareWith(number, bytes, start, end) === 0)
-        break;
+      const hasHash = this.#hashOf(number) === hash;
+      if (hasHash && this.#compareWith(number, bytes, start, end) === 0) break;
       slot = (slot + 1) & mask;
     }
     return slot;
   }
 
-  /** Returns where they end. */
-  #append(bytes: Uint8Array, start: number, end: number): number {
-    const at = this.#starts[this.count];
-    const behind = at + end - start;
-    if (behind > this.buffer.length) {
-      const longer = Buffer.allocUnsafe(Math.max(behind, this.buffer.length * 2));
-      this.buffer.copy(longer, 0, 0, at);
-      this.buffer = longer;
-      this.value.buffer = longer;
+  #append(bytes: Uint8Array, start: number, end: number): void {
+    const at = this.#usedBytes;
+    this.#usedBytes += end - start;
+    if (this.#usedBytes > this.buffer.length) {
+      this.buffer = longer(this.buffer, Math.max(this.#usedBytes, this.buffer.length * 2));
+      this.value.buffer = this.buffer;
     }
     copyBytes(bytes, start, end, this.buffer, at);
-    return behind;
   }
 
   #spread(): void {
     const slots = new Uint32Array(this.#slots.length * 4);
     const mask = slots.length - 1;
     for (let number = 0; number < this.count; number += 1) {
-      let slot = this.#hashes[number] & mask;
+      let slot = this.#hashOf(number) & mask;
       while (slots[slot] !== 0) slot = (slot + 1) & mask;
       slots[slot] = number + 1;
     }
     this.#slots = slots;
   }
+}
+
+function viewOf({ buffer, byteOffset, length }: Buffer): DataView {
+  return new DataView(buffer, byteOffset, length);
+}
+
+/** What is added is not touched, and so takes no memory yet. */
+function longer(bytes: Buffer, length: number): Buffer {
+  const result = Buffer.allocUnsafe(length);
+  bytes.copy(result);
+  return result;
 }

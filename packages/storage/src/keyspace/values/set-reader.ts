@@ -80,11 +80,6 @@ export class SetReader {
     return count;
   }
 
-  /** Whether all members are integers that are kept as such: it is walked in their order. */
-  get isIntegers(): boolean {
-    return this.#layout === "integers";
-  }
-
   has(bytes: Uint8Array, start: number, end: number): boolean {
     if (this.#layout === "tree") {
       const name = this.#name.set(bytes, start, end);

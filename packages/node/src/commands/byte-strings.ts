@@ -1,0 +1,64 @@
+/**
+ * Copies of many byte strings, outside of V8's heap. A string or Buffer for each takes twenty times what a short element of a list
+ * does, and a node whose heap is full ends: in a write, every node, and again at each start.
+ */
+import { compareBytes, copyBytes } from "@ferrite/storage";
+
+const ROOM_BYTES = 256;
+/** V8 makes a typed array of so few cheaply. */
+const ROOM_STRINGS = 8;
+
+export class ByteStrings {
+  count = 0;
+  /** The string on which it stands. */
+  buffer: Buffer = Buffer.allocUnsafe(ROOM_BYTES);
+  start = 0;
+  end = 0;
+  /** And behind the last one, where the next will start. */
+  #starts = new Float64Array(ROOM_STRINGS);
+
+  add(bytes: Uint8Array, start: number, end: number): void {
+    const at = this.#starts[this.count];
+    const behind = at + end - start;
+    if (behind > this.buffer.length) {
+      const longer = Buffer.allocUnsafe(Math.max(behind, this.buffer.length * 2));
+      this.buffer.copy(longer, 0, 0, at);
+      this.buffer = longer;
+    }
+    copyBytes(bytes, start, end, this.buffer, at);
+    this.count++;
+    if (this.count === this.#starts.length) {
+      const more = new Float64Array(this.count * 2);
+      more.set(this.#starts);
+      this.#starts = more;
+    }
+    this.#starts[this.count] = behind;
+  }
+
+  /** Stands on the string of this place. */
+  seek(place: number): this {
+    this.start = this.#starts[place];
+    this.end = this.#starts[place + 1];
+    return this;
+  }
+
+  /** Of two places, by their bytes. */
+  compare(left: number, right: number): number {
+    const { buffer } = this;
+    const starts = this.#starts;
+    return compareBytes(
+      buffer,
+      starts[left],
+      starts[left + 1],
+      buffer,
+      starts[right],
+      starts[right + 1],
+    );
+  }
+
+  handTo(sink: { bulkRange(buffer: Buffer, start: number, end: number): void }): void {
+    for (let place = 0; place < this.count; place++) {
+      sink.bulkRange(this.buffer, this.#starts[place], this.#starts[place + 1]);
+    }
+  }
+}
