@@ -92,6 +92,7 @@ export class LuaRuntime {
     meter.stepsLeft = this.limits.stepsMax;
     meter.bytesLeft = this.limits.bytesMax;
     meter.stringBytesMax = this.limits.stringBytesMax;
+    meter.countsClosures = this.limits.countsClosures;
     try {
       const values = prepare();
       machine.push(0, callee, values);

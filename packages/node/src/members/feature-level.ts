@@ -9,7 +9,8 @@
  *   3  transactions, commands that wait, scripts, probabilistic structures
  *   4  vector sets, payloads of Redis 8, databases other than 0; what is put right in the effect of earlier commands
  *   5  answers of language models with packed embeddings
- *   6  large sets, sorted sets and hashes that a command stores or restores are built a page at a time
+ *   6  large sets, sorted sets and hashes that a command stores or restores are built a page at a time; functions that a
+ *      script makes count for its memory
  */
 
 /** The highest level this version understands. */
@@ -41,6 +42,9 @@ export const PACKED_ANSWERS_LEVEL = 5;
 
 /** A member of the version before would keep the same members in other pages, and so have another hash of its state. */
 export const BUILT_COLLECTIONS_LEVEL = 6;
+
+/** A member of the version before would let a script go on that this one ends, and load a library that takes more. */
+export const SCRIPT_MEMORY_LEVEL = 6;
 
 /** The lowest level of a cluster that this version can still be a member of. */
 export const FEATURE_LEVEL_MIN = 0;

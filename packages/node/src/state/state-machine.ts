@@ -129,9 +129,11 @@ export class StateMachine {
       check,
       reader: this.#reader,
     });
+    const level = (): number => this.members.level;
     this.scripts = new Scripts({
       keyspace: this.keyspace,
-      commands: new CommandsOfLevel(options.commands, () => this.members.level),
+      commands: new CommandsOfLevel(options.commands, level),
+      level,
       check,
       changes: this.changes,
       computations: this.computations,

@@ -7,18 +7,21 @@ import type { CommandTable } from "../../src/commands/table.ts";
 import { accessPorts } from "../../src/start/access-ports.ts";
 import { KeyChanges } from "../../src/state/key-changes.ts";
 import { Scripts } from "../../src/state/scripts/scripts.ts";
+import { FEATURE_LEVEL_MAX } from "../../src/members/feature-level.ts";
 import { WriteCheck } from "../../src/state/write-check.ts";
 
 interface OwnScriptsParts {
   readonly changes?: KeyChanges;
   readonly users?: UserTable;
+  readonly featureLevel?: number;
 }
 
 export function scriptsOver(
   commands: CommandTable,
   keyspace: Keyspace,
-  { changes = new KeyChanges(keyspace), users }: OwnScriptsParts = {},
+  parts: OwnScriptsParts = {},
 ): Scripts {
+  const { changes = new KeyChanges(keyspace), users } = parts;
   const access = accessPorts(commands);
   return new Scripts({
     keyspace,
@@ -27,5 +30,6 @@ export function scriptsOver(
     changes,
     computations: new Computations(),
     settings: { current: defaultAgreedSettings() },
+    level: () => parts.featureLevel ?? FEATURE_LEVEL_MAX,
   });
 }

@@ -1,4 +1,4 @@
-import { LuaFunction, type Upvalue } from "../values/function.ts";
+import { LuaFunction } from "../values/function.ts";
 import { spendJoin, spendSteps } from "../values/meter.ts";
 import { LuaTable } from "../values/table.ts";
 import type { LuaValue } from "../values/value.ts";
@@ -661,11 +661,7 @@ export class Interpreter extends Metamethods {
         case 48: {
           // CLOSURE
           const prototype = callee.prototype!.prototypes[code[pc + 1]];
-          const upvalues: Upvalue[] = [];
-          for (const source of prototype.captures) {
-            upvalues.push(source < 0 ? callee.upvalues[~source] : thread.share(base + source));
-          }
-          stack[base + ((word >>> 8) & 255)] = new LuaFunction(prototype, upvalues, null);
+          stack[base + ((word >>> 8) & 255)] = thread.closure(prototype, callee, base);
           pc += 2;
           break;
         }

@@ -1,6 +1,7 @@
 import { FRAMES_MAX } from "../values/limits.ts";
-import { nativeFunction, NOTHING, Upvalue, type LuaFunction } from "../values/function.ts";
-import { spendBytes } from "../values/meter.ts";
+import { LuaFunction, nativeFunction, NOTHING, Upvalue } from "../values/function.ts";
+import { meter, spendBytes } from "../values/meter.ts";
+import type { Prototype } from "../values/prototype.ts";
 import { LuaObject, type LuaTypeName, type LuaValue } from "../values/value.ts";
 
 /** A call that has not returned. Used again by the next one at the same depth. */
@@ -31,6 +32,8 @@ const KEPT_FRAMES = 32;
 const PLACE_BYTES = 8;
 const FRAME_BYTES = 100;
 const THREAD_BYTES = 500;
+const CLOSURE_BYTES = 48;
+const UPVALUE_BYTES = 48;
 
 /** The stack of a script, or of a coroutine in it. */
 export class LuaThread extends LuaObject {
@@ -81,7 +84,20 @@ export class LuaThread extends LuaObject {
     return frames[depth];
   }
 
-  share(index: number): Upvalue {
+  /** A function that is made in `outer`, whose registers begin at `base`. */
+  closure(prototype: Prototype, outer: LuaFunction, base: number): LuaFunction {
+    const { openCount } = this;
+    const upvalues = prototype.captures.map((source) =>
+      source < 0 ? outer.upvalues[~source] : this.#share(base + source),
+    );
+    if (meter.countsClosures) {
+      const shared = this.openCount - openCount;
+      spendBytes(CLOSURE_BYTES + upvalues.length * PLACE_BYTES + shared * UPVALUE_BYTES);
+    }
+    return new LuaFunction(prototype, upvalues, null);
+  }
+
+  #share(index: number): Upvalue {
     const open = this.#open;
     let at = open.length;
     while (at > 0 && open[at - 1].index >= index) at--;

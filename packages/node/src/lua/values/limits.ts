@@ -1,20 +1,23 @@
-/** What a script may use. Each of the first three is a setting of the runtime, the others are Lua's own. */
+/** What a script may use. `LuaLimits` are settings of the runtime, the others are Lua's own. */
 export interface LuaLimits {
   /**
    * `lua-step-limit`: instructions, and what library functions do in their place. Ten million take a fifth of a second, and a whole
    * one where a script calls nothing but the dearest functions. Nobody else is served meanwhile, on any node.
    */
   readonly stepsMax: number;
-  /** `lua-memory-limit`: bytes of all strings and tables that are made, also of those that are forgotten again. */
+  /** `lua-memory-limit`: bytes of all strings, tables and functions that are made, also of those that are forgotten again. */
   readonly bytesMax: number;
   /** `lua-memory-limit`, too: the longest string. JSON can make six bytes of one, and JavaScript has strings up to 512 MiB. */
   readonly stringBytesMax: number;
+  /** False: functions take nothing of `bytesMax`. For scripts that have run so once, and have to come out the same. */
+  readonly countsClosures: boolean;
 }
 
 export const DEFAULT_LIMITS: LuaLimits = {
   stepsMax: 10_000_000,
   bytesMax: 512 * 1024 * 1024,
   stringBytesMax: 64 * 1024 * 1024,
+  countsClosures: true,
 };
 
 /** Functions that have called each other and not returned: "stack overflow". */

@@ -13,12 +13,14 @@ export interface Meter {
   bytesLeft: number;
   /** The longest string that may be made. */
   stringBytesMax: number;
+  countsClosures: boolean;
 }
 
 export const meter: Meter = {
   stepsLeft: UNLIMITED,
   bytesLeft: UNLIMITED,
   stringBytesMax: UNLIMITED,
+  countsClosures: true,
 };
 
 /** Outside of scripts nothing is counted. */

@@ -125,7 +125,7 @@ export class Libraries implements LibrariesView {
     const former = shelf.libraries.get(name);
     if (former !== undefined && !mayReplace) return `ERR Library '${name}' already exists`;
     const loaded = new LibraryCode(code, this.#engine);
-    const registered = loaded.load();
+    const registered = loaded.load(true);
     if (typeof registered === "string") return registered;
     if (registered.length === 0) return "ERR No functions registered";
     const library = libraryOf(name, text, loaded, registered);

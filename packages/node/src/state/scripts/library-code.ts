@@ -43,8 +43,8 @@ export class LibraryCode {
     this.#engine = engine;
   }
 
-  /** Runs the code. All that it registers, or an error. */
-  load(): readonly Registered[] | string {
+  /** Runs the code. All that it registers, or an error. `isFirst`: the cluster does not have it yet. */
+  load(isFirst: boolean): readonly Registered[] | string {
     if (this.#loaded !== null) return this.#loaded;
     const { runtimes, registered } = this.#engine;
     registered.length = 0;
@@ -54,7 +54,7 @@ export class LibraryCode {
       return `ERR Error compiling function: ${textOf(error).replace(/^ERR /, "")}`;
     }
     try {
-      runtimes.loading.call(this.#chunk);
+      runtimes.loading(isFirst).call(this.#chunk);
     } catch (error) {
       return `ERR Error registering functions: ${textOf(error)}`;
     }
@@ -68,7 +68,7 @@ export class LibraryCode {
   }
 
   #run(facts: FunctionFacts, caller: ScriptCaller, call: ScriptCall): void {
-    const functions = this.load();
+    const functions = this.load(false);
     if (typeof functions === "string") return caller.reply.error(functions);
     const found = functions.find(({ name }) => name === facts.name);
     if (found === undefined) return caller.reply.error("ERR Function not found");

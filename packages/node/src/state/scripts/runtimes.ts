@@ -3,17 +3,23 @@
  * loaded it sees nothing but `redis.register_function` and `redis.log`.
  */
 import type { AgreedSettings } from "../../commands/agreed-settings.ts";
-import { LuaRuntime, type NativeFunction } from "../../lua/index.ts";
+import { LuaRuntime, type LuaLimits, type NativeFunction } from "../../lua/index.ts";
+import { SCRIPT_MEMORY_LEVEL } from "../../members/feature-level.ts";
 import { loadingLibrary, redisLibrary } from "./redis-library.ts";
 import type { ScriptCommands } from "./script-commands.ts";
 import { entriesOf } from "./table-entries.ts";
 
 /** `lua-memory-limit`: what one script may make, forgotten or not. V8 holds a multiple of it at worst. */
 const SCRIPT_BYTES_MAX = 128 * 1024 * 1024;
+/** These never change: what was loaded once can be loaded again. */
+const LOADING_AGAIN: Partial<LuaLimits> = { bytesMax: 512 * 1024 * 1024, countsClosures: false };
+const LOADING_FIRST: Partial<LuaLimits> = { bytesMax: SCRIPT_BYTES_MAX, countsClosures: true };
 
 export interface RuntimesParts {
   readonly settings: { readonly current: AgreedSettings };
   readonly commands: ScriptCommands;
+  /** That the cluster has reached. */
+  readonly level: () => number;
   /** What `redis.register_function` does. */
   readonly register: NativeFunction;
 }
@@ -39,15 +45,22 @@ export class Runtimes {
     return this.#limited(this.#functions);
   }
 
-  get loading(): LuaRuntime {
-    this.#loading ??= this.#bare();
-    return this.#loading;
+  /** `isFirst`: the cluster does not have the library yet. */
+  loading(isFirst: boolean): LuaRuntime {
+    const runtime = (this.#loading ??= this.#bare());
+    const isStrict = isFirst && this.#parts.level() >= SCRIPT_MEMORY_LEVEL;
+    runtime.limits = { ...runtime.limits, ...(isStrict ? LOADING_FIRST : LOADING_AGAIN) };
+    return runtime;
   }
 
-  /** By what the cluster has agreed on now. Loading has limits that never change: what was loaded once can be loaded again. */
+  /** By what the cluster has agreed on now. */
   #limited(runtime: LuaRuntime): LuaRuntime {
     const { scriptStepsMax: stepsMax } = this.#parts.settings.current;
-    if (runtime.limits.stepsMax !== stepsMax) runtime.limits = { ...runtime.limits, stepsMax };
+    const countsClosures = this.#parts.level() >= SCRIPT_MEMORY_LEVEL;
+    const { limits } = runtime;
+    if (limits.stepsMax !== stepsMax || limits.countsClosures !== countsClosures) {
+      runtime.limits = { ...limits, stepsMax, countsClosures };
+    }
     return runtime;
   }
 

@@ -22,6 +22,8 @@ export interface ScriptsParts {
   readonly changes: KeyChanges;
   readonly computations: Computations;
   readonly settings: { readonly current: AgreedSettings };
+  /** That the cluster has reached. */
+  readonly level: () => number;
 }
 
 /** In a snapshot. */
@@ -40,6 +42,7 @@ export class Scripts implements ScriptsView {
     const runtimes = new Runtimes({
       commands,
       settings: parts.settings,
+      level: parts.level,
       register: (call) =>
         commands.runsAt(CORRECTIONS_LEVEL)
           ? refuseRegistration(call)

@@ -9,6 +9,7 @@ import {
   SCRIPT_BYTES_MAX,
 } from "../../../src/state/scripts/script-cache.ts";
 import { sha1Hex } from "../../../src/commands/sha1.ts";
+import { SCRIPT_MEMORY_LEVEL } from "../../../src/members/feature-level.ts";
 import { Evaluator } from "../../commands/evaluator.ts";
 
 const STEPS_ENDED = /^-ERR the script has reached its limit \(lua-step-limit\) and was ended/;
@@ -93,6 +94,35 @@ describe("A script that does not end", () => {
   it("is ended by the bytes that it makes", () => {
     const script = "local s = 'x' while true do s = s .. s end";
     expect(prepared()("EVAL", script, "0")).toContain("its limit (lua-memory-limit)");
+  });
+});
+
+describe("Functions that a script makes", () => {
+  const names = Array.from({ length: 60 }, (_, at) => `v${at}`).join(", ");
+  /** 50,000 of them are 170 MB by the count, in a few hundred thousand steps. */
+  const closures = (count: number): string =>
+    `for i = 1, ${count} do local ${names} local f = function() return ${names} end end`;
+  const library = `#!lua name=l\n${closures(50_000)} redis.register_function('f', function() return 7 end)`;
+
+  it("count for its memory", () => {
+    const run = prepared();
+    expect(run("EVAL", `${closures(1000)} return 1`, "0")).toBe(":1\r\n");
+    expect(run("EVAL", closures(50_000), "0")).toContain("its limit (lua-memory-limit)");
+  });
+
+  it("count while a library is loaded", () => {
+    expect(prepared()("FUNCTION", "LOAD", library)).toMatch(/^-ERR .*lua-memory-limit/);
+  });
+
+  it("count for nothing below their feature level, and a library of then is loaded again", () => {
+    const evaluator = new Evaluator({ nowMs: () => 1_800_000_000_000 });
+    const run = (...words: string[]): string => evaluator.run(encodeWords(words)).toString();
+    evaluator.featureLevel = SCRIPT_MEMORY_LEVEL - 1;
+    expect(run("EVAL", `${closures(50_000)} return 1`, "0")).toBe(":1\r\n");
+    expect(run("FUNCTION", "LOAD", library)).toBe("$1\r\nl\r\n");
+    evaluator.featureLevel = SCRIPT_MEMORY_LEVEL;
+    evaluator.scripts.restore(evaluator.scripts.record());
+    expect(run("FCALL", "f", "0")).toBe(":7\r\n");
   });
 });
 
