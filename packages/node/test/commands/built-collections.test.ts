@@ -1,7 +1,8 @@
 /** Large collections that a command stores: built a page at a time, or below that feature level member by member. */
 import * as fc from "fast-check";
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, onTestFinished } from "vitest";
 import { BUILT_COLLECTIONS_LEVEL } from "../../src/members/feature-level.ts";
+import { checkedContent, payloadFooter, REDIS_8_6 } from "../../src/rdb/payload.ts";
 import { Asked, type Answer } from "./asked.ts";
 
 const NOW_MS = 1_800_000_000_000;
@@ -82,6 +83,48 @@ describe("What is built looks to clients like what was added member by member", 
         expectSameAtBothLevels(["", ...parts.map(([length, end]) => "x".repeat(length) + end)]);
       }),
       { numRuns: 1, endOnFailure: true },
+    );
+  });
+});
+
+describe.each([
+  ["set", "SMEMBERS to"],
+  ["zset", "ZRANGE to 0 -1 WITHSCORES"],
+  ["hash", "HGETALL to"],
+])("A forged payload of a large %s, with the right checksum", (key, read) => {
+  const members = named(600);
+
+  function prepared(level: number): { content: Buffer; restore: (content: Buffer) => Answer[] } {
+    const asked = filled(level, members);
+    const payload = Buffer.from(asked.ask(`DUMP ${key}`) as string, "latin1");
+    const restore = (content: Buffer): Answer[] => {
+      asked.ask("SET to before");
+      const forged = Buffer.concat([content, payloadFooter(content)]);
+      const answer = asked.send(["RESTORE", "to", "0", forged, "REPLACE"]);
+      return [answer, asked.ask(answer === "OK" ? read : "GET to")];
+    };
+    onTestFinished(() => asked.evaluator.keyspace.checkInvariants());
+    return { content: checkedContent(payload, REDIS_8_6)!, restore };
+  }
+
+  it("is refused when it has a member twice, or is cut, and the key keeps its value", () => {
+    const { content, restore } = prepared(BUILT_COLLECTIONS_LEVEL);
+    const twice = content.toString("latin1").replace("member 598", "member 597");
+    for (const forged of [Buffer.from(twice, "latin1"), content.subarray(0, -3)]) {
+      expect(restore(forged)).toEqual(["-ERR Bad data format", "before"]);
+    }
+  });
+
+  it("comes to the same as member by member, whichever byte is changed", () => {
+    const built = prepared(BUILT_COLLECTIONS_LEVEL);
+    const added = prepared(BUILT_COLLECTIONS_LEVEL - 1);
+    const change = fc.tuple(fc.integer({ min: 1, max: built.content.length - 1 }), fc.nat(255));
+    fc.assert(
+      fc.property(change, ([at, byte]) => {
+        const forged = Buffer.from(built.content).fill(byte, at, at + 1);
+        expect(built.restore(forged)).toEqual(added.restore(forged));
+      }),
+      { numRuns: 40 },
     );
   });
 });
