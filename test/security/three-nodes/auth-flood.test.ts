@@ -2,8 +2,10 @@
  * Ten thousand wrong passwords, as fast as they can be sent: the cluster keeps its leader and serves everybody else as if
  * nothing were (S25). How fast is the benchmark's question; here it is whether anything goes wrong.
  */
+import { readdirSync } from "node:fs";
+import { constants, getPriority } from "node:os";
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { TestCluster, report } from "../../e2e/harness/cluster.ts";
+import { TestCluster, report, until } from "../../e2e/harness/cluster.ts";
 import { RespClient, RespError, type RespValue } from "../../e2e/harness/resp-client.ts";
 import { settled } from "../../e2e/load/outcome.ts";
 import { Load } from "../../e2e/load/load.ts";
@@ -70,6 +72,34 @@ function textOf(reply: RespValue | Error): string {
   if (reply instanceof RespError) return reply.text;
   return reply instanceof Error ? `lost: ${reply.message}` : `no error: ${JSON.stringify(reply)}`;
 }
+
+function threadsOfLowestPriority(node: number): number {
+  const threads = readdirSync(`/proc/${cluster.pid(node)}/task`).map(Number);
+  return threads.filter((thread) => {
+    try {
+      return getPriority(thread) === constants.priority.PRIORITY_LOW;
+    } catch {
+      // It has just ended.
+      return false;
+    }
+  }).length;
+}
+
+it.runIf(process.platform === "linux" && getPriority() < constants.priority.PRIORITY_LOW)(
+  "passwords are hashed at the lowest priority while they are guessed, and only then",
+  async () => {
+    const client = await cluster.client(0);
+    expect(await client.call("AUTH", "victim", "right")).toBe("OK");
+    expect(threadsOfLowestPriority(0)).toBe(0);
+    for (const guess of ["a", "b", "c", "d"]) await client.call("AUTH", "victim", guess);
+    expect(threadsOfLowestPriority(0)).toBe(1);
+    client.close();
+    await until("a password is hashed at normal priority again", async () => {
+      await cluster.call(0, "ACL", "SETUSER", "other", "resetpass", ">another");
+      return threadsOfLowestPriority(0) === 0;
+    });
+  },
+);
 
 it.each([
   ["a follower", async () => ((await cluster.leader()) + 1) % 3],

@@ -128,7 +128,7 @@ describe("a node that starts", () => {
     expect(await client.ask("ACL", "LIST")).toContain("#pbkdf2-sha256$1000$");
     await client.ask("CONFIG", "SET", "password-hash-iterations", "2000");
     expect(await client.ask("AUTH", "one")).toBe("+OK\r\n");
-    // The hashing thread has the lowest priority and does this when nothing else waits.
+    // The hashing thread does this when nothing else waits.
     let list = "";
     while (!list.includes("$2000$")) {
       list = await client.ask("ACL", "LIST");

@@ -1,6 +1,9 @@
 /**
- * Hashing in a thread of its own, at the lowest priority, behind bounded queues (S25): a flood of wrong passwords takes
- * neither the event loop nor the thread pool, which carries the log's file system calls elsewhere.
+ * Hashing in a thread of its own, behind bounded queues (S25): a flood of wrong passwords takes neither the event loop nor
+ * the thread pool, which carries the log's file system calls elsewhere.
+ *
+ * While passwords are guessed the thread has the lowest priority, and only then: with it, a login on a machine without an idle
+ * core takes half a minute. A thread can not raise its priority again, so a new one takes its place afterwards.
  *
  *   change      ACL SETUSER with a password: somebody who is logged in waits        first
  *   local       logins from this machine                                           \ in turn
@@ -45,6 +48,8 @@ export interface HashingOptions {
   readonly restartDelayMsMax?: number;
   /** Makes the thread; tests give other ones. */
   readonly startWorker?: () => Worker;
+  /** A clock that is never set back. */
+  readonly nowMs?: () => number;
 }
 
 interface Pending {
@@ -58,6 +63,9 @@ const RESTART_DELAY_MS_DEFAULT = 100;
 const RESTART_DELAY_MS_MAX_DEFAULT = 10_000;
 /** Jobs that the thread holds: the second is there when the first is done, however busy the event loop is. */
 const JOBS_AT_ONCE_MAX = 2;
+/** So many wrong passwords without a pause of `CALM_MS` between two of them are guesses. */
+export const GUESSES_MIN = 3;
+export const CALM_MS = 10_000;
 
 export class HashingService implements Hashing {
   readonly #options: HashingOptions;
@@ -70,6 +78,11 @@ export class HashingService implements Hashing {
   #localIsNext = true;
   #isClosed = false;
   #restarts = 0;
+  /** Since the last pause. */
+  #wrongPasswords = 0;
+  #lastWrongAtMs = 0;
+  #hasLowPriority = false;
+  #hasWarned = false;
 
   constructor(options: HashingOptions) {
     this.#options = options;
@@ -88,6 +101,7 @@ export class HashingService implements Hashing {
     if (this.#isClosed || this.#worker !== null || this.#restart !== null) return;
     const worker = (this.#options.startWorker ?? startHashingWorker)();
     this.#worker = worker;
+    this.#hasLowPriority = false;
     worker.unref();
     worker.on("message", (report: HashingReport) => this.#onReport(worker, report));
     worker.on("error", (error) => this.#onLost(worker, error.message));
@@ -112,6 +126,7 @@ export class HashingService implements Hashing {
         pending.settle({ kind: "failed" });
         return;
       }
+      this.#forgetGuessesWhenCalm();
       this.#lanes[order.lane].push(order.address, pending)?.settle({ kind: "busy" });
       this.start();
       this.#feed();
@@ -140,6 +155,19 @@ export class HashingService implements Hashing {
     await worker?.terminate();
   }
 
+  #forgetGuessesWhenCalm(): void {
+    if (this.waiting > 0 || this.#nowMs() - this.#lastWrongAtMs < CALM_MS) return;
+    this.#wrongPasswords = 0;
+    if (!this.#hasLowPriority) return;
+    const worker = this.#worker;
+    this.#worker = null;
+    void worker?.terminate();
+  }
+
+  #nowMs(): number {
+    return this.#options.nowMs?.() ?? performance.now();
+  }
+
   #feed(): void {
     const worker = this.#worker;
     if (worker === null) return;
@@ -152,7 +180,9 @@ export class HashingService implements Hashing {
       }
       const id = this.#nextId++;
       this.#inWorker.set(id, pending);
-      const request: HashingRequest = { id, job: pending.job };
+      const lowersPriority = this.#wrongPasswords >= GUESSES_MIN && !this.#hasLowPriority;
+      this.#hasLowPriority ||= lowersPriority;
+      const request: HashingRequest = { id, job: pending.job, lowersPriority };
       // oxlint-disable-next-line unicorn/require-post-message-target-origin -- a thread has no origin
       worker.postMessage(request);
     }
@@ -171,14 +201,18 @@ export class HashingService implements Hashing {
 
   #onReport(worker: Worker, report: HashingReport): void {
     if (worker !== this.#worker) return;
-    if (report.kind === "ready") {
-      if (report.priorityProblem !== null) {
-        this.#options.logger.warn(
-          { reason: report.priorityProblem },
-          "passwords are hashed at normal priority: floods of logins can slow down other clients",
-        );
-      }
+    if (report.kind === "priorityKept") {
+      if (this.#hasWarned) return;
+      this.#hasWarned = true;
+      this.#options.logger.warn(
+        { reason: report.reason },
+        "passwords are hashed at normal priority: floods of logins can slow down other clients",
+      );
       return;
+    }
+    if (report.answer.kind === "verified" && report.answer.index === -1) {
+      this.#wrongPasswords++;
+      this.#lastWrongAtMs = this.#nowMs();
     }
     this.#restartDelayMs = this.#options.restartDelayMs ?? RESTART_DELAY_MS_DEFAULT;
     const pending = this.#inWorker.get(report.id);

@@ -1,4 +1,4 @@
-/** The hashing thread: one job after the other, at the lowest priority. Started by hashing-service.ts only. */
+/** The hashing thread: one job after the other. Started by hashing-service.ts only. */
 import { parentPort } from "node:worker_threads";
 import { runHashingJob } from "./hashing-job.ts";
 import type { HashingAnswer, HashingJob } from "./hashing-job.ts";
@@ -8,11 +8,13 @@ import { lowerThreadPriority } from "../../machine/thread-priority.ts";
 export interface HashingRequest {
   readonly id: number;
   readonly job: HashingJob;
+  /** This job and all later ones are done at the lowest priority. */
+  readonly lowersPriority: boolean;
 }
 
-/** To the service. `ready` comes once, first. */
+/** To the service. */
 export type HashingReport =
-  | { readonly kind: "ready"; readonly priorityProblem: string | null }
+  | { readonly kind: "priorityKept"; readonly reason: string }
   | { readonly kind: "done"; readonly id: number; readonly answer: HashingAnswer };
 
 const service = parentPort;
@@ -23,6 +25,7 @@ const report = (message: HashingReport): void => {
   service.postMessage(message);
 };
 service.on("message", (request: HashingRequest) => {
+  const reason = request.lowersPriority ? lowerThreadPriority("least") : null;
+  if (reason !== null) report({ kind: "priorityKept", reason });
   report({ kind: "done", id: request.id, answer: runHashingJob(request.job) });
 });
-report({ kind: "ready", priorityProblem: lowerThreadPriority("least") });

@@ -5,7 +5,11 @@ import { afterEach, describe, expect, it } from "vitest";
 import { fastDigest, parseStoredPassword, verifyPassword } from "@ferrite/acl";
 import { runHashingJob } from "../../../src/security/hashing/hashing-job.ts";
 import type { HashingJob } from "../../../src/security/hashing/hashing-job.ts";
-import { HashingService } from "../../../src/security/hashing/hashing-service.ts";
+import {
+  CALM_MS,
+  GUESSES_MIN,
+  HashingService,
+} from "../../../src/security/hashing/hashing-service.ts";
 import type {
   HashingOptions,
   HashingOutcome,
@@ -92,8 +96,7 @@ describe("The hashing thread", () => {
       kind: "found",
       stored: null,
     });
-    // On Linux nothing is to be said about its priority.
-    if (process.platform === "linux") expect(messages).toEqual([]);
+    expect(messages).toEqual([]);
   });
 
   it("gives each password a salt of its own (F19)", async () => {
@@ -198,6 +201,79 @@ describe("The order of hashing", () => {
   });
 });
 
+describe("The priority of the hashing thread", () => {
+  const wrong = (): HashingJob => ({
+    kind: "verify",
+    digest: Buffer.alloc(32),
+    candidates: [],
+    paddingIterations: 1,
+  });
+
+  function withClock() {
+    const clock = { nowMs: 0 };
+    const made = withFakes({ nowMs: () => clock.nowMs });
+    /** Whether the thread was told to lower its priority for it. */
+    const hash = (one: HashingJob): boolean => {
+      void made.service.run(one, REMOTE);
+      const worker = made.workers.at(-1)!;
+      const { lowersPriority } = worker.requests[0];
+      worker.answer();
+      return lowersPriority;
+    };
+    const guess = (): boolean[] => Array.from({ length: GUESSES_MIN }, () => hash(wrong()));
+    return { ...made, clock, hash, guess };
+  }
+
+  it("stays as it is for any number of other jobs, and for wrong passwords now and then", () => {
+    const { hash, clock, workers } = withClock();
+    for (let count = 0; count < 10; count++) {
+      expect([hash(wrong()), hash(wrong()), hash(job()), hash(job())]).not.toContain(true);
+      clock.nowMs += CALM_MS;
+    }
+    expect(workers).toHaveLength(1);
+  });
+
+  it("is lowered by guesses, until a pause brings another thread (S25)", () => {
+    const { hash, guess, clock, workers, service, messages } = withClock();
+    expect(guess()).not.toContain(true);
+    expect(hash(job())).toBe(true);
+    clock.nowMs += CALM_MS - 1;
+    hash(wrong());
+    clock.nowMs += CALM_MS - 1;
+    hash(job());
+    expect(workers).toHaveLength(1);
+    clock.nowMs += 1;
+    expect(hash(job())).toBe(false);
+    expect(workers).toHaveLength(2);
+    workers[0].emit("exit", 1);
+    expect([service.restarts, messages]).toEqual([0, []]);
+    expect([...guess(), hash(job())]).toEqual([false, false, false, true]);
+  });
+
+  it("stays low while guesses wait for it, however long they take", async () => {
+    const { guess, clock, workers, service } = withClock();
+    guess();
+    const starved = service.run(wrong(), REMOTE);
+    clock.nowMs += 10 * CALM_MS;
+    void service.run(wrong(), REMOTE);
+    expect(workers).toHaveLength(1);
+    workers[0].answer();
+    expect(await starved).toEqual({ kind: "verified", index: -1 });
+  });
+
+  it("is lowered in a thread that replaces a lost one, too", async () => {
+    const { service, workers } = withFakes({ restartDelayMs: 1, nowMs: () => 0 });
+    for (let count = 0; count <= GUESSES_MIN; count++) {
+      void service.run(wrong(), REMOTE);
+      workers[0].answer();
+    }
+    workers[0].emit("exit", 1);
+    await until(() => workers.length === 2);
+    void service.run(wrong(), REMOTE);
+    expect(workers[1].requests[0].lowersPriority).toBe(true);
+  });
+});
+
 describe("A hashing service", () => {
   it("starts no thread before there is work or it is told to", () => {
     const { service, workers } = withFakes();
@@ -229,7 +305,8 @@ describe("A hashing service", () => {
   it("warns once when the thread can not give way", () => {
     const { service, workers, messages } = withFakes();
     service.start();
-    workers[0].emit("message", { kind: "ready", priorityProblem: "EACCES" });
+    workers[0].emit("message", { kind: "priorityKept", reason: "EACCES" });
+    workers[0].emit("message", { kind: "priorityKept", reason: "EACCES" });
     expect(messages.length).toBe(1);
     expect(messages[0]).toContain("normal priority");
   });
