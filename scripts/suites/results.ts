@@ -1,6 +1,8 @@
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 
+import { strayErrorsFile } from "./stray-errors.ts";
+
 /** How one step came out. */
 export interface StepResult {
   readonly name: string;
@@ -42,17 +44,19 @@ export function countVitest(
   reportFile: string,
   exitCode: number,
 ): Omit<StepResult, "name" | "durationMs"> {
-  const report = readReport(reportFile);
+  const report = readReport<VitestReport>(reportFile);
   const passed = report?.numPassedTests ?? 0;
   const skipped = (report?.numPendingTests ?? 0) + (report?.numTodoTests ?? 0);
   let failed = report?.numFailedTests ?? 0;
   if (failed === 0 && (exitCode !== 0 || passed === 0)) {
     failed = 1;
   }
-  return { passed, failed, skipped, failures: report === null ? [] : describeFailures(report) };
+  const strayErrors = readReport<string[]>(strayErrorsFile(reportFile)) ?? [];
+  const failures = report === null ? [] : describeFailures(report, strayErrors);
+  return { passed, failed, skipped, failures };
 }
 
-function describeFailures(report: VitestReport): string[] {
+function describeFailures(report: VitestReport, strayErrors: readonly string[]): string[] {
   const failures = report.testResults.flatMap(({ name, message = "", assertionResults }) => {
     const failed = assertionResults.filter(({ status }) => status === "failed");
     if (failed.length === 0 && message !== "") return [firstLines(`${name}: ${message}`)];
@@ -60,19 +64,20 @@ function describeFailures(report: VitestReport): string[] {
       firstLines(`${name}: ${fullName}\n${failureMessages.join("\n")}`),
     );
   });
-  return failures.slice(0, FAILURES_SHOWN_MAX);
+  return [...failures, ...strayErrors.map(firstLines)].slice(0, FAILURES_SHOWN_MAX);
 }
 
 function firstLines(text: string): string {
   return text.split("\n").slice(0, FAILURE_LINES_MAX).join("\n");
 }
 
-function readReport(file: string): VitestReport | null {
+// oxlint-disable-next-line typescript/no-unnecessary-type-parameters -- the caller knows who wrote the file
+function readReport<Report>(file: string): Report | null {
   if (!existsSync(file)) {
     return null;
   }
   try {
-    return JSON.parse(readFileSync(file, "utf8")) as VitestReport;
+    return JSON.parse(readFileSync(file, "utf8")) as Report;
   } catch (error) {
     if (error instanceof SyntaxError) {
       return null;
@@ -99,6 +104,7 @@ export class ResultFile {
   reportFile(name: string): string {
     const path = join(dirname(this.#path), `${name}.json`);
     rmSync(path, { force: true });
+    rmSync(strayErrorsFile(path), { force: true });
     return path;
   }
 

@@ -1,5 +1,6 @@
 import { spawn } from "node:child_process";
 import { constants, setPriority } from "node:os";
+import { join } from "node:path";
 
 import { countVitest, type ResultFile, type StepResult } from "./results.ts";
 import type { Step } from "./steps.ts";
@@ -25,6 +26,7 @@ export async function runStep(
   if (step.kind === "vitest") {
     reportFile = results.reportFile(step.name);
     args.push("--reporter=default", "--reporter=json", `--outputFile.json=${reportFile}`);
+    args.push(`--reporter=${join(import.meta.dirname, "stray-errors.ts")}`);
   }
   const exitCode = await runNode(root, args, { ...options, timeoutMs: step.timeoutMs });
   const durationMs = Date.now() - startedMs;

@@ -62,6 +62,15 @@ describe("A vitest suite", () => {
       "a.test.ts": `test("a", async () => {\n  void Promise.reject(new Error("lost"));\n  await new Promise((resolve) => setImmediate(resolve));\n});\n`,
     });
     expect(result).toMatchObject({ passed: 1, failed: 1 });
+    expect(describeResults([result])).toContain("outside of any test: lost");
+  });
+
+  test("fails when a group can not be prepared, and says which and why", async () => {
+    const result = await runSuite({
+      "a.test.ts": `import { beforeAll, describe } from "vitest";\ntest("a", () => {});\ndescribe("group", () => {\n  beforeAll(() => { throw new Error("no server"); });\n  test("b", () => {});\n});\n`,
+    });
+    expect(result).toMatchObject({ passed: 1, failed: 1, skipped: 1 });
+    expect(describeResults([result])).toContain("a.test.ts: group: no server");
   });
 
   test("fails when it wrote no report", () => {

@@ -1,5 +1,5 @@
 /** Programs that were written for a released version, run with the Ferrite of a checkout. */
-import { mkdtempSync, readdirSync, rmSync } from "node:fs";
+import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { until } from "../../e2e/harness/cluster.ts";
@@ -45,7 +45,8 @@ export async function runProgramsOfThen(
         },
       });
       if (ran.exitCode !== 0) {
-        throw new Error(`${name}: exit code ${ran.exitCode}\n${ran.output}${ran.errorOutput}`);
+        const said = `${lastWritten(directory)}\n${ran.errorOutput}${ran.output}`;
+        throw new Error(`${name}: exit code ${ran.exitCode}\n${said}`);
       }
       printed[name] = ran.output.trimEnd().split("\n");
     } finally {
@@ -53,6 +54,14 @@ export async function runProgramsOfThen(
     }
   }
   return printed;
+}
+
+/** Programs send what `ferrite` prints into text files, and with it why it failed. */
+function lastWritten(directory: string): string {
+  const writtenAtMs = (file: string): number => statSync(join(directory, file)).mtimeMs;
+  const files = readdirSync(directory).filter((file) => file.endsWith(".txt"));
+  const last = files.toSorted((one, other) => writtenAtMs(one) - writtenAtMs(other)).at(-1);
+  return last === undefined ? "" : `${last}: ${readFileSync(join(directory, last), "utf8")}`;
 }
 
 /** What is printed can depend on who leads: `WAIT 1` is answered 1 by a follower, and 2 by a leader that knows of both copies. */
