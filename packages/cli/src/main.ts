@@ -65,7 +65,7 @@ const world: World = {
   async startNode(options) {
     settleGlobals(globalThis);
     const { startNode } = await import("@ferrite/node");
-    const node = await startNode(options);
+    const node = await startNode({ ...options, ownsProcess: true });
     keepCompiledCode();
     tuneEngine(setFlagsFromString);
     return node;

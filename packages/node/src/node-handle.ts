@@ -14,6 +14,8 @@ export interface StartNodeOptions {
    * but to wait for other nodes, or to serve.
    */
   readonly onProgress?: (problem: string | null) => void;
+  /** Nothing else runs in this process, so the node may have its garbage collected when it rests. Default: false. */
+  readonly ownsProcess?: boolean;
 }
 
 /** Where a node listens, as host:port with the ports that were really bound. */

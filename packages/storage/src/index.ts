@@ -63,6 +63,7 @@ export { SnapshotReader as KeyspaceSnapshotReader } from "./keyspace/snapshot-re
 export type { SnapshotRecord } from "./keyspace/snapshot-reader.ts";
 export { beginStateHash, type KeyspaceHashWalk } from "./keyspace/streamed-state-hash.ts";
 export { CHUNK_BYTES, ChunkSupply, REGION_CHUNKS } from "./keyspace/entries/chunk-supply.ts";
+export { untouchedBytes } from "./keyspace/entries/untouched-memory.ts";
 export type { TouchMemory } from "./keyspace/entries/ports.ts";
 export { KeyspaceError } from "./keyspace/entries/errors.ts";
 export type { KeyspaceErrorCode } from "./keyspace/entries/errors.ts";

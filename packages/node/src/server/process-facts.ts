@@ -1,7 +1,7 @@
 /** What INFO says about the process, read from the operating system. */
 import { arch, platform, release, totalmem, type } from "node:os";
 import { getHeapStatistics } from "node:v8";
-import { shortageOf } from "@ferrite/storage";
+import { shortageOf, untouchedBytes } from "@ferrite/storage";
 import type { ProcessFacts } from "../commands/views/server-view.ts";
 
 /** The facts of this process. */
@@ -11,7 +11,7 @@ export function currentProcessFacts(): ProcessFacts {
   const usedBytes = (): number => {
     // Not `process.memoryUsage`: that opens a file, and throws when the process may have no more of them.
     const { used_heap_size: heapBytes, external_memory: externalBytes } = getHeapStatistics();
-    const bytes = heapBytes + externalBytes;
+    const bytes = heapBytes + Math.max(0, externalBytes - untouchedBytes());
     peakBytes = Math.max(peakBytes, bytes);
     return bytes;
   };

@@ -15,6 +15,7 @@ import { checkSyslogFiles } from "../audit/create-audit-trail.ts";
 import { nodeStopped } from "../audit/events.ts";
 import { systemCertificatePorts } from "../certificates/system-files.ts";
 import { checkLiveness, LOG_WORKER_ANSWER_MS_MAX } from "../http/liveness.ts";
+import { collectAtRest } from "../machine/collect-at-rest.ts";
 import { openFilesMax } from "../machine/open-files.ts";
 import { AskedEnding } from "./asked-ending.ts";
 import { withinOpenFiles } from "./client-places.ts";
@@ -53,14 +54,14 @@ const LOG_CLOSE_TIMEOUT_MS = 10_000;
  * @throws StartError, StorageError, PeerError, ServerError with a message that names the file or address and the fix
  */
 export async function startNode(options: StartNodeOptions): Promise<NodeHandle> {
-  const { config, signal } = options;
+  const { config, signal, ownsProcess = false } = options;
   const logger = options.logger ?? silentLogger();
   const progress = new StartProgress({
     logger,
     monotonicMs: () => performance.now(),
     onProgress: (problem) => options.onProgress?.(problem),
   });
-  const starting = { config, logger, signal, progress };
+  const starting = { config, logger, signal, progress, ownsProcess };
   try {
     return await startOnce(starting);
   } catch (error) {
@@ -81,6 +82,7 @@ interface Starting {
   readonly logger: Logger;
   readonly signal: AbortSignal | undefined;
   readonly progress: StartProgress;
+  readonly ownsProcess: boolean;
 }
 
 async function startOnce(starting: Starting): Promise<NodeHandle> {
@@ -241,6 +243,9 @@ async function assemble(starting: Starting, parts: Parts): Promise<NodeHandle> {
     },
     parts,
   );
+  if (starting.ownsProcess) {
+    parts.add("collection at rest", collectAtRest(() => view.keyspace.usedBytes, logger));
+  }
   parts.add("start progress", followReplay(running.replica, progress));
   const refusal = (): string | null => readiness.refusal();
   parts.add("serving notice", announceServing({ booted, refusal, logger }));

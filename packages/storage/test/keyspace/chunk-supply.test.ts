@@ -8,6 +8,7 @@ import {
   REGION_CHUNKS,
   SINGLE_CHUNKS_MAX,
 } from "../../src/keyspace/entries/chunk-supply.ts";
+import { untouchedBytes } from "../../src/keyspace/entries/untouched-memory.ts";
 import { Keyspace } from "../../src/keyspace/keyspace.ts";
 import { removeText, setText } from "./twin.ts";
 
@@ -43,6 +44,16 @@ describe("the supply of chunks", () => {
     thread.work();
     expect(supply.readyBytes).toBe(READY_CHUNKS * CHUNK_BYTES);
     expect(thread.waiting).toEqual([]);
+  });
+
+  it("tells what is never touched of its newest region", () => {
+    const before = untouchedBytes();
+    const { thread, supply } = supplyWith(SINGLE_CHUNKS_MAX + REGION_CHUNKS + 1);
+    const cutBytes = (): number => REGION_CHUNKS * CHUNK_BYTES - (untouchedBytes() - before);
+    // One that the thread has, besides those that are taken.
+    expect(cutBytes()).toBe(2 * CHUNK_BYTES);
+    thread.work();
+    expect(cutBytes()).toBe(CHUNK_BYTES + supply.readyBytes);
   });
 
   it("gives touched chunks while the thread keeps up, from one region to the next", () => {

@@ -6,6 +6,7 @@
  * the first touch of every large page.
  */
 import type { TouchMemory } from "./ports.ts";
+import { UntouchedPart } from "./untouched-memory.ts";
 
 export const CHUNK_BYTES: number = 1024 * 1024;
 /** An arena with no more chunks than these has no region. */
@@ -24,6 +25,7 @@ interface Region {
   readonly memory: ArrayBufferLike;
   /** Chunks from this one on were never used, and cost nothing yet. */
   fresh: number;
+  readonly untouched: UntouchedPart;
   /** How many the arena has. */
   taken: number;
   /** Touched or given back. */
@@ -91,6 +93,7 @@ export class ChunkSupply {
 
   #cut(): Buffer {
     const region = this.#openRegion() ?? this.#addRegion();
+    region.untouched.release(CHUNK_BYTES);
     return Buffer.from(region.memory, region.fresh++ * CHUNK_BYTES, CHUNK_BYTES);
   }
 
@@ -103,7 +106,7 @@ export class ChunkSupply {
 
   #addRegion(): Region {
     const memory = Buffer.allocUnsafeSlow(REGION_CHUNKS * CHUNK_BYTES).buffer;
-    const region: Region = { memory, fresh: 0, taken: 0, ready: [] };
+    const region: Region = { memory, fresh: 0, untouched: new UntouchedPart(memory), taken: 0, ready: [] };
     this.#regions.set(memory, region);
     return region;
   }

@@ -1,0 +1,43 @@
+/** A node gives memory back without being given more to do, and `used_memory` tells what it holds. */
+import { afterAll, beforeAll, expect, it } from "vitest";
+import { TestCluster } from "./harness/cluster.ts";
+
+const MEBIBYTE = 1024 * 1024;
+const VALUE_BYTES = 8000;
+/** 76 MiB: a third region is begun for them. */
+const KEYS = 10_000;
+/** Chunks that are kept ready, the log's cache, code that was compiled meanwhile, and the young generation. */
+const OVERHEAD_BYTES_MAX = 24 * MEBIBYTE;
+
+let cluster: TestCluster;
+beforeAll(async () => {
+  cluster = await TestCluster.start({ nodes: 1, settings: { "log-cache-bytes": "1mb" } });
+});
+afterAll(() => cluster?.close());
+
+async function figure(name: string): Promise<number> {
+  const info = (await cluster.call(0, "INFO", "memory")) as string;
+  return Number(new RegExp(`^${name}:(\\d+)`, "m").exec(info)![1]);
+}
+
+it("holds little besides its keys at rest, and nothing of them after FLUSHALL", async () => {
+  const bytesMax = (await figure("used_memory")) + OVERHEAD_BYTES_MAX;
+  const client = await cluster.client(0);
+  const value = "v".repeat(VALUE_BYTES);
+  for (let first = 0; first < KEYS; first += 100) {
+    const writes = Array.from({ length: 100 }, (_, at) => ["SET", `key:${first + at}`, value]);
+    expect(new Set(await Promise.all(client.pipeline(writes)))).toEqual(new Set(["OK"]));
+  }
+  const seldom = { interval: 500 };
+  await expect.poll(() => figure("used_memory_overhead"), seldom).toBeLessThan(bytesMax);
+  expect(await figure("used_memory")).toBeGreaterThan(KEYS * VALUE_BYTES);
+  const residentBytes = await figure("used_memory_rss");
+
+  expect(await client.call("FLUSHALL")).toBe("OK");
+  client.close();
+  await expect.poll(() => figure("used_memory"), seldom).toBeLessThan(bytesMax);
+  await expect
+    .poll(() => figure("used_memory_rss"), seldom)
+    .toBeLessThan(residentBytes - (KEYS * VALUE_BYTES) / 2);
+  expect(cluster.log(0)).not.toContain("ExperimentalWarning");
+});
