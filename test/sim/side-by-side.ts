@@ -1,5 +1,6 @@
 /** Runs of many seeds, cut in pieces for several processes: a seed needs nothing of another. */
-import { fork } from "node:child_process";
+import { fork, type ChildProcess } from "node:child_process";
+import { constants } from "node:os";
 
 /** What the runs of some seeds came to. */
 export interface Tally {
@@ -53,8 +54,22 @@ export async function runSideBySide(options: {
       addTally(sum, await runPiece(options, from, count));
     }
   };
-  await Promise.all(Array.from({ length: options.jobs }, work));
+  process.on("SIGINT", endWithPieces).on("SIGTERM", endWithPieces);
+  try {
+    await Promise.all(Array.from({ length: options.jobs }, work));
+  } finally {
+    process.off("SIGINT", endWithPieces).off("SIGTERM", endWithPieces);
+    for (const child of running) child.kill("SIGKILL");
+  }
   return sum;
+}
+
+const running = new Set<ChildProcess>();
+
+/** The pieces compute without a pause, and would not notice that nobody waits for them. */
+function endWithPieces(signal: NodeJS.Signals): void {
+  for (const child of running) child.kill("SIGKILL");
+  process.exit(128 + constants.signals[signal]);
 }
 
 function runPiece(
@@ -65,12 +80,14 @@ function runPiece(
   return new Promise((resolve, reject) => {
     const piece = ["--seeds", String(count), "--from", String(from), "--tally", ...options];
     const child = fork(program, piece, { stdio: ["ignore", "inherit", "inherit", "ipc"] });
+    running.add(child);
     let tally: Tally | null = null;
     child.on("message", (message) => {
       tally = message as Tally;
     });
     child.on("error", reject);
     child.on("exit", (code, signal) => {
+      running.delete(child);
       if (tally !== null) resolve(tally);
       else reject(new Error(`the process with seeds from ${from} ended: ${signal ?? code}`));
     });

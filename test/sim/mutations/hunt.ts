@@ -35,6 +35,12 @@ const loaded = mutation === undefined ? null : loadMutation(mutation);
 const { runOf } = await import("./runs.ts");
 loaded?.checkLoaded();
 
+/** Not the clock: beside other suites a hunt has the lowest priority, and may wait most of the time. */
+function processorSeconds(): number {
+  const { user, system } = process.cpuUsage();
+  return (user + system) / 1e6;
+}
+
 async function search(): Promise<HuntResult> {
   const startedMs = performance.now();
   let runs = 0;
@@ -43,7 +49,7 @@ async function search(): Promise<HuntResult> {
     const run = runOf(hunt.in);
     const { firstSeed = 1 } = hunt;
     for (let seed = firstSeed; seed < firstSeed + hunt.seedsMax; seed++) {
-      if (performance.now() - startedMs > Number(secondsMax) * 1000) break;
+      if (processorSeconds() > Number(secondsMax)) break;
       runs++;
       for (const problem of await run(seed)) {
         const check = checkName(problem);

@@ -20,10 +20,12 @@ import type { Hunt, Mutation } from "./mutation.ts";
 import { NOT_APPLICABLE } from "./not-applicable.ts";
 import { prepareSources } from "./prepared-sources.ts";
 
-/** One mutation's hunt, however many seeds are left; beside other suites it has a part of a processor. */
+/** Processor time of one mutation's hunt, however many seeds are left. */
 const HUNT_SECONDS_MAX = 240;
 /** The code as it is has to pass all runs that were used. */
 const PROOF_SECONDS_MAX = 600;
+/** A run that hangs is ended by the clock, after so many times as long. */
+const CLOCK_FACTOR = 4;
 
 interface Catch {
   readonly mutation: Mutation;
@@ -66,7 +68,7 @@ async function hunt(
       JSON.stringify(hunts),
       prepared,
     ],
-    { timeout: (secondsMax + 60) * 1000 },
+    { timeout: CLOCK_FACTOR * secondsMax * 1000 },
   );
   return JSON.parse(stdout) as HuntResult;
 }
