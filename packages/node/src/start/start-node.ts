@@ -244,7 +244,10 @@ async function assemble(starting: Starting, parts: Parts): Promise<NodeHandle> {
     parts,
   );
   if (starting.ownsProcess) {
-    parts.add("collection at rest", collectAtRest(() => view.keyspace.usedBytes, logger));
+    parts.add(
+      "collection at rest",
+      collectAtRest(() => view.keyspace.usedBytes, logger),
+    );
   }
   parts.add("start progress", followReplay(running.replica, progress));
   const refusal = (): string | null => readiness.refusal();

@@ -5,13 +5,11 @@ import type { KeyContext, WriteContext } from "../command.ts";
 import { WRONG_TYPE } from "../error-texts.ts";
 import { KeyEvent } from "../key-event.ts";
 import { findKeyToRead } from "../lookup.ts";
+import { SortCopies, TOO_MUCH_TO_COPY } from "./sort-copies.ts";
 import { isSortable, readSortInput } from "./sort-input.ts";
 import { parseSortOptions } from "./sort-options.ts";
 import { inSortOrder } from "./sort-order.ts";
-import { NOTHING, type Found } from "./sort-pattern.ts";
-
-/** Hands on all that was asked for, in its order; null for what is missing. */
-type Results = (take: (result: Found | null) => void) => void;
+import type { Found, SortPattern } from "./sort-pattern.ts";
 
 /** Sorts the elements of argument 1 as the options say, and answers with them or, given a `write`, may keep them as a list. */
 export function sortElements(context: KeyContext, write: WriteContext | null): void {
@@ -29,38 +27,61 @@ export function sortElements(context: KeyContext, write: WriteContext | null): v
   const isSet = ref !== 0 && keyspace.type(ref) === ValueType.Set;
   const elements = readSortInput(context, ref);
   const sorted = inSortOrder(context, elements, options, isSet);
-  if (sorted === null) {
-    reply.error("ERR One or more scores can't be converted into double");
+  if (typeof sorted === "string") {
+    reply.error(sorted);
     return;
   }
   const from = Math.max(options.offset, 0);
   const wanted = sorted.subarray(from, options.count < 0 ? undefined : from + options.count);
   const { gets, destination } = options;
-  const results: Results = (take) => {
-    for (const place of wanted) {
-      const element = elements.seek(place);
-      if (gets.length === 0) take(element);
-      for (const get of gets) take(get.find(context, element));
-    }
-  };
   if (write === null || destination === 0) {
     reply.array(wanted.length * Math.max(gets.length, 1));
-    results((found) => {
-      if (found === null) reply.nullBulk();
-      else reply.bulkRange(found.buffer, found.start, found.end);
-    });
-  } else store(write, destination, results);
+    for (const place of wanted) {
+      const element = elements.seek(place);
+      if (gets.length === 0) answer(reply, element);
+      for (const get of gets) answer(reply, get.find(context, element));
+    }
+    return;
+  }
+  // All is read before anything changes: the destination may be one of the keys that are read.
+  const values =
+    gets.length === 0 ? copyElements(elements, wanted) : copyNamed(context, elements, wanted, gets);
+  if (values === null) reply.error(TOO_MUCH_TO_COPY);
+  else store(write, destination, values);
 }
 
-/** Keeps them as a list; what is missing becomes an empty element. */
-function store(context: WriteContext, destination: number, results: Results): void {
+function answer(reply: KeyContext["reply"], found: Found | null): void {
+  if (found === null) reply.nullBulk();
+  else reply.bulkRange(found.buffer, found.start, found.end);
+}
+
+function copyElements(elements: ByteStrings, places: Uint32Array): ByteStrings {
+  const copies = new ByteStrings();
+  for (const place of places) {
+    const { buffer, start, end } = elements.seek(place);
+    copies.add(buffer, start, end);
+  }
+  return copies;
+}
+
+/** What GET names for each of these places; null when that is too much. */
+function copyNamed(
+  context: KeyContext,
+  elements: ByteStrings,
+  places: Uint32Array,
+  gets: readonly SortPattern[],
+): ByteStrings | null {
+  const copies = new SortCopies(context);
+  for (const place of places) {
+    const element = elements.seek(place);
+    for (const get of gets) if (!copies.add(get.find(context, element))) return null;
+  }
+  return copies.strings;
+}
+
+/** Keeps them as a list. */
+function store(context: WriteContext, destination: number, values: ByteStrings): void {
   const { argv, keyspace, nowMs, reply } = context;
-  // All is read before anything changes: the destination may be one of the keys that are read.
-  const values = new ByteStrings();
-  results((found) => {
-    const { buffer, start, end } = found ?? NOTHING;
-    values.add(buffer, start, end);
-  });
   const start = argv.starts[destination];
   const end = argv.ends[destination];
   if (values.count === 0) {

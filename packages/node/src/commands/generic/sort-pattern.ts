@@ -9,9 +9,6 @@ export interface Found extends ByteRange {
   readonly buffer: Buffer;
 }
 
-/** What is kept in the place of something that is missing. */
-export const NOTHING: Found = { buffer: Buffer.alloc(0), start: 0, end: 0 };
-
 export class SortPattern {
   readonly #isElement: boolean;
   /** Null when there is no star: then no key is meant. */

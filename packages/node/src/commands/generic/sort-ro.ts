@@ -7,6 +7,7 @@ export const sortRo: ReadCommand = {
   kind: "read",
   name: "sort_ro",
   summary: "Sorts the elements of a list, set or sorted set and changes nothing",
+  differs: "the values that BY with ALPHA names may take 256 MiB together, with 8 bytes for each",
   complexity: "O(N+M*log(M)) for N elements of which M are answered; O(N) without sorting",
   since: "7.0.0",
   group: "generic",

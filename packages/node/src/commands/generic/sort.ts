@@ -7,6 +7,8 @@ export const sort: WriteCommand = {
   kind: "write",
   name: "sort",
   summary: "Sorts the elements of a list, set or sorted set, and can store the result",
+  differs:
+    "the values that BY with ALPHA names, or GET with STORE, may take 256 MiB together, with 8 bytes for each",
   complexity: "O(N+M*log(M)) for N elements of which M are answered; O(N) without sorting",
   since: "1.0.0",
   group: "generic",

@@ -5,7 +5,8 @@ export const memoryPurge: EdgeCommand = {
   kind: "edge",
   name: "memory|purge",
   summary: "Gives free memory back to the system",
-  differs: "has nothing to do: a node collects its garbage by itself, two seconds after it has come to rest",
+  differs:
+    "has nothing to do: a node collects its garbage by itself, two seconds after it has come to rest",
   complexity: "O(1)",
   since: "4.0.0",
   group: "server",

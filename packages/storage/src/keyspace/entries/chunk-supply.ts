@@ -106,7 +106,13 @@ export class ChunkSupply {
 
   #addRegion(): Region {
     const memory = Buffer.allocUnsafeSlow(REGION_CHUNKS * CHUNK_BYTES).buffer;
-    const region: Region = { memory, fresh: 0, untouched: new UntouchedPart(memory), taken: 0, ready: [] };
+    const region: Region = {
+      memory,
+      fresh: 0,
+      untouched: new UntouchedPart(memory),
+      taken: 0,
+      ready: [],
+    };
     this.#regions.set(memory, region);
     return region;
   }
