@@ -20,6 +20,7 @@ export function inOneShape(spec: CommandSpec): CommandSpec {
     flags: given.flags,
     waits: given.waits,
     asRead: given.asRead,
+    grows: given.grows,
     searches: given.searches,
     name: given.name,
     channels: given.channels,

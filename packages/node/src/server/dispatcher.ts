@@ -111,6 +111,7 @@ export class Dispatcher {
           command.asRead === undefined ? null : this.#takeScript(command, argv, end - start);
         if (typeof outcome === "string") return this.#reject(command, argv, outcome);
         if (outcome !== null) return outcome;
+        if (command.grows !== undefined) this.#pipeline.expectGrowth(command, argv);
         const timeoutMs = command.waits?.timeoutMsOf(argv) ?? null;
         if (timeoutMs === null) return this.#submit(command, argv, buffer, start, end);
         return this.#block(command, argv, { buffer, start, end }, timeoutMs);

@@ -24,6 +24,7 @@ import {
 import { Deferred, DeferredQueue, type DeferredKind } from "./deferred-queue.ts";
 import { TAKEN } from "./outcomes.ts";
 import { runQueued, runTransaction } from "./queued-commands.ts";
+import { growthOf } from "./write-growth.ts";
 import { WritesInFlight } from "./writes-in-flight.ts";
 
 /** Commands put aside run while a request of another connection may be in the `Argv` of decoding. */
@@ -65,6 +66,14 @@ export class Pipeline {
   }
 
   // ---- requests -------------------------------------------------------------------------------------------------
+
+  /** Before a write that `grows` is submitted. It then stays until those before it are answered, if they are too much together. */
+  expectGrowth(command: WriteCommand, argv: Argv): void {
+    const { host } = this.#client;
+    if (host.config().maxMemoryBytes === 0) return;
+    const { bytes, isCopy } = growthOf(command, argv, this.#client);
+    this.#writes.expect(Math.min(bytes, host.limits.writeBytesInFlightMax), isCopy);
+  }
 
   /** Sends the write `buffer[start, end)` on its way, or answers why not. */
   submit(command: RunnableCommand, buffer: Buffer, start: number, end: number): number {

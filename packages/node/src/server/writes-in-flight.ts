@@ -11,6 +11,8 @@ export class WritesInFlight {
   answered = 0;
   /** Bytes submitted since nothing was in flight: an upper bound of those in flight. */
   bytes = 0;
+  /** The part of them that is copied from other keys. */
+  #copiedBytes = 0;
   /** What they are, for the counts; `#head` is the oldest. */
   #commands: RunnableCommand[] = [];
   /** Whether it is looked how long they take, and above that bit how EXEC was written; beside `#commands`. */
@@ -29,6 +31,13 @@ export class WritesInFlight {
     this.bytes += sizeBytes;
     this.#commands[this.#tail] = command;
     this.#facts[this.#tail++] = (spelling << 1) | (isTimed ? 1 : 0);
+  }
+
+  /** The next one adds so much besides its own length. A copy may be one of all that those before it bring. */
+  expect(bytes: number, isCopy: boolean): void {
+    const added = isCopy ? bytes + this.bytes - this.#copiedBytes : bytes;
+    this.bytes += added;
+    if (isCopy) this.#copiedBytes += added;
   }
 
   /** The newest was refused: it is not on its way. */
@@ -64,6 +73,7 @@ export class WritesInFlight {
       this.#head = 0;
       this.#tail = 0;
       this.bytes = 0;
+      this.#copiedBytes = 0;
     } else if (this.#head >= COMPACT_AT && this.#head * 2 >= this.#tail) {
       this.#commands.splice(0, this.#head);
       this.#facts.splice(0, this.#head);

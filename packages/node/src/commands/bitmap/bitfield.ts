@@ -4,7 +4,7 @@ import { STRING_TOO_LONG } from "../error-texts.ts";
 import { KeyEvent } from "../key-event.ts";
 import { findString, NOT_A_STRING, resizeValue, STRING_BYTES_MAX } from "../string/value.ts";
 import { runFieldOperations } from "./field-changes.ts";
-import { readFieldOperations } from "./field-operations.ts";
+import { farthestChangedByte, readFieldOperations } from "./field-operations.ts";
 
 /** BITFIELD key [GET encoding offset | [OVERFLOW <WRAP | SAT | FAIL>] <SET encoding offset value | INCRBY encoding offset increment> [GET encoding offset | [OVERFLOW <WRAP | SAT | FAIL>] <SET encoding offset value | INCRBY encoding offset increment> ...]] */
 export const bitfield: WriteCommand = {
@@ -90,6 +90,7 @@ export const bitfield: WriteCommand = {
     },
   ],
   keyFlagsOf: keyFlags,
+  grows: { lengthOf: farthestChangedByte },
   run: runBitfield,
 };
 

@@ -34,6 +34,7 @@ export const bitop: WriteCommand = {
     { name: "destkey", type: "key", keySpecIndex: 0 },
     { name: "key", type: "key", keySpecIndex: 1, flags: ["multiple"] },
   ],
+  grows: "byCopies",
   run: runBitop,
 };
 

@@ -1,4 +1,5 @@
 /** What BITFIELD and BITFIELD_RO are asked to do, read completely before anything is done. */
+import type { Argv } from "../../resp/argv.ts";
 import type { KeyContext } from "../command.ts";
 import { NOT_AN_INTEGER, SYNTAX_ERROR } from "../error-texts.ts";
 import { parseInteger, parseSmallInteger } from "../integer.ts";
@@ -17,6 +18,7 @@ export interface FieldOperation {
 
 const BAD_TYPE =
   "ERR Invalid bitfield type. Use something like i16 u8. Note that u64 is not supported but i64 is.";
+const NUMBER_SIGN = 0x23;
 const LETTER_I = 0x69;
 const LETTER_U = 0x75;
 
@@ -48,6 +50,20 @@ export function readFieldOperations(context: KeyContext): FieldOperation[] | nul
     }
   }
   return operations;
+}
+
+/** At most, as if each field that is counted with "#" had 64 bits. The request may be wrong. */
+export function farthestChangedByte(argv: Argv): number {
+  let farthest = 0;
+  for (let index = 4; index < argv.count; index++) {
+    if (!argv.isWord(index - 2, "SET") && !argv.isWord(index - 2, "INCRBY")) continue;
+    const isCounted = argv.buffer[argv.starts[index]] === NUMBER_SIGN;
+    const start = argv.starts[index] + Number(isCounted);
+    const offset = parseSmallInteger(argv.buffer, start, argv.ends[index]);
+    const byte = isCounted ? offset * 8 : offset >>> 3;
+    if (byte > farthest) farthest = byte;
+  }
+  return farthest;
 }
 
 /** The operation that argument `index` names, if as many arguments follow as it takes. */

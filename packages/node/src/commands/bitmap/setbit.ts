@@ -29,6 +29,7 @@ export const setbit: WriteCommand = {
     { name: "offset", type: "integer" },
     { name: "value", type: "integer" },
   ],
+  grows: { lengthOf: (argv) => parseSmallInteger(argv.buffer, argv.starts[2], argv.ends[2]) >>> 3 },
   run: runSetbit,
 };
 

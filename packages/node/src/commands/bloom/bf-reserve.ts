@@ -34,6 +34,7 @@ export const bfReserve: WriteCommand = {
     { name: "expansion", type: "integer", token: "EXPANSION", flags: ["optional"] },
     { name: "nonscaling", type: "pure-token", token: "NONSCALING", flags: ["optional"] },
   ],
+  grows: "anyhow",
   run: runReserve,
 };
 

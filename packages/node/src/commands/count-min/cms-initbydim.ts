@@ -19,6 +19,7 @@ export const cmsInitbydim: WriteCommand = {
   keySpecs: GROWN_KEY,
   needsLevel: APPLICATIONS_LEVEL,
   arguments: [KEY, { name: "width", type: "integer" }, { name: "depth", type: "integer" }],
+  grows: "anyhow",
   run: runInitbydim,
 };
 

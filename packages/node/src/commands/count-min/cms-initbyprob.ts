@@ -20,6 +20,7 @@ export const cmsInitbyprob: WriteCommand = {
   keySpecs: GROWN_KEY,
   needsLevel: APPLICATIONS_LEVEL,
   arguments: [KEY, { name: "error", type: "double" }, { name: "probability", type: "double" }],
+  grows: "anyhow",
   run: runInitbyprob,
 };
 

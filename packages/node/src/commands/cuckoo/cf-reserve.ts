@@ -32,6 +32,7 @@ export const cfReserve: WriteCommand = {
     { name: "maxiterations", type: "integer", token: "MAXITERATIONS", flags: ["optional"] },
     { name: "expansion", type: "integer", token: "EXPANSION", flags: ["optional"] },
   ],
+  grows: "anyhow",
   run: runReserve,
 };
 

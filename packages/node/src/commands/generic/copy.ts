@@ -34,6 +34,7 @@ export const copy: WriteCommand = {
     { name: "destination-db", type: "integer", token: "DB", flags: ["optional"] },
     { name: "replace", type: "pure-token", token: "REPLACE", flags: ["optional"] },
   ],
+  grows: "byCopies",
   run: runCopy,
 };
 

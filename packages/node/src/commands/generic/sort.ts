@@ -68,5 +68,6 @@ export const sort: WriteCommand = {
   ],
   furtherKeysOf: sortDestination,
   unnamedKeysOf: unnamedSortKeys,
+  grows: "byCopies",
   run: (context) => sortElements(context, context),
 };

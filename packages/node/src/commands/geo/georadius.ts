@@ -75,5 +75,6 @@ export const georadius: WriteCommand = {
   docFlags: ["deprecated"],
   deprecatedSince: "6.2.0",
   replacedBy: "`GEOSEARCH` and `GEOSEARCHSTORE` with the `BYRADIUS` argument",
+  grows: "byCopies",
   run: (context) => searchPlaces(context, { kind: "radius", mayStore: true }, context),
 };

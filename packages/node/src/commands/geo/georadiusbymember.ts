@@ -71,5 +71,6 @@ export const georadiusbymember: WriteCommand = {
   docFlags: ["deprecated"],
   deprecatedSince: "6.2.0",
   replacedBy: "`GEOSEARCH` and `GEOSEARCHSTORE` with the `BYRADIUS` and `FROMMEMBER` arguments",
+  grows: "byCopies",
   run: (context) => searchPlaces(context, { kind: "radiusbymember", mayStore: true }, context),
 };

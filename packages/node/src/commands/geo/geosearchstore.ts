@@ -106,5 +106,6 @@ export const geosearchstore: WriteCommand = {
     { name: "storedist", type: "pure-token", token: "STOREDIST", flags: ["optional"] },
   ],
   history: [["7.0.0", "Units can be in upper case."]],
+  grows: "byCopies",
   run: (context) => searchPlaces(context, { kind: "searchstore", mayStore: true }, context),
 };

@@ -29,6 +29,7 @@ export const sdiffstore: WriteCommand = {
     { name: "destination", type: "key", keySpecIndex: 0 },
     { name: "key", type: "key", keySpecIndex: 1, flags: ["multiple"] },
   ],
+  grows: "byCopies",
   run: runSdiffstore,
 };
 

@@ -31,5 +31,6 @@ export const zdiffstore: WriteCommand = {
     { name: "numkeys", type: "integer" },
     { name: "key", type: "key", keySpecIndex: 1, flags: ["multiple"] },
   ],
+  grows: "byCopies",
   run: (context) => storeCombination(context, "zdiffstore", subtract),
 };

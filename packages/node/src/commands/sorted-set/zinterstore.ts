@@ -43,5 +43,6 @@ export const zinterstore: WriteCommand = {
       ],
     },
   ],
+  grows: "byCopies",
   run: (context) => storeCombination(context, "zinterstore", intersect),
 };

@@ -53,6 +53,7 @@ export const zrangestore: WriteCommand = {
       ],
     },
   ],
+  grows: "byCopies",
   run: runZrangestore,
 };
 

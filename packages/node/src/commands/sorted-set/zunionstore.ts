@@ -42,5 +42,6 @@ export const zunionstore: WriteCommand = {
       ],
     },
   ],
+  grows: "byCopies",
   run: (context) => storeCombination(context, "zunionstore", unite),
 };

@@ -1,7 +1,7 @@
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 import { NOT_AN_INTEGER, STRING_TOO_LONG } from "../error-texts.ts";
-import { parseInteger } from "../integer.ts";
+import { parseInteger, parseSmallInteger } from "../integer.ts";
 import { findString, NOT_A_STRING, resizeValue, STRING_BYTES_MAX } from "./value.ts";
 
 /** SETRANGE key offset value */
@@ -29,6 +29,7 @@ export const setrange: WriteCommand = {
     { name: "offset", type: "integer" },
     { name: "value", type: "string" },
   ],
+  grows: { lengthOf: (argv) => parseSmallInteger(argv.buffer, argv.starts[2], argv.ends[2]) },
   run: runSetRange,
 };
 

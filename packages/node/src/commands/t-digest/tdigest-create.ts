@@ -28,6 +28,7 @@ export const tdigestCreate: WriteCommand = {
     KEY,
     { name: "compression", type: "integer", token: "COMPRESSION", flags: ["optional"] },
   ],
+  grows: "anyhow",
   run: runCreate,
 };
 

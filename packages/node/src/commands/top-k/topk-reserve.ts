@@ -37,6 +37,7 @@ export const topkReserve: WriteCommand = {
       ],
     },
   ],
+  grows: "anyhow",
   run: runReserve,
 };
 

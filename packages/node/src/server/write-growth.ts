@@ -1,0 +1,47 @@
+/**
+ * About how much a write adds that is longer than its request. `maxmemory` is looked at before a write goes to the log, by what is
+ * applied: so such writes count with this for the bytes that a connection may have on their way.
+ */
+import { ValueType } from "@ferrite/storage";
+import type { KeyContext, WriteCommand } from "../commands/command.ts";
+import { extractKeys } from "../commands/key-extraction.ts";
+import type { Argv } from "../resp/argv.ts";
+import type { ClientStream } from "./client-stream.ts";
+
+export interface Growth {
+  readonly bytes: number;
+  /** What writes before it bring may be copied, too. */
+  readonly isCopy: boolean;
+}
+
+const NONE: Growth = { bytes: 0, isCopy: false };
+
+/** By the keys as they are on this node now. */
+export function growthOf(command: WriteCommand, argv: Argv, client: ClientStream): Growth {
+  let growth = NONE;
+  const run = (context: KeyContext): void => {
+    growth = growthIn(context, command);
+  };
+  client.host.writePath.runRead({ run }, argv, client.currentReply, client);
+  return growth;
+}
+
+function growthIn({ argv, keyspace, nowMs }: KeyContext, command: WriteCommand): Growth {
+  const { grows } = command;
+  const find = (index: number): number =>
+    keyspace.find(argv.buffer, argv.starts[index], argv.ends[index], nowMs);
+  if (grows === undefined) return NONE;
+  if (grows === "anyhow") return { bytes: Infinity, isCopy: false };
+  if (grows !== "byCopies") {
+    const ref = find(1);
+    const isString = ref !== 0 && keyspace.type(ref) === ValueType.String;
+    const bytes = grows.lengthOf(argv) - (isString ? keyspace.valueLength(ref) : 0);
+    return bytes > 0 ? { bytes, isCopy: false } : NONE;
+  }
+  const keys = extractKeys(command, argv) ?? [];
+  const sources = keys.filter(({ flags }) => flags.includes("RO"));
+  // Without STORE.
+  if (sources.length === keys.length) return NONE;
+  const refs = sources.map(({ index }) => find(index)).filter((ref) => ref !== 0);
+  return { bytes: refs.reduce((sum, ref) => sum + keyspace.entryBytes(ref), 0), isCopy: true };
+}

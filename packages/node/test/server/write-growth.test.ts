@@ -1,0 +1,80 @@
+/** Pipelines of short requests that add much are refused where they reach `maxmemory`, and not only behind their end. */
+import { describe, expect, it, onTestFinished } from "vitest";
+import { OOM } from "../../src/commands/memory-refusals.ts";
+import { startTestServer } from "./support/test-server.ts";
+import { until } from "./support/until.ts";
+
+const LIMIT_BYTES = 1024 * 1024;
+const IN_FLIGHT_BYTES = 256 * 1024;
+const STEP_BYTES = 100_000;
+const WRITES = 100;
+const MEMBERS = Array.from({ length: 100 }, (_, number) => `${"m".repeat(1000)}${number}`);
+const STRING = `SETRANGE from ${STEP_BYTES} x`;
+const SET = `SADD from ${MEMBERS.join(" ")}`;
+const SORTED_SET = `ZADD from ${MEMBERS.map((member) => `1 ${member}`).join(" ")}`;
+const PLACES = `GEOADD from 1 1 first ${MEMBERS.map((member) => `1 1 ${member}`).join(" ")}`;
+
+/** `#` becomes a key of its own. */
+function many(line: string): string[] {
+  return Array.from({ length: WRITES }, (_, number) => line.replace("#", `to:${number}`));
+}
+
+async function prepared(maxMemoryBytes: number) {
+  const test = await startTestServer({
+    config: { maxMemoryBytes },
+    limits: { writeBytesInFlightMax: IN_FLIGHT_BYTES },
+  });
+  return { ...test, client: await test.connect() };
+}
+
+describe("A pipeline of writes that add far more than they are long", () => {
+  it.each([
+    [`SETRANGE # ${STEP_BYTES} x`, "PING"],
+    [`SETBIT # ${STEP_BYTES * 8} 1`, "PING"],
+    [`BITFIELD # GET u8 0 SET u8 ${STEP_BYTES * 8} 1`, "PING"],
+    [`BITFIELD # INCRBY i64 #${STEP_BYTES / 8} 1`, "PING"],
+    ["BF.RESERVE # 0.01 100000", "PING"],
+    ["CF.RESERVE # 100000", "PING"],
+    ["CMS.INITBYDIM # 5000 5", "PING"],
+    ["CMS.INITBYPROB # 0.0005 0.01", "PING"],
+    ["TOPK.RESERVE # 10 2000 7 0.9", "PING"],
+    ["COPY from #", STRING],
+    ["BITOP NOT # from", STRING],
+    ["SORT from BY nothing STORE #", SET],
+    ["SUNIONSTORE # from", SET],
+    ["SINTERSTORE # from", SET],
+    ["SDIFFSTORE # from", SET],
+    ["ZUNIONSTORE # 1 from", SET],
+    ["ZINTERSTORE # 1 from", SET],
+    ["ZDIFFSTORE # 1 from", SET],
+    ["ZRANGESTORE # from 0 -1", SORTED_SET],
+    ["GEOSEARCHSTORE # from FROMLONLAT 1 1 BYRADIUS 1 km", PLACES],
+    ["GEORADIUS from 1 1 1 km STORE #", PLACES],
+    ["GEORADIUSBYMEMBER from first 1 km STORE #", PLACES],
+  ])("stops near maxmemory, also when its source is on its way: %s", async (line, source) => {
+    const { replica, client } = await prepared(LIMIT_BYTES);
+    replica.autoCommit = false;
+    // All that is on its way is applied at once.
+    const commits = setInterval(() => replica.commit(), 1);
+    onTestFinished(() => clearInterval(commits));
+    client.send(source, ...many(line));
+    const replies: string[] = [];
+    while (replies.length <= WRITES) replies.push(await client.reply());
+    expect(replies.at(-1)).toBe(`-${OOM}\r\n`);
+    expect(replica.keyspace.dataBytes).toBeLessThan(LIMIT_BYTES + 2 * IN_FLIGHT_BYTES);
+  });
+
+  it.each([
+    ["without maxmemory", 0, `SETRANGE # ${STEP_BYTES} x`],
+    ["in a string that is long enough", LIMIT_BYTES, `SETBIT from ${STEP_BYTES * 8} 1`],
+    ["that store nothing", LIMIT_BYTES, "SORT from"],
+    ["that are wrong", LIMIT_BYTES, "SETRANGE # far x"],
+  ])("is on its way all at once for those %s", async (_, maxMemoryBytes, line) => {
+    const { replica, client } = await prepared(maxMemoryBytes);
+    await client.ask(...STRING.split(" "));
+    replica.autoCommit = false;
+    client.send(...many(line));
+    await until(() => replica.pending.length >= WRITES);
+    expect(replica.pending).toHaveLength(WRITES);
+  });
+});
