@@ -5,7 +5,6 @@
 import { getHeapSpaceStatistics, getHeapStatistics } from "node:v8";
 import { measureMemory } from "node:vm";
 import { untouchedBytes } from "@ferrite/storage";
-import type { ServerLogger } from "../logging/server-logger.ts";
 
 export const MOMENT_MS = 1000;
 /** Rest is so many moments in a row in which the loop works for less than this part, and less than this is added. */
@@ -46,8 +45,8 @@ export class RestWatch {
   }
 }
 
-/** For the whole process. Returns what ends it. */
-export function collectAtRest(datasetBytes: () => number, logger: ServerLogger): () => void {
+/** For the whole process, until a collection fails. Returns what ends it. */
+export function collectAtRest(datasetBytes: () => number, failed: (error: unknown) => void): () => void {
   const watch = new RestWatch(lastingBytes() - datasetBytes());
   let before = performance.eventLoopUtilization();
   const timer = setInterval(() => {
@@ -58,7 +57,7 @@ export function collectAtRest(datasetBytes: () => number, logger: ServerLogger):
     if (!watch.isCollectionDue({ utilization, overheadBytes })) return;
     collectInSteps().catch((error: unknown) => {
       clearInterval(timer);
-      logger.warn({ err: error }, "garbage is not collected at rest: memory goes back later");
+      failed(error);
     });
   }, MOMENT_MS).unref();
   return () => clearInterval(timer);

@@ -244,10 +244,11 @@ async function assemble(starting: Starting, parts: Parts): Promise<NodeHandle> {
     parts,
   );
   if (starting.ownsProcess) {
-    parts.add(
-      "collection at rest",
-      collectAtRest(() => view.keyspace.usedBytes, logger),
+    const endCollecting = collectAtRest(
+      () => view.keyspace.usedBytes,
+      (err) => logger.warn({ err }, "garbage is not collected at rest: memory goes back later"),
     );
+    parts.add("collection at rest", endCollecting);
   }
   parts.add("start progress", followReplay(running.replica, progress));
   const refusal = (): string | null => readiness.refusal();

@@ -24,7 +24,7 @@ async function prepared(maxMemoryBytes: number) {
     config: { maxMemoryBytes },
     limits: { writeBytesInFlightMax: IN_FLIGHT_BYTES },
   });
-  return { ...test, client: await test.connect() };
+  return { replica: test.replica, client: await test.connect() };
 }
 
 describe("A pipeline of writes that add far more than they are long", () => {
