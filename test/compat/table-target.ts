@@ -8,7 +8,12 @@ export class TableTarget implements Target {
   async open(protocol: 2 | 3): Promise<Session> {
     const evaluator = new Evaluator({ nowMs: () => Date.now(), random: Math.random });
     return {
-      exchange: async (requests) => requests.map((request) => evaluator.run(request, protocol)),
+      async exchange(requests) {
+        const replies = requests.map((request) => evaluator.run(request, protocol));
+        // What is broken may show in no reply, and in the next snapshot.
+        evaluator.keyspace.checkInvariants();
+        return replies;
+      },
       clear: async () => evaluator.clear(),
       close: async () => {},
     };

@@ -46,7 +46,10 @@ export class RestWatch {
 }
 
 /** For the whole process, until a collection fails. Returns what ends it. */
-export function collectAtRest(datasetBytes: () => number, failed: (error: unknown) => void): () => void {
+export function collectAtRest(
+  datasetBytes: () => number,
+  failed: (error: unknown) => void,
+): () => void {
   const watch = new RestWatch(lastingBytes() - datasetBytes());
   let before = performance.eventLoopUtilization();
   const timer = setInterval(() => {

@@ -423,7 +423,7 @@ export class Keyspace implements KeyspaceApi {
       takeString,
       keys: this.#live,
       pages: this.#pages.live,
-      check: () => this.#checkPages(),
+      check: () => this.#checkRestored(),
       clear: () => this.clear(),
     });
   }
@@ -453,6 +453,15 @@ export class Keyspace implements KeyspaceApi {
   #requireEmpty(): void {
     if (this.size > 0 || this.#pages.count > 0 || this.isWalked) {
       throw new KeyspaceError("RESTORE_NOT_EMPTY", "only an empty keyspace can be restored");
+    }
+  }
+
+  #checkRestored(): void {
+    try {
+      this.#checkPages();
+    } catch (error) {
+      if (!this.streams.mendStale()) throw error;
+      this.#checkPages();
     }
   }
 

@@ -63,9 +63,8 @@ function runXtrim(context: WriteContext): void {
   if (ref === OTHER_TYPE) return;
   const { streams } = keyspace;
   const trimmed = ref === 0 || options.trim === null ? 0 : streams.rows.trim(options.trim);
-  if (trimmed > 0) {
-    streams.close();
-    context.changed(1, KeyEvent.Stream, "xtrim");
-  }
+  // A row whose entries were all deleted before goes without being counted.
+  if (ref !== 0) streams.close();
+  if (trimmed > 0) context.changed(1, KeyEvent.Stream, "xtrim");
   reply.integer(trimmed);
 }

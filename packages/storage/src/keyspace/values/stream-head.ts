@@ -6,12 +6,16 @@
  * The trees: `rows` has entries by the id with which a row of them began, `sizes` counts what is in each row, under the same
  * ids, and `groups` has the consumer groups by name.
  */
+import { ENCODING_PAGED } from "./collection-entries.ts";
 import type { EntryRef } from "../entries/ports.ts";
 import type { LiveEntries } from "../entries/live-entries.ts";
 import { PAGE_ID_BYTES, readPageId, writePageId } from "../pages/page-id.ts";
 import { TREE_ROOT_BYTES, TreeRoot } from "../pages/tree-root.ts";
 import { COUNTER_BYTES, readCounter, writeCounter, type Counter } from "./counter.ts";
 import { STREAM_ID_BYTES, StreamId } from "./stream-id.ts";
+import { ValueType } from "./value-type.ts";
+
+export const STREAM_TYPE_BYTE: number = (ENCODING_PAGED << 4) | ValueType.Stream;
 
 const OFFSET_LENGTH: number = 3 * TREE_ROOT_BYTES;
 const OFFSET_ADDED: number = OFFSET_LENGTH + PAGE_ID_BYTES;

@@ -85,10 +85,8 @@ export class StreamTrees implements PagedValue {
     const { live } = this.#entries;
     demand(live.store.entries.valueLength(ref) === STREAM_HEAD_BYTES, "a stream is cut");
     const head = this.#head.read(live, ref);
-    let pages = this.#checkPairs(this.rows, head.rows, STREAM_ID_BYTES, null);
-    pages += this.#checkPairs(this.sizes, head.sizes, STREAM_ID_BYTES, ROW_SIZE_BYTES);
+    let pages = this.checkEntries(head);
     pages += this.#checkPairs(this.groups, head.groups, null, GROUP_RECORD_BYTES);
-    new RowCheck(this.rows, this.sizes, head).run();
     for (let rank = 0; rank < head.groups.count; rank += 1) {
       const group = this.#readGroup(head.groups, rank);
       pages += this.#checkPairs(this.pending, group.pending, STREAM_ID_BYTES, null);
@@ -97,6 +95,15 @@ export class StreamTrees implements PagedValue {
       pages += this.#checkPairs(this.names, group.names, PAGE_ID_BYTES, null);
       this.#checkPending(group);
     }
+    return pages;
+  }
+
+  /** The same without its groups. */
+  checkEntries(head: StreamHead): number {
+    const pages =
+      this.#checkPairs(this.rows, head.rows, STREAM_ID_BYTES, null) +
+      this.#checkPairs(this.sizes, head.sizes, STREAM_ID_BYTES, ROW_SIZE_BYTES);
+    new RowCheck(this.rows, this.sizes, head).run();
     return pages;
   }
 

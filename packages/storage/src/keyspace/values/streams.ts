@@ -4,18 +4,16 @@
  */
 import type { ByteRange, EntryRef } from "../entries/ports.ts";
 import { TreeCursor } from "../pages/tree-cursor.ts";
-import { ENCODING_PAGED, type CollectionEntries } from "./collection-entries.ts";
+import type { CollectionEntries } from "./collection-entries.ts";
 import type { PagedValue } from "./paged-value.ts";
 import { RadixNodes } from "./radix-nodes.ts";
+import { mendStaleStreams } from "./stale-streams.ts";
 import { StreamGroup } from "./stream-group.ts";
-import { STREAM_HEAD_BYTES, StreamHead } from "./stream-head.ts";
+import { STREAM_HEAD_BYTES, STREAM_TYPE_BYTE, StreamHead } from "./stream-head.ts";
 import { STREAM_ID_BYTES, type StreamId } from "./stream-id.ts";
 import { StreamRange } from "./stream-range.ts";
 import { StreamRows } from "./stream-rows.ts";
 import { StreamTrees } from "./stream-trees.ts";
-import { ValueType } from "./value-type.ts";
-
-const TYPE_BYTE: number = (ENCODING_PAGED << 4) | ValueType.Stream;
 
 export class Streams {
   readonly paged: PagedValue;
@@ -43,12 +41,17 @@ export class Streams {
   /** Makes a stream without entries, and opens it. */
   make(key: ByteRange, nowMs: number): void {
     this.head.clear();
-    this.head.ref = this.#entries.make(key, TYPE_BYTE, STREAM_HEAD_BYTES, nowMs);
+    this.head.ref = this.#entries.make(key, STREAM_TYPE_BYTE, STREAM_HEAD_BYTES, nowMs);
     this.close();
   }
 
   close(): void {
     this.head.write(this.#entries.live);
+  }
+
+  /** After a restore that was not found whole. False when streams were not the reason. */
+  mendStale(): boolean {
+    return mendStaleStreams(this.#entries, this.#trees);
   }
 
   /** Whether the entry is there. */
