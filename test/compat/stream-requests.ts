@@ -50,7 +50,9 @@ const ids = (g: RequestWords): string[] => g.several(5, () => id(g));
 const newId = (g: RequestWords): string => (g.oneIn(15) ? id(g) : `${g.word(TIMES)}-*`);
 const start = (g: RequestWords): string => (g.oneIn(2) ? "-" : id(g));
 const end = (g: RequestWords): string => (g.oneIn(2) ? "+" : id(g));
-const value = (g: RequestWords): string => (g.oneIn(3) ? LONG : g.text());
+/** Values that begin alike are kept otherwise. */
+const stemmed = (g: RequestWords): string => g.word(["job", "job:", "jobs"]) + g.integer();
+const value = (g: RequestWords): string => (g.oneIn(3) ? LONG : g.oneIn(2) ? stemmed(g) : g.text());
 const content = (g: RequestWords): string[] =>
   g.oneIn(4) ? g.several(3, () => [g.word(FIELDS), value(g)]).flat() : ["a", value(g)];
 const count = (g: RequestWords): string[] => (g.oneIn(2) ? ["COUNT", smallCount(g)] : []);

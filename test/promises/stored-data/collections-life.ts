@@ -58,6 +58,8 @@ const SORTED_SETS: readonly Command[] = [
 
 const STREAMS: readonly Command[] = [
   ["XADD", "stream:small", "1-1", "field", "value"],
+  ["XADD", "stream:stems", "1-1", "job", "job:1041", "state", "done", "by", "worker-7"],
+  ["XADD", "stream:stems", "1-2", "job", "job:1042", "state", "17", "by", "nobody"],
   ...ELEMENTS.slice(0, 30).map((element, at): Command => {
     return ["XADD", "stream:large", `${at + 1}-0`, "element", element, "number", `${at}`];
   }),

@@ -10,7 +10,7 @@
  *   4  vector sets, payloads of Redis 8, databases other than 0; what is put right in the effect of earlier commands
  *   5  answers of language models with packed embeddings
  *   6  large sets, sorted sets and hashes that a command stores or restores are built a page at a time; functions that a
- *      script makes count for its memory; SORT copies only so much of what BY and GET name
+ *      script makes count for its memory; SORT copies only so much of what BY and GET name; rows of streams keep stems
  */
 
 /** The highest level this version understands. */
@@ -48,6 +48,9 @@ export const SCRIPT_MEMORY_LEVEL = 6;
 
 /** A member of the version before would store what this one refuses. */
 export const SORT_COPIES_LEVEL = 6;
+
+/** A member of the version before could not read such a row. */
+export const STREAM_STEMS_LEVEL = 6;
 
 /** The lowest level of a cluster that this version can still be a member of. */
 export const FEATURE_LEVEL_MIN = 0;

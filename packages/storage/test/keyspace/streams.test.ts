@@ -74,7 +74,7 @@ class Pair {
     const starts = [0, ...ends.slice(0, -1)];
     const source = { buffer: Buffer.concat(buffers), starts, ends };
     const streams = this.#open();
-    streams.rows.append(idOf(this.#time), source, 0, strings.length);
+    streams.rows.append(idOf(this.#time), source, 0, strings.length, this.added % 7 > 0);
     this.#close(streams);
     this.entries.push({ time: this.#time, strings });
     this.added += 1;
@@ -265,12 +265,21 @@ function tryToRead(snapshot: Buffer): number | null {
 
 const place = fc.nat({ max: 1000 });
 const consumer = fc.constantFrom("a", "b", "c");
+/** On both sides of the lengths that a stem and its digits may have. */
+const stemmed = fc
+  .tuple(
+    fc.constantFrom("job", "job", "job", "jo", "jobs", "s".repeat(40), "s".repeat(41)),
+    fc.constantFrom("", "7", ":12", "-1.5", "1".repeat(19), "1".repeat(20), "1x"),
+  )
+  .map(([stem, digits]) => stem + digits);
 const value = fc.oneof(
   { weight: 8, arbitrary: fc.constantFrom("", "1", "2026-12-23", "value", "x".repeat(60)) },
+  { weight: 8, arbitrary: stemmed },
   { weight: 1, arbitrary: fc.integer({ min: 240, max: 700 }).map((n) => "y".repeat(n)) },
 );
 const strings = fc.oneof(
   { weight: 4, arbitrary: value.map((text) => ["field", text]) },
+  { weight: 4, arbitrary: fc.tuple(value, value).map(([one, other]) => ["a", one, "b", other]) },
   { weight: 1, arbitrary: fc.array(value, { minLength: 2, maxLength: 2 }) },
   { weight: 1, arbitrary: fc.array(value, { minLength: 4, maxLength: 4 }) },
 );
@@ -327,7 +336,7 @@ describe("Streams", () => {
   it("are refused or can be read when a byte of a snapshot was changed", () => {
     const pair = new Pair();
     for (let n = 0; n < 12; n += 1)
-      pair.append(1, n % 5 === 0 ? ["other", "x", "y", "z"] : ["f", "12"]);
+      pair.append(1, n % 5 === 0 ? ["other", "x", "y", "z"] : ["f", "12", "g", "job:1"]);
     pair.delete(3);
     for (let n = 0; n < 5; n += 1) pair.deliver(n, n % 2 === 0 ? "a" : "b");
     const bytes = snapshotOf(pair.keyspace);

@@ -12,6 +12,7 @@ import type {
 export class RestoredStream {
   readonly #streams: Streams;
   readonly #countsRead: boolean;
+  readonly #mayStem: boolean;
   readonly #id: StreamId = new StreamId();
   #group: ByteRange | null = null;
   /** Of the group: what no consumer was named for yet, by id. */
@@ -21,11 +22,12 @@ export class RestoredStream {
   constructor(
     streams: Streams,
     key: ByteRange,
-    { nowMs, countsRead }: { readonly nowMs: number; readonly countsRead: boolean },
+    options: { readonly nowMs: number; readonly countsRead: boolean; readonly mayStem: boolean },
   ) {
     this.#streams = streams;
-    this.#countsRead = countsRead;
-    streams.make(key, nowMs);
+    this.#countsRead = options.countsRead;
+    this.#mayStem = options.mayStem;
+    streams.make(key, options.nowMs);
   }
 
   entry(id: Buffer, fields: readonly Buffer[]): void {
@@ -42,7 +44,8 @@ export class RestoredStream {
       at += field.length;
       ends.push(at);
     }
-    rows.append(this.#id, { buffer: Buffer.concat(fields), starts, ends }, 0, fields.length);
+    const source = { buffer: Buffer.concat(fields), starts, ends };
+    rows.append(this.#id, source, 0, fields.length, this.#mayStem);
   }
 
   facts({ lastId, maxDeletedId, entriesAdded }: StreamFacts): void {

@@ -10,7 +10,11 @@ import type {
   VectorElement,
   VectorSetFacts,
 } from "../../rdb/value-visitor.ts";
-import { CORRECTIONS_LEVEL, VECTOR_SETS_LEVEL } from "../../members/feature-level.ts";
+import {
+  CORRECTIONS_LEVEL,
+  STREAM_STEMS_LEVEL,
+  VECTOR_SETS_LEVEL,
+} from "../../members/feature-level.ts";
 import type { WriteContext } from "../command.ts";
 import { RestoredStream } from "./restored-stream.ts";
 import { RestoredVectorSet } from "./restored-vector-set.ts";
@@ -99,6 +103,7 @@ export class RestoredValue implements ValueVisitor {
     this.#stream = new RestoredStream(this.keyspace.streams, this.key, {
       nowMs: this.nowMs,
       countsRead: this.#featureLevel >= CORRECTIONS_LEVEL,
+      mayStem: this.#featureLevel >= STREAM_STEMS_LEVEL,
     });
     this.#finish = () => this.#stream?.end();
     // A stream may be empty.

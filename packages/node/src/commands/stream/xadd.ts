@@ -1,4 +1,5 @@
 import { STREAM_ENTRY_BYTES_MAX } from "@ferrite/storage";
+import { STREAM_STEMS_LEVEL } from "../../members/feature-level.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 import { ArgumentRange } from "../argument-range.ts";
@@ -120,7 +121,8 @@ function runXadd(context: WriteContext): void {
     reply.error(refusal);
     return;
   }
-  streams.rows.append(options.id, argv, options.index + 1, argv.count);
+  const mayStem = context.featureLevel >= STREAM_STEMS_LEVEL;
+  streams.rows.append(options.id, argv, options.index + 1, argv.count, mayStem);
   const trimmed = options.trim === null ? 0 : streams.rows.trim(options.trim);
   streams.close();
   context.changed(1, KeyEvent.Stream, "xadd");

@@ -1,6 +1,6 @@
 /**
  * Elements of a list that begin alike and end in digits, as "job:1041" and "job:1042". What they begin with, their stem, is kept
- * once for the list. Of each only the digits are packed (digits.ts), behind a half byte that says so: no text of digits alone
+ * once for the list; the same for values in a row of a stream. Of each only the digits are packed (digits.ts), behind a half byte that says so: no text of digits alone
  * begins with it.
  */
 import { DIGITS_TEXT_BYTES_MAX, HALF_BYTES, MARKS, NONE } from "./digits.ts";

@@ -2,6 +2,7 @@
 import { KeyspaceError } from "../entries/errors.ts";
 import type { PageTree } from "../pages/page-tree.ts";
 import { DIGITS_MARK_MIN, endAt, lengthAt, startAt } from "../pages/prefixed.ts";
+import { STEM_BYTES_MAX } from "../pages/stemmed-digits.ts";
 import { RowSize } from "./row-size.ts";
 import type { StreamHead } from "./stream-head.ts";
 import { STREAM_ID_HALF_BYTES, StreamId } from "./stream-id.ts";
@@ -11,6 +12,7 @@ import {
   KIND_SHARED,
   KIND_STEP,
   RowReader,
+  STEMS_MARK,
   TIME_STEP,
 } from "./stream-row.ts";
 
@@ -74,6 +76,7 @@ export class RowCheck {
 function checkStrings(buffer: Buffer, start: number, end: number): void {
   const count = countAt(buffer, start, end);
   let at = skipStrings(buffer, startAt(buffer, start), end, count);
+  if (at < end && buffer[at] === STEMS_MARK) at = skipStems(buffer, at + 1, end, count);
   while (at < end) {
     const kind = Math.floor(buffer[at] / KIND_STEP);
     const lengths = buffer[at] % KIND_STEP;
@@ -92,6 +95,15 @@ function checkStrings(buffer: Buffer, start: number, end: number): void {
 function countAt(buffer: Buffer, at: number, end: number): number {
   demand(at < end && buffer[at] < DIGITS_MARK_MIN && startAt(buffer, at) <= end, "a row is cut");
   return lengthAt(buffer, at);
+}
+
+function skipStems(buffer: Buffer, start: number, end: number, count: number): number {
+  let at = start;
+  for (let left = count; left > 0; left -= 1) {
+    demand(at < end && buffer[at] <= STEM_BYTES_MAX, "a stem is cut or too long");
+    at += 1 + buffer[at];
+  }
+  return at;
 }
 
 function skipStrings(buffer: Buffer, start: number, end: number, count: number): number {

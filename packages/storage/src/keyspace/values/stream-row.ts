@@ -3,17 +3,21 @@
  * when an entry has those of the first one, and of an id only what differs from that of the first.
  *
  *   | number of fields | field ... | entry ...
+ *   | number of fields | field ... | 255 | stem ... | entry ...                                  a stem for each field, which may be empty
  *
  *   entry: | head | low bytes of the time | low bytes of the number | value ...                 the row's fields
  *          | head | ...                                             | fields | field, value ... fields of its own
  *          | head | ...                                             |                           deleted
  *
  * head = kind * 81 + bytes of the time * 9 + bytes of the number. Numbers of fields are written like lengths (`prefixed.ts`).
- * Values that are short texts of digits are packed (`digits.ts`). Deleted entries keep their ids, because Redis trims by the last id of a node, deleted or not.
+ * Values that are short texts of digits are packed (`digits.ts`), and so are those of the row's fields that have digits behind the stem of the
+ * first entry's value (`stemmed-digits.ts`). Deleted entries keep their ids, because Redis trims by the last id of a node, deleted or not.
  */
+import { copyBytes } from "../entries/copy-bytes.ts";
 import { wordsOf } from "../entries/words.ts";
 import { DIGITS_TEXT_BYTES_MAX, halvesInUse, unpackHalves } from "../pages/digits.ts";
 import { DIGITS_MARK_MIN, endAt, lengthAt, startAt } from "../pages/prefixed.ts";
+import { isStemmed, STEM_BYTES_MAX } from "../pages/stemmed-digits.ts";
 import { STREAM_ID_BYTES, STREAM_ID_HALF_BYTES, StreamId } from "./stream-id.ts";
 
 export const KIND_SHARED = 0;
@@ -22,6 +26,8 @@ export const KIND_DELETED = 2;
 /** Heads of one kind. */
 export const KIND_STEP = 81;
 export const TIME_STEP = 9;
+/** No head is as high. */
+export const STEMS_MARK = 255;
 
 const NO_BYTES = Buffer.alloc(0);
 const HEAD_DELETED_MIN = KIND_DELETED * KIND_STEP;
@@ -54,12 +60,16 @@ export class RowReader {
   #end = 0;
   #fields = 0;
   #fieldsCount = 0;
+  /** 0: the row has none. */
+  #stems = 0;
   /** What was not read yet of the entry: strings from here on. */
   #at = 0;
   #stringsLeft = 0;
   /** The next of the row's fields, or 0 when the entry has its own. */
   #sharedField = 0;
-  readonly #text: Buffer = Buffer.alloc(DIGITS_TEXT_BYTES_MAX);
+  /** The stem of that field, or 0. */
+  #stem = 0;
+  readonly #text: Buffer = Buffer.alloc(STEM_BYTES_MAX + DIGITS_TEXT_BYTES_MAX);
   readonly #textWords: DataView = wordsOf(this.#text);
 
   /** Before the first entry of the row `buffer[start, end)`, which stands under the id at `idStart` of the same buffer. */
@@ -72,6 +82,11 @@ export class RowReader {
     this.#fields = startAt(buffer, start);
     this.#at = this.#fields;
     this.#stringsLeft = this.#fieldsCount;
+    const behindFields = this.#behind();
+    const hasStems = behindFields < end && buffer[behindFields] === STEMS_MARK;
+    this.#stems = hasStems ? behindFields + 1 : 0;
+    if (hasStems) this.#at = this.#stems;
+    else this.#standBefore(behindFields);
   }
 
   /** To the next entry, deleted or not; false behind the last one. */
@@ -137,11 +152,23 @@ export class RowReader {
     const start = startAt(buffer, this.#at);
     const end = start + lengthAt(buffer, this.#at);
     this.#at = end;
-    const isPacked = mark >= DIGITS_MARK_MIN;
-    this.valueBuffer = isPacked ? this.#text : buffer;
-    this.valueStart = isPacked ? 0 : start;
-    this.valueEnd = isPacked ? halvesInUse(buffer, start, end) : end;
-    if (isPacked) unpackHalves(buffer, start, 0, this.valueEnd, this.#textWords, 0);
+    const stem = this.#stem;
+    const stemBytes = stem === 0 ? 0 : buffer[stem];
+    if (stem !== 0) this.#stem = stem + 1 + stemBytes;
+    if (mark < DIGITS_MARK_MIN) {
+      this.valueBuffer = buffer;
+      this.valueStart = start;
+      this.valueEnd = end;
+      return;
+    }
+    const marks = isStemmed(buffer, start) ? 1 : 0;
+    const before = marks * stemBytes;
+    const digits = halvesInUse(buffer, start, end) - marks;
+    copyBytes(buffer, stem + 1, stem + 1 + before, this.#text, 0);
+    unpackHalves(buffer, start, marks, digits, this.#textWords, before);
+    this.valueBuffer = this.#text;
+    this.valueStart = 0;
+    this.valueEnd = before + digits;
   }
 
   #behind(): number {
@@ -181,6 +208,7 @@ export class RowReader {
     this.isDeleted = kind === KIND_DELETED;
     this.#at = behindId;
     this.#sharedField = 0;
+    this.#stem = kind === KIND_SHARED ? this.#stems : 0;
     if (kind === KIND_SHARED) {
       this.fieldCount = this.#fieldsCount;
       this.#sharedField = this.#fields;

@@ -42,8 +42,8 @@ export class StreamRows {
     this.#limits = limits;
   }
 
-  /** Puts an entry at the end. Its id has to be higher than the last one. */
-  append(id: StreamId, source: FieldsAndValues, from: number, to: number): void {
+  /** Puts an entry at the end. Its id has to be higher than the last one. `mayStem`: a new row may keep stems, which earlier versions can not read. */
+  append(id: StreamId, source: FieldsAndValues, from: number, to: number, mayStem = false): void {
     const head = this.#head;
     const { rows, sizes } = this.#trees;
     const writer = this.#writer.clear();
@@ -58,6 +58,7 @@ export class StreamRows {
       rows.spliceValue(head.rows, rows.at.valueEnd - rows.at.valueStart, 0, writer);
     } else {
       writer.addFields(source, from, to);
+      if (mayStem) writer.addStems(source, from, to);
       writer.addEntry(id, id, { source, from, to, hasOwnFields: false });
       size.clear();
       size.addFields(source, from, to);
@@ -157,7 +158,7 @@ export class StreamRows {
     return streamNodeEntriesMax === 0 || size.entries + size.deleted < streamNodeEntriesMax;
   }
 
-  /** Lets the tree of rows stand on the row. */
+  /** Lets the tree of rows stand on the row; if so, the writer has its stems. */
   #hasFieldsOfRow(rank: number, source: FieldsAndValues, from: number, to: number): boolean {
     const { rows } = this.#trees;
     rows.seek(this.#head.rows, rank);
@@ -173,6 +174,7 @@ export class StreamRows {
       }
       at = end;
     }
+    this.#writer.useStems(buffer, at);
     return true;
   }
 
