@@ -23,7 +23,7 @@ const FORMATS: readonly string[] = [
   "7575496",
   "4c34383",
   "237dcf7",
-  "cc7a768",
+  "3515c96",
 ];
 
 /** An expired user is removed by the cluster some moments after the start. */
