@@ -8,10 +8,17 @@ const VALUE_BYTES = 8000;
 const KEYS = 10_000;
 /** Chunks that are kept ready, the log's cache, code that was compiled meanwhile, and the young generation. */
 const OVERHEAD_BYTES_MAX = 24 * MEBIBYTE;
+/** V8 collects by itself once, some seconds after a start: that must not pass for the node's doing. */
+const NO_REDUCER =
+  "import{setFlagsFromString}from'node:v8';setFlagsFromString('--gc-memory-reducer-start-delay-ms=3600000');";
 
 let cluster: TestCluster;
 beforeAll(async () => {
-  cluster = await TestCluster.start({ nodes: 1, settings: { "log-cache-bytes": "1mb" } });
+  cluster = await TestCluster.start({
+    nodes: 1,
+    settings: { "log-cache-bytes": "1mb" },
+    environment: { NODE_OPTIONS: `--import=data:text/javascript,${NO_REDUCER}` },
+  });
 });
 afterAll(() => cluster?.close());
 
