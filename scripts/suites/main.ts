@@ -59,7 +59,7 @@ async function run(chosen: readonly Step[], output: "inherit" | "atItsEnd"): Pro
 
 const chosen = choose();
 const quick = chosen.filter(({ verify }) => verify);
-const besides = chosen.filter(({ besideOthers }) => besideOthers);
+const besides = chosen.filter(({ niceness }) => niceness > 0);
 const rest = chosen.filter((step) => !quick.includes(step) && !besides.includes(step));
 await run(quick, "inherit");
 if (rest.length === 0) {

@@ -1,5 +1,5 @@
 import { spawn } from "node:child_process";
-import { constants, setPriority } from "node:os";
+import { constants, getPriority, setPriority } from "node:os";
 import { join } from "node:path";
 
 import { countVitest, type ResultFile, type StepResult } from "./results.ts";
@@ -28,7 +28,7 @@ export async function runStep(
     args.push("--reporter=default", "--reporter=json", `--outputFile.json=${reportFile}`);
     args.push(`--reporter=${join(import.meta.dirname, "stray-errors.ts")}`);
   }
-  const exitCode = await runNode(root, args, { ...options, timeoutMs: step.timeoutMs });
+  const exitCode = await runNode(root, args, { ...options, ...step });
   const durationMs = Date.now() - startedMs;
   const counts =
     step.kind === "vitest"
@@ -42,6 +42,11 @@ export async function runStep(
   return { name: step.name, ...counts, durationMs };
 }
 
+/** From the priority of this process on: only root may raise one. */
+function lower(pid: number, niceness: number): void {
+  setPriority(pid, Math.min(getPriority() + niceness, constants.priority.PRIORITY_LOW));
+}
+
 /** Resolves with the exit code; 1 if the program was ended by a signal or did not start. */
 function runNode(
   root: string,
@@ -50,9 +55,10 @@ function runNode(
     readonly abort: AbortSignal;
     readonly output: Output;
     readonly timeoutMs: number;
+    readonly niceness: number;
   },
 ): Promise<number> {
-  const { abort, output, timeoutMs } = options;
+  const { abort, output, timeoutMs, niceness } = options;
   return new Promise((resolve) => {
     const shown = output === "atItsEnd" ? "pipe" : output;
     const child = spawn(process.execPath, args, { cwd: root, stdio: ["ignore", shown, shown] });
@@ -60,7 +66,7 @@ function runNode(
     if (output === "atItsEnd") {
       child.stdout?.on("data", (bytes: Buffer) => printed.push(bytes));
       child.stderr?.on("data", (bytes: Buffer) => printed.push(bytes));
-      if (child.pid !== undefined) setPriority(child.pid, constants.priority.PRIORITY_LOW);
+      if (child.pid !== undefined) lower(child.pid, niceness);
     }
     let killTimer: NodeJS.Timeout | undefined;
     const stop = (): void => {

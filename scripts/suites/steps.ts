@@ -20,10 +20,10 @@ export interface Step {
   /** Runs only with `--long`. */
   readonly long: boolean;
   /**
-   * It only needs processor time, and no clock of the machine: it takes what the suites leave that wait for real processes most of the
-   * time, and runs beside them.
+   * Above 0 it runs beside the suites that wait for real processes most of the time, and takes what they leave: by so much it lets them go
+   * first, as `nice` counts.
    */
-  readonly besideOthers: boolean;
+  readonly niceness: number;
   /** Several times what it takes when the machine has nothing else to do: only one that hangs is ended. */
   readonly timeoutMs: number;
 }
@@ -38,7 +38,7 @@ function gate(name: string, ...args: string[]): Step {
     needs: args[0],
     verify: true,
     long: false,
-    besideOthers: false,
+    niceness: 0,
     timeoutMs: 5 * MINUTE_MS,
   };
 }
@@ -46,20 +46,23 @@ function gate(name: string, ...args: string[]): Step {
 function vitest(name: string, needs: string, minutes: number, long: boolean): Step {
   const args = ["node_modules/vitest/vitest.mjs", "run", "--project", name];
   const timeoutMs = minutes * MINUTE_MS;
-  const besideOthers = false;
   const verify = name === "house";
-  return { name, kind: "vitest", args, needs, verify, long, besideOthers, timeoutMs };
+  return { name, kind: "vitest", args, needs, verify, long, niceness: 0, timeoutMs };
 }
 
 function program(name: string, args: readonly string[], minutes: number, long: boolean): Step {
   const needs = args.find((arg) => arg.endsWith(".ts"))!;
   const timeoutMs = minutes * MINUTE_MS;
-  const besideOthers = false;
-  return { name, kind: "program", args, needs, verify: false, long, besideOthers, timeoutMs };
+  return { name, kind: "program", args, needs, verify: false, long, niceness: 0, timeoutMs };
 }
 
-function beside(step: Step): Step {
-  return { ...step, besideOthers: true };
+/** For what looks at no clock: beside one busy process it gets a seventieth of a core, and stands still for seconds. */
+const COMPUTING = 19;
+/** For what has real sockets, threads and timeouts too: a quarter of a core. */
+const TIMED = 5;
+
+function beside(niceness: number, step: Step): Step {
+  return { ...step, niceness };
 }
 
 const SIM = ["--conditions=@ferrite/source", "--disable-warning=ExperimentalWarning"];
@@ -82,12 +85,13 @@ export const steps: readonly Step[] = [
   gate("tidy", "scripts/tidy.ts"),
   gate("knip", "node_modules/knip/bin/knip.js"),
   vitest("house", "test/house", 20, false),
-  beside(vitest("unit", "packages", 60, false)),
-  beside(vitest("sim", "test/sim", 40, false)),
+  beside(TIMED, vitest("unit", "packages", 60, false)),
+  beside(COMPUTING, vitest("sim", "test/sim", 40, false)),
   vitest("compat", "test/compat", 30, false),
   vitest("e2e", "test/e2e", 50, false),
 
   beside(
+    COMPUTING,
     program(
       "sim seeds",
       [...SIM, "test/sim/main.ts", "--kept", "--seeds", "500", "--jobs", "2"],
@@ -95,7 +99,10 @@ export const steps: readonly Step[] = [
       true,
     ),
   ),
-  beside(program("mutations", [...SIM, "test/sim/mutations/main.ts", "--jobs", "2"], 60, true)),
+  beside(
+    COMPUTING,
+    program("mutations", [...SIM, "test/sim/mutations/main.ts", "--jobs", "2"], 60, true),
+  ),
   vitest("package", "test/package", 20, true),
   vitest("promises", "test/promises", 40, true),
   vitest("security", "test/security", 40, true),

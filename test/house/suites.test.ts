@@ -23,7 +23,7 @@ async function runSuite(files: Readonly<Record<string, string>>) {
     needs: "test",
     verify: false,
     long: false,
-    besideOthers: false,
+    niceness: 0,
     timeoutMs: 250_000,
   };
   return await runStep(tree.root, step, new ResultFile(tree.root, false), quiet);
@@ -31,7 +31,7 @@ async function runSuite(files: Readonly<Record<string, string>>) {
 
 function programStep(args: readonly string[], timeoutMs: number): Step {
   const kind = "program" as const;
-  const place = { verify: false, long: false, besideOthers: false };
+  const place = { verify: false, long: false, niceness: 0 };
   return { name: "planted", kind, args, needs: ".", ...place, timeoutMs };
 }
 
@@ -99,15 +99,15 @@ describe("A program", () => {
   });
 });
 
-test("A step beside others has the lowest priority, and the same counts", async () => {
+test("A step beside others is as nice as it says, and the same counts", async () => {
   const tree = new PlantedTree();
   const { root } = tree;
   // Somebody may have given the test another one since it began.
   const compare =
-    "const { getPriority } = require('node:os'); process.exitCode = getPriority() > getPriority(process.ppid) ? 0 : 1";
+    "const { getPriority } = require('node:os'); process.exitCode = getPriority() === Math.min(19, getPriority(process.ppid) + 3) ? 0 : 1";
   // It begins before its priority is set, and is told by a file when that is done.
   const waiting = `const look = setInterval(() => { if (!require('node:fs').existsSync('begun')) return; clearInterval(look); ${compare} }, 5)`;
-  const step = programStep(["--eval", waiting], 30_000);
+  const step = { ...programStep(["--eval", waiting], 30_000), niceness: 3 };
   const beside = { ...quiet, output: "atItsEnd" } as const;
   const running = runStep(root, step, new ResultFile(root, false), beside);
   tree.write("begun", "");

@@ -6,6 +6,7 @@ import { afterEach, beforeEach, expect, it } from "vitest";
 import { nameOf } from "../../src/gossip/libp2p/gossipsub-options.ts";
 import { Libp2pNetwork } from "../../src/gossip/libp2p/libp2p-network.ts";
 import { peerOf } from "../../src/gossip/libp2p/peer-keys.ts";
+import type { Neighbour } from "../../src/gossip/network.ts";
 import { HostileMember } from "./support/hostile-member.ts";
 import { Listener } from "./support/network-conformance.ts";
 
@@ -19,25 +20,27 @@ let hostile: HostileMember;
 beforeEach(async () => {
   [victim, friend] = await Promise.all([listening(), listening()]);
   hostile = await HostileMember.open();
-  for (const [one, other] of [
-    [victim, friend],
-    [friend, victim],
-  ]) {
-    const { key } = other.network;
-    one.network.follow({
-      speakers: new Set([key, hostile.key]),
-      neighbours: [
-        { key, address: other.address, isDialed: one === friend },
-        { key: hostile.key, address: "127.0.0.1:1", isDialed: false },
-      ],
-    });
-  }
+  follow(victim, friend);
+  follow(friend, victim);
   await until(() => victim.network.hearing === 1 && friend.network.hearing === 1);
 });
 
 afterEach(async () => {
   await Promise.all([victim.network.close(), friend.network.close(), hostile.close()]);
 });
+
+/** The hostile member may speak. Of neighbours it is asked that they hear, within seconds: which would cut short what else is tested. */
+function follow(one: Listener, other: Listener, ...neighbours: Neighbour[]): void {
+  const { key } = other.network;
+  one.network.follow({
+    speakers: new Set([key, hostile.key]),
+    neighbours: [{ key, address: other.address, isDialed: one === friend }, ...neighbours],
+  });
+}
+
+function takeAsNeighbour(): void {
+  follow(victim, friend, { key: hostile.key, address: "127.0.0.1:1", isDialed: false });
+}
 
 async function listening(): Promise<Listener> {
   const listener = new Listener();
@@ -81,6 +84,7 @@ function forged(author: string): RPC.Message {
 }
 
 it("one that is connected and hears nothing is hung up on", async () => {
+  takeAsNeighbour();
   const connection = await hostile.connect(
     Number(victim.address.split(":")[1]),
     victim.network.key,
@@ -132,6 +136,8 @@ it.each([
 });
 
 it("a frame that is longer than any may be, or is none, is not kept", async () => {
+  // Its writes end when it is hung up on.
+  takeAsNeighbour();
   await send([randomBytes(1000)]);
   let written = 0;
   await send(
