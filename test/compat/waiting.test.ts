@@ -142,6 +142,13 @@ const CASES: Readonly<Record<string, readonly Line[]>> = {
   ],
 };
 
+/** Each case is played once more after this: in another database, beside keys of the same names that are none of its business. */
+const ELSEWHERE: readonly Line[] = [
+  [0, "XADD s 999-0 other 1"],
+  [0, "RPUSH q other"],
+  ...Array.from({ length: CLIENTS }, (_, client): Line => [client, "SELECT 9"]),
+];
+
 /** What came with Redis 7.4. */
 const NEWER_CASES: Readonly<Record<string, readonly Line[]>> = {
   "shows the last entry to readers who wait for one": [
@@ -217,7 +224,7 @@ describe.skipIf(missing !== null)("Clients that wait", () => {
   }
 
   test.each(Object.entries(CASES))("%s", async (_name, lines) => {
-    const steps = lines.map(stepOf).values();
+    const steps = [...lines, [0, "FLUSHALL"] as const, ...ELSEWHERE, ...lines].map(stepOf).values();
     await compare(() => steps.next().value ?? null);
   });
 

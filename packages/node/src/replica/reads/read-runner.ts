@@ -103,7 +103,9 @@ export class ReadRunner {
     this.#context.line = this.#line;
     this.run(command, argv, reply, reader, nowMs);
     this.#context.line = undefined;
-    return this.#line.hasJoined ? command.waits!.awaited(this.#context) : null;
+    if (!this.#line.hasJoined) return null;
+    const context = this.#context;
+    return withDatabase(context.keyspace, reader.database, () => command.waits!.awaited(context));
   }
 
   /** Answers one who has waited; false when there is still nothing. */
