@@ -266,6 +266,36 @@ export const CONVERSATIONS: readonly Conversation[] = [
       admin> ACL DELUSER alice`,
   },
   {
+    name: "denials and errors within scripts",
+    text: `
+      admin> ACL LOG RESET
+      admin> CONFIG RESETSTAT
+      admin> ACL SETUSER alice on nopass ~a* resetchannels &x +@all -del
+      admin> FUNCTION LOAD "#!lua name=peek\\nredis.register_function('peek', function() return redis.call('GET', 'f') end)"
+      a> AUTH alice x
+      a> EVAL "return redis.call('DEL', 'a')" 0
+      a> EVAL "redis.pcall('SET', 'b', 1) redis.pcall('SET', 'b', 2)" 0
+      a> EVAL_RO "return redis.pcall('MGET', 'a', 'c')" 0
+      a> EVAL "return redis.call('PUBLISH', 'y', 1)" 0
+      a> EVAL "return redis.acl_check_cmd('GET', 'd')" 0
+      a> FCALL peek 0
+      admin> ACL LOG
+      a> MULTI
+      a> EVAL "return redis.call('GET', 'e')" 0
+      a> EXEC
+      admin> INFO errorstats
+      a> SET a 1
+      a> EVAL "redis.pcall('LPOP', 'a') redis.pcall('nosuch') redis.pcall('GET') return 1" 0
+      a> EVAL "redis.pcall('LPOP', 'a') return redis.call('LPOP', 'a')" 0
+      a> EVAL "return redis.pcall('LPOP', 'a')" 0
+      a> EVAL "redis.pcall('LPOP', 'a') return redis.error_reply('OWN error')" 0
+      a> EVAL "redis.pcall('LPOP', 'a') error('its own')" 0
+      admin> INFO errorstats
+      admin> FUNCTION FLUSH
+      admin> DEL a
+      admin> ACL DELUSER alice`,
+  },
+  {
     name: "how many denials are kept",
     text: `
       admin> ACL LOG RESET

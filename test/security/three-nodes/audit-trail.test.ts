@@ -143,6 +143,24 @@ describe("the trail of a cluster", () => {
     for (const name of ["node1", "node2", "node3"]) expect(tail.output).toContain(name);
   });
 
+  it("has what was denied to a script, on the node of its client alone, and 16 of one script", async () => {
+    const node = ((await cluster.leader()) + 1) % 3;
+    await cluster.call(node, "ACL", "SETUSER", "bob", "on", "nopass", "+@all", "~own");
+    const bob = await cluster.client(node);
+    await bob.call("AUTH", "bob", "any");
+    const tries = "for i = 1, ARGV[1] do redis.pcall('SET', 'other:' .. i, 1) end";
+    await bob.call("EVAL", tries, "0", "1");
+    const denials = (await search(node)).filter(({ action }) => action === "denied.key");
+    expect(denials).toMatchObject([
+      { node: { name: cluster.nodes[node].name }, user: "bob", command: "set" },
+    ]);
+    await bob.call("ACL", "LOG", "RESET");
+    await bob.call("EVAL", tries, "0", "17");
+    expect(await bob.call("ACL", "LOG", "100")).toHaveLength(16);
+    expect(await bob.call("INFO")).toContain("acl_access_denied_key:18\r");
+    bob.close();
+  });
+
   it("is witnessed: every node knows an anchor of every other's chain, and the same (S51)", async () => {
     await until("all nodes know all heads", async () => {
       const statuses = await Promise.all(NODES.map(auditStatus));

@@ -14,7 +14,7 @@ import type { CommandSpec } from "../commands/command.ts";
 import type { AccessState } from "../commands/views/access-state.ts";
 import type { Argv } from "../resp/argv.ts";
 import type { ClientView } from "../commands/views/client-view.ts";
-import type { AclLogView, UserRefusal } from "../commands/views/access-view.ts";
+import type { AclLogEntry, AclLogView, UserRefusal } from "../commands/views/access-view.ts";
 import { auditClient } from "../audit/audit-client.ts";
 import type { ClientAccess } from "./client-access.ts";
 import { ALL_KEYS_DENIED, denialReason, denialText, lateDenialText } from "../commands/denial.ts";
@@ -28,6 +28,14 @@ export const NOAUTH = "NOAUTH Authentication required.";
 /** A connection, as access control sees it. */
 export interface AccessSubject extends ClientView {
   readonly access: ClientAccess;
+}
+
+/** What the rules have denied to whom, and the error that says so. */
+interface Denial {
+  readonly verdict: Verdict;
+  readonly command: CommandSpec;
+  readonly user: User;
+  readonly text: string;
 }
 
 export interface DenialCounters {
@@ -149,6 +157,18 @@ export class AccessControl {
     );
   }
 
+  /** The same for a command that a script of this client has given. */
+  deniedInScript(denial: Denial, argv: Argv, client: AccessSubject): void {
+    this.verdictOn(denial.user, denial.command, argv);
+    this.#tell(denial, client, "lua");
+  }
+
+  countDenial(verdict: Verdict): void {
+    if (verdict === Verdict.Key) this.counters.deniedKeys++;
+    else if (verdict === Verdict.Channel) this.counters.deniedChannels++;
+    else this.counters.deniedCommands++;
+  }
+
   /** The error of a user that has run as many commands in this second as it may, or null. Counts the command. */
   rateRefusal(client: AccessSubject): string | null {
     const { user } = client.access;
@@ -199,20 +219,28 @@ export class AccessControl {
     argv?: Argv,
     wording: typeof denialText = denialText,
   ): string {
-    const name = this.deniedName(verdict, user);
-    if (verdict === Verdict.Key) this.counters.deniedKeys++;
-    else if (verdict === Verdict.Channel) this.counters.deniedChannels++;
-    else this.counters.deniedCommands++;
-    const reason = denialReason(verdict);
     const isAll =
       verdict === Verdict.Key && this.#request.keyAccess[user.deniedIndex] === KeyAccess.ReadAll;
     const ofCommand = argv === undefined ? null : command.unnamedKeysOf?.(argv);
     const text = isAll ? (ofCommand ?? ALL_KEYS_DENIED) : wording(verdict, command.name);
     const isQueued = client.transaction.queuedCommands >= 0 || wording === lateDenialText;
+    this.#tell({ verdict, command, user, text }, client, isQueued ? "multi" : "toplevel");
+    return text;
+  }
+
+  /** Of the last `verdictOn`. */
+  #tell(
+    { verdict, command, user, text }: Denial,
+    client: AccessSubject,
+    context: AclLogEntry["context"],
+  ): void {
+    this.countDenial(verdict);
+    const name = this.deniedName(verdict, user);
+    const reason = denialReason(verdict);
     this.#parts.log.add(
       {
         reason,
-        context: isQueued ? "multi" : "toplevel",
+        context,
         object: name ?? command.name,
         username: user.name,
         clientInfo: this.#parts.describeClient(client),
@@ -228,6 +256,5 @@ export class AccessControl {
         ...(hasKey ? { keys: [name] } : {}),
       }),
     );
-    return text;
   }
 }

@@ -1,3 +1,4 @@
+import type { User, Verdict } from "@ferrite/acl";
 import type {
   ScriptAsker,
   ScriptLogLevel,
@@ -12,6 +13,8 @@ import { countRun } from "./command-runner.ts";
 
 /** Characters of a text that a script logs. */
 const LOGGED_TEXT_MAX = 1024;
+/** Denials of one script that ACL LOG and the audit trail are told; more are only counted. It can bring about millions. */
+const DENIALS_TOLD_MAX = 16;
 const LEVELS = { debug: "debug", verbose: "debug", notice: "info", warning: "warn" } as const;
 
 /** For whom a client's scripts run, and where they speak to others: in the log of this node, and to who listens to channels. */
@@ -23,6 +26,9 @@ export class ScriptVoice implements ScriptAsker, ScriptOutlet {
   /** Of the script that runs. */
   #callerArgv: Argv | null = null;
   #keyCount = 0;
+  #denials = 0;
+  /** Of one of its commands. It counts later: should the script answer with it, it counts as that answer. */
+  #lastErrorText: string | null = null;
 
   constructor(client: ClientStream) {
     this.#client = client;
@@ -42,12 +48,13 @@ export class ScriptVoice implements ScriptAsker, ScriptOutlet {
     this.#inTrail.clear();
     this.#callerArgv = argv;
     this.#keyCount = keyCount;
+    this.#denials = 0;
     const { watch } = this.#client.host;
     if (watch.monitors.count > 0) watch.showScript(argv, this.#client);
   }
 
   /** It counts as if it had come alone. The trail has it once for each script, which can give it thousands of times. */
-  called(argv: Argv, hasFailed: boolean, database: number): void {
+  called(argv: Argv, errorText: string | null, database: number): void {
     const { audited, statistics, table, tracking, view, watch } = this.#client.host;
     const command = table.own.lookup(argv);
     if (command === null) return;
@@ -61,14 +68,30 @@ export class ScriptVoice implements ScriptAsker, ScriptOutlet {
     }
     const counts = statistics.of(command);
     counts.calls++;
-    if (hasFailed) counts.failedCalls++;
+    if (errorText !== null) {
+      counts.failedCalls++;
+      this.#failed(errorText);
+    }
     if (watch.monitors.count > 0) watch.show(command, argv, this.#client, database);
   }
 
-  refused(argv: Argv): void {
+  refused(argv: Argv, errorText: string): void {
+    this.#failed(errorText);
     const { statistics, table } = this.#client.host;
     const command = table.own.resolve(argv);
     if (command !== null && command.kind !== "container") statistics.of(command).rejectedCalls++;
+  }
+
+  denied(argv: Argv, user: User, verdict: Verdict, text: string): void {
+    const { guard, table } = this.#client.host;
+    const command = this.#denials++ < DENIALS_TOLD_MAX ? table.own.lookup(argv) : null;
+    if (command === null) guard.countDenial(verdict);
+    else guard.deniedInScript({ verdict, command, user, text }, argv, this.#client);
+  }
+
+  ended(passesErrorOn: boolean): void {
+    if (passesErrorOn) this.#lastErrorText = null;
+    else this.#failed(null);
   }
 
   /** The one text of clients that the log has: who wrote the script has chosen it for that. */
@@ -89,5 +112,11 @@ export class ScriptVoice implements ScriptAsker, ScriptOutlet {
     pubsub.deliver(publication);
     // Behind what the script has written, where it has: one that only reads may run outside of the log.
     pubsub.relay(publication, null, () => undefined);
+  }
+
+  #failed(errorText: string | null): void {
+    const before = this.#lastErrorText;
+    if (before !== null) this.#client.host.statistics.errorCounts.count(before);
+    this.#lastErrorText = errorText;
   }
 }

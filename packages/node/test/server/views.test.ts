@@ -242,6 +242,26 @@ describe("INFO", () => {
     );
     expect(Number(info.get("used_memory_dataset"))).toBe(test.replica.keyspace.usedBytes);
     expect(info.get("maxmemory_policy")).toBe("noeviction");
+    const counted = Number(info.get("used_memory")) - Number(info.get("mem_not_counted_for_evict"));
+    expect(counted).toBe(test.replica.keyspace.dataBytes);
+  });
+
+  it("counts scripts and functions", async () => {
+    const test = await startTestServer();
+    const client = await test.connect();
+    const register = (name: string): string => `redis.register_function('${name}', function() end)`;
+    const library = `#!lua name=two\n${register("one")} ${register("other")}`;
+    await client.ask("SCRIPT", "LOAD", "return 1");
+    await client.ask("EVAL", "return 22", "0");
+    await client.ask("FUNCTION", "LOAD", library);
+    expect(Object.fromEntries(await infoOf(test, "memory"))).toMatchObject({
+      number_of_cached_scripts: "2",
+      number_of_functions: "2",
+      number_of_libraries: "1",
+      used_memory_scripts_eval: "17",
+      used_memory_functions: String(library.length),
+      used_memory_scripts: String(17 + library.length),
+    });
   });
 
   it("tells the same of memory in MEMORY STATS", async () => {

@@ -1,4 +1,5 @@
 /** INFO memory */
+import type { ScriptsView } from "../views/scripts-view.ts";
 import type { ServerView } from "../views/server-view.ts";
 import { humanBytes } from "./human-bytes.ts";
 import type { InfoLine } from "./info-line.ts";
@@ -20,10 +21,12 @@ export function memoryLines(server: ServerView): readonly InfoLine[] {
     ["used_memory_dataset_perc", percent(dataset, used)],
     ["total_system_memory", server.process.totalSystemBytes],
     ["total_system_memory_human", humanBytes(server.process.totalSystemBytes)],
+    ...scriptLines(server.replica.scripts),
     ["maxmemory", limit],
     ["maxmemory_human", humanBytes(limit)],
     ["maxmemory_policy", server.replica.settings.current.maxMemoryPolicy],
-    ["mem_not_counted_for_evict", 0],
+    // What `maxmemory` is held against is `used_memory` without this, as in Redis.
+    ["mem_not_counted_for_evict", Math.max(0, used - server.replica.keyspace.dataBytes)],
     ["mem_replication_backlog", 0],
     ["mem_total_replication_buffers", 0],
     ["mem_cluster_links", 0],
@@ -36,6 +39,21 @@ export function memoryLines(server: ServerView): readonly InfoLine[] {
     ["active_defrag_running", 0],
     ["lazyfree_pending_objects", 0],
     ["lazyfreed_objects", 0],
+  ];
+}
+
+/** Bytes are those of the texts. */
+function scriptLines({ cache, libraries }: ScriptsView): readonly InfoLine[] {
+  const { all } = libraries;
+  const libraryBytes = all.reduce((sum, { code }) => sum + code.length, 0);
+  return [
+    ["used_memory_scripts_eval", cache.bytes],
+    ["number_of_cached_scripts", cache.count],
+    ["number_of_functions", all.reduce((sum, { functions }) => sum + functions.length, 0)],
+    ["number_of_libraries", all.length],
+    ["used_memory_functions", libraryBytes],
+    ["used_memory_scripts", cache.bytes + libraryBytes],
+    ["used_memory_scripts_human", humanBytes(cache.bytes + libraryBytes)],
   ];
 }
 

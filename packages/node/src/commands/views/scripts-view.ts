@@ -2,6 +2,7 @@
  * The scripts and functions that the cluster has, as commands see them. They are part of the replicated state (state/scripts/). Texts and
  * names are byte strings.
  */
+import type { User, Verdict } from "@ferrite/acl";
 import type { KeyspaceApi } from "@ferrite/storage";
 import type { Argv } from "../../resp/argv.ts";
 import type { Reply } from "../../resp/reply.ts";
@@ -24,10 +25,14 @@ export interface ScriptCaller {
 export interface ScriptOutlet {
   /** It begins; `argv` are the arguments of its caller, valid until it has ended, with so many keys. */
   began(argv: Argv, keyCount: number): void;
-  /** It has run a command of its own, which `hasFailed` when it answered an error, and is in this database now. */
-  called(argv: Argv, hasFailed: boolean, database: number): void;
+  /** It has run a command of its own, which may have answered an error, and is in this database now. */
+  called(argv: Argv, errorText: string | null, database: number): void;
   /** It has given a command that was not run. */
-  refused(argv: Argv): void;
+  refused(argv: Argv, errorText: string): void;
+  /** Before `refused`, where the rules of its user are the reason. */
+  denied(argv: Argv, user: User, verdict: Verdict, errorText: string): void;
+  /** `passesErrorOn`: what it has answered is the error of one of its commands. */
+  ended(passesErrorOn: boolean): void;
   /** `redis.log` */
   logged(level: ScriptLogLevel, text: string): void;
   /** PUBLISH or SPUBLISH */
@@ -74,6 +79,9 @@ export interface CachedScript extends Script {
 }
 
 export interface ScriptCacheView {
+  readonly count: number;
+  /** Of their texts. */
+  readonly bytes: number;
   byHash(hash: string): CachedScript | undefined;
   byText(text: string): CachedScript | undefined;
   /**

@@ -35,7 +35,8 @@ const { latin1Slice } = Buffer.prototype as unknown as {
 export class CommandAnswer implements Reply {
   protocol: 2 | 3 = 2;
   value: LuaValue = undefined;
-  isError = false;
+  /** Null unless the whole answer is an error. */
+  errorText: string | null = null;
   readonly #open: Open[] = [];
   #floorBytes = -Infinity;
   hasOverflowed = false;
@@ -46,7 +47,7 @@ export class CommandAnswer implements Reply {
    */
   begin(bytesLeft: number): void {
     this.value = undefined;
-    this.isError = false;
+    this.errorText = null;
     this.hasOverflowed = false;
     if (this.#open.length > 0) this.#open.length = 0;
     this.#floorBytes = meter.bytesLeft - bytesLeft;
@@ -66,7 +67,7 @@ export class CommandAnswer implements Reply {
     // In the place of a set that was begun before its keys were looked at.
     if (this.#open.at(-1)?.left === Infinity) this.#open.length = 0;
     this.#put(errorTable(text.replace(/[\r\n]+$/, "").replace(/[\r\n]/g, " "), true));
-    this.isError = this.#open.length === 0;
+    this.errorText = this.#open.length === 0 ? text : null;
   }
 
   integer(value: number | bigint): void {
@@ -208,6 +209,11 @@ export function errorTable(text: string, isCounted: boolean): LuaTable {
   table.setString("err", ERR_HASH, text);
   if (isCounted) table.setString(COUNTED, COUNTED_HASH, true);
   return table;
+}
+
+/** Whether this is the error of a command, which statistics have already. */
+export function isCountedError(value: LuaValue): boolean {
+  return value instanceof LuaTable && value.get(COUNTED) === true;
 }
 
 function parseDecimal(text: string): number {

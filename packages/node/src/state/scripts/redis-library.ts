@@ -90,8 +90,8 @@ function runCommand(commands: ScriptCommands, call: LuaCall, raises: boolean): L
   if (misuse !== null) return refuse(call, errorTable(misuse, false), raises);
   const refusal = commands.run();
   if (refusal !== null) return refuse(call, errorTable(refusal, true), raises);
-  const { value, isError } = commands.answer;
-  return isError ? refuse(call, value, raises) : value;
+  const { value, errorText } = commands.answer;
+  return errorText === null ? value : refuse(call, value, raises);
 }
 
 function refuse(call: LuaCall, error: LuaValue, raises: boolean): LuaValue {

@@ -15,6 +15,7 @@ import {
   type LuaValue,
 } from "../../lua/index.ts";
 import type { Argv } from "../../resp/argv.ts";
+import { isCountedError } from "./command-answer.ts";
 import type { ScriptCommands } from "./script-commands.ts";
 import { answerValue } from "./value-answer.ts";
 
@@ -46,14 +47,16 @@ export class Runner {
     const refusal = refusalOf(running.flags, call);
     if (refusal !== null) return reply.error(refusal);
     commands.begin(caller, call, running.flags ?? 0);
+    let outcome: LuaValue;
     try {
-      const [value] = runtime.call(callee, values);
-      answerValue(reply, value, commands.answer.protocol);
+      [outcome] = runtime.call(callee, values);
+      answerValue(reply, outcome, commands.answer.protocol);
     } catch (error) {
       if (!(error instanceof LuaError)) throw error;
+      outcome = error.value;
       reply.error(errorText(error, running.name));
     } finally {
-      commands.end();
+      commands.end(isCountedError(outcome));
     }
   }
 }

@@ -38,6 +38,14 @@ export class ScriptCache implements ScriptCacheView {
     return this.#byText.size === 0;
   }
 
+  get count(): number {
+    return this.#byText.size;
+  }
+
+  get bytes(): number {
+    return this.#evaluated.bytes + this.#loaded.bytes;
+  }
+
   byHash(hash: string): ScriptText | undefined {
     return this.#evaluated.scripts.get(hash) ?? this.#loaded.scripts.get(hash);
   }

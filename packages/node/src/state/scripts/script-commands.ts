@@ -44,6 +44,7 @@ const BUFFER_BYTES_KEPT_MAX = 1024 * 1024;
 
 const NO_ARGUMENTS = "ERR Please specify at least one argument for this redis lib call";
 const WRONG_ARGUMENT = "ERR Lua redis lib command arguments must be strings or integers";
+const UNKNOWN = "ERR Unknown Redis command called from script";
 const WRONG_COUNT = "ERR Wrong number of args calling Redis command from script";
 const NOT_ALLOWED = "ERR This Redis command is not allowed from script";
 const READ_ONLY = "ERR Write commands are not allowed from read-only scripts.";
@@ -102,7 +103,8 @@ export class ScriptCommands {
     return Math.floor(this.#context.random() * 2 ** 32);
   }
 
-  end(): void {
+  end(passesErrorOn: boolean): void {
+    this.#context.outlet?.ended(passesErrorOn);
     this.#isRunning = false;
     this.#context.keyspace.database = this.#database;
     this.#context.argv.forget();
@@ -128,12 +130,10 @@ export class ScriptCommands {
     const { argv } = this.#context;
     const { commands } = this.#parts;
     const command = commands.lookup(argv);
-    if (command === null && commands.resolve(argv) === null) {
-      return "ERR Unknown Redis command called from script";
-    }
-    const refusal = command === null ? WRONG_COUNT : this.#refusal(command);
+    const misfit = command === null && commands.resolve(argv) === null ? UNKNOWN : WRONG_COUNT;
+    const refusal = command === null ? misfit : this.#refusal(command);
     if (refusal === null) this.#perform(command!);
-    else this.#context.outlet?.refused(argv);
+    else this.#context.outlet?.refused(argv, refusal);
     return refusal;
   }
 
@@ -177,9 +177,11 @@ export class ScriptCommands {
   }
 
   #denial(command: RunnableCommand, verdict: Verdict): string {
-    const ofKeys = command.unnamedKeysOf?.(this.#context.argv);
-    if (verdict === Verdict.Key && typeof ofKeys === "string") return ofKeys;
-    return `ERR The user executing the script ${DENIALS[verdict]}`;
+    const { argv, outlet } = this.#context;
+    const ofKeys = verdict === Verdict.Key ? command.unnamedKeysOf?.(argv) : null;
+    const text = ofKeys ?? `ERR The user executing the script ${DENIALS[verdict]}`;
+    if (this.#user !== undefined) outlet?.denied(argv, this.#user, verdict, text);
+    return text;
   }
 
   /**
@@ -205,7 +207,7 @@ export class ScriptCommands {
       meter.stepsLeft = stepsLeft;
       meter.bytesLeft = bytesLeft;
     }
-    context.outlet?.called(context.argv, this.answer.isError, this.#parts.keyspace.database);
+    context.outlet?.called(context.argv, this.answer.errorText, this.#parts.keyspace.database);
     spendSteps(COMMAND_STEPS + this.#steps + costOf(command, context));
     spendBytes(this.#bytes);
   }
