@@ -4,7 +4,12 @@ import type { Step } from "./waiting-conversation.ts";
 
 const KEYS: readonly string[] = ["a", "b", "c"];
 const DATABASES: readonly string[] = ["0", "0", "1"];
+const READ_GROUP: readonly string[] = ["XREADGROUP", "GROUP", "g", "worker", "BLOCK", "0"];
 const SIDES: readonly string[] = ["LEFT", "RIGHT"];
+
+/** Brings something to two databases. */
+const SCRIPT =
+  "redis.pcall('RPUSH', KEYS[1], ARGV[3]) redis.call('SELECT', ARGV[1]) redis.pcall('ZADD', ARGV[2], 1, ARGV[3])";
 
 export class WaitingSteps {
   readonly #prng: Prng;
@@ -43,7 +48,10 @@ export class WaitingSteps {
       ["BZPOPMAX", ...keys, "0"],
       ["BZMPOP", "0", String(keys.length), ...keys, "MIN", "COUNT", count],
       ["XREAD", "BLOCK", "0", "STREAMS", keys[0], "$"],
-      ["XREADGROUP", "GROUP", "g", "worker", "COUNT", count, "BLOCK", "0", "STREAMS", keys[0], ">"],
+      ["XREAD", "COUNT", count, "BLOCK", "0", "STREAMS", ...keys, ...keys.map(() => "$")],
+      ["XREAD", "BLOCK", "0", "STREAMS", keys[0], String(this.#elements + prng.below(20))],
+      [...READ_GROUP, "COUNT", count, "STREAMS", keys[0], ">"],
+      [...READ_GROUP, "NOACK", "STREAMS", ...keys, ...keys.map(() => ">")],
     ]);
   }
 
@@ -74,6 +82,15 @@ export class WaitingSteps {
       ["MOVE", key, prng.pick(DATABASES)],
       ["SWAPDB", prng.pick(DATABASES), prng.pick(DATABASES)],
       ["COPY", key, prng.pick(KEYS), "DB", prng.pick(DATABASES), "REPLACE"],
+      ["SELECT", prng.pick(DATABASES)],
+      ["FLUSHDB"],
+      ["XADD", key, `${++this.#elements}-1`, "field", elements[0]],
+      ["XGROUP", "SETID", key, "g", "0"],
+      ["XGROUP", "DELCONSUMER", key, "g", "worker"],
+      ["XPENDING", key, "g"],
+      ["ZINCRBY", key, "1", elements[0]],
+      ["PEXPIREAT", key, "1"],
+      ["EVAL", SCRIPT, "1", key, prng.pick(DATABASES), prng.pick(KEYS), ...elements],
     ]);
   }
 }
