@@ -208,6 +208,30 @@ describe.skipIf(missing !== null)("A cluster answers as redis-server does", () =
     await ours.close();
   });
 
+  test("Keys that writes and scripts read are hits and misses, at the node of their client alone", async () => {
+    const script = "redis.call('GET', 'hit') redis.call('GET', 'none') redis.call('DEL', 'copy')";
+    const reads = ["GETEX hit EX 100", "GETDEL none", "SET hit 2 GET", "COPY hit copy"];
+    const requests = [["FLUSHALL"], ["SET", "hit", "1"], ...reads.map((line) => line.split(" "))];
+    const sessions = await Promise.all([redis.target, ...NODES.map(node)].map((at) => at.open(2)));
+    for (const session of sessions) await session.exchange([encodeWords(["CONFIG", "RESETSTAT"])]);
+    for (const session of sessions.slice(0, 2)) {
+      await session.exchange(
+        [...requests, ["EVAL", script, "0"]].map((words) => encodeWords(words)),
+      );
+    }
+    const counts: string[] = [];
+    for (const session of sessions) {
+      // Behind a write, a node has applied all that came before it.
+      const asked = [encodeWords(["DEL", "hit"]), encodeWords(["INFO", "stats"])];
+      const [, info] = await session.exchange(asked);
+      counts.push(
+        /keyspace_hits:(\d+)\s+keyspace_misses:(\d+)/.exec(String(info))!.slice(1).join(),
+      );
+      await session.close();
+    }
+    expect(counts).toEqual(["4,2", "4,2", "0,0", "0,0"]);
+  });
+
   test("CONFIG GET has what tools ask for, and INFO the fields that they read", async () => {
     const ours = await node(0).open(2);
     for (const name of ["maxmemory", "save", "appendonly", "databases", "maxclients", "timeout"]) {

@@ -222,7 +222,7 @@ export interface KeyContext {
   /** The client has said CLIENT NO-TOUCH: its reads do not count as uses of their keys. */
   readonly leavesNoTrace?: boolean;
   /** Where lookups by reads are counted; absent where nobody counts. */
-  readonly lookups?: LookupCounters;
+  readonly lookups?: LookupCounters | undefined;
   /** Where a command that finds nothing can wait for it; absent where nobody waits. */
   readonly line?: WaitingLine | undefined;
   /**

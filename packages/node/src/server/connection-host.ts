@@ -1,6 +1,6 @@
 /** What all connections of a server share. */
 import type { AccessControl } from "../access/access-control.ts";
-import type { RunnableCommand } from "../commands/command.ts";
+import type { LookupCounters, RunnableCommand } from "../commands/command.ts";
 import type { CommandTable } from "../commands/table.ts";
 import type { ElementIndex } from "../element-index/element-index.ts";
 import type { NodeConfig } from "../config/node-config.ts";
@@ -32,6 +32,7 @@ export interface ConnectionHost {
   readonly levels: LevelGate;
   /** Which keys change, as this node applies it. */
   readonly keyNews: KeyNews;
+  readonly lookups: LookupCounters;
   readonly watchedKeys: WatchedKeys;
   /** Commands that are in the audit trail whenever they run. */
   readonly audited: ReadonlySet<RunnableCommand>;

@@ -7,7 +7,7 @@
  *                            '------> Pipeline -> WritePath -> here again ------^
  */
 import type { ImplicitDefault } from "../access/client-access.ts";
-import type { LateAnswer, WriteCommand } from "../commands/command.ts";
+import type { LookupCounters, LateAnswer, WriteCommand } from "../commands/command.ts";
 import type { Unblock } from "../commands/views/client-view.ts";
 import type { WriteClient } from "../state/write-client.ts";
 import { Argv } from "../resp/argv.ts";
@@ -308,6 +308,10 @@ export class Connection extends ClientStream implements WriteClient {
 
   runInTransaction(argv: Argv, timeMs: number): void {
     this.#pipeline.runInTransaction(argv, timeMs);
+  }
+
+  get lookups(): LookupCounters {
+    return this.host.lookups;
   }
 
   get scriptOutlet(): ScriptOutlet {

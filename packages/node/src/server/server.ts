@@ -41,6 +41,7 @@ import type { SettingsView } from "../commands/views/settings-view.ts";
 import { Entrance, type Manner } from "./entrance.ts";
 import { FlushRound } from "./flush-round.ts";
 import { KeyNews } from "./key-news.ts";
+import { KeyspaceLookups } from "./keyspace-lookups.ts";
 import { listeningOf } from "./listening.ts";
 import { LevelGate } from "./level-gate.ts";
 import { DEFAULT_CONNECTION_LIMITS } from "./limits.ts";
@@ -133,6 +134,7 @@ export class RespServer implements ServerView, ConnectionHost {
   readonly keyNews: KeyNews = new KeyNews();
   readonly pubsub: PubSub;
   readonly keyspaceEvents: KeyspaceEvents;
+  readonly lookups: KeyspaceLookups;
   readonly tracking: Tracking;
   writer: ClientView | null = null;
   readonly watchedKeys: WatchedKeys;
@@ -200,6 +202,7 @@ export class RespServer implements ServerView, ConnectionHost {
     );
     this.pubsub = listening.pubsub;
     this.keyspaceEvents = listening.keyspaceEvents;
+    this.lookups = new KeyspaceLookups(this.counters, this.keyspaceEvents);
     this.tracking = listening.tracking;
     this.#randomBytes = options.randomBytes ?? ((count) => randomBytes(count));
     this.runId = options.runId ?? this.#randomBytes(20).toString("hex");

@@ -26,7 +26,6 @@ import { firstLevelRaised } from "./first-level.ts";
 import { beginSettings } from "./first-settings.ts";
 import type { Draining } from "./draining.ts";
 import type { ClusterLinks } from "./join-cluster.ts";
-import { KeyspaceLookups } from "./keyspace-lookups.ts";
 import type { LiveReplicaView } from "./live-replica-view.ts";
 import { NodeAccess } from "./node-access.ts";
 import { attachAtRest } from "./node-at-rest.ts";
@@ -135,7 +134,7 @@ export async function serveNode(core: NodeCore, parts: Parts): Promise<ServedNod
   running.onRoundDone(() => server.flush());
   view.access.onUsersChanged(() => server.reviewClients());
   running.replica.hearKeys(server.keyNews);
-  running.replica.countLookups(new KeyspaceLookups(server.counters, server.keyspaceEvents));
+  running.replica.countLookups(server.lookups);
   running.onKeysExpired((count) => {
     server.counters.expiredKeys += count;
   });

@@ -1,6 +1,6 @@
 /** What write commands get in apply: time and chance come with the entry, equal on every node. */
 import type { KeyspaceApi } from "@ferrite/storage";
-import type { WriteContext } from "../commands/command.ts";
+import type { LookupCounters, WriteContext } from "../commands/command.ts";
 import type { Computations } from "../commands/computations.ts";
 import type { KeyEvent } from "../commands/key-event.ts";
 import type { WaitingLine } from "../commands/waiting-line.ts";
@@ -79,6 +79,10 @@ export class ApplyContext implements WriteContext {
 
   get outlet(): ScriptOutlet | null {
     return this.client?.scriptOutlet ?? null;
+  }
+
+  get lookups(): LookupCounters | undefined {
+    return this.client?.lookups;
   }
 
   random(): number {

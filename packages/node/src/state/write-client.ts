@@ -1,5 +1,10 @@
 /** Who waits for a write, and where apply finds what it means. */
-import type { CommandSpec, RunnableCommand, WriteCommand } from "../commands/command.ts";
+import type {
+  CommandSpec,
+  LookupCounters,
+  RunnableCommand,
+  WriteCommand,
+} from "../commands/command.ts";
 import type { ScriptOutlet } from "../commands/views/scripts-view.ts";
 import type { Argv } from "../resp/argv.ts";
 import type { Reply } from "../resp/reply.ts";
@@ -22,6 +27,8 @@ export interface WriteClient {
   runInTransaction?(argv: Argv, timeMs: number): void;
   /** Where a script speaks that is the oldest unfinished write. */
   readonly scriptOutlet?: ScriptOutlet;
+  /** Where its writes count the keys that they read (GETEX, a script): on this node alone, as reads do. */
+  readonly lookups?: LookupCounters;
   /** The oldest unfinished write did not run (CLUSTERDOWN ...) or may have (UNKNOWNOUTCOME ...). */
   writeFailed(errorText: string): void;
 }

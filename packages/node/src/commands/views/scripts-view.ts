@@ -16,7 +16,7 @@ export interface ScriptCaller {
   readonly nowMs: number;
   random(): number;
   readonly leavesNoTrace?: boolean;
-  readonly lookups?: { hits: number; misses: number };
+  readonly lookups?: { hits: number; misses: number } | undefined;
   /** See KeyContext; absent where nothing can be written, and so no member has to come to the same. */
   readonly featureLevel?: number;
 }
