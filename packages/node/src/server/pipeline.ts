@@ -67,7 +67,7 @@ export class Pipeline {
 
   // ---- requests -------------------------------------------------------------------------------------------------
 
-  /** Before a write that `grows` is submitted. It then stays until those before it are answered, if they are too much together. */
+  /** Before a write that `grows` is submitted, or its transaction. It then stays until those before it are answered, if they are too much together. */
   expectGrowth(command: WriteCommand, argv: Argv): void {
     const { host } = this.#client;
     if (host.config().maxMemoryBytes === 0) return;

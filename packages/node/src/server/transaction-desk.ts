@@ -110,6 +110,7 @@ export class TransactionDesk {
       transaction.hasWrites = true;
       transaction.changesKeys ||= !neverWrites(command, argv, client);
       if (command.flags.includes("denyoom")) transaction.needsMemory = true;
+      if (command.grows !== undefined) pipeline.expectGrowth(command, argv);
     } else if (command.kind === "read") transaction.hasReads = true;
     else if (!letsWritesPass(command)) transaction.changesConnection = true;
     if (isConfirmed(command)) transaction.hasReads = true;

@@ -15,6 +15,7 @@ export interface Growth {
 }
 
 const NONE: Growth = { bytes: 0, isCopy: false };
+const ANY: Growth = { bytes: Infinity, isCopy: false };
 
 /** By the keys as they are on this node now. */
 export function growthOf(command: WriteCommand, argv: Argv, client: ClientStream): Growth {
@@ -31,7 +32,8 @@ function growthIn({ argv, keyspace, nowMs }: KeyContext, command: WriteCommand):
   const find = (index: number): number =>
     keyspace.find(argv.buffer, argv.starts[index], argv.ends[index], nowMs);
   if (grows === undefined) return NONE;
-  if (grows === "anyhow") return { bytes: Infinity, isCopy: false };
+  if (grows === "anyhow") return ANY;
+  if (grows === "whenNew") return find(1) === 0 ? ANY : NONE;
   if (grows !== "byCopies") {
     const ref = find(1);
     const isString = ref !== 0 && keyspace.type(ref) === ValueType.String;

@@ -35,6 +35,9 @@ describe("A pipeline of writes that add far more than they are long", () => {
     [`BITFIELD # INCRBY i64 #${STEP_BYTES / 8} 1`, "PING"],
     ["BF.RESERVE # 0.01 100000", "PING"],
     ["CF.RESERVE # 100000", "PING"],
+    ["BF.INSERT # CAPACITY 100000 ITEMS a", "PING"],
+    ["CF.INSERT # CAPACITY 100000 ITEMS a", "PING"],
+    ["CF.INSERTNX # CAPACITY 100000 ITEMS a", "PING"],
     ["CMS.INITBYDIM # 5000 5", "PING"],
     ["CMS.INITBYPROB # 0.0005 0.01", "PING"],
     ["TOPK.RESERVE # 10 2000 7 0.9", "PING"],
@@ -64,14 +67,31 @@ describe("A pipeline of writes that add far more than they are long", () => {
     expect(replica.keyspace.dataBytes).toBeLessThan(LIMIT_BYTES + 2 * IN_FLIGHT_BYTES);
   });
 
+  it.each([`SETBIT # ${STEP_BYTES * 8} 1`, "COPY from #"])(
+    "stops there with each in a transaction too: %s",
+    async (line) => {
+      const { replica, client } = await prepared(LIMIT_BYTES);
+      replica.autoCommit = false;
+      const commits = setInterval(() => replica.commit(), 1);
+      onTestFinished(() => clearInterval(commits));
+      client.send(STRING, ...many(line).flatMap((write) => ["MULTI", write, "EXEC"]));
+      const replies: string[] = [];
+      while (replies.length <= 3 * WRITES) replies.push(await client.reply());
+      expect(replies.at(-2)).toBe(`-${OOM}\r\n`);
+      expect(replica.keyspace.dataBytes).toBeLessThan(LIMIT_BYTES + 2 * IN_FLIGHT_BYTES);
+    },
+  );
+
   it.each([
     ["without maxmemory", 0, `SETRANGE # ${STEP_BYTES} x`],
     ["in a string that is long enough", LIMIT_BYTES, `SETBIT from ${STEP_BYTES * 8} 1`],
+    ["into a filter that is there", LIMIT_BYTES, "BF.INSERT filter ITEMS #"],
     ["that store nothing", LIMIT_BYTES, "SORT from"],
     ["that are wrong", LIMIT_BYTES, "SETRANGE # far x"],
   ])("is on its way all at once for those %s", async (_, maxMemoryBytes, line) => {
     const { replica, client } = await prepared(maxMemoryBytes);
     await client.ask(...STRING.split(" "));
+    await client.ask("BF.ADD", "filter", "first");
     replica.autoCommit = false;
     client.send(...many(line));
     await until(() => replica.pending.length >= WRITES);

@@ -31,6 +31,7 @@ export const bfInsert: WriteCommand = {
     { name: "items", type: "pure-token", token: "ITEMS" },
     { name: "item", type: "string", flags: ["multiple"] },
   ],
+  grows: "whenNew",
   run: runInsert,
 };
 

@@ -18,5 +18,6 @@ export const cfInsert: WriteCommand = {
   keySpecs: GROWN_KEY,
   needsLevel: APPLICATIONS_LEVEL,
   arguments: INSERT_ARGUMENTS,
+  grows: "whenNew",
   run: (context) => insertItems(context, cfInsert, false),
 };

@@ -18,5 +18,6 @@ export const cfInsertnx: WriteCommand = {
   keySpecs: GROWN_KEY,
   needsLevel: APPLICATIONS_LEVEL,
   arguments: INSERT_ARGUMENTS,
+  grows: "whenNew",
   run: (context) => insertItems(context, cfInsertnx, true),
 };
