@@ -36,6 +36,8 @@ interface Catch {
 }
 
 const run = promisify(execFile);
+/** Hunts compute without a pause, and would not notice that nobody waits for them. */
+const ending = new AbortController();
 
 const { values } = parseArgs({
   options: {
@@ -68,7 +70,7 @@ async function hunt(
       JSON.stringify(hunts),
       prepared,
     ],
-    { timeout: CLOCK_FACTOR * secondsMax * 1000 },
+    { timeout: CLOCK_FACTOR * secondsMax * 1000, signal: ending.signal },
   );
   return JSON.parse(stdout) as HuntResult;
 }
@@ -159,7 +161,10 @@ if (values.list) {
   list();
 } else {
   const folder = mkdtempSync(join(tmpdir(), "ferrite-mutations-"));
-  process.once("exit", () => rmSync(folder, { recursive: true, force: true }));
+  process.once("exit", () => {
+    ending.abort();
+    rmSync(folder, { recursive: true, force: true });
+  });
   for (const signal of ["SIGINT", "SIGTERM"] as const) {
     process.once(signal, () => process.exit(128 + constants.signals[signal]));
   }
