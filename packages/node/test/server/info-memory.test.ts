@@ -1,0 +1,60 @@
+import { describe, expect, it } from "vitest";
+import { infoOf } from "./support/info-fields.ts";
+import { startTestServer } from "./support/test-server.ts";
+
+describe("INFO", () => {
+  it("shows keys, expiries and memory", async () => {
+    const test = await startTestServer();
+    const client = await test.connect();
+    const empty = await infoOf(test, "keyspace");
+    expect(empty.has("db0")).toBe(false);
+    await client.ask("SET", "a", "1");
+    await client.ask("SET", "b", "1", "PX", "5000");
+    const info = await infoOf(test);
+    expect(info.get("db0")).toBe("keys=2,expires=1,avg_ttl=5000");
+    expect(Number(info.get("used_memory"))).toBeGreaterThan(0);
+    expect(Number(info.get("used_memory_peak"))).toBeGreaterThanOrEqual(
+      Number(info.get("used_memory")),
+    );
+    expect(Number(info.get("used_memory_dataset"))).toBe(test.replica.keyspace.usedBytes);
+    expect(info.get("maxmemory_policy")).toBe("noeviction");
+    const counted = Number(info.get("used_memory")) - Number(info.get("mem_not_counted_for_evict"));
+    expect(counted).toBe(test.replica.keyspace.dataBytes);
+  });
+
+  it("counts scripts and functions", async () => {
+    const test = await startTestServer();
+    const client = await test.connect();
+    const register = (name: string): string => `redis.register_function('${name}', function() end)`;
+    const library = `#!lua name=two\n${register("one")} ${register("other")}`;
+    await client.ask("SCRIPT", "LOAD", "return 1");
+    await client.ask("EVAL", "return 22", "0");
+    await client.ask("FUNCTION", "LOAD", library);
+    expect(Object.fromEntries(await infoOf(test, "memory"))).toMatchObject({
+      number_of_cached_scripts: "2",
+      number_of_functions: "2",
+      number_of_libraries: "1",
+      used_memory_scripts_eval: "17",
+      used_memory_functions: String(library.length),
+      used_memory_scripts: String(17 + library.length),
+    });
+  });
+
+  it("tells the same of memory in MEMORY STATS", async () => {
+    const test = await startTestServer();
+    const client = await test.connect();
+    await client.ask("SET", "a", "1");
+    const reply = await client.ask("MEMORY", "STATS");
+    const stats = new Map(
+      reply.match(/[a-z.-]+\r\n[:$][^\r]*(\r\n[\d.]+)?/g)?.map((field) => {
+        const [name, ...value] = field.split("\r\n");
+        return [name, Number(value.at(-1)!.replace(":", ""))];
+      }),
+    );
+    expect(stats.get("keys.count")).toBe(1);
+    expect(stats.get("dataset.bytes")).toBe(test.replica.keyspace.usedBytes);
+    expect(stats.get("total.allocated")).toBeGreaterThan(stats.get("dataset.bytes")!);
+    expect(stats.get("peak.percentage")).toBeGreaterThan(0);
+    expect(await client.ask("MEMORY", "PURGE")).toBe("+OK\r\n");
+  });
+});
