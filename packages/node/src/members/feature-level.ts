@@ -46,6 +46,9 @@ export const BUILT_COLLECTIONS_LEVEL = 6;
 /** A member of the version before would let a script go on that this one ends, and load a library that takes more. */
 export const SCRIPT_MEMORY_LEVEL = 6;
 
+/** A member of the version before would let a script go on that gives long arguments to its commands again and again. */
+export const SCRIPT_ARGUMENTS_LEVEL = 6;
+
 /** A member of the version before would store what this one refuses. */
 export const SORT_COPIES_LEVEL = 6;
 

@@ -13,7 +13,7 @@ import type {
 } from "../../commands/command.ts";
 import type { KeyEvent } from "../../commands/key-event.ts";
 import { ALLOW_OOM, NO_WRITES } from "../../commands/scripting/script-flags.ts";
-import { FEATURE_LEVEL_MAX } from "../../members/feature-level.ts";
+import { FEATURE_LEVEL_MAX, SCRIPT_ARGUMENTS_LEVEL } from "../../members/feature-level.ts";
 import type {
   AudienceView,
   ScriptCall,
@@ -36,6 +36,8 @@ import { costOf } from "./command-cost.ts";
 
 /** What each command costs a script besides its answer, in steps of the engine: they take about as long. */
 const COMMAND_STEPS = 64;
+/** Bytes of an argument that are copied for a step, as of an answer; whether the command then runs or not. */
+const ARGUMENT_BYTES_PER_STEP = 64;
 /** More than any command charges. */
 const AMPLE = 2 ** 50;
 const BUFFER_BYTES = 4096;
@@ -114,12 +116,16 @@ export class ScriptCommands {
   read(call: LuaCall): string | null {
     const { count } = call;
     if (count === 0) return NO_ARGUMENTS;
-    const { argv } = this.#context;
+    const { argv, featureLevel } = this.#context;
     argv.begin();
     for (let index = 1; index <= count; index++) {
       const value = call.get(index);
-      if (typeof value === "string") argv.add(value);
-      else if (typeof value === "number") argv.add(formatDouble(value));
+      if (typeof value === "string") {
+        if (featureLevel >= SCRIPT_ARGUMENTS_LEVEL) {
+          spendSteps(Math.floor(value.length / ARGUMENT_BYTES_PER_STEP));
+        }
+        argv.add(value);
+      } else if (typeof value === "number") argv.add(formatDouble(value));
       else return WRONG_ARGUMENT;
     }
     return null;

@@ -9,7 +9,7 @@ import {
   SCRIPT_BYTES_MAX,
 } from "../../../src/state/scripts/script-cache.ts";
 import { sha1Hex } from "../../../src/commands/sha1.ts";
-import { SCRIPT_MEMORY_LEVEL } from "../../../src/members/feature-level.ts";
+import { SCRIPT_ARGUMENTS_LEVEL, SCRIPT_MEMORY_LEVEL } from "../../../src/members/feature-level.ts";
 import { Evaluator } from "../../commands/evaluator.ts";
 
 const STEPS_ENDED = /^-ERR the script has reached its limit \(lua-step-limit\) and was ended/;
@@ -66,6 +66,18 @@ describe("A script that does not end", () => {
       expect(calls).toBeLessThan(100);
     }
   });
+
+  it.each(["pcall('EXISTS', long)", "pcall('nosuch', long)", "acl_check_cmd('GET', long)"])(
+    "pays for long arguments, from their feature level on: %s",
+    (call) => {
+      const evaluator = new Evaluator({ nowMs: () => 1_800_000_000_000 });
+      const script = `local long = string.rep('k', 1e6) for i = 1, 400 do redis.${call} end return 1`;
+      const run = (): string => evaluator.run(encodeWords(["EVAL", script, "0"])).toString();
+      expect(run()).toMatch(STEPS_ENDED);
+      evaluator.featureLevel = SCRIPT_ARGUMENTS_LEVEL - 1;
+      expect(run()).toBe(":1\r\n");
+    },
+  );
 
   it("pays for databases that it exchanges", () => {
     const run = prepared();
