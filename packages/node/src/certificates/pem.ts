@@ -13,9 +13,9 @@ import type { PemBlock } from "./pem-block.ts";
 const BLOCK = /-----BEGIN ([A-Z0-9# ]+)-----([^]*?)-----END \1-----/g;
 /** Also with dashes that a word processor made of them, or with one that was lost: that block would be missing. */
 const BEGINNING = /[-\u0096\u0097\u2010-\u2015]BEGIN [A-Z0-9# ]+[-\u0096\u0097\u2010-\u2015]/g;
-const WRITTEN_LINE_ENDS = /(?:\\+r)?\\+n/g;
+const WRITTEN_LINE_ENDS = /(?<!\\)(?:\\+r)?\\+n/g;
 /** Keys in OpenSSL's old form have them in front of the base64: "Proc-Type: 4,ENCRYPTED". */
-const HEADER = /^[ \t]*([A-Za-z0-9-]+: ?.*?)[ \t]*$/gm;
+const HEADER = /^[ \t]*[A-Za-z0-9-]+:.*$/gm;
 const LINE_CHARACTERS = /.{1,64}/g;
 
 /** What is wrong with a file of some contents, as a code. */
@@ -62,7 +62,7 @@ function pemBlocks(file: RawFile, wanted: WantedContents): readonly PemBlock[] {
 
 function blockOf(label: string, body: string): PemBlock {
   // Lists have a hundred thousand lines and no headers.
-  const headers = body.includes(":") ? [...body.matchAll(HEADER)].map(([, header]) => header) : [];
+  const headers = body.includes(":") ? [...body.matchAll(HEADER)].map(([line]) => line.trim()) : [];
   const base64 = headers.length === 0 ? body : body.replaceAll(HEADER, "");
   return { label, headers, der: Buffer.from(base64, "base64") };
 }

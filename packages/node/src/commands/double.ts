@@ -2,7 +2,7 @@
  * Reads doubles the way C's strtod does, as far as Redis lets it: decimals, hexadecimal ones with a binary exponent, infinity.
  * No blanks, nothing behind the number, no NaN.
  */
-const DECIMAL = /^[+-]?(?:\d+\.?\d*|\.\d+)(?:[eE][+-]?\d+)?$/;
+const DECIMAL = /^[+-]?(?:\d+(?:\.\d*)?|\.\d+)(?:[eE][+-]?\d+)?$/;
 const HEXADECIMAL = /^([+-]?)0[xX]([\da-fA-F]*)(?:\.([\da-fA-F]*))?(?:[pP]([+-]?\d+))?$/;
 const INFINITY = /^([+-]?)inf(?:inity)?$/i;
 const BITS_PER_DIGIT = 4;

@@ -96,7 +96,7 @@ function readFlags(flags: readonly FlagValue[], given: Given): void {
       continue;
     }
     // Text of a Windows editor that went through a shell keeps a carriage return.
-    const text = value.replace(/[\r\n]+$/, "");
+    const text = value.replace(/(?<![\r\n])[\r\n]+$/, "");
     given.take(field, { text, source: flag, origin: "flag" });
   }
 }

@@ -30,7 +30,7 @@ export function formatDouble(value: number): string {
   }
   const sign = value < 0 ? "-" : "";
   const { digits, exponent } = roundDigits(Math.abs(value));
-  const trimmed = digits.replace(/0+$/, "");
+  const trimmed = digits.replace(/(?<!0)0+$/, "");
   if (exponent < -4 || exponent >= SIGNIFICANT_DIGITS) {
     const fraction = trimmed.length > 1 ? `.${trimmed.slice(1)}` : "";
     const magnitude = String(Math.abs(exponent)).padStart(2, "0");

@@ -46,7 +46,7 @@ export function readSecret(
 ): Secret {
   try {
     const text = decodeText(bytes, file);
-    return secretOf(lines === "one" ? text : text.replace(/\n[^]*$/, ""), file);
+    return secretOf(lines === "one" ? text : text.split("\n", 1)[0], file);
   } finally {
     bytes.fill(0);
   }

@@ -12,6 +12,6 @@ export function replyPosition(reply: Reply, { longitude, latitude }: Position): 
 }
 
 function withoutZeros(text: string): string {
-  const short = text.replace(/\.?0+$/, "");
+  const short = text.replace(/\.?(?<!0)0+$/, "");
   return short === "-0" ? "0" : short;
 }

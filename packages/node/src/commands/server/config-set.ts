@@ -7,7 +7,7 @@ import { SYNTAX_ERROR } from "../error-texts.ts";
 import { secretSettings } from "../secret-arguments.ts";
 
 /** What Redis leaves out of a name that it repeats: all from a zero byte to the closing quote. */
-const REST_OF_NAME = /\0.*?(?='(?:\) - |$))/s;
+const REST_OF_NAME = /^([^\0]*)\0.*?(?='(?:\) - |$))/s;
 
 /** CONFIG SET parameter value [parameter value ...]: all or none. */
 export const configSet: EdgeCommand = {
@@ -73,7 +73,7 @@ function setPrepared(context: LaterContext, pairs: Pairs, preparing: Promise<str
       answer((reply) => {
         if (problem === null) return finish({ server, client }, reply, pairs);
         record({ server, client }, pairs, problem);
-        return reply.error(problem.replace(REST_OF_NAME, ""));
+        return reply.error(problem.replace(REST_OF_NAME, "$1"));
       });
     });
 }
@@ -155,7 +155,7 @@ function finish(
   const problem = server.settings.set(pairs.map(withoutPassword));
   record({ server, client }, pairs, problem, before);
   if (problem === null) reply.ok();
-  else reply.error(problem.replace(REST_OF_NAME, ""));
+  else reply.error(problem.replace(REST_OF_NAME, "$1"));
 }
 
 function valuesOf(server: LaterContext["server"], pairs: Pairs): readonly string[] {

@@ -111,7 +111,7 @@ export function formatHuman(value: ExtendedFloat): string {
   if (rounded === 0n) return "0";
   const digits = rounded.toString().padStart(FRACTION_DIGITS + 1, "0");
   const whole = digits.slice(0, -FRACTION_DIGITS);
-  const fraction = digits.slice(-FRACTION_DIGITS).replace(/0+$/, "");
+  const fraction = digits.slice(-FRACTION_DIGITS).replace(/(?<!0)0+$/, "");
   const sign = value.negative ? "-" : "";
   return fraction === "" ? sign + whole : `${sign}${whole}.${fraction}`;
 }

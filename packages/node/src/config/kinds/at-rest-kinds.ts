@@ -38,7 +38,7 @@ export const vaultAddress: ValueKind<string | null> = {
         "argument must begin with https:// (http:// is for a Vault or its agent on this machine)",
       );
     }
-    return accept(url.href.replace(/\/+$/, ""));
+    return accept(url.href.replace(/(?<!\/)\/+$/, ""));
   },
   print: (value) => value ?? "",
 };
@@ -55,7 +55,7 @@ export const vaultName: ValueKind<string> = {
   range: "",
   manyWords: false,
   parse(text) {
-    const name = text.replaceAll(/^\/+|\/+$/g, "");
+    const name = text.replaceAll(/^\/+|(?<!\/)\/+$/g, "");
     const isLegal =
       name.length <= NAME_CHARACTERS_MAX &&
       /^[A-Za-z0-9._/-]*$/.test(name) &&

@@ -70,7 +70,7 @@ function operation(route: HttpRoute): Json {
     ...(query === undefined ? [] : parametersOf(query)),
   ];
   return {
-    operationId: `${method.toLowerCase()}${path.replaceAll(/\W+(\w)/g, (_, first: string) => first.toUpperCase())}`,
+    operationId: `${method.toLowerCase()}${path.replaceAll(/(?<!\W)\W+(\w)/g, (_, first: string) => first.toUpperCase())}`,
     summary,
     description: `${description} ${who} ${users}`,
     security: [{ token: [] }],

@@ -29,7 +29,7 @@ export function power(x: number, y: number): number {
   const quick = quickPower(x, y);
   if (quick !== undefined) return quick;
   const split = splitDouble(x);
-  const zeros = /0*$/.exec(split.mantissa.toString(2))![0].length;
+  const zeros = /(?<!0)0*$/.exec(split.mantissa.toString(2))![0].length;
   const mantissa = split.mantissa >> BigInt(zeros);
   const exponent = split.exponent + zeros;
   const bits = mantissa.toString(2).length;

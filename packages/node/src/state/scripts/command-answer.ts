@@ -66,7 +66,7 @@ export class CommandAnswer implements Reply {
     if (!this.#hasRoom(text.length)) return;
     // In the place of a set that was begun before its keys were looked at.
     if (this.#open.at(-1)?.left === Infinity) this.#open.length = 0;
-    this.#put(errorTable(text.replace(/[\r\n]+$/, "").replace(/[\r\n]/g, " "), true));
+    this.#put(errorTable(text.replace(/(?<![\r\n])[\r\n]+$/, "").replace(/[\r\n]/g, " "), true));
     this.errorText = this.#open.length === 0 ? text : null;
   }
 

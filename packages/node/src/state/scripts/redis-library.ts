@@ -147,7 +147,7 @@ function errorReply(call: LuaCall): LuaValue {
 /** What stands before the first blank is the code; a text without any gets one. */
 function withCode(text: string): string {
   const blank = text.indexOf(" ");
-  const message = text.slice(blank + 1).replace(/^[\r\n]+|[\r\n]+$/g, "");
+  const message = text.slice(blank + 1).replace(/^[\r\n]+|(?<![\r\n])[\r\n]+$/g, "");
   return `${blank < 0 ? "ERR" : text.slice(0, blank)} ${message}`;
 }
 
