@@ -46,3 +46,8 @@ test.each([
 ] as const)("%j is %d", (text, value) => {
   expect(parse(text)).toBe(value);
 });
+
+test("A million digits with a letter behind them are no number, and not tried in every way", () => {
+  expect(parse(`${"1".repeat(1e6)}x`)).toBeNaN();
+  expect(parse(`${"0".repeat(1e6)}1.5`)).toBe(1.5);
+});

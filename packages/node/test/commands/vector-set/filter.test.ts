@@ -39,6 +39,10 @@ describe("An expression has limits:", () => {
     expect(matches(`!(${longest}`, { a: 1 })).toMatch(SHORT_ERROR);
   });
 
+  test("a row of brackets as long as it may be", () => {
+    expect(matches("(".repeat(EXPRESSION_BYTES_MAX), {})).toMatch(SHORT_ERROR);
+  });
+
   test("its fields", () => {
     const names = Array.from({ length: FIELDS_MAX + 1 }, (_, index) => `f${index}`);
     const attribute = Object.fromEntries(names.map((name) => [name, 1]));

@@ -15,6 +15,8 @@ export type Token =
 
 const NUMBER_BYTES_MAX = 255;
 const OPERATOR_BYTES_MAX = 3;
+/** Of a row of signs and letters: enough to tell "null" from a longer word. */
+const WORD_BYTES_READ = 5;
 const MINUS = 0x2d;
 const POINT = 0x2e;
 const COMMA = 0x2c;
@@ -118,7 +120,7 @@ class TokenReader {
   /** The longest operator that what stands here begins with. "null" is one only when nothing stands at it. */
   #word(): Token | null {
     const start = this.at;
-    while (isOfWord(this.#bytes[this.at])) this.at++;
+    while (this.at - start < WORD_BYTES_READ && isOfWord(this.#bytes[this.at])) this.at++;
     const word = this.#bytes.toString("latin1", start, this.at);
     if (word === "null") return asValue(new Operand());
     for (let length = Math.min(OPERATOR_BYTES_MAX, word.length); length > 0; length--) {
