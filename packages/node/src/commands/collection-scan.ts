@@ -2,6 +2,7 @@
 import { ValueType, type EntryRef } from "@ferrite/storage";
 import { ByteStrings } from "./byte-strings.ts";
 import type { KeyContext } from "./command.ts";
+import { matchesWithEffort } from "./effort.ts";
 import { findOfTypeToRead, OTHER_TYPE } from "./lookup.ts";
 import { INVALID_CURSOR, parseCursor, parseScanOptions } from "./scan-options.ts";
 
@@ -38,7 +39,7 @@ export function scanCollection(context: KeyContext, type: ValueType, scan: ScanE
     }
     const { count, glob, noValues } = options;
     next = scan(ref, { cursor: Number(cursor), count }, (name, value) => {
-      if (glob !== null && !glob.matches(name, 0, name.length)) return;
+      if (glob !== null && !matchesWithEffort(glob, name, 0, name.length)) return;
       found.add(name, 0, name.length);
       if (value !== undefined && !noValues) found.add(value, 0, value.length);
     });

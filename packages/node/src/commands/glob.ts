@@ -22,6 +22,8 @@ export const GLOB_BYTES_MAX: number = 4096;
 export const PATTERN_TOO_LONG: string = `ERR pattern is too long (at most ${GLOB_BYTES_MAX} bytes)`;
 
 export class Glob {
+  /** Bytes of the pattern that the last match has looked at. */
+  looks = 0;
   readonly #pattern: Uint8Array;
   readonly #ignoreCase: boolean;
   /** Where the pattern goes on after the element just matched. */
@@ -42,14 +44,16 @@ export class Glob {
   /** Does the whole of `text[start, end)` match? An empty text matches an empty pattern only, as in Redis. */
   matches(text: Uint8Array, start: number, end: number): boolean {
     const pattern = this.#pattern;
+    this.looks = 0;
     if (start === end) return pattern.length === 0;
     let at = 0;
     let position = start;
     let retryAt = -1;
     let retryPosition = 0;
     while (position < end) {
+      this.looks++;
       if (at < pattern.length && pattern[at] === STAR) {
-        while (at < pattern.length && pattern[at] === STAR) at++;
+        at = this.#behindStars(at);
         if (at === pattern.length) return true;
         retryAt = at;
         retryPosition = position;
@@ -62,8 +66,15 @@ export class Glob {
         position = ++retryPosition;
       }
     }
+    return this.#behindStars(at) === pattern.length;
+  }
+
+  #behindStars(first: number): number {
+    const pattern = this.#pattern;
+    let at = first;
     while (at < pattern.length && pattern[at] === STAR) at++;
-    return at === pattern.length;
+    this.looks += at - first;
+    return at;
   }
 
   /** Matches one byte against the element at `at`, which is no star, and sets `#next`. */
@@ -100,6 +111,7 @@ export class Glob {
         at += 1;
       }
     }
+    this.looks += at - first;
     this.#next = at < length ? at + 1 : length;
     return isIn !== isNegated;
   }

@@ -17,8 +17,8 @@ import { structFunctions } from "./library/struct.ts";
 import { tableFunctions } from "./library/table.ts";
 import { Interpreter } from "./machine/interpreter.ts";
 import { nativeFunction, type LuaFunction } from "./values/function.ts";
-import { DEFAULT_LIMITS, type LuaLimits } from "./values/limits.ts";
-import { meter, stopMeter } from "./values/meter.ts";
+import { DEFAULT_LIMITS, type LuaLimits, WORK_PER_STEP } from "./values/limits.ts";
+import { meter, spendBytes, stopMeter } from "./values/meter.ts";
 import { LuaTable } from "./values/table.ts";
 import { countIdentitiesFrom, type LuaValue } from "./values/value.ts";
 
@@ -28,6 +28,7 @@ import { countIdentitiesFrom, type LuaValue } from "./values/value.ts";
  */
 const HOST_IDENTITIES = 2 ** 19;
 const SCRIPT_IDENTITIES = 2 ** 20;
+const TOO_LONG_FOR_V8 = "Invalid string length";
 
 /**
  * The libraries that scripts share, and the machine that runs them. Nothing that a script does stays behind in it, so one serves
@@ -93,11 +94,17 @@ export class LuaRuntime {
     meter.bytesLeft = this.limits.bytesMax;
     meter.stringBytesMax = this.limits.stringBytesMax;
     meter.countsClosures = this.limits.countsClosures;
+    meter.countsWork = this.limits.countsWork;
+    meter.workLeft = this.limits.stepsMax * WORK_PER_STEP;
     try {
       const values = prepare();
       machine.push(0, callee, values);
       machine.perform(0, values.length, -1);
       return thread.stack.slice(0, thread.top);
+    } catch (error) {
+      // V8 has refused to join a text that nobody had to pay for yet.
+      if (error instanceof RangeError && error.message === TOO_LONG_FOR_V8) spendBytes(Infinity);
+      throw error;
     } finally {
       stopMeter();
       countIdentitiesFrom(HOST_IDENTITIES);

@@ -11,10 +11,11 @@
  *   5  answers of language models with packed embeddings
  *   6  large sets, sorted sets and hashes that a command stores or restores are built a page at a time; functions that a
  *      script makes count for its memory; SORT copies only so much of what BY and GET name; rows of streams keep stems
+ *   7  scripts pay for work that their steps do not show, and are told sizes of keys that are the same on all nodes
  */
 
 /** The highest level this version understands. */
-export const FEATURE_LEVEL_MAX = 6;
+export const FEATURE_LEVEL_MAX = 7;
 
 /** Members are part of the replicated state from this level on. */
 export const MEMBER_WRITES_LEVEL = 1;
@@ -54,6 +55,12 @@ export const SORT_COPIES_LEVEL = 6;
 
 /** A member of the version before could not read such a row. */
 export const STREAM_STEMS_LEVEL = 6;
+
+/** A member of the version before would let a script go on for hours that this one ends. */
+export const SCRIPT_WORK_LEVEL = 7;
+
+/** A member of the version before would tell a script what a key takes in its own memory. */
+export const AGREED_SIZES_LEVEL = 7;
 
 /** The lowest level of a cluster that this version can still be a member of. */
 export const FEATURE_LEVEL_MIN = 0;

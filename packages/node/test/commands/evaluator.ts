@@ -1,6 +1,7 @@
 /** A table of commands over a keyspace in this process: requests in, the raw bytes of their replies out. */
 import { Keyspace } from "@ferrite/storage";
 import { createUserTable, type UserTable } from "@ferrite/acl";
+import { defaultAgreedSettings } from "../../src/commands/agreed-settings.ts";
 import { commandCatalogue } from "../../src/commands/catalogue.ts";
 import { Computations } from "../../src/commands/computations.ts";
 import { createCommandTable } from "../../src/commands/all-commands.ts";
@@ -46,6 +47,8 @@ export class Evaluator {
   #scripts: Scripts | null = null;
   /** That of the cluster. */
   featureLevel = FEATURE_LEVEL_MAX;
+  /** Those that scripts go by. */
+  readonly settings = { current: defaultAgreedSettings() };
   /** Who gives the commands of scripts. */
   userId = 0;
   readonly #argv = new Argv();

@@ -1,7 +1,7 @@
 /** Scripts over a keyspace without a cluster, where the default user may do everything. */
 import type { UserTable } from "@ferrite/acl";
 import type { Keyspace } from "@ferrite/storage";
-import { defaultAgreedSettings } from "../../src/commands/agreed-settings.ts";
+import { defaultAgreedSettings, type AgreedSettings } from "../../src/commands/agreed-settings.ts";
 import { Computations } from "../../src/commands/computations.ts";
 import type { CommandTable } from "../../src/commands/table.ts";
 import { accessPorts } from "../../src/start/access-ports.ts";
@@ -14,6 +14,7 @@ interface OwnScriptsParts {
   readonly changes?: KeyChanges;
   readonly users?: UserTable;
   readonly featureLevel?: number;
+  readonly settings?: { readonly current: AgreedSettings };
 }
 
 export function scriptsOver(
@@ -29,7 +30,7 @@ export function scriptsOver(
     check: new WriteCheck(users ?? access.newUsers(), access),
     changes,
     computations: new Computations(),
-    settings: { current: defaultAgreedSettings() },
+    settings: parts.settings ?? { current: defaultAgreedSettings() },
     level: () => parts.featureLevel ?? FEATURE_LEVEL_MAX,
   });
 }

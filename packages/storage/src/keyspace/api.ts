@@ -114,8 +114,8 @@ export interface KeyspaceApi {
   isInteger(ref: EntryRef): boolean;
   /** Whether the string was last changed in place: OBJECT ENCODING says "raw" of it. */
   isChangedString(ref: EntryRef): boolean;
-  /** Bytes this entry takes (MEMORY USAGE, OBJECT). */
-  entryBytes(ref: EntryRef): number;
+  /** Bytes this entry takes (MEMORY USAGE, OBJECT); `isAgreed`: without what differs between nodes with the same keys. */
+  entryBytes(ref: EntryRef, isAgreed?: boolean): number;
 
   /**
    * Sets a string. `expireAtMs`: 0 = no expiry, -1 = keep what a living entry has, else Unix ms. The value is copied

@@ -11,6 +11,7 @@ import {
   type KeyspaceSnapshot,
 } from "./api.ts";
 import type { BroughtUse } from "./entries/access-clock.ts";
+import { agreedBytes, heldBytes } from "./entries/entry-measure.ts";
 import { assertInvariant, KeyspaceError } from "./entries/errors.ts";
 import { KeyHasher, type Hasher } from "./entries/hash.ts";
 import type { KeyObserver } from "./entries/key-observer.ts";
@@ -140,6 +141,10 @@ export class Keyspace implements KeyspaceApi {
     return Math.max(arena.blockBytes, this.#pages.live.store.entries.arena.blockBytes);
   }
 
+  get madePageBytes(): number {
+    return this.#pages.madeBytes;
+  }
+
   get blockBytesMax(): number {
     return this.#live.store.entries.arena.blockBytesMax;
   }
@@ -261,11 +266,12 @@ export class Keyspace implements KeyspaceApi {
   }
 
   /** The block and own Buffers of the entry, its share of the index, and about what its pages take. */
-  entryBytes(ref: EntryRef): number {
-    const { entries, index } = this.#live.store;
-    const pages =
-      (entries.typeByte(ref) & HAS_PAGES) === 0 ? 0 : this.#collections.pagedOf(ref).bytes(ref);
-    return entries.entryBytes(ref) + Math.round(index.bytesPerEntry) + pages;
+  entryBytes(ref: EntryRef, isAgreed = false): number {
+    const { store } = this.#live;
+    const measure = isAgreed ? agreedBytes : heldBytes;
+    const hasPages = (store.entries.typeByte(ref) & HAS_PAGES) !== 0;
+    const pages = hasPages ? this.#collections.pagedOf(ref).bytes(ref, measure) : 0;
+    return Math.round(measure(store, ref)) + pages;
   }
 
   setString(

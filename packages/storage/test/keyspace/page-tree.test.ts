@@ -1,6 +1,7 @@
 /** Trees of pages against arrays: the same is done to both, and they are compared. */
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
+import { heldBytes } from "../../src/keyspace/entries/entry-measure.ts";
 import { Pages } from "../../src/keyspace/pages/pages.ts";
 import { PageTree } from "../../src/keyspace/pages/page-tree.ts";
 import { prefixBytes, writePrefix } from "../../src/keyspace/pages/prefixed.ts";
@@ -238,7 +239,7 @@ describe("A tree of pages", () => {
     for (let n = 0; n < 2000; n += 1) pair.put(Buffer.from(`${n}`), Buffer.alloc(n % 30));
     const { entries, index } = pair.pages.live.store;
     const usedBytes = entries.arena.blockBytes + index.usedBytes;
-    const said = treeBytes(pair.pages, pair.shape, pair.root);
+    const said = treeBytes(pair.pages, pair.shape, pair.root, heldBytes);
     expect(said).toBeGreaterThan(usedBytes * 0.9);
     expect(said).toBeLessThan(usedBytes * 1.1);
   });

@@ -7,6 +7,7 @@
 import { ValueType, type EntryRef, type KeyspaceApi } from "@ferrite/storage";
 import { log } from "../../lua/numbers/elementary.ts";
 import type { WriteContext } from "../command.ts";
+import { addEffort } from "../effort.ts";
 import { makeSketch, SKETCH_BYTES_MAX, SketchValue } from "../sketch/sketch-value.ts";
 import { BloomHash, remainder } from "./bloom-hash.ts";
 
@@ -70,6 +71,7 @@ export class BloomFilter {
 
   constructor(value: SketchValue) {
     this.value = value;
+    addEffort(this.partCount);
     for (let left = this.partCount; left > 1; left--) this.#newest = this.#behind(this.#newest);
   }
 
@@ -218,6 +220,7 @@ export class BloomFilter {
     let high = hash.firstHigh;
     let covers = true;
     for (let left = view.getUint32(part + PART_HASHES_AT, true); left > 0; left--) {
+      addEffort(2);
       const bit = remainder(high, low, bits);
       const at = first + (bit >>> 3);
       const mask = 1 << (bit & 7);

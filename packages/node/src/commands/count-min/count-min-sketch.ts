@@ -7,6 +7,7 @@
  */
 import { ValueType, type EntryRef, type KeyspaceApi } from "@ferrite/storage";
 import type { WriteContext } from "../command.ts";
+import { addEffort } from "../effort.ts";
 import { murmurHash2 } from "../murmur-hash.ts";
 import { makeSketch, SKETCH_BYTES_MAX, SketchValue } from "../sketch/sketch-value.ts";
 
@@ -103,6 +104,7 @@ export class CountMinSketch {
   }
 
   #cellOf(row: number, buffer: Uint8Array, start: number, end: number): number {
+    addEffort(2 + ((end - start) >>> 4));
     const column = murmurHash2(buffer, start, end, row) % this.width;
     return HEADER_BYTES + (row * this.width + column) * CELL_BYTES;
   }

@@ -11,6 +11,7 @@
  */
 import { ValueType, type EntryRef, type KeyspaceApi } from "@ferrite/storage";
 import type { WriteContext } from "../command.ts";
+import { addEffort } from "../effort.ts";
 import { MurmurHash64 } from "../murmur-hash.ts";
 import { makeSketch, SKETCH_BYTES_MAX, SketchValue } from "../sketch/sketch-value.ts";
 
@@ -229,6 +230,7 @@ export class CuckooFilter {
   }
 
   #findInBucket(content: number, first: number): number {
+    addEffort(4 + (this.settings.bucketSize >>> 1));
     const { bytes } = this.value;
     for (let slot = first; slot < first + this.settings.bucketSize; slot++) {
       if (bytes[slot] === content) return slot;
@@ -305,6 +307,7 @@ export class CuckooFilter {
     const { bytes } = this.value;
     const { bucketSize } = this.settings;
     let isEmpty = true;
+    addEffort((newest.buckets * bucketSize) >>> 2);
     for (let slot = newest.start; slot < this.#endOf(newest); slot++) {
       const fingerprint = bytes[slot];
       if (fingerprint === EMPTY) continue;

@@ -1,6 +1,7 @@
 import { ValueType } from "@ferrite/storage";
 import { APPLICATIONS_LEVEL } from "../../members/feature-level.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
+import { keyBytes } from "../key-bytes.ts";
 import { findKeyUntouched } from "../lookup.ts";
 import { typeName } from "../value-types.ts";
 import { firstKey } from "./own-key.ts";
@@ -32,7 +33,7 @@ function runKeyInfo(context: KeyContext): void {
   const ref = findKeyUntouched(context, 1);
   const isThere = ref !== 0;
   const isString = isThere && keyspace.type(ref) === ValueType.String;
-  const sizeBytes = isString ? keyspace.valueLength(ref) : isThere ? keyspace.entryBytes(ref) : 0;
+  const sizeBytes = isString ? keyspace.valueLength(ref) : isThere ? keyBytes(context, ref) : 0;
   const expireAtMs = isThere ? keyspace.expireAtMs(ref) : 0;
   const livesMs = expireAtMs === 0 ? -1 : Math.max(0, expireAtMs - nowMs);
   const facts = [

@@ -72,6 +72,9 @@ function moveOn(windows: Windows, windowMs: number, nowMs: number): Windows {
   return { startMs: nowMs, present: 0, before: elapsedMs < 2 * windowMs ? windows.present : 0 };
 }
 
+/** Three numbers of 15 digits, with blanks between them. */
+const WINDOWS_BYTES_MAX = 47;
+
 /** Null: the client was told that there is something else. */
 function readWindows(context: WriteContext): Windows | null {
   const { keyspace, nowMs, reply } = context;
@@ -79,7 +82,8 @@ function readWindows(context: WriteContext): Windows | null {
   if (ref === NOT_A_STRING) return null;
   if (ref === 0) return { startMs: nowMs, present: 0, before: 0 };
   const start = keyspace.valueStart(ref);
-  const bytes = keyspace.valueBuffer(ref).subarray(start, start + keyspace.valueLength(ref));
+  const length = Math.min(keyspace.valueLength(ref), WINDOWS_BYTES_MAX + 1);
+  const bytes = keyspace.valueBuffer(ref).subarray(start, start + length);
   const numbers = /^(\d{1,15}) (\d{1,15}) (\d{1,15})$/.exec(Buffer.from(bytes).toString("latin1"));
   if (numbers === null) {
     reply.error(NO_LIMIT);

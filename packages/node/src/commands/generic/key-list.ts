@@ -1,12 +1,13 @@
 /** Lists of keys, as KEYS and SCAN answer them. */
 import type { EntryRef, KeyspaceApi } from "@ferrite/storage";
 import type { KeyContext } from "../command.ts";
+import { matchesWithEffort } from "../effort.ts";
 import type { Glob } from "../glob.ts";
 
 /** Does the key of `ref` match? */
 export function entryMatches(keyspace: KeyspaceApi, ref: EntryRef, glob: Glob): boolean {
   const start = keyspace.keyStart(ref);
-  return glob.matches(keyspace.keyBuffer(ref), start, start + keyspace.keyLength(ref));
+  return matchesWithEffort(glob, keyspace.keyBuffer(ref), start, start + keyspace.keyLength(ref));
 }
 
 /** An array of the keys of `refs`. */

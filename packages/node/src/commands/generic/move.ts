@@ -1,6 +1,7 @@
 import { DATABASES_LEVEL } from "../../members/feature-level.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { usableDatabase, withDatabase } from "../database.ts";
+import { addCopyEffort } from "../effort.ts";
 import { KeyEvent } from "../key-event.ts";
 import { findKey } from "../lookup.ts";
 
@@ -41,6 +42,7 @@ function runMove(context: WriteContext): void {
   const isMoved = withDatabase(keyspace, to, () => {
     if (ref === 0 || findKey(context, 1) !== 0) return false;
     const key = { buffer: argv.buffer, start: argv.starts[1], end: argv.ends[1] };
+    addCopyEffort(keyspace.valueLength(ref));
     keyspace.moveTo(ref, key, nowMs);
     withDatabase(keyspace, from, () => context.changed(1, KeyEvent.Generic, "move_from"));
     context.changed(1, KeyEvent.Generic, "move_to");

@@ -5,6 +5,7 @@
 import { FEATURE_LEVEL_MAX, SORT_COPIES_LEVEL } from "../../members/feature-level.ts";
 import { ByteStrings } from "../byte-strings.ts";
 import type { KeyContext } from "../command.ts";
+import { addCopyEffort, addEffort } from "../effort.ts";
 import type { Found } from "./sort-pattern.ts";
 
 export const SORT_COPIES_BYTES_MAX: number = 256 * 1024 * 1024;
@@ -13,6 +14,7 @@ export const COPY_OVERHEAD_BYTES = 8;
 export const TOO_MUCH_TO_COPY =
   "ERR the values that BY or GET name take more than 256 MiB together: sort fewer elements at a time";
 
+const LOOKUP_STEPS = 16;
 const NOTHING: Found = { buffer: Buffer.alloc(0), start: 0, end: 0 };
 
 export class SortCopies {
@@ -28,6 +30,8 @@ export class SortCopies {
     const { buffer, start, end } = found ?? NOTHING;
     this.#roomBytes -= COPY_OVERHEAD_BYTES + end - start;
     if (this.#roomBytes < 0) return false;
+    addEffort(LOOKUP_STEPS);
+    addCopyEffort(end - start);
     this.strings.add(buffer, start, end);
     return true;
   }

@@ -1,11 +1,13 @@
 /** The number that a text stands for when elements are sorted, as C's strtod reads it. */
 import { parseDouble } from "../double.ts";
+import { addEffort } from "../effort.ts";
 import type { Found } from "./sort-pattern.ts";
 
 const BLANKS = /^[\t-\r ]+/;
 
 /** NaN when it is none. An empty text is 0, blanks before a number are skipped, and a zero byte ends it. */
 export function sortWeight({ buffer, start, end }: Found): number {
+  addEffort((end - start) >>> 1);
   const weight = parseDouble(buffer, start, end);
   if (!Number.isNaN(weight)) return weight;
   const zero = buffer.subarray(start, end).indexOf(0);

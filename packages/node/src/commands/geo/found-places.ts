@@ -1,5 +1,6 @@
 /** Looks for places in a sorted set. */
 import type { ByteRange, EntryRef, KeyspaceApi } from "@ferrite/storage";
+import { addEffort } from "../effort.ts";
 import { partialSort } from "../partial-sort.ts";
 import { firstScoreIn, positionOf } from "./cells.ts";
 import { searchCells } from "./search-cells.ts";
@@ -11,6 +12,9 @@ export interface FoundPlace extends ByteRange {
   readonly score: number;
   readonly distanceMeters: number;
 }
+
+/** To find out how far a place is, and to sort it in. */
+const PLACE_STEPS = 48;
 
 /** Those that are asked for, in the order of the request. */
 export function findPlaces(
@@ -45,6 +49,7 @@ function placesWithin(
     if (to <= from) continue;
     const walk = sortedSets.walk(ref, from, to - from, false);
     while (walk.next()) {
+      addEffort(PLACE_STEPS);
       const { buffer, start, end, score } = walk;
       const distanceMeters = distanceWithin(shape, positionOf(score));
       if (Number.isNaN(distanceMeters)) continue;

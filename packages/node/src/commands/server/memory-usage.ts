@@ -2,6 +2,7 @@ import type { Argv } from "../../resp/argv.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { NOT_AN_INTEGER, SYNTAX_ERROR } from "../error-texts.ts";
 import { parseInteger } from "../integer.ts";
+import { keyBytes } from "../key-bytes.ts";
 
 /**
  * MEMORY USAGE key [SAMPLES count]: bytes of the entry with its share of the index. The count is checked and has no
@@ -11,7 +12,8 @@ export const memoryUsage: ReadCommand = {
   kind: "read",
   name: "memory|usage",
   summary: "Tells how many bytes a key takes",
-  differs: "the exact size, in Ferrite's layout; `SAMPLES` has no effect",
+  differs:
+    "the exact size, in Ferrite's layout; `SAMPLES` has no effect. A script is told a size that is the same on all nodes",
   complexity: "O(1)",
   since: "4.0.0",
   group: "server",
@@ -32,7 +34,8 @@ export const memoryUsage: ReadCommand = {
   run: runUsage,
 };
 
-function runUsage({ argv, keyspace, nowMs, reply }: KeyContext): void {
+function runUsage(context: KeyContext): void {
+  const { argv, keyspace, nowMs, reply } = context;
   const problem = checkOptions(argv);
   if (problem !== null) {
     reply.error(problem);
@@ -41,7 +44,7 @@ function runUsage({ argv, keyspace, nowMs, reply }: KeyContext): void {
   // Looking at a key from outside is neither a use of it nor a hit.
   const ref = keyspace.find(argv.buffer, argv.starts[2], argv.ends[2], nowMs);
   if (ref === 0) reply.nullBulk();
-  else reply.integer(keyspace.entryBytes(ref));
+  else reply.integer(keyBytes(context, ref));
 }
 
 /** An error text, or null. */

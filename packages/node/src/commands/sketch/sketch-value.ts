@@ -4,6 +4,7 @@
  */
 import type { EntryRef, KeyspaceApi, SketchType } from "@ferrite/storage";
 import type { WriteContext } from "../command.ts";
+import { addCopyEffort } from "../effort.ts";
 
 /** What one may take. */
 export const SKETCH_BYTES_MAX: number = 64 * 1024 * 1024;
@@ -30,6 +31,7 @@ export class SketchValue {
   /** To be called before a command writes, and where the length changes: what is there is kept, new bytes are zero. */
   open(length: number = this.length): void {
     if (this.#isOpen && length === this.length) return;
+    if (length !== this.length) addCopyEffort(Math.abs(length - this.length));
     this.#isOpen = true;
     this.#ref = this.#keyspace.sketches.resize(this.#ref, length);
     this.#look();
@@ -51,6 +53,7 @@ export function makeSketch(
   type: SketchType,
   length: number,
 ): SketchValue {
+  addCopyEffort(length);
   const key = { buffer: argv.buffer, start: argv.starts[1], end: argv.ends[1] };
   return new SketchValue(keyspace, keyspace.sketches.make(key, type, length, nowMs));
 }

@@ -1,5 +1,6 @@
 import { StreamId } from "@ferrite/storage";
 import type { WriteCommand, WriteContext } from "../command.ts";
+import { addEffort } from "../effort.ts";
 import { SYNTAX_ERROR } from "../error-texts.ts";
 import { parseInteger } from "../integer.ts";
 import { OTHER_TYPE } from "../lookup.ts";
@@ -49,6 +50,7 @@ const COUNT_READ_MAX = 576_460_752_303_423_487n;
 const COUNT_MAX = 2 ** 40;
 /** Pending entries that are looked at, for each that is wanted. */
 const LOOKS = 10;
+const LOOK_STEPS = 512;
 
 const from = new StreamId();
 
@@ -115,6 +117,7 @@ function claimIdle(context: WriteContext, options: Options & { readonly minIdleM
     if (claimed.count + deleted.count === options.count) break;
     isMore = group.seekPending(from);
     if (!isMore) break;
+    addEffort(LOOK_STEPS);
     from.copyOf(group.pendingId);
     if (!streams.has(from)) {
       group.acknowledge(from);

@@ -1,5 +1,6 @@
 import { StreamId } from "@ferrite/storage";
 import type { KeyContext, ReadCommand } from "../command.ts";
+import { addEffort } from "../effort.ts";
 import { NOT_AN_INTEGER } from "../error-texts.ts";
 import { parseInteger } from "../integer.ts";
 import { openStreamOfInfo } from "./info-stream.ts";
@@ -50,6 +51,9 @@ const COUNT_DEFAULT = 10;
 
 const first = new StreamId();
 
+/** To count one of the nodes that Redis would have. */
+const NODE_STEPS = 12;
+
 function runXinfoStream(context: KeyContext): void {
   const { argv, reply } = context;
   if (!openStreamOfInfo(context)) return;
@@ -92,6 +96,7 @@ function replyHead({ keyspace, reply }: KeyContext): void {
   reply.bulkText("radix-tree-keys");
   reply.integer(head.sizes.count);
   reply.bulkText("radix-tree-nodes");
+  addEffort(head.sizes.count * NODE_STEPS);
   reply.integer(streams.countRadixNodes());
   reply.bulkText("last-generated-id");
   replyId(reply, head.lastId);

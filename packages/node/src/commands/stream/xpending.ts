@@ -1,6 +1,7 @@
 import { StreamId } from "@ferrite/storage";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { ArgumentRange } from "../argument-range.ts";
+import { addEffort } from "../effort.ts";
 import { NOT_AN_INTEGER, SYNTAX_ERROR } from "../error-texts.ts";
 import { parseInteger } from "../integer.ts";
 import { OTHER_TYPE } from "../lookup.ts";
@@ -66,6 +67,10 @@ interface Filter {
   readonly consumer: number;
 }
 
+/** To pass a pending entry, and a consumer. */
+const PENDING_STEPS = 12;
+const CONSUMER_STEPS = 64;
+
 function runXpending(context: KeyContext): void {
   const { argv, reply } = context;
   const isSummary = argv.count === 3;
@@ -121,6 +126,7 @@ function replySummary({ keyspace, reply }: KeyContext): void {
   group.seekLastPending();
   replyId(reply, group.pendingId);
   const busy: number[] = [];
+  addEffort(consumers.count * CONSUMER_STEPS);
   for (let rank = 0; rank < consumers.count; rank += 1) {
     group.consumerAt(rank);
     if (group.ownedCount(group.consumer.number) > 0) busy.push(rank);
@@ -165,6 +171,7 @@ function collect({ keyspace, nowMs }: KeyContext, filter: Filter): IdList {
   const owner = filter.consumer === 0 ? 0 : group.consumer.number;
   let isThere = owner === 0 ? group.seekPending(from) : group.seekOwned(owner, from);
   while (isThere && ids.count < filter.most && group.pendingId.compare(to) <= 0) {
+    addEffort(PENDING_STEPS);
     const idleMs = nowMs - group.pending.deliveredAtMs;
     if (filter.minIdleMs === 0 || idleMs >= filter.minIdleMs) ids.add(group.pendingId);
     isThere = owner === 0 ? group.nextPending() : group.nextOwned(owner);

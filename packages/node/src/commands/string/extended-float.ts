@@ -8,6 +8,8 @@
  *
  * Rounding is to nearest, ties to even. Infinity has the exponent Infinity. A zero keeps its sign.
  */
+import { addEffort } from "../effort.ts";
+
 export interface ExtendedFloat {
   readonly negative: boolean;
   readonly mantissa: bigint;
@@ -39,6 +41,7 @@ export function roundToExtended(
 ): ExtendedFloat {
   const { numerator, denominator } = ratio;
   if (numerator === 0n) return { negative, mantissa: 0n, exponent: 0 };
+  addEffort(effortOf(bitLength(numerator) + bitLength(denominator)));
   // The quotient gets 65 or 66 bits: a mantissa and at least one bit to round by.
   let shift = bitLength(denominator) - bitLength(numerator) + MANTISSA_BITS + 1;
   // Below the smallest normal number the last bit has a fixed place.
@@ -97,6 +100,7 @@ function signedAt(value: ExtendedFloat, exponent: number): bigint {
  */
 export function formatHuman(value: ExtendedFloat): string {
   const { mantissa, exponent } = value;
+  addEffort(effortOf(Math.abs(exponent)));
   const scaled = mantissa * FRACTION_SCALE;
   let rounded: bigint;
   if (exponent >= 0) {
@@ -114,6 +118,11 @@ export function formatHuman(value: ExtendedFloat): string {
   const fraction = digits.slice(-FRACTION_DIGITS).replace(/(?<!0)0+$/, "");
   const sign = value.negative ? "-" : "";
   return fraction === "" ? sign + whole : `${sign}${whole}.${fraction}`;
+}
+
+/** Of computing with an integer of so many bits. */
+function effortOf(bits: number): number {
+  return 64 + bits;
 }
 
 function bitLength(value: bigint): number {

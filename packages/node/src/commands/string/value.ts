@@ -1,6 +1,7 @@
 /** What the string commands share: reading the value behind a key, answering with it, storing a text. */
 import { ValueType, type EntryRef } from "@ferrite/storage";
 import type { KeyContext } from "../command.ts";
+import { addCopyEffort } from "../effort.ts";
 import { decimalLength, writeDecimal } from "../integer.ts";
 import { findOfType, findOfTypeToRead, OTHER_TYPE } from "../lookup.ts";
 
@@ -45,6 +46,7 @@ export function resizeValue(
   length: number,
   isChange = true,
 ): EntryRef {
+  addCopyEffort(Math.max(length - (ref === 0 ? 0 : context.keyspace.valueLength(ref)), 0));
   if (ref !== 0) return context.keyspace.resizeString(ref, length, isChange);
   const { argv, keyspace, nowMs } = context;
   const start = argv.starts[index];

@@ -8,6 +8,7 @@
  */
 import { ValueType, type EntryRef, type KeyspaceApi } from "@ferrite/storage";
 import type { WriteContext } from "../command.ts";
+import { addEffort } from "../effort.ts";
 import { murmurHash2 } from "../murmur-hash.ts";
 import { makeSketch, SKETCH_BYTES_MAX, SketchValue } from "../sketch/sketch-value.ts";
 
@@ -130,6 +131,7 @@ export class TopK {
 
   #counterOf(row: number, item: Uint8Array): number {
     const { width } = this.settings;
+    addEffort(2 + (item.length >>> 4));
     const column = murmurHash2(item, 0, item.length, row) % width;
     return HEADER_BYTES + (row * width + column) * COUNTER_BYTES;
   }
@@ -159,6 +161,7 @@ export class TopK {
   #wearDown(at: number, count: number, increment: number, random: () => number): number {
     let rest = count;
     for (let left = increment; left > 0; left--) {
+      addEffort(4);
       if (random() < power(this.settings.decay, rest)) rest--;
       if (rest === 0) return left;
     }
@@ -168,6 +171,7 @@ export class TopK {
 
   #placeOf(item: Uint8Array, fingerprint: number): number {
     const { view } = this.value;
+    addEffort(this.settings.k >>> 3);
     for (let place = this.settings.k - 1; place >= 0; place--) {
       const at = this.#heapAt + place * PLACE_BYTES;
       if (view.getUint32(at, true) !== fingerprint) continue;

@@ -2,6 +2,7 @@
  * VSIM's FILTER: an expression over the fields of an element's attribute, which is JSON, as in `.year > 1980 and "drama" in .genres`.
  * It is compiled once a request. An attribute is read as far as the fields that the expression names, and no object is made of it.
  */
+import { addEffort } from "../effort.ts";
 import { AttributeFields } from "./filter/attribute-fields.ts";
 import { EXPRESSION_BYTES_MAX, FIELDS_MAX, STEPS_MAX } from "./filter/limits.ts";
 import { Operand, toBoolean } from "./filter/operand.ts";
@@ -55,6 +56,7 @@ class CompiledFilter implements AttributeFilter {
   }
 
   matches(buffer: Buffer, start: number, end: number): boolean {
+    addEffort(this.#steps.length + ((end - start) >>> 2));
     // Whatever stands around it: an expression over a field that is not there is not true.
     if (!this.#fields.read(buffer, start, end)) return false;
     const stack = this.#stack;

@@ -2,6 +2,7 @@
  * How Redis reduces vectors (REDUCE): number `i` of the result is the sum of all numbers `j`, of which each counts as negative when
  * `i & j` has an odd number of ones, divided by the root of how many there are. That is a Hadamard transform, and quick to make.
  */
+import { addEffort } from "../effort.ts";
 import type { SentVector } from "./sent-vector.ts";
 
 const FLOAT_BYTES = 4;
@@ -11,6 +12,7 @@ let sums = new Float64Array(0);
 export function project(vector: SentVector, dimensions: number): void {
   const { length } = vector.numbers;
   const size = 2 ** Math.ceil(Math.log2(length));
+  addEffort(size + dimensions);
   if (sums.length < size) sums = new Float64Array(size);
   sums.fill(0, length, size);
   sums.set(vector.numbers);

@@ -11,7 +11,7 @@ import {
   type NativeFunction,
 } from "../values/function.ts";
 import { STACK_VALUES_MAX } from "../values/limits.ts";
-import { meter, spendSteps } from "../values/meter.ts";
+import { meter, spendSteps, spendWork } from "../values/meter.ts";
 import { LuaTable } from "../values/table.ts";
 import { NULL_POINTER, typeNameOf, type LuaValue } from "../values/value.ts";
 import { parseUnsigned } from "./unsigned.ts";
@@ -74,7 +74,13 @@ export function baseFunctions(machine: Interpreter): Readonly<Record<string, Nat
       return load(machine, () => source, call.optionalString(2, source));
     },
     pairs: (call) => [next, call.table(1), undefined],
-    rawequal: (call) => call.any(1) === call.any(2),
+    rawequal: (call) => {
+      const [left, right] = [call.any(1), call.any(2)];
+      if (typeof left === "string" && typeof right === "string") {
+        spendWork(Math.min(left.length, right.length) >>> 7);
+      }
+      return left === right;
+    },
     rawget: (call) => {
       const table = call.table(1);
       return table.get(call.any(2));

@@ -89,6 +89,7 @@ function resume(
   } catch (error) {
     thread.status = "dead";
     if (!(error instanceof LuaError) || error.limit !== null) throw error;
+    thread.spendLostSteps(0);
     thread.close(0);
     return error;
   } finally {

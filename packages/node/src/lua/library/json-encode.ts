@@ -1,6 +1,6 @@
 import { formatGeneral, formatNumber } from "../numbers/format-number.ts";
 import type { LuaCall } from "../values/function.ts";
-import { checkLength, spendSteps, spendString } from "../values/meter.ts";
+import { checkLength, meter, spendSteps, spendString } from "../values/meter.ts";
 import { LuaTable } from "../values/table.ts";
 import { NULL_POINTER, typeNameOf, type LuaValue } from "../values/value.ts";
 import { JSON_DEPTH_MAX, type JsonSettings } from "./json-settings.ts";
@@ -107,6 +107,8 @@ class JsonEncoder {
 function quote(text: string): string {
   spendString(text.length);
   if (!TO_ESCAPE.test(text)) return `"${text}"`;
+  // It would end below, after seconds.
+  if (text.length >>> 1 > meter.stepsLeft) spendSteps(Infinity);
   let escaped = text.replaceAll("\\", String.raw`\\`);
   escaped = escaped.replaceAll('"', String.raw`\"`).replaceAll("/", String.raw`\/`);
   let count = 0;

@@ -10,7 +10,7 @@ import {
   UPPER,
 } from "../values/character-classes.ts";
 import { CAPTURES_MAX, PATTERN_DEPTH_MAX } from "../values/limits.ts";
-import { spendSteps } from "../values/meter.ts";
+import { spendSteps, spendWork } from "../values/meter.ts";
 import type { LuaValue } from "../values/value.ts";
 
 const ESCAPE = 37;
@@ -59,6 +59,7 @@ export class PatternMatcher {
 
   constructor(text: string, pattern: string, fail: (message: string) => never) {
     this.text = text;
+    spendWork(pattern.length >>> 8);
     const end = pattern.indexOf("\0");
     this.#pattern = end < 0 ? pattern : pattern.slice(0, end);
     this.#fail = fail;
@@ -170,6 +171,7 @@ export class PatternMatcher {
       p++;
       if (isEscape && p < pattern.length) p++;
     } while (pattern.charCodeAt(p) !== CLOSE_SET);
+    spendWork((p - start) >>> 1);
     return p + 1;
   }
 
@@ -184,6 +186,7 @@ export class PatternMatcher {
 
   /** The set begins with `[` at `start` and ends with `]` at `last`. */
   #isInSet(code: number, start: number, last: number): boolean {
+    spendWork((last - start) >>> 1);
     const pattern = this.#pattern;
     const isOpposite = pattern.charCodeAt(start + 1) === CARET;
     for (let p = start + (isOpposite ? 2 : 1); p < last; p++) {

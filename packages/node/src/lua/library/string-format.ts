@@ -1,7 +1,9 @@
 import { formatExponential, formatFixed, formatGeneral } from "../numbers/format-number.ts";
 import type { LuaCall } from "../values/function.ts";
-import { checkLength, spendSteps, spendString } from "../values/meter.ts";
+import { checkLength, spendSteps, spendString, spendWork } from "../values/meter.ts";
 
+/** For `%%`. */
+const ESCAPE_WORK = 24;
 const FLAGS = "-+ #0";
 /** From here on a string is taken as it is: C's buffer would be too small. */
 const LONG_STRING = 100;
@@ -24,9 +26,11 @@ export function format(call: LuaCall): string {
   while (at < template.length) {
     const next = template.indexOf("%", at);
     if (next < 0) break;
+    spendWork((next - at) >>> 8);
     result += template.slice(at, next);
     at = next + 1;
     if (template[at] === "%") {
+      spendWork(ESCAPE_WORK);
       result += "%";
       at++;
       continue;
@@ -117,6 +121,7 @@ function convert(
     case "s": {
       const text = call.string(argument);
       if (precision < 0 && text.length >= LONG_STRING) return text;
+      spendWork(text.length >>> 6);
       const shown = untilZero(text);
       return pad(precision < 0 ? shown : shown.slice(0, precision), directive, false);
     }

@@ -1,5 +1,5 @@
 import { nativeFunction, NOTHING, type LuaCall, type NativeFunction } from "../values/function.ts";
-import { checkLength, spendSteps, spendString } from "../values/meter.ts";
+import { checkLength, spendSteps, spendString, spendWork } from "../values/meter.ts";
 import { LuaFunction } from "../values/function.ts";
 import { LuaTable } from "../values/table.ts";
 import { typeNameOf, type LuaValue } from "../values/value.ts";
@@ -7,6 +7,7 @@ import { describe } from "./base.ts";
 import { PatternMatcher } from "./pattern.ts";
 
 const SPECIAL = /[$^*+?.([%-]/;
+const QUICK_WORD_BYTES = 64;
 
 /** The functions of `string` that take a pattern. */
 export const searchFunctions: Readonly<Record<string, NativeFunction>> = {
@@ -27,9 +28,10 @@ function find(call: LuaCall, wantsPlace: boolean): LuaValue | readonly LuaValue[
   const start = Math.min(Math.max((from < 0 ? from + text.length + 1 : from) - 1, 0), text.length);
   if (wantsPlace) {
     const isPlain = call.get(4) !== undefined && call.get(4) !== false;
+    spendWork(pattern.length >>> 4);
     if (isPlain || !SPECIAL.test(pattern.split("\0", 1)[0])) {
       spendSteps(1 + ((text.length - start) >>> 2));
-      const at = text.indexOf(pattern, start);
+      const at = placeOf(text, pattern, start);
       return at < 0 ? undefined : [at + 1, at + pattern.length];
     }
   }
@@ -45,6 +47,18 @@ function find(call: LuaCall, wantsPlace: boolean): LuaValue | readonly LuaValue[
     if (isAnchored) break;
   }
   return undefined;
+}
+
+/** As `indexOf`, which can take the length of a long word at every place of the text. */
+function placeOf(text: string, word: string, start: number): number {
+  if (word.length <= QUICK_WORD_BYTES) return text.indexOf(word, start);
+  const head = word.slice(0, QUICK_WORD_BYTES);
+  for (let at = text.indexOf(head, start); at >= 0; at = text.indexOf(head, at + 1)) {
+    if (at + word.length > text.length) break;
+    spendWork(QUICK_WORD_BYTES + (word.length >>> 8));
+    if (text.slice(at, at + word.length) === word) return at;
+  }
+  return -1;
 }
 
 function iterate(call: LuaCall): LuaFunction {
@@ -120,6 +134,7 @@ function replacementOf(
 /** `%0` is the match, `%1` a capture, any other character behind `%` itself. */
 function expand(matcher: PatternMatcher, template: string, start: number, end: number): string {
   if (!template.includes("%")) return template;
+  spendWork(template.length * 2);
   let result = "";
   for (let at = 0; at < template.length; at++) {
     const character = template[at];

@@ -1,7 +1,7 @@
 import { toInteger } from "../machine/native-call.ts";
 import { type LuaCall, type NativeFunction } from "../values/function.ts";
 import { STACK_VALUES_MAX } from "../values/limits.ts";
-import { checkLength, spendSteps, spendString } from "../values/meter.ts";
+import { checkLength, spendSteps, spendString, spendWork } from "../values/meter.ts";
 import type { LuaValue } from "../values/value.ts";
 import {
   doubleBytes,
@@ -206,6 +206,7 @@ function unpack(call: LuaCall): readonly LuaValue[] {
     } else if (option === "c") {
       if (size === 0) {
         const previous = values.pop();
+        if (typeof previous === "string") spendWork(previous.length >>> 3);
         const length = typeof previous === "string" ? parseNumber(previous) : previous;
         if (typeof length !== "number") call.fail("format 'c0' needs a previous size");
         size = length < 0 ? Infinity : Math.trunc(length);
@@ -214,6 +215,7 @@ function unpack(call: LuaCall): readonly LuaValue[] {
       values.push(data.slice(position, position + size));
     } else if (option === "s") {
       const end = data.indexOf("\0", position);
+      if (end < 0) spendWork((data.length - position) >>> 7);
       if (end < 0) call.fail("unfinished string in data");
       values.push(data.slice(position, end));
       size = end - position + 1;

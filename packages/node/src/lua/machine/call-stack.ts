@@ -3,7 +3,7 @@ import { Op } from "../source/opcodes.ts";
 import { LuaError } from "../values/errors.ts";
 import { LuaFunction } from "../values/function.ts";
 import { FRAMES_MAX, NESTED_CALLS_MAX } from "../values/limits.ts";
-import { spendSteps } from "../values/meter.ts";
+import { spendSteps, spendText, spendWork } from "../values/meter.ts";
 import { LuaTable } from "../values/table.ts";
 import { typeNameOf, type LuaValue } from "../values/value.ts";
 import { NativeCall, type CallHost } from "./native-call.ts";
@@ -184,6 +184,7 @@ export abstract class CallStack implements CallHost {
   }
 
   raise(value: LuaValue): never {
+    if (typeof value === "string") spendText(value.length);
     const error = new LuaError(value);
     const { thread } = this;
     const isCompiled = thread.frames[thread.depth].callee.prototype !== null;
@@ -236,6 +237,7 @@ export abstract class CallStack implements CallHost {
       left -= 1 + (frames[depth].callee.prototype === null ? 0 : frames[depth].tailCalls);
       depth--;
     }
+    spendWork((this.thread.depth - depth) >>> 2);
     const { callee, pc } = frames[depth];
     if (left !== 0 || depth === 0 || callee.prototype === null) return "";
     return `${shortChunkName(callee.prototype.chunkName)}:${callee.prototype.lines[pc]}: `;
@@ -244,6 +246,7 @@ export abstract class CallStack implements CallHost {
   /** Behind an error that was caught: the state of calls from before. The steps since the last count are paid for, too. */
   unwind(thread: LuaThread, depth: number, nestedCalls: number): void {
     const frame = thread.frames[thread.depth];
+    thread.spendLostSteps(depth);
     thread.depth = depth;
     this.thread = thread;
     this.nestedCalls = nestedCalls;
@@ -270,6 +273,7 @@ export abstract class CallStack implements CallHost {
 
   #storeResults(at: number, results: readonly LuaValue[], wanted: number): number {
     const count = wanted < 0 ? results.length : wanted;
+    spendWork(count >>> 1);
     this.thread.reserve(at + count);
     const { stack } = this.thread;
     for (let index = 0; index < count; index++) stack[at + index] = results[index];

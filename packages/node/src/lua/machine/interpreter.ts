@@ -1,5 +1,5 @@
 import { LuaFunction } from "../values/function.ts";
-import { spendJoin, spendSteps } from "../values/meter.ts";
+import { spendJoin, spendSteps, spendWork } from "../values/meter.ts";
 import { LuaTable } from "../values/table.ts";
 import type { LuaValue } from "../values/value.ts";
 import { NO_PLACE, YIELDED } from "./call-stack.ts";
@@ -9,6 +9,7 @@ import type { LuaThread } from "./thread.ts";
 
 /** So many steps are counted before they are paid for. */
 const STEPS_UNPAID_MAX = 255;
+const RESULTS_UNPAID_MAX = 16;
 
 /**
  * Carries out instructions, which `source/opcodes.ts` explains. It is one long function because V8 keeps what a function uses in
@@ -584,6 +585,7 @@ export class Interpreter extends Metamethods {
           const to = frame.at;
           const { wanted } = frame;
           const limit = wanted < 0 ? count : wanted;
+          if (limit > RESULTS_UNPAID_MAX) spendWork(limit >>> 2);
           for (let index = 0; index < limit; index++) {
             stack[to + index] = index < count ? stack[first + index] : undefined;
           }

@@ -1,6 +1,6 @@
 import { power, quickPower } from "../numbers/power.ts";
 import { LuaFunction } from "../values/function.ts";
-import { spendJoin, spendSteps } from "../values/meter.ts";
+import { spendJoin, spendSteps, spendWork } from "../values/meter.ts";
 import { hashString } from "../values/string-hash.ts";
 import { LuaTable } from "../values/table.ts";
 import { typeNameOf, type LuaValue } from "../values/value.ts";
@@ -10,6 +10,7 @@ import { textOf, toNumber } from "./conversion.ts";
 const LONG_STRING = 1024;
 /** Tables that stand in for each other by `__index`. */
 const CHAIN_MAX = 100;
+const CHAIN_WORK = 8;
 const INDEX_HASH = hashString("__index");
 const NEWINDEX_HASH = hashString("__newindex");
 
@@ -44,6 +45,7 @@ export abstract class Metamethods extends CallStack {
         if (handler === undefined) this.typeError("index", from, turn === 0 ? register : NO_PLACE);
       }
       if (handler instanceof LuaFunction) return this.callOne(handler, from, key);
+      spendWork(CHAIN_WORK);
       from = handler;
     }
     return this.runError("loop in gettable");
@@ -70,6 +72,7 @@ export abstract class Metamethods extends CallStack {
         this.callThree(handler, to, key, value, 3);
         return;
       }
+      spendWork(CHAIN_WORK);
       to = handler;
     }
     this.runError("loop in settable");

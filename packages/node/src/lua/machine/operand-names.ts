@@ -3,6 +3,7 @@
  * function is read again to see what has written the register last, as Lua does.
  */
 import { Op, wordCount } from "../source/opcodes.ts";
+import { spendWork } from "../values/meter.ts";
 import type { Prototype } from "../values/prototype.ts";
 
 export interface OperandName {
@@ -16,6 +17,7 @@ export function nameOfRegister(
   pc: number,
   register: number,
 ): OperandName | null {
+  spendWork((prototype.locals.length + pc) >>> 1);
   const local = prototype.locals.find(
     (each) => each.register === register && each.start <= pc && pc < each.end,
   );

@@ -1,6 +1,6 @@
 import { FRAMES_MAX } from "../values/limits.ts";
 import { LuaFunction, nativeFunction, NOTHING, Upvalue } from "../values/function.ts";
-import { meter, spendBytes } from "../values/meter.ts";
+import { meter, spendBytes, spendWork } from "../values/meter.ts";
 import type { Prototype } from "../values/prototype.ts";
 import { LuaObject, type LuaTypeName, type LuaValue } from "../values/value.ts";
 
@@ -105,6 +105,14 @@ export class LuaThread extends LuaObject {
     const upvalue = new Upvalue(this.stack, index);
     open.splice(at, 0, upvalue);
     return upvalue;
+  }
+
+  /** An error ends the calls above `depth`, which may not have paid for any of their instructions yet. */
+  spendLostSteps(depth: number): void {
+    for (let at = this.depth; at > depth; at--) {
+      const { callee, pc } = this.frames[at];
+      spendWork(callee.prototype === null ? 1 : 1 + pc);
+    }
   }
 
   /** Variables from there on leave the stack. */

@@ -1,5 +1,9 @@
 /** Doubles in decimal, exactly: C rounds a tie to the even digit, which `toPrecision` and `toFixed` do not. */
+import { spendWork } from "../values/meter.ts";
+
 const MANTISSA_BITS = 52;
+/** Of small numbers; the integers of large ones are longer. */
+const SCALING_WORK = 40;
 const double = new Float64Array(1);
 const doubleBits = new BigUint64Array(double.buffer);
 
@@ -11,6 +15,7 @@ export function scaledInteger(magnitude: number, decimals: number): bigint {
   const fraction = bits & ((1n << BigInt(MANTISSA_BITS)) - 1n);
   const mantissa = exponent === 0 ? fraction : fraction | (1n << BigInt(MANTISSA_BITS));
   const power = Math.max(exponent, 1) - 1023 - MANTISSA_BITS;
+  spendWork(SCALING_WORK + (Math.abs(power) >>> 3));
   let numerator = mantissa;
   let denominator = 1n;
   if (decimals >= 0) numerator *= 10n ** BigInt(decimals);

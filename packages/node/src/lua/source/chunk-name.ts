@@ -10,7 +10,7 @@ export function shortChunkName(name: string, length: number = RUNNING_LENGTH): s
     const path = name.slice(1);
     return path.length > room ? `...${path.slice(path.length - room)}` : path;
   }
-  const line = /^[^\n\r]*/.exec(name)![0];
+  const line = /^[^\n\r]*/.exec(name.slice(0, length))![0];
   const room = length - ' [string "..."] '.length - 1;
   return line.length > room || line.length < name.length
     ? `[string "${line.slice(0, room)}..."]`

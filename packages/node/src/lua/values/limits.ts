@@ -11,6 +11,8 @@ export interface LuaLimits {
   readonly stringBytesMax: number;
   /** False: functions take nothing of `bytesMax`. For scripts that have run so once, and have to come out the same. */
   readonly countsClosures: boolean;
+  /** False: there is no end to work beside the steps (`meter.ts`), and the texts of errors take nothing of `bytesMax`. The same. */
+  readonly countsWork: boolean;
 }
 
 export const DEFAULT_LIMITS: LuaLimits = {
@@ -18,7 +20,11 @@ export const DEFAULT_LIMITS: LuaLimits = {
   bytesMax: 512 * 1024 * 1024,
   stringBytesMax: 64 * 1024 * 1024,
   countsClosures: true,
+  countsWork: true,
 };
+
+/** Work that a script may cause for each step that it may take. */
+export const WORK_PER_STEP = 32;
 
 /** Functions that have called each other and not returned: "stack overflow". */
 export const FRAMES_MAX = 20_000;

@@ -3,7 +3,7 @@
  * the end. The layout decides the order of `pairs` and what `#` answers for an array with holes, so it is followed exactly:
  * scripts get from us what they get from Redis, on every node.
  */
-import { ENTRY_BYTES, spendBytes, spendSteps } from "./meter.ts";
+import { ENTRY_BYTES, spendBytes, spendSteps, spendWork } from "./meter.ts";
 import { hashString } from "./string-hash.ts";
 import { LuaObject, type LuaTypeName, type LuaValue } from "./value.ts";
 
@@ -17,6 +17,9 @@ const EMPTY_REHASH_STEPS = 2;
 const NO_ELEMENTS: LuaValue[] = [];
 /** Entries of a chain that cost nothing to pass. */
 const FREE_PASSES = 16;
+/** Empty places that cost nothing to pass, and bytes of a key that cost nothing to compare. */
+const FREE_PLACES = 64;
+const FREE_KEY_BYTES = 256;
 const ARRAY_BITS_MAX = 26;
 const MAX_INT = 2 ** 31 - 1;
 
@@ -54,6 +57,11 @@ export class LuaTable extends LuaObject {
     return this.#array.length;
   }
 
+  /** Places of the hash part, taken or not. */
+  get hashSize(): number {
+    return this.#entries === NO_ENTRIES ? 0 : this.#mask + 1;
+  }
+
   get(key: LuaValue): LuaValue {
     if (typeof key === "string") return this.getString(key, hashString(key));
     if (typeof key === "number") {
@@ -66,6 +74,7 @@ export class LuaTable extends LuaObject {
 
   /** For those who know the hash: names in scripts have theirs computed once. */
   getString(key: string, hash: number): LuaValue {
+    spendKey(key, 1);
     const entries = this.#entries;
     const main = (hash & this.#mask) * ENTRY;
     if (entries[main] === key) return entries[main + 1];
@@ -91,6 +100,7 @@ export class LuaTable extends LuaObject {
   }
 
   setString(key: string, hash: number, value: LuaValue): void {
+    spendKey(key, 1);
     const main = (hash & this.#mask) * ENTRY;
     const at = this.#find(key, main);
     if (at >= 0) this.#entries[at + 1] = value;
@@ -138,7 +148,7 @@ export class LuaTable extends LuaObject {
   /** Room for elements that are about to come. */
   reserveArray(size: number): void {
     if (size > this.#array.length) {
-      this.#resize(size, this.#entries === NO_ENTRIES ? 0 : this.#mask + 1);
+      this.#resize(size, this.hashSize);
     }
   }
 
@@ -150,6 +160,7 @@ export class LuaTable extends LuaObject {
     if (key === undefined) return 0;
     const size = this.#array.length;
     if (typeof key === "number" && key > 0 && key <= size && (key | 0) === key) return key;
+    if (typeof key === "string") spendKey(key, 1);
     const at =
       this.#entries[this.#cursor] === key ? this.#cursor : this.#find(key, this.#mainPosition(key));
     return at < 0 ? -1 : size + at + ENTRY;
@@ -158,15 +169,16 @@ export class LuaTable extends LuaObject {
   entryFrom(position: number): number {
     const array = this.#array;
     const size = array.length;
-    let at = position;
-    for (; at < size; at++) if (array[at] !== undefined) return at;
     const entries = this.#entries;
-    for (at -= size; at < entries.length; at += ENTRY) {
-      if (entries[at + 1] === undefined) continue;
-      this.#cursor = at;
-      return size + at;
-    }
-    return -1;
+    const end = size + entries.length;
+    let at = position;
+    while (at < size && array[at] === undefined) at++;
+    if (at >= size) while (at < end && entries[at - size + 1] === undefined) at += ENTRY;
+    // A table keeps its places when it is emptied.
+    if (at - position > FREE_PLACES) spendWork((at - position) >>> 3);
+    if (at >= end) return -1;
+    if (at >= size) this.#cursor = at - size;
+    return at;
   }
 
   /** The entry behind one that was found. */
@@ -210,6 +222,7 @@ export class LuaTable extends LuaObject {
       passed++;
     }
     if (passed > FREE_PASSES) spendSteps(passed);
+    if (typeof key === "string") spendKey(key, passed);
     return at;
   }
 
@@ -341,6 +354,11 @@ export class LuaTable extends LuaObject {
     }
     return known;
   }
+}
+
+/** For so many comparisons with other keys. */
+function spendKey(key: string, comparisons: number): void {
+  if (key.length > FREE_KEY_BYTES) spendWork(comparisons * (key.length >>> 8));
 }
 
 function bitsFor(count: number): number {

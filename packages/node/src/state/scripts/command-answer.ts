@@ -2,6 +2,7 @@
  * What a command answers to a script: the same calls that write to a client make values of Lua here, without bytes on the way. In RESP2,
  * which scripts have until they ask for RESP3, nothing is false and doubles are strings.
  */
+import { addEffort } from "../../commands/effort.ts";
 import { formatDouble } from "../../resp/double.ts";
 import type { Reply } from "../../resp/reply.ts";
 import { ENTRY_BYTES, meter } from "../../lua/values/meter.ts";
@@ -64,6 +65,8 @@ export class CommandAnswer implements Reply {
 
   error(text: string): void {
     if (!this.#hasRoom(text.length)) return;
+    // It may quote arguments, of which every byte is a line end.
+    addEffort(text.length * 4);
     // In the place of a set that was begun before its keys were looked at.
     if (this.#open.at(-1)?.left === Infinity) this.#open.length = 0;
     this.#put(errorTable(text.replace(/(?<![\r\n])[\r\n]+$/, "").replace(/[\r\n]/g, " "), true));

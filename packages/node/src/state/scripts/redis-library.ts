@@ -11,7 +11,7 @@ import {
 } from "../../lua/values/function.ts";
 import { formatNumber } from "../../lua/numbers/format-number.ts";
 import { parseNumber } from "../../lua/numbers/parse-number.ts";
-import { spendSteps } from "../../lua/values/meter.ts";
+import { spendSteps, spendText, spendWork } from "../../lua/values/meter.ts";
 import { LuaTable } from "../../lua/values/table.ts";
 import type { LuaValue } from "../../lua/values/value.ts";
 import { errorTable } from "./command-answer.ts";
@@ -113,8 +113,12 @@ function writeLog(commands: ScriptCommands, call: LuaCall): LuaValue | readonly 
   const level = LOG_LEVELS[Math.trunc(number)];
   if (level === undefined) fail(call, "Invalid debug level.");
   spendSteps(LOG_STEPS);
-  const words = call.values(2).map(asText);
-  commands.log(level, words.filter((word) => word !== null).join(" "));
+  const words = call
+    .values(2)
+    .map(asText)
+    .filter((word) => word !== null);
+  spendText(words.reduce((length, word) => length + word.length, 0));
+  commands.log(level, words.join(" "));
   return NOTHING;
 }
 
@@ -141,6 +145,7 @@ const WRONG_REPLY = "ERR wrong number or type of arguments";
 function errorReply(call: LuaCall): LuaValue {
   const text = call.get(1);
   if (call.count !== 1 || typeof text !== "string") return errorTable(WRONG_REPLY, false);
+  spendText(text.length);
   return errorTable(withCode(text.startsWith("-") ? text.slice(1) : text), false);
 }
 
@@ -175,11 +180,9 @@ function checkRights(commands: ScriptCommands, call: LuaCall): LuaValue {
 
 /** As Lua takes numbers: also from strings that say one. */
 function asNumber(value: LuaValue): number | undefined {
-  return typeof value === "string"
-    ? parseNumber(value)
-    : typeof value === "number"
-      ? value
-      : undefined;
+  if (typeof value !== "string") return typeof value === "number" ? value : undefined;
+  spendWork(value.length >>> 3);
+  return parseNumber(value);
 }
 
 /** As Lua takes strings: also from numbers. */

@@ -15,11 +15,14 @@ import {
   type LuaValue,
 } from "../../lua/index.ts";
 import type { Argv } from "../../resp/argv.ts";
+import { fitsAnswer } from "./answer-size.ts";
 import { isCountedError } from "./command-answer.ts";
 import type { ScriptCommands } from "./script-commands.ts";
 import { answerValue } from "./value-answer.ts";
 
 const ONLY_READS = "ERR Can not execute a script with write flag using *_ro command.";
+const TOO_LARGE =
+  "ERR what the script returns would take more than 512 MiB; what it has written stays";
 
 /** What runs, for errors and for what it may do. */
 export interface Running {
@@ -50,7 +53,8 @@ export class Runner {
     let outcome: LuaValue;
     try {
       [outcome] = runtime.call(callee, values);
-      answerValue(reply, outcome, commands.answer.protocol);
+      if (fitsAnswer(outcome)) answerValue(reply, outcome, commands.answer.protocol);
+      else reply.error(`${TOO_LARGE} script: ${running.name}`);
     } catch (error) {
       if (!(error instanceof LuaError)) throw error;
       outcome = error.value;

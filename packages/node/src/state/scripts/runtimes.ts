@@ -4,7 +4,7 @@
  */
 import type { AgreedSettings } from "../../commands/agreed-settings.ts";
 import { LuaRuntime, type LuaLimits, type NativeFunction } from "../../lua/index.ts";
-import { SCRIPT_MEMORY_LEVEL } from "../../members/feature-level.ts";
+import { SCRIPT_MEMORY_LEVEL, SCRIPT_WORK_LEVEL } from "../../members/feature-level.ts";
 import { loadingLibrary, redisLibrary } from "./redis-library.ts";
 import type { ScriptCommands } from "./script-commands.ts";
 import { entriesOf } from "./table-entries.ts";
@@ -48,18 +48,26 @@ export class Runtimes {
   /** `isFirst`: the cluster does not have the library yet. */
   loading(isFirst: boolean): LuaRuntime {
     const runtime = (this.#loading ??= this.#bare());
-    const isStrict = isFirst && this.#parts.level() >= SCRIPT_MEMORY_LEVEL;
-    runtime.limits = { ...runtime.limits, ...(isStrict ? LOADING_FIRST : LOADING_AGAIN) };
+    const level = this.#parts.level();
+    const memory = isFirst && level >= SCRIPT_MEMORY_LEVEL ? LOADING_FIRST : LOADING_AGAIN;
+    const countsWork = isFirst && level >= SCRIPT_WORK_LEVEL;
+    runtime.limits = { ...runtime.limits, ...memory, countsWork };
     return runtime;
   }
 
   /** By what the cluster has agreed on now. */
   #limited(runtime: LuaRuntime): LuaRuntime {
     const { scriptStepsMax: stepsMax } = this.#parts.settings.current;
-    const countsClosures = this.#parts.level() >= SCRIPT_MEMORY_LEVEL;
+    const level = this.#parts.level();
+    const countsClosures = level >= SCRIPT_MEMORY_LEVEL;
+    const countsWork = level >= SCRIPT_WORK_LEVEL;
     const { limits } = runtime;
-    if (limits.stepsMax !== stepsMax || limits.countsClosures !== countsClosures) {
-      runtime.limits = { ...limits, stepsMax, countsClosures };
+    if (
+      limits.stepsMax !== stepsMax ||
+      limits.countsClosures !== countsClosures ||
+      limits.countsWork !== countsWork
+    ) {
+      runtime.limits = { ...limits, stepsMax, countsClosures, countsWork };
     }
     return runtime;
   }

@@ -4,6 +4,7 @@
  */
 import type { Keyspace, KeyspaceApi } from "@ferrite/storage";
 import { Verdict, type User } from "@ferrite/acl";
+import { effort } from "../../commands/effort.ts";
 import { isFull, KEYSPACE_FULL, OOM } from "../../commands/memory-refusals.ts";
 import type {
   CommandSpec,
@@ -23,7 +24,7 @@ import type {
   ScriptsView,
 } from "../../commands/views/scripts-view.ts";
 import type { LuaCall } from "../../lua/values/function.ts";
-import { meter, spendBytes, spendSteps } from "../../lua/values/meter.ts";
+import { meter, spendBytes, spendSteps, spendWork } from "../../lua/values/meter.ts";
 import { Argv } from "../../resp/argv.ts";
 import { formatDouble } from "../../resp/double.ts";
 import type { Reply } from "../../resp/reply.ts";
@@ -33,11 +34,15 @@ import type { WriteCheck } from "../write-check.ts";
 import type { WriteLookup } from "../write-client.ts";
 import { CommandAnswer } from "./command-answer.ts";
 import { costOf } from "./command-cost.ts";
+import { workOf } from "./command-work.ts";
 
 /** What each command costs a script besides its answer, in steps of the engine: they take about as long. */
 const COMMAND_STEPS = 64;
 /** Bytes of an argument that are copied for a step, as of an answer; whether the command then runs or not. */
 const ARGUMENT_BYTES_PER_STEP = 64;
+/** To write a number that is no plain integer. */
+const FRACTION_WORK = 32;
+const EXPONENT_WORK = 512;
 /** More than any command charges. */
 const AMPLE = 2 ** 50;
 const BUFFER_BYTES = 4096;
@@ -125,8 +130,12 @@ export class ScriptCommands {
           spendSteps(Math.floor(value.length / ARGUMENT_BYTES_PER_STEP));
         }
         argv.add(value);
-      } else if (typeof value === "number") argv.add(formatDouble(value));
-      else return WRONG_ARGUMENT;
+      } else if (typeof value === "number") {
+        const text = formatDouble(value);
+        if (!Number.isSafeInteger(value))
+          spendWork(text.includes("e") ? EXPONENT_WORK : FRACTION_WORK);
+        argv.add(text);
+      } else return WRONG_ARGUMENT;
     }
     return null;
   }
@@ -196,7 +205,11 @@ export class ScriptCommands {
    */
   #perform(command: RunnableCommand): void {
     const context = this.#context;
-    const { stepsLeft, bytesLeft } = meter;
+    const { keyspace } = this.#parts;
+    const { stepsLeft, bytesLeft, countsWork } = meter;
+    const { madePageBytes } = keyspace;
+    effort.steps = 0;
+    meter.countsWork = false;
     meter.stepsLeft = AMPLE;
     meter.bytesLeft = AMPLE;
     this.answer.begin(bytesLeft);
@@ -204,7 +217,7 @@ export class ScriptCommands {
       if (command.kind === "edge") command.runInScript!(context);
       else if (command.kind === "read") command.run(context);
       else if (command.kind === "write") {
-        this.#parts.keyspace.makeRoom();
+        keyspace.makeRoom();
         command.run(context);
       }
     } finally {
@@ -212,10 +225,12 @@ export class ScriptCommands {
       this.#bytes = AMPLE - meter.bytesLeft;
       meter.stepsLeft = stepsLeft;
       meter.bytesLeft = bytesLeft;
+      meter.countsWork = countsWork;
     }
-    context.outlet?.called(context.argv, this.answer.errorText, this.#parts.keyspace.database);
+    context.outlet?.called(context.argv, this.answer.errorText, keyspace.database);
     spendSteps(COMMAND_STEPS + this.#steps + costOf(command, context));
     spendBytes(this.#bytes);
+    if (countsWork) spendWork(workOf(command, context, keyspace.madePageBytes - madePageBytes));
   }
 }
 

@@ -8,7 +8,7 @@ import type { Reply } from "../../resp/reply.ts";
 import { entriesOf } from "./table-entries.ts";
 
 /** Tables in tables. Redis answers this from some thousands on, or dies of it. */
-const DEPTH_MAX = 500;
+export const DEPTH_MAX = 500;
 const TOO_DEEP = "ERR reached lua stack limit";
 const SHORT_BYTES_MAX = 1024;
 const short = Buffer.allocUnsafeSlow(SHORT_BYTES_MAX);
@@ -49,6 +49,7 @@ function answerBoolean(reply: Reply, value: boolean, protocol: 2 | 3): void {
 
 /** False when the table is a list. */
 function answerSpecial(reply: Reply, table: LuaTable, protocol: 2 | 3, depth: number): boolean {
+  if (table.hashSize === 0) return false;
   const error = table.get("err");
   if (typeof error === "string") {
     reply.error(asCString(error));

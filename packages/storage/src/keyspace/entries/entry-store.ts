@@ -273,6 +273,11 @@ export class EntryStore {
     return bytes;
   }
 
+  /** Of these, those that depend on how the value has come to be. */
+  idleBytes(ref: number): number {
+    return this.isWide(ref) ? this.#wide.idleBytes(ref) : 0;
+  }
+
   /** Bytes in use in its block. */
   blockContentBytes(ref: number): number {
     return this.#blockContentBytes(this.arena.words[ref >>> CHUNK_SHIFT], (ref & UNIT_MASK) << 1);

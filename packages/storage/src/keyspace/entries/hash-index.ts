@@ -32,7 +32,7 @@ const DIRECTORY_FREE_LENGTH = 1024;
 const CROWDED_PLACES_PER_ENTRY = 4;
 const DIRECTORY_PLACE_BYTES = 8;
 /** Two places: as much of the index as one entry is said to take at most. */
-const SHARE_BYTES_MAX = 16;
+export const SHARE_BYTES_MAX = 16;
 /** While entries are expected, a segment has about this many in the end... */
 const EXPECTED_COUNT_MAX = 1500;
 /** ...grows by this factor until then... */

@@ -109,6 +109,14 @@ export class WideEntries {
     return bytes;
   }
 
+  /** Of these, what its value does not use: room to grow, which a node that has loaded a snapshot does not have. */
+  idleBytes(ref: number): number {
+    const words = this.#arena.words[ref >>> CHUNK_SHIFT];
+    const word = (ref & UNIT_MASK) << 1;
+    const { length } = this.#external.buffers[words[word + WORD_WIDE_VALUE_ID]];
+    return length - words[word + WORD_WIDE_VALUE_LENGTH];
+  }
+
   /** Lets its own Buffers go. */
   freeExternals(ref: number): void {
     const words = this.#arena.words[ref >>> CHUNK_SHIFT];

@@ -38,6 +38,8 @@ export class Pages {
   readonly #key: Buffer = Buffer.alloc(PAGE_ID_BYTES);
   /** Another number after every change of where children lie in inner pages: each comes with a page that is made or let go. */
   changes = 0;
+  /** Of all pages that were made in this process, as long as they began. */
+  madeBytes = 0;
   /** Says nothing, but bytes whose sum nobody could ask for would not be read. */
   fetched = 0;
   /** Spares the look into the books before each command. */
@@ -81,6 +83,7 @@ export class Pages {
 
   /** Makes a page of `length` undefined bytes and returns its number. */
   make(length: number): number {
+    this.madeBytes += length;
     this.changes += 1;
     const books = this.#openBooks();
     const { entries } = this.live.store;

@@ -1,4 +1,5 @@
 /** About how much memory a tree takes, from a few ways down: a large collection is not walked for a number (MEMORY USAGE). */
+import type { EntryMeasure } from "../entries/entry-measure.ts";
 import type { Pages } from "./pages.ts";
 import { TreePath } from "./tree-path.ts";
 import type { TreeRoot } from "./tree-root.ts";
@@ -6,22 +7,23 @@ import type { TreeShape } from "./tree-shape.ts";
 
 const SAMPLES = 10;
 
-export function treeBytes(pages: Pages, shape: TreeShape, root: TreeRoot): number {
+export function treeBytes(
+  pages: Pages,
+  shape: TreeShape,
+  root: TreeRoot,
+  measure: EntryMeasure,
+): number {
   if (root.count === 0) return 0;
   const path = new TreePath(pages, shape);
+  const pageBytes = (id: number): number => measure(pages.live.store, pages.find(id));
   let bytesEach = 0;
   for (let sample = 0; sample < SAMPLES; sample += 1) {
     path.toRank(root, Math.floor(((sample + 0.5) / SAMPLES) * root.count));
-    bytesEach += pageBytes(pages, path.leafId) / path.leafCount;
+    bytesEach += pageBytes(path.leafId) / path.leafCount;
     for (let height = 1; height <= root.height; height += 1) {
       const below = height === root.height ? root.count : path.counts[height + 1];
-      bytesEach += pageBytes(pages, path.ids[height]) / below;
+      bytesEach += pageBytes(path.ids[height]) / below;
     }
   }
   return Math.round((bytesEach / SAMPLES) * root.count);
-}
-
-function pageBytes(pages: Pages, id: number): number {
-  const { entries, index } = pages.live.store;
-  return entries.entryBytes(pages.find(id)) + index.bytesPerEntry;
 }

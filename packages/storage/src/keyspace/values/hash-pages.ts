@@ -1,4 +1,5 @@
 /** What the keyspace does with large hashes, whatever is in them; those of which fields expire have a place in the calendar. */
+import type { EntryMeasure } from "../entries/entry-measure.ts";
 import { KeyspaceError } from "../entries/errors.ts";
 import type { EntryRef } from "../entries/ports.ts";
 import type { PageTree } from "../pages/page-tree.ts";
@@ -60,8 +61,8 @@ export class HashPages implements PagedValue {
     this.calendar.checkListings((ref) => this.#earliestMs(ref));
   }
 
-  bytes(ref: EntryRef): number {
-    return this.#treesOf(ref).bytes(ref);
+  bytes(ref: EntryRef, measure: EntryMeasure): number {
+    return this.#treesOf(ref).bytes(ref, measure);
   }
 
   #treesOf(ref: EntryRef): TreesInValue {

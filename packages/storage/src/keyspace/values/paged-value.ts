@@ -2,6 +2,7 @@
  * Values with pages: they begin with the roots of their trees. Knows how to let these trees go, to copy and to check them,
  * which is all that the keyspace itself has to do with the values of a collection.
  */
+import type { EntryMeasure } from "../entries/entry-measure.ts";
 import { KeyspaceError } from "../entries/errors.ts";
 import type { EntryRef } from "../entries/ports.ts";
 import type { PageTree } from "../pages/page-tree.ts";
@@ -22,7 +23,7 @@ export interface PagedValue {
   /** Throws TREE_BROKEN, or returns the number of its pages. */
   check(ref: EntryRef): number;
   /** About how many bytes its pages take. */
-  bytes(ref: EntryRef): number;
+  bytes(ref: EntryRef, measure: EntryMeasure): number;
 }
 
 export class TreesInValue implements PagedValue {
@@ -63,10 +64,15 @@ export class TreesInValue implements PagedValue {
     return pages;
   }
 
-  bytes(ref: EntryRef): number {
+  bytes(ref: EntryRef, measure: EntryMeasure): number {
     let bytes = 0;
     this.#trees.forEach((tree, place) => {
-      bytes += treeBytes(this.#entries.pages, tree.shape, this.read(ref, place, this.#root));
+      bytes += treeBytes(
+        this.#entries.pages,
+        tree.shape,
+        this.read(ref, place, this.#root),
+        measure,
+      );
     });
     return bytes;
   }

@@ -1,4 +1,5 @@
 /** The trees of streams and of their consumer groups: how they are let go, copied and checked. */
+import type { EntryMeasure } from "../entries/entry-measure.ts";
 import { KeyspaceError } from "../entries/errors.ts";
 import type { EntryRef } from "../entries/ports.ts";
 import { PageTree } from "../pages/page-tree.ts";
@@ -123,17 +124,17 @@ export class StreamTrees implements PagedValue {
     }
   }
 
-  bytes(ref: EntryRef): number {
+  bytes(ref: EntryRef, measure: EntryMeasure): number {
     const { pages, live } = this.#entries;
     const head = this.#head.read(live, ref);
     let bytes =
-      treeBytes(pages, this.rows.shape, head.rows) +
-      treeBytes(pages, this.sizes.shape, head.sizes) +
-      treeBytes(pages, this.groups.shape, head.groups);
+      treeBytes(pages, this.rows.shape, head.rows, measure) +
+      treeBytes(pages, this.sizes.shape, head.sizes, measure) +
+      treeBytes(pages, this.groups.shape, head.groups, measure);
     for (let rank = 0; rank < head.groups.count; rank += 1) {
       const { roots } = this.#readGroup(head.groups, rank);
       this.#ofGroup.forEach((tree, place) => {
-        bytes += treeBytes(pages, tree.shape, roots[place]);
+        bytes += treeBytes(pages, tree.shape, roots[place], measure);
       });
     }
     return bytes;

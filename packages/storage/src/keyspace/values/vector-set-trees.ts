@@ -1,4 +1,5 @@
 /** The trees of vector sets: how they are let go, copied and checked. */
+import type { EntryMeasure } from "../entries/entry-measure.ts";
 import { KeyspaceError } from "../entries/errors.ts";
 import type { EntryRef } from "../entries/ports.ts";
 import { startsWith } from "../pages/byte-order.ts";
@@ -70,10 +71,13 @@ export class VectorSetTrees implements PagedValue {
     return count;
   }
 
-  bytes(ref: EntryRef): number {
+  bytes(ref: EntryRef, measure: EntryMeasure): number {
     const { live, pages } = this.#entries;
     const { names, rows } = this.#head.read(live, ref);
-    return treeBytes(pages, this.names.shape, names) + treeBytes(pages, this.rows.shape, rows);
+    return (
+      treeBytes(pages, this.names.shape, names, measure) +
+      treeBytes(pages, this.rows.shape, rows, measure)
+    );
   }
 
   /** Whether each row is whole and stands under the id that its name leads to. */

@@ -1,0 +1,65 @@
+/**
+ * How large the answer would be that `value-answer.ts` makes of a value. A table that holds itself twice, or one long string a thousand
+ * times, costs a script next to nothing; and an answer that is begun can not be taken back.
+ */
+import { LuaTable, type LuaValue } from "../../lua/index.ts";
+import { DEPTH_MAX } from "./value-answer.ts";
+
+/** More than a script can make without naming something twice. */
+export const ANSWER_BYTES_MAX: number = 512 * 1024 * 1024;
+/** What is counted besides the bytes of strings; by the time that it takes to answer. */
+const VALUE_BYTES = 16;
+const LIST_BYTES = 128;
+const FIELDS_BYTES = 256;
+const PLACE_BYTES = 8;
+const TEXT_FIELDS: readonly string[] = ["err", "ok", "big_number"];
+
+export function fitsAnswer(value: LuaValue): boolean {
+  return roomBehind(value, ANSWER_BYTES_MAX, 0) >= 0;
+}
+
+/** What is left of `roomBytes`; looks no further when that is below 0. */
+function roomBehind(value: LuaValue, roomBytes: number, depth: number): number {
+  if (!(value instanceof LuaTable)) return roomBytes - VALUE_BYTES - lengthOf(value);
+  let left = roomBytes - LIST_BYTES;
+  if (depth === DEPTH_MAX) return left;
+  if (value.hashSize > 0) {
+    left -= bytesOfFields(value);
+    const map = value.get("map");
+    const entries = map instanceof LuaTable ? map : value.get("set");
+    if (entries instanceof LuaTable)
+      return roomBehindEntries(entries, entries === map, left, depth);
+  }
+  for (let at = 1; left >= 0; at++) {
+    const element = value.get(at);
+    if (element === undefined) break;
+    left = roomBehind(element, left, depth + 1);
+  }
+  return left;
+}
+
+function roomBehindEntries(
+  table: LuaTable,
+  isMap: boolean,
+  roomBytes: number,
+  depth: number,
+): number {
+  let left = roomBytes - (table.arraySize + table.hashSize) * PLACE_BYTES;
+  for (let at = table.entryFrom(0); at >= 0 && left >= 0; at = table.entryAfter(at)) {
+    left = roomBehind(table.keyAt(at), left, depth + 1);
+    if (isMap) left = roomBehind(table.valueAt(at), left, depth + 1);
+  }
+  return left;
+}
+
+function bytesOfFields(table: LuaTable): number {
+  let bytes = FIELDS_BYTES + table.hashSize * PLACE_BYTES;
+  for (const name of TEXT_FIELDS) bytes += lengthOf(table.get(name));
+  const verbatim = table.get("verbatim_string");
+  if (!(verbatim instanceof LuaTable)) return bytes;
+  return bytes + verbatim.hashSize * PLACE_BYTES + lengthOf(verbatim.get("string"));
+}
+
+function lengthOf(value: LuaValue): number {
+  return typeof value === "string" ? value.length : 0;
+}

@@ -1,0 +1,16 @@
+/** What an entry takes with its share of the index. */
+import type { EntryStore } from "./entry-store.ts";
+import { SHARE_BYTES_MAX, type HashIndex } from "./hash-index.ts";
+
+export type EntryMeasure = (
+  store: { readonly entries: EntryStore; readonly index: HashIndex },
+  ref: number,
+) => number;
+
+/** On this node: how full the index is, and what room a value has, follow from its history. */
+export const heldBytes: EntryMeasure = ({ entries, index }, ref) =>
+  entries.entryBytes(ref) + index.bytesPerEntry;
+
+/** The same on all nodes with the same keys. */
+export const agreedBytes: EntryMeasure = ({ entries }, ref) =>
+  entries.entryBytes(ref) - entries.idleBytes(ref) + SHARE_BYTES_MAX;
