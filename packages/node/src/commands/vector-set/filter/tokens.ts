@@ -129,6 +129,8 @@ class TokenReader {
       this.at = start + length;
       return token;
     }
+    // The error quotes what is behind it.
+    while (isOfWord(this.#bytes[this.at])) this.at++;
     return null;
   }
 }
