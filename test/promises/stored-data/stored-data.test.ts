@@ -24,6 +24,7 @@ const FORMATS: readonly string[] = [
   "4c34383",
   "237dcf7",
   "3515c96",
+  "7bc11e5",
 ];
 
 /** An expired user is removed by the cluster some moments after the start. */
