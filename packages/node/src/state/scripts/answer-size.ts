@@ -3,6 +3,7 @@
  * times, costs a script next to nothing; and an answer that is begun can not be taken back.
  */
 import { LuaTable, type LuaValue } from "../../lua/index.ts";
+import { hashString } from "../../lua/values/string-hash.ts";
 import { DEPTH_MAX } from "./value-answer.ts";
 
 /** More than a script can make without naming something twice. */
@@ -12,7 +13,11 @@ const VALUE_BYTES = 16;
 const LIST_BYTES = 128;
 const FIELDS_BYTES = 256;
 const PLACE_BYTES = 8;
-const TEXT_FIELDS: readonly string[] = ["err", "ok", "big_number"];
+
+type Field = readonly [name: string, hash: number];
+const field = (name: string): Field => [name, hashString(name)];
+const TEXT_FIELDS: readonly Field[] = ["err", "ok", "big_number"].map(field);
+const [MAP, SET, VERBATIM] = ["map", "set", "verbatim_string"].map(field);
 
 export function fitsAnswer(value: LuaValue): boolean {
   return roomBehind(value, ANSWER_BYTES_MAX, 0) >= 0;
@@ -25,8 +30,8 @@ function roomBehind(value: LuaValue, roomBytes: number, depth: number): number {
   if (depth === DEPTH_MAX) return left;
   if (value.hashSize > 0) {
     left -= bytesOfFields(value);
-    const map = value.get("map");
-    const entries = map instanceof LuaTable ? map : value.get("set");
+    const map = valueOf(value, MAP);
+    const entries = map instanceof LuaTable ? map : valueOf(value, SET);
     if (entries instanceof LuaTable)
       return roomBehindEntries(entries, entries === map, left, depth);
   }
@@ -54,10 +59,14 @@ function roomBehindEntries(
 
 function bytesOfFields(table: LuaTable): number {
   let bytes = FIELDS_BYTES + table.hashSize * PLACE_BYTES;
-  for (const name of TEXT_FIELDS) bytes += lengthOf(table.get(name));
-  const verbatim = table.get("verbatim_string");
+  for (const text of TEXT_FIELDS) bytes += lengthOf(valueOf(table, text));
+  const verbatim = valueOf(table, VERBATIM);
   if (!(verbatim instanceof LuaTable)) return bytes;
   return bytes + verbatim.hashSize * PLACE_BYTES + lengthOf(verbatim.get("string"));
+}
+
+function valueOf(table: LuaTable, named: Field): LuaValue {
+  return table.getString(named[0], named[1]);
 }
 
 function lengthOf(value: LuaValue): number {
