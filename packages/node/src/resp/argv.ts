@@ -18,6 +18,14 @@ export class Argv {
     this.count = 0;
   }
 
+  /** Has the arguments of another, without a copy. One that does so must not read any itself: it would write into the other. */
+  show(other: Argv): void {
+    this.buffer = other.buffer;
+    this.count = other.count;
+    this.starts = other.starts;
+    this.ends = other.ends;
+  }
+
   push(start: number, end: number): void {
     const at = this.count;
     if (at === this.starts.length) this.#grow();

@@ -4,10 +4,8 @@
  *
  *   name of a key ──▶ queue (lists, sorted sets, a group of a stream) ──▶ waiters, the first first
  */
-import { nameIn } from "../commands/database.ts";
-import { Argv } from "../resp/argv.ts";
-import { readCommandRecord } from "./command-record.ts";
 import { ReleasingMap } from "./releasing-map.ts";
+import { WaiterRequests } from "./waiter-requests.ts";
 import { waiterOf, waiterRecord, type Waiter, type WaiterRecord } from "./waiter.ts";
 
 /** Bytes of requests that wait: in a snapshot's header (snapshot-format.ts) they take twice as many at most. */
@@ -23,11 +21,11 @@ export interface WaitingClientsRecord {
 }
 
 export class WaitingClients {
+  readonly requests: WaiterRequests = new WaiterRequests();
   readonly #waiters = new ReleasingMap<number, Waiter>();
   readonly #queues = new ReleasingMap<string, Map<string, Map<number, Waiter>>>();
   /** How many clients each node has. */
   readonly #counts: Map<string, number> = new Map();
-  readonly #argv: Argv = new Argv();
   #lastId = 0;
   #usedBytes = 0;
 
@@ -94,7 +92,7 @@ export class WaitingClients {
     const left = this.countOf(waiter.node) - 1;
     if (left === 0) this.#counts.delete(waiter.node);
     else this.#counts.set(waiter.node, left);
-    const keys = this.keysOf(waiter);
+    const keys = this.requests.keysOf(waiter);
     for (const key of keys) {
       const queues = this.#queues.get(key);
       const queue = queues?.get(waiter.place.queue);
@@ -102,16 +100,6 @@ export class WaitingClients {
       if (queue?.size === 0) queues?.delete(waiter.place.queue);
       if (queues?.size === 0) this.#queues.delete(key);
     }
-    return keys;
-  }
-
-  /** As `nameIn` names them, in the order of the request. */
-  keysOf({ request, place, database }: Pick<Waiter, "request" | "place" | "database">): string[] {
-    const argv = this.#argv;
-    readCommandRecord(request, 0, request.length, argv);
-    const keys: string[] = [];
-    for (let at = 0; at < place.count; at++)
-      keys.push(nameIn(database, argv.latin1(place.first + at)));
     return keys;
   }
 
@@ -135,7 +123,7 @@ export class WaitingClients {
     this.#waiters.set(waiter.id, waiter);
     this.#usedBytes += sizeOf(waiter);
     this.#counts.set(waiter.node, this.countOf(waiter.node) + 1);
-    for (const key of this.keysOf(waiter)) {
+    for (const key of this.requests.keysOf(waiter)) {
       const queues = entryOf(this.#queues, key, () => new Map<string, Map<number, Waiter>>());
       entryOf(queues, waiter.place.queue, () => new Map<number, Waiter>()).set(waiter.id, waiter);
     }

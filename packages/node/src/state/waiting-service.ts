@@ -16,6 +16,7 @@ import {
   type WaitingLine,
   type WaitingPlace,
 } from "../commands/waiting-line.ts";
+import { Argv } from "../resp/argv.ts";
 import { encodeRequest } from "../resp/multibulk.ts";
 import { SilentReply } from "../resp/silent-reply.ts";
 import type { ApplyContext } from "./apply-context.ts";
@@ -41,7 +42,7 @@ export interface ServiceParts {
   /** The record that is applied now, and its arguments. */
   readonly reader: BatchReader;
   readonly asking: ApplyContext;
-  /** Where waiters' commands run. */
+  /** Where waiters' commands run. Its arguments only show those of others. */
   readonly serving: ApplyContext;
   aclRevision(): number;
 }
@@ -87,7 +88,7 @@ export class WaitingService implements WaitingLine, AwaitedKeys {
     if (waiter === null) return asking.reply.error(TOO_MANY);
     this.#joined = waiter;
     // There may be more than those before it take.
-    this.#look(this.clients.keysOf(waiter));
+    this.#look(this.clients.requests.keysOf(waiter));
   }
 
   /** Who has come to wait by the record that has just run, or null. */
@@ -154,7 +155,7 @@ export class WaitingService implements WaitingLine, AwaitedKeys {
     let before = 0;
     for (const waiter of queue.values()) {
       const command = this.#commandOf(waiter);
-      const index = this.#indexOf(key, waiter);
+      const index = this.clients.requests.indexOf(waiter, key);
       const offers = command.waits!.offers(serving, index);
       if (offers <= before) return;
       if (waiter.node === at.node) waiter.presentAtMs = at.timeMs;
@@ -182,15 +183,10 @@ export class WaitingService implements WaitingLine, AwaitedKeys {
   }
 
   /** Puts the waiter's request into the context where it is served. */
-  #commandOf({ request }: Waiter): WriteCommand {
+  #commandOf(waiter: Waiter): WriteCommand {
     const { serving, lookup } = this.#parts;
-    readCommandRecord(request, 0, request.length, serving.argv);
+    serving.argv.show(this.clients.requests.argvOf(waiter));
     return lookup.lookupWrite(serving.argv)!;
-  }
-
-  #indexOf(key: string, waiter: Waiter): number {
-    const { first, count } = waiter.place;
-    return count === 1 ? first : first + this.clients.keysOf(waiter).indexOf(key);
   }
 
   /** These keys may have something for the next in line. */
@@ -202,7 +198,7 @@ export class WaitingService implements WaitingLine, AwaitedKeys {
 
   /** The client is there, and takes what the key of argument `index` has for it; 0: any of its keys. */
   claim(waiter: Waiter, index: number): void {
-    const keys = this.clients.keysOf(waiter);
+    const keys = this.clients.requests.keysOf(waiter);
     const at = index - waiter.place.first;
     this.#look(index === 0 ? keys : keys.slice(at, at + 1));
   }
@@ -225,7 +221,9 @@ export class WaitingService implements WaitingLine, AwaitedKeys {
   giveBack(database: number, words: readonly string[], listener: ApplyListener): void {
     const { keyspace, serving, asking, lookup, commands } = this.#parts;
     const request = encodeRequest(words.map((word) => Buffer.from(word, "latin1")));
-    readCommandRecord(request, 0, request.length, serving.argv);
+    const argv = new Argv();
+    readCommandRecord(request, 0, request.length, argv);
+    serving.argv.show(argv);
     const command = lookup.lookupWrite(serving.argv);
     if (command === null) return;
     serving.reply = this.#silent;

@@ -55,6 +55,20 @@ function agree(cluster: TestCluster): void {
 const blpop = (cluster: TestCluster, node: TestNode, timeoutMs?: number): WaitingClient =>
   waitAt(cluster, node, ["BLPOP", "q", "0"], timeoutMs);
 
+it("clients that wait for 20,000 keys are served in their order, each by the key that has something", () => {
+  const cluster = readyCluster();
+  const others = Array.from({ length: 20_000 }, (_, at) => `other ${at}`);
+  const [one, two] = cluster.followers();
+  const first = waitAt(cluster, one, ["BLPOP", ...others, "q", "q", "0"]);
+  inLine(cluster, 1);
+  const second = waitAt(cluster, two, ["BRPOP", "q", ...others, "0"]);
+  inLine(cluster, 2);
+  push(cluster, one, "a", "b", "c");
+  inLine(cluster, 0);
+  expect([first.answer, second.answer]).toEqual([pair("q", "a"), pair("q", "c")]);
+  agree(cluster);
+});
+
 describe("clients of a node that stops", () => {
   it("are told that they were not served when that is certain", () => {
     const cluster = readyCluster();

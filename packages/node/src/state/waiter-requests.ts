@@ -1,0 +1,68 @@
+/**
+ * The requests of those who wait, read. Each key of a waiter is looked at when it joins and when it leaves, so one with many keys is read once
+ * and kept: reading it for each would take the square of their number.
+ */
+import { nameIn } from "../commands/database.ts";
+import { Argv } from "../resp/argv.ts";
+import { readCommandRecord } from "./command-record.ts";
+import type { Waiter } from "./waiter.ts";
+
+/** A request with no more keys is read anew each time. */
+export const FEW_KEYS_MAX = 8;
+
+interface ReadRequest {
+  readonly argv: Argv;
+  readonly keys: readonly string[];
+  /** The argument that names a key first. */
+  readonly indexes: ReadonlyMap<string, number>;
+}
+
+export class WaiterRequests {
+  readonly #kept = new WeakMap<Waiter, ReadRequest>();
+  readonly #shown: Argv = new Argv();
+  readonly #argv: Argv = new Argv();
+
+  /** Good until the next request is asked for. */
+  argvOf(waiter: Waiter): Argv {
+    if (waiter.place.count > FEW_KEYS_MAX) return this.#keptOf(waiter).argv;
+    return read(waiter, this.#shown);
+  }
+
+  /** As `nameIn` names them, in the order of the request. */
+  keysOf(waiter: Waiter): readonly string[] {
+    if (waiter.place.count > FEW_KEYS_MAX) return this.#keptOf(waiter).keys;
+    return keysIn(waiter, read(waiter, this.#argv));
+  }
+
+  /** The argument that names one of its keys. */
+  indexOf(waiter: Waiter, key: string): number {
+    const { first, count } = waiter.place;
+    if (count > FEW_KEYS_MAX) return this.#keptOf(waiter).indexes.get(key)!;
+    return count === 1 ? first : first + this.keysOf(waiter).indexOf(key);
+  }
+
+  #keptOf(waiter: Waiter): ReadRequest {
+    let kept = this.#kept.get(waiter);
+    if (kept === undefined) {
+      const argv = read(waiter, new Argv());
+      const keys = keysIn(waiter, argv);
+      const indexes = new Map<string, number>();
+      for (let at = keys.length - 1; at >= 0; at--) indexes.set(keys[at], waiter.place.first + at);
+      kept = { argv, keys, indexes };
+      this.#kept.set(waiter, kept);
+    }
+    return kept;
+  }
+}
+
+function read({ request }: Waiter, argv: Argv): Argv {
+  readCommandRecord(request, 0, request.length, argv);
+  return argv;
+}
+
+function keysIn({ place, database }: Waiter, argv: Argv): string[] {
+  const keys: string[] = [];
+  for (let at = 0; at < place.count; at++)
+    keys.push(nameIn(database, argv.latin1(place.first + at)));
+  return keys;
+}
