@@ -79,6 +79,18 @@ it("prefixes cover keys that were never read, all of one round at once and in or
   expect(test.server.keyNews.listens).toBe(false);
 });
 
+it("of 30,000 prefixes the first that overlaps is named, with the first of its like", async () => {
+  const test = await startTestServer();
+  const client = await test.connect();
+  const apart = Array.from({ length: 30_000 }, (_, at) => `${at}:`);
+  const words = [...apart, "ab", "z", "abc", "a", "z"].flatMap((prefix) => ["PREFIX", prefix]);
+  client.send(["CLIENT", "TRACKING", "ON", "BCAST", ...words].join(" "));
+  await expectNext(
+    client,
+    "-ERR Prefix 'ab' overlaps with another provided prefix 'abc'. Prefixes for a single client must not overlap.\r\n",
+  );
+});
+
 it("OPTIN covers what follows CLIENT CACHING YES, OPTOUT what does not follow NO", async () => {
   const test = await startTestServer();
   const writer = await test.connect();

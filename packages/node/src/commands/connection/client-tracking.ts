@@ -128,13 +128,25 @@ function cantSwitch(what: string): string {
 
 /** A key must not be told of twice. */
 function overlapOf(prefixes: readonly string[], existing: readonly string[]): string | null {
-  for (const [index, prefix] of prefixes.entries()) {
-    const old = existing.find((other) => overlaps(prefix, other));
-    if (old !== undefined) return overlapText(prefix, `an existing prefix '${old}'`);
-    const next = prefixes.slice(index + 1).find((other) => overlaps(prefix, other));
-    if (next !== undefined) return overlapText(prefix, `another provided prefix '${next}'`);
+  const overlapping = overlappingOf([...existing, ...prefixes]);
+  const index = prefixes.findIndex((prefix) => overlapping.has(prefix));
+  if (index < 0) return null;
+  const prefix = prefixes[index];
+  const old = existing.find((other) => overlaps(prefix, other));
+  if (old !== undefined) return overlapText(prefix, `an existing prefix '${old}'`);
+  const next = prefixes.slice(index + 1).find((other) => overlaps(prefix, other))!;
+  return overlapText(prefix, `another provided prefix '${next}'`);
+}
+
+/** Sorted, all that begin with a prefix follow it. */
+function overlappingOf(prefixes: readonly string[]): ReadonlySet<string> {
+  const found = new Set<string>();
+  let stem: string | null = null;
+  for (const prefix of prefixes.toSorted()) {
+    if (stem !== null && prefix.startsWith(stem)) found.add(stem).add(prefix);
+    else stem = prefix;
   }
-  return null;
+  return found;
 }
 
 function overlaps(one: string, other: string): boolean {
