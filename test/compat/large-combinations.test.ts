@@ -1,5 +1,6 @@
 /** Unions, intersections and differences of sets and sorted sets of very different sizes, which made-up requests seldom reach. */
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { OWN_READERS_MAX } from "../../packages/node/src/commands/set-readers.ts";
 import { compareSequences } from "./differential.ts";
 import { explainDifference } from "./explained.ts";
 import { Prng } from "./prng.ts";
@@ -17,8 +18,13 @@ function requestsOf(prng: Prng): string[][] {
   const stem = prng.pick(["", "member:"]);
   const members = (): string[] =>
     Array.from({ length: prng.pick(SIZES) }, () => `${stem}${prng.below(3000)}`);
-  const some = (keys: readonly string[]): string[] =>
+  const few = (keys: readonly string[]): string[] =>
     Array.from({ length: 1 + prng.below(3) }, () => prng.pick(keys));
+  const some = (keys: readonly string[]): string[] =>
+    prng.oneIn(4)
+      ? // Those behind so many share their readers.
+        [...Array<string>(OWN_READERS_MAX - 1).fill(prng.pick(keys)), ...few(keys), ...few(keys)]
+      : few(keys);
   const requests = [
     ...SETS.map((key) => ["SADD", key, ...members()]),
     ...SORTED_SETS.map((key) => [

@@ -2,19 +2,42 @@
  * What sets have in common, what only the first one has, and what any of them has. Each hands the members to `take`, as the set
  * that stands on them, and returns false when a key holds another type and the client was told.
  */
-import { ValueType, type SetReader } from "@ferrite/storage";
+import { ValueType, type EntryRef, type KeyspaceApi, type SetReader } from "@ferrite/storage";
 import type { KeyContext } from "../command.ts";
 import { findOfTypeToRead, OTHER_TYPE } from "../lookup.ts";
+import { FIRST_OWN_PLACE, OWN_READERS_MAX, setHas, WALKED_PLACE } from "../set-readers.ts";
 
-/** The sets whose keys are arguments `first` to before `behind`; null after a WRONGTYPE answer. */
-function openSets(context: KeyContext, first: number, behind: number): SetReader[] | null {
-  const sets: SetReader[] = [];
+/** The sets whose keys are arguments `first` to before `behind`, 0 for none; null after a WRONGTYPE answer. */
+function findSets(context: KeyContext, first: number, behind: number): EntryRef[] | null {
+  const refs: EntryRef[] = [];
   for (let index = first; index < behind; index++) {
     const ref = findOfTypeToRead(context, index, ValueType.Set);
     if (ref === OTHER_TYPE) return null;
-    sets.push(context.keyspace.sets.open(ref, sets.length));
+    refs.push(ref);
   }
-  return sets;
+  return refs;
+}
+
+/** Sets that are asked for the members of one that is walked. */
+class OtherSets {
+  readonly readers: readonly SetReader[];
+  readonly #keyspace: KeyspaceApi;
+  readonly #rest: readonly EntryRef[];
+
+  constructor(keyspace: KeyspaceApi, refs: readonly EntryRef[]) {
+    this.#keyspace = keyspace;
+    this.readers = refs
+      .slice(0, OWN_READERS_MAX)
+      .map((ref, at) => keyspace.sets.open(ref, FIRST_OWN_PLACE + at));
+    this.#rest = refs.slice(OWN_READERS_MAX);
+  }
+
+  /** Whether `has` is the answer of any of them. */
+  anyAnswers(has: boolean, asked: SetReader): boolean {
+    for (const set of this.readers) if (set.hasThatOf(asked) === has) return true;
+    for (const ref of this.#rest) if (setHas(this.#keyspace, ref, asked) === has) return true;
+    return false;
+  }
 }
 
 /** Until `take` returns false. */
@@ -24,23 +47,21 @@ export function intersect(
   behind: number,
   take: (set: SetReader) => boolean | void,
 ): boolean {
-  const sets = openSets(context, first, behind);
-  if (sets === null) return false;
-  const lengths = new Map(sets.map((set) => [set, set.length]));
-  const [smallest, ...others] = sets.toSorted((a, b) => lengths.get(a)! - lengths.get(b)!);
-  if (others.length === 1 && smallest.share(others[0])) {
+  const refs = findSets(context, first, behind);
+  if (refs === null) return false;
+  const { keyspace } = context;
+  const [shortest, ...longer] = refs
+    .map((ref) => ({ ref, length: keyspace.sets.open(ref).length }))
+    .toSorted((a, b) => a.length - b.length)
+    .map(({ ref }) => ref);
+  const smallest = keyspace.sets.open(shortest, WALKED_PLACE);
+  const others = new OtherSets(keyspace, longer);
+  if (longer.length === 1 && smallest.share(others.readers[0])) {
     while (smallest.nextShared() && take(smallest) !== false);
     return true;
   }
   while (smallest.next()) {
-    if (allHave(others, smallest) && take(smallest) === false) break;
-  }
-  return true;
-}
-
-function allHave(sets: readonly SetReader[], asked: SetReader): boolean {
-  for (const set of sets) {
-    if (!set.hasThatOf(asked)) return false;
+    if (!others.anyAnswers(false, smallest) && take(smallest) === false) break;
   }
   return true;
 }
@@ -50,11 +71,12 @@ export function subtract(
   first: number,
   take: (set: SetReader) => void,
 ): boolean {
-  const sets = openSets(context, first, context.argv.count);
-  if (sets === null) return false;
-  const [minuend, ...others] = sets;
+  const refs = findSets(context, first, context.argv.count);
+  if (refs === null) return false;
+  const minuend = context.keyspace.sets.open(refs[0], WALKED_PLACE);
+  const others = new OtherSets(context.keyspace, refs.slice(1));
   while (minuend.next()) {
-    if (!others.some((set) => set.hasThatOf(minuend))) take(minuend);
+    if (!others.anyAnswers(true, minuend)) take(minuend);
   }
   return true;
 }
@@ -73,9 +95,10 @@ export function walkAll(
   first: number,
   take: (set: SetReader) => void,
 ): boolean {
-  const sets = openSets(context, first, context.argv.count);
-  if (sets === null) return false;
-  for (const set of sets) {
+  const refs = findSets(context, first, context.argv.count);
+  if (refs === null) return false;
+  for (const ref of refs) {
+    const set = context.keyspace.sets.open(ref, WALKED_PLACE);
     while (set.next()) take(set);
   }
   return true;

@@ -12,6 +12,7 @@ import {
 import type { KeyContext } from "../command.ts";
 import { WRONG_TYPE } from "../error-texts.ts";
 import { findKeyToRead } from "../lookup.ts";
+import { FIRST_OWN_PLACE, OWN_READERS_MAX, setHas, WALKED_PLACE } from "../set-readers.ts";
 
 export interface ScoredSource {
   readonly length: number;
@@ -35,15 +36,54 @@ export function openSources(
   for (let index = first; index < behind; index++) {
     const ref = findKeyToRead(context, index);
     const type = ref === 0 ? ValueType.Set : keyspace.type(ref);
-    if (type === ValueType.Set)
-      sources.push(new SetSource(keyspace.sets.open(ref, sources.length)));
-    else if (type === ValueType.SortedSet) sources.push(new SortedSetSource(keyspace, ref));
-    else {
+    if (type !== ValueType.Set && type !== ValueType.SortedSet) {
       reply.error(WRONG_TYPE);
       return null;
     }
+    const at = sources.length;
+    if (at >= OWN_READERS_MAX) sources.push(new LaterSource(keyspace, ref, type === ValueType.Set));
+    else if (type === ValueType.SortedSet) sources.push(new SortedSetSource(keyspace, ref));
+    else sources.push(new SetSource(keyspace.sets.open(ref, FIRST_OWN_PLACE + at)));
   }
   return sources;
+}
+
+/** One of very many: it has a reader only while it is walked. */
+class LaterSource implements ScoredSource {
+  readonly length: number;
+  readonly #keyspace: KeyspaceApi;
+  readonly #ref: EntryRef;
+  readonly #isSet: boolean;
+  #walked: ScoredSource | null = null;
+
+  constructor(keyspace: KeyspaceApi, ref: EntryRef, isSet: boolean) {
+    this.#keyspace = keyspace;
+    this.#ref = ref;
+    this.#isSet = isSet;
+    this.length = isSet ? keyspace.sets.open(ref).length : keyspace.sortedSets.length(ref);
+  }
+
+  get member(): ByteRange {
+    return this.#walked!.member;
+  }
+
+  get score(): number {
+    return this.#walked!.score;
+  }
+
+  next(): boolean {
+    this.#walked ??= this.#isSet
+      ? new SetSource(this.#keyspace.sets.open(this.#ref, WALKED_PLACE))
+      : new SortedSetSource(this.#keyspace, this.#ref);
+    if (this.#walked.next()) return true;
+    this.#walked = null;
+    return false;
+  }
+
+  scoreOfThat({ member }: ScoredSource): number {
+    if (this.#isSet) return setHas(this.#keyspace, this.#ref, member) ? 1 : NaN;
+    return this.#keyspace.sortedSets.find(this.#ref, member.buffer, member.start, member.end);
+  }
 }
 
 class SetSource implements ScoredSource {

@@ -64,7 +64,7 @@ function runMerge(context: WriteContext): void {
   const compression =
     options.compression ??
     kept?.compression ??
-    Math.max(...sources.map((source) => source.compression));
+    sources.reduce((most, source) => Math.max(most, source.compression), 0);
   const draft = Digest.draft(compression);
   if (draft === null) {
     reply.error(`ERR T-Digest: allocation of destination digest failed: ${TOO_LARGE}`);

@@ -69,7 +69,7 @@ export const AGREED_SETTINGS: {
   scriptStepsMax: agreed("scriptStepsMax", {
     kind: integer({ min: SCRIPT_STEPS_MIN, max: Number.MAX_SAFE_INTEGER }),
     about:
-      "Steps after which a Lua script or function is ended with an error; what it has written stays. Scripts run on every node while nothing else does, so this bounds how long one holds up the cluster: keep it well below `election-timeout-ms`. Counted, not timed, so that all nodes end it at the same place.",
+      "Steps after which a Lua script or function is ended with an error; what it has written stays. Scripts run on every node while nothing else does, so this bounds how long one holds up the cluster: keep it well below `election-timeout-ms`. Counted, not timed, so that all nodes end it at the same place. What steps do not show, such as long values that are copied, may take 32 times as long.",
   }),
 };
 

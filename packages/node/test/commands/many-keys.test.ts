@@ -1,0 +1,22 @@
+/** A write is in the log before it runs: what it takes of stack and heap for each key, it takes on every node, and at each start. */
+import { expect, it } from "vitest";
+import { encodeWords } from "../../../../test/compat/requests.ts";
+import { Evaluator } from "./evaluator.ts";
+
+/** More than JavaScript takes as arguments. */
+const COUNT = 200_000;
+const named = (key: string): string[] => Array<string>(COUNT).fill(key);
+
+it.each([
+  ["SADD k a", "SUNIONSTORE d", ":1"],
+  ["SADD k a", "SINTERSTORE d", ":1"],
+  ["SADD k a", "SDIFFSTORE d", ":0"],
+  ["SADD k a", `ZUNIONSTORE d ${COUNT}`, ":1"],
+  ["ZADD k 1 a", `ZINTERSTORE d ${COUNT}`, ":1"],
+  ["TDIGEST.CREATE k", `TDIGEST.MERGE d ${COUNT}`, "+OK"],
+])("Behind %s, %s takes 200,000 keys", (first, command, answer) => {
+  const evaluator = new Evaluator({ nowMs: () => 1 });
+  evaluator.run(encodeWords(first.split(" ")));
+  const reply = evaluator.run(encodeWords([...command.split(" "), ...named("k")]));
+  expect(reply.toString()).toBe(`${answer}\r\n`);
+});
