@@ -13,9 +13,9 @@ export const transactions: readonly Mutation[] = [
     patches: [
       {
         file: "packages/node/src/state/scripts/script-commands.ts",
-        find: "        this.#parts.keyspace.makeRoom();\n        command.run(context);\n",
+        find: "        keyspace.makeRoom();\n        command.run(context);\n",
         replace:
-          "        this.#parts.keyspace.makeRoom();\n" +
+          "        keyspace.makeRoom();\n" +
           '        if (command.name !== "decrby" || context.nowMs % 8 !== 0) command.run(context);\n',
       },
     ],
