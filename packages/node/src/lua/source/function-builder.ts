@@ -42,6 +42,8 @@ export class FunctionBuilder {
   readonly #captures: number[] = [];
   readonly #upvalueNames: string[] = [];
   readonly #locals: LocalName[] = [];
+  /** The registers of `active` by name, the one that hides the others last: a global is looked for in every function around it. */
+  readonly #registers = new Map<string, number[]>();
   #registerCount = 2;
 
   constructor(
@@ -146,18 +148,23 @@ export class FunctionBuilder {
     const local = { name, register: this.active.length, start: this.code.length, end: 0 };
     this.active.push(local);
     this.#locals.push(local);
+    const registers = this.#registers.get(name);
+    if (registers === undefined) this.#registers.set(name, [local.register]);
+    else registers.push(local.register);
     return local;
   }
 
   deactivate(count: number): void {
-    while (this.active.length > count) this.active.pop()!.end = this.code.length;
+    while (this.active.length > count) {
+      const local = this.active.pop()!;
+      local.end = this.code.length;
+      this.#registers.get(local.name)!.pop();
+    }
   }
 
   /** The register of a variable of this function, or -1. */
   findLocal(name: string): number {
-    let register = this.active.length - 1;
-    while (register >= 0 && this.active[register].name !== name) register--;
-    return register;
+    return this.#registers.get(name)?.at(-1) ?? -1;
   }
 
   /** The number of a variable of a function around this one, or -1 when it is a global. */
