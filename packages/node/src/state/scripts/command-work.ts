@@ -7,6 +7,8 @@ import type { CommandSpec, KeyContext } from "../../commands/command.ts";
 import { COPIED_BYTES_PER_STEP, effort } from "../../commands/effort.ts";
 import { extractKeys } from "../../commands/key-extraction.ts";
 
+/** Each may be an element that is stored, and `unpack` gives it for one step. */
+const ARGUMENT_WORK = 64;
 /** To begin a keyspace anew. */
 const FLUSH_WORK = 16_384;
 /** Bytes that are hashed, compared or decoded in a step. */
@@ -57,7 +59,8 @@ function doing(work: Work): (name: string) => readonly [string, Work] {
 /** Of a command that has just run, and has made pages of so many bytes. */
 export function workOf(command: CommandSpec, context: KeyContext, madePageBytes: number): number {
   const own = WORK.get(command.name)?.(command, context) ?? 0;
-  return Math.floor(effort.steps + own + madePageBytes / PAGE_BYTES_PER_STEP);
+  const given = command.kind === "write" ? context.argv.count * ARGUMENT_WORK : 0;
+  return Math.floor(effort.steps + own + given + madePageBytes / PAGE_BYTES_PER_STEP);
 }
 
 function sumOfKeys(

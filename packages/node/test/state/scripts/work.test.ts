@@ -69,6 +69,12 @@ const OF_LUA: readonly (readonly [string, string, number, string])[] = [
     7,
     "redis.pcall('nosuch', unpack(t))",
   ],
+  [
+    "many elements",
+    "local t = {} for i = 1, 5000 do t[i] = 1 end",
+    11,
+    "redis.call('SADD', 'k', unpack(t))",
+  ],
   ["a long number", "local s = string.rep('0', 1e6) .. '2'", 30, "redis.setresp(s)"],
   [
     "results that are handed up",
