@@ -1,4 +1,5 @@
 import { beforeEach, describe, expect, it } from "vitest";
+import { FEATURE_LEVEL_MAX } from "../../src/members/feature-level.ts";
 import type { MemberChange } from "../../src/members/member-record.ts";
 import type { FakeMembership } from "../server/support/fake-membership.ts";
 import type { RawClient } from "../server/support/raw-client.ts";
@@ -129,7 +130,8 @@ describe("FERRITE.MEMBER", () => {
     membership.goal = 45;
     membership.alarmList = [{ kind: "state", nodeId: "x", text: "differs", sinceMs: 9 }];
     const reply = await client.ask("FERRITE.MEMBER", "LIST");
-    expect(reply).toMatch(/^\*10\r\n\$13\r\nfeature_level\r\n:6\r\n\$10\r\ngoal_index\r\n:45\r\n/);
+    const head = `*10\r\n$13\r\nfeature_level\r\n:${FEATURE_LEVEL_MAX}\r\n$10\r\ngoal_index\r\n:45\r\n`;
+    expect(reply.slice(0, head.length)).toBe(head);
     expect(reply).toContain(CHANGE_REPLY);
     for (const fact of ["role\r\n$5\r\nvoter", "match_index\r\n:44", "tls_address\r\n$3\r\nh:3"]) {
       expect(reply).toContain(fact);
