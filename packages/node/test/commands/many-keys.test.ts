@@ -1,6 +1,8 @@
 /** A write is in the log before it runs: what it takes of stack and heap for each key, it takes on every node, and at each start. */
+import type { SetReader } from "@ferrite/storage";
 import { expect, it } from "vitest";
 import { encodeWords } from "../../../../test/compat/requests.ts";
+import { FIRST_OWN_PLACE, OWN_READERS_MAX } from "../../src/commands/set-readers.ts";
 import { Evaluator } from "./evaluator.ts";
 
 /** More than JavaScript takes as arguments. */
@@ -17,6 +19,15 @@ it.each([
 ])("Behind %s, %s takes 200,000 keys", (first, command, answer) => {
   const evaluator = new Evaluator({ nowMs: () => 1 });
   evaluator.run(encodeWords(first.split(" ")));
+  const { sets } = evaluator.keyspace;
+  const open = sets.open.bind(sets);
+  const readers = new Set<SetReader>();
+  sets.open = (ref, place) => {
+    const reader = open(ref, place);
+    readers.add(reader);
+    return reader;
+  };
   const reply = evaluator.run(encodeWords([...command.split(" "), ...named("k")]));
   expect(reply.toString()).toBe(`${answer}\r\n`);
+  expect(readers.size).toBeLessThanOrEqual(FIRST_OWN_PLACE + OWN_READERS_MAX);
 });
