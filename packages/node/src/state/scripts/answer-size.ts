@@ -16,7 +16,7 @@ const PLACE_BYTES = 8;
 
 type Field = readonly [name: string, hash: number];
 const field = (name: string): Field => [name, hashString(name)];
-const TEXT_FIELDS: readonly Field[] = ["err", "ok", "big_number"].map(field);
+const [ERR, OK, DOUBLE, BIG_NUMBER] = ["err", "ok", "double", "big_number"].map(field);
 const [MAP, SET, VERBATIM] = ["map", "set", "verbatim_string"].map(field);
 
 export function fitsAnswer(value: LuaValue): boolean {
@@ -29,7 +29,11 @@ function roomBehind(value: LuaValue, roomBytes: number, depth: number): number {
   let left = roomBytes - LIST_BYTES;
   if (depth === DEPTH_MAX) return left;
   if (value.hashSize > 0) {
-    left -= bytesOfFields(value);
+    left -= FIELDS_BYTES + value.hashSize * PLACE_BYTES;
+    const verbatim = valueOf(value, VERBATIM);
+    if (verbatim instanceof LuaTable) left -= verbatim.hashSize * PLACE_BYTES;
+    const single = singleOf(value, verbatim);
+    if (single !== undefined) return left - lengthOf(single);
     const map = valueOf(value, MAP);
     const entries = map instanceof LuaTable ? map : valueOf(value, SET);
     if (entries instanceof LuaTable)
@@ -57,12 +61,20 @@ function roomBehindEntries(
   return left;
 }
 
-function bytesOfFields(table: LuaTable): number {
-  let bytes = FIELDS_BYTES + table.hashSize * PLACE_BYTES;
-  for (const text of TEXT_FIELDS) bytes += lengthOf(valueOf(table, text));
-  const verbatim = valueOf(table, VERBATIM);
-  if (!(verbatim instanceof LuaTable)) return bytes;
-  return bytes + verbatim.hashSize * PLACE_BYTES + lengthOf(verbatim.get("string"));
+/** The one value that a table stands for, whatever else it has. */
+function singleOf(table: LuaTable, verbatim: LuaValue): string | number | undefined {
+  const text = textOf(valueOf(table, ERR)) ?? textOf(valueOf(table, OK));
+  if (text !== undefined) return text;
+  const double = valueOf(table, DOUBLE);
+  if (typeof double === "number") return double;
+  const isVerbatim = verbatim instanceof LuaTable && typeof verbatim.get("format") === "string";
+  return (
+    textOf(valueOf(table, BIG_NUMBER)) ?? (isVerbatim ? textOf(verbatim.get("string")) : undefined)
+  );
+}
+
+function textOf(value: LuaValue): string | undefined {
+  return typeof value === "string" ? value : undefined;
 }
 
 function valueOf(table: LuaTable, named: Field): LuaValue {

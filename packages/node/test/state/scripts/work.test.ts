@@ -217,11 +217,23 @@ describe.each([SCRIPT_WORK_LEVEL - 1, SCRIPT_WORK_LEVEL])("At feature level %i",
   it.each([
     "local t = {} t[1] = t t[2] = t return t",
     "local t = { map = {} } t.map[t] = t return t",
+    "local t = { err = 1, ok = 1, double = '', verbatim_string = { string = '' } } t[1] = t t[2] = t return t",
     `${LONG} local t = {} for i = 1, 600 do t[i] = s end return t`,
     `${LONG} local t = {} for i = 1, 600 do t[i] = { ok = s } end return t`,
     `${EMPTIED} local u = { set = t } local v = {} for i = 1, 1e4 do v[i] = u end return v`,
   ])("an answer without end is an error: %s", (script) => {
     expect(evaluated(script)).toMatch(/^-ERR what the script returns would take more than 512 MiB/);
+  });
+
+  it.each([
+    ["err = 'E x'", "-E x\r\n"],
+    ["ok = 'x'", "+x\r\n"],
+    ["double = 2", "$1\r\n2\r\n"],
+    ["big_number = '2'", "$1\r\n2\r\n"],
+    ["verbatim_string = { format = 'txt', string = 'x' }", "$1\r\nx\r\n"],
+  ])("a table with %s is that alone, whatever else it has", (field, answer) => {
+    const script = `local t = {} t[1] = t t[2] = t return { ${field}, map = { t }, t }`;
+    expect(evaluated(script)).toBe(answer);
   });
 
   it("what is not answered of a table does not count", () => {
