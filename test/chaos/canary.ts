@@ -15,7 +15,8 @@ export const CANARIES: Readonly<Record<string, Canary | undefined>> = {
   "lost-write": async (machines, history) => {
     const { key, call } = lastAppend(history);
     const token = call.kind === "append" ? `${call.token},` : "";
-    const value = await ask(machines, "GET", key);
+    // As a write: a read would not wait for what the node lacks.
+    const value = await ask(machines, "GETSET", key, "");
     await ask(machines, "SET", key, value.replace(token, ""));
     return `the acknowledged token ${token} is taken out of ${key}`;
   },

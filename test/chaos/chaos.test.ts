@@ -15,6 +15,7 @@ const SECONDS_OF_A_CANARY = "0.1";
 /** A run that lasts so much longer than the time it was given is stuck: it says where, and is ended. */
 const STUCK_AFTER_MS = 150_000;
 const DUMP_MS = 5000;
+const GIST_LINE_CHARACTERS_MAX = 200;
 
 interface Run {
   readonly child: ChildProcess;
@@ -86,13 +87,19 @@ function keptDirectory(output: string): string {
   return directory;
 }
 
+/** Its seed, its faults and what it found, on one line: the sum of a CI run repeats few lines of a failure. */
+function gistOf(output: string): string {
+  const lines = output.split("\n").filter((line) => line !== "" && !line.startsWith("|"));
+  return lines.map((line) => line.trim().slice(0, GIST_LINE_CHARACTERS_MAX)).join(" / ");
+}
+
 it(`${MINUTES} minutes of every kind of fault on three nodes break no promise`, async () => {
   const { output, ended } = chaos("--minutes", MINUTES);
   const code = await ended;
   const text = output();
   for (const line of text.split("\n")) report(line);
   keptDirectory(text);
-  expect(text).toContain("chaos: nothing found");
+  expect(text, gistOf(text)).toContain("chaos: nothing found");
   expect(code).toBe(0);
 });
 
@@ -106,7 +113,7 @@ describe("a promise broken on purpose is found", () => {
   ])("%s", async (canary, finding) => {
     const { output, ended } = chaos("--minutes", SECONDS_OF_A_CANARY, "--canary", canary);
     const code = await ended;
-    expect(output()).toMatch(finding);
+    expect(output(), gistOf(output())).toMatch(finding);
     expect(code).toBe(1);
     const directory = keptDirectory(output());
     expect(readdirSync(directory)).toEqual(expect.arrayContaining(["node1", "node1.log"]));
@@ -167,7 +174,7 @@ it.skipIf(!canUseNamespaces)("works in network namespaces as well", async () => 
   );
   const code = await ended;
   keptDirectory(output());
-  expect(output()).toContain("chaos: nothing found");
+  expect(output(), gistOf(output())).toContain("chaos: nothing found");
   expect(code).toBe(0);
 });
 

@@ -12,6 +12,9 @@ const ANSWER_TIMEOUT_MS = 5_000;
 /** A member that is to come back has to be one again by then, whatever else happens. */
 const RETURN_TIMEOUT_MS = 90_000;
 const ASK_AGAIN_MS = 300;
+/** No client uses it. */
+const FENCE_KEY = "membership:fence";
+const PHASES_OF_AN_ENDED_CHANGE: ReadonlySet<string> = new Set(["done", "refused", "cancelled"]);
 
 export const membership: readonly FaultKind[] = [
   {
@@ -64,9 +67,8 @@ export const membership: readonly FaultKind[] = [
         begin: async () => {
           await ask(machines, node, "DEMOTE");
         },
-        end: async () => {
-          await comesBack(machines, node);
-        },
+        // Its process is left to other faults.
+        end: () => votesAgain(machines, node, () => Promise.resolve()),
       };
     },
   },
@@ -87,29 +89,53 @@ function removal(machines: Machines, node: number, durationMs: number): AimedFau
   };
 }
 
-/**
- * Until the node runs and is a voter. Removals and demotions that were asked for may have been refused, may be under way, or
- * may only now be carried out: what is asked for depends on what is, again and again.
- */
+/** Until the node runs and is a voter; it is started as often as it ends. */
 async function comesBack(machines: Machines, node: number): Promise<void> {
-  const deadlineMs = performance.now() + RETURN_TIMEOUT_MS;
-  let role: string | null = null;
-  while (performance.now() < deadlineMs) {
-    role = await roleOf(machines, node);
-    const isRunning = machines.cluster.isRunning(node);
-    if (role === "voter" && isRunning) return;
-    if (!isRunning) {
+  await votesAgain(machines, node, async (role) => {
+    if (!machines.cluster.isRunning(node)) {
       // A disk that was removed is refused for ever; only an empty one is let in under its name.
       if (role === "none") machines.wipe(node);
       await machines.startNode(node);
     }
     machines.mayEnd(node);
+  });
+}
+
+/**
+ * Removals and demotions that were asked for may have been refused, may be under way, or may only now be carried out: what
+ * is asked for depends on what is, again and again.
+ */
+async function votesAgain(
+  machines: Machines,
+  node: number,
+  tendProcess: (role: string | null) => Promise<void>,
+): Promise<void> {
+  const deadlineMs = performance.now() + RETURN_TIMEOUT_MS;
+  let role: string | null = null;
+  while (performance.now() < deadlineMs) {
+    role = roleIn(mapOf(await askAnother(machines, node, "LIST")), machines.name(node));
+    if (role === "voter" && (await staysVoter(machines, node))) return;
+    await tendProcess(role);
     if (role === "none") await ask(machines, node, "ADD");
     if (role === "learner") await ask(machines, node, "PROMOTE");
     await pause(ASK_AGAIN_MS);
   }
   const name = machines.name(node);
-  throw new Error(`${name} is no voter again within ${RETURN_TIMEOUT_MS} ms, but ${role}`);
+  throw new Error(`${name} is no voter for good within ${RETURN_TIMEOUT_MS} ms; last: ${role}`);
+}
+
+/**
+ * Whether it votes, and nothing that was asked can change that. A write through a node comes behind all that this node was
+ * asked before, so the list of the last one is new, and shows what is still under way.
+ */
+async function staysVoter(machines: Machines, node: number): Promise<boolean> {
+  const asked = others(machines, node);
+  for (const other of asked)
+    if ((await answerOf(machines, other, "SET", FENCE_KEY, "")) === null) return false;
+  const list = mapOf(await answerOf(machines, asked.at(-1)!, "FERRITE.MEMBER", "LIST"));
+  const change = mapOf(list?.get("change") ?? null);
+  if (change !== null && !PHASES_OF_AN_ENDED_CHANGE.has(textOf(change.get("phase")))) return false;
+  return roleIn(list, machines.name(node)) === "voter" && machines.cluster.isRunning(node);
 }
 
 /** What the answer is shows in the members; a refusal is asked about again by who needs it. */
@@ -118,15 +144,15 @@ async function ask(machines: Machines, node: number, verb: string): Promise<void
 }
 
 /**
- * As another node has applied it: "none" of one that is no member, "silent" of a voter to which that node has no link (that
- * of a disk which is gone is one), null when nobody answers.
+ * By the list of another node: "none" of one that is no member, "silent" of a voter to which that node has no link (that of
+ * a disk which is gone is one), null without a list.
  */
-async function roleOf(machines: Machines, node: number): Promise<string | null> {
-  const members = mapOf(await askAnother(machines, node, "LIST"))?.get("members");
+function roleIn(list: ReadonlyMap<string, RespValue> | null, name: string): string | null {
+  const members = list?.get("members");
   if (!Array.isArray(members)) return null;
   const roles = (members as readonly RespValue[])
     .map(mapOf)
-    .filter((member) => member?.get("name") === machines.name(node))
+    .filter((member) => member?.get("name") === name)
     .map((member) => {
       const isSilent = member?.get("role") === "voter" && member.get("connected") !== 1;
       return isSilent ? "silent" : textOf(member?.get("role"));
@@ -141,12 +167,22 @@ async function askAnother(
   ...words: readonly string[]
 ): Promise<RespValue> {
   for (const other of others(machines, node)) {
-    if (!machines.cluster.isRunning(other)) continue;
-    const answer = machines.cluster.call(other, "FERRITE.MEMBER", ...words).catch(() => null);
-    const reply = await Promise.race([answer, pause(ANSWER_TIMEOUT_MS).then(() => null)]);
-    if (reply !== null && !(reply instanceof RespError)) return reply;
+    const reply = await answerOf(machines, other, "FERRITE.MEMBER", ...words);
+    if (reply !== null) return reply;
   }
   return null;
+}
+
+/** Null for an error, and when none comes in time. */
+async function answerOf(
+  machines: Machines,
+  node: number,
+  ...words: readonly string[]
+): Promise<RespValue> {
+  if (!machines.cluster.isRunning(node)) return null;
+  const answer = machines.cluster.call(node, ...words).catch(() => null);
+  const reply = await Promise.race([answer, pause(ANSWER_TIMEOUT_MS).then(() => null)]);
+  return reply instanceof RespError ? null : reply;
 }
 
 /** A map of RESP2: names and values in turns. */
