@@ -338,9 +338,15 @@ export interface WriteCommand extends CommandFacts {
   readonly waits?: WaitingWrite;
   /**
    * It can add far more than its request is long (server/write-growth.ts): as much as the keys hold that it reads, any amount, that where
-   * the key of argument 1 is new, or what it takes for the string of argument 1 to have about this length, which is NaN for a wrong request.
+   * the key of argument 1 is new, as much as the connection's last scripts did, or what it takes for the key of argument 1 to have about this
+   * length, which is NaN for a wrong request.
    */
-  readonly grows?: "byCopies" | "anyhow" | "whenNew" | { lengthOf(argv: Argv): number };
+  readonly grows?:
+    | "byCopies"
+    | "anyhow"
+    | "whenNew"
+    | "asScriptsBefore"
+    | { lengthOf(argv: Argv): number };
   /** How this very request runs as a read, when it changes nothing and so needs no place in the log; else null. */
   readonly asRead?: (argv: Argv, asker: ScriptAsker) => ReadRun | null;
 }

@@ -8,11 +8,11 @@
 const LITERAL_LENGTHS = 32;
 const LONG_RUN = 7;
 /** Three bytes bring 264 at most: a length that claims more is not true. */
-const GROWTH_MAX = 88;
+export const LZF_GROWTH_MAX = 88;
 
 /** Null when the bytes are no such row, or not one of `length` bytes. */
 export function undoLzf(packed: Uint8Array, length: number): Buffer | null {
-  if (length > packed.length * GROWTH_MAX) return null;
+  if (length > packed.length * LZF_GROWTH_MAX) return null;
   const out = Buffer.allocUnsafe(length);
   let from = 0;
   let to = 0;

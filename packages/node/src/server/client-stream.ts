@@ -17,10 +17,12 @@ import type { ConnectionHost } from "./connection-host.ts";
 import type { Guest } from "./doorkeeper.ts";
 import { InputBuffer } from "./input-buffer.ts";
 import { Output } from "./output.ts";
+import { ScriptGrowth } from "./script-growth.ts";
 import { outputBytesMax } from "./soft-output-limit.ts";
 
 export abstract class ClientStream extends ClientState implements Guest {
   readonly host: ConnectionHost;
+  readonly scriptGrowth: ScriptGrowth;
   /** Bytes that are not decoded yet. */
   protected readonly input: InputBuffer = new InputBuffer();
   protected isClosing = false;
@@ -66,6 +68,7 @@ export abstract class ClientStream extends ClientState implements Guest {
       },
     );
     this.host = host;
+    this.scriptGrowth = new ScriptGrowth(host.limits.writeBytesInFlightMax);
     this.#stream = stream;
     stream.on("end", () => {
       this.#ended = true;

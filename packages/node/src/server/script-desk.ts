@@ -48,6 +48,7 @@ export class ScriptDesk {
       const lacksMemory = outOfMemory(client.host) !== null;
       const channels = this.#heardChannels(argv);
       if (!lacksMemory && channels.length === 0) return null;
+      if (command.grows !== undefined) pipeline.expectGrowth(command, argv);
       const request = encodeMultibulk(argv);
       const record = channels.length === 0 ? request : withAudience(channels, request);
       return pipeline.submitMarked(command, lacksMemory ? withoutMemory(record) : record);

@@ -49,7 +49,8 @@ export class ScriptVoice implements ScriptAsker, ScriptOutlet {
     this.#callerArgv = argv;
     this.#keyCount = keyCount;
     this.#denials = 0;
-    const { watch } = this.#client.host;
+    const { view, watch } = this.#client.host;
+    this.#client.scriptGrowth.began(view.replica.keyspace.dataBytes);
     if (watch.monitors.count > 0) watch.showScript(argv, this.#client);
   }
 
@@ -90,6 +91,7 @@ export class ScriptVoice implements ScriptAsker, ScriptOutlet {
   }
 
   ended(passesErrorOn: boolean): void {
+    this.#client.scriptGrowth.ended(this.#client.host.view.replica.keyspace.dataBytes);
     if (passesErrorOn) this.#lastErrorText = null;
     else this.#failed(null);
   }

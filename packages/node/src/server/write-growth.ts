@@ -19,6 +19,9 @@ const ANY: Growth = { bytes: Infinity, isCopy: false };
 
 /** By the keys as they are on this node now. */
 export function growthOf(command: WriteCommand, argv: Argv, client: ClientStream): Growth {
+  if (command.grows === "asScriptsBefore") {
+    return { bytes: client.scriptGrowth.expectedBytes, isCopy: false };
+  }
   let growth = NONE;
   const run = (context: KeyContext): void => {
     growth = growthIn(context, command);
@@ -31,7 +34,7 @@ function growthIn({ argv, keyspace, nowMs }: KeyContext, command: WriteCommand):
   const { grows } = command;
   const find = (index: number): number =>
     keyspace.find(argv.buffer, argv.starts[index], argv.ends[index], nowMs);
-  if (grows === undefined) return NONE;
+  if (grows === undefined || grows === "asScriptsBefore") return NONE;
   if (grows === "anyhow") return ANY;
   if (grows === "whenNew") return find(1) === 0 ? ANY : NONE;
   if (grows !== "byCopies") {

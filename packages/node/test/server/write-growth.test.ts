@@ -1,6 +1,8 @@
 /** Pipelines of short requests that add much are refused where they reach `maxmemory`, and not only behind their end. */
 import { describe, expect, it, onTestFinished } from "vitest";
 import { OOM } from "../../src/commands/memory-refusals.ts";
+import { payloadFooter } from "../../src/rdb/payload.ts";
+import { request } from "./support/raw-client.ts";
 import { startTestServer } from "./support/test-server.ts";
 import { until } from "./support/until.ts";
 
@@ -13,6 +15,18 @@ const STRING = `SETRANGE from ${STEP_BYTES} x`;
 const SET = `SADD from ${MEMBERS.join(" ")}`;
 const SORTED_SET = `ZADD from ${MEMBERS.map((member) => `1 ${member}`).join(" ")}`;
 const PLACES = `GEOADD from 1 1 first ${MEMBERS.map((member) => `1 1 ${member}`).join(" ")}`;
+const SCRIPT = `EVAL redis.call('SETRANGE',KEYS[1],${STEP_BYTES},'x') 1 #`;
+
+/** A string of about STEP_BYTES, packed as tightly as LZF can: a letter, and then runs of 264 that repeat it. */
+function packedPayload(): Buffer {
+  const runs = Math.floor(STEP_BYTES / 264);
+  const packed = Buffer.from(`0061${"e0ff00".repeat(runs)}`, "hex");
+  const lengths = [packed.length, 1 + runs * 264].map(
+    (length) => `80${length.toString(16).padStart(8, "0")}`,
+  );
+  const value = Buffer.concat([Buffer.from(`00c3${lengths.join("")}`, "hex"), packed]);
+  return Buffer.concat([value, payloadFooter(value)]);
+}
 
 /** `#` becomes a key of its own. */
 function many(line: string): string[] {
@@ -41,6 +55,7 @@ describe("A pipeline of writes that add far more than they are long", () => {
     ["CMS.INITBYDIM # 5000 5", "PING"],
     ["CMS.INITBYPROB # 0.0005 0.01", "PING"],
     ["TOPK.RESERVE # 10 2000 7 0.9", "PING"],
+    [SCRIPT, "PING"],
     ["COPY from #", STRING],
     ["BITOP NOT # from", STRING],
     ["SORT from BY nothing STORE #", SET],
@@ -63,11 +78,11 @@ describe("A pipeline of writes that add far more than they are long", () => {
     client.send(source, ...many(line));
     const replies: string[] = [];
     while (replies.length <= WRITES) replies.push(await client.reply());
-    expect(replies.at(-1)).toBe(`-${OOM}\r\n`);
+    expect(replies.at(-1)).toContain(`-${OOM}`);
     expect(replica.keyspace.dataBytes).toBeLessThan(LIMIT_BYTES + 2 * IN_FLIGHT_BYTES);
   });
 
-  it.each([`SETBIT # ${STEP_BYTES * 8} 1`, "COPY from #"])(
+  it.each([`SETBIT # ${STEP_BYTES * 8} 1`, "COPY from #", SCRIPT])(
     "stops there with each in a transaction too: %s",
     async (line) => {
       const { replica, client } = await prepared(LIMIT_BYTES);
@@ -82,8 +97,40 @@ describe("A pipeline of writes that add far more than they are long", () => {
     },
   );
 
+  it("stops there with payloads that unpack to 88 times their length", async () => {
+    const { replica, client } = await prepared(LIMIT_BYTES);
+    replica.autoCommit = false;
+    const commits = setInterval(() => replica.commit(), 1);
+    onTestFinished(() => clearInterval(commits));
+    const payload = packedPayload().toString("latin1");
+    // Made of as many letters, as the payload is no text.
+    const stand = "p".repeat(payload.length);
+    const requests = many("#").map((key) => request("RESTORE", key, "0", stand));
+    client.write(
+      Buffer.from(
+        requests.join("").replaceAll(stand, () => payload),
+        "latin1",
+      ),
+    );
+    const replies: string[] = [];
+    while (replies.length < WRITES) replies.push(await client.reply());
+    expect([replies[0], replies.at(-1)]).toEqual(["+OK\r\n", `-${OOM}\r\n`]);
+    expect(replica.keyspace.dataBytes).toBeLessThan(LIMIT_BYTES + 2 * IN_FLIGHT_BYTES);
+  });
+
+  it("is on its way all at once for scripts, when those before them have added little", async () => {
+    const { replica, client } = await prepared(LIMIT_BYTES);
+    const scripts = many("EVAL redis.call('INCR',KEYS[1]) 1 #");
+    for (const script of scripts) await client.ask(...script.split(" "));
+    replica.autoCommit = false;
+    client.send(...scripts);
+    await until(() => replica.pending.length >= WRITES);
+    expect(replica.pending).toHaveLength(WRITES);
+  });
+
   it.each([
     ["without maxmemory", 0, `SETRANGE # ${STEP_BYTES} x`],
+    ["of scripts, without maxmemory", 0, SCRIPT],
     ["in a string that is long enough", LIMIT_BYTES, `SETBIT from ${STEP_BYTES * 8} 1`],
     ["into a filter that is there", LIMIT_BYTES, "BF.INSERT filter ITEMS #"],
     ["that store nothing", LIMIT_BYTES, "SORT from"],

@@ -1,6 +1,7 @@
 import type { ByteRange } from "@ferrite/storage";
 import { BUILT_COLLECTIONS_LEVEL } from "../../members/feature-level.ts";
 import { RdbValueError } from "../../rdb/errors.ts";
+import { LZF_GROWTH_MAX } from "../../rdb/lzf.ts";
 import { payloadContent } from "../../rdb/payload.ts";
 import { ValueInput } from "../../rdb/value-input.ts";
 import { readValue } from "../../rdb/value-reader.ts";
@@ -49,6 +50,7 @@ export const restore: WriteCommand = {
     ["5.0.0", "`ABSTTL` takes the expiry as a point in time."],
     ["5.0.0", "`IDLETIME` and `FREQ` say how the key was used."],
   ],
+  grows: { lengthOf: (argv) => argv.length(3) * LZF_GROWTH_MAX },
   run: runRestore,
 };
 

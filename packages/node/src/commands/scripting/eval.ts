@@ -13,5 +13,6 @@ export const evalCommand: WriteCommand = {
   complexity: "Depends on the script",
   since: "2.6.0",
   run: (context) => runText(context, false),
+  grows: "asScriptsBefore",
   asRead: textAsRead,
 };

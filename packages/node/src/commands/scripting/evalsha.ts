@@ -11,5 +11,6 @@ export const evalsha: WriteCommand = {
   complexity: "Depends on the script",
   since: "2.6.0",
   run: (context) => runHash(context, false),
+  grows: "asScriptsBefore",
   asRead: hashAsRead,
 };

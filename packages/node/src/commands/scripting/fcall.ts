@@ -13,5 +13,6 @@ export const fcall: WriteCommand = {
   complexity: "Depends on the function",
   since: "7.0.0",
   run: (context) => runFunction(context, false),
+  grows: "asScriptsBefore",
   asRead: functionAsRead,
 };
