@@ -2,7 +2,13 @@ import type { Argv } from "../../resp/argv.ts";
 import type { KeyFlag, WriteCommand, WriteContext } from "../command.ts";
 import { STRING_TOO_LONG } from "../error-texts.ts";
 import { KeyEvent } from "../key-event.ts";
-import { findString, NOT_A_STRING, resizeValue, STRING_BYTES_MAX } from "../string/value.ts";
+import {
+  findString,
+  findStringToRead,
+  NOT_A_STRING,
+  resizeValue,
+  STRING_BYTES_MAX,
+} from "../string/value.ts";
 import { runFieldOperations } from "./field-changes.ts";
 import { farthestChangedByte, readFieldOperations } from "./field-operations.ts";
 
@@ -97,13 +103,13 @@ export const bitfield: WriteCommand = {
 function runBitfield(context: WriteContext): void {
   const operations = readFieldOperations(context);
   if (operations === null) return;
-  const ref = findString(context, 1);
-  if (ref === NOT_A_STRING) return;
   // The string grows for all operations at once, also for those that then leave it as it is.
   let length = 0;
   for (const { kind, offset, type } of operations) {
     if (kind !== "get") length = Math.max(length, Math.ceil((offset + type.width) / 8));
   }
+  const ref = length === 0 ? findStringToRead(context, 1) : findString(context, 1);
+  if (ref === NOT_A_STRING) return;
   if (length > STRING_BYTES_MAX) {
     context.reply.error(STRING_TOO_LONG);
     return;

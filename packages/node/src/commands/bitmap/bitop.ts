@@ -2,7 +2,7 @@ import type { Argv } from "../../resp/argv.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 import { SYNTAX_ERROR } from "../error-texts.ts";
-import { findString, NOT_A_STRING } from "../string/value.ts";
+import { findStringToRead, NOT_A_STRING } from "../string/value.ts";
 import type { BitOperation } from "./combined-bits.ts";
 import { combineBits, invertBits } from "./combined-bits.ts";
 
@@ -52,7 +52,7 @@ function runBitop(context: WriteContext): void {
   const sources: number[] = [];
   let length = 0;
   for (let index = 3; index < argv.count; index++) {
-    const ref = findString(context, index);
+    const ref = findStringToRead(context, index);
     if (ref === NOT_A_STRING) return;
     sources.push(ref);
     if (ref !== 0) length = Math.max(length, keyspace.valueLength(ref));

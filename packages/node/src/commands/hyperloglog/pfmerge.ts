@@ -1,6 +1,6 @@
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
-import { findString } from "../string/value.ts";
+import { findStringToRead } from "../string/value.ts";
 import { CORRUPTED, REGISTERS } from "./layout.ts";
 import { storeDraft, takeDraft } from "./shared-draft.ts";
 import { isDense, mergeRegisters, NOT_A_HYPERLOGLOG, requireHyperLogLog } from "./value.ts";
@@ -42,7 +42,7 @@ function runPfmerge(context: WriteContext): void {
   let becomesDense = false;
   // The target is among the sources: it keeps what it had.
   for (let index = 1; index < argv.count; index++) {
-    const ref = requireHyperLogLog(context, findString(context, index));
+    const ref = requireHyperLogLog(context, findStringToRead(context, index));
     if (ref === NOT_A_HYPERLOGLOG) return;
     if (index === 1) target = ref;
     if (ref === 0) continue;

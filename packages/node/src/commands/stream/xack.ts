@@ -1,7 +1,7 @@
 import { StreamId } from "@ferrite/storage";
 import type { KeyContext, WriteCommand } from "../command.ts";
 import { OTHER_TYPE } from "../lookup.ts";
-import { closeGroup, openGroup, openStream } from "./open-stream.ts";
+import { closeGroup, openGroup, openStreamToRead } from "./open-stream.ts";
 import { parseId } from "./parse-stream-id.ts";
 
 /** XACK key group id [id ...] */
@@ -34,7 +34,7 @@ const id = new StreamId();
 
 function runXack(context: KeyContext): void {
   const { argv, keyspace, reply } = context;
-  const ref = openStream(context, 1);
+  const ref = openStreamToRead(context, 1);
   if (ref === OTHER_TYPE) return;
   if (!openGroup(context, ref, 2)) {
     reply.integer(0);

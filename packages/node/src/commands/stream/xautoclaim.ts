@@ -6,7 +6,7 @@ import { parseInteger } from "../integer.ts";
 import { OTHER_TYPE } from "../lookup.ts";
 import { claimEntry } from "./claim.ts";
 import { IdList } from "./id-list.ts";
-import { closeGroup, noGroup, openGroup, openStream } from "./open-stream.ts";
+import { closeGroup, noGroup, openGroup, openStreamToRead } from "./open-stream.ts";
 import { parseRangeStart } from "./parse-stream-id.ts";
 import { replyDelivered } from "./reply-entry.ts";
 import { replyId } from "./stream-id-text.ts";
@@ -67,7 +67,7 @@ function runXautoclaim(context: WriteContext): void {
     reply.error(options);
     return;
   }
-  const ref = openStream(context, 1);
+  const ref = openStreamToRead(context, 1);
   if (ref === OTHER_TYPE) return;
   if (!openGroup(context, ref, 2)) reply.error(noGroup(context, 1, 2));
   else if (options.count > COUNT_MAX) reply.error(TOO_MANY);

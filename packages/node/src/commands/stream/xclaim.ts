@@ -5,7 +5,7 @@ import { OTHER_TYPE } from "../lookup.ts";
 import { quotedArgument } from "../refusal.ts";
 import { claimEntry } from "./claim.ts";
 import { IdList } from "./id-list.ts";
-import { closeGroup, noGroup, openGroup, openStream } from "./open-stream.ts";
+import { closeGroup, noGroup, openGroup, openStreamToRead } from "./open-stream.ts";
 import { INVALID_ID, readId } from "./parse-stream-id.ts";
 import { replyDelivered } from "./reply-entry.ts";
 import { replyId } from "./stream-id-text.ts";
@@ -60,7 +60,7 @@ const id = new StreamId();
 
 function runXclaim(context: WriteContext): void {
   const { argv, keyspace, reply } = context;
-  const ref = openStream(context, 1);
+  const ref = openStreamToRead(context, 1);
   if (ref === OTHER_TYPE) return;
   if (!openGroup(context, ref, 2)) {
     reply.error(noGroup(context, 1, 2));

@@ -83,7 +83,7 @@ function runXread(context: KeyContext): void {
     return;
   }
   replyKeys(context, found, ({ keyIndex, count }) => {
-    openStreamToRead(context, keyIndex);
+    openStream(context, keyIndex);
     readFrom(context, options, keyIndex, true);
     from.increment();
     replyForwards(reply, keyspace, from, count);

@@ -3,7 +3,7 @@ import type { WriteCommand, WriteContext } from "../command.ts";
 import { OTHER_TYPE } from "../lookup.ts";
 import { groupQueue } from "../waiting-line.ts";
 import { deliverAgain, deliverNew, type Delivery } from "./group-delivery.ts";
-import { noGroup, openGroup, openStream } from "./open-stream.ts";
+import { noGroup, openGroup, openStream, openStreamToRead } from "./open-stream.ts";
 import { parseId } from "./parse-stream-id.ts";
 import { readOptions, readTimeoutMsOf, type ReadOptions } from "./read-options.ts";
 import { replyDelivered, replyForwards } from "./reply-entry.ts";
@@ -106,7 +106,7 @@ function runXreadgroup(context: WriteContext): void {
 /** Whether stream, group and id are right, before anything is done for any of them. */
 function check(context: WriteContext, options: ReadOptions, keyIndex: number): boolean {
   const { argv, reply } = context;
-  const ref = openStream(context, keyIndex);
+  const ref = openStreamToRead(context, keyIndex);
   if (ref === OTHER_TYPE) return false;
   if (!openGroup(context, ref, options.group)) {
     const text = noGroup(context, keyIndex, options.group);

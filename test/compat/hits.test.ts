@@ -1,0 +1,74 @@
+/** Made-up requests to redis-server and to our command table count the same `keyspace_hits` and `keyspace_misses`. */
+import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { Evaluator } from "../../packages/node/test/commands/evaluator.ts";
+import { CommandGenerator, type Profile } from "./command-generator.ts";
+import { Prng } from "./prng.ts";
+import { installedVersion, missingRedis, startRedis, type RedisServer } from "./redis-server.ts";
+import { encodeWords } from "./requests.ts";
+
+const seeds = Number(process.env["COMPAT_SEEDS"] ?? 5);
+const REQUESTS_PER_SEED = 100;
+const PROFILES: readonly Profile[] = [
+  "mixed",
+  "bitmaps",
+  "hyperloglogs",
+  "hashes",
+  "sets",
+  "lists",
+  "sort",
+  "sortedSets",
+  "geo",
+  "streams",
+  "types",
+];
+/** Redis counts each of their keys twice. */
+const COUNTED_TWICE: ReadonlySet<string> = new Set(["XREAD", "XREADGROUP"]);
+/** Redis counts what it looks up for itself: the type of each key, and a set that is popped whole. */
+const NOT_COMPARED: ReadonlySet<string> = new Set(["SCAN", "SPOP"]);
+const STATISTICS = encodeWords(["INFO", "stats"]);
+const RESET = encodeWords(["CONFIG", "RESETSTAT"]);
+
+describe.skipIf(missingRedis() !== null)(`redis-server ${installedVersion()} and Ferrite`, () => {
+  let redis: RedisServer;
+  beforeAll(async () => {
+    redis = await startRedis();
+  });
+  afterAll(() => redis.stop());
+
+  /** Of the requests of a seed, up to the first one whose reply differs, as those that draw may. */
+  async function differencesOf(requests: readonly string[][]): Promise<string[]> {
+    const session = await redis.target.open(2);
+    await session.clear();
+    const replies = await session.exchange(
+      requests.flatMap((words) => [RESET, encodeWords(words), STATISTICS]),
+    );
+    await session.close();
+    const ours = new Evaluator({ nowMs: () => Date.now(), random: Math.random });
+    const differences: string[] = [];
+    for (const [index, words] of requests.entries()) {
+      Object.assign(ours.lookups, { hits: 0, misses: 0 });
+      const reply = ours.run(encodeWords(words));
+      if (!reply.equals(replies[3 * index + 1])) break;
+      const name = words[0].toUpperCase();
+      // How many keys are looked up before an error is found is nobody's promise.
+      if (reply.toString("latin1", 0, 1) === "-" || NOT_COMPARED.has(name)) continue;
+      const times = COUNTED_TWICE.has(name) ? 2 : 1;
+      const counted = [ours.lookups.hits * times, ours.lookups.misses * times].join();
+      const theirs = countsIn(replies[3 * index + 2]);
+      if (counted !== theirs) differences.push(`${words.join(" ")}: ${counted}, not ${theirs}`);
+    }
+    return differences;
+  }
+
+  test.each(PROFILES)("count the same hits and misses (%s)", async (profile) => {
+    for (let seed = 1; seed <= seeds; seed++) {
+      const generator = new CommandGenerator(new Prng(seed), profile);
+      const requests = Array.from({ length: REQUESTS_PER_SEED }, () => generator.next());
+      expect(await differencesOf(requests), `seed ${seed}`).toEqual([]);
+    }
+  });
+});
+
+function countsIn(statistics: Buffer): string {
+  return /keyspace_hits:(\d+)\s+keyspace_misses:(\d+)/.exec(String(statistics))!.slice(1).join();
+}
