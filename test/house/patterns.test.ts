@@ -31,10 +31,8 @@ function slowPatterns(source: string): readonly string[] {
   return slow;
 }
 
-test("what a node runs has no pattern that takes quadratic time", { timeout: 120_000 }, () => {
-  const sources = listFiles(root, "packages", [".ts"]).filter(
-    (path) => path.includes("/src/") && !path.startsWith("packages/cli/"),
-  );
+test("the product has no pattern that takes quadratic time", { timeout: 120_000 }, () => {
+  const sources = listFiles(root, "packages", [".ts"]).filter((path) => path.includes("/src/"));
   const slow = sources.flatMap((path) =>
     slowPatterns(readFileSync(join(root, path), "utf8")).map((pattern) => `${path}: ${pattern}`),
   );

@@ -55,7 +55,7 @@ export function allCommands(command: CommandFacts): readonly CommandFacts[] {
 
 function optionFacts(option: Option): OptionFacts {
   const { short, long, description, required, optional, argChoices } = option;
-  const placeholder = /[<[](.*)[>\]]/.exec(option.flags)?.[1] ?? "";
+  const placeholder = /^[^<[]*[<[](.*)[>\]]/.exec(option.flags)?.[1] ?? "";
   return {
     flags: [short, long].filter((flag) => flag !== undefined),
     about: firstSentence(description),

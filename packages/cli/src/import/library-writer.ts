@@ -6,7 +6,7 @@ import type { OnConflict } from "./key-request.ts";
 
 const ENDS_ALL =
   "the source has ended all of its own; those that came from it are kept, as others would go with them";
-const NAME = /^#!\S+.*?\sname=(\S+)/i;
+const NAME = /^#!\S.*?\sname=(\S+)/i;
 
 /** `cluster` reads strings as latin1. @throws CliError "unreachable" */
 export async function writeLibraries(

@@ -37,7 +37,7 @@ export class S3Bucket {
     this.#firstPauseMs = firstPauseMs;
     // A name with dots has no certificate in front of the host.
     const isHostName = endpoint === null && !bucket.includes(".");
-    const host = endpoint?.replace(/\/+$/, "") ?? `https://s3.${region}.amazonaws.com`;
+    const host = endpoint?.replace(/(?<!\/)\/+$/, "") ?? `https://s3.${region}.amazonaws.com`;
     this.#base = isHostName ? host.replace("://", `://${bucket}.`) : `${host}/${bucket}`;
   }
 

@@ -73,10 +73,10 @@ export function sectionOf(text: string, section: string): Section {
   const values = new Map<string, string>();
   let isWanted = false;
   for (const line of text.split(/\r?\n/)) {
-    const title = /^\s*\[\s*(.*?)\s*\]/.exec(line)?.[1];
+    const title = /^\s*\[([^\]]*)\]/.exec(line)?.[1].trim();
     if (title !== undefined) isWanted = title === section;
-    const [, name = "", value = ""] = /^([\w-]+)\s*=\s*(.*?)\s*$/.exec(line) ?? [];
-    if (isWanted && name !== "") values.set(name.toLowerCase(), value);
+    const [, name = "", value = ""] = /^([\w-]+)\s*=(.*)/.exec(line) ?? [];
+    if (isWanted && name !== "") values.set(name.toLowerCase(), value.trim());
   }
   return values;
 }

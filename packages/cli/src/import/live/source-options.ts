@@ -34,7 +34,7 @@ export function sourceConnection(
   url: string,
   flags: SourceFlags & Pick<ConnectionFlags, "timeout">,
 ): ConnectionFlags {
-  if (/^\w+:\/\/[^/@]*:[^/@]+@/.test(url)) {
+  if (/^\w+:\/\/[^/@:]*:[^/@]+@/.test(url)) {
     const where = "give it in FERRITE_FROM_PASSWORD, or a file with --from-password-file";
     throw new CliError(
       "badArgument",
