@@ -288,11 +288,12 @@ export class LiveEntries {
     for (const ref of paged) this.removeEntry(ref);
   }
 
-  /** Moves value and expiry of `ref` to the key `to`, replacing what is there. Pages go along as they are. */
+  /** Moves value, expiry and use of `ref` to the key `to`, replacing what is there. Pages go along as they are. */
   moveTo(ref: EntryRef, to: ByteRange, nowMs: number): EntryRef {
     const moved = this.copyTo(ref, to, nowMs);
     if (moved !== ref) {
       const { store } = this;
+      store.entries.setAccessClock(moved, store.entries.accessClock(ref));
       const hash = this.hashOf(ref);
       this.epochs.preserve(store, ref, hash);
       store.index.remove(hash, ref);

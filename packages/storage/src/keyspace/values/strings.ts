@@ -68,6 +68,7 @@ export class Strings {
     const made = live.make(STRING_TYPE_BYTE, key, keyStart, keyEnd, valueLength, expiry, nowMs);
     entries.writeValue(made, value, valueStart, valueEnd);
     live.putInPlace(hash, old, made);
+    if (old !== 0) entries.setAccessClock(made, live.access.use(entries.accessClock(made), nowMs));
     return made;
   }
 
