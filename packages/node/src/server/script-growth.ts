@@ -1,17 +1,19 @@
 /**
  * About how much the next script of a connection adds to the keys. Nothing tells that before it runs, so it is taken from those
- * before it: very much at first, and less and less while they add less.
+ * before it: much at first, and less and less while they add less.
  */
 
-/** So much of what was expected is left after a script that adds less: of 16 MiB, 16 bytes after a hundred. */
+/** On their way together before anything is known. With fewer, the first pipeline of a connection takes a dozen round trips. */
+const FIRST_SCRIPTS = 8;
+/** So much of what was expected is left after a script that adds less: a thousandth after fifty. */
 const SHARE_KEPT = 7 / 8;
 
 export class ScriptGrowth {
   expectedBytes: number;
   #dataBytesBefore = 0;
 
-  constructor(firstExpectedBytes: number) {
-    this.expectedBytes = firstExpectedBytes;
+  constructor(writeBytesInFlightMax: number) {
+    this.expectedBytes = Math.floor(writeBytesInFlightMax / FIRST_SCRIPTS);
   }
 
   began(dataBytes: number): void {
