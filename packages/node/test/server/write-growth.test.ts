@@ -38,7 +38,7 @@ async function prepared(maxMemoryBytes: number) {
     config: { maxMemoryBytes },
     limits: { writeBytesInFlightMax: IN_FLIGHT_BYTES },
   });
-  return { replica: test.replica, client: await test.connect() };
+  return { test, replica: test.replica, client: await test.connect() };
 }
 
 describe("A pipeline of writes that add far more than they are long", () => {
@@ -55,7 +55,6 @@ describe("A pipeline of writes that add far more than they are long", () => {
     ["CMS.INITBYDIM # 5000 5", "PING"],
     ["CMS.INITBYPROB # 0.0005 0.01", "PING"],
     ["TOPK.RESERVE # 10 2000 7 0.9", "PING"],
-    [SCRIPT, "PING"],
     ["COPY from #", STRING],
     ["BITOP NOT # from", STRING],
     ["SORT from BY nothing STORE #", SET],
@@ -78,7 +77,7 @@ describe("A pipeline of writes that add far more than they are long", () => {
     client.send(source, ...many(line));
     const replies: string[] = [];
     while (replies.length <= WRITES) replies.push(await client.reply());
-    expect(replies.at(-1)).toContain(`-${OOM}`);
+    expect(replies.at(-1)).toBe(`-${OOM}\r\n`);
     expect(replica.keyspace.dataBytes).toBeLessThan(LIMIT_BYTES + 2 * IN_FLIGHT_BYTES);
   });
 
@@ -96,6 +95,22 @@ describe("A pipeline of writes that add far more than they are long", () => {
       expect(replica.keyspace.dataBytes).toBeLessThan(LIMIT_BYTES + 2 * IN_FLIGHT_BYTES);
     },
   );
+
+  it.each([
+    ["that nobody listens to", "another"],
+    ["that somebody listens to", "channel"],
+  ])("stops there with scripts that name a channel %s", async (_, heard) => {
+    const { test, replica, client } = await prepared(LIMIT_BYTES);
+    await (await test.connect()).ask("SUBSCRIBE", heard);
+    replica.autoCommit = false;
+    const commits = setInterval(() => replica.commit(), 1);
+    onTestFinished(() => clearInterval(commits));
+    client.send(...many(`${SCRIPT} channel`));
+    const replies: string[] = [];
+    while (replies.length < WRITES) replies.push(await client.reply());
+    expect(replies.at(-1)?.split(" script: ")[0]).toBe(`-${OOM}`);
+    expect(replica.keyspace.dataBytes).toBeLessThan(LIMIT_BYTES + 2 * IN_FLIGHT_BYTES);
+  });
 
   it("stops there with payloads that unpack to 88 times their length", async () => {
     const { replica, client } = await prepared(LIMIT_BYTES);
