@@ -8,6 +8,8 @@ import { encodeWords } from "./requests.ts";
 
 const seeds = Number(process.env["COMPAT_SEEDS"] ?? 5);
 const REQUESTS_PER_SEED = 100;
+/** On average. With fewer, replies differ so early that the test looks at next to nothing. */
+const COMPARED_PER_SEED_MIN = 5;
 const PROFILES: readonly Profile[] = [
   "mixed",
   "bitmaps",
@@ -28,6 +30,11 @@ const NOT_COMPARED: ReadonlySet<string> = new Set(["SCAN", "SPOP"]);
 const STATISTICS = encodeWords(["INFO", "stats"]);
 const RESET = encodeWords(["CONFIG", "RESETSTAT"]);
 
+interface Comparison {
+  readonly compared: number;
+  readonly differences: readonly string[];
+}
+
 describe.skipIf(missingRedis() !== null)(`redis-server ${installedVersion()} and Ferrite`, () => {
   let redis: RedisServer;
   beforeAll(async () => {
@@ -36,7 +43,7 @@ describe.skipIf(missingRedis() !== null)(`redis-server ${installedVersion()} and
   afterAll(() => redis.stop());
 
   /** Of the requests of a seed, up to the first one whose reply differs, as those that draw may. */
-  async function differencesOf(requests: readonly string[][]): Promise<string[]> {
+  async function compare(requests: readonly string[][]): Promise<Comparison> {
     const session = await redis.target.open(2);
     await session.clear();
     const replies = await session.exchange(
@@ -45,6 +52,7 @@ describe.skipIf(missingRedis() !== null)(`redis-server ${installedVersion()} and
     await session.close();
     const ours = new Evaluator({ nowMs: () => Date.now(), random: Math.random });
     const differences: string[] = [];
+    let compared = 0;
     for (const [index, words] of requests.entries()) {
       Object.assign(ours.lookups, { hits: 0, misses: 0 });
       const reply = ours.run(encodeWords(words));
@@ -52,20 +60,25 @@ describe.skipIf(missingRedis() !== null)(`redis-server ${installedVersion()} and
       const name = words[0].toUpperCase();
       // How many keys are looked up before an error is found is nobody's promise.
       if (reply.toString("latin1", 0, 1) === "-" || NOT_COMPARED.has(name)) continue;
+      compared++;
       const times = COUNTED_TWICE.has(name) ? 2 : 1;
       const counted = [ours.lookups.hits * times, ours.lookups.misses * times].join();
       const theirs = countsIn(replies[3 * index + 2]);
       if (counted !== theirs) differences.push(`${words.join(" ")}: ${counted}, not ${theirs}`);
     }
-    return differences;
+    return { compared, differences };
   }
 
   test.each(PROFILES)("count the same hits and misses (%s)", async (profile) => {
+    let compared = 0;
     for (let seed = 1; seed <= seeds; seed++) {
       const generator = new CommandGenerator(new Prng(seed), profile);
       const requests = Array.from({ length: REQUESTS_PER_SEED }, () => generator.next());
-      expect(await differencesOf(requests), `seed ${seed}`).toEqual([]);
+      const comparison = await compare(requests);
+      expect(comparison.differences, `seed ${seed}`).toEqual([]);
+      compared += comparison.compared;
     }
+    expect(compared).toBeGreaterThan(seeds * COMPARED_PER_SEED_MIN);
   });
 });
 
