@@ -180,6 +180,7 @@ async function answerOf(
   ...words: readonly string[]
 ): Promise<RespValue> {
   if (!machines.cluster.isRunning(node)) return null;
+  // Another fault may end the node or its connection at any time. Callers ask again, until their own time is up.
   const answer = machines.cluster.call(node, ...words).catch(() => null);
   const reply = await Promise.race([answer, pause(ANSWER_TIMEOUT_MS).then(() => null)]);
   return reply instanceof RespError ? null : reply;
