@@ -11,6 +11,7 @@ export interface ApplyListener {
   batch(reader: BatchReader, verdict: SessionVerdict): readonly WriteClient[] | null;
   /** A command threw: a defect of ours. It changed the same on every node and its client gets an error. */
   commandThrew(name: string, error: unknown): void;
+  /** So many keys whose time was up have gone with an entry. */
   expired(count: number): void;
   /** Keys begin to be removed, for this reason; null: it is over. */
   removing?(cause: "expire-cycle" | "eviction-cycle" | null): void;

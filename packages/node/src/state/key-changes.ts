@@ -62,6 +62,7 @@ export class KeyChanges implements KeyObserver {
   /** When keys changed last. Part of the state, from the feature level on at which somebody needs it. */
   readonly stamps: ChangeStamps = new ChangeStamps();
   isCounting = false;
+  #expiredCount = 0;
 
   constructor(place: { readonly database: number }) {
     this.#place = place;
@@ -97,7 +98,15 @@ export class KeyChanges implements KeyObserver {
   }
 
   keyExpired(buffer: Uint8Array, start: number, end: number): void {
+    this.#expiredCount++;
     this.changed(buffer, start, end, KeyEvent.Expired, "expired");
+  }
+
+  /** How many keys whose time was up have gone since this was asked last: by the leader's word, or as a write took their place. */
+  takeExpiredCount(): number {
+    const count = this.#expiredCount;
+    this.#expiredCount = 0;
+    return count;
   }
 
   allChanged(database: number | null): void {

@@ -11,15 +11,14 @@ import type { KeyChanges } from "./key-changes.ts";
 
 /**
  * Removes keys, and fields of hashes, that have expired at the entry's time: what was written again meanwhile stays. Each entry also frees some of
- * what is left of large collections. Returns how many keys are gone.
+ * what is left of large collections.
  */
 export function applyExpiry(
   keyspace: Keyspace,
   reader: BatchReader,
   { timeMs, changes }: { readonly timeMs: number; readonly changes: KeyChanges },
-): number {
+): void {
   keyspace.makeRoom();
-  let removed = 0;
   while (reader.next()) {
     const { buffer, recordStart, recordEnd } = reader;
     const living = keyspace.find(buffer, recordStart, recordEnd, timeMs);
@@ -30,12 +29,9 @@ export function applyExpiry(
       changes.happened(buffer, recordStart, recordEnd, KeyEvent.Generic, "del");
       continue;
     }
-    const before = keyspace.size;
     // It tells `changes` itself, as it does when a write takes the place of an expired key.
     keyspace.remove(buffer, recordStart, recordEnd, timeMs);
-    if (keyspace.size < before) removed++;
   }
-  return removed;
 }
 
 /**

@@ -209,6 +209,8 @@ export class StateMachine {
       this.#begun ??= this.#beginBatch(entry, listener);
       if (this.#begun !== null && !this.#runCommands(this.#begun, entry, listener, pace)) return;
       this.#begun = null;
+      const expired = this.changes.takeExpiredCount();
+      if (expired > 0) listener.expired(expired);
     } else if (entry.kind === EntryKind.Configuration) {
       this.#configure(entry, listener);
     }
@@ -362,12 +364,8 @@ export class StateMachine {
 
   #applyExpiry(reader: BatchReader, listener: ApplyListener): void {
     listener.removing?.("expire-cycle");
-    const removed = applyExpiry(this.keyspace, reader, {
-      timeMs: this.#timeMs,
-      changes: this.changes,
-    });
+    applyExpiry(this.keyspace, reader, { timeMs: this.#timeMs, changes: this.changes });
     listener.removing?.(null);
-    if (removed > 0) listener.expired(removed);
   }
 
   #applyEviction(reader: BatchReader, listener: ApplyListener): void {

@@ -155,6 +155,45 @@ describe("the replicated state machine", () => {
     expect([expired, target.keyspace.size, has(target, "kept")]).toEqual([1, 1, true]);
   });
 
+  it.each([
+    ["SET gone new", 1],
+    ["SET gone new NX", 1],
+    ["INCR gone", 1],
+    ["APPEND gone new", 1],
+    ["SETBIT gone 9 1", 1],
+    ["MSET gone a gone b", 1],
+    ["DEL gone", 1],
+    ["LPUSH gone a", 1],
+    ["SADD gone a", 1],
+    ["HSET gone a 1", 1],
+    ["ZADD gone 1 a", 1],
+    ["XADD gone * a 1", 1],
+    ["PFADD gone a", 1],
+    ["RENAME set gone", 1],
+    ["COPY set gone", 1],
+    ["SUNIONSTORE gone set", 1],
+    ["ZUNIONSTORE gone 1 set", 1],
+    ["SORT set STORE gone", 1],
+    ["SMOVE set gone 1", 1],
+    ["BF.ADD gone a", 1],
+    ["LPOP gone", 0],
+    ["SET gone new XX", 0],
+  ])("counts an expired key once, whoever removes it: %s", (line, byTheWrite) => {
+    const target = machine();
+    const counts: number[] = [];
+    const listener = { ...NOBODY, expired: (count: number) => void counts.push(count) };
+    const first = [
+      ["SET", "gone", "v", "PX", "10"],
+      ["SADD", "set", "1"],
+    ];
+    target.apply(entry(1, { commands: first, timeMs: 1000 }), listener);
+    target.apply(entry(2, { commands: [line.split(" ")], timeMs: 2000 }), listener);
+    expect(counts).toHaveLength(byTheWrite);
+    const sweep = { commands: [["gone"]], kind: BatchKind.Expiry, timeMs: 2000 };
+    target.apply(entry(3, sweep), listener);
+    expect(counts).toEqual([1]);
+  });
+
   it("removes fields of hashes that have expired, and the key with the last of them", () => {
     const target = machine();
     const commands = [
