@@ -331,6 +331,10 @@ export interface WaitingRead {
 
 export type LateAnswer = (answer: (reply: Reply) => void) => void;
 
+export interface GrowthToLength {
+  lengthOf(argv: Argv): number;
+}
+
 /** Runs inside apply, on every node, with the same outcome. Never touches anything but its context. */
 export interface WriteCommand extends CommandFacts {
   readonly kind: "write";
@@ -341,12 +345,7 @@ export interface WriteCommand extends CommandFacts {
    * the key of argument 1 is new, as much as the connection's last scripts did, or what it takes for the key of argument 1 to have about this
    * length, which is NaN for a wrong request.
    */
-  readonly grows?:
-    | "byCopies"
-    | "anyhow"
-    | "whenNew"
-    | "asScriptsBefore"
-    | { lengthOf(argv: Argv): number };
+  readonly grows?: "byCopies" | "anyhow" | "whenNew" | "asScriptsBefore" | GrowthToLength;
   /** How this very request runs as a read, when it changes nothing and so needs no place in the log; else null. */
   readonly asRead?: (argv: Argv, asker: ScriptAsker) => ReadRun | null;
 }

@@ -5,7 +5,7 @@
  *   lllddddd dddddddd            l + 2 bytes again that stand d + 1 bytes before the end of what there is (l from 1 to 6)
  *   111ddddd llllllll dddddddd   l + 9 bytes again
  */
-const LITERAL_LENGTHS = 32;
+export const LITERAL_LENGTHS = 32;
 const LONG_RUN = 7;
 /** Three bytes bring 264 at most: a length that claims more is not true. */
 export const LZF_GROWTH_MAX = 88;

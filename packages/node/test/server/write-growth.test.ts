@@ -15,17 +15,37 @@ const STRING = `SETRANGE from ${STEP_BYTES} x`;
 const SET = `SADD from ${MEMBERS.join(" ")}`;
 const SORTED_SET = `ZADD from ${MEMBERS.map((member) => `1 ${member}`).join(" ")}`;
 const PLACES = `GEOADD from 1 1 first ${MEMBERS.map((member) => `1 1 ${member}`).join(" ")}`;
+const STRING_TYPE = Buffer.of(0);
 const SCRIPT = `EVAL redis.call('SETRANGE',KEYS[1],${STEP_BYTES},'x') 1 #`;
 
 /** A string of about STEP_BYTES, packed as tightly as LZF can: a letter, and then runs of 264 that repeat it. */
-function packedPayload(): Buffer {
+function packedString(): Buffer {
   const runs = Math.floor(STEP_BYTES / 264);
   const packed = Buffer.from(`0061${"e0ff00".repeat(runs)}`, "hex");
   const lengths = [packed.length, 1 + runs * 264].map(
     (length) => `80${length.toString(16).padStart(8, "0")}`,
   );
-  const value = Buffer.concat([Buffer.from(`00c3${lengths.join("")}`, "hex"), packed]);
-  return Buffer.concat([value, payloadFooter(value)]);
+  return Buffer.concat([Buffer.from(`c3${lengths.join("")}`, "hex"), packed]);
+}
+
+/** Too many to be packed, in three bytes each. */
+function setOfNumbers(): Buffer {
+  const members = Array.from({ length: 0x700 }, (_, at) =>
+    Buffer.of(0xc1, at & 0xff, 64 + (at >> 8)),
+  );
+  return Buffer.concat([Buffer.of(2, 0x47, 0), ...members]);
+}
+
+/** Of a type and value, each to a key of its own. */
+function restores(value: Buffer): Buffer {
+  const payload = Buffer.concat([value, payloadFooter(value)]).toString("latin1");
+  // Made of as many letters, as the payload is no text.
+  const stand = "p".repeat(payload.length);
+  const requests = many("#").map((key) => request("RESTORE", key, "0", stand));
+  return Buffer.from(
+    requests.join("").replaceAll(stand, () => payload),
+    "latin1",
+  );
 }
 
 /** `#` becomes a key of its own. */
@@ -112,25 +132,37 @@ describe("A pipeline of writes that add far more than they are long", () => {
     expect(replica.keyspace.dataBytes).toBeLessThan(LIMIT_BYTES + 2 * IN_FLIGHT_BYTES);
   });
 
-  it("stops there with payloads that unpack to 88 times their length", async () => {
+  it.each([
+    ["a string that unpacks to 88 times its length", Buffer.concat([STRING_TYPE, packedString()])],
+    ["a list of such a string", Buffer.concat([Buffer.of(1, 1), packedString()])],
+    ["a set of short numbers", setOfNumbers()],
+  ])("stops there with payloads of %s", async (_, value) => {
     const { replica, client } = await prepared(LIMIT_BYTES);
     replica.autoCommit = false;
-    const commits = setInterval(() => replica.commit(), 1);
+    let addedAtOnceBytes = 0;
+    // Seldom, so that all is on its way that may be.
+    const commits = setInterval(() => {
+      const before = replica.keyspace.dataBytes;
+      replica.commit();
+      addedAtOnceBytes = Math.max(addedAtOnceBytes, replica.keyspace.dataBytes - before);
+    }, 20);
     onTestFinished(() => clearInterval(commits));
-    const payload = packedPayload().toString("latin1");
-    // Made of as many letters, as the payload is no text.
-    const stand = "p".repeat(payload.length);
-    const requests = many("#").map((key) => request("RESTORE", key, "0", stand));
-    client.write(
-      Buffer.from(
-        requests.join("").replaceAll(stand, () => payload),
-        "latin1",
-      ),
-    );
+    client.write(restores(value));
     const replies: string[] = [];
     while (replies.length < WRITES) replies.push(await client.reply());
     expect([replies[0], replies.at(-1)]).toEqual(["+OK\r\n", `-${OOM}\r\n`]);
+    expect(addedAtOnceBytes).toBeLessThan(IN_FLIGHT_BYTES + STEP_BYTES);
     expect(replica.keyspace.dataBytes).toBeLessThan(LIMIT_BYTES + 2 * IN_FLIGHT_BYTES);
+  });
+
+  it("is on its way all at once for payloads that are not packed", async () => {
+    const { replica, client } = await prepared(LIMIT_BYTES);
+    replica.autoCommit = false;
+    const text = Buffer.from("Käse für Ärzte. ".repeat(50));
+    const length = Buffer.of(0x40 | (text.length >> 8), text.length & 0xff);
+    client.write(restores(Buffer.concat([STRING_TYPE, length, text])));
+    await until(() => replica.pending.length >= WRITES);
+    expect(replica.pending).toHaveLength(WRITES);
   });
 
   it("is on its way all at once for scripts, when those before them have added little", async () => {

@@ -1,8 +1,8 @@
 import type { ByteRange } from "@ferrite/storage";
 import { BUILT_COLLECTIONS_LEVEL } from "../../members/feature-level.ts";
 import { RdbValueError } from "../../rdb/errors.ts";
-import { LZF_GROWTH_MAX } from "../../rdb/lzf.ts";
 import { payloadContent } from "../../rdb/payload.ts";
+import { unpackedLengthMax } from "../../rdb/unpacked-length.ts";
 import { ValueInput } from "../../rdb/value-input.ts";
 import { readValue } from "../../rdb/value-reader.ts";
 import type { Argv } from "../../resp/argv.ts";
@@ -50,11 +50,14 @@ export const restore: WriteCommand = {
     ["5.0.0", "`ABSTTL` takes the expiry as a point in time."],
     ["5.0.0", "`IDLETIME` and `FREQ` say how the key was used."],
   ],
-  grows: { lengthOf: (argv) => argv.length(3) * LZF_GROWTH_MAX },
+  grows: { lengthOf: restoredBytes },
   run: runRestore,
 };
 
 const FREQUENCY_MAX = 255;
+const STRING_TYPE = 0;
+/** Short numbers take a little over three times as much in a large set or sorted set as in its payload. */
+const ELEMENT_GROWTH = 4;
 
 interface Options {
   readonly replace: boolean;
@@ -103,6 +106,12 @@ function runRestore(context: WriteContext): void {
   context.happened(1, KeyEvent.New, "new");
   context.changed(1, KeyEvent.Generic, "restore");
   reply.ok();
+}
+
+/** About what the key will take. */
+function restoredBytes(argv: Argv): number {
+  const payload = argv.bytes(3);
+  return unpackedLengthMax(payload) * (payload[0] === STRING_TYPE ? 1 : ELEMENT_GROWTH);
 }
 
 /** False when the value is damaged, or has nothing in it. */

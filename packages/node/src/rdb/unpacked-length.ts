@@ -1,0 +1,47 @@
+/**
+ * How long a value is at most once its strings are unpacked, without reading it. Whatever looks like the head of a compressed string is
+ * taken for one, wherever it stands: so this holds for every type and for damaged bytes, and chance adds half as much again to
+ * bytes that are random.
+ *
+ *   | 0xc3 | packed length | length | the packed bytes, of which the first can repeat nothing |
+ */
+import { LITERAL_LENGTHS, LZF_GROWTH_MAX } from "./lzf.ts";
+
+const COMPRESSED = 0xc3;
+const LENGTH_32 = 0x80;
+const LENGTH_64 = 0x81;
+
+export function unpackedLengthMax(bytes: Buffer): number {
+  let length = bytes.length;
+  for (let at = 0; at < bytes.length; at++) {
+    if (bytes[at] === COMPRESSED) length += claimedLength(bytes, at + 1);
+  }
+  return Math.min(length, bytes.length * LZF_GROWTH_MAX);
+}
+
+/** 0 when no string would be made of what stands there. */
+function claimedLength(bytes: Buffer, packedLengthAt: number): number {
+  const lengthAt = endOfLength(bytes, packedLengthAt);
+  const packedAt = endOfLength(bytes, lengthAt);
+  if (packedAt >= bytes.length || bytes[packedAt] >= LITERAL_LENGTHS) return 0;
+  const packedLength = lengthIn(bytes, packedLengthAt, lengthAt);
+  const length = lengthIn(bytes, lengthAt, packedAt);
+  const isPossible =
+    packedLength <= bytes.length - packedAt && length <= packedLength * LZF_GROWTH_MAX;
+  return isPossible ? length : 0;
+}
+
+/** The end of all, or more, when no length stands there. */
+function endOfLength(bytes: Buffer, at: number): number {
+  if (at >= bytes.length) return at;
+  const first = bytes[at];
+  if (first < LENGTH_32) return at + (first < 0x40 ? 1 : 2);
+  if (first === LENGTH_32) return at + 5;
+  return first === LENGTH_64 ? at + 9 : bytes.length;
+}
+
+function lengthIn(bytes: Buffer, start: number, end: number): number {
+  let length = bytes[start] < LENGTH_32 ? bytes[start] & 0x3f : 0;
+  for (let at = start + 1; at < end; at++) length = length * 256 + bytes[at];
+  return length;
+}
