@@ -53,7 +53,9 @@ function removals(kind: BatchKind, ...keys: readonly string[]): BatchReader {
 function sweep(...keys: readonly string[]): number {
   const { keyspace, changes } = evaluator;
   const reader = removals(BatchKind.Expiry, ...keys);
-  return applyExpiry(keyspace, reader, { timeMs: nowMs, changes });
+  changes.takeExpiredCount();
+  applyExpiry(keyspace, reader, { timeMs: nowMs, changes });
+  return changes.takeExpiredCount();
 }
 
 describe("of a key whose time is up", () => {
