@@ -1,6 +1,6 @@
 /**
  * How long a value is at most once its strings are unpacked, without reading it. Whatever looks like the head of a compressed string is
- * taken for one, wherever it stands: so this holds for every type and for damaged bytes, and chance adds half as much again to
+ * taken for one, wherever it stands: so this holds for every type and for damaged bytes, and chance adds a quarter to
  * bytes that are random.
  *
  *   | 0xc3 | packed length | length | the packed bytes, of which the first can repeat nothing |
@@ -10,13 +10,18 @@ import { LITERAL_LENGTHS, LZF_GROWTH_MAX } from "./lzf.ts";
 const COMPRESSED = 0xc3;
 const LENGTH_32 = 0x80;
 const LENGTH_64 = 0x81;
+/** So many are looked at in a few milliseconds; random bytes have as many in 16 MiB. With more, the worst is taken for granted. */
+export const HEADS_MAX = 65_536;
 
 export function unpackedLengthMax(bytes: Buffer): number {
+  const lengthMax = bytes.length * LZF_GROWTH_MAX;
   let length = bytes.length;
-  for (let at = 0; at < bytes.length; at++) {
-    if (bytes[at] === COMPRESSED) length += claimedLength(bytes, at + 1);
+  let heads = 0;
+  for (let at = bytes.indexOf(COMPRESSED); at >= 0; at = bytes.indexOf(COMPRESSED, at + 1)) {
+    if (++heads > HEADS_MAX) return lengthMax;
+    length += claimedLength(bytes, at + 1);
   }
-  return Math.min(length, bytes.length * LZF_GROWTH_MAX);
+  return Math.min(length, lengthMax);
 }
 
 /** 0 when no string would be made of what stands there. */

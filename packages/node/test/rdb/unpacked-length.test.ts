@@ -1,6 +1,6 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { unpackedLengthMax } from "../../src/rdb/unpacked-length.ts";
+import { HEADS_MAX, unpackedLengthMax } from "../../src/rdb/unpacked-length.ts";
 import { ValueInput } from "../../src/rdb/value-input.ts";
 
 /** A length in each of the forms that can hold it. */
@@ -59,6 +59,13 @@ describe("The length that a payload unpacks to at most", () => {
     ["a repetition of nothing", "00c3030ae00100"],
   ])("is its own length with %s", (_, hex) => {
     expect(unpackedLengthMax(Buffer.from(hex, "hex"))).toBe(hex.length / 2);
+  });
+
+  it("is 88 times its length when there are too many heads to look at", () => {
+    const lengths = [HEADS_MAX, HEADS_MAX + 1].map((count) =>
+      unpackedLengthMax(Buffer.alloc(count, 0xc3)),
+    );
+    expect(lengths).toEqual([HEADS_MAX, 88 * (HEADS_MAX + 1)]);
   });
 
   it("is no more than 88 times its length, however many heads claim the same bytes", () => {
