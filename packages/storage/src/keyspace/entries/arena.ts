@@ -59,6 +59,8 @@ export class Arena {
   readonly buffers: Buffer[] = [Buffer.alloc(0)];
   /** The same memory in 32-bit words. */
   readonly words: Uint32Array[] = [new Uint32Array(0)];
+  /** And for words that begin anywhere. */
+  readonly #views: DataView[] = [new DataView(new ArrayBuffer(0))];
 
   /** As many bytes of blocks fit, however they came to be there. */
   readonly blockBytesMax: number;
@@ -177,6 +179,11 @@ export class Arena {
     let sum = words[last] | 0;
     for (let word = first; word < last; word += CACHE_LINE_WORDS) sum ^= words[word];
     return sum;
+  }
+
+  /** Of the chunk that has this block. */
+  viewOf(address: number): DataView {
+    return this.#views[address >>> CHUNK_SHIFT];
   }
 
   /** Gains slabs by moving blocks of those that are little used into others. `moved` is told of each, behind its copy. */
@@ -323,6 +330,7 @@ export class Arena {
     this.#supply.giveBack(this.buffers[chunk]);
     this.buffers[chunk] = this.buffers[0]!;
     this.words[chunk] = this.words[0]!;
+    this.#views[chunk] = this.#views[0]!;
     this.#freeSlabs[chunk] = 0;
     this.#chunkCount -= 1;
   }
@@ -341,6 +349,7 @@ export class Arena {
     const bytes = this.#supply.take();
     this.buffers[chunk] = bytes;
     this.words[chunk] = new Uint32Array(bytes.buffer, bytes.byteOffset, CHUNK_BYTES >>> 2);
+    this.#views[chunk] = new DataView(bytes.buffer, bytes.byteOffset, CHUNK_BYTES);
     this.#freeSlabs[chunk] = ALL_SLABS_FREE;
     this.#chunkCount += 1;
     this.#emptyChunks += 1;

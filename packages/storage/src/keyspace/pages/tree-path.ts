@@ -4,6 +4,7 @@
  */
 import { assertInvariant } from "../entries/errors.ts";
 import type { EntryRef } from "../entries/ports.ts";
+import { AlikeKeys } from "./alike-keys.ts";
 import { compareBytes, headOf } from "./byte-order.ts";
 import { innerBytes, innerCount, innerEnd, innerPageId, INNER_HEAD_BYTES } from "./inner-page.ts";
 import type { Pages } from "./pages.ts";
@@ -15,6 +16,9 @@ const NO_BYTES = Buffer.alloc(0);
 
 export class TreePath {
   readonly #pages: Pages;
+  readonly #alike: AlikeKeys = new AlikeKeys();
+  /** Whether `#alike` has the key that is sought: most searches do without. */
+  #isAlikeSought = false;
   readonly #isPair: boolean;
   readonly #isRow: boolean;
   readonly #elementBytes: number;
@@ -94,6 +98,7 @@ export class TreePath {
     this.#leafRank = 0;
     this.#uncounted = root.height;
     this.leafCount = root.count;
+    this.#isAlikeSought = false;
     const head = headOf(key, start, end);
     for (let height = root.height; height > 0; height -= 1) {
       id = this.#childOfKey(height, id, head, key, start, end);
@@ -122,6 +127,12 @@ export class TreePath {
       }
       at = isPair ? endAt(buffer, keyEnd) : keyEnd;
       place += 1;
+      if (there === head) {
+        const chunk = this.#chunkForAlike(this.leafRef, key, start, end);
+        if (chunk === null) continue;
+        at = this.#alike.pass(chunk, at, leafEnd, isPair, 0);
+        place += this.#alike.passed;
+      }
     }
     this.#stand(at, place);
     return order === 0;
@@ -206,8 +217,26 @@ export class TreePath {
       if (there === head && compareBytes(buffer, separator, end, key, start, keyEnd) > 0) break;
       chosen = next;
       next = end;
+      if (there === head) {
+        const chunk = this.#chunkForAlike(ref, key, start, keyEnd);
+        if (chunk === null) continue;
+        const alike = this.#alike;
+        next =
+          alike.pass(chunk, next + INNER_HEAD_BYTES, last, false, INNER_HEAD_BYTES) -
+          INNER_HEAD_BYTES;
+        if (alike.passed > 0) chosen = alike.lastPassed - INNER_HEAD_BYTES;
+      }
     }
     return this.#take(height, id, chosen - first, buffer, chosen);
+  }
+
+  /** Readies `#alike` for a page. Null for one that lies in memory of its own: it has few keys. */
+  #chunkForAlike(page: EntryRef, key: Uint8Array, start: number, end: number): DataView | null {
+    const { entries } = this.#pages.live.store;
+    if (entries.isWide(page)) return null;
+    if (!this.#isAlikeSought) this.#alike.seek(key, start, end);
+    this.#isAlikeSought = true;
+    return entries.arena.viewOf(page);
   }
 
   /** Fills in what the way to a key has left out. */

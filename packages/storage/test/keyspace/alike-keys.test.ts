@@ -1,0 +1,69 @@
+/** Keys that begin alike are found at their place, whatever stands behind them in their page. */
+import * as fc from "fast-check";
+import { describe, expect, it } from "vitest";
+import { CHUNK_BYTES } from "../../src/keyspace/entries/chunk-supply.ts";
+import { AlikeKeys } from "../../src/keyspace/pages/alike-keys.ts";
+import { PageTree } from "../../src/keyspace/pages/page-tree.ts";
+import { Pages } from "../../src/keyspace/pages/pages.ts";
+import { checkTree } from "../../src/keyspace/pages/tree-check.ts";
+import { TreeRoot } from "../../src/keyspace/pages/tree-root.ts";
+import { range } from "./twin.ts";
+
+/** Those at which an order with and without a sign, and a key and its filling, differ. */
+const edgeBytes = fc.array(fc.constantFrom(0, 1, 0x7f, 0x80, 0xff), { maxLength: 5 });
+const edges = fc.oneof(
+  { weight: 40, arbitrary: edgeBytes },
+  { weight: 1, arbitrary: edgeBytes.map((bytes) => [...bytes, ...Buffer.alloc(250, 1)]) },
+);
+const valueBytes = fc.oneof(
+  { weight: 40, arbitrary: fc.nat(3) },
+  { weight: 1, arbitrary: fc.constantFrom(247, 248, 20_000) },
+);
+/** Around the ends of words, of all words, and of what one byte tells the length of. */
+const sharedBytes = fc.constantFrom(1, 3, 4, 6, 8, 14, 21, 24, 244);
+
+describe("Keys that begin alike", () => {
+  it.each(["key", "pair"] as const)("are found at their ranks in a tree of each %s", (element) => {
+    const lengths = { minLength: 50, maxLength: 400, size: "max" } as const;
+    const added = fc.array(fc.tuple(edges, valueBytes), lengths);
+    fc.assert(
+      fc.property(sharedBytes, added, fc.array(edges, lengths), (shared, pairs, others) => {
+        const keyOf = (rest: number[]): Buffer =>
+          Buffer.concat([Buffer.alloc(shared, 0x80), Buffer.from(rest)]);
+        const pages = new Pages({});
+        const tree = new PageTree(pages, { element, leafBytesMax: shared % 2 === 0 ? 1000 : 100 });
+        const root = new TreeRoot();
+        for (const [rest, length] of pairs) {
+          const value = element === "pair" ? range(Buffer.alloc(length, 0xff)) : null;
+          tree.put(root, range(keyOf(rest)), value);
+        }
+        checkTree(pages, tree.shape, root);
+        const there = [...new Set(pairs.map(([rest]) => keyOf(rest).toString("hex")))];
+        const sought = [...pairs.map(([rest]) => rest), ...others].map(keyOf);
+        const found = sought.map((key) => [tree.find(root, key, 0, key.length), tree.at.rank]);
+        const expected = sought
+          .map((key) => key.toString("hex"))
+          .map((key) => [there.includes(key), there.filter((other) => other < key).length]);
+        expect(found).toEqual(expected);
+      }),
+      { numRuns: 30 },
+    );
+  });
+
+  it("are passed by their words, but not where those would reach beyond the chunk", () => {
+    const chunk = Buffer.alloc(CHUNK_BYTES);
+    const view = new DataView(chunk.buffer, chunk.byteOffset, CHUNK_BYTES);
+    const page = Buffer.from("\u0007stream1".repeat(10), "latin1");
+    const alike = new AlikeKeys();
+    alike.seek(Buffer.from("stream2"), 0, 7);
+    const passed = [0, CHUNK_BYTES - page.length].map((start) => {
+      page.copy(chunk, start);
+      const stop = alike.pass(view, start, start + page.length, false, 0);
+      return [alike.passed, stop - start];
+    });
+    expect(passed).toEqual([
+      [10, 80],
+      [7, 56],
+    ]);
+  });
+});
