@@ -1,4 +1,5 @@
 /** Builds a listpack (`packed-rows.ts` has its form) of strings and integers. */
+import { reverseLengthBytes } from "./packed-rows.ts";
 import { ValueOutput } from "./value-output.ts";
 
 const HEADER_BYTES = 6;
@@ -28,18 +29,22 @@ export class ListpackOutput {
   }
 
   /** Of 64 bits. */
-  integer(value: bigint): void {
-    if (value >= 0n && value < 0x80n) {
-      this.#output.byte(Number(value));
+  integer(value: number | bigint): void {
+    const number = Number(value);
+    if (number >= 0 && number < 0x80) {
+      this.#output.byte(number);
       this.#end(1);
-      return;
+    } else if (number === (number | 0)) {
+      const width = number === (number << 16) >> 16 ? 2 : number === (number << 8) >> 8 ? 3 : 4;
+      this.#output.byte(0xef + width);
+      this.#output.signed(number, width);
+      this.#end(1 + width);
+    } else {
+      const cell = Buffer.alloc(9, 0xf4);
+      cell.writeBigInt64LE(BigInt(value), 1);
+      this.#output.raw(cell);
+      this.#end(cell.length);
     }
-    const bytes = [2, 3, 4, 8].find((width) => value === BigInt.asIntN(width * 8, value)) ?? 8;
-    const cell = Buffer.alloc(9);
-    cell[0] = bytes === 8 ? 0xf4 : 0xef + bytes;
-    cell.writeBigInt64LE(value, 1);
-    this.#output.raw(cell, 0, 1 + bytes);
-    this.#end(1 + bytes);
   }
 
   /** What was built. */
@@ -54,18 +59,9 @@ export class ListpackOutput {
   /** Behind each string stands its length, 7 bits a byte, the highest first, so that it can be read backwards. */
   #end(length: number): void {
     this.#count += 1;
-    const bytes =
-      length <= 127
-        ? 1
-        : length < 16_383
-          ? 2
-          : length < 2_097_151
-            ? 3
-            : length < 268_435_455
-              ? 4
-              : 5;
+    const bytes = reverseLengthBytes(length);
     for (let place = bytes - 1; place >= 0; place -= 1) {
-      const part = Math.floor(length / 2 ** (7 * place)) & 0x7f;
+      const part = (length >>> (7 * place)) & 0x7f;
       this.#output.byte(place === bytes - 1 ? part : part | 0x80);
     }
   }

@@ -21,9 +21,7 @@ export function undoLzf(packed: Uint8Array, length: number): Buffer | null {
     if (control < LITERAL_LENGTHS) {
       const count = control + 1;
       if (from + count > packed.length || to + count > length) return null;
-      out.set(packed.subarray(from, from + count), to);
-      from += count;
-      to += count;
+      for (const end = to + count; to < end; to++) out[to] = packed[from++];
       continue;
     }
     let count = (control >>> 5) + 2;

@@ -16,14 +16,30 @@ export type PackedRow = (bytes: Buffer) => Generator<Buffer>;
 /**
  *   bytes u32 | strings u16 | ( head, string or integer | its own length, 7 bits a byte, to be read backwards ) ... | 255
  */
-export function* listpack(bytes: Buffer): Generator<Buffer> {
+export function listpack(bytes: Buffer): Generator<Buffer> {
+  return cellsOf(bytes, textOf);
+}
+
+/** A string, or an integer: that is a number unless it takes eight bytes. */
+export type ListpackCell = Buffer | number | bigint;
+
+/** The same for who wants integers as they are. */
+export function listpackCells(bytes: Buffer): Generator<ListpackCell> {
+  return cellsOf(bytes, (integer) => integer);
+}
+
+function* cellsOf<Cell>(
+  bytes: Buffer,
+  ofInteger: (integer: number | bigint) => Cell,
+): Generator<Buffer | Cell> {
   const row = new Row(bytes, LISTPACK_HEADER_BYTES);
   demand(bytes.readUInt32LE(0) === bytes.length);
   let count = 0;
   while (row.peek() !== END) {
     const start = row.at;
-    yield listpackString(row);
-    row.take(reverseLengthBytes(row.at - start));
+    const cell = listpackCell(row);
+    yield typeof cell === "object" ? cell : ofInteger(cell);
+    row.skip(reverseLengthBytes(row.at - start));
     count += 1;
   }
   row.finish();
@@ -31,22 +47,22 @@ export function* listpack(bytes: Buffer): Generator<Buffer> {
   demand(announced === count || announced === 0xffff);
 }
 
-function listpackString(row: Row): Buffer {
-  const [head] = row.take(1);
-  if (head < 0x80) return text(head);
+function listpackCell(row: Row): ListpackCell {
+  const head = row.byte();
+  if (head < 0x80) return head;
   if (head < 0xc0) return row.take(head & 0x3f);
   if (head < 0xe0) {
-    const value = ((head & 0x1f) << 8) | row.take(1)[0];
-    return text(value >= 1 << 12 ? value - (1 << 13) : value);
+    const value = ((head & 0x1f) << 8) | row.byte();
+    return value >= 1 << 12 ? value - (1 << 13) : value;
   }
-  if (head < 0xf0) return row.take(((head & 0x0f) << 8) | row.take(1)[0]);
+  if (head < 0xf0) return row.take(((head & 0x0f) << 8) | row.byte());
   if (head === 0xf0) return row.take(row.take(4).readUInt32LE(0));
-  if (head <= 0xf3) return text(row.take(head - 0xef).readIntLE(0, head - 0xef));
+  if (head <= 0xf3) return row.integer(head - 0xef);
   demand(head === 0xf4);
-  return text(row.take(8).readBigInt64LE(0));
+  return row.take(8).readBigInt64LE(0);
 }
 
-function reverseLengthBytes(length: number): number {
+export function reverseLengthBytes(length: number): number {
   if (length <= 127) return 1;
   if (length < 16_383) return 2;
   if (length < 2_097_151) return 3;
@@ -61,8 +77,8 @@ export function* ziplist(bytes: Buffer): Generator<Buffer> {
   demand(bytes.readUInt32LE(0) === bytes.length);
   let count = 0;
   while (row.peek() !== END) {
-    const [before] = row.take(1);
-    if (before === LONG_MARK) row.take(4);
+    const before = row.byte();
+    if (before === LONG_MARK) row.skip(4);
     yield ziplistString(row);
     count += 1;
   }
@@ -72,15 +88,15 @@ export function* ziplist(bytes: Buffer): Generator<Buffer> {
 }
 
 function ziplistString(row: Row): Buffer {
-  const [head] = row.take(1);
+  const head = row.byte();
   if (head < 0x40) return row.take(head);
-  if (head < 0x80) return row.take(((head & 0x3f) << 8) | row.take(1)[0]);
+  if (head < 0x80) return row.take(((head & 0x3f) << 8) | row.byte());
   if (head === 0x80) return row.take(row.take(4).readUInt32BE(0));
-  if (head === 0xc0) return text(row.take(2).readInt16LE(0));
-  if (head === 0xd0) return text(row.take(4).readInt32LE(0));
+  if (head === 0xc0) return text(row.integer(2));
+  if (head === 0xd0) return text(row.integer(4));
   if (head === 0xe0) return text(row.take(8).readBigInt64LE(0));
-  if (head === 0xf0) return text(row.take(3).readIntLE(0, 3));
-  if (head === 0xfe) return text(row.take(1).readInt8(0));
+  if (head === 0xf0) return text(row.integer(3));
+  if (head === 0xfe) return text(row.integer(1));
   demand(head > 0xf0 && head < 0xfe);
   return text((head & 0x0f) - 1);
 }
@@ -103,15 +119,15 @@ export function* zipmap(bytes: Buffer): Generator<Buffer> {
   while (row.peek() !== END) {
     yield row.take(zipmapLength(row));
     const length = zipmapLength(row);
-    const [unused] = row.take(1);
+    const unused = row.byte();
     yield row.take(length);
-    row.take(unused);
+    row.skip(unused);
   }
   row.finish();
 }
 
 function zipmapLength(row: Row): number {
-  const [length] = row.take(1);
+  const length = row.byte();
   return length < LONG_MARK ? length : row.take(4).readUInt32LE(0);
 }
 
@@ -130,17 +146,35 @@ class Row {
     return this.#bytes[this.at];
   }
 
+  byte(): number {
+    return this.#bytes[this.skip(1)];
+  }
+
+  /** With a sign, the lowest byte first. */
+  integer(width: number): number {
+    return this.#bytes.readIntLE(this.skip(width), width);
+  }
+
   take(count: number): Buffer {
+    return this.#bytes.subarray(this.skip(count), this.at);
+  }
+
+  /** Returns where they begin. */
+  skip(count: number): number {
     const start = this.at;
     demand(count <= this.#bytes.length - start);
     this.at = start + count;
-    return this.#bytes.subarray(start, this.at);
+    return start;
   }
 
   /** At the end mark, which is the last byte. */
   finish(): void {
     demand(this.at === this.#bytes.length - 1);
   }
+}
+
+export function textOf(cell: ListpackCell): Buffer {
+  return typeof cell === "object" ? cell : text(cell);
 }
 
 function text(value: number | bigint): Buffer {

@@ -5,7 +5,7 @@
  *   an entry: flags | ms and sequence above those of the node | (fields) | names and values, or values alone | strings in it
  */
 import { RdbValueError } from "./errors.ts";
-import { listpack } from "./packed-rows.ts";
+import { listpackCells, textOf, type ListpackCell } from "./packed-rows.ts";
 import type { ValueInput } from "./value-input.ts";
 import type { StreamId, ValueVisitor } from "./value-visitor.ts";
 
@@ -25,7 +25,7 @@ export function readStream(input: ValueInput, visitor: ValueVisitor, version: nu
   for (let left = input.count(); left > 0; left -= 1) {
     const base = input.string();
     if (base.length !== ID_BYTES) throw new RdbValueError("an id has not 16 bytes");
-    entries += readNode(base, listpack(input.string()), visitor);
+    entries += readNode(base, listpackCells(input.string()), visitor);
   }
   const length = input.length();
   if (length !== entries) throw new RdbValueError("a stream counts wrongly");
@@ -42,12 +42,13 @@ export function readStream(input: ValueInput, visitor: ValueVisitor, version: nu
 }
 
 /** Returns the number of entries that are not deleted. Holds one entry at a time: a compressed node can be much longer. */
-function readNode(base: StreamId, cells: Generator<Buffer>, visitor: ValueVisitor): number {
-  const next = (): Buffer => {
+function readNode(base: StreamId, cells: Generator<ListpackCell>, visitor: ValueVisitor): number {
+  const next = (): ListpackCell => {
     const cell = cells.next();
     if (cell.done === true) throw new RdbValueError("a part of a stream is cut");
     return cell.value;
   };
+  const text = (): Buffer => textOf(next());
   const count = (): number => {
     const number = Number(integerOf(next()));
     if (number < 0 || number > COUNT_MAX) throw new RdbValueError("a stream counts wrongly");
@@ -55,7 +56,7 @@ function readNode(base: StreamId, cells: Generator<Buffer>, visitor: ValueVisito
   };
   const living = count();
   const deleted = count();
-  const names = Array.from({ length: count() }, next);
+  const names = Array.from({ length: count() }, text);
   next();
   let seen = 0;
   for (let left = living + deleted; left > 0; left -= 1) {
@@ -63,9 +64,9 @@ function readNode(base: StreamId, cells: Generator<Buffer>, visitor: ValueVisito
     const id = idAbove(base, integerOf(next()), integerOf(next()));
     const fields: Buffer[] = [];
     if ((flags & FLAG_SAME_FIELDS) !== 0) {
-      for (const name of names) fields.push(name, next());
+      for (const name of names) fields.push(name, text());
     } else {
-      for (let pairs = count(); pairs > 0; pairs -= 1) fields.push(next(), next());
+      for (let pairs = count(); pairs > 0; pairs -= 1) fields.push(text(), text());
     }
     next();
     if ((flags & FLAG_DELETED) !== 0) continue;
@@ -109,12 +110,26 @@ function idOf(ms: bigint, sequence: bigint): StreamId {
   return id;
 }
 
-/** Sums wrap round at 64 bits, as those of Redis do. */
-function idAbove(base: StreamId, ms: bigint, sequence: bigint): StreamId {
-  return idOf(base.readBigUInt64BE(0) + ms, base.readBigUInt64BE(8) + sequence);
+function idAbove(base: StreamId, ms: number | bigint, sequence: number | bigint): StreamId {
+  const id = Buffer.allocUnsafe(ID_BYTES);
+  writeSum(id, base, 0, ms);
+  writeSum(id, base, 8, sequence);
+  return id;
 }
 
-function integerOf(cell: Buffer): bigint {
+/** Of the 64 bits at `at`. Sums wrap round, as those of Redis do. */
+function writeSum(id: StreamId, base: StreamId, at: number, added: number | bigint): void {
+  if (typeof added === "bigint") {
+    id.writeBigUInt64BE(BigInt.asUintN(64, base.readBigUInt64BE(at) + added), at);
+    return;
+  }
+  const low = base.readUInt32BE(at + 4) + added;
+  id.writeUInt32BE((base.readUInt32BE(at) + Math.floor(low / 2 ** 32)) >>> 0, at);
+  id.writeUInt32BE(low >>> 0, at + 4);
+}
+
+function integerOf(cell: ListpackCell): number | bigint {
+  if (typeof cell !== "object") return cell;
   const text = cell.toString("latin1");
   if (!/^-?\d{1,20}$/u.test(text)) throw new RdbValueError("a number of a stream is none");
   return BigInt(text);

@@ -31,10 +31,7 @@ export class ValueInput {
 
   /** The next bytes, where they are. */
   take(count: number): Buffer {
-    const start = this.#at;
-    if (count > this.#bytes.length - start) throw new RdbValueError("it ends in the middle");
-    this.#at = start + count;
-    return this.#bytes.subarray(start, this.#at);
+    return this.#bytes.subarray(this.#skip(count), this.#at);
   }
 
   /** A length that something of at least one byte each has to follow. */
@@ -45,26 +42,24 @@ export class ValueInput {
   }
 
   length(): number {
-    const length = Number(this.wideLength());
+    const length = Number(this.#anyLength());
     if (length > Number.MAX_SAFE_INTEGER) throw new RdbValueError("a length is beyond all limits");
     return length;
   }
 
   wideLength(): bigint {
-    const [first] = this.take(1);
-    if (first >>> 6 === IN_PLACE_OF_STRING) throw new RdbValueError("a length is missing");
-    return this.#lengthAfter(first);
+    return BigInt(this.#anyLength());
   }
 
   string(): Buffer {
-    const [first] = this.take(1);
+    const first = this.#byte();
     if (first >>> 6 !== IN_PLACE_OF_STRING) {
       return this.take(this.#checked(Number(this.#lengthAfter(first))));
     }
     const form = first & 0x3f;
     if (form < 3) {
-      const integer = this.take(1 << form);
-      return Buffer.from(String(integer.readIntLE(0, integer.length)));
+      const width = 1 << form;
+      return Buffer.from(String(this.#bytes.readIntLE(this.#skip(width), width)));
     }
     if (form > 3) throw new RdbValueError("a string begins with an unknown byte");
     const packedLength = this.length();
@@ -79,11 +74,29 @@ export class ValueInput {
     return length;
   }
 
-  #lengthAfter(first: number): bigint {
-    if (first < 0x40) return BigInt(first);
-    if (first < LENGTH_32) return BigInt(((first & 0x3f) << 8) | this.take(1)[0]);
-    if (first === LENGTH_32) return BigInt(this.take(4).readUInt32BE(0));
-    if (first === LENGTH_64) return this.take(8).readBigUInt64BE(0);
+  #anyLength(): number | bigint {
+    const first = this.#byte();
+    if (first >>> 6 === IN_PLACE_OF_STRING) throw new RdbValueError("a length is missing");
+    return this.#lengthAfter(first);
+  }
+
+  #lengthAfter(first: number): number | bigint {
+    if (first < 0x40) return first;
+    if (first < LENGTH_32) return ((first & 0x3f) << 8) | this.#byte();
+    if (first === LENGTH_32) return this.#bytes.readUInt32BE(this.#skip(4));
+    if (first === LENGTH_64) return this.#bytes.readBigUInt64BE(this.#skip(8));
     throw new RdbValueError("a length begins with an unknown byte");
+  }
+
+  #byte(): number {
+    return this.#bytes[this.#skip(1)];
+  }
+
+  /** Returns where they begin. */
+  #skip(count: number): number {
+    const start = this.#at;
+    if (count > this.#bytes.length - start) throw new RdbValueError("it ends in the middle");
+    this.#at = start + count;
+    return start;
   }
 }

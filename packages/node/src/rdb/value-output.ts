@@ -11,6 +11,9 @@
  */
 const ROOM_BYTES = 256;
 const INTEGER_TEXT_BYTES_MAX = 11;
+/** A call of the engine takes longer than a loop over so many. */
+const LOOP_BYTES_MAX = 32;
+const NINE = 0x39;
 
 export class ValueOutput {
   #bytes: Buffer = Buffer.allocUnsafe(ROOM_BYTES);
@@ -28,7 +31,10 @@ export class ValueOutput {
 
   raw(bytes: Uint8Array, start = 0, end: number = bytes.length): void {
     this.#room(end - start);
-    Buffer.prototype.copy.call(bytes, this.#bytes, this.#length, start, end);
+    const target = this.#bytes;
+    const at = this.#length;
+    if (end - start > LOOP_BYTES_MAX) Buffer.prototype.copy.call(bytes, target, at, start, end);
+    else for (let from = start; from < end; from++) target[at + from - start] = bytes[from];
     this.#length += end - start;
   }
 
@@ -59,15 +65,21 @@ export class ValueOutput {
     this.#length = this.#bytes.writeDoubleLE(value, this.#length);
   }
 
+  /** With a sign, the lowest byte first; `width` is 6 at most. */
+  signed(value: number, width: number): void {
+    this.#room(width);
+    this.#length = this.#bytes.writeIntLE(value, this.#length, width);
+  }
+
   /** True when the string is an integer of 32 bits as it would be printed, and was written. */
   #integer(bytes: Uint8Array, start: number, end: number): boolean {
+    if (bytes[start] > NINE) return false;
     const text = Buffer.prototype.toString.call(bytes, "latin1", start, end);
     const value = Number(text);
     if (!/^-?\d+$/u.test(text) || String(value) !== text || value !== (value | 0)) return false;
     const form = value === (value << 24) >> 24 ? 0 : value === (value << 16) >> 16 ? 1 : 2;
     this.byte(0xc0 | form);
-    this.#room(4);
-    this.#length = this.#bytes.writeIntLE(value, this.#length, 1 << form);
+    this.signed(value, 1 << form);
     return true;
   }
 

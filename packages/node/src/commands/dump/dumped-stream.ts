@@ -10,7 +10,7 @@ const FIRST_ID = new StreamId();
 
 const STREAM = 19;
 const ENTRIES_MAX = 100;
-const HAS_OWN_FIELDS = 0n;
+const HAS_OWN_FIELDS = 0;
 
 export function writeStream({ streams }: KeyspaceApi, ref: EntryRef, output: ValueOutput): void {
   streams.open(ref);
@@ -34,31 +34,36 @@ export function writeStream({ streams }: KeyspaceApi, ref: EntryRef, output: Val
 function writeNode({ range }: Streams, count: number, output: ValueOutput): void {
   const row = new ListpackOutput();
   const first = new StreamId();
-  for (const number of [count, 0, 0, 0]) row.integer(BigInt(number));
+  for (const number of [count, 0, 0, 0]) row.integer(number);
   for (let place = 0; place < count; place += 1) {
     range.next();
     const { entry } = range;
     if (place === 0) first.copyOf(entry.id);
     row.integer(HAS_OWN_FIELDS);
-    for (const half of [0, 8]) {
-      const above = entry.id.buffer.readBigUInt64BE(half) - first.buffer.readBigUInt64BE(half);
-      row.integer(BigInt.asIntN(64, above));
-    }
+    row.integer(above(entry.id, first, 0));
+    row.integer(above(entry.id, first, 8));
     const { fieldCount } = entry;
-    row.integer(BigInt(fieldCount));
+    row.integer(fieldCount);
     for (let field = 0; field < fieldCount; field += 1) {
       entry.nextField();
       row.string(entry.buffer, entry.fieldStart, entry.fieldEnd);
       row.string(entry.valueBuffer, entry.valueStart, entry.valueEnd);
     }
     // Cells of the entry before this one: flags, id, number of fields, fields.
-    row.integer(BigInt(4 + 2 * fieldCount));
+    row.integer(4 + 2 * fieldCount);
   }
   output.length(first.end);
   output.raw(first.buffer);
   const packed = row.finish();
   output.length(packed.length);
   output.raw(packed);
+}
+
+/** By how much the 64 bits at `at` of an id are more than those of `base`; it wraps round, as in Redis. */
+function above({ buffer }: StreamId, { buffer: base }: StreamId, at: number): number | bigint {
+  return buffer.readUInt32BE(at) === base.readUInt32BE(at)
+    ? buffer.readUInt32BE(at + 4) - base.readUInt32BE(at + 4)
+    : BigInt.asIntN(64, buffer.readBigUInt64BE(at) - base.readBigUInt64BE(at));
 }
 
 function writeId(id: StreamId, output: ValueOutput): void {
@@ -88,17 +93,10 @@ function writeConsumer(group: Streams["group"], rank: number, output: ValueOutpu
   const { number, seenAtMs } = group.consumer;
   writeTime(seenAtMs, output);
   output.length(group.ownedCount(number));
-  for (
-    let isThere = group.seekOwned(number, FIRST_ID);
-    isThere;
-    isThere = group.nextOwned(number)
-  ) {
-    output.raw(group.pendingId.buffer);
-  }
+  group.forEachOwnedId(number, (id) => output.raw(id.buffer));
 }
 
 function writeTime(ms: number, output: ValueOutput): void {
-  const bytes = Buffer.alloc(8);
-  bytes.writeBigInt64LE(BigInt(ms));
-  output.raw(bytes);
+  output.signed(ms | 0, 4);
+  output.signed(Math.floor(ms / 2 ** 32), 4);
 }

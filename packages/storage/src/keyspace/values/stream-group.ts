@@ -165,10 +165,26 @@ export class StreamGroup {
     return this.#trees.owned.next(this.record.owned) && this.#readOwned(consumer);
   }
 
+  /** The ids alone, for which nothing has to be searched. `visit` changes nothing. */
+  forEachOwnedId(consumer: number, visit: (id: StreamId) => void): void {
+    const { owned } = this.#trees;
+    this.#setOwned(consumer, this.pendingId.toFirst());
+    let isThere = owned.seekKey(this.record.owned, this.#ownedRange);
+    for (; isThere && this.#readOwnedId(consumer); isThere = owned.next(this.record.owned)) {
+      visit(this.pendingId);
+    }
+  }
+
   #readOwned(consumer: number): boolean {
+    return this.#readOwnedId(consumer) && this.findPending(this.pendingId);
+  }
+
+  /** False when it is of another consumer. */
+  #readOwnedId(consumer: number): boolean {
     const { buffer, keyStart } = this.#trees.owned.at;
     if (readPageId(buffer, keyStart) !== consumer) return false;
-    return this.findPending(this.pendingId.copy(buffer, keyStart + PAGE_ID_BYTES));
+    this.pendingId.copy(buffer, keyStart + PAGE_ID_BYTES);
+    return true;
   }
 
   /** Notes that an entry was delivered, whoever had it before. */
@@ -210,7 +226,7 @@ export class StreamGroup {
 
   #setOwned(consumer: number, id: StreamId): void {
     writePageId(this.#owned, 0, consumer);
-    id.buffer.copy(this.#owned, PAGE_ID_BYTES);
+    id.writeTo(this.#owned, PAGE_ID_BYTES);
   }
 
   /** The rank of a consumer's entries whose ids consist of these bytes: before all others, or behind them. */
