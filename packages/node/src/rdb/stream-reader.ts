@@ -7,7 +7,7 @@
 import { RdbValueError } from "./errors.ts";
 import { listpackCells, textOf, type ListpackCell } from "./packed-rows.ts";
 import type { ValueInput } from "./value-input.ts";
-import type { StreamId, ValueVisitor } from "./value-visitor.ts";
+import type { StreamFacts, StreamId, ValueVisitor } from "./value-visitor.ts";
 
 const ID_BYTES = 16;
 const FLAG_DELETED = 1;
@@ -15,34 +15,46 @@ const FLAG_SAME_FIELDS = 2;
 /** Fields of an entry, and entries of a node: no client can send a request of more words. */
 const COUNT_MAX: number = 1024 * 1024;
 
+/** The version of the layout, by the type of a value. */
+export const STREAM_VERSIONS: ReadonlyMap<number, number> = new Map([
+  [15, 1],
+  [19, 2],
+  [21, 3],
+]);
 /** Which version of the layout first has a part. */
 const WITH_FIRST_ID = 2;
 const WITH_ACTIVE_TIME = 3;
 
+export type EntryVisitor = Pick<ValueVisitor, "entry">;
+export type GroupVisitor = Pick<ValueVisitor, "group" | "pending" | "consumer" | "consumerPending">;
+
 export function readStream(input: ValueInput, visitor: ValueVisitor, version: number): void {
   visitor.stream();
   let entries = 0;
-  for (let left = input.count(); left > 0; left -= 1) {
-    const base = input.string();
-    if (base.length !== ID_BYTES) throw new RdbValueError("an id has not 16 bytes");
-    entries += readNode(base, listpackCells(input.string()), visitor);
-  }
+  for (let left = input.count(); left > 0; left -= 1) entries += readNode(input, visitor);
+  visitor.streamFacts(readFacts(input, version, entries));
+  readGroups(input, visitor, version);
+}
+
+/** What stands behind the nodes, in which there were so many entries. */
+export function readFacts(input: ValueInput, version: number, entries: number): StreamFacts {
   const length = input.length();
   if (length !== entries) throw new RdbValueError("a stream counts wrongly");
   const lastId = readId(input);
-  let maxDeletedId: StreamId | null = null;
-  let entriesAdded: bigint | null = null;
-  if (version >= WITH_FIRST_ID) {
-    readId(input);
-    maxDeletedId = readId(input);
-    entriesAdded = input.wideLength();
-  }
-  visitor.streamFacts({ length, lastId, maxDeletedId, entriesAdded });
+  if (version < WITH_FIRST_ID) return { length, lastId, maxDeletedId: null, entriesAdded: null };
+  readId(input);
+  return { length, lastId, maxDeletedId: readId(input), entriesAdded: input.wideLength() };
+}
+
+export function readGroups(input: ValueInput, visitor: GroupVisitor, version: number): void {
   for (let left = input.count(); left > 0; left -= 1) readGroup(input, visitor, version);
 }
 
 /** Returns the number of entries that are not deleted. Holds one entry at a time: a compressed node can be much longer. */
-function readNode(base: StreamId, cells: Generator<ListpackCell>, visitor: ValueVisitor): number {
+export function readNode(input: ValueInput, visitor: EntryVisitor): number {
+  const base = input.string();
+  if (base.length !== ID_BYTES) throw new RdbValueError("an id has not 16 bytes");
+  const cells = listpackCells(input.string());
   const next = (): ListpackCell => {
     const cell = cells.next();
     if (cell.done === true) throw new RdbValueError("a part of a stream is cut");
@@ -78,7 +90,7 @@ function readNode(base: StreamId, cells: Generator<ListpackCell>, visitor: Value
   return seen;
 }
 
-function readGroup(input: ValueInput, visitor: ValueVisitor, version: number): void {
+function readGroup(input: ValueInput, visitor: GroupVisitor, version: number): void {
   const name = input.string();
   const lastId = readId(input);
   const entriesRead = version >= WITH_FIRST_ID ? input.wideLength() : null;

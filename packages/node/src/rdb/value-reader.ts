@@ -4,7 +4,7 @@
  */
 import { RdbValueError } from "./errors.ts";
 import { integerSet, listpack, ziplist, zipmap, type PackedRow } from "./packed-rows.ts";
-import { readStream } from "./stream-reader.ts";
+import { readStream, STREAM_VERSIONS } from "./stream-reader.ts";
 import type { ValueInput } from "./value-input.ts";
 import type { ValueVisitor } from "./value-visitor.ts";
 import { isVectorSet, MODULE_VALUE, readVectorSet } from "./vector-set-reader.ts";
@@ -34,15 +34,13 @@ const READERS: Readonly<Record<number, ReadValue>> = {
   12: packedSortedSet(ziplist),
   13: packedHash(ziplist),
   14: readOldNodes,
-  15: (input, visitor) => readStream(input, visitor, 1),
   16: packedHash(listpack),
   17: packedSortedSet(listpack),
   18: readNodes,
-  19: (input, visitor) => readStream(input, visitor, 2),
   20: packedSet(listpack),
-  21: (input, visitor) => readStream(input, visitor, 3),
   24: readExpiringHash,
   25: readExpiringPackedHash,
+  ...Object.fromEntries([...STREAM_VERSIONS].map(([type, version]) => [type, stream(version)])),
 };
 
 /** Whether values of this type can be read; of modules some. */
@@ -143,6 +141,10 @@ function packedHash(row: PackedRow): ReadValue {
     visitor.hash();
     for (const [name, value] of groupsOf(row(input.string()), 2)) visitor.field(name, value, 0);
   };
+}
+
+function stream(version: number): ReadValue {
+  return (input, visitor) => readStream(input, visitor, version);
 }
 
 function readOldNodes(input: ValueInput, visitor: ValueVisitor): void {

@@ -1,0 +1,61 @@
+/** A stream as its entries and all the rest: RESTORE can take the rest, and XADD the entries a few at a time. */
+import { RdbValueError } from "./errors.ts";
+import { readFacts, readGroups, readNode, STREAM_VERSIONS } from "./stream-reader.ts";
+import { ValueInput } from "./value-input.ts";
+import { ValueOutput } from "./value-output.ts";
+import type { StreamFacts, StreamGroup, StreamId } from "./value-visitor.ts";
+
+export interface StreamEntry {
+  readonly id: StreamId;
+  readonly fields: readonly Buffer[];
+}
+
+export interface CutStream {
+  /** Type and value of a stream to which nothing was ever added, with the groups as they are and the highest id that was deleted. */
+  readonly rest: Buffer;
+  /** Read as they are asked for. */
+  readonly entries: Iterable<StreamEntry>;
+  readonly facts: StreamFacts;
+  readonly groups: readonly StreamGroup[];
+}
+
+const ignore = (): void => undefined;
+
+/** Takes type and value. @throws RdbValueError when it is no stream, or damaged anywhere */
+export function cutStream(encoded: Buffer): CutStream {
+  const version = STREAM_VERSIONS.get(encoded[0]);
+  if (version === undefined) throw new RdbValueError("it is no stream");
+  const bytes = encoded.subarray(1);
+  const input = new ValueInput(bytes, Infinity);
+  let count = 0;
+  for (let left = input.count(); left > 0; left -= 1) count += readNode(input, { entry: ignore });
+  const facts = readFacts(input, version, count);
+  const groupBytes = bytes.subarray(input.at);
+  const groups: StreamGroup[] = [];
+  const group = (read: StreamGroup): void => void groups.push(read);
+  readGroups(input, { group, pending: ignore, consumer: ignore, consumerPending: ignore }, version);
+  const rest = Buffer.concat([emptyStream(encoded[0], facts.maxDeletedId), groupBytes]);
+  return { rest, entries: entriesOf(bytes), facts, groups };
+}
+
+/** Up to its groups. */
+function emptyStream(type: number, maxDeletedId: StreamId | null): Buffer {
+  const output = new ValueOutput();
+  output.byte(type);
+  // Nodes, entries, and the last id.
+  for (const number of [0, 0, 0, 0]) output.length(number);
+  if (maxDeletedId === null) return output.bytes;
+  // The first id, the highest deleted one, and entries ever added.
+  const deleted = [maxDeletedId.readBigUInt64BE(0), maxDeletedId.readBigUInt64BE(8)];
+  for (const number of [0, 0, ...deleted, 0]) output.length(number);
+  return output.bytes;
+}
+
+function* entriesOf(bytes: Buffer): Generator<StreamEntry> {
+  const input = new ValueInput(bytes, Infinity);
+  for (let left = input.count(); left > 0; left -= 1) {
+    const entries: StreamEntry[] = [];
+    readNode(input, { entry: (id, fields) => void entries.push({ id, fields }) });
+    yield* entries;
+  }
+}
