@@ -1,4 +1,5 @@
 /** Moving in from a real redis-server, and out to one: what is there afterwards is what was there before. */
+import { hash } from "node:crypto";
 import { join } from "node:path";
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from "vitest";
 import type { NodeSession } from "../../packages/cli/src/connection/node-session.ts";
@@ -16,9 +17,9 @@ const missing = missingRedis();
 const ROUNDS = 10;
 const REQUESTS_PER_ROUND = 100;
 const PROFILES = ["mixed", "hashes", "sets", "sortedSets", "streams"] as const;
-/** In parts. */
 /** The last one is that in which the test goes on. */
 const DATABASES = ["1", "15", "0"];
+/** In parts. */
 const LARGE = Array.from({ length: 60_000 }, (_, at) => `member:${at}`);
 
 describe.skipIf(missing !== null)("ferrite import --from a redis-server", () => {
@@ -146,6 +147,31 @@ describe.skipIf(missing !== null)("ferrite import --from a redis-server", () => 
       const world = new FakeWorld();
       expect(await bring(world, ...option), world.errors).toBe(0);
       expect(world.printed).toEqual(["8 keys written"]);
+      await expectSame();
+    }
+  });
+
+  test("brings a large stream in parts, with all that XINFO tells of it", async () => {
+    const value = (at: number): string => hash("sha256", String(at));
+    await theirs.ask([
+      ...Array.from({ length: 12_000 }, (_, at) => ["XADD", "log", `7-${at}`, "n", value(at)]),
+      ["XGROUP", "CREATE", "log", "group", "0"],
+      ["XREADGROUP", "GROUP", "group", "worker", "COUNT", "5", "STREAMS", "log", ">"],
+      ["XGROUP", "CREATECONSUMER", "log", "group", "idle"],
+      ["XDEL", "log", "7-0", "7-3", "7-11999"],
+      ["PEXPIREAT", "log", "4102444800123"],
+    ]);
+    const told = async (session: NodeSession): Promise<string> =>
+      JSON.stringify(await session.askOne("XINFO", "STREAM", "log", "FULL")).replace(
+        /"radix-tree-keys",\d+,"radix-tree-nodes",\d+/u,
+        "",
+      );
+    for (const option of [[], ["--scan"]]) {
+      await ours.ask([["FLUSHALL"], ["CONFIG", "RESETSTAT"]]);
+      const world = new FakeWorld();
+      expect(await bring(world, ...option), world.errors).toBe(0);
+      expect(await ours.askOne("INFO", "commandstats")).toContain("cmdstat_xadd:calls=11997,");
+      expect(await told(ours)).toBe(await told(theirs));
       await expectSame();
     }
   });

@@ -38,6 +38,8 @@ interface Exchange {
 export abstract class Requester {
   /** For people: its address. */
   abstract readonly where: string;
+  /** How often requests were sent once more, some of which may have run before. */
+  repeats = 0;
 
   /** The replies to all requests, errors among them. @throws CliError "unreachable" */
   abstract ask(requests: readonly (readonly Word[])[]): Promise<readonly RespValue[]>;

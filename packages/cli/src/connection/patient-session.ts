@@ -50,6 +50,7 @@ export class PatientSession extends Requester {
       if (this.#isClosed || performance.now() > endMs) throw outcome;
       if (!this.#isInTrouble) this.#options.onTrouble(outcome.message);
       this.#isInTrouble = true;
+      this.repeats++;
       await new Promise((resolve) => setTimeout(resolve, RETRY_DELAY_MS));
       // Others that were under way on the same connection may have opened the next one already.
       if (this.#session === session && outcome.code === "unreachable") this.#reopen(session);

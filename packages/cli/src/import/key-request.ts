@@ -2,6 +2,7 @@
 import { hasReducedVectors, payloadFooter } from "@ferrite/node/rdb";
 import type { Word } from "../connection/resp-value.ts";
 import type { RdbKey } from "../rdb/rdb-reader.ts";
+import { streamParts } from "./stream-parts.ts";
 import { valueParts } from "./value-parts.ts";
 
 /** What happens to keys that are in the cluster already. */
@@ -13,8 +14,8 @@ export type Writable = Pick<RdbKey, "name" | "kind" | "value" | "encoded" | "exp
 /** Larger collections come in parts. */
 const WHOLE_BYTES_MAX = 512 * 1024;
 
-export function isWrittenWhole({ kind, encoded }: Writable): boolean {
-  if (encoded === null || kind === "stream" || encoded.length <= WHOLE_BYTES_MAX) return true;
+export function isWrittenWhole({ encoded }: Writable): boolean {
+  if (encoded === null || encoded.length <= WHOLE_BYTES_MAX) return true;
   return hasReducedVectors(encoded);
 }
 
@@ -32,11 +33,13 @@ export function keyRequest(key: Writable, onConflict: OnConflict): readonly Word
 }
 
 /** For what is not written whole: the key is not there before. */
-export function partRequests({
+export function* partRequests({
   name,
+  kind,
   encoded,
   expireAtMs,
-}: Writable): readonly (readonly Word[])[] {
-  const parts = encoded === null ? [] : valueParts(name, encoded);
-  return expireAtMs === null ? parts : [...parts, ["PEXPIREAT", name, String(expireAtMs)]];
+}: Writable): Generator<readonly Word[]> {
+  if (encoded !== null)
+    yield* kind === "stream" ? streamParts(name, encoded) : valueParts(name, encoded);
+  if (expireAtMs !== null) yield ["PEXPIREAT", name, String(expireAtMs)];
 }

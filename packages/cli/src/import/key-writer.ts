@@ -5,19 +5,12 @@ import type { Requester } from "../connection/node-session.ts";
 import { refused } from "../connection/node-session.ts";
 import { RespError, type RespValue, type Word } from "../connection/resp-value.ts";
 import type { ImportReport } from "./import-report.ts";
-import {
-  isWrittenWhole,
-  keyRequest,
-  partRequests,
-  type OnConflict,
-  type Writable,
-} from "./key-request.ts";
+import { isWrittenWhole, keyRequest, type OnConflict, type Writable } from "./key-request.ts";
+import { writeInParts } from "./write-in-parts.ts";
 
 const BATCH_KEYS = 512;
 const BATCH_BYTES = 1024 * 1024;
 const BATCHES_UNDER_WAY_MAX = 4;
-/** Of a large collection: 4 MiB, or as many elements of a vector set. */
-const PARTS_AT_ONCE = 16;
 
 interface Pending {
   readonly key: Writable;
@@ -94,18 +87,8 @@ export class KeyWriter {
   async #writeParts(key: Writable): Promise<void> {
     const [isThere] = await this.#session.ask([["EXISTS", key.name]]);
     if (isThere !== 0 && this.#onConflict === "skip") return this.#compare([key]);
-    if (isThere !== 0) await this.#askEach([["UNLINK", key.name]]);
-    const parts = partRequests(key);
-    for (let first = 0; first < parts.length; first += PARTS_AT_ONCE) {
-      await this.#askEach(parts.slice(first, first + PARTS_AT_ONCE));
-    }
+    await writeInParts(this.#session, key, { mayBeThere: isThere !== 0 });
     this.#report.written++;
-  }
-
-  async #askEach(requests: readonly (readonly Word[])[]): Promise<void> {
-    const replies = await this.#session.ask(requests);
-    const refusal = replies.find((reply) => reply instanceof RespError);
-    if (refusal !== undefined) throw refused(refusal);
   }
 
   /** Of what is there already, the same value is no conflict: an import that broke off can be made again. */

@@ -46,6 +46,7 @@ describe("A session that is patient", () => {
     );
     const session = await patient(port, troubles);
     expect(await session.askOne("SET", "a", "1")).toBe("OK");
+    expect(session.repeats).toBe(3);
     // Once, as it was one time of trouble.
     expect(troubles).toEqual([`127.0.0.1:${port}: CLUSTERDOWN no leader`]);
   });

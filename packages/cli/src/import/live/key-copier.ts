@@ -7,7 +7,8 @@ import { refused, type Requester } from "../../connection/node-session.ts";
 import { RespError, type RespValue, type Word } from "../../connection/resp-value.ts";
 import type { ValueKind } from "../../rdb/object-types.ts";
 import type { ImportReport } from "../import-report.ts";
-import { isWrittenWhole, keyRequest, partRequests, type Writable } from "../key-request.ts";
+import { isWrittenWhole, keyRequest, type Writable } from "../key-request.ts";
+import { writeInParts } from "../write-in-parts.ts";
 
 /** Values that are held at a time, but for a single one that is larger. */
 const VALUES_BYTES_MAX = 4 * 1024 * 1024;
@@ -110,7 +111,7 @@ export class KeyCopier {
       copied++;
       this.copiedBytes += value.length;
       if (isWrittenWhole(key)) requests.push(keyRequest(key, "replace") ?? ["DEL", name]);
-      else requests.push(["UNLINK", name], ...partRequests(key));
+      else await writeInParts(this.#options.cluster, key, { mayBeThere: true });
     }
     await this.#write(requests);
     if (pass === "first") report.written += copied;

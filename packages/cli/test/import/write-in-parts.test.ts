@@ -1,0 +1,120 @@
+/** A large collection is in the cluster as it was, also when the connection breaks on the way. */
+import { contentsOf, payloadContent, ValueInput } from "@ferrite/node/rdb";
+import { describe, expect, it } from "vitest";
+
+import { Asked } from "../../../node/test/commands/asked.ts";
+import { Requester } from "../../src/connection/node-session.ts";
+import { RespError, type RespValue, type Word } from "../../src/connection/resp-value.ts";
+import type { Writable } from "../../src/import/key-request.ts";
+import { ATTEMPTS_MAX, writeInParts } from "../../src/import/write-in-parts.ts";
+import type { ValueKind } from "../../src/rdb/object-types.ts";
+
+const NEW = { mayBeThere: false };
+const NAMES = Array.from({ length: 40_000 }, (_, at) => `name:${at}`);
+const FILLS: Readonly<Partial<Record<ValueKind, readonly (readonly string[])[]>>> = {
+  list: [["RPUSH", "key", ...NAMES]],
+  set: [["SADD", "key", ...NAMES]],
+  zset: [["ZADD", "key", ...NAMES.flatMap((name, at) => [`${at}`, name])]],
+  hash: [["HSET", "key", ...NAMES.flatMap((name, at) => [name, `${at}`])]],
+  stream: NAMES.slice(0, 8000).map((name, at) => ["XADD", "key", `${at + 1}-0`, "field", name]),
+};
+
+/** Runs the batches of some numbers twice, as when their answers are lost and a patient session sends them again. */
+class Cluster extends Requester {
+  readonly where = "a cluster";
+  readonly asked = new Asked();
+  batches = 0;
+  isLost: (batch: number) => boolean = () => false;
+
+  ask(requests: readonly (readonly Word[])[]): Promise<readonly RespValue[]> {
+    if (this.isLost(++this.batches)) {
+      this.#run(requests);
+      this.repeats++;
+    }
+    return Promise.resolve(this.#run(requests));
+  }
+
+  #run(requests: readonly (readonly Word[])[]): RespValue[] {
+    return requests.map((words) => {
+      const answer = this.asked.send(words.map((word) => Buffer.from(word)));
+      return typeof answer === "string" && answer.startsWith("-") ? new RespError(answer) : "OK";
+    });
+  }
+}
+
+function filled(requests: readonly (readonly string[])[]): Asked {
+  const source = new Asked();
+  for (const words of requests) source.send(words);
+  return source;
+}
+
+function dumped(asked: Asked): Buffer {
+  return payloadContent(Buffer.from(asked.ask("DUMP key") as string, "latin1"))!;
+}
+
+function keyOf(kind: ValueKind, encoded: Buffer): Writable {
+  return { name: Buffer.from("key"), kind, value: null, encoded, expireAtMs: null };
+}
+
+describe("A collection that is written in parts", () => {
+  it.each(["list", "set", "zset", "hash", "stream"] as const)(
+    "has each element once when parts are sent again: %s",
+    async (kind) => {
+      const encoded = dumped(filled(FILLS[kind]!));
+      const cluster = new Cluster();
+      cluster.isLost = (batch) => batch === 2;
+      await writeInParts(cluster, keyOf(kind, encoded), NEW);
+      expect(cluster.repeats).toBe(1);
+      expect(contentsOf(dumped(cluster.asked))).toEqual(contentsOf(encoded));
+    },
+  );
+
+  it("is given up when the cluster fails each time", async () => {
+    const cluster = new Cluster();
+    cluster.isLost = () => true;
+    const key = keyOf("list", dumped(filled([["RPUSH", "key", "a"]])));
+    await expect(writeInParts(cluster, key, NEW)).rejects.toThrow(
+      "a cluster: the cluster failed 10 times while one large list was written",
+    );
+    expect(cluster.batches).toBe(ATTEMPTS_MAX);
+  });
+
+  it.each(["list", "stream"] as const)(
+    "leaves what is there when it is damaged: %s",
+    async (kind) => {
+      const cluster = new Cluster();
+      cluster.asked.ask("SET key old");
+      const key = keyOf(kind, dumped(filled(FILLS[kind]!)).subarray(0, -3));
+      await expect(writeInParts(cluster, key, { mayBeThere: true })).rejects.toThrow(
+        'the value of "key" is damaged: it ends in the middle',
+      );
+      expect(cluster.asked.ask("GET key")).toBe("old");
+    },
+  );
+
+  it("ends with what the cluster refuses", async () => {
+    const cluster = new Cluster();
+    cluster.asked.ask("SET key old");
+    const key = keyOf("list", dumped(filled([["RPUSH", "key", "a"]])));
+    await expect(writeInParts(cluster, key, NEW)).rejects.toThrow("WRONGTYPE");
+  });
+
+  it("tells the lag of groups of a stream of Redis 6.2, which did not count what they have read", async () => {
+    const entries = ["1-1", "2-1", "3-1"].map((id) => ["XADD", "key", id, "field", "value"]);
+    const bytes = dumped(filled(entries)).subarray(1);
+    const input = new ValueInput(bytes, Infinity);
+    input.count();
+    input.string();
+    input.string();
+    // Three entries, the last id, and two groups, each with its name and last id, and without entries and consumers.
+    const rest = [3, 3, 1, 2, 1, 0x61, 0, 0, 0, 0, 1, 0x62, 3, 1, 0, 0];
+    const old = Buffer.concat([Buffer.of(15), bytes.subarray(0, input.at), Buffer.from(rest)]);
+    const cluster = new Cluster();
+    await writeInParts(cluster, keyOf("stream", old), NEW);
+    const groups = cluster.asked.ask("XINFO GROUPS key") as readonly (readonly unknown[])[];
+    expect(groups.map((group) => [group[1], ...group.slice(-2)])).toEqual([
+      ["a", "lag", 3],
+      ["b", "lag", 0],
+    ]);
+  });
+});
