@@ -32,14 +32,18 @@ export function keyRequest(key: Writable, onConflict: OnConflict): readonly Word
   return ["SET", name, value, ...(onConflict === "skip" ? ["NX"] : []), ...expiry];
 }
 
-/** For what is not written whole: the key is not there before. */
-export function* partRequests({
-  name,
-  kind,
-  encoded,
-  expireAtMs,
-}: Writable): Generator<readonly Word[]> {
-  if (encoded !== null)
-    yield* kind === "stream" ? streamParts(name, encoded) : valueParts(name, encoded);
+/** For what is not written whole. `replaces`: else the key is not there before. */
+export function* partRequests(
+  { name, kind, encoded, expireAtMs }: Writable,
+  replaces: boolean,
+): Generator<readonly Word[]> {
+  if (encoded === null) return;
+  if (kind === "stream") yield* streamParts(name, encoded, replaces);
+  else {
+    // Read first: nothing is removed for a value that is damaged.
+    const parts = valueParts(name, encoded);
+    if (replaces) yield ["UNLINK", name];
+    yield* parts;
+  }
   if (expireAtMs !== null) yield ["PEXPIREAT", name, String(expireAtMs)];
 }

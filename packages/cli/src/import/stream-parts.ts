@@ -5,10 +5,21 @@
 import { cutStream, payloadFooter } from "@ferrite/node/rdb";
 import type { Word } from "../connection/resp-value.ts";
 
-/** For type and value. @throws RdbValueError when it is damaged, before the first command */
-export function* streamParts(name: Buffer, encoded: Buffer): Generator<readonly Word[]> {
-  const { rest, entries, facts, groups } = cutStream(encoded);
-  yield ["RESTORE", name, "0", Buffer.concat([rest, payloadFooter(rest)])];
+/**
+ * For type and value; one that commands can not make is left to RESTORE as a whole. With `replaces` the first command takes the place of
+ * what the key has, unless it is refused. @throws RdbValueError when it is damaged, before the first command
+ */
+export function* streamParts(
+  name: Buffer,
+  encoded: Buffer,
+  replaces: boolean,
+): Generator<readonly Word[]> {
+  const cut = cutStream(encoded);
+  const first = cut?.rest ?? encoded;
+  const payload = Buffer.concat([first, payloadFooter(first)]);
+  yield ["RESTORE", name, "0", payload, ...(replaces ? ["REPLACE"] : [])];
+  if (cut === null) return;
+  const { entries, facts, groups } = cut;
   for (const { id, fields } of entries) yield ["XADD", name, idText(id), ...fields];
   const added = facts.entriesAdded === null ? [] : ["ENTRIESADDED", String(facts.entriesAdded)];
   yield ["XSETID", name, idText(facts.lastId), ...added];

@@ -11,7 +11,7 @@ const BATCH_BYTES = 4 * 1024 * 1024;
 /** So often one key is begun. A cluster that fails more often than it can take the key would keep the import for ever. */
 export const ATTEMPTS_MAX = 10;
 
-/** `mayBeThere`: the key is removed first. @throws CliError for a damaged value, and what the cluster has refused */
+/** `mayBeThere`: what the key has is replaced. @throws CliError for a damaged value, and what the cluster has refused */
 export async function writeInParts(
   cluster: Requester,
   key: Writable,
@@ -25,10 +25,10 @@ export async function writeInParts(
 }
 
 /** False when parts were sent again that must not run twice: RPUSH would add its elements once more, and XADD be refused. */
-async function tryParts(cluster: Requester, key: Writable, removes: boolean): Promise<boolean> {
+async function tryParts(cluster: Requester, key: Writable, replaces: boolean): Promise<boolean> {
   const mayRunTwice = key.kind !== "list" && key.kind !== "stream";
   const { repeats } = cluster;
-  for (const batch of batchesOf(requestsOf(key, removes))) {
+  for (const batch of batchesOf(requestsOf(key, replaces))) {
     const replies = await cluster.ask(batch);
     if (!mayRunTwice && cluster.repeats !== repeats) return false;
     const refusal = replies.find((reply) => reply instanceof RespError);
@@ -37,11 +37,9 @@ async function tryParts(cluster: Requester, key: Writable, removes: boolean): Pr
   return true;
 }
 
-/** The removal goes with the first parts: so it is not sent for a value that can not be read. */
-function* requestsOf(key: Writable, removes: boolean): Generator<readonly Word[]> {
-  if (removes) yield ["UNLINK", key.name];
+function* requestsOf(key: Writable, replaces: boolean): Generator<readonly Word[]> {
   try {
-    yield* partRequests(key);
+    yield* partRequests(key, replaces);
   } catch (error) {
     if (!(error instanceof RdbValueError)) throw error;
     const text = `the value of ${keyText(key.name)} is damaged: ${error.message}`;
@@ -57,7 +55,8 @@ function* batchesOf(requests: Iterable<readonly Word[]>): Generator<readonly (re
     batch.push(request);
     words += request.length;
     bytes += request.reduce((sum, word) => sum + word.length, 0);
-    if (words < BATCH_WORDS && bytes < BATCH_BYTES) continue;
+    // What follows a RESTORE that is refused must not run.
+    if (words < BATCH_WORDS && bytes < BATCH_BYTES && request[0] !== "RESTORE") continue;
     yield batch;
     batch = [];
     words = 0;

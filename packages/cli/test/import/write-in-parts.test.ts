@@ -2,6 +2,7 @@
 import { contentsOf, payloadContent, ValueInput } from "@ferrite/node/rdb";
 import { describe, expect, it } from "vitest";
 
+import { ListpackOutput } from "../../../node/src/rdb/listpack-output.ts";
 import { Asked } from "../../../node/test/commands/asked.ts";
 import { Requester } from "../../src/connection/node-session.ts";
 import { RespError, type RespValue, type Word } from "../../src/connection/resp-value.ts";
@@ -56,6 +57,54 @@ function keyOf(kind: ValueKind, encoded: Buffer): Writable {
   return { name: Buffer.from("key"), kind, value: null, encoded, expireAtMs: null };
 }
 
+/** A node for each time, with one entry; then the numbers of the stream, and its groups. */
+function forgedStream(times: readonly number[], fields: number, rest: readonly number[]): Buffer {
+  const nodes = times.map((ms) => {
+    const row = new ListpackOutput();
+    for (const cell of [1, 0, 0, 0, 0, 0, 0, fields]) row.integer(cell);
+    for (let cell = 0; cell <= 2 * fields; cell += 1) row.integer(1);
+    const packed = row.finish();
+    const id = Buffer.alloc(16);
+    id[7] = ms;
+    return Buffer.concat([Buffer.of(16), id, Buffer.of(packed.length), packed]);
+  });
+  return Buffer.concat([Buffer.of(19, times.length), ...nodes, Buffer.from(rest)]);
+}
+
+/** Length, last id, first id, highest deleted id, and entries ever added. */
+const TWO_ENTRIES = [2, 2, 0, 1, 0, 0, 0, 2];
+/** One, with a name, a last id, entries read, one that is pending, and no consumer who has it. */
+const GROUP_WITHOUT_CONSUMER = [1, 1, 0x67, 0, 0, 0, 1, ...Buffer.alloc(24), 1, 0];
+
+describe("A stream that no server has written", () => {
+  it.each([
+    ["entries out of order", forgedStream([2, 1], 1, [...TWO_ENTRIES, 0])],
+    ["an entry behind its last id", forgedStream([1, 3], 1, [...TWO_ENTRIES, 0])],
+    [
+      "what nobody has pending",
+      forgedStream([1, 2], 1, [...TWO_ENTRIES, ...GROUP_WITHOUT_CONSUMER]),
+    ],
+  ])("is refused, and leaves what is there, with %s", async (_, encoded) => {
+    const cluster = new Cluster();
+    cluster.asked.ask("XADD key 0-1 field old");
+    const written = writeInParts(cluster, keyOf("stream", encoded), { mayBeThere: true });
+    await expect(written).rejects.toThrow("Bad data format");
+    expect(cluster.asked.ask("XRANGE key - +")).toEqual([["0-1", ["field", "old"]]]);
+  });
+
+  it.each([
+    ["entries without fields", forgedStream([1, 2], 0, [...TWO_ENTRIES, 0])],
+    [
+      "fewer entries added than it has",
+      forgedStream([1, 2], 1, [...TWO_ENTRIES.slice(0, -1), 1, 0]),
+    ],
+  ])("comes as RESTORE takes it with %s", async (_, encoded) => {
+    const cluster = new Cluster();
+    await writeInParts(cluster, keyOf("stream", encoded), NEW);
+    expect(contentsOf(dumped(cluster.asked))).toEqual(contentsOf(encoded));
+  });
+});
+
 describe("A collection that is written in parts", () => {
   it.each(["list", "set", "zset", "hash", "stream"] as const)(
     "has each element once when parts are sent again: %s",
@@ -68,6 +117,14 @@ describe("A collection that is written in parts", () => {
       expect(contentsOf(dumped(cluster.asked))).toEqual(contentsOf(encoded));
     },
   );
+
+  it("goes 4 MiB at a time where its elements are long", async () => {
+    const elements = Array.from({ length: 5 }, (_, at) => `${at}`.repeat(1024 * 1024));
+    const encoded = dumped(filled([["RPUSH", "key", ...elements]]));
+    const cluster = new Cluster();
+    await writeInParts(cluster, keyOf("list", encoded), NEW);
+    expect([cluster.batches, cluster.asked.ask("LLEN key")]).toEqual([2, 5]);
+  });
 
   it("is given up when the cluster fails each time", async () => {
     const cluster = new Cluster();

@@ -19,17 +19,31 @@ export interface CutStream {
   readonly groups: readonly StreamGroup[];
 }
 
+/** 0-0, which every entry comes behind. */
+const NO_ID = Buffer.alloc(16);
+
 const ignore = (): void => undefined;
 
-/** Takes type and value. @throws RdbValueError when it is no stream, or damaged anywhere */
-export function cutStream(encoded: Buffer): CutStream {
+/**
+ * Takes type and value. Null when XADD and XSETID would refuse what it has, which no server writes.
+ * @throws RdbValueError when it is no stream, or can not be read to its end
+ */
+export function cutStream(encoded: Buffer): CutStream | null {
   const version = STREAM_VERSIONS.get(encoded[0]);
   if (version === undefined) throw new RdbValueError("it is no stream");
   const bytes = encoded.subarray(1);
   const input = new ValueInput(bytes, Infinity);
   let count = 0;
-  for (let left = input.count(); left > 0; left -= 1) count += readNode(input, { entry: ignore });
+  let topId: StreamId = NO_ID;
+  let refusedCount = 0;
+  const entry = (id: StreamId, fields: readonly Buffer[]): void => {
+    if (id.compare(topId) <= 0 || fields.length === 0) refusedCount += 1;
+    topId = id;
+  };
+  for (let left = input.count(); left > 0; left -= 1) count += readNode(input, { entry });
   const facts = readFacts(input, version, count);
+  const added = BigInt.asIntN(64, facts.entriesAdded ?? BigInt(count));
+  if (refusedCount > 0 || facts.lastId.compare(topId) < 0 || added < count) return null;
   const groupBytes = bytes.subarray(input.at);
   const groups: StreamGroup[] = [];
   const group = (read: StreamGroup): void => void groups.push(read);
