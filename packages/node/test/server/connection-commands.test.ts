@@ -237,6 +237,16 @@ describe("CLIENT", () => {
     client.send("CLIENT REPLY OFF", "RESET", "CLIENT GETNAME");
     expect(await client.expectBytes("+RESET\r\n$-1\r\n")).toBe("+RESET\r\n$-1\r\n");
   });
+
+  it("RESET ends NO-TOUCH, and NO-EVICT stays", async () => {
+    const test = await startTestServer();
+    const client = await test.connect();
+    await client.ask("CLIENT", "NO-TOUCH", "ON");
+    await client.ask("CLIENT", "NO-EVICT", "ON");
+    expect(await client.ask("CLIENT", "INFO")).toContain(" flags=eT ");
+    await client.ask("RESET");
+    expect(await client.ask("CLIENT", "INFO")).toContain(" flags=e ");
+  });
 });
 
 describe("QUIT", () => {

@@ -1,6 +1,6 @@
 import type { EdgeCommand, EdgeContext } from "../command.ts";
 
-/** RESET: the connection is as it was when it was made; library name and eviction flags stay, as in Redis. */
+/** RESET: the connection is as it was when it was made; library name and NO-EVICT stay, as in Redis 7.0. */
 export const reset: EdgeCommand = {
   kind: "edge",
   name: "reset",
@@ -24,6 +24,7 @@ function runReset(context: EdgeContext): void {
   client.name = "";
   client.database = 0;
   client.isMonitor = false;
+  client.noTouch = false;
   server.pubsub.forget(client);
   server.tracking.end(client);
   client.consistency = server.defaultConsistency;
