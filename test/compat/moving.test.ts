@@ -186,14 +186,17 @@ describe.skipIf(missing !== null)("ferrite import --from a redis-server", () => 
     try {
       await load("changed", 1);
       await load("deleted", 1);
+      await load("twice", 1);
       const world = new FakeWorld();
       const copied = bring(world, "--follow");
       await expect.poll(() => world.errors, { timeout: 100_000 }).toContain("all keys are here");
       expect(await ours.askOne("FCALL", "deleted", "0")).toBe(1);
       await load("changed", 2);
       await theirs.askOne("FUNCTION", "DELETE", "deleted");
+      for (const side of [ours, theirs]) await side.askOne("FUNCTION", "DELETE", "twice");
       world.fakeProcess.emit("SIGINT");
       expect(await copied, world.errors).toBe(0);
+      expect(world.output + world.errors).not.toContain("Library not found");
       expect(await ours.askOne("FCALL", "changed", "0")).toBe(2);
       expect(await list(ours)).toBe(await list(theirs));
       await ours.askOne("FUNCTION", "FLUSH");

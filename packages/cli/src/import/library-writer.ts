@@ -6,6 +6,7 @@ import type { OnConflict } from "./key-request.ts";
 
 const ENDS_ALL =
   "the source has ended all of its own; those that came from it are kept, as others would go with them";
+const NO_LIBRARY = "ERR Library not found";
 const NAME = /^#!\S.*?\sname=(\S+)/i;
 
 /** `cluster` reads strings as latin1. @throws CliError "unreachable" */
@@ -33,6 +34,8 @@ export async function runLibraryCommand(
   }
   const [reply] = await cluster.ask([command]);
   if (!(reply instanceof RespError)) return true;
+  // A DELETE that was sent twice, or of one that never came here: it is gone, as it shall be.
+  if (reply.text === NO_LIBRARY) return false;
   const code = Buffer.from(command.at(-1) ?? "").toString("latin1");
   // It is no conflict: an import that broke off is made again.
   if (!(await isThere(cluster, code))) report.leaveOutLibrary(libraryName(code), reply.text);
