@@ -221,3 +221,41 @@ it(
   },
   TIMEOUT_MS,
 );
+
+it(
+  "a command that does not end is found, and the cluster goes on with all that was before it",
+  async () => {
+    // A follower may never hear that it was agreed.
+    const leader = await cluster.leader();
+    const old = String((await cluster.status(leader)).get("cluster_id"));
+    await cluster.call(leader, "SETRANGE", "long", "10000000", "x");
+    const held = await digest(cluster, leader);
+    const client = await cluster.client(leader);
+    // A terabyte to be read.
+    const words = ["BITOP", "OR", "never", ...Array.from({ length: 100_000 }, () => "long")];
+    const answers = Promise.allSettled([client.call(...words), client.call("SET", "behind", "1")]);
+    await until("the node is held", async () => {
+      const doctor = [FERRITE, "doctor", "--timeout", "3000", ...to(leader)];
+      return (await runProgram(process.execPath, doctor)).output.includes("held by one command");
+    });
+    await cluster.endAll();
+    expect((await answers).map(({ status }) => status)).toEqual(["rejected", "rejected"]);
+
+    const recover = ["recover", "--from-survivor", ...cluster.flags(leader)];
+    const found = await ferrite(...recover, "--find-slower-than-ms", "5000");
+    const [, place] = /^too slow +(\S+): BITOP of user "default", /m.exec(found)!;
+    expect(found).toContain(`nothing was changed; --before ${place} goes on without these`);
+    const told = await ferrite(
+      ...recover,
+      "--before",
+      place,
+      "--yes-i-give-up-the-other-members",
+      old,
+    );
+    expect(told).toContain(`left out      ${place}: BITOP`);
+    cluster.spawn(leader);
+    await cluster.ready(leader);
+    expect(await digest(cluster, leader)).toEqual(held);
+  },
+  TIMEOUT_MS,
+);

@@ -1,14 +1,21 @@
-/** `ferrite recover --from-survivor`: most members are gone for good, and one disk is left. */
-import type { Survivor } from "@ferrite/node/backup";
-import { Command } from "commander";
+/** `ferrite recover --from-survivor`: most members are gone for good, or all are held by one command, and one disk goes on. */
+import type { LogPlace, Survivor } from "@ferrite/node/backup";
+import { Command, Option } from "commander";
+import { wholeNumber } from "../connection/connection-options.ts";
 import { CliError } from "../errors.ts";
 import { readSettings } from "../start/given-settings.ts";
 import { addSettingOptions } from "../start/setting-options.ts";
 import type { World } from "../world.ts";
+import { readPlace, restLines, slowLines } from "./log-rest-text.ts";
+
+/** A day. */
+const COMMAND_MS_MAX = 86_400_000;
 
 interface RecoverFlags extends Readonly<Record<string, unknown>> {
   readonly fromSurvivor?: boolean;
   readonly yesIGiveUpTheOtherMembers?: string;
+  readonly findSlowerThanMs?: number;
+  readonly before?: LogPlace;
 }
 
 const NOTES = `
@@ -19,16 +26,30 @@ asks for the id of the cluster. The node then goes on as a new cluster of one; t
 join with empty data directories. What the lost majority had agreed on and this node never heard is lost. The files of
 before stay in the data directory, in before-recovery-1.
 
+Also for a cluster whose nodes are all held by a command that does not end, again at each start: --find-slower-than-ms says
+which it is, and --before goes on without it.
+
 Examples:
   $ ferrite recover --from-survivor --config /etc/ferrite/ferrite.conf
-  $ ferrite recover --from-survivor --dir /var/lib/ferrite --yes-i-give-up-the-other-members CLUSTER-ID`;
+  $ ferrite recover --from-survivor --dir /var/lib/ferrite --yes-i-give-up-the-other-members CLUSTER-ID
+  $ ferrite recover --from-survivor --dir /var/lib/ferrite --find-slower-than-ms 30000
+  $ ferrite recover --from-survivor --dir /var/lib/ferrite --before 48211.1`;
 
 export function recoverCommand(world: World): Command {
   const command = new Command("recover")
     .description("go on from one disk when the majority is lost for good")
     .requiredOption("--from-survivor", "from the data directory of this stopped node")
     .option("--config <file>", "the settings of the node, in redis.conf syntax")
-    .option("--yes-i-give-up-the-other-members <cluster-id>", "for scripts: do not ask");
+    .option("--yes-i-give-up-the-other-members <cluster-id>", "for scripts: do not ask")
+    .addOption(
+      new Option(
+        "--find-slower-than-ms <ms>",
+        "only name the first command of the log that takes longer",
+      )
+        .argParser(wholeNumber(COMMAND_MS_MAX))
+        .conflicts(["before", "yesIGiveUpTheOtherMembers"]),
+    )
+    .option("--before <place>", "leave out that command of the log, and all behind it", readPlace);
   addSettingOptions(command);
   return command
     .addHelpText("after", NOTES)
@@ -43,6 +64,7 @@ async function recover(world: World, options: RecoverFlags): Promise<void> {
   try {
     const recovery = new Recovery(config, offlineLogger(world, config));
     try {
+      const { findSlowerThanMs, before = null } = options;
       if (recovery.isHalfDone) {
         const { asideDirectory } = recovery.finish();
         world.print(
@@ -50,7 +72,12 @@ async function recover(world: World, options: RecoverFlags): Promise<void> {
         );
         return;
       }
-      const survivor = await recovery.read();
+      if (findSlowerThanMs !== undefined) {
+        const rest = await recovery.findSlowCommand(findSlowerThanMs);
+        for (const line of slowLines(rest, findSlowerThanMs)) world.print(line);
+        return;
+      }
+      const survivor = await recovery.read(before);
       for (const line of survivorLines(survivor)) world.print(line);
       await confirm(world, survivor.genesis.clusterId, options.yesIGiveUpTheOtherMembers);
       const { clusterId, asideDirectory } = await recovery.run(survivor);
@@ -70,7 +97,7 @@ async function recover(world: World, options: RecoverFlags): Promise<void> {
 
 /** By term, then index, people see which of several survivors is furthest. */
 export function survivorLines(survivor: Survivor): readonly string[] {
-  const { identity, genesis, machine, commitIndex, lacksEntries } = survivor;
+  const { identity, genesis, machine, commitIndex, lacksEntries, leftOut } = survivor;
   const others = machine.members
     .all()
     .map(({ record }) => record.name)
@@ -82,6 +109,7 @@ export function survivorLines(survivor: Survivor): readonly string[] {
     `given up      ${others.join(", ") || "nobody"}`,
     `holds         ${machine.keyspace.size} keys, up to term ${machine.appliedTerm}, index ${machine.appliedIndex}`,
     `last write    ${new Date(machine.timeMs).toISOString()}`,
+    ...(leftOut === null ? [] : restLines("left out", leftOut)),
     ...(uncertain > 0
       ? [
           `not certain   the last ${uncertain} entries: this node never heard that they were agreed. They are kept`,

@@ -34,6 +34,9 @@ interface Exchange {
   reject(error: Error): void;
 }
 
+/** The cause of an "unreachable" where the connection was taken, and nothing came. */
+export class Silence extends Error {}
+
 /** What can be asked, whatever connection is behind it. */
 export abstract class Requester {
   /** For people: its address. */
@@ -112,7 +115,8 @@ export class NodeSession extends Requester {
     if (requests.length === 0) return [];
     const timeoutMs = this.#timeoutMs;
     const timer = setTimeout(() => {
-      this.#end(new Error(`no answer within ${timeoutMs} ms`));
+      const text = `no answer within ${timeoutMs} ms`;
+      this.#end(this.#socket.connecting ? new Error(text) : new Silence(text));
     }, timeoutMs);
     try {
       return await this.#send(requests);

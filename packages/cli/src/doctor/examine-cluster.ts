@@ -5,6 +5,7 @@ import { error, unknown, type CheckResult } from "@ferrite/node/checkup";
 import { isThere } from "@ferrite/node/text-files";
 import { formatHostPort } from "@ferrite/node/config";
 import { resolveFlags, type ConnectionFlags } from "../connection/connection-options.ts";
+import { Silence } from "../connection/node-session.ts";
 import { withSession } from "../connection/operator-login.ts";
 import { DATA_DIRECTORY_DEFAULT } from "../dev/plan.ts";
 import { CliError } from "../errors.ts";
@@ -87,6 +88,7 @@ function unreachable(world: World, flags: ConnectionFlags, failure: CliError): F
     host === "127.0.0.1" &&
     isThere(join(world.workingDirectory, DATA_DIRECTORY_DEFAULT, "node1.conf"));
   const where = unixsocket ?? formatHostPort({ host, port });
+  if (failure.cause instanceof Silence) return silent(where, failure);
   return {
     node: null,
     ...error("answer", {
@@ -95,6 +97,19 @@ function unreachable(world: World, flags: ConnectionFlags, failure: CliError): F
       command: isOwnCluster
         ? "ferrite dev   # starts the cluster of this folder"
         : "ferrite doctor --config FILE   # with the settings of the node, on its machine",
+    }),
+  };
+}
+
+function silent(where: string, failure: CliError): Finding {
+  return {
+    node: null,
+    ...error("answer", {
+      symptom: failure.message,
+      cause:
+        `connections are taken at ${where}, and nothing more happens: the node is halted, or held by one command ` +
+        '(docs/failures.md, "A command that does not end")',
+      command: "top   # on its machine: a node that is held takes a whole core",
     }),
   };
 }

@@ -75,6 +75,23 @@ it("changes nothing without the id of the cluster", async () => {
   expect(readdirSync(join(folder, "old"))).toEqual(before);
 });
 
+it.each([
+  [
+    ["--find-slower-than-ms", "60000"],
+    "no command in the log of this disk takes more than 60000 ms",
+  ],
+  [["--find-slower-than-ms", "0"], "It must be a whole number from 1 to 86400000"],
+  [["--find-slower-than-ms", "86400001"], "It must be a whole number from 1 to 86400000"],
+  [["--find-slower-than-ms", "1", "--before", "1.1"], "cannot be used with"],
+  [["--before", "48211"], "It must be a place like 48211.1"],
+  [["--before", "3.0"], "It must be a place like 48211.1"],
+  [["--before", "48211.1"], "not 48211"],
+])("changes nothing for %j", async (words, text) => {
+  const { output, errors } = await recover("old", ...words);
+  expect(output + errors).toContain(text);
+  expect(idOf("old")).toBe(clusterId);
+});
+
 it("goes on as a new cluster with everything that was in the log, encrypted as before", async () => {
   cpSync(join(folder, "old"), join(folder, "left"), { recursive: true });
   const world = await recover("left", "--yes-i-give-up-the-other-members", clusterId);

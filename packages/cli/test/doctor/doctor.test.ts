@@ -54,6 +54,13 @@ it("finds a node that is well well, and says so in a line", async () => {
   }
 });
 
+it("tells a node that is held from one that is not there", async () => {
+  const port = await listening(createServer((socket) => socket.resume()));
+  const held = await node.run(["doctor", "--port", String(port), "--timeout", "500", "--json"]);
+  expect([held.code, errorsIn(held)]).toEqual([1, ["answer"]]);
+  expect(held.printed.join("\n")).toContain("the node is halted, or held by one command");
+});
+
 it("ends with 1 where nobody listens, and with 2 where it may not look", async () => {
   const server = createServer();
   const port = await listening(server);

@@ -17,7 +17,9 @@ export type BackupErrorCode =
   /** The data directory is not what the command is for. */
   | "DIRECTORY"
   /** The archive does not reach from the backup to what was asked for. */
-  | "NOT_REACHED";
+  | "NOT_REACHED"
+  /** The log has no command where one was named. */
+  | "NO_PLACE";
 
 export class BackupError extends Error {
   readonly code: BackupErrorCode;

@@ -3,6 +3,7 @@ export { openBackup, writeBackup, type BackupFacts, type OpenBackup } from "./ba
 export type { BackupHeader } from "./backup-header.ts";
 export { BackupError, type BackupErrorCode } from "./errors.ts";
 export { logPartFacts, type LogPartFacts } from "./log-part.ts";
+export type { LogPlace, LogRest } from "./log-rest.ts";
 export { replayPart, type RestorePoint } from "./restore-point.ts";
 export { Recovery, type Recovered } from "./recover-survivor.ts";
 export { checkEmpty, createCluster, loadBackup } from "./restore-backup.ts";

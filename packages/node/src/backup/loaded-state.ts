@@ -12,7 +12,7 @@ import { SnapshotReader } from "../state/snapshot-format.ts";
 import { StateMachine } from "../state/state-machine.ts";
 
 /** Nobody waits for anything here. */
-const NOBODY: ApplyListener = {
+export const NOBODY: ApplyListener = {
   batch: () => null,
   commandThrew: () => undefined,
   expired: () => undefined,

@@ -4,8 +4,9 @@ import type { Logger } from "pino";
 import type { NodeConfig } from "../config/node-config.ts";
 import { isHalfRecovered, recoveredDirectory } from "../start/half-recovered.ts";
 import { clearUnfinished, finishExchange } from "./exchange.ts";
+import type { LogPlace, LogRest } from "./log-rest.ts";
 import { writeNewCluster } from "./new-cluster.ts";
-import { readSurvivor, type Survivor } from "./survivor.ts";
+import { readSlowRest, readSurvivor, type DiskParts, type Survivor } from "./survivor.ts";
 
 export interface Recovered {
   /** Null when an earlier recovery was finished. */
@@ -38,13 +39,14 @@ export class Recovery {
     return { clusterId: null, asideDirectory };
   }
 
-  /** Changes nothing. */
-  read(): Promise<Survivor> {
-    return readSurvivor({
-      fileSystem: this.#fileSystem,
-      config: this.#config,
-      logger: this.#logger,
-    });
+  /** Changes nothing. `before`: that command of the log is left out, and all behind it. */
+  read(before: LogPlace | null = null): Promise<Survivor> {
+    return readSurvivor(this.#parts, before);
+  }
+
+  /** Changes nothing on the disk. Behind one that is found, this process can not `read`. */
+  findSlowCommand(timeoutMs: number): Promise<LogRest | null> {
+    return readSlowRest(this.#parts, timeoutMs);
   }
 
   async run({ identity, machine }: Survivor): Promise<Recovered> {
@@ -62,5 +64,9 @@ export class Recovery {
 
   close(): void {
     this.#lock.release();
+  }
+
+  get #parts(): DiskParts {
+    return { fileSystem: this.#fileSystem, config: this.#config, logger: this.#logger };
   }
 }

@@ -1,5 +1,5 @@
 /** What a node that does not run has on its disk: snapshot and log, put together as at a start. */
-import type { Index, SnapshotMeta } from "@ferrite/raft";
+import type { Entry, Index, SnapshotMeta } from "@ferrite/raft";
 import {
   FileSnapshotStore,
   openRepair,
@@ -19,27 +19,56 @@ import { prepareNodeAtRest } from "../start/node-at-rest.ts";
 import type { StateMachine } from "../state/state-machine.ts";
 import { BackupError } from "./errors.ts";
 import { emptyState, loadState, replay } from "./loaded-state.ts";
+import { entriesBefore, restOfLog, type LogPlace, type LogRest } from "./log-rest.ts";
+import { findSlowCommand } from "./slow-command.ts";
 
 const READ_BYTES: number = 1024 * 1024;
 
 export interface Survivor {
   readonly identity: GenesisOwner;
   readonly genesis: Genesis;
-  /** With everything that is in the log, also what this node never heard to be agreed. */
+  /** With everything that is in the log and not left out, also what this node never heard to be agreed. */
   readonly machine: StateMachine;
+  readonly leftOut: LogRest | null;
   /** Up to here it knew the log to be agreed. */
   readonly commitIndex: Index;
   /** Damage took entries that this disk had, and they did not come back. */
   readonly lacksEntries: boolean;
 }
 
-/** @throws BackupError DIRECTORY; StartError, StorageError, AtRestError as at a start */
-export async function readSurvivor(parts: {
+export interface DiskParts {
   readonly fileSystem: FileSystem;
   readonly config: NodeConfig;
   readonly logger: Logger;
-}): Promise<Survivor> {
-  const { fileSystem, config, logger } = parts;
+}
+
+/** `machine` has the snapshot; `entries` follow on it. */
+interface Disk extends Omit<Survivor, "leftOut"> {
+  readonly entries: readonly Entry[];
+}
+
+/**
+ * Without the command at `before` and all behind it.
+ * @throws BackupError DIRECTORY, NO_PLACE; StartError, StorageError, AtRestError as at a start
+ */
+export async function readSurvivor(parts: DiskParts, before: LogPlace | null): Promise<Survivor> {
+  const { entries, ...disk } = await readDisk(parts);
+  const { machine } = disk;
+  replay(machine, before === null ? entries : entriesBefore(entries, before));
+  if (machine.appliedIndex === 0) {
+    throw new BackupError("DIRECTORY", `${parts.config.dataDir} holds a node that has no data yet`);
+  }
+  return { ...disk, leftOut: before === null ? null : restOfLog(entries, before, machine.users) };
+}
+
+/** The log from the first command on that takes more than `timeoutMs`, or null. @throws like `readSurvivor` */
+export async function readSlowRest(parts: DiskParts, timeoutMs: number): Promise<LogRest | null> {
+  const { machine, entries } = await readDisk(parts);
+  const place = findSlowCommand(machine, entries, timeoutMs);
+  return place === null ? null : restOfLog(entries, place, machine.users);
+}
+
+async function readDisk({ fileSystem, config, logger }: DiskParts): Promise<Disk> {
   const { dataDir } = config;
   const identity = storedIdentity(fileSystem, dataDir);
   const genesis = identity === null ? null : loadGenesis(fileSystem, dataDir, identity);
@@ -60,13 +89,10 @@ export async function readSurvivor(parts: {
     const { members } = genesis;
     const machine = emptyState(clusterId, initialConfiguration(genesis), members);
     if (snapshot !== null) await loadState(machine, snapshot, bodyOf(store, snapshot));
-    replay(machine, recovered.entries);
-    if (machine.appliedIndex === 0) {
-      throw new BackupError("DIRECTORY", `${dataDir} holds a node that has no data yet`);
-    }
+    const entries = recovered.entries.filter(({ index }) => index > after.index);
     const commitIndex = Math.max(after.index, recovered.hardState?.commit ?? 0);
     const lacksEntries = (openRepair(fileSystem, places)?.floor ?? null) !== null;
-    return { identity, genesis, machine, commitIndex, lacksEntries };
+    return { identity, genesis, machine, entries, commitIndex, lacksEntries };
   } finally {
     atRest?.close();
   }

@@ -167,6 +167,13 @@ export function stamp(
   batch.writeUInt32LE(fixed.seed >>> 0, 48);
 }
 
+/** A copy of which only the first `count` records are read. */
+export function withFirstRecords(batch: Uint8Array, count: number): Buffer {
+  const copy = Buffer.from(batch);
+  copy.writeUInt32LE(count, 4);
+  return copy;
+}
+
 /** Reads a batch in place. One instance is reused by apply. */
 export class BatchReader {
   buffer: Buffer = EMPTY;
