@@ -6,14 +6,15 @@ import { logPartFacts, writeBackup, type BackupFacts } from "@ferrite/node/backu
 import type { NodeSession } from "../connection/node-session.ts";
 import { withSession } from "../connection/operator-login.ts";
 import { CliError } from "../errors.ts";
-import { readFields, text } from "../status/status-fields.ts";
+import { number, readFields, text } from "../status/status-fields.ts";
 import type { World } from "../world.ts";
+import type { ArchiveBackups } from "./archive-backups.ts";
+import { ArchiveContents } from "./archive-contents.ts";
 import type { BackupSources } from "./backup-source.ts";
 import type { BackupStore } from "./backup-store.ts";
 import { letGo } from "./held-backup.ts";
-import { namedBackups } from "./backup-names.ts";
 import { succeeds, type Pause } from "./backup-schedule.ts";
-import { namedParts, partName } from "./log-names.ts";
+import { partName } from "./log-names.ts";
 
 /** A part is written when there is so much, however short the time. */
 const PART_BYTES: number = 16 * 1024 * 1024;
@@ -21,6 +22,8 @@ const PART_BYTES: number = 16 * 1024 * 1024;
 const POLL_MS = 500;
 /** An answer of so much has probably not brought all there is. */
 const BEHIND_BYTES: number = 1024 * 1024;
+/** After a failure: the node may be on its way down, and another one is asked then. */
+const RETRY_MS = 2000;
 
 export interface ArchiveOptions {
   readonly sources: BackupSources;
@@ -28,8 +31,9 @@ export interface ArchiveOptions {
   readonly secret: string | null;
   /** What was written is stored after this time. */
   readonly intervalMs: number;
-  /** Takes a backup, on which the log that follows stands. */
-  takeBackup(): Promise<{ readonly clusterId: string; readonly index: number }>;
+  /** The node that was named is read, whether it has a leader or not. */
+  readonly stale: boolean;
+  readonly backups: ArchiveBackups;
   readonly pause: Pause;
 }
 
@@ -44,39 +48,102 @@ interface Pending {
   sinceMs: number;
 }
 
-/** Resolves when the program is to end, or `untilMs` (by `Date.now`) is over, with everything stored that was read. */
-export async function archiveLog(
-  world: World,
-  options: ArchiveOptions,
-  untilMs: number,
-): Promise<"ended" | "over"> {
-  const source = await options.sources.choose();
-  const answers = { encoding: "latin1" } as const;
-  return await withSession(
-    world,
-    source,
-    (session) => follow(session, world, options, untilMs),
-    answers,
-  );
+/** A node whose log is read. */
+interface Followed extends Pick<BackupFacts, "clusterId" | "node"> {
+  readonly session: NodeSession;
+  /** By which it knows us. */
+  readonly name: string;
+  /** How far it was when we came. Null: its version does not say. */
+  readonly index: number | null;
 }
 
+/** Goes on until the program is told to stop; all that was read is stored then, and a backup that has begun. */
+export async function keepArchive(world: World, options: ArchiveOptions): Promise<void> {
+  const { sources, stale, backups, pause } = options;
+  const state = { isEnded: false };
+  while (!state.isEnded) {
+    const hasFollowed = await succeeds(world, async () => {
+      const work = (session: NodeSession): Promise<boolean> => follow(session, world, options);
+      const source = await sources.choose(stale);
+      state.isEnded = await withSession(world, source, work, { encoding: "latin1" });
+    });
+    if (state.isEnded) break;
+    // They do not depend on the log.
+    if (!hasFollowed) await backups.look();
+    state.isEnded = await pause(hasFollowed ? POLL_MS : RETRY_MS);
+  }
+  await backups.finish();
+}
+
+/** True: the program is to end. False: it has to be found anew where the log goes on. */
 async function follow(
   session: NodeSession,
   world: World,
   options: ArchiveOptions,
-  untilMs: number,
-): Promise<"ended" | "over"> {
+): Promise<boolean> {
+  const followed = await beginToFollow(session);
+  try {
+    const after = await findStart(followed, world, options);
+    if (after !== null) return await storeLog(followed, world, options, after);
+    await options.backups.look();
+    await options.backups.finish();
+    return false;
+  } finally {
+    // Or each try while the store is away takes another of the places that a node has.
+    await letGo(session, followed.name);
+  }
+}
+
+async function beginToFollow(session: NodeSession): Promise<Followed> {
   const fields = readFields(await session.askOne("FERRITE.BACKUP", "FOLLOW"));
   const [name, clusterId, node] = ["backup", "cluster_id", "node"].map((field) =>
     fields === null ? null : text(fields, field),
   );
-  if (!name || !clusterId || !node) {
+  if (fields === null || !name || !clusterId || !node) {
     throw new CliError(
       "unreachable",
       `${session.where}: answers in a form this version does not know`,
     );
   }
-  let after: number | null = null;
+  return { session, name, clusterId, node, index: number(fields, "index") };
+}
+
+/** The index behind which the log is read. Null: only a new backup can tell. */
+async function findStart(
+  followed: Followed,
+  world: World,
+  { store, backups }: ArchiveOptions,
+): Promise<number | null> {
+  const contents = new ArchiveContents(await store.list(), followed.clusterId);
+  const { ends } = contents;
+  const after = (await firstRemembered(followed, ends)) ?? followed.index;
+  const lacking = after === null ? 0 : contents.lackingBackup(after);
+  if (lacking !== null) backups.need(lacking);
+  if (ends.length > 0 && after !== ends[0]) {
+    const next =
+      lacking === null ? `it goes on from the backup of index ${after}` : "a new backup is taken";
+    world.complain(`ferrite: the node has no log behind index ${ends[0]} any more: ${next}`);
+  }
+  return after;
+}
+
+async function firstRemembered(
+  followed: Followed,
+  ends: readonly number[],
+): Promise<number | null> {
+  for (const end of ends) if ((await readLog(followed, end)) !== null) return end;
+  return null;
+}
+
+/** Like `follow`. */
+async function storeLog(
+  followed: Followed,
+  world: World,
+  options: ArchiveOptions,
+  start: number,
+): Promise<boolean> {
+  const { clusterId, node } = followed;
+  let after = start;
   let pending: Pending | null = null;
   const store = async (): Promise<void> => {
     if (pending !== null)
@@ -84,52 +151,24 @@ async function follow(
     pending = null;
   };
   try {
-    after = await archivedUpTo(options.store, clusterId);
     for (;;) {
-      const bytes = after === null ? null : await readLog(session, name, after);
-      if (after === null || bytes === null) {
-        await store();
-        if (after !== null) {
-          world.complain(
-            `ferrite: the node has no log behind index ${after} any more: a new backup is taken`,
-          );
-        }
-        after = (await options.takeBackup()).index;
-        continue;
-      }
+      await options.backups.look();
+      const bytes = await readLog(followed, after);
+      if (bytes === null) return false;
       pending = added(pending, bytes, after + 1);
       after = pending === null ? after : pending.next - 1;
       const isDue = pending !== null && Date.now() - pending.sinceMs >= options.intervalMs;
       if (isDue || (pending?.sizeBytes ?? 0) >= PART_BYTES) await store();
-      if (Date.now() >= untilMs) return "over";
       const isBehind = bytes.length >= BEHIND_BYTES;
-      if (await options.pause(isBehind ? 0 : POLL_MS)) return "ended";
+      if (await options.pause(isBehind ? 0 : POLL_MS)) return true;
     }
   } finally {
-    try {
-      await store();
-    } finally {
-      // Or each try while the store is away takes another of the places that a node has.
-      await letGo(session, name);
-    }
+    await store();
   }
 }
 
-/** The last index in the archive; null when there is nothing to go on from. */
-async function archivedUpTo(store: BackupStore, clusterId: string): Promise<number | null> {
-  const files = await store.list();
-  const cluster = clusterId.slice(0, 8);
-  const backups = namedBackups(files).filter((backup) => backup.cluster === cluster);
-  if (backups.length === 0) return null;
-  const ends = [
-    ...backups.map(({ index }) => index),
-    ...namedParts(files, cluster).map(({ last }) => last),
-  ];
-  return Math.max(...ends);
-}
-
 /** Null: the node has forgotten what follows. */
-async function readLog(session: NodeSession, name: string, after: number): Promise<Buffer | null> {
+async function readLog({ session, name }: Followed, after: number): Promise<Buffer | null> {
   const reply = await session.askOne("FERRITE.BACKUP", "LOG", name, String(after));
   return typeof reply === "string" ? Buffer.from(reply, "latin1") : null;
 }
@@ -182,28 +221,4 @@ async function storePart(
     partName(from.clusterId, first, next - 1),
     writeBackup(facts, { pieces: body(), secret }),
   );
-}
-
-/** After a failure: the node may be on its way down, and another one is asked then. */
-const RETRY_MS = 2000;
-
-/** Goes on until the program is told to stop, with a backup each `everyMs` (null: only where the log needs one). */
-export async function keepArchive(
-  world: World,
-  options: ArchiveOptions,
-  everyMs: number | null,
-): Promise<void> {
-  let backupAtMs = everyMs === null ? Infinity : Date.now();
-  for (;;) {
-    const state: { outcome: "ended" | "over" | "failed" } = { outcome: "failed" };
-    await succeeds(world, async () => {
-      if (Date.now() >= backupAtMs) {
-        await options.takeBackup();
-        backupAtMs = Date.now() + (everyMs ?? Infinity);
-      }
-      state.outcome = await archiveLog(world, options, backupAtMs);
-    });
-    if (state.outcome === "ended") return;
-    if (state.outcome === "failed" && (await options.pause(RETRY_MS))) return;
-  }
 }

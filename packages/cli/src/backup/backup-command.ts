@@ -8,6 +8,7 @@ import {
 import { CliError } from "../errors.ts";
 import { bytesText } from "../terminal/progress-line.ts";
 import type { World } from "../world.ts";
+import { ArchiveBackups } from "./archive-backups.ts";
 import { backupPlace, type BackupPlace } from "./backup-place.ts";
 import { BackupSources } from "./backup-source.ts";
 import { readInterval, repeat, untilStopped } from "./backup-schedule.ts";
@@ -89,7 +90,7 @@ async function keepLog(world: World, target: string, request: Request): Promise<
   if (place.kind === "stream") return;
   const { archive: intervalMs, every = null } = request;
   const { keepArchive } = await import("./archive-log.ts");
-  const takeBackup = async (): Promise<TakenBackup["facts"]> =>
+  const take = async (): Promise<TakenBackup["facts"]> =>
     (await backUp(world, target, request)).facts;
   await untilStopped(world, async (pause) => {
     const options = {
@@ -97,10 +98,11 @@ async function keepLog(world: World, target: string, request: Request): Promise<
       store: place.store,
       secret: request.secret,
       intervalMs: typeof intervalMs === "number" ? intervalMs : ARCHIVE_INTERVAL_MS,
-      takeBackup,
+      stale: request.stale,
+      backups: new ArchiveBackups(world, { everyMs: every, take }),
       pause,
     };
-    await keepArchive(world, options, every);
+    await keepArchive(world, options);
   });
 }
 

@@ -58,7 +58,10 @@ export class BackupSources {
     }
   }
 
-  /** The node itself when it does not lead, or says nothing of the others; else a follower that answers where it says. */
+  /**
+   * The node itself when it follows, or says nothing of the others. For a leader a follower that answers where it says; for one that is cut
+   * off a member that is not.
+   */
   async #choose(flags: ResolvedFlags): Promise<ConnectionFlags> {
     const seen = await withSession(this.#world, flags, readStatus);
     if (seen === null) return flags;
@@ -66,9 +69,19 @@ export class BackupSources {
     this.#seen = seen.members
       .filter(({ id }) => id !== seen.nodeId)
       .flatMap((member) => addressOf(member, seen, flags));
+    if (seen.leaderId === null) return (await this.#memberWithLeader()) ?? flags;
     if (seen.leaderId !== seen.nodeId) return flags;
     for (const follower of followers) if (await answers(this.#world, follower)) return follower;
     return flags;
+  }
+
+  async #memberWithLeader(): Promise<ResolvedFlags | null> {
+    for (const other of this.#seen) {
+      if (!(await answers(this.#world, other))) continue;
+      const seen = await withSession(this.#world, other, readStatus);
+      if (seen !== null && seen.leaderId !== null) return other;
+    }
+    return null;
   }
 }
 

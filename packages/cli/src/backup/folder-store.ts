@@ -1,6 +1,6 @@
 /** Backups in a folder of this machine. */
 import { randomUUID } from "node:crypto";
-import { createReadStream } from "node:fs";
+import { createReadStream, type Stats } from "node:fs";
 import { mkdir, open, readdir, rename, rm, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { isThere } from "@ferrite/node/text-files";
@@ -32,9 +32,13 @@ export class FolderStore implements BackupStore {
     if (!isThere(this.#directory)) return [];
     const entries = await readdir(this.#directory, { withFileTypes: true });
     const files = entries.filter((entry) => entry.isFile() && !entry.name.endsWith(PARTIAL));
-    return Promise.all(
-      files.map(async ({ name }) => ({ name, sizeBytes: (await stat(this.pathOf(name))).size })),
+    const found = await Promise.all(
+      files.map(async ({ name }) => {
+        const facts = await this.#factsOf(name);
+        return facts === null ? [] : [{ name, sizeBytes: facts.size }];
+      }),
     );
+    return found.flat();
   }
 
   /** Passwords are in it, hashed: nobody else may read it. */
@@ -99,8 +103,18 @@ export class FolderStore implements BackupStore {
   async #removeAbandoned(): Promise<void> {
     for (const name of await readdir(this.#directory)) {
       if (!PARTIAL_NAME.test(name)) continue;
-      const { mtimeMs } = await stat(this.pathOf(name));
-      if (Date.now() - mtimeMs > ABANDONED_MS) await this.remove(name);
+      const facts = await this.#factsOf(name);
+      if (facts !== null && Date.now() - facts.mtimeMs > ABANDONED_MS) await this.remove(name);
+    }
+  }
+
+  /** Null when it is gone: the log and a backup are written side by side. */
+  async #factsOf(name: string): Promise<Stats | null> {
+    try {
+      return await stat(this.pathOf(name));
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code === "ENOENT") return null;
+      throw error;
     }
   }
 

@@ -82,6 +82,7 @@ async function replayArchive(
   const parts = namedParts(await store.list(), clusterId.slice(0, 8));
   let isReached = to.index === null && to.timeMs === null;
   for (const { name, last } of parts) {
+    if (machine.appliedIndex === to.index) break;
     if (last <= machine.appliedIndex) continue;
     if (await replayPart(machine, await open(store, name), how)) {
       isReached = true;

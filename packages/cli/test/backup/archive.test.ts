@@ -1,8 +1,9 @@
-import { mkdtempSync, readdirSync, renameSync, rmSync } from "node:fs";
+import { existsSync, mkdtempSync, readdirSync, renameSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import { afterAll, beforeAll, expect, it, vi } from "vitest";
+import { FolderStore } from "../../src/backup/folder-store.ts";
 import type { RespValue } from "../../src/connection/resp-value.ts";
 import { run } from "../../src/program.ts";
 import { FakeWorld } from "../fixtures/fake-world.ts";
@@ -61,8 +62,12 @@ async function appliedIndex(): Promise<number> {
   return Number(/raft_applied_index:(\d+)/.exec(JSON.stringify(info))?.[1]);
 }
 
+function backups(): readonly string[] {
+  return readdirSync(target).filter((name) => name.endsWith(".backup"));
+}
+
 function parts(): readonly string[] {
-  return readdirSync(target).filter((name) => name.endsWith(".part"));
+  return existsSync(target) ? readdirSync(target).filter((name) => name.endsWith(".part")) : [];
 }
 
 /** Until the archive holds what was written before. */
@@ -120,6 +125,8 @@ it("says where the archive ends, and where something is missing", async () => {
   renameSync(join(target, name), join(folder, name));
   const gap = await restored("gap");
   expect(gap.errors).toMatch(/the archive lacks entries \d+ to \d+: it leads up to index/);
+  const [, index = ""] = /which --to-index (\d+) restores/.exec(gap.errors) ?? [];
+  expect((await restored("gap", "--to-index", index)).errors).toBe("");
   renameSync(join(folder, name), join(target, name));
 });
 
@@ -145,3 +152,50 @@ it("keeps the log as long as a backup on which it stands", async () => {
   expect(parts().filter((name) => before.includes(name))).toEqual([]);
   expect((await restored("last")).errors).toBe("");
 });
+
+it("has the moments while it did not run, also when it begins with a backup", async () => {
+  await askNode(node.port, ["SET", "a", "6"]);
+  const index = await appliedIndex();
+  await askNode(node.port, ["SET", "a", "7"]);
+  const fifth = archive("--every", "1h");
+  await vi.waitFor(() => expect(fifth.world.output).toContain("keys and 1 users"), SOON);
+  expect(await fifth.stop()).toBe(0);
+  expect((await restored("meanwhile", "--to-index", String(index))).errors).toBe("");
+  expect(await valueIn("meanwhile")).toBe("6");
+});
+
+it.each([
+  ["the first", [], 0],
+  ["one by the clock", ["--every", "1h"], 1],
+])(
+  "reads on while %s is stored, for longer than the node remembers",
+  async (name, words, there) => {
+    if (there === 0) target = join(folder, "slow");
+    const slow = { begun: Promise.withResolvers<void>(), mayEnd: Promise.withResolvers<void>() };
+    const store = new FolderStore(target);
+    const write = store.write.bind(store);
+    vi.spyOn(FolderStore.prototype, "write").mockImplementation(async (file, pieces) => {
+      if (file.endsWith(".backup")) {
+        slow.begun.resolve();
+        await slow.mayEnd.promise;
+      }
+      return write(file, pieces);
+    });
+    const running = archive(...words);
+    await slow.begun.promise;
+    await askNode(node.port, ["SET", "a", name]);
+    const index = await appliedIndex();
+    for (let count = 0; count < 5; count++) {
+      await askNode(node.port, ["SET", "large", "v".repeat(400 * 1024)]);
+      await archived();
+    }
+    await askNode(node.port, ["SET", "a", "later"]);
+    slow.mayEnd.resolve();
+    await archived();
+    expect(await running.stop()).toBe(0);
+    expect(running.world.errors).toBe("");
+    expect(backups()).toHaveLength(there + 1);
+    expect((await restored(name, "--to-index", String(index))).errors).toBe("");
+    expect(await valueIn(name)).toBe(name);
+  },
+);

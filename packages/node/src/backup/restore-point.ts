@@ -39,7 +39,8 @@ export async function replayPart(
     throw new BackupError(
       "NOT_REACHED",
       `the archive lacks entries ${machine.appliedIndex + 1} to ${header.firstIndex - 1}: it leads up to index ` +
-        `${machine.appliedIndex}, ${new Date(machine.timeMs).toISOString()}`,
+        `${machine.appliedIndex}, ${new Date(machine.timeMs).toISOString()}, ` +
+        `which --to-index ${machine.appliedIndex} restores`,
     );
   }
   const pieces: Buffer[] = [];

@@ -4,6 +4,7 @@ import { answerLater } from "../acl/answer-later.ts";
 import type { EdgeCommand, LaterContext } from "../command.ts";
 import { SYNTAX_ERROR } from "../error-texts.ts";
 import { newBackupName } from "./backup-name.ts";
+import { replyFacts } from "./member-reply.ts";
 
 /**
  * FERRITE.BACKUP BEGIN [STALE]: holds a snapshot with all writes that were answered before, whichever node answered them;
@@ -54,10 +55,5 @@ function writeHeld(
     size_bytes: sizeBytes,
     configuration: JSON.stringify(configuration),
   };
-  reply.map(Object.keys(facts).length);
-  for (const [name, value] of Object.entries(facts)) {
-    reply.bulkText(name);
-    if (typeof value === "number") reply.integer(value);
-    else reply.bulkText(value);
-  }
+  replyFacts(reply, Object.entries(facts));
 }

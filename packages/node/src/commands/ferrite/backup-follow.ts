@@ -1,5 +1,6 @@
 import type { EdgeCommand, EdgeContext } from "../command.ts";
 import { newBackupName } from "./backup-name.ts";
+import { replyFacts } from "./member-reply.ts";
 
 /** FERRITE.BACKUP FOLLOW: the name by which FERRITE.BACKUP LOG answers from now on. This one is in the trail, and each part not. */
 export const backupFollow: EdgeCommand = {
@@ -25,8 +26,7 @@ function runFollow(context: EdgeContext): void {
   const name = newBackupName(server);
   const refusal = backups.follow(name);
   if (refusal !== null) return reply.error(refusal);
-  const facts = { backup: name, cluster_id: clusterId, node: nodeName };
-  reply.map(Object.keys(facts).length);
-  for (const word of Object.entries(facts).flat()) reply.bulkText(word);
+  const index = server.replica.appliedIndex();
+  replyFacts(reply, Object.entries({ backup: name, cluster_id: clusterId, node: nodeName, index }));
   return undefined;
 }

@@ -10,7 +10,7 @@ const LINES: readonly string[] = [
   "END <backup>",
   "    Let it go. One that is not read for ten minutes goes by itself.",
   "FOLLOW",
-  "    Begin to read the log. The answer has a name for LOG.",
+  "    Begin to read the log. The answer has a name for LOG, and the index that this node has applied.",
   "LOG <backup> <index>",
   "    Return the entries behind that index, or nil when this node has forgotten them.",
 ];

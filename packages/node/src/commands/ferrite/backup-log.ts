@@ -26,12 +26,17 @@ export const backupLog: EdgeCommand = {
   run: runLog,
 };
 
+const CUT_OFF = "CLUSTERDOWN this node knows no leader; the log may go on without it";
+
 function runLog(context: LaterContext): void {
   const { argv, reply, server } = context;
   const after = readCount(context, 3, SEQUENCE_RANGE);
   if (after === null) return undefined;
-  const entries = server.replica.backups.log(argv.latin1(2), after);
+  const { replica } = server;
+  const entries = replica.backups.log(argv.latin1(2), after);
   if (entries === null) return reply.nullBulk();
   if (typeof entries === "string") return reply.error(entries);
-  return reply.bulk(entries);
+  const isCutOff = replica.leaderId() === null && replica.writeRefusal() !== null;
+  // To say that there is nothing new would keep who asks here, while the others go on.
+  return entries.length === 0 && isCutOff ? reply.error(CUT_OFF) : reply.bulk(entries);
 }

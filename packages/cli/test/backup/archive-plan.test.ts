@@ -1,0 +1,88 @@
+import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
+import { ArchiveBackups } from "../../src/backup/archive-backups.ts";
+import { ArchiveContents } from "../../src/backup/archive-contents.ts";
+import { backupName } from "../../src/backup/backup-names.ts";
+import { partName } from "../../src/backup/log-names.ts";
+import { CliError } from "../../src/errors.ts";
+import { FakeWorld } from "../fixtures/fake-world.ts";
+
+const CLUSTER = "0f8fad5b-d9cb-469f-a165-70867728950e";
+const OTHER = "7c9e6679-7425-40de-944b-e07fc1f90ae7";
+
+/** "10" is a backup, "11-20" a part of the log. */
+function contents(text: string): ArchiveContents {
+  const names = (text.match(/\S+/g) ?? []).map((word) => {
+    const [first, last] = word.split("-").map(Number);
+    return last === undefined ? backupName(CLUSTER, first, 0) : partName(CLUSTER, first, last);
+  });
+  const foreign = [backupName(OTHER, 999, 0), partName(OTHER, 1, 999)];
+  return new ArchiveContents(
+    [...names, ...foreign].map((name) => ({ name, sizeBytes: 1 })),
+    CLUSTER,
+  );
+}
+
+it.each([
+  ["", []],
+  ["9 100", [9, 100]],
+  ["10 11-20 21-30", [30]],
+  ["10 11-20 15 40 50", [20, 40, 50]],
+])("the log of %j goes on behind one of %j", (text, ends) => {
+  expect(contents(text).ends).toEqual(ends);
+});
+
+it.each([
+  ["", 5, 5],
+  ["10", 10, null],
+  ["10 11-20 21-30", 30, null],
+  ["6-20 10 15-30", 30, null],
+  ["10 11-20", 40, 40],
+  ["10 11-20 41-50 51-60", 60, 40],
+  ["10 11-20 41-50 45 51-60", 60, null],
+  ["41-50 70", 50, null],
+])("in %j the log behind %i lacks a backup of index %j", (text, after, lacking) => {
+  expect(contents(text).lackingBackup(after)).toBe(lacking);
+});
+
+describe("The backups of an archive", () => {
+  const take = vi.fn<() => Promise<{ index: number }>>();
+  let backups: ArchiveBackups;
+  beforeEach(() => {
+    vi.useFakeTimers({ toFake: ["Date"], now: 0 });
+    take.mockReset();
+    backups = new ArchiveBackups(new FakeWorld(), { everyMs: null, take });
+  });
+  afterEach(() => void vi.useRealTimers());
+
+  /** The seconds in which one was begun. */
+  async function begunWithin(seconds: number): Promise<readonly number[]> {
+    const begun: number[] = [];
+    for (let second = 0; second < seconds; second++) {
+      vi.setSystemTime(1000 * second);
+      take.mockClear();
+      await backups.look();
+      await backups.finish();
+      if (take.mock.calls.length > 0) begun.push(second);
+    }
+    return begun;
+  }
+
+  it("are taken until one is as late as the log needs it", async () => {
+    take.mockResolvedValueOnce({ index: 4 }).mockResolvedValue({ index: 5 });
+    backups.need(5);
+    expect(await begunWithin(10)).toEqual([0, 1]);
+  });
+
+  it("are tried ever more seldom while they fail, and once a minute at least", async () => {
+    take.mockRejectedValue(new CliError("refused", "the store is away"));
+    backups.need(5);
+    expect(await begunWithin(200)).toEqual([0, 2, 6, 14, 30, 62, 122, 182]);
+  });
+
+  it("end the program when one has met a defect", async () => {
+    take.mockRejectedValue(new TypeError("a defect"));
+    backups.need(5);
+    await backups.look();
+    await vi.waitFor(() => expect(backups.look()).rejects.toThrow("a defect"));
+  });
+});
