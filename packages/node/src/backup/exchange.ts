@@ -48,12 +48,13 @@ export function finishExchange(fileSystem: FileSystem, dataDirectory: string): s
   return aside;
 }
 
-/** The newest one goes on as long as the identity of before is not in it. */
+/** The newest one goes on as long as the identity of before is not in it, or the new one not in its place. */
 function asideDirectory(fileSystem: FileSystem, dataDirectory: string): string {
-  for (let number = 1; ; number++) {
-    const path = `${dataDirectory}/before-recovery-${number}`;
-    if (!fileSystem.exists(`${path}/identity.json`)) return path;
-  }
+  const pathOf = (number: number): string => `${dataDirectory}/before-recovery-${number}`;
+  let number = 1;
+  while (fileSystem.exists(`${pathOf(number)}/identity.json`)) number++;
+  const isAllAside = number > 1 && !fileSystem.exists(`${dataDirectory}/identity.json`);
+  return pathOf(isAllAside ? number - 1 : number);
 }
 
 function isSealedFile(fileSystem: FileSystem, path: string): boolean {
