@@ -17,6 +17,8 @@ export class S3StandIn {
   readonly #server: Server;
   /** So many of the next requests are answered with 503. */
   failures = 0;
+  /** So many of the next answers end in their middle, with this status. */
+  cut = { count: 0, status: 200 };
   /** Half of an object comes, and then nothing. */
   breaksOff = false;
 
@@ -57,6 +59,10 @@ export class S3StandIn {
     if (this.failures > 0) {
       this.failures--;
       return refuse(503, "SlowDown");
+    }
+    if (this.cut.count > 0) {
+      this.cut.count--;
+      return breakOff(response, Buffer.from("<Answer></Answer>\n"), this.cut.status);
     }
     const url = new URL(request.url ?? "", this.endpoint);
     if (!isSigned(request, url, body)) return refuse(403, "SignatureDoesNotMatch");
@@ -111,8 +117,8 @@ export class S3StandIn {
   }
 }
 
-function breakOff(response: ServerResponse, bytes: Buffer): void {
-  response.writeHead(200, { "content-length": bytes.length });
+function breakOff(response: ServerResponse, bytes: Buffer, status = 200): void {
+  response.writeHead(status, { "content-length": bytes.length });
   response.write(bytes.subarray(0, bytes.length / 2), () => response.destroy());
 }
 

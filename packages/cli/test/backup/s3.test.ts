@@ -104,6 +104,21 @@ it.skipIf(realEndpoint !== undefined)("tries again when the store is busy", asyn
   standIn.failures = 0;
 });
 
+it.skipIf(realEndpoint !== undefined).each([200, 503])(
+  "tries again when an answer of %i ends in its middle",
+  async (status) => {
+    const store = storeWith(SECRET_KEY);
+    standIn.cut = { count: 2, status };
+    expect(await store.write("cut", piecesOf(Buffer.alloc(PART_BYTES + 1)))).toBe(PART_BYTES + 1);
+    standIn.cut = { count: 2, status };
+    expect(await store.list()).toContainEqual({ name: "cut", sizeBytes: PART_BYTES + 1 });
+    standIn.cut = { count: 100, status };
+    // Any other error would end `--every` and `--archive`.
+    await expect(store.list()).rejects.toMatchObject({ name: "CliError", code: "unreachable" });
+    standIn.cut.count = 0;
+  },
+);
+
 it.skipIf(realEndpoint !== undefined)(
   "says that the store broke off, and not that a backup is damaged",
   async () => {

@@ -19,6 +19,15 @@ export interface S3Request {
   readonly body?: Buffer;
 }
 
+export interface S3Answer {
+  readonly headers: Headers;
+  readonly text: string;
+}
+
+type Outcome<Value> =
+  | { readonly value: Value }
+  | { readonly error: CliError; readonly isFinal: boolean };
+
 export class S3Bucket {
   readonly #client: AwsClient;
   readonly #base: string;
@@ -41,22 +50,35 @@ export class S3Bucket {
     this.#base = isHostName ? host.replace("://", `://${bucket}.`) : `${host}/${bucket}`;
   }
 
-  /** The answer, when it is a good one. @throws CliError unreachable, refused, notFound */
-  async ask(request: S3Request): Promise<Response> {
+  /** The whole answer, when it is a good one. @throws CliError unreachable, refused, notFound */
+  ask(request: S3Request): Promise<S3Answer> {
+    return this.#persist(request, async (response) => ({
+      headers: response.headers,
+      text: await response.text(),
+    }));
+  }
+
+  /** The same for a body that is read as it comes. */
+  open(request: S3Request): Promise<Response> {
+    return this.#persist(request, (response) => Promise.resolve(response));
+  }
+
+  async #persist<Value>(
+    request: S3Request,
+    read: (response: Response) => Promise<Value>,
+  ): Promise<Value> {
     for (let attempt = 1; ; attempt++) {
-      const outcome = await this.#try(request);
-      if (outcome instanceof Response) return outcome;
+      const outcome = await this.#try(request, read);
+      if ("value" in outcome) return outcome.value;
       if (outcome.isFinal || attempt === TRIES) throw outcome.error;
       await pause(this.#firstPauseMs * 2 ** (attempt - 1));
     }
   }
 
-  async #try({
-    method,
-    key,
-    query = {},
-    body,
-  }: S3Request): Promise<Response | { readonly error: CliError; readonly isFinal: boolean }> {
+  async #try<Value>(
+    { method, key, query = {}, body }: S3Request,
+    read: (response: Response) => Promise<Value>,
+  ): Promise<Outcome<Value>> {
     const path = key === "" ? "" : `/${key.split("/").map(encodeURIComponent).join("/")}`;
     const url = `${this.#base}${path}?${new URLSearchParams(query).toString()}`;
     // The store compares it with what has arrived.
@@ -64,20 +86,21 @@ export class S3Bucket {
       .update(body ?? "")
       .digest("hex");
     let response: Response;
+    let answer: string;
     try {
       response = await this.#client.fetch(url, {
         method,
         headers: { "x-amz-content-sha256": digest },
         ...(body === undefined ? {} : { body }),
       });
+      if (response.ok) return { value: await read(response) };
+      answer = await response.text();
     } catch (error) {
       const { message, cause } = error as Error;
       const reason = cause instanceof Error ? cause.message || cause.name : message;
       const text = `${this.#base}: ${reason}`;
       return { error: new CliError("unreachable", text, { cause: error }), isFinal: false };
     }
-    if (response.ok) return response;
-    const answer = await response.text();
     const reason = [firstText(answer, "Code"), firstText(answer, "Message")]
       .filter((text) => text !== null)
       .join(": ");

@@ -29,7 +29,7 @@ export class S3Store implements BackupStore {
     const files: StoredFile[] = [];
     let token: string | null = null;
     do {
-      const answer = await this.#bucket.ask({
+      const { text } = await this.#bucket.ask({
         method: "GET",
         key: "",
         query: {
@@ -39,7 +39,6 @@ export class S3Store implements BackupStore {
           ...(token === null ? {} : { "continuation-token": token }),
         },
       });
-      const text = await answer.text();
       for (const contents of elementsOf(text, "Contents")) {
         const name = (firstText(contents, "Key") ?? "").slice(this.#prefix.length);
         files.push({ name, sizeBytes: Number(firstText(contents, "Size")) });
@@ -72,7 +71,7 @@ export class S3Store implements BackupStore {
   }
 
   async *read(name: string): AsyncGenerator<Buffer> {
-    const answer = await this.#bucket.ask({ method: "GET", key: `${this.#prefix}${name}` });
+    const answer = await this.#bucket.open({ method: "GET", key: `${this.#prefix}${name}` });
     try {
       for await (const piece of answer.body ?? []) yield Buffer.from(piece);
     } catch (error) {
@@ -126,9 +125,8 @@ class Upload {
       `<CompleteMultipartUpload>${parts.join("")}</CompleteMultipartUpload>`,
     );
     const query = { uploadId: this.#id };
-    const answer = await this.#bucket.ask({ method: "POST", key: this.#key, query, body });
+    const { text } = await this.#bucket.ask({ method: "POST", key: this.#key, query, body });
     // It may say 200 before it knows, and tell a failure behind that.
-    const text = await answer.text();
     if (!text.includes("<Error>")) return this.#sizeBytes;
     throw new CliError("refused", `${this.#key}: ${firstText(text, "Message") ?? "not stored"}`);
   }
@@ -149,7 +147,7 @@ class Upload {
       key: this.#key,
       query: { uploads: "" },
     });
-    const id = firstText(await answer.text(), "UploadId");
+    const id = firstText(answer.text, "UploadId");
     if (id !== null) return id;
     throw new CliError("refused", `${this.#key}: the store begins no upload in parts`);
   }
