@@ -11,6 +11,7 @@ import { withSession } from "../connection/operator-login.ts";
 import { CliError } from "../errors.ts";
 import { findMembers, rememberingWorld, type Member } from "../status/members.ts";
 import type { World } from "../world.ts";
+import { outcomeByMembers } from "./change-outcome.ts";
 import { readMembership, type ChangeReport, type MembershipReport } from "./member-report.ts";
 import { describeChange, isOver, progressLine } from "./render-members.ts";
 
@@ -26,6 +27,8 @@ const WAIT_SECONDS_MAX = 86_400;
 const POLL_MS = 250;
 /** A cluster that changes its leader says nothing for a while. */
 const SILENCE_MS_MAX = 15_000;
+/** A node that knows no leader for so long, or nothing of the change, may be cut off: the next one is asked. */
+const BEHIND_MS_MAX = 5000;
 
 const WAITING = `
 The command waits until the change is over and shows how far it is. Breaking off ends the waiting only, not the
@@ -88,6 +91,9 @@ async function follow(following: Following, taken: ChangeReport): Promise<Change
   const endMs = Date.now() + flags.waitTimeout * 1000;
   let told = "";
   let heardMs = Date.now();
+  /** Nodes that were asked in vain since then. */
+  let silent = 0;
+  let upToDateMs = Date.now();
   let change = taken;
   while (!isOver(change)) {
     if (Date.now() > endMs) {
@@ -100,16 +106,25 @@ async function follow(following: Following, taken: ChangeReport): Promise<Change
     try {
       const report = await withSession(world, places[place] ?? flags, readMembership);
       heardMs = Date.now();
+      silent = 0;
       const now = report.change;
-      // A later change took its place: this one is over, and done unless that was told before.
-      if (now === null || now.id !== taken.id) return { ...change, phase: "done", reason: null };
+      const knowsIt = now !== null && now.id >= taken.id;
+      if (knowsIt && report.members.some(({ leader }) => leader)) upToDateMs = heardMs;
+      if (heardMs - upToDateMs > BEHIND_MS_MAX) {
+        place = (place + 1) % places.length;
+        upToDateMs = heardMs;
+      }
+      if (!knowsIt) continue;
+      if (now.id > taken.id) return outcomeByMembers(change, report.members);
       change = now;
       const line = progressLine(report, change);
       if (line !== told && !flags.json && !isOver(change)) world.complain(line);
       told = line;
     } catch (error) {
       const isSilence = error instanceof CliError && error.code === "unreachable";
-      if (!isSilence || Date.now() - heardMs > SILENCE_MS_MAX) throw error;
+      silent += 1;
+      const areAllSilent = silent >= places.length && Date.now() - heardMs > SILENCE_MS_MAX;
+      if (!isSilence || areAllSilent) throw error;
       place = (place + 1) % places.length;
     }
   }

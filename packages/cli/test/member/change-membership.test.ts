@@ -2,6 +2,8 @@
 import { createServer, type AddressInfo, type Server } from "node:net";
 import { expect, it, onTestFinished } from "vitest";
 import { run } from "../../src/program.ts";
+import { outcomeByMembers } from "../../src/member/change-outcome.ts";
+import { decodeMembership } from "../../src/member/member-report.ts";
 import { surplus } from "../../src/member/shrink-members.ts";
 import { FakeWorld } from "../fixtures/fake-world.ts";
 
@@ -56,6 +58,100 @@ it("hears from another member how a removal ends when the node that was asked is
   expect(world.errors).toBe("");
   expect(code).toBe(0);
   expect(world.output).toBe("remove node1: done");
+});
+
+/** `member remove node1` at a node that lists these one after the other, beside one that always lists `other`. */
+async function removal(lists: readonly Reply[], other: Reply): Promise<string> {
+  const left = [...lists];
+  const second = await fakeNode({ LIST: () => other });
+  const first: Server = await fakeNode({
+    REMOVE: () => "OK",
+    LIST: () => (left.length > 1 ? left.shift()! : left[0]),
+    STATUS: () => {
+      const members = [first, second].map((server, at) => {
+        const address = `127.0.0.1:${portOf(server)}`;
+        return ["name", `node${at + 2}`, "id", `id-${at + 2}`, "client_address", address];
+      });
+      return ["id", "id-2", "cluster_id", "c", "role", "leader", "members", members];
+    },
+  });
+  const world = new FakeWorld();
+  const code = await run(["member", "remove", "node1", "--port", String(portOf(first))], world);
+  return `${code} ${world.output}${code === 0 ? "" : world.errors.split("\n").at(-1)}`;
+}
+
+function listed(id: number, phase: string, names: readonly string[] = ["node1"]): Reply {
+  const change = [
+    "id",
+    id,
+    "kind",
+    "remove",
+    "name",
+    "node1",
+    "target_id",
+    "node1",
+    "phase",
+    phase,
+  ];
+  return ["members", names.map((name) => ["id", name, "name", name]), "change", change];
+}
+
+it.each([
+  [
+    "a node that is behind, which knows the change before",
+    [listed(7, "asked"), listed(6, "done"), listed(7, "refused")],
+    "1 ferrite: remove node1: refused",
+  ],
+  [
+    "a later change, while the member is still there",
+    [listed(7, "asked"), listed(8, "asked")],
+    "1 ferrite: remove node1: another change has taken its place, and the members are not as this one wanted them",
+  ],
+  [
+    "a later change, when it is gone",
+    [listed(7, "asked"), listed(8, "asked", [])],
+    "0 remove node1: done",
+  ],
+  ["a node that has lost its leader", [listed(7, "asked")], "0 remove node1: done"],
+])("is not misled by %s", async (_, lists, outcome) => {
+  expect(await removal(lists, listed(7, "done"))).toBe(outcome);
+});
+
+it.each([
+  ["add", "new", { new: "voter" }, "done"],
+  ["add", "new", { new: "learner" }, "done"],
+  ["add", "new", { new: "joining" }, "cancelled"],
+  ["add", "new", {}, "cancelled"],
+  ["replace", "new", { new: "voter" }, "done"],
+  ["replace", "new", { new: "voter", old: "leaving" }, "cancelled"],
+  ["replace", "old", { old: "voter" }, "cancelled"],
+  ["promote", null, { old: "voter" }, "done"],
+  ["promote", null, { old: "learner" }, "cancelled"],
+  ["demote", null, { old: "learner" }, "done"],
+  ["demote", null, { old: "voter" }, "cancelled"],
+])("%s (%s) has ended by the members %j as %s", (kind, newcomer, roles, phase) => {
+  const members = Object.entries(roles).map(([name, role]) => [
+    "id",
+    name,
+    "name",
+    name,
+    "role",
+    role,
+  ]);
+  const replacedId = kind === "replace" ? "old" : null;
+  const change = {
+    id: 1,
+    kind,
+    name: "old",
+    newcomer,
+    targetId: null,
+    replacedId,
+    phase: "asked",
+    reason: null,
+  };
+  expect(outcomeByMembers(change, decodeMembership(["members", members])!.members).phase).toBe(
+    phase,
+  );
 });
 
 it("takes out the members that a smaller StatefulSet does not have, the highest number first", async () => {
