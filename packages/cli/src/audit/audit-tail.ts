@@ -8,7 +8,7 @@ import type { World } from "../world.ts";
 import { askMembers, findMembers, rememberingWorld, type Member } from "../status/members.ts";
 import { wholeNumber } from "../connection/connection-options.ts";
 import { connectionFlags, withNode, type NodeFlags } from "./node-options.ts";
-import { readFollowing, readNewest } from "./read-records.ts";
+import { hasRecord, readFollowing, readNewest } from "./read-records.ts";
 import { mergeByTime, recordText, type RecordView } from "./record-view.ts";
 
 interface Flags extends NodeFlags {
@@ -19,6 +19,10 @@ interface Flags extends NodeFlags {
 const LINES_MAX = 1000;
 /** A node that can not be reached is asked again after this. */
 const RETRY_DELAY_MS = 1000;
+
+type Place = Pick<RecordView, "sequence" | "chain">;
+
+const BEGINNING: Place = { sequence: 0, chain: "" };
 
 /** `finish` takes the exit status: 1 when a node could not be asked. */
 export function auditTail(world: World, finish: (code: number) => void): Command {
@@ -38,7 +42,7 @@ export function auditTail(world: World, finish: (code: number) => void): Command
       for (const reason of silent) world.complain(`ferrite: not asked: ${reason}`);
       if (!flags.follow) return finish(silent.length > 0 ? 1 : 0);
       const last = new Map(
-        results.map(({ member, result }) => [member.name, result.at(-1)?.sequence ?? 0]),
+        results.map(({ member, result }) => [member.name, result.at(-1) ?? BEGINNING]),
       );
       const stop = stopSignal(world);
       await Promise.all(
@@ -56,7 +60,7 @@ interface Following {
   readonly show: (record: RecordView) => void;
   readonly stop: AbortSignal;
   /** The last record that was shown; null when this member was never reached. */
-  readonly after: number | null;
+  readonly after: Place | null;
 }
 
 /** Until the signal. A node that goes and comes back is gone on with where it was left: nothing is missed. */
@@ -80,19 +84,25 @@ async function follow(following: Following): Promise<void> {
 
 async function followSession(
   session: NodeSession,
-  { member, show, stop }: Following,
-  place: { after: number | null },
+  { world, member, show, stop }: Following,
+  place: { after: Place | null },
 ): Promise<void> {
   const close = (): void => session.close();
   stop.addEventListener("abort", close, { once: true });
   try {
-    place.after ??= (await readNewest(session, 1)).at(-1)?.sequence ?? 0;
+    const newest = (await readNewest(session, 1)).at(-1) ?? BEGINNING;
+    place.after ??= newest;
+    const isOtherChain = place.after !== BEGINNING && newest.chain !== place.after.chain;
+    if (isOtherChain && !(await hasRecord(session, place.after))) {
+      world.complain(`ferrite: ${member.name} has a new trail, which is shown from its beginning`);
+      place.after = BEGINNING;
+    }
     while (!stop.aborted) {
       // Well within the time that an answer may take.
       const waitMs = Math.max(1, Math.floor(member.flags.timeout / 2));
-      for (const record of await readFollowing(session, place.after, waitMs)) {
+      for (const record of await readFollowing(session, place.after.sequence, waitMs)) {
         show(record);
-        place.after = record.sequence;
+        place.after = record;
       }
     }
   } finally {

@@ -21,6 +21,15 @@ export async function readPage(
   return toRecords(reply, session.where);
 }
 
+/** Whether the node has this record, or had it and has let it go. One that began with an empty disk counts from 1 again. */
+export async function hasRecord(
+  session: NodeSession,
+  { sequence, chain }: Pick<RecordView, "sequence" | "chain">,
+): Promise<boolean> {
+  const [found] = await readPage(session, sequence - 1, 1);
+  return found !== undefined && (found.sequence > sequence || found.chain === chain);
+}
+
 /** What comes after a record, when it comes; empty when the time is over. */
 export async function readFollowing(
   session: NodeSession,

@@ -6,6 +6,7 @@ export interface RecordView {
   /** As it stands in the file. */
   readonly line: string;
   readonly sequence: number;
+  readonly chain: string;
   readonly timestamp: string;
   readonly node: string;
   readonly category: string;
@@ -36,6 +37,7 @@ export function readRecord(line: string): RecordView | null {
   return {
     line,
     sequence: seq as number,
+    chain: asText(fields["chain"]),
     timestamp: asText(fields["ts"]),
     node: asText(asObject(fields["node"])["name"]),
     category: asText(fields["category"]),

@@ -81,6 +81,31 @@ describe("ferrite audit tail", () => {
     expect(await ended).toBe(0);
   });
 
+  const later = (count: number): FakeRecord[] =>
+    Array.from({ length: count }, (_, at) => ({ seconds: 100 + at }));
+
+  it.each([
+    ["an empty disk", trailLines("n2", later(2), "d"), [1, 2]],
+    ["an empty disk, on which it is further by now", trailLines("n2", later(4), "d"), [1, 2, 3, 4]],
+    [
+      "a new chain behind the old one",
+      [...trailLines("n2", TRAILS.n2), ...trailLines("n2", later(5), "d").slice(3)],
+      [4, 5],
+    ],
+  ])("--follow misses nothing of a node that comes back with %s", async (_, lines, sequences) => {
+    const nodes = await FakeNodes.start(TRAILS);
+    const world = new FakeWorld();
+    const args = ["audit", "tail", "--follow", "--json", "--port", String(nodes.port("n1"))];
+    const ended = run(args, world);
+    await expect.poll(() => nodes.following).toBe(2);
+    nodes.restart("n2", lines);
+    await expect.poll(() => nodes.following).toBe(2);
+    world.fakeProcess.emit("SIGINT");
+    expect(await ended).toBe(0);
+    expect(world.printed.slice(8).map((line) => readRecord(line)?.sequence)).toEqual(sequences);
+    expect(world.errors.includes("n2 has a new trail")).toBe(sequences[0] === 1);
+  });
+
   it("logs in on every node with the password it was given once", async () => {
     const nodes = await FakeNodes.start(TRAILS);
     nodes.password = "sesame";

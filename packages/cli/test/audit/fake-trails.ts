@@ -12,7 +12,7 @@ export interface FakeRecord {
 }
 
 /** Lines without their ends. */
-export function trailLines(node: string, records: readonly FakeRecord[]): string[] {
+export function trailLines(node: string, records: readonly FakeRecord[], chain = "c"): string[] {
   let prev = "0".repeat(64);
   return records.map((record, at) => {
     const seq = at + 1;
@@ -21,8 +21,8 @@ export function trailLines(node: string, records: readonly FakeRecord[]): string
       v: 1,
       seq,
       ts: `${time.slice(0, -1)}000000Z`,
-      id: `c-${seq}`,
-      chain: "c",
+      id: `${chain}-${seq}`,
+      chain,
       node: { id: `id-${node}`, name: node },
       category: "auth",
       severity: "info",
@@ -78,6 +78,13 @@ export class FakeNodes {
   extend(name: string, records: readonly FakeRecord[]): void {
     this.lines.set(name, trailLines(name, records));
     for (const wake of this.#followers.get(name)?.splice(0) ?? []) wake();
+  }
+
+  /** The node comes back with these lines; connections to all nodes end. */
+  restart(name: string, lines: string[]): void {
+    this.lines.set(name, lines);
+    this.#followers.clear();
+    for (const socket of this.#sockets) socket.destroy();
   }
 
   get following(): number {
