@@ -1,5 +1,6 @@
 /** `ferrite user passwd` */
 import { Command } from "commander";
+import { CliError } from "../errors.ts";
 import type { World } from "../world.ts";
 import { withConnection, type ConnectionFlags } from "../connection/connection-options.ts";
 import { checkSource, newPassword, type PasswordSource } from "./new-password.ts";
@@ -37,24 +38,42 @@ export function userPasswd(world: World): Command {
         await existingUser(session, name);
         const fresh = await newPassword(world, name, flags);
         const rules = flags.add ? [`>${fresh}`] : ["resetpass", `>${fresh}`];
-        await session.askOne("ACL", "SETUSER", name, ...rules);
+        try {
+          await session.askOne("ACL", "SETUSER", name, ...rules);
+        } catch (error) {
+          // Or nobody knows the password that the user may have now.
+          if (flags.generate && mayHaveRun(error)) {
+            tell(world, { name, password: fresh, flags, outcome: "unknown" });
+          }
+          throw error;
+        }
         return fresh;
       });
-      tell(world, { name, password, flags });
+      tell(world, { name, password, flags, outcome: "changed" });
     });
 }
 
-function tell(
-  world: World,
-  { name, password, flags }: { name: string; password: string; flags: PasswdFlags },
-): void {
+function mayHaveRun(error: unknown): boolean {
+  if (!(error instanceof CliError)) return false;
+  return error.code === "unreachable" || error.message.startsWith("UNKNOWNOUTCOME");
+}
+
+interface Told {
+  readonly name: string;
+  readonly password: string;
+  readonly flags: PasswdFlags;
+  readonly outcome: "changed" | "unknown";
+}
+
+function tell(world: World, { name, password, flags, outcome }: Told): void {
   const shown = flags.generate ? { password } : {};
   if (flags.json) {
-    world.print(JSON.stringify({ name, outcome: "changed", ...shown }));
+    world.print(JSON.stringify({ name, outcome, ...shown }));
     return;
   }
   if (flags.generate) {
-    world.complain(`The new password of "${name}", shown this once:`);
+    const doubt = outcome === "unknown" ? ", if the cluster has taken it" : "";
+    world.complain(`The new password of "${name}"${doubt}, shown this once:`);
     world.print(password);
   } else {
     world.print(`password of "${name}" changed`);

@@ -1,7 +1,8 @@
 /** `ferrite user` against a real node. */
 import { writeFileSync } from "node:fs";
+import { connect, createServer, type AddressInfo } from "node:net";
 import { join } from "node:path";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { OneNode } from "./one-node.ts";
 
 let node: OneNode;
@@ -230,6 +231,34 @@ describe("ferrite user passwd", () => {
       outcome: "changed",
       password: expect.stringMatching(/^[0-9a-f]{64}$/) as string,
     });
+  });
+
+  it("shows the one that it has made also when the answer is lost", async () => {
+    const proxy = createServer((near) => {
+      const far = connect({ host: "127.0.0.1", port: Number(node.port) });
+      let isLost = false;
+      for (const socket of [near, far]) socket.on("error", () => undefined);
+      near.on("close", () => far.destroy());
+      near.on("data", (bytes) => {
+        isLost ||= bytes.includes("SETUSER");
+        far.write(bytes);
+      });
+      far.on("data", (bytes) => (isLost ? near.destroy() : near.write(bytes)));
+    });
+    await new Promise<void>((resolve) => proxy.listen(0, "127.0.0.1", resolve));
+    onTestFinished(() => void proxy.close());
+    const port = String((proxy.address() as AddressInfo).port);
+    const { code, printed, errors } = await node.run([
+      "user",
+      "passwd",
+      "--generate",
+      "carol",
+      "--port",
+      port,
+    ]);
+    expect(code).toBe(1);
+    expect(errors).toContain('The new password of "carol", if the cluster has taken it');
+    expect(await canLogIn("carol", printed[0] ?? "")).toBe(true);
   });
 
   it("--add keeps the old one good", async () => {
