@@ -1,7 +1,7 @@
 /** Moving in from a real redis-server, and out to one: what is there afterwards is what was there before. */
 import { hash } from "node:crypto";
 import { join } from "node:path";
-import { afterAll, beforeAll, beforeEach, describe, expect, test } from "vitest";
+import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test } from "vitest";
 import type { NodeSession } from "../../packages/cli/src/connection/node-session.ts";
 import { run } from "../../packages/cli/src/program.ts";
 import { FakeWorld } from "../../packages/cli/test/fixtures/fake-world.ts";
@@ -127,6 +127,103 @@ describe.skipIf(missing !== null)("ferrite import --from a redis-server", () => 
     expect(await copied, world.errors).toBe(0);
     await expectSame();
     expect(await ours.askOne("EXISTS", "key:7", "key:9", "key:10")).toBe(2);
+  });
+
+  test("follows what happens to the groups of streams", async () => {
+    const keys = ["made", "destroyed", "moved", "read", "joined", "left"];
+    for (const key of keys) {
+      await theirs.askOne("XADD", key, "1-1", "field", "value");
+      await theirs.askOne("XGROUP", "CREATE", key, "group", "0");
+      await theirs.askOne("XGROUP", "CREATECONSUMER", key, "group", "one");
+    }
+    const world = new FakeWorld();
+    const copied = bring(world, "--follow");
+    await expect.poll(() => world.errors, { timeout: 100_000 }).toContain("all keys are here");
+    await theirs.ask([
+      ["XGROUP", "CREATE", "new", "group", "0", "MKSTREAM"],
+      ["XGROUP", "CREATE", "made", "second", "0"],
+      ["XGROUP", "DESTROY", "destroyed", "group"],
+      ["XGROUP", "SETID", "moved", "group", "$"],
+      ["XREADGROUP", "GROUP", "group", "one", "NOACK", "STREAMS", "read", ">"],
+      ["XGROUP", "CREATECONSUMER", "joined", "group", "two"],
+      ["XGROUP", "DELCONSUMER", "left", "group", "one"],
+    ]);
+    world.fakeProcess.emit("SIGINT");
+    expect(await copied, world.errors).toBe(0);
+    const groups = ["new", ...keys].map((key) => ["XINFO", "GROUPS", key]);
+    expect(await ours.ask(groups)).toEqual(await theirs.ask(groups));
+  });
+
+  test.each([[[]], [["--follow"]]])(
+    "ends with %j although it is written to without a pause",
+    async (options) => {
+      const writer = openSession(redisPort);
+      const state = { count: 0, isWanted: true };
+      const writing = (async (): Promise<void> => {
+        while (state.isWanted) state.count = Number(await writer.askOne("INCR", "count"));
+        writer.close();
+      })();
+      onTestFinished(() => {
+        state.isWanted = false;
+        return writing;
+      });
+      await expect.poll(() => state.count).toBeGreaterThan(0);
+      let before = state.count;
+      const world = new FakeWorld();
+      const copied = bring(world, ...options);
+      if (options.length > 0) {
+        await expect.poll(() => world.errors, { timeout: 100_000 }).toContain("all keys are here");
+        before = state.count;
+        world.fakeProcess.emit("SIGINT");
+      }
+      expect(await copied, world.errors).toBe(0);
+      expect(Number(await ours.askOne("GET", "count"))).toBeGreaterThanOrEqual(before);
+    },
+  );
+
+  /** As a user of the source who may do all but this. */
+  async function bringWithout(rule: string, world: FakeWorld, option: string): Promise<number> {
+    await theirs.askOne("ACL", "SETUSER", "mover", "reset", "on", ">moving", "~*", "+@all", rule);
+    world.environment = { FERRITE_FROM_PASSWORD: "moving" };
+    const from = `redis://mover@127.0.0.1:${redisPort}`;
+    return run(
+      ["import", "--from", from, "--port", node.port, "--on-conflict", "replace", option],
+      world,
+    );
+  }
+
+  test.each(["GET", "DUMP", "PEXPIRETIME", "TYPE"])(
+    "says that it refuses %s, and takes no key for gone",
+    async (command) => {
+      for (const side of [theirs, ours]) {
+        await side.ask([
+          ["SET", "text", "1", "EX", "1000"],
+          ["RPUSH", "list", "1"],
+        ]);
+      }
+      const world = new FakeWorld();
+      expect(await bringWithout(`-${command}`, world, "--scan")).toBe(1);
+      expect(world.errors).toMatch(new RegExp(`refuses ${command} of "(text|list)": NOPERM`));
+      expect(await ours.askOne("EXISTS", "text", "list")).toBe(2);
+      expect(await ours.askOne("TTL", "text")).toBeGreaterThan(0);
+    },
+  );
+
+  test("does not go on when it is not told which keys a command has changed", async () => {
+    await theirs.askOne("SADD", "set", "1");
+    const world = new FakeWorld();
+    const copied = bringWithout("-command|getkeys", world, "--follow");
+    await expect.poll(() => world.errors, { timeout: 100_000 }).toContain("all keys are here");
+    await theirs.askOne("SORT", "set", "STORE", "sorted");
+    expect(await copied).toBe(1);
+    expect(world.errors).toContain(
+      'does not say which keys its command "SORT" has changed: NOPERM',
+    );
+  });
+
+  test("says where its address belongs", async () => {
+    const { errors } = await node.run(["import", "redis://user:secret@old-server"]);
+    expect(errors).toBe("ferrite: that is no file: a running Redis is named behind --from");
   });
 
   test("brings what it has at the moment, also key by key", async () => {

@@ -81,6 +81,9 @@ function bring(world: World, path: string | undefined, flags: ImportFlags): Prom
     throw new CliError("badArgument", "name a file, or a running Redis with --from");
   }
   if (from === undefined) {
+    if (/^rediss?:\/\//.test(path ?? "")) {
+      throw new CliError("badArgument", "that is no file: a running Redis is named behind --from");
+    }
     if (follow || scan) {
       throw new CliError("badArgument", "--follow and --scan go with --from, and not with a file");
     }

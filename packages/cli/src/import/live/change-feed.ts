@@ -52,6 +52,11 @@ export class ChangeFeed {
     return this.#offset;
   }
 
+  /** Keys that have changed and were not given out since. */
+  get waitingCount(): number {
+    return this.#changed.size;
+  }
+
   /** Until it is closed. @throws CliError when the source is gone for good, or everything has to be copied anew */
   async run(): Promise<never> {
     for (;;) {

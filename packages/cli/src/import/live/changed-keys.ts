@@ -1,6 +1,12 @@
 /** Which keys a write of the source may have changed, by what the source says of its commands. */
 import type { Requester } from "../../connection/node-session.ts";
-import type { RespValue } from "../../connection/resp-value.ts";
+import { RespError, type RespValue } from "../../connection/resp-value.ts";
+import { CliError } from "../../errors.ts";
+import { keyText } from "../../terminal/key-text.ts";
+import { printable } from "../../terminal/table.ts";
+
+/** How COMMAND GETKEYS says that there are none; before Redis 7 also of a script without any. */
+const NO_KEYS = /no key arguments|^ERR Invalid arguments/;
 
 interface KeyPlaces {
   readonly first: number;
@@ -8,6 +14,8 @@ interface KeyPlaces {
   readonly step: number;
   /** They depend on other arguments: the source has to be asked. */
   readonly isMovable: boolean;
+  /** From Redis 7 on XGROUP has no keys, and each of its sub-commands has. */
+  readonly hasSubcommands: boolean;
 }
 
 export class CommandKeys {
@@ -30,10 +38,13 @@ export class CommandKeys {
     return this.#places.has(command);
   }
 
-  /** As latin1. */
+  /** As latin1. @throws CliError when the source does not say */
   async of(words: readonly Buffer[]): Promise<readonly string[]> {
-    const name = words[0]?.toString("latin1").toLowerCase() ?? "";
-    const places = this.#places.get(name);
+    if (words.length < 2) return [];
+    const name = lowerCase(words[0]);
+    const named = this.#places.get(name);
+    const places =
+      named?.hasSubcommands === true ? this.#places.get(`${name}|${lowerCase(words[1])}`) : named;
     if (places === undefined || places.isMovable) return this.#ask(words);
     const { first, step } = places;
     if (first === 0) return [];
@@ -47,22 +58,31 @@ export class CommandKeys {
   }
 
   async #ask(words: readonly Buffer[]): Promise<readonly string[]> {
-    // An error is the answer that there are none.
     const [reply] = await this.#session.ask([["COMMAND", "GETKEYS", ...words]]);
+    if (reply instanceof RespError && !NO_KEYS.test(reply.text)) {
+      const what = `does not say which keys its command ${keyText(words[0])} has changed`;
+      throw new CliError("refused", `${this.#session.where} ${what}: ${printable(reply.text)}`);
+    }
     return Array.isArray(reply) ? (reply as readonly string[]) : [];
   }
 }
 
-/** name, arity, flags, first key, last key, step. */
+function lowerCase(word: Buffer): string {
+  return word.toString("latin1").toLowerCase();
+}
+
+/** name, arity, flags, first key, last key, step, and in the tenth place the same of its sub-commands. */
 function placesOf(command: RespValue): readonly (readonly [string, KeyPlaces])[] {
   if (!Array.isArray(command)) return [];
-  const [name, , flags, first, last, step] = command as readonly RespValue[];
+  const [name, , flags, first, last, step, , , , below] = command as readonly RespValue[];
   if (typeof name !== "string" || typeof first !== "number") return [];
+  const subcommands = Array.isArray(below) ? (below as readonly RespValue[]).flatMap(placesOf) : [];
   const places = {
     first,
     last: typeof last === "number" ? last : first,
     step: typeof step === "number" && step > 0 ? step : 1,
     isMovable: Array.isArray(flags) && flags.includes("movablekeys"),
+    hasSubcommands: subcommands.length > 0,
   };
-  return [[name.toLowerCase(), places]];
+  return [[name.toLowerCase(), places], ...subcommands];
 }

@@ -21,6 +21,10 @@ import { withSnapshot } from "./snapshot-file.ts";
 import { SOURCE_CREDENTIALS } from "./source-options.ts";
 
 const KEYS_AT_ONCE = 500;
+const ALL_ARE_HERE =
+  "ferrite: all keys are here; what is written at the source follows, until Ctrl-C";
+const STILL_WRITTEN =
+  "ferrite: keys of the source are still changing; what came in the last moments is not here";
 
 export interface CopyRedisOptions extends CopyOptions {
   readonly source: ConnectionFlags;
@@ -106,10 +110,14 @@ async function replicate(
           if (await runLibraryCommand(cluster.first, command, report)) report.changed++;
         }
       };
-      if (untilStopped !== null)
-        await keepUp(world, { feed, copier, followLibraries }, untilStopped);
-      await catchUp(feed, copier, await writtenOffset(control.first));
-      await followLibraries();
+      const following = { feed, copier, followLibraries };
+      await catchUp(following, await writtenOffset(control.first));
+      if (untilStopped !== null) {
+        if (!untilStopped.aborted) world.complain(ALL_ARE_HERE);
+        await keepUp(following, untilStopped);
+        await catchUp(following, await writtenOffset(control.first));
+      }
+      if (feed.waitingCount > 0) world.complain(STILL_WRITTEN);
       return report;
     };
     try {
@@ -139,40 +147,34 @@ interface Following {
 }
 
 async function keepUp(
-  world: World,
   { feed, copier, followLibraries }: Following,
   stop: AbortSignal,
 ): Promise<void> {
-  let isTold = false;
   while (!stop.aborted) {
     const { progress } = feed;
     const changed = feed.changedKeys(KEYS_AT_ONCE);
     await followLibraries();
-    if (changed.length > 0) {
-      await copier.copy(changed);
-      continue;
-    }
-    if (!isTold) {
-      world.complain(
-        "ferrite: all keys are here; what is written at the source follows, until Ctrl-C",
-      );
-    }
-    isTold = true;
-    await untilStopped(progress, stop);
+    if (changed.length > 0) await copier.copy(changed);
+    else await untilStopped(progress, stop);
   }
 }
 
-/** Until all is here that the source had written at `offset`. */
-async function catchUp(feed: ChangeFeed, copier: ChangesCopier, offset: number): Promise<void> {
-  for (;;) {
-    // In this order: what comes between the two is then looked at once more.
-    const hasCome = feed.offset >= offset;
+/** Until all is here that the source had written at `offset`, and no longer: a busy one has always changed some more. */
+async function catchUp(
+  { feed, copier, followLibraries }: Following,
+  offset: number,
+): Promise<void> {
+  while (feed.offset < offset) {
     const { progress } = feed;
     const changed = feed.changedKeys(KEYS_AT_ONCE);
     if (changed.length > 0) await copier.copy(changed);
-    else if (hasCome) return;
     else await progress;
   }
+  // They are given out in their order.
+  for (let left = feed.waitingCount; left > 0; left -= KEYS_AT_ONCE) {
+    await copier.copy(feed.changedKeys(KEYS_AT_ONCE));
+  }
+  await followLibraries();
 }
 
 async function writtenOffset(control: Requester): Promise<number> {

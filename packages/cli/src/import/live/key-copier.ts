@@ -5,7 +5,10 @@
 import { restorableValue } from "@ferrite/node/rdb";
 import { refused, type Requester } from "../../connection/node-session.ts";
 import { RespError, type RespValue, type Word } from "../../connection/resp-value.ts";
+import { CliError } from "../../errors.ts";
 import type { ValueKind } from "../../rdb/object-types.ts";
+import { keyText } from "../../terminal/key-text.ts";
+import { printable } from "../../terminal/table.ts";
 import type { ImportReport } from "../import-report.ts";
 import { isWrittenWhole, keyRequest, type Writable } from "../key-request.ts";
 import { writeInParts } from "../write-in-parts.ts";
@@ -62,28 +65,27 @@ export class KeyCopier {
 
   /** Null for what is not there. */
   async #readFacts(names: readonly string[]): Promise<readonly (Facts | null)[]> {
-    const { source, hasExpireTime } = this.#options;
+    const { hasExpireTime } = this.#options;
     const command = hasExpireTime ? "PEXPIRETIME" : "PTTL";
     const requests = names.flatMap((name) => [
       ["TYPE", toBytes(name)],
       ["STRLEN", toBytes(name)],
       [command, toBytes(name)],
     ]);
-    const replies = await source.ask(requests);
+    const replies = await this.#read(requests);
     const nowMs = Date.now();
     return names.map((name, at) => {
       const [type, length, time] = replies.slice(3 * at);
-      if (type instanceof RespError) throw refused(type);
       if (type === "none") return null;
       const kind = type as ValueKind;
-      const lengthBytes = kind === "string" ? Number(length) : COLLECTION_BYTES;
+      const lengthBytes = typeof length === "number" ? length : COLLECTION_BYTES;
       return { name, kind, lengthBytes, expireAtMs: expiry(time, hasExpireTime ? 0 : nowMs) };
     });
   }
 
   async #copyValues(group: readonly Facts[]): Promise<void> {
-    const { source, report, pass } = this.#options;
-    const values = await source.ask(
+    const { report, pass } = this.#options;
+    const values = await this.#read(
       group.map(({ name, kind }) => [kind === "string" ? "GET" : "DUMP", toBytes(name)]),
     );
     const requests: (readonly Word[])[] = [];
@@ -118,11 +120,30 @@ export class KeyCopier {
     else report.changed += copied;
   }
 
+  /** @throws CliError for what the source refuses: that must not be taken for a key that is gone, or does not expire */
+  async #read(requests: readonly (readonly Word[])[]): Promise<readonly RespValue[]> {
+    const { source } = this.#options;
+    const replies = await source.ask(requests);
+    for (const [at, reply] of replies.entries()) {
+      const [command, name] = requests[at];
+      if (!(reply instanceof RespError) || isHarmless(command, reply)) continue;
+      const what = `${command.toString()} of ${keyText(Buffer.from(name))}`;
+      throw new CliError("refused", `${source.where} refuses ${what}: ${printable(reply.text)}`);
+    }
+    return replies;
+  }
+
   async #write(requests: readonly (readonly Word[])[]): Promise<void> {
     const replies = await this.#options.cluster.ask(requests);
     const refusal = replies.find((reply) => reply instanceof RespError);
     if (refusal !== undefined) throw refused(refusal);
   }
+}
+
+/** A length can be done without; a key may be of another type by now, or of one that the source has no form for. */
+function isHarmless(command: Word, { text }: RespError): boolean {
+  if (command === "STRLEN") return true;
+  return command === "DUMP" ? !/^NOPERM|unknown command/i.test(text) : text.startsWith("WRONGTYPE");
 }
 
 /** Null for a type that is not held here. */
