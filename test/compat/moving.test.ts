@@ -181,6 +181,17 @@ describe.skipIf(missing !== null)("ferrite import --from a redis-server", () => 
     },
   );
 
+  test("follows a write of more than a million words", async () => {
+    await theirs.askOne("MSET", "x", "1", "y", "2");
+    const world = new FakeWorld();
+    const copied = bring(world, "--follow");
+    await expect.poll(() => world.errors, { timeout: 100_000 }).toContain("all keys are here");
+    await theirs.ask([["DEL", ...Array.from({ length: 2 ** 20 }, () => "x")]]);
+    world.fakeProcess.emit("SIGINT");
+    expect(await copied, world.errors).toBe(0);
+    expect(await ours.askOne("KEYS", "*")).toEqual(["y"]);
+  });
+
   /** As a user of the source who may do all but this. */
   async function bringWithout(rule: string, world: FakeWorld, option: string): Promise<number> {
     await theirs.askOne("ACL", "SETUSER", "mover", "reset", "on", ">moving", "~*", "+@all", rule);

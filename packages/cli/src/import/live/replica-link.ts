@@ -20,8 +20,8 @@ const PIECE_BYTES = 256 * 1024;
 const MARK_BYTES = 40;
 /** Redis hangs up after a minute (repl-timeout). */
 const ACKNOWLEDGE_INTERVAL_MS = 1000;
-/** Of one write. Redis itself takes words of 512 MiB, unless it is told otherwise. */
-const WORDS_MAX = 1024 * 1024;
+/** Of one write. Redis 7 takes so many words, and such of 512 MiB unless it is told otherwise. */
+const WORDS_MAX: number = 2 ** 31 - 1;
 const WORD_BYTES_MAX: number = 1024 * 1024 * 1024;
 const HUNG_UP =
   "it ended the replication; its log says why (when too much was written meanwhile: raise its client-output-buffer-limit for replicas)";
@@ -168,7 +168,7 @@ export class ReplicaLink {
     const line = await this.#line();
     const count = Number(line.slice(1));
     if (line.startsWith(kind) && /^\d{1,16}$/.test(line.slice(1)) && count <= max) return count;
-    throw new CliError("unreachable", `${this.#where}: what it sends is no replication`);
+    throw noReplication(this.#where);
   }
 
   /** Without its end. Empty ones only say that the source is alive. */
@@ -179,10 +179,15 @@ export class ReplicaLink {
       if (byte !== LINE_FEED) bytes.push(byte);
       else if (bytes.length > 0) return Buffer.from(bytes).toString("latin1").replace(/\r$/, "");
       if (bytes.length > LINE_BYTES_MAX) {
-        throw new CliError("unreachable", `${this.#where}: what it sends is no replication`);
+        throw noReplication(this.#where);
       }
     }
   }
+}
+
+/** Not "unreachable": the same would come over the next connection. */
+function noReplication(where: string): CliError {
+  return new CliError("refused", `${where}: what it sends is no replication`);
 }
 
 function takesNone(where: string, answer: string): CliError {
