@@ -70,6 +70,8 @@ function send(ask: VaultRequest): Promise<{ readonly status: number; readonly te
           {
             ...options,
             minVersion: "TLSv1.2",
+            // Whatever NODE_TLS_REJECT_UNAUTHORIZED says: who answers gets the token and the node's key.
+            rejectUnauthorized: true,
             allowPartialTrustChain: true,
             ...(ask.ca === null ? {} : { ca: [...ask.ca] }),
           },

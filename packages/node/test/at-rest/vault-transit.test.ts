@@ -1,7 +1,7 @@
 import { randomBytes } from "node:crypto";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { describe, expect, it, onTestFinished } from "vitest";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { parseConfig } from "../../src/config/parse-config.ts";
 import type { AtRestConfig } from "../../src/config/node-config.ts";
 import { configuredSource, patiently } from "../../src/at-rest/configured-source.ts";
@@ -120,6 +120,14 @@ describe("Vault's transit engine", () => {
     const stranger = new VaultTransit({ ...options, caCertFile: null });
     const refusal = await refusalOf(stranger.wrap(SECRET, CONTEXT));
     expect(refusal.code).toBe("VAULT_UNAVAILABLE");
+    expect(refusal.message).toMatch(/SELF_SIGNED|UNABLE_TO_|DEPTH_ZERO/);
+  });
+
+  it("checks who answers also where the environment says that nobody shall", async () => {
+    vi.stubEnv("NODE_TLS_REJECT_UNAUTHORIZED", "0");
+    onTestFinished(() => void vi.unstubAllEnvs());
+    const { source } = await world({ tls: makeTlsFiles(temporaryDirectory(), "localhost") });
+    const refusal = await refusalOf(source.wrap(SECRET, CONTEXT));
     expect(refusal.message).toMatch(/SELF_SIGNED|UNABLE_TO_|DEPTH_ZERO/);
   });
 
