@@ -27,7 +27,8 @@ const RETRY_MS = 2000;
 
 export interface ArchiveOptions {
   readonly sources: BackupSources;
-  readonly store: BackupStore;
+  /** Anew after each failure: credentials may have been renewed. */
+  openStore(): Promise<BackupStore>;
   readonly secret: string | null;
   /** What was written is stored after this time. */
   readonly intervalMs: number;
@@ -35,6 +36,10 @@ export interface ArchiveOptions {
   readonly stale: boolean;
   readonly backups: ArchiveBackups;
   readonly pause: Pause;
+}
+
+interface OpenArchive extends ArchiveOptions {
+  readonly store: BackupStore;
 }
 
 /** What was read and is not stored yet. */
@@ -63,7 +68,8 @@ export async function keepArchive(world: World, options: ArchiveOptions): Promis
   const state = { isEnded: false };
   while (!state.isEnded) {
     const hasFollowed = await succeeds(world, async () => {
-      const work = (session: NodeSession): Promise<boolean> => follow(session, world, options);
+      const archive = { ...options, store: await options.openStore() };
+      const work = (session: NodeSession): Promise<boolean> => follow(session, world, archive);
       const source = await sources.choose(stale);
       state.isEnded = await withSession(world, source, work, { encoding: "latin1" });
     });
@@ -76,11 +82,7 @@ export async function keepArchive(world: World, options: ArchiveOptions): Promis
 }
 
 /** True: the program is to end. False: it has to be found anew where the log goes on. */
-async function follow(
-  session: NodeSession,
-  world: World,
-  options: ArchiveOptions,
-): Promise<boolean> {
+async function follow(session: NodeSession, world: World, options: OpenArchive): Promise<boolean> {
   const followed = await beginToFollow(session);
   try {
     const after = await findStart(followed, world, options);
@@ -112,7 +114,7 @@ async function beginToFollow(session: NodeSession): Promise<Followed> {
 async function findStart(
   followed: Followed,
   world: World,
-  { store, backups }: ArchiveOptions,
+  { store, backups }: OpenArchive,
 ): Promise<number | null> {
   const contents = new ArchiveContents(await store.list(), followed.clusterId);
   const { ends } = contents;
@@ -139,7 +141,7 @@ async function firstRemembered(
 async function storeLog(
   followed: Followed,
   world: World,
-  options: ArchiveOptions,
+  options: OpenArchive,
   start: number,
 ): Promise<boolean> {
   const { clusterId, node } = followed;
@@ -195,7 +197,7 @@ function added(pending: Pending | null, bytes: Buffer, first: number): Pending |
 }
 
 async function storePart(
-  { store, secret }: ArchiveOptions,
+  { store, secret }: OpenArchive,
   { pieces, sizeBytes, first, next, lastTerm, times }: Pending,
   from: Pick<BackupFacts, "clusterId" | "node" | "version">,
 ): Promise<void> {

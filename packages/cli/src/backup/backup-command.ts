@@ -13,6 +13,7 @@ import { backupPlace, type BackupPlace } from "./backup-place.ts";
 import { BackupSources } from "./backup-source.ts";
 import { readInterval, repeat, untilStopped } from "./backup-schedule.ts";
 import { KEY_VARIABLE, secretForWriting, type KeyFlags } from "./backup-secret.ts";
+import type { BackupStore } from "./backup-store.ts";
 import { backupVerify } from "./backup-verify.ts";
 import type { TakenBackup } from "./take-backup.ts";
 
@@ -86,8 +87,7 @@ type Request = BackupFlags & {
 
 /** Until the program is told to stop. */
 async function keepLog(world: World, target: string, request: Request): Promise<void> {
-  const place = await placeFor(world, target, request);
-  if (place.kind === "stream") return;
+  const openStore = (): Promise<BackupStore> => folderFor(world, target);
   const { archive: intervalMs, every = null } = request;
   const { keepArchive } = await import("./archive-log.ts");
   const take = async (): Promise<TakenBackup["facts"]> =>
@@ -95,7 +95,7 @@ async function keepLog(world: World, target: string, request: Request): Promise<
   await untilStopped(world, async (pause) => {
     const options = {
       sources: request.sources,
-      store: place.store,
+      openStore,
       secret: request.secret,
       intervalMs: typeof intervalMs === "number" ? intervalMs : ARCHIVE_INTERVAL_MS,
       stale: request.stale,
@@ -108,10 +108,15 @@ async function keepLog(world: World, target: string, request: Request): Promise<
 
 /** @throws CliError badArgument when the place is not for what is wanted */
 async function placeFor(world: World, target: string, request: Request): Promise<BackupPlace> {
-  const place = await backupPlace(world, target);
-  const isFolder = place.kind === "store" && place.name === null;
   const wanted = [request.keep, request.every, request.archive];
-  if (isFolder || wanted.every((value) => value === undefined)) return place;
+  if (wanted.every((value) => value === undefined)) return await backupPlace(world, target);
+  return { kind: "store", store: await folderFor(world, target), name: null };
+}
+
+/** @throws CliError badArgument when it is none */
+async function folderFor(world: World, target: string): Promise<BackupStore> {
+  const place = await backupPlace(world, target);
+  if (place.kind === "store" && place.name === null) return place.store;
   throw new CliError(
     "badArgument",
     `--keep, --every and --archive need a folder, and ${target} is none (a new one ends with a slash)`,

@@ -3,11 +3,16 @@
  * FERRITE_S3_ENDPOINT=http://127.0.0.1:9000 AWS_ACCESS_KEY_ID=... AWS_SECRET_ACCESS_KEY=... pnpm vitest run packages/cli/test/backup/s3.test.ts
  */
 import { randomBytes } from "node:crypto";
+import { renameSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { S3Bucket } from "../../src/backup/s3/s3-bucket.ts";
 import { sectionOf } from "../../src/backup/s3/s3-settings.ts";
 import { PART_BYTES, S3Store } from "../../src/backup/s3/s3-store.ts";
+import { run } from "../../src/program.ts";
+import { FakeWorld } from "../fixtures/fake-world.ts";
 import { OneNode } from "../user/one-node.ts";
+import { askNode } from "./ask-node.ts";
 import { ACCESS_KEY, BUCKET, S3StandIn, SECRET_KEY } from "./s3-stand-in.ts";
 
 const PREFIX = `test-${randomBytes(4).toString("hex")}/a b+c/`;
@@ -127,6 +132,36 @@ it.skipIf(realEndpoint !== undefined)(
     standIn.breaksOff = true;
     await expect(read(store, "whole")).rejects.toThrow("/whole: the store broke off");
     standIn.breaksOff = false;
+  },
+);
+
+it.skipIf(realEndpoint !== undefined)(
+  "archives the log with credentials that were renewed",
+  async () => {
+    const file = join(node.directory, "credentials");
+    const renew = (secret: string): void => {
+      writeFileSync(
+        `${file}.new`,
+        `[default]\naws_access_key_id=${ACCESS_KEY}\naws_secret_access_key=${secret}\n`,
+      );
+      renameSync(`${file}.new`, file);
+    };
+    renew("expired");
+    const world = new FakeWorld();
+    world.environment = { AWS_ENDPOINT_URL: standIn.endpoint, AWS_SHARED_CREDENTIALS_FILE: file };
+    const ended = run(
+      ["backup", `s3://${BUCKET}/renewed/`, "--archive", "1s", "--port", node.port],
+      world,
+    );
+    await expect.poll(() => world.errors).toContain("SignatureDoesNotMatch");
+    renew(SECRET_KEY);
+    const namesAfterWrite = async (): Promise<string> => {
+      await askNode(node.port, ["INCR", "count"]);
+      return [...standIn.objects.keys()].join(" ");
+    };
+    await expect.poll(namesAfterWrite).toMatch(/renewed\/\S+\.part/);
+    world.fakeProcess.emit("SIGTERM");
+    expect(await ended).toBe(0);
   },
 );
 
