@@ -2,7 +2,7 @@
 import { Command, Option } from "commander";
 import type { NodeSession } from "../connection/node-session.ts";
 import type { World } from "../world.ts";
-import { askMembers, findMembers, rememberingWorld } from "../status/members.ts";
+import { askMembers, findMembers } from "../status/members.ts";
 import { wholeNumber } from "../connection/connection-options.ts";
 import { connectionFlags, withNode, type NodeFlags } from "./node-options.ts";
 import { readFrom } from "./read-records.ts";
@@ -43,9 +43,8 @@ export function auditSearch(world: World, finish: (code: number) => void): Comma
     .option("--until <time>", "before then", time)
     .option("--limit <count>", "of each node at most", wholeNumber(LIMIT_MAX), LIMIT_DEFAULT);
   return command.action(async (flags: Flags) => {
-    const remembering = rememberingWorld(world);
-    const members = await findMembers(remembering, connectionFlags(flags));
-    const { results, silent } = await askMembers(remembering, members, (session) =>
+    const members = await findMembers(world, connectionFlags(flags));
+    const { results, silent } = await askMembers(world, members, (session) =>
       search(session, flags),
     );
     for (const record of mergeByTime(results.map(({ result }) => result.found))) {

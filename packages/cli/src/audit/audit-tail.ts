@@ -5,7 +5,7 @@ import type { NodeSession } from "../connection/node-session.ts";
 import { withSession } from "../connection/operator-login.ts";
 import { pause, stopSignal } from "../stop-signal.ts";
 import type { World } from "../world.ts";
-import { askMembers, findMembers, rememberingWorld, type Member } from "../status/members.ts";
+import { askMembers, findMembers, type Member } from "../status/members.ts";
 import { wholeNumber } from "../connection/connection-options.ts";
 import { connectionFlags, withNode, type NodeFlags } from "./node-options.ts";
 import { hasRecord, readFollowing, readNewest } from "./read-records.ts";
@@ -31,11 +31,10 @@ export function auditTail(world: World, finish: (code: number) => void): Command
     .option("-n, --lines <count>", "of each node", wholeNumber(LINES_MAX), 20)
     .option("-f, --follow", "go on with what comes, until interrupted", false)
     .action(async (flags: Flags) => {
-      const remembering = rememberingWorld(world);
       const show = (record: RecordView): void =>
         world.print(flags.json ? record.line : recordText(record, world.style));
-      const members = await findMembers(remembering, connectionFlags(flags));
-      const { results, silent } = await askMembers(remembering, members, (session) =>
+      const members = await findMembers(world, connectionFlags(flags));
+      const { results, silent } = await askMembers(world, members, (session) =>
         readNewest(session, flags.lines),
       );
       for (const record of mergeByTime(results.map(({ result }) => result))) show(record);
@@ -47,7 +46,7 @@ export function auditTail(world: World, finish: (code: number) => void): Command
       const stop = stopSignal(world);
       await Promise.all(
         members.map((member) =>
-          follow({ world: remembering, member, show, stop, after: last.get(member.name) ?? null }),
+          follow({ world, member, show, stop, after: last.get(member.name) ?? null }),
         ),
       );
       return finish(0);

@@ -3,6 +3,7 @@ import type { Secret } from "@ferrite/node/text-files";
 import { CliError } from "../errors.ts";
 import type { World } from "../world.ts";
 import { resolveFlags, type ConnectionFlags } from "./connection-options.ts";
+import { forgetGiven, givenOnce, readOrRemember } from "./given-once.ts";
 import { NodeSession, type SessionOptions } from "./node-session.ts";
 import { readPasswordFile, readPasswordText } from "./password-file.ts";
 import { RespError } from "./resp-value.ts";
@@ -69,10 +70,14 @@ export async function openSession(
 export async function givenPassword(
   world: World,
   flags: Pick<ConnectionFlags, "loginPasswordFile">,
-  { variables }: Credentials = CREDENTIALS,
+  { variables, option }: Credentials = CREDENTIALS,
 ): Promise<Secret | null> {
   const { loginPasswordFile: file } = flags;
-  if (file !== undefined) return await readPasswordFile(world, file);
+  if (file !== undefined) {
+    return await readOrRemember(world, { setting: option, path: file }, () =>
+      readPasswordFile(world, file),
+    );
+  }
   for (const name of variables) {
     // Compose files write ${PASSWORD:-}: an empty variable is none.
     const text = world.environment[name] ?? "";
@@ -89,6 +94,7 @@ interface Login {
 
 async function logIn(session: NodeSession, world: World, login: Login): Promise<void> {
   const who = login.user ?? "default";
+  const typed = `typed for ${login.credentials.option}`;
   let { password } = login;
   if (password === null && login.user === undefined) {
     const [reply] = await session.ask([["PING"]]);
@@ -100,12 +106,14 @@ async function logIn(session: NodeSession, world: World, login: Login): Promise<
       const advice = `a password is needed: give it in ${variables[0]} or with ${option}`;
       throw new CliError("refused", `${session.where}: ${advice}`);
     }
-    const text = await world.input.readHidden(`Password of ${who} on ${session.where}: `);
+    const prompt = `Password of ${who} on ${session.where}: `;
+    const text = await givenOnce(world, typed, () => world.input.readHidden(prompt));
     password = { text, doubt: null };
   }
   const words = login.user === undefined ? [password.text] : [login.user, password.text];
   const [reply] = await session.ask([["AUTH", ...words]]);
   if (!(reply instanceof RespError)) return;
+  if (reply.text.startsWith("WRONGPASS")) forgetGiven(world, typed);
   throw new CliError("refused", `${session.where}: ${explain(reply.text, who, password)}`);
 }
 

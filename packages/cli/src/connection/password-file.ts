@@ -13,7 +13,7 @@ import type { World } from "../world.ts";
 /** Longer than any password; a wrong path is noticed before it is sent anywhere. */
 const PASSWORD_BYTES_MAX = 4096;
 /** What stands for standard input in the place of a file. */
-const STANDARD_INPUT = "-";
+export const STANDARD_INPUT = "-";
 
 /** A password or passphrase that exists already: taken as it stands. @throws CliError badArgument */
 export function readPasswordFile(world: World, file: string): Promise<Secret> {

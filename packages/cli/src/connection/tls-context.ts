@@ -11,6 +11,7 @@ import {
 } from "@ferrite/node/certificates";
 import { CliError } from "../errors.ts";
 import type { World } from "../world.ts";
+import { givenOnce, readOrRemember } from "./given-once.ts";
 import { readPasswordFile } from "./password-file.ts";
 
 export type TlsContext = Pick<
@@ -32,20 +33,26 @@ export async function readContext(
   authorities = "--cacert",
 ): Promise<TlsContext> {
   const { cacert, cert, key, keyPassphraseFile } = files;
+  const read = <T>(
+    setting: string,
+    path: string,
+    how: (file: NamedFile) => Promise<T>,
+  ): Promise<T> =>
+    readOrRemember(world, { setting, path }, () => how({ setting, path, acceptsPipe: true }));
   try {
     const trust =
       cacert === undefined
         ? {}
         : {
-            ca: [...(await readAuthorityFile(named(authorities, cacert)))],
+            ca: [...(await read(authorities, cacert, readAuthorityFile))],
             // What is named as an authority is one, also when it is an intermediate one.
             allowPartialTrustChain: true,
           };
     if (cert === undefined || key === undefined) return trust;
     const own = {
-      cert: await readCertificateFile(named("--cert", cert)),
-      key: await readKeyFile(named("--key", key), () =>
-        passphraseOf(world, key, keyPassphraseFile),
+      cert: await read("--cert", cert, readCertificateFile),
+      key: await read("--key", key, (file) =>
+        readKeyFile(file, () => passphraseOf(world, key, keyPassphraseFile)),
       ),
     };
     checkPair(own, cert, key);
@@ -56,10 +63,6 @@ export async function readContext(
   }
 }
 
-function named(setting: string, path: string): NamedFile {
-  return { setting, path, acceptsPipe: true };
-}
-
 async function passphraseOf(
   world: World,
   key: string,
@@ -67,10 +70,15 @@ async function passphraseOf(
 ): Promise<Passphrase> {
   if (file !== undefined) {
     const name = `the passphrase in --key-passphrase-file ${file}`;
-    return { secret: await readPasswordFile(world, file), name };
+    const named = { setting: `the passphrase of ${key}`, path: file };
+    return {
+      secret: await readOrRemember(world, named, () => readPasswordFile(world, file)),
+      name,
+    };
   }
   if (world.input.isTerminal) {
-    const text = await world.input.readHidden(`Passphrase of ${key}: `);
+    const prompt = `Passphrase of ${key}: `;
+    const text = await givenOnce(world, prompt, () => world.input.readHidden(prompt));
     return { secret: { text, doubt: null }, name: "that passphrase" };
   }
   throw new CliError(

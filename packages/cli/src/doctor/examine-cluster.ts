@@ -9,7 +9,7 @@ import { Silence } from "../connection/node-session.ts";
 import { withSession } from "../connection/operator-login.ts";
 import { DATA_DIRECTORY_DEFAULT } from "../dev/plan.ts";
 import { CliError } from "../errors.ts";
-import { findMembers, rememberingWorld, type Member } from "../status/members.ts";
+import { findMembers, type Member } from "../status/members.ts";
 import { shellWord } from "../terminal/typed-command.ts";
 import type { World } from "../world.ts";
 import { clusterChecks } from "./cluster-checks.ts";
@@ -24,11 +24,10 @@ type Scope = "health" | "security";
 
 /** @throws CliError when we are not let in, or what was given makes no sense */
 export async function examineCluster(
-  asked: World,
+  world: World,
   flags: ConnectionFlags,
   scope: Scope,
 ): Promise<readonly Finding[]> {
-  const world = rememberingWorld(asked);
   let members: readonly Member[];
   try {
     members = await findMembers(world, flags);

@@ -2,7 +2,6 @@
 import { setTimeout as pause } from "node:timers/promises";
 import type { ConnectionFlags } from "../connection/connection-options.ts";
 import { CliError } from "../errors.ts";
-import { rememberingWorld } from "../status/members.ts";
 import type { World } from "../world.ts";
 import { compareStates, lostKeys, removeKeys } from "./data-check.ts";
 import { DevControl } from "./dev-control.ts";
@@ -45,11 +44,10 @@ export interface DrillReport {
 
 /** @throws CliError for what is no development cluster, or not a whole one */
 export async function runDrill(
-  given: World,
+  world: World,
   drill: Drill,
   options: DrillOptions,
 ): Promise<DrillReport> {
-  const world = rememberingWorld(given);
   const control = await DevControl.connect(world, options.dataDirectory);
   try {
     const nodes = await control.describe();

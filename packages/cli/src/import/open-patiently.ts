@@ -2,7 +2,6 @@
 import type { ConnectionFlags } from "../connection/connection-options.ts";
 import { openSession, type SessionWishes } from "../connection/operator-login.ts";
 import { PatientSession } from "../connection/patient-session.ts";
-import { rememberingWorld } from "../status/members.ts";
 import type { World } from "../world.ts";
 import { VALUE_BYTES_MAX } from "./limits.ts";
 
@@ -16,11 +15,9 @@ export function openPatiently(
   wishes: SessionWishes = {},
   database = 0,
 ): Promise<PatientSession> {
-  // Who has typed a password is not asked again.
-  const asked = rememberingWorld(world);
   return PatientSession.open({
     open: async () => {
-      const session = await openSession(asked, flags, { ...BYTES, ...wishes });
+      const session = await openSession(world, flags, { ...BYTES, ...wishes });
       if (database !== 0) await session.askOne("SELECT", String(database));
       return session;
     },

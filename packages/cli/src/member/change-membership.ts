@@ -9,7 +9,7 @@ import {
 import type { NodeSession } from "../connection/node-session.ts";
 import { withSession } from "../connection/operator-login.ts";
 import { CliError } from "../errors.ts";
-import { findMembers, rememberingWorld, type Member } from "../status/members.ts";
+import { findMembers, type Member } from "../status/members.ts";
 import type { World } from "../world.ts";
 import { outcomeByMembers } from "./change-outcome.ts";
 import { readMembership, type ChangeReport, type MembershipReport } from "./member-report.ts";
@@ -56,13 +56,12 @@ export async function changeMembership(
   flags: ChangeFlags,
   words: readonly string[],
 ): Promise<void> {
-  const asking = rememberingWorld(world);
-  const members = flags.wait ? await findMembers(asking, flags) : [];
-  const taken = await withSession(asking, flags, async (session) => {
+  const members = flags.wait ? await findMembers(world, flags) : [];
+  const taken = await withSession(world, flags, async (session) => {
     await session.askOne("FERRITE.MEMBER", ...words);
     return ownChange(session, await readMembership(session));
   });
-  const over = flags.wait ? await follow({ world: asking, flags, members }, taken) : taken;
+  const over = flags.wait ? await follow({ world, flags, members }, taken) : taken;
   if (flags.json) world.print(JSON.stringify(over, null, 2));
   else if (!isOver(over)) world.print(`${describeChange(over)}: taken`);
   else if (over.phase === "done") world.print(`${describeChange(over)}: done`);

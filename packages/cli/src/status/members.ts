@@ -9,7 +9,7 @@ import {
 import { memberAddress } from "../connection/member-address.ts";
 import type { NodeSession } from "../connection/node-session.ts";
 import { withSession } from "../connection/operator-login.ts";
-import type { InputPort, World } from "../world.ts";
+import type { World } from "../world.ts";
 
 export interface Member {
   readonly name: string;
@@ -18,20 +18,6 @@ export interface Member {
   readonly clusterId: string;
   readonly isLearner: boolean;
   readonly flags: ConnectionFlags;
-}
-
-/** A password that was typed or read once is good for every node. */
-export function rememberingWorld(world: World): World {
-  const input = world.input;
-  let typed: Promise<string> | null = null;
-  let read: Promise<Buffer> | null = null;
-  const remembering: InputPort = {
-    isTerminal: input.isTerminal,
-    pieces: () => input.pieces(),
-    readHidden: (prompt) => (typed ??= input.readHidden(prompt)),
-    readAll: () => (read ??= input.readAll()),
-  };
-  return Object.create(world, { input: { value: remembering } }) as World;
 }
 
 /** The members as the first node knows them; it is reached as it was asked, the others at the address they announce. */

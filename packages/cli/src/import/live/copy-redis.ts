@@ -4,7 +4,6 @@ import type { ConnectionFlags } from "../../connection/connection-options.ts";
 import type { Requester } from "../../connection/node-session.ts";
 import { openSession } from "../../connection/operator-login.ts";
 import { CliError } from "../../errors.ts";
-import { rememberingWorld } from "../../status/members.ts";
 import { untilStopped } from "../../stop-signal.ts";
 import type { World } from "../../world.ts";
 import { copyFile, checkFile, type CopyOptions } from "../copy-file.ts";
@@ -39,13 +38,11 @@ export interface CopyRedisOptions extends CopyOptions {
 export async function copyRedis(world: World, options: CopyRedisOptions): Promise<ImportReport> {
   const { source, cluster: clusterFlags, onConflict, isScan } = options;
   const wishes = { credentials: SOURCE_CREDENTIALS };
-  // The password that is typed for one connection is good for the other.
-  const asked = rememberingWorld(world);
   const openLink = async (place: ReplicaPlace | null): Promise<ReplicaLink> =>
-    ReplicaLink.open(await openSession(asked, source, { ...BYTES, ...wishes }), place);
+    ReplicaLink.open(await openSession(world, source, { ...BYTES, ...wishes }), place);
   const opened: { close(): void }[] = [];
   try {
-    const control = await DatabaseSessions.open(asked, source, wishes);
+    const control = await DatabaseSessions.open(world, source, wishes);
     opened.push(control);
     const cluster = await DatabaseSessions.open(world, clusterFlags);
     opened.push(cluster);
