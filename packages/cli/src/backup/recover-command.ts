@@ -66,6 +66,10 @@ async function recover(world: World, options: RecoverFlags): Promise<void> {
     try {
       const { findSlowerThanMs, before = null } = options;
       if (recovery.isHalfDone) {
+        if (findSlowerThanMs !== undefined) {
+          const how = "without --find-slower-than-ms it is finished";
+          throw new CliError("dataDirectory", `a recovery of this directory was broken off: ${how}`);
+        }
         const { asideDirectory } = recovery.finish();
         world.print(
           `finished the recovery that was broken off; the old files are in ${asideDirectory}`,

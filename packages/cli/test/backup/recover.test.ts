@@ -120,6 +120,7 @@ it("a recovery that was broken off keeps the node from starting, and is finished
   const fresh = join(folder, "again/recovered");
   cpSync(half, fresh, { recursive: true, filter: (path) => !path.startsWith(aside) });
   await expect(withNode("again", [])).rejects.toThrow("A recovery of");
+  expect((await recover("again", "--find-slower-than-ms", "1")).errors).toContain("was broken off");
   expect((await recover("again")).output).toContain("finished the recovery that was broken off");
   expect(idOf("again")).toBe(idOf("half"));
   expect(idOf("again")).not.toBe(clusterId);
