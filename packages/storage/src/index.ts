@@ -52,6 +52,7 @@ export { copyWords, WORD_COPY_BYTES_MAX, wordsOf } from "./keyspace/entries/word
 export { defaultCollectionLimits } from "./keyspace/values/collection-limits.ts";
 export { StreamId } from "./keyspace/values/stream-id.ts";
 export { STREAM_ENTRY_BYTES_MAX, type StreamTrim } from "./keyspace/values/stream-rows.ts";
+export type { EntryPlace } from "./keyspace/values/stream-range.ts";
 export type { RowReader } from "./keyspace/values/stream-row.ts";
 export type { StreamGroup } from "./keyspace/values/stream-group.ts";
 export type { StreamHead } from "./keyspace/values/stream-head.ts";

@@ -68,7 +68,10 @@ async function recover(world: World, options: RecoverFlags): Promise<void> {
       if (recovery.isHalfDone) {
         if (findSlowerThanMs !== undefined) {
           const how = "without --find-slower-than-ms it is finished";
-          throw new CliError("dataDirectory", `a recovery of this directory was broken off: ${how}`);
+          throw new CliError(
+            "dataDirectory",
+            `a recovery of this directory was broken off: ${how}`,
+          );
         }
         const { asideDirectory } = recovery.finish();
         world.print(

@@ -1,5 +1,5 @@
 /** What XREADGROUP does to a group before it answers: new entries become pending, old ones count one delivery more. */
-import { addCounters, StreamId } from "@ferrite/storage";
+import { addCounters, StreamId, type EntryPlace } from "@ferrite/storage";
 import type { WriteContext } from "../command.ts";
 import { IdList } from "./id-list.ts";
 import { closeGroup } from "./open-stream.ts";
@@ -11,8 +11,8 @@ import { countRead } from "./stream-lag.ts";
 export interface Delivery {
   readonly keyIndex: number;
   readonly ids: IdList;
-  /** They stand one behind the other in the stream, and all are there. */
-  readonly isRange: boolean;
+  /** Of the first, where they stand one behind the other in the stream and all are there; else null. */
+  readonly first: EntryPlace | null;
 }
 
 const start = new StreamId();
@@ -29,6 +29,7 @@ export function deliverNew(
   if (!start.increment()) return null;
   range.openForwards(start);
   if (!range.next()) return null;
+  const first = range.place;
   const ids = new IdList();
   do ids.add(range.entry.id);
   while (ids.count < options.most && range.next());
@@ -40,7 +41,7 @@ export function deliverNew(
     if (!options.isAcknowledged) group.deliver(id, consumer, context.nowMs, 1);
   }
   closeGroup(context, options.group);
-  return { keyIndex, ids, isRange: true };
+  return { keyIndex, ids, first };
 }
 
 /** What the consumer has not acknowledged, behind `from`. */
@@ -65,5 +66,5 @@ export function deliverAgain(
     isMore = from.increment();
   }
   closeGroup(context, options.group);
-  return { keyIndex, ids, isRange: false };
+  return { keyIndex, ids, first: null };
 }

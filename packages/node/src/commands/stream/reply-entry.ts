@@ -1,5 +1,5 @@
 /** Entries as clients get them: the id, then fields and values by turns. */
-import type { KeyspaceApi, RowReader, StreamId } from "@ferrite/storage";
+import type { EntryPlace, KeyspaceApi, RowReader, StreamId } from "@ferrite/storage";
 import type { Reply } from "../../resp/reply.ts";
 import { replyId } from "./stream-id-text.ts";
 
@@ -14,15 +14,16 @@ export function replyEntry(reply: Reply, entry: RowReader): void {
   }
 }
 
-/** The first `count` entries of the open stream from `from` on: so many have to be there. */
+/** The first `count` entries of the open stream from an id or a place on: so many have to be there. */
 export function replyForwards(
   reply: Reply,
   { streams }: KeyspaceApi,
-  from: StreamId,
+  from: StreamId | EntryPlace,
   count: number,
 ): void {
   reply.array(count);
-  if (count > 0) streams.range.openForwards(from);
+  if ("rank" in from) streams.range.openAt(from);
+  else if (count > 0) streams.range.openForwards(from);
   for (let left = count; left > 0; left -= 1) {
     streams.range.next();
     replyEntry(reply, streams.range.entry);

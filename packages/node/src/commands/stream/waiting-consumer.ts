@@ -50,6 +50,6 @@ export function serveConsumer(context: WriteContext, index: number): void {
   replyKeys(context, [{ keyIndex: index }], () => {
     openStream(context, index);
     if (delivery === null) reply.array(0);
-    else replyForwards(reply, keyspace, delivery.ids.at(0), delivery.ids.count);
+    else replyForwards(reply, keyspace, delivery.first!, delivery.ids.count);
   });
 }

@@ -90,10 +90,10 @@ function runXreadgroup(context: WriteContext): void {
     line.join({ first: options.keysFrom, count: options.streams, queue });
     return;
   }
-  replyKeys(context, deliveries, ({ keyIndex, ids, isRange }) => {
+  replyKeys(context, deliveries, ({ keyIndex, ids, first }) => {
     openStream(context, keyIndex);
-    if (isRange) {
-      replyForwards(reply, keyspace, ids.at(0), ids.count);
+    if (first !== null) {
+      replyForwards(reply, keyspace, first, ids.count);
       return;
     }
     reply.array(ids.count);

@@ -5,6 +5,12 @@ import { RowReader } from "./stream-row.ts";
 import type { StreamRows } from "./stream-rows.ts";
 import type { StreamTrees } from "./stream-trees.ts";
 
+/** Where an entry lies, as long as no entry is deleted. */
+export interface EntryPlace {
+  readonly rank: number;
+  readonly offset: number;
+}
+
 export class StreamRange {
   /** The entry on which it stands. */
   readonly entry: RowReader = new RowReader();
@@ -49,6 +55,20 @@ export class StreamRange {
     this.#from.copyOf(from);
     this.#rank = this.#rows.rankOf(from);
     this.#isOpen = false;
+  }
+
+  /** Of the entry to which `next` has gone. */
+  get place(): EntryPlace {
+    return { rank: this.#rank, offset: this.entry.offset };
+  }
+
+  /** Before an entry that was found already. */
+  openAt({ rank, offset }: EntryPlace): void {
+    this.#from.toFirst();
+    this.#rank = rank;
+    this.#rows.openRow(rank, this.entry);
+    this.entry.passTo(offset);
+    this.#isOpen = true;
   }
 
   /** To the next entry; false when there is none. */

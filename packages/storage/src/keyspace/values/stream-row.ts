@@ -125,6 +125,11 @@ export class RowReader {
     this.#read(this.#start + offset);
   }
 
+  /** Before it, as after `open`. */
+  passTo(offset: number): void {
+    this.#standBefore(this.#start + offset);
+  }
+
   /** Where the entry ends in the row; before the first one, where that begins. */
   get endOffset(): number {
     return this.#behind() - this.#start;
