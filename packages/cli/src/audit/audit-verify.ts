@@ -16,7 +16,7 @@ import { Command, InvalidArgumentError } from "commander";
 import { CliError } from "../errors.ts";
 import { printable } from "../terminal/table.ts";
 import type { ConnectionFlags } from "../connection/connection-options.ts";
-import { parseLocation } from "../connection/node-location.ts";
+import { hasPassword, parseLocation } from "../connection/node-location.ts";
 import { tlsFlags, withTls, type TlsFlags } from "../connection/tls-options.ts";
 import { withSession } from "../connection/operator-login.ts";
 import type { World } from "../world.ts";
@@ -177,7 +177,7 @@ function anchor(text: string): Anchor {
 }
 
 function nodeAddress(text: string): NodeAddress {
-  if (text.includes("://")) {
+  if (text.includes("://") || hasPassword(text)) {
     parseLocation(text);
     return { host: text };
   }

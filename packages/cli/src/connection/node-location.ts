@@ -20,6 +20,13 @@ export interface NodeLocation {
  * @throws InvalidArgumentError for another scheme or a path, CliError for a password, which others would see
  */
 export function parseLocation(text: string): NodeLocation {
+  // Commander would repeat the whole argument in its message.
+  if (hasPassword(text)) {
+    throw new CliError(
+      "badArgument",
+      "a password in a URL is seen by everybody on this machine: give it in FERRITE_PASSWORD, REDISCLI_AUTH or a file",
+    );
+  }
   if (!text.includes("://")) {
     const [, host = text, port = null] = HOST_PORT.exec(text) ?? [];
     if (Number(port) > PORT_MAX) throw new InvalidArgumentError(`A port is at most ${PORT_MAX}.`);
@@ -34,13 +41,6 @@ export function parseLocation(text: string): NodeLocation {
   const url = new URL(text);
   if (url.protocol !== "redis:" && url.protocol !== "rediss:") {
     throw new InvalidArgumentError("A URL begins with redis:// or, for TLS, rediss://.");
-  }
-  if (url.password !== "") {
-    // Commander would repeat the whole argument in its message.
-    throw new CliError(
-      "badArgument",
-      "a password in a URL is seen by everybody on this machine: give it in FERRITE_PASSWORD, REDISCLI_AUTH or a file",
-    );
   }
   if (
     url.hostname === "" ||
@@ -58,6 +58,13 @@ export function parseLocation(text: string): NodeLocation {
     user: url.username === "" ? null : decodeURIComponent(url.username),
     tls: url.protocol === "rediss:",
   };
+}
+
+/** Also one with `/`, `#` or `?` in it, which makes the rest no URL. */
+export function hasPassword(text: string): boolean {
+  const rest = text.replace(/^\w+:\/\//, "");
+  const colon = rest.indexOf(":");
+  return (colon >= 0 && rest.lastIndexOf("@") > colon + 1) || /[?&]password=/i.test(rest);
 }
 
 function withoutBrackets(host: string): string {

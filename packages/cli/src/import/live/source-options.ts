@@ -1,7 +1,7 @@
 /** Which Redis is copied, and as whom: the options for the cluster with `from-` before them. */
 import type { Command } from "commander";
 import type { ConnectionFlags } from "../../connection/connection-options.ts";
-import { parseLocation } from "../../connection/node-location.ts";
+import { hasPassword, parseLocation } from "../../connection/node-location.ts";
 import type { Credentials } from "../../connection/operator-login.ts";
 import { CliError } from "../../errors.ts";
 
@@ -34,7 +34,7 @@ export function sourceConnection(
   url: string,
   flags: SourceFlags & Pick<ConnectionFlags, "timeout">,
 ): ConnectionFlags {
-  if (/^\w+:\/\/[^/@:]*:[^/@]+@/.test(url)) {
+  if (hasPassword(url)) {
     const where = "give it in FERRITE_FROM_PASSWORD, or a file with --from-password-file";
     throw new CliError(
       "badArgument",
