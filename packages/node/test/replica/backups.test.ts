@@ -38,9 +38,13 @@ beforeEach(() => {
   });
 });
 
+function readerOf(name: string): { hasGone(): boolean } {
+  return { hasGone: () => name.startsWith("gone") };
+}
+
 function begin(name: string, isFresh = true): SnapshotMeta | string {
   let answer: SnapshotMeta | string = "no answer";
-  backups.begin(name, { isFresh }, (given) => {
+  backups.begin(name, { isFresh, reader: readerOf(name) }, (given) => {
     answer = given;
   });
   return answer;
@@ -83,6 +87,28 @@ it("holds no more than there may be", () => {
   expect(begin("another")).toBe(META);
 });
 
+it("gives the place of one whose reader has gone to the next, that first which is not read on", () => {
+  for (const name of ["there", "gone, and read on", "gone", "there too"]) begin(name);
+  nowMs = 1;
+  read("gone, and read on");
+  expect(begin("next")).toBe(META);
+  expect([read("gone").slice(0, 3), read("gone, and read on"), heldCount]).toEqual([
+    "ERR",
+    "abc",
+    BACKUPS_MAX,
+  ]);
+  expect(begin("last")).toBe(META);
+  expect(begin("another")).toMatch(/^ERR 4 backups are being read/);
+});
+
+it("does the same with those who follow the log", () => {
+  backups.follow("gone", readerOf("gone"));
+  for (let count = 0; count < FOLLOWERS_MAX; count++) {
+    expect(backups.follow(`f${count}`, readerOf(""))).toBe(null);
+  }
+  expect(backups.follow("another", readerOf(""))).toMatch(/^ERR 16 programs follow/);
+});
+
 it("without a majority there is only a stale one", () => {
   confirmation = "CLUSTERDOWN no leader";
   expect(begin("a")).toBe(confirmation);
@@ -92,14 +118,14 @@ it("without a majority there is only a stale one", () => {
 
 it("has places for others when those who followed say that they have ended", () => {
   for (let count = 0; count < 2 * FOLLOWERS_MAX; count++) {
-    expect(backups.follow(`f${count}`)).toBe(null);
+    expect(backups.follow(`f${count}`, readerOf(""))).toBe(null);
     backups.end(`f${count}`);
   }
 });
 
 it("gives the log to who has asked to follow it, until it stops reading", () => {
   expect(backups.log("f", 7)).toMatch(/^ERR there is no such backup/);
-  expect(backups.follow("f")).toBe(null);
+  expect(backups.follow("f", readerOf("f"))).toBe(null);
   expect(backups.log("f", 7)).toEqual(new Uint8Array(0));
   expect(backups.log("f", 4)).toBe(null);
   nowMs = BACKUP_IDLE_MS + 1;

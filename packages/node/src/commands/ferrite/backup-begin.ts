@@ -3,7 +3,7 @@ import type { Reply } from "../../resp/reply.ts";
 import { answerLater } from "../acl/answer-later.ts";
 import type { EdgeCommand, LaterContext } from "../command.ts";
 import { SYNTAX_ERROR } from "../error-texts.ts";
-import { newBackupName } from "./backup-name.ts";
+import { newBackupName, readerOf } from "./backup-name.ts";
 import { replyFacts } from "./member-reply.ts";
 
 /**
@@ -35,7 +35,7 @@ function runBegin(context: LaterContext): void {
   const answer = answerLater(context);
   const name = newBackupName(server);
   const { clusterId, nodeName, backups } = server.replica;
-  return backups.begin(name, { isFresh: !isStale }, (held) => {
+  return backups.begin(name, { isFresh: !isStale, reader: readerOf(context) }, (held) => {
     answer((later) => {
       if (typeof held === "string") later.error(held);
       else writeHeld(later, held, { backup: name, cluster_id: clusterId, node: nodeName });

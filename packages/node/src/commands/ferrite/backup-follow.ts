@@ -1,5 +1,5 @@
 import type { EdgeCommand, EdgeContext } from "../command.ts";
-import { newBackupName } from "./backup-name.ts";
+import { newBackupName, readerOf } from "./backup-name.ts";
 import { replyFacts } from "./member-reply.ts";
 
 /** FERRITE.BACKUP FOLLOW: the name by which FERRITE.BACKUP LOG answers from now on. This one is in the trail, and each part not. */
@@ -24,7 +24,7 @@ function runFollow(context: EdgeContext): void {
   const { reply, server } = context;
   const { clusterId, nodeName, backups } = server.replica;
   const name = newBackupName(server);
-  const refusal = backups.follow(name);
+  const refusal = backups.follow(name, readerOf(context));
   if (refusal !== null) return reply.error(refusal);
   const index = server.replica.appliedIndex();
   replyFacts(reply, Object.entries({ backup: name, cluster_id: clusterId, node: nodeName, index }));

@@ -1,3 +1,5 @@
+import type { EdgeContext } from "../command.ts";
+import type { BackupReader } from "../views/backups-view.ts";
 import type { ServerView } from "../views/server-view.ts";
 
 const NAME_BYTES = 16;
@@ -5,4 +7,8 @@ const NAME_BYTES = 16;
 /** Nobody else can guess it, and read what was held for another. */
 export function newBackupName(server: ServerView): string {
   return server.randomBytes(NAME_BYTES).toString("hex");
+}
+
+export function readerOf({ server, client: { id } }: EdgeContext): BackupReader {
+  return { hasGone: () => server.clientById(id) === undefined };
 }

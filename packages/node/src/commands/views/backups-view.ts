@@ -1,6 +1,11 @@
 /** Backups that are being taken from this node: snapshots that stay until they were read, and the log that follows. */
 import type { Index, SnapshotMeta } from "@ferrite/raft";
 
+/** Who has begun. Others may read on, so what it holds stays when it has gone, until its place is needed. */
+export interface BackupReader {
+  hasGone(): boolean;
+}
+
 export interface BackupsView {
   /**
    * Holds a snapshot with everything that was answered before, under a name that only who asked for it knows; without
@@ -8,7 +13,7 @@ export interface BackupsView {
    */
   begin(
     name: string,
-    how: { readonly isFresh: boolean },
+    how: { readonly isFresh: boolean; readonly reader: BackupReader },
     done: (backup: SnapshotMeta | string) => void,
   ): void;
   /** Bytes of it; fewer than asked only at its end. An error when it is not held any more, or can not be read. */
@@ -20,7 +25,7 @@ export interface BackupsView {
   /** It has been read. */
   end(name: string): void;
   /** From now on `log` answers to this name. An error, or null. */
-  follow(name: string): string | null;
+  follow(name: string, reader: BackupReader): string | null;
   /**
    * What was applied behind an index, as bytes (`decodeEntries`); none when that was all. Null: it is not in memory any more, and a
    * new backup is needed. A text is an error.

@@ -4,7 +4,7 @@
  */
 import type { Entry, Index, SnapshotMeta } from "@ferrite/raft";
 import { encodeEntries, type SnapshotStore } from "@ferrite/storage";
-import type { BackupsView } from "../../commands/views/backups-view.ts";
+import type { BackupReader, BackupsView } from "../../commands/views/backups-view.ts";
 import type { SnapshotAnswer } from "./asked-snapshots.ts";
 
 /** Each may keep another file of the size of all data. */
@@ -19,10 +19,14 @@ export const FOLLOWERS_MAX = 16;
 const GONE =
   "ERR there is no such backup: it has ended, or was not read for 10 minutes, or the node was restarted";
 
-interface Held {
+interface Place {
+  readonly reader: BackupReader;
+  lastReadMs: number;
+}
+
+interface Held extends Place {
   readonly meta: SnapshotMeta;
   readonly release: () => void;
-  lastReadMs: number;
 }
 
 export interface BackupsPorts {
@@ -39,8 +43,7 @@ export interface BackupsPorts {
 export class Backups implements BackupsView {
   readonly #ports: BackupsPorts;
   readonly #held: Map<string, Held> = new Map();
-  /** When each has last read of the log. */
-  readonly #followers: Map<string, number> = new Map();
+  readonly #followers: Map<string, Place> = new Map();
   /** Those whose snapshot is still being written. */
   #beginning = 0;
 
@@ -50,11 +53,11 @@ export class Backups implements BackupsView {
 
   begin(
     name: string,
-    { isFresh }: { readonly isFresh: boolean },
+    { isFresh, reader }: { readonly isFresh: boolean; readonly reader: BackupReader },
     done: (backup: SnapshotMeta | string) => void,
   ): void {
     this.tick();
-    if (this.#held.size + this.#beginning >= BACKUPS_MAX) {
+    if (this.#held.size + this.#beginning >= BACKUPS_MAX && !this.#displace(this.#held)) {
       return done(
         `ERR ${BACKUPS_MAX} backups are being read from this node already; try again later`,
       );
@@ -64,19 +67,19 @@ export class Backups implements BackupsView {
       this.#beginning--;
       done(backup);
     };
-    if (!isFresh) return this.#take(name, end);
+    if (!isFresh) return this.#take(name, reader, end);
     return this.#ports.confirm((errorText) => {
-      if (errorText === null) this.#take(name, end);
+      if (errorText === null) this.#take(name, reader, end);
       else end(errorText);
     });
   }
 
-  #take(name: string, done: (backup: SnapshotMeta | string) => void): void {
+  #take(name: string, reader: BackupReader, done: (backup: SnapshotMeta | string) => void): void {
     this.#ports.take((answer) => {
       if (!answer.ok) return done(`ERR ${answer.errorText}`);
       const { meta } = answer.snapshot;
       const release = this.#ports.store.hold(meta);
-      this.#held.set(name, { meta, release, lastReadMs: this.#ports.monotonicMs() });
+      this.#held.set(name, { meta, release, reader, lastReadMs: this.#ports.monotonicMs() });
       return done(meta);
     });
   }
@@ -100,18 +103,19 @@ export class Backups implements BackupsView {
     this.#followers.delete(name);
   }
 
-  follow(name: string): string | null {
+  follow(name: string, reader: BackupReader): string | null {
     this.tick();
-    if (this.#followers.size >= FOLLOWERS_MAX) {
+    if (this.#followers.size >= FOLLOWERS_MAX && !this.#displace(this.#followers)) {
       return `ERR ${FOLLOWERS_MAX} programs follow the log of this node already`;
     }
-    this.#followers.set(name, this.#ports.monotonicMs());
+    this.#followers.set(name, { reader, lastReadMs: this.#ports.monotonicMs() });
     return null;
   }
 
   log(name: string, after: Index): Uint8Array | string | null {
-    if (!this.#followers.has(name)) return GONE;
-    this.#followers.set(name, this.#ports.monotonicMs());
+    const follower = this.#followers.get(name);
+    if (follower === undefined) return GONE;
+    follower.lastReadMs = this.#ports.monotonicMs();
     const entries = this.#ports.appliedEntries(after, LOG_PART_BYTES);
     return entries === null ? null : encodeEntries(entries);
   }
@@ -120,9 +124,17 @@ export class Backups implements BackupsView {
   tick(): void {
     if (this.#held.size === 0 && this.#followers.size === 0) return;
     const oldestMs = this.#ports.monotonicMs() - BACKUP_IDLE_MS;
-    for (const [name, readMs] of this.#followers) {
-      if (readMs < oldestMs) this.#followers.delete(name);
+    for (const places of [this.#followers, this.#held]) {
+      for (const [name, { lastReadMs }] of places) if (lastReadMs < oldestMs) this.end(name);
     }
-    for (const [name, { lastReadMs }] of this.#held) if (lastReadMs < oldestMs) this.end(name);
+  }
+
+  /** Of those whose reader has gone it ends the one that was read longest ago. False: there is none. */
+  #displace(places: ReadonlyMap<string, Place>): boolean {
+    const [oldest] = [...places]
+      .filter(([, { reader }]) => reader.hasGone())
+      .toSorted(([, one], [, other]) => one.lastReadMs - other.lastReadMs);
+    if (oldest !== undefined) this.end(oldest[0]);
+    return oldest !== undefined;
   }
 }
