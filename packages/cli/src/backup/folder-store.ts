@@ -1,7 +1,7 @@
 /** Backups in a folder of this machine. */
 import { randomUUID } from "node:crypto";
 import { createReadStream, type Stats } from "node:fs";
-import { mkdir, open, readdir, rename, rm, stat } from "node:fs/promises";
+import { mkdir, open, readdir, readlink, rename, rm, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { isThere } from "@ferrite/node/text-files";
 import { CliError } from "../errors.ts";
@@ -11,6 +11,8 @@ import type { BackupStore, StoredFile } from "./backup-store.ts";
 const PARTIAL = ".partial";
 /** As `write` names them, with any name before it. */
 const PARTIAL_NAME = /\.[0-9a-f]{8}\.partial$/;
+/** Where /dev/stdout leads, which may be a file in the end. */
+const DESCRIPTOR = /(?:^|\/)fd\/\d+$/;
 /** Nobody writes one backup for so long. */
 const ABANDONED_MS = 7 * 86_400_000;
 /** Synced at a time: a node that shares the disk waits with its log for all that is synced at once. */
@@ -52,6 +54,7 @@ export class FolderStore implements BackupStore {
 
   async #write(name: string, pieces: AsyncIterable<Buffer>): Promise<number> {
     await mkdir(this.#directory, { recursive: true, mode: 0o700 });
+    await this.#refuseSpecial(name);
     await this.#removeAbandoned();
     // Two that write the same name do not write into each other.
     const partial = this.pathOf(`${name}.${randomUUID().slice(0, 8)}${PARTIAL}`);
@@ -97,6 +100,18 @@ export class FolderStore implements BackupStore {
 
   async remove(name: string): Promise<void> {
     await rm(this.pathOf(name), { force: true });
+  }
+
+  /** The new file takes the place of what has its name: that must not be /dev/null, /dev/stdout or a pipe. */
+  async #refuseSpecial(name: string): Promise<void> {
+    const path = this.pathOf(name);
+    const facts = await this.#factsOf(name);
+    if (facts === null) return;
+    // It fails for what is no link.
+    const target = await readlink(path).catch(() => "");
+    if (facts.isFile() && !DESCRIPTOR.test(target)) return;
+    const fix = "name a file, or - and send standard output there";
+    throw new CliError("badArgument", `${path} is no ordinary file: ${fix}`);
   }
 
   /** What is left of programs that were killed. */

@@ -1,4 +1,5 @@
-import { fdatasyncSync, fstatSync, readdirSync, statSync } from "node:fs";
+import { execFileSync } from "node:child_process";
+import { fdatasyncSync, fstatSync, readdirSync, statSync, symlinkSync } from "node:fs";
 import { mkdtemp, open, readdir, readFile, rm } from "node:fs/promises";
 import type { FileHandle } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -51,4 +52,19 @@ test("there is no backup when one of those syncs failed", async () => {
     path: store.pathOf("backup"),
   });
   expect(await readdir(directory)).toEqual([]);
+});
+
+test("takes the place of a file or a link to one, and not of a pipe or a descriptor", async () => {
+  const store = new FolderStore(await temporaryFolder());
+  const write = (name: string): Promise<number> =>
+    store.write(name, Readable.from([Buffer.from("new")]));
+  const file = await open(store.pathOf("file"), "w");
+  onTestFinished(() => file.close());
+  execFileSync("mkfifo", [store.pathOf("pipe")]);
+  symlinkSync(`/dev/fd/${file.fd}`, store.pathOf("stdout"));
+  symlinkSync("file", store.pathOf("link"));
+  for (const name of ["pipe", "stdout"]) {
+    await expect(write(name)).rejects.toThrow(`${name} is no ordinary file`);
+  }
+  expect([await write("link"), await write("file")]).toEqual([3, 3]);
 });
