@@ -86,12 +86,16 @@ const world: World = {
 
 process.stdout.on("error", (error: NodeJS.ErrnoException) => {
   if (error.code === "EPIPE") process.exit(READER_GONE_EXIT_CODE);
-  world.complain(`ferrite: standard output can not be written: ${error.message}`);
-  process.exit(1);
+  endWithoutOutput(error);
 });
 // There is nowhere left to tell it; the exit status still does.
 process.stderr.on("error", () => undefined);
 watchThreads();
+
+function endWithoutOutput(error: Error): never {
+  world.complain(`ferrite: standard output can not be written: ${error.message}`);
+  process.exit(1);
+}
 
 /** A process whose terminal was closed has none that it could open. */
 function canOpenTerminal(): boolean {
@@ -105,6 +109,9 @@ function canOpenTerminal(): boolean {
 }
 
 const code = await run(process.argv.slice(2), world);
+// Of the last lines it would be told too late. A reader that has gone by now has what it wanted.
+const lost: NodeJS.ErrnoException | null = process.stdout.errored;
+if (lost !== null && lost.code !== "EPIPE") endWithoutOutput(lost);
 await flushOutput();
 await endThreads();
 // What a node that failed leaves open must not keep the process alive.
