@@ -2,7 +2,7 @@
 import type { World } from "../world.ts";
 import { succeeds } from "./backup-schedule.ts";
 
-/** After a failure; it doubles, as each try costs a node a snapshot. */
+/** After one that failed or was too early; it doubles, as each try costs a node a snapshot. */
 const RETRY_MS = { min: 2000, max: 60_000 };
 
 export interface BackupPlan {
@@ -30,8 +30,8 @@ export class ArchiveBackups {
     this.#dueAtMs = plan.everyMs === null ? Infinity : Date.now();
   }
 
-  /** One is needed of this index or a later one. */
-  need(index: number): void {
+  /** One is needed of this index or a later one; null: none is. */
+  need(index: number | null): void {
     this.#lackingAt = index;
   }
 
@@ -59,7 +59,8 @@ export class ArchiveBackups {
       if (this.#lackingAt !== null && index >= this.#lackingAt) this.#lackingAt = null;
       this.#dueAtMs = Date.now() + (this.#plan.everyMs ?? Infinity);
     });
-    this.#retryAtMs = isTaken ? 0 : Date.now() + this.#retryMs;
-    this.#retryMs = isTaken ? RETRY_MS.min : Math.min(2 * this.#retryMs, RETRY_MS.max);
+    const isEnough = isTaken && this.#lackingAt === null;
+    this.#retryAtMs = isEnough ? 0 : Date.now() + this.#retryMs;
+    this.#retryMs = isEnough ? RETRY_MS.min : Math.min(2 * this.#retryMs, RETRY_MS.max);
   }
 }

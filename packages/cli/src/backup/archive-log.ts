@@ -120,7 +120,7 @@ async function findStart(
   const { ends } = contents;
   const after = (await firstRemembered(followed, ends)) ?? followed.index;
   const lacking = after === null ? 0 : contents.lackingBackup(after);
-  if (lacking !== null) backups.need(lacking);
+  backups.need(lacking);
   if (ends.length > 0 && after !== ends[0]) {
     const next =
       lacking === null ? `it goes on from the backup of index ${after}` : "a new backup is taken";

@@ -70,7 +70,13 @@ describe("The backups of an archive", () => {
   it("are taken until one is as late as the log needs it", async () => {
     take.mockResolvedValueOnce({ index: 4 }).mockResolvedValue({ index: 5 });
     backups.need(5);
-    expect(await begunWithin(10)).toEqual([0, 1]);
+    expect(await begunWithin(10)).toEqual([0, 2]);
+  });
+
+  it("are not taken for a need that is over, as that of another cluster", async () => {
+    backups.need(5000);
+    backups.need(null);
+    expect(await begunWithin(10)).toEqual([]);
   });
 
   it("are tried ever more seldom while they fail, and once a minute at least", async () => {
