@@ -3,7 +3,8 @@ import type { Reply } from "../../resp/reply.ts";
 import { answerLater } from "../acl/answer-later.ts";
 import type { EdgeCommand, LaterContext } from "../command.ts";
 import { SYNTAX_ERROR } from "../error-texts.ts";
-import { newBackupName, readerOf } from "./backup-name.ts";
+import { newBackupName } from "./backup-name.ts";
+import { readerOf } from "./backup-reader.ts";
 import { replyFacts } from "./member-reply.ts";
 
 /**

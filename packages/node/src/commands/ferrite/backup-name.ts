@@ -1,5 +1,3 @@
-import type { EdgeContext } from "../command.ts";
-import type { BackupReader } from "../views/backups-view.ts";
 import type { ServerView } from "../views/server-view.ts";
 
 const NAME_BYTES = 16;
@@ -7,8 +5,4 @@ const NAME_BYTES = 16;
 /** Nobody else can guess it, and read what was held for another. */
 export function newBackupName(server: ServerView): string {
   return server.randomBytes(NAME_BYTES).toString("hex");
-}
-
-export function readerOf({ server, client: { id } }: EdgeContext): BackupReader {
-  return { hasGone: () => server.clientById(id) === undefined };
 }
