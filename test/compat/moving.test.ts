@@ -150,6 +150,7 @@ describe.skipIf(missing !== null)("ferrite import --from a redis-server", () => 
     ]);
     world.fakeProcess.emit("SIGINT");
     expect(await copied, world.errors).toBe(0);
+    expect(world.errors).not.toContain("still changing");
     const groups = ["new", ...keys].map((key) => ["XINFO", "GROUPS", key]);
     expect(await ours.ask(groups)).toEqual(await theirs.ask(groups));
   });

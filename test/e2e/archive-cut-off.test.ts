@@ -30,6 +30,7 @@ it("[O15] the log is archived on while the node that was asked for it is cut off
   await until("there is a backup", () => names().some((name) => name.endsWith(".backup")));
 
   links.isolate(asked);
+  // It may fail while the two elect a leader, and is given again.
   const write = (): Promise<unknown> => cluster.call(other, "SET", "a", "1").catch(() => null);
   await until("the others go on", async () => (await write()) === "OK");
   const index = Number((await cluster.status(other)).get("applied_index"));

@@ -31,6 +31,15 @@ async function fakeNode(answers: Readonly<Record<string, () => Reply>>): Promise
 
 const portOf = (server: Server): number => (server.address() as AddressInfo).port;
 
+/** FERRITE.STATUS of the first. */
+function statusOf(servers: readonly Server[]): Reply {
+  const members = servers.map((server, at) => {
+    const address = `127.0.0.1:${portOf(server)}`;
+    return ["name", `node${at + 1}`, "id", `id-${at + 1}`, "client_address", address];
+  });
+  return ["id", "id-1", "cluster_id", "c", "role", "leader", "members", members];
+}
+
 /** FERRITE.MEMBER LIST with the removal of node1 this far. */
 function membership(phase: string): Reply {
   const change = ["id", 1, "kind", "remove", "name", "node1", "phase", phase];
@@ -45,13 +54,7 @@ it("hears from another member how a removal ends when the node that was asked is
       goes.close();
       return membership("leaving");
     },
-    STATUS: () => {
-      const members = [goes, stays].map((server, at) => {
-        const address = `127.0.0.1:${portOf(server)}`;
-        return ["name", `node${at + 1}`, "id", `id-${at + 1}`, "client_address", address];
-      });
-      return ["id", "id-1", "cluster_id", "c", "role", "leader", "members", members];
-    },
+    STATUS: () => statusOf([goes, stays]),
   });
   const world = new FakeWorld();
   const code = await run(["member", "remove", "node1", "--port", String(portOf(goes))], world);
@@ -67,13 +70,7 @@ async function removal(lists: readonly Reply[], other: Reply): Promise<string> {
   const first: Server = await fakeNode({
     REMOVE: () => "OK",
     LIST: () => (left.length > 1 ? left.shift()! : left[0]),
-    STATUS: () => {
-      const members = [first, second].map((server, at) => {
-        const address = `127.0.0.1:${portOf(server)}`;
-        return ["name", `node${at + 2}`, "id", `id-${at + 2}`, "client_address", address];
-      });
-      return ["id", "id-2", "cluster_id", "c", "role", "leader", "members", members];
-    },
+    STATUS: () => statusOf([first, second]),
   });
   const world = new FakeWorld();
   const code = await run(["member", "remove", "node1", "--port", String(portOf(first))], world);
