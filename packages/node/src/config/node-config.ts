@@ -169,6 +169,8 @@ export interface NodeConfig
   readonly httpPort: number | null;
   /** answers-port; null = none, 0 picks a free one */
   readonly answersPort: number | null;
+  /** http-connections-max */
+  readonly httpConnectionsMax: number;
   /** auth-token: may do everything over HTTP; empty = none. Secret. */
   readonly authToken: string;
   /** auth-token-file: absolute path; null = none. */

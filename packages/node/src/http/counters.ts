@@ -12,8 +12,18 @@ export interface HttpRefusals {
   rate: number;
   /** This node can not know now what a user may do. */
   unavailable: number;
+  /** The port has as many connections as it may. */
+  connections: number;
 }
 
 export function noRefusals(): HttpRefusals {
-  return { foreignPage: 0, token: 0, throttled: 0, rights: 0, rate: 0, unavailable: 0 };
+  return {
+    foreignPage: 0,
+    token: 0,
+    throttled: 0,
+    rights: 0,
+    rate: 0,
+    unavailable: 0,
+    connections: 0,
+  };
 }

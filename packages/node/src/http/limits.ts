@@ -5,7 +5,10 @@ export const HTTP_LIMITS = {
   /** Of routes for answers of language models: an embedding has thousands of numbers, each up to 20 digits. */
   answerBodyBytesMax: 2_097_152,
   headerBytesMax: 8192,
-  connectionsMax: 256,
+  /** Of a port that only answers probes, and of any other however few open files there are. */
+  connectionsMin: 256,
+  /** Beyond those that have a place, see connection-places.ts. */
+  spareConnectionsMax: 64,
   /** From the first byte of a request to its last. */
   requestTimeoutMs: 10_000,
   /** How often it is looked at which requests take longer. Node.js would do it every 30 s. */

@@ -4,6 +4,7 @@ import type { SecureContextOptions } from "node:tls";
 import { fastify, type FastifyInstance, type FastifyReply } from "fastify";
 import type { HostPort } from "../config/host-port.ts";
 import { sendText } from "./answer.ts";
+import { limitConnections, type PlacesOptions } from "./connection-places.ts";
 import { HTTP_LIMITS } from "./limits.ts";
 import { LOG_WORKER_ANSWER_MS_MAX } from "./liveness.ts";
 import { NO_COMPILERS } from "./no-compilers.ts";
@@ -23,6 +24,8 @@ export interface ListenOptions {
   readonly port: number;
   /** Null: without TLS. */
   readonly tls?: HttpTls | null;
+  /** Default: the least, and nobody is told. */
+  readonly places?: PlacesOptions;
   /** Told about requests that failed because of a defect. The URL and headers are not logged: they may hold secrets. */
   readonly onError?: (error: Error) => void;
 }
@@ -33,6 +36,11 @@ export interface HttpServerHandle {
   /** Stops listening and ends the open connections. */
   close(): Promise<void>;
 }
+
+const FEW_PLACES: PlacesOptions = {
+  countMax: () => HTTP_LIMITS.connectionsMin,
+  onRefusal: () => undefined,
+};
 
 /** A server to be given its routes before `listen`. */
 export function createListener(
@@ -69,7 +77,7 @@ export async function listen(
   options: ListenOptions,
 ): Promise<HttpServerHandle> {
   addErrorHandling(server, options.onError);
-  server.server.maxConnections = HTTP_LIMITS.connectionsMax;
+  limitConnections(server.server, options.places ?? FEW_PLACES);
   await server.listen({ host: options.host, port: options.port });
   const endFollowing = followCertificate(server, options.tls ?? null);
   const bound = server.server.address();

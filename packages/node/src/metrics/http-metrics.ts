@@ -16,6 +16,7 @@ const REASONS: Readonly<Record<keyof HttpRefusals, string>> = {
   rights: "rights",
   rate: "rate",
   unavailable: "unavailable",
+  connections: "connections",
 };
 
 export function registerHttpMetrics(registry: Registry, source: HttpMetricsSource): void {

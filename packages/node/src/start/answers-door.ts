@@ -43,6 +43,7 @@ export function answersDoor(server: RespServer): AnswersDoor {
       const refusal = door.logIn(client, rights.user);
       return refusal === null ? null : new HttpError(503, refusal);
     },
+    clientsMax: () => server.config().maxClients,
     keyChanges() {
       const { membership } = server.replica;
       return membership.featureLevel() < APPLICATIONS_LEVEL ? null : server.replica.keyChanges();

@@ -1,9 +1,10 @@
 /**
- * Holds `maxclients` against the open files that this process may have, as Redis does: clients that take all of them would
+ * Holds `maxclients` and `http-connections-max` against the open files that this process may have, as Redis does: clients that take all of them would
  * stop the log, and with it everybody's writes.
  */
 import type { Logger } from "pino";
 import type { NodeConfig } from "../config/node-config.ts";
+import { HTTP_LIMITS } from "../http/limits.ts";
 import { OPEN_FILES_RESERVED } from "../machine/open-files.ts";
 import { StartError } from "./errors.ts";
 
@@ -47,4 +48,13 @@ export function placesProblem(next: NodeConfig, openFilesMax: number | null): st
   const places = placesWithin(openFilesMax, next);
   if (next.maxClients <= places) return null;
   return `The operating system is not able to handle the specified number of clients, try with ${Math.max(0, places)}`;
+}
+
+/** Connections that each port of HTTP keeps: it gets the open files that `maxclients` leaves. */
+export function httpPlaces(config: NodeConfig, openFilesMax: number | null): number {
+  if (openFilesMax === null) return config.httpConnectionsMax;
+  const ports = config.answersPort === null ? 1 : 2;
+  const files = Math.floor((placesWithin(openFilesMax, config) - config.maxClients) / ports);
+  const places = files - 2 * HTTP_LIMITS.spareConnectionsMax;
+  return Math.min(config.httpConnectionsMax, Math.max(places, HTTP_LIMITS.connectionsMin));
 }

@@ -4,6 +4,7 @@ import type { NodeConfig } from "../config/node-config.ts";
 import type { Settings } from "../config/settings.ts";
 import type { AnswerCounts } from "../http/answers/answer-counts.ts";
 import type { HandleRequest } from "../http/api/api-server.ts";
+import type { PlacesOptions } from "../http/connection-places.ts";
 import type { HttpServerHandle } from "../http/listener.ts";
 import { httpTls } from "./client-tls.ts";
 import type { LiveReplicaView } from "./live-replica-view.ts";
@@ -18,6 +19,7 @@ export interface FerrocachePortParts {
   readonly certificates: NodeCertificates;
   readonly answers: AnswersView;
   readonly answerCounts: AnswerCounts;
+  readonly places: PlacesOptions;
   readonly loadApi: () => Promise<HandleRequest>;
   readonly onError: (error: Error) => void;
 }
@@ -42,6 +44,7 @@ export async function startFerrocache(parts: FerrocachePortParts): Promise<HttpS
       compactions: () => running.replica.snapshots.takenCount,
       members: () => view.members(),
     }),
+    places: parts.places,
     loadApi: parts.loadApi,
     onError: parts.onError,
   });

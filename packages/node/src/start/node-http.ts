@@ -22,6 +22,7 @@ import type { PeerMetricsSource } from "../metrics/peer-metrics.ts";
 import type { ProbeMetricsSource } from "../metrics/probe-metrics.ts";
 import type { Readiness } from "../replica/readiness.ts";
 import type { RespServer } from "../server/server.ts";
+import { httpPlaces } from "./client-places.ts";
 import { httpTls } from "./client-tls.ts";
 import type { Draining } from "./draining.ts";
 import { diskSpace } from "../machine/disk-space.ts";
@@ -95,6 +96,7 @@ export async function startHttp(parts: {
   readonly readiness: Readiness;
   readonly draining: Draining;
   readonly progress: StartProgress;
+  readonly openFilesMax: number | null;
   readonly answers: AnswersView & AnswersFacts;
   readonly logger: Logger;
 }): Promise<HttpServerHandle | null> {
@@ -118,6 +120,10 @@ export async function startHttp(parts: {
     if (changed.has("authTokenFile")) void tokens.look();
   });
   const refusals = noRefusals();
+  const places = {
+    countMax: () => httpPlaces(settings.current(), parts.openFilesMax),
+    onRefusal: () => void refusals.connections++,
+  };
   const answerCounts = new AnswerCounts();
   const createHandler = async (): Promise<HandleRequest> => {
     const { loadApiModules } = await import("../http/load-api-modules.ts");
@@ -182,12 +188,13 @@ export async function startHttp(parts: {
     startupProblem: () => parts.progress.problem,
     liveness: { pingLogWorker: (onAnswer) => running.pingLog(onAnswer) },
     tls: httpTls(settings, certificates),
+    places,
     loadApi,
     onError,
   });
   if (config.answersPort === null) return http;
   try {
-    const ferrocache = await startFerrocache({ ...parts, answerCounts, loadApi, onError });
+    const ferrocache = await startFerrocache({ ...parts, answerCounts, places, loadApi, onError });
     return {
       address: http.address,
       close: async () => void (await Promise.all([ferrocache.close(), http.close()])),

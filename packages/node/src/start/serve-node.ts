@@ -167,6 +167,7 @@ export async function serveNode(core: NodeCore, parts: Parts): Promise<ServedNod
     readiness,
     draining,
     progress: core.progress,
+    openFilesMax: core.openFiles,
     answers,
     logger,
   });

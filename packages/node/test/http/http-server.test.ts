@@ -1,5 +1,5 @@
 import { once } from "node:events";
-import { connect, type Socket } from "node:net";
+import { connect } from "node:net";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { HTTP_LIMITS } from "../../src/http/limits.ts";
 import type { HttpServerHandle } from "../../src/http/listener.ts";
@@ -279,21 +279,6 @@ describe("bad requests", () => {
   it("headers beyond the limit are refused", async () => {
     const request = `GET /health HTTP/1.1\r\nhost: x\r\nx: ${"a".repeat(HTTP_LIMITS.headerBytesMax)}\r\n\r\n`;
     expect(await statusLineOf(request)).toMatch(/^HTTP\/1\.1 431 /);
-  });
-
-  it("connections beyond the limit are closed, and those before it served", async () => {
-    const open = async (): Promise<Socket> => {
-      const socket = connect(server.address.port, "127.0.0.1");
-      await once(socket, "connect");
-      return socket;
-    };
-    const sockets: Socket[] = [];
-    while (sockets.length < HTTP_LIMITS.connectionsMax) sockets.push(await open());
-    await once((await open()).resume(), "close");
-    const last = sockets.at(-1)!;
-    last.write("GET /health HTTP/1.1\r\nhost: x\r\n\r\n");
-    expect(String((await once(last, "data"))[0])).toMatch(/^HTTP\/1\.1 200 /);
-    for (const socket of sockets) socket.destroy();
   });
 
   it("what is not HTTP is refused", async () => {

@@ -96,6 +96,7 @@ function linearizableDoor(server: RespServer, door: AnswersDoor): AnswersDoor {
       if (refusal === null && entered !== undefined) entered.consistency = "linearizable";
       return refusal;
     },
+    clientsMax: () => door.clientsMax(),
     keyChanges: () => door.keyChanges(),
     mayPack: () => door.mayPack(),
     mayRead: (user, key) => door.mayRead(user, key),

@@ -23,6 +23,8 @@ export interface AnswersDoor {
     asker: Asker,
     conditions: ReadonlyMap<string, WriteCondition>,
   ): HttpError | null;
+  /** `maxclients`, which those that are let in here count for. */
+  clientsMax(): number;
   /** How many changes of keys this node has applied. Null: there is a member that can not judge by them. */
   keyChanges(): number | null;
   /** Whether all members can read an answer whose embedding is packed. */

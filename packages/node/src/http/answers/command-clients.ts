@@ -8,11 +8,17 @@ import type { AnswersDoor, Asker } from "./answers-door.ts";
 import { CommandClient, type Use } from "./command-client.ts";
 
 export const COMMAND_CLIENT_LIMITS = {
-  /** The one that was used longest ago ends for one more, when it has answered. */
-  clientsMax: 128,
+  /**
+   * They may be so much of `maxclients`, and so many in any case. The one that was used longest ago ends for one more, when it has
+   * answered: with too few, each request of a fleet is a login, and a record in the trail.
+   */
+  shareOfClientsMax: 0.25,
+  clientsMin: 128,
   /** Since the last request. */
   idleMs: 60_000,
 } as const;
+
+type Door = Pick<AnswersDoor, "enter" | "clientsMax">;
 
 interface Entry {
   readonly client: CommandClient;
@@ -20,12 +26,12 @@ interface Entry {
 }
 
 export class CommandClients {
-  readonly #door: Pick<AnswersDoor, "enter">;
+  readonly #door: Door;
   readonly #loop: EventLoop;
   /** The one that was used longest ago first. */
   readonly #entries = new Map<string, Entry>();
 
-  constructor(door: Pick<AnswersDoor, "enter">, loop: EventLoop = eventLoop) {
+  constructor(door: Door, loop: EventLoop = eventLoop) {
     this.#door = door;
     this.#loop = loop;
   }
@@ -53,9 +59,9 @@ export class CommandClients {
       throw refusal;
     }
     const [oldest] = this.#entries;
-    if (oldest !== undefined && this.#entries.size >= COMMAND_CLIENT_LIMITS.clientsMax) {
-      this.#end(...oldest);
-    }
+    const { shareOfClientsMax, clientsMin } = COMMAND_CLIENT_LIMITS;
+    const countMax = Math.max(this.#door.clientsMax() * shareOfClientsMax, clientsMin);
+    if (oldest !== undefined && this.#entries.size >= countMax) this.#end(...oldest);
     const entry: Entry = {
       client,
       idle: this.#loop.after(COMMAND_CLIENT_LIMITS.idleMs, () => this.#end(key, entry)),

@@ -80,16 +80,25 @@ describe("the client of a token", () => {
     vi.advanceTimersByTime(COMMAND_CLIENT_LIMITS.idleMs);
     expect(idle.isGone).toBe(true);
     vi.useRealTimers();
+    resp.change({ maxClients: 400 });
     resp.replica.autoCommit = false;
     const first = clients.of(asker("first"), "writes");
     const answer = first.ask(["SET", "k", "v"]);
-    for (let count = 0; count < COMMAND_CLIENT_LIMITS.clientsMax; count++) {
+    for (let count = 0; count < COMMAND_CLIENT_LIMITS.clientsMin; count++) {
       clients.of(asker(`t${count}`), "reads");
     }
     expect(first.isGone).toBe(false);
     resp.replica.commit();
     expect((await answer).kind).toBe("status");
     expect(first.isGone).toBe(true);
+  });
+
+  it("stays while others take less than a quarter of maxclients: a fleet does not log in with each request", () => {
+    resp.change({ maxClients: 1200 });
+    const fleet = Array.from({ length: 300 }, (_, at) => clients.of(asker(`t${at}`), "reads"));
+    expect(fleet.filter((client) => client.isGone)).toEqual([]);
+    clients.of(asker("one more"), "reads");
+    expect(fleet.filter((client) => client.isGone)).toEqual([fleet[0]]);
   });
 
   it("is refused like any client when the node is full", () => {

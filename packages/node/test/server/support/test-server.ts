@@ -248,6 +248,7 @@ export function testConfig(overrides: Partial<NodeConfig> = {}): NodeConfig {
     httpBind: "127.0.0.1",
     httpPort: null,
     answersPort: null,
+    httpConnectionsMax: 2000,
     authToken: "",
     authTokenFile: null,
     gossipPort: null,

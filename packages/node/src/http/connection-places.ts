@@ -1,0 +1,101 @@
+/**
+ * How many connections a port keeps. Applications that take all places must not keep a probe out: an orchestrator would restart a
+ * node for being in demand, and then the one that its clients go to. So a connection gets its place with its first request:
+ *
+ *   waiting --request--> there is a place ----> seated, until it ends
+ *                        there is none, GET --> passing: answered, and closed
+ *                        there is none -------> 503, and closed
+ *
+ * Of those that wait or pass there are `spareConnectionsMax` each beyond the places, and the oldest ends for one more.
+ */
+import type { IncomingMessage, RequestListener, Server, ServerResponse } from "node:http";
+import type { Socket } from "node:net";
+import { HTTP_LIMITS } from "./limits.ts";
+
+export interface PlacesOptions {
+  /** As it is now. Who has a place keeps it when this is lowered. */
+  readonly countMax: () => number;
+  readonly onRefusal: () => void;
+}
+
+/** Stands between `server` and what answers its requests. */
+export function limitConnections(server: Server, options: PlacesOptions): void {
+  const places = new ConnectionPlaces(options);
+  const [answer] = server.listeners("request") as RequestListener[];
+  server.off("request", answer);
+  server.on("connection", (socket: Socket) => places.arrived(socket));
+  server.on("request", (request, response) => {
+    if (places.lets(request, response)) answer(request, response);
+  });
+}
+
+class ConnectionPlaces {
+  readonly #options: PlacesOptions;
+  /** By their ends, as a request over TLS comes on another socket than the one that has arrived. The oldest first. */
+  readonly #waiting = new Map<string, Socket>();
+  readonly #seated = new Set<Socket>();
+  /** The oldest first. */
+  readonly #passing = new Set<Socket>();
+
+  constructor(options: PlacesOptions) {
+    this.#options = options;
+  }
+
+  arrived(socket: Socket): void {
+    if (socket.remoteAddress === undefined) return void socket.destroy();
+    const ends = endsOf(socket);
+    this.#waiting.set(ends, socket);
+    socket.once("close", () => {
+      if (this.#waiting.get(ends) === socket) this.#waiting.delete(ends);
+    });
+    const free = Math.max(this.#options.countMax() - this.#seated.size, 0);
+    if (this.#waiting.size <= free + HTTP_LIMITS.spareConnectionsMax) return;
+    const [[oldestEnds, oldest]] = this.#waiting;
+    this.#waiting.delete(oldestEnds);
+    oldest.destroy();
+  }
+
+  /** False: it has been answered here. */
+  lets(request: IncomingMessage, response: ServerResponse): boolean {
+    const { socket, method } = request;
+    if (this.#seated.has(socket)) return true;
+    const countMax = this.#options.countMax();
+    if (this.#seated.size < countMax) {
+      this.#move(socket, this.#seated);
+      return true;
+    }
+    response.setHeader("connection", "close");
+    if (method !== "GET" && method !== "HEAD") {
+      this.#options.onRefusal();
+      refuse(request, response, countMax);
+      return false;
+    }
+    this.#move(socket, this.#passing);
+    if (this.#passing.size > HTTP_LIMITS.spareConnectionsMax) {
+      const [oldest] = this.#passing;
+      this.#passing.delete(oldest);
+      oldest.destroy();
+    }
+    return true;
+  }
+
+  #move(socket: Socket, to: Set<Socket>): void {
+    if (socket.destroyed || to.has(socket)) return;
+    this.#waiting.delete(endsOf(socket));
+    to.add(socket);
+    socket.once("close", () => to.delete(socket));
+  }
+}
+
+function endsOf({ remoteAddress, remotePort, localAddress }: Socket): string {
+  return `${remoteAddress} ${remotePort} ${localAddress}`;
+}
+
+/** When all of the body is read: a client that is still sending would get a reset in place of the answer. */
+function refuse(request: IncomingMessage, response: ServerResponse, countMax: number): void {
+  const error = `this port has ${countMax} connections, and takes no more (http-connections-max); nothing was done`;
+  request.resume().once("end", () => {
+    response.writeHead(503, { "content-type": "application/json", "retry-after": "1" });
+    response.end(JSON.stringify({ error }));
+  });
+}
