@@ -16,6 +16,8 @@ export const HTTP_LIMITS = {
   keepAliveTimeoutMs: 10_000,
   /** Of one token, or of this machine without one. Probes and metrics do not count. */
   requestsPerSecondMax: 50,
+  /** Tokens of which it is remembered that they were wrong. The one that was shown longest ago is forgotten for one more. */
+  wrongTokensMax: 1024,
   /** Places of answers for which it is kept how near questions came, 3 KB each. The one that was asked longest ago is forgotten for one more. */
   askedPlacesMax: 1024,
   /** Of those a report shows so many, and it compares answers of so many places. */

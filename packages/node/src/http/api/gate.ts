@@ -15,12 +15,10 @@ import type { AuditTrail } from "../../audit/audit-trail.ts";
 import { auditEnds } from "../../audit/audit-client.ts";
 import { authenticationRefused, commandDenied } from "../../audit/events.ts";
 import type { AccessView } from "../../commands/views/access-view.ts";
-import type { AuthThrottle } from "../../security/auth-throttle.ts";
 import { addressGroup, isLocalOrigin } from "../../security/client-origin.ts";
 import { hostOf, tcpEnds, type ClientEnds } from "../../security/client-ends.ts";
 import { admission, DEFAULT_USER_NAME } from "../../security/protected-mode.ts";
 import type { HttpRefusals } from "../counters.ts";
-import type { TokenBook } from "../tokens/token-book.ts";
 import { digestOf, type Token, type TokenRights } from "../tokens/token.ts";
 import { passwordProof, type Proof } from "../console/login.ts";
 import type { SessionBook } from "../console/session-book.ts";
@@ -29,18 +27,15 @@ import type { Caller } from "./caller.ts";
 import { HttpError } from "../http-error.ts";
 import { RequestRate } from "./request-rate.ts";
 import type { RouteRights } from "./route.ts";
+import { TokenGuesses, type GuessesOptions } from "./token-guesses.ts";
 
-export interface GateOptions {
-  readonly tokens: TokenBook;
+export interface GateOptions extends GuessesOptions {
   readonly sessions: SessionBook;
-  readonly throttle: AuthThrottle;
   readonly access: Pick<AccessView, "users" | "refusalOf">;
   readonly audit: Pick<AuditTrail, "record">;
   /** Counted up here. */
   readonly refusals: HttpRefusals;
   readonly requestsPerSecondMax: number;
-  readonly monotonicNowMs: () => number;
-  readonly sleep: (ms: number) => Promise<void>;
 }
 
 /** Where a password may be shown. */
@@ -52,12 +47,14 @@ const UNAUTHORIZED = "unauthorized";
 export class Gate {
   readonly #options: GateOptions;
   readonly #rate: RequestRate;
+  readonly #guesses: TokenGuesses;
   /** Of connections that are kept. */
   readonly #ends = new WeakMap<Socket, ClientEnds & { readonly of: string | undefined }>();
 
   constructor(options: GateOptions) {
     this.#options = options;
     this.#rate = new RequestRate(options.requestsPerSecondMax);
+    this.#guesses = new TokenGuesses(options);
   }
 
   /** `route`: null where there is none. @throws HttpError */
@@ -152,38 +149,34 @@ export class Gate {
     return { ...stranger, client, rights, proof };
   }
 
-  /** Guesses are slowed down as those of passwords are; each token that is tried counts as a user of its own. */
   async #tokenOf(incoming: IncomingMessage, ends: ClientEnds, stranger: Caller): Promise<Token> {
     const shown = BEARER.exec(incoming.headers.authorization ?? "")?.[1];
     if (shown === undefined) throw this.#unauthorized(stranger, "no token");
-    const { tokens, throttle, monotonicNowMs, sleep } = this.#options;
+    const { tokens } = this.#options;
+    const { socket } = incoming;
     const digest = digestOf(shown.trimEnd());
     // First: while an attempt is on its way the throttle takes it for a failure, and many may come at once.
     await tokens.refresh();
-    const admitted = isLocalOrigin(ends.origin)
-      ? null
-      : throttle.admit(
-          `token ${digest.toString("base64")}`,
-          addressGroup(hostOf(ends.address)),
-          monotonicNowMs(),
-        );
-    if (admitted?.kind === "refused") {
-      this.#options.refusals.throttled++;
-      const seconds = Math.max(Math.ceil(admitted.retryAfterMs / 1000), 1);
-      this.#recordRefusal(stranger, "throttled");
-      const text = `too many wrong tokens, try again in ${seconds} s`;
-      throw new HttpError(429, text, { "retry-after": String(seconds) });
-    }
-    if (admitted !== null && admitted.waitMs > 0) {
-      await sleep(admitted.waitMs);
-      await tokens.refresh();
-    }
-    const token = tokens.find(digest);
-    if (admitted !== null) {
-      throttle.settle(admitted.ticket, token === null ? "failure" : "success", monotonicNowMs());
-    }
+    const token = isLocalOrigin(ends.origin)
+      ? tokens.find(digest)
+      : (this.#guesses.ofLogin(digest, socket) ??
+        (await this.#guessed(digest, socket, { ends, stranger })));
     if (token === null) throw this.#unauthorized(stranger, "no such token");
     return token;
+  }
+
+  async #guessed(
+    digest: Buffer,
+    socket: Socket,
+    { ends, stranger }: { readonly ends: ClientEnds; readonly stranger: Caller },
+  ): Promise<Token | null> {
+    const judgement = await this.#guesses.judge(digest, socket, addressGroup(hostOf(ends.address)));
+    if (judgement.kind === "judged") return judgement.token;
+    this.#options.refusals.throttled++;
+    const seconds = Math.max(Math.ceil(judgement.retryAfterMs / 1000), 1);
+    this.#recordRefusal(stranger, "throttled");
+    const text = `too many wrong tokens, try again in ${seconds} s`;
+    throw new HttpError(429, text, { "retry-after": String(seconds) });
   }
 
   /** Without any token: whom Redis' protocol would let in without a password, and never anybody from elsewhere. */
