@@ -38,6 +38,10 @@ http:
   # Secret with `tokens`, for the routes over HTTP.
   tokensSecret: ""
 
+answers:
+  # The semantic cache for clients, on port 3000 of the Service. It wants http.tokensSecret.
+  enabled: false
+
 storage:
   size: 10Gi
   # Empty: the cluster's default.

@@ -26,11 +26,11 @@ export class ApiServer {
     }
   }
 
-  /** What the server says of an object that it would create or change; nothing is stored. */
+  /** What the server says of an object that it would create or change, asked as Helm 4 does; nothing is stored. */
   async judge(manifest: Manifest): Promise<string> {
     const file = join(this.#folder, `${randomBytes(6).toString("hex")}.json`);
     writeFileSync(file, JSON.stringify(manifest));
-    return await this.#kubectl("apply", "--dry-run=server", "--filename", file);
+    return await this.#kubectl("apply", "--server-side", "--dry-run=server", "--filename", file);
   }
 
   /** Makes a namespace whose pods have to keep to the restricted standard. */

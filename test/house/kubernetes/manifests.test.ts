@@ -16,8 +16,12 @@ const COMPLETE = [
   "auth.aclSecret=ferrite-acl",
   "atRest.existingSecret=ferrite-at-rest",
   "http.tokensSecret=ferrite-http",
+  "answers.enabled=true",
   "monitoring.enabled=true",
 ];
+
+/** That the chart sets too. */
+const OWN_SETTINGS = ["settings.maxmemory=100mb", "settings.tls-auth-clients=yes"];
 
 /** By kind and name, without what does not matter: the order of lists that are read by name, and who has written it. */
 function comparable(manifests: readonly Manifest[]): Readonly<Record<string, unknown>> {
@@ -55,6 +59,14 @@ function podOf(manifests: readonly Manifest[]): Manifest & { spec: Record<string
   return { apiVersion: "v1", kind: "Pod", metadata, spec };
 }
 
+interface Container {
+  readonly env: readonly { readonly name: string }[];
+}
+
+function containerOf(manifests: readonly Manifest[]): Container {
+  return (podOf(manifests).spec["containers"] as [Container])[0];
+}
+
 describe.skipIf(canNotRun)("The manifests for Kubernetes", () => {
   test.each([
     ["base", BASE],
@@ -68,12 +80,66 @@ describe.skipIf(canNotRun)("The manifests for Kubernetes", () => {
 
   test("settings come to the node as they are written, whatever YAML takes them for", () => {
     const chart = renderChart("settings.lease-reads=true", "settings.log-cache-bytes=134217728");
-    const [container] = podOf(chart).spec["containers"] as [{ env: readonly unknown[] }];
+    const container = containerOf(chart);
     expect(container.env).toContainEqual({ name: "FERRITE_LEASE_READS", value: "yes" });
     expect(container.env).toContainEqual({ name: "FERRITE_LOG_CACHE_BYTES", value: "134217728" });
   });
 
+  test("a setting takes the place of the chart's own, and no variable stands twice", () => {
+    const { env } = containerOf(renderChart(...OWN_SETTINGS));
+    const named = (name: string): readonly unknown[] => env.filter((each) => each.name === name);
+    expect(named("FERRITE_MAXMEMORY")).toEqual([{ name: "FERRITE_MAXMEMORY", value: "100mb" }]);
+    expect(named("FERRITE_TLS_AUTH_CLIENTS")).toMatchObject([{ value: "yes" }]);
+    // Kubernetes fills in what stands before.
+    expect(env[0].name).toBe("POD_IP");
+  });
+
+  test.each(["yes", "true"])("with http-tls %s probes and Prometheus speak TLS", (value) => {
+    const chart = renderChart(`settings.http-tls=${value}`, "monitoring.enabled=true");
+    const probe = { httpGet: { scheme: "HTTPS" } };
+    expect(containerOf(chart)).toMatchObject({
+      startupProbe: probe,
+      livenessProbe: probe,
+      readinessProbe: probe,
+    });
+    expect(chart.find(({ kind }) => kind === "ServiceMonitor")?.spec).toMatchObject({
+      endpoints: [{ scheme: "https", tlsConfig: { ca: { secret: { name: "ferrite-tls" } } } }],
+    });
+  });
+
+  test("clients reach the semantic cache through the Service, and the policy lets them", () => {
+    const chart = renderChart("answers.enabled=true", "http.tokensSecret=ferrite-http");
+    expect(containerOf(chart)).toMatchObject({
+      env: expect.arrayContaining([{ name: "FERRITE_ANSWERS_PORT", value: "3000" }]),
+      ports: expect.arrayContaining([{ name: "answers", containerPort: 3000 }]),
+    });
+    expect(comparable(chart)).toMatchObject({
+      "Service ferrite": { spec: { ports: [{ port: 3000, targetPort: "answers" }, {}, {}] } },
+      "NetworkPolicy ferrite-clients": {
+        spec: { ingress: [{ ports: [{ port: "answers" }, {}, {}] }] },
+      },
+    });
+  });
+
+  test("the values of a release that knew nothing of the semantic cache give what they gave", () => {
+    expect(renderChart(...BASE, "answers=null")).toEqual(renderChart(...BASE));
+  });
+
   test.each([
+    "metricsNamespaces=null",
+    String.raw`metricsNamespaces.kubernetes\.io/metadata\.name=null`,
+  ])("no namespace for metrics is none, not all: %s", (value) => {
+    const policies = renderChart(`networkPolicy.${value}`).filter(
+      ({ kind }) => kind === "NetworkPolicy",
+    );
+    expect(policies.map(({ metadata }) => metadata.name)).toEqual([
+      "ferrite-clients",
+      "ferrite-peers",
+    ]);
+  });
+
+  test.each([
+    ["answers.enabled=true", "needs http.tokensSecret"],
     ["replica=5", "replica"],
     ["replicas=many", "replicas"],
     ["resources.limits.memory=plenty", "say it in Gi or Mi"],
@@ -92,6 +158,8 @@ describe.skipIf(canNotRun)("The manifests for Kubernetes", () => {
     test.each([
       ["the chart", () => renderChart(...COMPLETE)],
       ["the chart with all that it makes itself", () => renderChart("service.type=LoadBalancer")],
+      ["the chart with settings that it has too", () => renderChart(...OWN_SETTINGS)],
+      ["the chart without resources", () => renderChart("resources=null")],
       ["the folder", () => renderFolder("overlays/complete")],
     ])("are taken: %s", async (_name, render) => {
       const known = render().filter(({ apiVersion }) => !ELSEWHERE.test(apiVersion));
@@ -100,12 +168,13 @@ describe.skipIf(canNotRun)("The manifests for Kubernetes", () => {
           server.judge({ ...rest, metadata: { ...metadata, namespace: NAMESPACE } }),
         ),
       );
-      for (const answer of answers) expect(answer).toMatch(/^\S+ created \(server dry run\)$/);
+      for (const answer of answers)
+        expect(answer).toMatch(/^\S+ serverside-applied \(server dry run\)$/);
     });
 
     test("make pods that keep to the restricted standard", async () => {
       const pod = podOf(renderChart(...COMPLETE));
-      expect(await server.judge(pod)).toBe("pod/ferrite-0 created (server dry run)");
+      expect(await server.judge(pod)).toBe("pod/ferrite-0 serverside-applied (server dry run)");
       const asRoot = { ...pod, spec: { ...pod.spec, securityContext: { runAsUser: 0 } } };
       expect(await server.judge(asRoot)).toContain('violates PodSecurity "restricted');
     });

@@ -30,7 +30,7 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version }}
 {{- define "ferrite.maxmemory" -}}
 {{- if .Values.maxmemory }}{{ .Values.maxmemory }}
 {{- else }}
-{{- $limit := dig "limits" "memory" "0Mi" .Values.resources | toString }}
+{{- $limit := dig "limits" "memory" "0Mi" (.Values.resources | default dict) | toString }}
 {{- if hasSuffix "Gi" $limit }}{{ printf "%dmb" (mulf (trimSuffix "Gi" $limit | float64) 512 | int64) }}
 {{- else if hasSuffix "Mi" $limit }}{{ printf "%dmb" (divf (trimSuffix "Mi" $limit | float64) 2 | int64) }}
 {{- else }}{{ fail (printf "resources.limits.memory is %s: say it in Gi or Mi, or set maxmemory" $limit) }}
@@ -43,5 +43,19 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version }}
 {{- if kindIs "bool" . }}{{ ternary "yes" "no" . }}
 {{- else if kindIs "float64" . }}{{ if eq . (floor .) }}{{ int64 . }}{{ else }}{{ . }}{{ end }}
 {{- else }}{{ . }}
+{{- end }}
+{{- end }}
+
+{{- /* Empty: no. */ -}}
+{{- define "ferrite.hasHttpTls" -}}
+{{- if dig "http-tls" "no" (.Values.settings | default dict) | toString | regexMatch "^(?i:yes|true|1)$" }}yes{{ end }}
+{{- end }}
+
+{{- /* Empty: no. The values of an earlier release, as --reuse-values takes them, have no `answers`. */ -}}
+{{- define "ferrite.hasAnswers" -}}
+{{- if (.Values.answers).enabled }}
+{{- if not (or .Values.http.tokensSecret (hasKey (.Values.settings | default dict) "auth-token")) }}
+{{- fail "answers.enabled needs http.tokensSecret: without a token a node answers no other pod" }}
+{{- end }}yes
 {{- end }}
 {{- end }}

@@ -12,6 +12,13 @@ spec:
   endpoints:
     - port: http
       path: /metrics
+      {{- if include "ferrite.hasHttpTls" . }}
+      scheme: https
+      tlsConfig:
+        ca: { secret: { name: {{ include "ferrite.tlsSecret" . }}, key: ca.crt } }
+        # Pods are reached by their addresses, which no certificate names.
+        serverName: {{ include "ferrite.name" . }}
+      {{- end }}
       interval: {{ .Values.monitoring.interval }}
       relabelings:
         # The alerts take a job for a cluster.

@@ -14,7 +14,7 @@ spec:
         {{- with .Values.networkPolicy.clientNamespaces }}
         - namespaceSelector: { matchLabels: {{ toJson . }} }
         {{- end }}
-      ports: [{ port: redis }, { port: rediss }]
+      ports: [{ port: redis }, { port: rediss }{{ if include "ferrite.hasAnswers" . }}, { port: answers }{{ end }}]
 ---
 # The nodes among themselves.
 apiVersion: networking.k8s.io/v1
@@ -31,6 +31,8 @@ spec:
         - podSelector:
             matchLabels: {{- include "ferrite.selector" . | nindent 14 }}
       ports: [{ port: peer }, { port: gossip }, { port: pings, protocol: UDP }]
+{{- /* A selector without labels is one of all namespaces. */}}
+{{- if .Values.networkPolicy.metricsNamespaces }}
 ---
 # The kubelet's probes come from the pod's own machine, which is let in always.
 apiVersion: networking.k8s.io/v1
@@ -46,4 +48,5 @@ spec:
     - from:
         - namespaceSelector: { matchLabels: {{ toJson .Values.networkPolicy.metricsNamespaces }} }
       ports: [{ port: http }]
+{{- end }}
 {{- end }}

@@ -15,6 +15,9 @@ spec:
   ports:
     - { name: redis, port: 6379, targetPort: redis }
     - { name: rediss, port: 6380, targetPort: rediss }
+    {{- if include "ferrite.hasAnswers" . }}
+    - { name: answers, port: 3000, targetPort: answers }
+    {{- end }}
 ---
 # For the nodes: all of them, as they find each other before any is ready.
 apiVersion: v1

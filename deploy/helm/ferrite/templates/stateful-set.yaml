@@ -1,4 +1,5 @@
 {{- $name := include "ferrite.name" . }}
+{{- $scheme := empty (include "ferrite.hasHttpTls" .) | ternary "" ", scheme: HTTPS" }}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -65,60 +66,29 @@ spec:
           {{- if ne .Values.image.pullPolicy "IfNotPresent" }}
           imagePullPolicy: {{ .Values.image.pullPolicy }}
           {{- end }}
-          env:
-            - { name: POD_IP, valueFrom: { fieldRef: { fieldPath: status.podIP } } }
-            - { name: FERRITE_NODE_NAME, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
-            - { name: FERRITE_SEEDS, value: "{{ $name }}-nodes:16379" }
-            - { name: FERRITE_EXPECTED_MEMBERS, value: {{ .Values.foundingMembers | quote }} }
-            - { name: FERRITE_CLUSTER_TOKEN, value: {{ $name }} }
-            - name: FERRITE_JOIN_TOKEN
-              valueFrom: { secretKeyRef: { name: {{ include "ferrite.authSecret" . }}, key: join-token } }
-            - name: FERRITE_REQUIREPASS
-              valueFrom: { secretKeyRef: { name: {{ include "ferrite.authSecret" . }}, key: password } }
-            # For the program in the container: kubectl exec {{ $name }}-0 -- ferrite status
-            - name: FERRITE_PASSWORD
-              valueFrom: { secretKeyRef: { name: {{ include "ferrite.authSecret" . }}, key: password } }
-            - { name: FERRITE_PEER_BIND, value: $(POD_IP) }
-            - { name: FERRITE_CLIENT_ANNOUNCE, value: "$(POD_IP):6379" }
-            - { name: FERRITE_TLS_CERT_FILE, value: /etc/ferrite/tls/tls.crt }
-            - { name: FERRITE_TLS_KEY_FILE, value: /etc/ferrite/tls/tls.key }
-            - { name: FERRITE_TLS_CA_CERT_FILE, value: /etc/ferrite/tls/ca.crt }
-            - { name: FERRITE_TLS_AUTH_CLIENTS, value: optional }
-            - { name: FERRITE_REQUIRE_TLS, value: {{ ternary "yes" "no" .Values.tls.required | quote }} }
-            - { name: FERRITE_SHUTDOWN_DELAY_MS, value: {{ mul .Values.shutdownDelaySeconds 1000 | quote }} }
-            - { name: FERRITE_MAXMEMORY, value: {{ include "ferrite.maxmemory" . | trim }} }
-            {{- if .Values.auth.aclSecret }}
-            - { name: FERRITE_ACLFILE, value: /etc/ferrite/acl/users.acl }
-            {{- end }}
-            {{- if .Values.atRest.existingSecret }}
-            - { name: FERRITE_AT_REST_ENCRYPTION, value: "yes" }
-            - { name: FERRITE_AT_REST_KEY_FILE, value: /etc/ferrite/at-rest/kek }
-            {{- end }}
-            {{- if .Values.http.tokensSecret }}
-            - { name: FERRITE_AUTH_TOKEN_FILE, value: /etc/ferrite/http/tokens }
-            {{- end }}
-            {{- range $setting, $value := .Values.settings }}
-            - { name: FERRITE_{{ $setting | upper | replace "-" "_" }}, value: {{ include "ferrite.setting" $value | trim | quote }} }
-            {{- end }}
+          env: {{- include "ferrite.environment" . | trim | nindent 12 }}
           ports:
             - { name: redis, containerPort: 6379 }
             - { name: rediss, containerPort: 6380 }
             - { name: http, containerPort: 8080 }
+            {{- if include "ferrite.hasAnswers" . }}
+            - { name: answers, containerPort: 3000 }
+            {{- end }}
             - { name: peer, containerPort: 16379 }
             - { name: gossip, containerPort: 7946 }
             - { name: pings, containerPort: 7946, protocol: UDP }
           startupProbe:
-            httpGet: { path: /startupz, port: http }
+            httpGet: { path: /startupz, port: http{{ $scheme }} }
             periodSeconds: 2
             timeoutSeconds: 5
             failureThreshold: {{ div .Values.startupSeconds 2 }}
           livenessProbe:
-            httpGet: { path: /livez, port: http }
+            httpGet: { path: /livez, port: http{{ $scheme }} }
             periodSeconds: 10
             timeoutSeconds: 10
             failureThreshold: 3
           readinessProbe:
-            httpGet: { path: /readyz, port: http }
+            httpGet: { path: /readyz, port: http{{ $scheme }} }
             periodSeconds: 2
             timeoutSeconds: 2
             failureThreshold: 2

@@ -7,6 +7,7 @@ resources: [../../base]
 components:
   - ../../components/cert-manager
   - ../../components/monitoring
+  - ../../components/answers
   - ../../components/at-rest
   - ../../components/http-tokens
   - ../../components/acl-file

@@ -1,0 +1,54 @@
+{{- /* What the chart tells a node. */ -}}
+{{- define "ferrite.ownEnvironment" -}}
+{{- $name := include "ferrite.name" . }}
+- { name: POD_IP, valueFrom: { fieldRef: { fieldPath: status.podIP } } }
+- { name: FERRITE_NODE_NAME, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
+- { name: FERRITE_SEEDS, value: "{{ $name }}-nodes:16379" }
+- { name: FERRITE_EXPECTED_MEMBERS, value: {{ .Values.foundingMembers | quote }} }
+- { name: FERRITE_CLUSTER_TOKEN, value: {{ $name }} }
+- name: FERRITE_JOIN_TOKEN
+  valueFrom: { secretKeyRef: { name: {{ include "ferrite.authSecret" . }}, key: join-token } }
+- name: FERRITE_REQUIREPASS
+  valueFrom: { secretKeyRef: { name: {{ include "ferrite.authSecret" . }}, key: password } }
+# For the program in the container: kubectl exec {{ $name }}-0 -- ferrite status
+- name: FERRITE_PASSWORD
+  valueFrom: { secretKeyRef: { name: {{ include "ferrite.authSecret" . }}, key: password } }
+- { name: FERRITE_PEER_BIND, value: $(POD_IP) }
+- { name: FERRITE_CLIENT_ANNOUNCE, value: "$(POD_IP):6379" }
+- { name: FERRITE_TLS_CERT_FILE, value: /etc/ferrite/tls/tls.crt }
+- { name: FERRITE_TLS_KEY_FILE, value: /etc/ferrite/tls/tls.key }
+- { name: FERRITE_TLS_CA_CERT_FILE, value: /etc/ferrite/tls/ca.crt }
+- { name: FERRITE_TLS_AUTH_CLIENTS, value: optional }
+- { name: FERRITE_REQUIRE_TLS, value: {{ ternary "yes" "no" .Values.tls.required | quote }} }
+- { name: FERRITE_SHUTDOWN_DELAY_MS, value: {{ mul .Values.shutdownDelaySeconds 1000 | quote }} }
+- { name: FERRITE_MAXMEMORY, value: {{ include "ferrite.maxmemory" . | trim }} }
+{{- if .Values.auth.aclSecret }}
+- { name: FERRITE_ACLFILE, value: /etc/ferrite/acl/users.acl }
+{{- end }}
+{{- if .Values.atRest.existingSecret }}
+- { name: FERRITE_AT_REST_ENCRYPTION, value: "yes" }
+- { name: FERRITE_AT_REST_KEY_FILE, value: /etc/ferrite/at-rest/kek }
+{{- end }}
+{{- if include "ferrite.hasAnswers" . }}
+- { name: FERRITE_ANSWERS_PORT, value: "3000" }
+{{- end }}
+{{- if .Values.http.tokensSecret }}
+- { name: FERRITE_AUTH_TOKEN_FILE, value: /etc/ferrite/http/tokens }
+{{- end }}
+{{- end }}
+
+{{- /* `settings` take the place of these: an API server refuses a variable that stands twice. */ -}}
+{{- define "ferrite.environment" -}}
+{{- $given := dict }}
+{{- range $setting, $value := .Values.settings }}
+{{- $_ := set $given (printf "FERRITE_%s" ($setting | upper | replace "-" "_")) (include "ferrite.setting" $value | trim) }}
+{{- end }}
+{{- range include "ferrite.ownEnvironment" . | fromYamlArray }}
+{{- if not (hasKey $given .name) }}
+- {{ toJson . }}
+{{- end }}
+{{- end }}
+{{- range $variable, $value := $given }}
+- { name: {{ $variable }}, value: {{ quote $value }} }
+{{- end }}
+{{- end }}
