@@ -65,6 +65,12 @@ variable "memory" {
   default     = 1024
 }
 
+variable "maxmemory" {
+  description = "For keys and values, such as 512mb: half of `memory` fits. With 0 they grow until Nomad ends the nodes, all at once."
+  type        = string
+  default     = "0"
+}
+
 job "ferrite" {
   datacenters = var.datacenters
 
@@ -255,6 +261,7 @@ job "ferrite" {
         data        = <<-EOF
           node-name ferrite-{{ env "NOMAD_ALLOC_INDEX" }}
           dir /data
+          maxmemory ${var.maxmemory}
 
           # Clients: over TLS only, known by their certificates.
           port 0

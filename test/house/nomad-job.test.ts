@@ -69,7 +69,10 @@ test("nomad is there, as CI requires", () => {
 
 describe.skipIf(nomad === null)("The job for Nomad", () => {
   it("starts nodes with settings that they take", async () => {
-    const { Templates } = await taskOf("vault_address=https://vault.example.org:8200");
+    const { Templates } = await taskOf(
+      "vault_address=https://vault.example.org:8200",
+      "maxmemory=512mb",
+    );
     const template = Templates.find(({ DestPath }) => DestPath.endsWith("/ferrite.conf"));
     const content = filledIn(template?.EmbeddedTmpl ?? "", TOLD);
     const host = { hostname: "n", workingDirectory: "/", isTerminal: false };
@@ -78,6 +81,7 @@ describe.skipIf(nomad === null)("The job for Nomad", () => {
       nodeName: "ferrite-1",
       atRestEncryption: true,
       tlsPort: 20_000,
+      maxMemoryBytes: 512 * 1024 * 1024,
     });
     expect(warnings).toEqual([]);
   });

@@ -2,7 +2,7 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import type { EmbeddedSettings } from "./embedded-settings.ts";
+import { settingText, type EmbeddedSettings } from "./embedded-settings.ts";
 
 export interface DataDirectory {
   readonly path: string;
@@ -18,7 +18,11 @@ const THROWAWAY: EmbeddedSettings = { "log-segment-bytes": "4mb" };
 /** The folder that the settings name, which stays; otherwise a temporary one. */
 export async function openDataDirectory(settings: EmbeddedSettings): Promise<DataDirectory> {
   if (settings["dir"] !== undefined) {
-    return { path: String(settings["dir"]), settings: {}, discard: () => Promise.resolve() };
+    return {
+      path: settingText("dir", settings["dir"]),
+      settings: {},
+      discard: () => Promise.resolve(),
+    };
   }
   const path = await mkdtemp(join(tmpdir(), "ferrite-"));
   return {

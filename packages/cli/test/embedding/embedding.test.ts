@@ -54,6 +54,16 @@ describe("settings of an embedded node", () => {
     await expect(startNode(misplaced)).rejects.toThrow(/no option requirepass, only settings/);
   });
 
+  it.each([
+    [{ requirepass: undefined }, "requirepass is undefined"],
+    [{ requirepass: null }, "requirepass is null"],
+    [{ requirepass: { file: "x" } }, "requirepass is an object"],
+    [{ dir: null }, "dir is null"],
+  ])("are not made up of what is no value: %o", async (settings, text) => {
+    const options: object = { settings };
+    await expect(startNode(options)).rejects.toThrow(text);
+  });
+
   it("are not taken from the environment", () => {
     process.env["FERRITE_MAXCLIENTS"] = "9";
     try {

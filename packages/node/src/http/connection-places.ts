@@ -15,6 +15,8 @@ import { HTTP_LIMITS } from "./limits.ts";
 export interface PlacesOptions {
   /** As it is now. Who has a place keeps it when this is lowered. */
   readonly countMax: () => number;
+  /** The node is drained or being stopped: each answer ends its connection, and the next is made to another node. */
+  readonly isLeaving: () => boolean;
   readonly onRefusal: () => void;
 }
 
@@ -58,6 +60,7 @@ class ConnectionPlaces {
   /** False: it has been answered here. */
   lets(request: IncomingMessage, response: ServerResponse): boolean {
     const { socket, method } = request;
+    if (this.#options.isLeaving()) response.setHeader("connection", "close");
     if (this.#seated.has(socket)) return true;
     const countMax = this.#options.countMax();
     if (this.#seated.size < countMax) {

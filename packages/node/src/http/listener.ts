@@ -39,6 +39,7 @@ export interface HttpServerHandle {
 
 const FEW_PLACES: PlacesOptions = {
   countMax: () => HTTP_LIMITS.connectionsMin,
+  isLeaving: () => false,
   onRefusal: () => undefined,
 };
 

@@ -122,6 +122,7 @@ export async function startHttp(parts: {
   const refusals = noRefusals();
   const places = {
     countMax: () => httpPlaces(settings.current(), parts.openFilesMax),
+    isLeaving: () => parts.draining.isDraining || parts.draining.isDrained,
     onRefusal: () => void refusals.connections++,
   };
   const answerCounts = new AnswerCounts();

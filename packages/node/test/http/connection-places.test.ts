@@ -24,13 +24,14 @@ describe.each(["in the clear", "over TLS"])("%s", (way) => {
   let server: HttpServerHandle;
   let ca: string;
   let countMax: number;
+  let isLeaving: boolean;
   let refusals: number;
   /** Of probes that wait for the log. */
   let pings: (() => void)[];
   let sockets: Socket[];
 
   beforeEach(async () => {
-    [countMax, refusals, pings, sockets] = [2, 0, [], []];
+    [countMax, isLeaving, refusals, pings, sockets] = [2, false, 0, [], []];
     const authority = await createAuthority();
     ca = authority.certificatePem;
     const credentials = new TestCredentials(
@@ -44,7 +45,11 @@ describe.each(["in the clear", "over TLS"])("%s", (way) => {
     };
     server = await new FakeNode().start({
       tls: way === "over TLS" ? tls : null,
-      places: { countMax: () => countMax, onRefusal: () => void refusals++ },
+      places: {
+        countMax: () => countMax,
+        isLeaving: () => isLeaving,
+        onRefusal: () => void refusals++,
+      },
       liveness: { pingLogWorker: (onAnswer) => void pings.push(onAnswer) },
       requestTimeoutMs: 300_000,
       livenessTimeoutMs: 300_000,
@@ -108,6 +113,13 @@ describe.each(["in the clear", "over TLS"])("%s", (way) => {
     expect(await ask(await open(), post(1))).toMatch(/^HTTP\/1\.1 503 /);
     countMax = 3;
     expect(await ask(await open(), post(1))).toMatch(/^HTTP\/1\.1 200 /);
+  });
+
+  it("a node that leaves answers, and keeps no connection: none is cut while it is used", async () => {
+    const [seated] = await takeAll();
+    isLeaving = true;
+    seated.write(post(1));
+    expect(await untilClosed(seated)).toMatch(/^HTTP\/1\.1 200 .*connection: close.*done$/is);
   });
 
   it("of those that say nothing the oldest ends, and no probe that is under way", async () => {
