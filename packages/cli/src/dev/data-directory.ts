@@ -67,11 +67,13 @@ export function clientCertificateFlags(
 async function refuseOtherSize(directory: string, nodes: readonly PlannedNode[]): Promise<void> {
   const names = await readdir(directory);
   const present = names.filter((name) => /^node\d+$/.test(name)).length;
-  if (present === 0 || present === nodes.length) return;
+  // The data of one may have been deleted, to see it come back.
+  const size = Math.max(present, names.filter((name) => /^node\d+\.conf$/.test(name)).length);
+  if (present === 0 || present === nodes.length || size === nodes.length) return;
   throw new CliError(
     "dataDirectory",
-    `${directory} holds a cluster of ${present} node${present === 1 ? "" : "s"}. ` +
-      `Start it with --nodes ${present}, or give the new one another --data-dir.`,
+    `${directory} holds a cluster of ${size} node${size === 1 ? "" : "s"}. ` +
+      `Start it with --nodes ${size}, or give the new one another --data-dir.`,
   );
 }
 

@@ -164,6 +164,18 @@ describe("the data directory", () => {
     );
   });
 
+  it("of which the data of a node were deleted is still of its size", async () => {
+    const dataDirectory = temporaryDirectory();
+    const prepare = (nodes: number): Promise<void> => {
+      const asked = options({ dataDirectory, nodes });
+      return prepareDataDirectory(asked, planCluster(asked));
+    };
+    await prepare(3);
+    for (const name of ["node1", "node2"]) mkdirSync(join(dataDirectory, name));
+    await expect(prepare(5)).rejects.toThrow("Start it with --nodes 3");
+    await expect(prepare(3)).resolves.toBeUndefined();
+  });
+
   it("sets a log aside when it has grown beyond the limit", async () => {
     const dataDirectory = temporaryDirectory();
     const asked = options({ dataDirectory, nodes: 1 });
