@@ -6,7 +6,7 @@ import { clientUrl } from "./client-url.ts";
 import { EmbeddingError } from "./errors.ts";
 
 /** From running to serving clients: an election, and the log applied. */
-const SERVING_TIMEOUT_MS = 60_000;
+export const SERVING_TIMEOUT_MS = 60_000;
 const POLL_INTERVAL_MS = 5;
 
 export interface ClusterNode {

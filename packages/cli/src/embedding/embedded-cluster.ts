@@ -1,7 +1,8 @@
 /** Nodes of one cluster in this process, started and ended together. */
 import type { Logger } from "pino";
-import { EmbeddedClusterNode, type ClusterNode } from "./cluster-node.ts";
+import { EmbeddedClusterNode, SERVING_TIMEOUT_MS, type ClusterNode } from "./cluster-node.ts";
 import type { PlannedNode } from "./cluster-plan.ts";
+import { EmbeddingError } from "./errors.ts";
 
 export interface Cluster {
   readonly nodes: readonly ClusterNode[];
@@ -42,17 +43,22 @@ export class EmbeddedCluster implements Cluster {
   }
 
   /** Resolves when every node serves clients. @throws what kept the first one from it; the others are ended then */
-  async start(): Promise<void> {
+  async start(joinTimeoutMs: number = SERVING_TIMEOUT_MS): Promise<void> {
     const failed = new AbortController();
+    // It ends only the waiting for others: a node that reads much data takes as long as it takes.
+    const late = new AbortController();
+    const timer = setTimeout(() => late.abort(), joinTimeoutMs);
     const starts = this.nodes.map(async (node) => {
       try {
-        await node.run(failed.signal);
+        await node.run(AbortSignal.any([failed.signal, late.signal]));
       } catch (error) {
+        const isLate = late.signal.aborted && (error as { code?: unknown }).code === "stopped";
         // The others wait for this one. Their errors would only say that they were told not to.
-        if (!failed.signal.aborted) failed.abort(error);
+        if (!failed.signal.aborted) failed.abort(isLate ? notJoined(joinTimeoutMs, error) : error);
       }
     });
     await Promise.all(starts);
+    clearTimeout(timer);
     try {
       failed.signal.throwIfAborted();
       await Promise.all(this.nodes.map((node) => node.untilServing()));
@@ -73,4 +79,9 @@ export class EmbeddedCluster implements Cluster {
     await Promise.all(this.nodes.filter((node) => node !== leader).map((node) => node.stop()));
     await leader?.stop();
   }
+}
+
+function notJoined(timeoutMs: number, cause: unknown): EmbeddingError {
+  const text = `not all nodes have come into the cluster within ${timeoutMs} ms: dir may hold one of another size`;
+  return new EmbeddingError("notServing", text, { cause });
 }

@@ -1,8 +1,13 @@
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { createServer } from "node:net";
 import { parseConfig } from "@ferrite/node";
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, onTestFinished } from "vitest";
+import { ensureDevelopmentCertificates } from "../../src/certs/index.ts";
 import { clientUrl } from "../../src/embedding/client-url.ts";
 import { checkClusterSettings, planCluster } from "../../src/embedding/cluster-plan.ts";
+import { EmbeddedCluster } from "../../src/embedding/embedded-cluster.ts";
 import { embeddedConfig } from "../../src/embedding/embedded-settings.ts";
 import {
   PORT_MAX,
@@ -98,6 +103,19 @@ describe("the plan of a cluster", () => {
     expect(() => checkClusterSettings({ port: 6379 })).toThrow(/port can not be set/);
     expect(() => checkClusterSettings({ maxmemory: "1mb" })).not.toThrow();
   });
+});
+
+it("a cluster into which not all nodes come is given up, and none of them runs", async () => {
+  const directory = mkdtempSync(join(tmpdir(), "ferrite-embedding-"));
+  onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
+  const nodeNames = ["node1", "node2", "node3"];
+  const certificates = await ensureDevelopmentCertificates({ directory, nodeNames });
+  const ports = await reservePorts(6);
+  const [alone] = planCluster({ settings: {}, directory, certificates, ports });
+  const cluster = new EmbeddedCluster([alone], undefined, () => Promise.resolve());
+  await expect(cluster.start(50)).rejects.toThrow("come into the cluster within 50 ms");
+  expect(cluster.nodes[0].handle).toBeNull();
+  releasePorts(ports);
 });
 
 describe("ports of embedded nodes", () => {
