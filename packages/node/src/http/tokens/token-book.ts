@@ -3,12 +3,14 @@
  * and a second has gone by: a node that nobody asks does nothing. A file that is not good, or gone, leaves the tokens of
  * before in force and is told: it neither opens the node nor locks everybody out because of a typing error.
  */
+import { timingSafeEqual } from "node:crypto";
 import type { AuditTrail } from "../../audit/audit-trail.ts";
 import { tokensChanged } from "../../audit/events.ts";
 import type { NodeConfig } from "../../config/node-config.ts";
 import type { ServerLogger } from "../../logging/server-logger.ts";
-import { describeTokens, readTokenFile, SETTING_TOKEN_NAME } from "./token-file.ts";
-import { digestOf, TOKEN_SCOPES, tokenOf, type Token } from "./token.ts";
+import { describeTokens, readTokenFile, SETTING_TOKEN_NAME, type TokenFile } from "./token-file.ts";
+import { TokenSet } from "./token-set.ts";
+import { digestOf, TOKEN_SCOPES, type Token } from "./token.ts";
 
 /** How old what is known of the file may be. */
 export const TOKEN_FILE_AGE_MS_MAX = 1000;
@@ -28,11 +30,13 @@ export interface TokenBookOptions {
 export class TokenBook {
   readonly #options: TokenBookOptions;
   #ofFile: readonly Token[] = [];
+  #filed = new TokenSet([]);
   #ofSetting: { readonly text: string; readonly token: Token } | null = null;
   #lookedAtMs = -Infinity;
   #looking: Promise<void> | null = null;
   #refusal: string | null = null;
-  #isOpenToOthers = false;
+  /** The last one that was good. */
+  #file: TokenFile | null = null;
 
   private constructor(options: TokenBookOptions) {
     this.#options = options;
@@ -65,8 +69,10 @@ export class TokenBook {
 
   find(digest: Uint8Array): Token | null {
     const { authTokenFile } = this.#options.settings();
-    const ofFile = authTokenFile === null ? [] : this.#ofFile;
-    return tokenOf(digest, [...this.#settingToken(), ...ofFile]);
+    const ofFile = authTokenFile === null ? null : this.#filed.find(digest);
+    const ofSetting = this.#settingToken();
+    const isOfSetting = ofSetting !== null && timingSafeEqual(ofSetting.digest, digest);
+    return ofFile ?? (isOfSetting ? ofSetting : null);
   }
 
   /** Reads the file now. Never rejects: what is wrong has been told. */
@@ -77,9 +83,9 @@ export class TokenBook {
     return this.#looking;
   }
 
-  #settingToken(): readonly Token[] {
+  #settingToken(): Token | null {
     const { authToken: text } = this.#options.settings();
-    if (text === "") return [];
+    if (text === "") return null;
     if (this.#ofSetting?.text !== text) {
       const rights = { kind: "scopes", scopes: new Set(TOKEN_SCOPES) } as const;
       this.#ofSetting = {
@@ -87,7 +93,7 @@ export class TokenBook {
         token: { name: SETTING_TOKEN_NAME, digest: digestOf(text), rights },
       };
     }
-    return [this.#ofSetting.token];
+    return this.#ofSetting.token;
   }
 
   async #lookInTime(): Promise<void> {
@@ -112,15 +118,15 @@ export class TokenBook {
   }
 
   async #read(path: string): Promise<readonly Token[]> {
-    const { tokens, isOpenToOthers } = await readTokenFile(path);
-    if (isOpenToOthers && !this.#isOpenToOthers) {
+    const file = await readTokenFile(path, this.#file);
+    if (file.isOpenToOthers && this.#file?.isOpenToOthers !== true) {
       this.#options.logger.warn(
         { file: path },
         "every user of this machine may read the tokens for HTTP: chmod 600",
       );
     }
-    this.#isOpenToOthers = isOpenToOthers;
-    return tokens;
+    this.#file = file;
+    return file.tokens;
   }
 
   #take(tokens: readonly Token[]): void {
@@ -135,6 +141,7 @@ export class TokenBook {
 
   #adopt(tokens: readonly Token[]): void {
     this.#refusal = null;
+    if (tokens !== this.#ofFile) this.#filed = new TokenSet(tokens);
     this.#ofFile = tokens;
     this.#lookedAtMs = this.#options.monotonicNowMs();
   }
@@ -151,5 +158,5 @@ export class TokenBook {
 function isSame(before: readonly Token[], after: readonly Token[]): boolean {
   const print = (tokens: readonly Token[]): string =>
     JSON.stringify([describeTokens(tokens), tokens.map(({ digest }) => Buffer.from(digest))]);
-  return print(before) === print(after);
+  return before === after || print(before) === print(after);
 }

@@ -9,6 +9,7 @@
  * A name may stand on several lines: while a token is replaced, the old and the new one both count. What is wrong is told by
  * line, never by content.
  */
+import { hash } from "node:crypto";
 import type { Stats } from "node:fs";
 import { bearerToken } from "../../config/kinds/token-kind.ts";
 import { decodeText, readFileBytes, secretOf } from "../../text-files/index.ts";
@@ -27,6 +28,8 @@ const OTHERS_READ = 0o004;
 
 export interface TokenFile {
   readonly tokens: readonly Token[];
+  /** Equal for equal bytes. */
+  readonly digest: string;
   /** Every user of this machine may read it. */
   readonly isOpenToOthers: boolean;
 }
@@ -38,8 +41,14 @@ export class TokenFileError extends Error {
   }
 }
 
-/** @throws TextFileError, TokenFileError: messages name the setting, the file and the line */
-export async function readTokenFile(path: string): Promise<TokenFile> {
+/**
+ * While it says what it said `before`, those very tokens are given back: to take a thousand apart holds up all clients.
+ * @throws TextFileError, TokenFileError: messages name the setting, the file and the line
+ */
+export async function readTokenFile(
+  path: string,
+  before: TokenFile | null = null,
+): Promise<TokenFile> {
   const name = `auth-token-file ${path}`;
   const check = ({ mode }: Stats): void => {
     if ((mode & GROUP_OR_OTHERS_WRITE) === 0) return;
@@ -48,8 +57,10 @@ export async function readTokenFile(path: string): Promise<TokenFile> {
   const { bytesMax } = TOKEN_FILE_LIMITS;
   const { bytes, mode } = await readFileBytes(path, { bytesMax, name, check });
   try {
-    const tokens = parseTokens(decodeText(bytes, name), name);
-    return { tokens, isOpenToOthers: (mode & OTHERS_READ) !== 0 };
+    const digest = hash("sha256", bytes);
+    const tokens =
+      digest === before?.digest ? before.tokens : parseTokens(decodeText(bytes, name), name);
+    return { tokens, digest, isOpenToOthers: (mode & OTHERS_READ) !== 0 };
   } finally {
     bytes.fill(0);
   }

@@ -1,5 +1,5 @@
 /** Who asks over HTTP, as the settings name them: a token is kept as its digest, and is never shown again. */
-import { hash, timingSafeEqual } from "node:crypto";
+import { hash } from "node:crypto";
 
 export const TOKEN_SCOPES = ["read", "write", "admin"] as const;
 export type TokenScope = (typeof TOKEN_SCOPES)[number];
@@ -19,11 +19,4 @@ export interface Token {
 
 export function digestOf(token: string): Buffer {
   return hash("sha256", token, "buffer");
-}
-
-/** Takes as long whichever it is, and when it is none. */
-export function tokenOf(digest: Uint8Array, tokens: readonly Token[]): Token | null {
-  let found: Token | null = null;
-  for (const token of tokens) if (timingSafeEqual(token.digest, digest)) found = token;
-  return found;
 }

@@ -126,6 +126,19 @@ describe("a file of tokens", () => {
     expect(room!.tokens.refusal).toBeNull();
   });
 
+  it("is taken apart again only when its bytes have changed", async () => {
+    const { tokens } = await open(FILE);
+    const shop = tokens.find(digestOf(SHOP));
+    expect(shop).toMatchObject({ name: "shop" });
+    write(FILE);
+    await tokens.look();
+    expect(tokens.find(digestOf(SHOP))).toBe(shop);
+    write(FILE.replace(SHOP, SHOP.toUpperCase()));
+    await tokens.look();
+    expect(tokens.find(digestOf(SHOP))).toBeNull();
+    expect(tokens.find(digestOf(SHOP.toUpperCase()))).toMatchObject({ name: "shop" });
+  });
+
   it("lets nobody in when it names nobody", async () => {
     await open("# later\n");
     expect((await room!.ask("/stats"))[0]).toBe(401);
