@@ -2,6 +2,7 @@ import type { AtRestStatus, FileCount } from "../views/at-rest-view.ts";
 import type { EdgeCommand, LaterContext } from "../command.ts";
 import type { Reply } from "../../resp/reply.ts";
 import { answerLater } from "../acl/answer-later.ts";
+import { replyFacts, type Fact } from "./facts-reply.ts";
 
 /** FERRITE.ATREST STATUS: which keys are in use, and how many files are encrypted with which; never a key. */
 export const atRestStatus: EdgeCommand = {
@@ -28,8 +29,6 @@ function runStatus(context: LaterContext): void {
   });
 }
 
-type Fact = readonly [name: string, value: string | number | null];
-
 function writeStatus(reply: Reply, status: AtRestStatus): void {
   const facts: readonly Fact[] = [
     ["enabled", Number(status.enabled)],
@@ -44,13 +43,7 @@ function writeStatus(reply: Reply, status: AtRestStatus): void {
     ["rewraps", status.rewraps],
     ["rewrap_failures", status.rewrapFailures],
   ];
-  reply.map(facts.length + 1);
-  for (const [name, value] of facts) {
-    reply.bulkText(name);
-    if (value === null) reply.nullBulk();
-    else if (typeof value === "number") reply.integer(value);
-    else reply.bulkText(value);
-  }
+  replyFacts(reply, facts, 1);
   reply.bulkText("node_keys");
   reply.array(status.nodeKeyIds.length);
   for (const id of status.nodeKeyIds) reply.integer(id);

@@ -1,6 +1,7 @@
 import type { SinkStatus } from "../views/audit-log-view.ts";
 import type { EdgeCommand, EdgeContext } from "../command.ts";
 import type { Reply } from "../../resp/reply.ts";
+import { replyFacts, type Fact } from "./facts-reply.ts";
 
 /** FERRITE.AUDIT STATUS: the head of the chain, what the cluster has witnessed, and how files and receivers are. */
 export const auditStatus: EdgeCommand = {
@@ -19,8 +20,6 @@ export const auditStatus: EdgeCommand = {
   run: runStatus,
 };
 
-type Fact = readonly [name: string, value: string | number | null];
-
 function runStatus({ reply, server }: EdgeContext): void {
   const status = server.audit.log?.status();
   if (status === undefined) return reply.error("ERR this node keeps no audit trail");
@@ -37,12 +36,10 @@ function runStatus({ reply, server }: EdgeContext): void {
     ["repeated", status.repeated],
     ["refusal", status.refusal],
   ];
-  reply.map(facts.length + 2);
-  replyFacts(reply, facts);
+  replyFacts(reply, facts, 2);
   reply.bulkText("anchors");
   reply.array(status.anchors.length);
   for (const [nodeId, { sequence, hash }] of status.anchors) {
-    reply.map(3);
     replyFacts(reply, [
       ["node_id", nodeId],
       ["sequence", sequence],
@@ -64,15 +61,5 @@ function replySink(reply: Reply, sink: SinkStatus): void {
     ["queued_bytes", sink.queuedBytes],
     ["failure", sink.failure],
   ];
-  reply.map(facts.length);
   replyFacts(reply, facts);
-}
-
-function replyFacts(reply: Reply, facts: readonly Fact[]): void {
-  for (const [name, value] of facts) {
-    reply.bulkText(name);
-    if (value === null) reply.nullBulk();
-    else if (typeof value === "number") reply.integer(value);
-    else reply.bulkText(value);
-  }
 }

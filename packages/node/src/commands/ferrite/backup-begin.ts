@@ -5,7 +5,7 @@ import type { EdgeCommand, LaterContext } from "../command.ts";
 import { SYNTAX_ERROR } from "../error-texts.ts";
 import { newBackupName } from "./backup-name.ts";
 import { readerOf } from "./backup-reader.ts";
-import { replyFacts } from "./member-reply.ts";
+import { replyFacts } from "./facts-reply.ts";
 
 /**
  * FERRITE.BACKUP BEGIN [STALE]: holds a snapshot with all writes that were answered before, whichever node answered them;

@@ -1,7 +1,7 @@
 import type { EdgeCommand, EdgeContext } from "../command.ts";
 import { newBackupName } from "./backup-name.ts";
 import { readerOf } from "./backup-reader.ts";
-import { replyFacts } from "./member-reply.ts";
+import { replyFacts } from "./facts-reply.ts";
 
 /** FERRITE.BACKUP FOLLOW: the name by which FERRITE.BACKUP LOG answers from now on. This one is in the trail, and each part not. */
 export const backupFollow: EdgeCommand = {

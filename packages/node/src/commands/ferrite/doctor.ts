@@ -1,6 +1,6 @@
 import type { EdgeCommand, LaterContext } from "../command.ts";
 import { answerLater } from "../acl/answer-later.ts";
-import { replyFacts } from "./member-reply.ts";
+import { replyFacts } from "./facts-reply.ts";
 
 const SYNTAX = "ERR syntax: FERRITE.DOCTOR [SECURITY]";
 

@@ -1,7 +1,7 @@
 import type { EdgeCommand, EdgeContext } from "../command.ts";
 import type { GossipRow } from "../views/gossip-view.ts";
 import type { MemberLiveness } from "../views/liveness-view.ts";
-import { replyFacts, type Fact } from "./member-reply.ts";
+import { replyFacts, type Fact } from "./facts-reply.ts";
 
 /** FERRITE.GOSSIP: what this node has heard of each member. */
 export const ferriteGossip: EdgeCommand = {

@@ -3,7 +3,7 @@ import { leaderCancel } from "./leader-cancel.ts";
 import { leaderHelp } from "./leader-help.ts";
 import { leaderStepdown } from "./leader-stepdown.ts";
 import { leaderTransfer } from "./leader-transfer.ts";
-import { replyFacts } from "./member-reply.ts";
+import { replyFacts } from "./facts-reply.ts";
 
 const FACTS: CommandFacts = {
   name: "ferrite.leader",

@@ -1,5 +1,6 @@
 import type { EdgeContext, EdgeCommand } from "../command.ts";
-import { replyChange, replyFacts, replyMember } from "./member-reply.ts";
+import { replyFacts } from "./facts-reply.ts";
+import { replyChange, replyMember } from "./member-reply.ts";
 
 /** FERRITE.MEMBER LIST: the members as this node has applied them, the change under way or the last one, and alarms. */
 export const memberList: EdgeCommand = {

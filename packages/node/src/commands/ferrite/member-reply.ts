@@ -2,11 +2,7 @@
 import type { MemberChange } from "../../members/member-record.ts";
 import type { MemberStatus } from "../views/membership-view.ts";
 import type { Reply } from "../../resp/reply.ts";
-
-export type Fact = readonly [
-  name: string,
-  value: string | number | boolean | readonly string[] | null,
-];
+import { replyFacts } from "./facts-reply.ts";
 
 /** One member. */
 export function replyMember(reply: Reply, member: MemberStatus): void {
@@ -42,19 +38,4 @@ export function replyChange(reply: Reply, change: MemberChange | null): void {
     ["reason", change.reason],
     ["started_ms", change.startedMs],
   ]);
-}
-
-export function replyFacts(reply: Reply, facts: readonly Fact[]): void {
-  reply.map(facts.length);
-  for (const [name, value] of facts) {
-    reply.bulkText(name);
-    if (value === null) reply.nullBulk();
-    else if (typeof value === "boolean") reply.boolean(value);
-    else if (typeof value === "number") reply.integer(value);
-    else if (typeof value === "string") reply.bulkText(value);
-    else {
-      reply.array(value.length);
-      for (const text of value) reply.bulkText(text);
-    }
-  }
 }

@@ -1,6 +1,6 @@
 import type { MemberView, StateVerdict } from "../views/replica-view.ts";
 import type { Reply } from "../../resp/reply.ts";
-import { replyFacts } from "./member-reply.ts";
+import { replyFacts } from "./facts-reply.ts";
 
 /** The comparison, with every member's part in it. `report` is its hash, "busy", or null when it did not answer. */
 export function replyVerdict(

@@ -1,0 +1,23 @@
+/** Names with their values as a reply: a map, which is a flat array under RESP2. */
+import type { Reply } from "../../resp/reply.ts";
+
+export type Fact = readonly [
+  name: string,
+  value: string | number | boolean | readonly string[] | null,
+];
+
+/** `pairsBehind`: so many more of the map are written by the caller. */
+export function replyFacts(reply: Reply, facts: readonly Fact[], pairsBehind = 0): void {
+  reply.map(facts.length + pairsBehind);
+  for (const [name, value] of facts) {
+    reply.bulkText(name);
+    if (value === null) reply.nullBulk();
+    else if (typeof value === "boolean") reply.boolean(value);
+    else if (typeof value === "number") reply.integer(value);
+    else if (typeof value === "string") reply.bulkText(value);
+    else {
+      reply.array(value.length);
+      for (const text of value) reply.bulkText(text);
+    }
+  }
+}
