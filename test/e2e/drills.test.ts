@@ -3,10 +3,11 @@ import { execFile, spawn } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterAll, beforeAll, expect, it } from "vitest";
+import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest";
 import { freePortBase } from "../bench/peers/free-ports.ts";
 import { FERRITE } from "./harness/cluster.ts";
 import { clusterOffsets } from "./harness/dev-ports.ts";
+import { RespClient } from "./harness/resp-client.ts";
 
 interface Report {
   readonly passed: boolean;
@@ -16,6 +17,7 @@ interface Report {
 }
 
 let folder: string;
+let port: number;
 let end: () => Promise<void>;
 
 const ATTEMPTS_MAX = 5;
@@ -33,6 +35,7 @@ afterAll(async () => {
 
 /** False when it has ended: another of its ports was taken. */
 async function startDev(basePort: number): Promise<boolean> {
+  port = basePort;
   const words = ["dev", "--base-port", String(basePort), "--set", "log-segment-bytes=1mb"];
   const dev = spawn(process.execPath, [FERRITE, ...words], {
     cwd: folder,
@@ -76,3 +79,13 @@ it.each(["partition", "wipe-node"])(
     expect(others.every(({ refused }) => refused === 0)).toBe(true);
   },
 );
+
+it("breaks nothing, and does not pass, where nothing can be written", async () => {
+  const client = await RespClient.connect(port);
+  onTestFinished(async () => {
+    await client.call("ACL", "SETUSER", "default", "+set");
+    client.close();
+  });
+  await client.call("ACL", "SETUSER", "default", "-set");
+  await expect(drill("kill-leader")).rejects.toThrow(/nothing can be written through .*NOPERM/);
+});

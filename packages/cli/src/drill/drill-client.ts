@@ -24,6 +24,8 @@ export class DrillClient {
   /** Connections that ended or could not be made, and were tried again. */
   reconnects = 0;
   longestWaitMs = 0;
+  /** What it was told last that was no OK. */
+  problem: string | null = null;
   readonly #world: World;
   readonly #flags: ConnectionFlags;
   readonly #prefix: string;
@@ -51,6 +53,8 @@ export class DrillClient {
   async stop(): Promise<void> {
     this.#isStopped = true;
     await this.#work;
+    // One that was never answered again has waited until now.
+    this.#waited();
   }
 
   async #run(): Promise<void> {
@@ -61,6 +65,7 @@ export class DrillClient {
         // Also a login that is refused for now: the node is starting.
         if (!(error instanceof CliError)) throw error;
         this.reconnects++;
+        this.problem = error.message;
         await pause(RETRY_MS);
       }
     }
@@ -71,6 +76,7 @@ export class DrillClient {
       const number = this.#written++;
       const key = `${this.#prefix}:${number}`;
       const reply = await this.#send(session, key, String(number));
+      if (reply instanceof RespError) this.problem = reply.text;
       if (reply === "OK") this.#acknowledge(key);
       else if (!(reply instanceof RespError) || reply.text.startsWith("UNKNOWNOUTCOME")) {
         this.open.push(key);
@@ -90,10 +96,14 @@ export class DrillClient {
   }
 
   #acknowledge(key: string): void {
+    this.#waited();
+    this.acknowledged.push(key);
+  }
+
+  #waited(): void {
     const nowMs = performance.now();
     this.longestWaitMs = Math.max(this.longestWaitMs, nowMs - this.#lastMs);
     this.#lastMs = nowMs;
-    this.acknowledged.push(key);
   }
 }
 

@@ -11,6 +11,8 @@ import { WatchedCluster } from "./watched-cluster.ts";
 
 /** Before and after: what a gap is compared with. */
 const CALM_MS = 1000;
+/** So often a calm is waited for until every client has written. */
+const CALMS_MAX = 5;
 
 export interface DrillOptions {
   readonly dataDirectory: string;
@@ -84,7 +86,7 @@ async function practise(
   let hit: readonly string[];
   let wholeAfterMs: number;
   try {
-    await pause(CALM_MS);
+    await untilAllWrite(clients);
     hit = await drill.run({ ...options, world, cluster });
     const mendedMs = performance.now();
     await cluster.untilWhole();
@@ -120,4 +122,17 @@ async function practise(
     lost: lost.flat(),
     data,
   };
+}
+
+/** A drill without writes would find that none is lost. @throws CliError refused */
+async function untilAllWrite(clients: readonly DrillClient[]): Promise<void> {
+  for (let calms = 1; ; calms++) {
+    await pause(CALM_MS);
+    const idle = clients.find(({ acknowledged }) => acknowledged.length === 0);
+    if (idle === undefined) return;
+    // One that is only slow ends by the time limit of its request.
+    if (calms < CALMS_MAX || idle.problem === null) continue;
+    const text = `nothing can be written through ${idle.node}, so nothing was broken: ${idle.problem}`;
+    throw new CliError("refused", text);
+  }
 }
