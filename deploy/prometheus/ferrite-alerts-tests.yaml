@@ -22,6 +22,7 @@ tests:
       - { series: 'ferrite_at_rest_encryption{job="kv", instance="a"}', values: 0x40 }
       - { series: 'ferrite_at_rest_key_usable{job="kv", instance="a"}', values: 0x40 }
     alert_rule_test:
+      - { eval_time: 19m, alertname: FerriteSilent }
       - { eval_time: 19m, alertname: FerriteNoLeader }
       - { eval_time: 19m, alertname: FerriteWritesRefused }
       - { eval_time: 19m, alertname: FerriteElectionsOften }
@@ -30,6 +31,48 @@ tests:
       - { eval_time: 19m, alertname: FerriteMemoryNearlyFull }
       - { eval_time: 19m, alertname: FerriteLoginsFail }
       - { eval_time: 19m, alertname: FerriteKeyNotUsable }
+
+  - name: all nodes fall silent, and those of another cluster one after the other
+    interval: 30s
+    input_series:
+      - { series: 'ferrite_raft_has_leader{job="kv", instance="a"}', values: 1x10 stale }
+      - { series: 'ferrite_raft_has_leader{job="kv", instance="b"}', values: 1x10 stale }
+      - { series: 'ferrite_raft_has_leader{job="moved", instance="old"}', values: 1x10 stale }
+      - { series: 'ferrite_raft_has_leader{job="moved", instance="new"}', values: _x10 1x40 }
+    alert_rule_test:
+      - { eval_time: 5m, alertname: FerriteSilent }
+      - { eval_time: 8m, alertname: FerriteNoLeader }
+      - eval_time: 8m
+        alertname: FerriteSilent
+        exp_alerts:
+          - exp_labels: { severity: critical, job: kv }
+            exp_annotations:
+              summary: No node of kv answers
+              description: All have ended, are held by one command, or are not reached by Prometheus. This is said for a day.
+
+  - name: the semantic cache turns clients away
+    interval: 30s
+    input_series:
+      - { series: 'ferrite_http_refused_requests_total{job="kv", instance="a", reason="connections"}', values: 0+5x40 }
+      # Once, and never again.
+      - { series: 'ferrite_http_refused_requests_total{job="kv", instance="b", reason="connections"}', values: 0x10 9x30 }
+      - { series: 'ferrite_answers_search_refused{job="kv", instance="a"}', values: 1x40 }
+      - { series: 'ferrite_answers_search_refused{job="kv", instance="b"}', values: 0x40 }
+    alert_rule_test:
+      - eval_time: 10m
+        alertname: FerriteConnectionsRefused
+        exp_alerts:
+          - exp_labels: { severity: warning, job: kv, instance: a, reason: connections }
+            exp_annotations:
+              summary: a has more connections over HTTP than it takes
+              description: Requests on further ones get 503. The limit is http-connections-max.
+      - eval_time: 10m
+        alertname: FerriteSearchRefused
+        exp_alerts:
+          - exp_labels: { severity: warning, job: kv, instance: a }
+            exp_annotations:
+              summary: a finds answers by their text alone
+              description: Most often there is no memory for their vectors. Other queries get 503 with the reason.
 
   - name: no leader, and elections that lead to nothing
     interval: 30s

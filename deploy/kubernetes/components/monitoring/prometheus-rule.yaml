@@ -6,6 +6,15 @@ spec:
   groups:
     - name: ferrite-cluster
       rules:
+        # All other alerts are made of what nodes say. Pods that are gone have no `up` either.
+        - alert: FerriteSilent
+          expr: max by (job) (last_over_time(ferrite_raft_has_leader[1d])) unless max by (job) (ferrite_raft_has_leader)
+          for: 1m
+          labels:
+            severity: critical
+          annotations:
+            summary: "No node of {{ $labels.job }} answers"
+            description: All have ended, are held by one command, or are not reached by Prometheus. This is said for a day.
         - alert: FerriteNoLeader
           expr: max by (job) (ferrite_raft_has_leader) == 0
           for: 30s
@@ -109,6 +118,22 @@ spec:
           annotations:
             summary: "{{ $labels.instance }} has {{ $value | humanizePercentage }} of its room for keys in use"
             description: Beyond it, writes that need memory get OOM.
+        - alert: FerriteConnectionsRefused
+          expr: increase(ferrite_http_refused_requests_total{reason="connections"}[5m]) > 0
+          for: 5m
+          labels:
+            severity: warning
+          annotations:
+            summary: "{{ $labels.instance }} has more connections over HTTP than it takes"
+            description: Requests on further ones get 503. The limit is http-connections-max.
+        - alert: FerriteSearchRefused
+          expr: ferrite_answers_search_refused == 1
+          for: 5m
+          labels:
+            severity: warning
+          annotations:
+            summary: "{{ $labels.instance }} finds answers by their text alone"
+            description: Most often there is no memory for their vectors. Other queries get 503 with the reason.
         # Certificates of a day are renewed every few hours: only one that nobody renews is worth a word.
         - alert: FerriteCertificateExpires
           expr: ferrite_certificate_expiry_timestamp_seconds - time() < 7 * 86400 unless changes(ferrite_certificate_expiry_timestamp_seconds[2d]) > 0
