@@ -239,6 +239,10 @@ tests:
       - { series: 'ferrite_certificate_expiry_timestamp_seconds{job="kv", instance="a", use="peers", kind="leaf"}', values: 518400x310 }
       - { series: 'ferrite_certificate_expiry_timestamp_seconds{job="kv", instance="b", use="peers", kind="leaf"}', values: 86400x180 144000x130 }
       - { series: 'ferrite_certificate_expiry_timestamp_seconds{job="kv", instance="c", use="peers", kind="leaf"}', values: 864000x310 }
+      # Of 72 hours, which is renewed after 65.
+      - { series: 'ferrite_certificate_expiry_timestamp_seconds{job="kv", instance="d", use="peers", kind="leaf"}', values: 259200x310 }
+      - { series: 'ferrite_certificate_lifetime_seconds{job="kv", instance="d", use="peers", kind="leaf"}', values: 259230x310 }
+      - { series: 'ferrite_certificate_lifetime_seconds{job="kv", instance="a", use="peers", kind="leaf"}', values: 7776000x310 }
     alert_rule_test:
       - { eval_time: 12h, alertname: FerriteCertificateExpires }
       - eval_time: 25h

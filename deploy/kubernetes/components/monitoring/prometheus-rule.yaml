@@ -134,9 +134,9 @@ spec:
           annotations:
             summary: "{{ $labels.instance }} finds answers by their text alone"
             description: Most often there is no memory for their vectors. Other queries get 503 with the reason.
-        # Certificates of a day are renewed every few hours: only one that nobody renews is worth a word.
+        # What lives for up to three days, as Vault's do, is renewed in its last hours: the next alert is for those.
         - alert: FerriteCertificateExpires
-          expr: ferrite_certificate_expiry_timestamp_seconds - time() < 7 * 86400 unless changes(ferrite_certificate_expiry_timestamp_seconds[2d]) > 0
+          expr: ferrite_certificate_expiry_timestamp_seconds - time() < 7 * 86400 unless changes(ferrite_certificate_expiry_timestamp_seconds[2d]) > 0 unless ferrite_certificate_lifetime_seconds < 4 * 86400
           for: 1d
           labels:
             severity: warning

@@ -78,6 +78,8 @@ export interface CredentialHealth {
   readonly authoritiesUntilMs: readonly number[];
   /** `nextUpdate` of the revocation lists, soonest first; null: one that names none. */
   readonly listsUntilMs: readonly (number | null)[];
+  /** `thisUpdate` of the first of these; null: there is no list. */
+  readonly listFromMs: number | null;
   /** What is not good and did not keep the files from being taken: an ended authority, a stale list. Sentences. */
   readonly warnings: readonly string[];
   /** Since when the files differ from what is served because they are not good, and why; null: all is well. */

@@ -119,6 +119,9 @@ class WatchedCredentials implements ManagedCredentials {
       validFromMs: certificate.validFromDate.getTime(),
       validUntilMs: certificate.validToDate.getTime(),
     };
+    const lists = loaded.lists.toSorted(
+      (a, b) => (a.nextUpdateMs ?? Infinity) - (b.nextUpdateMs ?? Infinity),
+    );
     return {
       use: this.use,
       certFile: this.#options.source.files.certFile,
@@ -130,9 +133,8 @@ class WatchedCredentials implements ManagedCredentials {
       authoritiesUntilMs: loaded.authorities
         .map((each) => each.validToDate.getTime())
         .sort((a, b) => a - b),
-      listsUntilMs: loaded.lists
-        .map((list) => list.nextUpdateMs)
-        .sort((a, b) => (a ?? Infinity) - (b ?? Infinity)),
+      listsUntilMs: lists.map((list) => list.nextUpdateMs),
+      listFromMs: lists.at(0)?.thisUpdateMs ?? null,
       warnings: loaded.warnings(this.#nowMs()),
       refused: this.#refused,
       generation: current.generation,

@@ -7,6 +7,7 @@ const SECOND_MS = 1000;
 
 export function registerCertificateMetrics(registry: Registry, source: CertificatesView): void {
   registry.registerMetric(expiryGauge(source));
+  registry.registerMetric(lifetimeGauge(source));
   registry.registerMetric(reloadCounter(source));
   registry.registerMetric(
     new Gauge({
@@ -48,6 +49,25 @@ function endsOf(health: CredentialHealth): readonly (readonly [kind: string, unt
     ...(authority === undefined ? [] : [["authority", authority] as const]),
     ...(list === undefined || list === null ? [] : [["revocation_list", list] as const]),
   ];
+}
+
+/** So that an alert can tell what is renewed every few days from what somebody has forgotten. */
+function lifetimeGauge(source: CertificatesView): Gauge {
+  return new Gauge({
+    name: "ferrite_certificate_lifetime_seconds",
+    help: "For how long the node's certificate was issued, and the revocation list that is due next.",
+    labelNames: ["use", "kind"],
+    registers: [],
+    collect() {
+      this.reset();
+      for (const { use, validFromMs, validUntilMs, listFromMs, listsUntilMs } of source.health()) {
+        this.set({ use, kind: "leaf" }, (validUntilMs - validFromMs) / SECOND_MS);
+        const [listUntilMs = null] = listsUntilMs;
+        if (listUntilMs === null || listFromMs === null) continue;
+        this.set({ use, kind: "revocation_list" }, (listUntilMs - listFromMs) / SECOND_MS);
+      }
+    },
+  });
 }
 
 function reloadCounter(source: CertificatesView): Counter {

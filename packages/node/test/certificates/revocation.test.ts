@@ -236,12 +236,14 @@ describe("The revocation lists of a node (S35)", () => {
     const other = makeAuthority("Other");
     world.write("ca.crt", world.authority.pem + other.pem);
     const nextUpdateMs = Date.now() + 2 * DAY_MS;
-    world.write("list.crl", makeList(world.authority, { nextUpdateMs }));
+    const thisUpdateMs = nextUpdateMs - 3 * DAY_MS;
+    world.write("list.crl", makeList(world.authority, { thisUpdateMs, nextUpdateMs }));
     const credentials = await world.open("peers", { files: withList(world) });
     expect(credentials.health().warnings).toEqual([
       expect.stringContaining('has no list of the authority "CN=Other"'),
     ]);
     expect(credentials.health().listsUntilMs).toEqual([Math.floor(nextUpdateMs / 1000) * 1000]);
+    expect(credentials.health().listFromMs).toBe(Math.floor(thisUpdateMs / 1000) * 1000);
     world.clock.advance(3 * DAY_MS);
     expect(credentials.health().warnings).toContainEqual(expect.stringContaining("out of date"));
     const ended = world.eventsOf("expired").filter(({ ending }) => ending.kind !== "leaf");

@@ -197,6 +197,7 @@ describe("Certificates that are not good any more", () => {
         endsSoon: true,
         authoritiesUntilMs: [3_000_000, 9_000_000],
         listsUntilMs: [1_000_000, null],
+        listFromMs: 400_000,
         warnings: [],
         refused: { sinceMs: 5, text: "not good" },
         generation: 2,
@@ -208,6 +209,9 @@ describe("Certificates that are not good any more", () => {
     expect(text).toContain(`${name}{use="peers",kind="leaf"} 2000\n`);
     expect(text).toContain(`${name}{use="peers",kind="authority"} 3000\n`);
     expect(text).toContain(`${name}{use="peers",kind="revocation_list"} 1000\n`);
+    const lifetime = "ferrite_certificate_lifetime_seconds";
+    expect(text).toContain(`${lifetime}{use="peers",kind="leaf"} 1000\n`);
+    expect(text).toContain(`${lifetime}{use="peers",kind="revocation_list"} 600\n`);
     const reloads = "ferrite_certificate_reloads_total";
     expect(text).toContain(`${reloads}{use="peers",result="refused"} 3\n`);
     expect(text).toContain('ferrite_certificate_refused{use="peers"} 1\n');

@@ -38,6 +38,7 @@ const HEALTH: CredentialHealth = {
   validUntilMs: 1_800_000_000_000,
   endsSoon: false,
   authoritiesUntilMs: [1_900_000_000_000],
+  listFromMs: null,
   listsUntilMs: [null],
   warnings: ["a list is out of date"],
   refused: { sinceMs: 1_700_000_000_000, text: "node.crt is cut off." },
