@@ -1,8 +1,10 @@
 /** The index of answers on a node that really runs. */
+import { once } from "node:events";
 import { mkdtempSync, rmSync } from "node:fs";
+import { Agent, request, type IncomingMessage } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterEach, beforeEach, expect, it } from "vitest";
+import { afterEach, beforeEach, expect, it, onTestFinished } from "vitest";
 import { parseConfig } from "../../src/config/index.ts";
 import type { NodeHandle } from "../../src/node-handle.ts";
 import { startNode } from "../../src/start/start-node.ts";
@@ -50,4 +52,24 @@ it("is read after a start, before anybody asks", async () => {
   await node.stop();
   await start();
   while ((await indexed()) !== 1) await new Promise((resolve) => setImmediate(resolve));
+});
+
+it("is asked over as many connections as is set now, and over none for long while the node is drained", async () => {
+  const agent = new Agent({ keepAlive: true });
+  onTestFinished(() => agent.destroy());
+  const post = async (path: string, via: Agent | false): Promise<IncomingMessage> => {
+    const asked = request(`http://${node.addresses.http}${path}`, { method: "POST", agent: via });
+    const [answer] = (await once(asked.end(), "response")) as [IncomingMessage];
+    await once(answer.resume(), "end");
+    return answer;
+  };
+  const client = await RawClient.connect(Number(node.addresses.resp[0].split(":").at(-1)));
+  client.write("CONFIG SET http-connections-max 1\r\n");
+  expect(await client.reply()).toBe("+OK\r\n");
+  client.destroy();
+  expect((await post("/admin/drain", agent)).headers.connection).toBe("keep-alive");
+  expect((await post("/query", false)).statusCode).toBe(503);
+  expect((await post("/query", agent)).headers.connection).toBe("close");
+  const metrics = await (await fetch(`http://${node.addresses.http}/metrics`)).text();
+  expect(metrics).toContain('ferrite_http_refused_requests_total{reason="connections"} 1\n');
 });
