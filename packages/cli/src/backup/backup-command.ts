@@ -124,7 +124,7 @@ async function folderFor(world: World, target: string): Promise<BackupStore> {
 }
 
 async function backUp(world: World, target: string, flags: Request): Promise<TakenBackup> {
-  const { secret, stale, keep, sources } = flags;
+  const { secret, stale, keep, every, sources } = flags;
   const place = await placeFor(world, target, flags);
   if (place.kind === "stream" && world.isTerminal) {
     throw new CliError(
@@ -133,7 +133,8 @@ async function backUp(world: World, target: string, flags: Request): Promise<Tak
     );
   }
   const { takeBackup } = await import("./take-backup.ts");
-  const taken = await takeBackup(world, { sources, place, secret, stale, keep: keep ?? null });
+  const retention = keep === undefined ? null : { keep, everyMs: every ?? null };
+  const taken = await takeBackup(world, { sources, place, secret, stale, retention });
   for (const line of flags.json ? [reportJson(taken)] : reportLines(taken)) {
     if (place.kind === "stream") world.complain(line);
     else world.print(line);

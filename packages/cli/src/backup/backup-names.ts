@@ -7,6 +7,8 @@ export interface NamedBackup extends StoredFile {
   /** The first part of the cluster's id. */
   readonly cluster: string;
   readonly index: number;
+  /** Unix ms, in whole seconds. */
+  readonly timeMs: number;
 }
 
 export function backupName(clusterId: string, index: number, nowMs: number): string {
@@ -19,17 +21,10 @@ export function namedBackups(files: readonly StoredFile[]): readonly NamedBackup
   return files
     .flatMap((file) => {
       const match = NAME.exec(file.name);
-      return match === null ? [] : [{ ...file, cluster: match[1] ?? "", index: Number(match[3]) }];
+      if (match === null) return [];
+      const [, cluster = "", time = "", index] = match;
+      const timeMs = Date.parse(time.replace(/(....)(..)(..T..)(..)/, "$1-$2-$3:$4:"));
+      return [{ ...file, cluster, index: Number(index), timeMs }];
     })
     .toSorted((left, right) => (left.name < right.name ? -1 : 1));
-}
-
-/** Those of a cluster beyond the newest `keep`. */
-export function outdatedBackups(
-  backups: readonly NamedBackup[],
-  clusterId: string,
-  keep: number,
-): readonly NamedBackup[] {
-  const own = backups.filter(({ cluster }) => cluster === clusterId.slice(0, 8));
-  return own.slice(0, Math.max(0, own.length - keep));
 }

@@ -10,11 +10,12 @@ import { withSession } from "../connection/operator-login.ts";
 import { CliError } from "../errors.ts";
 import { ProgressLine } from "../terminal/progress-line.ts";
 import type { World } from "../world.ts";
-import { backupName, namedBackups, outdatedBackups } from "./backup-names.ts";
+import { backupName, namedBackups } from "./backup-names.ts";
 import type { BackupPlace } from "./backup-place.ts";
 import type { BackupSources } from "./backup-source.ts";
 import { readHeldBackup, withHeldBackup, type HeldBackup } from "./held-backup.ts";
 import { namedParts } from "./log-names.ts";
+import { outdatedBackups, type Retention } from "./retention.ts";
 
 /** A snapshot of all data has to be written before there is an answer. */
 export const HOLD_TIMEOUT_MS = 3_600_000;
@@ -25,8 +26,8 @@ export interface BackupRequest {
   readonly secret: string | null;
   /** What the node has that is asked, also when nobody leads. */
   readonly stale: boolean;
-  /** Of the cluster's backups so many stay in the folder; null: all. */
-  readonly keep: number | null;
+  /** Which of the cluster's backups stay in the folder; null: all. */
+  readonly retention: Retention | null;
 }
 
 export interface TakenBackup {
@@ -58,7 +59,7 @@ async function readFrom(
   request: BackupRequest,
   held: HeldBackup,
 ): Promise<TakenBackup> {
-  const { place, secret, keep } = request;
+  const { place, secret, retention } = request;
   const progress = new ProgressLine(world.screens.notices);
   try {
     const { facts, pieces } = await withFacts(held, readHeldBackup(session, held), world.version);
@@ -71,7 +72,9 @@ async function readFrom(
     const bytes = writeBackup(facts, { pieces: counted, secret });
     const written = await write(world, place, { bytes, held });
     const removed =
-      keep === null || place.kind === "stream" ? [] : await removeOutdated(place, held, keep);
+      retention === null || place.kind === "stream"
+        ? []
+        : await removeOutdated(place, held, retention);
     return { ...written, facts, isEncrypted: secret !== null, removed };
   } finally {
     progress.clear();
@@ -92,13 +95,13 @@ async function write(
 async function removeOutdated(
   { store }: Extract<BackupPlace, { readonly kind: "store" }>,
   { clusterId }: HeldBackup,
-  keep: number,
+  retention: Retention,
 ): Promise<readonly string[]> {
   const files = await store.list();
   const cluster = clusterId.slice(0, 8);
-  const backups = namedBackups(files);
-  const outdated = outdatedBackups(backups, clusterId, keep);
-  const kept = backups.filter((backup) => backup.cluster === cluster && !outdated.includes(backup));
+  const backups = namedBackups(files).filter((backup) => backup.cluster === cluster);
+  const outdated = outdatedBackups(backups, retention);
+  const kept = backups.filter((backup) => !outdated.includes(backup));
   const oldest = Math.min(...kept.map(({ index }) => index));
   const parts = namedParts(files, cluster).filter(({ last }) => last <= oldest);
   const names = [...outdated, ...parts].map(({ name }) => name);
