@@ -8,7 +8,7 @@
  *
  * Of those that wait or pass there are `spareConnectionsMax` each beyond the places, and the oldest ends for one more.
  */
-import type { IncomingMessage, RequestListener, Server, ServerResponse } from "node:http";
+import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
 import { HTTP_LIMITS } from "./limits.ts";
 
@@ -20,18 +20,7 @@ export interface PlacesOptions {
   readonly onRefusal: () => void;
 }
 
-/** Stands between `server` and what answers its requests. */
-export function limitConnections(server: Server, options: PlacesOptions): void {
-  const places = new ConnectionPlaces(options);
-  const [answer] = server.listeners("request") as RequestListener[];
-  server.off("request", answer);
-  server.on("connection", (socket: Socket) => places.arrived(socket));
-  server.on("request", (request, response) => {
-    if (places.lets(request, response)) answer(request, response);
-  });
-}
-
-class ConnectionPlaces {
+export class ConnectionPlaces {
   readonly #options: PlacesOptions;
   /** By their ends, as a request over TLS comes on another socket than the one that has arrived. The oldest first. */
   readonly #waiting = new Map<string, Socket>();

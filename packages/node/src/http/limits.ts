@@ -9,6 +9,8 @@ export const HTTP_LIMITS = {
   connectionsMin: 256,
   /** Beyond those that have a place, see connection-places.ts. */
   spareConnectionsMax: 64,
+  /** See request-pace.ts. */
+  requestsPerTurnMax: 32,
   /** From the first byte of a request to its last. */
   requestTimeoutMs: 10_000,
   /** How often it is looked at which requests take longer. Node.js would do it every 30 s. */

@@ -1,13 +1,16 @@
 /** What listens on the HTTP port: limits, TLS, and an end that does not wait for slow clients. */
+import type { RequestListener, Server } from "node:http";
 import { Server as HttpsServer } from "node:https";
+import type { Socket } from "node:net";
 import type { SecureContextOptions } from "node:tls";
 import { fastify, type FastifyInstance, type FastifyReply } from "fastify";
 import type { HostPort } from "../config/host-port.ts";
 import { sendText } from "./answer.ts";
-import { limitConnections, type PlacesOptions } from "./connection-places.ts";
+import { ConnectionPlaces, type PlacesOptions } from "./connection-places.ts";
 import { HTTP_LIMITS } from "./limits.ts";
 import { LOG_WORKER_ANSWER_MS_MAX } from "./liveness.ts";
 import { NO_COMPILERS } from "./no-compilers.ts";
+import { RequestPace } from "./request-pace.ts";
 
 /** http-tls: with which certificate, and when that changes. */
 export interface HttpTls {
@@ -78,7 +81,7 @@ export async function listen(
   options: ListenOptions,
 ): Promise<HttpServerHandle> {
   addErrorHandling(server, options.onError);
-  limitConnections(server.server, options.places ?? FEW_PLACES);
+  limitRequests(server.server, new ConnectionPlaces(options.places ?? FEW_PLACES));
   await server.listen({ host: options.host, port: options.port });
   const endFollowing = followCertificate(server, options.tls ?? null);
   const bound = server.server.address();
@@ -96,6 +99,17 @@ export async function listen(
       }
     },
   };
+}
+
+/** Stands between `server` and what answers its requests. */
+function limitRequests(server: Server, places: ConnectionPlaces): void {
+  const [answer] = server.listeners("request") as RequestListener[];
+  const pace = new RequestPace(answer);
+  server.off("request", answer);
+  server.on("connection", (socket: Socket) => places.arrived(socket));
+  server.on("request", (request, response) => {
+    if (places.lets(request, response)) pace.take(request, response);
+  });
 }
 
 /** New connections get the certificate of their time. Returns how to stop that. */

@@ -115,6 +115,13 @@ describe.each(["in the clear", "over TLS"])("%s", (way) => {
     expect(await ask(await open(), post(1))).toMatch(/^HTTP\/1\.1 200 /);
   });
 
+  it("all are answered of more than are begun in a turn", async () => {
+    countMax = 3 * HTTP_LIMITS.requestsPerTurnMax;
+    while (sockets.length < countMax) await open();
+    const answers = await Promise.all(sockets.map((socket) => ask(socket, post(1))));
+    expect(new Set(answers.map((text) => text.slice(9, 12)))).toEqual(new Set(["200"]));
+  });
+
   it("a node that leaves answers, and keeps no connection: none is cut while it is used", async () => {
     const [seated] = await takeAll();
     isLeaving = true;
