@@ -21,12 +21,13 @@ import { ClientStream } from "./client-stream.ts";
 import { ConnectionContext } from "./command-runner.ts";
 import type { ConnectionHost } from "./connection-host.ts";
 import { Dispatcher } from "./dispatcher.ts";
-import { HELD_UP, PAUSED, TAKEN, TLS_HANDSHAKE, UNCONFIRMED } from "./outcomes.ts";
+import { HELD_UP, PAUSED, TAKEN, TLS_HANDSHAKE, TURN_SPENT, UNCONFIRMED } from "./outcomes.ts";
 import { Pipeline } from "./pipeline.ts";
 import { ScriptVoice } from "./script-voice.ts";
 import type { ScriptOutlet } from "../commands/views/scripts-view.ts";
 import { looksLikeTls, NOT_TLS_HERE, TLS_REQUIRED } from "./plaintext.ts";
 import { ReadConfirmation } from "./read-confirmation.ts";
+import type { TurnTaker } from "./read-turns.ts";
 import { Transaction } from "./transactions/transaction.ts";
 
 /** Why decoding stands still. */
@@ -47,13 +48,15 @@ const Stall = {
   Held: 6,
   /** Until the current event has ended: somebody else's command may have ended the waiting, and its arguments are still in use. */
   Event: 7,
+  /** Until it has a turn for what it reads (read-turns.ts). */
+  Turn: 8,
 } as const;
 type Stall = (typeof Stall)[keyof typeof Stall];
 
 /** Shared by all connections: arguments are used up before another request is decoded. */
 const sharedArgv = new Argv();
 
-export class Connection extends ClientStream implements WriteClient {
+export class Connection extends ClientStream implements WriteClient, TurnTaker {
   readonly transaction: Transaction;
   readonly #reads = new ReadConfirmation();
   readonly #pipeline: Pipeline;
@@ -99,7 +102,8 @@ export class Connection extends ClientStream implements WriteClient {
 
   /** Requests that have come are not answered, or replies were not sent yet. */
   get waitsForAnswers(): boolean {
-    const isHeldUp = this.#stall === Stall.Drain || this.#stall === Stall.Confirm;
+    const isHeldUp =
+      this.#stall === Stall.Drain || this.#stall === Stall.Confirm || this.#stall === Stall.Turn;
     const hasOutput = this.output.waitingBytes > 0 || this.output.heldAnswers > 0;
     return isHeldUp || !this.nothingPending || hasOutput;
   }
@@ -226,6 +230,9 @@ export class Connection extends ClientStream implements WriteClient {
     } else if (outcome === PAUSED) {
       this.#stall = Stall.Pause;
       this.host.pause.wait(this);
+    } else if (outcome === TURN_SPENT) {
+      this.#stall = Stall.Turn;
+      this.host.turns.wait(this);
     } else if (outcome === HELD_UP) {
       this.#stall = Stall.Held;
     } else {
@@ -239,6 +246,10 @@ export class Connection extends ClientStream implements WriteClient {
     this.#stall = Stall.None;
     if (!this.#decoding) this.#decodeInput();
     this.host.markDirty(this);
+  }
+
+  takeTurn(): void {
+    if (this.#stall === Stall.Turn) this.#resumeDecoding();
   }
 
   protected askForConfirmation(): void {

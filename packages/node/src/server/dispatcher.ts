@@ -28,11 +28,12 @@ import {
 } from "./command-runner.ts";
 import { conditionalWrite } from "../state/conditional-write.ts";
 import { looksLikeHttp } from "./cross-protocol.ts";
-import { HELD_UP, PAUSED, TAKEN, TLS_HANDSHAKE, UNCONFIRMED } from "./outcomes.ts";
+import { HELD_UP, PAUSED, TAKEN, TLS_HANDSHAKE, TURN_SPENT, UNCONFIRMED } from "./outcomes.ts";
 import { neverWrites } from "./never-writes.ts";
 import type { Pipeline } from "./pipeline.ts";
 import { isAnsweredInPlaintext, looksLikeTls, TLS_REQUIRED } from "./plaintext.ts";
 import type { ReadConfirmation } from "./read-confirmation.ts";
+import { mayReadLong } from "./read-turns.ts";
 import { ScriptDesk } from "./script-desk.ts";
 import { runSearch } from "./searching-answer.ts";
 import { isForSubscribers, subscriberText } from "./subscriber-mode.ts";
@@ -81,6 +82,7 @@ export class Dispatcher {
     }
     const command = host.table.lookup(argv);
     if (command === null) return this.#dispatchUnknown(argv, buffer, start, end);
+    if (host.turns.isSpent && mayReadLong(command, host.statistics.of(command))) return TURN_SPENT;
     // Also when it is refused, as in Redis: ACL LOG shows the client as it asked.
     client.lastCommand = command;
     if (client.mustUseTls && !isAnsweredInPlaintext(command, argv)) {
@@ -129,7 +131,7 @@ export class Dispatcher {
     }
     if (this.#pipeline.isEmpty) return this.#run(command, argv);
     if (!letsWritesPass(command) || mayWait(command, argv)) return 0;
-    return this.#putAside(argv, buffer, start, end);
+    return this.#putAside(command, argv, buffer, start, end);
   }
 
   /**
@@ -193,10 +195,17 @@ export class Dispatcher {
     return this.#pipeline.submit(command, request, 0, request.length);
   }
 
-  #putAside(argv: Argv, buffer: Buffer, start: number, end: number): number {
-    if (!this.#decoder.isInline) return this.#pipeline.putAside(buffer, start, end);
+  #putAside(
+    command: RunnableCommand,
+    argv: Argv,
+    buffer: Buffer,
+    start: number,
+    end: number,
+  ): number {
+    const mayBeLong = mayReadLong(command, this.#client.host.statistics.of(command));
+    if (!this.#decoder.isInline) return this.#pipeline.putAside(buffer, start, end, mayBeLong);
     const request = encodeMultibulk(argv);
-    return this.#pipeline.putAside(request, 0, request.length);
+    return this.#pipeline.putAside(request, 0, request.length, mayBeLong);
   }
 
   #readConfirmed(command: RunnableCommand, argv: Argv, sizeBytes: number): number {

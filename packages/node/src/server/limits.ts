@@ -7,6 +7,8 @@ export interface ConnectionLimits {
   readonly deferredCommandsMax: number;
   /** Bytes of those commands. */
   readonly deferredBytesMax: number;
+  /** Of those, reads that may take long behind one and the same write; then decoding pauses. */
+  readonly deferredLongReadsMax: number;
   /** Writes of one connection on their way through the log; then decoding pauses. */
   readonly writesInFlightMax: number;
   /** Bytes of those writes: one connection must not fill the node's proposal queue and make others fail. */
@@ -19,6 +21,8 @@ export interface ConnectionLimits {
   readonly transactionBytesMax: number;
   /** Keys that one client watches: each is looked at when the transaction runs, on every node. */
   readonly watchedKeysMax: number;
+  /** Time that reads of all clients together get of a turn of the event loop; then decoding pauses in front of the next long one. */
+  readonly readsPerTurnMs: number;
   /** Undecoded bytes held while decoding is paused; then the socket is not read, and TCP slows the client down. */
   readonly pausedInputBytesMax: number;
   /** Replies collected before they are handed to the socket in the middle of a read event. */
@@ -55,12 +59,14 @@ export const HANDSHAKE_LOG_INTERVAL_MS = 10_000;
 export const DEFAULT_CONNECTION_LIMITS: ConnectionLimits = {
   deferredCommandsMax: 65_536,
   deferredBytesMax: 64 * 1024 * 1024,
+  deferredLongReadsMax: 128,
   writesInFlightMax: 65_536,
   writeBytesInFlightMax: 16 * 1024 * 1024,
   heldAnswersMax: 4096,
   heldRequestBytesMax: 16 * 1024 * 1024,
   transactionBytesMax: 64 * 1024 * 1024,
   watchedKeysMax: 65_536,
+  readsPerTurnMs: 10,
   pausedInputBytesMax: 1024 * 1024,
   outputChunkBytes: 256 * 1024,
   unauthenticatedOutputBytesMax: 64 * 1024,

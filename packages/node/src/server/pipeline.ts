@@ -40,6 +40,9 @@ export class Pipeline {
   #startedMs = 0;
   /** Errors answered before the part of the oldest write that runs now. */
   #errorsBefore = 0;
+  /** Reads that may take long and were put aside, and behind which write. */
+  #longReadCount = 0;
+  #longReadsBehind = 0;
 
   constructor(client: ClientStream & WriteClient, context: ConnectionContext) {
     this.#client = client;
@@ -142,7 +145,8 @@ export class Pipeline {
   }
 
   /** Keeps the request `buffer[start, end)` until the writes before it are answered. */
-  putAside(buffer: Buffer, start: number, end: number): number {
+  putAside(buffer: Buffer, start: number, end: number, mayBeLong: boolean): number {
+    if (mayBeLong && !this.#takesLongRead()) return 0;
     return this.#defer(buffer, start, end, Deferred.Command);
   }
 
@@ -154,6 +158,7 @@ export class Pipeline {
     spelling: number,
   ): number {
     if (!this.isEmpty) {
+      if (!this.#takesLongRead()) return 0;
       const outcome = this.#defer(record, 0, length, Deferred.Transaction, spelling);
       if (outcome !== TAKEN) return outcome;
     }
@@ -161,6 +166,13 @@ export class Pipeline {
     this.#client.host.statistics.of(command).calls++;
     if (this.isEmpty) runTransaction(this.#context, record, 0, length, spelling);
     return TAKEN;
+  }
+
+  /** Those behind one write run all at once. More stay where they are, and then take turns (read-turns.ts). */
+  #takesLongRead(): boolean {
+    if (this.#longReadsBehind !== this.#writes.added) this.#longReadCount = 0;
+    this.#longReadsBehind = this.#writes.added;
+    return ++this.#longReadCount <= this.#client.host.limits.deferredLongReadsMax;
   }
 
   #defer(buffer: Buffer, start: number, end: number, kind: DeferredKind, spelling = 0): number {

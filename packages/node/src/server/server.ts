@@ -59,6 +59,7 @@ import { TlsStatistics } from "./tls-statistics.ts";
 import type { Tracking } from "../tracking/tracking.ts";
 import { FERRITE_VERSION } from "../commands/ferrite-version.ts";
 import type { FlushedClient } from "./flush-round.ts";
+import { ReadTurns } from "./read-turns.ts";
 
 export interface RespServerOptions {
   readonly config: NodeConfig;
@@ -113,6 +114,7 @@ export class RespServer implements ServerView, ConnectionHost {
   readonly statistics: Statistics;
   readonly watch: CommandWatch;
   readonly pause: ClientPause<FlushedClient> = new ClientPause((client) => this.markDirty(client));
+  readonly turns: ReadTurns;
   readonly tls: TlsStatistics = new TlsStatistics(() => this.#clients.countOverTls());
   readonly process: ProcessFacts;
   readonly settings: SettingsView;
@@ -188,8 +190,10 @@ export class RespServer implements ServerView, ConnectionHost {
     this.process = options.processFacts ?? currentProcessFacts();
     // By way of the end of the event: other nodes, who have listeners of their own, are sent first what these are sent.
     const later = options.defer ?? ((run) => process.nextTick(() => setImmediate(run)));
+    const defer = options.defer ?? ((run) => void setImmediate(run));
+    this.turns = new ReadTurns(this.limits.readsPerTurnMs, defer);
     this.#flushRound = new FlushRound({
-      defer: options.defer ?? ((run) => void setImmediate(run)),
+      defer,
       later: (run) => {
         if (!this.pubsub.accompany(run)) later(run);
       },

@@ -8,7 +8,7 @@ const key = fc.constantFrom("a", "b");
 const command: fc.Arbitrary<{ words: string[]; inline: boolean }> = fc.record({
   words: fc.oneof(
     { weight: 6, arbitrary: fc.tuple(fc.constant("SET"), key, fc.constantFrom("1", "22", "x")) },
-    { weight: 6, arbitrary: fc.tuple(fc.constantFrom("GET", "STRLEN", "EXISTS"), key) },
+    { weight: 6, arbitrary: fc.tuple(fc.constantFrom("GET", "STRLEN", "EXISTS", "MGET"), key) },
     { weight: 3, arbitrary: fc.tuple(fc.constantFrom("INCR", "GETDEL", "DEL"), key) },
     fc.tuple(fc.constantFrom("PING", "DBSIZE", "NOPE", "GET", "FLUSHALL", "RESET")),
     fc.tuple(fc.constant("WAIT"), fc.constant("0"), fc.constant("0")),
@@ -35,8 +35,10 @@ const plan = fc.record({
   rounds: fc.array(fc.nat({ max: 4 }), { minLength: 1, maxLength: 8 }),
   writesInFlightMax: fc.integer({ min: 1, max: 10 }),
   deferredCommandsMax: fc.integer({ min: 1, max: 10 }),
+  deferredLongReadsMax: fc.nat({ max: 3 }),
   deferredBytesMax: fc.integer({ min: 1, max: 300 }),
   writeBytesInFlightMax: fc.integer({ min: 1, max: 300 }),
+  readsPerTurnMs: fc.constantFrom(0, Infinity),
 });
 type Plan = typeof plan extends fc.Arbitrary<infer Value> ? Value : never;
 

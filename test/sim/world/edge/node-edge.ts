@@ -143,6 +143,8 @@ export class NodeEdge {
       clock: { nowMs: wallClockMs, nowMicroseconds: () => Math.round(wallClockMs() * 1000) },
       logger: QUIET,
       staticReads: false,
+      // What a read takes on this machine must not change a run.
+      limits: { readsPerTurnMs: Infinity },
       processFacts: PROCESS_FACTS,
       messages: replica.messages,
       defer: life.defer,

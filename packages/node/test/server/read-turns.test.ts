@@ -1,0 +1,104 @@
+/** Reads that take longer than their share of a turn of the event loop. With none, each long one has a turn of its own. */
+import { describe, expect, it } from "vitest";
+import { ReadTurns } from "../../src/server/read-turns.ts";
+import { request } from "./support/raw-client.ts";
+import { startTestServer, type TestServer } from "./support/test-server.ts";
+import { until } from "./support/until.ts";
+
+const COUNT = 2000;
+const RANGE = "LRANGE list 0 -1";
+
+function startWithoutTime(): Promise<TestServer> {
+  return startTestServer({ limits: { readsPerTurnMs: 0 } });
+}
+
+describe("A long pipeline", () => {
+  it.each([
+    ["of reads", [RANGE], "*0\r\n"],
+    ["of scripts", ["EVAL_RO return(1) 0"], ":1\r\n"],
+    ["of transactions", ["MULTI", RANGE, "EXEC"], "+OK\r\n+QUEUED\r\n*1\r\n*0\r\n"],
+  ])("%s lets the loop turn, and is answered whole", async (_, commands, answer) => {
+    const test = await startWithoutTime();
+    const client = await test.connect();
+    // From then on the script is known, and needs no agreement.
+    client.send(...commands);
+    await client.expectBytes(answer);
+    const { counters } = test.server;
+    const counts = [counters.commandsProcessed];
+    let counting = setImmediate(function count() {
+      counts.push(counters.commandsProcessed);
+      counting = setImmediate(count);
+    });
+    client.send(...Array.from({ length: COUNT }, () => commands).flat());
+    expect(await client.expectBytes(answer.repeat(COUNT))).toBe(answer.repeat(COUNT));
+    clearImmediate(counting);
+    counts.push(counters.commandsProcessed);
+    // One when bytes come in, one at the end of the turn, and what is brief behind them.
+    const inOneTurn = counts.slice(1).map((count, at) => count - counts[at]);
+    expect(inOneTurn.reduce((most, count) => Math.max(most, count))).toBeLessThanOrEqual(
+      3 * commands.length,
+    );
+  });
+
+  it.each([
+    ["reads", [RANGE], "*0\r\n"],
+    ["transactions", ["MULTI", RANGE, "EXEC"], "+OK\r\n+QUEUED\r\n*1\r\n*0\r\n"],
+  ])("has only so many %s put aside behind each write", async (_, commands, answer) => {
+    const test = await startTestServer({ limits: { deferredLongReadsMax: 2 } });
+    test.replica.autoCommit = false;
+    const client = await test.connect();
+    const [write, two] = ["SET k v", [...commands, ...commands]];
+    client.send(write, ...two, "GET k", write, ...two, ...commands, write);
+    await until(() => test.replica.pending.length > 0);
+    expect(test.replica.pending).toHaveLength(2);
+    test.replica.autoCommit = true;
+    test.replica.commit();
+    const all = `+OK\r\n${answer.repeat(2)}$1\r\nv\r\n+OK\r\n${answer.repeat(3)}+OK\r\n`;
+    expect(await client.expectBytes(all)).toBe(all);
+  });
+
+  it("is answered to its end when the client has closed its side", async () => {
+    const test = await startWithoutTime();
+    const client = await test.connect({ allowHalfOpen: true });
+    client.socket.end(request(...RANGE.split(" ")).repeat(COUNT) + request("SET", "k", "v"));
+    expect(await client.rest()).toBe(`${"*0\r\n".repeat(COUNT)}+OK\r\n`);
+  });
+
+  it("ends with its client, and others go on", async () => {
+    const test = await startWithoutTime();
+    const [client, other] = [await test.connect(), await test.connect()];
+    client.write(request(...RANGE.split(" ")).repeat(100 * COUNT));
+    await client.reply();
+    expect(await other.ask("CLIENT", "KILL", "TYPE", "normal")).toBe(":1\r\n");
+    const { commandsProcessed } = test.server.counters;
+    expect(commandsProcessed).toBeLessThan(100 * COUNT);
+    expect(await other.ask(...RANGE.split(" "))).toBe("*0\r\n");
+    expect(test.server.counters.commandsProcessed).toBe(commandsProcessed + 1);
+  });
+});
+
+it("those that wait go on in their order while there is time, and wait again behind the others", () => {
+  const ends: (() => void)[] = [];
+  const turns = new ReadTurns(10, (run) => ends.push(run));
+  const ran: string[] = [];
+  turns.spend(1);
+  expect(ends).toEqual([]);
+  turns.spend(9);
+  for (const [name, tookMs] of Object.entries({ long: 10, a: 6, b: 6, c: 1 })) {
+    const client = {
+      takeTurn() {
+        ran.push(name);
+        turns.spend(tookMs);
+        if (ran.length === 1) turns.wait(client);
+      },
+    };
+    turns.wait(client);
+  }
+  const turn = (): string => {
+    const { length } = ran;
+    ends.shift()!();
+    return ran.slice(length).join();
+  };
+  expect([turn(), turn(), turn(), turn()]).toEqual(["long", "a,b", "c,long", ""]);
+  expect([ends, turns.isSpent]).toEqual([[], false]);
+});
