@@ -84,6 +84,8 @@ export abstract class ClientStream extends ClientState implements Guest {
   protected abstract readonly nothingPending: boolean;
   /** Decoding stands still for some reason. */
   protected abstract readonly standsStill: boolean;
+  /** Beyond so many undecoded bytes the socket is not read meanwhile. */
+  protected abstract readonly waitingBytesMax: number;
   /** Writes are on their way. */
   protected abstract readonly hasWritesInFlight: boolean;
   /** It changes users, and has not heard yet what became of that. */
@@ -190,7 +192,7 @@ export abstract class ClientStream extends ClientState implements Guest {
   }
 
   #readOrPause(): void {
-    const pause = this.standsStill && this.input.length > this.host.limits.pausedInputBytesMax;
+    const pause = this.standsStill && this.input.length > this.waitingBytesMax;
     if (pause === this.#paused) return;
     this.#paused = pause;
     if (pause) this.#stream.pause();

@@ -197,10 +197,7 @@ export function perform(host: ConnectionHost, context: ConnectionContext, atMs?:
     }
   } else host.writePath.runRead(read, argv, context.reply, client, atMs);
   // No command lets another connection decode before it returns: the arguments are still there.
-  if (isTimed) {
-    const endedMs = watch.ran(command, argv, client, startedMs);
-    if (read !== null) host.turns.spend(endedMs - startedMs);
-  }
+  if (isTimed) host.turns.reach(watch.ran(command, argv, client, startedMs));
   if (watch.monitors.count > 0) watch.show(command, argv, client);
   if (client.tracking !== null) host.tracking.ran(client, command, argv);
   if (client.errorCount !== errorsBefore) counts.failedCalls++;

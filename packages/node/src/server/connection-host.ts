@@ -16,7 +16,7 @@ import type { KeyNews } from "./key-news.ts";
 import type { LevelGate } from "./level-gate.ts";
 import type { ConnectionLimits } from "./limits.ts";
 import type { ServerLogger } from "../logging/server-logger.ts";
-import type { ReadTurns } from "./read-turns.ts";
+import type { ClientTurns } from "./client-turns.ts";
 import type { Statistics } from "./statistics.ts";
 import type { ClientPause } from "./watching/client-pause.ts";
 import type { CommandWatch } from "./watching/command-watch.ts";
@@ -44,7 +44,7 @@ export interface ConnectionHost {
   readonly statistics: Statistics;
   readonly watch: CommandWatch;
   readonly pause: ClientPause<FlushedClient>;
-  readonly turns: ReadTurns;
+  readonly turns: ClientTurns;
   readonly tracking: Tracking;
   readonly tls: TlsStatistics;
   readonly clock: ServerClock;

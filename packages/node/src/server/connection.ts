@@ -21,13 +21,13 @@ import { ClientStream } from "./client-stream.ts";
 import { ConnectionContext } from "./command-runner.ts";
 import type { ConnectionHost } from "./connection-host.ts";
 import { Dispatcher } from "./dispatcher.ts";
-import { HELD_UP, PAUSED, TAKEN, TLS_HANDSHAKE, TURN_SPENT, UNCONFIRMED } from "./outcomes.ts";
+import { HELD_UP, PAUSED, TAKEN, TLS_HANDSHAKE, UNCONFIRMED } from "./outcomes.ts";
 import { Pipeline } from "./pipeline.ts";
 import { ScriptVoice } from "./script-voice.ts";
 import type { ScriptOutlet } from "../commands/views/scripts-view.ts";
 import { looksLikeTls, NOT_TLS_HERE, TLS_REQUIRED } from "./plaintext.ts";
 import { ReadConfirmation } from "./read-confirmation.ts";
-import type { TurnTaker } from "./read-turns.ts";
+import { passes, WAITING_INPUT_BYTES_MAX, type TurnTaker } from "./client-turns.ts";
 import { Transaction } from "./transactions/transaction.ts";
 
 /** Why decoding stands still. */
@@ -48,7 +48,7 @@ const Stall = {
   Held: 6,
   /** Until the current event has ended: somebody else's command may have ended the waiting, and its arguments are still in use. */
   Event: 7,
-  /** Until it has a turn for what it reads (read-turns.ts). */
+  /** Until it has a turn (client-turns.ts). */
   Turn: 8,
 } as const;
 type Stall = (typeof Stall)[keyof typeof Stall];
@@ -126,6 +126,11 @@ export class Connection extends ClientStream implements WriteClient, TurnTaker {
     return this.#stall !== Stall.None;
   }
 
+  protected get waitingBytesMax(): number {
+    const { pausedInputBytesMax } = this.host.limits;
+    return this.#stall === Stall.Turn ? WAITING_INPUT_BYTES_MAX : pausedInputBytesMax;
+  }
+
   protected get hasWritesInFlight(): boolean {
     return this.#pipeline.hasWritesInFlight;
   }
@@ -185,6 +190,9 @@ export class Connection extends ClientStream implements WriteClient, TurnTaker {
     const decoder = this.decoder;
     let at = from;
     let prefetchedTo = from;
+    const { turns, view } = this.host;
+    const sentBefore = view.counters.netOutputBytes;
+    turns.begin(performance.now());
     this.#decoding = true;
     while (at < to && this.#stall === Stall.None) {
       const end = decoder.decode(buffer, at, to, sharedArgv);
@@ -199,6 +207,11 @@ export class Connection extends ClientStream implements WriteClient, TurnTaker {
       if (refusal !== null) {
         this.#dispatcher.refuseUnread(refusal);
       } else if (sharedArgv.count > 0) {
+        if (
+          turns.isSpent &&
+          this.#waitsForTurn(at - from, view.counters.netOutputBytes - sentBefore)
+        )
+          break;
         const outcome = this.#dispatcher.dispatch(sharedArgv, buffer, at, end);
         if (outcome === TLS_HANDSHAKE) {
           this.#onTlsClient();
@@ -212,6 +225,7 @@ export class Connection extends ClientStream implements WriteClient, TurnTaker {
       if (at < to && at >= prefetchedTo) prefetchedTo = this.#prefetch(buffer, at, to);
     }
     this.#decoding = false;
+    turns.end(performance.now());
     return this.#stall === Stall.Closing ? to : at;
   }
 
@@ -230,9 +244,6 @@ export class Connection extends ClientStream implements WriteClient, TurnTaker {
     } else if (outcome === PAUSED) {
       this.#stall = Stall.Pause;
       this.host.pause.wait(this);
-    } else if (outcome === TURN_SPENT) {
-      this.#stall = Stall.Turn;
-      this.host.turns.wait(this);
     } else if (outcome === HELD_UP) {
       this.#stall = Stall.Held;
     } else {
@@ -246,6 +257,17 @@ export class Connection extends ClientStream implements WriteClient, TurnTaker {
     this.#stall = Stall.None;
     if (!this.#decoding) this.#decodeInput();
     this.host.markDirty(this);
+  }
+
+  /** With the request that was decoded, behind `takenBytes` of what came with it, for which `sentBytes` have left. */
+  #waitsForTurn(takenBytes: number, sentBytes: number): boolean {
+    const { table, statistics, turns } = this.host;
+    const command = table.lookup(sharedArgv);
+    const before = { takenBytes, answeredBytes: sentBytes + this.output.reply.pendingBytes };
+    if (command !== null && passes(command, statistics.of(command), before)) return false;
+    this.#stall = Stall.Turn;
+    turns.wait(this);
+    return true;
   }
 
   takeTurn(): void {

@@ -28,12 +28,11 @@ import {
 } from "./command-runner.ts";
 import { conditionalWrite } from "../state/conditional-write.ts";
 import { looksLikeHttp } from "./cross-protocol.ts";
-import { HELD_UP, PAUSED, TAKEN, TLS_HANDSHAKE, TURN_SPENT, UNCONFIRMED } from "./outcomes.ts";
+import { HELD_UP, PAUSED, TAKEN, TLS_HANDSHAKE, UNCONFIRMED } from "./outcomes.ts";
 import { neverWrites } from "./never-writes.ts";
 import type { Pipeline } from "./pipeline.ts";
 import { isAnsweredInPlaintext, looksLikeTls, TLS_REQUIRED } from "./plaintext.ts";
 import type { ReadConfirmation } from "./read-confirmation.ts";
-import { mayReadLong } from "./read-turns.ts";
 import { ScriptDesk } from "./script-desk.ts";
 import { runSearch } from "./searching-answer.ts";
 import { isForSubscribers, subscriberText } from "./subscriber-mode.ts";
@@ -82,7 +81,6 @@ export class Dispatcher {
     }
     const command = host.table.lookup(argv);
     if (command === null) return this.#dispatchUnknown(argv, buffer, start, end);
-    if (host.turns.isSpent && mayReadLong(command, host.statistics.of(command))) return TURN_SPENT;
     // Also when it is refused, as in Redis: ACL LOG shows the client as it asked.
     client.lastCommand = command;
     if (client.mustUseTls && !isAnsweredInPlaintext(command, argv)) {
@@ -202,7 +200,7 @@ export class Dispatcher {
     start: number,
     end: number,
   ): number {
-    const mayBeLong = mayReadLong(command, this.#client.host.statistics.of(command));
+    const mayBeLong = command.kind === "read" && !this.#client.host.statistics.of(command).isBrief;
     if (!this.#decoder.isInline) return this.#pipeline.putAside(buffer, start, end, mayBeLong);
     const request = encodeMultibulk(argv);
     return this.#pipeline.putAside(request, 0, request.length, mayBeLong);

@@ -21,8 +21,8 @@ export interface ConnectionLimits {
   readonly transactionBytesMax: number;
   /** Keys that one client watches: each is looked at when the transaction runs, on every node. */
   readonly watchedKeysMax: number;
-  /** Time that reads of all clients together get of a turn of the event loop; then decoding pauses in front of the next long one. */
-  readonly readsPerTurnMs: number;
+  /** Time that requests of all clients together get of a turn of the event loop; then decoding pauses (client-turns.ts). */
+  readonly requestsPerTurnMs: number;
   /** Undecoded bytes held while decoding is paused; then the socket is not read, and TCP slows the client down. */
   readonly pausedInputBytesMax: number;
   /** Replies collected before they are handed to the socket in the middle of a read event. */
@@ -66,7 +66,7 @@ export const DEFAULT_CONNECTION_LIMITS: ConnectionLimits = {
   heldRequestBytesMax: 16 * 1024 * 1024,
   transactionBytesMax: 64 * 1024 * 1024,
   watchedKeysMax: 65_536,
-  readsPerTurnMs: 10,
+  requestsPerTurnMs: 10,
   pausedInputBytesMax: 1024 * 1024,
   outputChunkBytes: 256 * 1024,
   unauthenticatedOutputBytesMax: 64 * 1024,

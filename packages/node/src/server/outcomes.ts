@@ -11,5 +11,3 @@ export const TLS_HANDSHAKE = -3;
 export const PAUSED = -4;
 /** It stays until fewer answers are held. */
 export const HELD_UP = -5;
-/** It stays until a later turn of the event loop: reads have had their time of this one. */
-export const TURN_SPENT = -6;

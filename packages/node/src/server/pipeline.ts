@@ -168,7 +168,7 @@ export class Pipeline {
     return TAKEN;
   }
 
-  /** Those behind one write run all at once. More stay where they are, and then take turns (read-turns.ts). */
+  /** Those behind one write run all at once. More stay where they are, and then take turns (client-turns.ts). */
   #takesLongRead(): boolean {
     if (this.#longReadsBehind !== this.#writes.added) this.#longReadCount = 0;
     this.#longReadsBehind = this.#writes.added;

@@ -59,7 +59,7 @@ import { TlsStatistics } from "./tls-statistics.ts";
 import type { Tracking } from "../tracking/tracking.ts";
 import { FERRITE_VERSION } from "../commands/ferrite-version.ts";
 import type { FlushedClient } from "./flush-round.ts";
-import { ReadTurns } from "./read-turns.ts";
+import { ClientTurns } from "./client-turns.ts";
 
 export interface RespServerOptions {
   readonly config: NodeConfig;
@@ -114,7 +114,7 @@ export class RespServer implements ServerView, ConnectionHost {
   readonly statistics: Statistics;
   readonly watch: CommandWatch;
   readonly pause: ClientPause<FlushedClient> = new ClientPause((client) => this.markDirty(client));
-  readonly turns: ReadTurns;
+  readonly turns: ClientTurns;
   readonly tls: TlsStatistics = new TlsStatistics(() => this.#clients.countOverTls());
   readonly process: ProcessFacts;
   readonly settings: SettingsView;
@@ -191,7 +191,7 @@ export class RespServer implements ServerView, ConnectionHost {
     // By way of the end of the event: other nodes, who have listeners of their own, are sent first what these are sent.
     const later = options.defer ?? ((run) => process.nextTick(() => setImmediate(run)));
     const defer = options.defer ?? ((run) => void setImmediate(run));
-    this.turns = new ReadTurns(this.limits.readsPerTurnMs, defer);
+    this.turns = new ClientTurns(this.limits.requestsPerTurnMs, defer);
     this.#flushRound = new FlushRound({
       defer,
       later: (run) => {

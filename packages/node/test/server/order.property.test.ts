@@ -38,7 +38,7 @@ const plan = fc.record({
   deferredLongReadsMax: fc.nat({ max: 3 }),
   deferredBytesMax: fc.integer({ min: 1, max: 300 }),
   writeBytesInFlightMax: fc.integer({ min: 1, max: 300 }),
-  readsPerTurnMs: fc.constantFrom(0, Infinity),
+  requestsPerTurnMs: fc.constantFrom(0, Infinity),
 });
 type Plan = typeof plan extends fc.Arbitrary<infer Value> ? Value : never;
 

@@ -143,8 +143,8 @@ export class NodeEdge {
       clock: { nowMs: wallClockMs, nowMicroseconds: () => Math.round(wallClockMs() * 1000) },
       logger: QUIET,
       staticReads: false,
-      // What a read takes on this machine must not change a run.
-      limits: { readsPerTurnMs: Infinity },
+      // What a request takes on this machine must not change a run.
+      limits: { requestsPerTurnMs: Infinity },
       processFacts: PROCESS_FACTS,
       messages: replica.messages,
       defer: life.defer,

@@ -1,6 +1,11 @@
-/** Reads that take longer than their share of a turn of the event loop. With none, each long one has a turn of its own. */
+/** Requests that take longer than their share of a turn of the event loop. With none, each long one has a turn of its own. */
 import { describe, expect, it } from "vitest";
-import { ReadTurns } from "../../src/server/read-turns.ts";
+import {
+  ClientTurns,
+  PASSING_BRIEF_BYTES,
+  PASSING_WRITE_BYTES,
+  WAITING_INPUT_BYTES_MAX,
+} from "../../src/server/client-turns.ts";
 import { request } from "./support/raw-client.ts";
 import { startTestServer, type TestServer } from "./support/test-server.ts";
 import { until } from "./support/until.ts";
@@ -9,12 +14,13 @@ const COUNT = 2000;
 const RANGE = "LRANGE list 0 -1";
 
 function startWithoutTime(): Promise<TestServer> {
-  return startTestServer({ limits: { readsPerTurnMs: 0 } });
+  return startTestServer({ limits: { requestsPerTurnMs: 0 } });
 }
 
 describe("A long pipeline", () => {
   it.each([
     ["of reads", [RANGE], "*0\r\n"],
+    ["of what is about the server", ["CLIENT GETNAME"], "$-1\r\n"],
     ["of scripts", ["EVAL_RO return(1) 0"], ":1\r\n"],
     ["of transactions", ["MULTI", RANGE, "EXEC"], "+OK\r\n+QUEUED\r\n*1\r\n*0\r\n"],
   ])("%s lets the loop turn, and is answered whole", async (_, commands, answer) => {
@@ -77,18 +83,62 @@ describe("A long pipeline", () => {
   });
 });
 
+describe("While the turn is spent", () => {
+  /** For ever: nothing has asked for its end. */
+  async function startSpent(): Promise<TestServer> {
+    const test = await startTestServer({ limits: { requestsPerTurnMs: Infinity } });
+    test.server.turns.isSpent = true;
+    return test;
+  }
+
+  it.each([
+    [["GET", "k"], PASSING_BRIEF_BYTES],
+    [["LPOP", "k"], PASSING_WRITE_BYTES],
+    [["LRANGE", "k", "0", "1"], 0],
+    [["NOPE"], 0],
+  ])("%j is taken within %d bytes, and little more is read", async (words, bytes) => {
+    const test = await startSpent();
+    const client = await test.connect();
+    const one = request(...words);
+    client.write(one.repeat(Math.ceil((8 * WAITING_INPUT_BYTES_MAX) / one.length)));
+    await until(() => test.server.counters.netInputBytes > WAITING_INPUT_BYTES_MAX + bytes);
+    // Others are served meanwhile.
+    const other = await test.connect();
+    for (let asked = 0; asked < 5; asked++) expect(await other.ask("PING")).toBe("+PONG\r\n");
+    const { commandsProcessed, netInputBytes } = test.server.counters;
+    expect(commandsProcessed - 5).toBe(Math.ceil(bytes / one.length));
+    expect(netInputBytes).toBeLessThan(5 * WAITING_INPUT_BYTES_MAX);
+  });
+
+  it.each([16 * 1024, 1024 * 1024])("a value of %d bytes is read once", async (sizeBytes) => {
+    const test = await startSpent();
+    const [client, other] = [await test.connect(), await test.connect()];
+    await other.ask("SETRANGE", "k", String(sizeBytes - 1), "x");
+    client.send("GET k", "GET k");
+    await client.reply();
+    await other.ask("PING");
+    expect(test.server.counters.commandsProcessed).toBe(3);
+  });
+});
+
 it("those that wait go on in their order while there is time, and wait again behind the others", () => {
   const ends: (() => void)[] = [];
-  const turns = new ReadTurns(10, (run) => ends.push(run));
+  const turns = new ClientTurns(10, (run) => ends.push(run));
   const ran: string[] = [];
-  turns.spend(1);
+  const spend = (tookMs: number): void => {
+    turns.begin(1000);
+    turns.end(1000 + tookMs);
+    // What is applied is no request that is taken.
+    turns.reach(5000);
+  };
+  spend(1);
   expect(ends).toEqual([]);
-  turns.spend(9);
+  spend(9);
   for (const [name, tookMs] of Object.entries({ long: 10, a: 6, b: 6, c: 1 })) {
     const client = {
       takeTurn() {
         ran.push(name);
-        turns.spend(tookMs);
+        spend(tookMs);
         if (ran.length === 1) turns.wait(client);
       },
     };
