@@ -14,11 +14,17 @@ const TLS_COLUMN: Column<ChildNode> = {
 
 const INDENT = "  ";
 
+interface Context {
+  readonly world: World;
+  readonly dataDirectory: string;
+  readonly httpTls: boolean;
+}
+
 /** The lines: who leads, where everything listens, and what to paste. */
 export function announcementLines(
   nodes: readonly ChildNode[],
   leadership: Leadership,
-  context: { readonly world: World; readonly dataDirectory: string },
+  context: Context,
 ): string[] {
   const { world, dataDirectory } = context;
   const { style } = world;
@@ -35,7 +41,7 @@ export function announcementLines(
       },
       { title: "REDIS", cell: (node) => `127.0.0.1:${node.plan.port}` },
       ...(nodes.some((node) => node.plan.tlsPort !== null) ? [TLS_COLUMN] : []),
-      { title: "HTTP", cell: (node) => `http://127.0.0.1:${node.plan.httpPort}` },
+      { title: "HTTP", cell: (node) => httpUrl(node.plan.httpPort, context) },
       {
         title: "LOG",
         cell: (node) => shortPath(world.workingDirectory, node.plan.logFile),
@@ -52,7 +58,7 @@ export function announcementLines(
     ...rows.map((row) => `${INDENT}${row}`),
     "",
     nodes.length === 1 ? "Try it:" : "Try it; every node takes reads and writes:",
-    ...tryLines(nodes).map((line) => `  ${line}`),
+    ...tryLines(nodes, context).map((line) => `  ${line}`),
     ...tlsLines(nodes, context).map((line) => `  ${line}`),
     "",
     `Data and logs stay in ${shortPath(world.workingDirectory, dataDirectory)}. Ctrl-C stops ${nodes.length === 1 ? "it" : "all nodes"}.`,
@@ -61,20 +67,24 @@ export function announcementLines(
 }
 
 /** The same with TLS and the certificate that was made for it. */
-function tlsLines(
-  nodes: readonly ChildNode[],
-  context: { readonly world: World; readonly dataDirectory: string },
-): string[] {
-  const { world, dataDirectory } = context;
+function tlsLines(nodes: readonly ChildNode[], context: Context): string[] {
   const port = nodes.find((node) => node.isRunning)?.plan.tlsPort ?? null;
   if (port === null) return [];
-  const flags = clientCertificateFlags(dataDirectory).map(
-    ([flag, path]) => `${flag} ${shellWord(shortPath(world.workingDirectory, path))}`,
-  );
-  return [`redis-cli --tls -p ${port} ${flags.join(" ")} ping`];
+  return [`redis-cli --tls -p ${port} ${certificateWords(context).join(" ")} ping`];
 }
 
-function tryLines(nodes: readonly ChildNode[]): string[] {
+/** Flags with their files, the authority's first. */
+function certificateWords({ world, dataDirectory }: Context): readonly string[] {
+  return clientCertificateFlags(dataDirectory).map(
+    ([flag, path]) => `${flag} ${shellWord(shortPath(world.workingDirectory, path))}`,
+  );
+}
+
+function httpUrl(port: number, { httpTls }: Context): string {
+  return `${httpTls ? "https" : "http"}://127.0.0.1:${port}`;
+}
+
+function tryLines(nodes: readonly ChildNode[], context: Context): string[] {
   const ports = nodes.filter((node) => node.isRunning).map((node) => node.plan.port);
   const at = (index: number): number => ports[index % ports.length] ?? 0;
   const [http] = nodes.filter((node) => node.isRunning).map((node) => node.plan.httpPort);
@@ -83,6 +93,6 @@ function tryLines(nodes: readonly ChildNode[]): string[] {
     `redis-cli -p ${at(1)} get greeting`,
     `redis-cli -p ${at(2)} ferrite.status`,
     `redis-benchmark -p ${at(1)} -t set,get -n 100000 -q`,
-    `curl 'http://127.0.0.1:${http}/readyz?verbose'`,
+    `curl ${context.httpTls ? `${certificateWords(context)[0]} ` : ""}'${httpUrl(http, context)}/readyz?verbose'`,
   ];
 }

@@ -1,5 +1,5 @@
 /** Runs a development cluster from the first check to the last process. */
-import { parseConfig } from "@ferrite/node/config";
+import { parseConfig, type NodeConfig } from "@ferrite/node/config";
 import { listenForStop, type StopSignals } from "../start/stop-signals.ts";
 import { shortPath } from "../terminal/short-path.ts";
 import { typedCommand } from "../terminal/typed-command.ts";
@@ -12,7 +12,7 @@ import { ControlSocket } from "./control-socket.ts";
 import { prepareDataDirectory } from "./data-directory.ts";
 import { DrillDesk } from "./drill-desk.ts";
 import { lastLogLines, shortLogLine } from "./log-lines.ts";
-import { planCluster, type DevOptions } from "./plan.ts";
+import { configText, planCluster, type DevOptions, type PlannedNode } from "./plan.ts";
 import { requireRoom } from "./room-check.ts";
 
 /** How often it is looked who leads, to tell when that changes. */
@@ -21,8 +21,8 @@ const LAST_LINES = 5;
 
 /** Resolves with the exit status when all nodes have ended. Throws CliError when the cluster does not come up. */
 export async function runCluster(options: DevOptions, world: World): Promise<number> {
-  checkSettings(options, world);
   const plan = planCluster(options);
+  const { httpTls } = checkedSettings(options, plan, world);
   await requireRoom(options, plan, world);
   await prepareDataDirectory(options, plan);
 
@@ -34,7 +34,8 @@ export async function runCluster(options: DevOptions, world: World): Promise<num
     beforeExit: () => cluster.kill(),
   });
   try {
-    return await run(cluster, { reporter, signals, world, dataDirectory: options.dataDirectory });
+    const { dataDirectory } = options;
+    return await run(cluster, { reporter, signals, world, dataDirectory, httpTls });
   } catch (error) {
     reporter.stopping = true;
     await reporter.reportUnready(cluster.running);
@@ -51,6 +52,7 @@ interface Running {
   readonly signals: StopSignals;
   readonly world: World;
   readonly dataDirectory: string;
+  readonly httpTls: boolean;
 }
 
 async function run(cluster: DevCluster, running: Running): Promise<number> {
@@ -109,12 +111,19 @@ async function untilLedUnlessStopped(
   }
 }
 
-/** A wrong setting is told before any process is started, once and not by every node. */
-function checkSettings(options: DevOptions, world: World): void {
-  parseConfig(
-    { flags: options.settings },
-    { hostname: "node1", workingDirectory: world.workingDirectory, isTerminal: false },
-  );
+/** A wrong setting is told before any process is started, once and not by every node. Some need what is set here, as TLS. */
+function checkedSettings(
+  options: DevOptions,
+  nodes: readonly PlannedNode[],
+  world: World,
+): NodeConfig {
+  const [first] = nodes;
+  const certificates = { certFile: "node.crt", keyFile: "node.key", caFile: "ca.crt" };
+  const content = configText(first, { nodes, certificates, settings: [] });
+  return parseConfig(
+    { file: { path: first.configFile, content }, flags: options.settings },
+    { hostname: first.name, workingDirectory: world.workingDirectory, isTerminal: false },
+  ).config;
 }
 
 function watchLeader(

@@ -119,6 +119,14 @@ describe("ferrite dev", () => {
     );
   });
 
+  it("a setting may need the certificates that are made here", async () => {
+    const dev = await startDev({}, ["--nodes", "1", "--set", "http-tls=yes"]);
+    await dev.printed("Ctrl-C stops it.");
+    expect(dev.output()).toMatch(/curl --cacert \S+ca\.crt 'https:/);
+    dev.process.kill("SIGINT");
+    expect(await dev.exited).toBe(0);
+  });
+
   it("one node without TLS is a cluster without certificates", async () => {
     const dev = await startDev({}, ["--nodes", "1", "--no-tls"]);
     await dev.printed("Ctrl-C stops it.");
