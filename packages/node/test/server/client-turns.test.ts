@@ -50,7 +50,8 @@ describe("A long pipeline", () => {
     ["reads", [RANGE], "*0\r\n"],
     ["transactions", ["MULTI", RANGE, "EXEC"], "+OK\r\n+QUEUED\r\n*1\r\n*0\r\n"],
   ])("has only so many %s put aside behind each write", async (_, commands, answer) => {
-    const test = await startTestServer({ limits: { deferredLongReadsMax: 2 } });
+    const limits = { deferredLongReadsMax: 2, requestsPerTurnMs: Infinity };
+    const test = await startTestServer({ limits });
     test.replica.autoCommit = false;
     const client = await test.connect();
     const [write, two] = ["SET k v", [...commands, ...commands]];
