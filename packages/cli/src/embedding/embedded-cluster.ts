@@ -52,7 +52,10 @@ export class EmbeddedCluster implements Cluster {
       try {
         await node.run(AbortSignal.any([failed.signal, late.signal]));
       } catch (error) {
-        const isLate = late.signal.aborted && (error as { code?: unknown }).code === "stopped";
+        // Told so before it began to wait, or while it did.
+        const wasTold =
+          error === late.signal.reason || (error as { code?: unknown }).code === "stopped";
+        const isLate = late.signal.aborted && wasTold;
         // The others wait for this one. Their errors would only say that they were told not to.
         if (!failed.signal.aborted) failed.abort(isLate ? notJoined(joinTimeoutMs, error) : error);
       }

@@ -105,18 +105,23 @@ describe("the plan of a cluster", () => {
   });
 });
 
-it("a cluster into which not all nodes come is given up, and none of them runs", async () => {
-  const directory = mkdtempSync(join(tmpdir(), "ferrite-embedding-"));
-  onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
-  const nodeNames = ["node1", "node2", "node3"];
-  const certificates = await ensureDevelopmentCertificates({ directory, nodeNames });
-  const ports = await reservePorts(6);
-  const [alone] = planCluster({ settings: {}, directory, certificates, ports });
-  const cluster = new EmbeddedCluster([alone], undefined, () => Promise.resolve());
-  await expect(cluster.start(50)).rejects.toThrow("come into the cluster within 50 ms");
-  expect(cluster.nodes[0].handle).toBeNull();
-  releasePorts(ports);
-});
+it.each([0, 500])(
+  "a cluster into which not all nodes come is given up after %d ms",
+  async (timeoutMs) => {
+    const directory = mkdtempSync(join(tmpdir(), "ferrite-embedding-"));
+    onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
+    const nodeNames = ["node1", "node2", "node3"];
+    const certificates = await ensureDevelopmentCertificates({ directory, nodeNames });
+    const ports = await reservePorts(6);
+    const [alone] = planCluster({ settings: {}, directory, certificates, ports });
+    const cluster = new EmbeddedCluster([alone], undefined, () => Promise.resolve());
+    await expect(cluster.start(timeoutMs)).rejects.toThrow(
+      `into the cluster within ${timeoutMs} ms`,
+    );
+    expect(cluster.nodes[0].handle).toBeNull();
+    releasePorts(ports);
+  },
+);
 
 describe("ports of embedded nodes", () => {
   it("are free, and nobody's else in this process until they are given back", async () => {
