@@ -7,6 +7,7 @@
  *                        there is none -------> 503, and closed
  *
  * Of those that wait or pass there are `spareConnectionsMax` each beyond the places, and the oldest ends for one more.
+ * Strangers must not take the places of who has a token: when half are taken, a connection ends with its answer unless `keepConnection` is called.
  */
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
@@ -20,6 +21,17 @@ export interface PlacesOptions {
   readonly onRefusal: () => void;
 }
 
+/** Of those that the gate has let in. */
+const known = new WeakSet<Socket>();
+/** Answers that end their connection only because it is a stranger's. */
+const toStrangers = new WeakSet<ServerResponse>();
+
+/** Who has asked may ask here. */
+export function keepConnection(response: ServerResponse): void {
+  known.add(response.req.socket);
+  if (toStrangers.delete(response)) response.shouldKeepAlive = true;
+}
+
 export class ConnectionPlaces {
   readonly #options: PlacesOptions;
   /** By their ends, as a request over TLS comes on another socket than the one that has arrived. The oldest first. */
@@ -27,6 +39,7 @@ export class ConnectionPlaces {
   readonly #seated = new Set<Socket>();
   /** The oldest first. */
   readonly #passing = new Set<Socket>();
+  readonly #ending = new WeakSet<Socket>();
 
   constructor(options: PlacesOptions) {
     this.#options = options;
@@ -46,17 +59,22 @@ export class ConnectionPlaces {
     oldest.destroy();
   }
 
-  /** False: it has been answered here. */
+  /** False: it has been answered here, or comes behind the last answer of its connection and must not be done. */
   lets(request: IncomingMessage, response: ServerResponse): boolean {
     const { socket, method } = request;
-    if (this.#options.isLeaving()) response.setHeader("connection", "close");
-    if (this.#seated.has(socket)) return true;
+    if (this.#ending.has(socket)) return false;
+    if (this.#options.isLeaving()) this.#endWith(response);
     const countMax = this.#options.countMax();
+    if (2 * this.#seated.size >= countMax && response.shouldKeepAlive && !known.has(socket)) {
+      response.shouldKeepAlive = false;
+      toStrangers.add(response);
+    }
+    if (this.#seated.has(socket)) return true;
     if (this.#seated.size < countMax) {
       this.#move(socket, this.#seated);
       return true;
     }
-    response.setHeader("connection", "close");
+    this.#endWith(response);
     if (method !== "GET" && method !== "HEAD") {
       this.#options.onRefusal();
       refuse(request, response, countMax);
@@ -69,6 +87,11 @@ export class ConnectionPlaces {
       oldest.destroy();
     }
     return true;
+  }
+
+  #endWith(response: ServerResponse): void {
+    response.setHeader("connection", "close");
+    this.#ending.add(response.req.socket);
   }
 
   #move(socket: Socket, to: Set<Socket>): void {

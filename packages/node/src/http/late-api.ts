@@ -1,7 +1,7 @@
 /** All routes but the few that a listener answers by itself: loaded with the first request for one, or a while after the start. */
-import type { RequestListener } from "node:http";
 import type { FastifyInstance } from "fastify";
 import type { HandleRequest } from "./api/api-server.ts";
+import { takeFirst } from "./listener.ts";
 
 /**
  * After the start, which is not made slower by it, and before an upgrade has replaced the files that would be loaded: the node
@@ -43,15 +43,13 @@ export function handOver(server: FastifyInstance, options: LateApiOptions): void
 
 /** Probes are asked by GET. What is posted need not be looked for among them: that takes as long as to find an answer. */
 function passBy(server: FastifyInstance, api: LateApi, pathOf: (url: string) => string): void {
-  const { server: listening } = server;
-  const [answer] = listening.listeners("request") as RequestListener[];
-  listening.off("request", answer);
-  listening.on("request", (request, response) => {
+  takeFirst(server.server, (request, response) => {
     const { method, url = "" } = request;
     const handle = method === "POST" && PLAIN_PATH.test(url) ? api.loaded : null;
-    if (handle === null) return answer(request, response);
+    if (handle === null) return false;
     request.url = pathOf(url);
     handle(request, response);
+    return true;
   });
 }
 

@@ -11,6 +11,12 @@ export const HTTP_LIMITS = {
   spareConnectionsMax: 64,
   /** See request-pace.ts. */
   requestsPerTurnMax: 32,
+  /** What has more counts as several of them. */
+  pieceLinesMax: 64,
+  /** Of one connection, without an answer yet: further ones are read when there is. */
+  pipelinedRequestsMax: 16,
+  /** Between two gatherings of metrics, see shared-scrape.ts. */
+  scrapeRestMs: 50,
   /** From the first byte of a request to its last. */
   requestTimeoutMs: 10_000,
   /** How often it is looked at which requests take longer. Node.js would do it every 30 s. */

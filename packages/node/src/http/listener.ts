@@ -101,14 +101,27 @@ export async function listen(
   };
 }
 
-/** Stands between `server` and what answers its requests. */
 function limitRequests(server: Server, places: ConnectionPlaces): void {
-  const [answer] = server.listeners("request") as RequestListener[];
-  const pace = new RequestPace(answer);
-  server.off("request", answer);
+  const pace = new RequestPace();
   server.on("connection", (socket: Socket) => places.arrived(socket));
+  server.on(server instanceof HttpsServer ? "secureConnection" : "connection", (socket: Socket) =>
+    pace.connected(socket),
+  );
+  takeFirst(server, (request, response) => {
+    pace.begun(request, response);
+    return !places.lets(request, response);
+  });
+}
+
+/** Shows each request to `take` before what has answered them so far, which does not get those that it has taken. */
+export function takeFirst(
+  server: Server,
+  take: (...exchange: Parameters<RequestListener>) => boolean,
+): void {
+  const [answer] = server.listeners("request") as RequestListener[];
+  server.off("request", answer);
   server.on("request", (request, response) => {
-    if (places.lets(request, response)) pace.take(request, response);
+    if (!take(request, response)) answer(request, response);
   });
 }
 

@@ -4,6 +4,7 @@ import type { Registry } from "prom-client";
 import type { Readiness } from "../replica/readiness.ts";
 import { sendText } from "./answer.ts";
 import { formatChecks } from "./format-checks.ts";
+import { SharedScrape } from "./shared-scrape.ts";
 import { addStartupProbe } from "./startup-probe.ts";
 import { checkLiveness, LOG_WORKER_ANSWER_MS_MAX, type LivenessSource } from "./liveness.ts";
 
@@ -36,9 +37,10 @@ export function addProbes(server: FastifyInstance, options: ProbesOptions): void
     return sendText(reply, ready ? 200 : 503, short ? "ok\n" : formatChecks("readyz", checks));
   });
 
+  const { registry } = options;
+  const scrape = new SharedScrape(registry);
   server.get("/metrics", async (_request, reply) => {
-    const { registry } = options;
-    const text = await registry.metrics();
+    const text = await scrape.text();
     return reply
       .header("content-type", registry.contentType)
       .header("cache-control", "no-store")

@@ -4,6 +4,7 @@ import { connect, type Socket } from "node:net";
 import { connect as connectTls } from "node:tls";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { createAuthority, issueNodeCertificate } from "../../../cli/src/certs/index.ts";
+import { keepConnection } from "../../src/http/connection-places.ts";
 import { HTTP_LIMITS } from "../../src/http/limits.ts";
 import type { HttpServerHandle } from "../../src/http/listener.ts";
 import { serverContextOptions } from "../../src/server/tls-context.ts";
@@ -26,12 +27,13 @@ describe.each(["in the clear", "over TLS"])("%s", (way) => {
   let countMax: number;
   let isLeaving: boolean;
   let refusals: number;
+  let doneCount: number;
   /** Of probes that wait for the log. */
   let pings: (() => void)[];
   let sockets: Socket[];
 
   beforeEach(async () => {
-    [countMax, isLeaving, refusals, pings, sockets] = [2, false, 0, [], []];
+    [countMax, isLeaving, refusals, doneCount, pings, sockets] = [2, false, 0, 0, [], []];
     const authority = await createAuthority();
     ca = authority.certificatePem;
     const credentials = new TestCredentials(
@@ -53,7 +55,12 @@ describe.each(["in the clear", "over TLS"])("%s", (way) => {
       liveness: { pingLogWorker: (onAnswer) => void pings.push(onAnswer) },
       requestTimeoutMs: 300_000,
       livenessTimeoutMs: 300_000,
-      loadApi: () => Promise.resolve((_request, response) => void response.end("done")),
+      loadApi: () =>
+        Promise.resolve((_request, response) => {
+          doneCount++;
+          keepConnection(response);
+          response.end("done");
+        }),
     });
   });
   afterEach(async () => {
@@ -77,7 +84,7 @@ describe.each(["in the clear", "over TLS"])("%s", (way) => {
 
   async function takeAll(): Promise<readonly Socket[]> {
     const seated = [await open(), await open()];
-    for (const socket of seated) expect(await ask(socket, GET)).toMatch(/keep-alive/i);
+    for (const socket of seated) expect(await ask(socket, post(1))).toMatch(/keep-alive/i);
     return seated;
   }
 
@@ -115,18 +122,34 @@ describe.each(["in the clear", "over TLS"])("%s", (way) => {
     expect(await ask(await open(), post(1))).toMatch(/^HTTP\/1\.1 200 /);
   });
 
-  it("all are answered of more than are begun in a turn", async () => {
-    countMax = 3 * HTTP_LIMITS.requestsPerTurnMax;
-    while (sockets.length < countMax) await open();
-    const answers = await Promise.all(sockets.map((socket) => ask(socket, post(1))));
-    expect(new Set(answers.map((text) => text.slice(9, 12)))).toEqual(new Set(["200"]));
-  });
-
   it("a node that leaves answers, and keeps no connection: none is cut while it is used", async () => {
     const [seated] = await takeAll();
     isLeaving = true;
     seated.write(post(1));
     expect(await untilClosed(seated)).toMatch(/^HTTP\/1\.1 200 .*connection: close.*done$/is);
+  });
+
+  it("what was sent behind the last answer of a connection is not done", async () => {
+    const [seated] = await takeAll();
+    [isLeaving, doneCount] = [true, 0];
+    seated.write(post(1).repeat(3));
+    expect((await untilClosed(seated)).match(/HTTP\/1\.1 /g)).toHaveLength(1);
+    expect(doneCount).toBe(1);
+  });
+
+  it("strangers keep half of the places at most", async () => {
+    countMax = 4;
+    const first = await open();
+    for (const socket of [first, await open()])
+      expect(await ask(socket, GET)).toMatch(/connection: keep-alive/i);
+    for (const socket of [await open(), await open(), await open()]) {
+      socket.write(GET);
+      expect(await untilClosed(socket)).toMatch(/^HTTP\/1\.1 200 .*connection: close/is);
+    }
+    const known = await open();
+    for (const request of [post(1), GET])
+      expect(await ask(known, request)).toMatch(/^HTTP\/1\.1 200 .*connection: keep-alive/is);
+    expect(await ask(first, GET)).toMatch(/connection: close/i);
   });
 
   it("of those that say nothing the oldest ends, and no probe that is under way", async () => {

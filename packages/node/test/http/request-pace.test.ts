@@ -1,53 +1,161 @@
-/** More requests than a turn of the event loop takes. */
-import type { IncomingMessage, ServerResponse } from "node:http";
+/** More requests than a turn of the event loop takes, through a real port. */
+import { once } from "node:events";
+import type { ServerResponse } from "node:http";
+import { connect, type Socket } from "node:net";
 import { setImmediate as nextTurn } from "node:timers/promises";
-import { beforeEach, expect, it } from "vitest";
+import { connect as connectTls } from "node:tls";
+import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { createAuthority, issueNodeCertificate } from "../../../cli/src/certs/index.ts";
+import { keepConnection } from "../../src/http/connection-places.ts";
 import { HTTP_LIMITS } from "../../src/http/limits.ts";
-import { RequestPace } from "../../src/http/request-pace.ts";
+import type { HttpServerHandle } from "../../src/http/listener.ts";
+import { serverContextOptions } from "../../src/server/tls-context.ts";
+import { testConfig } from "../server/support/test-server.ts";
+import { TestCredentials } from "../server/support/tls-room.ts";
+import { FakeNode } from "./fakes.ts";
 
-const TURN = HTTP_LIMITS.requestsPerTurnMax;
+const { requestsPerTurnMax, pipelinedRequestsMax } = HTTP_LIMITS;
 
-let pace: RequestPace;
-let begun: string[];
-beforeEach(() => {
-  const urls: string[] = [];
-  begun = urls;
-  pace = new RequestPace(({ url = "" }) => void urls.push(url));
-});
-
-function ask(url: string, socket: object = {}, method = "POST"): void {
-  pace.take({ url, socket, method } as IncomingMessage, {} as ServerResponse);
+function post(body: string): string {
+  return `POST /echo HTTP/1.1\r\nhost: x\r\ncontent-length: ${body.length}\r\n\r\n${body}`;
 }
 
-function askMany(count: number): readonly string[] {
-  const urls = Array.from({ length: count }, (_, at) => `/${at}`);
-  for (const url of urls) ask(url);
-  return urls;
+function get(path: string): string {
+  return `GET ${path} HTTP/1.1\r\nhost: x\r\n\r\n`;
 }
 
-it("so many are begun in a turn, and the others in the next ones, in their order", async () => {
-  const urls = askMany(2 * TURN + 1);
-  expect(begun).toEqual(urls.slice(0, TURN));
-  await nextTurn();
-  expect(begun).toEqual(urls.slice(0, 2 * TURN));
-  ask("/late");
-  await nextTurn();
-  expect(begun).toEqual([...urls, "/late"]);
-  ask("/at-once");
-  expect(begun.at(-1)).toBe("/at-once");
+/** The bodies of so many answers, each in brackets. */
+async function answers(socket: Socket, count: number): Promise<readonly string[]> {
+  const bodies: string[] = [];
+  let text = "";
+  for await (const part of socket.iterator({ destroyOnReturn: false })) {
+    const parts = (text + (part as string)).split("]");
+    text = parts.pop() ?? "";
+    bodies.push(...parts.map((answer) => answer.slice(answer.indexOf("[") + 1)));
+    if (bodies.length >= count) break;
+  }
+  return bodies;
+}
+
+describe.each(["in the clear", "over TLS"])("%s", (way) => {
+  let server: HttpServerHandle;
+  let ca: string;
+  let sockets: Socket[];
+  let begun: { readonly url: string; readonly turn: number }[];
+  /** Of requests for /held. */
+  let held: ServerResponse[];
+  let turn: number;
+  let counting: NodeJS.Immediate;
+
+  function countTurns(): void {
+    turn++;
+    counting = setImmediate(countTurns);
+  }
+
+  beforeEach(async () => {
+    [sockets, begun, held, turn] = [[], [], [], 0];
+    const authority = await createAuthority();
+    ca = authority.certificatePem;
+    const issued = await issueNodeCertificate(authority, { name: "node-a" });
+    const tls = {
+      context: () => serverContextOptions(testConfig(), new TestCredentials(issued, []).current()),
+      onChange: () => () => undefined,
+      handshakeTimeoutMs: 60_000,
+    };
+    server = await new FakeNode().start({
+      tls: way === "over TLS" ? tls : null,
+      requestTimeoutMs: 300_000,
+      loadApi: () =>
+        Promise.resolve((request, response) => {
+          const { url = "" } = request;
+          begun.push({ url, turn });
+          keepConnection(response);
+          if (url === "/held") return void held.push(response);
+          void request.toArray().then((parts) => response.end(`[${parts.join("")}]`));
+        }),
+    });
+    // The routes are loaded with the first request.
+    await answers(sent(await open(), post("")), 1);
+    begun = [];
+    countTurns();
+  });
+  afterEach(async () => {
+    clearImmediate(counting);
+    for (const socket of sockets) socket.destroy();
+    await server.close();
+  });
+
+  async function open(): Promise<Socket> {
+    const place = { host: "127.0.0.1", port: server.address.port };
+    const socket = way === "over TLS" ? connectTls({ ...place, ca }) : connect(place);
+    sockets.push(socket);
+    await once(socket, way === "over TLS" ? "secureConnect" : "connect");
+    return socket.setEncoding("latin1");
+  }
+
+  /** The pace does not look at turns before it has to, so that the rest of one count and a whole one can fall into the same. */
+  function expectPaced(): void {
+    const counts = [...Map.groupBy(begun, (each) => each.turn).values()].map((all) => all.length);
+    expect(Math.max(...counts)).toBeLessThanOrEqual(2 * requestsPerTurnMax);
+  }
+
+  it.each([post(""), get("/echo")])(
+    "of many connections so many begin in a turn: %j",
+    async (request) => {
+      while (sockets.length < 3 * requestsPerTurnMax)
+        await answers(sent(await open(), post("")), 1);
+      await Promise.all(sockets.map((socket) => answers(sent(socket, request), 1)));
+      expectPaced();
+    },
+  );
+
+  it("a long pipeline is answered whole and in its order, whatever its bodies look like", async () => {
+    const bodies = Array.from({ length: 2000 }, (_, at) => `${at}${"\r\n\r\n".repeat(at % 3)}`);
+    const socket = sent(await open(), bodies.map(post).join(""));
+    expect(await answers(socket, bodies.length)).toEqual(bodies);
+    expectPaced();
+  });
+
+  it("also for who takes the answers late, when the server has stopped reading", async () => {
+    const bodies = Array.from({ length: 600 }, (_, at) => String(at).padEnd(30_000));
+    const socket = sent(await open(), bodies.map(post).join(""));
+    for (let before = -1; before !== begun.length;) {
+      before = begun.length;
+      for (let turns = 0; turns < 2000; turns++) await nextTurn();
+    }
+    expect(begun.length).toBeLessThan(bodies.length);
+    expect(await answers(socket, bodies.length)).toEqual(bodies);
+  });
+
+  it("a connection has so many requests without an answer, and one more for each answer", async () => {
+    sent(await open(), get("/held").repeat(1000));
+    for (const count of [pipelinedRequestsMax, pipelinedRequestsMax + 1]) {
+      await expect.poll(() => held.length).toBeGreaterThanOrEqual(count);
+      await answers(sent(sockets[0], post("")), 1);
+      expect(held).toHaveLength(count);
+      held[count - pipelinedRequestsMax].end();
+    }
+  });
+
+  it("a probe does not wait behind what is posted, and on a new connection behind nothing", async () => {
+    while (sockets.length < 4 * requestsPerTurnMax) await answers(sent(await open(), post("")), 1);
+    const [kept, ...others] = sockets;
+    const fresh = await open();
+    for (const [probe, request] of [
+      [kept, post("")],
+      [fresh, get("/echo")],
+    ] as const) {
+      begun = [];
+      const all = others.map((socket) => answers(sent(socket, request), 1));
+      await Promise.all([...all, answers(sent(probe, get("/probe")), 1)]);
+      expect(begun.findIndex(({ url }) => url === "/probe")).toBeLessThanOrEqual(
+        2 * requestsPerTurnMax,
+      );
+    }
+  });
 });
 
-it("a probe does not wait", () => {
-  askMany(2 * TURN);
-  ask("/livez", {}, "GET");
-  expect(begun.slice(TURN)).toEqual(["/livez"]);
-});
-
-it("of a connection that does not wait for its answers only the last one waits", async () => {
-  askMany(TURN);
-  const socket = {};
-  for (const url of ["/a", "/b", "/c"]) ask(url, socket);
-  expect(begun.slice(TURN)).toEqual(["/a", "/b"]);
-  await nextTurn();
-  expect(begun.slice(TURN)).toEqual(["/a", "/b", "/c"]);
-});
+function sent(socket: Socket, text: string): Socket {
+  socket.write(text);
+  return socket;
+}

@@ -80,10 +80,10 @@ export async function createApi(options: ApiOptions): Promise<HandleRequest> {
   });
   server.setValidatorCompiler<ZodType>(({ schema }) => checkWith(schema));
   server.setErrorHandler<Error>((error, _request, reply) => fail(error, reply));
-  server.addHook("onRequest", async (request) => {
+  server.addHook("onRequest", async (request, reply) => {
     const { route, allowed, isPage } = request.routeOptions.config;
     if (isPage === true) return;
-    callers.set(request, await gate.admit(request.raw, route ?? null));
+    callers.set(request, await gate.admit(request.raw, reply.raw, route ?? null));
     if (route === undefined) throw nothingThere(allowed);
     ignoreBody(request, route);
   });

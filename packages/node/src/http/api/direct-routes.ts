@@ -66,7 +66,7 @@ export class DirectRoutes {
     response: ServerResponse,
   ): Promise<Told | null> {
     const { gate, node } = this.#options;
-    const caller = await gate.admit(request, route);
+    const caller = await gate.admit(request, response, route);
     const bytes = await readBody(request);
     if (bytes === null) return null;
     const { parse, read } = route.bodyByHand;

@@ -8,7 +8,7 @@
  *
  * Whatever is refused is in the trail with the token's name, or with none.
  */
-import type { IncomingHttpHeaders, IncomingMessage } from "node:http";
+import type { IncomingHttpHeaders, IncomingMessage, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
 import { TLSSocket } from "node:tls";
 import type { AuditTrail } from "../../audit/audit-trail.ts";
@@ -18,6 +18,7 @@ import type { AccessView } from "../../commands/views/access-view.ts";
 import { addressGroup, isLocalOrigin } from "../../security/client-origin.ts";
 import { hostOf, tcpEnds, type ClientEnds } from "../../security/client-ends.ts";
 import { admission, DEFAULT_USER_NAME } from "../../security/protected-mode.ts";
+import { keepConnection } from "../connection-places.ts";
 import type { HttpRefusals } from "../counters.ts";
 import { digestOf, type Token, type TokenRights } from "../tokens/token.ts";
 import { passwordProof, type Proof } from "../console/login.ts";
@@ -60,6 +61,7 @@ export class Gate {
   /** `route`: null where there is none. @throws HttpError */
   async admit(
     incoming: IncomingMessage,
+    response: ServerResponse,
     route: (RouteRights & { readonly path: string }) | null,
   ): Promise<Caller> {
     const { headers, socket } = incoming;
@@ -69,7 +71,7 @@ export class Gate {
     const stranger: Caller = {
       client: auditEnds(ends, tls),
       request: requestOf(incoming, route),
-      // Through a proxy on this machine others come: passwords that they guess are slowed down.
+      // Through a proxy on this machine others come: passwords and tokens that they guess are slowed down.
       from: {
         ends: isMeantForThisMachine(headers) ? ends : { ...ends, origin: "remote" },
         isTls: tls !== null,
@@ -86,6 +88,7 @@ export class Gate {
       !isLogin && this.#showsSession(headers)
         ? await this.#sessionOf(incoming, stranger)
         : await this.#proven(incoming, ends, { stranger, isLogin });
+    if (caller.rights !== null) keepConnection(response);
     if (route !== null && caller.rights !== null) this.#checkRights(caller.rights, route, caller);
     if (route?.runsCommands === true) return caller;
     if (!this.#rate.take(rateKey(caller), this.#options.monotonicNowMs())) {
@@ -157,7 +160,7 @@ export class Gate {
     const digest = digestOf(shown.trimEnd());
     // First: while an attempt is on its way the throttle takes it for a failure, and many may come at once.
     await tokens.refresh();
-    const token = isLocalOrigin(ends.origin)
+    const token = isLocalOrigin(stranger.from.ends.origin)
       ? tokens.find(digest)
       : (this.#guesses.ofLogin(digest, socket) ??
         (await this.#guessed(digest, socket, { ends, stranger })));

@@ -4,6 +4,8 @@ import { route, type HttpRoute } from "./route.ts";
 
 /** The document of these routes, itself included. */
 export function openApiRoute(routes: readonly HttpRoute[]): HttpRoute {
+  // It takes 20 ms to write.
+  let document: ReturnType<typeof openApiDocument> | undefined;
   const own: HttpRoute = route({
     method: "GET",
     path: "/openapi.json",
@@ -12,7 +14,7 @@ export function openApiRoute(routes: readonly HttpRoute[]): HttpRoute {
     scopes: [],
     command: "ping",
     answer: z.record(z.string(), z.unknown()),
-    run: ({ node }) => openApiDocument([...routes, own], node.server.ferriteVersion),
+    run: ({ node }) => (document ??= openApiDocument([...routes, own], node.server.ferriteVersion)),
   });
   return own;
 }

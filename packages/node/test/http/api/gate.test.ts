@@ -1,5 +1,6 @@
 /** Who is answered over HTTP, from where, and what it may do. */
-import { request } from "node:http";
+import { once } from "node:events";
+import { Agent, request, type IncomingMessage } from "node:http";
 import { Registry } from "prom-client";
 import { afterEach, describe, expect, it } from "vitest";
 import { HTTP_LIMITS } from "../../../src/http/limits.ts";
@@ -143,6 +144,34 @@ describe("a token", () => {
     const before = room.waits.length;
     expect((await room.ask("/stats", { token: TOKEN }))[0]).toBe(200);
     expect(room.waits).toHaveLength(before);
+  });
+
+  it("is slowed down when it is guessed at through a proxy on this machine, and not from here", async () => {
+    room = await ApiRoom.open({ authToken: TOKEN });
+    for (const proxied of [{}, { "x-forwarded-for": ELSEWHERE }]) {
+      expect(room.waits).toEqual([]);
+      for (let guess = 0; guess < 25; guess++)
+        await statusFor({ ...proxied, authorization: `Bearer guess-${guess}` });
+    }
+    expect(room.waits.length).toBeGreaterThan(0);
+  });
+
+  it("keeps a connection where strangers lose theirs", async () => {
+    room = await ApiRoom.open({ authToken: TOKEN });
+    const url = `http://127.0.0.1:${room.port}`;
+    const agent = new Agent({ keepAlive: true, maxFreeSockets: HTTP_LIMITS.connectionsMin });
+    const ask = async (path: string, token: string, own?: false): Promise<string | undefined> => {
+      const headers = { authorization: `Bearer ${token}`, connection: "keep-alive" };
+      const asked = request(`${url}${path}`, { agent: own ?? agent, headers }).end();
+      const [answer] = (await once(asked, "response")) as [IncomingMessage];
+      return answer.resume().headers.connection;
+    };
+    await Promise.all(
+      Array.from({ length: HTTP_LIMITS.connectionsMin / 2 }, () => ask("/health", "")),
+    );
+    expect(await ask("/stats", "wrong", false)).toBe("close");
+    expect(await ask("/stats", TOKEN, false)).toBe("keep-alive");
+    agent.destroy();
   });
 
   it("changes nothing while the trail can not be written and has to be", async () => {

@@ -1,0 +1,34 @@
+/**
+ * Metrics are open to everybody, and gathering them costs as much as a hundred other requests. So all who ask meanwhile share the next
+ * gathering, which none of them sees begun before it has asked, and that takes only a part of the node's time.
+ */
+import { setTimeout as pause } from "node:timers/promises";
+import type { Registry } from "prom-client";
+import { HTTP_LIMITS } from "./limits.ts";
+
+export class SharedScrape {
+  readonly #registry: Pick<Registry, "metrics">;
+  #next: Promise<Buffer> | null = null;
+  /** Over when the last gathering is, and the rest behind it. */
+  #rested: Promise<unknown> = Promise.resolve();
+
+  constructor(registry: Pick<Registry, "metrics">) {
+    this.#registry = registry;
+  }
+
+  text(): Promise<Buffer> {
+    this.#next ??= this.#rested.then(() => this.#gather());
+    return this.#next;
+  }
+
+  async #gather(): Promise<Buffer> {
+    this.#next = null;
+    const { promise, resolve } = Promise.withResolvers<unknown>();
+    this.#rested = promise;
+    try {
+      return Buffer.from(await this.#registry.metrics());
+    } finally {
+      resolve(pause(HTTP_LIMITS.scrapeRestMs));
+    }
+  }
+}
