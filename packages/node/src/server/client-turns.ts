@@ -17,9 +17,9 @@ const WATCHED_SHARE = 0.25;
 export const PASSING_BRIEF_BYTES = 512;
 /** While their answers have less than this. */
 const PASSING_ANSWER_BYTES = 16 * 1024;
-/** And writes within as many as Redis reads at once: a client may send them and hang up. */
+/** And writes of who is logged in within as many as Redis reads at once: a client may send them and hang up. */
 export const PASSING_WRITE_BYTES: number = 16 * 1024;
-/** Of a client that waits no more is read than this. */
+/** Of a client that waits for its turn, or for its login, no more is read than this. */
 export const WAITING_INPUT_BYTES_MAX: number = 32 * 1024;
 
 export class ClientTurns {
@@ -83,10 +83,14 @@ export class ClientTurns {
 export function passes(
   command: RunnableCommand,
   { isBrief }: CommandCounts,
-  before: { readonly takenBytes: number; readonly answeredBytes: number },
+  before: {
+    readonly takenBytes: number;
+    readonly answeredBytes: number;
+    readonly isLoggedIn: boolean;
+  },
 ): boolean {
   // Scripts and transactions may be made of reads. Other writes have their turns where they are applied.
-  if (command.kind === "write")
+  if (command.kind === "write" && before.isLoggedIn)
     return command.asRead === undefined && before.takenBytes < PASSING_WRITE_BYTES;
   const isLittle =
     before.takenBytes < PASSING_BRIEF_BYTES && before.answeredBytes < PASSING_ANSWER_BYTES;

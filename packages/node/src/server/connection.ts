@@ -27,7 +27,12 @@ import { ScriptVoice } from "./script-voice.ts";
 import type { ScriptOutlet } from "../commands/views/scripts-view.ts";
 import { looksLikeTls, NOT_TLS_HERE, TLS_REQUIRED } from "./plaintext.ts";
 import { ReadConfirmation } from "./read-confirmation.ts";
-import { passes, WAITING_INPUT_BYTES_MAX, type TurnTaker } from "./client-turns.ts";
+import {
+  passes,
+  PASSING_BRIEF_BYTES,
+  WAITING_INPUT_BYTES_MAX,
+  type TurnTaker,
+} from "./client-turns.ts";
 import { Transaction } from "./transactions/transaction.ts";
 
 /** Why decoding stands still. */
@@ -127,8 +132,8 @@ export class Connection extends ClientStream implements WriteClient, TurnTaker {
   }
 
   protected get waitingBytesMax(): number {
-    const { pausedInputBytesMax } = this.host.limits;
-    return this.#stall === Stall.Turn ? WAITING_INPUT_BYTES_MAX : pausedInputBytesMax;
+    const holdsLittle = this.#stall === Stall.Turn || this.user === null;
+    return holdsLittle ? WAITING_INPUT_BYTES_MAX : this.host.limits.pausedInputBytesMax;
   }
 
   protected get hasWritesInFlight(): boolean {
@@ -219,6 +224,9 @@ export class Connection extends ClientStream implements WriteClient, TurnTaker {
           this.#standStill(outcome);
           break;
         }
+      } else if (turns.isSpent && end - from >= PASSING_BRIEF_BYTES) {
+        // Empty lines, and what is skipped, take time too.
+        this.#waitForTurn();
       }
       this.#reads.consumedBytes += end - at;
       at = end;
@@ -261,13 +269,18 @@ export class Connection extends ClientStream implements WriteClient, TurnTaker {
 
   /** With the request that was decoded, behind `takenBytes` of what came with it, for which `sentBytes` have left. */
   #waitsForTurn(takenBytes: number, sentBytes: number): boolean {
-    const { table, statistics, turns } = this.host;
+    const { table, statistics } = this.host;
     const command = table.lookup(sharedArgv);
-    const before = { takenBytes, answeredBytes: sentBytes + this.output.reply.pendingBytes };
+    const answeredBytes = sentBytes + this.output.reply.pendingBytes;
+    const before = { takenBytes, answeredBytes, isLoggedIn: this.user !== null };
     if (command !== null && passes(command, statistics.of(command), before)) return false;
-    this.#stall = Stall.Turn;
-    turns.wait(this);
+    this.#waitForTurn();
     return true;
+  }
+
+  #waitForTurn(): void {
+    this.#stall = Stall.Turn;
+    this.host.turns.wait(this);
   }
 
   takeTurn(): void {

@@ -1,4 +1,5 @@
 import { describe, expect, it } from "vitest";
+import { WAITING_INPUT_BYTES_MAX } from "../../src/server/client-turns.ts";
 import { request } from "./support/raw-client.ts";
 import { startTestServer } from "./support/test-server.ts";
 import { until } from "./support/until.ts";
@@ -95,6 +96,14 @@ describe("with requirepass", () => {
     const other = await test.connect();
     // Stands in line behind the other guess: its answer shows that the line moves on.
     expect(await other.ask("AUTH", "wrong")).toBe(WRONGPASS);
+  });
+
+  it("little is read of what comes behind a guess while that is checked", async () => {
+    const test = await startTestServer({ config });
+    const client = await test.connect();
+    client.write(request("AUTH", "wrong").repeat(2 * WAITING_INPUT_BYTES_MAX));
+    for (let guess = 0; guess < 3; guess++) expect(await client.reply()).toBe(WRONGPASS);
+    expect(test.server.counters.netInputBytes).toBeLessThan(5 * WAITING_INPUT_BYTES_MAX);
   });
 
   it("follows a change of requirepass; who logged in stays in, who never did has to (F7, F8)", async () => {

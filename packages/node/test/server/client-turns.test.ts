@@ -71,6 +71,13 @@ describe("A long pipeline", () => {
     expect(await client.rest()).toBe(`${"*0\r\n".repeat(COUNT)}+OK\r\n`);
   });
 
+  it.each(["\n", "*0\r\n"])("of nothing but %j is read to its end", async (empty) => {
+    const test = await startWithoutTime();
+    const client = await test.connect();
+    client.write(`${empty.repeat(100_000)}PING\r\n`);
+    expect(await client.reply()).toBe("+PONG\r\n");
+  });
+
   it("ends with its client, and others go on", async () => {
     const test = await startWithoutTime();
     const [client, other] = [await test.connect(), await test.connect()];
@@ -86,8 +93,8 @@ describe("A long pipeline", () => {
 
 describe("While the turn is spent", () => {
   /** For ever: nothing has asked for its end. */
-  async function startSpent(): Promise<TestServer> {
-    const test = await startTestServer({ limits: { requestsPerTurnMs: Infinity } });
+  async function startSpent(config = {}): Promise<TestServer> {
+    const test = await startTestServer({ config, limits: { requestsPerTurnMs: Infinity } });
     test.server.turns.isSpent = true;
     return test;
   }
@@ -109,6 +116,21 @@ describe("While the turn is spent", () => {
     const { commandsProcessed, netInputBytes } = test.server.counters;
     expect(commandsProcessed - 5).toBe(Math.ceil(bytes / one.length));
     expect(netInputBytes).toBeLessThan(5 * WAITING_INPUT_BYTES_MAX);
+  });
+
+  it.each([
+    ["empty lines", "\n", 0],
+    ["empty requests", "*0\r\n", 0],
+    ["writes", "set k v\n", PASSING_BRIEF_BYTES / 8],
+  ])("a stranger's %s wait too", async (_, one, answerCount) => {
+    const test = await startSpent({ requirepass: "secret" });
+    const client = await test.connect();
+    client.write(one.repeat(8 * WAITING_INPUT_BYTES_MAX));
+    await until(() => test.server.counters.netInputBytes > WAITING_INPUT_BYTES_MAX);
+    const other = await test.connect();
+    for (let asked = 0; asked < 5; asked++) expect(await other.ask("PING")).toMatch(/^-NOAUTH/);
+    expect(test.server.counters.netInputBytes).toBeLessThan(5 * WAITING_INPUT_BYTES_MAX);
+    expect(test.server.counters.errorReplies - 5).toBe(answerCount);
   });
 
   it.each([16 * 1024, 1024 * 1024])("a value of %d bytes is read once", async (sizeBytes) => {
