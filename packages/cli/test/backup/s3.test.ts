@@ -3,12 +3,16 @@
  * FERRITE_S3_ENDPOINT=http://127.0.0.1:9000 AWS_ACCESS_KEY_ID=... AWS_SECRET_ACCESS_KEY=... pnpm vitest run packages/cli/test/backup/s3.test.ts
  */
 import { randomBytes } from "node:crypto";
+import { once } from "node:events";
 import { renameSync, writeFileSync } from "node:fs";
+import { createServer } from "node:https";
+import type { AddressInfo } from "node:net";
 import { join } from "node:path";
-import { afterAll, beforeAll, expect, it } from "vitest";
+import { afterAll, beforeAll, expect, it, onTestFinished, vi } from "vitest";
 import { S3Bucket } from "../../src/backup/s3/s3-bucket.ts";
 import { sectionOf } from "../../src/backup/s3/s3-settings.ts";
 import { PART_BYTES, S3Store } from "../../src/backup/s3/s3-store.ts";
+import { createAuthority, issueNodeCertificate } from "../../src/certs/index.ts";
 import { run } from "../../src/program.ts";
 import { FakeWorld } from "../fixtures/fake-world.ts";
 import { OneNode } from "../user/one-node.ts";
@@ -22,13 +26,13 @@ let standIn: S3StandIn;
 let node: OneNode;
 let environment: Record<string, string> = {};
 
-function storeWith(secretAccessKey: string): S3Store {
+function storeWith(secretAccessKey: string, endpoint?: string): S3Store {
   const settings = {
     accessKeyId: environment["AWS_ACCESS_KEY_ID"] ?? "",
     secretAccessKey,
     sessionToken: null,
     region: "us-east-1",
-    endpoint: environment["AWS_ENDPOINT_URL"] ?? null,
+    endpoint: endpoint ?? environment["AWS_ENDPOINT_URL"] ?? null,
   };
   return new S3Store(BUCKET, new S3Bucket(BUCKET, settings, 1), PREFIX);
 }
@@ -98,6 +102,30 @@ it("tells refusals in the words of the store", async () => {
   await expect(read(store, "nothing")).rejects.toThrow("NoSuchKey");
   const { errors } = await node.run(["backup", `s3://${BUCKET}/`, "--port", node.port]);
   expect(errors).toContain("no credentials for S3: set AWS_ACCESS_KEY_ID");
+});
+
+it("sends nothing to a store whose certificate is not trusted, whatever the environment says", async () => {
+  const issued = await issueNodeCertificate(await createAuthority(), { name: "store" });
+  let requestCount = 0;
+  const impostor = createServer(
+    { cert: issued.certificatePem, key: issued.privateKeyPem },
+    (_, answer) => {
+      requestCount++;
+      answer.end();
+    },
+  );
+  await once(impostor.listen(0, "127.0.0.1"), "listening");
+  vi.stubEnv("NODE_TLS_REJECT_UNAUTHORIZED", "0");
+  onTestFinished(() => {
+    vi.unstubAllEnvs();
+    impostor.close();
+  });
+  const store = storeWith(
+    SECRET_KEY,
+    `https://127.0.0.1:${(impostor.address() as AddressInfo).port}`,
+  );
+  await expect(store.write("all", piecesOf(Buffer.from("x")))).rejects.toThrow("certificate");
+  expect(requestCount).toBe(0);
 });
 
 it.skipIf(realEndpoint !== undefined)("tries again when the store is busy", async () => {

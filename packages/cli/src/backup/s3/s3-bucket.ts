@@ -44,6 +44,8 @@ export class S3Bucket {
       retries: 0,
     });
     this.#firstPauseMs = firstPauseMs;
+    // Who answers gets all the data, and `fetch` can be told to check certificates in no other way.
+    delete process.env["NODE_TLS_REJECT_UNAUTHORIZED"];
     // A name with dots has no certificate in front of the host.
     const isHostName = endpoint === null && !bucket.includes(".");
     const host = endpoint?.replace(/(?<!\/)\/+$/, "") ?? `https://s3.${region}.amazonaws.com`;
