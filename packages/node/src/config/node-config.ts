@@ -211,6 +211,8 @@ export interface NodeConfig
   readonly lfuLogFactor: number;
   /** lfu-decay-time in minutes, default 1 */
   readonly lfuDecayMinutes: number;
+  /** announce-redis-version */
+  readonly announcedRedisVersion: string;
 
   /** unixsocket: absolute path; null = none. */
   readonly unixSocket: string | null;

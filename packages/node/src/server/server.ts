@@ -375,6 +375,10 @@ export class RespServer implements ServerView, ConnectionHost {
     return this.#tcpPort;
   }
 
+  get redisVersion(): string {
+    return this.#config.announcedRedisVersion;
+  }
+
   get defaultReadBoundMs(): number {
     return this.#config.readBoundMs;
   }

@@ -106,6 +106,14 @@ describe("INFO", () => {
     expect(info.get("tls_peers_last_reload_error")).toBe("node.crt is cut off.");
   });
 
+  it("names another version of Redis when it is set to, as HELLO does", async () => {
+    const test = await startTestServer({ config: { announcedRedisVersion: "7.4.0" } });
+    expect((await infoOf(test, "server")).get("redis_version")).toBe("7.4.0");
+    const client = await test.connect();
+    expect(await client.ask("HELLO")).toContain("version\r\n$5\r\n7.4.0\r\n");
+    expect(await client.ask("EVAL", "return redis.REDIS_VERSION", "0")).toBe("$6\r\n7.0.15\r\n");
+  });
+
   it("names process, port, versions and run id", async () => {
     const test = await startTestServer();
     test.clock.time += 90_061_000;

@@ -2,7 +2,6 @@ import type { EdgeCommand, LaterContext } from "../command.ts";
 import type { Argv } from "../../resp/argv.ts";
 import type { Reply } from "../../resp/reply.ts";
 import { parseInteger } from "../integer.ts";
-import { REDIS_VERSION } from "../redis-version.ts";
 import { quotedArgument } from "../refusal.ts";
 import { secretsBehindAuth } from "../secret-arguments.ts";
 import { authenticate } from "./authentication.ts";
@@ -137,7 +136,7 @@ function greet({ client, server }: LaterContext, reply: Reply, version: 2 | 3): 
   reply.bulkText("server");
   reply.bulkText("redis");
   reply.bulkText("version");
-  reply.bulkText(REDIS_VERSION);
+  reply.bulkText(server.redisVersion);
   reply.bulkText("proto");
   reply.integer(version);
   reply.bulkText("id");

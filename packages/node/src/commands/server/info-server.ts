@@ -1,6 +1,5 @@
 /** INFO server */
 import type { ServerView } from "../views/server-view.ts";
-import { REDIS_VERSION } from "../redis-version.ts";
 import type { InfoLine } from "./info-line.ts";
 
 const SECONDS_PER_DAY = 86_400;
@@ -12,7 +11,7 @@ export function serverLines(server: ServerView): readonly InfoLine[] {
   const uptimeSeconds = Math.max(0, Math.floor((nowMs - server.startedAtMs) / 1000));
   const facts = server.process;
   return [
-    ["redis_version", REDIS_VERSION],
+    ["redis_version", server.redisVersion],
     ["redis_git_sha1", "00000000"],
     ["redis_git_dirty", 0],
     ["redis_build_id", "0"],

@@ -115,6 +115,8 @@ export interface ServerView {
   readonly tcpPort: number;
   /** Ferrite's own version. */
   readonly ferriteVersion: string;
+  /** What INFO and HELLO say. */
+  readonly redisVersion: string;
   /** What a new connection starts with and RESET returns to. */
   readonly defaultConsistency: Consistency;
   readonly defaultReadBoundMs: number;

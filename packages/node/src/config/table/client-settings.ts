@@ -1,7 +1,8 @@
 /** The settings of the port for clients and of what a client may take: a part of the table in schema.ts. */
+import { ANNOUNCED_VERSIONS, REDIS_VERSION } from "../../commands/redis-version.ts";
 import { bindAddresses, hostPort, listenPort } from "../kinds/network-kinds.ts";
 import { outputBufferLimits } from "../kinds/output-buffer-kind.ts";
-import { bytes, integer, password } from "../kinds/value-kinds.ts";
+import { bytes, choice, integer, password } from "../kinds/value-kinds.ts";
 import type { SettingValues } from "../setting-values.ts";
 import type { Setting } from "./setting.ts";
 
@@ -27,7 +28,8 @@ type ClientField =
   | "maxMemoryBytes"
   | "maxMemorySamples"
   | "lfuLogFactor"
-  | "lfuDecayMinutes";
+  | "lfuDecayMinutes"
+  | "announcedRedisVersion";
 
 export const CLIENT_SETTINGS: {
   readonly [Field in ClientField]: Setting<SettingValues[Field]>;
@@ -164,6 +166,15 @@ export const CLIENT_SETTINGS: {
     kind: integer({ min: 0, max: INT_MAX }),
     defaultText: "1",
     about: "Minutes without a use after which that counter falls by one. 0 means never.",
+    live: true,
+  },
+  announcedRedisVersion: {
+    name: "announce-redis-version",
+    group: "clients",
+    kind: choice(ANNOUNCED_VERSIONS, { "7.0": REDIS_VERSION, "7.4": "7.4.0" }),
+    defaultText: REDIS_VERSION,
+    about:
+      "The version of Redis that INFO and HELLO name. Some clients keep what Ferrite has for servers of 7.4 or later, as redis-py and Jedis do their caches. Commands and replies stay as they are.",
     live: true,
   },
 };
