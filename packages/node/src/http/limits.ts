@@ -4,6 +4,9 @@ export const HTTP_LIMITS = {
   bodyBytesMax: 1024,
   /** Of routes for answers of language models: an embedding has thousands of numbers, each up to 20 digits. */
   answerBodyBytesMax: 2_097_152,
+  /** Lists, objects and fields of a body that has more bytes than these. */
+  bodyStructuresMax: 50_000,
+  uncountedBodyBytesMax: 131_072,
   headerBytesMax: 8192,
   /** Of a port that only answers probes, and of any other however few open files there are. */
   connectionsMin: 256,
@@ -13,6 +16,8 @@ export const HTTP_LIMITS = {
   requestsPerTurnMax: 32,
   /** What has more counts as several of them. */
   pieceLinesMax: 64,
+  /** And so does a long one, once more for each so many bytes that it has had. */
+  bytesPerRequestCounted: 65_536,
   /** Of one connection, without an answer yet: further ones are read when there is. */
   pipelinedRequestsMax: 16,
   /** Between two gatherings of metrics, see shared-scrape.ts. */

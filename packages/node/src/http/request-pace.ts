@@ -39,7 +39,7 @@ class Lane {
   /** False: it is given one later. */
   take(connection: PacedConnection): boolean {
     const hasRoom = this.#hasRoom;
-    if (hasRoom) this.#count();
+    if (hasRoom) this.#count(connection);
     else this.#waiting.add(connection);
     return hasRoom;
   }
@@ -48,8 +48,9 @@ class Lane {
     return this.#givenCount < HTTP_LIMITS.requestsPerTurnMax;
   }
 
-  #count(): void {
-    if (++this.#givenCount === HTTP_LIMITS.requestsPerTurnMax) setImmediate(() => this.#nextTurn());
+  #count({ weight }: PacedConnection): void {
+    this.#givenCount += weight;
+    if (!this.#hasRoom) setImmediate(() => this.#nextTurn());
   }
 
   #nextTurn(): void {
@@ -57,7 +58,7 @@ class Lane {
     for (const connection of this.#waiting) {
       if (!this.#hasRoom) return;
       this.#waiting.delete(connection);
-      this.#count();
+      this.#count(connection);
       connection.giveTurn();
     }
   }
@@ -73,6 +74,8 @@ class PacedConnection {
   readonly #parse: (bytes: Buffer) => void;
   #state: "new" | "free" | "awaitsTurn" | "hasTurn" | "awaitsAnswer" = "new";
   #unansweredCount = 0;
+  /** Of the body that is arriving, about. */
+  #bodyBytes = 0;
 
   constructor(socket: Socket, lanes: Lanes) {
     this.#socket = socket;
@@ -83,7 +86,13 @@ class PacedConnection {
     socket.on("data", (bytes: Buffer) => this.#read(bytes));
   }
 
+  /** What a body costs is spent at its end, and any piece may be the last. */
+  get weight(): number {
+    return 1 + Math.floor(this.#bodyBytes / HTTP_LIMITS.bytesPerRequestCounted);
+  }
+
   begun(response: ServerResponse): void {
+    this.#bodyBytes = 0;
     this.#unansweredCount++;
     response.on("close", this.#answered);
   }
@@ -105,6 +114,7 @@ class PacedConnection {
     for (let rest = bytes; !socket.destroyed;) {
       if (socket.isPaused() || !this.#mayGoOn(rest)) return socket.pause().unshift(rest);
       const end = pieceEnd(rest);
+      this.#bodyBytes += end;
       if (end === rest.length) return this.#parse(rest);
       this.#parse(rest.subarray(0, end));
       rest = rest.subarray(end);

@@ -44,6 +44,9 @@ describe.each(["in the clear", "over TLS"])("%s", (way) => {
   let begun: { readonly url: string; readonly turn: number }[];
   /** Of requests for /held. */
   let held: ServerResponse[];
+  let bodyBytes: number;
+  /** In which bodies have ended. */
+  let endTurns: number[];
   let turn: number;
   let counting: NodeJS.Immediate;
 
@@ -53,7 +56,7 @@ describe.each(["in the clear", "over TLS"])("%s", (way) => {
   }
 
   beforeEach(async () => {
-    [sockets, begun, held, turn] = [[], [], [], 0];
+    [sockets, begun, held, endTurns, bodyBytes, turn] = [[], [], [], [], 0, 0];
     const authority = await createAuthority();
     ca = authority.certificatePem;
     const issued = await issueNodeCertificate(authority, { name: "node-a" });
@@ -71,7 +74,15 @@ describe.each(["in the clear", "over TLS"])("%s", (way) => {
           begun.push({ url, turn });
           keepConnection(response);
           if (url === "/held") return void held.push(response);
-          void request.toArray().then((parts) => response.end(`[${parts.join("")}]`));
+          const parts: Buffer[] = [];
+          request.on("data", (part: Buffer) => {
+            parts.push(part);
+            bodyBytes += part.length;
+          });
+          request.on("end", () => {
+            endTurns.push(turn);
+            response.end(`[${parts.join("")}]`);
+          });
         }),
     });
     // The routes are loaded with the first request.
@@ -125,6 +136,18 @@ describe.each(["in the clear", "over TLS"])("%s", (way) => {
     }
     expect(begun.length).toBeLessThan(bodies.length);
     expect(await answers(socket, bodies.length)).toEqual(bodies);
+  });
+
+  it("long bodies that end at the same moment are not all given to their routes in one turn", async () => {
+    const request = post("x".repeat((requestsPerTurnMax / 2) * HTTP_LIMITS.bytesPerRequestCounted));
+    while (sockets.length < 12) await open();
+    for (const socket of sockets) sent(socket, request.slice(0, -1));
+    await expect
+      .poll(() => bodyBytes)
+      .toBe(sockets.length * (request.length - request.lastIndexOf("\n") - 2));
+    endTurns = [];
+    await Promise.all(sockets.map((socket) => answers(sent(socket, "x"), 1)));
+    expect(new Set(endTurns).size).toBeGreaterThan(2);
   });
 
   it("a connection has so many requests without an answer, and one more for each answer", async () => {

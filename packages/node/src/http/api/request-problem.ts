@@ -3,6 +3,7 @@ import { isUtf8 } from "node:buffer";
 import type { ZodError } from "zod";
 import { AnswersError } from "../../answers/errors.ts";
 import { HttpError } from "../http-error.ts";
+import { checkShape } from "./body-shape.ts";
 
 const NOT_JSON = "the body is not JSON";
 const NOT_UTF8 = "the body has to be JSON in UTF-8, not compressed";
@@ -43,6 +44,7 @@ export function requestProblem(error: Error, bodyBytesMax: number): HttpError | 
 /** The body as `parse` reads it. @throws HttpError for what is no JSON */
 export function parsedBody(parse: (bytes: Buffer) => unknown, bytes: Buffer): unknown {
   const json = utf8Body(bytes);
+  checkShape(json);
   try {
     return parse(json);
   } catch (error) {

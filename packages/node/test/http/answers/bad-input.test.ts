@@ -31,6 +31,18 @@ function error(status: number, text: string): string {
 describe.each(ROUTES)("%s", (path, good) => {
   const send = (fields: Fields): Promise<string> => client.send(path, { ...good, ...fields });
 
+  it("refuses a large body of very many lists, objects or fields, and counts none in texts", async () => {
+    const { bodyStructuresMax: count, uncountedBodyBytesMax } = HTTP_LIMITS;
+    const padding = `\\"${"[{:".repeat(uncountedBodyBytesMax)}`;
+    const many = (one: unknown, length: number): unknown[] => Array.from({ length }, () => one);
+    for (const other of [many([], count), many({ a: 1 }, count / 2)]) {
+      expect(await send({ padding, other })).toBe(
+        error(400, `the body has more than ${count} lists, objects and fields`),
+      );
+    }
+    expect(await send({ padding, other: many([], count - 20), embedding: 1 })).toMatch(/^422 /);
+  });
+
   it("refuses what is no JSON, no object, or no body", async () => {
     const notJson = error(400, "the body is not JSON");
     expect(await client.send(path, JSON.stringify(good).slice(0, -9))).toBe(notJson);
