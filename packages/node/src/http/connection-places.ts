@@ -102,7 +102,8 @@ export class ConnectionPlaces {
   }
 }
 
-function endsOf({ remoteAddress, remotePort, localAddress }: Socket): string {
+/** The same for a TLS socket and the one below it. */
+export function endsOf({ remoteAddress, remotePort, localAddress }: Socket): string {
   return `${remoteAddress} ${remotePort} ${localAddress}`;
 }
 

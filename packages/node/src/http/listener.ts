@@ -7,6 +7,7 @@ import { fastify, type FastifyInstance, type FastifyReply } from "fastify";
 import type { HostPort } from "../config/host-port.ts";
 import { sendText } from "./answer.ts";
 import { ConnectionPlaces, type PlacesOptions } from "./connection-places.ts";
+import { paceHandshakes } from "./handshakes.ts";
 import { HTTP_LIMITS } from "./limits.ts";
 import { LOG_WORKER_ANSWER_MS_MAX } from "./liveness.ts";
 import { NO_COMPILERS } from "./no-compilers.ts";
@@ -68,7 +69,9 @@ export function createListener(
   };
   if (tls === null) return fastify({ ...shared, http });
   const { handshakeTimeoutMs: handshakeTimeout } = tls;
-  return fastify({ ...shared, https: { ...tls.context(), ...http, handshakeTimeout } });
+  const secure = fastify({ ...shared, https: { ...tls.context(), ...http, handshakeTimeout } });
+  paceHandshakes(secure.server, handshakeTimeout);
+  return secure;
 }
 
 function refuseUrl(_error: unknown, _request: unknown, reply: FastifyReply): void {

@@ -5,6 +5,7 @@
  */
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
+import { TurnQueue, type TurnWaiter } from "../machine/turn-queue.ts";
 import { HTTP_LIMITS } from "./limits.ts";
 
 const LINE_FEED = 0x0a;
@@ -12,12 +13,15 @@ const FIRST_OF_GET = 0x47;
 
 /** Probes do not wait behind queries. */
 interface Lanes {
-  readonly gets: Lane;
-  readonly others: Lane;
+  readonly gets: TurnQueue;
+  readonly others: TurnQueue;
 }
 
 export class RequestPace {
-  readonly #lanes: Lanes = { gets: new Lane(), others: new Lane() };
+  readonly #lanes: Lanes = {
+    gets: new TurnQueue(HTTP_LIMITS.requestsPerTurnMax),
+    others: new TurnQueue(HTTP_LIMITS.requestsPerTurnMax),
+  };
   readonly #connections = new WeakMap<Socket, PacedConnection>();
 
   /** Right after the server has begun to listen to it. */
@@ -30,45 +34,11 @@ export class RequestPace {
   }
 }
 
-class Lane {
-  /** The one that came first, first. */
-  readonly #waiting = new Set<PacedConnection>();
-  /** Since a turn was last waited for, which is done only when there are enough. */
-  #givenCount = 0;
-
-  /** False: it is given one later. */
-  take(connection: PacedConnection): boolean {
-    const hasRoom = this.#hasRoom;
-    if (hasRoom) this.#count(connection);
-    else this.#waiting.add(connection);
-    return hasRoom;
-  }
-
-  get #hasRoom(): boolean {
-    return this.#givenCount < HTTP_LIMITS.requestsPerTurnMax;
-  }
-
-  #count({ weight }: PacedConnection): void {
-    this.#givenCount += weight;
-    if (!this.#hasRoom) setImmediate(() => this.#nextTurn());
-  }
-
-  #nextTurn(): void {
-    this.#givenCount = 0;
-    for (const connection of this.#waiting) {
-      if (!this.#hasRoom) return;
-      this.#waiting.delete(connection);
-      this.#count(connection);
-      connection.giveTurn();
-    }
-  }
-}
-
 /**
  * The server pauses a socket too, while it parses, when answers are not taken; it must get no more until it has resumed it. So only a
  * socket that was flowing is made to wait here, and nothing is parsed while it waits.
  */
-class PacedConnection {
+class PacedConnection implements TurnWaiter {
   readonly #socket: Socket;
   readonly #lanes: Lanes;
   readonly #parse: (bytes: Buffer) => void;

@@ -11,6 +11,7 @@
 import type { Socket } from "node:net";
 import { createServer } from "node:tls";
 import type { Server, TLSSocket, TlsOptions } from "node:tls";
+import { HandshakePace } from "../security/handshake-pace.ts";
 import { PreAuthRegistry, type PreAuthLimits } from "../security/pre-auth-registry.ts";
 import { placeOf, tcpEnds, type ClientEnds } from "../security/client-ends.ts";
 import { handshakeFailure, type HandshakeFailure } from "./tls-failure.ts";
@@ -40,6 +41,7 @@ interface Handshake {
 export class TlsHandshakes {
   readonly #parts: HandshakeParts;
   readonly #registry: PreAuthRegistry;
+  readonly #pace = new HandshakePace();
   /** By both addresses, which tell connections apart. */
   readonly #inProgress = new Map<string, Handshake>();
   readonly #ids = new Map<number, Handshake>();
@@ -67,8 +69,7 @@ export class TlsHandshakes {
 
   /** Takes over a connection that was accepted, which may be paused. */
   begin(socket: Socket, ends: ClientEnds): void {
-    const server = this.#server;
-    if (server === null || this.#registry.refusal(placeOf(ends)) !== null) {
+    if (this.#server === null || this.#registry.refusal(placeOf(ends)) !== null) {
       socket.destroy();
       const text = "more handshakes are in progress than a node takes part in";
       this.#parts.onFailed({ reason: "tooMany", text }, ends);
@@ -79,7 +80,6 @@ export class TlsHandshakes {
     this.#ids.set(handshake.id, handshake);
     this.#registry.add(handshake.id, placeOf(ends), this.#parts.nowMs());
     // What becomes of it is told by the TLS socket and by "close".
-    socket.on("error", () => socket.destroy());
     socket.on("close", () => {
       this.#closing = handshake;
       process.nextTick(() => {
@@ -89,7 +89,7 @@ export class TlsHandshakes {
     });
     // Half a connection makes no handshake.
     socket.allowHalfOpen = false;
-    server.emit("connection", socket);
+    this.#pace.admit(socket, () => this.#server?.emit("connection", socket));
   }
 
   /** Ends handshakes that take too long. To be called a few times a second. */

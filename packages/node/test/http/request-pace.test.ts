@@ -73,7 +73,10 @@ describe.each(["in the clear", "over TLS"])("%s", (way) => {
           const { url = "" } = request;
           begun.push({ url, turn });
           keepConnection(response);
-          if (url === "/held") return void held.push(response);
+          if (url === "/held") {
+            held.push(response);
+            return;
+          }
           const parts: Buffer[] = [];
           request.on("data", (part: Buffer) => {
             parts.push(part);

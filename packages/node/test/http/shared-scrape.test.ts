@@ -29,14 +29,15 @@ it("who asks during a gathering shares the next, which begins after a rest, also
 
 it.each(["http-port", "answers-port"])("a pipeline at %s shares its gatherings", async (port) => {
   const registry = new Registry();
-  new Gauge({
+  const gatherings = new Gauge({
     name: "gatherings",
     help: "How often it was asked.",
-    registers: [registry],
+    registers: [],
     collect() {
       this.inc();
     },
   });
+  registry.registerMetric(gatherings);
   const server = await (port === "http-port"
     ? new FakeNode().start({ registry })
     : startFerrocacheServer({

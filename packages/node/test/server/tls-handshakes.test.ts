@@ -53,10 +53,13 @@ describe("handshakes in progress", () => {
     expect(parts.count).toBe(0);
   });
 
-  it("have the time that they are given here: Node.js would end them after two minutes", () => {
+  it("have the time that they are given here: Node.js would end them after two minutes", async () => {
     const setTimeout = vi.spyOn(TLSSocket.prototype, "setTimeout");
     const { parts } = handshakes({ clientsMax: 1, clientsPerAddressMax: 1 });
-    parts.begin(silent(), ends("192.0.2.1", 1));
+    const socket = silent();
+    parts.begin(socket, ends("192.0.2.1", 1));
+    socket.write(Buffer.of(0x16));
+    await expect.poll(() => setTimeout.mock.calls).not.toEqual([]);
     const limitsMs = setTimeout.mock.calls.map(([timeoutMs]) => timeoutMs);
     expect(limitsMs).toHaveLength(1);
     expect(limitsMs[0]).toBeGreaterThanOrEqual(TIMEOUT_MS_MAX);
