@@ -13,6 +13,9 @@ export interface TurnTaker {
 /** The end of a turn is waited for once requests have taken so much of their time: most turns need not hear of it. */
 const WATCHED_SHARE = 0.25;
 
+/** A turn is made so many times longer at most (`stretch`). */
+const STRETCH_MAX = 10;
+
 /** Of what a client has sent at once, brief commands pass within so many bytes: who asks little does not wait for who asks much. */
 export const PASSING_BRIEF_BYTES = 512;
 /** While their answers have less than this. */
@@ -25,7 +28,9 @@ export const WAITING_INPUT_BYTES_MAX: number = 32 * 1024;
 export class ClientTurns {
   /** Of this turn. */
   isSpent = false;
-  readonly #turnMsMax: number;
+  readonly #usualTurnMs: number;
+  #turnMsMax: number;
+  #nextTurnMs: number;
   readonly #defer: (run: () => void) => void;
   /** The one that came first, first. */
   readonly #waiting = new Set<TurnTaker>();
@@ -36,7 +41,9 @@ export class ClientTurns {
 
   /** `defer`: runs something when this turn is over. */
   constructor(turnMsMax: number, defer: (run: () => void) => void) {
+    this.#usualTurnMs = turnMsMax;
     this.#turnMsMax = turnMsMax;
+    this.#nextTurnMs = turnMsMax;
     this.#defer = defer;
   }
 
@@ -62,12 +69,23 @@ export class ClientTurns {
     this.#countedMs = -1;
   }
 
+  /**
+   * It has taken so long to write to those who listen, for few messages as for many. The next turn is as long: else thousands of
+   * listeners would be written to for each handful of messages, and a pipeline of them take five times its time.
+   */
+  stretch(tookMs: number): void {
+    const usualMs = this.#usualTurnMs;
+    this.#nextTurnMs = Math.min(Math.max(tookMs, usualMs), usualMs * STRETCH_MAX);
+  }
+
   /** Only while `isSpent`. */
   wait(client: TurnTaker): void {
     this.#waiting.add(client);
   }
 
   #nextTurn(): void {
+    this.#turnMsMax = this.#nextTurnMs;
+    this.#nextTurnMs = this.#usualTurnMs;
     this.#spentMs = 0;
     this.isSpent = false;
     this.#isWatched = false;

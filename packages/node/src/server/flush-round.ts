@@ -23,6 +23,8 @@ export interface FlushRoundPorts {
   later(run: () => void): void;
   /** More may have to be sent first; it is added now. */
   beforeFirst(): void;
+  /** All who listen have been written to. */
+  afterListeners(tookMs: number): void;
 }
 
 export class FlushRound {
@@ -71,11 +73,14 @@ export class FlushRound {
   end(): void {
     this.#end();
     const listeners = this.#listeners;
+    if (listeners.length === 0) return;
+    const beganMs = performance.now();
     for (const client of listeners) {
       client.isListed = false;
       client.flush();
     }
-    if (listeners.length > 0) listeners.length = 0;
+    listeners.length = 0;
+    this.#ports.afterListeners(performance.now() - beganMs);
   }
 
   #end(): void {

@@ -193,6 +193,7 @@ export class RespServer implements ServerView, ConnectionHost {
     const defer = options.defer ?? ((run) => void setImmediate(run));
     this.turns = new ClientTurns(this.limits.requestsPerTurnMs, defer);
     this.#flushRound = new FlushRound({
+      afterListeners: (tookMs) => this.turns.stretch(tookMs),
       defer,
       later: (run) => {
         if (!this.pubsub.accompany(run)) later(run);

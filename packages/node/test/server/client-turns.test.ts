@@ -1,5 +1,5 @@
 /** Requests that take longer than their share of a turn of the event loop. With none, each long one has a turn of its own. */
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import {
   ClientTurns,
   PASSING_BRIEF_BYTES,
@@ -174,4 +174,33 @@ it("those that wait go on in their order while there is time, and wait again beh
   };
   expect([turn(), turn(), turn(), turn()]).toEqual(["long", "a,b", "c,long", ""]);
   expect([ends, turns.isSpent]).toEqual([[], false]);
+});
+
+it.each([
+  [1, 10],
+  [40, 40],
+  [5000, 100],
+])("after %d ms of writing to listeners one turn has %d ms", (tookMs, turnMs) => {
+  const ends: (() => void)[] = [];
+  const turns = new ClientTurns(10, (run) => ends.push(run));
+  const lengthOfTurn = (): number => {
+    let spentMs = 0;
+    for (turns.begin(0); !turns.isSpent;) turns.reach(++spentMs);
+    turns.end(spentMs);
+    ends.shift()!();
+    return spentMs;
+  };
+  turns.stretch(tookMs);
+  expect([lengthOfTurn(), lengthOfTurn(), lengthOfTurn()]).toEqual([10, turnMs, 10]);
+});
+
+it("the time of writing to listeners is told to the turns", async () => {
+  const test = await startTestServer();
+  const stretch = vi.spyOn(test.server.turns, "stretch");
+  const [listener, speaker] = [await test.connect(), await test.connect()];
+  await listener.ask("SUBSCRIBE", "news");
+  expect(stretch).not.toHaveBeenCalled();
+  await speaker.ask("PUBLISH", "news", "x");
+  await listener.reply();
+  expect(stretch).toHaveBeenCalledOnce();
 });
