@@ -247,9 +247,9 @@ describe("payload before this node is active", () => {
 });
 
 describe("strangers", () => {
-  function dialTcp(): Promise<{ socket: Socket; closed: Promise<void> }> {
+  function dialTcp(localAddress = "127.0.0.1"): Promise<{ socket: Socket; closed: Promise<void> }> {
     const [host, port] = addresses["node-1"].split(":") as [string, string];
-    const socket = connectTcp({ host, port: Number(port) });
+    const socket = connectTcp({ host, port: Number(port), localAddress });
     socket.on("error", () => undefined);
     const closed = new Promise<void>((resolve) => {
       socket.on("close", () => {
@@ -272,6 +272,26 @@ describe("strangers", () => {
     await room.happenings.until(() => node.network.counters.handshakesFailed >= 2);
     expect(node.network.counters).toMatchObject({ handshakesFailed: 2, linksAccepted: 0 });
     await room.happenings.until(() => node.network.refusals.handshakeTimeout === 2);
+  });
+
+  // Elsewhere loopback has one address.
+  it.runIf(process.platform === "linux")("keep no member out, nor end its link", async () => {
+    const limits = { pendingHandshakesMax: 3, handshakeTimeoutMs: 600_000 };
+    const node = await startNode(GENESIS, { limits });
+    node.network.activate();
+    const [lone, oldest] = [await dialTcp("127.0.0.8"), await dialTcp("127.0.0.9")];
+    await dialTcp("127.0.0.9");
+    const peer = await rawPeer();
+    peer.sayHello(formed());
+    peer.send(timeoutNow(PEER));
+    await node.receivedCount(1);
+    await oldest.closed;
+    expect(lone.socket.closed).toBe(false);
+    for (let host = 10; host < 20; host++) await dialTcp(`127.0.0.${host}`);
+    await room.happenings.until(() => node.network.counters.handshakesRefused === 10);
+    peer.send(timeoutNow(PEER));
+    await node.receivedCount(2);
+    peer.socket.destroy();
   });
 
   it("beyond the limit of pending handshakes are closed unread, and there is room again afterwards", async () => {

@@ -23,7 +23,11 @@ const COUNTERS: readonly (readonly [PlainCounter, string, string])[] = [
   ["linksAccepted", "links_accepted", "Links that other nodes dialed and that opened."],
   ["linksStalled", "links_stalled", "Links ended as the other node took nothing."],
   ["handshakesFailed", "failed_handshakes", "Connections that did not become a link."],
-  ["handshakesRefused", "rejected_connections", "Connections closed unread: too many at once."],
+  [
+    "handshakesRefused",
+    "rejected_connections",
+    "Connections closed before their hello: too many at once.",
+  ],
   ["protocolErrors", "protocol_errors", "Links that broke the rules of the frames."],
   ["droppedNoLink", "unlinked_messages", "Messages not sent as there was no link."],
   ["droppedQueueFull", "overflowed_messages", "Messages not sent as the link's queue was full."],

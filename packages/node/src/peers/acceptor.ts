@@ -10,6 +10,7 @@ import { createServer as createTlsServer } from "node:tls";
 import type { Server as TlsServer, TLSSocket } from "node:tls";
 import type { X509Certificate } from "node:crypto";
 import { formatHostPort } from "../config/host-port.ts";
+import { addressGroup } from "../security/client-origin.ts";
 import { refusalOfTlsError } from "./connection-refusal.ts";
 import type { ConnectionRefusal } from "./connection-refusal.ts";
 import { PeerError } from "./errors.ts";
@@ -129,15 +130,32 @@ export class PeerAcceptor {
     const { counters, limits } = this.#services;
     if (this.#connections.size - this.#openLinks >= limits.pendingHandshakesMax) {
       counters.handshakesRefused++;
-      socket.on("error", () => undefined);
-      socket.destroy();
-      return;
+      const ended = this.#displacedBy(socket) ?? socket;
+      this.#connections.delete(ended);
+      ended.on("error", () => undefined);
+      ended.destroy();
+      if (ended === socket) return;
     }
     this.#connections.add(socket);
     socket.once("close", () => {
       this.#connections.delete(socket);
     });
     this.#tls.emit("connection", socket);
+  }
+
+  /**
+   * The oldest stranger of the address that has most, if that has more than the newcomer's. Else 64 silent connections would keep
+   * every member out that has to connect anew.
+   */
+  #displacedBy(newcomer: Socket): Socket | null {
+    const open = new Set(
+      [...this.#links].filter((link) => link.wasOpen).map((link) => link.remote),
+    );
+    const strangers = [...this.#connections].filter((socket) => !open.has(remoteOf(socket)));
+    const byAddress = Map.groupBy(strangers, (socket) => addressGroup(socket.remoteAddress));
+    const ownCount = byAddress.get(addressGroup(newcomer.remoteAddress))?.length ?? 0;
+    const [most = []] = [...byAddress.values()].toSorted((one, other) => other.length - one.length);
+    return most.length > ownCount ? most[0] : null;
   }
 
   #begin(socket: TLSSocket): void {

@@ -23,7 +23,7 @@ export interface PeerLimits {
   readonly handshakeTimeoutMs: number;
   /** For the TCP connection, when the peer has other addresses to be tried. */
   readonly connectTimeoutMs: number;
-  /** Accepted connections that may be in their handshake at once; more are closed unread. */
+  /** Accepted connections that may be in their handshake at once; for one more, one of the address that has most is closed. */
   readonly pendingHandshakesMax: number;
   /** A link whose peer takes nothing for this long, though something waits, is ended. */
   readonly stallTimeoutMs: number;
