@@ -70,10 +70,14 @@ function parts(): readonly string[] {
   return existsSync(target) ? readdirSync(target).filter((name) => name.endsWith(".part")) : [];
 }
 
+function lastIndexOf(part: string): number {
+  return Number(/(\d+)\.part$/.exec(part)?.[1]);
+}
+
 /** Until the archive holds what was written before. */
 async function archived(): Promise<void> {
   const index = await appliedIndex();
-  const ends = (): number[] => parts().map((name) => Number(/(\d+)\.part$/.exec(name)?.[1]));
+  const ends = (): number[] => parts().map(lastIndexOf);
   await vi.waitFor(() => expect(Math.max(0, ...ends())).toBeGreaterThanOrEqual(index), SOON);
 }
 
@@ -121,7 +125,8 @@ it("says where the archive ends, and where something is missing", async () => {
   expect(late.errors).toContain("the archive ends before that, at index");
   const early = await restored("early", "--to-time", "2001-01-01T00:00:00Z");
   expect(early.errors).toContain("holds no backup from before that");
-  const [name = ""] = parts();
+  // Not just the first: that may hold only what a slow backup has too.
+  const name = parts().find((part) => lastIndexOf(part) >= momentIndex) ?? "";
   renameSync(join(target, name), join(folder, name));
   const gap = await restored("gap");
   expect(gap.errors).toMatch(/the archive lacks entries \d+ to \d+: it leads up to index/);
