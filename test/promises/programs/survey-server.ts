@@ -18,6 +18,8 @@ const COMES_AND_GOES = /^(cmdstat|latency_percentiles|errorstat)_|^(slave|db)\d+
 
 /** Has samples a little later than a node is ready. */
 const FIRST_PINGS = "ferrite_probe_response_seconds";
+/** It has no sample before the first one, which the scrapes bring about. */
+const COLLECTIONS = "ferrite_nodejs_gc_duration_seconds";
 
 type Things = Record<string, Facts>;
 
@@ -107,9 +109,13 @@ async function surveyRoute(port: number, path: string): Promise<[string, Facts]>
 
 async function surveyMetrics(ports: readonly number[]): Promise<Things> {
   let nodes: Map<string, Metric>[] = [];
-  await until("all members have answered pings", async () => {
+  await until("all members have answered pings, and collected garbage", async () => {
     nodes = await Promise.all(ports.map(metricsOf));
-    return nodes.every((metrics) => metrics.get(FIRST_PINGS)?.labels.has("member") === true);
+    return nodes.every(
+      (metrics) =>
+        metrics.get(FIRST_PINGS)?.labels.has("member") === true &&
+        metrics.get(COLLECTIONS)?.labels.has("kind") === true,
+    );
   });
   const names = new Set(nodes.flatMap((metrics) => [...metrics.keys()]));
   return Object.fromEntries(
