@@ -9,6 +9,7 @@ import { createServer } from "node:https";
 import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from "vitest";
+import { firstText } from "../../src/backup/s3/s3-answer.ts";
 import { S3Bucket } from "../../src/backup/s3/s3-bucket.ts";
 import { sectionOf } from "../../src/backup/s3/s3-settings.ts";
 import { PART_BYTES, S3Store } from "../../src/backup/s3/s3-store.ts";
@@ -192,6 +193,10 @@ it.skipIf(realEndpoint !== undefined)(
     expect(await ended).toBe(0);
   },
 );
+
+it("leaves entities as they are that XML does not have", () => {
+  expect(firstText("<Key>a&amp;&constructor;</Key>", "Key")).toBe("a&&constructor;");
+});
 
 it("reads profiles as people write them", () => {
   const text =

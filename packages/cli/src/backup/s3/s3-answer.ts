@@ -20,7 +20,7 @@ export function elementsOf(xml: string, name: string): readonly string[] {
 }
 
 function decode(entity: string, name: string): string {
-  if (!name.startsWith("#")) return ENTITIES[name] ?? entity;
+  if (!name.startsWith("#")) return Object.hasOwn(ENTITIES, name) ? ENTITIES[name] : entity;
   const isHex = name[1]?.toLowerCase() === "x";
   return String.fromCodePoint(Number.parseInt(name.slice(isHex ? 2 : 1), isHex ? 16 : 10));
 }

@@ -153,7 +153,8 @@ export function choice<T extends string>(
     manyWords: false,
     parse(text) {
       const asked = text.toLowerCase();
-      const word = words.find((candidate) => candidate === asked) ?? aliases[asked];
+      const alias = Object.hasOwn(aliases, asked) ? aliases[asked] : undefined;
+      const word = words.find((candidate) => candidate === asked) ?? alias;
       return word === undefined
         ? refuse(`argument(s) must be one of the following: ${words.join(", ")}`)
         : accept(word);
