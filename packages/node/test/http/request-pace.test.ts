@@ -153,6 +153,12 @@ describe.each(["in the clear", "over TLS"])("%s", (way) => {
     expect(new Set(endTurns).size).toBeGreaterThan(2);
   });
 
+  it("a body of very many lines takes several turns, and arrives whole", async () => {
+    const body = "ab\n".repeat(5 * requestsPerTurnMax * HTTP_LIMITS.pieceLinesMax);
+    expect(await answers(sent(sockets[0], post(body)), 1)).toEqual([body]);
+    expect(endTurns.at(-1)).toBeGreaterThanOrEqual(begun[0].turn + 3);
+  });
+
   it("a connection has so many requests without an answer, and one more for each answer", async () => {
     sent(await open(), get("/held").repeat(1000));
     for (const count of [pipelinedRequestsMax, pipelinedRequestsMax + 1]) {
