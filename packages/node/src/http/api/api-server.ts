@@ -16,6 +16,7 @@ import { DirectRoutes } from "./direct-routes.ts";
 import { HttpError } from "../http-error.ts";
 import type { HttpNode } from "./http-node.ts";
 import { PROBES } from "./probe-documents.ts";
+import { readBody } from "./read-body.ts";
 import { inputProblem, parsedBody, utf8Body } from "./request-problem.ts";
 import type { HttpRoute } from "./route.ts";
 import { ROUTES } from "./routes.ts";
@@ -53,8 +54,7 @@ const callers = new WeakMap<FastifyRequest, Caller>();
 
 export async function createApi(options: ApiOptions): Promise<HandleRequest> {
   const { node, onError } = options;
-  const fail = (error: Error, reply: FastifyReply): void =>
-    send(reply, toldError(error, reply.request.routeOptions.bodyLimit, onError));
+  const fail = (error: Error, reply: FastifyReply): void => send(reply, toldError(error, onError));
   const gate = new Gate(options.gate);
   const server = fastify({
     logger: false,
@@ -64,18 +64,18 @@ export async function createApi(options: ApiOptions): Promise<HandleRequest> {
   });
   server.removeAllContentTypeParsers();
   const parseJson = server.getDefaultJsonParser("error", "error");
-  server.addContentTypeParser("application/json", { parseAs: "buffer" }, (request, body, done) => {
-    const bytes = body as Buffer;
-    const byHand = request.routeOptions.config.route?.bodyByHand;
-    if (byHand !== undefined) return parseWith(byHand.parse, bytes, done);
-    let text: string;
-    try {
-      text = utf8Body(bytes).toString();
-    } catch (error) {
-      return done(error as Error);
-    }
-    void parseJson(request, text, (error, parsed) => {
-      done(error ?? nullProblem(parsed), parsed);
+  server.addContentTypeParser("application/json", async (request: FastifyRequest) => {
+    const { bodyLimit, config } = request.routeOptions;
+    const bytes = await readBody(request.raw, bodyLimit);
+    if (bytes === null) throw new HttpError(400, "the body has no end");
+    const byHand = config.route?.bodyByHand;
+    if (byHand !== undefined) return parsedBody(byHand.parse, bytes);
+    return await new Promise((resolve, reject) => {
+      void parseJson(request, utf8Body(bytes).toString(), (error, parsed) => {
+        const problem = error ?? nullProblem(parsed);
+        if (problem === null) resolve(parsed);
+        else reject(problem);
+      });
     });
   });
   server.setValidatorCompiler<ZodType>(({ schema }) => checkWith(schema));
@@ -185,20 +185,6 @@ function ignoreBody({ raw: { headers } }: FastifyRequest, route: HttpRoute): voi
   const takesBody = route.body !== undefined || route.bodyByHand !== undefined;
   if (takesBody && headers["content-length"] !== "0") return;
   for (const name of BODY_HEADERS) delete headers[name];
-}
-
-function parseWith(
-  parse: (bytes: Buffer) => unknown,
-  bytes: Buffer,
-  done: (error: Error | null, body?: unknown) => void,
-): void {
-  let body: unknown;
-  try {
-    body = parsedBody(parse, bytes);
-  } catch (error) {
-    return done(error as Error);
-  }
-  done(null, body);
 }
 
 /** Fastify has null for a body that is not there. Who sends it means something else. */

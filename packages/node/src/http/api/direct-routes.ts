@@ -6,6 +6,7 @@ import type { IncomingHttpHeaders, IncomingMessage, ServerResponse } from "node:
 import { HTTP_LIMITS } from "../limits.ts";
 import type { Gate } from "./gate.ts";
 import type { HttpNode } from "./http-node.ts";
+import { readBody } from "./read-body.ts";
 import { parsedBody } from "./request-problem.ts";
 import type { HttpRoute } from "./route.ts";
 import { toldAnswer, toldError, type Told } from "./told.ts";
@@ -51,7 +52,7 @@ export class DirectRoutes {
     try {
       told = await this.#run(route, request, response);
     } catch (error) {
-      told = toldError(error as Error, bodyBytesMax(route), this.#options.onError);
+      told = toldError(error as Error, this.#options.onError);
     }
     if (told === null) return;
     const { status, headers, body } = told;
@@ -67,7 +68,7 @@ export class DirectRoutes {
   ): Promise<Told | null> {
     const { gate, node } = this.#options;
     const caller = await gate.admit(request, response, route);
-    const bytes = await readBody(request);
+    const bytes = await readBody(request, bodyBytesMax(route));
     if (bytes === null) return null;
     const { parse, read } = route.bodyByHand;
     const body = read(parsedBody(parse, bytes));
@@ -98,15 +99,4 @@ function bodyBytes(headers: IncomingHttpHeaders): number {
   const { "content-type": type = "", "content-length": length = "" } = headers;
   const isUsual = JSON_TYPE.test(type) && headers["transfer-encoding"] === undefined;
   return isUsual && LENGTH.test(length) ? Number(length) : 0;
-}
-
-/** Null: the client has gone before its end. */
-function readBody(request: IncomingMessage): Promise<Buffer | null> {
-  return new Promise((resolve) => {
-    if (request.destroyed) return resolve(null);
-    const parts: Buffer[] = [];
-    request.on("data", (part: Buffer) => parts.push(part));
-    request.on("end", () => resolve(parts.length === 1 ? parts[0] : Buffer.concat(parts)));
-    request.on("close", () => resolve(null));
-  });
 }

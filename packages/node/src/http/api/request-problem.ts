@@ -18,7 +18,7 @@ export function inputProblem({ issues }: ZodError): HttpError {
 }
 
 /** Null: it is none of the client's, but a defect here. */
-export function requestProblem(error: Error, bodyBytesMax: number): HttpError | null {
+export function requestProblem(error: Error): HttpError | null {
   if (error instanceof HttpError) return error;
   // It passes: too many ask, or the node is still reading what it has.
   if (error instanceof AnswersError) {
@@ -29,8 +29,6 @@ export function requestProblem(error: Error, bodyBytesMax: number): HttpError | 
     readonly statusCode?: number;
   };
   switch (code) {
-    case "FST_ERR_CTP_BODY_TOO_LARGE":
-      return new HttpError(413, `the body has more than ${bodyBytesMax} bytes`);
     case "FST_ERR_CTP_INVALID_MEDIA_TYPE":
       return new HttpError(415, "the body has to be JSON, with Content-Type: application/json");
     case "FST_ERR_CTP_INVALID_JSON_BODY":

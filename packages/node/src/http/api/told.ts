@@ -25,12 +25,8 @@ export function toldAnswer(answer: unknown): Told {
 }
 
 /** `onError` is told of a defect. */
-export function toldError(
-  error: Error,
-  bodyBytesMax: number,
-  onError: (error: Error) => void,
-): Told {
-  const problem = requestProblem(error, bodyBytesMax);
+export function toldError(error: Error, onError: (error: Error) => void): Told {
+  const problem = requestProblem(error);
   if (problem === null) onError(error);
   const { statusCode, message, headers } = problem ?? new HttpError(500, "internal error");
   // What is left of a body that was not taken is not waited for.

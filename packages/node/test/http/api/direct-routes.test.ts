@@ -109,3 +109,23 @@ it("a connection serves requests of both kinds, one after the other, in pieces o
   socket.destroy();
   expect(heard.match(/HTTP\/1\.1 200 OK/g)).toHaveLength(3);
 });
+
+it("a body may come in chunks of a byte, up to the limit of its route", async () => {
+  const send = async (path: string, body: string): Promise<string> => {
+    const socket = connect(room.port, "127.0.0.1");
+    socket.write(
+      `POST ${path} HTTP/1.1\r\nhost: localhost\r\nauthorization: Bearer ${TOKEN}\r\nconnection: close\r\n` +
+        "content-type: application/json\r\ntransfer-encoding: chunked\r\n\r\n" +
+        `${body.replaceAll(/./g, "1\r\n$&\r\n")}0\r\n\r\n`,
+    );
+    const [answer] = (await once(socket, "data")) as [Buffer];
+    socket.destroy();
+    return answer.toString();
+  };
+  const padded = JSON.stringify(question({ model_id: "nobody" })).padStart(3000);
+  expect(await send("/query", padded)).toMatch(/^HTTP\/1\.1 200 .*\{"hit":false\}$/s);
+  const tooLong = "{}".padStart(HTTP_LIMITS.bodyBytesMax + 1);
+  expect(await send("/admin/log-level", tooLong)).toMatch(
+    /^HTTP\/1\.1 413 .*more than 1024 bytes/s,
+  );
+});
