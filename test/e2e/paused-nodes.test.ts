@@ -60,6 +60,15 @@ function resume(node: number): void {
   paused.delete(node);
 }
 
+it("a node says that it has stood still, and that it was not at work", async () => {
+  pauseNode(0);
+  await pause(2000);
+  resume(0);
+  const said = /"lateMs":\d{3,},.*has stood still as the machine did not run it/;
+  await expect.poll(() => cluster.log(0)).toMatch(said);
+  await cluster.caughtUp();
+});
+
 it("a leader that stood still answers no linearizable read from the past, and its clients' writes count once (R29)", async () => {
   for (let round = 0; round < ROUNDS; round++) {
     const leader = await cluster.leader();

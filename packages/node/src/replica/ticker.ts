@@ -24,6 +24,8 @@ export interface TickerPorts {
   runningMs(): number;
   /** Runs `run` once; the returned function calls it off. */
   after(delayMs: number, run: () => void): () => void;
+  /** The timer rings, so long after its tick was due. */
+  rang?(lateMs: number): void;
 }
 
 export interface Ticking {
@@ -126,8 +128,9 @@ export class Ticker {
   }
 
   readonly #ring = (): void => {
-    this.#ringsAtMs = Infinity;
     const nowMs = this.#ports.runningMs();
+    this.#ports.rang?.(nowMs - this.#ringsAtMs);
+    this.#ringsAtMs = Infinity;
     // Timers may be a little early.
     if (this.#dueAtMs() - nowMs > this.#ports.tickMs / 2) this.#setTimer();
     else this.#tell(this.#dueTicks);

@@ -39,6 +39,7 @@ import { FailStop } from "./fail-stop.ts";
 import type { ClusterLinks } from "./join-cluster.ts";
 import { keyspaceSeed } from "./keyspace-seed.ts";
 import { Delays, type DelayListener } from "./delays.ts";
+import { processorMsOfProcess, Standstills } from "./standstills.ts";
 import type { StartProgress } from "./start-progress.ts";
 
 export interface OpenReplicaOptions {
@@ -123,14 +124,7 @@ export async function openReplica(options: OpenReplicaOptions): Promise<RunningR
     { snapshotIndex: snapshot?.index ?? 0, entries: recovered.entries.length },
     "recovered from disk",
   );
-  const ticker = new Ticker({
-    tickMs: DEFAULT_REPLICA_LIMITS.tickMs,
-    runningMs: () => performance.now(),
-    after: (delayMs, run) => {
-      const timer = setTimeout(() => failStop.run(run), delayMs);
-      return () => clearTimeout(timer);
-    },
-  });
+  const ticker = createTicker(options, failStop);
   const replica = new Replica(
     {
       nodeId: options.identity.id,
@@ -159,6 +153,25 @@ export async function openReplica(options: OpenReplicaOptions): Promise<RunningR
     { log: writer, snapshots },
     { signals, links, failStop, repair, ticker, useCounting },
   );
+}
+
+function createTicker({ config, logger }: OpenReplicaOptions, failStop: FailStop): Ticker {
+  const runningMs = (): number => performance.now();
+  const standstills = new Standstills({
+    logger,
+    electionTimeoutMs: config.electionTimeoutMs,
+    monotonicMs: runningMs,
+    processorMs: processorMsOfProcess,
+  });
+  return new Ticker({
+    tickMs: DEFAULT_REPLICA_LIMITS.tickMs,
+    runningMs,
+    after: (delayMs, run) => {
+      const timer = setTimeout(() => failStop.run(run), delayMs);
+      return () => clearTimeout(timer);
+    },
+    rang: (lateMs) => standstills.rang(lateMs),
+  });
 }
 
 /** Are there other nodes that have what this one may have lost? */

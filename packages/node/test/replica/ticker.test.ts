@@ -8,6 +8,8 @@ interface Bench {
   readonly ticker: Ticker;
   /** What the replica was told, in order: ticks, and what came between them. */
   readonly told: (number | string)[];
+  /** How late the timer was, each time. */
+  readonly lateMs: number[];
   /** The first tick from now at which something is due. */
   dueTicks: number;
   /** Lets time pass; a timer that is due then rings, and a round follows every tick. */
@@ -25,7 +27,9 @@ function bench(dueTicks = Infinity): Bench {
   let timer: { readonly atMs: number; readonly run: () => void } | null = null;
   let rings = 0;
   let ticks = 0;
+  const lateMs: number[] = [];
   const ticker = new Ticker({
+    rang: (ms) => void lateMs.push(ms),
     tickMs: TICK_MS,
     runningMs: () => nowMs,
     after: (delayMs, run) => {
@@ -53,6 +57,7 @@ function bench(dueTicks = Infinity): Bench {
   const self: Bench = {
     ticker,
     told,
+    lateMs,
     dueTicks,
     pass(ms) {
       const endMs = nowMs + ms;
@@ -99,6 +104,15 @@ describe("the ticks of a replica", () => {
     const test = bench(1);
     test.pass(50);
     expect(test.told).toEqual([1, 1, 1, 1, 1, 1]);
+  });
+
+  it("tell how late they are, also when a message is heard first", () => {
+    const test = bench(5);
+    test.pass(70);
+    test.freeze(400);
+    test.hear();
+    test.pass(0);
+    expect(test.lateMs).toEqual([0, 370]);
   });
 
   it("come together when something is due, and at the latest after 250 ms", () => {

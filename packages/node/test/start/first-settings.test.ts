@@ -45,6 +45,11 @@ async function start(...lines: readonly string[]): Promise<void> {
   client = await RawClient.connect(Number(node.addresses.resp[0].split(":").at(-1)));
 }
 
+/** That a busy machine has let the node stand still is none of them either. */
+function aboutSettings(): readonly string[] {
+  return warnings.filter((text) => !text.startsWith("this node has stood still"));
+}
+
 async function setting(name: string): Promise<string> {
   const reply = await client.ask("CONFIG", "GET", name);
   return reply.split("\r\n")[4];
@@ -54,7 +59,7 @@ it("are those of the configuration in a new cluster, and then what was agreed, w
   await start("hash-max-ziplist-entries 7", "maxmemory-policy allkeys-lru");
   expect(await setting("hash-max-listpack-entries")).toBe("7");
   expect(await setting("maxmemory-policy")).toBe("allkeys-lru");
-  expect(warnings).toEqual([]);
+  expect(aboutSettings()).toEqual([]);
   expect(
     await client.ask(
       "CONFIG",
@@ -78,5 +83,5 @@ it("are those of the configuration in a new cluster, and then what was agreed, w
   // The file gets what holds, not what it said.
   expect(await client.ask("CONFIG", "REWRITE")).toBe("+OK\r\n");
   await start();
-  expect(warnings).toEqual([]);
+  expect(aboutSettings()).toEqual([]);
 });
