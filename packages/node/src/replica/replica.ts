@@ -132,6 +132,10 @@ export class Replica implements WritePath, TransportEvents {
     return this.#submit(buffer, { start, end }, client, { userId });
   }
 
+  expectLongWrite(): void {
+    this.#proposals.expectLongWrite();
+  }
+
   submitBlocking(
     ...[{ buffer, start, end }, client, from]: Parameters<WritePath["submitBlocking"]>
   ): BlockedRequest | string {

@@ -54,7 +54,12 @@ export interface WritePath {
     userId: number,
   ): string | null;
   /**
-   * The same for a write that waits for keys when there is nothing for it (BLPOP). Its client is answered once, after `timeoutMs` with
+   * The write that was just taken may take long. The other nodes then apply it while the leader does, and not behind it: else writes
+   * would wait twice, and those that are not held yet would elect another leader.
+   */
+  expectLongWrite(): void;
+  /**
+   * `submit` for a write that waits for keys when there is nothing for it (BLPOP). Its client is answered once, after `timeoutMs` with
    * null.
    */
   submitBlocking(

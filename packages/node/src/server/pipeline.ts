@@ -24,6 +24,7 @@ import {
 import { Deferred, DeferredQueue, type DeferredKind } from "./deferred-queue.ts";
 import { TAKEN } from "./outcomes.ts";
 import { runQueued, runTransaction } from "./queued-commands.ts";
+import { BRIEF_REQUEST_BYTES_MAX } from "./watching/brief-commands.ts";
 import { growthOf } from "./write-growth.ts";
 import { WritesInFlight } from "./writes-in-flight.ts";
 
@@ -120,7 +121,7 @@ export class Pipeline {
     this.#writes.add(command, length, isTimed, spelling);
     const refusal = host.writePath.submitRecord(record, 0, length, this.#client, this.#userId);
     if (refusal !== null) this.#showExec(spelling);
-    return this.#submitted(command, length, refusal);
+    return this.#submitted(command, length, refusal, isBrief);
   }
 
   /** Whether a write may be on its way, too; else until when it stays (outcomes.ts). */
@@ -131,11 +132,21 @@ export class Pipeline {
     return writes.count > 0 && writes.bytes + sizeBytes > writeBytesInFlightMax ? 0 : TAKEN;
   }
 
-  #submitted(command: RunnableCommand, sizeBytes: number, refusal: string | null): number {
+  /** `hasBriefParts`: of a transaction. */
+  #submitted(
+    command: RunnableCommand,
+    sizeBytes: number,
+    refusal: string | null,
+    hasBriefParts = true,
+  ): number {
+    const { host, lastInteractionAtMs } = this.#client;
     countCommand(this.#client, command);
-    const counts = this.#client.host.statistics.of(command);
+    const counts = host.statistics.of(command);
     if (refusal === null) {
       counts.calls++;
+      const isBrief = counts.isBrief && hasBriefParts && sizeBytes <= BRIEF_REQUEST_BYTES_MAX;
+      // It costs a message to each node, which is not spent on what comes all the time.
+      if (!isBrief && !counts.cameAt(lastInteractionAtMs)) host.writePath.expectLongWrite();
       return TAKEN;
     }
     this.#writes.takeBack(sizeBytes);

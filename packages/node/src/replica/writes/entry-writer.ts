@@ -48,6 +48,8 @@ export class EntryWriter {
   readonly #waiting: WaitingWrites;
   /** Leader only: whether keys whose time is up are looked for. */
   expiresActively = true;
+  /** Leader only: the newest entry of its own that may take long to apply, until the others are told that it is committed; else 0. */
+  #longIndex: Index = 0;
   readonly #keyExpiry: ExpiryCycle = new ExpiryCycle();
   readonly #userExpiry: UserExpiryCycle = new UserExpiryCycle();
 
@@ -78,6 +80,7 @@ export class EntryWriter {
 
   /** Another term or leader: what was appended before may be gone. */
   leaderChanged(): void {
+    this.#longIndex = 0;
     this.#forwarded.forget();
     this.#waiting.clear();
     this.#room.leaderChanged(this.#ports.core.lastIndex());
@@ -85,9 +88,13 @@ export class EntryWriter {
     this.#userExpiry.reset();
   }
 
-  /** Leader only: nodes whose clients wait hear of a new commit index at once. */
+  /** Leader only: nodes whose clients wait hear of a new commit index at once, and all do of what may take long. */
   tellWaiting(): void {
-    this.#forwarded.tellWaiting(this.#ports.core.commitIndex());
+    const { core } = this.#ports;
+    this.#forwarded.tellWaiting(core.commitIndex());
+    if (this.#longIndex === 0) return;
+    core.pushCommit();
+    if (core.commitIndex() >= this.#longIndex) this.#longIndex = 0;
   }
 
   /** Leader only: the others hear of it when no append follows. True when a round is to follow. */
@@ -114,6 +121,7 @@ export class EntryWriter {
     if (accepted) {
       batch.logged = true;
       batch.placedInTerm = core.term();
+      if (batch.mayTakeLong) this.#longIndex = core.lastIndex();
     }
     return accepted;
   };

@@ -38,6 +38,8 @@ export interface OwnBatch {
   bytes: Buffer;
   readonly clients: WriteClient[];
   readonly sinceMs: number;
+  /** See WritePath.expectLongWrite. */
+  readonly mayTakeLong: boolean;
   incarnation: number;
   sequence: number;
   /** How often it was handed to a leader and not refused by it. 0 = certainly in nobody's log. */
@@ -59,6 +61,7 @@ export class Proposals {
   #fillingClients: WriteClient[] = [];
   #fillingSinceMs = 0;
   #fillingAclRevision = 0;
+  #fillingMayTakeLong = false;
   /** Sealed and not applied, oldest first. */
   #batches: OwnBatch[] = [];
   /** Of `#batches`, how many the present leader was sent. */
@@ -124,6 +127,11 @@ export class Proposals {
     this.#builder.add(buffer, start, end, from.userId);
     this.#fillingClients.push(from.client);
     return null;
+  }
+
+  /** Of the write that was taken last. */
+  expectLongWrite(): void {
+    this.#fillingMayTakeLong = true;
   }
 
   /** Sends what may be sent to the present leader, in order. */
@@ -273,6 +281,7 @@ export class Proposals {
       bytes,
       clients: this.#fillingClients,
       sinceMs: this.#fillingSinceMs,
+      mayTakeLong: this.#fillingMayTakeLong,
       incarnation: origin.incarnation,
       sequence: origin.sequence,
       attempts: 0,
@@ -280,6 +289,7 @@ export class Proposals {
       placedInTerm: 0,
     });
     this.#fillingClients = [];
+    this.#fillingMayTakeLong = false;
   }
 
   #removeOldest(): OwnBatch {

@@ -26,6 +26,10 @@ export class RenamedWrites implements WritePath {
     return this.#path.submit(renamed, 0, renamed.length, client, userId);
   }
 
+  expectLongWrite(): void {
+    this.#path.expectLongWrite();
+  }
+
   submitBlocking(
     ...[request, ...details]: Parameters<WritePath["submitBlocking"]>
   ): ReturnType<WritePath["submitBlocking"]> {

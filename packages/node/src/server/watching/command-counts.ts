@@ -4,6 +4,9 @@ import type { LatencyDistribution } from "../../commands/views/watching-view.ts"
 import { BRIEF_COMMANDS } from "./brief-commands.ts";
 import { LatencyHistogram } from "./latency-histogram.ts";
 
+/** A command that has come again within this time has not held the cluster up, and is taken to do the same as before. */
+const ROUTINE_MS = 100;
+
 /** Counts of one command; the hot path adds to the fields directly. */
 export class CommandCounts implements CommandStatistic {
   readonly name: string;
@@ -15,6 +18,7 @@ export class CommandCounts implements CommandStatistic {
   rejectedCalls = 0;
   failedCalls = 0;
   #histogram: LatencyHistogram | null = null;
+  #cameAtMs = -Infinity;
 
   constructor(name: string) {
     this.name = name;
@@ -27,6 +31,13 @@ export class CommandCounts implements CommandStatistic {
 
   get latency(): LatencyDistribution | null {
     return this.#histogram;
+  }
+
+  /** A call has come that is not brief. True when it is routine. */
+  cameAt(nowMs: number): boolean {
+    const isRoutine = nowMs - this.#cameAtMs < ROUTINE_MS;
+    this.#cameAtMs = nowMs;
+    return isRoutine;
   }
 
   /** `isTracked`: also for `latency` (latency-tracking). */

@@ -48,6 +48,7 @@ export class FakeReplica implements WritePath, ReplicaView {
   copies = 0;
   index = 10;
   pending: PendingWrite[] = [];
+  longWrites = 0;
   confirmations: ((errorText: string | null) => void)[] = [];
   waits: { index: number; wanted: number; timeoutMs: number; done: (count: number) => void }[] = [];
   waitsGivenUp = 0;
@@ -76,6 +77,10 @@ export class FakeReplica implements WritePath, ReplicaView {
 
   submitRecord(buffer: Buffer, start: number, end: number, client: WriteClient): string | null {
     return this.submit(buffer, start, end, client);
+  }
+
+  expectLongWrite(): void {
+    this.longWrites++;
   }
 
   /** What is told of keys as writes are applied. */

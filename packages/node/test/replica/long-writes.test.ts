@@ -1,0 +1,33 @@
+/** Whether the others know of a commit by the time that the leader is held up by applying it. */
+import { expect, it } from "vitest";
+import { TestCluster } from "./cluster.ts";
+
+/** How many followers have been sent the commit of a write before the leader applies it. */
+function toldBefore(cluster: TestCluster, mayTakeLong: boolean): number {
+  const leader = cluster.leader();
+  const index = leader.appliedIndex + 1;
+  const told = new Set<string>();
+  cluster.drops = (_from, to, payload) => {
+    const isNews = payload.kind === "raft" && payload.message.kind === "append";
+    if (isNews && payload.message.commit >= index && leader.appliedIndex < index) told.add(to);
+    return false;
+  };
+  const written = leader.write(0, "SUNIONSTORE", "all", "a", "b");
+  if (mayTakeLong) leader.replica.expectLongWrite();
+  cluster.runUntil("the answer", () => written.outcome !== null);
+  expect(written.outcome).toBe(":0\r\n");
+  cluster.run(100);
+  return told.size;
+}
+
+it.each([3, 5])(
+  "a majority of %i applies what may take long together, and nothing else",
+  (size) => {
+    const cluster = new TestCluster(size);
+    cluster.settle();
+    cluster.run(1000);
+    expect(toldBefore(cluster, false)).toBe(0);
+    expect(1 + toldBefore(cluster, true)).toBeGreaterThan(size / 2);
+    expect(toldBefore(cluster, false)).toBe(0);
+  },
+);
