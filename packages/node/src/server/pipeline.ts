@@ -144,9 +144,10 @@ export class Pipeline {
     const counts = host.statistics.of(command);
     if (refusal === null) {
       counts.calls++;
-      const isBrief = counts.isBrief && hasBriefParts && sizeBytes <= BRIEF_REQUEST_BYTES_MAX;
-      // It costs a message to each node, which is not spent on what comes all the time.
-      if (!isBrief && !counts.cameAt(lastInteractionAtMs)) host.writePath.expectLongWrite();
+      const isSmall = hasBriefParts && sizeBytes <= BRIEF_REQUEST_BYTES_MAX;
+      const isShort = isSmall && (counts.isBrief || command.flags.includes("fast"));
+      // It costs a message to each node before the answer, which is not spent on what comes all the time.
+      if (!isShort && !counts.cameAt(lastInteractionAtMs)) host.writePath.expectLongWrite();
       return TAKEN;
     }
     this.#writes.takeBack(sizeBytes);

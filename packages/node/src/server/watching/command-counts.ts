@@ -33,7 +33,7 @@ export class CommandCounts implements CommandStatistic {
     return this.#histogram;
   }
 
-  /** A call has come that is not brief. True when it is routine. */
+  /** A call has come that may take long. True when it is routine. */
   cameAt(nowMs: number): boolean {
     const isRoutine = nowMs - this.#cameAtMs < ROUTINE_MS;
     this.#cameAtMs = nowMs;
