@@ -24,9 +24,11 @@ import {
 import { Deferred, DeferredQueue, type DeferredKind } from "./deferred-queue.ts";
 import { TAKEN } from "./outcomes.ts";
 import { runQueued, runTransaction } from "./queued-commands.ts";
-import { BRIEF_REQUEST_BYTES_MAX } from "./watching/brief-commands.ts";
 import { growthOf } from "./write-growth.ts";
 import { WritesInFlight } from "./writes-in-flight.ts";
+
+/** With more any write may take long: some ten thousand members fit into it. */
+const SHORT_WRITE_BYTES_MAX = 128 * 1024;
 
 /** Commands put aside run while a request of another connection may be in the `Argv` of decoding. */
 const deferredArgv = new Argv();
@@ -144,7 +146,7 @@ export class Pipeline {
     const counts = host.statistics.of(command);
     if (refusal === null) {
       counts.calls++;
-      const isSmall = hasBriefParts && sizeBytes <= BRIEF_REQUEST_BYTES_MAX;
+      const isSmall = hasBriefParts && sizeBytes <= SHORT_WRITE_BYTES_MAX;
       const isShort = isSmall && (counts.isBrief || command.flags.includes("fast"));
       // It costs a message to each node before the answer, which is not spent on what comes all the time.
       if (!isShort && !counts.cameAt(lastInteractionAtMs)) host.writePath.expectLongWrite();

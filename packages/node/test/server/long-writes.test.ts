@@ -8,7 +8,8 @@ const LONG = ["SUNIONSTORE", "all", "a", "b"];
 it.each([
   ["a brief command", [["SET", "a", "1"]], 0],
   ["one that Redis calls fast", [["XADD", "s", "*", "a", "1"]], 0],
-  ["a brief one with a large value", [["SET", "a", "1".repeat(5000)]], 1],
+  ["a brief one of nearly 128 KiB", [["SET", "a", "1".repeat(131_000)]], 0],
+  ["one of more", [["SET", "a", "1".repeat(131_072)]], 1],
   ["one that goes through collections", [LONG], 1],
   ["a transaction of brief commands", [["MULTI"], ["INCR", "a"], ["EXEC"]], 0],
   ["one with another in it", [["MULTI"], ["INCR", "n"], LONG, ["EXEC"]], 1],
