@@ -64,6 +64,9 @@ export function createListener(
     frameworkErrors: refuseUrl,
   } as const;
   const http = {
+    // Both: Node.js gives the shorter one to the head, and the longer one, by default 60 s, to the whole request.
+    requestTimeout: requestTimeoutMs,
+    headersTimeout: requestTimeoutMs,
     maxHeaderSize: HTTP_LIMITS.headerBytesMax,
     connectionsCheckingInterval: HTTP_LIMITS.requestCheckIntervalMs,
   };

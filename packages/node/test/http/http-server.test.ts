@@ -54,6 +54,23 @@ it("ends a request that takes longer than it may, soon after", async () => {
   await slow.close();
 });
 
+it("ends one whose body comes drop by drop too", async () => {
+  const slow = await new FakeNode().start({
+    requestTimeoutMs: 100,
+    loadApi: () => Promise.resolve((request) => void request.resume()),
+  });
+  const startedMs = performance.now();
+  const socket = connect(slow.address.port, "127.0.0.1");
+  socket.write("POST /query HTTP/1.1\r\nhost: x\r\ncontent-length: 100000\r\n\r\n");
+  const drops = setInterval(() => socket.write(" "), 700);
+  const [answer] = (await once(socket, "data").finally(() => clearInterval(drops))) as [Buffer];
+  socket.destroy();
+  expect(answer.toString()).toMatch(/^HTTP\/1\.1 408 /);
+  // Node.js would give it 60 s.
+  expect(performance.now() - startedMs).toBeLessThan(25_000);
+  await slow.close();
+});
+
 it("O01 a start that is not over is told with how far it is", async () => {
   node.startupProblem = "applying the log: 7 %";
   expect(await get("/startupz")).toEqual([503, "applying the log: 7 %\n"]);
