@@ -63,6 +63,8 @@ startupSeconds: 3600
 
 service:
   type: ClusterIP
+  # ClientIP: the connections of one pod go to one node. None: to any. Empty: ClientIP for the type ClusterIP, else None.
+  sessionAffinity: ""
   annotations: {}
 
 networkPolicy:

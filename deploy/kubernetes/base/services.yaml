@@ -3,6 +3,9 @@ apiVersion: v1
 kind: Service
 metadata: { name: ferrite }
 spec:
+  # The connections of one pod go to one node.
+  sessionAffinity: ClientIP
+  sessionAffinityConfig: { clientIP: { timeoutSeconds: 86400 } }
   selector: { app.kubernetes.io/name: ferrite, app.kubernetes.io/instance: ferrite }
   ports:
     - { name: redis, port: 6379, targetPort: redis }

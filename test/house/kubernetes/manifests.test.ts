@@ -121,6 +121,18 @@ describe.skipIf(canNotRun)("The manifests for Kubernetes", () => {
     });
   });
 
+  test.each([
+    { values: [], affinity: "ClientIP" },
+    { values: ["service.sessionAffinity=null"], affinity: "ClientIP" },
+    { values: ["service.sessionAffinity=None"], affinity: "None" },
+    { values: ["service.type=LoadBalancer"], affinity: "None" },
+    { values: ["service.type=NodePort", "service.sessionAffinity=ClientIP"], affinity: "ClientIP" },
+  ])("the affinity of the Service is $affinity with $values", ({ values, affinity }) => {
+    const { spec } = comparable(renderChart(...values))["Service ferrite"] as Manifest;
+    expect(spec).toMatchObject({ sessionAffinity: affinity });
+    expect(Object.hasOwn(spec as object, "sessionAffinityConfig")).toBe(affinity === "ClientIP");
+  });
+
   test("the values of a release that knew nothing of the semantic cache give what they gave", () => {
     expect(renderChart(...BASE, "answers=null")).toEqual(renderChart(...BASE));
   });

@@ -11,6 +11,12 @@ spec:
   {{- if ne .Values.service.type "ClusterIP" }}
   type: {{ .Values.service.type }}
   {{- end }}
+  {{- /* Some load balancers are not made for a Service with an affinity. */}}
+  {{- $affinity := .Values.service.sessionAffinity | default (ternary "ClientIP" "None" (eq .Values.service.type "ClusterIP")) }}
+  sessionAffinity: {{ $affinity }}
+  {{- if eq $affinity "ClientIP" }}
+  sessionAffinityConfig: { clientIP: { timeoutSeconds: 86400 } }
+  {{- end }}
   selector: {{- include "ferrite.selector" . | nindent 4 }}
   ports:
     - { name: redis, port: 6379, targetPort: redis }

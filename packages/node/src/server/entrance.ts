@@ -27,6 +27,7 @@ export interface EntranceParts {
   readonly tls: TlsServiceOptions | undefined;
   /** False: read by "data" events only. */
   readonly staticReads: boolean;
+  readonly firstClientId: number;
 }
 
 /** How a client has come. */
@@ -45,9 +46,10 @@ export class Entrance {
   readonly #reader: ClientReader;
   readonly #tlsService: TlsService | null;
   readonly #doors: Doors;
-  #nextClientId = 1;
+  #nextClientId: number;
 
-  constructor({ host, clients, tls, staticReads }: EntranceParts) {
+  constructor({ host, clients, tls, staticReads, firstClientId }: EntranceParts) {
+    this.#nextClientId = firstClientId;
     this.#host = host;
     this.#clients = clients;
     this.#reader = new ClientReader(staticReads, host.logger);

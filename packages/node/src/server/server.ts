@@ -91,6 +91,8 @@ export interface RespServerOptions {
   readonly messages?: Post;
   /** 40 hex digits; drawn when not given. */
   readonly runId?: string;
+  /** 1 when not given. */
+  readonly firstClientId?: number;
   /** False: read by "data" events only. */
   readonly staticReads?: boolean;
   /** Runs something when this turn of the event loop is over; the system's own way when not given. */
@@ -228,6 +230,7 @@ export class RespServer implements ServerView, ConnectionHost {
       clients: this.#clients,
       tls: options.tls,
       staticReads: options.staticReads ?? true,
+      firstClientId: options.firstClientId ?? 1,
     });
   }
 

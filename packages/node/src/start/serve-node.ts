@@ -2,6 +2,7 @@
  * What is served of a node that has its cluster and its state: who may do what, HTTP, the ports for clients. Whatever
  * answers somebody from outside is put together here; what it stands on, in start-node.ts.
  */
+import { randomInt } from "node:crypto";
 import type { FileSystem } from "@ferrite/storage";
 import type { Logger } from "pino";
 import { AnswerIndex } from "../answers/answer-index.ts";
@@ -41,6 +42,11 @@ import { clientCommands, type namesForClients } from "./renamed-commands.ts";
 /** Both come to their end by themselves (draining.ts, server/limits.ts); this is for when they do not. */
 const HANDOVER_TIMEOUT_MS = 10_000;
 const CLIENTS_TIMEOUT_MS = 8_000;
+/**
+ * Behind a balancer an id of a client is used at another node than that which gave it, and must name nobody there. So each node
+ * begins at its own number, below this one: a billion connections later it still fits into 32 bits with a sign.
+ */
+const FIRST_CLIENT_ID_END = 1_000_000_000;
 
 /** What serving stands on. */
 export interface NodeCore {
@@ -129,6 +135,7 @@ export async function serveNode(core: NodeCore, parts: Parts): Promise<ServedNod
     clock: systemClock,
     logger,
     messages: running.replica.messages,
+    firstClientId: randomInt(1, FIRST_CLIENT_ID_END),
     ...clientTls(certificates, access),
   });
   running.onRoundDone(() => server.flush());
