@@ -23,9 +23,11 @@ LABEL org.opencontainers.image.title="Ferrite" \
 COPY --from=build /image/ /
 
 # A node in a container is there for others: who gets in without a password is for protected-mode to say.
+# Its clients mostly come through a Service, which leaves their connections where they are when the node serves no more.
 ENV FERRITE_DIR=/data \
     FERRITE_BIND=0.0.0.0 \
     FERRITE_HTTP_BIND=0.0.0.0 \
+    FERRITE_CUT_OFF_CLIENT_TIMEOUT_MS=10000 \
     FERRITE_LOG_FORMAT=json
 # A number, so that Kubernetes sees that it is not root.
 USER 65532:65532

@@ -186,6 +186,8 @@ export interface NodeConfig
   readonly maxClientsReserved: number;
   /** timeout: seconds of idling before a client is closed, 0 = never. */
   readonly idleTimeoutSeconds: number;
+  /** cut-off-client-timeout-ms, 0 = never. */
+  readonly cutOffClientTimeoutMs: number;
   /** tcp-keepalive seconds, default 300 */
   readonly tcpKeepaliveSeconds: number;
   /** proto-max-bulk-len, default 64 MiB (one write must fit in one log batch). */

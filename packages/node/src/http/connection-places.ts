@@ -16,7 +16,7 @@ import { HTTP_LIMITS } from "./limits.ts";
 export interface PlacesOptions {
   /** As it is now. Who has a place keeps it when this is lowered. */
   readonly countMax: () => number;
-  /** The node is drained or being stopped: each answer ends its connection, and the next is made to another node. */
+  /** The node is drained, being stopped or cut off: each answer ends its connection, and the next is made to another node. */
   readonly isLeaving: () => boolean;
   readonly onRefusal: () => void;
 }

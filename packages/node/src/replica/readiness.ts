@@ -76,6 +76,11 @@ export class Readiness {
     );
   }
 
+  /** It has served, and honours nobody now: it can not know what the others have agreed on since. */
+  isCutOff(): boolean {
+    return this.#source.credentialsRefusal()?.startsWith("CLUSTERDOWN ") === true;
+  }
+
   /** An election is no reason: writes wait for the next leader, until that takes too long. */
   #leaderFailure(): string | null {
     const { replica } = this.#source;

@@ -32,7 +32,7 @@ export abstract class ClientStream extends ClientState implements Guest {
   #paused = false;
   #ended = false;
   #finished = false;
-  /** The server ends. */
+  /** The server ends, or is cut off. */
   #leaves: "notYet" | "afterNextReply" | "whenAnswered" = "notYet";
   /** In the server's list of connections to flush. */
   isDirty = false;
@@ -40,6 +40,8 @@ export abstract class ClientStream extends ClientState implements Guest {
   /** Nothing but what health checks ask is answered: it came without TLS, which is required. */
   mustUseTls = false;
   hasReservedPlace = false;
+  /** It stands for a session or a token of HTTP, and has no socket that could be made anew elsewhere. */
+  isOverHttp = false;
   /** When a closing connection is cut off, Unix ms; 0 while it is not closing. */
   closeDeadlineMs = 0;
 

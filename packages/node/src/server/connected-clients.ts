@@ -86,6 +86,17 @@ export class ConnectedClients {
     }
   }
 
+  /** This node serves nobody. Who waits for the outcome of a write hears it first. */
+  sendElsewhere(): void {
+    const leaving = [...this.present()].filter(({ isOverHttp }) => !isOverHttp);
+    if (leaving.length === 0) return;
+    this.#host.logger.warn(
+      { clients: leaving.length },
+      "closing clients, so that they go elsewhere: this node is cut off (cut-off-client-timeout-ms)",
+    );
+    for (const connection of leaving) connection.leaveWhenAnswered();
+  }
+
   /**
    * The server ends. Everybody is sent away between two replies, at a moment when a client notices before it asks for more;
    * then whoever is left (see ConnectionLimits).

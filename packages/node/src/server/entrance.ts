@@ -38,6 +38,8 @@ export interface Manner {
   readonly mayBeDefault?: boolean;
   /** It has shown who it is before it came in: no limit for strangers concerns it. */
   readonly hasNamedItself?: boolean;
+  /** See ClientStream.isOverHttp. */
+  readonly isOverHttp?: boolean;
 }
 
 export class Entrance {
@@ -157,7 +159,7 @@ export class Entrance {
   #serve(
     stream: ByteStream,
     ends: ClientEnds,
-    { tls = null, mayBeDefault = true }: Manner = {},
+    { tls = null, mayBeDefault = true, isOverHttp = false }: Manner = {},
   ): Connection {
     const identity = {
       id: this.#nextClientId++,
@@ -169,6 +171,7 @@ export class Entrance {
       mayBeDefault && this.#host.doorkeeper.admission(ends.origin) === "implicitDefault";
     const connection = new Connection(identity, stream, this.#host, isImplicitDefault);
     connection.mustUseTls = this.#mustUseTls(connection);
+    connection.isOverHttp = isOverHttp;
     this.#clients.add(connection);
     return connection;
   }

@@ -28,6 +28,7 @@ import { DEFAULT_LIMITS } from "../resp/limits.ts";
 import type { DecoderLimits } from "../resp/limits.ts";
 import type { ServerClock } from "./clock.ts";
 import type { ClientEnds } from "../security/client-ends.ts";
+import { CutOffClients } from "./cut-off-clients.ts";
 import { Doorkeeper } from "./doorkeeper.ts";
 import type { ByteStream } from "./byte-stream.ts";
 import type { ConnectionHost } from "./connection-host.ts";
@@ -72,8 +73,8 @@ export interface RespServerOptions {
   readonly guard: AccessControl;
   readonly access: AccessView;
   readonly audit: AuditTrail;
-  /** What PING says. */
-  readonly readiness: Pick<Readiness, "refusal">;
+  /** What PING says, and whether clients are better off elsewhere. */
+  readonly readiness: Pick<Readiness, "refusal" | "isCutOff">;
   readonly clock: ServerClock;
   readonly logger: ServerLogger;
   readonly limits?: Partial<ConnectionLimits>;
@@ -150,6 +151,7 @@ export class RespServer implements ServerView, ConnectionHost {
   readonly pool: ChunkPool = new ChunkPool();
 
   readonly #clients: ConnectedClients;
+  readonly #cutOffClients: CutOffClients;
   readonly #entrance: Entrance;
   readonly #flushRound: FlushRound;
   readonly #readiness: Pick<Readiness, "refusal">;
@@ -225,6 +227,14 @@ export class RespServer implements ServerView, ConnectionHost {
     this.decoderLimits.bulkBytesMax = options.config.protoMaxBulkBytes;
     this.#tcpPort = options.config.port ?? options.config.tlsPort ?? 0;
     this.#clients = new ConnectedClients(this);
+    this.#cutOffClients = new CutOffClients({
+      nowMs: () => this.clock.nowMs(),
+      isCutOff: () => options.readiness.isCutOff(),
+      refusesReads: () => this.writePath.readRefusal() !== null,
+      timeoutMs: () => this.#config.cutOffClientTimeoutMs,
+      invalidateCaches: () => this.tracking.allChanged(),
+      closeConnections: () => this.#clients.sendElsewhere(),
+    });
     this.#entrance = new Entrance({
       host: this,
       clients: this.#clients,
@@ -353,6 +363,7 @@ export class RespServer implements ServerView, ConnectionHost {
     // Measured now and then, so that the peak is known.
     this.process.usedBytes();
     this.#clients.closeOverdue();
+    this.#cutOffClients.look();
     this.pubsub.keepHouse();
     this.#entrance.keepHouse();
   }

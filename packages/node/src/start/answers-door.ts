@@ -25,7 +25,11 @@ export function answersDoor(server: RespServer): AnswersDoor {
     enter(stream, { name, rights, from }, conditions) {
       const tls = from.isTls ? { certificate: null } : null;
       // The gate knows who it is: it is no stranger, wherever it comes from.
-      const client = server.admit(stream, from.ends, { tls, hasNamedItself: true });
+      const client = server.admit(stream, from.ends, {
+        tls,
+        hasNamedItself: true,
+        isOverHttp: true,
+      });
       if (client === null) return new HttpError(503, "the node takes no more clients");
       client.name = name === "" ? "answers" : name;
       client.conditions = conditions;

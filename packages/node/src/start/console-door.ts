@@ -11,6 +11,7 @@ export function consoleDoor(server: RespServer): ClientDoor {
       return server.admit(stream, ends, {
         tls: isTls ? { certificate: null } : null,
         mayBeDefault,
+        isOverHttp: true,
       });
     },
     logIn(client, name) {

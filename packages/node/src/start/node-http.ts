@@ -122,7 +122,8 @@ export async function startHttp(parts: {
   const refusals = noRefusals();
   const places = {
     countMax: () => httpPlaces(settings.current(), parts.openFilesMax),
-    isLeaving: () => parts.draining.isDraining || parts.draining.isDrained,
+    isLeaving: () =>
+      parts.draining.isDraining || parts.draining.isDrained || parts.readiness.isCutOff(),
     onRefusal: () => void refusals.connections++,
   };
   const answerCounts = new AnswerCounts();

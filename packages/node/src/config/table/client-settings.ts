@@ -21,6 +21,7 @@ type ClientField =
   | "maxClients"
   | "maxClientsReserved"
   | "idleTimeoutSeconds"
+  | "cutOffClientTimeoutMs"
   | "tcpKeepaliveSeconds"
   | "protoMaxBulkBytes"
   | "clientQueryBufferBytesMax"
@@ -97,6 +98,15 @@ export const CLIENT_SETTINGS: {
     kind: integer({ min: 0, max: SECONDS_MAX }),
     defaultText: "0",
     about: "Seconds without a command after which a client is disconnected. 0 means never.",
+    live: true,
+  },
+  cutOffClientTimeoutMs: {
+    name: "cut-off-client-timeout-ms",
+    group: "clients",
+    kind: integer({ min: 0, max: INT_MAX }),
+    defaultText: "0",
+    about:
+      "When a node has served nobody for this long, as it has had no contact with a majority for acl-max-staleness-ms, it closes the connections of its clients, and again each time that it has passed: they connect anew, behind a balancer to a node that serves. To be longer than the balancer needs to see that the node is not ready. 0 means never; the container image sets 10000.",
     live: true,
   },
   tcpKeepaliveSeconds: {

@@ -299,6 +299,7 @@ export function testConfig(overrides: Partial<NodeConfig> = {}): NodeConfig {
     maxClients: 10_000,
     maxClientsReserved: 5,
     idleTimeoutSeconds: 0,
+    cutOffClientTimeoutMs: 0,
     tcpKeepaliveSeconds: 300,
     protoMaxBulkBytes: 64 * MEBIBYTE,
     clientQueryBufferBytesMax: 256 * MEBIBYTE,
