@@ -127,6 +127,7 @@ export abstract class ClientStream extends ClientState implements Guest {
   protected settle(): void {
     if (this.isGone) return;
     this.askForConfirmation();
+    this.host.flushFirst();
     this.output.send();
     this.#checkOutputLimit();
     if (this.isClosing) {

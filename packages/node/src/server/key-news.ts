@@ -49,6 +49,17 @@ export class KeyNews implements KeyHearer {
     }
   }
 
+  keyOverdue(
+    buffer: Uint8Array,
+    start: number,
+    end: number,
+    fields: number,
+    database: number,
+  ): void {
+    for (const listener of this.#listeners)
+      listener.keyOverdue?.(buffer, start, end, fields, database);
+  }
+
   allChanged(database: number | null): void {
     for (const listener of this.#listeners) listener.allChanged(database);
   }

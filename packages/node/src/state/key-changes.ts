@@ -26,6 +26,14 @@ export interface KeyHearer {
     event: string,
     database: number,
   ): void;
+  /** See KeyObserver: it is shown as changed before its removal is agreed. Left out by who goes by the removal. */
+  keyOverdue?(
+    buffer: Uint8Array,
+    start: number,
+    end: number,
+    fields: number,
+    database: number,
+  ): void;
   /** All keys of a database are gone, or others have taken their places; null: of all. */
   allChanged(database: number | null): void;
   /** The keys are those of a received snapshot: what has changed on the way there was not told. */
@@ -100,6 +108,10 @@ export class KeyChanges implements KeyObserver {
   keyExpired(buffer: Uint8Array, start: number, end: number): void {
     this.#expiredCount++;
     this.changed(buffer, start, end, KeyEvent.Expired, "expired");
+  }
+
+  keyOverdue(buffer: Uint8Array, start: number, end: number, fields: number): void {
+    this.hearer?.keyOverdue?.(buffer, start, end, fields, this.#place.database);
   }
 
   /** How many keys whose time was up have gone since this was asked last: by the leader's word, or as a write took their place. */

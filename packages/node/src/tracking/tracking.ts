@@ -3,17 +3,22 @@
  * is told in the step that applies it: what a client has heard of is never older than what it, or anybody, reads here.
  */
 import type { CommandSpec, RunnableCommand } from "../commands/command.ts";
+import { nameIn } from "../commands/database.ts";
+import type { KeyEvent } from "../commands/key-event.ts";
 import { extractKeys } from "../commands/key-extraction.ts";
 import type { ClientView } from "../commands/views/client-view.ts";
 import type { ClientTracking, TrackingMode } from "../commands/views/client-tracking.ts";
 import type { TrackingView } from "../commands/views/tracking-view.ts";
 import type { Argv } from "../resp/argv.ts";
+import { asBuffer } from "../state/batch.ts";
 import { Invalidation, redirectionBroken } from "./invalidation.ts";
 import { Prefixes } from "./prefixes.ts";
 import { ReadKeys } from "./read-keys.ts";
 
 /** EVAL script numkeys key ... */
 const FIRST_KEY_OF_SCRIPT = 3;
+/** Beyond so many keys that wait for their removal, some are told more often than needed. */
+export const OVERDUE_KEYS_MAX = 10_000;
 
 export interface TrackingPorts {
   clientById(id: number): ClientView | undefined;
@@ -30,6 +35,8 @@ export class Tracking implements TrackingView {
   readonly #clients = new Set<ClientView>();
   readonly #keys = new ReadKeys();
   readonly #prefixes = new Prefixes();
+  /** What was told before its removal, so that not every read of it tells it again: by `nameIn`, with the fields that were gone. */
+  readonly #overdue = new Map<string, number>();
 
   constructor(ports: TrackingPorts) {
     this.#ports = ports;
@@ -75,6 +82,7 @@ export class Tracking implements TrackingView {
     this.#clients.delete(client);
     if (this.#clients.size > 0) return;
     this.#keys.clear();
+    this.#overdue.clear();
     this.#ports.listens(false);
   }
 
@@ -108,13 +116,32 @@ export class Tracking implements TrackingView {
 
   // ---- changes --------------------------------------------------------------------------------------------------
 
-  keyChanged(buffer: Uint8Array, start: number, end: number): void {
-    const key = Buffer.from(buffer.buffer, buffer.byteOffset + start, end - start).toString(
-      "latin1",
-    );
-    const writer = this.#ports.writer();
-    this.#prefixes.changed(key, writer);
-    this.#invalidate(key, writer);
+  keyChanged(
+    buffer: Uint8Array,
+    start: number,
+    end: number,
+    _kind: KeyEvent,
+    database: number,
+  ): void {
+    const key = asBuffer(buffer).toString("latin1", start, end);
+    if (this.#overdue.size > 0) this.#overdue.delete(nameIn(database, key));
+    this.#changed(key, this.#ports.writer());
+  }
+
+  /** Who has read it is answered as if it were removed, which takes the leader a while. It is told again then. */
+  keyOverdue(
+    buffer: Uint8Array,
+    start: number,
+    end: number,
+    fields: number,
+    database: number,
+  ): void {
+    const key = asBuffer(buffer).toString("latin1", start, end);
+    const name = nameIn(database, key);
+    if (this.#overdue.get(name) === fields) return;
+    if (this.#overdue.size >= OVERDUE_KEYS_MAX) this.#overdue.clear();
+    this.#overdue.set(name, fields);
+    this.#changed(key, null);
   }
 
   /** A key that has only been used is no news. */
@@ -126,6 +153,7 @@ export class Tracking implements TrackingView {
     const invalidation = new Invalidation(null);
     for (const client of this.#clients) this.#tell(client, invalidation);
     this.#keys.clear();
+    this.#overdue.clear();
   }
 
   stateReplaced(): void {
@@ -142,6 +170,11 @@ export class Tracking implements TrackingView {
     const max = this.#ports.keysMax();
     if (max === 0) return;
     while (this.#keys.keyCount > max) this.#invalidate(this.#keys.oldest()!, null);
+  }
+
+  #changed(key: string, writer: ClientView | null): void {
+    this.#prefixes.changed(key, writer);
+    this.#invalidate(key, writer);
   }
 
   #invalidate(key: string, writer: ClientView | null): void {

@@ -1,6 +1,7 @@
 /** Clients that cache what they read, in the order in which they hear of changes. */
-import { expect, it } from "vitest";
+import { describe, expect, it } from "vitest";
 import type { Connection } from "../../src/server/connection.ts";
+import { OVERDUE_KEYS_MAX } from "../../src/tracking/tracking.ts";
 import type { RawClient } from "../server/support/raw-client.ts";
 import { startTestServer, type TestServer } from "../server/support/test-server.ts";
 
@@ -60,6 +61,79 @@ it("a client's own write is answered first, and with NOLOOP it hears of it no mo
   await expectNext(quiet, "_\r\n+OK\r\n+PONG\r\n");
   quiet.send("RPUSH l a b", "LLEN l", "BLPOP l 0", "PING");
   await expectNext(quiet, ":2\r\n:2\r\n*2\r\n$1\r\nl\r\n$1\r\na\r\n+PONG\r\n");
+});
+
+describe.each([[[]], [["BCAST"]]])("what has expired and is not removed yet %j", (mode) => {
+  const NIL = "$-1\r\n";
+
+  /** The server, a client that asks, and one that has cached what `read` answers after `writes`. */
+  async function caching(writes: readonly string[], read: string) {
+    const test = await startTestServer();
+    const other = await test.connect();
+    for (const write of writes) await other.ask(...write.split(" "));
+    const cacher = await tracker(test, ...mode);
+    await cacher.ask(...read.split(" "));
+    return { test, other, cacher };
+  }
+
+  /** Behind all that it was sent by now. */
+  async function expectTold(client: RawClient, expected: string): Promise<void> {
+    client.send("PING");
+    await expectNext(client, `${expected}+PONG\r\n`);
+  }
+
+  it.each([
+    [["GET", "k"], NIL],
+    [["EXISTS", "k"], ":0\r\n"],
+    [["SET", "k", "2", "XX"], NIL],
+    [["EVAL", "return redis.call('GET', 'k')", "0"], NIL],
+  ])("is told when %j misses it", async (words, answer) => {
+    const { test, other, cacher } = await caching(["SET k 1 PX 100"], "GET k");
+    test.replica.nowMs += 101;
+    expect(await other.ask(...words)).toBe(answer);
+    await expectTold(cacher, invalidate("k"));
+  });
+
+  it("is told by the first read alone, at its removal, and when it expires again", async () => {
+    const { test, other, cacher } = await caching(["SET k 1 PX 100"], "GET k");
+    for (let time = 0; time < 2; time++) {
+      test.replica.nowMs += 101;
+      await other.ask("GET", "k");
+      await expectTold(cacher, invalidate("k"));
+      await cacher.ask("GET", "k");
+      await other.ask("GET", "k");
+      await expectTold(cacher, "");
+      await other.ask("SET", "k", "2", "PX", "100");
+      await expectTold(cacher, invalidate("k"));
+      await cacher.ask("GET", "k");
+    }
+  });
+
+  it("is told for each field of a hash", async () => {
+    const writes = ["HSET h a 1 b 1 c 1", "HPEXPIRE h 100 FIELDS 1 a", "HPEXPIRE h 200 FIELDS 1 b"];
+    const { test, other, cacher } = await caching(writes, "HGETALL h");
+    for (const field of ["a", "b"]) {
+      test.replica.nowMs += 101;
+      expect(await other.ask("HGET", "h", field)).toBe(NIL);
+      await expectTold(cacher, invalidate("h"));
+      await cacher.ask("HGETALL", "h");
+    }
+  });
+
+  it("is told again when too many others are in that state", async () => {
+    const { test, other, cacher } = await caching(["SET k 1 PX 100"], "GET k");
+    const fill = `for i = 1, ${OVERDUE_KEYS_MAX} do redis.call('SET', i, 1, 'PX', 100) end`;
+    await cacher.ask("CLIENT", "TRACKING", "OFF");
+    await other.ask("EVAL", fill, "0");
+    await cacher.ask("CLIENT", "TRACKING", "ON", ...mode.flatMap((word) => [word, "PREFIX", "k"]));
+    test.replica.nowMs += 101;
+    await other.ask("GET", "k");
+    await expectTold(cacher, mode.length > 0 ? invalidate("k") : "");
+    await cacher.ask("GET", "k");
+    const keys = Array.from({ length: OVERDUE_KEYS_MAX }, (_, at) => `${at + 1}`);
+    expect(await other.ask("EXISTS", ...keys, "k")).toBe(":0\r\n");
+    await expectTold(cacher, invalidate("k"));
+  });
 });
 
 it("prefixes cover keys that were never read, all of one round at once and in order", async () => {

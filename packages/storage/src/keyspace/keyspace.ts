@@ -177,9 +177,7 @@ export class Keyspace implements KeyspaceApi {
   }
 
   find(buffer: Uint8Array, start: number, end: number, nowMs: number): EntryRef {
-    const store = this.#live.store;
-    const ref = store.index.find(this.#live.hasher.hash(buffer, start, end), buffer, start, end);
-    return ref !== 0 && store.entries.isExpired(ref, nowMs) ? 0 : ref;
+    return this.#live.find(buffer, start, end, nowMs);
   }
 
   type(ref: EntryRef): ValueType {

@@ -39,6 +39,7 @@ export class FakeApply {
     const reader = this.#reader;
     this.changes = new KeyChanges(keyspace);
     this.changes.isCounting = true;
+    keyspace.observer = this.changes;
     const { changes } = this;
     this.scripts = scriptsOver(table, keyspace, { changes });
     this.#context = new ApplyContext(keyspace, new SilentReply(), {

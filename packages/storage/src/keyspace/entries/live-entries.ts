@@ -96,6 +96,27 @@ export class LiveEntries {
     return made;
   }
 
+  /** See KeyspaceApi.find. */
+  find(buffer: Uint8Array, start: number, end: number, nowMs: number): EntryRef {
+    const { store } = this;
+    const ref = store.index.find(this.hasher.hash(buffer, start, end), buffer, start, end);
+    if (ref === 0 || !store.entries.isExpired(ref, nowMs)) return ref;
+    this.announceOverdue(ref, 0);
+    return 0;
+  }
+
+  /** See KeyObserver.keyOverdue. */
+  announceOverdue(ref: EntryRef, fields: number): void {
+    const { entries } = this.store;
+    const start = entries.keyStart(ref);
+    this.observer?.keyOverdue(
+      entries.keyBuffer(ref),
+      start,
+      start + entries.keyLength(ref),
+      fields,
+    );
+  }
+
   /** Tells the observer that a key is about to get a value; `old` is the entry it has, or 0. */
   announce(old: EntryRef, key: Uint8Array, start: number, end: number, nowMs: number): void {
     const { observer } = this;

@@ -91,6 +91,11 @@ export class Hashes {
 
   /** Opens the hash of an entry to read it; 0 opens one without fields. */
   open(ref: EntryRef, nowMs: number): void {
+    this.#open(ref, nowMs);
+    if (this.#hidden > 0) this.#entries.live.announceOverdue(ref, this.#hidden);
+  }
+
+  #open(ref: EntryRef, nowMs: number): void {
     this.#ref = ref;
     // Reads have parts of a millisecond; deadlines have none.
     this.#nowMs = Math.floor(nowMs);
@@ -110,7 +115,7 @@ export class Hashes {
    */
   edit(key: ByteRange, ref: EntryRef, nowMs: number): number {
     this.#key = key;
-    this.open(ref, nowMs);
+    this.#open(ref, nowMs);
     return this.#hidden > 0 ? this.#sweep() : 0;
   }
 
@@ -323,7 +328,7 @@ export class Hashes {
   visitDue(nowMs: number, limit: number, visit: (ref: EntryRef, fields: number) => void): number {
     let fields = 0;
     this.paged.calendar.visitDue(Math.floor(nowMs), (ref) => {
-      this.open(ref, nowMs);
+      this.#open(ref, nowMs);
       fields += this.#hidden;
       visit(ref, this.#hidden);
       return fields < limit;
@@ -334,7 +339,7 @@ export class Hashes {
   /** Removes fields that have expired, up to SWEPT_FIELDS_MAX, if `ref` is a hash that has some. Returns how many. */
   sweep(ref: EntryRef, nowMs: number): number {
     if (this.#entries.live.store.entries.typeByte(ref) !== EXPIRING_HASH) return 0;
-    this.open(ref, nowMs);
+    this.#open(ref, nowMs);
     return this.#hidden > 0 ? this.#sweep() : 0;
   }
 
