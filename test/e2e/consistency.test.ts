@@ -1,6 +1,6 @@
 /** What reads and writes promise on each of three nodes, and what is left of it without a majority. */
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { TestCluster, report, until } from "./harness/cluster.ts";
+import { TestCluster, pause, report, until } from "./harness/cluster.ts";
 import { RespError, type RespClient, type RespValue } from "./harness/resp-client.ts";
 import { eventually } from "./harness/eventually.ts";
 
@@ -42,6 +42,28 @@ describe("reads", () => {
       /^ERR consistency is one of/,
     );
     expect(await client.call("FERRITE.CONSISTENCY", "session")).toBe("OK");
+  });
+
+  it("that are linearizable never miss a key which is renewed at its last moment", async () => {
+    const lifeMs = 20;
+    const readers = await Promise.all(NODES.map((node) => cluster.client(node)));
+    for (const reader of readers) await reader.call("FERRITE.CONSISTENCY", "linearizable");
+    const writer = clients[await cluster.leader()];
+    let renewed = 0;
+    for (let round = 0; round < ROUNDS / 2; round++) {
+      const endsAtMs = Date.now() + lifeMs;
+      await writer.call("SET", "lock", "owner", "PXAT", String(endsAtMs));
+      const renewal = pause(Math.max(0, endsAtMs - Date.now() - (round % 4))).then(() =>
+        writer.call("PERSIST", "lock"),
+      );
+      const seen: RespValue[] = [];
+      while (Date.now() <= endsAtMs + 5) seen.push(await readers[round % 3].call("GET", "lock"));
+      if ((await renewal) !== 1) continue;
+      renewed++;
+      expect(seen, `round ${round}`).not.toContain(null);
+    }
+    report(`${renewed} of ${ROUNDS / 2} locks were renewed in time`);
+    for (const reader of readers) reader.close();
   });
 
   it("see the connection's own writes at once on every node, also in one pipeline", async () => {

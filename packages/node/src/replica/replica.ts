@@ -15,12 +15,15 @@ import type { LookupCounters, ReadRun } from "../commands/command.ts";
 import type { Consistency } from "../commands/consistency-levels.ts";
 import type { DiskAnswers } from "../commands/views/disk-facts.ts";
 import type { ElementSearchView } from "../commands/views/element-search-view.ts";
+import { APPLICATIONS_LEVEL } from "../members/feature-level.ts";
 import type { Argv } from "../resp/argv.ts";
 import type { Reply } from "../resp/reply.ts";
+import { NODE_ACTOR_ID } from "../state/batch.ts";
 import { ReplicaError } from "../state/errors.ts";
 import { isInternalWrite } from "../state/internal-writes.ts";
 import type { KeyHearer } from "../state/key-changes.ts";
 import type { StateMachine } from "../state/state-machine.ts";
+import { NO_CHANGE } from "../state/waiting-writes.ts";
 import type { WriteClient } from "../state/write-client.ts";
 import type { AppliedSide } from "./writes/applied-side.ts";
 import type { LeaseReads } from "./reads/lease-reads.ts";
@@ -29,6 +32,7 @@ import type { DurationCounts } from "../machine/duration-counts.ts";
 import type { Proposals } from "./writes/proposals.ts";
 import type { ReadRunner } from "./reads/read-runner.ts";
 import type { LinearizableReads } from "./reads/reads.ts";
+import { InternalClient } from "./internal-client.ts";
 import { isMessageWord } from "./message-post.ts";
 import { ReplicaParts } from "./replica-parts.ts";
 import { leaderQuietMs, ticksUntilDue } from "./rest.ts";
@@ -40,6 +44,8 @@ import { ANY_READER, type BlockedRequest, type Reader, type WritePath } from "./
 
 const COMMAND_START = 0x2a;
 const NOT_A_COMMAND = "ERR Protocol error: this is not a command";
+const TIME_UNCONFIRMED =
+  "CLUSTERDOWN what the read names has just expired, and this node can not write to the log to have that confirmed";
 
 export class Replica implements WritePath, TransportEvents {
   readonly nodeId: NodeId;
@@ -167,6 +173,20 @@ export class Replica implements WritePath, TransportEvents {
     if (this.service.isStopped) return done("CLUSTERDOWN this node is stopping");
     this.#reads.add(done, this.#ports.clock.monotonicMs());
     this.#plan();
+  }
+
+  agreedTimeMs(): number | null {
+    const { members, timeMs } = this.#applied.machine;
+    // Members of a version before can not read NO_CHANGE.
+    return members.level >= APPLICATIONS_LEVEL ? timeMs : null;
+  }
+
+  confirmTime(done: (errorText: string | null) => void): void {
+    const client = new InternalClient(({ ok }) => done(ok ? null : TIME_UNCONFIRMED));
+    const range = { start: 0, end: NO_CHANGE.length };
+    const refusal = this.#submit(NO_CHANGE, range, client, { userId: NODE_ACTOR_ID });
+    // Not in the middle of what has asked.
+    if (refusal !== null) this.confirmRead(() => done(TIME_UNCONFIRMED));
   }
 
   mayReadNow(level: Consistency, boundMs: number): boolean {

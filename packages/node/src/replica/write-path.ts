@@ -76,6 +76,10 @@ export interface WritePath {
   ): BlockedRequest | null;
   /** Calls `done(null)` when a read started now on this node is linearizable, or with an error text. */
   confirmRead(done: (errorText: string | null) => void): void;
+  /** The time of the last entry that was applied: what has expired by then is gone for good. Null: `confirmTime` can not be had. */
+  agreedTimeMs(): number | null;
+  /** `confirmRead` by a write that changes nothing, so that `agreedTimeMs` is no older than the call either. */
+  confirmTime(done: (errorText: string | null) => void): void;
   /** Is a read of this level right in this same synchronous step, without a confirmation? `boundMs` is for bounded ones. */
   mayReadNow(level: Consistency, boundMs: number): boolean;
   /** Runs a read against the local state. `atMs`: as at this time, in a transaction; now when it is absent. */

@@ -40,6 +40,8 @@ export abstract class ClientStream extends ClientState implements Guest {
   /** Nothing but what health checks ask is answered: it came without TLS, which is required. */
   mustUseTls = false;
   hasReservedPlace = false;
+  /** When the linearizable read runs that was taken last; undefined: the request is none, and runs now. */
+  readsAtMs: number | undefined = undefined;
   /** It stands for a session or a token of HTTP, and has no socket that could be made anew elsewhere. */
   isOverHttp = false;
   /** When a closing connection is cut off, Unix ms; 0 while it is not closing. */

@@ -170,7 +170,7 @@ function runRead(host: ConnectionHost, context: ConnectionContext): void {
   // A linearizable read was confirmed by a leader just now; local asks for whatever is there.
   const isOfSession = context.client.consistency === "session";
   const refusal = isOfSession ? host.writePath.readRefusal() : null;
-  if (refusal === null) return perform(host, context);
+  if (refusal === null) return perform(host, context, context.client.readsAtMs);
   host.statistics.of(context.command).rejectedCalls++;
   context.reply.error(refusal);
 }

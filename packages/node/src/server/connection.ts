@@ -292,11 +292,14 @@ export class Connection extends ClientStream implements WriteClient, TurnTaker {
     if (isPauseOver || this.#stall === Stall.Event) this.#resumeDecoding();
     if (this.#stall !== Stall.Confirm || this.#reads.inProgress) return;
     this.#reads.begin(this.input.length);
-    this.host.writePath.confirmRead((errorText) => {
+    const { writePath } = this.host;
+    const done = (errorText: string | null): void => {
       this.#reads.end(errorText);
       if (this.isGone || this.#stall !== Stall.Confirm) return;
       this.#resumeDecoding();
-    });
+    };
+    if (this.#reads.wantsTime) writePath.confirmTime(done);
+    else writePath.confirmRead(done);
   }
 
   readonly unblock: Unblock = (how, done) => {

@@ -28,6 +28,7 @@ import {
 } from "./command-runner.ts";
 import { conditionalWrite } from "../state/conditional-write.ts";
 import { looksLikeHttp } from "./cross-protocol.ts";
+import { namesExpiring, type Reading } from "./expiring-keys.ts";
 import { HELD_UP, PAUSED, TAKEN, TLS_HANDSHAKE, UNCONFIRMED } from "./outcomes.ts";
 import { neverWrites } from "./never-writes.ts";
 import type { Pipeline } from "./pipeline.ts";
@@ -66,7 +67,7 @@ export class Dispatcher {
     this.#pipeline = pipeline;
     this.#reads = reads;
     const confirmation = (sizeBytes: number): string | number | null =>
-      this.#confirmation(sizeBytes);
+      this.#confirmation(sizeBytes, transaction);
     this.#transactions = new TransactionDesk({ client, transaction, pipeline, confirmation });
   }
 
@@ -75,6 +76,7 @@ export class Dispatcher {
     const client = this.#client;
     const { host } = client;
     const transactions = this.#transactions;
+    client.readsAtMs = undefined;
     if (transactions.holdsBack) {
       if (!this.#pipeline.isEmpty) return 0;
       transactions.holdsBack = false;
@@ -168,7 +170,7 @@ export class Dispatcher {
       client: this.#client,
       context: this.#context,
       pipeline: this.#pipeline,
-      confirmation: (bytes) => this.#confirmation(bytes),
+      confirmation: (bytes, reading) => this.#confirmation(bytes, reading),
     });
     return this.#scripts.take(command, argv, sizeBytes);
   }
@@ -207,7 +209,7 @@ export class Dispatcher {
   }
 
   #readConfirmed(command: RunnableCommand, argv: Argv, sizeBytes: number): number {
-    const confirmation = this.#confirmation(sizeBytes);
+    const confirmation = this.#confirmation(sizeBytes, { command, argv });
     if (confirmation === null) return this.#run(command, argv);
     return typeof confirmation === "string"
       ? this.#reject(command, argv, confirmation)
@@ -215,11 +217,31 @@ export class Dispatcher {
   }
 
   /** Null when a linearizable read may run now; an error when it can not; else why it stays. */
-  #confirmation(sizeBytes: number): string | number | null {
+  #confirmation(sizeBytes: number, reading: Reading): string | number | null {
     if (!this.#pipeline.isEmpty) return 0;
     const { host, consistency, readBoundMs } = this.#client;
-    if (host.writePath.mayReadNow(consistency, readBoundMs)) return null;
-    return this.#reads.coversNext(sizeBytes) ? this.#reads.errorText : UNCONFIRMED;
+    const reads = this.#reads;
+    if (reads.wantsTime || !host.writePath.mayReadNow(consistency, readBoundMs)) {
+      if (!reads.coversNext(sizeBytes)) return UNCONFIRMED;
+      if (reads.errorText !== null) return reads.errorText;
+    }
+    return consistency === "bounded" ? null : this.#fixTime(reading);
+  }
+
+  /** A read that is confirmed gets the time at which it runs. It stays, once, when it names what has just expired. */
+  #fixTime(reading: Reading): number | null {
+    const client = this.#client;
+    const agreedMs = client.host.writePath.agreedTimeMs();
+    const nowMs = client.host.view.replica.logicalNowMs();
+    if (agreedMs === null || !namesExpiring(client, reading, { agreedMs, nowMs })) {
+      client.readsAtMs = nowMs;
+    } else if (this.#reads.wantsTime) {
+      client.readsAtMs = agreedMs;
+    } else {
+      this.#reads.wantTime();
+      return UNCONFIRMED;
+    }
+    return null;
   }
 
   #run(command: RunnableCommand, argv: Argv): number {

@@ -23,7 +23,7 @@ export function runTransaction(
   const { client } = context;
   const { host } = client;
   const reply = client.nextReply();
-  const nowMs = host.view.replica.logicalNowMs();
+  const nowMs = client.readsAtMs ?? host.view.replica.logicalNowMs();
   if (!reader.open(record, start, end)) throw new Error("invariant: a queued transaction is whole");
   reply.array(reader.count);
   while (reader.nextCommand(queuedArgv)) runQueued(context, host.table, queuedArgv, nowMs);

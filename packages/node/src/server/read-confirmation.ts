@@ -11,6 +11,18 @@ export class ReadConfirmation {
   /** The answer of the covered reads when the leader could not be asked. */
   errorText: string | null = null;
 
+  /** Where the last request begins that has wanted the time confirmed too (expiring-keys.ts). */
+  #timedAt = -1;
+
+  /** The next request has. */
+  get wantsTime(): boolean {
+    return this.#timedAt === this.consumedBytes;
+  }
+
+  wantTime(): void {
+    this.#timedAt = this.consumedBytes;
+  }
+
   get inProgress(): boolean {
     return this.#pendingTo >= 0;
   }

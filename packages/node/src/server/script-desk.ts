@@ -10,6 +10,7 @@ import { CORRECTIONS_LEVEL } from "../members/feature-level.ts";
 import { withAudience, withoutMemory, type HeardChannel } from "../state/command-record.ts";
 import type { ClientStream } from "./client-stream.ts";
 import { outOfMemory, runCommand, type ConnectionContext } from "./command-runner.ts";
+import type { Reading } from "./expiring-keys.ts";
 import { TAKEN } from "./outcomes.ts";
 import type { Pipeline } from "./pipeline.ts";
 import { ScriptVoice } from "./script-voice.ts";
@@ -27,7 +28,7 @@ export interface ScriptDeskParts {
   readonly context: ConnectionContext;
   readonly pipeline: Pipeline;
   /** Null when a linearizable read that is so long may run now; an error text when it can not; else why it stays. */
-  confirmation(sizeBytes: number): string | number | null;
+  confirmation(sizeBytes: number, reading: Reading): string | number | null;
 }
 
 export class ScriptDesk {
@@ -54,7 +55,7 @@ export class ScriptDesk {
       return pipeline.submitMarked(command, lacksMemory ? withoutMemory(record) : record);
     }
     const refusal = needsConfirmation(client.consistency)
-      ? this.#parts.confirmation(sizeBytes)
+      ? this.#parts.confirmation(sizeBytes, { command, argv })
       : null;
     if (refusal !== null) return refusal;
     runCommand(context, command, argv, asRead);

@@ -47,7 +47,7 @@ async function answerLater(
   const run = (): void => {
     const refusal = lateRefusal(command, argv, client, aclRevision);
     if (refusal !== null) return reply.error(refusal);
-    writePath.runRead(command, argv, reply, client);
+    writePath.runRead(command, argv, reply, client, client.readsAtMs);
     if (client.tracking === null) return;
     // The set may have changed since it was remembered, which the client was told then, and not of what it reads now.
     client.tracking.isCachingGiven = request.isCachingGiven;

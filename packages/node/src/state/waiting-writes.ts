@@ -12,6 +12,9 @@ export function encodeCancel(waiterId: number): Buffer {
   return encodeInternalWrite(InternalWrite.CancelWaiter, [String(waiterId)]);
 }
 
+/** A write of which only the time counts: no waiter has the id 0. */
+export const NO_CHANGE: Buffer = encodeCancel(0);
+
 /** `node`: 16 bytes as a byte string. */
 export function encodeDrop(node: string, lastId: number): Buffer {
   return encodeInternalWrite(InternalWrite.DropWaiters, [node, String(lastId)]);

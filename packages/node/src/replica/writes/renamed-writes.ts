@@ -79,6 +79,14 @@ export class RenamedWrites implements WritePath {
     this.#path.confirmRead(...details);
   }
 
+  agreedTimeMs(): number | null {
+    return this.#path.agreedTimeMs();
+  }
+
+  confirmTime(...details: Parameters<WritePath["confirmTime"]>): void {
+    this.#path.confirmTime(...details);
+  }
+
   mayReadNow(...details: Parameters<WritePath["mayReadNow"]>): boolean {
     return this.#path.mayReadNow(...details);
   }

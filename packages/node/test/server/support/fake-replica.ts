@@ -50,6 +50,9 @@ export class FakeReplica implements WritePath, ReplicaView {
   pending: PendingWrite[] = [];
   longWrites = 0;
   confirmations: ((errorText: string | null) => void)[] = [];
+  timeConfirmations: ((errorText: string | null) => void)[] = [];
+  /** The time of the log; null: it is never behind `nowMs`. */
+  agreedMs: number | null = null;
   waits: { index: number; wanted: number; timeoutMs: number; done: (count: number) => void }[] = [];
   waitsGivenUp = 0;
   readonly leadership: FakeLeadership = new FakeLeadership();
@@ -132,6 +135,14 @@ export class FakeReplica implements WritePath, ReplicaView {
 
   confirmRead(done: (errorText: string | null) => void): void {
     this.confirmations.push(done);
+  }
+
+  agreedTimeMs(): number {
+    return this.agreedMs ?? this.nowMs;
+  }
+
+  confirmTime(done: (errorText: string | null) => void): void {
+    this.timeConfirmations.push(done);
   }
 
   confirm(errorText: string | null = null): void {

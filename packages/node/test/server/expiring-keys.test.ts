@@ -1,0 +1,103 @@
+/** Reads of what has expired by the node's clock, and not yet by the log. */
+import { expect, it } from "vitest";
+import { startTestServer } from "./support/test-server.ts";
+import { until } from "./support/until.ts";
+
+const NIL = "$-1\r\n";
+const VALUE = "$1\r\nv\r\n";
+const READ_ONLY = "return(redis.call('GET',KEYS[1]))";
+
+/** `k` and the field `f` of `h` expire 100 ms behind the log's time, and 1 ms before the node's. Reads need no word of the leader. */
+async function expiring(...level: readonly string[]) {
+  const test = await startTestServer();
+  const { replica } = test;
+  const writer = await test.connect();
+  await writer.ask("SET", "k", "v", "PX", "100");
+  await writer.ask("SET", "later", "v", "PX", "1000");
+  await writer.ask("HSET", "h", "f", "v", "g", "v");
+  await writer.ask("HPEXPIRE", "h", "100", "FIELDS", "1", "f");
+  await writer.ask("SCRIPT", "LOAD", READ_ONLY);
+  const agreedMs = replica.nowMs;
+  replica.agreedMs = agreedMs;
+  replica.nowMs += 101;
+  replica.readsNow = () => true;
+  const reader = await test.connect();
+  await reader.ask("FERRITE.CONSISTENCY", ...level);
+
+  /** As writes that were stamped in time. */
+  const renew = async (): Promise<void> => {
+    replica.nowMs -= 2;
+    expect(await writer.ask("PERSIST", "k")).toBe(":1\r\n");
+    expect(await writer.ask("HPERSIST", "h", "FIELDS", "1", "f")).toBe("*1\r\n:1\r\n");
+    replica.nowMs += 2;
+  };
+  const waits = (): Promise<void> => until(() => replica.timeConfirmations.length === 1);
+  const confirm = (errorText: string | null, atMs: number = replica.nowMs): void => {
+    replica.agreedMs = atMs;
+    replica.timeConfirmations.pop()!(errorText);
+  };
+  return { replica, reader, agreedMs, renew, waits, confirm };
+}
+
+const READS = [
+  { requests: ["GET k"], before: "" },
+  { requests: ["MGET later k"], before: `*2\r\n${VALUE}` },
+  { requests: ["HGET h f"], before: "" },
+  { requests: [`EVAL_RO ${READ_ONLY} 1 k`], before: "" },
+  { requests: ["MULTI", "GET k", "EXEC"], before: "+OK\r\n+QUEUED\r\n*1\r\n" },
+];
+
+it.each(READS)("$requests finds what was renewed in time", async ({ requests, before }) => {
+  const { reader, renew, waits, confirm } = await expiring("linearizable");
+  reader.send(...requests);
+  await waits();
+  await renew();
+  confirm(null);
+  expect(await reader.expectBytes(before + VALUE)).toBe(before + VALUE);
+});
+
+it.each(READS)("$requests misses what was not", async ({ requests, before }) => {
+  const { reader, waits, confirm } = await expiring("lease");
+  reader.send(...requests);
+  await waits();
+  confirm(null);
+  expect(await reader.expectBytes(before + NIL)).toBe(before + NIL);
+});
+
+it.each(READS)(
+  "$requests waits once, and goes by the log if that is still behind",
+  async (read) => {
+    const { reader, agreedMs, waits, confirm } = await expiring("linearizable");
+    reader.send(...read.requests);
+    await waits();
+    confirm(null, agreedMs + 1);
+    expect(await reader.expectBytes(read.before + VALUE)).toBe(read.before + VALUE);
+    await reader.ask("FERRITE.CONSISTENCY", "session");
+    expect(await reader.ask("GET", "k")).toBe(NIL);
+  },
+);
+
+it("a read is refused when the time is not confirmed", async () => {
+  const { reader, agreedMs, waits, confirm } = await expiring("lease");
+  reader.send("GET k");
+  await waits();
+  confirm("CLUSTERDOWN no", agreedMs);
+  expect(await reader.reply()).toBe("-CLUSTERDOWN no\r\n");
+  expect(await reader.ask("GET", "later")).toBe(VALUE);
+});
+
+it("nothing waits for other keys, or for what has expired by the log too", async () => {
+  const { replica, reader } = await expiring("linearizable");
+  expect(await reader.ask("MGET", "later", "none")).toBe(`*2\r\n${VALUE}${NIL}`);
+  replica.agreedMs = replica.nowMs;
+  expect(await reader.ask("GET", "k")).toBe(NIL);
+  expect(await reader.ask("HGET", "h", "f")).toBe(NIL);
+});
+
+it.each([[["session"]], [["local"]], [["bounded", "500"]]])(
+  "%j goes by the clock",
+  async (level) => {
+    const { reader } = await expiring(...level);
+    expect(await reader.ask("GET", "k")).toBe(NIL);
+  },
+);
