@@ -156,6 +156,20 @@ tests:
               summary: A member of kv has other data than the rest
               description: It stops serving by itself. `ferrite status` names it.
 
+  - name: clocks
+    interval: 30s
+    input_series:
+      - { series: 'ferrite_clock_offset_seconds{job="kv", instance="a"}', values: -7200x30 }
+      - { series: 'ferrite_clock_offset_seconds{job="kv", instance="b"}', values: 2x30 }
+    alert_rule_test:
+      - eval_time: 6m
+        alertname: FerriteClockOff
+        exp_alerts:
+          - exp_labels: { severity: warning, job: kv, instance: a }
+            exp_annotations:
+              summary: The clock of a is not the cluster's
+              description: They are 2h 0m 0s apart. `ferrite doctor` says which way.
+
   - name: disk and memory
     interval: 30s
     input_series:

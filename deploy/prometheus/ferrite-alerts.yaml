@@ -99,6 +99,14 @@ groups:
         annotations:
           summary: The disk of {{ $labels.instance }} does not answer
           description: A write to the log has waited for {{ $value | humanizeDuration }}.
+      - alert: FerriteClockOff
+        expr: abs(ferrite_clock_offset_seconds) > 10
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: The clock of {{ $labels.instance }} is not the cluster's
+          description: They are {{ $value | humanizeDuration }} apart. `ferrite doctor` says which way.
       - alert: FerriteDamaged
         expr: ferrite_damage_open == 1
         for: 10m

@@ -113,6 +113,7 @@ export function helloOf(name: string, id: string, changes: Partial<Hello> = {}):
     tlsAddress: null,
     lendsSnapshots: true,
     relaysMessages: true,
+    comparesClocks: true,
     probes: null,
     members: null,
     gossip: null,

@@ -5,6 +5,7 @@ import type { PeerPayload } from "@ferrite/node/simulation";
 const LENDS_SINCE_LEVEL = 1;
 const EVICTS_SINCE_LEVEL = 2;
 const RELAYS_MESSAGES_SINCE_LEVEL = 3;
+const COMPARES_CLOCKS_SINCE_LEVEL = 7;
 
 export function lendsSnapshotsAt(level: number | null): boolean {
   return level !== null && level >= LENDS_SINCE_LEVEL;
@@ -12,6 +13,10 @@ export function lendsSnapshotsAt(level: number | null): boolean {
 
 export function relaysMessagesAt(level: number | null): boolean {
   return level !== null && level >= RELAYS_MESSAGES_SINCE_LEVEL;
+}
+
+export function comparesClocksAt(level: number | null): boolean {
+  return level !== null && level >= COMPARES_CLOCKS_SINCE_LEVEL;
 }
 
 export function isKnownAt(level: number, { kind }: PeerPayload): boolean {
@@ -31,6 +36,8 @@ export function isKnownAt(level: number, { kind }: PeerPayload): boolean {
     case "subscriptionsAsk":
     case "subscriptionsTell":
       return relaysMessagesAt(level);
+    case "wallClock":
+      return comparesClocksAt(level);
     default:
       return true;
   }

@@ -9,7 +9,7 @@ import {
 } from "@ferrite/node/simulation";
 import { StorageError } from "@ferrite/storage";
 import { settlingEarly } from "./canary.ts";
-import { lendsSnapshotsAt, relaysMessagesAt } from "./known-payloads.ts";
+import { comparesClocksAt, lendsSnapshotsAt, relaysMessagesAt } from "./known-payloads.ts";
 import type { OpenedDisk } from "./disk-opening.ts";
 import type { MachineClock } from "./life-clock.ts";
 import { isDiskFault, type ObservedMachine } from "./node-life.ts";
@@ -113,6 +113,8 @@ function transport({
       lendsSnapshotsAt(node.featureLevel) && lendsSnapshotsAt(levelOf(options, id, peer)),
     relaysMessages: (peer: string) =>
       relaysMessagesAt(node.featureLevel) && relaysMessagesAt(levelOf(options, id, peer)),
+    comparesClocks: (peer: string) =>
+      comparesClocksAt(node.featureLevel) && comparesClocksAt(levelOf(options, id, peer)),
   };
   if (!options.canary.settleEarly) return own;
   return settlingEarly(own, (from, payload) =>

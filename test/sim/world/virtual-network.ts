@@ -124,7 +124,7 @@ export class VirtualNetwork {
 
   transport(
     from: string,
-  ): Omit<Transport, "lendsSnapshots" | "relaysMessages"> & { flush(): void } {
+  ): Omit<Transport, "lendsSnapshots" | "relaysMessages" | "comparesClocks"> & { flush(): void } {
     return {
       send: (to, payload) => this.#send(from, to, payload),
       connected: (peer) => this.#endpoints.has(peer) && !this.#lane(from, peer).isCut,

@@ -3,7 +3,7 @@ import { error, good, timeText, unknown, warning, type CheckResult } from "@ferr
 import type { AnsweringMember } from "./examined-node.ts";
 
 const OFFSET_MS_MAX = 500;
-/** Certificates are made with so much room at most, and users expire by the leader's clock. */
+/** Certificates are made with so much room at most. */
 const OFFSET_MS_ERROR = 60_000;
 
 export function clockChecks(answering: readonly AnsweringMember[]): readonly CheckResult[] {
@@ -24,7 +24,7 @@ export function clockChecks(answering: readonly AnsweringMember[]): readonly Che
   const found = {
     symptom: `the clock of ${last.name} is ${timeText(apartMs)} ahead of that of ${first.name}`,
     cause:
-      "keys and users expire by the clock of who leads, and certificates count by that of who looks at them",
+      "keys and users expire by the clock of who leads unless it is far from the others, and certificates count by that of who looks at them",
     command: `timedatectl set-ntp true && timedatectl   # on ${first.name} and ${last.name}`,
   };
   return [apartMs >= OFFSET_MS_ERROR ? error(check, found) : warning(check, found)];

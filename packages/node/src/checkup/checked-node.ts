@@ -26,6 +26,8 @@ export interface LiveNode {
   readonly usedBytes: number;
   /** By what the wall clock was set since the start. */
   readonly clockStepMs: number;
+  /** The cluster's time less the wall clock. */
+  readonly clockOffsetMs: number;
   /** Why answers of language models are not searched by meaning; null: they are. */
   readonly answersRefusal: string | null;
   readonly nowMs: number;

@@ -3,6 +3,7 @@ import { getHeapStatistics } from "node:v8";
 import type { CheckResult } from "../commands/views/checkup-view.ts";
 import { memoryLimit, type MemoryLimit } from "../machine/memory-limit.ts";
 import { OPEN_FILES_RESERVED, openFilesCount, openFilesMax } from "../machine/open-files.ts";
+import { CLOCK_OFFSET_MS_MAX } from "../replica/majority-clock.ts";
 import { redisCli, toSet, type CheckedNode } from "./checked-node.ts";
 import { error, good, sizeText, timeText, unknown, warning } from "./results.ts";
 
@@ -18,6 +19,7 @@ export function machineChecks(node: CheckedNode): readonly CheckResult[] {
     memoryCheck(node, memoryLimit(), getHeapStatistics().heap_size_limit),
     openFilesCheck(node, { max: openFilesMax(), count: openFilesCount() }),
     clockCheck(node),
+    ...clusterTimeChecks(node),
   ];
 }
 
@@ -92,8 +94,24 @@ function clockCheck({ live, config }: CheckedNode): CheckResult {
   return warning(name, {
     symptom: `the clock was set ${way} by ${timeText(stepMs)} since the start`,
     cause: config.leaseReads
-      ? "nobody keeps it on time, or the machine was copied or paused; keys expire by the leader's clock, and lease-reads relies on it"
-      : "nobody keeps it on time, or the machine was copied or paused; keys expire by the leader's clock",
+      ? "nobody keeps it on time, or the machine was copied or paused; it counts for when keys expire, and lease-reads relies on it"
+      : "nobody keeps it on time, or the machine was copied or paused; it counts for when keys expire",
     command: `timedatectl set-ntp true && timedatectl; ${redisCli(config)} time`,
   });
+}
+
+/** Nothing to speak of where it is this node's. */
+function clusterTimeChecks({ live }: CheckedNode): readonly CheckResult[] {
+  const offsetMs = live?.clockOffsetMs ?? 0;
+  if (Math.abs(offsetMs) <= CLOCK_OFFSET_MS_MAX) return [];
+  const isAhead = offsetMs > 0;
+  return [
+    error("cluster-time", {
+      symptom: `the cluster's time is ${timeText(Math.abs(offsetMs))} ${isAhead ? "ahead of" : "behind"} this node's clock`,
+      cause: isAhead
+        ? "this clock is behind, or most of the cluster's were once ahead: its time does not run back, and takes ten times as long to be right again. What is to expire at a given moment ends early"
+        : "this clock is ahead of those of the others, which keys expire by",
+      command: "timedatectl set-ntp true && timedatectl",
+    }),
+  ];
 }

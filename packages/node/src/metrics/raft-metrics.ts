@@ -23,6 +23,7 @@ export type RaftMetricsSource = Pick<
   | "writeRefusal"
   | "disk"
   | "checks"
+  | "clockOffsetMs"
 > & { readonly membership: Pick<ReplicaView["membership"], "change" | "featureLevel"> };
 
 const ROLES = ["follower", "preCandidate", "candidate", "leader", "learner"] as const;
@@ -35,6 +36,14 @@ export function registerRaftMetrics(registry: Registry, replica: RaftMetricsSour
   registerMembers(registry, replica);
   registerDisk(registry, replica);
   registerChecks(registry, replica);
+  followGauge(
+    registry,
+    {
+      name: "ferrite_clock_offset_seconds",
+      help: "The cluster's time, by which keys expire, less this node's clock.",
+    },
+    () => replica.clockOffsetMs() / 1000,
+  );
 }
 
 function registerLeadership(registry: Registry, replica: RaftMetricsSource): void {

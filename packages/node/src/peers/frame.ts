@@ -84,6 +84,7 @@ export const FrameKind = {
   Receivers: 68,
   SubscriptionsAsk: 69,
   SubscriptionsTell: 70,
+  WallClock: 71,
 } as const;
 export type FrameKind = (typeof FrameKind)[keyof typeof FrameKind];
 

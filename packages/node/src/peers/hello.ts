@@ -64,6 +64,8 @@ export interface Hello {
   readonly lendsSnapshots: boolean;
   /** Gives its clients what is published at others, and knows the frames for that. */
   readonly relaysMessages: boolean;
+  /** Knows the frame that tells of a wall clock. */
+  readonly comparesClocks: boolean;
   /** Where it takes datagrams; null: nowhere. Who says so knows the frame that brings their key. */
   readonly probes: ProbeContact | null;
   /**
@@ -145,6 +147,7 @@ const helloSchema: z.ZodType<Hello> = z
     tlsAddress: address.nullable().default(null),
     lendsSnapshots: z.boolean().default(false),
     relaysMessages: z.boolean().default(false),
+    comparesClocks: z.boolean().default(false),
     probes: probesSchema.nullable().default(null),
     members: z.array(hintSchema).max(MEMBERS_MAX).nullable().default(null),
     gossip: gossipSchema.nullable().default(null),

@@ -217,6 +217,11 @@ export class PeerNetwork implements Transport, MemberLinks, GossipIntroductions,
     return this.#links.helloOf(id)?.relaysMessages ?? false;
   }
 
+  /** The same of the frame that tells of a wall clock. */
+  comparesClocks(id: NodeId): boolean {
+    return this.#links.helloOf(id)?.comparesClocks ?? false;
+  }
+
   announceProbes(contact: ProbeContact): void {
     this.#probes = contact;
     this.#links.announceHello();
@@ -412,6 +417,7 @@ export class PeerNetwork implements Transport, MemberLinks, GossipIntroductions,
       tlsAddress: this.#options.tlsAddress,
       lendsSnapshots: true,
       relaysMessages: true,
+      comparesClocks: true,
       probes: this.#probes,
       members: this.#hintedMembers(),
       gossip: this.#ownIntroduction,

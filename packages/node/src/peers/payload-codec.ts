@@ -12,6 +12,7 @@
  *   leadership ask   requestId f64 | timeoutMs f64 | wish u8 | has target u8 | target 16 bytes (zero without one)
  *   leadership answer  requestId f64 | answer u8
  *   probe key        term f64 | serial f64 | secret 32 bytes
+ *   wall clock       wallMs f64
  *   of lent snapshots  see snapshot-codec.ts
  *   of evictions       see eviction-codec.ts
  *   of messages        see message-codec.ts
@@ -59,6 +60,7 @@ const FIXED_BODY_BYTES = {
   appliedAnswer: 8,
   leadershipAsk: 34,
   leadershipAnswer: 9,
+  wallClock: 8,
   probeKey: 16 + PROBE_SECRET_BYTES,
 } as const;
 
@@ -148,6 +150,10 @@ export function writePayload(
       writer.f64(payload.requestId);
       writer.u8(LEADERSHIP_ANSWERS.indexOf(payload.answer));
       return;
+    case "wallClock":
+      writer.begin(FrameKind.WallClock, GROUP_ID, senderTimeMs, bodyBytes, bodyBytes);
+      writer.f64(payload.wallMs);
+      return;
     case "probeKey":
       writer.begin(FrameKind.ProbeKey, GROUP_ID, senderTimeMs, bodyBytes, bodyBytes);
       writer.f64(payload.term);
@@ -234,6 +240,8 @@ function readOther(kind: number, reader: FrameReader): LinkPayload {
         requestId: reader.count(),
         answer: wordAt(LEADERSHIP_ANSWERS, reader.u8()),
       };
+    case FrameKind.WallClock:
+      return { kind: "wallClock", wallMs: reader.count() };
     case FrameKind.ProbeKey:
       return {
         kind: "probeKey",

@@ -4,6 +4,7 @@ import type { CopyCounts } from "./copy-counts.ts";
 import type { Evictor } from "./eviction/evictor.ts";
 import type { EntryWriter } from "./writes/entry-writer.ts";
 import type { Handovers } from "./handovers.ts";
+import type { MajorityClock } from "./majority-clock.ts";
 import type { Proposals } from "./writes/proposals.ts";
 import type { SnapshotKeeper } from "./snapshots/snapshot-keeper.ts";
 import type { MessageWord, PeerPayload } from "./transport.ts";
@@ -19,6 +20,7 @@ export interface PeerMailReceivers {
   readonly access: UsersAccess;
   readonly leadership: Handovers;
   readonly eviction: Evictor;
+  readonly clocks: MajorityClock;
   snapshots(): SnapshotKeeper;
   monotonicMs(): number;
 }
@@ -57,6 +59,8 @@ export class PeerMail {
       case "useQuestion":
       case "useAnswer":
         return this.#receivers.eviction.receive(from, payload);
+      case "wallClock":
+        return this.#receivers.clocks.heard(from, payload.wallMs);
       default:
         return access.receive(from, payload);
     }

@@ -20,6 +20,7 @@ import { EntryWriter } from "./writes/entry-writer.ts";
 import { Handovers } from "./handovers.ts";
 import { LeaseReads } from "./reads/lease-reads.ts";
 import { LogicalClock } from "./logical-clock.ts";
+import { MajorityClock } from "./majority-clock.ts";
 import { MessagePost } from "./message-post.ts";
 import {
   raftOptions,
@@ -66,6 +67,7 @@ export class ReplicaParts {
   readonly nodeId: NodeId;
   readonly core: RaftCore;
   readonly clock: LogicalClock;
+  readonly clocks: MajorityClock;
   /** Whether this node may serve. */
   readonly service: ServiceState;
   readonly rounds: Rounds;
@@ -115,7 +117,17 @@ export class ReplicaParts {
     });
     this.nodeId = options.nodeId;
     const plan = (): void => this.rounds.plan();
-    this.clock = new LogicalClock(ports.clock);
+    this.clocks = new MajorityClock({
+      nodeId: options.nodeId,
+      clock: ports.clock,
+      members: () => [...this.machine.configuration.voters, ...this.machine.configuration.learners],
+      voters: () => this.machine.configuration.voters,
+      tell: (to, wallMs) => {
+        if (!ports.transport.comparesClocks(to)) return;
+        ports.transport.send(to, { kind: "wallClock", wallMs: Math.max(0, Math.floor(wallMs)) });
+      },
+    });
+    this.clock = new LogicalClock(this.clocks);
     this.clock.applied(recovered.machine.timeMs);
     const monotonicMs = (): number => ports.clock.monotonicMs();
     this.monotonicMs = monotonicMs;
@@ -280,6 +292,7 @@ export class ReplicaParts {
       access: this.access,
       leadership: this.leadership,
       eviction: this.eviction,
+      clocks: this.clocks,
       snapshots: () => this.snapshots,
       monotonicMs,
     });

@@ -271,6 +271,7 @@ export class Replica implements WritePath, TransportEvents {
     if (this.service.isStopped) return;
     const nowMs = this.#ports.clock.checkedMs();
     this.service.tick(nowMs);
+    this.#parts.clocks.tick();
     this.#parts.offices.watch(nowMs, this.#ports.events);
     this.#count(count);
     this.core.pushOverdueCommit();
@@ -371,6 +372,7 @@ export class Replica implements WritePath, TransportEvents {
 
   #receiveMessage(from: NodeId, message: Message, senderTimeMs: number): void {
     if (this.#parts.offices.isRefused(message)) return;
+    if (message.kind === "voteRequest") this.#parts.clocks.tell(from);
     this.core.step(message);
     if (from !== this.core.leader() || message.term !== this.core.term()) return;
     this.#parts.clock.heard(senderTimeMs);

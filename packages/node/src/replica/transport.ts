@@ -54,6 +54,8 @@ export type PeerPayload =
       readonly requestId: number;
       readonly answer: LeadershipAnswer;
     }
+  /** What the sender's wall clock shows (majority-clock.ts). Only to those that say that they know it. */
+  | { readonly kind: "wallClock"; readonly wallMs: number }
   | SnapshotLoan
   | EvictionWord
   | MessageWord;
@@ -128,6 +130,8 @@ export interface Transport {
   lendsSnapshots(peer: NodeId): boolean;
   /** The same of `MessageWord`. */
   relaysMessages(peer: NodeId): boolean;
+  /** The same of "wallClock". */
+  comparesClocks(peer: NodeId): boolean;
 }
 
 export interface TransportEvents {

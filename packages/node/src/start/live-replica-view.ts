@@ -144,6 +144,10 @@ export class LiveReplicaView implements ReplicaView {
     return this.#replica.snapshots.sentBytes;
   }
 
+  clockOffsetMs(): number {
+    return this.logicalNowMs() - Date.now();
+  }
+
   logicalNowMs(): number {
     return this.#replica.logicalNowMs();
   }

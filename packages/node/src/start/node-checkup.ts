@@ -34,6 +34,7 @@ export function createCheckup(
       certificates: certificates.health(),
       usedBytes: view.keyspace.usedBytes,
       clockStepMs: clockSteps.sumMs(),
+      clockOffsetMs: view.clockOffsetMs(),
       answersRefusal: answersRefusal(),
       nowMs: systemClock.nowMs(),
     }),

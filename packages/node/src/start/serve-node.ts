@@ -17,12 +17,14 @@ import type { NodeConfig } from "../config/node-config.ts";
 import type { Settings } from "../config/settings.ts";
 import type { NodeAddresses } from "../node-handle.ts";
 import type { ProbeService } from "../probes/probe-service.ts";
+import { everyInterval } from "../machine/shared-wakes.ts";
 import { FEATURE_LEVEL_MIN } from "../members/feature-level.ts";
 import { Readiness } from "../replica/readiness.ts";
 import { systemClock } from "../server/clock.ts";
 import { RespServer } from "../server/server.ts";
 import { placesProblem } from "./client-places.ts";
 import { clientTls } from "./client-tls.ts";
+import { CLOCK_NOTICE_INTERVAL_MS, ClockNotice } from "./clock-notice.ts";
 import { firstLevelRaised } from "./first-level.ts";
 import { beginSettings } from "./first-settings.ts";
 import type { Draining } from "./draining.ts";
@@ -188,6 +190,9 @@ export async function serveNode(core: NodeCore, parts: Parts): Promise<ServedNod
   settings.adopt({ ...config, port: resp.at(0)?.port ?? null, tlsPort });
   parts.add("RESP server", () => server.stop(), CLIENTS_TIMEOUT_MS);
   running.start();
+  const clockNotice = new ClockNotice(logger);
+  const lookAtClock = (): void => clockNotice.look(view.clockOffsetMs());
+  parts.add("notice of the clock", everyInterval(CLOCK_NOTICE_INTERVAL_MS, lookAtClock));
   const booting = new AbortController();
   parts.add("first users", () => booting.abort());
   const clusterReady = async (signal: AbortSignal): Promise<void> => {

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { hashDigestSync, fastDigest } from "@ferrite/acl";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { checkNode } from "../../src/checkup/checkup.ts";
-import { memoryCheck, openFilesCheck } from "../../src/checkup/machine-checks.ts";
+import { machineChecks, memoryCheck, openFilesCheck } from "../../src/checkup/machine-checks.ts";
 import { serviceChecks } from "../../src/checkup/service-checks.ts";
 import { settingChecks } from "../../src/checkup/setting-checks.ts";
 import type { CheckResult } from "../../src/commands/views/checkup-view.ts";
@@ -93,6 +93,15 @@ it("a name that leads nowhere, a disk that hangs and a clock that was set are fo
   expect(found(results, "clock-steps").symptom).toBe(
     "the clock was set back by 90.0 s since the start",
   );
+});
+
+it.each([
+  [7_200_000, "the cluster's time is 7200.0 s ahead of this node's clock"],
+  [-10_001, "the cluster's time is 10.0 s behind this node's clock"],
+  [10_000, undefined],
+])("a time of the cluster that is %i ms off", (clockOffsetMs, symptom) => {
+  const results = machineChecks(running({}, { clockOffsetMs }));
+  expect(results.find(({ check }) => check === "cluster-time")?.symptom).toBe(symptom);
 });
 
 it("answers that can not be searched by meaning are an error, and others nothing to speak of", () => {

@@ -63,6 +63,7 @@ export class FakeNode {
       },
       answerCounts: new AnswerCounts(),
       replica: {
+        clockOffsetMs: () => -1500,
         role: () => "leader",
         term: () => 4,
         leaderId: () => this.leader,

@@ -245,6 +245,7 @@ describe("metrics", () => {
     expect(response.headers.get("content-type")).toContain("text/plain; version=0.0.4");
     for (const line of [
       "ferrite_commands_processed_total 99",
+      "ferrite_clock_offset_seconds -1.5",
       "ferrite_raft_term 4",
       'ferrite_raft_role{role="leader"} 1',
       'ferrite_raft_role{role="follower"} 0',

@@ -314,6 +314,7 @@ export const anyPayload: fc.Arbitrary<LinkPayload> = fc.oneof(
     weight: 1,
     arbitrary: fc.record({ kind: fc.constant("settleAnswer" as const), requestId: count }),
   },
+  { weight: 1, arbitrary: fc.record({ kind: fc.constant("wallClock" as const), wallMs: count }) },
   {
     weight: 1,
     arbitrary: fc.record({

@@ -47,6 +47,7 @@ const HELLO: Hello = {
   tlsAddress: null,
   lendsSnapshots: true,
   relaysMessages: true,
+  comparesClocks: true,
   probes: null,
   members: null,
   gossip: null,
@@ -166,6 +167,7 @@ describe("a hello", () => {
       tlsAddress: null,
       lendsSnapshots: true,
       relaysMessages: true,
+      comparesClocks: true,
       members: null,
     });
     expect([featureLevel, version, tlsAddress, members]).toEqual([1, "1.2.3", null, null]);

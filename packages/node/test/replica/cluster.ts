@@ -49,6 +49,8 @@ export class TestNode {
   life = 0;
   /** The feature level that its version supports. */
   supportedLevel = FEATURE_LEVEL_MAX;
+  /** By how much its wall clock is ahead. */
+  clockOffsetMs = 0;
 
   constructor(cluster: TestCluster, id: string) {
     this.#cluster = cluster;
@@ -97,7 +99,7 @@ export class TestNode {
         },
         {
           clock: {
-            nowMs: () => 1_700_000_000_000 + cluster.nowMs,
+            nowMs: () => 1_700_000_000_000 + cluster.nowMs + this.clockOffsetMs,
             monotonicMs: () => cluster.nowMs,
             checkedMs: () => cluster.nowMs,
           },
@@ -355,6 +357,7 @@ export class TestCluster {
         !this.#isCut(from, peer) && this.nodes.some(({ id, isUp }) => id === peer && isUp),
       lendsSnapshots: (peer) => this.levelOf(from, peer) !== null && this.lends(peer),
       relaysMessages: (peer) => this.levelOf(from, peer) !== null,
+      comparesClocks: (peer) => this.levelOf(from, peer) !== null,
       flush: () => undefined,
     };
   }

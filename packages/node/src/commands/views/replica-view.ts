@@ -80,6 +80,8 @@ export interface ReplicaView {
   readonly leadership: LeadershipControl;
   /** This node's view of the leader's clock, in Unix ms. */
   logicalNowMs(): number;
+  /** That less this node's wall clock. */
+  clockOffsetMs(): number;
   /** Ms since this node last heard a leader; 0 on the leader itself, Infinity if it never did. */
   leaderSilenceMs(): number;
   /** What acl-max-staleness-ms bounds: this node knows the users up to so many ms ago; Infinity: not since its start. */

@@ -28,6 +28,7 @@ export function running(
     certificates: [],
     usedBytes: 0,
     clockStepMs: 0,
+    clockOffsetMs: 0,
     answersRefusal: null,
     nowMs: 1_700_000_000_000,
     ...live,

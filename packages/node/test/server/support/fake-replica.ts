@@ -253,6 +253,10 @@ export class FakeReplica implements WritePath, ReplicaView {
   snapshotBytesSent(): number {
     return 4096;
   }
+  clockOffsetMs(): number {
+    return 0;
+  }
+
   logicalNowMs(): number {
     return this.nowMs;
   }
