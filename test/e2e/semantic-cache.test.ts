@@ -9,6 +9,7 @@ import { eventually } from "./harness/eventually.ts";
 const ROOT = "token-of-the-environment-0123";
 const SHOP = "token-of-the-user-shop-45678";
 const NODES = [0, 1, 2];
+const CATCH_UP_MS_MAX = 250;
 
 type Fields = Readonly<Record<string, unknown>>;
 
@@ -62,6 +63,27 @@ async function hits(fields: Fields): Promise<readonly unknown[]> {
 async function everywhere(what: string, hit: boolean, fields: Fields): Promise<void> {
   await until(what, async () => (await hits(fields)).every((said) => said === hit));
 }
+
+it("the next query at another node finds what was inserted, and not what was removed", async () => {
+  const place = { model_id: "in-turn", threshold: 0.9 };
+  const isFound = async (node: number): Promise<unknown> =>
+    (await ask(node, "POST /query", place))[1]["hit"];
+  const wrong: string[] = [];
+  for (let round = 0; round < 60; round++) {
+    const writer = round % 3;
+    const reader = (writer + 1 + (round % 2)) % 3;
+    const sinceMs = performance.now();
+    const id = await insert(writer, { model_id: place.model_id });
+    const before = await isFound(reader);
+    await ask(writer, round < 30 ? `DELETE /entry/${id}` : "POST /admin/invalidate", place);
+    const after = await isFound(reader);
+    // Nodes wait for each other so long and no longer.
+    if (performance.now() - sinceMs >= CATCH_UP_MS_MAX) continue;
+    if (before !== true) wrong.push(`missed in round ${round}`);
+    if (after !== false) wrong.push(`still found in round ${round}`);
+  }
+  expect(wrong).toEqual([]);
+});
 
 it("an answer is found at every node, and deleted through any at all of them", async () => {
   const id = await insert(0, {});

@@ -170,6 +170,10 @@ export class AnswerIndex implements AnswersView, AnswersFacts {
     return this.#table.spaces.places();
   }
 
+  get changeCount(): number {
+    return this.#follower.changeCount;
+  }
+
   get count(): number {
     this.#follower.look();
     return this.#table.count;

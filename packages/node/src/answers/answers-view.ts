@@ -50,6 +50,8 @@ export interface AnswersView {
   memberOf(place: AnswerPlace, dimensions: number): string | null;
   /** Nothing has changed that is not known here. */
   readonly isCurrent: boolean;
+  /** Grows whenever an answer may have come or gone at this node. */
+  readonly changeCount: number;
   /** The largest first, by answers with as many dimensions. Made while they are gone through, at once: there can be a million, of which few are wanted. */
   places(): Iterable<PlaceFacts>;
   readonly count: number;

@@ -43,6 +43,8 @@ interface Waiter {
 const KEEPING: ReadonlySet<string> = new Set(["new", "expire", "persist"]);
 
 export class KeyFollower implements KeyListener {
+  /** Of what it has heard. */
+  changeCount = 0;
   readonly #ports: FollowerPorts;
   readonly #waiting = new WaitingKeys();
   #waiters: Waiter[] = [];
@@ -115,6 +117,7 @@ export class KeyFollower implements KeyListener {
     if (database !== 0) return;
     if (!mayBeAnswerKey(buffer, start, end) || KEEPING.has(event)) return;
     if (this.#waiting.count === this.#ports.limits.answersMax) this.stateReplaced();
+    this.changeCount++;
     this.#waiting.add(keyText(buffer, start, end));
     this.#plan();
   }
@@ -124,6 +127,7 @@ export class KeyFollower implements KeyListener {
   }
 
   stateReplaced(): void {
+    this.changeCount++;
     this.#forget();
     this.walk();
   }

@@ -61,6 +61,14 @@ export class MessageBatch {
   }
 }
 
+/** Without messages: it is answered when the log is applied so far. */
+export function emptyBatch({ incarnation, afterIndex }: BatchHead): Buffer {
+  const bytes = Buffer.alloc(HEAD_BYTES);
+  bytes.writeDoubleLE(incarnation, 0);
+  bytes.writeDoubleLE(afterIndex, 8);
+  return bytes;
+}
+
 /** Null: these bytes are no batch. */
 export function readHead(bytes: Buffer): BatchHead | null {
   if (bytes.length < HEAD_BYTES) return null;

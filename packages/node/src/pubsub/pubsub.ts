@@ -7,6 +7,7 @@ import type { MessageReceiver } from "../replica/message-post.ts";
 import type { MessageWord } from "../replica/transport.ts";
 import { Deliveries } from "./deliveries.ts";
 import { Inbox } from "./inbox.ts";
+import { emptyBatch } from "./message-batch.ts";
 import { Outbox } from "./outbox.ts";
 import { PeerQuestions } from "./peer-questions.ts";
 import type { Post } from "./post.ts";
@@ -131,6 +132,13 @@ export class PubSub implements PubSubView, MessageReceiver {
   }
 
   // ---- the other nodes ------------------------------------------------------------------------------------------
+
+  /** Calls `done` when all that are in contact have applied what this node has, or are waited for no longer. */
+  whenOthersApplied(done: () => void): void {
+    const { post } = this.#ports;
+    const bytes = emptyBatch({ incarnation: post.incarnation, afterIndex: post.reachedIndex() });
+    this.#questions.ask({ kind: "messages", bytes, answered: () => undefined, over: done });
+  }
 
   allNames(
     kind: SubscriptionKind,

@@ -64,5 +64,7 @@ export function answersDoor(server: RespServer): AnswersDoor {
       return needsConfirmation(server.defaultConsistency);
     },
     confirm: () => new Promise((resolve) => server.writePath.confirmRead(resolve)),
+    mayCatchUp: () => server.defaultConsistency !== "local" && server.replica.leaderId() !== null,
+    spread: () => new Promise((resolve) => server.pubsub.whenOthersApplied(resolve)),
   };
 }

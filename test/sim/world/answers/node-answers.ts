@@ -103,5 +103,7 @@ function linearizableDoor(server: RespServer, door: AnswersDoor): AnswersDoor {
     isCatchingUp: () => door.isCatchingUp(),
     confirmsReads: true,
     confirm: () => door.confirm(),
+    mayCatchUp: () => door.mayCatchUp(),
+    spread: () => door.spread(),
   };
 }

@@ -16,7 +16,7 @@ import { readAnswer, writeAnswer, type Answer } from "../../answers/answer-recor
 import type { AnswersView, FoundAnswer, PlaceFacts } from "../../answers/answers-view.ts";
 import { AnswersError } from "../../answers/errors.ts";
 import { cosine } from "../../answers/similarity.ts";
-import type { EventLoop } from "../../machine/event-loop.ts";
+import { eventLoop, type EventLoop } from "../../machine/event-loop.ts";
 import type { ReplyValue } from "../console/reply-reader.ts";
 import type { WriteCondition } from "../../state/conditional-write.ts";
 import { HttpError } from "../http-error.ts";
@@ -32,6 +32,8 @@ import { TimeOrderedIds } from "./time-ordered-id.ts";
 
 /** What is invalidated is deleted by so many at a time: nobody else waits for long where that is applied. */
 export const DELETED_AT_ONCE_MAX = 5_000;
+/** A query that finds nothing waits so long at most for what other nodes have. */
+const CATCH_UP_MS_MAX = 250;
 /** One may have ended since the index was asked, and stand before another that is there. */
 const CANDIDATES = 3;
 const PLACES_LOOKED_AT_MAX = 10_000;
@@ -72,15 +74,17 @@ export class AnswerService {
   readonly #view: AnswersView;
   readonly #door: AnswersDoor;
   readonly #nowMs: () => number;
+  readonly #loop: EventLoop;
   readonly #clients: CommandClients;
   readonly #ids: TimeOrderedIds;
   readonly #dimensions: DimensionAgreement;
 
-  constructor({ view, door, nowMs, counts, loop, newUuid }: AnswerServiceParts) {
+  constructor({ view, door, nowMs, counts, loop = eventLoop, newUuid }: AnswerServiceParts) {
     this.counts = counts;
     this.#view = view;
     this.#door = door;
     this.#nowMs = nowMs;
+    this.#loop = loop;
     this.#clients = new CommandClients(door, loop);
     this.#ids = new TimeOrderedIds(nowMs, newUuid);
     this.#dimensions = new DimensionAgreement(view, door);
@@ -89,8 +93,16 @@ export class AnswerService {
   /** Null: there is none that is similar enough. */
   async find(asker: Asker, question: Question): Promise<Hit | null> {
     const sinceMs = performance.now();
-    let hit: Hit | null = null;
-    for (const place of question.places) hit ??= await this.#findIn(place, asker, question);
+    const { changeCount } = this.#view;
+    let looks = await this.#lookAround(asker, question);
+    if (hitOf(looks) === null && !this.#door.confirmsReads) {
+      await this.#catchUp();
+      if (this.#view.changeCount !== changeCount) looks = await this.#lookAround(asker, question);
+    }
+    for (const [at, look] of looks.entries()) {
+      this.asked.add(question.places[at], question.similarityMin, look);
+    }
+    const hit = hitOf(looks);
     this.counts.queryDurations.add((performance.now() - sinceMs) / 1000);
     this.counts.found(hit);
     return hit;
@@ -128,6 +140,7 @@ export class AnswerService {
     }
     const deleted = key === null ? 0 : await this.#delete(asker, [key]);
     this.counts.deletions += deleted;
+    if (deleted > 0) await this.#door.spread();
     return deleted > 0;
   }
 
@@ -149,6 +162,7 @@ export class AnswerService {
     }
     // Whoever may not delete there is told so, also where there is nothing.
     if (ids.length === 0) await this.#delete(asker, [answerKey(place, NOBODYS_ID)]);
+    else await this.#door.spread();
     if (problem !== null) throw problem;
     return ids;
   }
@@ -214,7 +228,28 @@ export class AnswerService {
     return readAnswer(Buffer.from(value.text, "latin1"));
   }
 
-  async #findIn(place: AnswerPlace, asker: Asker, question: Question): Promise<Hit | null> {
+  /** At one place after the other, until something is found. */
+  async #lookAround(asker: Asker, question: Question): Promise<readonly Look[]> {
+    const looks: Look[] = [];
+    for (const place of question.places) {
+      if (hitOf(looks) === null) looks.push(await this.#findIn(place, asker, question));
+    }
+    return looks;
+  }
+
+  /** Behind a balancer the answer may have been given to another node a moment ago, and a miss costs who asks a call of the model. */
+  #catchUp(): Promise<void> {
+    if (!this.#door.mayCatchUp()) return Promise.resolve();
+    return new Promise((resolve) => {
+      const timer = this.#loop.after(CATCH_UP_MS_MAX, resolve);
+      void this.#door.confirm().then(() => {
+        timer.close();
+        resolve();
+      });
+    });
+  }
+
+  async #findIn(place: AnswerPlace, asker: Asker, question: Question): Promise<Look> {
     const wasLate = this.#door.isCatchingUp();
     let look = await this.#look(place, asker, question);
     if (look.hit === null) {
@@ -228,8 +263,7 @@ export class AnswerService {
     }
     // It was read after all: so the node has caught up meanwhile, perhaps with the answer to this very question.
     if (wasLate && look.hit?.isExact !== true) look = await this.#look(place, asker, question);
-    this.asked.add(place, question.similarityMin, look);
-    return look.hit;
+    return look;
   }
 
   async #look(place: AnswerPlace, asker: Asker, question: Question): Promise<Look> {
@@ -311,6 +345,10 @@ export class AnswerService {
     if (problem !== null) throw new HttpError(503, problem);
     await this.#view.ready();
   }
+}
+
+function hitOf(looks: readonly Look[]): Hit | null {
+  return looks.at(-1)?.hit ?? null;
 }
 
 /** Null: they can not be compared. */

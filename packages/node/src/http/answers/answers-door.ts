@@ -37,4 +37,8 @@ export interface AnswersDoor {
   readonly confirmsReads: boolean;
   /** Resolves when this node has applied what was agreed before the call: to null, or why it can not know. */
   confirm(): Promise<string | null>;
+  /** Whether it is worth asking for that before a miss: there is a leader, and reads are not meant to be local. */
+  mayCatchUp(): boolean;
+  /** Resolves when the other nodes have applied what this one has, as far as they answer within a second. */
+  spread(): Promise<void>;
 }

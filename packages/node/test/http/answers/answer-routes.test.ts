@@ -169,6 +169,42 @@ describe("/query", () => {
     );
   });
 
+  it("looks again for what has come while it asked the leader, and counts one query", async () => {
+    const id = await client.insert();
+    const { answers, resp } = room;
+    const key = answers.byId(id)!;
+    const stored = resp.replica.keyspace;
+    const name = Buffer.from(key);
+    const moved = { buffer: Buffer.from("elsewhere"), start: 0, end: 9 };
+    const { nowMs } = resp.replica;
+    stored.moveTo(stored.find(name, 0, name.length, nowMs), moved, nowMs);
+    resp.replica.confirmRead = (done) => {
+      const back = { buffer: name, start: 0, end: name.length };
+      stored.moveTo(stored.find(moved.buffer, 0, moved.end, nowMs), back, nowMs);
+      answers.changeCount++;
+      done(null);
+    };
+    expect(await client.query()).toContain(`"hit":true,"id":"${id}"`);
+    expect(room.answerCounts.queryDurations.counts.reduce((sum, count) => sum + count)).toBe(1);
+  });
+
+  it("says that there is nothing when the leader is late, or refuses", async () => {
+    room.confirmation = "CLUSTERDOWN no leader";
+    expect(await client.query()).toBe('200 {"hit":false}');
+    room.resp.replica.confirmRead = () => undefined;
+    expect(await client.query()).toBe('200 {"hit":false}');
+  });
+
+  it("asks no leader for a hit, nor where reads are local", async () => {
+    let asked = 0;
+    room.resp.replica.confirmRead = () => void asked++;
+    await client.insert();
+    expect(await client.query()).toContain('"hit":true');
+    room.resp.change({ readConsistency: "local" });
+    expect(await client.query({ model_id: "x" })).toBe('200 {"hit":false}');
+    expect(asked).toBe(0);
+  });
+
   it("asks the leader before it says that there is nothing, where reads are linearizable", async () => {
     room.resp.change({ readConsistency: "linearizable" });
     room.resp.replica.readsNow = () => true;

@@ -15,6 +15,7 @@ export class ScannedAnswers implements AnswersView {
   readonly #state: { readonly keyspace: KeyspaceApi; readonly nowMs: number };
   /** Keys that are not seen until `ready` is asked for: they were written at another node. */
   hidden: Set<string> = new Set();
+  changeCount = 0;
 
   constructor(state: { readonly keyspace: KeyspaceApi; readonly nowMs: number }) {
     this.#state = state;
