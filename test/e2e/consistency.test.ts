@@ -116,6 +116,20 @@ describe("WAIT", () => {
     expect(await client.call("WAIT", "0", "0")).toBeGreaterThanOrEqual(1);
   });
 
+  it("for all others lets a read at any of them find the write", async () => {
+    const missed: number[] = [];
+    for (let round = 0; round < ROUNDS; round++) {
+      const sinceMs = performance.now();
+      await clients[round % 3].call("SET", "waited", String(round));
+      expect(await clients[round % 3].call("WAIT", "2", "0")).toBe(2);
+      const read = await Promise.all(clients.map((client) => client.call("GET", "waited")));
+      // Nodes wait for each other for a second, and not for one that has just taken longer.
+      if (performance.now() - sinceMs >= 1000) await cluster.caughtUp();
+      else if (read.some((value) => value !== String(round))) missed.push(round);
+    }
+    expect(missed).toEqual([]);
+  });
+
   it("for more nodes than there are says how many have it when its time is up", async () => {
     const client = clients[0];
     await client.call("SET", "waited", "2");

@@ -7,6 +7,7 @@ import type { MessageReceiver } from "../replica/message-post.ts";
 import type { MessageWord } from "../replica/transport.ts";
 import { Deliveries } from "./deliveries.ts";
 import { Inbox } from "./inbox.ts";
+import { ANSWER_MS_MAX } from "./limits.ts";
 import { emptyBatch } from "./message-batch.ts";
 import { Outbox } from "./outbox.ts";
 import { PeerQuestions } from "./peer-questions.ts";
@@ -133,11 +134,20 @@ export class PubSub implements PubSubView, MessageReceiver {
 
   // ---- the other nodes ------------------------------------------------------------------------------------------
 
-  /** Calls `done` when all that are in contact have applied what this node has, or are waited for no longer. */
-  whenOthersApplied(done: () => void): void {
+  whenOthersApplied(index: number | null, timeoutMs: number, done: () => void): void {
     const { post } = this.#ports;
-    const bytes = emptyBatch({ incarnation: post.incarnation, afterIndex: post.reachedIndex() });
-    this.#questions.ask({ kind: "messages", bytes, answered: () => undefined, over: done });
+    let isOver = false;
+    const over = (): void => {
+      if (isOver) return;
+      isOver = true;
+      done();
+    };
+    if (timeoutMs < ANSWER_MS_MAX) this.#ports.after(timeoutMs, over);
+    const bytes = emptyBatch({
+      incarnation: post.incarnation,
+      afterIndex: index ?? post.reachedIndex(),
+    });
+    this.#questions.ask({ kind: "messages", bytes, answered: () => undefined, over });
   }
 
   allNames(

@@ -65,6 +65,7 @@ export function answersDoor(server: RespServer): AnswersDoor {
     },
     confirm: () => new Promise((resolve) => server.writePath.confirmRead(resolve)),
     mayCatchUp: () => server.defaultConsistency !== "local" && server.replica.leaderId() !== null,
-    spread: () => new Promise((resolve) => server.pubsub.whenOthersApplied(resolve)),
+    spread: () =>
+      new Promise((resolve) => server.pubsub.whenOthersApplied(null, Infinity, resolve)),
   };
 }

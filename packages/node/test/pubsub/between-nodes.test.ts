@@ -222,3 +222,42 @@ it("in a transaction messages go out behind what it has written, and are counted
   other.post.apply(11);
   expect(await there.reply()).toBe(message("c", "x"));
 });
+
+/** The first of two nodes has written, asks for `WAIT 1`, and has heard that the other one has it on disk. */
+async function waitingForAll(timeoutMs: number): Promise<Node[]> {
+  const [one, other] = await startNodes(2);
+  const { replica } = one.test;
+  replica.extraMembers = [{ ...replica.members()[0], id: "other", isSelf: false }];
+  await one.client.ask("SET", "k", "1");
+  one.client.send(`WAIT 1 ${timeoutMs}`, "ECHO behind");
+  await expect.poll(() => replica.waits.length).toBe(1);
+  replica.waits[0].done(1);
+  await expect.poll(() => other.post.catchUps.length).toBe(1);
+  return [one, other];
+}
+
+const WAITED = ":1\r\n$6\r\nbehind\r\n";
+
+it("WAIT for all others is answered when they have applied the write", async () => {
+  const [one, other] = await waitingForAll(0);
+  expect(one.client.receivedBytes).toBe(0);
+  other.post.apply(one.test.replica.index);
+  expect(await one.client.expectBytes(WAITED)).toBe(WAITED);
+});
+
+it("WAIT keeps to its time when they do not, and is answered once", async () => {
+  const [one, other] = await waitingForAll(20);
+  expect(await one.client.expectBytes(WAITED)).toBe(WAITED);
+  other.post.apply(one.test.replica.index);
+  expect(await one.client.ask("PUBLISH", "c", "x")).toBe(":0\r\n");
+});
+
+it("WAIT that is ended meanwhile is answered once", async () => {
+  const [one, other] = await waitingForAll(0);
+  const admin = await one.test.connect();
+  expect(await admin.ask("CLIENT", "UNBLOCK", "1", "ERROR")).toBe(":1\r\n");
+  expect(await one.client.reply()).toMatch(/^-UNBLOCKED/);
+  expect(await one.client.reply()).toBe("$6\r\nbehind\r\n");
+  other.post.apply(one.test.replica.index);
+  expect(await one.client.ask("PUBLISH", "c", "x")).toBe(":0\r\n");
+});

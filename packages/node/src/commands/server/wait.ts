@@ -1,5 +1,6 @@
 import type { EdgeCommand, EdgeContext, LaterContext } from "../command.ts";
 import type { CopiesRequest } from "../views/replica-view.ts";
+import type { ServerView } from "../views/server-view.ts";
 import { NOT_AN_INTEGER, UNBLOCKED } from "../error-texts.ts";
 import { parseInt64 } from "../integer.ts";
 
@@ -15,7 +16,8 @@ export const wait: EdgeCommand = {
   answersLater: false,
   name: "wait",
   summary: "Waits until replicas have this connection's writes",
-  differs: "counts the other nodes that have the write; a majority has had it when it was answered",
+  differs:
+    "counts the other nodes that have the write; a majority has had it when it was answered. Who asks for all of them finds it at any node then, unless one needs more than the time that is left, or a second, to apply it",
   complexity: "O(1)",
   since: "3.0.0",
   group: "generic",
@@ -38,7 +40,7 @@ function runWait(context: LaterContext): void {
   if (context.answersNow) return reply.integer(server.replica.countCopies(request.index));
   const state = { answered: false };
   let waiting: { resume(): void } | null = null;
-  const giveUp = server.replica.waitForCopies(request, (count) => {
+  const giveUp = waitForReplicas(server, request, (count) => {
     state.answered = true;
     reply.integer(count);
     waiting?.resume();
@@ -51,6 +53,34 @@ function runWait(context: LaterContext): void {
     waiting?.resume();
     done(true);
   });
+}
+
+/**
+ * A replica of Redis that counts shows the write; a node here has it on disk, and applies it later. Who asks for all may mean to read at
+ * any, and so waits for that too. The returned function gives up.
+ */
+function waitForReplicas(
+  server: ServerView,
+  request: CopiesRequest,
+  done: (count: number) => void,
+): () => void {
+  const { index, wanted, timeoutMs } = request;
+  const others = server.replica.members().length - 1;
+  if (index === 0 || others === 0 || wanted < others)
+    return server.replica.waitForCopies(request, done);
+  const endsAtMs = timeoutMs === 0 ? Infinity : server.nowMs() + timeoutMs;
+  let isGivenUp = false;
+  const giveUp = server.replica.waitForCopies(request, (count) => {
+    const leftMs = endsAtMs - server.nowMs();
+    if (count < wanted || leftMs <= 0) return done(count);
+    server.pubsub.whenOthersApplied(index, leftMs, () => {
+      if (!isGivenUp) done(count);
+    });
+  });
+  return () => {
+    isGivenUp = true;
+    giveUp();
+  };
 }
 
 /** Null: it was answered with an error. */

@@ -30,6 +30,11 @@ export interface PubSubView {
     afterIndex: number | null,
     done: (receivers: number) => void,
   ): void;
+  /**
+   * Calls `done` once, maybe at once: when all nodes in contact have applied the log up to `index` (null: as for `relay`), or after
+   * `timeoutMs`, or about a second.
+   */
+  whenOthersApplied(index: number | null, timeoutMs: number, done: () => void): void;
   /** Bytes of channel and message together that others can be told of. */
   readonly publicationBytesMax: number;
   /** What there are subscriptions to on this node, each once; those that `pattern` matches. */
