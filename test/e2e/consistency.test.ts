@@ -130,6 +130,18 @@ describe("WAIT", () => {
     expect(missed).toEqual([]);
   });
 
+  it("for numbers that are no count breaks no link between nodes", async () => {
+    const most = "9223372036854775807";
+    for (const client of clients) {
+      await client.call("SET", "waited", "3");
+      for (const wanted of ["-1", `-${most}`, most]) {
+        expect(await client.call("WAIT", wanted, "50")).toBeGreaterThanOrEqual(1);
+      }
+      expect(await client.call("WAITAOF", "0", most, "50")).toHaveLength(2);
+    }
+    for (const node of NODES) expect(cluster.log(node)).not.toContain("A frame is malformed");
+  });
+
   it("for more nodes than there are says how many have it when its time is up", async () => {
     const client = clients[0];
     await client.call("SET", "waited", "2");

@@ -107,7 +107,9 @@ export class CopyCounts {
   /** A follower asks the leader, again when the answer is too low and there is time left. */
   #ask(request: CopiesRequest, deadlineMs: number, done: (count: number) => void): () => void {
     const requestId = this.#nextQuestion++;
-    const { index, wanted } = request;
+    const { index } = request;
+    // A client may say any number; a frame with one that is no count would end the link.
+    const wanted = Math.min(Math.max(request.wanted, 0), Number.MAX_SAFE_INTEGER);
     /** The most that a leader has answered so far. */
     let known = 0;
     const forget = (): void => void this.#questions.delete(requestId);
