@@ -63,6 +63,7 @@ describe("reads", () => {
       expect(seen, `round ${round}`).not.toContain(null);
     }
     report(`${renewed} of ${ROUNDS / 2} locks were renewed in time`);
+    expect(renewed).toBeGreaterThan(0);
     for (const reader of readers) reader.close();
   });
 
@@ -118,15 +119,19 @@ describe("WAIT", () => {
 
   it("for all others lets a read at any of them find the write", async () => {
     const missed: number[] = [];
+    let slow = 0;
     for (let round = 0; round < ROUNDS; round++) {
       const sinceMs = performance.now();
       await clients[round % 3].call("SET", "waited", String(round));
       expect(await clients[round % 3].call("WAIT", "2", "0")).toBe(2);
       const read = await Promise.all(clients.map((client) => client.call("GET", "waited")));
       // Nodes wait for each other for a second, and not for one that has just taken longer.
-      if (performance.now() - sinceMs >= 1000) await cluster.caughtUp();
-      else if (read.some((value) => value !== String(round))) missed.push(round);
+      if (performance.now() - sinceMs >= 1000) {
+        slow++;
+        await cluster.caughtUp();
+      } else if (read.some((value) => value !== String(round))) missed.push(round);
     }
+    expect(slow).toBeLessThan(ROUNDS);
     expect(missed).toEqual([]);
   });
 

@@ -69,6 +69,7 @@ it("the next query at another node finds what was inserted, and not what was rem
   const isFound = async (node: number): Promise<unknown> =>
     (await ask(node, "POST /query", place))[1]["hit"];
   const wrong: string[] = [];
+  let judged = 0;
   for (let round = 0; round < 60; round++) {
     const writer = round % 3;
     const reader = (writer + 1 + (round % 2)) % 3;
@@ -79,9 +80,11 @@ it("the next query at another node finds what was inserted, and not what was rem
     const after = await isFound(reader);
     // Nodes wait for each other so long and no longer.
     if (performance.now() - sinceMs >= CATCH_UP_MS_MAX) continue;
+    judged++;
     if (before !== true) wrong.push(`missed in round ${round}`);
     if (after !== false) wrong.push(`still found in round ${round}`);
   }
+  expect(judged).toBeGreaterThan(0);
   expect(wrong).toEqual([]);
 });
 
