@@ -58,7 +58,7 @@ export class Ticker {
   /** The first tick is now. */
   start(ticking: Ticking): void {
     this.#ticking = ticking;
-    this.#tell(1);
+    this.#tell(1, this.#ports.runningMs());
   }
 
   stop(): void {
@@ -133,11 +133,12 @@ export class Ticker {
     this.#ringsAtMs = Infinity;
     // Timers may be a little early.
     if (this.#dueAtMs() - nowMs > this.#ports.tickMs / 2) this.#setTimer();
-    else this.#tell(this.#dueTicks);
+    else this.#tell(this.#dueTicks, nowMs);
   };
 
-  #tell(count: number): void {
-    this.#toldMs = this.#ports.runningMs();
+  /** `nowMs` is the time by which the lateness was told: a pause before a second look at the clock would show nowhere. */
+  #tell(count: number, nowMs: number): void {
+    this.#toldMs = nowMs;
     this.#dueTicks = 0;
     this.#restTicks = this.#restTicksMax;
     this.#ticking?.tick(count);

@@ -12,6 +12,8 @@ interface Bench {
   readonly lateMs: number[];
   /** The first tick from now at which something is due. */
   dueTicks: number;
+  /** The process stands still so long while it is told how late the timer is, the next time. */
+  freezesInRingMs: number;
   /** Lets time pass; a timer that is due then rings, and a round follows every tick. */
   pass(ms: number): void;
   /** The process stands still, and its timers with it. */
@@ -29,7 +31,11 @@ function bench(dueTicks = Infinity): Bench {
   let ticks = 0;
   const lateMs: number[] = [];
   const ticker = new Ticker({
-    rang: (ms) => void lateMs.push(ms),
+    rang: (ms) => {
+      lateMs.push(ms);
+      nowMs += self.freezesInRingMs;
+      self.freezesInRingMs = 0;
+    },
     tickMs: TICK_MS,
     runningMs: () => nowMs,
     after: (delayMs, run) => {
@@ -59,13 +65,14 @@ function bench(dueTicks = Infinity): Bench {
     told,
     lateMs,
     dueTicks,
+    freezesInRingMs: 0,
     pass(ms) {
       const endMs = nowMs + ms;
       while (nextMs() <= endMs) {
         nowMs = Math.max(nowMs, nextMs());
         ring();
       }
-      nowMs = endMs;
+      nowMs = Math.max(nowMs, endMs);
     },
     freeze(ms) {
       nowMs += ms;
@@ -113,6 +120,14 @@ describe("the ticks of a replica", () => {
     test.hear();
     test.pass(0);
     expect(test.lateMs).toEqual([0, 370]);
+  });
+
+  it("tell of a pause that begins while the timer rings", () => {
+    const test = bench(5);
+    test.freezesInRingMs = 2000;
+    test.pass(50);
+    test.pass(50);
+    expect(test.lateMs.slice(0, 2)).toEqual([0, 1950]);
   });
 
   it("come together when something is due, and at the latest after 250 ms", () => {
