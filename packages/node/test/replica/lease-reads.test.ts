@@ -13,6 +13,8 @@ interface Bench {
   readonly clock: { wallMs: number; monotonicMs: number };
   readonly jumps: number[];
   applied: number;
+  /** The process stands still so long before its next look at the wall clock. */
+  pausesMs: number;
   /** Lets time pass, and ticks as the driver does. */
   tick(count?: number): void;
   pass(ms: number): void;
@@ -27,6 +29,7 @@ function bench(limits: { leaseReads?: boolean; electionTimeoutMs?: number } = {}
     clock,
     jumps,
     applied: 9,
+    pausesMs: 0,
     reads: new LeaseReads(
       {
         core: {
@@ -35,7 +38,14 @@ function bench(limits: { leaseReads?: boolean; electionTimeoutMs?: number } = {}
           role: () => core.role,
           commitIndex: () => core.commit,
         },
-        clock: { nowMs: () => clock.wallMs, monotonicMs: () => clock.monotonicMs },
+        clock: {
+          nowMs: () => {
+            self.pass(self.pausesMs);
+            self.pausesMs = 0;
+            return clock.wallMs;
+          },
+          monotonicMs: () => clock.monotonicMs,
+        },
         appliedIndex: () => self.applied,
         events: { clockJumped: (ms) => void jumps.push(ms) },
       },
@@ -126,6 +136,20 @@ describe("lease reads", () => {
     expect(test.reads.holds()).toBe(true);
     test.tick();
     expect(test.jumps).toEqual([]);
+  });
+
+  it("take a pause between the looks at the two clocks for no jump", () => {
+    const test = bench();
+    test.pausesMs = 2000;
+    test.tick(3);
+    expect(test.jumps).toEqual([]);
+  });
+
+  it("tell of a jump also where the election timeout is too short for any lease", () => {
+    const test = bench({ electionTimeoutMs: 20 });
+    test.clock.wallMs += 2000;
+    test.tick(3);
+    expect(test.jumps).toEqual([2000]);
   });
 
   it("need a tick of this process that the lease can be traced to", () => {

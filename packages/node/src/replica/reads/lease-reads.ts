@@ -51,18 +51,22 @@ export class LeaseReads {
 
   /** To be called right before each tick of the core: what that sends is sent later than the clocks say here. */
   ticks(): void {
-    const { clock } = this.#ports;
     const before = this.#ticks % this.#monotonicMs.length;
+    const aheadMs = this.#wallMs[before] - this.#monotonicMs[before];
     this.#ticks++;
+    if (Math.abs(this.#noteClocks() - aheadMs) <= this.#jumpMsMax || this.#ticks === 1) return;
+    // A pause between the looks at the two clocks seems a jump, too, but not at a second try.
+    const jumpMs = this.#noteClocks() - aheadMs;
+    if (Math.abs(jumpMs) > this.#jumpMsMax) this.#ports.events.clockJumped?.(jumpMs);
+  }
+
+  /** For this tick. Returns by how much the wall clock is ahead of the monotonic one. */
+  #noteClocks(): number {
+    const { clock } = this.#ports;
     const at = this.#ticks % this.#monotonicMs.length;
-    const monotonicMs = clock.monotonicMs();
-    const wallMs = clock.nowMs();
-    if (this.#ticks > 1) {
-      const jumpMs = wallMs - this.#wallMs[before] - (monotonicMs - this.#monotonicMs[before]);
-      if (Math.abs(jumpMs) > this.#jumpMsMax) this.#ports.events.clockJumped?.(jumpMs);
-    }
-    this.#monotonicMs[at] = monotonicMs;
-    this.#wallMs[at] = wallMs;
+    this.#monotonicMs[at] = clock.monotonicMs();
+    this.#wallMs[at] = clock.nowMs();
+    return this.#wallMs[at] - this.#monotonicMs[at];
   }
 
   /** Is a read of this level right now? What was committed by `boundedUntilMs` less its bound is in the state. */
