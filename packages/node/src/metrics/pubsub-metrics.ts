@@ -17,6 +17,11 @@ const COUNTERS: readonly (readonly [keyof PubSubCounters, string, string])[] = [
     "Messages given to clients of this node, each receiver counted; events of keys too.",
   ],
   [
+    "unconfirmed",
+    "unconfirmed_messages",
+    "Messages published here that subscribers elsewhere may have missed, counted for each member that was out of contact or stood still.",
+  ],
+  [
     "droppedClients",
     "dropped_clients",
     "Subscribers closed because they did not take their messages (client-output-buffer-limit).",

@@ -15,8 +15,17 @@ type Done = (receivers: number) => void;
 
 const COUNT_BYTES = 4;
 
+export interface OutboxPorts {
+  readonly post: Post;
+  readonly questions: PeerQuestions;
+  readonly after: GatheringPorts["after"];
+  /** So many messages may be lost, each counted for every member that has not said in time that it has them. */
+  readonly unconfirmed: (count: number) => void;
+}
+
 export class Outbox {
   readonly #post: Post;
+  readonly #unconfirmed: OutboxPorts["unconfirmed"];
   readonly #questions: PeerQuestions;
   readonly #batch = new MessageBatch();
   #waiting: Done[] = [];
@@ -33,15 +42,19 @@ export class Outbox {
     if (!this.#isOnItsWay && !this.#gathering.isOn) this.#sendBatch();
   };
 
-  constructor(post: Post, questions: PeerQuestions, after: GatheringPorts["after"]) {
+  constructor({ post, questions, after, unconfirmed }: OutboxPorts) {
     this.#post = post;
+    this.#unconfirmed = unconfirmed;
     this.#questions = questions;
     this.#gathering = new Gathering({ after, ended: () => this.#gathered() });
   }
 
   add(publication: Publication, afterIndex: number | null, done: Done): void {
     if (this.#batch.count === 0) {
-      if (this.#post.peers().length === 0) return done(0);
+      if (this.#post.peers().length === 0) {
+        this.#unconfirmed(this.#post.othersCount());
+        return done(0);
+      }
       this.#post.soon(this.#send);
     }
     this.#followsApplied ||= afterIndex === null;
@@ -73,14 +86,17 @@ export class Outbox {
     const batch = ++this.#sent;
     const reachedIndex = this.#followsApplied ? this.#post.reachedIndex() : 0;
     this.#followsApplied = false;
+    let silent = this.#post.othersCount();
     this.#questions.ask({
       kind: "messages",
       bytes: this.#batch.take(this.#post.incarnation, reachedIndex),
       answered: (bytes) => {
+        silent--;
         addCounts(receivers, bytes);
         this.#arrived(batch, waiting.length);
       },
       over: () => {
+        this.#unconfirmed(silent * waiting.length);
         for (let index = 0; index < waiting.length; index++) waiting[index](receivers[index]);
         this.#arrived(batch, waiting.length);
       },

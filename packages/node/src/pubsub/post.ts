@@ -6,6 +6,7 @@ export type Post = Pick<
   | "incarnation"
   | "receiver"
   | "peers"
+  | "othersCount"
   | "send"
   | "flush"
   | "soon"
@@ -20,6 +21,7 @@ export function postOfNobody(): Post {
     incarnation: 0,
     receiver: null,
     peers: () => [],
+    othersCount: () => 0,
     send: () => false,
     flush: () => undefined,
     soon: (run) => run(),

@@ -21,6 +21,8 @@ export interface PubSubCounters {
   published: number;
   /** To clients of this node, each of a message's receivers counted. */
   delivered: number;
+  /** Of those that were published here, each counted for every other member that has not said in time that it has it. */
+  unconfirmed: number;
   /** Subscribers that were closed because they did not take their messages. */
   droppedClients: number;
 }
@@ -35,7 +37,12 @@ export interface PubSubPorts {
 }
 
 export class PubSub implements PubSubView, MessageReceiver {
-  readonly counters: PubSubCounters = { published: 0, delivered: 0, droppedClients: 0 };
+  readonly counters: PubSubCounters = {
+    published: 0,
+    delivered: 0,
+    unconfirmed: 0,
+    droppedClients: 0,
+  };
   readonly #ports: PubSubPorts;
   readonly #subscriptions = new Subscriptions();
   readonly #deliveries = new Deliveries(this.#subscriptions);
@@ -50,9 +57,12 @@ export class PubSub implements PubSubView, MessageReceiver {
     const nowMs = (): number => ports.nowMs();
     this.#questions = new PeerQuestions(post, nowMs);
     this.#survey = new Survey(this.#subscriptions, this.#questions);
-    this.#outbox = new Outbox(post, this.#questions, (milliseconds, run) =>
-      ports.after(milliseconds, run),
-    );
+    this.#outbox = new Outbox({
+      post,
+      questions: this.#questions,
+      after: (milliseconds, run) => ports.after(milliseconds, run),
+      unconfirmed: (count) => void (this.counters.unconfirmed += count),
+    });
     this.#inbox = new Inbox({ post, nowMs, deliverAll: (batch) => this.deliverAll(batch) });
     post.receiver = this;
   }

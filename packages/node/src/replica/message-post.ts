@@ -45,6 +45,12 @@ export class MessagePost {
       .filter((id) => id !== nodeId && transport.connected(id) && transport.relaysMessages(id));
   }
 
+  /** How many other members there are, reached or not. */
+  othersCount(): number {
+    const { nodeId } = this.#ports;
+    return this.#ports.members().filter((id) => id !== nodeId).length;
+  }
+
   /** See Transport.send; `flush` sends it. */
   send(to: NodeId, word: MessageWord): boolean {
     return this.#ports.transport.send(to, word);

@@ -122,6 +122,25 @@ it("when a link breaks in the middle the answer counts those that are left", asy
   expect(await one.client.reply()).toBe(":1\r\n");
 });
 
+it("messages that a member may have missed are counted, for each such member", async () => {
+  const [one, other, third] = await startNodes(3);
+  const { counters } = one.test.server.pubsub;
+  await one.client.ask("PUBLISH", "c", "for all");
+  expect(counters.unconfirmed).toBe(0);
+  // Its link is up, but the queue is full.
+  const send = one.post.send.bind(one.post);
+  one.post.send = (to, word) => to !== other.post.id && send(to, word);
+  one.client.send("PUBLISH c x", "PUBLISH c y");
+  await one.client.expectBytes(":0\r\n:0\r\n");
+  expect(counters.unconfirmed).toBe(2);
+  one.post.breakWith(other.post);
+  await one.client.ask("PUBLISH", "c", "for one");
+  expect(counters.unconfirmed).toBe(3);
+  one.post.breakWith(third.post);
+  await one.client.ask("PUBLISH", "c", "for none");
+  expect(counters.unconfirmed).toBe(5);
+});
+
 it(`a node that stands still holds nobody up for more than ${ANSWER_MS_MAX} ms, and only once`, async () => {
   const [one, other] = await startNodes(2);
   const heard = await subscriber(other, "SUBSCRIBE", "c");
@@ -133,6 +152,7 @@ it(`a node that stands still holds nobody up for more than ${ANSWER_MS_MAX} ms, 
   one.test.server.keepHouse();
   expect(await one.client.reply()).toBe(":0\r\n");
   expect(await one.client.ask("PUBLISH", "c", "second")).toBe(":0\r\n");
+  expect(one.test.server.pubsub.counters.unconfirmed).toBe(2);
   other.post.goOn();
   const all = message("c", "first") + message("c", "second");
   expect(await heard.expectBytes(all)).toBe(all);

@@ -80,7 +80,12 @@ it("those who have got their answers together publish the next batch together, a
       batches.push({ requestId, count: readMessages(Buffer.from(bytes)).length }) > 0,
   };
   const questions = new PeerQuestions(post, () => 0);
-  const outbox = new Outbox(post, questions, () => undefined);
+  const outbox = new Outbox({
+    post,
+    questions,
+    after: () => undefined,
+    unconfirmed: () => undefined,
+  });
   let answered = 0;
   const publish = (): void => {
     const message = { isShard: false, channel: Buffer.from("c"), message: Buffer.from("x") };

@@ -27,6 +27,10 @@ export class TestPost implements Post {
       .map(({ id }) => id);
   }
 
+  othersCount(): number {
+    return this.#others.length - 1;
+  }
+
   send(to: string, word: MessageWord): boolean {
     const receiver = this.#others.find(({ id }) => id === to);
     if (receiver === undefined || this.#broken.has(receiver)) return false;
