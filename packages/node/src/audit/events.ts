@@ -157,7 +157,7 @@ function isSecretSetting(name: string): boolean {
   return field === undefined || (SETTINGS[field] as Setting<unknown>).secret === true;
 }
 
-/** F91: a command of the categories dangerous or admin was carried out (FLUSHALL, KEYS, SHUTDOWN, CLIENT KILL). */
+/** F91: a command of the categories dangerous or admin was let run (FLUSHALL, KEYS, SHUTDOWN, CLIENT KILL). */
 export function dangerousCommand(
   client: AuditClient,
   run: {
@@ -180,6 +180,14 @@ export function dangerousCommand(
     ...(failure === undefined ? {} : { reason: failure }),
     ...position,
   };
+}
+
+/** One that was recorded as it began was answered with an error. Only its code word is kept: the rest may quote arguments. */
+export function dangerousCommandFailed(
+  client: AuditClient,
+  { command, code }: { readonly command: string; readonly code: string },
+): AuditEvent {
+  return { ...dangerousCommand(client, { command, failure: code }), action: "command.failed" };
 }
 
 export type MembershipAction =

@@ -146,6 +146,11 @@ export abstract class ClientState implements ClientView {
     return this.output.reply.errorCount;
   }
 
+  /** The code word of the last of them. */
+  get lastErrorCode(): string {
+    return this.output.reply.lastErrorCode;
+  }
+
   get lastCommandName(): string {
     return this.lastCommand?.name ?? "NULL";
   }

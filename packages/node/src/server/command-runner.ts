@@ -3,7 +3,7 @@
  * pipeline; what may run is checked here, so that transactions and access rules have one place to stand.
  */
 import { auditClient } from "../audit/audit-client.ts";
-import { dangerousCommand } from "../audit/events.ts";
+import { dangerousCommand, dangerousCommandFailed } from "../audit/events.ts";
 import type {
   EdgeCommand,
   ReadCommand,
@@ -49,9 +49,7 @@ export class ConnectionContext implements LaterContext {
     const errorsBefore = client.errorCount;
     return {
       resume: () => {
-        if (!this.isRunning && client.errorCount !== errorsBefore) {
-          client.host.statistics.of(command).failedCalls++;
-        }
+        if (!this.isRunning && client.errorCount !== errorsBefore) countFailure(client, command);
         waiting.resume();
       },
     };
@@ -166,6 +164,23 @@ export function countRun(client: ClientStream, command: RunnableCommand): void {
   }
 }
 
+/** Of one that was counted and has just been answered with an error. */
+export function countFailure(client: ClientStream, command: RunnableCommand): void {
+  client.host.statistics.of(command).failedCalls++;
+  recordFailure(client, command);
+}
+
+/** Takes back what the trail says of it. `code`: of its error, where that is not the last one that the client was answered. */
+export function recordFailure(
+  client: ClientStream,
+  command: RunnableCommand,
+  code: string = client.lastErrorCode,
+): void {
+  const { audit, audited } = client.host;
+  if (!audited.has(command)) return;
+  audit.record(dangerousCommandFailed(auditClient(client), { command: command.name, code }));
+}
+
 function runRead(host: ConnectionHost, context: ConnectionContext): void {
   // A linearizable read was confirmed by a leader just now; local asks for whatever is there.
   const isOfSession = context.client.consistency === "session";
@@ -173,6 +188,7 @@ function runRead(host: ConnectionHost, context: ConnectionContext): void {
   if (refusal === null) return perform(host, context, context.client.readsAtMs);
   host.statistics.of(context.command).rejectedCalls++;
   context.reply.error(refusal);
+  recordFailure(context.client, context.command);
 }
 
 /** `atMs`: in a transaction, as if it were then. */
@@ -200,5 +216,5 @@ export function perform(host: ConnectionHost, context: ConnectionContext, atMs?:
   if (isTimed) host.turns.reach(watch.ran(command, argv, client, startedMs));
   if (watch.monitors.count > 0) watch.show(command, argv, client);
   if (client.tracking !== null) host.tracking.ran(client, command, argv);
-  if (client.errorCount !== errorsBefore) counts.failedCalls++;
+  if (client.errorCount !== errorsBefore) countFailure(client, command);
 }

@@ -1,12 +1,14 @@
 /** The replies of one client, with its errors counted for INFO stats and errorstats. */
 import { RespReply, SilentReply } from "../resp/encoder.ts";
 import type { ChunkPool } from "../resp/chunk-pool.ts";
-import type { ErrorCounts } from "./statistics.ts";
+import { codeOf, type ErrorCounts } from "./statistics.ts";
 
 export class CountingReply extends RespReply {
   readonly #errors: ErrorCounts;
   /** Errors answered on this connection: compare before and after a command to see whether it failed. */
   errorCount = 0;
+  /** The code word of the last of them. */
+  lastErrorCode = "";
 
   constructor(pool: ChunkPool, errors: ErrorCounts, bytesMax: () => number) {
     super(pool, bytesMax);
@@ -20,7 +22,8 @@ export class CountingReply extends RespReply {
 
   countError(text: string): void {
     this.errorCount++;
-    this.#errors.count(text);
+    this.lastErrorCode = codeOf(text);
+    this.#errors.count(this.lastErrorCode);
   }
 }
 

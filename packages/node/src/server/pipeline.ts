@@ -16,7 +16,9 @@ import { LOG_LIMITS } from "../resp/limits.ts";
 import type { ClientStream } from "./client-stream.ts";
 import {
   countCommand,
+  countFailure,
   countRun,
+  recordFailure,
   refusalFor,
   runCommand,
   type ConnectionContext,
@@ -25,6 +27,7 @@ import { Deferred, DeferredQueue, type DeferredKind } from "./deferred-queue.ts"
 import { TAKEN } from "./outcomes.ts";
 import { runQueued, runTransaction } from "./queued-commands.ts";
 import { growthOf } from "./write-growth.ts";
+import { codeOf } from "./statistics.ts";
 import { WritesInFlight } from "./writes-in-flight.ts";
 
 /** With more any write may take long: some ten thousand members fit into it. */
@@ -154,6 +157,7 @@ export class Pipeline {
     }
     this.#writes.takeBack(sizeBytes);
     counts.rejectedCalls++;
+    recordFailure(this.#client, command, codeOf(refusal));
     this.answerError(refusal);
     return TAKEN;
   }
@@ -268,9 +272,8 @@ export class Pipeline {
   /** It counts as if it had come alone, with its errors. */
   #countPart(command: WriteCommand): void {
     countRun(this.#client, command);
-    const counts = this.#client.host.statistics.of(command);
-    counts.calls++;
-    if (this.#client.errorCount !== this.#errorsBefore) counts.failedCalls++;
+    this.#client.host.statistics.of(command).calls++;
+    if (this.#client.errorCount !== this.#errorsBefore) countFailure(this.#client, command);
     this.#errorsBefore = this.#client.errorCount;
   }
 
@@ -281,8 +284,7 @@ export class Pipeline {
     const { tracking } = this.#client.host;
     if (this.#client.tracking !== null) tracking.ended(this.#client, command);
     if (command.name === "exec") this.#showExec(spelling);
-    if (this.#client.errorCount === this.#errorsBefore) return;
-    this.#client.host.statistics.of(command).failedCalls++;
+    if (this.#client.errorCount !== this.#errorsBefore) countFailure(this.#client, command);
   }
 
   /** The oldest write has not run, or nobody knows. */
@@ -290,10 +292,9 @@ export class Pipeline {
     const spelling = this.#writes.oldestSpelling;
     const command = this.#writes.end();
     if (command.name === "exec") this.#showExec(spelling);
-    const { statistics, tracking } = this.#client.host;
-    if (this.#client.tracking !== null) tracking.ended(this.#client, command);
-    statistics.of(command).failedCalls++;
+    if (this.#client.tracking !== null) this.#client.host.tracking.ended(this.#client, command);
     this.#client.nextReply().error(errorText);
+    countFailure(this.#client, command);
   }
 
   /** Monitors see that a transaction is over, whatever became of it. */

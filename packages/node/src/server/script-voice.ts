@@ -9,7 +9,8 @@ import type { RunnableCommand } from "../commands/command.ts";
 import type { Publication } from "../commands/views/pubsub-view.ts";
 import type { Argv } from "../resp/argv.ts";
 import type { ClientStream } from "./client-stream.ts";
-import { countRun } from "./command-runner.ts";
+import { countRun, recordFailure } from "./command-runner.ts";
+import { codeOf } from "./statistics.ts";
 
 /** Characters of a text that a script logs. */
 const LOGGED_TEXT_MAX = 1024;
@@ -21,8 +22,8 @@ const LEVELS = { debug: "debug", verbose: "debug", notice: "info", warning: "war
 export class ScriptVoice implements ScriptAsker, ScriptOutlet {
   readonly outlet: ScriptOutlet = this;
   readonly #client: ClientStream;
-  /** Dangerous commands of the script that runs, which the audit trail has. */
-  readonly #inTrail: Set<RunnableCommand> = new Set();
+  /** Dangerous commands of the script that runs, which the audit trail has, and whether it has them as done. */
+  readonly #inTrail: Map<RunnableCommand, boolean> = new Map();
   /** Of the script that runs. */
   #callerArgv: Argv | null = null;
   #keyCount = 0;
@@ -54,7 +55,7 @@ export class ScriptVoice implements ScriptAsker, ScriptOutlet {
     if (watch.monitors.count > 0) watch.showScript(argv, this.#client);
   }
 
-  /** It counts as if it had come alone. The trail has it once for each script, which can give it thousands of times. */
+  /** It counts as if it had come alone. */
   called(argv: Argv, errorText: string | null, database: number): void {
     const { audited, statistics, table, tracking, view, watch } = this.#client.host;
     const command = table.own.lookup(argv);
@@ -62,11 +63,10 @@ export class ScriptVoice implements ScriptAsker, ScriptOutlet {
     if (this.#client.tracking !== null && command.flags.includes("readonly")) {
       tracking.scriptHasRead(this.#client, this.#callerArgv!, this.#keyCount);
     }
-    if (this.#inTrail.has(command)) view.counters.commandsProcessed++;
-    else {
+    if (audited.has(command) && this.#isNews(command, errorText === null)) {
       countRun(this.#client, command);
-      if (audited.has(command)) this.#inTrail.add(command);
-    }
+      if (errorText !== null) recordFailure(this.#client, command, codeOf(errorText));
+    } else view.counters.commandsProcessed++;
     const counts = statistics.of(command);
     counts.calls++;
     if (errorText !== null) {
@@ -74,6 +74,14 @@ export class ScriptVoice implements ScriptAsker, ScriptOutlet {
       this.#failed(errorText);
     }
     if (watch.monitors.count > 0) watch.show(command, argv, this.#client, database);
+  }
+
+  /** A script can give a command thousands of times. The trail has the first, and the first that is done if that one has failed. */
+  #isNews(command: RunnableCommand, isDone: boolean): boolean {
+    const wasDone = this.#inTrail.get(command);
+    if (wasDone === true || wasDone === isDone) return false;
+    this.#inTrail.set(command, isDone);
+    return true;
   }
 
   refused(argv: Argv, errorText: string): void {
@@ -118,7 +126,7 @@ export class ScriptVoice implements ScriptAsker, ScriptOutlet {
 
   #failed(errorText: string | null): void {
     const before = this.#lastErrorText;
-    if (before !== null) this.#client.host.statistics.errorCounts.count(before);
+    if (before !== null) this.#client.host.statistics.errorCounts.count(codeOf(before));
     this.#lastErrorText = errorText;
   }
 }

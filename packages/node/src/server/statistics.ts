@@ -24,9 +24,8 @@ export class ErrorCounts {
     this.#counters = counters;
   }
 
-  count(text: string): void {
+  count(code: string): void {
     this.#counters.errorReplies++;
-    const code = codeOf(text);
     const counted = this.#byCode.get(code);
     if (counted !== undefined || this.#byCode.size < CODES_MAX) {
       this.#byCode.set(code, (counted ?? 0) + 1);
@@ -43,7 +42,7 @@ export class ErrorCounts {
 }
 
 /** What has no code word counts as ERR. */
-function codeOf(text: string): string {
+export function codeOf(text: string): string {
   const end = text.search(CODE_END);
   return end >= 0 && end <= CODE_LENGTH_MAX ? text.slice(0, end) : "ERR";
 }
