@@ -107,6 +107,13 @@ export class AccessControl {
     return this.#denied(Verdict.Command, command, client, user);
   }
 
+  /** Whether the client may run this command with some arguments. Nothing is noted of the question. */
+  mayGive(command: CommandSpec, client: AccessSubject): boolean {
+    const user = client.access.userIn(this.#parts.state.users());
+    if (user === null) return false;
+    return user.isUnrestricted || user.mayRun(this.#parts.catalogue.idOf(command));
+  }
+
   /** See AccessView. `spec`: null for a command that is only foreseen. */
   refusalOf(name: string, command: string, spec: CommandSpec | null): UserRefusal | null {
     const { state, catalogue } = this.#parts;

@@ -19,6 +19,7 @@ import type { Reply } from "../resp/reply.ts";
 import type { ClientStream } from "./client-stream.ts";
 import type { ConnectionHost } from "./connection-host.ts";
 import type { ServerView } from "../commands/views/server-view.ts";
+import { trailRefusal } from "./trail-refusal.ts";
 
 /** What an edge command sees of the connection that runs it. One per connection, filled anew for each command. */
 export class ConnectionContext implements LaterContext {
@@ -94,11 +95,8 @@ export function refusalFor(
   if (denial !== null) return denial;
   const tooEarly = host.levels.refusal(command);
   if (tooEarly !== null) return tooEarly;
-  // What has to be in the trail does not run while that can not be written (audit-on-failure block).
-  if (host.audited.has(command)) {
-    const blocked = host.view.audit.refusal();
-    if (blocked !== null) return blocked;
-  }
+  const blocked = trailRefusal(command, client);
+  if (blocked !== null) return blocked;
   return command.kind === "write" && command.flags.includes("denyoom") ? memoryRefusal(host) : null;
 }
 

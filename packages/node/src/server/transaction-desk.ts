@@ -10,6 +10,7 @@ import { needsConfirmation } from "../commands/consistency-levels.ts";
 import type { Argv } from "../resp/argv.ts";
 import type { ClientStream } from "./client-stream.ts";
 import { isConfirmed, letsWritesPass, memoryRefusal, outOfMemory } from "./command-runner.ts";
+import { runsScript, trailRefusal } from "./trail-refusal.ts";
 import { PAUSED, TAKEN } from "./outcomes.ts";
 import { neverWrites } from "./never-writes.ts";
 import type { Pipeline } from "./pipeline.ts";
@@ -114,6 +115,8 @@ export class TransactionDesk {
     } else if (command.kind === "read") transaction.hasReads = true;
     else if (!letsWritesPass(command)) transaction.changesConnection = true;
     if (isConfirmed(command)) transaction.hasReads = true;
+    if (host.audited.has(command)) transaction.forTrail = command;
+    else if (runsScript(command)) transaction.forTrail ??= command;
     pipeline.answerSimple("QUEUED");
     return TAKEN;
   }
@@ -123,6 +126,8 @@ export class TransactionDesk {
     const { host } = client;
     if (transaction.isFailed) return this.#endWithout(command, argv, FAILED_BEFORE);
     if (transaction.isOvertaken) return this.#endWithout(command, argv, null);
+    const blocked = transaction.forTrail && trailRefusal(transaction.forTrail, client);
+    if (blocked !== null) return this.#refuse(command, argv, blocked);
     if (transaction.hasWrites) return this.#submit(command, argv);
     if (transaction.hasReads && needsConfirmation(client.consistency)) {
       const confirmation = this.#parts.confirmation(sizeBytes);

@@ -2,6 +2,7 @@
  * What one client has begun with MULTI, and what it watches. Requests are queued in the form in which EXEC hands them to the log, so that
  * they are copied once (state/transaction-record.ts).
  */
+import type { RunnableCommand } from "../../commands/command.ts";
 import type { TransactionView } from "../../commands/views/transaction-view.ts";
 import {
   TRANSACTION_HEADER_BYTES,
@@ -29,6 +30,8 @@ export class Transaction implements TransactionView {
   hasReads = false;
   needsMemory = false;
   changesConnection = false;
+  /** A command that has to be in the audit trail; else a script, which may give one. */
+  forTrail: RunnableCommand | null = null;
   /** Nothing is queued that may take long. */
   isBrief = true;
   readonly #watchedKeys: WatchedKeys;
@@ -137,6 +140,7 @@ export class Transaction implements TransactionView {
     this.hasReads = false;
     this.needsMemory = false;
     this.changesConnection = false;
+    this.forTrail = null;
     this.isBrief = true;
     this.#used = TRANSACTION_HEADER_BYTES;
     this.#count = 0;

@@ -13,6 +13,7 @@ import type {
   WriteContext,
 } from "../../commands/command.ts";
 import type { KeyEvent } from "../../commands/key-event.ts";
+import { isForScripts } from "../../commands/scripting/for-scripts.ts";
 import { ALLOW_OOM, NO_WRITES } from "../../commands/scripting/script-flags.ts";
 import { FEATURE_LEVEL_MAX, SCRIPT_ARGUMENTS_LEVEL } from "../../members/feature-level.ts";
 import type {
@@ -161,11 +162,9 @@ export class ScriptCommands {
 
   #refusal(command: RunnableCommand): string | null {
     const { flags } = command;
-    if (flags.includes("noscript") || command.tellsOfNode === true) return NOT_ALLOWED;
-    if (command.kind === "transaction") return NOT_ALLOWED;
+    if (!isForScripts(command)) return NOT_ALLOWED;
     // Other commands that some member lacks are not found at all.
     if ((command.needsLevel ?? 0) > this.#context.featureLevel) return NOT_ALLOWED;
-    if (command.kind === "edge" && command.runInScript === undefined) return NOT_ALLOWED;
     const verdict = this.#verdict(command);
     if (verdict !== Verdict.Allowed) return this.#denial(command, verdict);
     const waits = command.kind === "edge" ? undefined : command.waits;
