@@ -3,7 +3,7 @@ import { closeSync, openSync } from "node:fs";
 import { hostname } from "node:os";
 import { setFlagsFromString } from "node:v8";
 import { FERRITE_VERSION } from "@ferrite/node/version";
-import { endProcess, endThreads, watchThreads } from "./process-end.ts";
+import { endProcess, endThreads, waitForReaders, watchThreads } from "./process-end.ts";
 import { run } from "./program.ts";
 import { keepCompiledCode } from "./start/compiled-code.ts";
 import { settleGlobals, tuneEngine } from "./start/engine.ts";
@@ -17,12 +17,12 @@ import { READER_GONE_EXIT_CODE, type World } from "./world.ts";
 const isTerminal = process.stdout.isTTY;
 const script = process.argv[1] ?? "";
 
-/** The last lines before the end wait for so long for a slow reader. */
+/** The last lines of what serves others wait for so long for a slow reader. */
 const FLUSH_TIMEOUT_MS = 1000;
 
 /** Where lines go: Node.js's own streams, until something begins that outlives them. */
 let output: Readonly<Record<"stdout" | "stderr", { write(text: string): void }>> = process;
-let flushOutput = (): Promise<unknown> => Promise.resolve();
+let flushOutput = (): Promise<unknown> => waitForReaders(process.stdout, process.stderr);
 
 const notices = screenOf(process.stderr, process.env);
 
@@ -109,10 +109,10 @@ function canOpenTerminal(): boolean {
 }
 
 const code = await run(process.argv.slice(2), world);
+await flushOutput();
 // Of the last lines it would be told too late. A reader that has gone by now has what it wanted.
 const lost: NodeJS.ErrnoException | null = process.stdout.errored;
 if (lost !== null && lost.code !== "EPIPE") endWithoutOutput(lost);
-await flushOutput();
 await endThreads();
 // What a node that failed leaves open must not keep the process alive.
 endProcess(code);

@@ -2,8 +2,10 @@
  * The end of the process, also when a thread of it waits for a disk that does not answer. Node.js waits for all of its threads
  * before it exits, and so for ever.
  */
+import type { Writable } from "node:stream";
 import type { Worker } from "node:worker_threads";
 import { canExecve } from "./execve-support.ts";
+import { SIGNAL_EXIT_CODES } from "./world.ts";
 
 /** Calls that are carried out by threads which Node.js keeps for them. */
 const CALLS_OF_THREADS = /^(FSReq|GetAddrInfo|GetNameInfo)/;
@@ -18,6 +20,20 @@ export function watchThreads(): void {
     threads.add(worker);
     worker.once("exit", () => threads.delete(worker));
   });
+}
+
+/**
+ * What a pipe has not taken yet is in this process, and would end with it. So its reader is waited for, as by any program: until it has
+ * taken all, or has gone, or a signal comes.
+ */
+export async function waitForReaders(...streams: readonly Writable[]): Promise<void> {
+  const behind = streams.filter((stream) => stream.errored === null && stream.writableLength > 0);
+  if (behind.length === 0) return;
+  // A command may have left listeners that only ask it to stop.
+  for (const [signal, code] of Object.entries(SIGNAL_EXIT_CODES)) {
+    process.on(signal, () => endProcess(code));
+  }
+  await Promise.all(behind.map((stream) => new Promise((resolve) => stream.write("", resolve))));
 }
 
 /** Ends the threads that can be ended. */
