@@ -18,6 +18,7 @@ interface AuditRecord {
   readonly action: string;
   readonly outcome: string;
   readonly user: string | null;
+  readonly index: number | null;
   readonly before: unknown;
   readonly after: unknown;
 }
@@ -141,6 +142,36 @@ describe("the trail of a cluster", () => {
     const tail = await ferrite("audit", "tail", "--port", String(cluster.nodes[1].port));
     expect(tail.exitCode).toBe(0);
     for (const name of ["node1", "node2", "node3"]) expect(tail.output).toContain(name);
+  });
+
+  it("has a change of users on every node, as that of its client may never learn of it", async () => {
+    await cluster.call(1, "ACL", "SETUSER", "mallory", "on", ">mallory-password", "+@all");
+    await cluster.caughtUp();
+    const records = await search(0, "--action", "acl.*");
+    const about = records.filter(({ after }) => String(after).startsWith("user mallory "));
+    expect(about.map(({ node, action, user }) => [node.name, action, user]).toSorted()).toEqual([
+      ["node1", "acl.applied", null],
+      ["node2", "acl.applied", null],
+      ["node2", "acl.setuser", "default"],
+      ["node3", "acl.applied", null],
+    ]);
+    expect(new Set(about.map(({ index, after }) => JSON.stringify([index, after]))).size).toBe(1);
+    expect(JSON.stringify(records)).not.toMatch(/mallory-password|pbkdf2/);
+  });
+
+  it("lays to each client its own change alone, when many change one user at once", async () => {
+    const changes = Array.from({ length: 12 }, (_, at) => `~k${at}`);
+    await Promise.all(
+      changes.map((rule, at) => cluster.call(at % 3, "ACL", "SETUSER", "carol", rule)),
+    );
+    const records = await search(0, "--action", "acl.setuser");
+    const added = records
+      .filter(({ after }) => String(after).startsWith("user carol "))
+      .map(({ before, after }) => {
+        const [had, has] = [before, after].map((line) => String(line).split(" "));
+        return changes.filter((rule) => has.includes(rule) && !had.includes(rule)).join(" ");
+      });
+    expect(added.toSorted()).toEqual(changes.toSorted());
   });
 
   it("has what was denied to a script, on the node of its client alone, and 16 of one script", async () => {

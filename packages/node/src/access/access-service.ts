@@ -3,7 +3,7 @@ import { explainAccess, prepareRules, Verdict, type PasswordWork } from "@ferrit
 import type { NewCommandsPolicy, User, UserTable } from "@ferrite/acl";
 import type { AuditTrail } from "../audit/audit-trail.ts";
 import { auditInfo } from "../audit/audit-info.ts";
-import { settingChanged, usersChanged, type UsersAction } from "../audit/events.ts";
+import { settingChanged } from "../audit/events.ts";
 import { acceptsCount } from "../commands/arity.ts";
 import { asCString } from "../commands/refusal.ts";
 import type { NumberedCatalogue } from "../commands/catalogue.ts";
@@ -28,6 +28,7 @@ import { auditClient } from "../audit/audit-client.ts";
 import { denialText } from "../commands/denial.ts";
 import type { Logins } from "./login.ts";
 import { HashingUnavailable } from "./password-work.ts";
+import { recordsOfProposal } from "./users-records.ts";
 
 export interface AccessServiceParts {
   readonly state: AccessState;
@@ -113,10 +114,10 @@ export class AccessService implements AccessView {
     const actor = client === null ? null : this.#actorOf(client);
     const refusal = actor === null ? null : this.#actorRefusal(actor, command);
     if (refusal !== null) return done({ ok: false, errorText: refusal });
-    const before = linesOf(proposal, state.users());
+    const asker = client === null ? null : auditClient(client);
     if (client !== null) client.changesUsers = true;
     state.propose(proposal, actor?.id ?? null, (outcome) => {
-      this.#record(proposal, client, before, outcome);
+      for (const event of recordsOfProposal(proposal, asker, outcome)) audit.record(event);
       done(outcome);
     });
   }
@@ -197,67 +198,10 @@ export class AccessService implements AccessView {
     if (actor.isUnrestricted || (entry !== undefined && actor.mayRun(entry.id))) return null;
     return denialText(Verdict.Command, command);
   }
-
-  #record(
-    proposal: UsersProposal,
-    client: ClientView | null,
-    before: ReadonlyMap<string, string>,
-    outcome: UsersOutcome,
-  ): void {
-    const action = ACTIONS[proposal.kind];
-    const actor = client === null ? {} : { client: auditClient(client) };
-    if (!outcome.ok) {
-      this.#parts.audit.record(usersChanged({ action, ...actor, refusal: outcome.errorText }));
-      return;
-    }
-    const position = { index: outcome.index };
-    if (proposal.kind === "policy") {
-      const set = `acl-new-commands ${proposal.policy}`;
-      this.#parts.audit.record(usersChanged({ action, ...actor, position, after: set }));
-      return;
-    }
-    const after = linesOf(proposal, this.users());
-    for (const name of new Set([...before.keys(), ...after.keys()])) {
-      const was = before.get(name);
-      const is = after.get(name);
-      if (was === is && proposal.kind !== "set") continue;
-      this.#parts.audit.record(
-        usersChanged({
-          action,
-          ...actor,
-          position,
-          ...(was === undefined ? {} : { before: was }),
-          ...(is === undefined ? {} : { after: is }),
-        }),
-      );
-    }
-  }
 }
 
 /** What Redis makes of requirepass: the one password of the default user, or none needed. */
 export function requirepassRules(password: string): readonly string[] {
   const bytes = Buffer.from(password, "utf8").toString("latin1");
   return password === "" ? ["resetpass", "nopass"] : ["resetpass", `>${bytes}`];
-}
-
-const ACTIONS: Readonly<Record<UsersProposal["kind"], UsersAction>> = {
-  set: "setuser",
-  delete: "deluser",
-  replace: "load",
-  seed: "seed",
-  policy: "policy",
-};
-
-/** The users that a change is about, as lines by name. */
-function linesOf(proposal: UsersProposal, users: UserTable): ReadonlyMap<string, string> {
-  const named =
-    proposal.kind === "set" ? [proposal.name] : proposal.kind === "delete" ? proposal.names : null;
-  const about =
-    named === null
-      ? users.all()
-      : named.flatMap((name) => {
-          const user = users.get(name);
-          return user === undefined ? [] : [user];
-        });
-  return new Map(about.map((user) => [user.name, user.describe()]));
 }

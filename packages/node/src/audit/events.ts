@@ -71,11 +71,19 @@ export function commandDenied(
   };
 }
 
-export type UsersAction = "setuser" | "deluser" | "load" | "save" | "seed" | "expire" | "policy";
+export type UsersAction =
+  | "setuser"
+  | "deluser"
+  | "load"
+  | "save"
+  | "seed"
+  | "expire"
+  | "policy"
+  | "applied";
 
 /**
  * F94: a change of users, made or refused. Lines are redacted here; `before` is absent for a new user, `after` for one that
- * is gone. Without a client the cluster itself did it (a seed, an expiry).
+ * is gone. Without a client the cluster itself did it (a seed, an expiry), or this node only says that it has applied it.
  */
 export function usersChanged(change: {
   readonly action: UsersAction;
@@ -93,7 +101,7 @@ export function usersChanged(change: {
     severity: "notice",
     outcome: refusal === undefined ? "success" : "failure",
     ...(client === undefined ? {} : { client }),
-    command: `acl|${change.action}`,
+    ...(change.action === "applied" ? {} : { command: `acl|${change.action}` }),
     ...(before === undefined ? {} : { before: redactUserLine(before) }),
     ...(after === undefined ? {} : { after: redactUserLine(after) }),
     ...(refusal === undefined ? {} : { reason: redactUserLine(refusal) }),

@@ -9,7 +9,7 @@ import { checkUserLines, type SettingsUsers } from "../access/settings-users.ts"
 import { AclFile } from "../access/acl-file.ts";
 import { fileSealing, type SealingKeys } from "../access/file-sealing.ts";
 import { passwordWork } from "../access/password-work.ts";
-import { usersChanged } from "../audit/events.ts";
+import { recordsOfApplied } from "../access/users-records.ts";
 import type { AuditTrail } from "../audit/audit-trail.ts";
 import type { AccessFacts } from "../commands/views/access-view.ts";
 import type { AuthMetricsSource } from "../metrics/auth-metrics.ts";
@@ -187,18 +187,11 @@ export class NodeAccess {
     return this.#gate.credentialsRefusal();
   }
 
-  /** What the cluster does by itself has no client whose node could tell: every node does. Not while the log is replayed. */
-  #record({ kind, changed, removed }: UsersChange, index: number): void {
+  /** Not while the log is replayed. */
+  #record(change: UsersChange, index: number): void {
     const { audit, replica } = this.#options;
-    if ((kind !== "expire" && kind !== "seed") || replica.isCatchingUp()) return;
-    const position = { index };
-    for (const { before, after } of changed) {
-      const lines = before === null ? {} : { before: before.describe() };
-      audit.record(usersChanged({ action: kind, ...lines, after: after.describe(), position }));
-    }
-    for (const user of removed) {
-      audit.record(usersChanged({ action: kind, before: user.describe(), position }));
-    }
+    if (replica.isCatchingUp()) return;
+    for (const event of recordsOfApplied(change, index)) audit.record(event);
   }
 
   /** acl-auto-save: many changes at once are written once. */

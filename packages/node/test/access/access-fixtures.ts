@@ -104,7 +104,7 @@ export class FakeState implements AccessState {
     if (errorText !== undefined) return done({ ok: false, errorText });
     this.meanwhile(this.table);
     const outcome = applyProposal(this.table, proposal);
-    return done(outcome.ok ? { ok: true, index: 1, count: outcome.count } : outcome);
+    return done(outcome.ok ? { ...outcome, index: 1 } : outcome);
   }
 
   onUsersChanged(): () => void {

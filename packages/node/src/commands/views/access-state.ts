@@ -18,7 +18,13 @@ export type UsersProposal =
     };
 
 export type UsersOutcome =
-  | { readonly ok: true; readonly index: Index; readonly count: number }
+  | {
+      readonly ok: true;
+      readonly index: Index;
+      readonly count: number;
+      /** What this one has changed, whatever others have done before and since; null: nothing. */
+      readonly change: UsersChange | null;
+    }
   | { readonly ok: false; readonly errorText: string };
 
 export interface AccessState {

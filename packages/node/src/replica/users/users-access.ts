@@ -53,6 +53,8 @@ export class UsersAccess implements AccessState {
   readonly #settlements: Settlements;
   readonly #reports: AppliedReports;
   readonly #listeners: Set<(change: UsersChange | null, index: Index) => void> = new Set();
+  /** What was applied last, until its proposer, if that is here, is answered in the same step. */
+  #last: { readonly change: UsersChange | null; readonly index: Index } | null = null;
 
   constructor(
     ports: UsersAccessPorts,
@@ -121,7 +123,7 @@ export class UsersAccess implements AccessState {
     actorId: number | null,
     done: (outcome: UsersOutcome) => void,
   ): void {
-    const client = new InternalClient((outcome) => this.#applied(outcome, done));
+    const client = new InternalClient((outcome) => this.#applied(proposal, outcome, done));
     const bytes = encodeUsersWrite(proposal);
     const errorText = this.#ports.submit(bytes, actorId ?? NODE_ACTOR_ID, client);
     if (errorText !== null) done({ ok: false, errorText });
@@ -136,6 +138,7 @@ export class UsersAccess implements AccessState {
 
   /** An entry has just changed the users; null when a snapshot took the place of the state. */
   changed(change: UsersChange | null, index: Index): void {
+    this.#last = { change, index };
     for (const listener of this.#listeners) listener(change, index);
   }
 
@@ -194,14 +197,22 @@ export class UsersAccess implements AccessState {
     this.#waiters.stop();
   }
 
-  #applied(outcome: InternalOutcome, done: (outcome: UsersOutcome) => void): void {
+  #applied(
+    { kind }: UsersProposal,
+    outcome: InternalOutcome,
+    done: (outcome: UsersOutcome) => void,
+  ): void {
     if (!outcome.ok) return done(outcome);
+    const last = this.#last;
+    this.#last = null;
+    // The same entry may have let users expire.
+    const change = last?.index === outcome.index && last.change?.kind === kind ? last.change : null;
     const staleMs = this.#freshness.maxStalenessMs * (1 + CLOCK_DRIFT);
     return this.#waiters.add({
       index: outcome.index,
       // Whoever has not applied it by then honours no credentials any more (freshness.ts).
       deadlineMs: this.#ports.monotonicMs() + staleMs,
-      done: () => done(outcome),
+      done: () => done({ ...outcome, change }),
       stopped: () =>
         done({
           ok: false,

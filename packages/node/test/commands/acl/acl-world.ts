@@ -137,7 +137,7 @@ export class AclWorld {
   #apply(proposal: UsersProposal): UsersOutcome {
     if (this.proposalError !== null) return { ok: false, errorText: this.proposalError };
     const outcome = applied(this.users, proposal, this.nowMs);
-    return outcome.ok ? { ok: true, index: 1, count: outcome.count } : outcome;
+    return outcome.ok ? { ...outcome, index: 1 } : outcome;
   }
 }
 

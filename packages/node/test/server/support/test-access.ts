@@ -51,7 +51,7 @@ export class LocalAccessState implements AccessState {
       const outcome = this.apply(proposal);
       const { index } = this;
       // In a cluster the other members have to apply it, too.
-      setImmediate(() => done(outcome.ok ? { ok: true, index, count: outcome.count } : outcome));
+      setImmediate(() => done(outcome.ok ? { ...outcome, index } : outcome));
     });
   }
 
