@@ -1,4 +1,5 @@
 /** `ferrite audit search`: records of all nodes that fit, by time. */
+import { AUDIT_CATEGORIES } from "@ferrite/node/audit";
 import { Command, Option } from "commander";
 import type { NodeSession } from "../connection/node-session.ts";
 import type { World } from "../world.ts";
@@ -8,18 +9,6 @@ import { connectionFlags, withNode, type NodeFlags } from "./node-options.ts";
 import { readFrom } from "./read-records.ts";
 import { moment, recordFilter, type SearchFlags } from "./record-filter.ts";
 import { mergeByTime, recordText, type RecordView } from "./record-view.ts";
-
-const CATEGORIES: readonly string[] = [
-  "auth",
-  "denial",
-  "acl",
-  "config",
-  "command",
-  "membership",
-  "connection",
-  "node",
-  "audit",
-];
 
 const LIMIT_DEFAULT = 10_000;
 const LIMIT_MAX = 10_000_000;
@@ -33,7 +22,7 @@ export function auditSearch(world: World, finish: (code: number) => void): Comma
     .description("find records in the audit trails of all nodes")
     .option("--user <name>", "of this user, or of who tried to be it")
     .option("--action <action>", "auth.refused; acl.* for all that begin so")
-    .addOption(new Option("--category <category>").choices(CATEGORIES))
+    .addOption(new Option("--category <category>").choices(AUDIT_CATEGORIES))
     .addOption(new Option("--severity <severity>").choices(["info", "notice", "warning", "alert"]))
     .addOption(new Option("--outcome <outcome>").choices(["success", "failure"]))
     .option("--command <name>", "of this command, as in config|set")

@@ -7,7 +7,14 @@ import { readRecord, type RecordView } from "./record-view.ts";
 /** The newest records, oldest first. */
 export async function readNewest(session: NodeSession, count: number): Promise<RecordView[]> {
   const reply = await session.askOne("FERRITE.AUDIT", "RECENT", String(count));
-  return toRecords(reply, session.where).toReversed();
+  const newest = toRecords(reply, session.where).toReversed();
+  if (newest.length === 0) return newest;
+  // One answer may hold fewer.
+  const end = newest[0].sequence - 1;
+  const earlier = readBetween(session, Math.max(0, end - (count - newest.length)), end);
+  const records: RecordView[] = [];
+  for await (const record of earlier) records.push(record);
+  return [...records, ...newest];
 }
 
 /** The next page above a record; empty at the end. */
@@ -50,7 +57,16 @@ export async function* readFrom(
 ): AsyncGenerator<RecordView> {
   const [newest] = await readNewest(session, 1);
   const end = newest?.sequence ?? 0;
-  let after = since === null ? 0 : await sequenceBefore(session, since, end);
+  yield* readBetween(session, since === null ? 0 : await sequenceBefore(session, since, end), end);
+}
+
+/** Those above `start`, up to `end`. */
+async function* readBetween(
+  session: NodeSession,
+  start: number,
+  end: number,
+): AsyncGenerator<RecordView> {
+  let after = start;
   while (after < end) {
     const page = await readPage(session, after);
     const last = page.at(-1);

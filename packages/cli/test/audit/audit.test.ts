@@ -48,6 +48,11 @@ describe("ferrite audit tail", () => {
     expect(seconds(records)).toEqual([20, 50, 60, 70]);
   });
 
+  it("shows as many as were asked for, also when one answer holds fewer", async () => {
+    const { records } = await audit(await FakeNodes.start(TRAILS), "tail", "-n", "4");
+    expect(seconds(records)).toEqual([5, 10, 20, 30, 50, 60, 70]);
+  });
+
   it("shows lines for people without --json", async () => {
     const nodes = await FakeNodes.start(TRAILS);
     const world = new FakeWorld();

@@ -128,8 +128,10 @@ export class FakeNodes {
     const lines = this.lines.get(name) ?? [];
     const above = (): string =>
       array(lines.slice(Number(third), Number(third) + this.#count(words)).map(bulk));
-    if (second === "RECENT")
-      return write(array(lines.slice(-Number(third)).toReversed().map(bulk)));
+    if (second === "RECENT") {
+      const count = Math.min(Number(third), this.#count([]));
+      return write(array(lines.slice(-count).toReversed().map(bulk)));
+    }
     if (second === "SINCE") return write(above());
     if (second === "STATUS") return write(this.#auditStatus());
     if (lines.length > Number(third)) return write(above());

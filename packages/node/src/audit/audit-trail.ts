@@ -8,19 +8,22 @@
 
 import type { AuditView } from "../commands/views/audit-log-view.ts";
 
-export type AuditCategory =
-  | "auth"
-  | "denial"
-  | "acl"
-  | "config"
-  | "command"
-  | "membership"
-  | "connection"
-  | "node"
-  /** Those of this node: reloaded, refused, near their end. */
-  | "certificate"
-  /** The trail about itself: begun anew, torn, dropped, a sink that failed. */
-  | "audit";
+export const AUDIT_CATEGORIES = [
+  "auth",
+  "denial",
+  "acl",
+  "config",
+  "command",
+  "membership",
+  "connection",
+  "node",
+  // Those of this node: reloaded, refused, near their end.
+  "certificate",
+  // The trail about itself: begun anew, torn, dropped, a sink that failed.
+  "audit",
+] as const;
+
+export type AuditCategory = (typeof AUDIT_CATEGORIES)[number];
 
 export type AuditSeverity = "info" | "notice" | "warning" | "alert";
 

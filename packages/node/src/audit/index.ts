@@ -1,4 +1,5 @@
-/** What programs need to verify a trail without a node. */
+/** What programs need to search and verify a trail without a node. */
+export { AUDIT_CATEGORIES } from "./audit-trail.ts";
 export { readChainKey, type ChainKey } from "./chain-key.ts";
 export { AuditError, type AuditErrorCode } from "./errors.ts";
 export type { Anchor } from "./verify/chain-check.ts";

@@ -3,6 +3,7 @@ import type { AuditPage } from "../commands/views/audit-log-view.ts";
 import type { AuditClock } from "./clock.ts";
 import type { FileReader } from "./files/file-reader.ts";
 import { FOLLOWERS_MAX, PAGE_BYTES_MAX, PAGE_RECORDS_MAX } from "./limits.ts";
+import { sequenceOfLine } from "./record.ts";
 import type { Ring } from "./ring.ts";
 
 type Done = (page: AuditPage) => void;
@@ -24,11 +25,20 @@ export class PageReader {
     this.#clock = clock;
   }
 
-  /** The newest records up to `head`, newest first. */
+  /** The newest records up to `head`, newest first. Of more than a page holds, the oldest are left out. */
   newest(head: number, count: number, done: Done): void {
-    const wanted = Math.min(count, PAGE_RECORDS_MAX);
-    this.since(head - wanted, wanted, (page) => {
-      done(page.ok ? { ok: true, lines: page.lines.toReversed() } : page);
+    this.#readUpTo(head, head - Math.min(count, PAGE_RECORDS_MAX), [], done);
+  }
+
+  /** A page may end early: at its size, or where the files do. */
+  #readUpTo(head: number, after: number, found: readonly Buffer[], done: Done): void {
+    this.since(after, head - after, (page) => {
+      if (!page.ok) return done(page);
+      const lines = pageOf([...page.lines.toReversed(), ...found]);
+      const reached = page.lines.length === 0 ? head : (sequenceOfLine(lines[0]) ?? head);
+      return reached < head
+        ? this.#readUpTo(head, reached, lines, done)
+        : done({ ok: true, lines });
     });
   }
 
@@ -110,13 +120,14 @@ export class PageReader {
   }
 
   #fromRing(after: number, count: number): Buffer[] {
-    const lines: Buffer[] = [];
-    let bytes = 0;
-    for (const { line } of this.#ring.above(after, Math.min(count, PAGE_RECORDS_MAX))) {
-      if (lines.length > 0 && bytes + line.length > PAGE_BYTES_MAX) break;
-      lines.push(line);
-      bytes += line.length;
-    }
-    return lines;
+    const entries = this.#ring.above(after, Math.min(count, PAGE_RECORDS_MAX));
+    return pageOf(entries.map(({ line }) => line));
   }
+}
+
+/** As many of the first as an answer holds; one at least. */
+function pageOf(lines: readonly Buffer[]): Buffer[] {
+  let bytes = 0;
+  const end = lines.findIndex((line, at) => (bytes += line.length) > PAGE_BYTES_MAX && at > 0);
+  return lines.slice(0, end < 0 ? lines.length : end);
 }

@@ -5,6 +5,7 @@ import { AuditError } from "../../src/audit/errors.ts";
 import {
   EARLY_EVENTS_MAX,
   FOLLOWERS_MAX,
+  PAGE_BYTES_MAX,
   PAGE_RECORDS_MAX,
   READERS_MAX,
 } from "../../src/audit/limits.ts";
@@ -255,6 +256,23 @@ describe("Looking at the trail", () => {
     );
     await trail.close();
   });
+
+  it.each([16, 4096])(
+    "of more than an answer holds the oldest are left out, with %d in memory",
+    async (auditRingEntries) => {
+      const { trail } = await startWorld({ settings: { auditRingEntries } });
+      const bytes = 1000;
+      for (let at = 0; at < PAGE_RECORDS_MAX; at++) trail.record(note("x".repeat(bytes)));
+      await written(trail);
+      // Not in a file yet.
+      trail.record(note("last"));
+      const found = (await newest(trail, PAGE_RECORDS_MAX)).map(({ seq }) => seq);
+      expect(found).toEqual(found.map((_, at) => PAGE_RECORDS_MAX + 2 - at));
+      expect(found.length).toBeGreaterThan(PAGE_BYTES_MAX / (2 * bytes));
+      expect(found.length).toBeLessThan(PAGE_BYTES_MAX / bytes);
+      await trail.close();
+    },
+  );
 
   it("what is not in memory any more is read from the files, also after a restart", async () => {
     const settings = { auditRingEntries: 16, auditFileBytes: 4096 };
