@@ -62,7 +62,7 @@ interface Following {
   readonly after: Place | null;
 }
 
-/** Until the signal. A node that goes and comes back is gone on with where it was left: nothing is missed. */
+/** Until the signal. A node that goes and comes back is gone on with where it was left, as far as it keeps its records. */
 async function follow(following: Following): Promise<void> {
   const { world, member, stop } = following;
   const place = { after: following.after };
@@ -100,6 +100,12 @@ async function followSession(
       // Well within the time that an answer may take.
       const waitMs = Math.max(1, Math.floor(member.flags.timeout / 2));
       for (const record of await readFollowing(session, place.after.sequence, waitMs)) {
+        const missed = record.sequence - place.after.sequence - 1;
+        if (missed > 0 && record.chain === place.after.chain) {
+          world.complain(
+            `ferrite: ${member.name}: ${missed} records before ${record.sequence} were gone before they were read (audit-keep-files)`,
+          );
+        }
         show(record);
         place.after = record;
       }

@@ -109,6 +109,19 @@ describe("ferrite audit tail", () => {
     expect(await ended).toBe(0);
     expect(world.printed.slice(8).map((line) => readRecord(line)?.sequence)).toEqual(sequences);
     expect(world.errors.includes("n2 has a new trail")).toBe(sequences[0] === 1);
+    expect(world.errors).not.toContain("were gone");
+  });
+
+  it("--follow says how many records a node has removed before they were read", async () => {
+    const nodes = await FakeNodes.start(TRAILS);
+    const world = new FakeWorld();
+    const ended = run(["audit", "tail", "--follow", "--port", String(nodes.port("n1"))], world);
+    await expect.poll(() => nodes.following).toBe(2);
+    nodes.restart("n2", trailLines("n2", [...TRAILS.n2, ...later(4)]).toSpliced(3, 2));
+    await expect.poll(() => world.printed.length).toBe(10);
+    world.fakeProcess.emit("SIGINT");
+    expect(await ended).toBe(0);
+    expect(world.errors).toContain("n2: 2 records before 6 were gone before they were read");
   });
 
   it("logs in on every node with the password it was given once", async () => {
