@@ -1,4 +1,6 @@
 /** Asking a node for users. */
+import { isUtf8 } from "node:buffer";
+import { readableText } from "@ferrite/node/audit";
 import { CliError } from "../errors.ts";
 import { RespError, type RespValue } from "../connection/resp-value.ts";
 import { refused, type NodeSession } from "../connection/node-session.ts";
@@ -7,27 +9,48 @@ import { decodeUser, type UserReport } from "./user-report.ts";
 /** Requests sent at once: a node keeps what a client has sent and not been answered yet. */
 const USERS_AT_ONCE = 500;
 
-/** Names of all users. @throws CliError */
-export async function readUserNames(session: NodeSession): Promise<readonly string[]> {
-  const reply = await session.askOne("ACL", "USERS");
-  if (!Array.isArray(reply)) throw unknownForm(session);
-  return reply.map(String);
+/** For sessions that read all users: any bytes can be a name, and one that was read as UTF-8 might not be found again. */
+export const AS_BYTES = { encoding: "latin1" } as const;
+
+export interface UserName {
+  readonly bytes: Buffer;
+  /** With `\xHH` for what is no UTF-8, as in the audit trail. */
+  readonly text: string;
 }
 
-/** All users, in the order of their names. @throws CliError */
+/** Names of all users, by a session `AS_BYTES`. @throws CliError */
+export async function readUserNames(session: NodeSession): Promise<readonly UserName[]> {
+  const reply = await session.askOne("ACL", "USERS");
+  if (!Array.isArray(reply)) throw unknownForm(session);
+  return reply
+    .map(String)
+    .map((name) => ({ bytes: Buffer.from(name, "latin1"), text: textOf(name) }));
+}
+
+/** All users, in the order of their names, by a session `AS_BYTES`. @throws CliError */
 export async function readUsers(session: NodeSession): Promise<readonly UserReport[]> {
   const names = await readUserNames(session);
   const users: UserReport[] = [];
   for (let at = 0; at < names.length; at += USERS_AT_ONCE) {
     const some = names.slice(at, at + USERS_AT_ONCE);
-    const replies = await session.ask(some.map((name) => ["ACL", "GETUSER", name]));
-    for (const [index, name] of some.entries()) {
-      const user = toUser(session, name, replies[index] ?? null);
+    const replies = await session.ask(some.map(({ bytes }) => ["ACL", "GETUSER", bytes]));
+    for (const [index, { text }] of some.entries()) {
+      const user = toUser(session, text, withTexts(replies[index] ?? null));
       // It was removed since its name was listed.
       if (user !== null) users.push(user);
     }
   }
   return users;
+}
+
+function withTexts(reply: RespValue): RespValue {
+  if (Array.isArray(reply)) return reply.map(withTexts);
+  return typeof reply === "string" ? textOf(reply) : reply;
+}
+
+function textOf(byteString: string): string {
+  const bytes = Buffer.from(byteString, "latin1");
+  return isUtf8(bytes) ? bytes.toString() : readableText(byteString, Infinity);
 }
 
 /** Null when there is none. @throws CliError */

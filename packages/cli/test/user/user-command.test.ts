@@ -3,6 +3,7 @@ import { writeFileSync } from "node:fs";
 import { connect, createServer, type AddressInfo } from "node:net";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
+import { NodeSession } from "../../src/connection/node-session.ts";
 import { OneNode } from "./one-node.ts";
 
 let node: OneNode;
@@ -423,4 +424,23 @@ describe("ferrite user delete", () => {
       printed: ['user "self" deleted'],
     });
   });
+});
+
+it("a user whose name is no UTF-8 is listed, and can be deleted as it is shown", async () => {
+  const address = { host: "127.0.0.1", port: Number(node.port) };
+  const session = new NodeSession(address, { tls: null, timeoutMs: 60_000 });
+  onTestFinished(() => session.close());
+  const [name, rule] = ["J\xfcrgen", "~M\xfcller:*"].map((text) => Buffer.from(text, "latin1"));
+  await session.askOne("ACL", "SETUSER", name, rule);
+  await session.askOne("ACL", "SETUSER", "Jürgen", "~Müller:*");
+  const listed = async (): Promise<string[]> => {
+    const { printed } = await node.user(["list", "--json"]);
+    const users = JSON.parse(printed.join("\n")) as { name: string; keys: string }[];
+    return users.map((user) => `${user.name} ${user.keys}`).filter((line) => line.startsWith("J"));
+  };
+  expect(await listed()).toEqual(["Jürgen ~Müller:*", "J\\xfcrgen ~M\\xfcller:*"]);
+  expect(await node.user(["delete", "J\\xfcrgen"])).toMatchObject({ code: 0, errors: "" });
+  expect(await listed()).toEqual(["Jürgen ~Müller:*"]);
+  expect(await node.user(["delete", "Jürgen"])).toMatchObject({ code: 0, errors: "" });
+  expect(await listed()).toEqual([]);
 });

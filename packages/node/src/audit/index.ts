@@ -2,6 +2,7 @@
 export { AUDIT_CATEGORIES } from "./audit-trail.ts";
 export { readChainKey, type ChainKey } from "./chain-key.ts";
 export { AuditError, type AuditErrorCode } from "./errors.ts";
+export { readableText } from "./readable-text.ts";
 export type { Anchor } from "./verify/chain-check.ts";
 export type { Problem, ProblemKind, VerificationReport } from "./verify/findings.ts";
 export { findTrailFiles, nodeOfTrail } from "./verify/trail-files.ts";
