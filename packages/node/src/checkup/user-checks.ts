@@ -1,7 +1,7 @@
 /** Who gets in, and as whom. */
 import type { User } from "@ferrite/acl";
 import type { CheckResult } from "../commands/views/checkup-view.ts";
-import { redisCli, type CheckedNode } from "./checked-node.ts";
+import { redisCli, shellWord, type CheckedNode } from "./checked-node.ts";
 import { error, good, manual, unknown, warning } from "./results.ts";
 
 /** Names shown of a longer list. */
@@ -73,7 +73,7 @@ function openUsersCheck(users: readonly User[]): readonly CheckResult[] {
     error("users-open", {
       symptom: `${namesOf(open)} can be entered with any password`,
       cause: "`nopass` counts from wherever a connection is let in",
-      command: `ferrite user passwd ${nameOf(open[0])} --generate`,
+      command: `ferrite user passwd ${shellWord(nameOf(open[0]))} --generate`,
     }),
   ];
 }
@@ -87,8 +87,9 @@ function wideUsersCheck({ config }: CheckedNode, users: readonly User[]): CheckR
   return manual(check, text, `${redisCli(config)} acl list`);
 }
 
+/** Also who may only read all keys, or only write them. */
 function isWide({ keys }: { readonly keys: string }): boolean {
-  return keys.split(" ").includes("~*");
+  return keys.split(" ").some((rule) => /^(?:%[RW])?~\*+$/.test(rule));
 }
 
 function namesOf(users: readonly User[]): string {

@@ -144,6 +144,27 @@ describe("the checklist for production", () => {
     expect(JSON.stringify(results)).not.toContain("tttt");
   });
 
+  it("keeps the name of a user a word in what it gives to type", async () => {
+    const users = usersWith({ "o'neil;$(id)": "on nopass" });
+    const results = await checkNode(running({}, { users }), "security");
+    expect(results.find(({ check }) => check === "users-open")?.command).toBe(
+      String.raw`ferrite user passwd 'o'\''neil;$(id)' --generate`,
+    );
+  });
+
+  it.each([
+    ["%R~*", "manual"],
+    ["%W~*", "manual"],
+    ["~shop:* (~** +get)", "manual"],
+    ["%R~shop:*", "good"],
+  ])("says of an application with %s: %s", async (keys, state) => {
+    const users = usersWith({});
+    const rules = keys.split(/ (?=\()/);
+    expect(users.setUser("app", ["on", PASSWORD, "+@read", ...rules], 0).ok).toBe(true);
+    const results = await checkNode(running({}, { users }), "security");
+    expect(results.find(({ check }) => check === "users-applications")?.state).toBe(state);
+  });
+
   it("is content with what the checklist asks for, and names what a person has to look at", async () => {
     const users = usersWith({
       default: "off",
