@@ -8,6 +8,20 @@ import { error, good, warning } from "./results.ts";
 /** Bits of group and others. */
 const OTHERS = 0o077;
 
+const SECRET_PATHS = [
+  "dataDir",
+  "aclFile",
+  "tlsKeyFile",
+  "tlsKeyPassphraseFile",
+  "peerTlsKeyFile",
+  "peerTlsKeyPassphraseFile",
+  "atRestKeyFile",
+  "atRestVaultTokenFile",
+  "authTokenFile",
+  "auditKeyFile",
+  "auditSyslogKeyFile",
+] as const;
+
 export async function fileRightChecks(node: CheckedNode): Promise<readonly CheckResult[]> {
   const check = "file-rights";
   const reachable: string[] = [];
@@ -28,12 +42,14 @@ export async function fileRightChecks(node: CheckedNode): Promise<readonly Check
 }
 
 function secretFiles(config: NodeConfig): readonly string[] {
-  const { dataDir, tlsKeyFile, peerTlsKeyFile, atRestKeyFile, authTokenFile, auditKeyFile } =
-    config;
-  const { tlsKeyPassphraseFile, peerTlsKeyPassphraseFile, aclFile, origin } = config;
-  const settings = config.requirepass === "" ? null : (origin?.file ?? null);
-  const files = [dataDir, settings, tlsKeyFile, peerTlsKeyFile, tlsKeyPassphraseFile];
-  files.push(peerTlsKeyPassphraseFile, atRestKeyFile, authTokenFile, auditKeyFile, aclFile);
+  const { origin } = config;
+  // CONFIG REWRITE may have put it there since.
+  const rewritten = config.requirepass === "" ? null : (origin?.file ?? null);
+  const files = [
+    rewritten,
+    ...(origin?.filesWithSecrets ?? []),
+    ...SECRET_PATHS.map((field) => config[field]),
+  ];
   return [...new Set(files.filter((path) => path !== null))];
 }
 

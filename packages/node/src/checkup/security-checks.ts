@@ -162,7 +162,16 @@ function httpCheck(node: CheckedNode): CheckResult | null {
   if (isThisMachine(httpBind)) return good(check, "HTTP is for this machine only");
   const hasToken = authToken !== "" || authTokenFile !== null;
   if (httpTls) return good(check, "HTTP is over TLS");
-  if (!hasToken) return good(check, "from other machines HTTP answers for health and metrics only");
+  if (!hasToken && node.config.requireTls) {
+    return good(check, "from other machines HTTP answers for health and metrics only");
+  }
+  if (!hasToken) {
+    return warning(check, {
+      symptom: `passwords that are typed into the console travel as they are to ${httpBind}:${httpPort}`,
+      cause: "users can log in there also when no token is set; require-tls yes refuses that",
+      command: toSet(node, "httpTls", "yes"),
+    });
+  }
   return error(check, {
     symptom: `tokens travel as they are to ${httpBind}:${httpPort}`,
     cause: "who reads one on the way may do what it allows",

@@ -83,6 +83,8 @@ export interface AtRestConfig {
 export interface SettingsOrigin {
   /** The file, absolute; null: there was none. */
   readonly file: string | null;
+  /** Of it and those that it includes, as they were read. */
+  readonly filesWithSecrets: readonly string[];
   readonly host: HostFacts;
 }
 

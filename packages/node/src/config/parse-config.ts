@@ -13,6 +13,7 @@ import { placePaths } from "./place-paths.ts";
 import { defaultOf, fieldOfName } from "./schema.ts";
 import { PEER_FRAME_OVERHEAD_BYTES } from "./table/cluster-settings.ts";
 import { collectSettings, type CollectedSettings, type ConfigSources } from "./sources.ts";
+import { filesWithSecrets } from "./file/files-with-secrets.ts";
 import { crossCheck } from "./cross-check.ts";
 
 export interface ParsedConfig {
@@ -55,7 +56,11 @@ export function readSettings(
   const problems: ConfigProblem[] = [...collected.problems];
   const config = {
     ...build({ collected, host, problems }),
-    origin: { file: sources.file?.absolutePath ?? null, host },
+    origin: {
+      file: sources.file?.absolutePath ?? null,
+      filesWithSecrets: sources.file ? filesWithSecrets(sources.file) : [],
+      host,
+    },
   };
   problems.push(...crossCheck(config, collected.sourceOf), ...checkReplicas(collected, config));
   return { collected, config, problems };

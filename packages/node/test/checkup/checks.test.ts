@@ -144,6 +144,13 @@ describe("the checklist for production", () => {
     expect(JSON.stringify(results)).not.toContain("tttt");
   });
 
+  it("knows that the console takes passwords over plain HTTP, also where no token is set", async () => {
+    const node = stopped({ "http-bind": "0.0.0.0" });
+    expect(found(await checkNode(node, "security"), "http").state).toBe("warning");
+    const strict = { ...node, config: { ...node.config, requireTls: true } };
+    expect(found(await checkNode(strict, "security"), "http").state).toBe("good");
+  });
+
   it("keeps the name of a user a word in what it gives to type", async () => {
     const users = usersWith({ "o'neil;$(id)": "on nopass" });
     const results = await checkNode(running({}, { users }), "security");

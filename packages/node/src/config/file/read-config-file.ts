@@ -101,7 +101,12 @@ class IncludeReader {
       if (problem !== null) return { ok: false, problem };
       try {
         const content = readTextFileSync(path, { bytesMax: CONFIG_FILE_BYTES_MAX });
-        files.push({ path, content, included: this.read(path, content, chain) });
+        files.push({
+          path,
+          absolutePath: path,
+          content,
+          included: this.read(path, content, chain),
+        });
       } catch (error) {
         if (!(error instanceof TextFileError)) throw error;
         return { ok: false, problem: error.message };
