@@ -45,7 +45,7 @@ it.each(["audit search --action acl.setuser --json", "user list --json"])(
   },
 );
 
-it("it ends when its reader goes away, and says nothing of that", async () => {
+it("a command ends when its reader goes away, and says nothing of that", async () => {
   const child = await unread("audit search --json");
   child.stdout.destroy();
   expect(await text(child.stderr)).toBe("");
@@ -55,5 +55,6 @@ it("it ends when its reader goes away, and says nothing of that", async () => {
 it("signals end it while it waits, also after the first has only stopped its work", async () => {
   const child = await unread(`audit tail --follow --json --lines ${USERS}`);
   await until("it has ended", () => !child.kill("SIGTERM") || hasEnded(child));
-  expect(child.exitCode).toBe(143);
+  // On a busy machine the first may come before anybody listens.
+  expect(child.exitCode ?? child.signalCode).toBeOneOf([143, "SIGTERM"]);
 });

@@ -149,11 +149,12 @@ describe("the trail of a cluster", () => {
     await cluster.caughtUp();
     const records = await search(0, "--action", "acl.*");
     const about = records.filter(({ after }) => String(after).startsWith("user mallory "));
-    expect(about.map(({ node, action, user }) => [node.name, action, user]).toSorted()).toEqual([
-      ["node1", "acl.applied", null],
-      ["node2", "acl.applied", null],
-      ["node2", "acl.setuser", "default"],
-      ["node3", "acl.applied", null],
+    const told = about.map(({ node, action, user }) => `${node.name} ${action} ${user}`);
+    expect(told.toSorted()).toEqual([
+      "node1 acl.applied null",
+      "node2 acl.applied null",
+      "node2 acl.setuser default",
+      "node3 acl.applied null",
     ]);
     expect(new Set(about.map(({ index, after }) => JSON.stringify([index, after]))).size).toBe(1);
     expect(JSON.stringify(records)).not.toMatch(/mallory-password|pbkdf2/);
