@@ -38,6 +38,7 @@ it.each([
   [`AUTH-TOKEN ${TOKEN}`, ["main.conf"]],
   ["user alice on >sesame", ["main.conf"]],
   ['requirepass ""', []],
+  ["user admin on ~* +@all\ncluster-token shop", []],
   [`# auth-token ${TOKEN}\ntimeout 5`, []],
 ])("settings with %j: %j", async (line, files) => {
   expect(await complainedOf({ "main.conf": line })).toEqual(files);
