@@ -42,6 +42,7 @@ describe.skipIf(missing !== null)("redis-server and Ferrite", () => {
     ["bitmaps", 2],
     ["bitmaps", 3],
     ["hyperloglogs", 2],
+    ["hyperloglogs", 3],
     ["sortedSets", 2],
     ["sortedSets", 3],
     ["geo", 2],
