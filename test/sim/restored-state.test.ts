@@ -23,7 +23,9 @@ const FAMILIES: readonly Profile[] = [
   "sets",
   "sortedSets",
   "streams",
+  "geo",
   "sort",
+  "types",
 ];
 
 /** A node's commands and keyspace; chance is drawn anew for each request, as for an entry of the log. */
