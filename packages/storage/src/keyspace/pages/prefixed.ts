@@ -49,6 +49,23 @@ export function endAt(buffer: Uint8Array, at: number): number {
   return startAt(buffer, at) + lengthAt(buffer, at);
 }
 
+/**
+ * Where the next string begins behind `count` of them from `start` on. Ids, times and their like are all as long as the first: while
+ * that holds, the processor knows the next place without waiting for the length that it reads.
+ */
+export function passStrings(buffer: Uint8Array, start: number, count: number): number {
+  if (count <= 0) return start;
+  const mark = buffer[start];
+  let at = endAt(buffer, start) | 0;
+  let left = (count - 1) | 0;
+  if (mark !== MARK_16 && mark !== MARK_32) {
+    const step = (at - start) | 0;
+    for (; left > 0 && buffer[at] === mark; left -= 1) at += step;
+  }
+  for (; left > 0; left -= 1) at = endAt(buffer, at);
+  return at;
+}
+
 /** Writes the prefix and returns where the bytes go. */
 export function writePrefix(buffer: Uint8Array, at: number, length: number): number {
   if (length <= SHORT_BYTES_MAX) {

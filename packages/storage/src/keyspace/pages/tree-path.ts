@@ -8,7 +8,7 @@ import { AlikeKeys } from "./alike-keys.ts";
 import { compareBytes, headOf } from "./byte-order.ts";
 import { innerBytes, innerCount, innerEnd, innerPageId, INNER_HEAD_BYTES } from "./inner-page.ts";
 import type { Pages } from "./pages.ts";
-import { endAt, lengthAt, SHORT_BYTES_MAX, startAt } from "./prefixed.ts";
+import { endAt, lengthAt, passStrings, SHORT_BYTES_MAX, startAt } from "./prefixed.ts";
 import type { TreeRoot } from "./tree-root.ts";
 import type { TreeShape } from "./tree-shape.ts";
 
@@ -164,7 +164,7 @@ export class TreePath {
     const { buffer } = this;
     let at = this.leafStart;
     if (this.#elementBytes > 0) at += place * this.#elementBytes;
-    else for (let passed = 0; passed < place; passed += 1) at = this.behind(buffer, at);
+    else at = passStrings(buffer, at, this.#isPair ? 2 * place : place);
     this.#stand(at, place);
   }
 

@@ -3,7 +3,7 @@
  * A piece is the one or a leaf of the other.
  */
 import type { EntryRef } from "../entries/ports.ts";
-import { endAt } from "../pages/prefixed.ts";
+import { endAt, passStrings } from "../pages/prefixed.ts";
 import type { Row, RowTree } from "../pages/row-tree.ts";
 import { StringRows, type ElementSink } from "../pages/string-rows.ts";
 import { TREE_ROOT_BYTES, TreeRoot } from "../pages/tree-root.ts";
@@ -79,10 +79,7 @@ export class ListElements {
 
   /** Where the element of this place in the piece begins. */
   offsetOf(place: number): number {
-    const { buffer } = this;
-    let at = this.start;
-    for (let passed = 0; passed < place; passed += 1) at = endAt(buffer, at);
-    return at;
+    return passStrings(this.buffer, this.start, place);
   }
 
   /** Hands on `count` elements from `rank` on, which are there. */

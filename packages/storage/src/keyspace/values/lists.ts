@@ -3,7 +3,7 @@ import { copyBytes } from "../entries/copy-bytes.ts";
 import { NARROW_HEADER_BYTES } from "../entries/entry-layout.ts";
 import type { ByteRange, EntryRef } from "../entries/ports.ts";
 import { PAGE_ID_BYTES } from "../pages/page-id.ts";
-import { endAt, SHORT_BYTES_MAX } from "../pages/prefixed.ts";
+import { endAt, passStrings, SHORT_BYTES_MAX } from "../pages/prefixed.ts";
 import { RowTree, type Row } from "../pages/row-tree.ts";
 import { STEM_BYTES_MAX, stemBytes } from "../pages/stemmed-digits.ts";
 import type { ElementSink } from "../pages/string-rows.ts";
@@ -176,8 +176,7 @@ export class Lists {
     if (elements.isPacked(ref)) {
       elements.findPiece(ref, rank);
       const from = elements.offsetOf(rank);
-      let to = from;
-      for (let passed = 0; passed < count; passed += 1) to = endAt(elements.buffer, to);
+      const to = passStrings(elements.buffer, from, count);
       const at = PACKED_HEAD_BYTES + from - elements.start;
       const list = this.#entries.live.splice(ref, at, to - from, 0);
       this.#setPackedCount(list, length - count);

@@ -5,7 +5,14 @@
 import { copyBytes } from "../entries/copy-bytes.ts";
 import type { ByteRange, EntryRef } from "../entries/ports.ts";
 import { compareBytes } from "../pages/byte-order.ts";
-import { endAt, lengthAt, startAt, stringBytes, writeString } from "../pages/prefixed.ts";
+import {
+  endAt,
+  lengthAt,
+  passStrings,
+  startAt,
+  stringBytes,
+  writeString,
+} from "../pages/prefixed.ts";
 import type { CollectionEntries } from "./collection-entries.ts";
 import { isAboveMin, isBelowMax, isNeverMet, type LexRange } from "./lex-range.ts";
 import type { RankRange } from "./rank-range.ts";
@@ -178,8 +185,7 @@ export class PackedSortedSets {
     const { entries } = live.store;
     const buffer = entries.valueBuffer(ref);
     const start = entries.valueStart(ref) + offset;
-    let end = start;
-    for (let passed = 0; passed < count; passed += 1) end = endAt(buffer, end);
+    const end = passStrings(buffer, start, count);
     if (end - start < entries.valueLength(ref)) {
       return live.splice(ref, offset, end - start, 0);
     }

@@ -4,7 +4,14 @@
  */
 import type { ByteRange, EntryRef } from "../entries/ports.ts";
 import { PageTree } from "../pages/page-tree.ts";
-import { endAt, lengthAt, startAt, stringBytes, writeString } from "../pages/prefixed.ts";
+import {
+  endAt,
+  lengthAt,
+  passStrings,
+  startAt,
+  stringBytes,
+  writeString,
+} from "../pages/prefixed.ts";
 import type { ElementSink } from "../pages/string-rows.ts";
 import { TREE_ROOT_BYTES, TreeRoot } from "../pages/tree-root.ts";
 import { INTEGER_TEXT_BYTES_MAX } from "./canonical-integer.ts";
@@ -163,8 +170,7 @@ export class Sets {
     const { entries } = this.#entries.live.store;
     const row = entries.valueBuffer(this.#ref);
     const from = entries.valueStart(this.#ref);
-    let at = from;
-    for (let passed = 0; passed < rank; passed += 1) at = endAt(row, at);
+    const at = passStrings(row, from, rank);
     this.#cut(at - from, endAt(row, at) - at);
     return this.#ref;
   }

@@ -1,5 +1,5 @@
 /** Walks over members of a sorted set in their order, or backwards. Valid until the next change. */
-import { endAt, lengthAt, SHORT_BYTES_MAX, startAt } from "../pages/prefixed.ts";
+import { endAt, lengthAt, passStrings, SHORT_BYTES_MAX, startAt } from "../pages/prefixed.ts";
 import { StringRows, type ElementSink } from "../pages/string-rows.ts";
 import { readScore, SCORE_BYTES } from "./score-bytes.ts";
 
@@ -91,8 +91,7 @@ export class SortedSetWalk {
       this.#rank = row.rank - 1;
       return;
     }
-    for (let passed = 0; passed < place; passed += 1) at = endAt(row.buffer, at);
-    this.#at = at;
+    this.#at = passStrings(row.buffer, at, place);
     this.#leftInRow = row.count - place;
     this.#rank = row.rank + row.count;
   }
