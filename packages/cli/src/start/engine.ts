@@ -3,7 +3,7 @@
  * with three nodes on two cores this takes about a tenth off the processor time of a write (median of six rounds, 0.69 to
  * 0.96 of it, 200 clients).
  *
- * All settings only move a threshold. A Node version that does not know one of them says so once on
+ * No setting changes what a program does. A Node version that does not know one of them says so once on
  * standard error and runs as it always did.
  */
 
@@ -29,6 +29,12 @@ export const ENGINE_FLAGS: readonly string[] = [
    * the same header again and again unless the compiler sees them together. A twentieth less processor time for a write.
    */
   "--max-inlined-bytecode-size-cumulative=3000",
+  /*
+   * V8 makes objects old from their birth at a place in the code whose objects have once lived long, as requests do under a burst. It
+   * stays so after the burst, and each of them keeps all that it points to until the whole heap is collected: after 1,000 inserts into
+   * the semantic cache that was every query's body, and a full collection for each 1,600 queries. What a node keeps is not on the heap.
+   */
+  "--no-allocation-site-pretenuring",
 ];
 
 /**

@@ -11,7 +11,7 @@ function optionsOfV8(): string {
 test("every setting of the engine is one that this V8 knows, so that none is lost with a new Node unnoticed", () => {
   const known = optionsOfV8();
   for (const flag of ENGINE_FLAGS) {
-    const name = flag.slice(0, flag.indexOf("="));
+    const name = flag.replace(/^--no-/, "--").split("=")[0];
     expect(known).toContain(`  ${name} (`);
   }
 });
