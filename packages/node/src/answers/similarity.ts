@@ -17,7 +17,15 @@ export function cosine(one: Float32Array, other: Float32Array): number {
 
 /** Zero has none, nor has what is not finite. */
 export function hasDirection(embedding: Float32Array): boolean {
-  let squares = 0;
-  for (let place = 0; place < embedding.length; place++) squares += embedding[place] ** 2;
+  const squares = squaredLength(embedding);
   return squares > 0 && squares < Infinity;
+}
+
+export function squaredLength(embedding: Float32Array): number {
+  let squares = 0;
+  // By their places: `for of` makes an object of each number.
+  for (let place = 0; place < embedding.length; place++) {
+    squares += embedding[place] * embedding[place];
+  }
+  return squares;
 }

@@ -4,6 +4,7 @@
  */
 import type { AnswerPlace } from "../../answers/answer-place.ts";
 import { DIMENSIONS_MAX, type Answer } from "../../answers/answer-record.ts";
+import { squaredLength } from "../../answers/similarity.ts";
 import { HttpError } from "../http-error.ts";
 import {
   countField,
@@ -112,8 +113,7 @@ function embeddingOf(
   }
   if (model === "") throw new HttpError(400, "model_id is required");
   const embedding = numbers instanceof Float32Array ? numbers : new Float32Array(numbers);
-  let squares = 0;
-  for (const number of embedding) squares += number * number;
+  const squares = squaredLength(embedding);
   if (!Number.isFinite(squares)) {
     throw new HttpError(400, "embedding has a number that is too large for 32 bits");
   }

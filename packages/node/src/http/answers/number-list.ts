@@ -1,8 +1,8 @@
 /**
- * Reads the numbers of an embedding in JSON by WebAssembly, several digits at a time. What is written in an unusual way, or where there is
+ * Reads the numbers of an embedding in JSON by WebAssembly, 16 digits at a time. What is written in an unusual way, or where there is
  * no WebAssembly, is left to `readNumber`.
  *
- *   | 0: where the next number goes | 64: powers of ten | 1024: the numbers | 65,536: the text, zeros behind it |
+ *   | 0: where the next number goes | 1024: the numbers | 65,536: the text, zeros behind it |
  */
 import { DIMENSIONS_MAX } from "../../answers/answer-record.ts";
 import { PAGE_BYTES, PlainMemory, webAssembly } from "../../vectors/web-assembly.ts";
@@ -10,8 +10,6 @@ import { numberEnd, readNumber } from "./json-number.ts";
 import { NUMBER_LIST_MODULE } from "./number-list-module.ts";
 
 const PAGES = 4;
-const POWERS_AT = 64;
-const POWER_MAX = 16;
 const NUMBERS_AT = 1024;
 const FLOAT_BYTES = 4;
 const NUMBERS_END: number = NUMBERS_AT + DIMENSIONS_MAX * FLOAT_BYTES;
@@ -46,8 +44,6 @@ export class NumberList {
     this.#words = new Int32Array(buffer, 0, 1);
     this.#text = new Uint8Array(buffer, TEXT_AT);
     this.#numbers = new Float32Array(buffer, NUMBERS_AT, DIMENSIONS_MAX);
-    const powers = Float64Array.from({ length: POWER_MAX + 1 }, (_, power) => 10 ** power);
-    new Float64Array(buffer, POWERS_AT, powers.length).set(powers);
   }
 
   /** The numbers that were read last. */

@@ -55,6 +55,29 @@ describe.each([
     expect(read(`${most},0.25]`)).toBeNull();
   });
 
+  it("has numbers with any count of digits, and of zeros before them", () => {
+    for (let count = 1; count <= 70; count++) {
+      for (const text of [`0.75${"0".repeat(count)}`, `-0.${"0".repeat(count)}375`]) {
+        expect(read(`${text},0.5]`), text).toEqual([
+          Math.fround(Number(text)),
+          0.5,
+          text.length + 6,
+        ]);
+      }
+    }
+  });
+
+  it("takes no other byte for a digit", () => {
+    for (let byte = 0; byte < 256; byte++) {
+      for (const before of [1, 15, 16, 31]) {
+        const sign = String.fromCharCode(byte);
+        const bytes = Buffer.from(`[0.${"1".repeat(before)}${sign}1]`, "latin1");
+        list.read(bytes, 1);
+        expect(list.end === bytes.length, `${byte} behind ${before}`).toBe(/[\d,eE]/.test(sign));
+      }
+    }
+  });
+
   it("may be longer than the memory for it", () => {
     const text = `0.5${"0".repeat(300_000)},-0.25]`;
     expect(read(text)).toEqual([0.5, -0.25, text.length + 1]);
