@@ -5,7 +5,7 @@ import { BLOCK_BYTES, type RowForm } from "./row-form.ts";
  * Between two codes, when the numbers of a vector of length 1 and n dimensions are spread like a bell of width 1/sqrt(n): with
  * this step 16 levels lose least.
  */
-const STEP = 0.3352;
+export const CODE_STEP = 0.3352;
 const CODE_MAX = 15;
 
 export class CompactVector {
@@ -24,7 +24,7 @@ export class CompactVector {
   /** @param numbers of length 1, evenly spread by a `Rotation` */
   write(numbers: Float64Array): void {
     const { form } = this;
-    const steps = Math.sqrt(form.dimensions) / STEP;
+    const steps = Math.sqrt(form.dimensions) / CODE_STEP;
     let product = 0;
     let squares = 0;
     const codes = this.#codes;

@@ -4,6 +4,7 @@ import type { GraphLinks } from "./graph-links.ts";
 import { type GraphRows, LIVING } from "./graph-rows.ts";
 import { LeastHeap } from "./least-heap.ts";
 import { NearestFew } from "./nearest-few.ts";
+import { RowSieve } from "./row-sieve.ts";
 
 const ROUNDS_MAX = 255;
 /** The best is looked for in so many steps at least: the first ones may have led into another crowd. */
@@ -31,6 +32,10 @@ export class GraphWalk {
   /** What is less similar is far behind the best living one so far. It follows from the similarity of that one and the offset. */
   #far = -Infinity;
   #farOffset = Infinity;
+  #best = -Infinity;
+  /** Of those that were met, the ones that the first steps can come to. It takes none where nothing is ever far behind. */
+  readonly #first = new NearestFew();
+  readonly #sieve = new RowSieve();
 
   constructor(rows: GraphRows, links: GraphLinks) {
     this.#rows = rows;
@@ -55,14 +60,15 @@ export class GraphWalk {
     }
     const { listed, scores, similarities } = this.#rows.memory;
     for (let steps = 0; this.#ahead.size > 0; steps++) {
-      const least = steps < STEPS_MIN ? this.#held.worst : Math.max(this.#held.worst, this.#far);
+      if (steps === STEPS_MIN) this.#first.reset(0);
+      const least = Math.max(this.#held.worst, Math.min(this.#far, this.#first.worst));
       if (-this.#ahead.keys[0] < least) break;
       const slot = this.#ahead.items[0];
       this.#ahead.shift();
-      const count = this.#listUnseen(slot);
+      const floor = Math.min(least, found.worst);
+      const count = this.#sift(this.#listUnseen(slot), floor);
       if (count === 0) continue;
       similarities.scoreListed(count);
-      const floor = Math.min(least, found.worst);
       for (let place = 0; place < count; place++) {
         if (scores[place] > floor) this.#meet(listed[place], scores[place], found);
       }
@@ -73,9 +79,18 @@ export class GraphWalk {
     this.#ahead.push(-similarity, slot);
     if (this.#rows.states[slot] !== LIVING) return;
     found.offer(slot, similarity);
+    this.#first.offer(slot, similarity);
+    if (similarity > this.#best) this.#best = similarity;
     if (similarity < this.#far || this.#held === found) return;
     this.#held.offer(slot, similarity);
     this.#far = Math.max(this.#far, FAR_FACTOR * similarity - this.#farOffset);
+  }
+
+  /** Returns how many are still listed. */
+  #sift(count: number, floor: number): number {
+    if (!this.#sieve.isUsed || floor === -Infinity) return count;
+    const leastSum = this.#sieve.leastSum(floor, this.#best);
+    return this.#rows.memory.similarities.siftListed(count, leastSum);
   }
 
   #listUnseen(from: number): number {
@@ -98,6 +113,9 @@ export class GraphWalk {
   #begin(query: CompactQuery): void {
     this.#ahead.size = 0;
     this.#far = -Infinity;
+    this.#best = -Infinity;
+    this.#first.reset(query.wantsBest ? STEPS_MIN : 0);
+    this.#sieve.ask(query);
     const more = FAR_MORE * Math.sqrt(Math.min(1, FAR_MORE_DIMENSIONS / query.numbers.length));
     this.#farOffset = query.wantsBest ? (FAR_FACTOR - 1 + more) / query.factor : Infinity;
     if (this.#seen.length < this.#rows.end) {

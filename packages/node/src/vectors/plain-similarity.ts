@@ -1,5 +1,5 @@
 /** What `similarity.wat` does, to the last bit, for machines without its instructions. */
-import { BLOCK_BYTES, WORD_BYTES } from "./row-form.ts";
+import { BLOCK_BYTES, SAMPLE_BYTES, SAMPLE_STRIDE_BYTES, WORD_BYTES } from "./row-form.ts";
 import {
   BLOCKS_AT,
   DIMENSIONS_MAX,
@@ -17,6 +17,8 @@ export interface Similarities {
   scoreRange(first: number, count: number): void;
   /** Scores the rows that are listed. */
   scoreListed(count: number): void;
+  /** Leaves those listed whose sample (row-form.ts) times the query comes to `least` or more, and returns how many they are. */
+  siftListed(count: number, least: number): number;
   /** Makes the levels of a row the query. */
   repeatRow(slot: number): void;
 }
@@ -52,6 +54,19 @@ export class PlainSimilarities implements Similarities {
     }
   }
 
+  siftListed(count: number, least: number): number {
+    let kept = 0;
+    for (let place = 0; place < count; place++) {
+      const slot = this.#listed[place];
+      let sum = 0;
+      for (let end = SAMPLE_BYTES; end <= this.#blocks * BLOCK_BYTES; end += SAMPLE_STRIDE_BYTES) {
+        sum += this.#product(this.#rowOf(slot), end - SAMPLE_BYTES, end);
+      }
+      if (sum >= least) this.#listed[kept++] = slot;
+    }
+    return kept;
+  }
+
   repeatRow(slot: number): void {
     const query = this.#query;
     const row = this.#rowOf(slot);
@@ -76,19 +91,24 @@ export class PlainSimilarities implements Similarities {
   }
 
   #similarity(row: number): number {
+    const end = this.#blocks * BLOCK_BYTES;
+    const total = 2 * this.#product(row, 0, end) - this.#words[OFFSET_AT / WORD_BYTES];
+    return Math.fround(Math.fround(total) * this.#floats[(row + end) / WORD_BYTES]);
+  }
+
+  /** Of the query and the codes in some whole blocks of a row; `start` and `end` are in bytes. */
+  #product(row: number, start: number, end: number): number {
     const query = this.#query;
     const bytes = this.#bytes;
-    const end = row + this.#blocks * BLOCK_BYTES;
-    let dimension = 0;
+    let dimension = 2 * start;
     let sum = 0;
-    for (let at = row; at < end; at++) {
+    for (let at = row + start; at < row + end; at++) {
       const codes = bytes[at];
       sum += (codes & CODE_MAX) * query[dimension];
       sum += (codes >> 4) * query[dimension + BLOCK_BYTES];
       dimension = nextDimension(dimension);
     }
-    const total = 2 * sum - this.#words[OFFSET_AT / WORD_BYTES];
-    return Math.fround(Math.fround(total) * this.#floats[end / WORD_BYTES]);
+    return sum;
   }
 }
 

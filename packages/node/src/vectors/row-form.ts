@@ -18,6 +18,10 @@ export const BLOCK_BYTES = 16;
 const DIMENSIONS_MIN = 128;
 export const WORD_BYTES = 4;
 const TAIL_WORDS = 4;
+/** The sample of a row: so many bytes of its codes, as the processor fetches them, at the start of each stride that has them all. */
+export const SAMPLE_BYTES = 64;
+/** No power of two: at those a turned vector with many zeros repeats itself. */
+export const SAMPLE_STRIDE_BYTES = 320;
 
 export class RowForm {
   /** Filled up to whole blocks. */

@@ -66,36 +66,89 @@
         (local.set $score (i32.add (local.get $score) (i32.const 4)))
         (br $next)))))
 
-  ;; Scores the rows that are listed. They lie anywhere, and waiting for memory takes longer than all sums: so a first loop touches
-  ;; each 64 bytes of them, which the processor does for many at a time.
-  (func (export "scoreListed") (param $count i32)
-    (local $listed i32) (local $end i32) (local $row i32) (local $codeBytes i32) (local $touched i32) (local $last i32)
-    ;; For $rowOf, written out: V8 would make a call for each row, as it would for $total above.
+  ;; Listed rows lie anywhere, and waiting for memory takes longer than all sums: so they are touched first, each `stride` bytes up to `last`,
+  ;; which the processor does for many at a time. Across the rows, so that it looks for all their pages at once. One is listed at least.
+  (func $touch (param $end i32) (param $stride i32) (param $last i32)
+    (local $listed i32) (local $at i32) (local $touched i32)
+    ;; For $rowOf, written out: V8 would make a call for each row, as it would for $total.
     (local $rowBytes i32)
     (local.set $rowBytes (i32.load (i32.const 4)))
-    (local.set $codeBytes (i32.shl (i32.load (i32.const 0)) (i32.const 4)))
+    (loop $line
+      (local.set $listed (i32.const 4160))
+      (loop $row
+        (local.set $touched (i32.or (local.get $touched)
+          (i32.load offset=12352 (i32.add (local.get $at) (i32.mul (i32.load (local.get $listed)) (local.get $rowBytes))))))
+        (local.set $listed (i32.add (local.get $listed) (i32.const 4)))
+        (br_if $row (i32.lt_u (local.get $listed) (local.get $end))))
+      (local.set $at (i32.add (local.get $at) (local.get $stride)))
+      (br_if $line (i32.le_u (local.get $at) (local.get $last))))
+    ;; Stored, or it would be left out.
+    (i32.store (i32.const 12) (local.get $touched)))
+
+  ;; Scores the rows that are listed.
+  (func (export "scoreListed") (param $count i32)
+    (local $listed i32) (local $end i32) (local $rowBytes i32)
+    (if (i32.eqz (local.get $count)) (then (return)))
+    (local.set $rowBytes (i32.load (i32.const 4)))
     (local.set $listed (i32.const 4160))
     (local.set $end (i32.add (local.get $listed) (i32.shl (local.get $count) (i32.const 2))))
-    (if (i32.eqz (local.get $count)) (then (return)))
-    (loop $touch
-      (local.set $row
-        (i32.add (i32.const 12352) (i32.mul (i32.load (local.get $listed)) (local.get $rowBytes))))
-      (local.set $last (i32.add (local.get $row) (local.get $codeBytes)))
-      (loop $line
-        (local.set $touched (i32.or (local.get $touched) (i32.load (local.get $row))))
-        (local.set $row (i32.add (local.get $row) (i32.const 64)))
-        (br_if $line (i32.lt_u (local.get $row) (local.get $last))))
-      (local.set $touched (i32.or (local.get $touched) (i32.load (local.get $last))))
-      (local.set $listed (i32.add (local.get $listed) (i32.const 4)))
-      (br_if $touch (i32.lt_u (local.get $listed) (local.get $end))))
-    ;; Stored, or it would be left out.
-    (i32.store (i32.const 12) (local.get $touched))
-    (local.set $listed (i32.const 4160))
+    (call $touch (local.get $end) (i32.const 64) (i32.shl (i32.load (i32.const 0)) (i32.const 4)))
     (loop $next
       (f32.store offset=4096 (local.get $listed) (call $similarity
         (i32.add (i32.const 12352) (i32.mul (i32.load (local.get $listed)) (local.get $rowBytes)))))
       (local.set $listed (i32.add (local.get $listed) (i32.const 4)))
       (br_if $next (i32.lt_u (local.get $listed) (local.get $end)))))
+
+  ;; Leaves those listed whose sample (row-form.ts) times the query comes to `least` or more, and returns how many they are.
+  (func (export "siftListed") (param $count i32) (param $least i32) (result i32)
+    (local $listed i32) (local $end i32) (local $kept i32) (local $last i32) (local $row i32) (local $at i32) (local $query i32)
+    (local $lower v128) (local $codes v128) (local $products v128) (local $sums v128)
+    (if (i32.eqz (local.get $count)) (then (return (i32.const 0))))
+    (local.set $lower (v128.const i32x4 0x0f0f0f0f 0x0f0f0f0f 0x0f0f0f0f 0x0f0f0f0f))
+    (local.set $last (i32.sub (i32.shl (i32.load (i32.const 0)) (i32.const 4)) (i32.const 64)))
+    (local.set $listed (i32.const 4160))
+    (local.set $end (i32.add (local.get $listed) (i32.shl (local.get $count) (i32.const 2))))
+    (call $touch (local.get $end) (i32.const 320) (local.get $last))
+    (loop $next
+      (local.set $row (i32.add (i32.const 12352) (i32.mul (i32.load (local.get $listed)) (i32.load (i32.const 4)))))
+      (local.set $at (local.get $row))
+      (local.set $query (i32.const 64))
+      (local.set $sums (v128.const i32x4 0 0 0 0))
+      ;; The sums of 16 bits have to hold 16 * 127 * 15.
+      (loop $stride
+        (local.set $codes (v128.load (local.get $at)))
+        (local.set $products (i16x8.add
+          (i16x8.relaxed_dot_i8x16_i7x16_s
+            (v128.load (local.get $query)) (v128.and (local.get $codes) (local.get $lower)))
+          (i16x8.relaxed_dot_i8x16_i7x16_s
+            (v128.load offset=16 (local.get $query)) (v128.and (i16x8.shr_u (local.get $codes) (i32.const 4)) (local.get $lower)))))
+        (local.set $codes (v128.load offset=16 (local.get $at)))
+        (local.set $products (i16x8.add (local.get $products) (i16x8.add
+          (i16x8.relaxed_dot_i8x16_i7x16_s
+            (v128.load offset=32 (local.get $query)) (v128.and (local.get $codes) (local.get $lower)))
+          (i16x8.relaxed_dot_i8x16_i7x16_s
+            (v128.load offset=48 (local.get $query)) (v128.and (i16x8.shr_u (local.get $codes) (i32.const 4)) (local.get $lower))))))
+        (local.set $codes (v128.load offset=32 (local.get $at)))
+        (local.set $products (i16x8.add (local.get $products) (i16x8.add
+          (i16x8.relaxed_dot_i8x16_i7x16_s
+            (v128.load offset=64 (local.get $query)) (v128.and (local.get $codes) (local.get $lower)))
+          (i16x8.relaxed_dot_i8x16_i7x16_s
+            (v128.load offset=80 (local.get $query)) (v128.and (i16x8.shr_u (local.get $codes) (i32.const 4)) (local.get $lower))))))
+        (local.set $codes (v128.load offset=48 (local.get $at)))
+        (local.set $products (i16x8.add (local.get $products) (i16x8.add
+          (i16x8.relaxed_dot_i8x16_i7x16_s
+            (v128.load offset=96 (local.get $query)) (v128.and (local.get $codes) (local.get $lower)))
+          (i16x8.relaxed_dot_i8x16_i7x16_s
+            (v128.load offset=112 (local.get $query)) (v128.and (i16x8.shr_u (local.get $codes) (i32.const 4)) (local.get $lower))))))
+        (local.set $sums (i32x4.add (local.get $sums) (i32x4.extadd_pairwise_i16x8_s (local.get $products))))
+        (local.set $query (i32.add (local.get $query) (i32.const 640)))
+        (local.set $at (i32.add (local.get $at) (i32.const 320)))
+        (br_if $stride (i32.le_u (i32.sub (local.get $at) (local.get $row)) (local.get $last))))
+      (i32.store offset=4160 (i32.shl (local.get $kept) (i32.const 2)) (i32.load (local.get $listed)))
+      (local.set $kept (i32.add (local.get $kept) (i32.ge_s (call $total (local.get $sums)) (local.get $least))))
+      (local.set $listed (i32.add (local.get $listed) (i32.const 4)))
+      (br_if $next (i32.lt_u (local.get $listed) (local.get $end))))
+    (local.get $kept))
 
   ;; Makes the levels of a row the query: twice each code, less 15.
   (func (export "repeatRow") (param $slot i32)

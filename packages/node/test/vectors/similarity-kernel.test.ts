@@ -11,7 +11,17 @@ import {
 } from "../../src/vectors/similarity-kernel.ts";
 import { VectorMemory } from "../../src/vectors/vector-memory.ts";
 
-/** All that the kernel computes of some rows: the scores of each to a query, and to each other. */
+/** The greatest sum with which a row stays listed. */
+function sampleSum(memory: VectorMemory, slot: number): number {
+  let sum = -(2 ** 22);
+  for (let step = 2 ** 22; step >= 1; step /= 2) {
+    memory.listed[0] = slot;
+    sum += step * memory.similarities.siftListed(1, sum + step);
+  }
+  return sum;
+}
+
+/** All that the kernel computes of some rows: their scores to a query, which of them a sieve leaves, and their scores to each other. */
 function allScores(
   kernel: SimilarityKernel,
   form: RowForm,
@@ -26,6 +36,11 @@ function allScores(
   memory.ask(query);
   memory.similarities.scoreRange(0, count);
   const found = [[...memory.scores.subarray(0, count)]];
+  found.push(Array.from({ length: count }, (_, slot) => sampleSum(memory, slot)));
+  for (const least of found[1]) {
+    for (let place = 0; place < count; place++) memory.listed[place] = count - 1 - place;
+    found.push([...memory.listed.subarray(0, memory.similarities.siftListed(count, least))]);
+  }
   for (let slot = 0; slot < count; slot++) {
     memory.similarities.repeatRow(slot);
     for (let place = 0; place < count; place++) memory.listed[place] = count - 1 - place;
@@ -70,4 +85,15 @@ test("WebAssembly and the plain loop agree to the last bit", () => {
     }),
     { numRuns: 30 },
   );
+});
+
+test.each([1, -1])("the greatest numbers and codes overflow no sum, with sign %i", (sign) => {
+  const form = new RowForm(4096);
+  const vector = new CompactVector(form);
+  vector.write(new Float64Array(4096).fill(1));
+  const query = new CompactQuery(4096);
+  query.write(new Float64Array(4096).fill(sign));
+  const found = allScores(compiledKernel()!, form, vector.words, query);
+  expect(found[1]).toEqual([sign * 7 * 128 * 127 * 15]);
+  expect(found).toEqual(allScores(plainKernel(), form, vector.words, query));
 });
