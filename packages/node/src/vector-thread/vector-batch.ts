@@ -36,11 +36,13 @@ export class VectorBatch {
     this.#words.push(space, number, 0);
   }
 
-  /** All of them; then there is none. */
+  /** All of them; then there is none. To be posted before another is added. */
   take(): VectorChanges {
+    const floats = this.#floats.subarray(0, this.#floatCount);
     const changes = {
       words: Uint32Array.from(this.#words),
-      floats: this.#floats.slice(0, this.#floatCount),
+      // A message copies all the memory behind a view. Large copies of our own would only make V8 collect the whole heap more often.
+      floats: floats.length > FLOATS - DIMENSIONS_MAX ? floats : floats.slice(),
     };
     this.clear();
     return changes;
