@@ -36,7 +36,8 @@ export class PageReader {
       if (!page.ok) return done(page);
       const lines = pageOf([...page.lines.toReversed(), ...found]);
       const reached = page.lines.length === 0 ? head : (sequenceOfLine(lines[0]) ?? head);
-      return reached < head
+      // Each page has to get on: a file that somebody has changed may have any sequences.
+      return reached > after && reached < head
         ? this.#readUpTo(head, reached, lines, done)
         : done({ ok: true, lines });
     });
