@@ -7,6 +7,7 @@ import type { HandleRequest } from "./api/api-server.ts";
 import { FERROCACHE_STATS_PATH } from "./answers/stats-path.ts";
 import { handOver } from "./late-api.ts";
 import { createListener, listen, type HttpServerHandle, type ListenOptions } from "./listener.ts";
+import { metricsText } from "./metrics-text.ts";
 import { SharedScrape } from "./shared-scrape.ts";
 
 export interface FerrocacheServerOptions extends ListenOptions {
@@ -30,7 +31,7 @@ export async function startFerrocacheServer(
   server.get("/health", (_request, reply) =>
     reply.send({ status: "ok", node_id: nodeId, entry_count: entryCount() }),
   );
-  const scrape = new SharedScrape(registry);
+  const scrape = new SharedScrape(() => metricsText(registry));
   server.get("/metrics", async (_request, reply) => {
     const text = await scrape.text();
     return reply.header("content-type", registry.contentType).send(text);

@@ -22,6 +22,9 @@ export const HTTP_LIMITS = {
   pipelinedRequestsMax: 16,
   /** Between two gatherings of metrics, see shared-scrape.ts. */
   scrapeRestMs: 50,
+  /** After so long a gathering lets clients have their turn, until it is so old: an overloaded node's metrics are needed most. */
+  scrapeSliceMs: 0.5,
+  scrapeYieldingMsMax: 250,
   /** From the first byte of a request to its last. */
   requestTimeoutMs: 10_000,
   /** How often it is looked at which requests take longer. Node.js would do it every 30 s. */

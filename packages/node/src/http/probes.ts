@@ -4,6 +4,7 @@ import type { Registry } from "prom-client";
 import type { Readiness } from "../replica/readiness.ts";
 import { sendText } from "./answer.ts";
 import { formatChecks } from "./format-checks.ts";
+import { metricsText } from "./metrics-text.ts";
 import { SharedScrape } from "./shared-scrape.ts";
 import { addStartupProbe } from "./startup-probe.ts";
 import { checkLiveness, LOG_WORKER_ANSWER_MS_MAX, type LivenessSource } from "./liveness.ts";
@@ -38,7 +39,7 @@ export function addProbes(server: FastifyInstance, options: ProbesOptions): void
   });
 
   const { registry } = options;
-  const scrape = new SharedScrape(registry);
+  const scrape = new SharedScrape(() => metricsText(registry));
   server.get("/metrics", async (_request, reply) => {
     const text = await scrape.text();
     return reply

@@ -3,17 +3,16 @@
  * gathering, which none of them sees begun before it has asked, and that takes only a part of the node's time.
  */
 import { setTimeout as pause } from "node:timers/promises";
-import type { Registry } from "prom-client";
 import { HTTP_LIMITS } from "./limits.ts";
 
 export class SharedScrape {
-  readonly #registry: Pick<Registry, "metrics">;
+  readonly #read: () => Promise<string>;
   #next: Promise<Buffer> | null = null;
   /** Over when the last gathering is, and the rest behind it. */
   #rested: Promise<unknown> = Promise.resolve();
 
-  constructor(registry: Pick<Registry, "metrics">) {
-    this.#registry = registry;
+  constructor(read: () => Promise<string>) {
+    this.#read = read;
   }
 
   text(): Promise<Buffer> {
@@ -26,7 +25,7 @@ export class SharedScrape {
     const { promise, resolve } = Promise.withResolvers<unknown>();
     this.#rested = promise;
     try {
-      return Buffer.from(await this.#registry.metrics());
+      return Buffer.from(await this.#read());
     } finally {
       resolve(pause(HTTP_LIMITS.scrapeRestMs));
     }

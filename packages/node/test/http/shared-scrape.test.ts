@@ -9,11 +9,9 @@ import { FakeNode } from "./fakes.ts";
 
 it("who asks during a gathering shares the next, which begins after a rest, also when that one has failed", async () => {
   const gatherings: PromiseWithResolvers<string>[] = [];
-  const scrape = new SharedScrape({
-    metrics: () => {
-      gatherings.push(Promise.withResolvers());
-      return gatherings.at(-1)!.promise;
-    },
+  const scrape = new SharedScrape(() => {
+    gatherings.push(Promise.withResolvers());
+    return gatherings.at(-1)!.promise;
   });
   const first = scrape.text();
   await expect.poll(() => gatherings.length).toBe(1);
