@@ -1,10 +1,11 @@
 /** `ferrite user delete` */
 import { Command } from "commander";
+import { CliError } from "../errors.ts";
 import type { World } from "../world.ts";
 import { withConnection, type ConnectionFlags } from "../connection/connection-options.ts";
 import type { NodeSession } from "../connection/node-session.ts";
 import { withSession } from "../connection/operator-login.ts";
-import { AS_BYTES, noSuchUser, readUserNames } from "./read-users.ts";
+import { AS_BYTES, noSuchUser, readUserNames, type UserName } from "./read-users.ts";
 
 interface DeleteFlags extends ConnectionFlags {
   readonly ignoreNotFound: boolean;
@@ -44,10 +45,22 @@ async function deleteUsers(
 ): Promise<{ readonly deleted: readonly string[]; readonly missing: readonly string[] }> {
   const wanted = new Set(names);
   const found = (await readUserNames(session)).filter(({ text }) => wanted.has(text));
+  refuseAlike(found);
   if (found.length > 0) await session.askOne("ACL", "DELUSER", ...found.map(({ bytes }) => bytes));
   const existing = new Set(found.map(({ text }) => text));
   const [deleted, missing] = [true, false].map((isThere) =>
     [...wanted].filter((name) => existing.has(name) === isThere),
   );
   return { deleted, missing };
+}
+
+/** A byte that is no UTF-8 is shown as four characters, which another name may really have. @throws CliError */
+function refuseAlike(found: readonly UserName[]): void {
+  for (const [text, users] of Map.groupBy(found, (user) => user.text)) {
+    if (users.length === 1) continue;
+    throw new CliError(
+      "badArgument",
+      `${users.length} users are shown as "${text}", so nobody was deleted; in redis-cli ACL USERS tells them apart and ACL DELUSER deletes one`,
+    );
+  }
 }

@@ -444,3 +444,15 @@ it("a user whose name is no UTF-8 is listed, and can be deleted as it is shown",
   expect(await node.user(["delete", "Jürgen"])).toMatchObject({ code: 0, errors: "" });
   expect(await listed()).toEqual([]);
 });
+
+it("a name that two users are shown by deletes nobody", async () => {
+  const address = { host: "127.0.0.1", port: Number(node.port) };
+  const session = new NodeSession(address, { tls: null, timeoutMs: 60_000 });
+  onTestFinished(() => session.close());
+  const names = [Buffer.from("twin\xff", "latin1"), "twin\\xff", "bystander"];
+  for (const name of names) await session.askOne("ACL", "SETUSER", name);
+  const { code, errors } = await node.user(["delete", "bystander", "twin\\xff"]);
+  expect(errors).toContain('2 users are shown as "twin\\xff", so nobody was deleted');
+  expect(code).not.toBe(0);
+  expect(await session.askOne("ACL", "DELUSER", ...names)).toBe(3);
+});
