@@ -4,6 +4,7 @@ import { HTTP_LIMITS } from "../../src/http/limits.ts";
 import { metricsText } from "../../src/http/metrics-text.ts";
 import { DurationCounts } from "../../src/machine/duration-counts.ts";
 import { DurationHistogram } from "../../src/metrics/duration-histogram.ts";
+import { registerProcessMetrics } from "../../src/metrics/process-metrics.ts";
 import { followGauge, followLabelledCounter } from "../../src/metrics/running-counter.ts";
 
 const NAMES = ["raft_commit", "raft_applied", "keys", "disk_free", "disk_used"];
@@ -35,6 +36,16 @@ it("is the text of the registry", async () => {
     new DurationHistogram({ name: "c", help: "C." }, () => new DurationCounts()),
   );
   expect(await metricsText(registry)).toBe(await registry.metrics());
+});
+
+it("has the present value of metrics that another one collects", async () => {
+  const registry = new Registry();
+  registerProcessMetrics(registry, { version: "1" });
+  const text = await metricsText(registry);
+  const lines = text.match(/^ferrite_process_cpu_.*$/gm)!;
+  const [user, system, all] = lines.map((line) => Number(line.split(" ")[1]));
+  expect(all).toBeGreaterThan(0);
+  expect(user + system).toBeCloseTo(all, 7);
 });
 
 it("lets others have their turn between subsystems, once a slice is over", async () => {
