@@ -6,7 +6,7 @@ import type { CompactQuery } from "./compact-query.ts";
 import { CODE_STEP } from "./compact-vector.ts";
 import { SAMPLE_BYTES, SAMPLE_STRIDE_BYTES } from "./row-form.ts";
 
-/** Shorter rows come whole in about the time of their sample. */
+/** Of shorter rows a sample would say too little, or be too much of them. */
 const DIMENSIONS_MIN = 1024;
 /** In standard deviations of what a sample says: a row stays when it seems so far below what is worth going to, or below the best. */
 const DOUBT_OF_WAY = 1.5;
