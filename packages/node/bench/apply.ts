@@ -6,9 +6,18 @@
 import { EntryKind, type Entry } from "@ferrite/raft";
 import { createCommandTable } from "../src/commands/all-commands.ts";
 import { sha1Hex } from "../src/commands/sha1.ts";
+import { FEATURE_LEVEL_MAX } from "../src/members/feature-level.ts";
 import { accessPorts } from "../src/start/access-ports.ts";
 import type { ApplyListener } from "../src/state/apply-listener.ts";
-import { BatchBuilder, BatchKind, stamp, uuidBytes } from "../src/state/batch.ts";
+import {
+  BatchBuilder,
+  BatchKind,
+  NO_ORIGIN,
+  NODE_ACTOR_ID,
+  stamp,
+  uuidBytes,
+} from "../src/state/batch.ts";
+import { encodeInternalWrite, InternalWrite } from "../src/state/internal-writes.ts";
 import { StateMachine } from "../src/state/state-machine.ts";
 
 /** As many as 50 clients have on their way at once, about. */
@@ -30,6 +39,8 @@ const SCRIPT =
 interface Load {
   readonly words: readonly string[];
   readonly below: number;
+  /** Comes before each, and waits for what that brings: the time is the mean of both. */
+  readonly waiter?: readonly string[];
   readonly prepare?: readonly string[];
   /** Gives the command what it takes: runs before, with the numbers in their order. */
   readonly fill?: readonly string[];
@@ -54,6 +65,13 @@ const LOADS: Readonly<Record<string, Load>> = {
   rpop: { words: ["RPOP", "list"], below: 1, fill: ["RPUSH", "list", "element:{n}"] },
   spop: { words: ["SPOP", "set"], below: 1, fill: ["SADD", "set", "element:{n}"] },
   zpopmin: { words: ["ZPOPMIN", "zset"], below: 1, fill: ["ZADD", "zset", "{n}", "element:{n}"] },
+  "to-blpop": { words: ["LPUSH", "list", "element"], below: 1, waiter: ["BLPOP", "list", "0"] },
+  "to-group": {
+    words: ["XADD", "stream", "MAXLEN", "100", "*", "f", "v"],
+    below: 1,
+    waiter: "XREADGROUP GROUP group consumer BLOCK 0 NOACK STREAMS stream >".split(" "),
+    prepare: ["XGROUP", "CREATE", "stream", "group", "0", "MKSTREAM"],
+  },
   evalsha: {
     words: ["EVALSHA", sha1Hex(Buffer.from(SCRIPT)), "1", "key:{n}", VALUE],
     below: 100_000,
@@ -110,6 +128,16 @@ class Requests {
 
 const builder = new BatchBuilder(BatchKind.Commands);
 
+/** The first entry: a new cluster has the highest feature level. */
+function raisingEntry(): Entry {
+  const batch = new BatchBuilder(BatchKind.Raise);
+  const record = encodeInternalWrite(InternalWrite.RaiseLevel, [`${FEATURE_LEVEL_MAX}`, "0.0.0"]);
+  batch.add(record, 0, record.length, NODE_ACTOR_ID);
+  const data = batch.seal(NO_ORIGIN);
+  stamp(data, { timeMs: TIME_MS, seed: 0 });
+  return { index: 1, term: 1, kind: EntryKind.Normal, data };
+}
+
 class Applied {
   readonly #machine = new StateMachine({
     commands: table,
@@ -120,12 +148,16 @@ class Applied {
   });
   readonly #next: () => Buffer;
 
-  constructor({ words, below, prepare, fill }: Load) {
+  constructor({ words, below, waiter, prepare, fill }: Load) {
     const requests = new Requests(words);
-    this.#next = () => requests.with(random(below));
+    const waiting = waiter === undefined ? null : request(waiter);
+    let count = 0;
+    this.#next = () =>
+      waiting !== null && count++ % 2 === 0 ? waiting : requests.with(random(below));
+    this.#machine.apply(raisingEntry(), listener);
     if (prepare !== undefined) {
       this.#machine.apply(
-        this.#entry(1, 1, () => request(prepare)),
+        this.#entry(2, 1, () => request(prepare)),
         listener,
       );
     }
@@ -161,7 +193,7 @@ class Applied {
     const data = builder.seal({
       nodeBytes: NODE,
       incarnation: 1,
-      sequence: index,
+      sequence: index - 1,
       aclRevision: 0,
     });
     stamp(data, { timeMs: TIME_MS + index, seed: index });
