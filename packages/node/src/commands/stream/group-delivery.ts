@@ -25,8 +25,8 @@ export function deliverNew(
 ): Delivery | null {
   const { streams } = context.keyspace;
   const { group, range, head } = streams;
-  start.copyOf(group.record.lastId);
-  if (!start.increment()) return null;
+  if (head.lastId.compare(group.record.lastId) <= 0) return null;
+  start.copyOf(group.record.lastId).increment();
   range.openForwards(start);
   if (!range.next()) return null;
   const first = range.place;

@@ -4,9 +4,10 @@ import { StreamId } from "@ferrite/storage";
 const ID_BYTES = 16;
 const ROOM = 8;
 
+const shown = new StreamId();
+
 export class IdList {
   count = 0;
-  readonly #id: StreamId = new StreamId();
   #buffer: Buffer = Buffer.allocUnsafe(ROOM * ID_BYTES);
 
   add(id: StreamId): void {
@@ -20,8 +21,8 @@ export class IdList {
     this.count += 1;
   }
 
-  /** One object, filled anew by each call. */
+  /** One object for all lists, filled anew by each call. */
   at(place: number): StreamId {
-    return this.#id.copy(this.#buffer, place * ID_BYTES);
+    return shown.copy(this.#buffer, place * ID_BYTES);
   }
 }

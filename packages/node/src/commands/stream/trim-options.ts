@@ -19,6 +19,7 @@ const WITHOUT_TILDE = "ERR syntax error, LIMIT cannot be used without the specia
 const LETTERS_MIN = 0x41;
 
 const newId = new StreamId();
+const minId = new StreamId();
 
 /** Reads the options of one call. */
 export class TrimOptions {
@@ -122,9 +123,8 @@ export class TrimOptions {
 
   #readMinId(): string | null {
     const { argv } = this.#context;
-    const id = new StreamId();
-    this.#minId = id;
-    const isId = readId(argv.buffer, argv.starts[this.index], argv.ends[this.index], id);
+    this.#minId = minId;
+    const isId = readId(argv.buffer, argv.starts[this.index], argv.ends[this.index], minId);
     return isId ? null : INVALID_ID;
   }
 

@@ -48,7 +48,6 @@ export function serveConsumer(context: WriteContext, index: number): void {
     closeGroup(context, options.group);
   }
   replyKeys(context, [{ keyIndex: index }], () => {
-    openStream(context, index);
     if (delivery === null) reply.array(0);
     else replyForwards(reply, keyspace, delivery.first!, delivery.ids.count);
   });

@@ -57,6 +57,7 @@ interface Options {
 }
 
 const id = new StreamId();
+const givenLastId = new StreamId();
 
 function runXclaim(context: WriteContext): void {
   const { argv, keyspace, reply } = context;
@@ -120,7 +121,7 @@ function readOptions({ argv, nowMs }: WriteContext): Options | string {
     isJustId: false,
     deliveredAtMs: nowMs,
     deliveries: null,
-    lastId: new StreamId(),
+    lastId: givenLastId.toFirst(),
   };
   for (; index < argv.count; index += 1) {
     if (argv.isWord(index, "FORCE")) options.isForced = true;

@@ -73,6 +73,8 @@ function runXreadgroup(context: WriteContext): void {
   for (let place = 0; place < options.streams; place += 1) {
     if (!check(context, options, options.keysFrom + place)) return;
   }
+  // A single one stays open from its check on.
+  const isOfSeveral = options.streams > 1;
   const line = options.blockMs === null ? undefined : context.line;
   const queue = line === undefined ? "" : groupQueue(context.argv.latin1(options.group));
   const deliveries: Delivery[] = [];
@@ -80,7 +82,7 @@ function runXreadgroup(context: WriteContext): void {
     const keyIndex = options.keysFrom + place;
     const wantsNew = isNew(context, options, keyIndex);
     if (wantsNew && line?.isTaken(keyIndex, queue) === true) continue;
-    openGroup(context, openStream(context, keyIndex), options.group);
+    if (isOfSeveral) openGroup(context, openStream(context, keyIndex), options.group);
     const delivery = wantsNew
       ? deliverNew(context, options, keyIndex)
       : deliverAgain(context, options, keyIndex, from);
@@ -91,7 +93,7 @@ function runXreadgroup(context: WriteContext): void {
     return;
   }
   replyKeys(context, deliveries, ({ keyIndex, ids, first }) => {
-    openStream(context, keyIndex);
+    if (isOfSeveral) openStream(context, keyIndex);
     if (first !== null) {
       replyForwards(reply, keyspace, first, ids.count);
       return;

@@ -9,6 +9,7 @@
 import { ENCODING_PAGED } from "./collection-entries.ts";
 import type { EntryRef } from "../entries/ports.ts";
 import type { LiveEntries } from "../entries/live-entries.ts";
+import { wordsOf } from "../entries/words.ts";
 import { PAGE_ID_BYTES, readPageId, writePageId } from "../pages/page-id.ts";
 import { TREE_ROOT_BYTES, TreeRoot } from "../pages/tree-root.ts";
 import { COUNTER_BYTES, readCounter, writeCounter, type Counter } from "./counter.ts";
@@ -57,9 +58,10 @@ export class StreamHead {
     this.groups.read(buffer, start + 2 * TREE_ROOT_BYTES);
     this.length = readPageId(buffer, start + OFFSET_LENGTH);
     this.added = readCounter(buffer, start + OFFSET_ADDED);
-    this.lastId.copy(buffer, start + OFFSET_IDS);
-    this.firstId.copy(buffer, start + OFFSET_IDS + STREAM_ID_BYTES);
-    this.maxDeletedId.copy(buffer, start + OFFSET_IDS + 2 * STREAM_ID_BYTES);
+    const words = wordsOf(buffer);
+    this.lastId.copyWords(words, start + OFFSET_IDS);
+    this.firstId.copyWords(words, start + OFFSET_IDS + STREAM_ID_BYTES);
+    this.maxDeletedId.copyWords(words, start + OFFSET_IDS + 2 * STREAM_ID_BYTES);
     return this;
   }
 
@@ -75,8 +77,9 @@ export class StreamHead {
     this.groups.write(buffer, start + 2 * TREE_ROOT_BYTES);
     writePageId(buffer, start + OFFSET_LENGTH, this.length);
     writeCounter(buffer, start + OFFSET_ADDED, this.added);
-    this.lastId.writeTo(buffer, start + OFFSET_IDS);
-    this.firstId.writeTo(buffer, start + OFFSET_IDS + STREAM_ID_BYTES);
-    this.maxDeletedId.writeTo(buffer, start + OFFSET_IDS + 2 * STREAM_ID_BYTES);
+    const words = wordsOf(buffer);
+    this.lastId.writeWordsTo(words, start + OFFSET_IDS);
+    this.firstId.writeWordsTo(words, start + OFFSET_IDS + STREAM_ID_BYTES);
+    this.maxDeletedId.writeWordsTo(words, start + OFFSET_IDS + 2 * STREAM_ID_BYTES);
   }
 }

@@ -9,11 +9,14 @@ export const STREAM_ID_BYTES = 16;
 export const STREAM_ID_HALF_BYTES = 8;
 const BYTE_MAX = 0xff;
 const TWO_32 = 0x100000000;
+const ZEROS = new DataView(new ArrayBuffer(STREAM_ID_BYTES));
 
+/** It takes long to make one: who needs one for each command keeps it. */
 export class StreamId implements ByteRange {
   readonly buffer: Buffer = Buffer.alloc(STREAM_ID_BYTES);
   readonly start = 0;
   readonly end: number = STREAM_ID_BYTES;
+  readonly #words: DataView = new DataView(this.buffer.buffer, this.buffer.byteOffset);
 
   copy(from: Uint8Array, at: number): this {
     copyBytes(from, at, at + STREAM_ID_BYTES, this.buffer, 0);
@@ -21,7 +24,16 @@ export class StreamId implements ByteRange {
   }
 
   copyOf(other: StreamId): this {
-    return this.copy(other.buffer, 0);
+    return this.copyWords(other.#words, 0);
+  }
+
+  copyWords(from: DataView, at: number): this {
+    copyId(from, at, this.#words, 0);
+    return this;
+  }
+
+  writeWordsTo(to: DataView, at: number): void {
+    copyId(this.#words, 0, to, at);
   }
 
   writeTo(to: Uint8Array, at: number): void {
@@ -30,8 +42,7 @@ export class StreamId implements ByteRange {
 
   /** 0-0. */
   toFirst(): this {
-    this.buffer.fill(0);
-    return this;
+    return this.copyWords(ZEROS, 0);
   }
 
   toLast(): this {
@@ -56,7 +67,7 @@ export class StreamId implements ByteRange {
   }
 
   get isFirst(): boolean {
-    return this.buffer.every((byte) => byte === 0);
+    return compareIds(this.#words, ZEROS) === 0;
   }
 
   get isLast(): boolean {
@@ -65,7 +76,7 @@ export class StreamId implements ByteRange {
 
   /** Whether no entry can follow in the same millisecond. */
   get isLastOfTime(): boolean {
-    return this.buffer.subarray(STREAM_ID_HALF_BYTES).every((byte) => byte === BYTE_MAX);
+    return (this.#words.getInt32(8) & this.#words.getInt32(12)) === -1;
   }
 
   /** Bytes of the time, from the first one on in which it differs from that of the other. */
@@ -86,7 +97,7 @@ export class StreamId implements ByteRange {
 
   /** Below 0, 0 or above 0. */
   compare(other: StreamId): number {
-    return this.compareAt(other.buffer, 0);
+    return compareIds(this.#words, other.#words);
   }
 
   compareAt(other: Uint8Array, at: number): number {
@@ -128,4 +139,20 @@ export class StreamId implements ByteRange {
     }
     return false;
   }
+}
+
+function copyId(source: DataView, start: number, target: DataView, at: number): void {
+  target.setInt32(at, source.getInt32(start, true), true);
+  target.setInt32(at + 4, source.getInt32(start + 4, true), true);
+  target.setInt32(at + 8, source.getInt32(start + 8, true), true);
+  target.setInt32(at + 12, source.getInt32(start + 12, true), true);
+}
+
+function compareIds(one: DataView, other: DataView): number {
+  for (let at = 0; at < STREAM_ID_BYTES; at += 4) {
+    const own = one.getUint32(at);
+    const others = other.getUint32(at);
+    if (own !== others) return own < others ? -1 : 1;
+  }
+  return 0;
 }

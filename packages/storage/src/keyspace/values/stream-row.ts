@@ -254,9 +254,9 @@ function isBefore(
   idTimeBytes: number,
   idNumberBytes: number,
 ): boolean {
-  const lengths = buffer[entry] % KIND_STEP;
-  const numberBytes = lengths % TIME_STEP;
-  const timeBytes = ID_BYTES[lengths] - numberBytes;
+  const head = buffer[entry];
+  const numberBytes = head % TIME_STEP;
+  const timeBytes = ID_BYTES[head] - numberBytes;
   if (timeBytes < idTimeBytes) return true;
   let at = entry + 1;
   for (let place = STREAM_ID_HALF_BYTES - timeBytes; place < STREAM_ID_HALF_BYTES; place += 1) {

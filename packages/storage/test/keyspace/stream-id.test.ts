@@ -1,0 +1,42 @@
+import { expect, it } from "vitest";
+import { StreamId } from "../../src/keyspace/values/stream-id.ts";
+
+const MAX = 2n ** 64n - 1n;
+/** Rising, on both sides of the sign and of the end of each word. */
+const HALVES = [
+  0n,
+  1n,
+  ...[31n, 32n, 63n].flatMap((bits) => [2n ** bits - 1n, 2n ** bits]),
+  MAX - 1n,
+  MAX,
+];
+const IDS = HALVES.flatMap((time) =>
+  HALVES.map((number) => {
+    const id = new StreamId();
+    id.buffer.writeBigUInt64BE(time, 0);
+    id.buffer.writeBigUInt64BE(number, 8);
+    return { id, number };
+  }),
+);
+
+it("orders ids as numbers without a sign", () => {
+  for (const [place, { id }] of IDS.entries()) {
+    const orders = IDS.map((other) => Math.sign(id.compare(other.id)));
+    expect(orders).toEqual(IDS.map((_, other) => Math.sign(place - other)));
+  }
+});
+
+it("knows the first id, and the last of a millisecond", () => {
+  for (const [place, { id, number }] of IDS.entries()) {
+    expect([id.isFirst, id.isLastOfTime]).toEqual([place === 0, number === MAX]);
+  }
+});
+
+it("writes and reads the bytes of an id at any place", () => {
+  const words = new DataView(new ArrayBuffer(20));
+  for (const { id } of IDS) {
+    id.writeWordsTo(words, 3);
+    expect([...new Uint8Array(words.buffer)]).toEqual([0, 0, 0, ...id.buffer, 0]);
+    expect(new StreamId().toLast().copyWords(words, 3).buffer).toEqual(id.buffer);
+  }
+});
