@@ -4,10 +4,11 @@
  */
 import type { KeyEvent } from "../commands/key-event.ts";
 import type { EventLoop } from "../machine/event-loop.ts";
+import { byteString } from "../resp/byte-strings.ts";
 import type { KeyHearer } from "../state/key-changes.ts";
 import { AnswersError } from "./errors.ts";
 import type { AnswerLimits } from "./limits.ts";
-import { keyText, mayBeAnswerKey, type StoredAnswers } from "./stored-answers.ts";
+import { mayBeAnswerKey, type StoredAnswers } from "./stored-answers.ts";
 import { WaitingKeys } from "./waiting-keys.ts";
 
 /** What is heard of keys; see KeyHearer. */
@@ -118,7 +119,7 @@ export class KeyFollower implements KeyListener {
     if (!mayBeAnswerKey(buffer, start, end) || KEEPING.has(event)) return;
     if (this.#waiting.count === this.#ports.limits.answersMax) this.stateReplaced();
     this.changeCount++;
-    this.#waiting.add(keyText(buffer, start, end));
+    this.#waiting.add(byteString(buffer, start, end));
     this.#plan();
   }
 

@@ -1,5 +1,6 @@
 /** Answers as the keyspace has them now. Bytes are valid until it changes. */
 import { ValueType, type EntryRef, type KeyspaceApi } from "@ferrite/storage";
+import { byteString, writeByteString } from "../resp/byte-strings.ts";
 import { ANSWER_PREFIX } from "./answer-place.ts";
 
 export interface StoredState {
@@ -57,7 +58,7 @@ export class StoredAnswers {
   #value(key: string, nowMs: number): Buffer | null {
     const { keyspace } = this.#state;
     const name = key.length > NAME.length ? Buffer.from(key, "latin1") : NAME;
-    if (name === NAME) NAME.write(key, "latin1");
+    if (name === NAME) writeByteString(key, NAME, 0);
     const ref = keyspace.find(name, 0, key.length, nowMs);
     if (ref === 0 || keyspace.type(ref) !== ValueType.String) return null;
     const bytes = keyspace.valueBuffer(ref);
@@ -75,13 +76,6 @@ export function mayBeAnswerKey(buffer: Uint8Array, start: number, end: number): 
   return true;
 }
 
-/** Each byte as a character: keys of answers are ASCII, and others stay others. */
-export function keyText(buffer: Uint8Array, start: number, end: number): string {
-  return Buffer.from(buffer.buffer as ArrayBuffer, buffer.byteOffset + start, end - start).toString(
-    "latin1",
-  );
-}
-
 function isOfAnswer(keyspace: KeyspaceApi, ref: EntryRef): boolean {
   const start = keyspace.keyStart(ref);
   return mayBeAnswerKey(keyspace.keyBuffer(ref), start, start + keyspace.keyLength(ref));
@@ -89,5 +83,5 @@ function isOfAnswer(keyspace: KeyspaceApi, ref: EntryRef): boolean {
 
 function keyOf(keyspace: KeyspaceApi, ref: EntryRef): string {
   const start = keyspace.keyStart(ref);
-  return keyText(keyspace.keyBuffer(ref), start, start + keyspace.keyLength(ref));
+  return byteString(keyspace.keyBuffer(ref), start, start + keyspace.keyLength(ref));
 }

@@ -46,7 +46,8 @@ export class ScriptVoice implements ScriptAsker, ScriptOutlet {
   }
 
   began(argv: Argv, keyCount: number): void {
-    this.#inTrail.clear();
+    // V8 makes a new table even for an empty one.
+    if (this.#inTrail.size > 0) this.#inTrail.clear();
     this.#callerArgv = argv;
     this.#keyCount = keyCount;
     this.#denials = 0;

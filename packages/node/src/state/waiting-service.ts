@@ -17,11 +17,12 @@ import {
   type WaitingPlace,
 } from "../commands/waiting-line.ts";
 import { Argv } from "../resp/argv.ts";
+import { byteString } from "../resp/byte-strings.ts";
 import { encodeRequest } from "../resp/multibulk.ts";
 import { SilentReply } from "../resp/silent-reply.ts";
 import type { ApplyContext } from "./apply-context.ts";
 import type { ApplyListener } from "./apply-listener.ts";
-import { asBuffer, type BatchReader } from "./batch.ts";
+import type { BatchReader } from "./batch.ts";
 import { readCommandRecord } from "./command-record.ts";
 import type { CommandsInApply } from "./commands-in-apply.ts";
 import type { AwaitedKeys } from "./key-changes.ts";
@@ -105,7 +106,7 @@ export class WaitingService implements WaitingLine, AwaitedKeys {
   }
 
   keyChanged(buffer: Uint8Array, start: number, end: number, database: number): void {
-    const name = nameIn(database, asBuffer(buffer).toString("latin1", start, end));
+    const name = nameIn(database, byteString(buffer, start, end));
     const queues = this.clients.queuesOf(name);
     if (queues === undefined) return;
     const { keyspace, asking } = this.#parts;

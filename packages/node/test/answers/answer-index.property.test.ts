@@ -5,7 +5,7 @@ import { answerKey, readAnswerKey, type AnswerPlace } from "../../src/answers/an
 import { readAnswer } from "../../src/answers/answer-record.ts";
 import { plainQuestion } from "../../src/answers/question.ts";
 import { cosine, hasDirection } from "../../src/answers/similarity.ts";
-import { keyText } from "../../src/answers/stored-answers.ts";
+import { byteString } from "../../src/resp/byte-strings.ts";
 import { until } from "../server/support/until.ts";
 import { answerBytes, Book } from "./book.ts";
 import { LocalVectors } from "../vector-thread/local-vectors.ts";
@@ -73,7 +73,7 @@ function stored({ keyspace, nowMs }: Book) {
   }[] = [];
   keyspace.forEach(nowMs, (ref) => {
     const start = keyspace.keyStart(ref);
-    const name = keyText(keyspace.keyBuffer(ref), start, start + keyspace.keyLength(ref));
+    const name = byteString(keyspace.keyBuffer(ref), start, start + keyspace.keyLength(ref));
     const names = readAnswerKey(name);
     const at = keyspace.valueStart(ref);
     const bytes = keyspace.valueBuffer(ref).subarray(at, at + keyspace.valueLength(ref));

@@ -131,7 +131,7 @@ export class LuaThread extends LuaObject {
     this.depth = 0;
     const { stack, frames } = this;
     if (stack.length > KEPT_PLACES) stack.length = KEPT_PLACES;
-    stack.fill(undefined, 0, this.#used);
+    for (let at = Math.min(this.#used, stack.length) - 1; at >= 0; at--) stack[at] = undefined;
     this.#used = 0;
     while (stack.length < KEPT_PLACES) stack.push(undefined);
     if (frames.length > KEPT_FRAMES) frames.length = KEPT_FRAMES;

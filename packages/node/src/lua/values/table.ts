@@ -310,7 +310,8 @@ export class LuaTable extends LuaObject {
 
   #growArray(size: number): void {
     spendBytes((size - this.#array.length) * 8);
-    if (this.#array === NO_ELEMENTS) this.#array = [];
+    // The first `push` would take room for 17, and KEYS most often has one.
+    if (this.#array === NO_ELEMENTS) this.#array = [undefined];
     const array = this.#array;
     while (array.length < size) array.push(undefined);
   }

@@ -4,6 +4,7 @@
  */
 import { addEffort } from "../../commands/effort.ts";
 import { formatDouble } from "../../resp/double.ts";
+import { byteString } from "../../resp/byte-strings.ts";
 import type { Reply } from "../../resp/reply.ts";
 import { ENTRY_BYTES, meter } from "../../lua/values/meter.ts";
 import { hashString } from "../../lua/values/string-hash.ts";
@@ -27,11 +28,6 @@ interface Open {
 
 /** What a script pays for each value that a command answers. */
 const VALUE_STEPS = 8;
-
-/** Takes the memory of keys as it is, which is no Buffer. */
-const { latin1Slice } = Buffer.prototype as unknown as {
-  latin1Slice: (this: Uint8Array, start: number, end: number) => string;
-};
 
 export class CommandAnswer implements Reply {
   protocol: 2 | 3 = 2;
@@ -83,7 +79,7 @@ export class CommandAnswer implements Reply {
 
   bulkRange(buffer: Uint8Array, start: number, end: number): void {
     if (!this.#hasRoom(end - start)) return;
-    this.#put(latin1Slice.call(buffer, start, end));
+    this.#put(byteString(buffer, start, end));
   }
 
   bulkText(text: string): void {

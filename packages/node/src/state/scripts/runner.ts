@@ -15,6 +15,7 @@ import {
   type LuaValue,
 } from "../../lua/index.ts";
 import type { Argv } from "../../resp/argv.ts";
+import { byteString } from "../../resp/byte-strings.ts";
 import { fitsAnswer } from "./answer-size.ts";
 import { isCountedError } from "./command-answer.ts";
 import type { ScriptCommands } from "./script-commands.ts";
@@ -72,9 +73,11 @@ export interface ScriptStart {
 }
 
 /** Arguments `from` to `end` as a list. */
-export function argumentList(argv: Argv, from: number, end: number): LuaTable {
+export function argumentList({ buffer, starts, ends }: Argv, from: number, end: number): LuaTable {
   const list = new LuaTable();
-  for (let index = from; index < end; index++) list.append(index - from, argv.latin1(index));
+  for (let index = from; index < end; index++) {
+    list.append(index - from, byteString(buffer, starts[index], ends[index]));
+  }
   return list;
 }
 

@@ -27,6 +27,7 @@ import type {
 import type { LuaCall } from "../../lua/values/function.ts";
 import { meter, spendBytes, spendSteps, spendWork } from "../../lua/values/meter.ts";
 import { Argv } from "../../resp/argv.ts";
+import { writeByteString } from "../../resp/byte-strings.ts";
 import { formatDouble } from "../../resp/double.ts";
 import type { Reply } from "../../resp/reply.ts";
 import type { Computations } from "../../commands/computations.ts";
@@ -255,7 +256,7 @@ class ScriptArgv extends Argv {
     const start = this.#length;
     const end = start + text.length;
     if (end > this.buffer.length) this.#grow(end);
-    this.buffer.write(text, start, text.length, "latin1");
+    writeByteString(text, this.buffer, start);
     this.push(start, end);
     this.#length = end;
   }

@@ -1,11 +1,14 @@
 import type { CachedScript, ScriptCall, ScriptCaller } from "../../commands/views/scripts-view.ts";
 import { chunkFunction, compile, LuaError, type LuaFunction } from "../../lua/index.ts";
+import { hashString } from "../../lua/values/string-hash.ts";
 import { argumentList, messageOf, type Runner } from "./runner.ts";
 import type { Runtimes } from "./runtimes.ts";
 
 const CHUNK_NAME = "@user_script";
 /** Arguments of EVAL before the keys. */
 const KEYS_AT = 3;
+const KEYS_HASH = hashString("KEYS");
+const ARGV_HASH = hashString("ARGV");
 
 export interface ScriptEngine {
   readonly runner: Runner;
@@ -54,8 +57,8 @@ export class ScriptText implements CachedScript {
     const { argv } = caller;
     const argumentsAt = KEYS_AT + call.keyCount;
     const values = (): readonly [] => {
-      runtime.globals.set("KEYS", argumentList(argv, KEYS_AT, argumentsAt));
-      runtime.globals.set("ARGV", argumentList(argv, argumentsAt, argv.count));
+      runtime.globals.setString("KEYS", KEYS_HASH, argumentList(argv, KEYS_AT, argumentsAt));
+      runtime.globals.setString("ARGV", ARGV_HASH, argumentList(argv, argumentsAt, argv.count));
       return [];
     };
     const running = { name: this.hash, flags: this.flags };

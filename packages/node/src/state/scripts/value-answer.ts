@@ -4,6 +4,7 @@
  */
 import { asCString } from "../../commands/refusal.ts";
 import { LuaTable, type LuaValue } from "../../lua/index.ts";
+import { writeByteString } from "../../resp/byte-strings.ts";
 import type { Reply } from "../../resp/reply.ts";
 import { entriesOf } from "./table-entries.ts";
 
@@ -30,8 +31,9 @@ export function answerValue(reply: Reply, value: LuaValue, protocol: 2 | 3, dept
 
 /** Short ones, as most are, make no buffer of their own. */
 function answerText(reply: Reply, text: string): void {
-  if (text.length > SHORT_BYTES_MAX) reply.bulk(Buffer.from(text, "latin1"));
-  else reply.bulkRange(short, 0, short.write(text, 0, "latin1"));
+  if (text.length > SHORT_BYTES_MAX) return reply.bulk(Buffer.from(text, "latin1"));
+  writeByteString(text, short, 0);
+  reply.bulkRange(short, 0, text.length);
 }
 
 function answerNumber(reply: Reply, value: number): void {
