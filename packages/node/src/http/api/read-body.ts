@@ -10,6 +10,10 @@ export function readBody(request: IncomingMessage, bytesMax: number): Promise<Bu
   return new Promise((resolve, reject) => {
     if (request.destroyed) return resolve(null);
     if (Number(request.headers["content-length"]) > bytesMax) return reject(tooLong(bytesMax));
+    // Most have come with their head. The stream ends only when it is asked for more than it has.
+    if (request.complete && request.readableLength > 0 && request.readableLength <= bytesMax) {
+      return resolve(request.read(bytesMax + 1) as Buffer);
+    }
     const parts: Buffer[] = [];
     let joinedCount = 0;
     let sizeBytes = 0;

@@ -1,5 +1,6 @@
-import { EventEmitter } from "node:events";
-import type { IncomingMessage } from "node:http";
+import { EventEmitter, once } from "node:events";
+import { IncomingMessage } from "node:http";
+import { Socket } from "node:net";
 import { expect, it } from "vitest";
 import { readBody } from "../../../src/http/api/read-body.ts";
 
@@ -35,4 +36,16 @@ it("has nothing of a client that goes before the end", async () => {
   incoming.emit("data", Buffer.alloc(5));
   incoming.emit("close");
   expect(await body).toBeNull();
+});
+
+it("takes a body that is there already to its end, under the same limit", async () => {
+  const [fitting, tooLong] = ["two", "three"].map((last) => {
+    const incoming = new IncomingMessage(new Socket());
+    for (const part of ["one ", last, null]) incoming.push(part);
+    incoming.complete = true;
+    return incoming;
+  });
+  const [body] = await Promise.all([readBody(fitting, 7), once(fitting, "end")]);
+  expect(body?.toString()).toBe("one two");
+  await expect(readBody(tooLong, 7)).rejects.toMatchObject({ statusCode: 413 });
 });
