@@ -35,6 +35,11 @@ export const ENGINE_FLAGS: readonly string[] = [
    * the semantic cache that was every query's body, and a full collection for each 1,600 queries. What a node keeps is not on the heap.
    */
   "--no-allocation-site-pretenuring",
+  /*
+   * In a quiet moment V8 shrinks the young generation from 16 MiB to one, and doubles it whenever as much as it holds has survived. Of
+   * requests next to nothing does: a node under load stayed at 2 MiB for minutes, with eight times as many pauses. So it grows in one step.
+   */
+  "--semi-space-growth-factor=16",
 ];
 
 /**
