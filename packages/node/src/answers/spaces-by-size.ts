@@ -2,11 +2,12 @@
  * Spaces in the order of how many answers they have. They are never sorted: there can be a million spaces, and then there are few sizes.
  * Those of one size are linked with each other, as a set of a million takes long to grow.
  */
+import { ReleasingMap } from "../state/releasing-map.ts";
 import type { AnswerSpace } from "./answer-space.ts";
 
 export class SpacesBySize {
   /** The one that came last to each size. */
-  readonly #bySize = new Map<number, AnswerSpace>();
+  readonly #bySize = new ReleasingMap<number, AnswerSpace>();
 
   /** `space` had `before` answers, and has another number now; 0 is none. */
   changed(space: AnswerSpace, before: number): void {

@@ -1,6 +1,6 @@
 /** Keys that have changed and are to be looked at, each once, in the order in which they were heard of. */
 export class WaitingKeys {
-  readonly #keys = new Set<string>();
+  #keys = new Set<string>();
   /** Goes on where it was: to begin anew would pass by all that was taken before. Never at its end, where it would stay. */
   #next: Iterator<string> = this.#keys.values();
   #heard = 0;
@@ -29,12 +29,14 @@ export class WaitingKeys {
   take(): string | null {
     if (this.#keys.size === 0) return null;
     const key = this.#next.next().value as string;
-    this.#keys.delete(key);
+    if (this.#keys.size === 1) this.clear();
+    else this.#keys.delete(key);
     return key;
   }
 
+  /** With a new Set, for the reason in `state/releasing-map.ts`. */
   clear(): void {
-    this.#keys.clear();
+    this.#keys = new Set();
     this.#next = this.#keys.values();
   }
 }

@@ -14,7 +14,7 @@ import type { ClientView, Unblock } from "../commands/views/client-view.ts";
 import type { ClientSubscriptions } from "../commands/views/client-subscriptions.ts";
 import type { ClientTracking } from "../commands/views/client-tracking.ts";
 import type { TransactionView } from "../commands/views/transaction-view.ts";
-import type { WriteCondition } from "../state/conditional-write.ts";
+import type { WriteConditions } from "../state/conditional-write.ts";
 import type { Output } from "./output.ts";
 
 export interface ClientIdentity {
@@ -57,7 +57,7 @@ export abstract class ClientState implements ClientView {
   /** The last command it asked for, allowed or not. */
   lastCommand: RunnableCommand | null = null;
   /** Of a client within the process: what its writes go by, by the name of their first key. */
-  conditions: ReadonlyMap<string, WriteCondition> | null = null;
+  conditions: WriteConditions | null = null;
   subscriptions: ClientSubscriptions | null = null;
   tracking: ClientTracking | null = null;
   /** Where the command that runs answers. */

@@ -20,6 +20,11 @@ export interface WriteCondition {
   readonly before: readonly Buffer[];
 }
 
+/** Of the writes of one client, by their keys. */
+export interface WriteConditions {
+  get(key: string): WriteCondition | undefined;
+}
+
 /** `aclRevision`: of the users under which the write is allowed. */
 export function conditionalWrite(
   request: Buffer,

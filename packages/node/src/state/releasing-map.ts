@@ -1,56 +1,70 @@
 /**
  * A Map that lives long, for values that come and go thousands of times a second.
  *
- * V8 gives such a Map a new table every few changes, in the old generation. Those that it has left count as living until the whole heap is
- * collected, and with them every value that they had: each small collection then moves megabytes of garbage. Here a table has only a slot,
- * which is emptied when its value goes.
+ * V8 gives a Map a new table every few changes, in the generation of the last one. Old tables count as living until the whole heap is
+ * collected, and with them every key and value that they had: each small collection then moves garbage, and full ones come more often.
+ * So the entries move to a new Map now and then, whose tables die young.
  */
-interface Slot<Value> {
-  value: Value | undefined;
-}
 
-export class ReleasingMap<Key extends string | number, Value extends object> {
-  readonly #slots: Map<Key, Slot<Value>> = new Map();
+/** They move after so many have gone, or as many as there are. */
+export const DELETIONS_MIN = 64;
+/** More stay: to move them would be a pause of its own, and so many grow old anyway. */
+const MOVED_ENTRIES_MAX = 16_384;
+
+export class ReleasingMap<Key, Value> {
+  #map: Map<Key, Value> = new Map();
+  #deletions = 0;
+  /** Nothing moves during a walk, which would miss what changes from then on. */
+  #walks = 0;
 
   get size(): number {
-    return this.#slots.size;
+    return this.#map.size;
   }
 
   has(key: Key): boolean {
-    return this.#slots.has(key);
+    return this.#map.has(key);
   }
 
   get(key: Key): Value | undefined {
-    return this.#slots.get(key)?.value;
+    return this.#map.get(key);
   }
 
   set(key: Key, value: Value): void {
-    const slot = this.#slots.get(key);
-    if (slot === undefined) this.#slots.set(key, { value });
-    else slot.value = value;
+    this.#map.set(key, value);
   }
 
   delete(key: Key): boolean {
-    const slot = this.#slots.get(key);
-    if (slot === undefined) return false;
-    slot.value = undefined;
-    return this.#slots.delete(key);
+    if (!this.#map.delete(key)) return false;
+    if (++this.#deletions >= DELETIONS_MIN && this.#mayMove()) {
+      this.#map = new Map(this.#map);
+      this.#deletions = 0;
+    }
+    return true;
   }
 
   clear(): void {
-    for (const slot of this.#slots.values()) slot.value = undefined;
-    this.#slots.clear();
+    this.#map.clear();
   }
 
-  keys(): IterableIterator<Key> {
-    return this.#slots.keys();
+  *keys(): IterableIterator<Key> {
+    for (const [key] of this) yield key;
   }
 
   *values(): IterableIterator<Value> {
-    for (const { value } of this.#slots.values()) yield value!;
+    for (const [, value] of this) yield value;
   }
 
   *[Symbol.iterator](): IterableIterator<[Key, Value]> {
-    for (const [key, { value }] of this.#slots) yield [key, value!];
+    this.#walks++;
+    try {
+      yield* this.#map;
+    } finally {
+      this.#walks--;
+    }
+  }
+
+  #mayMove(): boolean {
+    const { size } = this.#map;
+    return this.#walks === 0 && size <= Math.min(this.#deletions, MOVED_ENTRIES_MAX);
   }
 }

@@ -25,7 +25,7 @@ export class WaitingClients {
   readonly #waiters = new ReleasingMap<number, Waiter>();
   readonly #queues = new ReleasingMap<string, Map<string, Map<number, Waiter>>>();
   /** How many clients each node has. */
-  readonly #counts: Map<string, number> = new Map();
+  readonly #counts = new ReleasingMap<string, number>();
   #lastId = 0;
   #usedBytes = 0;
 

@@ -1,5 +1,6 @@
+import { execFileSync } from "node:child_process";
 import { expect, it } from "vitest";
-import { ReleasingMap } from "../../src/state/releasing-map.ts";
+import { DELETIONS_MIN, ReleasingMap } from "../../src/state/releasing-map.ts";
 import { fc, test } from "../replica/fast-check.ts";
 
 const step = fc.tuple(fc.constantFrom("set", "set", "set", "delete", "delete", "clear"), fc.nat(5));
@@ -34,4 +35,56 @@ it("passes over what is deleted during a walk", () => {
     map.delete(id + 1);
   }
   expect(seen).toEqual([1, 3]);
+});
+
+it.each([3, 2000, 20_000])("keeps the order of %i entries while many come and go", (size) => {
+  const map = new ReleasingMap<number, number>();
+  const gone = 3 * Math.max(size, DELETIONS_MIN);
+  for (let key = 0; key < gone + size; key++) {
+    map.set(key, -key);
+    map.delete(key - size);
+  }
+  expect([...map]).toEqual(Array.from({ length: size }, (_, at) => [gone + at, -gone - at]));
+});
+
+it("walks on through what comes, however many go meanwhile", () => {
+  const map = new ReleasingMap<number, null>();
+  const count = 3 * DELETIONS_MIN;
+  map.set(0, null);
+  const seen: number[] = [];
+  for (const key of map.keys()) {
+    seen.push(key);
+    map.delete(key);
+    if (seen.length < count) map.set(key + 1, null);
+  }
+  expect(seen).toEqual(Array.from({ length: count }, (_, key) => key));
+});
+
+it("leaves less than a tenth of what a Map does in the old generation", () => {
+  const source = new URL("../../src/state/releasing-map.ts", import.meta.url);
+  const program = `
+    import { getHeapSpaceStatistics } from "node:v8";
+    import { ReleasingMap } from ${JSON.stringify(source)};
+    const old = () => getHeapSpaceStatistics().find((space) => space.space_name === "old_space");
+    const grown = [new Map(), new ReleasingMap()].map((map) => {
+      gc();
+      gc();
+      const before = old().space_used_size;
+      for (let key = 0; key < 50000; key++) {
+        map.set(key, { key });
+        map.delete(key - 3);
+      }
+      return old().space_used_size - before;
+    });
+    console.log(JSON.stringify(grown));`;
+  const flags = [
+    "--expose-gc",
+    "--single-threaded",
+    "--no-incremental-marking",
+    "--input-type=module",
+  ];
+  const said = execFileSync(process.execPath, [...flags, "-e", program], { encoding: "utf8" });
+  const [plainBytes, ownBytes] = JSON.parse(said) as [number, number];
+  expect(plainBytes).toBeGreaterThan(1_000_000);
+  expect(ownBytes).toBeLessThan(plainBytes / 10);
 });

@@ -1,7 +1,7 @@
 /** How requests for answers become clients of the node: put together above, where the server is known. */
 import type { Visitor } from "../console/client-door.ts";
 import type { InnerStream } from "../console/inner-stream.ts";
-import type { WriteCondition } from "../../state/conditional-write.ts";
+import type { WriteConditions } from "../../state/conditional-write.ts";
 import type { HttpError } from "../http-error.ts";
 import type { TokenRights } from "../tokens/token.ts";
 
@@ -18,11 +18,7 @@ export interface AnswersDoor {
    * Lets in a client that acts as the asker's user, or has the rights of the token's scopes and no others. Null: it is in; else what
    * the asker is told. `conditions`: of its writes, by the names of their keys.
    */
-  enter(
-    stream: InnerStream,
-    asker: Asker,
-    conditions: ReadonlyMap<string, WriteCondition>,
-  ): HttpError | null;
+  enter(stream: InnerStream, asker: Asker, conditions: WriteConditions): HttpError | null;
   /** `maxclients`, which those that are let in here count for. */
   clientsMax(): number;
   /** How many changes of keys this node has applied. Null: there is a member that can not judge by them. */

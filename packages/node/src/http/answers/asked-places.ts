@@ -3,6 +3,7 @@
  * of a question but one count more.
  */
 import { placePrefix, type AnswerPlace } from "../../answers/answer-place.ts";
+import { ReleasingMap } from "../../state/releasing-map.ts";
 import { HTTP_LIMITS } from "../limits.ts";
 import { SimilarityCounts } from "./similarity-counts.ts";
 
@@ -34,7 +35,7 @@ export class AskedPlace {
 
 export class AskedPlaces {
   /** By what its keys begin with, the one that was asked longest ago first. */
-  readonly #places = new Map<string, AskedPlace>();
+  readonly #places = new ReleasingMap<string, AskedPlace>();
 
   add(place: AnswerPlace, threshold: number, { outcome, similarity }: Nearness): void {
     const prefix = placePrefix(place);

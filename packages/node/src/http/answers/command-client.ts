@@ -3,7 +3,8 @@
  * their order. What it may is checked by the server, as for any other client.
  */
 import { encodeRequest } from "../../resp/multibulk.ts";
-import type { WriteCondition } from "../../state/conditional-write.ts";
+import type { WriteCondition, WriteConditions } from "../../state/conditional-write.ts";
+import { ReleasingMap } from "../../state/releasing-map.ts";
 import { InnerStream } from "../console/inner-stream.ts";
 import { ReplyReader, type ReplyValue } from "../console/reply-reader.ts";
 import { HttpError } from "../http-error.ts";
@@ -31,7 +32,7 @@ interface Waiting {
 export class CommandClient {
   readonly stream: InnerStream;
   readonly #waiting: Waiting[] = [];
-  readonly #conditions = new Map<string, WriteCondition>();
+  readonly #conditions = new ReleasingMap<string, WriteCondition>();
   #isLeaving = false;
 
   constructor(use: Use) {
@@ -44,7 +45,7 @@ export class CommandClient {
   }
 
   /** Of the writes that are under way. */
-  get conditions(): ReadonlyMap<string, WriteCondition> {
+  get conditions(): WriteConditions {
     return this.#conditions;
   }
 

@@ -4,6 +4,7 @@
  */
 import { eventLoop, type EventLoop, type PlannedCall } from "../../machine/event-loop.ts";
 import { hostOf } from "../../security/client-ends.ts";
+import { ReleasingMap } from "../../state/releasing-map.ts";
 import type { AnswersDoor, Asker } from "./answers-door.ts";
 import { CommandClient, type Use } from "./command-client.ts";
 
@@ -29,7 +30,7 @@ export class CommandClients {
   readonly #door: Door;
   readonly #loop: EventLoop;
   /** The one that was used longest ago first. */
-  readonly #entries = new Map<string, Entry>();
+  readonly #entries = new ReleasingMap<string, Entry>();
 
   constructor(door: Door, loop: EventLoop = eventLoop) {
     this.#door = door;
