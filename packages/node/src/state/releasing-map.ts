@@ -6,7 +6,7 @@
  * So the entries move to a new Map now and then, whose tables die young.
  */
 
-/** They move after so many have gone, or as many as there are. */
+/** They move after so many have gone, and no fewer than there are. */
 export const DELETIONS_MIN = 64;
 /** More stay: to move them would be a pause of its own, and so many grow old anyway. */
 const MOVED_ENTRIES_MAX = 16_384;
