@@ -19,7 +19,7 @@ import { KeyFollower, type KeyNews } from "./key-follower.ts";
 import { DEFAULT_ANSWER_LIMITS, type AnswerLimits } from "./limits.ts";
 import { NearestOthers } from "./nearest-others.ts";
 import { plainQuestion, plainQuestionIn } from "./question.ts";
-import { NO_ROW } from "./row-lists.ts";
+import { NO_ROW } from "./word-rows.ts";
 import { hasDirection } from "./similarity.ts";
 import { StoredAnswers, type StoredState } from "./stored-answers.ts";
 import { VectorFeeder } from "./vector-feeder.ts";
@@ -131,18 +131,23 @@ export class AnswerIndex implements AnswersView, AnswersFacts {
   toQuestion(place: AnswerPlace, question: string): string | null {
     this.#follower.look();
     const plain = plainQuestion(question);
-    const keys = this.#table.byQuestion(place, plain).map((row) => this.#table.keyOf(row));
-    const found = keys.find((key) => {
+    let left = this.#limits.sameQuestionsMax;
+    for (const row of this.#table.byQuestion(place, plain)) {
+      if (left-- === 0) break;
+      const key = this.#table.keyOf(row);
       const value = this.#stored.living(key);
-      return value !== null && this.#questionIn(value) === plain;
-    });
-    return found ?? null;
+      if (value !== null && this.#questionIn(value) === plain) return key;
+    }
+    return null;
   }
 
   byId(id: string): string | null {
     this.#follower.look();
-    const keys = this.#table.byId(id).map((row) => this.#table.keyOf(row));
-    return keys.find((key) => this.#stored.living(key) !== null) ?? null;
+    for (const row of this.#table.byId(id)) {
+      const key = this.#table.keyOf(row);
+      if (this.#stored.living(key) !== null) return key;
+    }
+    return null;
   }
 
   dimensionsOf(place: AnswerPlace): number | null {

@@ -3,7 +3,7 @@ import { readAnswerKey, type AnswerPlace } from "./answer-place.ts";
 import type { AnswerSpace } from "./answer-space.ts";
 import type { PlaceFacts } from "./answers-view.ts";
 import { DividedMap } from "./divided-map.ts";
-import { NO_ROW } from "./row-lists.ts";
+import { NO_ROW } from "./word-rows.ts";
 import { SpacesBySize } from "./spaces-by-size.ts";
 
 export class AnswerSpaces {

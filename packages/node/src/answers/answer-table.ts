@@ -9,10 +9,10 @@ import { escapedId, placePrefix, type AnswerPlace } from "./answer-place.ts";
 import type { AnswerSpace } from "./answer-space.ts";
 import { AnswerSpaces } from "./answer-spaces.ts";
 import { textHash } from "./question.ts";
-import { ID_WORDS, idHash, RowIds } from "./row-ids.ts";
-import { NO_ROW, RowLists } from "./row-lists.ts";
+import { compareTexts, ID_WORDS, idHash, RowIds } from "./row-ids.ts";
+import { RowTrees } from "./row-trees.ts";
 import { SpaceRows } from "./space-rows.ts";
-import { WordRows } from "./word-rows.ts";
+import { NO_ROW, WordRows } from "./word-rows.ts";
 
 /** 0: the row is free. */
 const SPACE = ID_WORDS;
@@ -29,8 +29,12 @@ export class AnswerTable {
   readonly spaces: AnswerSpaces = new AnswerSpaces();
   readonly #rows = new WordRows(WORDS);
   readonly #ids = new RowIds(this.#rows, 0);
-  readonly #byId = new RowLists(this.#rows, BY_ID);
-  readonly #byQuestion = new RowLists(this.#rows, BY_QUESTION);
+  readonly #byId = new RowTrees(this.#rows, BY_ID, (one, other) =>
+    this.#compare(one, this.spaceOf(other).prefix, this.idOf(other)),
+  );
+  readonly #byQuestion = new RowTrees(this.#rows, BY_QUESTION, (one, other) =>
+    this.#ids.compare(other, one),
+  );
   readonly #ofSpace = new SpaceRows(this.#rows, OF_SPACE);
   #count = 0;
   #firstFree = NO_ROW;
@@ -53,11 +57,8 @@ export class AnswerTable {
 
   /** The row of the answer, or NO_ROW. `prefix`: of its place. */
   find(prefix: string, id: string): number {
-    let row = this.#byId.first(idHash(id));
-    while (row !== NO_ROW && !(this.spaceOf(row).prefix === prefix && this.idOf(row) === id)) {
-      row = this.#byId.after(row);
-    }
-    return row;
+    const row = this.#byId.first(idHash(id), (other) => this.#compare(other, prefix, id) < 0);
+    return row !== NO_ROW && this.#compare(row, prefix, id) === 0 ? row : NO_ROW;
   }
 
   /** `question`: as `plainQuestion` makes it; null: too long. The answer is not there yet. */
@@ -80,12 +81,13 @@ export class AnswerTable {
   }
 
   remove(row: number): void {
+    // First: the trees find it by its id and its place.
+    this.#byId.remove(row);
+    if (this.#rows.get(row, BY_QUESTION) !== NO_QUESTION) this.#byQuestion.remove(row);
     const space = this.spaceOf(row);
     this.#ofSpace.remove(space, row);
     this.spaces.leave(space);
     this.#ids.forget(row);
-    this.#byId.remove(row);
-    if (this.#rows.get(row, BY_QUESTION) !== NO_QUESTION) this.#byQuestion.remove(row);
     this.#rows.set(row, SPACE, 0);
     this.#rows.set(row, SINCE, this.#firstFree);
     this.#firstFree = row;
@@ -116,16 +118,25 @@ export class AnswerTable {
   }
 
   /** Those with this id, wherever they are. */
-  byId(id: string): readonly number[] {
-    return rowsOf(this.#byId, idHash(id)).filter((row) => this.idOf(row) === id);
+  *byId(id: string): Generator<number> {
+    const trees = this.#byId;
+    for (let row = trees.first(idHash(id)); row !== NO_ROW; row = trees.after(row)) {
+      if (this.idOf(row) === id) yield row;
+    }
   }
 
   /** Those to this question, as `plainQuestion` makes it, and perhaps to others. The newest first: its id is the greatest. */
-  byQuestion(place: AnswerPlace, question: string): readonly number[] {
+  *byQuestion(place: AnswerPlace, question: string): Generator<number> {
+    const trees = this.#byQuestion;
     const prefix = placePrefix(place);
-    return rowsOf(this.#byQuestion, textHash(prefix + question))
-      .filter((row) => this.spaceOf(row).prefix === prefix)
-      .sort((one, other) => (this.idOf(one) > this.idOf(other) ? -1 : 1));
+    const hash = textHash(prefix + question);
+    for (let row = trees.first(hash); row !== NO_ROW; row = trees.after(row)) {
+      if (this.spaceOf(row).prefix === prefix) yield row;
+    }
+  }
+
+  #compare(row: number, prefix: string, id: string): number {
+    return compareTexts(this.spaceOf(row).prefix, prefix) || compareTexts(this.idOf(row), id);
   }
 
   #take(): number {
@@ -136,10 +147,4 @@ export class AnswerTable {
     this.#firstFree = this.#rows.get(row, SINCE);
     return row;
   }
-}
-
-function rowsOf(lists: RowLists, hash: number): number[] {
-  const rows: number[] = [];
-  for (let row = lists.first(hash); row !== NO_ROW; row = lists.after(row)) rows.push(row);
-  return rows;
 }

@@ -12,6 +12,8 @@ export interface AnswerLimits {
   readonly sentBytesMax: number;
   /** Longer questions are found by what they mean alone. */
   readonly questionBytesMax: number;
+  /** Answers to one question that are looked at, the newest first. One behind so many that have just ended is found by what it means alone. */
+  readonly sameQuestionsMax: number;
   readonly searchesMax: number;
   /** So long a search waits for answers that are still being read, and for the thread. One that looks at very many may take longer. */
   readonly searchMsMax: number;
@@ -31,6 +33,7 @@ export const DEFAULT_ANSWER_LIMITS: AnswerLimits = {
   nearNumbersMax: 1536 * 1024,
   sentBytesMax: 8 * 1024 * 1024,
   questionBytesMax: 64 * 1024,
+  sameQuestionsMax: 256,
   searchesMax: 1024,
   searchMsMax: 10_000,
   comparedMax: 200,

@@ -8,7 +8,7 @@ const UUID_LENGTH = 36;
 const DASH = 0x2d;
 const DIGITS_OF_WORD = 8;
 const DIGITS = Buffer.from("0123456789abcdef");
-/** Odd, and nobody else's: whoever writes ids by hand can not make many fall into one list. */
+/** Odd, and nobody else's: whoever writes ids by hand can not make many fall into one tree. */
 const FACTORS = Array.from({ length: ID_WORDS }, () => randomBytes(4).readInt32LE() | 1);
 
 /** Of the UUID that was read last. */
@@ -51,9 +51,26 @@ export class RowIds {
     return text.toString("latin1");
   }
 
+  /** As their texts compare. */
+  compare(one: number, other: number): number {
+    if (this.#others.has(one) || this.#others.has(other)) {
+      return compareTexts(this.get(one), this.get(other));
+    }
+    for (let word = this.#first; word < this.#first + ID_WORDS; word++) {
+      const difference = this.#rows.get(one, word) - this.#rows.get(other, word);
+      if (difference !== 0) return difference;
+    }
+    return 0;
+  }
+
   forget(row: number): void {
     this.#others.delete(row);
   }
+}
+
+export function compareTexts(one: string, other: string): number {
+  if (one === other) return 0;
+  return one < other ? -1 : 1;
 }
 
 /** 31 bits. */
@@ -63,7 +80,7 @@ export function idHash(id: string): number {
   for (let word = 0; word < ID_WORDS; word++) {
     sum = (sum + Math.imul(words[word], FACTORS[word])) | 0;
   }
-  // Lists go by the lowest bits, and a product mixes into the highest.
+  // Trees go by the lowest bits, and a product mixes into the highest.
   return (sum ^ (sum >>> 15)) >>> 1;
 }
 

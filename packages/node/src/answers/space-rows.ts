@@ -4,8 +4,7 @@
  *   words of a row, from `first` on:   next row | row before
  */
 import type { AnswerSpace } from "./answer-space.ts";
-import { NO_ROW } from "./row-lists.ts";
-import type { WordRows } from "./word-rows.ts";
+import { NO_ROW, type WordRows } from "./word-rows.ts";
 
 export class SpaceRows {
   readonly #rows: WordRows;

@@ -8,7 +8,7 @@ import type { AnswerSpace } from "./answer-space.ts";
 import type { AnswerTable } from "./answer-table.ts";
 import { AnswersError } from "./errors.ts";
 import type { AnswerLimits } from "./limits.ts";
-import { NO_ROW } from "./row-lists.ts";
+import { NO_ROW } from "./word-rows.ts";
 import { hasDirection } from "./similarity.ts";
 import type { StoredAnswers } from "./stored-answers.ts";
 import type { VectorsThread } from "../vector-thread/vectors-thread.ts";

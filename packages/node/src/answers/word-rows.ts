@@ -5,6 +5,9 @@
 const ROW_BITS = 10;
 const ROWS = 1 << ROW_BITS;
 
+/** No row has this number. */
+export const NO_ROW = 0;
+
 export class WordRows {
   readonly #width: number;
   readonly #pieces: Uint32Array[] = [];

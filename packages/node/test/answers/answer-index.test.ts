@@ -114,6 +114,21 @@ describe("The index of answers", () => {
     expect((await book.index.nearest(SHOP, RIGHT, 1)).map(({ key }) => key)).toEqual([living]);
   });
 
+  it("looks for a question behind only so many answers to it whose time is up", async () => {
+    const { book } = makeLocal({ limits: { sameQuestionsMax: 3 } });
+    const keys = ["4", "3", "2", "1"].map((id) => book.write(SHOP, id, [1, 0]));
+    await book.index.ready();
+    const found = keys.slice(0, 3).map((key) => {
+      book.run("PEXPIRE", key, "10");
+      book.nowMs += 11;
+      return book.index.toQuestion(SHOP, "?");
+    });
+    expect(found).toEqual([keys[1], keys[2], null]);
+    expect(await book.index.nearest(SHOP, RIGHT, 1)).toMatchObject([{ key: keys[3] }]);
+    book.removeExpired();
+    expect(book.index.toQuestion(SHOP, "?")).toBe(keys[3]);
+  });
+
   it("finds the next when the time of one is up that was far nearer than all others", async () => {
     const { book } = makeLocal();
     book.run("PEXPIRE", book.write(SHOP, "1", [1, 0]), "10");

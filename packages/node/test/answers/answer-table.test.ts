@@ -1,36 +1,38 @@
-/** The table against plain maps, with ids and questions that fall into the same lists, and more of them than its pieces hold. */
+/** The table against plain maps, with ids and questions that fall into the same trees, and more of them than its pieces hold. */
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { answerKey, placePrefix } from "../../src/answers/answer-place.ts";
 import { AnswerTable } from "../../src/answers/answer-table.ts";
-import { NO_ROW, RowLists } from "../../src/answers/row-lists.ts";
-import { WordRows } from "../../src/answers/word-rows.ts";
+import { RowTrees } from "../../src/answers/row-trees.ts";
+import { NO_ROW, WordRows } from "../../src/answers/word-rows.ts";
 
 const PLACE = { model: "gpt", scope: "a:b", conversation: "" };
 
-test("rows are found by their hash, however many have it, while lists are divided", () => {
+const byRest = (one: number, other: number): number => (one % 5) - (other % 5);
+
+test("rows are found by their hash and in their order, however many have it, while trees are divided", () => {
   const hash = fc.oneof(fc.nat(7), fc.nat(2 ** 31 - 1));
-  const change = fc.record({ hash, isRemoval: fc.boolean() });
+  const change = fc.record({ hash, isRemoval: fc.constantFrom(false, false, true) });
   fc.assert(
-    fc.property(fc.array(change, { maxLength: 200 }), (changes) => {
-      const lists = new RowLists(new WordRows(3), 0);
+    fc.property(fc.array(change, { maxLength: 200, size: "max" }), (changes) => {
+      const trees = new RowTrees(new WordRows(3), 0, byRest);
       const byHash = new Map<number, Set<number>>();
       for (const [index, { hash, isRemoval }] of changes.entries()) {
         const rows = byHash.get(hash) ?? new Set();
         byHash.set(hash, rows);
         const [first] = rows;
         if (isRemoval && first !== undefined) {
-          lists.remove(first);
+          trees.remove(first);
           rows.delete(first);
         } else {
-          lists.add(index + 1, hash);
+          trees.add(index + 1, hash);
           rows.add(index + 1);
         }
       }
       for (const [hash, rows] of byHash) {
         const found = new Set<number>();
-        for (let row = lists.first(hash); row !== NO_ROW; row = lists.after(row)) found.add(row);
-        expect(found).toEqual(rows);
+        for (let row = trees.first(hash); row !== NO_ROW; row = trees.after(row)) found.add(row);
+        expect([...found]).toEqual([...rows].toSorted(byRest));
       }
     }),
   );
@@ -48,12 +50,40 @@ test("answers come and go by thousands, under ids of any kind", () => {
   for (const id of ids.slice(2000)) table.remove(table.find(placePrefix(PLACE), id));
   expect(table.count).toBe(2000);
   const [kept, gone] = [ids.slice(0, 2000), ids.slice(2000)];
-  expect(kept.map((id) => table.byId(id).map((row) => table.keyOf(row)))).toEqual(
+  expect(kept.map((id) => [...table.byId(id)].map((row) => table.keyOf(row)))).toEqual(
     kept.map((id) => [answerKey(PLACE, id)]),
   );
-  expect(gone.flatMap((id) => table.byId(id))).toEqual([]);
-  const newest = kept.toSorted().at(-1);
-  expect(table.idOf(table.byQuestion(PLACE, "why?")[0])).toBe(newest);
+  expect(gone.flatMap((id) => [...table.byId(id)])).toEqual([]);
+  const newestFirst = Array.from(table.byQuestion(PLACE, "why?"), (row) => table.idOf(row));
+  expect(newestFirst).toEqual(kept.toSorted().toReversed());
+});
+
+test("among 20,000 rows with one hash each step looks at few", () => {
+  let looks = 0;
+  let looksMax = 0;
+  const rows = new (class extends WordRows {
+    override get(row: number, word: number): number {
+      looksMax = Math.max(looksMax, ++looks);
+      return super.get(row, word);
+    }
+  })(3);
+  const trees = new RowTrees(rows, 0, (one, other) => other - one);
+  for (let row = 1; row <= 20_000; row++, looks = 0) trees.add(row, 0x5555_5555);
+  expect(trees.after(trees.first(0x5555_5555))).toBe(19_999);
+  for (let row = 1; row <= 20_000; row++, looks = 0) trees.remove(row);
+  expect(trees.first(0x5555_5555)).toBe(NO_ROW);
+  expect(looksMax).toBeLessThan(500);
+});
+
+test("one id in many places is another answer in each", () => {
+  const table = new AnswerTable();
+  const prefixes = Array.from({ length: 500 }, (_, at) =>
+    placePrefix({ ...PLACE, model: `${at}` }),
+  );
+  const rows = prefixes.map((prefix) => table.add(prefix, "1", { dimensions: 2, question: "" }));
+  for (const row of rows) if (row % 3 === 0) table.remove(row);
+  const found = prefixes.map((prefix) => table.find(prefix, "1"));
+  expect(found).toEqual(rows.map((row) => (row % 3 === 0 ? NO_ROW : row)));
 });
 
 test("places come in the order of their size", () => {
