@@ -138,6 +138,18 @@ it("a place that all nodes begin at once has as many dimensions as one of them s
   }
 });
 
+it("takes every insert of many clients into a place whose answers end as they come", async () => {
+  const clients = Array.from({ length: 48 }, async (_, client) => {
+    for (let count = 0; count < 4; count++) {
+      await insert(client % NODES.length, { cache_scope: "brief", ttl_seconds: 0 });
+    }
+  });
+  await Promise.all(clients);
+  await eventually(async () => {
+    expect(await cluster.call(0, "KEYS", "answer:m:brief:*")).toEqual([]);
+  });
+});
+
 it("a node that has just started refuses another number of dimensions", async () => {
   const place = { cache_scope: "known before" };
   await insert(0, place);

@@ -14,7 +14,13 @@ import { placePrefix, splitAnswerKey, type AnswerPlace } from "./answer-place.ts
 import { copyEmbedding, DIMENSIONS_MAX, dimensionsIn } from "./answer-record.ts";
 import { AnswerSearch } from "./answer-search.ts";
 import { AnswerTable } from "./answer-table.ts";
-import type { AnswersFacts, AnswersView, FoundAnswer, PlaceFacts } from "./answers-view.ts";
+import type {
+  AnswersFacts,
+  AnswersView,
+  FoundAnswer,
+  PlaceFacts,
+  PlaceMember,
+} from "./answers-view.ts";
 import { KeyFollower, type KeyNews } from "./key-follower.ts";
 import { DEFAULT_ANSWER_LIMITS, type AnswerLimits } from "./limits.ts";
 import { NearestOthers } from "./nearest-others.ts";
@@ -155,14 +161,15 @@ export class AnswerIndex implements AnswersView, AnswersFacts {
     return this.#table.spaces.dimensionsOf(placePrefix(place));
   }
 
-  memberOf(place: AnswerPlace, dimensions: number): string | null {
+  memberOf(place: AnswerPlace, dimensions: number): PlaceMember | null {
     this.#follower.look();
     const space = this.#table.spaces.find(placePrefix(place), dimensions);
     if (space === null) return null;
     const key = this.#table.keyOf(space.last);
-    const value = this.#stored.living(key);
+    const living = this.#stored.living(key);
+    const value = living ?? this.#stored.present(key);
     const isOne = value !== null && dimensionsIn(value) === dimensions;
-    return isOne ? key : null;
+    return isOne ? { key, isLiving: living !== null } : null;
   }
 
   get isCurrent(): boolean {

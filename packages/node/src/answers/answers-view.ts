@@ -10,6 +10,12 @@ export interface FoundAnswer {
   readonly similarity: number;
 }
 
+export interface PlaceMember {
+  readonly key: string;
+  /** False: its time is up, and it is not removed yet. */
+  readonly isLiving: boolean;
+}
+
 export interface PlaceFacts {
   readonly place: AnswerPlace;
   readonly count: number;
@@ -46,8 +52,8 @@ export interface AnswersView {
   byId(id: string): string | null;
   /** Null for a place without answers. */
   dimensionsOf(place: AnswerPlace): number | null;
-  /** The key of an answer of the place with as many dimensions that is there now; null: none is known. */
-  memberOf(place: AnswerPlace, dimensions: number): string | null;
+  /** An answer of the place with as many dimensions that the keyspace has now; null: none is known. */
+  memberOf(place: AnswerPlace, dimensions: number): PlaceMember | null;
   /** Nothing has changed that is not known here. */
   readonly isCurrent: boolean;
   /** Grows whenever an answer may have come or gone at this node. */

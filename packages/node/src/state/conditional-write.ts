@@ -1,5 +1,5 @@
 /**
- * A write of a client within the process that is done only if a key is as it was: a transaction for which nobody has to say WATCH or
+ * A write of a client within the process that is done only if some keys are as they were: a transaction for which nobody has to say WATCH or
  * MULTI, or be allowed to. It comes to the log as one record and is judged there (state/DESIGN.md, "Transactions"). When it is not done
  * the answer is that of EXEC.
  */
@@ -11,10 +11,10 @@ import {
 } from "./transaction-record.ts";
 
 export interface WriteCondition {
-  readonly key: Buffer;
-  /** Whether it was there, and has to be. */
+  readonly keys: readonly Buffer[];
+  /** Whether they were there, and have to be. */
   readonly wasThere: boolean;
-  /** How many changes of keys this node had applied when it was so: the key may not have changed since. */
+  /** How many changes of keys this node had applied when it was so: these may not have changed since. */
   readonly changes: number;
   /** Requests, in RESP, that run before the write. */
   readonly before: readonly Buffer[];
@@ -28,12 +28,13 @@ export interface WriteConditions {
 /** `aclRevision`: of the users under which the write is allowed. */
 export function conditionalWrite(
   request: Buffer,
-  { key, wasThere, changes, before }: WriteCondition,
+  { keys, wasThere, changes, before }: WriteCondition,
   aclRevision: number,
 ): Buffer {
   const requests = [...before, request];
   const commandBytes = requests.reduce((sum, { length }) => sum + length, 0);
-  const sizeBytes = TRANSACTION_HEADER_BYTES + commandBytes + WATCHED_KEY_HEADER_BYTES + key.length;
+  const keyBytes = keys.reduce((sum, { length }) => sum + WATCHED_KEY_HEADER_BYTES + length, 0);
+  const sizeBytes = TRANSACTION_HEADER_BYTES + commandBytes + keyBytes;
   const record = Buffer.allocUnsafe(sizeBytes);
   const commands = requests.length;
   writeTransactionHeader(record, {
@@ -42,10 +43,10 @@ export function conditionalWrite(
     commandBytes,
     aclRevision,
     changes,
-    watchedKeys: 1,
+    watchedKeys: keys.length,
   });
   let at = TRANSACTION_HEADER_BYTES;
   for (const each of requests) at += each.copy(record, at);
-  writeWatchedKey(record, at, { key, wasThere, database: 0 });
+  for (const key of keys) at = writeWatchedKey(record, at, { key, wasThere, database: 0 });
   return record;
 }

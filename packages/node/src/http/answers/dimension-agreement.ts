@@ -2,8 +2,14 @@
  * All answers of a place have as many dimensions. That is judged where an insert is applied, by all nodes alike, so that it holds for
  * inserts through several nodes at once:
  *
- *   there is an answer with as many    the insert is done only if that one is still there
- *   there is none at all               it is done only if nobody has begun the place meanwhile: who does changes a key that no answer has
+ *   what its node sees                  the insert is done only if                        and marks the place as
+ *   an answer with as many              that one is still there
+ *   one, but they end as they come      nobody has begun the place meanwhile              continued
+ *   none at all                         nobody has begun or continued it meanwhile        begun
+ *
+ * A mark is a change of a key that no answer has. Of those who begin at once one comes through; those who continue are not in each
+ * other's way. A member of an older version does not look for the second mark: should a place get two numbers of dimensions by that
+ * during an upgrade, the index keeps them apart.
  */
 import { answerKey, NOBODYS_ID, type AnswerPlace } from "../../answers/answer-place.ts";
 import type { AnswersView } from "../../answers/answers-view.ts";
@@ -14,6 +20,10 @@ import type { AnswersDoor } from "./answers-door.ts";
 
 /** Others are quicker, again and again: a place comes and goes all the time. */
 const ATTEMPTS_MAX = 16;
+/** Answers that an insert goes by one after the other, as that writes no mark. */
+const MEMBER_ATTEMPTS_MAX = 2;
+const BEGUN = NOBODYS_ID;
+const CONTINUED = `${NOBODYS_ID}-continued`;
 
 export class DimensionAgreement {
   readonly #view: AnswersView;
@@ -46,8 +56,11 @@ export class DimensionAgreement {
       // Not all members can judge it.
       if (changes === null) return (await insert(null), null);
       const member = this.#view.memberOf(place, dimensions);
-      const condition =
-        whileThereIs(member, changes) ?? (isCurrent ? whileNobodyHasBegun(place, changes) : null);
+      let condition: WriteCondition | null;
+      if (member === null) condition = isCurrent ? marking(place, BEGUN, changes) : null;
+      else if (member.isLiving && attempt < MEMBER_ATTEMPTS_MAX) {
+        condition = whileThereIs(member.key, changes);
+      } else condition = marking(place, CONTINUED, changes);
       if (condition === null) await this.#view.ready();
       else if (await insert(condition)) return null;
     }
@@ -58,13 +71,14 @@ export class DimensionAgreement {
   }
 }
 
-function whileThereIs(member: string | null, changes: number): WriteCondition | null {
-  if (member === null) return null;
-  return { key: Buffer.from(member, "latin1"), wasThere: true, changes, before: [] };
+function whileThereIs(member: string, changes: number): WriteCondition {
+  return { keys: [Buffer.from(member, "latin1")], wasThere: true, changes, before: [] };
 }
 
-function whileNobodyHasBegun(place: AnswerPlace, changes: number): WriteCondition {
-  const name = answerKey(place, NOBODYS_ID);
+function marking(place: AnswerPlace, mark: string, changes: number): WriteCondition {
+  const name = answerKey(place, mark);
   const before = [encodeRequest(["SET", name, ""]), encodeRequest(["DEL", name])];
-  return { key: Buffer.from(name), wasThere: false, changes, before };
+  const watched = mark === BEGUN ? [BEGUN, CONTINUED] : [BEGUN];
+  const keys = watched.map((id) => Buffer.from(answerKey(place, id)));
+  return { keys, wasThere: false, changes, before };
 }

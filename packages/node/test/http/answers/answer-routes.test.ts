@@ -1,5 +1,5 @@
 /** The routes for answers of language models say what ferrocache says, and do right where that does not. */
-import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { answerKey } from "../../../src/answers/answer-place.ts";
 import { AnswersError } from "../../../src/answers/errors.ts";
 import { DELETED_AT_ONCE_MAX } from "../../../src/http/answers/answer-service.ts";
@@ -268,6 +268,33 @@ describe("/insert", () => {
     // What marked the place as begun is no key that stays.
     expect(replica.keyspace.size).toBe(1);
   });
+
+  it.each([
+    { ways: ["continues", "continues"], dimensions: [2, 2], statuses: ["200", "200"] },
+    { ways: ["continues", "begins"], dimensions: [2, 3], statuses: ["200", "400"] },
+    { ways: ["begins", "continues"], dimensions: [3, 2], statuses: ["200", "400"] },
+  ])(
+    "agrees on a place whose last answer has ended: $ways",
+    async ({ ways, dimensions, statuses }) => {
+      const { replica } = room.resp;
+      replica.autoCommit = false;
+      const memberOf = vi.spyOn(room.answers, "memberOf");
+      const inserts: Promise<string>[] = [];
+      for (const [at, way] of ways.entries()) {
+        // As at a node that has not removed it yet.
+        memberOf.mockReturnValueOnce(way === "begins" ? null : { key: "ended", isLiving: false });
+        const embedding = Array<number>(dimensions[at]).fill(1);
+        inserts.push(client.send("POST /insert", newAnswer({ embedding })));
+        await until(() => replica.pending.length > at);
+      }
+      replica.autoCommit = true;
+      replica.commit();
+      expect((await Promise.all(inserts)).map((answer) => answer.slice(0, 3))).toEqual(statuses);
+      expect(replica.keyspace.size).toBe(statuses.filter((status) => status === "200").length);
+      // None was sent twice.
+      expect(memberOf).toHaveBeenCalledTimes(2);
+    },
+  );
 
   it("keeps an answer whose place has lost the one that it went by", async () => {
     const { replica } = room.resp;

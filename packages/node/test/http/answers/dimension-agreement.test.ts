@@ -18,7 +18,7 @@ for (let others = 0; others < 6; others++) {
     const asked: (boolean | undefined)[] = [];
     const insert = async (dimensions: number): Promise<string | undefined> => {
       const problem = await agreement.insert(place, dimensions, async (condition) => {
-        asked.push(condition?.wasThere && condition.key.toString() === begun);
+        asked.push(condition?.wasThere && condition.keys.join() === begun);
         return true;
       });
       return problem?.message;

@@ -2,7 +2,12 @@
 import { ValueType, type KeyspaceApi } from "@ferrite/storage";
 import { placePrefix, readAnswerKey, type AnswerPlace } from "../../../src/answers/answer-place.ts";
 import { readAnswer, type Answer } from "../../../src/answers/answer-record.ts";
-import type { AnswersView, FoundAnswer, PlaceFacts } from "../../../src/answers/answers-view.ts";
+import type {
+  AnswersView,
+  FoundAnswer,
+  PlaceFacts,
+  PlaceMember,
+} from "../../../src/answers/answers-view.ts";
 
 interface Stored {
   readonly key: string;
@@ -74,9 +79,9 @@ export class ScannedAnswers implements AnswersView {
     return this.#in(place).at(0)?.answer.embedding.length ?? null;
   }
 
-  memberOf(place: AnswerPlace, dimensions: number): string | null {
+  memberOf(place: AnswerPlace, dimensions: number): PlaceMember | null {
     const members = this.#in(place).filter(({ answer }) => answer.embedding.length === dimensions);
-    return members.at(0)?.key ?? null;
+    return members.length === 0 ? null : { key: members[0].key, isLiving: true };
   }
 
   get isCurrent(): boolean {
