@@ -118,8 +118,9 @@ export class AnswerIndex implements AnswersView, AnswersFacts {
     place: AnswerPlace,
     embedding: Float32Array,
     count: number,
+    similarityMin?: number,
   ): Promise<readonly FoundAnswer[]> {
-    return this.#search.nearest(place, embedding, count);
+    return this.#search.nearest(place, embedding, count, similarityMin);
   }
 
   within(

@@ -4,6 +4,7 @@
  */
 import type { DurationCounts } from "../machine/duration-counts.ts";
 import type { EventLoop } from "../machine/event-loop.ts";
+import { Turns } from "../machine/turns.ts";
 import { escapedId, placePrefix, type AnswerPlace } from "./answer-place.ts";
 import { copyEmbedding, DIMENSIONS_MAX } from "./answer-record.ts";
 import type { AnswerSpace } from "./answer-space.ts";
@@ -12,7 +13,7 @@ import type { FoundAnswer } from "./answers-view.ts";
 import { AnswersError } from "./errors.ts";
 import type { KeyFollower } from "./key-follower.ts";
 import type { AnswerLimits } from "./limits.ts";
-import { SearchLimit } from "./search-limit.ts";
+import { SearchLimit, type Deadline } from "./search-limit.ts";
 import { cosine, hasDirection } from "./similarity.ts";
 import type { StoredAnswers } from "./stored-answers.ts";
 import type { VectorFeeder } from "./vector-feeder.ts";
@@ -29,6 +30,12 @@ export interface AnswerSearchPorts {
   readonly durations: DurationCounts;
   readonly limits: AnswerLimits;
   readonly loop: EventLoop;
+}
+
+interface Wanted {
+  readonly similarityMin: number;
+  /** Called before each further piece of work; throws when nobody waits for it any more. */
+  readonly goesOn: () => void;
 }
 
 interface Candidates {
@@ -48,11 +55,13 @@ const ROUNDING = 1e-6;
 export class AnswerSearch {
   readonly #ports: AnswerSearchPorts;
   readonly #limit: SearchLimit;
+  readonly #turns: Turns;
   /** The embedding that is being compared. */
   readonly #embedding = new Float32Array(DIMENSIONS_MAX);
 
   constructor(ports: AnswerSearchPorts) {
     this.#ports = ports;
+    this.#turns = new Turns(ports.loop);
     this.#limit = new SearchLimit(ports.limits, ports.loop, () => this.#lateError());
   }
 
@@ -64,10 +73,11 @@ export class AnswerSearch {
     place: AnswerPlace,
     embedding: Float32Array,
     count: number,
+    similarityMin = -1,
   ): Promise<readonly FoundAnswer[]> {
     const query = embedding.slice();
-    return this.#search(place, query, (space, getsOn) => {
-      return this.#nearest(space, query, { count, getsOn });
+    return this.#search(place, query, (space, deadline) => {
+      return this.#nearest(space, query, { count, similarityMin, goesOn: deadline.check });
     });
   }
 
@@ -77,10 +87,11 @@ export class AnswerSearch {
     similarityMin: number,
   ): Promise<readonly FoundAnswer[]> {
     const query = embedding.slice();
-    return this.#search(place, query, async (space, getsOn) => {
+    return this.#search(place, query, async (space, deadline) => {
       const least = similarityMin - ROUNDING;
       const search = { kind: "within", space: space.number, query, similarityMin: least } as const;
-      return (await this.#candidates(space, search, { similarityMin, getsOn }))?.found ?? null;
+      const wanted = { similarityMin, goesOn: deadline.renew };
+      return (await this.#candidates(space, search, wanted))?.found ?? null;
     });
   }
 
@@ -106,16 +117,16 @@ export class AnswerSearch {
   #search(
     place: AnswerPlace,
     query: Float32Array,
-    search: (space: AnswerSpace, getsOn: () => void) => Promise<readonly FoundAnswer[] | null>,
+    search: (space: AnswerSpace, deadline: Deadline) => Promise<readonly FoundAnswer[] | null>,
   ): Promise<readonly FoundAnswer[]> {
-    return this.#limit.run(async (getsOn) => {
+    return this.#limit.run(async (deadline) => {
       if (!hasDirection(query)) return [];
       const prefix = placePrefix(place);
       const { loop } = this.#ports;
       const sinceMs = loop.nowMs();
       const found = await this.#inSpace(
         ({ spaces }) => spaces.find(prefix, query.length),
-        (space) => search(space, getsOn),
+        (space) => search(space, deadline),
       );
       this.#ports.durations.add((loop.nowMs() - sinceMs) / 1000);
       return found;
@@ -142,25 +153,29 @@ export class AnswerSearch {
   async #nearest(
     space: AnswerSpace,
     query: Float32Array,
-    { count, getsOn }: { readonly count: number; readonly getsOn: () => void },
+    { count, similarityMin, goesOn }: Wanted & { readonly count: number },
   ): Promise<readonly FoundAnswer[] | null> {
     if (count < 1) return [];
     let wanted = Math.min(count, space.count) * CANDIDATES_PER_ANSWER + SPARE_CANDIDATES;
     let kind: "rivals" | "nearest" = count === 1 ? "rivals" : "nearest";
+    // At first whatever is near: of a miss it is counted how near it came.
+    let least = -1;
     for (;;) {
-      const search = { kind, space: space.number, query, count: wanted };
-      const candidates = await this.#candidates(space, search, { similarityMin: -1, getsOn });
+      const search = { kind, space: space.number, query, count: wanted, similarityMin: least };
+      const candidates = await this.#candidates(space, search, { similarityMin: -1, goesOn });
       if (candidates === null) return null;
       const { found, namedCount } = candidates;
       // Who was left out could not be nearer than a rival: but that one may be gone.
       const isEnough =
         kind === "rivals"
           ? found.length === namedCount
-          : found.length >= count || wanted >= space.count;
+          : found.length >= count || namedCount < wanted || wanted >= space.count;
       if (isEnough) {
         return found.sort((one, other) => other.similarity - one.similarity).slice(0, count);
       }
+      goesOn();
       if (kind === "nearest") wanted *= MORE_CANDIDATES;
+      least = similarityMin;
       kind = "nearest";
     }
   }
@@ -169,7 +184,7 @@ export class AnswerSearch {
   async #candidates(
     space: AnswerSpace,
     search: Exclude<VectorSearch, { readonly kind: "some" }>,
-    { similarityMin, getsOn }: { readonly similarityMin: number; readonly getsOn: () => void },
+    { similarityMin, goesOn }: Wanted,
   ): Promise<Candidates | null> {
     const { thread, limits, loop } = this.#ports;
     const table = this.#ports.table();
@@ -180,8 +195,8 @@ export class AnswerSearch {
     let endsAtMs = loop.nowMs() + limits.sliceMs;
     for (const row of rows) {
       if (loop.nowMs() >= endsAtMs) {
-        await new Promise<void>((resolve) => loop.soon(resolve));
-        getsOn();
+        await this.#turns.next();
+        goesOn();
         endsAtMs = loop.nowMs() + limits.sliceMs;
       }
       // Its row may be another answer's by now.

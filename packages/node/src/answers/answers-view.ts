@@ -29,11 +29,15 @@ export interface AnswersView {
    * while a node that has just started reads them. Rejects with an AnswersError, as searches do, when that takes too long.
    */
   ready(): Promise<void>;
-  /** The nearest that are there now, best first; at most `count`. Nothing for a place or a number of dimensions without answers. */
+  /**
+   * The nearest that are there now, best first; at most `count`. Nothing for a place or a number of dimensions without answers.
+   * `similarityMin`: less similar ones are not looked for behind those that have expired.
+   */
   nearest(
     place: AnswerPlace,
     embedding: Float32Array,
     count: number,
+    similarityMin?: number,
   ): Promise<readonly FoundAnswer[]>;
   /** All that are at least so similar, each looked at, in no order. */
   within(

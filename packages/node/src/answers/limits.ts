@@ -15,7 +15,7 @@ export interface AnswerLimits {
   /** Answers to one question that are looked at, the newest first. One behind so many that have just ended is found by what it means alone. */
   readonly sameQuestionsMax: number;
   readonly searchesMax: number;
-  /** So long a search waits for answers that are still being read, and for the thread. One that looks at very many may take longer. */
+  /** So long a search waits for answers that are still being read, and for the thread. One for all that are similar may take longer. */
   readonly searchMsMax: number;
   /** Answers of which the nearest others are looked for at once, and for how long; then it is left at those that were found. */
   readonly comparedMax: number;

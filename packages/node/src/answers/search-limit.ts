@@ -1,7 +1,14 @@
-/** So many searches at a time, each for so long without getting on. One that is given up counts until it is over. */
+/** So many searches at a time, each for so long. One that is given up counts until it has noticed. */
 import type { EventLoop } from "../machine/event-loop.ts";
 import { AnswersError } from "./errors.ts";
 import type { AnswerLimits } from "./limits.ts";
+
+/** Both throw when the search is given up. */
+export interface Deadline {
+  readonly check: () => void;
+  /** It has all its time again. */
+  readonly renew: () => void;
+}
 
 export class SearchLimit {
   readonly #limits: AnswerLimits;
@@ -15,8 +22,7 @@ export class SearchLimit {
     this.#lateError = lateError;
   }
 
-  /** `search` says each time when it gets on. */
-  async run<Found>(search: (getsOn: () => void) => Promise<Found>): Promise<Found> {
+  async run<Found>(search: (deadline: Deadline) => Promise<Found>): Promise<Found> {
     const { searchMsMax, searchesMax } = this.#limits;
     if (this.#underWay >= searchesMax) {
       const text = `${searchesMax} searches for answers are under way at this node; try again in a moment`;
@@ -24,8 +30,19 @@ export class SearchLimit {
     }
     this.#underWay++;
     const { promise: late, reject } = Promise.withResolvers<never>();
-    const end = this.#loop.after(searchMsMax, () => reject(this.#lateError()));
-    const done = search(() => end.refresh()).finally(() => this.#underWay--);
+    let lateness: AnswersError | null = null;
+    const end = this.#loop.after(searchMsMax, () => {
+      lateness = this.#lateError();
+      reject(lateness);
+    });
+    const check = (): void => {
+      if (lateness !== null) throw lateness;
+    };
+    const renew = (): void => {
+      check();
+      end.refresh();
+    };
+    const done = search({ check, renew }).finally(() => this.#underWay--);
     try {
       return await Promise.race([done, late]);
     } finally {

@@ -20,7 +20,7 @@ import { IndexedSets } from "./indexed-sets.ts";
 import { DEFAULT_ELEMENT_INDEX_LIMITS, type ElementIndexLimits } from "./limits.ts";
 import { hasDirection } from "./row-direction.ts";
 import { StoredSets, type StoredState } from "./stored-sets.ts";
-import { Turns } from "./turns.ts";
+import { Turns } from "../machine/turns.ts";
 
 export type { FoundElements } from "./element-search.ts";
 

@@ -3,7 +3,7 @@ import { BestElements } from "../commands/vector-set/best-elements.ts";
 import type { ElementQuestion } from "../commands/views/element-search-view.ts";
 import type { EventLoop } from "../machine/event-loop.ts";
 import type { StoredSets } from "./stored-sets.ts";
-import type { Turns } from "./turns.ts";
+import type { Turns } from "../machine/turns.ts";
 
 /** Elements that are looked at without looking at the clock. */
 const ELEMENTS_AT_ONCE = 16;

@@ -21,6 +21,8 @@ export type VectorSearch =
       readonly space: number;
       readonly query: Float32Array;
       readonly count: number;
+      /** Those that are far from it are left out. */
+      readonly similarityMin?: number;
     }
   /** Of those `count` the ones that may be the very nearest. */
   | {

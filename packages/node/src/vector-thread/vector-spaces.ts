@@ -1,5 +1,5 @@
 /** Vectors as their thread has them, in spaces that whoever owns them tells apart by numbers. */
-import { VectorSpace } from "../vectors/vector-space.ts";
+import { VectorSpace, type Neighbour } from "../vectors/vector-space.ts";
 import type {
   VectorChanges,
   VectorReport,
@@ -127,10 +127,12 @@ export class VectorSpaces {
     const space = this.#spaces.get(search.space);
     if (space === undefined) return new Uint32Array(0);
     if (search.kind === "some") return Uint32Array.from(space.some(search.count));
-    const neighbours =
-      search.kind === "within"
-        ? space.within(search.query, search.similarityMin)
-        : space[search.kind](search.query, search.count);
-    return Uint32Array.from(neighbours, ({ id }) => id);
+    if (search.kind === "within") return idsOf(space.within(search.query, search.similarityMin));
+    if (search.kind === "rivals") return idsOf(space.rivals(search.query, search.count));
+    return idsOf(space.nearest(search.query, search.count, search.similarityMin));
   }
+}
+
+function idsOf(neighbours: readonly Neighbour[]): Uint32Array {
+  return Uint32Array.from(neighbours, ({ id }) => id);
 }

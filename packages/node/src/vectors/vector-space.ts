@@ -71,16 +71,18 @@ export class VectorSpace {
     return this.#vectors.remove(id);
   }
 
-  /** Best first, at most `count`. Whoever needs the very nearest asks for some more and scores them again. */
-  nearest(query: Float32Array, count: number): readonly Neighbour[] {
+  /** Best first, at most `count`, of those that may be as similar. Whoever needs the very nearest asks for some more and scores them again. */
+  nearest(query: Float32Array, count: number, similarityMin = -1): readonly Neighbour[] {
     this.#ask(query, false);
-    return this.#nearest(count, Infinity);
+    const nearest = this.#nearest(count, Infinity);
+    if (similarityMin <= -1) return nearest;
+    return nearest.filter(({ similarity }) => similarity >= similarityMin - this.#rivalGap);
   }
 
   /** Those that may be the very nearest, to be scored again; best first, at most `count`. Found sooner than by `nearest`. */
   rivals(query: Float32Array, count: number): readonly Neighbour[] {
     this.#ask(query, true);
-    return this.#nearest(count, RIVAL_GAP / Math.sqrt(this.#bench.form.dimensions));
+    return this.#nearest(count, this.#rivalGap);
   }
 
   /** All that may be as similar, in no order, and some that are not quite: whoever asks scores them again. */
@@ -101,6 +103,10 @@ export class VectorSpace {
   /** One small step of putting in order what has come and gone. False: nothing was to be done. */
   work(): boolean {
     return this.#vectors.work();
+  }
+
+  get #rivalGap(): number {
+    return RIVAL_GAP / Math.sqrt(this.#bench.form.dimensions);
   }
 
   /** `gapMax`: in similarity, from the first to the last. */

@@ -114,6 +114,38 @@ describe("The index of answers", () => {
     expect((await book.index.nearest(SHOP, RIGHT, 1)).map(({ key }) => key)).toEqual([living]);
   });
 
+  it("looks behind those whose time is up as far as an answer can be similar enough", async () => {
+    const { book, threads } = makeLocal();
+    for (let id = 0; id < 2000; id++) {
+      book.run("PEXPIRE", book.write(SHOP, `${id}`, [1, id / 200]), "10");
+    }
+    // Behind 200 of them, with a similarity of 0.707.
+    const key = book.write(SHOP, "living", [1, 1]);
+    await book.index.nearest(SHOP, RIGHT, 1);
+    book.nowMs += 11;
+    expect(await book.index.nearest(SHOP, RIGHT, 1, 0.707)).toMatchObject([{ key }]);
+    const before = threads[0].requests;
+    expect(await book.index.nearest(SHOP, Float32Array.of(-1, 1), 1, 0.9)).toEqual([]);
+    expect(threads[0].requests - before).toBe(2);
+  });
+
+  it("gives one slice of a turn to all long searches together", async () => {
+    let turns = 0;
+    const { book } = makeLocal({ loop: countedLoop(1 / 10) });
+    for (let id = 0; id < 200; id++) book.write(SHOP, `${id}`, [1, id]);
+    await book.index.within(SHOP, RIGHT, -1);
+    const count = (): void => {
+      turns++;
+      counting = setImmediate(count);
+    };
+    let counting = setImmediate(count);
+    const searches = Array.from({ length: 30 }, () => book.index.within(SHOP, RIGHT, -1));
+    const found = await Promise.all(searches).finally(() => clearImmediate(counting));
+    expect(found.flat()).toHaveLength(30 * 200);
+    // A slice has time for ten answers, or one more.
+    expect(turns).toBeGreaterThan(30 * 16);
+  });
+
   it("looks for a question behind only so many answers to it whose time is up", async () => {
     const { book } = makeLocal({ limits: { sameQuestionsMax: 3 } });
     const keys = ["4", "3", "2", "1"].map((id) => book.write(SHOP, id, [1, 0]));
@@ -336,6 +368,21 @@ describe("The limits of the index of answers", () => {
     // Those that were given up come to their end.
     const search = (): Promise<unknown> => book.index.nearest(SHOP, RIGHT, 1).catch(() => []);
     await expect.poll(search).toHaveLength(1);
+  });
+
+  it("asks its thread no more for a search that is given up", async () => {
+    const loop = new SlowLoop();
+    const { book, threads } = makeLocal({ limits: { searchesMax: 1 }, loop });
+    for (let id = 0; id < 100; id++) book.run("PEXPIRE", book.write(SHOP, `${id}`, [1, id]), "10");
+    await book.index.nearest(SHOP, RIGHT, 1);
+    book.nowMs += 11;
+    const before = threads[0].requests;
+    const search = book.index.nearest(SHOP, RIGHT, 1);
+    loop.pass(10_000);
+    await expect(search).rejects.toMatchObject({ code: "TOO_SLOW" });
+    // There is room for one search: when the next is taken, that one is over.
+    await expect.poll(() => book.index.ready()).toBeUndefined();
+    expect(threads[0].requests - before).toBe(1);
   });
 
   it("says that vectors are still on their way", async () => {

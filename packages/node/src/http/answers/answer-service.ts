@@ -282,7 +282,7 @@ export class AnswerService {
     if (lateness !== null) throw lateness;
     // The very nearest alone is found sooner, and is nearly always there.
     for (const count of [1, CANDIDATES]) {
-      const nearest = await this.#view.nearest(place, embedding, count);
+      const nearest = await this.#view.nearest(place, embedding, count, similarityMin);
       for (const near of nearest) {
         const similarity = rounded(near.similarity);
         if (similarity < similarityMin) return { hit: null, outcome: "miss", similarity };

@@ -1,5 +1,5 @@
 /** Those who have much to do get a slice of time each, one in a turn of the event loop: many do not hold it up longer than one. */
-import type { EventLoop } from "../machine/event-loop.ts";
+import type { EventLoop } from "./event-loop.ts";
 
 export class Turns {
   readonly #loop: EventLoop;
