@@ -298,10 +298,12 @@ export interface WaitingWrite {
   /** How long this request waits, in ms, Infinity: for ever. Null: it does not, or it is wrong, which `run` will say. */
   timeoutMsOf(argv: Argv): number | null;
   /**
-   * How many of those who wait like this one could be served by the key that is argument `index`. Infinity: all, as the answer is
-   * an error.
+   * How many elements the key that is argument `index` has, the same for all of one queue; more than `enough` need not be counted.
+   * Infinity: all are answered, as with an error.
    */
-  offers(context: WriteContext, index: number): number;
+  stock(context: WriteContext, index: number, enough: number): number;
+  /** For how many elements this request counts; absent: one. All commands of one queue have the same function. */
+  portionOf?(argv: Argv): number;
   /** Serves this one with the key that is argument `index`, which has something for it. */
   serve(context: WriteContext, index: number): void;
   /**

@@ -7,13 +7,12 @@
 import { ReleasingMap } from "./releasing-map.ts";
 import { WaiterRequests } from "./waiter-requests.ts";
 import { waiterOf, waiterRecord, type Waiter, type WaiterRecord } from "./waiter.ts";
+import { WaitingQueue } from "./waiting-queue.ts";
 
 /** Bytes of requests that wait: in a snapshot's header (snapshot-format.ts) they take twice as many at most. */
 export const WAITING_BYTES_MAX: number = 6 * 1024 * 1024;
 /** What a waiter takes besides its request. */
 const WAITER_BYTES = 100;
-
-export type Queue = ReadonlyMap<number, Waiter>;
 
 export interface WaitingClientsRecord {
   readonly lastId: number;
@@ -23,7 +22,7 @@ export interface WaitingClientsRecord {
 export class WaitingClients {
   readonly requests: WaiterRequests = new WaiterRequests();
   readonly #waiters = new ReleasingMap<number, Waiter>();
-  readonly #queues = new ReleasingMap<string, Map<string, Map<number, Waiter>>>();
+  readonly #queues = new ReleasingMap<string, Map<string, WaitingQueue>>();
   /** How many clients each node has. */
   readonly #counts = new ReleasingMap<string, number>();
   #lastId = 0;
@@ -57,7 +56,7 @@ export class WaitingClients {
   }
 
   /** The queues for a key (`nameIn`), by their names. */
-  queuesOf(key: string): ReadonlyMap<string, Queue> | undefined {
+  queuesOf(key: string): ReadonlyMap<string, WaitingQueue> | undefined {
     return this.#queues.get(key);
   }
 
@@ -96,8 +95,8 @@ export class WaitingClients {
     for (const key of keys) {
       const queues = this.#queues.get(key);
       const queue = queues?.get(waiter.place.queue);
-      queue?.delete(waiter.id);
-      if (queue?.size === 0) queues?.delete(waiter.place.queue);
+      queue?.delete(waiter);
+      if (queue?.first === null) queues?.delete(waiter.place.queue);
       if (queues?.size === 0) this.#queues.delete(key);
     }
     return keys;
@@ -124,8 +123,8 @@ export class WaitingClients {
     this.#usedBytes += sizeOf(waiter);
     this.#counts.set(waiter.node, this.countOf(waiter.node) + 1);
     for (const key of this.requests.keysOf(waiter)) {
-      const queues = entryOf(this.#queues, key, () => new Map<string, Map<number, Waiter>>());
-      entryOf(queues, waiter.place.queue, () => new Map<number, Waiter>()).set(waiter.id, waiter);
+      const queues = entryOf(this.#queues, key, () => new Map<string, WaitingQueue>());
+      entryOf(queues, waiter.place.queue, () => new WaitingQueue()).add(waiter);
     }
   }
 }

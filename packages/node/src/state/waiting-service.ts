@@ -8,7 +8,7 @@
  * claim that comes before its turn stands for CLAIM_STANDS_MS.
  */
 import { ValueType, type Keyspace } from "@ferrite/storage";
-import type { WriteCommand } from "../commands/command.ts";
+import type { WaitingWrite, WriteCommand } from "../commands/command.ts";
 import { databaseOfName, nameIn } from "../commands/database.ts";
 import {
   LIST_QUEUE,
@@ -29,6 +29,7 @@ import type { AwaitedKeys } from "./key-changes.ts";
 import type { WriteLookup } from "./write-client.ts";
 import type { Waiter } from "./waiter.ts";
 import { WaitingClients } from "./waiting-clients.ts";
+import type { WaitingQueue } from "./waiting-queue.ts";
 
 /** Claims of different nodes come in any order: those before it have so long to come too. By the time of the log. */
 export const CLAIM_STANDS_MS = 100;
@@ -53,6 +54,14 @@ export interface ServicePlace {
   readonly index: number;
   readonly timeMs: number;
   readonly node: string;
+}
+
+/** A queue of whose first the node has to be asked. `waits` and `index` are of his request, which stands in `serving`. */
+interface HeldQueue {
+  readonly key: string;
+  readonly queue: WaitingQueue;
+  readonly waits: WaitingWrite;
+  readonly index: number;
 }
 
 export class WaitingService implements WaitingLine, AwaitedKeys {
@@ -144,29 +153,47 @@ export class WaitingService implements WaitingLine, AwaitedKeys {
     keyspace.database = 0;
   }
 
-  #serve(
-    key: string,
-    queue: ReadonlyMap<number, Waiter>,
-    at: ServicePlace,
-    listener: ApplyListener,
-  ): void {
+  #serve(key: string, queue: WaitingQueue, at: ServicePlace, listener: ApplyListener): void {
     const { serving } = this.#parts;
     serving.nowMs = at.timeMs;
-    /** Those before the next one whose nodes have to be asked first. */
-    let before = 0;
-    for (const waiter of queue.values()) {
+    while (queue.first !== null) {
+      const { waiter } = queue.first;
       const command = this.#commandOf(waiter);
+      const waits = command.waits!;
       const index = this.clients.requests.indexOf(waiter, key);
-      const offers = command.waits!.offers(serving, index);
-      if (offers <= before) return;
-      if (waiter.node === at.node) waiter.presentAtMs = at.timeMs;
-      const isPresent = at.timeMs - waiter.presentAtMs <= CLAIM_STANDS_MS;
-      if (offers === Infinity || (before === 0 && isPresent)) {
-        this.#answer(waiter, { command, index }, at, listener);
-        continue;
+      const stock = waits.stock(serving, index, 1);
+      if (stock === 0) return;
+      if (!notePresence(waiter, at) && stock !== Infinity) {
+        return this.#offer({ key, queue, waits, index }, at, listener);
       }
-      before++;
-      if (!isPresent) listener.waiting?.offered(waiter, index);
+      this.#answer(waiter, { command, index }, at, listener);
+    }
+  }
+
+  /**
+   * To as many as the key has something for. A burst of thousands of elements comes here for each of them, and for each claim: so the walk
+   * goes on where it was, as nothing is new to those whom it has passed in this entry.
+   */
+  #offer({ key, queue, waits, index }: HeldQueue, at: ServicePlace, listener: ApplyListener): void {
+    const { requests } = this.clients;
+    if (queue.walk?.entryIndex !== at.index) {
+      queue.walk = { entryIndex: at.index, last: null, count: 0, stockMin: 1 };
+    }
+    const { walk } = queue;
+    let place = walk.last === null ? queue.first : walk.last.next;
+    if (place === null) return;
+    const stock = waits.stock(this.#parts.serving, index, Infinity);
+    for (; place !== null; place = place.next) {
+      const { waiter } = place;
+      // As if all before it took as many as it does.
+      const taken =
+        walk.count === 0 ? 0 : walk.count * (waits.portionOf?.(requests.argvOf(waiter)) ?? 1);
+      walk.stockMin = Math.max(walk.stockMin, taken + 1);
+      if (stock < walk.stockMin) return;
+      walk.last = place;
+      walk.count++;
+      if (!notePresence(waiter, at))
+        listener.waiting?.offered(waiter, requests.indexOf(waiter, key));
     }
   }
 
@@ -233,4 +260,10 @@ export class WaitingService implements WaitingLine, AwaitedKeys {
     commands.runForNode(command, serving, listener);
     keyspace.database = 0;
   }
+}
+
+/** Whether the waiter's node has brought this entry, or one a moment ago. */
+function notePresence(waiter: Waiter, at: ServicePlace): boolean {
+  if (waiter.node === at.node) waiter.presentAtMs = at.timeMs;
+  return at.timeMs - waiter.presentAtMs <= CLAIM_STANDS_MS;
 }

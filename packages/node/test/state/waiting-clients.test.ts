@@ -17,7 +17,10 @@ function client(node: string, ...keys: readonly string[]): Omit<Waiter, "id" | "
 }
 
 function idsFor(clients: WaitingClients, key: string): number[] {
-  return [...(clients.queuesOf(key)?.get(LIST_QUEUE)?.keys() ?? [])];
+  const ids: number[] = [];
+  const first = clients.queuesOf(key)?.get(LIST_QUEUE)?.first ?? null;
+  for (let place = first; place !== null; place = place.next) ids.push(place.waiter.id);
+  return ids;
 }
 
 it("stand in line for each of their keys, in the order in which they came, until they are taken out", () => {

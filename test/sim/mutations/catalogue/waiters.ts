@@ -16,8 +16,8 @@ export const waiters: readonly Mutation[] = [
     patches: [
       {
         file: SERVICE,
-        find: "const isPresent = at.timeMs - waiter.presentAtMs <= CLAIM_STANDS_MS;",
-        replace: "const isPresent = at.timeMs >= 0;",
+        find: "return at.timeMs - waiter.presentAtMs <= CLAIM_STANDS_MS;",
+        replace: "return at.timeMs >= 0;",
       },
     ],
     hunts: [inScenario("gone-waiter")],

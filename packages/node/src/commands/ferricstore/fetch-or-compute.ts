@@ -35,7 +35,7 @@ export const fetchOrCompute: WriteCommand = {
   run: runFetch,
   waits: {
     timeoutMsOf: () => COMPUTE_MS,
-    offers: (context, index) => {
+    stock: (context, index) => {
       const { argv, computations, keyspace, nowMs } = context;
       const { buffer, starts, ends } = argv;
       const isThere = keyspace.find(buffer, starts[index], ends[index], nowMs) !== 0;

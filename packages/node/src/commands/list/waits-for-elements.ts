@@ -24,7 +24,7 @@ export function waitsForElements(
       const timeout = secondsArgument(argv, timeoutAt(argv));
       return typeof timeout === "string" ? null : timeout;
     },
-    offers: (context, index) => {
+    stock: (context, index) => {
       const ref = collectionAt(context, index, ValueType.List);
       return ref === 0 ? 0 : context.keyspace.lists.length(ref);
     },

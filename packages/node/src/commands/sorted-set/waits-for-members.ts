@@ -11,7 +11,7 @@ export function waitsForMembers(timeoutAt: (argv: Argv) => number, pop: Pop): Wa
       const timeout = secondsArgument(argv, timeoutAt(argv));
       return typeof timeout === "string" ? null : timeout;
     },
-    offers: (context, index) => {
+    stock: (context, index) => {
       const ref = collectionAt(context, index, ValueType.SortedSet);
       return ref === 0 ? 0 : context.keyspace.sortedSets.length(ref);
     },

@@ -35,6 +35,12 @@ export function readTimeoutMsOf(argv: Argv, isGroup: boolean): number | null {
   return typeof options === "string" ? null : options.blockMs;
 }
 
+/** See WaitingWrite. Who takes all leaves nothing for the next. */
+export function portionOf(argv: Argv): number {
+  const options = parseReadOptions(argv, true);
+  return typeof options === "string" ? Infinity : options.most;
+}
+
 function parseReadOptions(argv: Argv, isGroup: boolean): ReadOptions | string {
   const options: Options = {
     keysFrom: 0,

@@ -18,8 +18,8 @@ const COUNTED_ENTRIES_MAX = 1000;
 const start = new StreamId();
 const last = new StreamId().toLast();
 
-/** See WaitingWrite.offers. */
-export function newEntriesFor(context: WriteContext, index: number): number {
+/** See WaitingWrite.stock. */
+export function newEntriesFor(context: WriteContext, index: number, enough: number): number {
   const { head, group, range } = context.keyspace.streams;
   const options = readOptions(context, true)!;
   if (collectionAt(context, index, ValueType.Stream) === 0) return Infinity;
@@ -27,13 +27,9 @@ export function newEntriesFor(context: WriteContext, index: number): number {
   start.copyOf(group.record.lastId);
   if (head.lastId.compare(start) <= 0) return 0;
   start.increment();
-  // Who takes all leaves nothing for the next.
-  const isForAll = options.most === Infinity;
-  const offers = isForAll
-    ? range.count(start, last, 1)
-    : Math.ceil(range.count(start, last, COUNTED_ENTRIES_MAX) / options.most);
+  const count = range.count(start, last, Math.min(enough, COUNTED_ENTRIES_MAX));
   // An entry that came and went is nothing to be answered with.
-  return context.featureLevel < CORRECTIONS_LEVEL ? Math.max(1, offers) : offers;
+  return context.featureLevel < CORRECTIONS_LEVEL ? Math.max(1, count) : count;
 }
 
 export function serveConsumer(context: WriteContext, index: number): void {

@@ -5,7 +5,7 @@ import { groupQueue } from "../waiting-line.ts";
 import { deliverAgain, deliverNew, type Delivery } from "./group-delivery.ts";
 import { noGroup, openGroup, openStream, openStreamToRead } from "./open-stream.ts";
 import { parseId } from "./parse-stream-id.ts";
-import { readOptions, readTimeoutMsOf, type ReadOptions } from "./read-options.ts";
+import { portionOf, readOptions, readTimeoutMsOf, type ReadOptions } from "./read-options.ts";
 import { replyDelivered, replyForwards } from "./reply-entry.ts";
 import { replyKeys } from "./reply-streams.ts";
 import { newEntriesFor, serveConsumer } from "./waiting-consumer.ts";
@@ -56,7 +56,8 @@ export const xreadgroup: WriteCommand = {
   run: runXreadgroup,
   waits: {
     timeoutMsOf: (argv) => readTimeoutMsOf(argv, true),
-    offers: newEntriesFor,
+    stock: newEntriesFor,
+    portionOf,
     serve: serveConsumer,
   },
 };

@@ -16,7 +16,7 @@ import type { Waiter } from "../../state/waiter.ts";
 import type { WaitingListener } from "../../state/waiting-listener.ts";
 import { CLAIM_STANDS_MS } from "../../state/waiting-service.ts";
 import { encodeCancel, encodeClaim, encodeGiveBack } from "../../state/waiting-writes.ts";
-import type { Queue } from "../../state/waiting-clients.ts";
+import type { WaitingQueue } from "../../state/waiting-queue.ts";
 import type { WriteClient, WriteLookup } from "../../state/write-client.ts";
 import type { Reply } from "../../resp/reply.ts";
 import { InternalClient, type InternalOutcome } from "../internal-client.ts";
@@ -187,18 +187,24 @@ export class BlockedWrites implements WaitingListener, BlockedWritesOffice {
   foresee(entries: readonly Entry[]): void {
     if (this.#inLine.size === 0) return;
     const { clients } = this.#ports.machine().waiting;
+    const counts = new Map<WaitingQueue, number>();
     this.#coming.visit(entries, this.#ports.ownKey(), (key) => {
-      for (const queue of clients.queuesOf(key)?.values() ?? []) this.#claimForNext(queue);
+      for (const queue of clients.queuesOf(key)?.values() ?? []) {
+        counts.set(queue, (counts.get(queue) ?? 0) + 1);
+      }
     });
+    for (const [queue, count] of counts) this.#claimForNext(queue, count);
   }
 
-  /** For the first one, or the one behind those for whom it is done already. */
-  #claimForNext(queue: Queue): void {
-    for (const waiter of queue.values()) {
-      const write = this.#inLine.get(waiter.id);
+  /** For so many of the first ones, or of those behind the ones for whom it is done already. */
+  #claimForNext(queue: WaitingQueue, count: number): void {
+    let left = count;
+    for (let place = queue.first; place !== null && left > 0; place = place.next) {
+      const write = this.#inLine.get(place.waiter.id);
       if (write === undefined) return;
       if (write.isClaiming) continue;
-      return this.#claim(write, waiter, 0);
+      this.#claim(write, place.waiter, 0);
+      left--;
     }
   }
 
