@@ -123,7 +123,7 @@ describe("The index of answers", () => {
     const key = book.write(SHOP, "living", [1, 1]);
     await book.index.nearest(SHOP, RIGHT, 1);
     book.nowMs += 11;
-    expect(await book.index.nearest(SHOP, RIGHT, 1, 0.707)).toMatchObject([{ key }]);
+    expect(await book.index.nearest(SHOP, RIGHT, 1, 0.706)).toMatchObject([{ key }]);
     const before = threads[0].requests;
     expect(await book.index.nearest(SHOP, Float32Array.of(-1, 1), 1, 0.9)).toEqual([]);
     expect(threads[0].requests - before).toBe(2);

@@ -29,6 +29,8 @@ const COUNT = z.int().min(0).nullish();
 const IGNORED = z.enum(["true", "false"]).optional().describe("Of ferrocache; changes nothing.");
 const QUERY = z.object({ local: IGNORED, repair: IGNORED });
 
+/** Millions of answers take minutes. */
+const INVALIDATION_TIMEOUT_MS = 3_600_000;
 const UNPROCESSABLE = "A field is missing, or of another kind.";
 const SHARED = {
   runsCommands: true,
@@ -159,6 +161,7 @@ export const invalidateRoute: HttpRoute = route({
   },
   answer: z.object({ invalidated_count: z.int(), uuids: z.array(z.string()).readonly() }),
   refusals: { 422: UNPROCESSABLE, 504: "Nobody knows whether they were deleted." },
+  answerTimeoutMs: INVALIDATION_TIMEOUT_MS,
   run: async ({ node, caller, body }) => {
     const uuids = await node.answers.invalidate(askerOf(caller), body);
     return new JsonBytes(await invalidatedJson(uuids));

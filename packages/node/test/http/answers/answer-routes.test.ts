@@ -1,4 +1,5 @@
 /** The routes for answers of language models say what ferrocache says, and do right where that does not. */
+import { Socket } from "node:net";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { answerKey } from "../../../src/answers/answer-place.ts";
 import { AnswersError } from "../../../src/answers/errors.ts";
@@ -370,6 +371,13 @@ describe("an invalidation of more answers than one command deletes", () => {
     const answer = await client.send("POST /admin/invalidate", request);
     expect(answer).toContain(`200 {"invalidated_count":${count},`);
     expect(room.answers.count).toBe(0);
+  });
+
+  it("keeps its connection for longer than an idle one is kept", async () => {
+    const timeouts = vi.spyOn(Socket.prototype, "setTimeout");
+    await client.send("POST /admin/invalidate", request);
+    expect(timeouts).toHaveBeenCalledWith(3_600_000);
+    timeouts.mockRestore();
   });
 
   it("says how many are gone when it could not go on, and goes on when it is asked again", async () => {
