@@ -20,14 +20,13 @@ import { nativeFunction, type LuaFunction } from "./values/function.ts";
 import { DEFAULT_LIMITS, type LuaLimits, WORK_PER_STEP } from "./values/limits.ts";
 import { meter, spendBytes, stopMeter } from "./values/meter.ts";
 import { LuaTable } from "./values/table.ts";
-import { countIdentitiesFrom, type LuaValue } from "./values/value.ts";
+import {
+  countIdentitiesFrom,
+  HOST_IDENTITIES,
+  SCRIPT_IDENTITIES,
+  type LuaValue,
+} from "./values/value.ts";
 
-/**
- * Where the numbers of new objects begin, which scripts can see: for what the host makes between scripts, such as KEYS, and for what
- * a script makes. Libraries have the first ones. So none follows from what has run on a node before.
- */
-const HOST_IDENTITIES = 2 ** 19;
-const SCRIPT_IDENTITIES = 2 ** 20;
 const TOO_LONG_FOR_V8 = "Invalid string length";
 
 /**

@@ -196,6 +196,23 @@ export class LuaTable extends LuaObject {
     return position < size ? this.#array[position] : this.#entries[position - size + 1];
   }
 
+  /** Returns what makes it as it is now, down to its layout, by which scripts pay. All that it holds is shown to `reach`. */
+  save(reach: (value: LuaValue) => void): () => void {
+    const { metatable } = this;
+    const array = copyOf(this.#array);
+    const entries = copyOf(this.#entries);
+    const [mask, lastFree, cursor] = [this.#mask, this.#lastFree, this.#cursor];
+    for (const value of [...array, ...entries, metatable ?? undefined]) reach(value);
+    return () => {
+      this.metatable = metatable;
+      this.#array = copyOf(array);
+      this.#entries = copyOf(entries);
+      this.#mask = mask;
+      this.#lastFree = lastFree;
+      this.#cursor = cursor;
+    };
+  }
+
   /** Where an entry lies when no other is in its way. */
   #mainPosition(key: LuaValue): number {
     if (typeof key === "string") return (hashString(key) & this.#mask) * ENTRY;
@@ -355,6 +372,10 @@ export class LuaTable extends LuaObject {
     }
     return known;
   }
+}
+
+function copyOf(part: LuaValue[]): LuaValue[] {
+  return part === NO_ELEMENTS || part === NO_ENTRIES ? part : part.slice();
 }
 
 /** For so many comparisons with other keys. */

@@ -11,6 +11,13 @@ export type LuaTypeName =
   | "thread"
   | "userdata";
 
+/**
+ * Where the numbers of new objects begin, which scripts can see: for what the host makes between scripts, such as KEYS, and for what
+ * a script makes. Libraries have the first ones. So none follows from what has run on a node before.
+ */
+export const HOST_IDENTITIES: number = 2 ** 19;
+export const SCRIPT_IDENTITIES: number = 2 ** 20;
+
 let lastIdentity = 0;
 
 /** A script has to meet the same identities on every node, whatever has run there before it. */

@@ -125,7 +125,7 @@ export class Libraries implements LibrariesView {
     const former = shelf.libraries.get(name);
     if (former !== undefined && !mayReplace) return `ERR Library '${name}' already exists`;
     const loaded = new LibraryCode(code, this.#engine);
-    const registered = loaded.load(true);
+    const registered = loaded.register();
     if (typeof registered === "string") return registered;
     if (registered.length === 0) return "ERR No functions registered";
     const library = libraryOf(name, text, loaded, registered);
@@ -160,9 +160,10 @@ class Shelf {
 
   /** Why this library can not be put beside the others, of which it replaces `former`. */
   refusal({ code, functions }: Library, former?: Library): string | null {
+    const replaced = new Set(former?.functions);
     for (const { name } of functions) {
       const other = this.functionNamed(name);
-      const isKept = other !== undefined && former?.functions.includes(other) !== true;
+      const isKept = other !== undefined && !replaced.has(other);
       if (isKept) return `ERR Function ${name} already exists`;
     }
     const bytes = this.#bytes + code.length - (former?.code.length ?? 0);

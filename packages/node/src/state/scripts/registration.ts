@@ -29,18 +29,24 @@ export function refuseRegistration(call: LuaCall): never {
 }
 
 /** Reads a call of `redis.register_function` and adds what it registers. */
-export function registerFunction(call: LuaCall, functions: Registered[]): readonly LuaValue[] {
+export function registerFunction(
+  call: LuaCall,
+  functions: Map<string, Registered>,
+): readonly LuaValue[] {
   const read = readArguments(call);
   const error = typeof read === "string" ? read : refusalOf(read, functions);
   if (error !== null) return call.raise(errorTable(`ERR ${error}`, false));
-  functions.push(read as Registered);
+  const registered = read as Registered;
+  functions.set(registered.name, registered);
   return NOTHING;
 }
 
-function refusalOf({ name }: Registered, functions: readonly Registered[]): string | null {
+function refusalOf(
+  { name }: Registered,
+  functions: ReadonlyMap<string, Registered>,
+): string | null {
   if (!isName(name)) return WRONG_NAME;
-  const isThere = functions.some((other) => other.name === name);
-  return isThere ? "Function already exists in the library" : null;
+  return functions.has(name) ? "Function already exists in the library" : null;
 }
 
 function readArguments(call: LuaCall): Registered | string {

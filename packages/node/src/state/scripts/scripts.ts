@@ -38,7 +38,7 @@ export class Scripts implements ScriptsView {
 
   constructor(parts: ScriptsParts) {
     const commands = new ScriptCommands({ ...parts, scripts: this });
-    const registered: Registered[] = [];
+    const registered = new Map<string, Registered>();
     const runtimes = new Runtimes({
       commands,
       settings: parts.settings,
