@@ -20,6 +20,10 @@ export function groupQueue(group: string): string {
   return GROUP_QUEUE + group;
 }
 
+export function isGroupQueue(queue: string): boolean {
+  return queue.startsWith(GROUP_QUEUE);
+}
+
 /** Where commands stand in line. There is none where nobody waits: in transactions and scripts. */
 export interface WaitingLine {
   /** Somebody came before and waits for the key that is argument `index`: what is there is his. */

@@ -45,8 +45,14 @@ export interface AwaitedKeys {
   /** Whether anybody waits at all; asked before anything else is done. */
   readonly isAwaited: boolean;
   /** See KeyHearer. */
-  keyChanged(buffer: Uint8Array, start: number, end: number, database: number): void;
+  keyChanged(buffer: Uint8Array, start: number, end: number, database: number, event: string): void;
   allChanged(): void;
+}
+
+/** Those who wait as the cluster has agreed. */
+export interface AwaitedLines extends AwaitedKeys {
+  /** Other entries of a stream may be new to its groups. Nobody is served for that alone. */
+  lastIdSet(buffer: Uint8Array, start: number, end: number, database: number): void;
 }
 
 /** Those who wait on this node only. */
@@ -64,7 +70,7 @@ export class KeyChanges implements KeyObserver {
   readonly #place: { readonly database: number };
   hearer: KeyHearer | null = null;
   /** Those who wait for keys as the cluster has agreed. */
-  waiting: AwaitedKeys | null = null;
+  waiting: AwaitedLines | null = null;
   /** Those who wait to read. */
   reads: AwaitedReads | null = null;
   /** When keys changed last. Part of the state, from the feature level on at which somebody needs it. */
@@ -83,8 +89,9 @@ export class KeyChanges implements KeyObserver {
     if (this.isCounting && kind !== KeyEvent.Expired)
       this.stamps.note(buffer, start, end, database);
     const { hearer, waiting, reads } = this;
-    if (waiting !== null && waiting.isAwaited) waiting.keyChanged(buffer, start, end, database);
-    if (reads !== null && reads.isAwaited) reads.keyChanged(buffer, start, end, database);
+    if (waiting !== null && waiting.isAwaited)
+      waiting.keyChanged(buffer, start, end, database, event);
+    if (reads !== null && reads.isAwaited) reads.keyChanged(buffer, start, end, database, event);
     if (hearer === null || !hearer.listens) return;
     hearer.keyChanged(buffer, start, end, kind, database);
     hearer.keyEvent(buffer, start, end, kind, event, database);
@@ -95,7 +102,9 @@ export class KeyChanges implements KeyObserver {
     const { hearer, waiting } = this;
     const { database } = this.#place;
     if (event === GROUP_IS_GONE && waiting !== null)
-      waiting.keyChanged(buffer, start, end, database);
+      waiting.keyChanged(buffer, start, end, database, event);
+    if (event === "xgroup-setid" || event === "xsetid")
+      waiting?.lastIdSet(buffer, start, end, database);
     if (hearer !== null && hearer.listens) {
       hearer.keyEvent(buffer, start, end, kind, event, database);
     }

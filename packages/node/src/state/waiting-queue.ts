@@ -23,12 +23,21 @@ export interface Walk {
 export class WaitingQueue {
   /** Until somebody leaves. */
   walk: Walk | null = null;
+  /** The entry of the log in which all was done for it that can be, until somebody comes or leaves, or its key changes. No part of the state. */
+  settledIn: number | null = null;
   readonly #links = new Map<number, Link>();
   #first: Link | null = null;
   #last: Link | null = null;
 
   get first(): QueuePlace | null {
     return this.#first;
+  }
+
+  /** In the entry in which it is settled, more elements would be offered to nobody else. */
+  get isSaturated(): boolean {
+    const { walk } = this;
+    if (walk === null || walk.entryIndex !== this.settledIn) return false;
+    return walk.last === this.#last || walk.stockMin === Infinity;
   }
 
   /** Who names a key twice stands here once. */
@@ -39,6 +48,7 @@ export class WaitingQueue {
     else this.#last.next = link;
     this.#last = link;
     this.#links.set(waiter.id, link);
+    this.settledIn = null;
   }
 
   delete({ id }: Waiter): void {
@@ -53,5 +63,6 @@ export class WaitingQueue {
     link.next = link.previous = null;
     this.#links.delete(id);
     this.walk = null;
+    this.settledIn = null;
   }
 }

@@ -11,6 +11,7 @@ import { ValueType, type Keyspace } from "@ferrite/storage";
 import type { WaitingWrite, WriteCommand } from "../commands/command.ts";
 import { databaseOfName, nameIn } from "../commands/database.ts";
 import {
+  isGroupQueue,
   LIST_QUEUE,
   SORTED_SET_QUEUE,
   type WaitingLine,
@@ -25,7 +26,7 @@ import type { ApplyListener } from "./apply-listener.ts";
 import type { BatchReader } from "./batch.ts";
 import { readCommandRecord } from "./command-record.ts";
 import type { CommandsInApply } from "./commands-in-apply.ts";
-import type { AwaitedKeys } from "./key-changes.ts";
+import type { AwaitedLines } from "./key-changes.ts";
 import type { WriteLookup } from "./write-client.ts";
 import type { Waiter } from "./waiter.ts";
 import { WaitingClients } from "./waiting-clients.ts";
@@ -64,7 +65,7 @@ interface HeldQueue {
   readonly index: number;
 }
 
-export class WaitingService implements WaitingLine, AwaitedKeys {
+export class WaitingService implements WaitingLine, AwaitedLines {
   readonly clients: WaitingClients = new WaitingClients();
   readonly #parts: ServiceParts;
   readonly #silent: SilentReply = new SilentReply();
@@ -114,10 +115,19 @@ export class WaitingService implements WaitingLine, AwaitedKeys {
     return this.clients.count > 0;
   }
 
-  keyChanged(buffer: Uint8Array, start: number, end: number, database: number): void {
+  keyChanged(
+    buffer: Uint8Array,
+    start: number,
+    end: number,
+    database: number,
+    event: string,
+  ): void {
     const name = nameIn(database, byteString(buffer, start, end));
     const queues = this.clients.queuesOf(name);
     if (queues === undefined) return;
+    for (const queue of queues.values()) {
+      if (event !== "xadd" || !queue.isSaturated) queue.settledIn = null;
+    }
     const { keyspace, asking } = this.#parts;
     const ref = keyspace.find(buffer, start, end, asking.nowMs);
     const type = ref === 0 ? null : keyspace.type(ref);
@@ -129,8 +139,19 @@ export class WaitingService implements WaitingLine, AwaitedKeys {
     if (isWanted || queues.size > others) this.#ready.add(name);
   }
 
+  lastIdSet(buffer: Uint8Array, start: number, end: number, database: number): void {
+    this.#unsettle(nameIn(database, byteString(buffer, start, end)));
+  }
+
   allChanged(): void {
-    for (const key of this.clients.keys()) this.#ready.add(key);
+    for (const key of this.clients.keys()) {
+      this.#unsettle(key);
+      this.#ready.add(key);
+    }
+  }
+
+  #unsettle(key: string): void {
+    for (const queue of this.clients.queuesOf(key)?.values() ?? []) queue.settledIn = null;
   }
 
   get hasReady(): boolean {
@@ -146,7 +167,11 @@ export class WaitingService implements WaitingLine, AwaitedKeys {
       for (const key of keys) {
         keyspace.database = databaseOfName(key);
         for (const queue of this.clients.queuesOf(key)?.values() ?? []) {
+          if (queue.settledIn === at.index) continue;
           this.#serve(key, queue, at, listener);
+          // A stream can have hundreds of groups, and whatever a consumer of one does brings all of them here.
+          const { first } = queue;
+          if (first !== null && isGroupQueue(first.waiter.place.queue)) queue.settledIn = at.index;
         }
       }
     }

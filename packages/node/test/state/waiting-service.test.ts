@@ -90,12 +90,56 @@ it.each([
   expect(looks.mock.calls.length).toBeLessThan(20 * ids.length);
 });
 
+it("a burst for many groups of one stream takes a few looks for each", () => {
+  const ids = Array.from({ length: 200 }, (_, at) => at + 1);
+  const lines = new Lines();
+  const takes = ids.map((id) => `XREADGROUP GROUP ${id} c COUNT 1 BLOCK 0 STREAMS s >`);
+  lines.apply(
+    NODES[0],
+    ids.map((id) => `XGROUP CREATE s ${id} $ MKSTREAM`),
+  );
+  const looks = vi.spyOn(lines.machine.keyspace, "find");
+  lines.apply(NODES[1], takes);
+  lines.apply(
+    NODES[0],
+    ids.map(() => "XADD s * f v"),
+  );
+  lines.apply(
+    NODES[1],
+    lines.of(NODES[1]).map((waiter) => encodeClaim(waiter, 0)),
+  );
+  expect(lines.served).toEqual(ids);
+  expect(looks.mock.calls.length).toBeLessThan(20 * ids.length);
+});
+
 const MIXED = [
-  ...["BLPOP l m l 0", "BLMOVE m l LEFT LEFT 0", "BLMPOP 0 1 l LEFT COUNT 2", "BZPOPMIN m 0"],
-  ...["RPUSH l x x", "RPUSH m x", "LPOP l 2", "ZADD m 1 x 2 y"],
+  "BLPOP l m l 0",
+  "BLMOVE m l LEFT LEFT 0",
+  "BLMPOP 0 1 l LEFT COUNT 2",
+  "BZPOPMIN m 0",
+  "RPUSH l x x",
+  "RPUSH m x",
+  "LPOP l 2",
+  "ZADD m 1 x 2 y",
   ...[1, 1, 2, 0].map((count) => `XREADGROUP GROUP g c COUNT ${count} BLOCK 0 STREAMS s >`),
   ...Array<string>(8).fill("XADD s * f v"),
-  ...["XREADGROUP GROUP g c COUNT 2 STREAMS s >", "XTRIM s MAXLEN 3", CREATE],
+  "XREADGROUP GROUP g c COUNT 2 STREAMS s >",
+  "XTRIM s MAXLEN 3",
+  CREATE,
+  "XGROUP CREATE s h 0 MKSTREAM",
+  "XREADGROUP GROUP h c BLOCK 0 STREAMS s >",
+  "XREADGROUP GROUP h c COUNT 5 BLOCK 0 STREAMS s >",
+];
+const SELDOM = [
+  "DEL s l m",
+  "XGROUP SETID s g 0",
+  "XGROUP SETID s h 0",
+  "XGROUP SETID s h $",
+  "XGROUP DESTROY s h",
+  "COPY s t REPLACE",
+  "RENAME t s",
+  "SWAPDB 0 1",
+  "PEXPIRE s 50",
 ];
 
 // As the release of feature level 7 has it. Members that serve otherwise come to another state: that takes a new level.
@@ -108,7 +152,7 @@ it("the same clients are served, offered something and taken for present", () =>
     const node = NODES[draw(3)];
     const own = lines.of(node);
     const records = Array.from({ length: 1 + draw(30) }, () => {
-      if (draw(500) === 0) return "DEL s l m";
+      if (draw(60) === 0) return SELDOM[draw(SELDOM.length)];
       if (own.length === 0 || draw(6) > 0) return MIXED[draw(MIXED.length)];
       const waiter = own[draw(own.length)];
       return draw(2) === 0 ? encodeCancel(waiter.id) : encodeClaim(waiter, 0);
@@ -119,5 +163,5 @@ it("the same clients are served, offered something and taken for present", () =>
     hash.update(JSON.stringify([offered, lines.machine.waiting.clients.record()]));
   }
   expect(lines.served.length).toBeGreaterThan(5000);
-  expect(hash.update(lines.served.join()).digest("hex").slice(0, 16)).toBe("cf4efaad775cbd6c");
+  expect(hash.update(lines.served.join()).digest("hex").slice(0, 16)).toBe("82d34170347a0373");
 });
