@@ -1,5 +1,5 @@
 /** How long apply may go on at a time. */
 export interface ApplyPace {
-  /** Asked after each command of an entry that has more of them. True: the rest of them waits. */
+  /** Asked after each command of an entry that has more of them, and between very many clients that one has woken. True: the rest of them waits. */
   isOver(): boolean;
 }

@@ -264,7 +264,7 @@ export class StateMachine {
       if (reader.kind === BatchKind.Expiry) this.#applyExpiry(reader, listener);
       else this.#applyEviction(reader, listener);
       this.keyspace.database = 0;
-      this.#serveWaiting({ index: entry.index, timeMs: this.#timeMs, node: "" }, listener);
+      this.#serveWaiting({ index: entry.index, timeMs: this.#timeMs, node: "" }, listener, null);
       return null;
     }
     if (reader.kind !== BatchKind.Commands) {
@@ -294,6 +294,7 @@ export class StateMachine {
     const reader = this.#reader;
     const { waiting } = this;
     const { clients, place } = begun;
+    if (waiting.isInterrupted && !this.#serveWaiting(place, listener, pace)) return false;
     let prefetched = 0;
     while (reader.next()) {
       if (--prefetched <= 0) prefetched = prefetchRecords(this.keyspace.prefetcher, reader);
@@ -308,7 +309,7 @@ export class StateMachine {
       const joined = waiting.takeJoined();
       if (joined === null) client?.writeApplied(entry.index);
       else client?.writeWaits?.(joined.id);
-      this.#serveWaiting(place, listener);
+      if (!this.#serveWaiting(place, listener, pace)) return false;
       if (pace !== null && pace.isOver() && begun.ran < reader.count) return false;
     }
     if (begun.ran !== reader.count) {
@@ -337,11 +338,13 @@ export class StateMachine {
     context.line = undefined;
   }
 
-  /** A record has run, and with it all that belongs together: whoever waits sees it as a whole. */
-  #serveWaiting(at: ServicePlace, listener: ApplyListener): void {
-    if (this.waiting.hasReady) this.waiting.work(at, listener);
+  /** A record has run, and with it all that belongs together: whoever waits sees it as a whole. False: some are left. */
+  #serveWaiting(at: ServicePlace, listener: ApplyListener, pace: ApplyPace | null): boolean {
+    this.waiting.work(at, listener, pace);
+    if (this.waiting.isInterrupted) return false;
     const { reads } = this.changes;
     if (reads !== null && reads.hasReady) reads.serve();
+    return true;
   }
 
   #placeOf({ index }: Entry): WritePlace {

@@ -23,6 +23,7 @@ import { encodeRequest } from "../resp/multibulk.ts";
 import { SilentReply } from "../resp/silent-reply.ts";
 import type { ApplyContext } from "./apply-context.ts";
 import type { ApplyListener } from "./apply-listener.ts";
+import type { ApplyPace } from "./apply-pace.ts";
 import type { BatchReader } from "./batch.ts";
 import { readCommandRecord } from "./command-record.ts";
 import type { CommandsInApply } from "./commands-in-apply.ts";
@@ -34,6 +35,9 @@ import type { WaitingQueue } from "./waiting-queue.ts";
 
 /** Claims of different nodes come in any order: those before it have so long to come too. By the time of the log. */
 export const CLAIM_STANDS_MS = 100;
+
+/** So many clients are served however long it takes: no read comes between them and the record that has woken them. */
+export const SERVED_AT_ONCE_MIN = 128;
 
 const TOO_MANY =
   "ERR too many clients wait for keys (WAITING_BYTES_MAX); this one was not served and does not wait";
@@ -71,6 +75,7 @@ export class WaitingService implements WaitingLine, AwaitedLines {
   readonly #silent: SilentReply = new SilentReply();
   /** Keys that may have something for somebody, in the order in which they came to it. */
   #ready: Set<string> = new Set();
+  #serving: Generator<void> | null = null;
   #joined: Waiter | null = null;
 
   constructor(parts: ServiceParts) {
@@ -154,45 +159,60 @@ export class WaitingService implements WaitingLine, AwaitedLines {
     for (const queue of this.clients.queuesOf(key)?.values() ?? []) queue.settledIn = null;
   }
 
-  get hasReady(): boolean {
-    return this.#ready.size > 0;
+  /** `work` has to be called again before anything else is applied. */
+  get isInterrupted(): boolean {
+    return this.#serving !== null;
   }
 
-  /** Serves whom it can. What one client gets may be what the next has waited for. */
-  work(at: ServicePlace, listener: ApplyListener): void {
-    const { keyspace } = this.#parts;
+  /** Serves whom it can, or as many as `pace` has time for: one record can wake thousands. */
+  work(at: ServicePlace, listener: ApplyListener, pace: ApplyPace | null): void {
+    if (this.#serving === null && this.#ready.size === 0) return;
+    const serving = (this.#serving ??= this.#serveReady(at, listener));
+    for (let count = 1; this.#serving !== null; count++) {
+      if (serving.next().done === true) this.#serving = null;
+      else if (count >= SERVED_AT_ONCE_MIN && pace?.isOver() === true) break;
+    }
+    this.#parts.keyspace.database = 0;
+  }
+
+  /** A client a step. What one gets may be what the next has waited for. */
+  *#serveReady(at: ServicePlace, listener: ApplyListener): Generator<void> {
     while (this.#ready.size > 0) {
       const keys = this.#ready;
       this.#ready = new Set();
       for (const key of keys) {
-        keyspace.database = databaseOfName(key);
         for (const queue of this.clients.queuesOf(key)?.values() ?? []) {
           if (queue.settledIn === at.index) continue;
-          this.#serve(key, queue, at, listener);
+          while (this.#serveFirst(key, queue, at, listener)) yield;
           // A stream can have hundreds of groups, and whatever a consumer of one does brings all of them here.
           const { first } = queue;
           if (first !== null && isGroupQueue(first.waiter.place.queue)) queue.settledIn = at.index;
         }
       }
     }
-    keyspace.database = 0;
   }
 
-  #serve(key: string, queue: WaitingQueue, at: ServicePlace, listener: ApplyListener): void {
-    const { serving } = this.#parts;
+  /** False: there is none, nothing for him, or his node has to be asked. */
+  #serveFirst(
+    key: string,
+    queue: WaitingQueue,
+    at: ServicePlace,
+    listener: ApplyListener,
+  ): boolean {
+    if (queue.first === null) return false;
+    const { keyspace, serving } = this.#parts;
+    keyspace.database = databaseOfName(key);
     serving.nowMs = at.timeMs;
-    while (queue.first !== null) {
-      const { waiter } = queue.first;
-      const command = this.#commandOf(waiter);
-      const waits = command.waits!;
-      const index = this.clients.requests.indexOf(waiter, key);
-      const stock = waits.stock(serving, index, 1);
-      if (stock === 0) return;
-      if (!notePresence(waiter, at) && stock !== Infinity) {
-        return this.#offer({ key, queue, waits, index }, at, listener);
-      }
-      this.#answer(waiter, { command, index }, at, listener);
-    }
+    const { waiter } = queue.first;
+    const command = this.#commandOf(waiter);
+    const waits = command.waits!;
+    const index = this.clients.requests.indexOf(waiter, key);
+    const stock = waits.stock(serving, index, 1);
+    if (stock === 0) return false;
+    const isServed = notePresence(waiter, at) || stock === Infinity;
+    if (isServed) this.#answer(waiter, { command, index }, at, listener);
+    else this.#offer({ key, queue, waits, index }, at, listener);
+    return isServed;
   }
 
   /**

@@ -5,9 +5,11 @@ import { expect, it, vi } from "vitest";
 import { createCommandTable } from "../../src/commands/all-commands.ts";
 import { encodeRequest } from "../../src/resp/multibulk.ts";
 import { accessPorts } from "../../src/start/access-ports.ts";
+import type { ApplyListener } from "../../src/state/apply-listener.ts";
 import { BatchBuilder, BatchKind, NODE_ACTOR_ID, stamp } from "../../src/state/batch.ts";
 import { StateMachine } from "../../src/state/state-machine.ts";
 import type { Waiter } from "../../src/state/waiter.ts";
+import { SERVED_AT_ONCE_MIN } from "../../src/state/waiting-service.ts";
 import { encodeCancel, encodeClaim } from "../../src/state/waiting-writes.ts";
 import { mixedNumber } from "../../src/vectors/mixed-number.ts";
 
@@ -36,8 +38,8 @@ class Lines {
     return [...this.machine.waiting.clients.all()].filter((waiter) => waiter.node === node);
   }
 
-  /** One entry: commands of clients, and the node's own records. */
-  apply(node: string, records: readonly (string | Buffer)[]): void {
+  /** One entry: commands of clients, and the node's own records. It is interrupted wherever it can be; returns how often. */
+  apply(node: string, records: readonly (string | Buffer)[]): number {
     const { machine, timeMs } = this;
     const builder = new BatchBuilder(BatchKind.Commands);
     for (const record of records) {
@@ -49,7 +51,7 @@ class Lines {
     const data = builder.seal({ nodeBytes, incarnation: 1, sequence, aclRevision: 0 });
     stamp(data, { timeMs, seed: 1 });
     const entry = { index: machine.appliedIndex + 1, term: 1, kind: EntryKind.Normal, data };
-    machine.apply(entry, {
+    const listener: ApplyListener = {
       batch: () => null,
       commandThrew: (name) => expect.unreachable(name),
       expired: () => undefined,
@@ -61,7 +63,13 @@ class Lines {
         offered: ({ id }) => void this.offered.push(id),
         dropped: () => undefined,
       },
-    });
+    };
+    let pauses = -1;
+    for (; machine.appliedIndex < entry.index; pauses++) {
+      machine.apply(entry, listener, { isOver: () => true });
+      expect(machine.keyspace.database).toBe(0);
+    }
+    return pauses;
   }
 }
 
@@ -110,6 +118,19 @@ it("a burst for many groups of one stream takes a few looks for each", () => {
   );
   expect(lines.served).toEqual(ids);
   expect(looks.mock.calls.length).toBeLessThan(20 * ids.length);
+});
+
+it("very many whom one command wakes are served in several turns, and before the next command", () => {
+  const ids = Array.from({ length: 2 * SERVED_AT_ONCE_MIN + 1 }, (_, at) => at + 1);
+  for (const behind of [[], ["DEL l"]]) {
+    const lines = new Lines();
+    lines.apply(
+      NODES[0],
+      ids.map(() => "BLPOP l 0"),
+    );
+    expect(lines.apply(NODES[0], [`RPUSH l ${ids.join(" ")}`, ...behind])).toBe(2);
+    expect(lines.served).toEqual(ids);
+  }
 });
 
 const MIXED = [
