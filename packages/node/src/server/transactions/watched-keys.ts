@@ -16,6 +16,8 @@ export interface WatchedKey {
   /** Whether it was there, its time not being up. */
   readonly wasThere: boolean;
   readonly watch: Watch;
+  /** Among those of its hash. */
+  place: number;
 }
 
 /** What one client watches. */
@@ -44,23 +46,30 @@ export class WatchedKeys implements KeyListener {
   /** `watch` is told of changes of `key`, which is not copied, from now on. */
   add(watch: Watch, key: Buffer, database: number): void {
     const hash = keyHash(key, 0, key.length, database);
-    const others = this.#byHash.get(hash);
+    const others = this.#byHash.get(hash) ?? [];
     const isSame = (other: WatchedKey): boolean =>
-      other.watch === watch && other.database === database && other.key.equals(key);
-    if (others?.some(isSame) === true) return;
-    const watched = { key, database, hash, wasThere: this.#isThere({ key, database }), watch };
+      other.watch === watch &&
+      other.hash === hash &&
+      other.database === database &&
+      other.key.equals(key);
+    // Thousands may watch one key, and one may watch thousands.
+    if ((others.length < watch.keys.length ? others : watch.keys).some(isSame)) return;
+    const wasThere = this.#isThere({ key, database });
+    const watched = { key, database, hash, wasThere, watch, place: others.length };
     watch.keys.push(watched);
-    if (others === undefined) this.#byHash.set(hash, [watched]);
+    if (others.length === 0) this.#byHash.set(hash, [watched]);
     else others.push(watched);
     this.#news.listen(this);
   }
 
   /** Nobody wants to know of the keys of `watch` any more. */
   remove(watch: Watch): void {
-    for (const { hash } of watch.keys) {
-      const rest = this.#byHash.get(hash)?.filter((other) => other.watch !== watch) ?? [];
-      if (rest.length > 0) this.#byHash.set(hash, rest);
-      else this.#byHash.delete(hash);
+    for (const { hash, place } of watch.keys) {
+      const all = this.#byHash.get(hash)!;
+      all[place] = all.at(-1)!;
+      all[place].place = place;
+      all.pop();
+      if (all.length === 0) this.#byHash.delete(hash);
     }
     watch.keys = [];
     if (this.#byHash.size === 0) this.#news.leave(this);
@@ -80,7 +89,7 @@ export class WatchedKeys implements KeyListener {
   ): void {
     const watched = this.#byHash.get(keyHash(buffer, start, end, database));
     if (watched === undefined) return;
-    for (const { key, database: keyDatabase, wasThere, watch } of watched) {
+    for (const { key, database: keyDatabase, wasThere, watch } of watched.slice()) {
       if (keyDatabase !== database) continue;
       // What was gone already is removed now.
       if (kind === KeyEvent.Expired && !wasThere) continue;
