@@ -42,7 +42,7 @@ export {
 } from "./replica/options.ts";
 export { BlockedWrite } from "./replica/blocking/blocked-write.ts";
 export { Replica } from "./replica/replica.ts";
-export { Ticker, type Ticking } from "./replica/ticker.ts";
+export { Ticker, tickingOf } from "./replica/ticker.ts";
 export { inDatabase, readCommandRecord } from "./state/command-record.ts";
 export { restoreSnapshot } from "./replica/snapshots/snapshot-installer.ts";
 export { StateMachine } from "./state/state-machine.ts";

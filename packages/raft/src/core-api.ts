@@ -99,6 +99,11 @@ export interface RaftCoreApi {
   /** One unit of time has passed. The driver decides how long a tick is (10 ms in production). */
   tick(): void;
   /**
+   * So many more have passed, for which the driver had no time. They bring the next heartbeat nearer, as followers have counted them,
+   * and no timeout: what others have sent meanwhile may not be read yet.
+   */
+  missTicks(count: number): void;
+  /**
    * The first tick from now, counted from 1, of which something may come: an election, a heartbeat, the end of an office or
    * of a question. Those before it only count, unless something else is done meanwhile: so a driver with nothing to do may
    * sleep until then, and makes up for the ticks when it wakes up, before it hands in anything. Infinity: there is none.

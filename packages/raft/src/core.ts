@@ -40,6 +40,10 @@ export class RaftCore implements RaftCoreApi {
     this.#office.holder.tick();
   }
 
+  missTicks(count: number): void {
+    this.#office.leader?.missTicks(count);
+  }
+
   ticksUntilDue(): number {
     return this.hasReady() ? 1 : this.#office.holder.ticksUntilDue();
   }

@@ -87,6 +87,10 @@ export class Leader implements RoleBehaviour {
     }
   }
 
+  missTicks(count: number): void {
+    this.#heartbeatElapsedTicks += count;
+  }
+
   ticksUntilDue(): number {
     if (this.transfer.target !== null || this.replicator.owesCommit()) {
       return 1;

@@ -84,3 +84,12 @@ describe("a leader with nothing to tell", () => {
     expect(nextHeartbeat(short, "b", "c")).toBe(HEARTBEAT_TICKS);
   });
 });
+
+test("ticks that a busy driver has missed count for the heartbeat, and for no timeout", () => {
+  const bench = leader();
+  nextHeartbeat(bench, "b", "c");
+  bench.core.missTicks(10 * ELECTION_TICKS);
+  expect(nextHeartbeat(bench, "b", "c")).toBe(1);
+  expect(bench.core.role()).toBe("leader");
+  expect(nextHeartbeat(bench, "b", "c")).toBe(REST_TICKS);
+});

@@ -33,7 +33,8 @@ export interface ReplicaLife {
   readonly ticker: Ticker;
   readonly newMachine: () => ObservedMachine;
   readonly failed: (error: Error) => void;
-  readonly roundDone: () => void;
+  /** Undefined until the edge is open. */
+  readonly server: () => { flush(): void; readonly isSendingBehind: boolean } | undefined;
 }
 
 /** So few that most entries take several rounds. */
@@ -144,6 +145,7 @@ function events(life: ReplicaLife): ConstructorParameters<typeof Replica>[1]["ev
     diskStalled: (stalled) => trace(`disk ${stalled ? "hangs" : "answers again"}`),
     diskSpace: (lacks) => trace(`disk ${lacks === null ? "has room" : "full"}`),
     failed,
-    roundDone: life.roundDone,
+    roundDone: () => life.server()?.flush(),
+    isSendingBehind: () => life.server()?.isSendingBehind === true,
   };
 }

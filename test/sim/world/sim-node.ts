@@ -11,7 +11,7 @@ import {
   type Member,
   type MemberRecord,
   type Replica,
-  type Ticking,
+  tickingOf,
 } from "@ferrite/node/simulation";
 import type { Entry } from "@ferrite/raft";
 import { StorageError, type RepairPlaces } from "@ferrite/storage";
@@ -318,7 +318,7 @@ export class SimNode {
       ticker,
       newMachine: () => this.#newMachine(life),
       failed,
-      roundDone: () => this.#edge?.server.flush(),
+      server: () => this.#edge?.server,
     });
     this.replica = replica;
     const heard = ticker.events(replica);
@@ -343,14 +343,10 @@ export class SimNode {
     const { snapshots } = opened;
     this.atRest.attach({ log: writer, snapshots, replica, schedule, onFailed: failed });
     if (life > 1) events.restarted(this);
-    const ticking: Ticking = {
-      tick: (count) => {
-        replica.tick(count);
-        this.#lookAtRepair(replica);
-      },
-      rested: (count) => replica.rested(count),
-      ticksUntilDue: () => replica.ticksUntilDue(),
-    };
+    const ticking = tickingOf(replica, (count) => {
+      replica.tick(count);
+      this.#lookAtRepair(replica);
+    });
     schedule.after(prng.next() * tickMs, () => ticker.start(ticking));
   }
 

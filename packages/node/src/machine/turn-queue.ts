@@ -25,6 +25,11 @@ export class TurnQueue {
     return hasRoom;
   }
 
+  /** Now, or in its turn. */
+  run(work: () => void): void {
+    if (this.take({ weight: 1, giveTurn: work })) work();
+  }
+
   get #hasRoom(): boolean {
     return this.#givenCount < this.#perTurnMax;
   }

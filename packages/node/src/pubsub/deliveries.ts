@@ -21,19 +21,19 @@ export class Deliveries {
     return this.#subscriptions.each(publication, (listened) => this.#give(listened, [publication]));
   }
 
-  /** The same for each in turn. Those that follow each other on one channel cost its listeners as much as one. */
-  deliverAll(publications: readonly Publication[]): readonly number[] {
-    const receivers: number[] = [];
-    while (receivers.length < publications.length) {
-      const run = runFrom(publications, receivers.length);
-      const hearers: Listened[] = [];
-      const count = this.#subscriptions.each(run[0], (listened) => hearers.push(listened));
-      // Who listens in two ways hears each message twice before the next.
-      const parts = hearers.length > 1 ? run.map((publication) => [publication]) : [run];
-      for (const part of parts) for (const listened of hearers) this.#give(listened, part);
-      for (let left = run.length; left > 0; left--) receivers.push(count);
-    }
-    return receivers;
+  /**
+   * The same for the first that has no count in `receivers` yet, and those that follow it on its channel: they cost its listeners as much
+   * as one. Adds their counts, and returns that of each.
+   */
+  deliverRun(publications: readonly Publication[], receivers: number[]): number {
+    const first = publications[receivers.length];
+    const hearers: Listened[] = [];
+    const count = this.#subscriptions.each(first, (listened) => hearers.push(listened));
+    // Who listens in two ways hears each message twice before the next.
+    const run = hearers.length > 1 ? [first] : runFrom(publications, receivers.length);
+    for (const listened of hearers) this.#give(listened, run);
+    for (let left = run.length; left > 0; left--) receivers.push(count);
+    return count;
   }
 
   #give(listened: Listened, run: readonly Publication[]): void {

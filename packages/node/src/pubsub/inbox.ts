@@ -3,10 +3,10 @@
  * applied what the publishers had written. Who reads a key when it is told of it finds the new value.
  */
 import type { NodeId } from "@ferrite/raft";
-import type { Publication } from "../commands/views/pubsub-view.ts";
 import type { MessageWord } from "../replica/transport.ts";
+import type { DueBatches } from "./due-batches.ts";
 import { HELD_BYTES_MAX, HELD_MS_MAX } from "./limits.ts";
-import { readHead, readMessages } from "./message-batch.ts";
+import { readHead } from "./message-batch.ts";
 import { countsOf } from "./outbox.ts";
 import type { Post } from "./post.ts";
 
@@ -27,8 +27,9 @@ class Sender {
 
 export interface InboxPorts {
   readonly post: Post;
-  /** Returns how often each was given. */
-  deliverAll(publications: readonly Publication[]): readonly number[];
+  readonly due: DueBatches;
+  /** A message was given so often. */
+  delivered(count: number): void;
   nowMs(): number;
 }
 
@@ -95,10 +96,12 @@ export class Inbox {
   }
 
   #deliver(from: NodeId, requestId: number, batch: Buffer): void {
-    const { post } = this.#ports;
-    const bytes = countsOf(this.#ports.deliverAll(readMessages(batch)));
-    post.send(from, { kind: "receivers", requestId, bytes });
-    post.flush();
+    const { post, due } = this.#ports;
+    due.add(batch, (receivers) => {
+      for (const count of receivers) this.#ports.delivered(count);
+      post.send(from, { kind: "receivers", requestId, bytes: countsOf(receivers) });
+      post.flush();
+    });
   }
 }
 

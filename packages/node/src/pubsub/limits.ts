@@ -14,3 +14,7 @@ export const GATHER_PAUSE_BATCHES = 16;
 export const HELD_MS_MAX = 1_000;
 /** And not when there are more of one node than this. */
 export const HELD_BYTES_MAX: number = 16 * 1024 * 1024;
+/** So often subscribers are given something of other nodes at a time: some 20 ms. A run of messages on one channel counts once for each. */
+export const HANDOUTS_PER_TURN_MAX = 200_000;
+/** So much of other nodes may wait for its turn; what is beyond is delivered at once. */
+export const DUE_BYTES_MAX: number = 64 * 1024 * 1024;

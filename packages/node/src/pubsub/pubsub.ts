@@ -6,6 +6,7 @@ import type { Publication, PubSubView } from "../commands/views/pubsub-view.ts";
 import type { MessageReceiver } from "../replica/message-post.ts";
 import type { MessageWord } from "../replica/transport.ts";
 import { Deliveries } from "./deliveries.ts";
+import { DueBatches } from "./due-batches.ts";
 import { Inbox } from "./inbox.ts";
 import { ANSWER_MS_MAX } from "./limits.ts";
 import { emptyBatch } from "./message-batch.ts";
@@ -32,6 +33,8 @@ export interface PubSubPorts {
   nowMs(): number;
   after(milliseconds: number, run: () => void): void;
   publicationBytesMax(): number;
+  /** Clients are still being sent what they were given before. */
+  isSendingBehind(): boolean;
   /** Somebody listens to something now, or nobody does any more. */
   audienceChanged(hasAny: boolean): void;
 }
@@ -49,6 +52,7 @@ export class PubSub implements PubSubView, MessageReceiver {
   readonly #questions: PeerQuestions;
   readonly #survey: Survey;
   readonly #outbox: Outbox;
+  readonly #due: DueBatches;
   readonly #inbox: Inbox;
 
   constructor(ports: PubSubPorts) {
@@ -63,7 +67,17 @@ export class PubSub implements PubSubView, MessageReceiver {
       after: (milliseconds, run) => ports.after(milliseconds, run),
       unconfirmed: (count) => void (this.counters.unconfirmed += count),
     });
-    this.#inbox = new Inbox({ post, nowMs, deliverAll: (batch) => this.deliverAll(batch) });
+    this.#due = new DueBatches({
+      deliverRun: (publications, receivers) => this.#deliveries.deliverRun(publications, receivers),
+      isSendingBehind: () => ports.isSendingBehind(),
+      soon: (run) => post.soon(run),
+    });
+    this.#inbox = new Inbox({
+      post,
+      nowMs,
+      due: this.#due,
+      delivered: (count) => void (this.counters.delivered += count),
+    });
     post.receiver = this;
   }
 
@@ -117,11 +131,9 @@ export class PubSub implements PubSubView, MessageReceiver {
     return receivers;
   }
 
-  /** What another node has sent. Returns how often each was given. */
-  deliverAll(publications: readonly Publication[]): readonly number[] {
-    const receivers = this.#deliveries.deliverAll(publications);
-    for (const count of receivers) this.counters.delivered += count;
-    return receivers;
+  /** See DueBatches.goOn. */
+  goOn(): void {
+    this.#due.goOn();
   }
 
   receivers(publication: Pick<Publication, "isShard" | "channel">): number {

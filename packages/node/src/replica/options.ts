@@ -135,6 +135,8 @@ export interface ReplicaEvents {
   failed(error: Error): void;
   /** A round of applying is over: answers may be flushed to their sockets. */
   roundDone(): void;
+  /** Those of an earlier round are still being sent: nothing more is applied meanwhile. */
+  isSendingBehind?(): boolean;
 }
 
 export interface ReplicaPorts {

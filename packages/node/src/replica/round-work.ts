@@ -42,7 +42,7 @@ export class RoundWork {
     while (core.hasReady()) this.#carryOut(core.ready());
     // The others work on what is new while this node applies what they have: a batch may take as long as their disks.
     this.#ports.transport.flush();
-    applied.apply(this.#budget);
+    if (this.#ports.events.isSendingBehind?.() !== true) applied.apply(this.#budget);
     snapshots.trimCache(applied.machine.appliedIndex);
     reads.serve(applied.machine.appliedIndex);
     copies.check();

@@ -10,6 +10,7 @@
  * What was rested is told before anything else is, or it would count for what begins only then: a promise to elect nobody,
  * made after a rest of 100 ms, would end 100 ms early.
  */
+import type { Replica } from "./replica.ts";
 import type { TransportEvents } from "./transport.ts";
 
 /**
@@ -33,8 +34,20 @@ export interface Ticking {
   tick(count: number): void;
   /** So many have passed in which nothing was due; something else follows. */
   rested(count: number): void;
+  /** So many have passed that are never told, as the process had no time. */
+  missed(count: number): void;
   /** The first tick from now at which something is due, from 1. */
   ticksUntilDue(): number;
+}
+
+/** `tick` tells the replica, and whoever else goes by its time. */
+export function tickingOf(replica: Replica, tick: Ticking["tick"]): Ticking {
+  return {
+    tick,
+    rested: (count) => replica.rested(count),
+    missed: (count) => replica.core.missTicks(count),
+    ticksUntilDue: () => replica.ticksUntilDue(),
+  };
 }
 
 export class Ticker {
@@ -106,6 +119,7 @@ export class Ticker {
     this.#restTicks -= count;
     this.#toldMs = passedTicks > count ? nowMs : this.#toldMs + count * tickMs;
     this.#ticking?.rested(count);
+    if (passedTicks > count) this.#ticking?.missed(passedTicks - count);
   }
 
   /** After a round: what has come up in it may be due sooner than what was known before, or later. */
@@ -131,9 +145,11 @@ export class Ticker {
     const nowMs = this.#ports.runningMs();
     this.#ports.rang?.(nowMs - this.#ringsAtMs);
     this.#ringsAtMs = Infinity;
+    const lateTicks = Math.round((nowMs - this.#dueAtMs()) / this.#ports.tickMs);
     // Timers may be a little early.
-    if (this.#dueAtMs() - nowMs > this.#ports.tickMs / 2) this.#setTimer();
-    else this.#tell(this.#dueTicks, nowMs);
+    if (lateTicks < 0) return this.#setTimer();
+    if (lateTicks > 0) this.#ticking?.missed(lateTicks);
+    this.#tell(this.#dueTicks, nowMs);
   };
 
   /** `nowMs` is the time by which the lateness was told: a pause before a second look at the clock would show nowhere. */

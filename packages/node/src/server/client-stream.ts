@@ -60,6 +60,7 @@ export abstract class ClientStream extends ClientState implements Guest {
       errors: host.statistics.errorCounts,
       chunkBytes: host.limits.outputChunkBytes,
       bytesMax: () => this.#outputBytesMax(),
+      maySend: () => this.#maySend(),
     });
     super(
       identity,
@@ -129,18 +130,25 @@ export abstract class ClientStream extends ClientState implements Guest {
   protected settle(): void {
     if (this.isGone) return;
     this.askForConfirmation();
-    this.host.flushFirst();
-    this.output.send();
+    const maySend = this.#maySend();
+    if (maySend) this.output.send();
     this.#checkOutputLimit();
     if (this.isClosing) {
       const isOwed = this.hasWritesInFlight || this.output.heldAnswers > 0 || this.awaitsChange;
-      if (!isOwed) this.#finish();
+      if (maySend && !isOwed) this.#finish();
       return;
     }
     this.#checkInputLimit();
     this.#readOrPause();
-    if (this.#ended) this.#closeWhenAnswered();
+    if (this.#ended) this.#closeWhenAnswered(maySend);
     else if (this.#leaves !== "notYet") this.#leave();
+  }
+
+  /** False: others are to be told something first, and it is flushed behind them. */
+  #maySend(): boolean {
+    if (this.host.flushFirst()) return true;
+    this.host.markDirty(this);
+    return false;
   }
 
   /** Called by the server for connections marked dirty. */
@@ -184,8 +192,7 @@ export abstract class ClientStream extends ClientState implements Guest {
   flushWhenLarge(): void {
     const { pendingBytes, hasOverflowed } = this.output.reply;
     if (pendingBytes < this.host.limits.outputChunkBytes && !hasOverflowed) return;
-    this.host.flushFirst();
-    this.output.flush();
+    if (this.#maySend()) this.output.flush();
     this.#checkOutputLimit();
   }
 
@@ -237,9 +244,9 @@ export abstract class ClientStream extends ClientState implements Guest {
   }
 
   /** The client sends nothing more; it may still be waiting for answers. */
-  #closeWhenAnswered(): void {
+  #closeWhenAnswered(maySend: boolean): void {
     if (this.isBlocked) this.close(false);
-    else if (this.#isAnswered) this.#finish();
+    else if (maySend && this.#isAnswered) this.#finish();
   }
 
   /**
@@ -274,7 +281,7 @@ export abstract class ClientStream extends ClientState implements Guest {
   close(afterReply: boolean): void {
     if (this.isGone) return;
     if (!afterReply) {
-      this.#stream.destroy();
+      this.host.closings.run(() => this.#stream.destroy());
       this.#dispose();
       return;
     }
@@ -311,6 +318,7 @@ export abstract class ClientStream extends ClientState implements Guest {
     this.#finished = true;
     this.#setDeadline();
     this.output.finish();
+    this.host.closings.run(() => this.#stream.end());
     this.host.parted(this);
     // Nobody reads what the client may still send; unread bytes would keep the socket from closing.
     if (!this.#ended) this.#stream.resume();

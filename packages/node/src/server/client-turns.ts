@@ -28,6 +28,8 @@ export const WAITING_INPUT_BYTES_MAX: number = 32 * 1024;
 export class ClientTurns {
   /** Of this turn. */
   isSpent = false;
+  /** Nobody has a turn, and only writes pass: what was answered before is still being sent. */
+  isHeld = false;
   readonly #usualTurnMs: number;
   #turnMsMax: number;
   #nextTurnMs: number;
@@ -58,10 +60,13 @@ export class ClientTurns {
     this.#spentMs += nowMs - this.#countedMs;
     this.#countedMs = nowMs;
     if (this.#spentMs < this.#turnMsMax * WATCHED_SHARE) return;
-    this.isSpent = this.#spentMs >= this.#turnMsMax;
+    this.isSpent = this.isHeld || this.#spentMs >= this.#turnMsMax;
     if (this.#isWatched) return;
     this.#isWatched = true;
-    this.#defer(() => this.#nextTurn());
+    this.#defer(() => {
+      this.#isWatched = false;
+      this.#nextTurn();
+    });
   }
 
   end(nowMs: number): void {
@@ -83,12 +88,23 @@ export class ClientTurns {
     this.#waiting.add(client);
   }
 
+  hold(): void {
+    this.isHeld = true;
+    this.isSpent = true;
+  }
+
+  /** The next turn begins at once: a later one might find them held again. */
+  release(): void {
+    this.isHeld = false;
+    this.#nextTurn();
+  }
+
   #nextTurn(): void {
+    if (this.isHeld) return;
     this.#turnMsMax = this.#nextTurnMs;
     this.#nextTurnMs = this.#usualTurnMs;
     this.#spentMs = 0;
     this.isSpent = false;
-    this.#isWatched = false;
     for (const client of this.#waiting) {
       if (this.isSpent) return;
       this.#waiting.delete(client);
@@ -105,6 +121,7 @@ export function passes(
     readonly takenBytes: number;
     readonly answeredBytes: number;
     readonly isLoggedIn: boolean;
+    readonly isHeld: boolean;
   },
 ): boolean {
   // Scripts and transactions may be made of reads. Other writes have their turns where they are applied.
@@ -112,5 +129,5 @@ export function passes(
     return command.asRead === undefined && before.takenBytes < PASSING_WRITE_BYTES;
   const isLittle =
     before.takenBytes < PASSING_BRIEF_BYTES && before.answeredBytes < PASSING_ANSWER_BYTES;
-  return isLittle && isBrief && command.name !== "exec";
+  return isLittle && isBrief && !before.isHeld && command.name !== "exec";
 }

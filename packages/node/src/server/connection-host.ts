@@ -3,6 +3,7 @@ import type { AccessControl } from "../access/access-control.ts";
 import type { LookupCounters, RunnableCommand } from "../commands/command.ts";
 import type { CommandTable } from "../commands/table.ts";
 import type { ElementIndex } from "../element-index/element-index.ts";
+import type { TurnQueue } from "../machine/turn-queue.ts";
 import type { NodeConfig } from "../config/node-config.ts";
 import type { WritePath } from "../replica/write-path.ts";
 import type { ChunkPool } from "../resp/chunk-pool.ts";
@@ -45,6 +46,7 @@ export interface ConnectionHost {
   readonly watch: CommandWatch;
   readonly pause: ClientPause<FlushedClient>;
   readonly turns: ClientTurns;
+  readonly closings: TurnQueue;
   readonly tracking: Tracking;
   readonly tls: TlsStatistics;
   readonly clock: ServerClock;
@@ -61,8 +63,10 @@ export interface ConnectionHost {
   markFirst(client: FlushedClient): void;
   /** The same, but others may come first: the client hears what many others hear, and there may be more of it soon. */
   markListener(client: FlushedClient): void;
-  /** Sends what was marked so far to be sent first. */
-  flushFirst(): void;
+  /** Sends what was marked so far to be sent first. False: not all of it yet, and nothing else may be sent. */
+  flushFirst(): boolean;
+  /** See FlushRound.isBehind. */
+  readonly isSendingBehind: boolean;
   /** Whose write is being applied; null: that of no client of this node. */
   writer: ClientView | null;
   /** A client spoke TLS where it is not spoken. */

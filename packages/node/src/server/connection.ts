@@ -269,10 +269,15 @@ export class Connection extends ClientStream implements WriteClient, TurnTaker {
 
   /** With the request that was decoded, behind `takenBytes` of what came with it, for which `sentBytes` have left. */
   #waitsForTurn(takenBytes: number, sentBytes: number): boolean {
-    const { table, statistics } = this.host;
+    const { table, statistics, turns } = this.host;
     const command = table.lookup(sharedArgv);
     const answeredBytes = sentBytes + this.output.reply.pendingBytes;
-    const before = { takenBytes, answeredBytes, isLoggedIn: this.user !== null };
+    const before = {
+      takenBytes,
+      answeredBytes,
+      isLoggedIn: this.user !== null,
+      isHeld: turns.isHeld,
+    };
     if (command !== null && passes(command, statistics.of(command), before)) return false;
     this.#waitForTurn();
     return true;

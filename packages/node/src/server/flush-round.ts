@@ -4,6 +4,9 @@
  *
  * Who listens to a channel is not sent what others say in each turn, but once for all that have come at a time: with 50 clients that
  * publish and 100 that listen that is a write for some dozens of messages.
+ *
+ * To write to thousands takes longer than heartbeats can wait. Such a round goes on in the next turns, and is behind until it is over:
+ * whatever would make more to send waits for that (DESIGN.md, "Very many clients at once").
  */
 
 export interface FlushedClient {
@@ -17,6 +20,8 @@ export interface FlushedClient {
 }
 
 export interface FlushRoundPorts {
+  /** So long clients are written to at a time; one at least. */
+  readonly sliceMs: number;
   /** Runs something when all events of this turn are through. */
   defer(run: () => void): void;
   /** Runs something once all that has come by now was taken in. */
@@ -25,20 +30,36 @@ export interface FlushRoundPorts {
   beforeFirst(): void;
   /** All who listen have been written to. */
   afterListeners(tookMs: number): void;
+  fellBehind(): void;
+  /** Not within anybody's command. */
+  caughtUp(): void;
 }
 
 export class FlushRound {
   readonly #clients: FlushedClient[] = [];
   readonly #listeners: FlushedClient[] = [];
+  /** So many of them belong to the round that has begun. Who hears something again meanwhile is for the next. */
+  #dueListeners = 0;
+  #listenersBeganMs = 0;
   /** They are sent what the others must not be seen to know before them. */
   readonly #first = new Set<FlushedClient>();
   readonly #ports: FlushRoundPorts;
   #isScheduled = false;
-  readonly #endEvent: () => void = () => this.#end();
+  #isBehind = false;
+  /** It is behind, and between two slices. */
+  #isPaused = false;
+  readonly #endEvent = (): void => {
+    this.#isScheduled = false;
+    if (!this.#isBehind && !this.#sendReplies()) this.#pause();
+  };
   readonly #endTurn: () => void = () => this.end();
 
   constructor(ports: FlushRoundPorts) {
     this.#ports = ports;
+  }
+
+  get isBehind(): boolean {
+    return this.#isBehind;
   }
 
   add(client: FlushedClient): void {
@@ -60,36 +81,87 @@ export class FlushRound {
     if (this.#listeners.push(client) === 1) this.#ports.later(this.#endTurn);
   }
 
-  endFirst(): void {
+  /** False: some are left for a later turn, and nobody else may be sent anything until then. */
+  endFirst(): boolean {
     this.#ports.beforeFirst();
-    for (const client of this.#first) {
+    const first = this.#first;
+    if (first.size === 0) return true;
+    const untilMs = performance.now() + this.#ports.sliceMs;
+    for (const client of first) {
+      if (this.#isPaused) return false;
       // Before: it may be added again.
-      this.#first.delete(client);
+      first.delete(client);
       client.sendTold();
+      if (first.size > 0 && performance.now() >= untilMs) this.#pause();
     }
+    return true;
   }
 
   /** Sends what they have, one socket write per client. */
   end(): void {
-    this.#end();
-    const listeners = this.#listeners;
-    if (listeners.length === 0) return;
-    const beganMs = performance.now();
-    for (const client of listeners) {
-      client.isListed = false;
-      client.flush();
-    }
-    listeners.length = 0;
-    this.#ports.afterListeners(performance.now() - beganMs);
+    if (this.#isBehind) return;
+    this.#isScheduled = false;
+    const hasReplied = this.#sendReplies();
+    this.#dueListeners = this.#listeners.length;
+    if (this.#dueListeners > 0) this.#listenersBeganMs = performance.now();
+    if (hasReplied && this.#sendMessages()) this.#planListeners();
+    else this.#pause();
   }
 
-  #end(): void {
-    this.#isScheduled = false;
-    this.endFirst();
+  /** False, here and below: some are left. */
+  #sendReplies(): boolean {
+    if (!this.endFirst()) return false;
     const clients = this.#clients;
+    if (clients.length === 0) return true;
+    const untilMs = performance.now() + this.#ports.sliceMs;
+    let count = 0;
     // Settling one may add others; they are appended and visited too.
-    for (let index = 0; index < clients.length; index++) clients[index].flush();
-    if (clients.length > 0) clients.length = 0;
+    do clients[count++].flush();
+    while (count < clients.length && this.#hasTime(untilMs));
+    dropFirst(clients, count);
+    return clients.length === 0 && !this.#isPaused;
+  }
+
+  #sendMessages(): boolean {
+    if (this.#dueListeners === 0) return true;
+    const listeners = this.#listeners;
+    const untilMs = performance.now() + this.#ports.sliceMs;
+    let count = 0;
+    do {
+      const client = listeners[count++];
+      client.isListed = false;
+      client.flush();
+    } while (count < this.#dueListeners && this.#hasTime(untilMs));
+    dropFirst(listeners, count);
+    this.#dueListeners -= count;
+    if (this.#dueListeners > 0) return false;
+    this.#ports.afterListeners(performance.now() - this.#listenersBeganMs);
+    return !this.#isPaused;
+  }
+
+  #hasTime(untilMs: number): boolean {
+    return !this.#isPaused && performance.now() < untilMs;
+  }
+
+  #pause(): void {
+    if (this.#isPaused) return;
+    this.#isPaused = true;
+    this.#ports.defer(() => this.#goOn());
+    if (this.#isBehind) return;
+    this.#isBehind = true;
+    this.#ports.fellBehind();
+  }
+
+  #goOn(): void {
+    this.#isPaused = false;
+    if (!this.#sendReplies() || !this.#sendMessages()) return this.#pause();
+    this.#isBehind = false;
+    this.#planListeners();
+    this.#ports.caughtUp();
+  }
+
+  #planListeners(): void {
+    if (this.#listeners.length > 0) this.#ports.later(this.#endTurn);
   }
 
   #schedule(): void {
@@ -98,4 +170,9 @@ export class FlushRound {
     // In case nobody calls `end`.
     this.#ports.defer(this.#endEvent);
   }
+}
+
+function dropFirst(clients: FlushedClient[], count: number): void {
+  if (count >= clients.length) clients.length = 0;
+  else clients.splice(0, count);
 }

@@ -23,6 +23,10 @@ export interface ConnectionLimits {
   readonly watchedKeysMax: number;
   /** Time that requests of all clients together get of a turn of the event loop; then decoding pauses (client-turns.ts). */
   readonly requestsPerTurnMs: number;
+  /** Time for which clients are written to at once; the others are in the next turns (flush-round.ts). */
+  readonly sendingSliceMs: number;
+  /** Sockets that are closed in a turn; their clients are gone at once. */
+  readonly closingsPerTurnMax: number;
   /** Undecoded bytes held while decoding is paused; then the socket is not read, and TCP slows the client down. */
   readonly pausedInputBytesMax: number;
   /** Replies collected before they are handed to the socket in the middle of a read event. */
@@ -67,6 +71,8 @@ export const DEFAULT_CONNECTION_LIMITS: ConnectionLimits = {
   transactionBytesMax: 64 * 1024 * 1024,
   watchedKeysMax: 65_536,
   requestsPerTurnMs: 10,
+  sendingSliceMs: 20,
+  closingsPerTurnMax: 256,
   pausedInputBytesMax: 1024 * 1024,
   outputChunkBytes: 256 * 1024,
   unauthenticatedOutputBytesMax: 64 * 1024,

@@ -27,6 +27,7 @@ export function listeningOf(
     nowMs: () => host.clock.nowMs(),
     after,
     publicationBytesMax: () => host.config().peerFrameBytesMax - PEER_FRAME_OVERHEAD_BYTES,
+    isSendingBehind: () => host.isSendingBehind,
     audienceChanged: (hasAny) => {
       if (hasAny) host.keyNews.listen(keyspaceEvents);
       else host.keyNews.leave(keyspaceEvents);

@@ -24,6 +24,8 @@ export interface OutputOptions {
   readonly chunkBytes: number;
   /** Replies that may be collected at all. */
   bytesMax(): number;
+  /** Asked when the kernel has room again. False: it is told to send later. */
+  maySend(): boolean;
 }
 
 export class Output {
@@ -33,6 +35,7 @@ export class Output {
   readonly #counters: ServerCounters;
   readonly #chunkBytes: number;
   readonly #bytesMax: () => number;
+  readonly #maySend: () => boolean;
   /** The buffer of a write the kernel has not taken whole; it may not be reused yet. */
   #sending: Buffer | null = null;
   readonly #onWritten: (error?: Error | null) => void;
@@ -45,6 +48,7 @@ export class Output {
 
   constructor(options: OutputOptions) {
     this.#bytesMax = () => options.bytesMax();
+    this.#maySend = () => options.maySend();
     this.reply = new CountingReply(options.pool, options.errors, this.#bytesMax);
     this.#stream = options.stream;
     this.#pool = options.pool;
@@ -166,11 +170,10 @@ export class Output {
     if (!isBehind && this.#stream.writableLength > 0) this.#sending = bytes;
   }
 
-  /** Sends what is collected and closes this side of the socket behind it. */
+  /** Sends what is collected, whether the kernel is behind or not. */
   finish(): void {
     if (!this.#line.isEmpty) this.#flushLine();
     if (this.reply.pendingBytes > 0) this.#write(this.reply.takePending());
-    this.#stream.end();
   }
 
   /** The socket is gone: gives memory back. A buffer the kernel may still read is left to the collector. */
@@ -197,7 +200,7 @@ export class Output {
     if (sent === null || this.#stream.writableLength > 0) return;
     this.#sending = null;
     this.#pool.release(sent);
-    this.flush();
+    if (this.#maySend()) this.flush();
   }
 }
 

@@ -48,6 +48,7 @@ import { LevelGate } from "./level-gate.ts";
 import { DEFAULT_CONNECTION_LIMITS } from "./limits.ts";
 import type { ConnectionLimits } from "./limits.ts";
 import type { ListenAddress } from "./listener.ts";
+import { TurnQueue } from "../machine/turn-queue.ts";
 import { LogLimiter } from "../logging/log-limiter.ts";
 import type { ServerLogger } from "../logging/server-logger.ts";
 import { currentProcessFacts } from "./process-facts.ts";
@@ -118,6 +119,7 @@ export class RespServer implements ServerView, ConnectionHost {
   readonly watch: CommandWatch;
   readonly pause: ClientPause<FlushedClient> = new ClientPause((client) => this.markDirty(client));
   readonly turns: ClientTurns;
+  readonly closings: TurnQueue;
   readonly tls: TlsStatistics = new TlsStatistics(() => this.#clients.countOverTls());
   readonly process: ProcessFacts;
   readonly settings: SettingsView;
@@ -196,7 +198,14 @@ export class RespServer implements ServerView, ConnectionHost {
     const later = options.defer ?? ((run) => process.nextTick(() => setImmediate(run)));
     const defer = options.defer ?? ((run) => void setImmediate(run));
     this.turns = new ClientTurns(this.limits.requestsPerTurnMs, defer);
+    this.closings = new TurnQueue(this.limits.closingsPerTurnMax);
     this.#flushRound = new FlushRound({
+      sliceMs: this.limits.sendingSliceMs,
+      fellBehind: () => this.turns.hold(),
+      caughtUp: () => {
+        this.turns.release();
+        this.pubsub.goOn();
+      },
       afterListeners: (tookMs) => this.turns.stretch(tookMs),
       defer,
       later: (run) => {
@@ -348,8 +357,12 @@ export class RespServer implements ServerView, ConnectionHost {
     this.#flushRound.addListener(connection);
   }
 
-  flushFirst(): void {
-    this.#flushRound.endFirst();
+  flushFirst(): boolean {
+    return this.#flushRound.endFirst();
+  }
+
+  get isSendingBehind(): boolean {
+    return this.#flushRound.isBehind;
   }
 
   /** Sends the replies that applying has produced, one socket write per client. To be called after each apply round. */

@@ -29,7 +29,7 @@ import {
 } from "../replica/options.ts";
 import { ReplicaError } from "../state/errors.ts";
 import { Replica } from "../replica/replica.ts";
-import { Ticker, type Ticking } from "../replica/ticker.ts";
+import { Ticker, tickingOf } from "../replica/ticker.ts";
 import { restoreSnapshot } from "../replica/snapshots/snapshot-installer.ts";
 import { touchMemory } from "../machine/touch-memory.ts";
 import { StateMachine } from "../state/state-machine.ts";
@@ -64,7 +64,8 @@ export interface RunningReplica {
   readonly disk: RunningDisk;
   /** Lets time pass and the links speak. */
   start(): void;
-  onRoundDone(listener: () => void): void;
+  /** `isBehind`: see ReplicaEvents.isSendingBehind. */
+  onRoundDone(listener: () => void, isBehind: () => boolean): void;
   /** Whenever the replica is told that time has passed: four times a second at least. */
   onTick(listener: () => void): void;
   /** See Replica.leaderSuspected. */
@@ -249,6 +250,7 @@ class Signals implements ReplicaEvents {
   /** Said before there was a replica to hear it: the log is open while a snapshot is still being read. */
   #lacksAtStart: Shortage | null = null;
   roundDone: () => void = () => undefined;
+  isSendingBehind: () => boolean = () => false;
   keysExpired: (count: number) => void = () => undefined;
   keysEvicted: (count: number) => void = () => undefined;
   readonly delays = new Delays();
@@ -391,21 +393,18 @@ class Running implements RunningReplica {
     const { replica } = this;
     const events = failStop.events(this.#ticker.events(replica));
     this.#links.activate(events, () => replica.logicalNowMs());
-    const ticking: Ticking = {
-      tick: (count) => {
-        // Before the replica asks its leader anything by itself: whoever waits then waits for longer.
-        this.#tickListener();
-        replica.tick(count);
-        this.#repair.look(replica.core.floor());
-      },
-      rested: (count) => replica.rested(count),
-      ticksUntilDue: () => replica.ticksUntilDue(),
-    };
+    const ticking = tickingOf(replica, (count) => {
+      // Before the replica asks its leader anything by itself: whoever waits then waits for longer.
+      this.#tickListener();
+      replica.tick(count);
+      this.#repair.look(replica.core.floor());
+    });
     // The only voter leads from its first tick on.
     failStop.run(() => this.#ticker.start(ticking));
   }
 
-  onRoundDone(listener: () => void): void {
+  onRoundDone(listener: () => void, isBehind: () => boolean): void {
+    this.#signals.isSendingBehind = isBehind;
     this.#signals.roundDone = listener;
   }
 

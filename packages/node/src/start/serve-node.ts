@@ -140,7 +140,10 @@ export async function serveNode(core: NodeCore, parts: Parts): Promise<ServedNod
     firstClientId: randomInt(1, FIRST_CLIENT_ID_END),
     ...clientTls(certificates, access),
   });
-  running.onRoundDone(() => server.flush());
+  running.onRoundDone(
+    () => server.flush(),
+    () => server.isSendingBehind,
+  );
   view.access.onUsersChanged(() => server.reviewClients());
   running.replica.hearKeys(server.keyNews);
   running.replica.countLookups(server.lookups);

@@ -4,6 +4,7 @@
  */
 import type { KeyObserver } from "@ferrite/storage";
 import { KeyEvent } from "../commands/key-event.ts";
+import type { ApplyPace } from "./apply-pace.ts";
 import { ChangeStamps } from "./change-stamps.ts";
 
 /** Somebody on this node who wants to know: clients that watch or cache keys, wait for them, or are told of events. */
@@ -57,9 +58,10 @@ export interface AwaitedLines extends AwaitedKeys {
 
 /** Those who wait on this node only. */
 export interface AwaitedReads extends AwaitedKeys {
-  /** A key that somebody waits for has changed since `serve`. */
+  /** A key that somebody waits for has changed, and not all of them were looked at since. */
   readonly hasReady: boolean;
-  serve(): void;
+  /** False: `pace` had no time for all. It is to be called again before anything else is applied. */
+  serve(pace: ApplyPace | null): boolean;
 }
 
 /** A group is no value of the key, which stays as it is, but consumers wait for it. */

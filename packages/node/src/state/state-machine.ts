@@ -294,7 +294,7 @@ export class StateMachine {
     const reader = this.#reader;
     const { waiting } = this;
     const { clients, place } = begun;
-    if (waiting.isInterrupted && !this.#serveWaiting(place, listener, pace)) return false;
+    if (begun.ran > 0 && !this.#serveWaiting(place, listener, pace)) return false;
     let prefetched = 0;
     while (reader.next()) {
       if (--prefetched <= 0) prefetched = prefetchRecords(this.keyspace.prefetcher, reader);
@@ -343,8 +343,7 @@ export class StateMachine {
     this.waiting.work(at, listener, pace);
     if (this.waiting.isInterrupted) return false;
     const { reads } = this.changes;
-    if (reads !== null && reads.hasReady) reads.serve();
-    return true;
+    return reads === null || !reads.hasReady || reads.serve(pace);
   }
 
   #placeOf({ index }: Entry): WritePlace {

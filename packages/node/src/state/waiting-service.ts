@@ -23,7 +23,7 @@ import { encodeRequest } from "../resp/multibulk.ts";
 import { SilentReply } from "../resp/silent-reply.ts";
 import type { ApplyContext } from "./apply-context.ts";
 import type { ApplyListener } from "./apply-listener.ts";
-import type { ApplyPace } from "./apply-pace.ts";
+import { SERVED_AT_ONCE_MIN, type ApplyPace } from "./apply-pace.ts";
 import type { BatchReader } from "./batch.ts";
 import { readCommandRecord } from "./command-record.ts";
 import type { CommandsInApply } from "./commands-in-apply.ts";
@@ -35,9 +35,6 @@ import type { WaitingQueue } from "./waiting-queue.ts";
 
 /** Claims of different nodes come in any order: those before it have so long to come too. By the time of the log. */
 export const CLAIM_STANDS_MS = 100;
-
-/** So many clients are served however long it takes: no read comes between them and the record that has woken them. */
-export const SERVED_AT_ONCE_MIN = 128;
 
 const TOO_MANY =
   "ERR too many clients wait for keys (WAITING_BYTES_MAX); this one was not served and does not wait";

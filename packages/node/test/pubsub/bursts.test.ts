@@ -1,11 +1,13 @@
 /** Many messages at a time: who hears what, in which order, and in how many writes. */
 import * as fc from "fast-check";
-import { expect, it } from "vitest";
+import { expect, it, vi } from "vitest";
 import type { Publication } from "../../src/commands/views/pubsub-view.ts";
+import { postOfNobody } from "../../src/pubsub/post.ts";
 import { PUSHED_STEP_BYTES } from "../../src/server/limits.ts";
 import type { RawClient } from "../server/support/raw-client.ts";
 import { startTestServer, type TestServer } from "../server/support/test-server.ts";
 import { TestCredentials, TlsRoom } from "../server/support/tls-room.ts";
+import { receiveBatch } from "./support/receive-batch.ts";
 
 const CHANNELS = ["a", "ab", "b"];
 /** And which of the channels each matches. */
@@ -70,7 +72,7 @@ it("everybody hears what he listens to, whole and in its order, however messages
       fc.array(listener, { minLength: 1, maxLength: 4 }),
       fc.array(burst, { minLength: 1, maxLength: 30 }),
       async (listeners, bursts) => {
-        const test = await startTestServer();
+        const { test, deliverAll } = await startReceiver();
         // So that patterns are tried in this order.
         const first = await test.connect();
         for (const pattern of Object.keys(PATTERNS)) await first.ask("PSUBSCRIBE", pattern);
@@ -90,7 +92,7 @@ it("everybody hears what he listens to, whole and in its order, however messages
           }));
           const { pubsub } = test.server;
           const batch = said.map(({ name, text }) => publication(name, text));
-          const receivers = inBatch === 0 ? [pubsub.deliver(batch[0])] : pubsub.deliverAll(batch);
+          const receivers = inBatch === 0 ? [pubsub.deliver(batch[0])] : deliverAll(batch);
           expect(receivers).toEqual(batch.map((each) => pubsub.receivers(each)));
           if (isFollowed)
             for (const client of test.server.clients()) client.push(Buffer.from("+x\r\n"));
@@ -112,7 +114,7 @@ it("everybody hears what he listens to, whole and in its order, however messages
 });
 
 it("a batch keeps a shard channel apart from the channel of the same name", async () => {
-  const test = await startTestServer();
+  const { test, deliverAll } = await startReceiver();
   const plain = await subscribed(test, "a");
   const sharded = await test.connect();
   await sharded.ask("SSUBSCRIBE", "a");
@@ -121,7 +123,7 @@ it("a batch keeps a shard channel apart from the channel of the same name", asyn
     { ...publication("a", "2"), isShard: true },
     publication("b", "3"),
   ];
-  expect(test.server.pubsub.deliverAll(batch)).toEqual([1, 1, 0]);
+  expect(deliverAll(batch)).toEqual([1, 1, 0]);
   expect(test.server.pubsub.counters.delivered).toBe(2);
   const pushed = (...words: string[]): string => `*3\r\n${words.map(bulk).join("")}`;
   expect(await plain.ask("PING")).toBe(pushed("message", "a", ""));
@@ -202,3 +204,16 @@ it("listeners over TLS are sent the same bytes as those without, and they stay a
   }
   for (const client of listeners) expect((await client.expectBytes(all)) === all).toBe(true);
 });
+
+/** `deliverAll`: a batch comes from another node, which is told how often each message was given. */
+async function startReceiver() {
+  const messages = postOfNobody();
+  const send = vi.spyOn(messages, "send");
+  const test = await startTestServer({ messages, limits: { sendingSliceMs: Infinity } });
+  const deliverAll = (batch: readonly Publication[]): number[] => {
+    receiveBatch(test.server.pubsub, batch);
+    const counts = Buffer.from(send.mock.lastCall![1].bytes);
+    return batch.map((_, at) => counts.readUInt32LE(4 * at));
+  };
+  return { test, deliverAll };
+}

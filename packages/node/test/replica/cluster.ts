@@ -11,7 +11,7 @@ import { Replica } from "../../src/replica/replica.ts";
 import { restoreSnapshot } from "../../src/replica/snapshots/snapshot-installer.ts";
 import { inDatabase } from "../../src/state/command-record.ts";
 import { StateMachine } from "../../src/state/state-machine.ts";
-import { Ticker } from "../../src/replica/ticker.ts";
+import { Ticker, tickingOf } from "../../src/replica/ticker.ts";
 import type { PeerPayload, TransportEvents } from "../../src/replica/transport.ts";
 import { RespReply } from "../../src/resp/encoder.ts";
 import { accessPorts } from "../../src/start/access-ports.ts";
@@ -42,6 +42,7 @@ export class TestNode {
   links!: TransportEvents;
   /** Runs whenever the replica is told that time has passed. */
   onTick: () => void = () => undefined;
+  isSendingBehind: () => boolean = () => false;
   isUp = false;
   /** What was told about its disk: it has stopped answering (true), or answers again. */
   readonly stalls: boolean[] = [];
@@ -121,19 +122,16 @@ export class TestNode {
             diskStalled: (stalled) => this.stalls.push(stalled),
             failed: (error) => cluster.failures.push(error.stack ?? error.message),
             roundDone: () => undefined,
+            isSendingBehind: () => this.isSendingBehind(),
           },
         },
       );
       const { replica } = this;
       this.links = ticker.events(replica);
-      const ticking = {
-        tick: (count: number): void => {
-          this.onTick();
-          replica.tick(count);
-        },
-        rested: (count: number): void => replica.rested(count),
-        ticksUntilDue: (): number => replica.ticksUntilDue(),
-      };
+      const ticking = tickingOf(replica, (count) => {
+        this.onTick();
+        replica.tick(count);
+      });
       cluster.after(cluster.random() * tickMs, () => life === this.life && ticker.start(ticking));
     };
     const latest = snapshots.latest();

@@ -10,6 +10,7 @@ interface Bench {
   readonly told: (number | string)[];
   /** How late the timer was, each time. */
   readonly lateMs: number[];
+  readonly missed: number[];
   /** The first tick from now at which something is due. */
   dueTicks: number;
   /** The process stands still so long while it is told how late the timer is, the next time. */
@@ -64,6 +65,7 @@ function bench(dueTicks = Infinity): Bench {
     ticker,
     told,
     lateMs,
+    missed: [],
     dueTicks,
     freezesInRingMs: 0,
     pass(ms) {
@@ -99,6 +101,7 @@ function bench(dueTicks = Infinity): Bench {
       told.push(count);
       isRoundDue = true;
     },
+    missed: (count) => void self.missed.push(count),
     rested: (count) => void told.push(count),
     ticksUntilDue: () => self.dueTicks,
   });
@@ -120,6 +123,16 @@ describe("the ticks of a replica", () => {
     test.hear();
     test.pass(0);
     expect(test.lateMs).toEqual([0, 370]);
+  });
+
+  it.each([false, true])("are missed in a long turn; a message comes first: %s", (hears) => {
+    const test = bench(5);
+    test.pass(50);
+    expect(test.missed).toEqual([]);
+    test.freeze(400);
+    if (hears) test.hear();
+    test.pass(0);
+    expect(test.missed).toEqual([hears ? 36 : 35]);
   });
 
   it("tell of a pause that begins while the timer rings", () => {

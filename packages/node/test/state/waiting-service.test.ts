@@ -9,7 +9,7 @@ import type { ApplyListener } from "../../src/state/apply-listener.ts";
 import { BatchBuilder, BatchKind, NODE_ACTOR_ID, stamp } from "../../src/state/batch.ts";
 import { StateMachine } from "../../src/state/state-machine.ts";
 import type { Waiter } from "../../src/state/waiter.ts";
-import { SERVED_AT_ONCE_MIN } from "../../src/state/waiting-service.ts";
+import { SERVED_AT_ONCE_MIN } from "../../src/state/apply-pace.ts";
 import { encodeCancel, encodeClaim } from "../../src/state/waiting-writes.ts";
 import { mixedNumber } from "../../src/vectors/mixed-number.ts";
 

@@ -59,6 +59,8 @@ const NO_HASHING: Hashing = {
   },
 };
 const NO_FILE = { ok: false, errorText: "ERR a simulated node has no ACL file" } as const;
+/** It has time for one client in a turn, as if it had thousands. */
+const SLOW_SENDER = "node2";
 const QUIET = { debug() {}, info() {}, warn() {}, error() {} };
 
 /** Of no process: what this one is like would be different in every run, and asking the system takes longer than a step. */
@@ -144,7 +146,11 @@ export class NodeEdge {
       logger: QUIET,
       staticReads: false,
       // What a request takes on this machine must not change a run.
-      limits: { requestsPerTurnMs: Infinity },
+      limits: {
+        requestsPerTurnMs: Infinity,
+        sendingSliceMs: life.self.name === SLOW_SENDER ? 0 : Infinity,
+        closingsPerTurnMax: Infinity,
+      },
       processFacts: PROCESS_FACTS,
       messages: replica.messages,
       defer: life.defer,

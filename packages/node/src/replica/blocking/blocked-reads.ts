@@ -6,6 +6,7 @@ import type { AwaitedRead, ReadCommand } from "../../commands/command.ts";
 import { nameIn } from "../../commands/database.ts";
 import { UNBLOCKED } from "../../commands/error-texts.ts";
 import type { Argv } from "../../resp/argv.ts";
+import { SERVED_AT_ONCE_MIN, type ApplyPace } from "../../state/apply-pace.ts";
 import { asBuffer } from "../../state/batch.ts";
 import type { AwaitedReads } from "../../state/key-changes.ts";
 import { ReleasingMap } from "../../state/releasing-map.ts";
@@ -34,6 +35,7 @@ export class BlockedReads implements AwaitedReads {
   /** By the name of the key (`nameIn`), in the order in which they came. */
   readonly #byKey = new ReleasingMap<string, Map<BlockedRead, Buffer>>();
   #ready: Set<string> = new Set();
+  #serving: Generator<void> | null = null;
   /** No client's time is up before. */
   dueAtMs: number = Infinity;
 
@@ -71,7 +73,8 @@ export class BlockedReads implements AwaitedReads {
 
   tick(): void {
     const nowMs = this.#clock.monotonicMs();
-    if (nowMs < this.dueAtMs) return;
+    // Who has read behind `$` would miss for good what has come in time.
+    if (nowMs < this.dueAtMs || this.#serving !== null) return;
     this.dueAtMs = Infinity;
     for (const read of this.#reads.values()) {
       if (read.deadlineMs > nowMs) this.dueAtMs = Math.min(this.dueAtMs, read.deadlineMs);
@@ -94,7 +97,7 @@ export class BlockedReads implements AwaitedReads {
   }
 
   get hasReady(): boolean {
-    return this.#ready.size > 0;
+    return this.#ready.size > 0 || this.#serving !== null;
   }
 
   keyChanged(buffer: Uint8Array, start: number, end: number, database: number): void {
@@ -106,24 +109,41 @@ export class BlockedReads implements AwaitedReads {
     for (const key of this.#byKey.keys()) this.#ready.add(key);
   }
 
-  serve(): void {
+  serve(pace: ApplyPace | null): boolean {
+    const serving = (this.#serving ??= this.#serveReady());
+    for (let count = 1; serving.next().done !== true; count++) {
+      if (count >= SERVED_AT_ONCE_MIN && pace?.isOver() === true) return false;
+    }
+    this.#serving = null;
+    return true;
+  }
+
+  /** A client a step. */
+  *#serveReady(): Generator<void> {
     const keys = this.#ready;
     this.#ready = new Set();
+    // Who comes meanwhile has seen the change.
+    const lastId = this.#lastId;
     const nowMs = this.#clock.nowMs();
     for (const key of keys) {
       for (const [read, request] of this.#byKey.get(key) ?? []) {
-        const { command, client } = read;
-        const refusal = client.readRefusal(command, request);
-        if (refusal !== null) {
-          this.#remove(read);
-          client.writeFailed(refusal);
-          continue;
-        }
-        const reply = client.replyForWrite();
-        if (!this.#runner.serve(command, request, reply, client, nowMs)) continue;
-        this.#remove(read);
-        client.readAnswered();
+        if (read.id > lastId) break;
+        this.#answer(read, request, nowMs);
+        yield;
       }
+    }
+  }
+
+  /** If there is something for it. */
+  #answer(read: BlockedRead, request: Buffer, nowMs: number): void {
+    const { command, client } = read;
+    const refusal = client.readRefusal(command, request);
+    if (refusal !== null) {
+      this.#remove(read);
+      client.writeFailed(refusal);
+    } else if (this.#runner.serve(command, request, client.replyForWrite(), client, nowMs)) {
+      this.#remove(read);
+      client.readAnswered();
     }
   }
 

@@ -151,7 +151,7 @@ export class AppliedSide {
     const { incarnation } = proposals;
     proposals.jumpTo(machine.sessions.sequenceOf(this.#ports.ownKey(), incarnation));
     this.#ports.waiting.stateReplaced();
-    changes.reads?.serve();
+    changes.reads?.serve(null);
     events.snapshotInstalled(meta);
     this.#ports.plan();
   }

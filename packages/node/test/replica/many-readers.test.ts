@@ -1,0 +1,57 @@
+/** Apply and the clients of its node keep pace with each other, and the log goes on meanwhile. */
+import { expect, it } from "vitest";
+import { xread } from "../../src/commands/stream/xread.ts";
+import { FEATURE_LEVEL_MAX } from "../../src/members/feature-level.ts";
+import { Argv } from "../../src/resp/argv.ts";
+import { RespReply } from "../../src/resp/encoder.ts";
+import { encodeRequest } from "../../src/resp/multibulk.ts";
+import { SERVED_AT_ONCE_MIN } from "../../src/state/apply-pace.ts";
+import { readCommandRecord } from "../../src/state/command-record.ts";
+import { TestCluster, type TestNode } from "./cluster.ts";
+
+const READERS = 2 * SERVED_AT_ONCE_MIN + 1;
+
+function readNext({ replica }: TestNode, answers: string[], timeoutMs: number): void {
+  const request = encodeRequest(["XREAD", "BLOCK", "0", "STREAMS", "s", "$"]);
+  const argv = new Argv();
+  readCommandRecord(request, 0, request.length, argv);
+  const reply = new RespReply();
+  const client = {
+    database: 0,
+    noTouch: false,
+    replyForWrite: () => reply,
+    readRefusal: () => null,
+    readAnswered: () => void answers.push(reply.takePending().toString()),
+    writeFailed: (text: string) => void answers.push(text),
+    writeApplied: () => undefined,
+  };
+  replica.runBlocking(xread, argv, client, timeoutMs);
+}
+
+it("very many readers get an entry in several rounds: before the next write, and though their time runs out meanwhile", () => {
+  const cluster = new TestCluster(3, { applyRecordsPerRound: 1 });
+  cluster.settle();
+  const leader = cluster.leader();
+  cluster.runUntil("the level", () => leader.replica.machine.members.level === FEATURE_LEVEL_MAX);
+  const answers: string[] = [];
+  for (let count = 0; count < READERS; count++) readNext(leader, answers, 200);
+  leader.isSendingBehind = () => answers.length > 0;
+  leader.write(0, "XADD", "s", "1-1", "field", "first");
+  leader.write(0, "DEL", "s");
+  cluster.runUntil("the first answers", () => answers.length > 0);
+  const late: string[] = [];
+  readNext(leader, late, Infinity);
+
+  const term = leader.replica.core.term();
+  const elsewhere = cluster.followers()[0].write(0, "XADD", "s", "2-1", "field", "second");
+  cluster.run(3 * cluster.limits.electionTimeoutMs);
+  expect(answers).toHaveLength(SERVED_AT_ONCE_MIN);
+  expect(elsewhere.outcome).toBe("$3\r\n2-1\r\n");
+  expect(leader.replica.core.term()).toBe(term);
+
+  leader.isSendingBehind = () => false;
+  cluster.settle();
+  expect(answers).toHaveLength(READERS);
+  expect([...new Set(answers)]).toEqual([expect.stringMatching(/first\r\n$/)]);
+  expect(late).toEqual([expect.stringMatching(/second\r\n$/)]);
+});
