@@ -41,6 +41,7 @@ const CHANGES: readonly Command[] = [
   ["TDIGEST.ADD", "t-digest", "-1.5"],
   ["FCALL", "sell", "1", "stock", "2"],
   ["EVALSHA", SCRIPT_HASHES[0], "1", "by-script", "2"],
+  ["EVAL", "redis.call('SET', KEYS[1], redis.call('INFO'))", "1", "info-by-script"],
 ];
 
 export async function writeApplications(client: Redis): Promise<void> {

@@ -6,6 +6,7 @@
 import type { KeyspaceApi } from "@ferrite/storage";
 import type { Argv } from "../resp/argv.ts";
 import type { Reply } from "../resp/reply.ts";
+import type { AgreedSettings } from "./agreed-settings.ts";
 import type { Computations } from "./computations.ts";
 import type { KeyEvent } from "./key-event.ts";
 import type { AudienceView, ScriptAsker, ScriptOutlet, ScriptsView } from "./views/scripts-view.ts";
@@ -179,6 +180,8 @@ export interface CommandFacts {
   readonly needsLevel?: number;
   /** Members that do not know `needsLevel` know its name all the same, and that scripts may not call it. */
   readonly wasNotForScripts?: true;
+  /** The same as `needsLevel`, for scripts alone. */
+  readonly scriptsNeedLevel?: number;
   readonly docFlags?: readonly ("deprecated" | "syscmd")[];
   readonly deprecatedSince?: string;
   readonly replacedBy?: string;
@@ -377,7 +380,14 @@ export interface PromptCommand extends CommandFacts {
    * The same in a script, where nothing of a connection or a node may count: it runs on all of them with the same outcome. Absent:
    * scripts can not call it.
    */
-  readonly runInScript?: (context: WriteContext) => void;
+  readonly runInScript?: (context: ScriptContext) => void;
+}
+
+/** Of a command that a script gives. */
+export interface ScriptContext extends WriteContext {
+  readonly settings: AgreedSettings;
+  /** The script may not write. */
+  readonly isReadOnly: boolean;
 }
 
 /** May hold up its connection until it has answered. */

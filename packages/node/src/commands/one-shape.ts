@@ -28,6 +28,7 @@ export function inOneShape(spec: CommandSpec): CommandSpec {
     isConfirmed: given.isConfirmed,
     runInScript: given.runInScript,
     needsLevel: given.needsLevel,
+    scriptsNeedLevel: given.scriptsNeedLevel,
     tellsOfNode: given.tellsOfNode,
     mayReplicate: given.mayReplicate,
     wasNotForScripts: given.wasNotForScripts,

@@ -12,10 +12,11 @@
  *   6  large sets, sorted sets and hashes that a command stores or restores are built a page at a time; functions that a
  *      script makes count for its memory; SORT copies only so much of what BY and GET name; rows of streams keep stems
  *   7  scripts pay for work that their steps do not show, and are told sizes of keys that are the same on all nodes
+ *   8  scripts may give INFO
  */
 
 /** The highest level this version understands. */
-export const FEATURE_LEVEL_MAX = 7;
+export const FEATURE_LEVEL_MAX = 8;
 
 /** Members are part of the replicated state from this level on. */
 export const MEMBER_WRITES_LEVEL = 1;
@@ -61,6 +62,9 @@ export const SCRIPT_WORK_LEVEL = 7;
 
 /** A member of the version before would tell a script what a key takes in its own memory. */
 export const AGREED_SIZES_LEVEL = 7;
+
+/** A member of the version before would end such a script with an error. */
+export const INFO_IN_SCRIPTS_LEVEL = 8;
 
 /** The lowest level of a cluster that this version can still be a member of. */
 export const FEATURE_LEVEL_MIN = 0;

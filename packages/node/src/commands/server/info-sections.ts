@@ -14,7 +14,7 @@ import { serverLines } from "./info-server.ts";
 import { statisticsLines } from "./info-statistics.ts";
 import type { InfoLine } from "./info-line.ts";
 
-export interface InfoSection {
+export interface InfoSection<Source = ServerView> {
   /** As clients ask for it, lower case. */
   readonly name: string;
   readonly title: string;
@@ -22,7 +22,7 @@ export interface InfoSection {
   readonly isDefault: boolean;
   /** "latin1": each character of its lines is a byte. */
   readonly encoding: "utf8" | "latin1";
-  readonly lines: (server: ServerView) => readonly InfoLine[];
+  readonly lines: (source: Source) => readonly InfoLine[];
 }
 
 export const INFO_SECTIONS: readonly InfoSection[] = [
@@ -45,6 +45,9 @@ export const INFO_SECTIONS: readonly InfoSection[] = [
   section("Keyspace", keyspaceLines),
 ];
 
-function section(title: string, lines: InfoSection["lines"]): InfoSection {
+export function section<Source>(
+  title: string,
+  lines: InfoSection<Source>["lines"],
+): InfoSection<Source> {
   return { name: title.toLowerCase(), title, isDefault: true, encoding: "utf8", lines };
 }

@@ -4,13 +4,14 @@
  */
 import type { Keyspace, KeyspaceApi } from "@ferrite/storage";
 import { Verdict, type User } from "@ferrite/acl";
+import type { AgreedSettings } from "../../commands/agreed-settings.ts";
 import { effort } from "../../commands/effort.ts";
 import { isFull, KEYSPACE_FULL, OOM } from "../../commands/memory-refusals.ts";
 import type {
   CommandSpec,
   LookupCounters,
   RunnableCommand,
-  WriteContext,
+  ScriptContext,
 } from "../../commands/command.ts";
 import type { KeyEvent } from "../../commands/key-event.ts";
 import { isForScripts } from "../../commands/scripting/for-scripts.ts";
@@ -65,6 +66,7 @@ export interface ScriptCommandsParts {
   readonly check: WriteCheck;
   readonly changes: KeyChanges;
   readonly computations: Computations;
+  readonly settings: { readonly current: AgreedSettings };
 }
 
 export class ScriptCommands {
@@ -73,7 +75,6 @@ export class ScriptCommands {
   readonly #context: NestedContext;
   #user: User | undefined;
   #isRunning = false;
-  #isReadOnly = false;
   #lacksMemory = false;
   /** In which the script was called: SELECT holds until it ends. */
   #database = 0;
@@ -99,7 +100,7 @@ export class ScriptCommands {
     call.outlet?.began(caller.argv, call.keyCount);
     this.answer.protocol = 2;
     this.#user = this.#parts.check.user(call.userId);
-    this.#isReadOnly = call.isReadOnly || (flags & NO_WRITES) !== 0;
+    this.#context.isReadOnly = call.isReadOnly || (flags & NO_WRITES) !== 0;
     this.#lacksMemory = call.lacksMemory && (flags & ALLOW_OOM) === 0;
   }
 
@@ -165,7 +166,8 @@ export class ScriptCommands {
     const { flags } = command;
     if (!isForScripts(command)) return NOT_ALLOWED;
     // Other commands that some member lacks are not found at all.
-    if ((command.needsLevel ?? 0) > this.#context.featureLevel) return NOT_ALLOWED;
+    if ((command.scriptsNeedLevel ?? command.needsLevel ?? 0) > this.#context.featureLevel)
+      return NOT_ALLOWED;
     const verdict = this.#verdict(command);
     if (verdict !== Verdict.Allowed) return this.#denial(command, verdict);
     const waits = command.kind === "edge" ? undefined : command.waits;
@@ -173,7 +175,7 @@ export class ScriptCommands {
       return `ERR ${command.name} command is not allowed with BLOCK option from scripts`;
     }
     const isWrite = command.kind === "write";
-    if (this.#isReadOnly && (isWrite || command.mayReplicate === true)) return READ_ONLY;
+    if (this.#context.isReadOnly && (isWrite || command.mayReplicate === true)) return READ_ONLY;
     if (!isWrite) return null;
     if (flags.includes("denyoom")) {
       if (this.#lacksMemory) return OOM;
@@ -275,13 +277,14 @@ class ScriptArgv extends Argv {
 }
 
 /** One serves all commands of all scripts, which run one after the other: scripts run no scripts. */
-class NestedContext implements WriteContext {
+class NestedContext implements ScriptContext {
   readonly argv: ScriptArgv = new ScriptArgv();
   readonly reply: Reply;
   readonly scripts: ScriptsView;
   readonly lacksMemory = false;
   readonly isInScript = true;
   keyspace: KeyspaceApi;
+  isReadOnly = false;
   nowMs = 0;
   userId = 0;
   featureLevel = 0;
@@ -289,6 +292,7 @@ class NestedContext implements WriteContext {
   audience: AudienceView | null = null;
   leavesNoTrace = false;
   lookups: LookupCounters = { hits: 0, misses: 0 };
+  readonly #settings: ScriptCommandsParts["settings"];
   readonly #changes: KeyChanges;
   readonly computations: Computations;
   #caller: ScriptCaller | null = null;
@@ -300,6 +304,7 @@ class NestedContext implements WriteContext {
     this.keyspace = keyspace;
     this.scripts = scripts;
     this.#changes = changes;
+    this.#settings = parts.settings;
   }
 
   begin(caller: ScriptCaller, { userId, audience = null, outlet }: ScriptCall): void {
@@ -316,6 +321,10 @@ class NestedContext implements WriteContext {
 
   random(): number {
     return this.#caller!.random();
+  }
+
+  get settings(): AgreedSettings {
+    return this.#settings.current;
   }
 
   get changeNumber(): number {
