@@ -12,6 +12,8 @@ export interface ClusterShape {
   readonly shortReigns: boolean;
   /** False: a follower that lags stays behind while clients write. */
   readonly keepsUp: boolean;
+  /** Four entries are on their way at most: with a slow disk that is no more than clients write meanwhile. */
+  readonly barelyKeepsUp: boolean;
   /** Operators change the members all the time; disks lose what they had; versions are mixed. */
   readonly churns: boolean;
   readonly losesData: boolean;
@@ -65,6 +67,7 @@ export function drawShape(prng: Prng, onlyShortReigns: boolean): ClusterShape {
     clockDrift: prng.pick([0, 0, 0.001, CLOCK_DRIFT_MAX]),
     // One entry at a time and each on disk before the next: who lags stays behind while clients write.
     keepsUp: limits.appendBytesMax > 1 || limits.inflightMessagesMax > 1,
+    barelyKeepsUp: limits.appendBytesMax === 1 && limits.inflightMessagesMax === 4,
     // A snapshot in small pieces may take longer than the log behind it is kept: the next one follows it, and so on.
     chasesSnapshots: limits.snapshotChunkBytes < 1000 && limits.logCacheBytesMax < 1024 * 1024,
   };

@@ -389,7 +389,7 @@ class World {
     const rest = this.#nodes.filter((node) => !abandoned.has(node));
     for (const client of this.#clients) client.avoid(abandoned);
     await this.#settle(rest);
-    if (this.#shape.chasesSnapshots && !isAbreast(rest)) return;
+    if ((this.#shape.chasesSnapshots || this.#shape.barelyKeepsUp) && !isAbreast(rest)) return;
     const fromMs = this.#scheduler.nowMs;
     await this.#runUntil(fromMs + SERVICE_MS, () => false);
     this.#checkAnswers(fromMs, "with a majority only");
