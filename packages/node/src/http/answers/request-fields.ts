@@ -18,7 +18,10 @@ export function fieldsOf(body: unknown): Fields {
 }
 
 export function textField(fields: Fields, name: string): string {
-  const value = fields[name];
+  return textOf(fields[name], name);
+}
+
+function textOf(value: unknown, name: string): string {
   if (typeof value !== "string") throw wrong(name, "has to be a string");
   // Half a surrogate pair is no character: it could not be stored and given back.
   if (!value.isWellFormed()) throw new HttpError(400, `${name}: has half of a surrogate pair`);
@@ -66,7 +69,8 @@ export function numbersField(fields: Fields, name: string): readonly number[] | 
 export function textsField(fields: Fields, name: string): readonly string[] {
   const value = fields[name] ?? [];
   if (!Array.isArray(value)) throw wrong(name, "has to be an array of strings");
-  return value.map((_, at) => textField(value as unknown as Fields, String(at)));
+  const each = `an element of ${name}`;
+  return value.map((text) => textOf(text, each));
 }
 
 export function flagField(fields: Fields, name: string): boolean {
