@@ -3,56 +3,67 @@ import type { ClientView } from "../commands/views/client-view.ts";
 import { Invalidation } from "./invalidation.ts";
 
 interface Prefix {
+  readonly text: string;
   readonly clients: Set<ClientView>;
   /** With who has changed each last; null: no client of this node. */
   readonly changed: Map<string, ClientView | null>;
 }
 
 export class Prefixes {
-  readonly #prefixes = new Map<string, Prefix>();
-  #hasNews = false;
+  /** By their length, then their text: thousands of tenants have few lengths, and a key is looked up once for each. */
+  readonly #byLength = new Map<number, Map<string, Prefix>>();
+  #count = 0;
+  #withNews: Prefix[] = [];
 
   get count(): number {
-    return this.#prefixes.size;
+    return this.#count;
   }
 
   add(client: ClientView, text: string): void {
-    let prefix = this.#prefixes.get(text);
+    const prefixes = this.#byLength.get(text.length) ?? new Map<string, Prefix>();
+    this.#byLength.set(text.length, prefixes);
+    let prefix = prefixes.get(text);
     if (prefix === undefined) {
-      prefix = { clients: new Set(), changed: new Map() };
-      this.#prefixes.set(text, prefix);
+      prefix = { text, clients: new Set(), changed: new Map() };
+      prefixes.set(text, prefix);
+      this.#count++;
     }
     prefix.clients.add(client);
   }
 
   remove(client: ClientView, texts: readonly string[]): void {
     for (const text of texts) {
-      const prefix = this.#prefixes.get(text);
-      prefix?.clients.delete(client);
-      if (prefix?.clients.size === 0) this.#prefixes.delete(text);
+      const prefixes = this.#byLength.get(text.length);
+      const clients = prefixes?.get(text)?.clients;
+      clients?.delete(client);
+      if (prefixes === undefined || clients?.size !== 0) continue;
+      prefixes.delete(text);
+      this.#count--;
+      if (prefixes.size === 0) this.#byLength.delete(text.length);
     }
   }
 
   changed(key: string, writer: ClientView | null): void {
-    for (const [text, { changed }] of this.#prefixes) {
-      if (!key.startsWith(text)) continue;
-      changed.set(key, writer);
-      this.#hasNews = true;
+    for (const [length, prefixes] of this.#byLength) {
+      const prefix = length > key.length ? undefined : prefixes.get(key.slice(0, length));
+      if (prefix === undefined) continue;
+      if (prefix.changed.size === 0) this.#withNews.push(prefix);
+      prefix.changed.set(key, writer);
     }
   }
 
   /** Calls `tell` with what each client has to hear of since the last time. */
   tell(tell: (client: ClientView, invalidation: Invalidation) => void): void {
-    if (!this.#hasNews) return;
-    this.#hasNews = false;
-    const prefixes = [...this.#prefixes].toSorted(([one], [other]) => (one < other ? -1 : 1));
-    for (const [, { clients, changed }] of prefixes) {
-      if (changed.size === 0) continue;
+    if (this.#withNews.length === 0) return;
+    const prefixes = this.#withNews.toSorted((one, other) => (one.text < other.text ? -1 : 1));
+    this.#withNews = [];
+    for (const { clients, changed } of prefixes) {
       const keys = [...changed].toSorted(([one], [other]) => (one < other ? -1 : 1));
+      const writers = new Set(changed.values());
       changed.clear();
       const all = new Invalidation(keys.map(([key]) => key));
       for (const client of clients) {
-        if (client.tracking?.isNoLoop !== true) {
+        if (client.tracking?.isNoLoop !== true || !writers.has(client)) {
           tell(client, all);
           continue;
         }
