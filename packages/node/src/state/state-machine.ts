@@ -68,11 +68,13 @@ export interface StateMachineOptions {
   readonly touchMemory?: KeyspaceOptions["touchMemory"];
 }
 
-/** An entry of which some commands have run. */
+/** An entry that is applied in part. */
 interface BegunEntry {
   /** Of its commands; null: they are clients of another node. */
   readonly clients: readonly WriteClient[] | null;
   readonly place: ServicePlace;
+  /** False: it has removed keys, and only those who wait for them are left. */
+  readonly hasCommands: boolean;
   /** How many have run. */
   ran: number;
 }
@@ -247,7 +249,7 @@ export class StateMachine {
     return partsHash(this);
   }
 
-  /** Null: all is done with it. Else its commands are to run. */
+  /** Null: all is done with it. */
   #beginBatch(entry: Entry, listener: ApplyListener): BegunEntry | null {
     const reader = this.#reader;
     if (!reader.open(entry.data)) {
@@ -264,8 +266,8 @@ export class StateMachine {
       if (reader.kind === BatchKind.Expiry) this.#applyExpiry(reader, listener);
       else this.#applyEviction(reader, listener);
       this.keyspace.database = 0;
-      this.#serveWaiting({ index: entry.index, timeMs: this.#timeMs, node: "" }, listener, null);
-      return null;
+      const place = { index: entry.index, timeMs: this.#timeMs, node: "" };
+      return { clients: null, place, hasCommands: false, ran: 0 };
     }
     if (reader.kind !== BatchKind.Commands) {
       if (reader.kind === BatchKind.UserExpiry) this.#expireUsers(entry.index, listener);
@@ -281,7 +283,7 @@ export class StateMachine {
     // The process that had them is gone, or has given up what it had on its way.
     if (reader.sequence === 1) waiting.drop(place.node, waiting.clients.lastId, listener);
     this.#context.entryRandom.seed(reader.seed);
-    return { clients, place, ran: 0 };
+    return { clients, place, hasCommands: true, ran: 0 };
   }
 
   /** False: some are left. */
@@ -294,6 +296,7 @@ export class StateMachine {
     const reader = this.#reader;
     const { waiting } = this;
     const { clients, place } = begun;
+    if (!begun.hasCommands) return this.#serveWaiting(place, listener, pace);
     if (begun.ran > 0 && !this.#serveWaiting(place, listener, pace)) return false;
     let prefetched = 0;
     while (reader.next()) {

@@ -8,8 +8,17 @@ import { encodeRequest } from "../../src/resp/multibulk.ts";
 import { SERVED_AT_ONCE_MIN } from "../../src/state/apply-pace.ts";
 import { readCommandRecord } from "../../src/state/command-record.ts";
 import { TestCluster, type TestNode } from "./cluster.ts";
+import { waitAt } from "./waiting-client.ts";
 
 const READERS = 2 * SERVED_AT_ONCE_MIN + 1;
+
+function readyCluster(): TestCluster {
+  const cluster = new TestCluster(3, { applyRecordsPerRound: 1 });
+  cluster.settle();
+  const { members } = cluster.leader().replica.machine;
+  cluster.runUntil("the level", () => members.level === FEATURE_LEVEL_MAX);
+  return cluster;
+}
 
 function readNext({ replica }: TestNode, answers: string[], timeoutMs: number): void {
   const request = encodeRequest(["XREAD", "BLOCK", "0", "STREAMS", "s", "$"]);
@@ -29,10 +38,8 @@ function readNext({ replica }: TestNode, answers: string[], timeoutMs: number): 
 }
 
 it("very many readers get an entry in several rounds: before the next write, and though their time runs out meanwhile", () => {
-  const cluster = new TestCluster(3, { applyRecordsPerRound: 1 });
-  cluster.settle();
+  const cluster = readyCluster();
   const leader = cluster.leader();
-  cluster.runUntil("the level", () => leader.replica.machine.members.level === FEATURE_LEVEL_MAX);
   const answers: string[] = [];
   for (let count = 0; count < READERS; count++) readNext(leader, answers, 200);
   leader.isSendingBehind = () => answers.length > 0;
@@ -54,4 +61,22 @@ it("very many readers get an entry in several rounds: before the next write, and
   expect(answers).toHaveLength(READERS);
   expect([...new Set(answers)]).toEqual([expect.stringMatching(/first\r\n$/)]);
   expect(late).toEqual([expect.stringMatching(/second\r\n$/)]);
+});
+
+it("very many consumers hear in several rounds that their stream has expired", () => {
+  const cluster = readyCluster();
+  const leader = cluster.leader();
+  leader.write(0, "XGROUP", "CREATE", "s", "g", "$", "MKSTREAM");
+  const words = ["XREADGROUP", "GROUP", "g", "c", "BLOCK", "0", "STREAMS", "s", ">"];
+  const consumers = Array.from({ length: READERS }, () => waitAt(cluster, leader, words));
+  const answers = (): string[] => consumers.flatMap(({ answer }) => answer ?? []);
+  leader.isSendingBehind = () => answers().length > 0;
+  leader.write(0, "PEXPIRE", "s", "50");
+  cluster.runUntil("the first answers", () => answers().length > 0);
+  expect(answers()).toHaveLength(SERVED_AT_ONCE_MIN);
+  leader.isSendingBehind = () => false;
+  cluster.runUntil("all answers", () => answers().length === READERS);
+  cluster.settle();
+  expect(answers().filter((answer) => answer.startsWith("-UNBLOCKED"))).toHaveLength(READERS);
+  expect(new Set(cluster.nodes.map(({ replica }) => replica.machine.stateHash())).size).toBe(1);
 });

@@ -152,7 +152,9 @@ describe("/insert", () => {
       }
     }
     expect(await send({ response: "ab", parts: ["a"] })).toMatch(/^400 .*parts/);
-    expect(await send({ response: "ab", parts: ["a", 5] })).toMatch(/^422 .*parts: has to be a string/);
+    expect(await send({ response: "ab", parts: ["a", 5] })).toMatch(
+      /^422 .*parts: has to be a string/,
+    );
     expect(await send({ response: "🙂", parts: ["\ud83d", "\ude42"] })).toMatch(/^400 .*surrogate/);
   });
 
