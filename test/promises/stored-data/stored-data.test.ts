@@ -25,6 +25,7 @@ const FORMATS: readonly string[] = [
   "237dcf7",
   "3515c96",
   "7bc11e5",
+  "a2e2220",
 ];
 
 /** An expired user is removed by the cluster some moments after the start. */
