@@ -37,6 +37,8 @@ export interface FlushRoundPorts {
 
 export class FlushRound {
   readonly #clients: FlushedClient[] = [];
+  /** So many of them belong to a round that is behind: it would never end if those counted who ask again and are refused at once. */
+  #dueClients = Infinity;
   readonly #listeners: FlushedClient[] = [];
   /** So many of them belong to the round that has begun. Who hears something again meanwhile is for the next. */
   #dueListeners = 0;
@@ -102,24 +104,30 @@ export class FlushRound {
     if (this.#isBehind) return;
     this.#isScheduled = false;
     const hasReplied = this.#sendReplies();
-    this.#dueListeners = this.#listeners.length;
-    if (this.#dueListeners > 0) this.#listenersBeganMs = performance.now();
+    this.#includeListeners();
     if (hasReplied && this.#sendMessages()) this.#planListeners();
     else this.#pause();
+  }
+
+  #includeListeners(): void {
+    this.#dueListeners = this.#listeners.length;
+    if (this.#dueListeners > 0) this.#listenersBeganMs = performance.now();
   }
 
   /** False, here and below: some are left. */
   #sendReplies(): boolean {
     if (!this.endFirst()) return false;
     const clients = this.#clients;
-    if (clients.length === 0) return true;
+    if (clients.length === 0 || this.#dueClients === 0) return true;
     const untilMs = performance.now() + this.#ports.sliceMs;
     let count = 0;
     // Settling one may add others; they are appended and visited too.
     do clients[count++].flush();
     while (count < clients.length && this.#hasTime(untilMs));
     dropFirst(clients, count);
-    return clients.length === 0 && !this.#isPaused;
+    if (clients.length === 0) return !this.#isPaused;
+    this.#dueClients = Math.max(0, Math.min(this.#dueClients - count, clients.length));
+    return this.#dueClients === 0 && !this.#isPaused;
   }
 
   #sendMessages(): boolean {
@@ -149,6 +157,8 @@ export class FlushRound {
     this.#ports.defer(() => this.#goOn());
     if (this.#isBehind) return;
     this.#isBehind = true;
+    // Where one round after the other is behind, theirs would never come.
+    if (this.#dueListeners === 0) this.#includeListeners();
     this.#ports.fellBehind();
   }
 
@@ -156,6 +166,8 @@ export class FlushRound {
     this.#isPaused = false;
     if (!this.#sendReplies() || !this.#sendMessages()) return this.#pause();
     this.#isBehind = false;
+    this.#dueClients = Infinity;
+    if (this.#clients.length > 0) this.#schedule();
     this.#planListeners();
     this.#ports.caughtUp();
   }

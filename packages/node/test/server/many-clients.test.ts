@@ -54,6 +54,24 @@ it("replies leave in several turns", async () => {
   expect(crowd.writes).toEqual(forAll("+PONG\r\n"));
 });
 
+it("others are served, though all whom a round answers are refused again at once", async () => {
+  const crowd = await crowdOf("PING");
+  await (await crowd.test.connect()).ask("ACL", "SETUSER", "default", "-set");
+  crowd.join("SUBSCRIBE c");
+  await until(() => crowd.writes.length === 1 && !crowd.test.server.isSendingBehind);
+  const insist = async (): Promise<void> => {
+    for (const stream of crowd.streams) stream.say(Buffer.from("SET k v\r\n"));
+    await nextTurn();
+  };
+  await insist();
+  expect(crowd.test.server.isSendingBehind).toBe(true);
+  crowd.join("PUBLISH c 1");
+  for (let turn = 0; turn < 4 * COUNT; turn++) await insist();
+  expect(crowd.writes[1]).toMatch(/^-NOPERM/);
+  expect(crowd.writes).toContain(":1\r\n");
+  expect(crowd.writes).toContain(message("1"));
+});
+
 describe("while a message is sent to its subscribers", () => {
   it.each(["this", "another"])("the next one waits, published at %s node", async (node) => {
     const crowd = await crowdOf("SUBSCRIBE c");

@@ -42,7 +42,7 @@ it.each([
   expect(run(command, script, "0", "replication")).toBe(bulk("# Replication"));
 });
 
-it("it is refused while a member would refuse it", () => {
+it("INFO is refused while a member would refuse it", () => {
   const run = nodeAt(INFO_IN_SCRIPTS_LEVEL - 1);
   expect(run("EVAL", SCRIPT, "0")).toMatch(/^-ERR This Redis command is not allowed from script/);
 });
