@@ -80,3 +80,27 @@ it("very many consumers hear in several rounds that their stream has expired", (
   expect(answers().filter((answer) => answer.startsWith("-UNBLOCKED"))).toHaveLength(READERS);
   expect(new Set(cluster.nodes.map(({ replica }) => replica.machine.stateHash())).size).toBe(1);
 });
+
+it("a reader's time runs out, though every tick finds others being served", () => {
+  const cluster = readyCluster();
+  const leader = cluster.leader();
+  const answers: string[] = [];
+  for (let count = 0; count < READERS; count++) readNext(leader, [], Infinity);
+  readNext(leader, answers, 100);
+  // Each has all of them looked at, and nothing for any. One entry has them all.
+  const writes = Array.from({ length: 50 }, () => leader.write(0, "INCR", "s"));
+  let hasTicked = false;
+  leader.onTick = () => void (hasTicked = true);
+  let rounds = 0;
+  // Three rounds a write: ticks come behind the first of them only.
+  leader.isSendingBehind = () => {
+    if (writes[0].outcome === null) return false;
+    if (rounds % 3 === 0 && !hasTicked) return true;
+    hasTicked = false;
+    rounds++;
+    return false;
+  };
+  cluster.runUntil("the timeout", () => answers.length > 0);
+  expect(answers).toEqual(["*-1\r\n"]);
+  expect(writes.at(-1)?.outcome).toBeNull();
+});

@@ -110,11 +110,14 @@ export class BlockedReads implements AwaitedReads {
   }
 
   serve(pace: ApplyPace | null): boolean {
+    const wasInterrupted = this.#serving !== null;
     const serving = (this.#serving ??= this.#serveReady());
     for (let count = 1; serving.next().done !== true; count++) {
       if (count >= SERVED_AT_ONCE_MIN && pace?.isOver() === true) return false;
     }
     this.#serving = null;
+    // The next tick may find others being served again.
+    if (wasInterrupted) this.tick();
     return true;
   }
 
