@@ -1,6 +1,7 @@
 /** Gives messages to the clients of this node who listen. */
 import type { Publication } from "../commands/views/pubsub-view.ts";
 import { encodeReply } from "../resp/encoded-reply.ts";
+import { HANDOUTS_PER_TURN_MAX } from "./limits.ts";
 import { MessageRoll } from "./message-roll.ts";
 import type { Listened, Subscriptions } from "./subscriptions.ts";
 
@@ -23,17 +24,20 @@ export class Deliveries {
 
   /**
    * The same for the first that has no count in `receivers` yet, and those that follow it on its channel: they cost its listeners as much
-   * as one. Adds their counts, and returns that of each.
+   * as one. Adds their counts, and returns how often a listener was given something.
    */
   deliverRun(publications: readonly Publication[], receivers: number[]): number {
     const first = publications[receivers.length];
     const hearers: Listened[] = [];
     const count = this.#subscriptions.each(first, (listened) => hearers.push(listened));
     // Who listens in two ways hears each message twice before the next.
-    const run = hearers.length > 1 ? [first] : runFrom(publications, receivers.length);
-    for (const listened of hearers) this.#give(listened, run);
+    const isOneByOne = hearers.length > 1;
+    const lengthMax = isOneByOne ? HANDOUTS_PER_TURN_MAX / count : Infinity;
+    const run = runFrom(publications, receivers.length, lengthMax);
+    const parts = isOneByOne ? run.map((publication) => [publication]) : [run];
+    for (const part of parts) for (const listened of hearers) this.#give(listened, part);
     for (let left = run.length; left > 0; left--) receivers.push(count);
-    return count;
+    return count * parts.length;
   }
 
   #give(listened: Listened, run: readonly Publication[]): void {
@@ -55,9 +59,14 @@ export class Deliveries {
 }
 
 /** The one at `from`, and those of the same channel right behind it. */
-function runFrom(publications: readonly Publication[], from: number): readonly Publication[] {
+function runFrom(
+  publications: readonly Publication[],
+  from: number,
+  lengthMax: number,
+): readonly Publication[] {
+  const end = Math.min(publications.length, from + lengthMax);
   let to = from + 1;
-  while (to < publications.length && isOfOneChannel(publications[from], publications[to])) to++;
+  while (to < end && isOfOneChannel(publications[from], publications[to])) to++;
   return publications.slice(from, to);
 }
 

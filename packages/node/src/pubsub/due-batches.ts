@@ -14,8 +14,9 @@ export interface DueBatchesPorts {
 }
 
 interface DueBatch {
-  readonly sizeBytes: number;
-  readonly publications: readonly Publication[];
+  readonly bytes: Buffer;
+  /** Null until it is the first: short messages take many times their bytes as objects. */
+  publications: readonly Publication[] | null;
   /** Of those that were delivered. */
   readonly receivers: number[];
   readonly done: (receivers: readonly number[]) => void;
@@ -33,8 +34,7 @@ export class DueBatches {
 
   /** `done` is told how often each message was given. */
   add(bytes: Buffer, done: DueBatch["done"]): void {
-    const publications = readMessages(bytes);
-    this.#batches.push({ sizeBytes: bytes.length, publications, receivers: [], done });
+    this.#batches.push({ bytes, publications: null, receivers: [], done });
     this.#sizeBytes += bytes.length;
     this.goOn();
   }
@@ -45,16 +45,18 @@ export class DueBatches {
     // All that has waited, given at once, might be more than a subscriber may have unsent.
     let bytesLeft = BATCH_BYTES_MAX;
     while (this.#batches.length > 0) {
-      const { sizeBytes, publications, receivers, done } = this.#batches[0];
+      const batch = this.#batches[0];
+      const { bytes, receivers, done } = batch;
       const mayWait = this.#sizeBytes <= DUE_BYTES_MAX;
       if (mayWait && receivers.length === 0 && this.#ports.isSendingBehind()) return;
+      const publications = (batch.publications ??= readMessages(bytes));
       while (receivers.length < publications.length) {
         if (mayWait && (handoutsLeft <= 0 || bytesLeft <= 0)) return this.#plan();
         handoutsLeft -= this.#ports.deliverRun(publications, receivers);
       }
       this.#batches.shift();
-      this.#sizeBytes -= sizeBytes;
-      bytesLeft -= sizeBytes;
+      this.#sizeBytes -= bytes.length;
+      bytesLeft -= bytes.length;
       done(receivers);
     }
   }

@@ -1,6 +1,7 @@
 /** Many messages at a time: who hears what, in which order, and in how many writes. */
 import * as fc from "fast-check";
 import { expect, it, vi } from "vitest";
+import { Glob } from "../../src/commands/glob.ts";
 import type { Publication } from "../../src/commands/views/pubsub-view.ts";
 import { postOfNobody } from "../../src/pubsub/post.ts";
 import { PUSHED_STEP_BYTES } from "../../src/server/limits.ts";
@@ -217,3 +218,12 @@ async function startReceiver() {
   };
   return { test, deliverAll };
 }
+
+it("a pattern is tried once for a run of messages on one channel", async () => {
+  const { test, deliverAll } = await startReceiver();
+  await (await subscribed(test, "a")).ask("PSUBSCRIBE", "a*");
+  const matches = vi.spyOn(Glob.prototype, "matches");
+  expect(deliverAll(["1", "2", "3"].map((text) => publication("a", text)))).toEqual([2, 2, 2]);
+  expect(matches).toHaveBeenCalledTimes(1);
+  matches.mockRestore();
+});
