@@ -56,6 +56,11 @@ export class Workload {
     this.#pauseMsMax = TRICKLE_MS_MAX;
   }
 
+  /** As often as in the beginning. */
+  flow(): void {
+    this.#pauseMsMax = PAUSE_MS_MAX;
+  }
+
   stop(): void {
     this.#stopped = true;
   }

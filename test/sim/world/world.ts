@@ -389,7 +389,8 @@ class World {
     const rest = this.#nodes.filter((node) => !abandoned.has(node));
     for (const client of this.#clients) client.avoid(abandoned);
     await this.#settle(rest);
-    if ((this.#shape.chasesSnapshots || this.#shape.barelyKeepsUp) && !isAbreast(rest)) return;
+    if (this.#shape.barelyKeepsUp && !isAbreast(rest)) await this.#letCatchUp(rest);
+    if (this.#shape.chasesSnapshots && !isAbreast(rest)) return;
     const fromMs = this.#scheduler.nowMs;
     await this.#runUntil(fromMs + SERVICE_MS, () => false);
     this.#checkAnswers(fromMs, "with a majority only");
@@ -421,6 +422,14 @@ class World {
     for (const late of lateReplies(this.#record, time)) {
       this.#problems.push(`liveness: ${when} ${late}, ${this.#describeStates()}`);
     }
+  }
+
+  /** Less is written for a while: a follower that takes no more than comes stays as far behind as it is. */
+  async #letCatchUp(nodes: readonly SimNode[]): Promise<void> {
+    this.#workload.trickle();
+    await this.#runUntil(this.#scheduler.nowMs + SETTLE_MS, () => isAbreast(nodes));
+    await this.#settle(nodes);
+    this.#workload.flow();
   }
 
   /** Until these have been abreast behind one leader for a while. */
