@@ -35,3 +35,15 @@ export function hasConverged(nodes: readonly SimNode[]): boolean {
 export function isWhole(nodes: readonly SimNode[]): boolean {
   return isAbreast(nodes) && nodes.every(({ replica }) => replica?.core.floor() === null);
 }
+
+/** What is wrong with nodes that should hold the same by now. */
+export function differences(nodes: readonly SimNode[]): readonly string[] {
+  if (!hasConverged(nodes))
+    return [`liveness: the nodes did not come together: ${statesOf(nodes)}`];
+  const hashes = new Set(nodes.map((node) => node.replica?.machine.stateHash()));
+  return hashes.size === 1 ? [] : [`the nodes hold different states: ${statesOf(nodes)}`];
+}
+
+export function statesOf(nodes: readonly SimNode[]): string {
+  return JSON.stringify(nodes.map((node) => node.facts()));
+}

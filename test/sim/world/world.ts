@@ -16,7 +16,7 @@ import { Evictions } from "./evictions.ts";
 import { Faults } from "./faults/faults.ts";
 import { Prng } from "./prng.ts";
 import { lateReplies } from "./late-replies.ts";
-import { hasConverged, hasLeader, isAbreast, isWhole } from "./progress.ts";
+import { differences, hasConverged, hasLeader, isAbreast, isWhole, statesOf } from "./progress.ts";
 import { QueueWorkers } from "./queue-workers.ts";
 import { Scheduler } from "./scheduler.ts";
 import { asksForAnswers, type SimulationOptions, type SimulationResult } from "./simulation.ts";
@@ -420,7 +420,7 @@ class World {
   #checkAnswers(fromMs: number, when: string): void {
     const time = { fromMs, untilMs: fromMs + SERVICE_MS - ANSWER_MS, answerMs: ANSWER_MS };
     for (const late of lateReplies(this.#record, time)) {
-      this.#problems.push(`liveness: ${when} ${late}, ${this.#describeStates()}`);
+      this.#problems.push(`liveness: ${when} ${late}, ${statesOf(this.#nodes)}`);
     }
   }
 
@@ -453,11 +453,7 @@ class World {
       this.#problems.push("liveness: a request did not end after the faults did");
     if (!this.#atRest.isSettled)
       this.#problems.push("liveness: files at rest were not brought under the newest key");
-    if (!hasConverged(this.#nodes))
-      this.#problems.push(`liveness: the nodes did not come together: ${this.#describeStates()}`);
-    const hashes = new Set(this.#nodes.map((node) => node.replica?.machine.stateHash()));
-    if (hasConverged(this.#nodes) && hashes.size !== 1)
-      this.#problems.push(`the nodes hold different states: ${this.#describeStates()}`);
+    this.#problems.push(...differences(this.#nodes));
   }
 
   /** Nobody waits for an answer. */
@@ -499,9 +495,5 @@ class World {
     if (error instanceof Violation) throw error;
     // With a defect put in on purpose, damage that a node finds in its own files is a catch as well.
     this.#problems.push(`${node.member.name} stopped: ${error.stack ?? error.message}`);
-  }
-
-  #describeStates(): string {
-    return JSON.stringify(this.#nodes.map((node) => node.facts()));
   }
 }
