@@ -58,7 +58,7 @@ class BlockedAnswer implements BlockedClient {
     this.#startedMs = performance.now();
     if (this.#isOver) return NOBODY;
     // What it was told while it waited comes before the answer.
-    if (this.#reply !== null) this.#client.placePushed();
+    if (this.#reply !== null) this.#client.beforeAnswer();
     // What it is given later has been brought by somebody else.
     else if (this.#command.kind === "write") this.#client.host.writer = this.#client;
     return (this.#reply ??= this.#client.nextReply());

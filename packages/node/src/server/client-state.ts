@@ -60,6 +60,7 @@ export abstract class ClientState implements ClientView {
   conditions: WriteConditions | null = null;
   subscriptions: ClientSubscriptions | null = null;
   tracking: ClientTracking | null = null;
+  toldOf: ClientView["toldOf"] = "nothing";
   /** Where the command that runs answers. */
   currentReply: Reply = SILENT;
 
@@ -164,15 +165,10 @@ export abstract class ClientState implements ClientView {
    * was pushed since the last one comes before it.
    */
   nextReply(): Reply {
-    this.output.placePushed();
+    this.beforeAnswer();
     if (this.#replyMode === "on") return (this.currentReply = this.output.reply);
     if (this.#replyMode === "skipNext") this.#replyMode = "on";
     return (this.currentReply = this.#muted ??= new MutedReply(this.output.reply));
-  }
-
-  /** Puts what was pushed before an answer that nothing has been written of. */
-  placePushed(): void {
-    this.output.placePushed();
   }
 
   /** Nobody listens any more. */
@@ -185,6 +181,8 @@ export abstract class ClientState implements ClientView {
   abstract readonly isBlocked: boolean;
   abstract readonly transaction: TransactionView;
   abstract readonly unblock: Unblock;
+  /** Puts what was pushed before an answer that nothing has been written of. */
+  abstract beforeAnswer(): void;
   abstract queryBufferBytes(): number;
   abstract push(message: Uint8Array, isFirst?: boolean): void;
   abstract hear(memory: Buffer, start: number, end: number): void;

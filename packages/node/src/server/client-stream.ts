@@ -19,8 +19,9 @@ import { InputBuffer } from "./input-buffer.ts";
 import { Output } from "./output.ts";
 import { ScriptGrowth } from "./script-growth.ts";
 import { outputBytesMax } from "./soft-output-limit.ts";
+import type { ToldClient } from "./telling-order.ts";
 
-export abstract class ClientStream extends ClientState implements Guest {
+export abstract class ClientStream extends ClientState implements Guest, ToldClient {
   readonly host: ConnectionHost;
   readonly scriptGrowth: ScriptGrowth;
   /** Bytes that are not decoded yet. */
@@ -93,6 +94,8 @@ export abstract class ClientStream extends ClientState implements Guest {
   protected abstract readonly waitingBytesMax: number;
   /** Writes are on their way. */
   protected abstract readonly hasWritesInFlight: boolean;
+  /** The answer that begins is that of a write which is neither a transaction nor a script. */
+  protected abstract readonly answersPlainWrite: boolean;
   /** It changes users, and has not heard yet what became of that. */
   protected abstract readonly awaitsChange: boolean;
   /** Asks for what a stalled request waits for, once all bytes of an event are in. */
@@ -157,11 +160,31 @@ export abstract class ClientStream extends ClientState implements Guest {
     this.settle();
   }
 
-  /** See FlushedClient. */
+  /** See ToldClient. */
   sendTold(): void {
     if (this.isGone) return;
     this.output.send();
     this.host.markDirty(this);
+  }
+
+  closeGate(): void {
+    this.output.closeGate();
+  }
+
+  openGate(): boolean {
+    return !this.isGone && this.output.openGate();
+  }
+
+  /**
+   * Changes for prefixes are gathered, so that a commit costs each client one message. They are not told for the answer to a plain write: where
+   * all who are told also write, that would be a message for each of them from each.
+   */
+  beforeAnswer(): void {
+    const { toldOf, host } = this;
+    const isGated = toldOf === "keys" || (toldOf === "prefixes" && !this.answersPlainWrite);
+    if (isGated && toldOf === "prefixes") host.tracking.tellGathered();
+    this.output.placePushed();
+    if (isGated) host.markGated(this);
   }
 
   get isMonitor(): boolean {
@@ -176,9 +199,13 @@ export abstract class ClientStream extends ClientState implements Guest {
   /** See ClientView. It is sent at the end of the event, or with the replies of an apply round. */
   push(message: Uint8Array, isFirst = false): void {
     if (this.isClosing) return;
-    this.output.push(message);
-    if (isFirst) this.host.markFirst(this);
-    else this.host.markDirty(this);
+    if (isFirst) {
+      this.output.tell(message);
+      this.host.markFirst(this);
+    } else {
+      this.output.push(message);
+      this.host.markDirty(this);
+    }
   }
 
   /** See ClientView. */

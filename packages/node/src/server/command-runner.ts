@@ -137,8 +137,6 @@ export function runCommand(
   context.argv = argv;
   context.command = command;
   context.asRead = asRead;
-  // What it reads now is not to be known before what it was to be told of that.
-  if (client.tracking !== null) client.host.tracking.tellGathered();
   client.nextReply();
   if (command.kind === "read" || asRead !== null) runRead(client.host, context);
   else perform(client.host, context);

@@ -11,6 +11,7 @@ import type { DecoderLimits } from "../resp/limits.ts";
 import type { ServerClock } from "./clock.ts";
 import type { Doorkeeper } from "./doorkeeper.ts";
 import type { FlushedClient } from "./flush-round.ts";
+import type { ToldClient } from "./telling-order.ts";
 import type { ClientView } from "../commands/views/client-view.ts";
 import type { ServerView } from "../commands/views/server-view.ts";
 import type { KeyNews } from "./key-news.ts";
@@ -60,9 +61,11 @@ export interface ConnectionHost {
   /** The connection has replies that were not made by a read event of its own: flush it soon. */
   markDirty(client: FlushedClient): void;
   /** The same, before all others. */
-  markFirst(client: FlushedClient): void;
+  markFirst(client: ToldClient): void;
   /** The same, but others may come first: the client hears what many others hear, and there may be more of it soon. */
   markListener(client: FlushedClient): void;
+  /** What it is answered next leaves behind what anybody has been told by the end of that answer. */
+  markGated(client: ToldClient): void;
   /** Sends what was marked so far to be sent first. False: not all of it yet, and nothing else may be sent. */
   flushFirst(): boolean;
   /** See FlushRound.isBehind. */

@@ -140,6 +140,10 @@ export class Connection extends ClientStream implements WriteClient, TurnTaker {
     return this.#pipeline.hasWritesInFlight;
   }
 
+  protected get answersPlainWrite(): boolean {
+    return this.host.writer === this && this.#pipeline.isInPlainWrite;
+  }
+
   protected get awaitsChange(): boolean {
     return this.changesUsers && this.#onGone !== null;
   }

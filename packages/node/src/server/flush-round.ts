@@ -8,6 +8,7 @@
  * To write to thousands takes longer than heartbeats can wait. Such a round goes on in the next turns, and is behind until it is over:
  * whatever would make more to send waits for that (DESIGN.md, "Very many clients at once").
  */
+import { TellingOrder, type ToldClient } from "./telling-order.ts";
 
 export interface FlushedClient {
   /** In the list already. */
@@ -15,8 +16,6 @@ export interface FlushedClient {
   /** The same of the list of listeners. */
   isListed: boolean;
   flush(): void;
-  /** Only sends what it has been told. A command of somebody else may be running: the client takes none of its own requests. */
-  sendTold(): void;
 }
 
 export interface FlushRoundPorts {
@@ -44,7 +43,7 @@ export class FlushRound {
   #dueListeners = 0;
   #listenersBeganMs = 0;
   /** They are sent what the others must not be seen to know before them. */
-  readonly #first = new Set<FlushedClient>();
+  readonly #first = new TellingOrder();
   readonly #ports: FlushRoundPorts;
   #isScheduled = false;
   #isBehind = false;
@@ -71,8 +70,14 @@ export class FlushRound {
     this.#schedule();
   }
 
-  addFirst(client: FlushedClient): void {
-    this.#first.add(client);
+  addFirst(client: ToldClient): void {
+    this.#first.told(client);
+    this.#schedule();
+  }
+
+  /** See `TellingOrder.answers`. */
+  addGated(client: ToldClient): void {
+    this.#first.answers(client);
     this.#schedule();
   }
 
@@ -87,16 +92,11 @@ export class FlushRound {
   endFirst(): boolean {
     this.#ports.beforeFirst();
     const first = this.#first;
-    if (first.size === 0) return true;
-    const untilMs = performance.now() + this.#ports.sliceMs;
-    for (const client of first) {
-      if (this.#isPaused) return false;
-      // Before: it may be added again.
-      first.delete(client);
-      client.sendTold();
-      if (first.size > 0 && performance.now() >= untilMs) this.#pause();
-    }
-    return true;
+    if (first.isEmpty) return true;
+    if (this.#isPaused) return false;
+    first.send(performance.now() + this.#ports.sliceMs);
+    if (!first.isEmpty) this.#pause();
+    return first.isEmpty;
   }
 
   /** Sends what they have, one socket write per client. */

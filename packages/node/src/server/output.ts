@@ -45,6 +45,7 @@ export class Output {
   #pushedLookBytes = PUSHED_STEP_BYTES;
   /** Before what is in `reply`. */
   readonly #line = new AnswerLine();
+  #isToldBehindGate = false;
 
   constructor(options: OutputOptions) {
     this.#bytesMax = () => options.bytesMax();
@@ -90,6 +91,35 @@ export class Output {
     }
     this.#line.leave(place);
     write(this.reply);
+  }
+
+  /** See ToldClient. To be called between two answers only. */
+  closeGate(): void {
+    const { reply } = this;
+    if (reply.pendingBytes > 0) {
+      // A copy: the chunk is far larger, and needed again at once.
+      this.#line.append(Buffer.from(reply.peekPending()));
+      reply.discard();
+    }
+    this.#line.closeGate();
+  }
+
+  /** See ToldClient. */
+  openGate(): boolean {
+    const isTold = this.#isToldBehindGate;
+    this.#line.openGate();
+    if (this.#line.gateCount === 0) this.#isToldBehindGate = false;
+    return isTold;
+  }
+
+  /**
+   * Pushes an invalidation. It does not wait for answers that other nodes have to give; but old values may, and so it comes behind those
+   * once more.
+   */
+  tell(message: Uint8Array): void {
+    if (this.#line.gateCount > 0) this.#isToldBehindGate = true;
+    if (this.reply.protocol === 3 && !this.reply.hasOverflowed) this.#line.overtake(message);
+    this.push(message);
   }
 
   /** Keeps `message`, which is RESP and does not change any more, until `placePushed`. Many clients may share it. */
@@ -146,7 +176,11 @@ export class Output {
     const pending = this.reply.pendingBytes;
     // After an overflow what is there begins in the middle of an answer.
     if (this.reply.hasOverflowed) return;
-    if (!this.#line.isEmpty) return this.#flushLine();
+    if (!this.#line.isEmpty) {
+      const sizeBytes = this.#line.sizeBytes + pending;
+      if (this.#sending === null || sizeBytes >= this.#chunkBytes) this.#flushLine();
+      return;
+    }
     if (pending === 0) return;
     if (this.#sending !== null) {
       // The kernel is behind. A whole chunk goes to the socket's own queue; it is not reused.
@@ -161,11 +195,11 @@ export class Output {
   /** Sends all up to the first answer that is not known yet. */
   #flushLine(): void {
     const isBehind = this.#sending !== null;
-    if (isBehind && this.#line.sizeBytes < this.#chunkBytes) return;
     const known = this.#line.takeKnown();
-    if (this.#line.isEmpty && this.reply.pendingBytes > 0) known.push(this.reply.takePending());
+    if (this.#line.isEmpty && this.reply.pendingBytes > 0) known.push(this.reply.peekPending());
     if (known.length === 0) return;
     const bytes = joined(known);
+    if (this.#line.isEmpty) this.reply.discard();
     this.#write(bytes);
     if (!isBehind && this.#stream.writableLength > 0) this.#sending = bytes;
   }
@@ -205,9 +239,12 @@ export class Output {
 }
 
 /** In memory of its own, which the pool may have when it was sent. */
-function joined(parts: readonly Buffer[]): Buffer {
+function joined(parts: readonly Uint8Array[]): Buffer {
   const bytes = Buffer.allocUnsafeSlow(parts.reduce((sum, part) => sum + part.length, 0));
   let at = 0;
-  for (const part of parts) at += part.copy(bytes, at);
+  for (const part of parts) {
+    bytes.set(part, at);
+    at += part.length;
+  }
   return bytes;
 }

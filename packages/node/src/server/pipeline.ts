@@ -269,6 +269,12 @@ export class Pipeline {
     return this.#writes.oldest?.kind === "transaction";
   }
 
+  /** Whether it is neither that nor a script. */
+  get isInPlainWrite(): boolean {
+    const { oldest } = this.#writes;
+    return oldest?.kind === "write" && oldest.asRead === undefined;
+  }
+
   /** It counts as if it had come alone, with its errors. */
   #countPart(command: WriteCommand): void {
     countRun(this.#client, command);

@@ -45,6 +45,7 @@ async function answerLater(
     isGone = true;
   });
   const run = (): void => {
+    client.beforeAnswer();
     const refusal = lateRefusal(command, argv, client, aclRevision);
     if (refusal !== null) return reply.error(refusal);
     writePath.runRead(command, argv, reply, client, client.readsAtMs);

@@ -41,6 +41,7 @@ import type { LatencyView, SlowLogView } from "../commands/views/watching-view.t
 import type { SettingsView } from "../commands/views/settings-view.ts";
 import { Entrance, type Manner } from "./entrance.ts";
 import { FlushRound } from "./flush-round.ts";
+import type { ToldClient } from "./telling-order.ts";
 import { KeyNews } from "./key-news.ts";
 import { KeyspaceLookups } from "./keyspace-lookups.ts";
 import { listeningOf } from "./listening.ts";
@@ -349,8 +350,12 @@ export class RespServer implements ServerView, ConnectionHost {
     this.#flushRound.add(connection);
   }
 
-  markFirst(connection: FlushedClient): void {
+  markFirst(connection: ToldClient): void {
     this.#flushRound.addFirst(connection);
+  }
+
+  markGated(connection: ToldClient): void {
+    this.#flushRound.addGated(connection);
   }
 
   markListener(connection: FlushedClient): void {

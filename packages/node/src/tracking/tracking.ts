@@ -71,6 +71,10 @@ export class Tracking implements TrackingView {
       isRedirectBroken: false,
     };
     client.tracking = tracking;
+    const told = this.#receiver(client, mode);
+    if (told !== undefined && told.toldOf !== "prefixes") {
+      told.toldOf = mode.isBroadcast ? "prefixes" : "keys";
+    }
     this.#clients.add(client);
     if (this.#clients.size === 1) this.#ports.listens(true);
   }
@@ -189,11 +193,16 @@ export class Tracking implements TrackingView {
     }
   }
 
+  /** Undefined: it is gone. */
+  #receiver(client: ClientView, { redirectsTo }: TrackingMode): ClientView | undefined {
+    return redirectsTo === 0 ? client : this.#ports.clientById(redirectsTo);
+  }
+
   #tell(client: ClientView, invalidation: Invalidation): void {
     const { tracking } = client;
     if (tracking === null) return;
     const { redirectsTo } = tracking;
-    const told = redirectsTo === 0 ? client : this.#ports.clientById(redirectsTo);
+    const told = this.#receiver(client, tracking);
     if (told === undefined) {
       tracking.isRedirectBroken = true;
       if (client.protocol === 3) client.push(redirectionBroken(redirectsTo), true);

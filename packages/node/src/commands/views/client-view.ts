@@ -74,6 +74,8 @@ export interface ClientView {
   subscriptions: ClientSubscriptions | null;
   /** CLIENT TRACKING; null: off. Set by who tracks. */
   tracking: ClientTracking | null;
+  /** The most that it has ever been the receiver of, for itself or by REDIRECT. Set by who tracks. */
+  toldOf: "nothing" | "keys" | "prefixes";
   /** Ends the connection, after what is already written when `afterReply`. */
   close(afterReply: boolean): void;
   /** The client has proved to be `user` (access/login.ts). */
