@@ -207,6 +207,12 @@ describe("CLIENT", () => {
     expect(await client.expectBytes(all)).toBe(all);
   });
 
+  it("RESET is answered behind REPLY OFF, and not behind SKIP", async () => {
+    const client = await (await startTestServer()).connect();
+    client.send("CLIENT REPLY OFF", "RESET", "CLIENT REPLY SKIP", "RESET", "QUIT");
+    expect(await client.rest()).toBe("+RESET\r\n+OK\r\n");
+  });
+
   it("REPLY SKIP silences the next command only, be it read, write or error", async () => {
     const test = await startTestServer();
     const client = await test.connect();

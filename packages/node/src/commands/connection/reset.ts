@@ -29,7 +29,8 @@ function runReset(context: EdgeContext): void {
   server.tracking.end(client);
   client.consistency = server.defaultConsistency;
   client.readBoundMs = server.defaultReadBoundMs;
-  client.replyMode = "on";
+  // Behind CLIENT REPLY SKIP it is on already, and this answer stays skipped.
+  if (client.replyMode !== "on") client.replyMode = "on";
   // Read after the mode changed: the answer is given even when replies were off.
   context.reply.simple("RESET");
 }
