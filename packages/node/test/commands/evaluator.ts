@@ -35,7 +35,7 @@ export class Evaluator {
   keyspace: Keyspace = new Keyspace({ hashSeed: 0x5eed });
   readonly reply = new RespReply();
   readonly computations = new Computations();
-  #changeNumber = 0;
+  changeNumber = 0;
   readonly lookups = { hits: 0, misses: 0 };
   readonly users: UserTable = createUserTable(commandCatalogue(this.table));
   /** Tells its hearer what requests do to keys. */
@@ -51,7 +51,7 @@ export class Evaluator {
   readonly settings = { current: defaultAgreedSettings() };
   /** Who gives the commands of scripts. */
   userId = 0;
-  readonly #argv = new Argv();
+  readonly argv: Argv = new Argv();
   readonly #decoder = new Decoder();
   readonly #options: EvaluatorOptions;
 
@@ -67,7 +67,7 @@ export class Evaluator {
 
   /** Runs the one request that `request` is, and returns its reply as it would go to the client. */
   run(request: Buffer, protocol: 2 | 3 = 2): Buffer {
-    const argv = this.#argv;
+    const argv = this.argv;
     const reply = this.reply;
     reply.protocol = protocol;
     const end = this.#decoder.decode(request, 0, request.length, argv);
@@ -91,7 +91,7 @@ export class Evaluator {
   }
 
   context(): WriteContext {
-    const { buffer, starts, ends } = this.#argv;
+    const { buffer, starts, ends } = this.argv;
     return {
       changed: (index, kind, event) =>
         this.changes.changed(buffer, starts[index], ends[index], kind, event),
@@ -99,7 +99,7 @@ export class Evaluator {
         this.changes.happened(buffer, starts[index], ends[index], kind, event),
       allChanged: (database) => this.changes.allChanged(database),
       exchanged: (first, second) => this.changes.exchanged(first, second),
-      argv: this.#argv,
+      argv: this.argv,
       reply: this.reply,
       keyspace: this.keyspace,
       nowMs: this.#options.nowMs(),
@@ -110,7 +110,7 @@ export class Evaluator {
       scripts: this.scripts,
       outlet: null,
       computations: this.computations,
-      changeNumber: ++this.#changeNumber,
+      changeNumber: ++this.changeNumber,
       featureLevel: this.featureLevel,
       elements: this.elements,
     };

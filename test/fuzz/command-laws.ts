@@ -1,0 +1,124 @@
+/** What holds for every read and write, whatever it means. No other server is asked: many commands have none to be compared with. */
+import { KeyAccess } from "@ferrite/acl";
+import {
+  AccessRequestFiller,
+  newAccessRequest,
+} from "../../packages/node/src/access/request-filler.ts";
+import { commandCatalogue } from "../../packages/node/src/commands/catalogue.ts";
+import type { RunnableCommand } from "../../packages/node/src/commands/command.ts";
+import { valueDigest } from "../../packages/node/src/commands/debug/content-digest.ts";
+import { Evaluator } from "../../packages/node/test/commands/evaluator.ts";
+import { readReply } from "../../packages/node/test/commands/reply-tree.ts";
+import { CollectedBytes, finish } from "../../packages/storage/test/keyspace/snapshot-taking.ts";
+import { ALL_KEYS, HeardNews } from "../compat/key-news.ts";
+import { encodeWords } from "../compat/requests.ts";
+import { KEYS } from "./described-requests.ts";
+
+export interface LawfulRequest {
+  readonly command: RunnableCommand;
+  readonly words: readonly string[];
+  readonly protocol: 2 | 3;
+  readonly atMs: number;
+}
+
+export class CommandLaws {
+  /** Names of the commands that have answered something else than an error. */
+  readonly succeeded: Set<string> = new Set();
+  readonly node: Evaluator = new Evaluator({ nowMs: () => this.#nowMs });
+  /** Has a snapshot of the other, and applies the writes behind that. */
+  readonly #follower = new Evaluator({ nowMs: () => this.#nowMs });
+  readonly #heard = new HeardNews();
+  readonly #filler = new AccessRequestFiller(commandCatalogue(this.node.table));
+  #nowMs = 0;
+  #broken: string[] = [];
+
+  constructor() {
+    this.node.changes.hearer = this.#heard;
+  }
+
+  /** The laws that these break, from no keys on. A snapshot is being written during the second ones. */
+  brokenBy(first: readonly LawfulRequest[], second: readonly LawfulRequest[]): string[] {
+    const { node } = this;
+    const follower = this.#follower;
+    this.#broken = [];
+    node.clear();
+    node.computations.restore(null);
+    for (const request of first) this.#judge(request);
+    follower.computations.restore(node.computations.record());
+    const hash = node.keyspace.stateHash();
+    const snapshot = node.keyspace.beginSnapshot();
+    const replies = second.map((request) => this.#judge(request));
+    follower.clear();
+    const restoring = follower.keyspace.restore();
+    restoring.write(finish(snapshot, new CollectedBytes()));
+    restoring.end();
+    if (follower.keyspace.stateHash() !== hash)
+      this.#broken.push("the snapshot is not of its moment");
+    for (const [at, request] of second.entries()) {
+      if (request.command.kind !== "write") continue;
+      if (!this.#run(follower, request).equals(replies[at])) {
+        this.#breaks(request, "answers otherwise behind a snapshot");
+      }
+    }
+    if (follower.keyspace.stateHash() !== node.keyspace.stateHash()) {
+      this.#broken.push("the states differ");
+    }
+    return this.#broken;
+  }
+
+  #run(evaluator: Evaluator, { words, protocol, atMs }: LawfulRequest): Buffer {
+    this.#nowMs = atMs;
+    evaluator.changeNumber = atMs;
+    try {
+      return evaluator.run(encodeWords(words), protocol);
+    } catch (error) {
+      throw new Error(`${JSON.stringify(words)} throws`, { cause: error });
+    }
+  }
+
+  #judge(request: LawfulRequest): Buffer {
+    const { command, atMs } = request;
+    const { keyspace } = this.node;
+    const hash = command.kind === "read" ? keyspace.stateHash() : null;
+    const before = this.#values(atMs);
+    this.#heard.take();
+    const reply = this.#run(this.node, request);
+    const { changed: told, events } = this.#heard.take();
+    const after = this.#values(atMs);
+    const isError = reply.toString("latin1", 0, 1) === "-";
+    if (!isError) this.succeeded.add(command.name);
+    if (readReply(reply)?.end !== reply.length) this.#breaks(request, "has no single answer");
+    if (hash !== null && keyspace.stateHash() !== hash) this.#breaks(request, "is no read");
+    if (told.includes(ALL_KEYS)) return reply;
+    for (const key of KEYS.filter((_, at) => before[at] !== after[at])) {
+      // A hash goes with its last field, at the next write that looks at it.
+      if (isError && !events.includes(`hexpired ${key}`))
+        this.#breaks(request, "changes and fails");
+      if (!told.includes(key)) this.#breaks(request, "changes and tells nobody");
+      if (!this.#writtenKeys(command).includes(key)) this.#breaks(request, "changes unchecked");
+    }
+    return reply;
+  }
+
+  #values(nowMs: number): string[] {
+    const { keyspace } = this.node;
+    return KEYS.map((key) => {
+      const ref = keyspace.find(Buffer.from(key), 0, key.length, nowMs);
+      return ref === 0 ? "" : `${valueDigest(keyspace, ref, nowMs)} ${keyspace.expireAtMs(ref)}`;
+    });
+  }
+
+  /** Those of the last request for which access rules are asked whether they may be written. */
+  #writtenKeys(command: RunnableCommand): string[] {
+    const asked = newAccessRequest();
+    const { argv } = this.node;
+    this.#filler.fill(command, argv, asked);
+    return Array.from({ length: asked.keyCount }, (_, at) => at)
+      .filter((at) => (asked.keyAccess[at] & KeyAccess.Write) !== 0)
+      .map((at) => argv.buffer.toString("latin1", asked.keyStarts[at], asked.keyEnds[at]));
+  }
+
+  #breaks({ words }: LawfulRequest, law: string): void {
+    this.#broken.push(`${words[0]} ${law}: ${JSON.stringify(words)}`);
+  }
+}
