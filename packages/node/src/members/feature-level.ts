@@ -13,10 +13,11 @@
  *      script makes count for its memory; SORT copies only so much of what BY and GET name; rows of streams keep stems
  *   7  scripts pay for work that their steps do not show, and are told sizes of keys that are the same on all nodes
  *   8  scripts may give INFO
+ *   9  t-digests of the largest numbers do not overflow; TOPK.INCRBY draws for a run of tries at once
  */
 
 /** The highest level this version understands. */
-export const FEATURE_LEVEL_MAX = 8;
+export const FEATURE_LEVEL_MAX = 9;
 
 /** Members are part of the replicated state from this level on. */
 export const MEMBER_WRITES_LEVEL = 1;
@@ -65,6 +66,9 @@ export const AGREED_SIZES_LEVEL = 7;
 
 /** A member of the version before would end such a script with an error. */
 export const INFO_IN_SCRIPTS_LEVEL = 8;
+
+/** A member of the version before would keep other means and counters. */
+export const SKETCH_ARITHMETIC_LEVEL = 9;
 
 /** The lowest level of a cluster that this version can still be a member of. */
 export const FEATURE_LEVEL_MIN = 0;

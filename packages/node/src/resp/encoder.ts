@@ -29,6 +29,7 @@ const HASH = 0x23;
 const EQUALS = 0x3d;
 const UNDERSCORE = 0x5f;
 
+const INTEGER_BOUND = 2 ** 63;
 /** Type byte, 20 digits with a sign, line end. */
 const HEADER_BYTES_MAX = 24;
 /** What stands around the bytes of a bulk string. */
@@ -130,7 +131,8 @@ export class RespReply implements Reply {
 
   integer(value: number | bigint): void {
     if (typeof value === "bigint") this.#line(COLON, value.toString());
-    else this.#header(COLON, value);
+    else if (Math.abs(value) <= Number.MAX_SAFE_INTEGER) this.#header(COLON, value);
+    else this.#inexactInteger(value);
   }
 
   bulk(bytes: Uint8Array): void {
@@ -275,6 +277,13 @@ export class RespReply implements Reply {
     this.#reserve(bytes.length);
     this.#buffer.set(bytes, this.#length);
     this.#length += bytes.length;
+  }
+
+  /** Clients read 64 bits at most. */
+  #inexactInteger(value: number): void {
+    if (Number.isNaN(value)) this.error("ERR the result is not a number");
+    else if (value >= INTEGER_BOUND) this.integer(BigInt(INTEGER_BOUND) - 1n);
+    else this.integer(BigInt(Math.max(value, -INTEGER_BOUND)));
   }
 
   #bulkInteger(value: number): void {

@@ -120,3 +120,37 @@ it("Counters that collide are worn down by chance, and the most frequent item wi
   for (let round = 0; round < 300; round++) asked.ask(`TOPK.ADD k often often often rare:${round}`);
   expect(asked.ask("TOPK.LIST k")).toEqual(["often"]);
 });
+
+describe("A large increment", () => {
+  /** With one counter for all: what is counted of the second item in the mean, and how many numbers are drawn for that. */
+  function collide(featureLevel: number, first: number, second: number, rounds: number) {
+    let state = 1;
+    let draws = 0;
+    const random = (): number => {
+      draws++;
+      state = (state * 48_271) % 2_147_483_647;
+      return state / 2_147_483_647;
+    };
+    const asked = new Asked({ random });
+    asked.evaluator.featureLevel = featureLevel;
+    let sum = 0;
+    for (let round = 0; round < rounds; round++) {
+      asked.ask(`TOPK.RESERVE ${round} 3 1 1 0.9`);
+      asked.ask(`TOPK.INCRBY ${round} a ${first} b ${second}`);
+      sum += (asked.ask(`TOPK.COUNT ${round} b`) as readonly number[])[0];
+    }
+    return { mean: sum / rounds, draws: draws / rounds };
+  }
+
+  it.each([8, 9])("loses as many tries as single ones would (level %d)", (level) => {
+    // Each step down from n takes 0.9^-n tries; the last try counts.
+    const tries = (0.9 ** -10 - 1) * 10;
+    expect(collide(level, 10, 500, 3000).mean).toBeCloseTo(500 - tries + 1, 0);
+  });
+
+  it("draws once for each step down, and for each try only beside older members", () => {
+    expect(collide(9, 60, 100_000, 1).draws).toBe(60);
+    expect(collide(9, 1000, 100_000, 1)).toEqual({ mean: 0, draws: 1 });
+    expect(collide(8, 1000, 100_000, 1)).toEqual({ mean: 0, draws: 100_000 });
+  });
+});

@@ -398,7 +398,7 @@ describe("the feature level", () => {
       cluster.start(old);
       cluster.timers.run(3000);
     }).toThrow(
-      /the cluster is at feature level 8, this version knows levels up to 0; run version \d/,
+      /the cluster is at feature level 9, this version knows levels up to 0; run version \d/,
     );
   });
 });

@@ -92,6 +92,16 @@ test("Every safe integer is written as its decimal digits", () => {
   }
 });
 
+test.each([
+  [2 ** 62, ":4611686018427387904"],
+  [2 ** 63, ":9223372036854775807"],
+  [Infinity, ":9223372036854775807"],
+  [-Infinity, ":-9223372036854775808"],
+  [NaN, "-ERR the result is not a number"],
+])("%d as an integer is something that clients can read", (value, line) => {
+  expect(written(2, (reply) => reply.integer(value))).toBe(`${line}\r\n`);
+});
+
 test("S21: a line end in an error or a simple string can not forge another reply (CVE-2025-67733)", () => {
   expect(written(2, (reply) => reply.error("ERR a\r\n+OK\r\nb"))).toBe("-ERR a  +OK  b\r\n");
   expect(written(2, (reply) => reply.simple("a\nb"))).toBe("+a b\r\n");

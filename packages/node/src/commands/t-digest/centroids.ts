@@ -11,14 +11,12 @@ export interface Centroids {
   readonly totalWeight: number;
   readonly min: number;
   readonly max: number;
+  /** Of means, `min` and `max`: a power of two that leaves room for their differences, and for products with weights. */
+  readonly unit: number;
 }
 
 /** Sorts nodes and joins neighbours in place, as far as `compression` lets them. Returns how many are left. */
-export function joinNeighbours(
-  means: Float64Array,
-  weights: Float64Array,
-  compression: number,
-): number {
+function joinNeighbours(means: Float64Array, weights: Float64Array, compression: number): number {
   sortNodes(means, weights);
   const total = weights.reduce((sum, weight) => sum + weight, 0);
   if (total <= 1) return means.length;
@@ -39,6 +37,20 @@ export function joinNeighbours(
     }
   }
   return last + 1;
+}
+
+/** The same, and more coarsely where more than `countMax` would be left: with a compression of 1, from some 10^11 values on. */
+export function joinWithin(
+  means: Float64Array,
+  weights: Float64Array,
+  compression: number,
+  countMax: number,
+): number {
+  let count = joinNeighbours(means, weights, compression);
+  for (let coarser = compression / 2; count > countMax && coarser > 0; coarser /= 2) {
+    count = joinNeighbours(means.subarray(0, count), weights.subarray(0, count), coarser);
+  }
+  return count;
 }
 
 /** Largest in the middle, 0 at both ends. */

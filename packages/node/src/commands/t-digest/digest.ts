@@ -5,9 +5,11 @@
  *   40  | weight of the joined f64 | of the others f64 | how often they were joined f64 |
  *   64  | mean f64 | weight f64 |  for each node
  */
-import type { EntryRef, KeyspaceApi } from "@ferrite/storage";
+import type { EntryRef } from "@ferrite/storage";
+import { FEATURE_LEVEL_MAX, SKETCH_ARITHMETIC_LEVEL } from "../../members/feature-level.ts";
+import type { KeyContext } from "../command.ts";
 import { SKETCH_BYTES_MAX, SketchValue } from "../sketch/sketch-value.ts";
-import { joinNeighbours, type Centroids } from "./centroids.ts";
+import { joinWithin, type Centroids } from "./centroids.ts";
 
 const FORM = 1;
 const COMPRESSION_AT = 8;
@@ -22,6 +24,9 @@ const HEADER_BYTES = 64;
 const NODE_BYTES = 16;
 /** Above it numbers of values are not exact. */
 const WEIGHT_MAX: number = Number.MAX_SAFE_INTEGER;
+/** See `Centroids.unit`: for digests with a value beyond `PLAIN_VALUE_MAX`. */
+const LARGE_UNIT = 2 ** 64;
+const PLAIN_VALUE_MAX = Number.MAX_VALUE / LARGE_UNIT;
 
 export const DEFAULT_COMPRESSION = 100;
 
@@ -34,17 +39,20 @@ function capacityFor(compression: number): number {
 
 export class Digest {
   readonly #value: DigestBytes;
+  readonly #featureLevel: number;
 
-  constructor(value: DigestBytes) {
+  constructor(value: DigestBytes, { featureLevel = FEATURE_LEVEL_MAX }: KeyContext) {
     this.#value = value;
+    this.#featureLevel = featureLevel;
   }
 
-  static at(keyspace: KeyspaceApi, ref: EntryRef): Digest {
-    return new Digest(new SketchValue(keyspace, ref));
+  static at(context: KeyContext, ref: EntryRef): Digest {
+    return new Digest(new SketchValue(context.keyspace, ref), context);
   }
 
   /** An empty one outside of the keyspace; null when it would be too large. */
   static draft(
+    context: KeyContext,
     compression: number,
   ): { readonly digest: Digest; readonly bytes: Uint8Array } | null {
     const length = HEADER_BYTES + capacityFor(compression) * NODE_BYTES;
@@ -53,7 +61,7 @@ export class Digest {
     const view = new DataView(bytes.buffer);
     view.setUint8(0, FORM);
     view.setFloat64(COMPRESSION_AT, compression, true);
-    const digest = new Digest({ view, open: () => undefined });
+    const digest = new Digest({ view, open: () => undefined }, context);
     digest.reset();
     return { digest, bytes };
   }
@@ -115,7 +123,7 @@ export class Digest {
   add(mean: number, weight = 1): boolean {
     if (this.weight + weight > WEIGHT_MAX) return false;
     this.#value.open();
-    if (this.joined + this.others >= this.capacity - 1) this.join();
+    if (this.joined + this.others >= this.capacity - 1) this.join(this.capacity - 1);
     const { view } = this.#value;
     const at = HEADER_BYTES + (this.joined + this.others) * NODE_BYTES;
     view.setFloat64(at, mean, true);
@@ -128,23 +136,23 @@ export class Digest {
   }
 
   /** Adds all that another one knows. False as for `add`. */
-  merge({ means, weights, count }: Centroids): boolean {
+  merge({ means, weights, count, unit }: Centroids): boolean {
     this.join();
     for (let node = 0; node < count; node++) {
-      if (!this.add(means[node], weights[node])) return false;
+      if (!this.add(means[node] * unit, weights[node])) return false;
     }
     return true;
   }
 
-  /** Joins neighbours where values came since the last time. */
-  join(): void {
-    if (this.others === 0) return;
-    const { means, weights, count, totalWeight } = this.centroids();
+  /** Joins neighbours where values came since the last time, and until `countMax` nodes are left. */
+  join(countMax: number = Infinity): void {
+    if (this.#isJoined(countMax)) return;
+    const { means, weights, count, totalWeight, unit } = this.centroids(countMax);
     this.#value.open();
     const { view } = this.#value;
     for (let node = 0; node < count; node++) {
       const at = HEADER_BYTES + node * NODE_BYTES;
-      view.setFloat64(at, means[node], true);
+      view.setFloat64(at, means[node] * unit, true);
       view.setFloat64(at + 8, weights[node], true);
     }
     // What is left over of the others is no part of it any more: equal digests have equal bytes.
@@ -161,7 +169,7 @@ export class Digest {
   }
 
   /** As they are when neighbours are joined; the digest stays as it is. */
-  centroids(): Centroids {
+  centroids(countMax: number = Infinity): Centroids {
     const { view } = this.#value;
     const nodes = this.joined + this.others;
     const means = new Float64Array(nodes);
@@ -171,7 +179,26 @@ export class Digest {
       means[node] = view.getFloat64(at, true);
       weights[node] = view.getFloat64(at + 8, true);
     }
-    const count = this.others === 0 ? nodes : joinNeighbours(means, weights, this.compression);
-    return { means, weights, count, totalWeight: this.weight, min: this.min, max: this.max };
+    const unit = this.#unit;
+    const [min, max] = [this.min / unit, this.max / unit];
+    if (unit !== 1) {
+      for (let node = 0; node < nodes; node++) {
+        // Means that have overflowed at an earlier feature level are lost: their weights count with the neighbour's.
+        means[node] = Number.isFinite(means[node]) ? means[node] / unit : (means[node - 1] ?? min);
+      }
+    }
+    const count = this.#isJoined(countMax)
+      ? nodes
+      : joinWithin(means, weights, this.compression, countMax);
+    return { means, weights, count, totalWeight: this.weight, min, max, unit };
+  }
+
+  #isJoined(countMax: number): boolean {
+    return this.others === 0 && this.joined <= countMax;
+  }
+
+  get #unit(): number {
+    const isLarge = Math.max(-this.min, this.max) > PLAIN_VALUE_MAX;
+    return isLarge && this.#featureLevel >= SKETCH_ARITHMETIC_LEVEL ? LARGE_UNIT : 1;
   }
 }

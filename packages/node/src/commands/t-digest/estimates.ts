@@ -6,6 +6,10 @@ import type { Centroids } from "./centroids.ts";
 
 /** The value below which this share of all lies; NaN when there is none. */
 export function quantile(centroids: Centroids, share: number): number {
+  return unitsAt(centroids, share) * centroids.unit;
+}
+
+function unitsAt(centroids: Centroids, share: number): number {
   const { means, weights, count, totalWeight, min, max } = centroids;
   if (count === 0) return NaN;
   if (count === 1) return means[0];
@@ -48,9 +52,10 @@ function valueBetween(
   return Math.max(means[left], Math.min(value, means[left + 1]));
 }
 
-/** The share of all that is less than `value`, with half of what is equal to it; NaN when there is none. */
-export function shareBelow(centroids: Centroids, value: number): number {
-  const { means, weights, count, totalWeight, min, max } = centroids;
+/** The share of all that is less than `bound`, with half of what is equal to it; NaN when there is none. */
+export function shareBelow(centroids: Centroids, bound: number): number {
+  const { means, weights, count, totalWeight, min, max, unit } = centroids;
+  const value = bound / unit;
   if (count === 0) return NaN;
   if (value < min) return 0;
   if (value > max) return 1;
@@ -96,12 +101,12 @@ function weightUpTo({ means, weights }: Centroids, left: number, value: number):
 
 /** The mean without what is below one quantile or above another. */
 export function trimmedMean(
-  { means, weights, count, totalWeight }: Centroids,
+  { means, weights, count, totalWeight, unit }: Centroids,
   low: number,
   high: number,
 ): number {
   if (count === 0) return NaN;
-  if (count === 1) return means[0];
+  if (count === 1) return means[0] * unit;
   const from = Math.floor(totalWeight * low);
   const to = Math.ceil(totalWeight * high);
   let before = 0;
@@ -115,5 +120,5 @@ export function trimmedMean(
     sum += means[at] * part;
     taken += part;
   }
-  return sum / taken;
+  return (sum / taken) * unit;
 }

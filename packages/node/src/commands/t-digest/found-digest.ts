@@ -17,7 +17,7 @@ export function requireDigest(
 ): Digest | null {
   const ref = find(context, index, ValueType.TDigest);
   if (ref === 0) context.reply.error("ERR T-Digest: key does not exist");
-  return ref === 0 || ref === OTHER_TYPE ? null : Digest.at(context.keyspace, ref);
+  return ref === 0 || ref === OTHER_TYPE ? null : Digest.at(context, ref);
 }
 
 export function requireDigestToChange(context: KeyContext): Digest | null {

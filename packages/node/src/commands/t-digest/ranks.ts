@@ -19,7 +19,7 @@ export function replyRanks(context: KeyContext, isReverse: boolean): void {
     return;
   }
   const centroids = digest.centroids();
-  const { totalWeight, min, max } = centroids;
+  const { weight: totalWeight, min, max } = digest;
   reply.array(values.length);
   for (const value of values) {
     if (totalWeight === 0) reply.integer(OF_NOTHING);
@@ -52,7 +52,7 @@ export function replyRanked(context: KeyContext, isReverse: boolean): void {
     return;
   }
   const centroids = digest.centroids();
-  const { totalWeight, min, max } = centroids;
+  const { weight: totalWeight, min, max } = digest;
   reply.array(ranks.length);
   for (const rank of ranks) {
     if (totalWeight === 0) reply.double(NaN);

@@ -49,7 +49,7 @@ function runCreate(context: WriteContext): void {
     reply.error(compression);
     return;
   }
-  const draft = Digest.draft(compression);
+  const draft = Digest.draft(context, compression);
   if (draft === null) {
     reply.error(`ERR T-Digest: allocation failed: ${TOO_LARGE}`);
     return;

@@ -45,7 +45,7 @@ interface Options {
 }
 
 function runMerge(context: WriteContext): void {
-  const { argv, keyspace, reply } = context;
+  const { argv, reply } = context;
   // Before any key: the rules can not name them where their number is wrong.
   const options = readOptions(argv);
   if (typeof options === "string") {
@@ -60,12 +60,12 @@ function runMerge(context: WriteContext): void {
     if (source === null) return;
     sources.push(source);
   }
-  const kept = ref === 0 || options.isOverriding ? null : Digest.at(keyspace, ref);
+  const kept = ref === 0 || options.isOverriding ? null : Digest.at(context, ref);
   const compression =
     options.compression ??
     kept?.compression ??
     sources.reduce((most, source) => Math.max(most, source.compression), 0);
-  const draft = Digest.draft(compression);
+  const draft = Digest.draft(context, compression);
   if (draft === null) {
     reply.error(`ERR T-Digest: allocation of destination digest failed: ${TOO_LARGE}`);
     return;

@@ -31,7 +31,7 @@ export function countItem(
     reply.error(`TopK: the item is too long: ${TOO_LARGE}`);
     return;
   }
-  const expelled = topK.add(argv.bytes(index), increment, () => context.random());
+  const expelled = topK.add(argv.bytes(index), increment, context);
   if (expelled === null) reply.nullBulk();
   else reply.bulk(expelled);
 }

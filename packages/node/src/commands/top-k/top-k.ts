@@ -7,10 +7,12 @@
  *       | items ... |
  */
 import { ValueType, type EntryRef, type KeyspaceApi } from "@ferrite/storage";
+import { SKETCH_ARITHMETIC_LEVEL } from "../../members/feature-level.ts";
 import type { WriteContext } from "../command.ts";
 import { addEffort } from "../effort.ts";
 import { murmurHash2 } from "../murmur-hash.ts";
 import { makeSketch, SKETCH_BYTES_MAX, SketchValue } from "../sketch/sketch-value.ts";
+import { failuresBefore, power } from "./chances.ts";
 
 const FORM = 1;
 const K_AT = 4;
@@ -33,6 +35,8 @@ export interface TopKSettings {
   /** How likely a counter of 1 is worn down by another item; for larger ones its power. */
   readonly decay: number;
 }
+
+type Dice = Pick<WriteContext, "random" | "featureLevel">;
 
 interface CountedItem {
   readonly item: Uint8Array;
@@ -77,11 +81,11 @@ export class TopK {
   }
 
   /** Counts an item, for which there is room, so many times more. Returns the one that had to go for it. */
-  add(item: Uint8Array, increment: number, random: () => number): Uint8Array | null {
+  add(item: Uint8Array, increment: number, dice: Dice): Uint8Array | null {
     this.value.open();
     const fingerprint = murmurHash2(item, 0, item.length, FINGERPRINT_SEED);
     const least = this.#countAt(this.#heapAt);
-    const count = this.#countUp(item, fingerprint, increment, random);
+    const count = this.#countUp(item, fingerprint, increment, dice);
     if (count < least) return null;
     const place = this.#placeOf(item, fingerprint);
     if (place < 0) return this.#replaceLeast(item, fingerprint, count);
@@ -137,7 +141,7 @@ export class TopK {
   }
 
   /** The largest of its counters afterwards. */
-  #countUp(item: Uint8Array, fingerprint: number, increment: number, random: () => number): number {
+  #countUp(item: Uint8Array, fingerprint: number, increment: number, dice: Dice): number {
     const { view } = this.value;
     let most = 0;
     for (let row = 0; row < this.settings.depth; row++) {
@@ -145,7 +149,7 @@ export class TopK {
       const isOwn = view.getUint32(at, true) === fingerprint;
       const old = this.#countAt(at);
       if (!isOwn && old > 0) {
-        const left = this.#wearDown(at, old, increment, random);
+        const left = this.#wearDown(at, old, increment, dice);
         if (left === 0) continue;
         view.setUint32(at + COUNT_AT, left, true);
       } else {
@@ -158,11 +162,19 @@ export class TopK {
   }
 
   /** What is left of the increment when the counter of another item has come down to 0; 0 when it has not. */
-  #wearDown(at: number, count: number, increment: number, random: () => number): number {
+  #wearDown(at: number, count: number, increment: number, dice: Dice): number {
     let rest = count;
     for (let left = increment; left > 0; left--) {
-      addEffort(4);
-      if (random() < power(this.settings.decay, rest)) rest--;
+      const chance = power(this.settings.decay, rest);
+      if (left > 1 && dice.featureLevel >= SKETCH_ARITHMETIC_LEVEL) {
+        // To draw for each of 100,000 in each row would hold all nodes for 40 ms an item.
+        addEffort(16);
+        left -= failuresBefore(chance, left, dice.random());
+        if (left > 0) rest--;
+      } else {
+        addEffort(4);
+        if (dice.random() < chance) rest--;
+      }
       if (rest === 0) return left;
     }
     this.value.view.setUint32(at + COUNT_AT, rest, true);
@@ -232,15 +244,4 @@ export class TopK {
     bytes.copyWithin(first, second, second + PLACE_BYTES);
     bytes.set(kept, second);
   }
-}
-
-/** By products alone, which are the same on every processor. */
-function power(base: number, exponent: number): number {
-  let result = 1;
-  let square = base;
-  for (let left = exponent; left > 0; left = Math.floor(left / 2)) {
-    if (left % 2 === 1) result *= square;
-    square *= square;
-  }
-  return result;
 }
