@@ -13,7 +13,7 @@
  *      script makes count for its memory; SORT copies only so much of what BY and GET name; rows of streams keep stems
  *   7  scripts pay for work that their steps do not show, and are told sizes of keys that are the same on all nodes
  *   8  scripts may give INFO
- *   9  t-digests of the largest numbers do not overflow; TOPK.INCRBY draws for a run of tries at once
+ *   9  t-digests of the largest numbers do not overflow; TOPK.INCRBY draws for a run of tries at once; DUMP gives no empty hash
  */
 
 /** The highest level this version understands. */
@@ -69,6 +69,9 @@ export const INFO_IN_SCRIPTS_LEVEL = 8;
 
 /** A member of the version before would keep other means and counters. */
 export const SKETCH_ARITHMETIC_LEVEL = 9;
+
+/** A member of the version before would give a script the bytes of an empty hash. */
+export const EXPIRED_HASH_DUMPS_LEVEL = 9;
 
 /** The lowest level of a cluster that this version can still be a member of. */
 export const FEATURE_LEVEL_MIN = 0;

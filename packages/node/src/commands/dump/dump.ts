@@ -1,3 +1,5 @@
+import { ValueType, type EntryRef } from "@ferrite/storage";
+import { EXPIRED_HASH_DUMPS_LEVEL, FEATURE_LEVEL_MAX } from "../../members/feature-level.ts";
 import { payloadFooter } from "../../rdb/payload.ts";
 import { ValueOutput } from "../../rdb/value-output.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
@@ -31,7 +33,7 @@ export const dump: ReadCommand = {
 function runDump(context: KeyContext): void {
   const { keyspace, nowMs, reply } = context;
   const ref = findKeyToRead(context, 1);
-  if (ref === 0) {
+  if (ref === 0 || hasNoFieldLeft(context, ref)) {
     reply.nullBulk();
     return;
   }
@@ -44,4 +46,13 @@ function runDump(context: KeyContext): void {
   writeDumpedValue(keyspace, ref, nowMs, output);
   output.raw(payloadFooter(output.bytes));
   reply.bulk(output.bytes);
+}
+
+/** All have expired, and the leader has yet to remove the key. Nobody would restore an empty hash. */
+function hasNoFieldLeft(context: KeyContext, ref: EntryRef): boolean {
+  const { keyspace, nowMs, featureLevel = FEATURE_LEVEL_MAX } = context;
+  if (keyspace.type(ref) !== ValueType.Hash || featureLevel < EXPIRED_HASH_DUMPS_LEVEL)
+    return false;
+  keyspace.hashes.open(ref, nowMs);
+  return keyspace.hashes.length === 0;
 }
