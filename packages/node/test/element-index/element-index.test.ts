@@ -171,3 +171,30 @@ describe("The limits of the index of elements", () => {
     expect(namesIn(await search)).toEqual(["late1"]);
   });
 });
+
+test.each<[string, (drawn: number) => number]>([
+  ["of any size", (drawn) => (drawn - 0.5) ** 5],
+  ["that are mostly 0", (drawn) => (drawn < 0.1 ? 1 : 0)],
+])(
+  "In a set of bits the thread finds what a look at each does, by numbers %s",
+  async (_what, shape) => {
+    let state = 1;
+    const draw = (): number => (state = (state * 48_271) % 2_147_483_647) / 2_147_483_647;
+    const values = (): string[] => [
+      "VALUES",
+      "64",
+      ...Array.from({ length: 64 }, () => `${shape(draw())}`),
+    ];
+    const scoresIn = (reply: string): string[] => namesIn(reply).filter((word) => /^\d/.test(word));
+    sets = new SearchedSets();
+    for (let place = 0; place < 400; place++)
+      sets.run("VADD", "set", ...values(), `e${place}`, "BIN");
+    for (let round = 0; round < 5; round++) {
+      const words = ["VSIM", "set", ...values(), "WITHSCORES"];
+      const truth = scoresIn(await sets.search(...words, "TRUTH"));
+      expect(truth).toHaveLength(10);
+      expect(scoresIn(await sets.search(...words))).toEqual(truth);
+    }
+    expect(sets.vectors.searches).toBe(5);
+  },
+);

@@ -1,4 +1,5 @@
 /** Which elements VSIM and VLINKS look at. */
+import { Quantization } from "@ferrite/storage";
 import type { KeyContext } from "../command.ts";
 import type { ElementQuestion } from "../views/element-search-view.ts";
 import { matchesFilter } from "./nearest-elements.ts";
@@ -27,7 +28,11 @@ export function pickCandidates(
   const cost = scanCost(vectorSets, filter !== null);
   const question = (): ElementQuestion => ({
     key: Buffer.from(argv.bytes(1)),
-    vector: vector.slice(),
+    // Elements of bits are scored by the bits of the question: what is near its numbers is often not near those.
+    vector:
+      vectorSets.quantization === Quantization.Bit
+        ? vector.map((number) => (number > 0 ? 1 : -1))
+        : vector.slice(),
     count: Math.min(count, vectorSets.count),
     explored: explored === 0 ? EXPLORED_DEFAULT : explored,
     isExact,
