@@ -19,6 +19,7 @@ import type { StoredAnswers } from "./stored-answers.ts";
 import type { VectorFeeder } from "./vector-feeder.ts";
 import type { VectorSearch } from "../vector-thread/vector-messages.ts";
 import type { VectorsThread } from "../vector-thread/vectors-thread.ts";
+import { leadsClearly } from "../vectors/rough-order.ts";
 
 export interface AnswerSearchPorts {
   /** Another one when all answers have been forgotten. */
@@ -39,7 +40,7 @@ interface Wanted {
 }
 
 interface Candidates {
-  /** Those that the thread has named and that are there, in no order: there can be millions. */
+  /** Those that the thread has named and that are there, in its order: there can be millions. */
   readonly found: FoundAnswer[];
   readonly namedCount: number;
 }
@@ -47,8 +48,10 @@ interface Candidates {
 /** The thread's order is about right: so many more candidates than wanted have the right ones among them. */
 const SPARE_CANDIDATES = 14;
 const CANDIDATES_PER_ANSWER = 2;
-/** When too many of them were gone. */
+/** When too many of them were gone, or the thread can not tell them apart. */
 const MORE_CANDIDATES = 4;
+/** The thread's similarities are off by no more: a miss by more stays one. */
+const ROUGHNESS = 0.03;
 /** The thread counts in float32. */
 const ROUNDING = 1e-6;
 
@@ -165,6 +168,11 @@ export class AnswerSearch {
       const candidates = await this.#candidates(space, search, { similarityMin: -1, goesOn });
       if (candidates === null) return null;
       const { found, namedCount } = candidates;
+      if (count === 1 && this.#needsMoreRivals(candidates, wanted, similarityMin)) {
+        goesOn();
+        wanted = Math.min(wanted * MORE_CANDIDATES, this.#ports.limits.rivalsMax);
+        continue;
+      }
       // Who was left out could not be nearer than a rival: but that one may be gone.
       const isEnough =
         kind === "rivals"
@@ -178,6 +186,15 @@ export class AnswerSearch {
       least = similarityMin;
       kind = "nearest";
     }
+  }
+
+  /** All `wanted` may be the very nearest, and so may those behind them. */
+  #needsMoreRivals({ found, namedCount }: Candidates, wanted: number, least: number): boolean {
+    if (namedCount < wanted || wanted >= this.#ports.limits.rivalsMax) return false;
+    const similarities = found.map(({ similarity }) => similarity);
+    const best = Math.max(...similarities);
+    const matters = best >= least - ROUGHNESS && best < 1 - ROUNDING;
+    return matters && !leadsClearly(best, similarities);
   }
 
   /** Null: the thread was lost. */

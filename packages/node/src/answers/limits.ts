@@ -15,6 +15,8 @@ export interface AnswerLimits {
   /** Answers to one question that are looked at, the newest first. One behind so many that have just ended is found by what it means alone. */
   readonly sameQuestionsMax: number;
   readonly searchesMax: number;
+  /** Answers that a query compares in full precision where their compact forms are too alike. Among more it may not find the very nearest. */
+  readonly rivalsMax: number;
   /** So long a search waits for answers that are still being read, and for the thread. One for all that are similar may take longer. */
   readonly searchMsMax: number;
   /** Answers of which the nearest others are looked for at once, and for how long; then it is left at those that were found. */
@@ -35,6 +37,7 @@ export const DEFAULT_ANSWER_LIMITS: AnswerLimits = {
   questionBytesMax: 64 * 1024,
   sameQuestionsMax: 256,
   searchesMax: 1024,
+  rivalsMax: 1024,
   searchMsMax: 10_000,
   comparedMax: 200,
   comparingMsMax: 5000,

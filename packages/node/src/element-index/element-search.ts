@@ -2,10 +2,14 @@
  * Finds candidates: the thread names those that are near, and what it does not have yet is looked through here. Whoever asks scores them
  * again as the keyspace has them.
  */
+import type { VectorSets } from "@ferrite/storage";
+import { BestElements } from "../commands/vector-set/best-elements.ts";
 import type { ElementQuestion } from "../commands/views/element-search-view.ts";
 import type { VectorsThread } from "../vector-thread/vectors-thread.ts";
+import { leadsClearly } from "../vectors/rough-order.ts";
 import type { IndexedSet } from "./indexed-set.ts";
 import { scanSet, type ScanPorts } from "./set-scan.ts";
+import type { StoredSets } from "./stored-sets.ts";
 
 export interface AskedQuestion extends ElementQuestion {
   /** Of its key. */
@@ -24,7 +28,7 @@ export interface SearchPorts extends ScanPorts {
   indexed(question: AskedQuestion): IndexedSet | null;
 }
 
-/** The thread's order is about right: among so many more than wanted are the right ones. */
+/** The thread's order is about right: among so many more than wanted are mostly the right ones. */
 const SPARE_CANDIDATES = 16;
 const CANDIDATES_PER_ELEMENT = 2;
 /** When too few of them are there and match. */
@@ -84,28 +88,40 @@ export class ElementSearch {
     }
   }
 
-  /** The first `count` that are there and match. Null: the key has another set now. */
+  /** The best `count` of the first that are there and match, as far as any may be among the nearest. Null: the key has another set now. */
   async #wanted(
     set: IndexedSet,
     question: AskedQuestion,
     { numbers, count }: { readonly numbers: Uint32Array; readonly count: number },
   ): Promise<readonly number[] | null> {
     const { stored, loop, turns, sliceMs } = this.#ports;
-    const wanted: number[] = [];
-    let sets = stored.open(question);
+    const best = new BestElements(count);
+    const scores: number[] = [];
+    let enough = count;
+    let sets = reopen(stored, question);
     let endsAtMs = loop.nowMs() + sliceMs;
     for (const number of numbers) {
       if (loop.nowMs() >= endsAtMs) {
         await turns.next();
-        sets = stored.open(question);
+        sets = reopen(stored, question);
         endsAtMs = loop.nowMs() + sliceMs;
       }
       if (sets === null) return null;
       const id = set.idOf(number);
       if (!sets.toId(id) || !question.matches()) continue;
-      wanted.push(id);
-      if (wanted.length === count) break;
+      const distance = question.distance();
+      best.offer(distance, id);
+      if (scores.push(1 - distance) < enough) continue;
+      if (leadsClearly(Float64Array.from(scores).sort().at(-question.count)!, scores)) break;
+      enough *= 2;
     }
-    return wanted;
+    return [...best.ids.subarray(0, best.size)];
   }
+}
+
+/** Others have searched since. Null: the key has another set now. */
+function reopen(stored: StoredSets, question: AskedQuestion): VectorSets | null {
+  const sets = stored.open(question);
+  if (sets !== null) question.renew();
+  return sets;
 }

@@ -1,5 +1,6 @@
 import { afterEach, describe, expect, test } from "vitest";
 import { SlowLoop } from "../machine/counted-loops.ts";
+import { RandomVectors } from "../vectors/random-vectors.ts";
 import { namesIn, SearchedSets } from "./searched-sets.ts";
 
 let sets: SearchedSets;
@@ -173,17 +174,16 @@ describe("The limits of the index of elements", () => {
 });
 
 test.each<[string, (drawn: number) => number]>([
-  ["of any size", (drawn) => (drawn - 0.5) ** 5],
-  ["that are mostly 0", (drawn) => (drawn < 0.1 ? 1 : 0)],
+  ["of any size", (drawn) => drawn ** 5],
+  ["that are mostly 0", (drawn) => (drawn > 6 ? 1 : 0)],
 ])(
   "In a set of bits the thread finds what a look at each does, by numbers %s",
   async (_what, shape) => {
-    let state = 1;
-    const draw = (): number => (state = (state * 48_271) % 2_147_483_647) / 2_147_483_647;
+    const vectors = new RandomVectors(64, 1, 1);
     const values = (): string[] => [
       "VALUES",
       "64",
-      ...Array.from({ length: 64 }, () => `${shape(draw())}`),
+      ...Array.from(vectors.next(10), (drawn) => `${shape(drawn)}`),
     ];
     const scoresIn = (reply: string): string[] => namesIn(reply).filter((word) => /^\d/.test(word));
     sets = new SearchedSets();
@@ -194,6 +194,22 @@ test.each<[string, (drawn: number) => number]>([
       const truth = scoresIn(await sets.search(...words, "TRUTH"));
       expect(truth).toHaveLength(10);
       expect(scoresIn(await sets.search(...words))).toEqual(truth);
+    }
+    expect(sets.vectors.searches).toBe(5);
+  },
+);
+
+test.each(["Q8", "NOQUANT"])(
+  "Among elements that are almost the same the nearest are found (%s)",
+  async (form) => {
+    const vectors = new RandomVectors(64, 1, 1);
+    const values = (): string[] => ["VALUES", "64", ...Array.from(vectors.next(0.02), String)];
+    sets = new SearchedSets();
+    for (let place = 0; place < 400; place++)
+      sets.run("VADD", "set", ...values(), `e${place}`, form);
+    for (let round = 0; round < 5; round++) {
+      const words = ["VSIM", "set", ...values(), "WITHSCORES"];
+      expect(await sets.search(...words)).toBe(await sets.search(...words, "TRUTH"));
     }
     expect(sets.vectors.searches).toBe(5);
   },

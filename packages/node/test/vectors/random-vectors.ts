@@ -11,10 +11,11 @@ export class RandomVectors {
     this.#crowds = Array.from({ length: crowdCount }, () => this.#spread());
   }
 
-  next(): Float32Array {
+  /** `apart`: how far it is from the middle of its crowd, as a part of that vector. */
+  next(apart: number = 0.6): Float32Array {
     const crowd = this.#crowds[Math.floor(this.#number() * this.#crowds.length)];
     const own = this.#spread();
-    return crowd.map((number, place) => number + 0.6 * own[place]);
+    return crowd.map((number, place) => number + apart * own[place]);
   }
 
   #spread(): Float32Array {
