@@ -26,6 +26,7 @@ const FORMATS: readonly string[] = [
   "3515c96",
   "7bc11e5",
   "a2e2220",
+  "dbcab7a",
 ];
 
 /** An expired user is removed by the cluster some moments after the start. */
