@@ -65,7 +65,8 @@ export default defineConfig({
       // These start real servers: one file at a time, or they measure each other.
       project("e2e", ["test/e2e/**/*.test.ts"], 400_000, false),
       project("package", ["test/package/**/*.test.ts"], 600_000, false),
-      project("promises", ["test/promises/**/*.test.ts"], 600_000, false),
+      project("stored", ["test/promises/stored-*/**/*.test.ts"], 600_000, false),
+      project("promises", ["test/promises/**/*.test.ts", "!**/stored-*/**"], 600_000, false),
       project("security", ["test/security/**/*.test.ts"], 600_000, false),
       project("compat", ["test/compat/**/*.test.ts"], 400_000, false),
       project("sim", ["test/sim/**/*.test.ts", "test/checkers/**/*.test.ts"], 600_000, true),

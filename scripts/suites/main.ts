@@ -68,7 +68,10 @@ if (rest.length === 0) {
   // A program that is not beside others measures: it comes last, and alone.
   const measuring = rest.filter(({ kind }) => kind === "program");
   const waiting = rest.filter((step) => !measuring.includes(step));
-  await Promise.all([run(besides, "atItsEnd"), run(waiting, "inherit")]);
+  // Tests have timeouts, so they are not to starve each other; programs take whatever is left.
+  const programs = besides.filter(({ kind }) => kind === "program");
+  const tests = besides.filter((step) => !programs.includes(step));
+  await Promise.all([run(programs, "atItsEnd"), run(tests, "atItsEnd"), run(waiting, "inherit")]);
   await run(measuring, "inherit");
 }
 

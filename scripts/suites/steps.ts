@@ -103,6 +103,7 @@ export const steps: readonly Step[] = [
     COMPUTING,
     program("mutations", [...SIM, "test/sim/mutations/main.ts", "--jobs", "2"], 60, true),
   ),
+  beside(TIMED, vitest("stored", "test/promises/stored-data", 40, true)),
   vitest("package", "test/package", 20, true),
   vitest("promises", "test/promises", 40, true),
   vitest("security", "test/security", 40, true),
