@@ -1,5 +1,6 @@
 /** What a node writes to all its sockets, as one sequence: no answer shows a value before all who had the old one were told. */
 import { setImmediate as nextTurn } from "node:timers/promises";
+import { array, assert, asyncProperty, constantFrom, nat, tuple } from "fast-check";
 import { describe, expect, it } from "vitest";
 import { InnerStream } from "../../src/http/console/inner-stream.ts";
 import { testPosts } from "../pubsub/support/test-posts.ts";
@@ -14,6 +15,8 @@ const told = (key: string): string => `>2\r\n$10\r\ninvalidate\r\n*1\r\n$1\r\n${
 
 class Sockets {
   readonly writes: string[] = [];
+  /** To whom each went. */
+  readonly receivers: InnerStream[] = [];
   readonly test: TestServer;
 
   constructor(test: TestServer) {
@@ -26,11 +29,14 @@ class Sockets {
 
   /** A client that has said these lines, and was answered. */
   async join(...lines: readonly string[]): Promise<InnerStream> {
-    const stream = new InnerStream((bytes) => this.writes.push(bytes.toString()));
+    const stream: InnerStream = new InnerStream((bytes) => {
+      this.writes.push(bytes.toString());
+      this.receivers.push(stream);
+    });
     this.test.server.attach(stream, ENDS);
     say(stream, "HELLO 3", ...lines, "PING");
     await this.pongs(1);
-    this.writes.length = 0;
+    this.writes.length = this.receivers.length = 0;
     return stream;
   }
 
@@ -170,3 +176,47 @@ it.each([
   await until(() => slow.isClosed);
   expect(sockets.text).toBe("+PONG\r\n:0\r\n+OK\r\n");
 });
+
+/** Values are their key and a dot for each change. Those that somebody was shown while any client had another one. */
+function shownBesideOthers({ writes, receivers }: Sockets): string[] {
+  const cached = new Map(KEYS.map((key) => [key, new Map<InnerStream, string>()]));
+  const shown: string[] = [];
+  for (const [at, text] of writes.entries()) {
+    for (const [, key, dots] of text.matchAll(/\n([a-c])(\.*)\r/g)) {
+      const copies = cached.get(key)!;
+      if (dots === "") copies.delete(receivers[at]);
+      else if ([...copies.values()].some((copy) => copy !== dots)) shown.push(key + dots);
+      else copies.set(receivers[at], dots);
+    }
+  }
+  return shown;
+}
+
+it.each([Infinity, 0])(
+  "whatever clients ask in turns, no two have different values (%d ms)",
+  async (sliceMs) => {
+    const request = constantFrom("GET @", "APPEND @ .", "APPEND @ .,GET @", "MULTI,GET @,EXEC");
+    const then = constantFrom("nothing", "nothing", "commit", "turn");
+    const steps = array(tuple(nat(3), request, constantFrom(...KEYS), then), { minLength: 30 });
+    const isCoherent = asyncProperty(steps, async (taken) => {
+      const sockets = await start(sliceMs);
+      const { replica } = sockets.test;
+      await sockets.join("MSET a a. b b. c c.");
+      const streams: InnerStream[] = [];
+      for (const mode of ["", "", "BCAST", "BCAST"])
+        streams.push(await sockets.join(`CLIENT TRACKING ON ${mode}`));
+      replica.autoCommit = false;
+      for (const [client, lines, key, next] of taken) {
+        say(streams[client], ...lines.replaceAll("@", key).split(","));
+        if (next === "commit") replica.commit();
+        if (next === "turn") await nextTurn();
+      }
+      replica.autoCommit = true;
+      replica.commit();
+      for (const stream of streams) say(stream, "MGET a b c", "PING");
+      await sockets.pongs(streams.length);
+      expect(shownBesideOthers(sockets)).toEqual([]);
+    });
+    await assert(isCoherent, { numRuns: 30 });
+  },
+);
