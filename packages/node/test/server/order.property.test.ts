@@ -42,7 +42,8 @@ const plan = fc.record({
 });
 type Plan = typeof plan extends fc.Arbitrary<infer Value> ? Value : never;
 
-const END = request("RESET") + request("ECHO", "the end");
+/** The answer to PING may be skipped. */
+const END = request("PING") + request("RESET") + request("ECHO", "the end");
 const END_REPLY = "+RESET\r\n$7\r\nthe end\r\n";
 
 function bytesOf({ commands }: Plan): string {
