@@ -34,7 +34,7 @@ export class AnswerLine {
   sizeBytes = 0;
 
   get isEmpty(): boolean {
-    return this.#places.length === 0;
+    return this.#places.length === 0 && this.#ahead.length === 0;
   }
 
   /** What was answered and not sent. */
@@ -56,9 +56,9 @@ export class AnswerLine {
     this.gateCount--;
   }
 
-  /** Puts a push of RESP3 before the answers that are not known yet, if there are any. In RESP2 it would be taken for one of them. */
+  /** Puts a push of RESP3 before all that waits. Not before an answer of RESP2, which it would be taken for. */
   overtake(message: Uint8Array): void {
-    if (this.openCount === 0 || this.#hasResp2) return;
+    if (this.openCount > 0 && this.#hasResp2) return;
     this.#ahead.push(message);
     this.sizeBytes += message.length;
   }

@@ -175,16 +175,18 @@ export abstract class ClientStream extends ClientState implements Guest, ToldCli
     return !this.isGone && this.output.openGate();
   }
 
-  /**
-   * Changes for prefixes are gathered, so that a commit costs each client one message. They are not told for the answer to a plain write: where
-   * all who are told also write, that would be a message for each of them from each.
-   */
   beforeAnswer(): void {
-    const { toldOf, host } = this;
-    const isGated = toldOf === "keys" || (toldOf === "prefixes" && !this.answersPlainWrite);
-    if (isGated && toldOf === "prefixes") host.tracking.tellGathered();
-    this.output.placePushed();
-    if (isGated) host.markGated(this);
+    const { host, output } = this;
+    if (!this.#needsGate) return output.placePushed();
+    if (this.toldOf === "prefixes" && !host.tracking.tellGatheredEarly()) output.overtakeGates();
+    output.placePushed();
+    host.markGated(this);
+  }
+
+  /** In RESP2 only subscribers are told, who read nothing. Plain writes leave changes for prefixes gathered: a message for each commit. */
+  get #needsGate(): boolean {
+    if (this.toldOf === "nothing" || this.protocol === 2) return false;
+    return this.toldOf === "keys" || !this.answersPlainWrite;
   }
 
   get isMonitor(): boolean {

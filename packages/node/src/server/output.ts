@@ -46,6 +46,7 @@ export class Output {
   /** Before what is in `reply`. */
   readonly #line = new AnswerLine();
   #isToldBehindGate = false;
+  #overtakesGates = false;
 
   constructor(options: OutputOptions) {
     this.#bytesMax = () => options.bytesMax();
@@ -108,17 +109,25 @@ export class Output {
   openGate(): boolean {
     const isTold = this.#isToldBehindGate;
     this.#line.openGate();
-    if (this.#line.gateCount === 0) this.#isToldBehindGate = false;
+    if (this.#line.gateCount === 0) this.#isToldBehindGate = this.#overtakesGates = false;
     return isTold;
   }
 
+  /** The next answer may show changes that it is told of later. */
+  overtakeGates(): void {
+    this.#overtakesGates = true;
+  }
+
   /**
-   * Pushes an invalidation. It does not wait for answers that other nodes have to give; but old values may, and so it comes behind those
-   * once more.
+   * Pushes an invalidation. It overtakes answers that other nodes have to give, and those that it should have come before. Old values may be
+   * among what it overtakes, so it comes in its place as well.
    */
   tell(message: Uint8Array): void {
-    if (this.#line.gateCount > 0) this.#isToldBehindGate = true;
-    if (this.reply.protocol === 3 && !this.reply.hasOverflowed) this.#line.overtake(message);
+    const { protocol, hasOverflowed } = this.reply;
+    const line = this.#line;
+    if (line.gateCount > 0) this.#isToldBehindGate = true;
+    const overtakes = this.#overtakesGates || line.openCount > 0;
+    if (overtakes && protocol === 3 && !hasOverflowed) line.overtake(message);
     this.push(message);
   }
 

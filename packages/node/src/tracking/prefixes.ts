@@ -14,9 +14,15 @@ export class Prefixes {
   readonly #byLength = new Map<number, Map<string, Prefix>>();
   #count = 0;
   #withNews: Prefix[] = [];
+  #dueMessages = 0;
 
   get count(): number {
     return this.#count;
+  }
+
+  /** About so many `tell` would make. */
+  get dueMessages(): number {
+    return this.#dueMessages;
   }
 
   add(client: ClientView, text: string): void {
@@ -47,7 +53,10 @@ export class Prefixes {
     for (const [length, prefixes] of this.#byLength) {
       const prefix = length > key.length ? undefined : prefixes.get(key.slice(0, length));
       if (prefix === undefined) continue;
-      if (prefix.changed.size === 0) this.#withNews.push(prefix);
+      if (prefix.changed.size === 0) {
+        this.#withNews.push(prefix);
+        this.#dueMessages += prefix.clients.size;
+      }
       prefix.changed.set(key, writer);
     }
   }
@@ -55,6 +64,7 @@ export class Prefixes {
   /** Calls `tell` with what each client has to hear of since the last time. */
   tell(tell: (client: ClientView, invalidation: Invalidation) => void): void {
     if (this.#withNews.length === 0) return;
+    this.#dueMessages = 0;
     const prefixes = this.#withNews.toSorted((one, other) => (one.text < other.text ? -1 : 1));
     this.#withNews = [];
     for (const { clients, changed } of prefixes) {

@@ -19,6 +19,8 @@ import { ReadKeys } from "./read-keys.ts";
 const FIRST_KEY_OF_SCRIPT = 3;
 /** Beyond so many keys that wait for their removal, some are told more often than needed. */
 export const OVERDUE_KEYS_MAX = 10_000;
+/** Messages for prefixes that are made between two rounds of sending. Where all who are told also write, each would cost each a message. */
+export const EARLY_MESSAGES_MAX = 256;
 
 export interface TrackingPorts {
   clientById(id: number): ClientView | undefined;
@@ -37,6 +39,7 @@ export class Tracking implements TrackingView {
   readonly #prefixes = new Prefixes();
   /** What was told before its removal, so that not every read of it tells it again: by `nameIn`, with the fields that were gone. */
   readonly #overdue = new Map<string, number>();
+  #earlyMessages = 0;
 
   constructor(ports: TrackingPorts) {
     this.#ports = ports;
@@ -164,9 +167,19 @@ export class Tracking implements TrackingView {
     this.allChanged();
   }
 
-  /** Tells clients with prefixes of all that has changed since the last time. Before anybody is answered who might have seen it. */
+  /** Tells clients with prefixes of all that has changed since the last time. Before anything is sent. */
   tellGathered(): void {
+    this.#earlyMessages = 0;
     this.#prefixes.tell((client, invalidation) => this.#tell(client, invalidation));
+  }
+
+  /** The same before one of them is answered. False: there is something to be told, and it stays gathered. */
+  tellGatheredEarly(): boolean {
+    const messages = this.#earlyMessages + this.#prefixes.dueMessages;
+    if (messages > EARLY_MESSAGES_MAX) return false;
+    this.tellGathered();
+    this.#earlyMessages = messages;
+    return true;
   }
 
   /** Of a key that is forgotten the clients hear as if it had changed. */

@@ -3,6 +3,7 @@ import { setImmediate as nextTurn } from "node:timers/promises";
 import { array, assert, asyncProperty, constantFrom, nat, tuple } from "fast-check";
 import { describe, expect, it } from "vitest";
 import { InnerStream } from "../../src/http/console/inner-stream.ts";
+import { EARLY_MESSAGES_MAX } from "../../src/tracking/tracking.ts";
 import { testPosts } from "../pubsub/support/test-posts.ts";
 import { startTestServer, type TestServer } from "../server/support/test-server.ts";
 import { until } from "../server/support/until.ts";
@@ -117,6 +118,32 @@ describe.each([Infinity, 0])("with %d ms for sending at a time", (sliceMs) => {
     },
   );
 });
+
+it.each([Infinity, 0])(
+  "many with a prefix who write and read at once get few messages, in time (%d ms)",
+  async (sliceMs) => {
+    const count = 60;
+    const sockets = await start(sliceMs);
+    const streams: InnerStream[] = [];
+    while (streams.length < count) streams.push(await sockets.join("CLIENT TRACKING ON BCAST"));
+    sockets.test.replica.autoCommit = false;
+    for (const [at, stream] of streams.entries())
+      say(stream, `SET k${at}. v${at}.`, `GET k${at}.`, "PING");
+    sockets.test.replica.commit();
+    await sockets.pongs(count);
+    const { text, writes, receivers } = sockets;
+    expect(text.match(/invalidate/g)!.length).toBeLessThanOrEqual(EARLY_MESSAGES_MAX + 2 * count);
+    for (const [at, stream] of streams.entries()) {
+      const shownIn = writes.findIndex((write) => write.includes(`v${at}.`));
+      const before = [...writes.slice(0, shownIn), writes[shownIn].split(`v${at}.`)[0]];
+      expect(new Set(receivers.filter((_, place) => before[place]?.includes(`k${at}.`))).size).toBe(
+        count,
+      );
+      // What it has read may be older than the last change.
+      expect(writes[receivers.lastIndexOf(stream)].split("PONG")[1]).toContain(`k${count - 1}.`);
+    }
+  },
+);
 
 it("a pipeline that changes what it reads is answered in one write", async () => {
   const sockets = await start(Infinity);
