@@ -16,7 +16,7 @@ const ROUNDING = 1e-7;
 export function leadsClearly(score: number, scores: readonly number[]): boolean {
   const last = scores.slice(-Math.max(WITNESSES_MIN, scores.length >>> 2));
   const mean = last.reduce((sum, one) => sum + one, 0) / last.length;
+  if (mean > INDISTINCT) return false;
   const variance = last.reduce((sum, one) => sum + (one - mean) ** 2, 0) / last.length;
-  if (mean > INDISTINCT) return Math.sqrt(variance) < ROUNDING;
   return score + ROUNDING >= mean + LEAD_MIN * Math.sqrt(variance);
 }

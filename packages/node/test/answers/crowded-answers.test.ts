@@ -25,7 +25,7 @@ function written(spread: number, limits: Partial<AnswerLimits> = {}) {
     for (let id = 0; id < ASKED; id++) if ((await nearest(embeddings[id])) === id) count++;
     return count;
   };
-  return { thread, embeddings, nearest, foundAgain };
+  return { book, thread, embeddings, nearest, foundAgain };
 }
 
 it.each([0.003, 0.01, 0.03])("each is found by its own, %d apart", async (spread) => {
@@ -41,6 +41,16 @@ it("the very nearest is found for a question beside them", async () => {
     if (cosines[await nearest([...question])] === Math.max(...cosines)) count++;
   }
   expect(count / ASKED).toBeGreaterThanOrEqual(0.99);
+});
+
+it("copies of one hide none that is almost the same", async () => {
+  const { book, embeddings, nearest } = written(0);
+  for (let place = 0; place < 20; place++) {
+    const other = embeddings[0].with(place, embeddings[0][place] + 0.02);
+    const key = book.write(PLACE, "1000", other);
+    expect(await nearest(other)).toBe(1000);
+    book.run("DEL", key);
+  }
 });
 
 it("no more than rivalsMax are compared", async () => {
