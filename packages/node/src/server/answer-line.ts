@@ -37,6 +37,10 @@ export class AnswerLine {
     return this.#places.length === 0 && this.#ahead.length === 0;
   }
 
+  get placeCount(): number {
+    return this.#places.length;
+  }
+
   /** What was answered and not sent. */
   append(bytes: Buffer): void {
     if (bytes.length > 0) this.#places.push(bytes);

@@ -82,3 +82,6 @@ export const DEFAULT_CONNECTION_LIMITS: ConnectionLimits = {
   lastAnswersMs: 3_000,
   partingMs: 250,
 };
+
+/** Pieces that wait in a line of answers while the kernel is behind; then they are joined. Each holds far more memory than its few bytes. */
+export const LINE_PLACES_MAX = 256;

@@ -7,7 +7,7 @@ import type { Reply } from "../resp/reply.ts";
 import { AnswerLine, type HeldAnswer } from "./answer-line.ts";
 import type { ByteStream } from "./byte-stream.ts";
 import { CountingReply } from "./counting-reply.ts";
-import { PUSHED_STEP_BYTES } from "./limits.ts";
+import { LINE_PLACES_MAX, PUSHED_STEP_BYTES } from "./limits.ts";
 import { PushedMessages } from "./pushed-messages.ts";
 import type { ServerCounters } from "../commands/views/server-view.ts";
 import type { ErrorCounts } from "./statistics.ts";
@@ -186,8 +186,9 @@ export class Output {
     // After an overflow what is there begins in the middle of an answer.
     if (this.reply.hasOverflowed) return;
     if (!this.#line.isEmpty) {
-      const sizeBytes = this.#line.sizeBytes + pending;
-      if (this.#sending === null || sizeBytes >= this.#chunkBytes) this.#flushLine();
+      const { sizeBytes, placeCount } = this.#line;
+      const isFull = sizeBytes + pending >= this.#chunkBytes || placeCount >= LINE_PLACES_MAX;
+      if (this.#sending === null || isFull) this.#flushLine();
       return;
     }
     if (pending === 0) return;

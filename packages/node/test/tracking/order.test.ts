@@ -3,6 +3,7 @@ import { setImmediate as nextTurn } from "node:timers/promises";
 import { array, assert, asyncProperty, constantFrom, nat, tuple } from "fast-check";
 import { describe, expect, it } from "vitest";
 import { InnerStream } from "../../src/http/console/inner-stream.ts";
+import { LINE_PLACES_MAX } from "../../src/server/limits.ts";
 import { EARLY_MESSAGES_MAX } from "../../src/tracking/tracking.ts";
 import { testPosts } from "../pubsub/support/test-posts.ts";
 import { startTestServer, type TestServer } from "../server/support/test-server.ts";
@@ -170,6 +171,17 @@ it("a socket that has room again gets no answer while others are still to be tol
   drain();
   await sockets.pongs(1);
   expect(sockets.toldBefore("a", "700")).toBe(10);
+});
+
+it("answers to a client that does not read are kept in few pieces", async () => {
+  const sockets = await start(Infinity);
+  const slow = await sockets.join("CLIENT TRACKING ON");
+  await clog(slow);
+  for (let count = 0; count <= LINE_PLACES_MAX; count++) {
+    say(slow, "PING");
+    await nextTurn();
+  }
+  expect(sockets.writes).toEqual(["+PONG\r\n".repeat(LINE_PLACES_MAX + 1)]);
 });
 
 it("who waits for another node to count receivers is told at once, and again behind what it has read since", async () => {
