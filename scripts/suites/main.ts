@@ -5,6 +5,7 @@
  *     main.ts --long          the longer ones; adds to the sum of the run before
  *     main.ts --verify        the gates and their canaries only
  *     main.ts unit "sim"      the named ones
+ *     main.ts --with NAME     one more than it would be; `--without NAME`: one less
  */
 import { dirname } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -16,23 +17,30 @@ import { isPresent, steps, type Step } from "./steps.ts";
 
 const root = dirname(dirname(dirname(fileURLToPath(import.meta.url))));
 const { values, positionals } = parseArgs({
-  options: { long: { type: "boolean" }, verify: { type: "boolean" } },
+  options: {
+    long: { type: "boolean" },
+    verify: { type: "boolean" },
+    with: { type: "string", multiple: true, default: [] },
+    without: { type: "string", multiple: true, default: [] },
+  },
   allowPositionals: true,
 });
 
 function choose(): readonly Step[] {
-  const unknown = positionals.filter((name) => !steps.some((step) => step.name === name));
+  const named = [...positionals, ...values.with, ...values.without];
+  const unknown = named.filter((name) => !steps.some((step) => step.name === name));
   if (unknown.length > 0) {
     const known = steps.map((step) => `"${step.name}"`).join(", ");
     throw new RangeError(`no suite is called ${unknown.join(", ")}; there are ${known}`);
   }
-  if (positionals.length > 0) {
-    return steps.filter((step) => positionals.includes(step.name));
-  }
-  if (values.verify === true) {
-    return steps.filter((step) => step.verify);
-  }
-  return steps.filter((step) => step.long === (values.long ?? false));
+  return steps
+    .filter((step) => isAskedFor(step) || values.with.includes(step.name))
+    .filter((step) => !values.without.includes(step.name));
+}
+
+function isAskedFor(step: Step): boolean {
+  if (positionals.length > 0) return positionals.includes(step.name);
+  return values.verify === true ? step.verify : step.long === (values.long ?? false);
 }
 
 const abort = new AbortController();
