@@ -178,6 +178,7 @@ export class ReplicaParts {
       ownKey: () => this.entries.ownKey,
       usersChanged: (change, index) => this.access.changed(change, index),
       stateWrite: (words, origin, index) => this.checks.applied(words, origin, index),
+      doubtState: () => this.checks.doubt(),
       membersChanged: () => this.members.changed(),
       waiting: this.blockedWrites,
       keyspaceReplaced: (keyspace) => {

@@ -53,6 +53,8 @@ export class RespReply implements Reply {
 
   /** A limit was passed: what was answered is dropped, the client can not be served any more. */
   hasOverflowed = false;
+  /** It has come to the same by `breakOff`. */
+  isBrokenOff = false;
   readonly #pool: ChunkPool;
   readonly #bytesMax: () => number;
   #chunk: Chunk = NO_CHUNK;
@@ -107,6 +109,11 @@ export class RespReply implements Reply {
     if (this.#capacity > 0) this.#pool.takeBack(this.#chunk);
     this.#writeTo(NO_CHUNK);
     this.#length = 0;
+  }
+
+  breakOff(): void {
+    this.isBrokenOff = true;
+    this.hasOverflowed = true;
   }
 
   ok(): void {

@@ -13,6 +13,8 @@ export interface Reply {
   readonly protocol: 2 | 3;
   /** More was answered than may wait: the client is lost, and who answers without end may stop. */
   readonly hasOverflowed: boolean;
+  /** Only where the bytes go to a client: the answer can not be completed. He is lost, or he would take the next ones for its rest. */
+  breakOff?(): void;
   /** `+OK` */
   ok(): void;
   /** `+text`; CR and LF in it become spaces (a reply must not be able to forge another). */

@@ -264,6 +264,7 @@ export abstract class ClientStream extends ClientState implements Guest, ToldCli
     const { hasOverflowed } = this.output.reply;
     const isWithin = this.output.waitingBytes <= this.#outputBytesMax() && !hasOverflowed;
     if (isWithin || this.isGone) return;
+    if (this.output.reply.isBrokenOff) return this.close(false);
     this.host.logger.warn(
       { client: this.id, address: this.address, bytes: this.output.waitingBytes },
       "closing client that does not take its replies",

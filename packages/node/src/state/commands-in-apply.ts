@@ -114,4 +114,6 @@ function threw(
   if (own !== null) throw own;
   listener.commandThrew(name, error);
   reply.error("ERR internal error while the command ran");
+  // A part of the answer may be out, and a part of the write done.
+  reply.breakOff?.();
 }

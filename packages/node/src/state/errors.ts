@@ -25,12 +25,28 @@ export class ReplicaError extends Error {
   }
 }
 
+/** A place or a size that can not be, as Node.js and V8 say it. With the same type they say that memory or the stack has run out. */
+const WRONG_NUMBER_CODES: ReadonlySet<unknown> = new Set([
+  "ERR_OUT_OF_RANGE",
+  "ERR_BUFFER_OUT_OF_BOUNDS",
+]);
+const WRONG_NUMBER_TEXT =
+  /^Invalid .{0,20}(?:length|count value)|out(?:side the| of) bounds|converted to a BigInt|^Division by zero/;
+
+/** Words that are not known count as such: a node that stops does no harm to data. */
+function isShortage(error: unknown): boolean {
+  if (!(error instanceof Error)) return false;
+  const { code } = error as NodeJS.ErrnoException;
+  if (!(error instanceof RangeError)) return code === "ERR_MEMORY_ALLOCATION_FAILED";
+  return !WRONG_NUMBER_CODES.has(code) && !WRONG_NUMBER_TEXT.test(error.message);
+}
+
 /**
  * What a command threw, when it comes from this node's memory and not from the entry: going on would make the node differ from the
  * others. Null when it is the same everywhere.
  */
 export function ownMemoryError(command: string, error: unknown): ReplicaError | null {
-  const isOwn = error instanceof KeyspaceError ? error.isOfThisNode : error instanceof RangeError;
+  const isOwn = error instanceof KeyspaceError ? error.isOfThisNode : isShortage(error);
   if (!isOwn) return null;
   const reason = (error as Error).message;
   return new ReplicaError(

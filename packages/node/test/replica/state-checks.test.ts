@@ -1,7 +1,11 @@
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import type { StateVerdict } from "../../src/commands/views/state-checks-view.ts";
 import { InternalWrite } from "../../src/state/internal-writes.ts";
-import { STATE_REPORT_TIMEOUT_MS, StateChecks } from "../../src/replica/checks/state-checks.ts";
+import {
+  DOUBT_INTERVAL_MS,
+  STATE_REPORT_TIMEOUT_MS,
+  StateChecks,
+} from "../../src/replica/checks/state-checks.ts";
 import { TestCluster, type TestNode } from "./cluster.ts";
 
 /** Writes through a node, acknowledged. */
@@ -193,5 +197,52 @@ describe("a check of the members' states (R32)", () => {
   it("finds a cluster of one equal to itself", () => {
     const cluster = filled(1);
     expect(check(cluster, cluster.nodes[0]).outcome).toBe("equal");
+  });
+});
+
+describe("a write that throws", () => {
+  /** The next SET that the node applies meets a defect. */
+  function plantDefect(node: TestNode): void {
+    vi.spyOn(node.replica.machine.keyspace, "setStringFast").mockImplementationOnce(() => {
+      return Buffer.alloc(1).readUInt8(1);
+    });
+  }
+
+  it("on one node has that node stopped, long before the next check is due", () => {
+    const cluster = filled(3, { stateCheckIntervalMs: 600_000 });
+    const [wrong] = cluster.followers();
+    plantDefect(wrong);
+    cluster.leader().write(0, "SET", "new", "value");
+    expect(() => cluster.run(100)).toThrow("out of range");
+    cluster.failures.length = 0;
+    expect(() => cluster.run(2000)).toThrow("is not that of the majority");
+    expect(cluster.failures).toHaveLength(1);
+    const { members } = wrong.replica.checks.verdict!;
+    expect(members.filter(({ state }) => state === "different")).toMatchObject([{ id: wrong.id }]);
+  });
+
+  it("on all nodes stops none; they compare once a minute at most, and no more when they are equal", () => {
+    const cluster = filled(3, { stateCheckIntervalMs: 600_000 });
+    const { checks } = cluster.leader().replica;
+    const told = vi.spyOn(cluster.failures, "push").mockReturnValue(0);
+    const throwEverywhere = (): void => {
+      cluster.nodes.forEach(plantDefect);
+      cluster.leader().write(0, "SET", "new", "value");
+      cluster.run(2000);
+    };
+    throwEverywhere();
+    expect(checks.verdict?.outcome).toBe("equal");
+    const asked = vi.spyOn(checks, "check");
+    for (let count = 0; count < 5; count++) throwEverywhere();
+    expect(asked.mock.calls.length).toBeLessThanOrEqual(1);
+    const { index } = checks.verdict!;
+    cluster.run(DOUBT_INTERVAL_MS);
+    const last = checks.verdict!;
+    expect(last.index).toBeGreaterThan(index);
+    cluster.run(2 * DOUBT_INTERVAL_MS);
+    expect(checks.verdict).toBe(last);
+    expect(told.mock.calls.flat()).toEqual(
+      Array(18).fill(expect.stringMatching(/^set RangeError/)),
+    );
   });
 });

@@ -25,6 +25,8 @@ import type {
 
 /** A member that has not reported by then has not answered. */
 export const STATE_REPORT_TIMEOUT_MS = 60_000;
+/** A node that doubts its state asks for no more than one check in so long. */
+export const DOUBT_INTERVAL_MS = 60_000;
 /** One round spends about this much on hashing. */
 export const STATE_SLICE_MS = 1;
 const SLICE_SLOTS = 64;
@@ -74,6 +76,9 @@ export class StateChecks implements StateChecksView {
   /** Alarms as the newest verdict has them, that are not written yet. */
   readonly #alarms = new Map<NodeId, string | null>();
   #hasDiverged = false;
+  /** The last entry that may have been applied otherwise than elsewhere; null: there is none. */
+  #doubtedIndex: Index | null = null;
+  #doubtsAgainAtMs = -Infinity;
 
   /** `intervalMs` 0: none is begun by itself. */
   constructor(ports: StateChecksPorts, intervalMs: number) {
@@ -105,12 +110,19 @@ export class StateChecks implements StateChecksView {
     if (refusal !== null) this.#refused(id, refusal);
   }
 
+  /** The state of this node may have become its own: it asks for checks, leader or not, until one finds it equal. */
+  doubt(): void {
+    this.#doubtedIndex = this.#ports.machine().appliedIndex + 1;
+  }
+
   tick(): void {
     const nowMs = this.#ports.monotonicMs();
     this.#writeAlarms();
     const open = this.#open;
     if (open !== null && !open.isTold && nowMs >= open.endsAtMs) this.#tell(open);
-    if (this.#intervalMs === 0 || nowMs < this.#nextAtMs) return;
+    if (this.#intervalMs === 0) return;
+    if (this.#doubtedIndex !== null) this.#askInDoubt(nowMs);
+    if (nowMs < this.#nextAtMs) return;
     this.#nextAtMs = nowMs + this.#intervalMs;
     if (this.#ports.leads()) this.check(() => undefined);
   }
@@ -142,6 +154,13 @@ export class StateChecks implements StateChecksView {
     this.#walk.hash.cancel();
     this.#walk = null;
     this.#report(BUSY);
+  }
+
+  #askInDoubt(nowMs: number): void {
+    const isOneOpen = this.#open?.isTold === false;
+    if (isOneOpen || nowMs < this.#doubtsAgainAtMs || !this.#ports.isCaughtUp()) return;
+    this.#doubtsAgainAtMs = nowMs + DOUBT_INTERVAL_MS;
+    this.check(() => undefined);
   }
 
   #newId(): string {
@@ -189,6 +208,7 @@ export class StateChecks implements StateChecksView {
     if (verdict.members.every((member) => member.report !== null)) this.#tell(open);
     const own = verdict.members.find(({ id }) => id === this.#ports.nodeId);
     if (own?.state === "different") this.#diverge(open.index);
+    if (own?.state === "equal" && open.index > (this.#doubtedIndex ?? 0)) this.#doubtedIndex = null;
   }
 
   #noteAlarm(id: NodeId, state: string, index: Index): void {

@@ -33,6 +33,8 @@ export interface AppliedSidePorts {
   membersChanged(): void;
   /** A comparison of states begins, or a node says what its state was. */
   stateWrite(words: readonly string[], origin: NodeId, index: Index): void;
+  /** Something went wrong in apply, perhaps on this node alone. */
+  doubtState(): void;
   /** Who of this node waits for keys. */
   readonly waiting: WaitingListener & { stateReplaced(): void };
   /** Another state machine serves from now on. */
@@ -54,7 +56,10 @@ export class AppliedSide {
     this.#ports = ports;
     this.#listener = {
       batch: (reader, verdict) => this.#batchComesUp(reader, verdict),
-      commandThrew: (name, error) => ports.events.commandThrew(name, error),
+      commandThrew: (name, error) => {
+        ports.events.commandThrew(name, error);
+        ports.doubtState();
+      },
       expired: (count) => ports.events.keysExpired(count),
       removing: (cause) => ports.events.removing?.(cause),
       evicted: (count) => ports.events.keysEvicted?.(count),
