@@ -12,6 +12,8 @@ export class VectorSpaces {
   /** None is empty. */
   readonly #spaces = new Map<number, VectorSpace>();
   readonly #untidy = new Set<VectorSpace>();
+  /** They wait for all that are untidy, whose searches are slow meanwhile. */
+  readonly #unreviewed = new Set<VectorSpace>();
   #usedBytes = 0;
 
   get usedBytes(): number {
@@ -31,6 +33,7 @@ export class VectorSpaces {
       case "clear":
         this.#spaces.clear();
         this.#untidy.clear();
+        this.#unreviewed.clear();
         this.#usedBytes = 0;
         return { kind: "taken", bytes: 0, usedBytes: 0 };
       case "drop":
@@ -51,11 +54,25 @@ export class VectorSpaces {
   /** A small step of putting in order what changes have left. True: there is more to do. */
   work(): boolean {
     const [space] = this.#untidy;
-    if (space === undefined) return false;
+    if (space === undefined) return this.#review();
     const before = space.usedBytes;
-    if (!space.work()) this.#untidy.delete(space);
+    if (!space.work()) {
+      this.#untidy.delete(space);
+      this.#unreviewed.add(space);
+    }
     this.#usedBytes += space.usedBytes - before;
-    return this.#untidy.size > 0;
+    return true;
+  }
+
+  /** By turns: one that changes all the time is never done. */
+  #review(): boolean {
+    const [space] = this.#unreviewed;
+    if (space === undefined) return false;
+    this.#unreviewed.delete(space);
+    const before = space.usedBytes;
+    if (space.review()) this.#unreviewed.add(space);
+    this.#usedBytes += space.usedBytes - before;
+    return this.#unreviewed.size > 0;
   }
 
   #take({ words, floats }: VectorChanges): number {
@@ -103,6 +120,7 @@ export class VectorSpaces {
     if (space === undefined) return;
     this.#usedBytes -= space.usedBytes;
     this.#spaces.delete(name);
+    this.#unreviewed.delete(space);
     this.#untidy.delete(space);
   }
 

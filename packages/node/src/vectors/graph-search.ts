@@ -23,8 +23,12 @@ const HELD_FOR_BEST = 320;
 const HELD_LINKING = 72;
 /** The same among landmarks, of which near ones do as well as the nearest. */
 const HELD_LANDMARKS = 16;
+/** Far less than a query holds, which is only near the vector and has to find it as well. */
+const HELD_GLANCING = 12;
 
 export class GraphSearch {
+  /** Slots to which no way could be made: each query looks at them. */
+  readonly strays: Set<number> = new Set();
   readonly #rows: GraphRows;
   readonly #landmarks: Landmarks;
   readonly #walk: GraphWalk;
@@ -51,6 +55,7 @@ export class GraphSearch {
 
   /** @param vector is written over */
   remove(slot: number, vector: CompactVector): void {
+    this.strays.delete(slot);
     this.#landmarks.remove(slot);
     if (this.#landmarks.size > 0) return;
     const other = this.#rows.states.indexOf(LIVING);
@@ -65,25 +70,37 @@ export class GraphSearch {
     count: number,
     held: number = query.wantsBest ? HELD_FOR_BEST : HELD_MIN,
   ): NearestFew {
-    return this.#search(query, count, held);
+    const near = this.#search(query, count, held);
+    this.#walk.lookAt(this.strays, near);
+    return near.sort();
   }
 
   /** What a new vector may be linked with, with true similarities. */
   nearVector(vector: CompactVector): NearestFew {
     this.#query.repeat(vector);
-    const near = this.#search(this.#query, HELD_LINKING, HELD_LINKING);
+    const near = this.#search(this.#query, HELD_LINKING, HELD_LINKING).sort();
     near.scale(this.#query.factor);
     return near;
+  }
+
+  /** Where a short search for a vector ends. */
+  glance(vector: CompactVector): NearestFew {
+    this.#query.repeat(vector);
+    return this.#search(this.#query, HELD_GLANCING, HELD_GLANCING).sort();
   }
 
   work(): boolean {
     return this.#landmarks.work();
   }
 
+  review(): boolean {
+    return this.#landmarks.review();
+  }
+
   #search(query: CompactQuery, count: number, held: number): NearestFew {
     this.#landmarks.nearest(query, this.#entries.reset(ENTRIES), HELD_LANDMARKS);
     this.#rows.memory.ask(query);
     this.#walk.nearest(query, this.#entries, held, this.#near.reset(count));
-    return this.#near.sort();
+    return this.#near;
   }
 }

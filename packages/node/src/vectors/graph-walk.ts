@@ -3,6 +3,7 @@ import type { CompactQuery } from "./compact-query.ts";
 import type { GraphLinks } from "./graph-links.ts";
 import { type GraphRows, LIVING } from "./graph-rows.ts";
 import { LeastHeap } from "./least-heap.ts";
+import { LISTED_MAX } from "./memory-map.ts";
 import { NearestFew } from "./nearest-few.ts";
 import { RowSieve } from "./row-sieve.ts";
 
@@ -73,6 +74,25 @@ export class GraphWalk {
         if (scores[place] > floor) this.#meet(listed[place], scores[place], found);
       }
     }
+  }
+
+  /** Behind `nearest`: living ones that it may not have come to. */
+  lookAt(slots: Iterable<number>, found: NearestFew): void {
+    const { listed } = this.#rows.memory;
+    let count = 0;
+    for (const slot of slots) {
+      if (this.#seen[slot] !== this.#round) listed[count++] = slot;
+      if (count < LISTED_MAX) continue;
+      this.#offerListed(count, found);
+      count = 0;
+    }
+    if (count > 0) this.#offerListed(count, found);
+  }
+
+  #offerListed(count: number, found: NearestFew): void {
+    const { listed, scores, similarities } = this.#rows.memory;
+    similarities.scoreListed(count);
+    for (let place = 0; place < count; place++) found.offer(listed[place], scores[place]);
   }
 
   #meet(slot: number, similarity: number, found: NearestFew): void {

@@ -11,4 +11,5 @@ export interface Landmarks {
   /** `held`: how many of the best a walk holds, where they are a graph. */
   nearest(query: CompactQuery, found: NearestFew, held: number): void;
   work(): boolean;
+  review(): boolean;
 }

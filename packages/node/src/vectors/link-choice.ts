@@ -5,6 +5,13 @@ import { NearestFew } from "./nearest-few.ts";
 
 /** A new vector links to so many at most: others will link to it. */
 const LINKS_NEW = 16;
+/**
+ * And to so many at least. One in the middle of a crowd is nearer to all others than they are to each other: they would link to it
+ * alone, and it can not link back to all.
+ */
+const LINKS_MIN = 10;
+/** Links to a vector that are kept where there is room: with one, two vectors that link to each other would do. */
+const INCOMING_MIN = 4;
 /** So many are considered when links are chosen anew. */
 const CONSIDERED_MAX = 64;
 
@@ -42,11 +49,13 @@ export class LinkChoice {
     return chosen;
   }
 
-  /** Nobody is left without a link to it: it could not be found any more. */
+  /** Nobody is left without links to it: it could not be found any more. */
   #keepFound(slot: number): void {
     const { items, size } = this.#considered;
     for (let place = 0; place < size && this.#links.count(slot) < LINKS_MAX; place++) {
-      if (!this.#links.isLinked(items[place])) this.#links.add(slot, items[place]);
+      const other = items[place];
+      const isRare = this.#rows.incoming[other] < INCOMING_MIN;
+      if (isRare && !this.#links.has(slot, other)) this.#links.add(slot, other);
     }
   }
 
@@ -65,7 +74,7 @@ export class LinkChoice {
 
   /**
    * Those that are nearer to the vector than to any that was chosen before. So links go in all directions, also out of a crowd
-   * of vectors that are much alike.
+   * of vectors that are much alike. Where these are few, the nearest of the others too.
    */
   #choose(near: NearestFew, countMax: number): Uint32Array {
     const { memory } = this.#rows;
@@ -75,6 +84,10 @@ export class LinkChoice {
     for (let place = 0; place < size && count < countMax; place++) {
       const slot = items[place];
       if (!this.#isNearChosen(slot, similarities[place], count)) listed[count++] = slot;
+    }
+    const spread = listed.subarray(0, count);
+    for (let place = 0; place < size && count < LINKS_MIN; place++) {
+      if (!spread.includes(items[place])) listed[count++] = items[place];
     }
     return listed.slice(0, count);
   }

@@ -14,6 +14,7 @@ import { VectorGraph } from "./vector-graph.ts";
 
 /** Numbers that one step of work may handle, so that it ends soon, whatever the dimensions. */
 const LINKED_NUMBERS = 768;
+const REVIEWED_NUMBERS = 1536;
 const SWEPT_NUMBERS = 9216;
 
 export class VectorCollection implements Landmarks {
@@ -112,6 +113,11 @@ export class VectorCollection implements Landmarks {
     while (linkedCount < linkedMax && this.#linkOne()) linkedCount++;
     const isSwept = this.#graph!.work(Math.ceil(SWEPT_NUMBERS / this.#form.dimensions));
     return isSwept || linkedCount > 0;
+  }
+
+  /** The same for what may wait until `work` has nothing to do. */
+  review(): boolean {
+    return this.#graph?.review(Math.ceil(REVIEWED_NUMBERS / this.#form.dimensions)) ?? false;
   }
 
   /** False: nobody waits, or the graph has all that can be addressed. Then the line grows and searches take longer. */

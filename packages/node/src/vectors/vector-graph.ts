@@ -3,6 +3,7 @@ import type { CompactQuery } from "./compact-query.ts";
 import { CompactVector } from "./compact-vector.ts";
 import { GraphIds } from "./graph-ids.ts";
 import { GraphLinks, LINKS_MAX } from "./graph-links.ts";
+import { GraphReview } from "./graph-review.ts";
 import { GraphRows, LIVING, REMOVED } from "./graph-rows.ts";
 import { GraphSearch } from "./graph-search.ts";
 import { GraphSweep } from "./graph-sweep.ts";
@@ -26,6 +27,7 @@ export class VectorGraph {
   readonly #search: GraphSearch;
   readonly #linkChoice: LinkChoice;
   readonly #sweep: GraphSweep;
+  readonly #review: GraphReview;
   readonly #vector: CompactVector;
   /** Rows before this one have been taken out. */
   #taken = 0;
@@ -37,6 +39,7 @@ export class VectorGraph {
     this.#search = new GraphSearch(this.#rows, links, landmarks);
     this.#linkChoice = new LinkChoice(this.#rows, links);
     this.#sweep = new GraphSweep(this.#rows, links, this.#linkChoice, (slot) => this.#relink(slot));
+    this.#review = new GraphReview(this.#rows, links, this.#search);
     this.#vector = new CompactVector(form);
   }
 
@@ -75,6 +78,7 @@ export class VectorGraph {
     this.#ids.begin(id, slot);
     this.#linkChoice.join(slot, near);
     this.#search.add(id, slot, vector);
+    this.#review.changed();
   }
 
   remove(id: number): boolean {
@@ -83,6 +87,7 @@ export class VectorGraph {
     if (this.#ids.leave(id, slot)) {
       this.#sweep.remove(slot);
       this.#search.remove(slot, this.#vector);
+      this.#review.changed();
     }
     return true;
   }
@@ -131,6 +136,11 @@ export class VectorGraph {
   /** One small step, with `rowCount` rows at most. False: nothing is to be done. */
   work(rowCount: number): boolean {
     return this.#sweep.step(rowCount) || this.#search.work();
+  }
+
+  /** The same for what may wait until all else is done. */
+  review(rowCount: number): boolean {
+    return this.#search.review() || this.#review.step(rowCount);
   }
 
   #twinOf(vector: CompactVector, near: NearestFew): number {

@@ -105,6 +105,11 @@ export class VectorSpace {
     return this.#vectors.work();
   }
 
+  /** One small step of seeing that all are found, for when `work` has nothing to do. False: nothing was to be done. */
+  review(): boolean {
+    return this.#vectors.review();
+  }
+
   get #rivalGap(): number {
     return RIVAL_GAP / Math.sqrt(this.#bench.form.dimensions);
   }

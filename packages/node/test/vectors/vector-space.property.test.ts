@@ -35,7 +35,7 @@ test("whatever comes and goes, the nearest are found and all that are near enoug
             const [id] = exact.vectors.keys();
             expect(space.remove(id ?? nextId)).toBe(exact.vectors.delete(id ?? nextId));
           } else if (kind === "work") {
-            space.work();
+            if (!space.work()) space.review();
           }
         }
         if (kind === "search") compare(space, exact, random.next(), count);
