@@ -14,6 +14,8 @@ export class VectorSpaces {
   readonly #untidy = new Set<VectorSpace>();
   /** They wait for all that are untidy, whose searches are slow meanwhile. */
   readonly #unreviewed = new Set<VectorSpace>();
+  /** The space that was searched last while it was untidy. */
+  #searchedName = -1;
   #usedBytes = 0;
 
   get usedBytes(): number {
@@ -22,8 +24,15 @@ export class VectorSpaces {
 
   /** Of vectors that are found one by one as yet, in the space that `work` is at. */
   get waitingBytes(): number {
-    const [space] = this.#untidy;
-    return space?.waitingBytes ?? 0;
+    return this.#next?.waitingBytes ?? 0;
+  }
+
+  /** One that is searched gains by order, and does not wait for another that may be filled for hours. */
+  get #next(): VectorSpace | undefined {
+    const searched = this.#spaces.get(this.#searchedName);
+    if (searched !== undefined && this.#untidy.has(searched)) return searched;
+    const [oldest] = this.#untidy;
+    return oldest;
   }
 
   handle(request: VectorRequest): VectorReport {
@@ -53,7 +62,7 @@ export class VectorSpaces {
 
   /** A small step of putting in order what changes have left. True: there is more to do. */
   work(): boolean {
-    const [space] = this.#untidy;
+    const space = this.#next;
     if (space === undefined) return this.#review();
     const before = space.usedBytes;
     if (!space.work()) {
@@ -144,6 +153,7 @@ export class VectorSpaces {
   find(search: VectorSearch): Uint32Array {
     const space = this.#spaces.get(search.space);
     if (space === undefined) return new Uint32Array(0);
+    if (this.#untidy.has(space)) this.#searchedName = search.space;
     if (search.kind === "some") return Uint32Array.from(space.some(search.count));
     if (search.kind === "within") return idsOf(space.within(search.query, search.similarityMin));
     if (search.kind === "rivals") return idsOf(space.rivals(search.query, search.count));

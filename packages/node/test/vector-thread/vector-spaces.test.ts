@@ -62,3 +62,15 @@ it("no space is reviewed while vectors of another wait to be linked", () => {
   const reviewed = new Set(review.mock.contexts as VectorSpace[]);
   expect([...reviewed].map(({ waitingBytes }) => waitingBytes)).toEqual([0, 0]);
 });
+
+it("a space that is searched is put in order before one that was filled earlier", () => {
+  const spaces = new VectorSpaces();
+  const vectors = crowd(1, 3000, () => 0.6);
+  fill(spaces, 1, vectors);
+  fill(spaces, 2, vectors.slice(0, 2600));
+  const work = vi.spyOn(VectorSpace.prototype, "work");
+  spaces.work();
+  spaces.find({ kind: "rivals", space: 2, query: vectors[0], count: 16 });
+  spaces.work();
+  expect((work.mock.contexts as VectorSpace[]).map(({ size }) => size)).toEqual([3000, 2600]);
+});
