@@ -10,6 +10,8 @@ import type { GraphSearch } from "./graph-search.ts";
 
 /** For each vector that comes or goes so many are looked for: more than one to get round, and a graph that does not change comes to rest. */
 const ROWS_PER_CHANGE = 2;
+/** What a search holds, and a second one where the first has failed. Less than a query does, which is only near the vector and has to find it as well. */
+const HELD: readonly number[] = [12, 32];
 /** So many of those at which the search has ended get a link to it. */
 const WAYS = 2;
 
@@ -45,17 +47,17 @@ export class GraphReview {
 
   #lookFor(slot: number): void {
     this.#rows.copyTo(this.#vector, slot);
-    const { items, size } = this.#search.glance(this.#vector);
-    const ends = items.subarray(0, size);
-    const isReached = ends.some((end) => end === slot || this.#links.has(end, slot));
-    if (isReached || this.#makeWays(ends, slot)) this.#search.strays.delete(slot);
+    if (HELD.some((held) => this.#leadTo(slot, held))) this.#search.strays.delete(slot);
     else this.#search.strays.add(slot);
   }
 
-  /** False: none of them has room for a link. */
-  #makeWays(from: Uint32Array, to: number): boolean {
-    const withRoom = from.filter((slot) => this.#links.count(slot) < LINKS_MAX);
-    for (const slot of withRoom.subarray(0, WAYS)) this.#links.add(slot, to);
+  /** False: it is not found, and none of those that are has room for a link. */
+  #leadTo(slot: number, held: number): boolean {
+    const { items, size } = this.#search.glance(this.#vector, held);
+    const ends = items.subarray(0, size);
+    if (ends.some((end) => end === slot || this.#links.has(end, slot))) return true;
+    const withRoom = ends.filter((end) => this.#links.count(end) < LINKS_MAX);
+    for (const end of withRoom.subarray(0, WAYS)) this.#links.add(end, slot);
     return withRoom.length > 0;
   }
 }

@@ -23,8 +23,6 @@ const HELD_FOR_BEST = 320;
 const HELD_LINKING = 72;
 /** The same among landmarks, of which near ones do as well as the nearest. */
 const HELD_LANDMARKS = 16;
-/** Far less than a query holds, which is only near the vector and has to find it as well. */
-const HELD_GLANCING = 12;
 
 export class GraphSearch {
   /** Slots to which no way could be made: each query looks at them. */
@@ -84,9 +82,9 @@ export class GraphSearch {
   }
 
   /** Where a short search for a vector ends. */
-  glance(vector: CompactVector): NearestFew {
+  glance(vector: CompactVector, held: number): NearestFew {
     this.#query.repeat(vector);
-    return this.#search(this.#query, HELD_GLANCING, HELD_GLANCING).sort();
+    return this.#search(this.#query, held, held).sort();
   }
 
   work(): boolean {
