@@ -1,39 +1,16 @@
 /** Searches of a large vector set on a node that really runs, with its thread. */
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
-import { afterEach, beforeEach, expect, it } from "vitest";
-import { parseConfig } from "../../src/config/index.ts";
-import type { NodeHandle } from "../../src/node-handle.ts";
-import { startNode } from "../../src/start/start-node.ts";
-import { RawClient, request } from "../server/support/raw-client.ts";
+import { beforeEach, expect, it } from "vitest";
+import { type RawClient, request } from "../server/support/raw-client.ts";
+import { clientsOfLoneNode } from "./lone-node.ts";
 
 /** More than are looked at at once. */
 const ELEMENTS = 6000;
 
-let directory: string;
-let node: NodeHandle;
 let client: RawClient;
+let other: RawClient;
 
 beforeEach(async () => {
-  directory = mkdtempSync(join(tmpdir(), "ferrite-vector-search-"));
-  const given = {
-    dir: join(directory, "data"),
-    port: "auto",
-    bind: "127.0.0.1",
-    "http-port": "no",
-    "peer-port": "no",
-  };
-  const flags = Object.entries(given).map(([name, value]) => ({ name, value, flag: `--${name}` }));
-  const host = { hostname: "alone", workingDirectory: directory, isTerminal: false };
-  node = await startNode({ config: parseConfig({ flags }, host).config });
-  client = await RawClient.connect(Number(node.addresses.resp[0].split(":").at(-1)));
-});
-
-afterEach(async () => {
-  client.destroy();
-  await node.stop();
-  rmSync(directory, { recursive: true, force: true });
+  [client, other] = await clientsOfLoneNode(2);
 });
 
 function add(x: number, y: number, name: string): string {
@@ -79,7 +56,6 @@ it("are answered in their places, and find what was written before and not behin
   for (const reply of expected) expect(await client.reply()).toBe(reply);
 
   // A client that leaves while it waits is no trouble for others.
-  const other = await RawClient.connect(Number(node.addresses.resp[0].split(":").at(-1)));
   other.write(search.repeat(3));
   expect(await other.reply()).toBe(first);
   other.destroy();
