@@ -14,7 +14,7 @@ export class VectorSpaces {
   readonly #untidy = new Set<VectorSpace>();
   /** They wait for all that are untidy, whose searches are slow meanwhile. */
   readonly #unreviewed = new Set<VectorSpace>();
-  /** The space that was searched last while it was untidy. */
+  /** The space that was searched last while it was untidy, until one is in order; else -1. */
   #searchedName = -1;
   #usedBytes = 0;
 
@@ -68,6 +68,7 @@ export class VectorSpaces {
     if (!space.work()) {
       this.#untidy.delete(space);
       this.#unreviewed.add(space);
+      this.#searchedName = -1;
     }
     this.#usedBytes += space.usedBytes - before;
     return true;

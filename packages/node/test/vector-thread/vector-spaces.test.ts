@@ -74,3 +74,17 @@ it("a space that is searched is put in order before one that was filled earlier"
   spaces.work();
   expect((work.mock.contexts as VectorSpace[]).map(({ size }) => size)).toEqual([3000, 2600]);
 });
+
+it("one that was searched once, and changes all the time, does not go first for ever", () => {
+  const spaces = new VectorSpaces();
+  const vectors = crowd(1, 3000, () => 0.6);
+  fill(spaces, 1, vectors);
+  spaces.change(2, 0, vectors[0]);
+  spaces.find({ kind: "rivals", space: 2, query: vectors[0], count: 16 });
+  const work = vi.spyOn(VectorSpace.prototype, "work");
+  for (let number = 1; number <= 3; number++) {
+    spaces.change(2, number, vectors[number]);
+    spaces.work();
+  }
+  expect((work.mock.contexts as VectorSpace[]).map(({ size }) => size)).toEqual([4, 3000, 3000]);
+});
