@@ -22,7 +22,7 @@ export class InputBuffer {
   }
 
   /**
-   * Copies `buffer[from, to)` to the end. `expectedBytes` is what the unfinished request will need in all: the memory is
+   * Copies `buffer[from, to)` to the end. `expectedBytes` is what the unfinished request will need at least: the memory is
    * sized for it at once as far as bytes really sent justify it, so that a claim alone costs nothing.
    */
   append(buffer: Buffer, range: { from: number; to: number }, expectedBytes: number): void {
@@ -50,7 +50,7 @@ export class InputBuffer {
     if (needed <= this.bytes.length && this.start >= this.bytes.length / 2) {
       this.bytes.copy(this.bytes, 0, this.start, this.end);
     } else {
-      const next = Buffer.allocUnsafe(grownSize(needed, expectedBytes));
+      const next = Buffer.allocUnsafe(grownSize(length, needed, expectedBytes));
       this.bytes.copy(next, 0, this.start, this.end);
       this.bytes = next;
     }
@@ -59,10 +59,13 @@ export class InputBuffer {
   }
 }
 
-/** Doubling, without going over what the request will need, and at once to that when it is small. */
-function grownSize(neededBytes: number, expectedBytes: number): number {
-  const trusted = Math.max(neededBytes * 2, EXPECTED_BYTES_TRUSTED);
-  return Math.max(neededBytes, Math.min(expectedBytes, trusted), CAPACITY_BYTES_MIN);
+/**
+ * Doubling, up to what is expected, and at once to that when it is small. Only the argument that is on its way is expected, and nothing
+ * behind a command that waits: without room for half as much again, all that is kept would be copied at every read.
+ */
+function grownSize(keptBytes: number, neededBytes: number, expectedBytes: number): number {
+  const trusted = Math.min(expectedBytes, Math.max(neededBytes * 2, EXPECTED_BYTES_TRUSTED));
+  return Math.max(neededBytes, trusted, Math.ceil(keptBytes * 1.5), CAPACITY_BYTES_MIN);
 }
 
 const EMPTY: Buffer = Buffer.alloc(0);

@@ -32,6 +32,25 @@ describe("the input buffer", () => {
     );
   });
 
+  it.each<[string, (length: number) => number, number]>([
+    ["one long argument", () => 1_000_000, 0],
+    ["many arguments", (length) => length + 10, 0],
+    ["a pipeline that waits", () => 0, 0],
+    ["a pipeline that is taken more slowly than it comes", () => 0, 500],
+  ])("copies a byte only a few times as it grows: %s", (_what, expectedBehind, takenBytes) => {
+    const buffer = new InputBuffer();
+    const piece = Buffer.alloc(1000);
+    let copiedBytes = 0;
+    for (let count = 0; count < 1000; count++) {
+      const { bytes, start, length } = buffer;
+      buffer.append(piece, { from: 0, to: piece.length }, expectedBehind(length));
+      if (buffer.bytes !== bytes || buffer.start !== start) copiedBytes += length;
+      buffer.consumeTo(buffer.start + takenBytes);
+    }
+    expect(copiedBytes).toBeLessThan(3_000_000);
+    expect(buffer.capacityBytes).toBeLessThanOrEqual(1.5 * buffer.length);
+  });
+
   it("holds no memory when it is empty", () => {
     const buffer = new InputBuffer();
     buffer.append(Buffer.alloc(100_000), { from: 0, to: 100_000 }, 0);
