@@ -86,6 +86,18 @@ describe("with requirepass", () => {
     expect(await client.ask("CLIENT", "GETNAME")).toBe("$2\r\nme\r\n");
   });
 
+  it("HELLO takes more options than a stack could hold, in their order", async () => {
+    const test = await startTestServer({ config });
+    const client = await test.connect();
+    expect(await client.ask("AUTH", "secret")).toBe(OK);
+    const options = Array.from({ length: 10_000 }, (_, at) => [
+      ["AUTH", "default", "secret"],
+      ["SETNAME", `n${at}`],
+    ]).flat(2);
+    expect(await client.ask("HELLO", "3", ...options)).toMatch(/^%7\r\n/);
+    expect(await client.ask("CLIENT", "GETNAME")).toBe("$5\r\nn9999\r\n");
+  });
+
   it("a client that leaves while its guess is checked is forgotten", async () => {
     const test = await startTestServer({ config });
     const client = await test.connect();

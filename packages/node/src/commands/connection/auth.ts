@@ -1,7 +1,7 @@
 import type { EdgeCommand, LaterContext } from "../command.ts";
 import { SYNTAX_ERROR } from "../error-texts.ts";
 import { secretsFrom } from "../secret-arguments.ts";
-import { authenticate } from "./authentication.ts";
+import { awaitLogin } from "./authentication.ts";
 
 const NO_PASSWORD_SET =
   "ERR AUTH <password> called without any password configured for the default user. " +
@@ -42,7 +42,8 @@ function runAuth(context: LaterContext): void {
   }
   const user = argv.count === 3 ? argv.latin1(1) : "default";
   const password = Buffer.from(argv.bytes(argv.count - 1));
-  authenticate(context, { user, password, command: argv.latin1(0) }, (errorText) => {
+  const login = { user, password, command: argv.latin1(0) };
+  awaitLogin(context, context.server.access.logIn(login, context.client), (errorText) => {
     if (errorText === null) reply.ok();
     else reply.error(errorText);
   });

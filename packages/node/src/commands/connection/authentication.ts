@@ -1,17 +1,15 @@
 /** Logging in for AUTH and HELLO, whose answers may come later. */
-import type { Login } from "../views/access-view.ts";
 import type { LaterContext } from "../command.ts";
 
-/**
- * Logs the client in and calls `done` with an error text or null: at once when the answer is known, else later, with the
- * connection waiting. `done` is not called when the client has left.
- */
-export function authenticate(
+/** An error text, or null. */
+export type LoginOutcome = string | null | Promise<string | null>;
+
+/** Calls `done` at once when the outcome is known, else later, with the connection waiting; not when the client has left. */
+export function awaitLogin(
   context: LaterContext,
-  login: Login,
+  outcome: LoginOutcome,
   done: (errorText: string | null) => void,
 ): void {
-  const outcome = context.server.access.logIn(login, context.client);
   if (!(outcome instanceof Promise)) {
     done(outcome);
     return;

@@ -4,7 +4,7 @@ import type { Reply } from "../../resp/reply.ts";
 import { parseInteger } from "../integer.ts";
 import { quotedArgument } from "../refusal.ts";
 import { secretsBehindAuth } from "../secret-arguments.ts";
-import { authenticate } from "./authentication.ts";
+import { awaitLogin, type LoginOutcome } from "./authentication.ts";
 import type { Login } from "../views/access-view.ts";
 import { INVALID_CLIENT_NAME, isPrintable } from "./client-name.ts";
 
@@ -71,7 +71,7 @@ function runHello(context: LaterContext): void {
     if (asked !== 2 && asked !== 3) return reply.error(UNKNOWN_VERSION);
     version = asked;
   }
-  takeSteps(context, reply, { steps: readSteps(argv), version });
+  takeSteps(context, reply, { steps: readSteps(argv).toReversed(), version });
 }
 
 /** Copies the options: passwords are checked later, when the request's bytes are gone. */
@@ -95,35 +95,29 @@ function readSteps(argv: Argv): Step[] {
   return steps;
 }
 
+/** `steps` has the next one at its end. There may be hundreds of thousands. */
 function takeSteps(
   context: LaterContext,
   reply: Reply,
   plan: { readonly steps: Step[]; readonly version: 2 | 3 },
 ): void {
-  const step = plan.steps.shift();
-  if (step === undefined) {
-    greet(context, reply, plan.version);
-    return;
+  for (let step = plan.steps.pop(); step !== undefined; step = plan.steps.pop()) {
+    const outcome = takeStep(context, step);
+    if (outcome === null) continue;
+    return awaitLogin(context, outcome, (errorText) => {
+      if (errorText === null) takeSteps(context, reply, plan);
+      else reply.error(errorText);
+    });
   }
-  switch (step.kind) {
-    case "unknown":
-      reply.error(`ERR Syntax error in HELLO option '${step.text}'`);
-      return;
-    case "name":
-      if (!isPrintable(step.name)) {
-        reply.error(INVALID_CLIENT_NAME);
-        return;
-      }
-      context.client.name = step.name;
-      takeSteps(context, reply, plan);
-      return;
-    case "auth":
-      authenticate(context, step.login, (errorText) => {
-        if (errorText === null) takeSteps(context, reply, plan);
-        else reply.error(errorText);
-      });
-      return;
-  }
+  greet(context, reply, plan.version);
+}
+
+function takeStep({ client, server }: LaterContext, step: Step): LoginOutcome {
+  if (step.kind === "auth") return server.access.logIn(step.login, client);
+  if (step.kind === "unknown") return `ERR Syntax error in HELLO option '${step.text}'`;
+  if (!isPrintable(step.name)) return INVALID_CLIENT_NAME;
+  client.name = step.name;
+  return null;
 }
 
 function greet({ client, server }: LaterContext, reply: Reply, version: 2 | 3): void {
