@@ -35,19 +35,21 @@ class PartialSort<Item> {
     this.#part = part;
   }
 
-  sort(start: number, end: number): void {
-    if (end - start <= INSERTED_MAX) {
-      this.#insertEach(start, end);
-      return;
-    }
-    this.#swap(start, this.#divider(start, end));
-    const { below, above } = this.#divide(start, end);
-    for (const [from, to] of [
-      [start, start + below],
-      [end - above, end],
-    ] as const) {
-      const isWanted = from < this.#part.to && to > this.#part.from;
-      if (to - from > 1 && isWanted) this.sort(from, to);
+  /** The smaller side by recursion, the larger in the next turn: no list can make the stack deep. */
+  sort(first: number, behind: number): void {
+    let start = first;
+    let end = behind;
+    while (start < this.#part.to && end > this.#part.from) {
+      if (end - start <= INSERTED_MAX) return this.#insertEach(start, end);
+      this.#swap(start, this.#divider(start, end));
+      const { below, above } = this.#divide(start, end);
+      if (below < above) {
+        this.sort(start, start + below);
+        start = end - above;
+      } else {
+        this.sort(end - above, end);
+        end = start + below;
+      }
     }
   }
 

@@ -18,3 +18,33 @@ test("A part of a list comes out as if all were sorted, and nothing is lost", ()
     }),
   );
 });
+
+test("A list that is divided as badly as can be does not make the stack deep", () => {
+  // An element gets its value only when that has to be known, and the divider the least (McIlroy, "A killer adversary for quicksort").
+  const count = 1024;
+  const values = new Int32Array(count).fill(count);
+  const depths = new Set<number>();
+  let given = 0;
+  let divider = 0;
+  const compare = (left: number, right: number): number => {
+    if (values[left] === count && values[right] === count) {
+      values[left === divider ? left : right] = given++;
+      depths.add(stackDepth());
+    }
+    if (values[left] === count) divider = left;
+    else if (values[right] === count) divider = right;
+    return values[left] - values[right];
+  };
+  const items = [...values.keys()];
+  partialSort(items, compare, { from: 0, to: count });
+  expect(items.map((item) => values[item])).toEqual([...values.toSorted()]);
+  expect(Math.max(...depths) - Math.min(...depths)).toBeLessThanOrEqual(Math.log2(count));
+});
+
+function stackDepth(): number {
+  const { stackTraceLimit } = Error;
+  Error.stackTraceLimit = Infinity;
+  const { stack = "" } = new Error("here");
+  Error.stackTraceLimit = stackTraceLimit;
+  return stack.split("\n").length;
+}

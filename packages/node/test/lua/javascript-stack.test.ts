@@ -1,3 +1,4 @@
+import { execFileSync } from "node:child_process";
 import { describe, expect, test } from "vitest";
 import { run } from "./running.ts";
 
@@ -27,13 +28,23 @@ const STEPS = {
   index: "setmetatable({}, {__index = function() return f(n + 1) end}).x",
   coroutine: "coroutine.wrap(function() return f(n + 1) end)()",
   foreach: "table.foreach({1}, function() return f(n + 1) end)",
+  // Sorted elements are halved again and again: this comparison is one of the smallest half.
+  sort: `(function() local left, found = 1026 table.sort(sorted, function(a, b)
+    left = left - 1 if left == 0 then found = f(n + 1) end return a < b end) return found end)()`,
 };
 const ENDS = {
   encode: "cjson.encode(deep)",
   decode: "cjson.decode(('['):rep(999) .. (']'):rep(999))",
   unpack: "cmsgpack.unpack(('\\145'):rep(990) .. '\\1')",
+  unpackLong: "cmsgpack.unpack(('\\222\\0\\1\\1'):rep(999) .. '\\1')",
   find: "not pcall(string.find, ('a'):rep(500), ('a?'):rep(250) .. 'b')",
 };
+
+function scriptOf(step: string, last: string): string {
+  return `local deep = {} for i = 1, 990 do deep = {deep} end
+    local sorted = {} for i = 1, 511 do sorted[i] = i end
+    local function f(n) if n >= 196 then return (${last}) and 'reached' end return (${step}) end return f(1)`;
+}
 
 describe("JavaScript's stack is enough for the deepest scripts, with a sixth of it in use", () => {
   const used = Math.floor(deepest() / 6);
@@ -41,8 +52,16 @@ describe("JavaScript's stack is enough for the deepest scripts, with a sixth of 
     Object.entries(ENDS).map(([end, last]) => [name, end, step, last] as const),
   );
   test.each(cases)("%s, then %s", (_name, _end, step, last) => {
-    const script = `local deep = {} for i = 1, 990 do deep = {deep} end
-      local function f(n) if n >= 196 then return (${last}) and 'reached' end return (${step}) end return f(1)`;
-    expect(descend(used, () => run(script)[0])).toBe("reached");
+    expect(descend(used, () => run(scriptOf(step, last))[0])).toBe("reached");
   });
+});
+
+test("Three quarters of it are enough for code that is not optimized, as when a node starts", () => {
+  const scripts = Object.values(STEPS).map((step) => scriptOf(step, ENDS.unpackLong));
+  const program = `import { run } from "${new URL("running.ts", import.meta.url).href}";
+    for (const script of ${JSON.stringify(scripts)}) console.log(run(script)[0]);`;
+  const flags = ["--stack-size=738", "--no-opt", "--no-maglev", "--conditions=@ferrite/source"];
+  const words = [...flags, "--no-warnings", "--input-type=module", "--eval", program];
+  const printed = execFileSync(process.execPath, words, { encoding: "utf8" });
+  expect(printed).toBe("reached\n".repeat(scripts.length));
 });

@@ -34,7 +34,10 @@ export class MessageReader {
     if (kind >= 0xa0 && kind < 0xc0) return this.#string(1, kind & 0x1f);
     if (kind < 0x90) return this.#map(this.#skip(1, kind & 0xf));
     if (kind < 0xa0) return this.#array(this.#skip(1, kind & 0xf));
-    return this.#readLong(kind);
+    // Not by way of `#readLong`, which would take room on the stack at every depth.
+    if (kind < 0xdc) return this.#readLong(kind);
+    const length = Number(this.#integer(kind % 2 === 0 ? 2 : 4));
+    return kind < 0xde ? this.#array(length) : this.#map(length);
   }
 
   #readLong(kind: number): LuaValue {
@@ -66,12 +69,6 @@ export class MessageReader {
       case 0xda:
       case 0xdb:
         return this.#string(0, Number(this.#integer(1 << (kind - 0xd9))));
-      case 0xdc:
-      case 0xdd:
-        return this.#array(Number(this.#integer(kind === 0xdc ? 2 : 4)));
-      case 0xde:
-      case 0xdf:
-        return this.#map(Number(this.#integer(kind === 0xde ? 2 : 4)));
       default:
         return this.#call.fail("Bad data format in input.");
     }

@@ -13,7 +13,7 @@ export function sortTable(call: LuaCall): void {
   const table = call.table(1);
   const size = table.length;
   if (call.get(2) !== undefined) call.function(2);
-  new TableSort(call, table, call.get(2)).sort(1, size);
+  new TableSort(call, table, call.get(2)).sort(size);
 }
 
 class TableSort {
@@ -27,24 +27,22 @@ class TableSort {
     this.#order = order;
   }
 
-  sort(first: number, last: number): void {
-    let low = first;
-    let high = last;
-    while (low < high) {
+  /** Without recursion: the function that compares may sort, too, and so may its own, 200 times over. */
+  sort(size: number): void {
+    const bounds = [1, size];
+    while (bounds.length > 0) {
+      const high = bounds.pop()!;
+      const low = bounds.pop()!;
+      if (low >= high) continue;
       this.#orderPair(low, high);
-      if (high - low === 1) return;
+      if (high - low === 1) continue;
       const middle = Math.floor((low + high) / 2);
       if (!this.#orderPair(low, middle)) this.#orderPair(middle, high);
-      if (high - low === 2) return;
+      if (high - low === 2) continue;
       const place = this.#partition(low, high, middle);
-      // The smaller half by recursion, the larger in the next turn.
-      if (place - low < high - place) {
-        this.sort(low, place - 1);
-        low = place + 1;
-      } else {
-        this.sort(place + 1, high);
-        high = place - 1;
-      }
+      // The smaller half is next.
+      if (place - low < high - place) bounds.push(place + 1, high, low, place - 1);
+      else bounds.push(low, place - 1, place + 1, high);
     }
   }
 
