@@ -45,7 +45,8 @@ export async function loadRestored(world: World, source: RestoreSource): Promise
     name === null ? await chooseBackup(store, source.path, to) : await open(store, name);
   const secret = await secretOf(world, source, backup);
   const machine = await loadBackup(backup, secret);
-  await replayArchive(machine, store, { secret, clusterId: backup.header.clusterId, to });
+  const warn = (text: string): void => world.complain(`ferrite: ${text}`);
+  await replayArchive(machine, store, { secret, clusterId: backup.header.clusterId, to, warn });
   return machine;
 }
 
@@ -76,7 +77,7 @@ async function chooseBackup(
 async function replayArchive(
   machine: LoadedState,
   store: BackupStore,
-  how: { readonly secret: string | null; readonly clusterId: string; readonly to: RestorePoint },
+  how: Parameters<typeof replayPart>[2],
 ): Promise<void> {
   const { to, clusterId } = how;
   const parts = namedParts(await store.list(), clusterId.slice(0, 8));

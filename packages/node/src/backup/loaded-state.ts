@@ -11,14 +11,22 @@ import type { ApplyListener } from "../state/apply-listener.ts";
 import { SnapshotReader } from "../state/snapshot-format.ts";
 import { StateMachine } from "../state/state-machine.ts";
 
-/** Nobody waits for anything here. */
-export const NOBODY: ApplyListener = {
-  batch: () => null,
-  commandThrew: () => undefined,
-  expired: () => undefined,
-  usersChanged: () => undefined,
-  membersChanged: () => undefined,
-};
+/** Tells the person who restores; the work goes on. */
+export type Warn = (text: string) => void;
+
+/** Nobody waits for anything here. Behind a command that throws it goes on as a node does, but has no other state to compare with. */
+export function replayListener({ index }: Entry, warn: Warn): ApplyListener {
+  return {
+    batch: () => null,
+    commandThrew: (name, error) =>
+      warn(
+        `${name} at index ${index} threw, and may be done in part (${String(error)}): this is a defect, please report it`,
+      ),
+    expired: () => undefined,
+    usersChanged: () => undefined,
+    membersChanged: () => undefined,
+  };
+}
 
 export interface StatePosition {
   readonly index: Index;
@@ -56,8 +64,8 @@ export async function loadState(
 }
 
 /** Applies what follows on the state; entries that it has already are passed over. */
-export function replay(machine: StateMachine, entries: Iterable<Entry>): void {
+export function replay(machine: StateMachine, entries: Iterable<Entry>, warn: Warn): void {
   for (const entry of entries) {
-    if (entry.index > machine.appliedIndex) machine.apply(entry, NOBODY);
+    if (entry.index > machine.appliedIndex) machine.apply(entry, replayListener(entry, warn));
   }
 }

@@ -3,7 +3,7 @@ import type { Index } from "@ferrite/raft";
 import type { StateMachine } from "../state/state-machine.ts";
 import type { OpenBackup } from "./backup-file.ts";
 import { BackupError } from "./errors.ts";
-import { replay } from "./loaded-state.ts";
+import { replay, type Warn } from "./loaded-state.ts";
 import { entriesOf, timeOf } from "./log-part.ts";
 
 /** Both null: as far as the log goes. */
@@ -25,10 +25,12 @@ export async function replayPart(
     secret,
     clusterId,
     to,
+    warn = (text) => process.emitWarning(text),
   }: {
     readonly secret: string | null;
     readonly clusterId: string;
     readonly to: RestorePoint;
+    readonly warn?: Warn;
   },
 ): Promise<boolean> {
   const { header, name } = part;
@@ -48,7 +50,7 @@ export async function replayPart(
   for (const entry of entriesOf(Buffer.concat(pieces), header.firstIndex, name)) {
     if (to.index !== null && entry.index > to.index) return true;
     if (to.timeMs !== null && (timeOf(entry) ?? 0) > to.timeMs) return true;
-    replay(machine, [entry]);
+    replay(machine, [entry], warn);
   }
   return to.index !== null && machine.appliedIndex >= to.index;
 }

@@ -3,7 +3,7 @@ import { createContext, Script } from "node:vm";
 import type { Entry } from "@ferrite/raft";
 import { BatchReader } from "../state/batch.ts";
 import type { StateMachine } from "../state/state-machine.ts";
-import { NOBODY } from "./loaded-state.ts";
+import { replayListener, type Warn } from "./loaded-state.ts";
 import { openCommands, type LogPlace } from "./log-rest.ts";
 
 /** To set the watch takes a thread. So it is set for all commands that begin within so long, and rings so much later. */
@@ -17,6 +17,7 @@ export function findSlowCommand(
   machine: StateMachine,
   entries: readonly Entry[],
   timeoutMs: number,
+  warn: Warn,
 ): LogPlace | null {
   const reader = new BatchReader();
   let at = 0;
@@ -36,7 +37,7 @@ export function findSlowCommand(
   const step = (): void => {
     running.index = entries[at].index;
     running.command = ran + 1;
-    machine.apply(entries[at], NOBODY, pace);
+    machine.apply(entries[at], replayListener(entries[at], warn), pace);
     if (machine.isWithinEntry) return;
     at += 1;
     ran = 0;

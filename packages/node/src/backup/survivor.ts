@@ -54,7 +54,8 @@ interface Disk extends Omit<Survivor, "leftOut"> {
 export async function readSurvivor(parts: DiskParts, before: LogPlace | null): Promise<Survivor> {
   const { entries, ...disk } = await readDisk(parts);
   const { machine } = disk;
-  replay(machine, before === null ? entries : entriesBefore(entries, before));
+  const kept = before === null ? entries : entriesBefore(entries, before);
+  replay(machine, kept, (text) => parts.logger.warn(text));
   if (machine.appliedIndex === 0) {
     throw new BackupError("DIRECTORY", `${parts.config.dataDir} holds a node that has no data yet`);
   }
@@ -64,7 +65,7 @@ export async function readSurvivor(parts: DiskParts, before: LogPlace | null): P
 /** The log from the first command on that takes more than `timeoutMs`, or null. @throws like `readSurvivor` */
 export async function readSlowRest(parts: DiskParts, timeoutMs: number): Promise<LogRest | null> {
   const { machine, entries } = await readDisk(parts);
-  const place = findSlowCommand(machine, entries, timeoutMs);
+  const place = findSlowCommand(machine, entries, timeoutMs, (text) => parts.logger.warn(text));
   return place === null ? null : restOfLog(entries, place, machine.users);
 }
 

@@ -29,7 +29,11 @@ function raise(machine: StateMachine): void {
   builder.add(record, 0, record.length, NODE_ACTOR_ID);
   const data = builder.seal(NO_ORIGIN);
   stamp(data, { timeMs: TIME_MS, seed: 0 });
-  replay(machine, [{ index: machine.appliedIndex + 1, term: 1, kind: EntryKind.Normal, data }]);
+  replay(
+    machine,
+    [{ index: machine.appliedIndex + 1, term: 1, kind: EntryKind.Normal, data }],
+    expect.unreachable,
+  );
 }
 
 /** Runs a write, and returns its answer. */

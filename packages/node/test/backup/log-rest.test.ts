@@ -1,9 +1,10 @@
 import { EntryKind, type Entry } from "@ferrite/raft";
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import { emptyState, replay } from "../../src/backup/loaded-state.ts";
 import { entriesBefore, restOfLog } from "../../src/backup/log-rest.ts";
 import { findSlowCommand } from "../../src/backup/slow-command.ts";
 import { createCommandTable } from "../../src/commands/all-commands.ts";
+import { incr } from "../../src/commands/string/incr.ts";
 import { accessPorts } from "../../src/start/access-ports.ts";
 import { BatchBuilder, BatchKind, NODE_ACTOR_ID, stamp, uuidBytes } from "../../src/state/batch.ts";
 import { inDatabase, withoutMemory } from "../../src/state/command-record.ts";
@@ -61,7 +62,7 @@ it.each([
 ])("before %i.%i the log has made %s, and %i writes are behind", (index, at, value, behind) => {
   const place = { index, command: at };
   const machine = emptyState(CLUSTER, CONFIGURATION);
-  replay(machine, entriesBefore(LOG, place));
+  replay(machine, entriesBefore(LOG, place), expect.unreachable);
   expect(valueIn(machine)).toBe(value);
   expect(restOfLog(LOG, place, machine.users)).toEqual({
     place,
@@ -82,6 +83,20 @@ it.each([
   [LOG, 2, 1, "entry 2 has no command 1: it has 0"],
 ])("a place that is not there is refused (%#)", (entries, index, at, message) => {
   expect(() => entriesBefore(entries, { index, command: at })).toThrow(message);
+});
+
+it("a command that throws is told with its index, and what is behind it is applied", () => {
+  vi.spyOn(incr, "run").mockImplementation(() => {
+    throw new TypeError("planted");
+  });
+  const machine = emptyState(CLUSTER, CONFIGURATION);
+  const told: string[] = [];
+  const entries = [...LOG, batch(6, [command("INCR", "n"), append("g")])];
+  replay(machine, entries, (text) => told.push(text));
+  expect(told).toEqual([
+    "incr at index 6 threw, and may be done in part (TypeError: planted): this is a defect, please report it",
+  ]);
+  expect(valueIn(machine)).toBe("abcdefg");
 });
 
 function transaction(commands: Buffer): Buffer {
@@ -134,13 +149,16 @@ describe("A command that takes too long", () => {
     const slowish = Array.from({ length: 8 }, () => sleep(TIMEOUT_MS / 7));
     const entries = [...LOG, batch(6, [...slowish, append("g"), sleep(Infinity), append("h")])];
     const machine = machineThatSleeps();
-    expect(findSlowCommand(machine, entries, TIMEOUT_MS)).toEqual({ index: 6, command: 10 });
+    expect(findSlowCommand(machine, entries, TIMEOUT_MS, expect.unreachable)).toEqual({
+      index: 6,
+      command: 10,
+    });
     expect(valueIn(machine)).toBe("abcdefg");
   });
 
   it("is not found where there is none", () => {
     const machine = machineThatSleeps();
-    expect(findSlowCommand(machine, LOG, 60_000)).toBeNull();
+    expect(findSlowCommand(machine, LOG, 60_000, expect.unreachable)).toBeNull();
     expect([machine.appliedIndex, valueIn(machine)]).toEqual([5, "abcdef"]);
   });
 });
