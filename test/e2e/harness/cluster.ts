@@ -348,7 +348,12 @@ export class TestCluster {
   /** Ends every process and removes the directory. */
   async close(): Promise<void> {
     await this.endAll();
+    // A node goes on behind it, and under faults a lost connection is nothing special.
+    const defect = this.nodes
+      .flatMap((_, index) => this.log(index).split("\n"))
+      .find((line) => line.includes("a command threw"));
     rmSync(this.directory, { recursive: true, force: true });
+    if (defect !== undefined) throw new Error(defect);
   }
 
   #settingsOf(node: TestNode): Record<string, string> {

@@ -17,6 +17,7 @@ import type { Unblock } from "../commands/views/client-view.ts";
 import type { Argv } from "../resp/argv.ts";
 import type { Reply } from "../resp/reply.ts";
 import type { ClientStream } from "./client-stream.ts";
+import { commandThrew } from "./command-defect.ts";
 import type { ConnectionHost } from "./connection-host.ts";
 import type { ServerView } from "../commands/views/server-view.ts";
 import { trailRefusal } from "./trail-refusal.ts";
@@ -198,16 +199,19 @@ export function perform(host: ConnectionHost, context: ConnectionContext, atMs?:
   const isTimed = watch.times(counts, argv.ends[argv.count - 1] - argv.starts[0]);
   counts.calls++;
   const startedMs = isTimed ? performance.now() : 0;
-  if (read === null) {
-    context.isRunning = true;
-    (command as EdgeCommand).run(context);
-    context.isRunning = false;
-    // CONFIG RESETSTAT is the first that is counted anew.
-    if (counts !== host.statistics.of(command)) {
-      counts = host.statistics.of(command);
-      counts.calls++;
-    }
-  } else host.writePath.runRead(read, argv, context.reply, client, atMs);
+  context.isRunning = read === null;
+  try {
+    if (read === null) (command as EdgeCommand).run(context);
+    else host.writePath.runRead(read, argv, context.reply, client, atMs);
+  } catch (error) {
+    commandThrew(client, command, error);
+  }
+  context.isRunning = false;
+  // CONFIG RESETSTAT is the first that is counted anew.
+  if (read === null && counts !== host.statistics.of(command)) {
+    counts = host.statistics.of(command);
+    counts.calls++;
+  }
   // No command lets another connection decode before it returns: the arguments are still there.
   if (isTimed) host.turns.reach(watch.ran(command, argv, client, startedMs));
   if (watch.monitors.count > 0) watch.show(command, argv, client);

@@ -78,6 +78,11 @@ const PROCESS_FACTS: ProcessFacts = {
   cpuSystemSeconds: () => 0,
 };
 
+/** A server goes on behind a command that has thrown. */
+function failRun({ err }: Record<string, unknown>, message: string): never {
+  throw new Error(message, { cause: err });
+}
+
 export class NodeEdge {
   readonly server: RespServer;
   readonly #life: EdgeLife;
@@ -143,7 +148,7 @@ export class NodeEdge {
       access: access.view,
       audit,
       clock: { nowMs: wallClockMs, nowMicroseconds: () => Math.round(wallClockMs() * 1000) },
-      logger: QUIET,
+      logger: { ...QUIET, error: failRun },
       staticReads: false,
       // What a request takes on this machine must not change a run.
       limits: {
