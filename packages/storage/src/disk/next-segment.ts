@@ -29,7 +29,7 @@ export function prepareSegment(
 ): ActiveSegment {
   let reserved = false;
   while (!reserved) {
-    reserved = reserve.step(sizeBytes);
+    reserved = reserve.step(sizeBytes, Infinity);
   }
   const number = (end?.number ?? 0) + 1;
   const randomBytes = random.bytes;

@@ -8,9 +8,10 @@
 import type { FileHandle, FileSystem } from "./file-system.ts";
 import { segmentFileName } from "./segment-format.ts";
 
-/** Bytes filled with zeros and synced at a time. */
-export const reserveSliceBytes: number = 512 * 1024;
-const zeros: Uint8Array = new Uint8Array(reserveSliceBytes);
+/** Bytes filled with zeros and synced at a time: between small writes, and where large ones need more. */
+const reserveSliceBytesMin = 512 * 1024;
+export const reserveSliceBytesMax: number = 8 * 1024 * 1024;
+const zeros: Uint8Array = new Uint8Array(reserveSliceBytesMin);
 
 export class SegmentReserve {
   readonly #fileSystem: FileSystem;
@@ -39,16 +40,20 @@ export class SegmentReserve {
   }
 
   /**
-   * Makes one slice more of the file zeros, at most `targetBytes` of them, durably. True when it has that many.
+   * Makes one slice more of the file zeros, durably: about `wantedBytes`, and up to `targetBytes` in all. True when it has that many.
    *
    * Throws the system's errors; after a shortage it may be called again, and goes on behind what is certain.
    */
-  step(targetBytes: number): boolean {
+  step(targetBytes: number, wantedBytes: number): boolean {
     const handle = this.#open();
-    const sizeBytes = Math.min(targetBytes, this.#reservedBytes + reserveSliceBytes);
+    const wholeBytes = Math.max(1, Math.ceil(wantedBytes / zeros.length)) * zeros.length;
+    const sliceBytes = Math.min(wholeBytes, reserveSliceBytesMax);
+    const sizeBytes = Math.min(targetBytes, this.#reservedBytes + sliceBytes);
     if (sizeBytes > this.#reservedBytes) {
       this.#cutUncertain(handle);
-      handle.write(zeros.subarray(0, sizeBytes - this.#reservedBytes), this.#reservedBytes);
+      for (let at = this.#reservedBytes; at < sizeBytes; at += zeros.length) {
+        handle.write(zeros.subarray(0, sizeBytes - at), at);
+      }
       handle.sync();
       this.#reservedBytes = sizeBytes;
     }

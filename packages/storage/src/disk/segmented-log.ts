@@ -51,6 +51,8 @@ export class SegmentedLog {
   /** Segments whose files are open: the active one, and one that begins or ends. */
   readonly #open: Set<ActiveSegment>;
   #reserve: SegmentReserve;
+  /** Since the last `prepare`. */
+  #writtenBytes = 0;
   /** Last index, collected entries included. */
   #lastIndex: Index;
   /** What the written records hold. */
@@ -216,9 +218,11 @@ export class SegmentedLog {
     return this.#guarded(() => {
       this.#finishSteps();
       this.#beginAnew();
+      // The slice keeps up with what was written: what lacks at the end holds up one write.
       if (this.#reserve.reservedBytes < this.#reserveDueBytes()) {
-        this.#reserve.step(this.#nextBytes);
+        this.#reserve.step(this.#nextBytes, this.#writtenBytes * this.#reservePace);
       }
+      this.#writtenBytes = 0;
       const isDue = this.#reserve.reservedBytes < this.#reserveDueBytes();
       if (this.#rollWanted && !isDue) {
         this.#roll(this.#nextBytes);
@@ -342,6 +346,7 @@ export class SegmentedLog {
       this.#segments.push({ ...known, lastIndex: Math.max(known.lastIndex, index) });
     }
     this.#durable = { index, term, hardState: builder.hardState };
+    this.#writtenBytes += builder.extentBytes(this.#active.isEncrypted);
     this.#waiting.written();
   }
 
@@ -429,9 +434,13 @@ export class SegmentedLog {
     if (this.#rollWanted) {
       return this.#nextBytes;
     }
-    const half = this.#active.sizeBytes / 2;
-    const progress = Math.max(0, this.#active.endBytes - half) / half;
-    return this.#nextBytes * Math.min(1, progress * reserveLead);
+    const beyondHalfBytes = Math.max(0, this.#active.endBytes - this.#active.sizeBytes / 2);
+    return Math.min(this.#nextBytes, beyondHalfBytes * this.#reservePace);
+  }
+
+  /** Bytes that are reserved for each that is written. */
+  get #reservePace(): number {
+    return (reserveLead * this.#nextBytes) / (this.#active.sizeBytes / 2);
   }
 
   #checkOpen(): void {

@@ -2,6 +2,7 @@ import { describe, expect, it } from "vitest";
 import { clusterIdBytesMax } from "../../src/disk/segment-format.ts";
 import { nodeIdBytesMax } from "../../src/disk/hard-state-codec.ts";
 import { firstSegmentBytes, segmentBytesMax, segmentBytesMin } from "../../src/disk/log-options.ts";
+import { reserveSliceBytesMax } from "../../src/disk/segment-reserve.ts";
 import { FaultFileSystem } from "./fault-file-system.ts";
 import {
   directory,
@@ -211,6 +212,27 @@ describe.each(modes)("a segmented log, $mode", ({ encryption }) => {
     }
     expect(log.segmentCount).toBe(1);
     expect(steps).toBeGreaterThan(5);
+  });
+
+  it("keeps up with large writes: none waits for the next segment", () => {
+    const disk = new FaultFileSystem();
+    const { log } = open(disk, { segmentBytes: 4 * firstSegmentBytes });
+    for (let index = 1; index <= 4; index += 1) {
+      log.append({ hardState: null, entries: entries(index, 1, 1, 1_000_000) });
+      log.sync();
+      log.prepare();
+    }
+    expect(log.segmentCount).toBe(1);
+    expect(disk.open(segmentPath(2), "read").sizeBytes()).toBe(2 * firstSegmentBytes);
+  });
+
+  it("reserves no more than the largest slice behind one write", () => {
+    const disk = new FaultFileSystem();
+    const { log } = open(disk, { segmentBytes: 4 * firstSegmentBytes });
+    log.append({ hardState: null, entries: entries(1, 1, 1, 7_000_000) });
+    log.sync();
+    expect(log.prepare()).toBe(true);
+    expect(disk.open(segmentPath(3), "read").sizeBytes()).toBe(reserveSliceBytesMax);
   });
 
   it("fails for good when a sync fails", () => {
