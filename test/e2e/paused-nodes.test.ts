@@ -15,6 +15,8 @@ const QUEUE_BYTES = 1024 ** 2;
 const VALUE = "x".repeat(1000);
 /** More than the queue holds. */
 const FLOOD_WRITES = 3000;
+/** One alone would be slowed down; so many fill it with what each may always have on its way. */
+const FLOOD_CLIENTS = 30;
 
 /** The node whose machine can sleep. */
 const SLEEPER = 2;
@@ -100,10 +102,15 @@ it("a leader that stood still answers no linearizable read from the past, and it
 it("writes beyond proposal-queue-bytes are refused while the others stand still; what was taken is applied once they go on", async () => {
   const leader = await cluster.leader();
   const others = NODES.filter((node) => node !== leader);
-  const client = await cluster.client(leader);
+  const clients = await Promise.all(
+    Array.from({ length: FLOOD_CLIENTS }, () => cluster.client(leader)),
+  );
+  const [client] = clients;
   for (const node of others) pauseNode(node);
   const commands = Array.from({ length: FLOOD_WRITES }, (_, at) => ["SET", `flood:${at}`, VALUE]);
-  const answers = client.pipeline(commands).map(settled);
+  const answers = commands
+    .flatMap((words, at) => clients[at % FLOOD_CLIENTS].pipeline([words]))
+    .map(settled);
   // The refusals stand behind the writes that wait, so that none of them is seen yet: the leader's counts tell.
   await until("writes were refused", async () => {
     const statistics = await cluster.info(leader, "commandstats");
@@ -126,7 +133,7 @@ it("writes beyond proposal-queue-bytes are refused while the others stand still;
     expect(found).toEqual(outcomes.map((outcome) => (outcome === "acknowledged" ? 1 : 0)));
     reader.close();
   }
-  client.close();
+  for (const each of clients) each.close();
 });
 
 describe.skipIf(machine === null)("a machine", () => {

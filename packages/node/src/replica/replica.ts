@@ -142,6 +142,10 @@ export class Replica implements WritePath, TransportEvents {
     this.#proposals.expectLongWrite();
   }
 
+  shareBytes(): number {
+    return this.#proposals.shareBytes;
+  }
+
   submitBlocking(
     ...[{ buffer, start, end }, client, from]: Parameters<WritePath["submitBlocking"]>
   ): BlockedRequest | string {

@@ -58,6 +58,8 @@ export interface WritePath {
    * would wait twice, and those that are not held yet would elect another leader.
    */
   expectLongWrite(): void;
+  /** What one client may have on its way now, the less the more all have. One write is taken whatever this says, until the queue is full. */
+  shareBytes(): number;
   /**
    * `submit` for a write that waits for keys when there is nothing for it (BLPOP). Its client is answered once, after `timeoutMs` with
    * null.

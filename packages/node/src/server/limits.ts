@@ -11,7 +11,7 @@ export interface ConnectionLimits {
   readonly deferredLongReadsMax: number;
   /** Writes of one connection on their way through the log; then decoding pauses. */
   readonly writesInFlightMax: number;
-  /** Bytes of those writes: one connection must not fill the node's proposal queue and make others fail. */
+  /** Bytes of those writes: by so much one connection can pass `maxmemory`. Fewer where others write, too (`WritePath.shareBytes`). */
   readonly writeBytesInFlightMax: number;
   /** Answers of one connection that come later than those behind them (PUBLISH); then decoding pauses. */
   readonly heldAnswersMax: number;

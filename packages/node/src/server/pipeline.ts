@@ -131,10 +131,13 @@ export class Pipeline {
 
   /** Whether a write may be on its way, too; else until when it stays (outcomes.ts). */
   #roomFor(sizeBytes: number): number {
-    const { writesInFlightMax, writeBytesInFlightMax } = this.#client.host.limits;
     const writes = this.#writes;
+    if (writes.count === 0) return TAKEN;
+    const { limits, writePath } = this.#client.host;
+    const { writesInFlightMax, writeBytesInFlightMax } = limits;
     if (writes.count >= writesInFlightMax) return writesInFlightMax >> 1;
-    return writes.count > 0 && writes.bytes + sizeBytes > writeBytesInFlightMax ? 0 : TAKEN;
+    const bytesMax = Math.min(writeBytesInFlightMax, writePath.shareBytes());
+    return writes.bytes + sizeBytes > bytesMax ? 0 : TAKEN;
   }
 
   /** `hasBriefParts`: of a transaction. */

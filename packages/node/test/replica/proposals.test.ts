@@ -1,7 +1,7 @@
 import { beforeEach, describe, expect, it } from "vitest";
 import { BatchReader, uuidBytes } from "../../src/state/batch.ts";
 import { DEFAULT_REPLICA_LIMITS } from "../../src/replica/options.ts";
-import { Proposals, type OwnBatch } from "../../src/replica/writes/proposals.ts";
+import { Proposals, SHARE_BYTES_MIN, type OwnBatch } from "../../src/replica/writes/proposals.ts";
 import type { ProposalLimits } from "../../src/replica/options.ts";
 import type { WriteClient } from "../../src/state/write-client.ts";
 import { SilentReply } from "../../src/resp/encoder.ts";
@@ -348,6 +348,14 @@ describe("a node's stream of writes", () => {
     let error: string | null = null;
     for (let write = 0; write < 10 && error === null; write++) error = submit("x".repeat(90));
     expect(error).toMatch(/^CLUSTERDOWN .*proposal-queue-bytes.*not applied/);
+  });
+
+  it("gives a pipeline what is free of half of the queue, and a little when nothing is", () => {
+    proposals = make({ queueBytesMax: 1_000_000 });
+    submit("x".repeat(300_000));
+    expect(proposals.shareBytes).toBeCloseTo(200_000, -3);
+    submit("x".repeat(300_000));
+    expect(proposals.shareBytes).toBe(SHARE_BYTES_MIN);
   });
 
   it("takes one write that is as large as the whole queue", () => {

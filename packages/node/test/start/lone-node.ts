@@ -8,7 +8,10 @@ import { startNode } from "../../src/start/start-node.ts";
 import { RawClient } from "../server/support/raw-client.ts";
 
 /** All of it ends with the test. */
-export async function clientsOfLoneNode(count: number): Promise<readonly RawClient[]> {
+export async function clientsOfLoneNode(
+  count: number,
+  settings: Readonly<Record<string, string>> = {},
+): Promise<readonly RawClient[]> {
   const directory = mkdtempSync(join(tmpdir(), "ferrite-lone-node-"));
   const given = {
     dir: join(directory, "data"),
@@ -16,6 +19,7 @@ export async function clientsOfLoneNode(count: number): Promise<readonly RawClie
     bind: "127.0.0.1",
     "http-port": "no",
     "peer-port": "no",
+    ...settings,
   };
   const flags = Object.entries(given).map(([name, value]) => ({ name, value, flag: `--${name}` }));
   const host = { hostname: "alone", workingDirectory: directory, isTerminal: false };

@@ -80,6 +80,7 @@ export const READ_WRITE_SETTINGS: {
     group: "reads and writes",
     kind: bytes({ min: MEBIBYTE, max: 16 * GIBIBYTE }),
     defaultText: "64mb",
-    about: "Writes of this node that are on their way; beyond it new ones are refused.",
+    about:
+      "Writes of this node that are on their way; beyond it new ones are refused. Pipelines are slowed down at half of it, and keep one write or 64 KiB each: make it twice what all clients of a node send in one write each.",
   },
 };

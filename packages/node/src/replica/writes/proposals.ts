@@ -98,6 +98,11 @@ export class Proposals {
     return this.#queuedBytes + this.#builder.sizeBytes;
   }
 
+  /** See WritePath. What is free of one half, so that pipelines come to equal parts of it; the other half is for first writes. */
+  get shareBytes(): number {
+    return Math.max(this.#limits.queueBytesMax / 2 - this.queuedBytes, SHARE_BYTES_MIN);
+  }
+
   get isIdle(): boolean {
     return this.#batches.length === 0 && this.#builder.count === 0;
   }
@@ -363,6 +368,8 @@ export class Proposals {
   }
 }
 
+/** Small writes do not go one by one where large ones fill the queue. */
+export const SHARE_BYTES_MIN: number = 64 * 1024;
 /** So many may be on their way however large they are: links, disks and apply each have one to work on. */
 const INFLIGHT_BATCHES_MIN = 4;
 /** A cluster that is slower than this (16 MiB/s) is sent large batches a second time. */

@@ -30,6 +30,10 @@ export class RenamedWrites implements WritePath {
     this.#path.expectLongWrite();
   }
 
+  shareBytes(): number {
+    return this.#path.shareBytes();
+  }
+
   submitBlocking(
     ...[request, ...details]: Parameters<WritePath["submitBlocking"]>
   ): ReturnType<WritePath["submitBlocking"]> {

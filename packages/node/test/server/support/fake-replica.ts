@@ -82,6 +82,10 @@ export class FakeReplica implements WritePath, ReplicaView {
     return this.submit(buffer, start, end, client);
   }
 
+  shareBytes(): number {
+    return Infinity;
+  }
+
   expectLongWrite(): void {
     this.longWrites++;
   }
