@@ -323,6 +323,11 @@ export abstract class ClientStream extends ClientState implements Guest, ToldCli
     this.host.markDirty(this);
   }
 
+  /** Nothing more is sent, and it is closed behind the request that runs: also where that one is not answered (CLIENT REPLY). */
+  breakOff(): void {
+    this.output.reply.breakOff();
+  }
+
   /** Says why this client is not served, and ends the connection behind that. */
   turnAway(errorText: string): void {
     if (this.isGone || this.isClosing) return;

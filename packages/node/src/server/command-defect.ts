@@ -11,7 +11,7 @@ export function commandThrew(client: ClientStream, command: RunnableCommand, err
     { command: command.name, client: client.id, err: error },
     "a command threw: this is a defect, please report it",
   );
-  client.output.reply.breakOff();
+  client.breakOff();
 }
 
 /** With half of a setting, of a rule or of a subscription it would serve others wrongly. */

@@ -37,7 +37,7 @@ test("A list that is divided as badly as can be does not make the stack deep", (
   };
   const items = [...values.keys()];
   partialSort(items, compare, { from: 0, to: count });
-  expect(items.map((item) => values[item])).toEqual([...values.toSorted()]);
+  expect(Int32Array.from(items, (item) => values[item])).toEqual(values.toSorted());
   expect(Math.max(...depths) - Math.min(...depths)).toBeLessThanOrEqual(Math.log2(count));
 });
 
