@@ -19,6 +19,7 @@ import type { LevelGate } from "./level-gate.ts";
 import type { ConnectionLimits } from "./limits.ts";
 import type { ServerLogger } from "../logging/server-logger.ts";
 import type { ClientTurns } from "./client-turns.ts";
+import type { QueuedWork } from "./queued-work.ts";
 import type { Statistics } from "./statistics.ts";
 import type { ClientPause } from "./watching/client-pause.ts";
 import type { CommandWatch } from "./watching/command-watch.ts";
@@ -47,6 +48,7 @@ export interface ConnectionHost {
   readonly watch: CommandWatch;
   readonly pause: ClientPause<FlushedClient>;
   readonly turns: ClientTurns;
+  readonly queuedWork: QueuedWork;
   readonly closings: TurnQueue;
   readonly tracking: Tracking;
   readonly tls: TlsStatistics;

@@ -13,6 +13,8 @@ export interface ConnectionLimits {
   readonly writesInFlightMax: number;
   /** Bytes of those writes: by so much one connection can pass `maxmemory`. Fewer where others write, too (`WritePath.shareBytes`). */
   readonly writeBytesInFlightMax: number;
+  /** What the writes of all connections on their way may take in apply; beyond it each has `PASSING_WRITE_BYTES`. */
+  readonly queuedWorkMsMax: number;
   /** Answers of one connection that come later than those behind them (PUBLISH); then decoding pauses. */
   readonly heldAnswersMax: number;
   /** Bytes of their requests, which wait for other nodes. */
@@ -66,6 +68,7 @@ export const DEFAULT_CONNECTION_LIMITS: ConnectionLimits = {
   deferredLongReadsMax: 128,
   writesInFlightMax: 65_536,
   writeBytesInFlightMax: 16 * 1024 * 1024,
+  queuedWorkMsMax: 100,
   heldAnswersMax: 4096,
   heldRequestBytesMax: 16 * 1024 * 1024,
   transactionBytesMax: 64 * 1024 * 1024,

@@ -14,6 +14,7 @@ import { Argv } from "../resp/argv.ts";
 import { Decoder } from "../resp/decoder.ts";
 import { LOG_LIMITS } from "../resp/limits.ts";
 import type { ClientStream } from "./client-stream.ts";
+import { PASSING_WRITE_BYTES } from "./client-turns.ts";
 import {
   countCommand,
   countFailure,
@@ -41,8 +42,9 @@ export class Pipeline {
   readonly #client: ClientStream & WriteClient;
   readonly #context: ConnectionContext;
   readonly #deferred = new DeferredQueue();
-  readonly #writes = new WritesInFlight();
-  /** When the write that runs began; 0: it is not timed. */
+  readonly #writes: WritesInFlight;
+  /** When the write that runs began, and the command of it that runs; 0: it is not timed. */
+  #writeStartedMs = 0;
   #startedMs = 0;
   /** Errors answered before the part of the oldest write that runs now. */
   #errorsBefore = 0;
@@ -53,6 +55,7 @@ export class Pipeline {
   constructor(client: ClientStream & WriteClient, context: ConnectionContext) {
     this.#client = client;
     this.#context = context;
+    this.#writes = new WritesInFlight(client.host.queuedWork);
   }
 
   /** No request is waiting for an earlier one: the next may run at once. */
@@ -137,7 +140,8 @@ export class Pipeline {
     const { writesInFlightMax, writeBytesInFlightMax } = limits;
     if (writes.count >= writesInFlightMax) return writesInFlightMax >> 1;
     const bytesMax = Math.min(writeBytesInFlightMax, writePath.shareBytes());
-    return writes.bytes + sizeBytes > bytesMax ? 0 : TAKEN;
+    if (writes.bytes + sizeBytes > bytesMax) return 0;
+    return writes.bytes < PASSING_WRITE_BYTES || writes.hasRoomForWork ? TAKEN : writes.count >> 1;
   }
 
   /** `hasBriefParts`: of a transaction. */
@@ -152,6 +156,7 @@ export class Pipeline {
     const counts = host.statistics.of(command);
     if (refusal === null) {
       counts.calls++;
+      this.#writes.expectWork(counts.recentWork.expectedMicroseconds(command));
       const isSmall = hasBriefParts && sizeBytes <= SHORT_WRITE_BYTES_MAX;
       const isShort = isSmall && (counts.isBrief || command.flags.includes("fast"));
       // It costs a message to each node before the answer, which is not spent on what comes all the time.
@@ -241,6 +246,7 @@ export class Pipeline {
   beginAnswer(): void {
     this.#errorsBefore = this.#client.errorCount;
     this.#startedMs = this.#writes.isOldestTimed ? performance.now() : 0;
+    this.#writeStartedMs = this.#startedMs;
   }
 
   /** A command of the oldest write has run. Several may make one write: each begins where the one before it has ended. */
@@ -290,7 +296,9 @@ export class Pipeline {
   endAnswer(): void {
     const spelling = this.#writes.oldestSpelling;
     const command = this.#writes.end();
-    const { tracking } = this.#client.host;
+    const { tracking, statistics } = this.#client.host;
+    const tookMs = this.#startedMs - this.#writeStartedMs;
+    if (tookMs > 0) statistics.of(command).recentWork.took(tookMs);
     if (this.#client.tracking !== null) tracking.ended(this.#client, command);
     if (command.name === "exec") this.#showExec(spelling);
     if (this.#client.errorCount !== this.#errorsBefore) countFailure(this.#client, command);

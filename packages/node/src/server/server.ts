@@ -63,6 +63,7 @@ import type { Tracking } from "../tracking/tracking.ts";
 import { FERRITE_VERSION } from "../commands/ferrite-version.ts";
 import type { FlushedClient } from "./flush-round.ts";
 import { ClientTurns } from "./client-turns.ts";
+import { QueuedWork } from "./queued-work.ts";
 
 export interface RespServerOptions {
   readonly config: NodeConfig;
@@ -120,6 +121,7 @@ export class RespServer implements ServerView, ConnectionHost {
   readonly watch: CommandWatch;
   readonly pause: ClientPause<FlushedClient> = new ClientPause((client) => this.markDirty(client));
   readonly turns: ClientTurns;
+  readonly queuedWork: QueuedWork;
   readonly closings: TurnQueue;
   readonly tls: TlsStatistics = new TlsStatistics(() => this.#clients.countOverTls());
   readonly process: ProcessFacts;
@@ -199,6 +201,7 @@ export class RespServer implements ServerView, ConnectionHost {
     const later = options.defer ?? ((run) => process.nextTick(() => setImmediate(run)));
     const defer = options.defer ?? ((run) => void setImmediate(run));
     this.turns = new ClientTurns(this.limits.requestsPerTurnMs, defer);
+    this.queuedWork = new QueuedWork(this.limits.queuedWorkMsMax);
     this.closings = new TurnQueue(this.limits.closingsPerTurnMax);
     this.#flushRound = new FlushRound({
       sliceMs: this.limits.sendingSliceMs,

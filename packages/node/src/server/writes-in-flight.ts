@@ -3,6 +3,7 @@
  * they were given, so that a number says which one a put-aside command follows.
  */
 import type { RunnableCommand } from "../commands/command.ts";
+import type { QueuedWork } from "./queued-work.ts";
 
 export class WritesInFlight {
   /** Writes ever submitted. */
@@ -20,6 +21,28 @@ export class WritesInFlight {
   #head = 0;
   /** Behind the newest. An array that is emptied gives up its memory, and would ask for new with each write. */
   #tail = 0;
+  readonly #queuedWork: QueuedWork;
+  /** Their part of it. Each answer takes an equal part away. */
+  #workMicroseconds = 0;
+
+  constructor(queuedWork: QueuedWork) {
+    this.#queuedWork = queuedWork;
+  }
+
+  get hasRoomForWork(): boolean {
+    return this.#queuedWork.hasRoom(this.#workMicroseconds);
+  }
+
+  /** Of the newest, once it is on its way. */
+  expectWork(microseconds: number): void {
+    // It may have been answered at once.
+    if (this.count > 0) this.#addWork(microseconds);
+  }
+
+  #addWork(microseconds: number): void {
+    this.#workMicroseconds += microseconds;
+    this.#queuedWork.microseconds += microseconds;
+  }
 
   get count(): number {
     return this.added - this.answered;
@@ -63,6 +86,7 @@ export class WritesInFlight {
   end(): RunnableCommand {
     const command = this.oldest;
     if (command === undefined) throw new Error("invariant: an answer without a write");
+    this.#addWork(-Math.round(this.#workMicroseconds / this.count));
     this.answered++;
     this.#head++;
     if (this.#head === this.#tail) {

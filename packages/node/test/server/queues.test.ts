@@ -2,6 +2,7 @@ import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { Deferred, DeferredQueue } from "../../src/server/deferred-queue.ts";
 import { InputBuffer } from "../../src/server/input-buffer.ts";
+import { QueuedWork } from "../../src/server/queued-work.ts";
 import { CommandCounts } from "../../src/server/watching/command-counts.ts";
 import { WritesInFlight } from "../../src/server/writes-in-flight.ts";
 import { echo } from "../../src/commands/connection/echo.ts";
@@ -115,11 +116,11 @@ describe("the queue of commands put aside", () => {
 
 describe("writes in flight", () => {
   it("refuse an answer when there is none to be answered", () => {
-    expect(() => new WritesInFlight().end()).toThrow("invariant");
+    expect(() => new WritesInFlight(new QueuedWork(Infinity)).end()).toThrow("invariant");
   });
 
   it("are answered oldest first", () => {
-    const writes = new WritesInFlight();
+    const writes = new WritesInFlight(new QueuedWork(Infinity));
     writes.add(ping, 10);
     writes.add(echo, 20);
     expect(writes.oldest).toBe(ping);

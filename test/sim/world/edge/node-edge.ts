@@ -153,6 +153,7 @@ export class NodeEdge {
       // What a request takes on this machine must not change a run.
       limits: {
         requestsPerTurnMs: Infinity,
+        queuedWorkMsMax: Infinity,
         sendingSliceMs: life.self.name === SLOW_SENDER ? 0 : Infinity,
         closingsPerTurnMax: Infinity,
       },

@@ -1,6 +1,7 @@
 /** What INFO says of one command. */
 import type { CommandStatistic } from "../../commands/views/server-view.ts";
 import type { LatencyDistribution } from "../../commands/views/watching-view.ts";
+import { RecentWork } from "../queued-work.ts";
 import { BRIEF_COMMANDS } from "./brief-commands.ts";
 import { LatencyHistogram } from "./latency-histogram.ts";
 
@@ -12,6 +13,7 @@ export class CommandCounts implements CommandStatistic {
   readonly name: string;
   /** Most of its calls are not timed. */
   readonly isBrief: boolean;
+  readonly recentWork: RecentWork = new RecentWork();
   calls = 0;
   timedCalls = 0;
   timedMicroseconds = 0;
