@@ -34,6 +34,7 @@ import { restoreSnapshot } from "../replica/snapshots/snapshot-installer.ts";
 import { touchMemory } from "../machine/touch-memory.ts";
 import { StateMachine } from "../state/state-machine.ts";
 import type { AccessPorts } from "../state/write-check.ts";
+import { COMMAND_THREW } from "../server/command-defect.ts";
 import { accessPorts } from "./access-ports.ts";
 import { FailStop } from "./fail-stop.ts";
 import type { ClusterLinks } from "./join-cluster.ts";
@@ -280,10 +281,7 @@ class Signals implements ReplicaEvents {
   }
 
   commandThrew(command: string, error: unknown): void {
-    this.#logger.error(
-      { command, err: error },
-      "a command threw: this is a defect, please report it",
-    );
+    this.#logger.error({ command, err: error }, COMMAND_THREW);
   }
 
   snapshotTaken(meta: SnapshotMeta): void {

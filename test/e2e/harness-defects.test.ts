@@ -1,0 +1,11 @@
+import { appendFileSync } from "node:fs";
+import { expect, it } from "vitest";
+import { COMMAND_THREW } from "../../packages/node/src/server/command-defect.ts";
+import { TestCluster } from "./harness/cluster.ts";
+
+it("canary: a test fails whose node has said that a command threw", async () => {
+  const cluster = await TestCluster.start({ nodes: 1 });
+  await cluster.endAll();
+  appendFileSync(cluster.nodes[0].logFile, `${COMMAND_THREW}\n`);
+  await expect(cluster.close()).rejects.toThrow(COMMAND_THREW);
+});
