@@ -156,9 +156,9 @@ export class Pipeline {
     const counts = host.statistics.of(command);
     if (refusal === null) {
       counts.calls++;
-      this.#writes.expectWork(counts.recentWork.expectedMicroseconds(command));
       const isSmall = hasBriefParts && sizeBytes <= SHORT_WRITE_BYTES_MAX;
       const isShort = isSmall && (counts.isBrief || command.flags.includes("fast"));
+      this.#writes.expectWork(counts.recentWork.expectedMicroseconds(isShort));
       // It costs a message to each node before the answer, which is not spent on what comes all the time.
       if (!isShort && !counts.cameAt(lastInteractionAtMs)) host.writePath.expectLongWrite();
       return TAKEN;

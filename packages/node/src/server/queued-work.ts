@@ -3,12 +3,11 @@
  * for all of it, and bytes do not tell: 5 MB of scripts can take longer than any timeout. Time on the network and on disks does not
  * count, so that pipelines still fill a long line.
  */
-import type { RunnableCommand } from "../commands/command.ts";
 
 /** What is done around any write, and is not timed. */
 const WRITE_MICROSECONDS = 2;
-/** Short scripts say little of the next ones. */
-export const SCRIPT_MICROSECONDS_MIN = 50;
+/** Of a write that may take long, as a script or a union: short ones say little of the next. */
+export const UNCERTAIN_MICROSECONDS_MIN = 50;
 /** A write counts as one of so many, and at most doubles what is expected: the machine may have held it up. */
 const REMEMBERED_WRITES = 16;
 
@@ -37,8 +36,8 @@ export class RecentWork {
     this.#microseconds = Math.max(1, known + Math.min(change, known));
   }
 
-  expectedMicroseconds(command: RunnableCommand): number {
-    const least = command.group === "scripting" ? SCRIPT_MICROSECONDS_MIN : 0;
+  expectedMicroseconds(isShort: boolean): number {
+    const least = isShort ? 0 : UNCERTAIN_MICROSECONDS_MIN;
     return Math.max(least, Math.round(this.#microseconds) + WRITE_MICROSECONDS);
   }
 }

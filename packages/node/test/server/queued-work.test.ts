@@ -1,13 +1,12 @@
 import { expect, it, vi } from "vitest";
-import { evalsha } from "../../src/commands/scripting/evalsha.ts";
-import { lrem } from "../../src/commands/list/lrem.ts";
+import { lpushx } from "../../src/commands/list/lpushx.ts";
 import { PASSING_WRITE_BYTES } from "../../src/server/client-turns.ts";
-import { RecentWork, SCRIPT_MICROSECONDS_MIN } from "../../src/server/queued-work.ts";
+import { RecentWork, UNCERTAIN_MICROSECONDS_MIN } from "../../src/server/queued-work.ts";
 import { request } from "./support/raw-client.ts";
 import { startTestServer } from "./support/test-server.ts";
 import { until } from "./support/until.ts";
 
-const WRITE = request("LREM", "list", "0", "x".repeat(100));
+const WRITE = request("LPUSHX", "list", "0", "x".repeat(100));
 const WRITES = 1200;
 const PASSING_WRITES = Math.ceil(PASSING_WRITE_BYTES / WRITE.length);
 
@@ -15,7 +14,7 @@ const PASSING_WRITES = Math.ceil(PASSING_WRITE_BYTES / WRITE.length);
 async function afterWritesOf(tookMs: number) {
   let nowMs = 1;
   const clock = vi.spyOn(performance, "now").mockImplementation(() => nowMs);
-  vi.spyOn(lrem, "run").mockImplementation(({ reply }) => {
+  vi.spyOn(lpushx, "run").mockImplementation(({ reply }) => {
     nowMs += tookMs;
     reply.integer(0);
   });
@@ -27,10 +26,10 @@ async function afterWritesOf(tookMs: number) {
   const { replica } = test;
   replica.autoCommit = false;
   /** Sends a pipeline, of which so many have to be taken, and no more. */
-  const load = async (takenCount: number) => {
+  const load = async (takenCount: number, write = WRITE) => {
     const pendingCount = replica.pending.length + takenCount;
     const client = await test.connect();
-    client.write(WRITE.repeat(WRITES));
+    client.write(write.repeat(WRITES));
     await until(() => replica.pending.length >= pendingCount);
     await first.ask("PING");
     expect(replica.pending.length).toBe(pendingCount);
@@ -42,6 +41,17 @@ async function afterWritesOf(tookMs: number) {
 it("a pipeline of short writes is on its way as a whole", async () => {
   const { load } = await afterWritesOf(0.002);
   await load(WRITES);
+});
+
+const SCRIPT = request("EVAL", "return 1", "0");
+
+it.each([
+  ["scripts", SCRIPT],
+  ["scripts in transactions", request("MULTI") + SCRIPT + request("EXEC")],
+  ["unions", request("SUNIONSTORE", "to", "from")],
+])("of %s, which may take long, a thousand are before one has run", async (_what, write) => {
+  const { load } = await afterWritesOf(0.002);
+  await load(1000, write);
 });
 
 it("of longer ones each has half of the time that is free, and at least what Redis reads at once", async () => {
@@ -57,9 +67,9 @@ it("of longer ones each has half of the time that is free, and at least what Red
   expect(server.queuedWork.microseconds).toBe(0);
 });
 
-it("one write that was held up changes little, and scripts are never taken for short", () => {
+it("one write that was held up changes little, and what may take long is never taken for short", () => {
   const work = new RecentWork();
   work.took(1000);
-  expect(work.expectedMicroseconds(lrem)).toBe(4);
-  expect(work.expectedMicroseconds(evalsha)).toBe(SCRIPT_MICROSECONDS_MIN);
+  expect(work.expectedMicroseconds(true)).toBe(4);
+  expect(work.expectedMicroseconds(false)).toBe(UNCERTAIN_MICROSECONDS_MIN);
 });
