@@ -15,6 +15,9 @@ const LOGIN_FIRST =
   "<user> <pass> option can be used to authenticate the client and select the RESP protocol " +
   "version at the same time";
 
+/** Each is checked and noted while nobody else is served. */
+export const HELLO_LOGINS_MAX = 10_000;
+
 /** HELLO [protover [AUTH username password] [SETNAME clientname]] */
 export const hello: EdgeCommand = {
   kind: "edge",
@@ -22,7 +25,8 @@ export const hello: EdgeCommand = {
   answersLater: (argv) => argv.count > 4,
   name: "hello",
   summary: "Begins a conversation: chooses RESP2 or RESP3, can log in and name the connection",
-  differs: "guesses after `AUTH` are slowed down, as with `AUTH`",
+  differs:
+    "guesses after `AUTH` are slowed down, as with `AUTH`, which it takes 10,000 times at most",
   complexity: "O(1)",
   since: "6.0.0",
   group: "connection",
@@ -71,7 +75,11 @@ function runHello(context: LaterContext): void {
     if (asked !== 2 && asked !== 3) return reply.error(UNKNOWN_VERSION);
     version = asked;
   }
-  takeSteps(context, reply, { steps: readSteps(argv).toReversed(), version });
+  const steps = readSteps(argv).toReversed();
+  if (steps.filter(({ kind }) => kind === "auth").length > HELLO_LOGINS_MAX) {
+    return reply.error(`ERR HELLO takes AUTH ${HELLO_LOGINS_MAX} times at most`);
+  }
+  takeSteps(context, reply, { steps, version });
 }
 
 /** Copies the options: passwords are checked later, when the request's bytes are gone. */
