@@ -11,6 +11,9 @@ import type { ApplyListener } from "../state/apply-listener.ts";
 import { SnapshotReader } from "../state/snapshot-format.ts";
 import { StateMachine } from "../state/state-machine.ts";
 
+/** An error may quote what a client has written. */
+const UNPRINTABLE = /\p{Cc}/gu;
+
 /** Tells the person who restores; the work goes on. */
 export type Warn = (text: string) => void;
 
@@ -20,7 +23,7 @@ export function replayListener({ index }: Entry, warn: Warn): ApplyListener {
     batch: () => null,
     commandThrew: (name, error) =>
       warn(
-        `${name} at index ${index} threw, and may be done in part (${String(error)}): this is a defect, please report it`,
+        `${name} at index ${index} threw, and may be done in part (${String(error).replaceAll(UNPRINTABLE, "?")}): this is a defect, please report it`,
       ),
     expired: () => undefined,
     usersChanged: () => undefined,

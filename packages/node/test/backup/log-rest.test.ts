@@ -87,14 +87,14 @@ it.each([
 
 it("a command that throws is told with its index, and what is behind it is applied", () => {
   vi.spyOn(incr, "run").mockImplementation(() => {
-    throw new TypeError("planted");
+    throw new TypeError("planted\n\u001B[2J");
   });
   const machine = emptyState(CLUSTER, CONFIGURATION);
   const told: string[] = [];
   const entries = [...LOG, batch(6, [command("INCR", "n"), append("g")])];
   replay(machine, entries, (text) => told.push(text));
   expect(told).toEqual([
-    "incr at index 6 threw, and may be done in part (TypeError: planted): this is a defect, please report it",
+    "incr at index 6 threw, and may be done in part (TypeError: planted??[2J): this is a defect, please report it",
   ]);
   expect(valueIn(machine)).toBe("abcdefg");
 });
