@@ -130,7 +130,7 @@ class Users implements UserTable {
 
   deleteUsers(names: readonly string[]): ApplyOutcome {
     if (names.includes(DEFAULT_USER_NAME)) return new Refusal(DEFAULT_USER_REMOVED);
-    const removed = [...new Set(names)].flatMap((name) => this.#byName.get(name) ?? []);
+    const removed = [...new Set(names.flatMap((name) => this.#byName.get(name) ?? []))];
     if (removed.length === 0) return { ok: true, change: null, count: 0 };
     for (const user of removed) this.#remove(user);
     return this.#changed("delete", [], removed, removed.length);

@@ -4,13 +4,17 @@
  */
 const TAKEN_AT_ONCE = 1024;
 
+interface Entries<Key, Value> extends Iterable<[Key, Value]> {
+  get(key: Key): Value | undefined;
+}
+
 export class OldestEntries<Key, Value extends object> {
-  readonly #map: ReadonlyMap<Key, Value>;
+  readonly #map: Entries<Key, Value>;
   /** The oldest last. */
   readonly #taken: (readonly [Key, Value])[] = [];
 
   /** A key that is deleted and set again has another value. */
-  constructor(map: ReadonlyMap<Key, Value>) {
+  constructor(map: Entries<Key, Value>) {
     this.#map = map;
   }
 

@@ -1,4 +1,5 @@
 /** Who of this node's clients listens to what. */
+import { NameMap, NameSet } from "../commands/name-map.ts";
 import { Glob } from "../commands/glob.ts";
 import type { ClientView } from "../commands/views/client-view.ts";
 import type {
@@ -21,9 +22,9 @@ export interface Listened {
 }
 
 class OwnSubscriptions implements ClientSubscriptions {
-  readonly channel: Set<string> = new Set();
-  readonly pattern: Set<string> = new Set();
-  readonly shard: Set<string> = new Set();
+  readonly channel: NameSet = new NameSet();
+  readonly pattern: NameSet = new NameSet();
+  readonly shard: NameSet = new NameSet();
 
   get isEmpty(): boolean {
     return this.channel.size + this.pattern.size + this.shard.size === 0;
@@ -31,10 +32,10 @@ class OwnSubscriptions implements ClientSubscriptions {
 }
 
 export class Subscriptions {
-  readonly #listened: Readonly<Record<SubscriptionKind, Map<string, Listened>>> = {
-    channel: new Map(),
-    pattern: new Map(),
-    shard: new Map(),
+  readonly #listened: Readonly<Record<SubscriptionKind, NameMap<Listened>>> = {
+    channel: new NameMap(),
+    pattern: new NameMap(),
+    shard: new NameMap(),
   };
   readonly #ofClients = new Map<ClientView, OwnSubscriptions>();
 

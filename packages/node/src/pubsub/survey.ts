@@ -6,6 +6,7 @@
  *   answer     names, or a count u32 for each
  *   names      length u32 | bytes, again and again
  */
+import { NameSet } from "../commands/name-map.ts";
 import { GLOB_BYTES_MAX } from "../commands/glob.ts";
 import type { SubscriptionKind } from "../commands/views/client-subscriptions.ts";
 import type { PeerQuestions } from "./peer-questions.ts";
@@ -31,7 +32,7 @@ export class Survey {
     pattern: string | null,
     done: (names: readonly string[]) => void,
   ): void {
-    const found = new Set(this.#subscriptions.names(kind, pattern));
+    const found = new NameSet(this.#subscriptions.names(kind, pattern));
     const head = Buffer.from([ASKS_NAMES, KINDS.indexOf(kind)]);
     this.#questions.ask({
       kind: "subscriptionsAsk",

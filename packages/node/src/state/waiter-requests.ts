@@ -2,6 +2,7 @@
  * The requests of those who wait, read. Each key of a waiter is looked at when it joins and when it leaves, so one with many keys is read once
  * and kept: reading it for each would take the square of their number.
  */
+import { NameMap } from "../commands/name-map.ts";
 import { nameIn } from "../commands/database.ts";
 import { Argv } from "../resp/argv.ts";
 import { readCommandRecord } from "./command-record.ts";
@@ -14,7 +15,7 @@ interface ReadRequest {
   readonly argv: Argv;
   readonly keys: readonly string[];
   /** The argument that names a key first. */
-  readonly indexes: ReadonlyMap<string, number>;
+  readonly indexes: NameMap<number>;
 }
 
 export class WaiterRequests {
@@ -46,7 +47,7 @@ export class WaiterRequests {
     if (kept === undefined) {
       const argv = read(waiter, new Argv());
       const keys = keysIn(waiter, argv);
-      const indexes = new Map<string, number>();
+      const indexes = new NameMap<number>();
       for (let at = keys.length - 1; at >= 0; at--) indexes.set(keys[at], waiter.place.first + at);
       kept = { argv, keys, indexes };
       this.#kept.set(waiter, kept);

@@ -4,6 +4,7 @@
  *
  *   name of a key ──▶ queue (lists, sorted sets, a group of a stream) ──▶ waiters, the first first
  */
+import { NameMap } from "../commands/name-map.ts";
 import { ReleasingMap } from "./releasing-map.ts";
 import { WaiterRequests } from "./waiter-requests.ts";
 import { waiterOf, waiterRecord, type Waiter, type WaiterRecord } from "./waiter.ts";
@@ -22,7 +23,7 @@ export interface WaitingClientsRecord {
 export class WaitingClients {
   readonly requests: WaiterRequests = new WaiterRequests();
   readonly #waiters = new ReleasingMap<number, Waiter>();
-  readonly #queues = new ReleasingMap<string, Map<string, WaitingQueue>>();
+  readonly #queues = new NameMap<Map<string, WaitingQueue>>(new ReleasingMap());
   /** How many clients each node has. */
   readonly #counts = new ReleasingMap<string, number>();
   #lastId = 0;

@@ -7,6 +7,7 @@
  * So a node that is gone gets nothing, and no element is given twice. Who stands behind one that is not served yet waits for him: a
  * claim that comes before its turn stands for CLAIM_STANDS_MS.
  */
+import { NameSet } from "../commands/name-map.ts";
 import { ValueType, type Keyspace } from "@ferrite/storage";
 import type { WaitingWrite, WriteCommand } from "../commands/command.ts";
 import { databaseOfName, nameIn } from "../commands/database.ts";
@@ -71,7 +72,7 @@ export class WaitingService implements WaitingLine, AwaitedLines {
   readonly #parts: ServiceParts;
   readonly #silent: SilentReply = new SilentReply();
   /** Keys that may have something for somebody, in the order in which they came to it. */
-  #ready: Set<string> = new Set();
+  #ready = new NameSet();
   #serving: Generator<void> | null = null;
   #joined: Waiter | null = null;
 
@@ -176,7 +177,7 @@ export class WaitingService implements WaitingLine, AwaitedLines {
   *#serveReady(at: ServicePlace, listener: ApplyListener): Generator<void> {
     while (this.#ready.size > 0) {
       const keys = this.#ready;
-      this.#ready = new Set();
+      this.#ready = new NameSet();
       for (const key of keys) {
         for (const queue of this.clients.queuesOf(key)?.values() ?? []) {
           if (queue.settledIn === at.index) continue;

@@ -1,4 +1,5 @@
 /** Clients that are told of all keys that begin in some way (BCAST), and which of those have changed since they were last told. */
+import { NameMap } from "../commands/name-map.ts";
 import type { ClientView } from "../commands/views/client-view.ts";
 import { Invalidation } from "./invalidation.ts";
 
@@ -6,12 +7,12 @@ interface Prefix {
   readonly text: string;
   readonly clients: Set<ClientView>;
   /** With who has changed each last; null: no client of this node. */
-  readonly changed: Map<string, ClientView | null>;
+  readonly changed: NameMap<ClientView | null>;
 }
 
 export class Prefixes {
   /** By their length, then their text: thousands of tenants have few lengths, and a key is looked up once for each. */
-  readonly #byLength = new Map<number, Map<string, Prefix>>();
+  readonly #byLength = new Map<number, NameMap<Prefix>>();
   #count = 0;
   #withNews: Prefix[] = [];
   #dueMessages = 0;
@@ -26,11 +27,11 @@ export class Prefixes {
   }
 
   add(client: ClientView, text: string): void {
-    const prefixes = this.#byLength.get(text.length) ?? new Map<string, Prefix>();
+    const prefixes = this.#byLength.get(text.length) ?? new NameMap<Prefix>();
     this.#byLength.set(text.length, prefixes);
     let prefix = prefixes.get(text);
     if (prefix === undefined) {
-      prefix = { text, clients: new Set(), changed: new Map() };
+      prefix = { text, clients: new Set(), changed: new NameMap() };
       prefixes.set(text, prefix);
       this.#count++;
     }

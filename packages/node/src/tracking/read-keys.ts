@@ -1,10 +1,11 @@
 /** Which clients may have which keys in their caches, by the clients' ids: those of clients that are gone stay until the key changes. */
+import { NameMap } from "../commands/name-map.ts";
 import { OldestEntries } from "../machine/oldest-entries.ts";
 
 const NOBODY: ReadonlySet<number> = new Set();
 
 export class ReadKeys {
-  readonly #readers = new Map<string, Set<number>>();
+  readonly #readers = new NameMap<Set<number>>();
   readonly #oldest = new OldestEntries(this.#readers);
   #itemCount = 0;
 

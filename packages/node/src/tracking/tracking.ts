@@ -2,6 +2,7 @@
  * Clients that cache what they read (CLIENT TRACKING). A read is remembered in the same step in which it is answered, and a change
  * is told in the step that applies it: what a client has heard of is never older than what it, or anybody, reads here.
  */
+import { NameMap, NameSet } from "../commands/name-map.ts";
 import type { CommandSpec, RunnableCommand } from "../commands/command.ts";
 import { nameIn } from "../commands/database.ts";
 import type { KeyEvent } from "../commands/key-event.ts";
@@ -38,7 +39,7 @@ export class Tracking implements TrackingView {
   readonly #keys = new ReadKeys();
   readonly #prefixes = new Prefixes();
   /** What was told before its removal, so that not every read of it tells it again: by `nameIn`, with the fields that were gone. */
-  readonly #overdue = new Map<string, number>();
+  readonly #overdue = new NameMap<number>();
   #earlyMessages = 0;
 
   constructor(ports: TrackingPorts) {
@@ -67,7 +68,7 @@ export class Tracking implements TrackingView {
     for (const prefix of added) this.#prefixes.add(client, prefix);
     const tracking: ClientTracking = {
       ...mode,
-      prefixes: [...new Set([...before, ...added])].toSorted((one, other) =>
+      prefixes: [...new NameSet([...before, ...added])].toSorted((one, other) =>
         one < other ? -1 : 1,
       ),
       isCachingGiven: client.tracking?.isCachingGiven ?? false,

@@ -1,3 +1,4 @@
+import { NameSet } from "../name-map.ts";
 import type { Argv } from "../../resp/argv.ts";
 import type { EdgeCommand, EdgeContext } from "../command.ts";
 import { NOT_AN_INTEGER, SYNTAX_ERROR } from "../error-texts.ts";
@@ -139,8 +140,8 @@ function overlapOf(prefixes: readonly string[], existing: readonly string[]): st
 }
 
 /** Sorted, all that begin with a prefix follow it. */
-function overlappingOf(prefixes: readonly string[]): ReadonlySet<string> {
-  const found = new Set<string>();
+function overlappingOf(prefixes: readonly string[]): NameSet {
+  const found = new NameSet();
   let stem: string | null = null;
   for (const prefix of prefixes.toSorted()) {
     if (stem !== null && prefix.startsWith(stem)) found.add(stem).add(prefix);

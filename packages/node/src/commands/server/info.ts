@@ -1,3 +1,4 @@
+import { NameSet } from "../name-map.ts";
 import { INFO_IN_SCRIPTS_LEVEL } from "../../members/feature-level.ts";
 import type { EdgeCommand, EdgeContext } from "../command.ts";
 import { SECTIONS_IN_SCRIPTS } from "./info-in-scripts.ts";
@@ -44,7 +45,7 @@ function chosenSections(
   argv: EdgeContext["argv"],
 ): (section: Pick<InfoSection, "name" | "isDefault">) => boolean {
   if (argv.count === 1) return (section) => section.isDefault;
-  const names = new Set<string>();
+  const names = new NameSet();
   for (let index = 1; index < argv.count; index++) names.add(argv.latin1(index).toLowerCase());
   if (names.has("all") || names.has("everything")) return () => true;
   return (section) => names.has(section.name) || (names.has("default") && section.isDefault);

@@ -4,4 +4,6 @@
 export type SubscriptionKind = "channel" | "pattern" | "shard";
 
 /** What one client has subscribed to, by kind, in the order in which it did. */
-export type ClientSubscriptions = Readonly<Record<SubscriptionKind, ReadonlySet<string>>>;
+export type ClientSubscriptions = Readonly<
+  Record<SubscriptionKind, Iterable<string> & { readonly size: number }>
+>;

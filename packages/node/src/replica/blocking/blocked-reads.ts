@@ -2,6 +2,7 @@
  * Clients of this node that wait to read (XREAD BLOCK). They change nothing, so that no other node has to know: they are answered when
  * this one has applied what they wait for.
  */
+import { NameMap, NameSet } from "../../commands/name-map.ts";
 import type { AwaitedRead, ReadCommand } from "../../commands/command.ts";
 import { nameIn } from "../../commands/database.ts";
 import { UNBLOCKED } from "../../commands/error-texts.ts";
@@ -33,8 +34,8 @@ export class BlockedReads implements AwaitedReads {
   readonly #reads = new ReleasingMap<number, BlockedRead>();
   #lastId = 0;
   /** By the name of the key (`nameIn`), in the order in which they came. */
-  readonly #byKey = new ReleasingMap<string, Map<BlockedRead, Buffer>>();
-  #ready: Set<string> = new Set();
+  readonly #byKey = new NameMap<Map<BlockedRead, Buffer>>(new ReleasingMap());
+  #ready = new NameSet();
   #serving: Generator<void> | null = null;
   /** No client's time is up before. */
   dueAtMs: number = Infinity;
@@ -124,7 +125,7 @@ export class BlockedReads implements AwaitedReads {
   /** A client a step. */
   *#serveReady(): Generator<void> {
     const keys = this.#ready;
-    this.#ready = new Set();
+    this.#ready = new NameSet();
     // Who comes meanwhile has seen the change.
     const lastId = this.#lastId;
     const nowMs = this.#clock.nowMs();
