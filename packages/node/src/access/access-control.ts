@@ -114,9 +114,16 @@ export class AccessControl {
     return user.isUnrestricted || user.mayRun(this.#parts.catalogue.idOf(command));
   }
 
+  /** The same of a user, by the command's own name. */
+  allows(user: User, command: string): boolean {
+    if (user.isUnrestricted) return true;
+    const entry = this.#parts.catalogue.find(command);
+    return entry !== undefined && user.mayRun(entry.id);
+  }
+
   /** See AccessView. `spec`: null for a command that is only foreseen. */
   refusalOf(name: string, command: string, spec: CommandSpec | null): UserRefusal | null {
-    const { state, catalogue } = this.#parts;
+    const { state } = this.#parts;
     const nowMs = this.#parts.logicalNowMs();
     const user = state.users().get(name);
     const hasEnded = user !== undefined && user.expiresAtMs > 0 && user.expiresAtMs <= nowMs;
@@ -127,8 +134,7 @@ export class AccessControl {
       return { kind: "unavailable", errorText: unknown };
     }
     if (!isSomebody) return { kind: "nobody", errorText: NOAUTH };
-    const entry = catalogue.find(command);
-    if (!user.isUnrestricted && (entry === undefined || !user.mayRun(entry.id))) {
+    if (!this.allows(user, command)) {
       this.counters.deniedCommands++;
       return { kind: "denied", errorText: denialText(Verdict.Command, command) };
     }

@@ -17,6 +17,7 @@ import type { ConnectionHost } from "./connection-host.ts";
 import type { Guest } from "./doorkeeper.ts";
 import { InputBuffer } from "./input-buffer.ts";
 import { Output } from "./output.ts";
+import { ReplyUptake } from "./reply-uptake.ts";
 import { ScriptGrowth } from "./script-growth.ts";
 import { outputBytesMax } from "./soft-output-limit.ts";
 import type { ToldClient } from "./telling-order.ts";
@@ -26,6 +27,7 @@ export abstract class ClientStream extends ClientState implements Guest, ToldCli
   readonly scriptGrowth: ScriptGrowth;
   /** Bytes that are not decoded yet. */
   protected readonly input: InputBuffer = new InputBuffer();
+  protected readonly uptake: ReplyUptake;
   protected isClosing = false;
   protected isGone = false;
   readonly #stream: ByteStream;
@@ -62,6 +64,7 @@ export abstract class ClientStream extends ClientState implements Guest, ToldCli
       chunkBytes: host.limits.outputChunkBytes,
       bytesMax: () => this.#outputBytesMax(),
       maySend: () => this.#maySend(),
+      taken: () => this.#onTaken(),
     });
     super(
       identity,
@@ -76,6 +79,7 @@ export abstract class ClientStream extends ClientState implements Guest, ToldCli
     this.host = host;
     this.scriptGrowth = new ScriptGrowth(host.limits.writeBytesInFlightMax);
     this.#stream = stream;
+    this.uptake = new ReplyUptake(stream, host.limits);
     stream.on("end", () => {
       this.#ended = true;
       this.settle();
@@ -154,6 +158,23 @@ export abstract class ClientStream extends ClientState implements Guest, ToldCli
     return false;
   }
 
+  #onTaken(): void {
+    this.lastInteractionAtMs = this.host.clock.nowMs();
+    if (this.uptake.isBehind) this.host.markDirty(this);
+    this.uptake.taken();
+  }
+
+  /** To be called a few times a second: nothing tells that a client takes a large reply bit by bit, or has stopped to. */
+  lookAtReplies(nowMs: number): void {
+    if (this.uptake.isBehind) this.host.markDirty(this);
+    if (this.uptake.look(nowMs)) this.lastInteractionAtMs = nowMs;
+  }
+
+  /** It is sent what others do, and need not say anything. */
+  get listens(): boolean {
+    return this.subscriptions !== null || this.isMonitor;
+  }
+
   /** Called by the server for connections marked dirty. */
   flush(): void {
     this.isDirty = false;
@@ -222,6 +243,7 @@ export abstract class ClientStream extends ClientState implements Guest, ToldCli
     const { pendingBytes, hasOverflowed } = this.output.reply;
     if (pendingBytes < this.host.limits.outputChunkBytes && !hasOverflowed) return;
     if (this.#maySend()) this.output.flush();
+    this.uptake.sent();
     this.#checkOutputLimit();
   }
 
@@ -276,7 +298,7 @@ export abstract class ClientStream extends ClientState implements Guest, ToldCli
   /** The client sends nothing more; it may still be waiting for answers. */
   #closeWhenAnswered(maySend: boolean): void {
     if (this.isBlocked) this.close(false);
-    else if (maySend && this.#isAnswered) this.#finish();
+    else if (maySend && this.isAnswered) this.#finish();
   }
 
   /**
@@ -300,10 +322,10 @@ export abstract class ClientStream extends ClientState implements Guest, ToldCli
   #leave(): void {
     if (this.#leaves === "whenAnswered" && this.isBlocked) return this.close(false);
     const isBetweenRequests = this.input.length === 0 || this.#leaves === "whenAnswered";
-    if (this.#isAnswered && isBetweenRequests) this.close(true);
+    if (this.isAnswered && isBetweenRequests) this.close(true);
   }
 
-  get #isAnswered(): boolean {
+  protected get isAnswered(): boolean {
     return !this.standsStill && this.nothingPending && this.output.heldAnswers === 0;
   }
 

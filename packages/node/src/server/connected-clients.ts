@@ -5,7 +5,7 @@ import type { Connection } from "./connection.ts";
 import type { ConnectionHost } from "./connection-host.ts";
 import type { ConnectionLimits } from "./limits.ts";
 import { SoftOutputLimit } from "./soft-output-limit.ts";
-import { mayKeepSubscriptions } from "../access/subscription-rights.ts";
+import { mayKeepSubscriptions, standingCommandsOf } from "../access/listening-rights.ts";
 
 export type PartingLimits = Pick<ConnectionLimits, "lastCallMs" | "lastAnswersMs" | "partingMs">;
 
@@ -72,6 +72,7 @@ export class ConnectedClients {
     const nowMs = this.#host.clock.nowMs();
     const idleMs = this.#host.config().idleTimeoutSeconds * 1000;
     for (const connection of this.#byId.values()) {
+      connection.lookAtReplies(nowMs);
       if (connection.closeDeadlineMs > 0 && nowMs >= connection.closeDeadlineMs) {
         connection.close(false);
       } else if (this.#softOutputLimit.isExceeded(connection, this.#host.config(), nowMs)) {
@@ -134,10 +135,18 @@ async function nextReads(): Promise<void> {
 }
 
 /** After a change of users; null: it may stay. */
-function whyClosed({ access, subscriptions }: Connection): string | null {
+function whyClosed(connection: Connection): string | null {
+  const { access, subscriptions, host } = connection;
   if (access.isRevoked) return "its user was deleted, disabled or has expired";
-  if (subscriptions === null || access.user === null) return null;
-  return mayKeepSubscriptions(access.user, subscriptions)
+  const { user } = access;
+  if (user === null) {
+    return connection.isSentUnasked
+      ? "it listens or waits without a login, which is needed now"
+      : null;
+  }
+  const denied = standingCommandsOf(connection).find((name) => !host.guard.allows(user, name));
+  if (denied !== undefined) return `its user may not run ${denied} any more`;
+  return subscriptions === null || mayKeepSubscriptions(user, subscriptions)
     ? null
     : "its user may not listen to what it has subscribed to any more";
 }

@@ -55,6 +55,8 @@ const Stall = {
   Event: 7,
   /** Until it has a turn (client-turns.ts). */
   Turn: 8,
+  /** Until it has taken its replies (reply-uptake.ts). */
+  Unread: 9,
 } as const;
 type Stall = (typeof Stall)[keyof typeof Stall];
 
@@ -105,6 +107,17 @@ export class Connection extends ClientStream implements WriteClient, TurnTaker {
     return this.#stall === Stall.Command || this.#stall === Stall.Pause;
   }
 
+  /** Data or names of keys may reach it without another request, which could be refused. */
+  get isSentUnasked(): boolean {
+    return this.listens || this.#waitsForData || this.tracking?.isBroadcast === true;
+  }
+
+  get #waitsForData(): boolean {
+    return (
+      this.#stall === Stall.Command && this.lastCommand?.categories.includes("blocking") === true
+    );
+  }
+
   /** Requests that have come are not answered, or replies were not sent yet. */
   get waitsForAnswers(): boolean {
     const isHeldUp =
@@ -113,9 +126,10 @@ export class Connection extends ClientStream implements WriteClient, TurnTaker {
     return isHeldUp || !this.nothingPending || hasOutput;
   }
 
-  /** Silent since before `timeMs` without waiting for anything itself. */
+  /** It has neither sent nor taken anything since before `timeMs`, and waits for nothing. */
   isIdleSince(timeMs: number): boolean {
-    return this.lastInteractionAtMs < timeMs && !this.standsStill && this.nothingPending;
+    if (this.lastInteractionAtMs >= timeMs || this.listens || this.isDirty) return false;
+    return this.isAnswered;
   }
 
   /** What has come and was not taken yet, with the request that runs now. */
@@ -132,6 +146,8 @@ export class Connection extends ClientStream implements WriteClient, TurnTaker {
   }
 
   protected get waitingBytesMax(): number {
+    // It may read only when it has sent all. Beyond `unreadInputBytesMax` decoding goes on.
+    if (this.#stall === Stall.Unread) return Infinity;
     const holdsLittle = this.#stall === Stall.Turn || this.user === null;
     return holdsLittle ? WAITING_INPUT_BYTES_MAX : this.host.limits.pausedInputBytesMax;
   }
@@ -149,12 +165,18 @@ export class Connection extends ClientStream implements WriteClient, TurnTaker {
   }
 
   protected stopTaking(): void {
+    // Its socket may be there for a while yet: an element that it was given would be lost.
+    if (!this.isGone && this.#waitsForData) this.#leaveWaiting();
     this.#stall = Stall.Closing;
   }
 
   protected onGone(): void {
     this.transaction.discard();
     this.#pipeline.clear();
+    this.#leaveWaiting();
+  }
+
+  #leaveWaiting(): void {
     const onGone = this.#onGone;
     this.#onGone = null;
     onGone?.();
@@ -216,6 +238,7 @@ export class Connection extends ClientStream implements WriteClient, TurnTaker {
       if (refusal !== null) {
         this.#dispatcher.refuseUnread(refusal);
       } else if (sharedArgv.count > 0) {
+        if (this.uptake.isBehind && this.#waitsForClient(to - at)) break;
         if (
           turns.isSpent &&
           this.#waitsForTurn(at - from, view.counters.netOutputBytes - sentBefore)
@@ -287,6 +310,22 @@ export class Connection extends ClientStream implements WriteClient, TurnTaker {
     return true;
   }
 
+  /** With the request that was decoded, the first of `inputBytes`. Plain writes do not: a client may send them and hang up. */
+  #waitsForClient(inputBytes: number): boolean {
+    const command = this.host.table.lookup(sharedArgv);
+    if (command?.kind === "write" && command.asRead === undefined) return false;
+    if (!this.#isWaitedFor(inputBytes)) return false;
+    this.#stall = Stall.Unread;
+    return true;
+  }
+
+  /** Who listens may never have taken all. */
+  #isWaitedFor(inputBytes: number): boolean {
+    if (!this.uptake.isBehind || this.listens) return false;
+    const { clientQueryBufferBytesMax } = this.host.config();
+    return inputBytes <= Math.min(this.host.limits.unreadInputBytesMax, clientQueryBufferBytesMax);
+  }
+
   #waitForTurn(): void {
     this.#stall = Stall.Turn;
     this.host.turns.wait(this);
@@ -298,7 +337,8 @@ export class Connection extends ClientStream implements WriteClient, TurnTaker {
 
   protected askForConfirmation(): void {
     const isPauseOver = this.#stall === Stall.Pause && !this.host.pause.isOn;
-    if (isPauseOver || this.#stall === Stall.Event) this.#resumeDecoding();
+    const hasRead = this.#stall === Stall.Unread && !this.#isWaitedFor(this.input.length);
+    if (isPauseOver || hasRead || this.#stall === Stall.Event) this.#resumeDecoding();
     if (this.#stall !== Stall.Confirm || this.#reads.inProgress) return;
     this.#reads.begin(this.input.length);
     const { writePath } = this.host;

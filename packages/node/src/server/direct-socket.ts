@@ -21,6 +21,9 @@ interface WriteRequest {
 }
 
 interface Handle {
+  readonly writeQueueSize?: number;
+  /** Of TLS: that of TCP. */
+  readonly _parent?: Handle | null;
   /** 0, or an error of the system below 0. The request is only used when the kernel did not take everything at once. */
   writeBuffer(request: WriteRequest, bytes: Uint8Array): number;
 }
@@ -43,8 +46,18 @@ export function directSocket(socket: Socket): ByteStream {
     : new DirectSocket(socket, handle, internals);
 }
 
+/**
+ * What the kernel has not taken of the writes that have begun, under TLS too; `writableLength` counts each whole until it is over.
+ * That stands in where there is no handle to ask.
+ */
+export function unsentBytesOf(stream: ByteStream): number {
+  const socket = stream instanceof DirectSocket ? stream.socket : stream;
+  const handle = handleOf(socket);
+  return (handle?._parent ?? handle)?.writeQueueSize ?? stream.writableLength;
+}
+
 class DirectSocket implements ByteStream {
-  readonly #socket: Socket;
+  readonly socket: Socket;
   readonly #handle: Handle;
   readonly #internals: Internals;
   /** For the next write. It can be used again as long as the kernel takes everything. */
@@ -53,23 +66,23 @@ class DirectSocket implements ByteStream {
   #waitingBytes = 0;
 
   constructor(socket: Socket, handle: Handle, internals: Internals) {
-    this.#socket = socket;
+    this.socket = socket;
     this.#handle = handle;
     this.#internals = internals;
     this.#request = new internals.Request();
   }
 
   get writableLength(): number {
-    return this.#waitingBytes + this.#socket.writableLength;
+    return this.#waitingBytes + this.socket.writableLength;
   }
 
   on(event: "data" | "end" | "close" | "error", listener: (value: never) => void): this {
-    this.#socket.on(event, listener as () => void);
+    this.socket.on(event, listener as () => void);
     return this;
   }
 
   write(bytes: Uint8Array, done: Done): void {
-    const socket = this.#socket;
+    const socket = this.socket;
     // Behind what waits the usual way keeps the order; and it knows what to say of a socket that takes nothing any more.
     if (this.#waitingBytes > 0 || socket.writableLength > 0 || !socket.writable) {
       socket.write(bytes, done);
@@ -96,29 +109,29 @@ class DirectSocket implements ByteStream {
   #fail(status: number, done: Done): void {
     const code = getSystemErrorName(status);
     const error = Object.assign(new Error(`write ${code}`), { code });
-    this.#socket.destroy(error);
+    this.socket.destroy(error);
     done(error);
   }
 
   end(): void {
     // Behind what libuv still has.
-    this.#socket.end();
+    this.socket.end();
   }
 
   destroy(): void {
-    this.#socket.destroy();
+    this.socket.destroy();
   }
 
   pause(): void {
-    this.#socket.pause();
+    this.socket.pause();
   }
 
   resume(): void {
-    this.#socket.resume();
+    this.socket.resume();
   }
 }
 
-function handleOf(socket: Socket): Handle | null {
+function handleOf(socket: ByteStream): Handle | null {
   const handle = (socket as unknown as { readonly _handle?: Partial<Handle> | null })._handle;
   return typeof handle?.writeBuffer === "function" ? (handle as Handle) : null;
 }

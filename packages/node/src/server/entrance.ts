@@ -19,6 +19,7 @@ import { directSocket } from "./direct-socket.ts";
 import { Doors, type DoorKind } from "./doors.ts";
 import type { ListenAddress } from "./listener.ts";
 import { TlsService, type TlsServiceOptions } from "./tls-service.ts";
+import { notePlaintext } from "./unwelcome.ts";
 
 export interface EntranceParts {
   readonly host: ConnectionHost;
@@ -93,6 +94,9 @@ export class Entrance {
     if (!changed.has("requireTls")) return;
     for (const connection of this.#clients.byId.values()) {
       connection.mustUseTls = this.#mustUseTls(connection);
+      if (!connection.mustUseTls || !connection.isSentUnasked) continue;
+      notePlaintext(this.#host, connection);
+      connection.close(true);
     }
   }
 

@@ -33,6 +33,12 @@ export interface ConnectionLimits {
   readonly pausedInputBytesMax: number;
   /** Replies collected before they are handed to the socket in the middle of a read event. */
   readonly outputChunkBytes: number;
+  /** Replies that a client has not taken; then decoding pauses until it has (reply-uptake.ts). */
+  readonly unreadBytesMax: number;
+  /** It goes on when the client has taken nothing for so long. */
+  readonly unreadPatienceMs: number;
+  /** And while more undecoded bytes than these wait, or than `client-query-buffer-limit`. */
+  readonly unreadInputBytesMax: number;
   /** Replies that may wait for a client that has never authenticated (a flood of NOAUTH must not fill memory). */
   readonly unauthenticatedOutputBytesMax: number;
   /** Query buffer of a client that has not authenticated; Redis' value. */
@@ -78,6 +84,9 @@ export const DEFAULT_CONNECTION_LIMITS: ConnectionLimits = {
   closingsPerTurnMax: 256,
   pausedInputBytesMax: 1024 * 1024,
   outputChunkBytes: 256 * 1024,
+  unreadBytesMax: 32 * 1024 * 1024,
+  unreadPatienceMs: 2_000,
+  unreadInputBytesMax: 64 * 1024 * 1024,
   unauthenticatedOutputBytesMax: 64 * 1024,
   unauthenticatedInputBytesMax: 1024 * 1024,
   closeGraceMs: 5_000,

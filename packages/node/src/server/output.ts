@@ -26,6 +26,8 @@ export interface OutputOptions {
   bytesMax(): number;
   /** Asked when the kernel has room again. False: it is told to send later. */
   maySend(): boolean;
+  /** The kernel has taken a write whole. */
+  taken(): void;
 }
 
 export class Output {
@@ -57,7 +59,9 @@ export class Output {
     this.#counters = options.counters;
     this.#chunkBytes = options.chunkBytes;
     this.#onWritten = (error) => {
-      if (!error) this.#afterWrite();
+      if (error) return;
+      options.taken();
+      this.#afterWrite();
     };
   }
 

@@ -65,6 +65,19 @@ describe("require-tls yes", () => {
     expect(await client.ask("SET", "k", "v")).toBe("+OK\r\n");
   });
 
+  it.each(["SUBSCRIBE news", "MONITOR", "CLIENT TRACKING ON BCAST"])(
+    "closes who listens in the clear when it is set: %s",
+    async (command) => {
+      const test = await startTestServer({ credentials: room.credentials });
+      const [plain, secure] = [await test.connect(), await test.connectTls(room.anonymous)];
+      for (const client of [secure, plain]) await client.ask(...command.split(" "));
+      test.change({ requireTls: true });
+      expect(await plain.rest()).toBe("");
+      expect(test.access.events.at(-1)).toMatchObject({ action: "connection.refused.tls" });
+      expect(await secure.ask("PING")).toMatch(/pong/i);
+    },
+  );
+
   it("holds for open connections as soon as it is set, and no longer than it is (F81)", async () => {
     const test = await startTestServer({ credentials: room.credentials });
     const before = await test.connect();

@@ -40,7 +40,7 @@ export interface ClientView {
    * that the command which set it is not the one skipped.
    */
   replyMode: "on" | "off" | "skipNext";
-  /** When bytes last came from the client. */
+  /** When the client last sent or took bytes. */
   readonly lastInteractionAtMs: number;
   /** The last command's name as CLIENT LIST prints it ("client|list"), "NULL" before the first. */
   readonly lastCommandName: string;

@@ -97,7 +97,8 @@ export const CLIENT_SETTINGS: {
     group: "clients",
     kind: integer({ min: 0, max: SECONDS_MAX }),
     defaultText: "0",
-    about: "Seconds without a command after which a client is disconnected. 0 means never.",
+    about:
+      "Seconds after which a client that has neither sent nor taken anything is disconnected. Subscribers, monitors and clients that wait (BLPOP) stay. 0 means never.",
     live: true,
   },
   cutOffClientTimeoutMs: {
