@@ -92,7 +92,7 @@ export class Leader implements RoleBehaviour {
   }
 
   ticksUntilDue(): number {
-    if (this.transfer.target !== null || this.replicator.owesCommit()) {
+    if (this.transfer.target !== null || this.replicator.owesCommit() || !this.#hearsQuorum()) {
       return 1;
     }
     const preferredTicks = this.#preferred.ticksUntilDue();

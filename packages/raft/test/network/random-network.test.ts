@@ -93,6 +93,10 @@ describe("a random bad network", () => {
     expect(total.snapshotsInstalled).toBeGreaterThan(0);
   });
 
+  test("does not let a leader rest that hears no majority of a new configuration", () => {
+    expect(() => run({ seed: 218, nodes: 5, steps: 5000, membershipChanges: true })).not.toThrow();
+  });
+
   test("keeps them while members come and go by joint consensus", () => {
     const total = runSeeds({ nodes: 5, steps: 5000, membershipChanges: true }, SEEDS);
     expect(total.commitIndex).toBeGreaterThan(10 * SEEDS);
