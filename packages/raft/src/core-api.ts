@@ -1,7 +1,7 @@
 /** The door of the core: what a driver may call. `RaftCore` (core.ts) implements it. */
 import type { LogPosition } from "./damage-floor.ts";
 import type { LogMemory } from "./packed-bytes.ts";
-import type { Ready } from "./ready.ts";
+import type { EntriesWanted, Ready } from "./ready.ts";
 import type {
   Configuration,
   Entry,
@@ -38,6 +38,8 @@ export interface RaftOptions {
    * start with a used disk is quiet for an election timeout, as it may have made one before. Missing means false.
    */
   readonly leases?: boolean;
+  /** The driver reads entries that were compacted from its disk again (`Ready.entriesWanted`). Missing means false. */
+  readonly readsStoredEntries?: boolean;
   /** For the data of applied entries (packed-bytes.ts). Missing means new memory, which is left to the collector. */
   readonly memory?: LogMemory;
   /** What the disk held. For an empty disk: the configuration of the bootstrap as snapshot at index 0, term 0. */
@@ -157,13 +159,17 @@ export interface RaftCoreApi {
    * behind all that this node had acknowledged: a floor that was taken too high comes down to it.
    */
   ownEntryCommitted(index: Index): void;
-  /** Forget entries up to `index` in memory (a follower that still needs them gets a snapshot). At most `applied`. */
+  /** Forget entries up to `index` in memory (a follower that still needs them gets them from the disk, or a snapshot). At most `applied`. */
   compact(index: Index): void;
   /**
    * What was applied behind `after`, with about `bytesMax` bytes of data, but at least one entry if there is any. Null when it is
    * not in memory any more.
    */
   appliedEntries(after: Index, bytesMax: number): readonly Entry[] | null;
+  /** Of an entry that was compacted; null for others, and when it is not known any more. */
+  compactedTermAt(index: Index): Term | null;
+  /** As many as one append holds, each of the term that `compactedTermAt` says. None: the follower gets a snapshot. */
+  entriesRead(wanted: EntriesWanted, entries: readonly Entry[]): void;
   /** `source`: whose file it is, when it is not this node's own. */
   snapshotAvailable(to: NodeId, meta: SnapshotMeta, source?: SnapshotSource | null): void;
   snapshotUnavailable(to: NodeId): void;

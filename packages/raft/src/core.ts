@@ -5,7 +5,7 @@ import { RaftState } from "./state.ts";
 import { EntryKind } from "./types.ts";
 import type { ProposeResult, RaftCoreApi, RaftOptions, RaftStatus } from "./core-api.ts";
 import type { LogPosition } from "./damage-floor.ts";
-import type { Ready } from "./ready.ts";
+import type { EntriesWanted, Ready } from "./ready.ts";
 import type {
   Entry,
   Configuration,
@@ -151,6 +151,14 @@ export class RaftCore implements RaftCoreApi {
       return null;
     }
     return log.sliceBytes(after + 1, bytesMax).filter(({ index }) => index <= appliedIndex);
+  }
+
+  compactedTermAt(index: Index): Term | null {
+    return this.#state.forgotten.termAt(index);
+  }
+
+  entriesRead(wanted: EntriesWanted, entries: readonly Entry[]): void {
+    this.#office.leader?.replicator.entriesRead(wanted, entries);
   }
 
   snapshotAvailable(to: NodeId, meta: SnapshotMeta, source: SnapshotSource | null = null): void {

@@ -1,5 +1,5 @@
 /** Collects what the roles want done until the driver takes it as one Ready. */
-import type { Ready, ReadState, RoleChange, SnapshotWanted } from "./ready.ts";
+import type { EntriesWanted, Ready, ReadState, RoleChange, SnapshotWanted } from "./ready.ts";
 import type { AppendResponse, Entry, HardState, Index, Message, SnapshotChunk } from "./types.ts";
 
 export class Outbox {
@@ -11,6 +11,7 @@ export class Outbox {
   #readsFailed: number[] = [];
   #snapshotChunks: SnapshotChunk[] = [];
   #snapshotsWanted: SnapshotWanted[] = [];
+  #entriesWanted: EntriesWanted[] = [];
   #roleChange: RoleChange | null = null;
   #lastRoleChange: RoleChange | null = null;
 
@@ -63,6 +64,10 @@ export class Outbox {
     this.#snapshotsWanted.push(wanted);
   }
 
+  wantEntries(wanted: EntriesWanted): void {
+    this.#entriesWanted.push(wanted);
+  }
+
   /** Several changes before the next Ready are told as the last of them; none if nothing is different then. */
   officeIs(change: RoleChange): void {
     const told = this.#lastRoleChange;
@@ -82,6 +87,7 @@ export class Outbox {
       this.#readsFailed.length === 0 &&
       this.#snapshotChunks.length === 0 &&
       this.#snapshotsWanted.length === 0 &&
+      this.#entriesWanted.length === 0 &&
       this.#roleChange === null
     );
   }
@@ -99,6 +105,7 @@ export class Outbox {
       roleChange: this.#roleChange,
       snapshotChunks: this.#snapshotChunks,
       snapshotsWanted: this.#snapshotsWanted,
+      entriesWanted: this.#entriesWanted,
     };
     this.#lastRoleChange = this.#roleChange ?? this.#lastRoleChange;
     this.#messages = [];
@@ -108,6 +115,7 @@ export class Outbox {
     this.#readsFailed = [];
     this.#snapshotChunks = [];
     this.#snapshotsWanted = [];
+    this.#entriesWanted = [];
     this.#roleChange = null;
     return ready;
   }

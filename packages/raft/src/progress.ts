@@ -3,7 +3,7 @@
  *
  *   probe      does not know where the logs agree: one append at a time, until one fits
  *   replicate  knows: appends flow ahead of their answers, as far as the window allows
- *   snapshot   the follower needs what the log has forgotten: no appends until a snapshot is installed
+ *   snapshot   the follower needs what is neither in memory nor on disk: no appends until a snapshot is installed
  *
  *        refused append, broken link                 append fits
  *   replicate ----------------------> probe ----------------------> replicate
@@ -30,6 +30,8 @@ export class Progress {
   probeOverdue = false;
   /** Not null exactly in the snapshot state. */
   snapshot: SnapshotTransfer | null = null;
+  /** From where the driver reads entries for it; 0: it does not. */
+  readingIndex: Index = 0;
   /** The newest one it was ever offered: an older one would be taken for a late one. */
   snapshotIndexOffered: Index = 0;
   /** The highest commit index it was told. */

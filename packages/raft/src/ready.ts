@@ -47,6 +47,12 @@ export interface SnapshotWanted {
   readonly minimumIndex: Index;
 }
 
+/** The leader needs entries from `index` on for a follower, and has them in memory no more. */
+export interface EntriesWanted {
+  readonly to: NodeId;
+  readonly index: Index;
+}
+
 export interface Ready {
   /**
    * Null when term and vote are unchanged since the last Ready. A new commit index alone does not cause a write: it
@@ -75,4 +81,6 @@ export interface Ready {
   readonly snapshotChunks: readonly SnapshotChunk[];
   /** Answer each with `RaftCore.snapshotAvailable(to, meta)` when a snapshot is there, or `snapshotUnavailable(to)`. */
   readonly snapshotsWanted: readonly SnapshotWanted[];
+  /** Only with `readsStoredEntries`. Answer each with `RaftCore.entriesRead`. */
+  readonly entriesWanted: readonly EntriesWanted[];
 }

@@ -5,6 +5,7 @@ import { allMembers } from "./quorum.ts";
 import { SnapshotTransfer } from "./snapshot-transfer.ts";
 import { SpareFollowers } from "./spare-followers.ts";
 import type { PeerProgress } from "./core-api.ts";
+import type { EntriesWanted } from "./ready.ts";
 import type { RaftState } from "./state.ts";
 import type {
   AppendResponse,
@@ -239,6 +240,26 @@ export class Replicator {
     progress.waitForSignOfLife();
   }
 
+  entriesRead({ to, index }: EntriesWanted, entries: readonly Entry[]): void {
+    const progress = this.#peers.get(to);
+    if (progress?.readingIndex !== index) {
+      return;
+    }
+    progress.readingIndex = 0;
+    this.#due = true;
+    if (progress.state !== "replicate" || progress.nextIndex !== index) {
+      return;
+    }
+    const { forgotten } = this.#state;
+    const isOwn = (entry: Entry, at: number): boolean =>
+      entry.index === index + at && entry.term === forgotten.termAt(entry.index);
+    if (entries.length > 0 && entries.every(isOwn)) {
+      this.#send(progress, entries);
+    } else {
+      this.#beginSnapshot(progress);
+    }
+  }
+
   snapshotAvailable(to: NodeId, meta: SnapshotMeta, source: SnapshotSource | null): void {
     this.#peers.get(to)?.snapshot?.available(meta, source);
   }
@@ -324,15 +345,17 @@ export class Replicator {
     if (rejectedIndex !== progress.nextIndex - 1) {
       return;
     }
-    const { log } = this.#state;
-    const agreeing = log.lastIndexOfTermAtMost(hintIndex, hintTerm);
-    // Null: the logs part before this log begins. The entry before `snapshotIndex` is unknown, so a snapshot follows.
-    const nextIndex = agreeing === null ? log.snapshotIndex : agreeing + 1;
+    const { log, forgotten } = this.#state;
+    const agreeing =
+      log.lastIndexOfTermAtMost(hintIndex, hintTerm) ??
+      forgotten.lastIndexOfTermAtMost(hintIndex, hintTerm);
+    // Null: the logs part before all that is known. So is the entry before `oldestIndex`, and a snapshot follows.
+    const nextIndex = agreeing === null ? forgotten.oldestIndex : agreeing + 1;
     progress.becomeProbe(Math.min(rejectedIndex, nextIndex));
   }
 
   #fillWindow(progress: Progress): void {
-    const { log, options } = this.#state;
+    const { log, forgotten, options } = this.#state;
     if (progress.state === "probe" && !progress.probeInFlight) {
       this.#send(progress, this.#probeEntriesFor(progress));
       return;
@@ -342,7 +365,18 @@ export class Replicator {
       progress.nextIndex <= log.lastIndex &&
       !progress.inflights.isFull()
     ) {
+      if (progress.nextIndex < log.firstIndex && progress.nextIndex > forgotten.oldestIndex) {
+        this.#wantEntries(progress);
+        return;
+      }
       this.#send(progress, this.#entriesFor(progress, options.appendBytesMax));
+    }
+  }
+
+  #wantEntries(progress: Progress): void {
+    if (progress.readingIndex === 0) {
+      progress.readingIndex = progress.nextIndex;
+      this.#state.outbox.wantEntries({ to: progress.id, index: progress.nextIndex });
     }
   }
 
@@ -375,7 +409,7 @@ export class Replicator {
   #send(progress: Progress, entries: readonly Entry[]): void {
     const { log, outbox, id, term, commitIndex } = this.#state;
     const previousIndex = progress.nextIndex - 1;
-    const previousTerm = log.termAt(previousIndex);
+    const previousTerm = log.termAt(previousIndex) ?? this.#state.forgotten.termAt(previousIndex);
     if (previousTerm === null) {
       this.#beginSnapshot(progress);
       return;

@@ -35,6 +35,7 @@ export class SnapshotTransfer {
   #idleTicks = 0;
   #retryInTicks = 0;
   #refusals = 0;
+  #minimumIndex: Index = 0;
 
   constructor(state: RaftState, target: SnapshotTarget) {
     this.#state = state;
@@ -42,18 +43,19 @@ export class SnapshotTransfer {
     this.#ask();
   }
 
-  /** The driver has a snapshot, or another node does. One older than the log's beginning is useless by now. */
+  /** The driver has a snapshot, or another node does. One older than the log's beginning is useless by now, unless what follows it is on the disk. */
   available(meta: SnapshotMeta, source: SnapshotSource | null): void {
     if (this.#meta !== null) {
       return;
     }
-    if (meta.index < this.#minimumIndex) {
+    if (meta.index < Math.max(this.#minimumIndex, this.#state.forgotten.oldestIndex)) {
       this.unavailable();
       return;
     }
     this.#meta = meta;
     this.#source = source;
     this.#target.snapshotIndexOffered = meta.index;
+    this.#minimumIndex = meta.index;
     this.#retryInTicks = 0;
     this.#restartAt(0);
     this.#fill();
@@ -124,14 +126,8 @@ export class SnapshotTransfer {
   }
 
   #ask(): void {
-    this.#state.outbox.wantSnapshot({
-      to: this.#target.id,
-      minimumIndex: this.#minimumIndex,
-    });
-  }
-
-  get #minimumIndex(): Index {
-    return Math.max(this.#state.log.snapshotIndex, this.#target.snapshotIndexOffered);
+    this.#minimumIndex = Math.max(this.#state.log.snapshotIndex, this.#target.snapshotIndexOffered);
+    this.#state.outbox.wantSnapshot({ to: this.#target.id, minimumIndex: this.#minimumIndex });
   }
 
   /** Sends again from what is known to have arrived; at least the last chunk, whose answer tells of the end. */

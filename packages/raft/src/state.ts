@@ -8,6 +8,7 @@ import { isAtLeast } from "./damage-floor.ts";
 import { Durability } from "./durability.ts";
 import { ElectionClock } from "./election-clock.ts";
 import { invariant } from "./errors.ts";
+import { ForgottenTerms } from "./forgotten-terms.ts";
 import { RaftLog } from "./log.ts";
 import { Outbox } from "./outbox.ts";
 import { Prng } from "./prng.ts";
@@ -33,6 +34,8 @@ export class RaftState {
   /** Without what was restored: those entries are to go when the log forgets them. */
   readonly options: Omit<RaftOptions, "restored">;
   readonly log: RaftLog;
+  /** Ends where the log begins. */
+  forgotten: ForgottenTerms;
   readonly configurations: ConfigurationHistory;
   readonly durability: Durability;
   readonly clock: ElectionClock;
@@ -60,6 +63,7 @@ export class RaftState {
     const { hardState, snapshot, entries } = restored;
     this.id = options.id;
     this.options = options;
+    this.forgotten = new ForgottenTerms(snapshot);
     this.log = new RaftLog(snapshot, options.memory);
     this.configurations = new ConfigurationHistory(snapshot.index, snapshot.configuration);
     for (const entry of entries) {
@@ -195,6 +199,11 @@ export class RaftState {
 
   compact(index: Index): void {
     invariant(index <= this.#appliedIndex, "compactBeyondApplied", "not applied yet");
+    if (this.options.readsStoredEntries === true) {
+      this.forgotten.keep(this.log, index);
+    } else if (index > this.log.snapshotIndex) {
+      this.forgotten = new ForgottenTerms({ index, term: this.log.termAt(index)! });
+    }
     this.log.compactTo(index);
     this.configurations.compactTo(index);
   }
@@ -203,6 +212,7 @@ export class RaftState {
   installSnapshot(meta: SnapshotMeta): void {
     invariant(meta.index > this.#commitIndex, "snapshotBehindCommit", "a snapshot went backwards");
     this.log.reset(meta.index, meta.term);
+    this.forgotten = new ForgottenTerms(meta);
     this.configurations.reset(meta.index, meta.configuration);
     this.durability.reset(meta.index);
     this.#commitIndex = meta.index;

@@ -6,6 +6,7 @@ import { RaftCore } from "../../src/index.ts";
 import type {
   AppendRequest,
   AppendResponse,
+  EntriesWanted,
   Entry,
   HardState,
   Heartbeat,
@@ -42,6 +43,7 @@ export class Bench {
   roleChanges: RoleChange[] = [];
   chunks: SnapshotChunk[] = [];
   wanted: SnapshotWanted[] = [];
+  entriesWanted: EntriesWanted[] = [];
   #held: Ready[] = [];
 
   constructor(setup: CoreSetup) {
@@ -58,6 +60,7 @@ export class Bench {
       this.readsFailed.push(...ready.readsFailed);
       this.chunks.push(...ready.snapshotChunks);
       this.wanted.push(...ready.snapshotsWanted);
+      this.entriesWanted.push(...ready.entriesWanted);
       this.committed.push(...ready.committed);
       if (ready.roleChange !== null) {
         this.roleChanges.push(ready.roleChange);

@@ -15,6 +15,9 @@ import type {
 import { MemoryDisk } from "./memory-disk.ts";
 import { bytesOf, textOf } from "./options.ts";
 
+/** With `readsStoredEntries`: who lacks more gets a snapshot. */
+const STORED_ENTRIES_MAX = 20;
+
 /** Ways to break the driver's contract on purpose: each must be caught by the invariants. */
 export type Canary =
   | "forgetVoteAtRestart"
@@ -199,6 +202,16 @@ export class TestNode {
     }
     for (const chunk of ready.snapshotChunks) {
       this.#storeChunk(chunk);
+    }
+    for (const wanted of ready.entriesWanted) {
+      const at = wanted.index - this.mirrorStart - 1;
+      const found = this.mirror
+        .slice(at, at + 2)
+        .filter(({ index }) => this.core.compactedTermAt(index) !== null);
+      this.core.entriesRead(
+        wanted,
+        this.lastIndex - wanted.index < STORED_ENTRIES_MAX ? found : [],
+      );
     }
     for (const wanted of ready.snapshotsWanted) {
       if (this.disk.snapshot.index >= wanted.minimumIndex && this.disk.snapshot.index > 0) {

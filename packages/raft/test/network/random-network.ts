@@ -73,6 +73,7 @@ export class RandomNetwork implements NodeEvents {
     const limits = {
       appendBytesMax: this.#prng.chance(50) ? 1 : 64,
       inflightMessagesMax: 1 + this.#prng.below(4),
+      readsStoredEntries: setup.seed % 2 === 0,
     };
     this.nodes = names.map(
       (id) =>

@@ -1,0 +1,106 @@
+/** A leader whose driver reads again what was compacted. */
+import { describe, expect, it } from "vitest";
+import { ForgottenTerms, forgottenTermsMax } from "../src/forgotten-terms.ts";
+import { RaftLog } from "../src/log.ts";
+import { appendAnswer, Bench } from "./harness/bench.ts";
+import { entriesOf, entryOf, simpleConfiguration } from "./harness/options.ts";
+
+const ENTRIES = entriesOf([1, 1, 1, 3, 3, 3, 3, 3, 3]);
+const FROM_FOUR = { to: "c", index: 4 };
+
+/** It has forgotten `ENTRIES`, of which c has three, and others of term 2 behind them. */
+function leaderOfLagging(): Bench {
+  const bench = new Bench({ id: "a", entries: ENTRIES, limits: { readsStoredEntries: true } });
+  bench.makeLeader().acknowledge("b").core.compact(ENTRIES.length);
+  const hint = { success: false, rejectedIndex: 9, hintIndex: 6, hintTerm: 2 };
+  bench.forget().step(appendAnswer({ from: "c", to: "a", term: 4, ...hint }));
+  expect(bench.take("append")).toMatchObject([{ previousIndex: 3, previousTerm: 1, entries: [] }]);
+  bench.acknowledge("c", 3);
+  expect(bench.entriesWanted.splice(0)).toEqual([FROM_FOUR]);
+  return bench;
+}
+
+describe("a follower behind the log in memory", () => {
+  it("is sent what the driver reads, then the rest", () => {
+    const bench = leaderOfLagging();
+    bench.core.entriesRead(FROM_FOUR, ENTRIES.slice(3));
+    expect(bench.drain().take("append")).toMatchObject([
+      { previousIndex: 3, entries: ENTRIES.slice(3) },
+      { previousIndex: 9, previousTerm: 3, entries: [{ index: 10 }] },
+    ]);
+    expect([bench.wanted, bench.entriesWanted]).toEqual([[], []]);
+  });
+
+  it("has one read under way, and none while its window is full", () => {
+    const bench = leaderOfLagging().propose();
+    for (const index of [4, 5, 6, 7]) {
+      bench.core.entriesRead({ to: "c", index }, [entryOf(index, 3)]);
+      bench.propose();
+    }
+    expect(bench.entriesWanted.splice(0).map(({ index }) => index)).toEqual([5, 6, 7]);
+    expect(bench.acknowledge("c", 4).entriesWanted).toEqual([{ to: "c", index: 8 }]);
+  });
+
+  it.each([
+    ["nothing", []],
+    ["an entry that was replaced", [entryOf(4, 2)]],
+    ["a gap", [entryOf(4, 3), entryOf(6, 3)]],
+  ])("gets a snapshot when the driver finds %s", (_what, entries) => {
+    const bench = leaderOfLagging();
+    bench.core.entriesRead(FROM_FOUR, entries);
+    expect(bench.drain().take("append")).toEqual([]);
+    expect(bench.wanted).toEqual([{ to: "c", minimumIndex: 9 }]);
+  });
+
+  it("gets that also when more was forgotten while it was taken", () => {
+    const bench = leaderOfLagging();
+    bench.core.entriesRead(FROM_FOUR, []);
+    bench.drain().core.compact(10);
+    const configuration = simpleConfiguration(["a", "b", "c"]);
+    bench.core.snapshotAvailable("c", { index: 9, term: 3, configuration, sizeBytes: 5 });
+    expect(bench.drain().take("snapshotChunk")).toHaveLength(1);
+  });
+
+  it("is not sent what was read before its link broke", () => {
+    const bench = leaderOfLagging();
+    bench.core.peerUnreachable("c");
+    bench.core.entriesRead(FROM_FOUR, ENTRIES.slice(3));
+    expect(bench.drain().take("append")).toEqual([]);
+    expect(bench.acknowledge("c", 3).entriesWanted).toEqual([FROM_FOUR]);
+  });
+});
+
+describe("forgotten terms", () => {
+  const START = { index: 2, term: 1 };
+
+  function logOf(terms: readonly number[]): RaftLog {
+    const log = new RaftLog(START);
+    for (const entry of entriesOf(terms, START.index + 1)) {
+      log.append(entry);
+    }
+    return log;
+  }
+
+  it.each([1, 2, 3, 6])("answer as the log did that was forgotten %i entries at a time", (step) => {
+    const log = logOf([1, 2, 2, 2, 4, 5]);
+    const forgotten = new ForgottenTerms(START);
+    for (let index = START.index + step; index <= log.lastIndex; index += step) {
+      forgotten.keep(log, index);
+    }
+    for (let index = 0; index < 11; index += 1) {
+      expect(forgotten.termAt(index)).toBe(log.termAt(index));
+      for (let term = 0; term < 7; term += 1) {
+        expect(forgotten.lastIndexOfTermAtMost(index, term)).toBe(
+          log.lastIndexOfTermAtMost(index, term),
+        );
+      }
+    }
+  });
+
+  it("are forgottenTermsMax at most", () => {
+    const log = logOf(Array.from({ length: forgottenTermsMax + 2 }, (_, at) => at + 2));
+    const forgotten = new ForgottenTerms(START);
+    forgotten.keep(log, log.lastIndex);
+    expect([3, 4, 5].map((index) => forgotten.termAt(index))).toEqual([null, 3, 4]);
+  });
+});
