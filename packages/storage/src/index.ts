@@ -16,6 +16,8 @@ export type { SealedFile } from "./disk/sealed-bytes.ts";
 export { decodeEntries, encodeEntries } from "./disk/entry-codec.ts";
 export { decodeMessagePack, encodeMessagePack } from "./disk/message-pack.ts";
 export type { RandomBytes } from "./disk/random-bytes.ts";
+export { ScheduledFileSystem } from "./disk/callback-file-system.ts";
+export { FileLogCursor } from "./disk/log-cursor.ts";
 export { SegmentedLog } from "./disk/segmented-log.ts";
 export { InlineLogWriter } from "./disk/inline-log-writer.ts";
 export type { Schedule } from "./disk/inline-log-writer.ts";

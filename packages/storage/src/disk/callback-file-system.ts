@@ -2,12 +2,14 @@
  * Files for snapshots, with callbacks: a snapshot is long and must not hold up the main thread, and its latency does
  * not matter, so in production it goes through the thread pool. The simulator runs the same store on its virtual disk.
  */
-import { close, constants, fsync, open, read, rename, write } from "node:fs";
+import { close, constants, fsync, open, read, readdir, rename, write } from "node:fs";
 import { callbackify } from "node:util";
 import type { FileHandle, FileSystem } from "./file-system.ts";
 import { removeGradually } from "./gradual-removal.ts";
 
 type Done = (error: Error | null) => void;
+
+type Listed = (error: Error | null, names: readonly string[]) => void;
 
 export interface CallbackFile {
   /** Writes all of `bytes` (no short writes). */
@@ -29,6 +31,8 @@ export interface CallbackFileSystem {
     mode: "create" | "read",
     done: (error: Error | null, file: CallbackFile | null) => void,
   ): void;
+  /** Names in a directory, sorted. */
+  list(directory: string, done: Listed): void;
   rename(from: string, to: string, done: Done): void;
   remove(path: string, done: Done): void;
   syncDirectory(directory: string, done: Done): void;
@@ -92,6 +96,10 @@ export class NodeCallbackFileSystem implements CallbackFileSystem {
     );
   }
 
+  list(directory: string, done: Listed): void {
+    readdir(directory, (error, names) => done(error, error === null ? names.toSorted() : []));
+  }
+
   rename(from: string, to: string, done: Done): void {
     rename(from, to, done);
   }
@@ -131,6 +139,13 @@ export class ScheduledFileSystem implements CallbackFileSystem {
     this.#step(
       () => this.#file(this.#fileSystem.open(path, mode)),
       (error, file) => done(error, file ?? null),
+    );
+  }
+
+  list(directory: string, done: Listed): void {
+    this.#step(
+      () => this.#fileSystem.list(directory),
+      (error, names) => done(error, names ?? []),
     );
   }
 

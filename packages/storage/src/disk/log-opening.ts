@@ -64,6 +64,7 @@ function openOrMake(fileSystem: FileSystem, options: LogOptions, random: LogRand
     recovered: {
       hardState: position.hardState,
       entries: recovery.entries,
+      ...(recovery.left === undefined ? {} : { left: recovery.left }),
       tornTailBytes: recovery.tornTailBytes,
     },
   };

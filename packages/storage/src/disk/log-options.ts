@@ -24,6 +24,8 @@ export interface LogOptions {
   readonly segmentBytes?: number;
   /** The newest snapshot: entries up to it are skipped. Default: none. */
   readonly after?: { readonly index: Index; readonly term: Term };
+  /** The newest entries with so much data are recovered into memory, and all that may not be committed. Default: all. */
+  readonly heldBytes?: number;
   /** Where term and vote are kept a second time (vote-file.ts), outside of `directory`; default: nowhere. */
   readonly voteFile?: string;
   /** With these new segments are encrypted, and encrypted ones read. Default: null, none is. */

@@ -3,7 +3,7 @@
  * writing goes on. It changes nothing; `SegmentedLog.open` carries out what it says (cut a torn tail, remove void
  * segments), after all was found right.
  */
-import type { Entry, HardState, Index, LogPosition as Position, Term } from "@ferrite/raft";
+import type { HardState, Index, LogPosition as Position, Term } from "@ferrite/raft";
 import type { SegmentEnd } from "./active-segment.ts";
 import { StorageError, damaged } from "./errors.ts";
 import type { StorageErrorPlace } from "./errors.ts";
@@ -11,6 +11,8 @@ import type { FileSystem } from "./file-system.ts";
 import { lastTermOf, readEntries } from "./entry-codec.ts";
 import { decodeHardState } from "./hard-state-codec.ts";
 import type { LogOptions } from "./log-options.ts";
+import type { RecoveredLog } from "./ports.ts";
+import { RecoveredEntries } from "./recovered-entries.ts";
 import { endOfContent, isZero, scanRecords } from "./record-scan.ts";
 import type { RecordHeader } from "./record-format.ts";
 import {
@@ -42,10 +44,9 @@ export interface LogPosition {
   readonly beginsAnewAt: Position | null;
 }
 
-export interface Recovery {
+export interface Recovery extends Pick<RecoveredLog, "entries" | "left"> {
   /** Null when there is no segment with a header: a new log. */
   readonly position: LogPosition | null;
-  readonly entries: readonly Entry[];
   readonly tornTailBytes: number;
   /** Segments from before the log began anew. */
   readonly voidSegments: readonly number[];
@@ -163,7 +164,7 @@ class LogReader {
   readonly #spare: Recovery["spare"];
   readonly #afterIndex: Index;
   /** Entries behind `#afterIndex`, without gaps. */
-  readonly #entries: Entry[] = [];
+  readonly #entries: RecoveredEntries;
   readonly #segments: KnownSegment[] = [];
   #hardState: HardState | null = null;
   #lastIndex = 0;
@@ -178,6 +179,7 @@ class LogReader {
     this.#options = options;
     this.#spare = spare;
     this.#afterIndex = options.after?.index ?? 0;
+    this.#entries = new RecoveredEntries(this.#afterIndex, options.heldBytes ?? Infinity);
   }
 
   read(numbers: readonly number[]): Recovery {
@@ -189,6 +191,10 @@ class LogReader {
     for (const [i, header] of live.entries()) {
       const next = live[i + 1] ?? null;
       end = this.#readSegment(header, next, end?.previousChecksum ?? null);
+      // Else a cursor would find no segment to begin with.
+      if (live[0].baseIndex <= this.#afterIndex) {
+        this.#entries.leaveUpTo(this.#hardState?.commit ?? 0);
+      }
     }
     const active = live.at(-1)!;
     if (end!.sealed) {
@@ -217,7 +223,7 @@ class LogReader {
         hardState: this.#hardState,
         beginsAnewAt,
       },
-      entries: beginsAnewAt === null ? this.#entries : [],
+      ...(beginsAnewAt === null ? this.#entries.found : { entries: [] }),
       tornTailBytes: end!.tornBytes,
       voidSegments: numbers.slice(0, Math.max(firstLive, 0)),
       spare: this.#spare,
@@ -331,7 +337,7 @@ class LogReader {
   #keepEntries(entries: Uint8Array, record: RecordHeader): void {
     const first = record.firstIndex;
     this.#firstIndex = Math.min(this.#firstIndex, first);
-    this.#entries.length = Math.max(0, first - this.#afterIndex - 1);
+    this.#entries.cutFrom(first);
     if (first <= this.#afterIndex) {
       this.#termAtAfter = null;
     }
@@ -340,7 +346,7 @@ class LogReader {
     const copy = record.encrypted ? entries : entries.slice();
     readEntries(copy, { index: first, count: record.entryCount }, (entry) => {
       if (entry.index > this.#afterIndex) {
-        this.#entries.push(entry);
+        this.#entries.add(entry);
       } else if (entry.index === this.#afterIndex) {
         this.#termAtAfter = entry.term;
       }

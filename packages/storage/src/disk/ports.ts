@@ -3,7 +3,7 @@
  */
 import type { AtRestKeys } from "./at-rest-keys.ts";
 import type { Shortage } from "./errors.ts";
-import type { Entry, HardState, Index, SnapshotMeta, Term } from "@ferrite/raft";
+import type { Entry, HardState, Index, LogPosition, SnapshotMeta, Term } from "@ferrite/raft";
 
 /** What a node has promised to other nodes about elections. */
 export type Vote = Pick<HardState, "term" | "vote">;
@@ -59,10 +59,31 @@ export interface LogWriterEvents {
   onSpace(lacks: Shortage | null): void;
 }
 
+/** The term that the entry at an index has to have; null: it is not wanted, or not yet. */
+export type TermLookup = (index: Index) => Term | null;
+
+/** No entries: they are not on the disk, or `error` says why they can not be read. The cursor is of no use then. */
+export type EntriesRead = (error: Error | null, entries: readonly Entry[]) => void;
+
+/** Goes through entries that were written, one read at a time. It needs no closing. */
+export interface LogCursor {
+  readonly nextIndex: Index;
+  /** The next ones with up to `bytesMax` of data, or a single larger one. `done` may be called before this returns. */
+  read(bytesMax: number, done: EntriesRead): void;
+}
+
+/** Committed entries behind the snapshot that were checked and not kept in memory (`heldBytes`): a cursor reads them again. */
+export interface LeftEntries {
+  /** The last position of each of their terms, in order. */
+  readonly ends: readonly LogPosition[];
+  readonly sizeBytes: number;
+}
+
 export interface RecoveredLog {
   /** Null on a new disk. */
   readonly hardState: HardState | null;
-  /** Entries behind the newest snapshot (or from the first there is), oldest first, no gaps. */
+  readonly left?: LeftEntries;
+  /** Entries behind those, or behind the newest snapshot (or from the first there is), oldest first, no gaps. */
   readonly entries: readonly Entry[];
   /** Bytes of an unfinished last batch that were cut off (a torn tail, never acknowledged). */
   readonly tornTailBytes: number;

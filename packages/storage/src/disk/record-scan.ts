@@ -77,7 +77,8 @@ export function scanRecords(
       break;
     }
     checkChain(header, { sequence, previousChecksum, context, at });
-    visit(header, openBody(bytes, { header, opener, context, at }), at + recordHeaderBytes);
+    const place = placeOf(context, at);
+    visit(header, openBody(bytes, { header, opener, place, at }), at + recordHeaderBytes);
     sequence = header.sequence;
     sealed = header.seal;
     if (!sealed) {
@@ -138,17 +139,16 @@ function readWholeRecord(bytes: Uint8Array, at: number, context: ScanContext): R
 }
 
 /** The body in the clear. What a right checksum and a wrong tag say is never a cut-off write. */
-function openBody(
+export function openBody(
   bytes: Uint8Array,
   record: {
     readonly header: RecordHeader;
     readonly opener: RecordOpener | null;
-    readonly context: ScanContext;
+    readonly place: StorageErrorPlace;
     readonly at: number;
   },
 ): Uint8Array {
-  const { header, opener, context, at } = record;
-  const place = placeOf(context, at);
+  const { header, opener, place, at } = record;
   if (header.encrypted !== (opener !== null)) {
     throw damaged(
       opener === null

@@ -3,18 +3,28 @@ import { MessageChannel, Worker } from "node:worker_threads";
 import type { MessagePort } from "node:worker_threads";
 import type { Index, Term } from "@ferrite/raft";
 import type { AtRestKeys } from "./at-rest-keys.ts";
+import { NodeCallbackFileSystem } from "./callback-file-system.ts";
 import { StorageError } from "./errors.ts";
 import { checkAtRestKeys } from "./file-envelope.ts";
 import { piecesOf, putPiece } from "./large-write.ts";
 import type { WritePiece } from "./large-write.ts";
 import { writeU64 } from "./little-endian.ts";
+import { FileLogCursor } from "./log-cursor.ts";
 import type { LogOptions } from "./log-options.ts";
 import type { LogPosition } from "./log-recovery.ts";
 import { LogRing, MessageKind, ringBytesDefault } from "./log-ring.ts";
 import type { LogWorkerData, LogWorkerMessage } from "./log-worker.ts";
 import type { UrgentRequest } from "./log-worker-loop.ts";
 import { NodeFileSystem } from "./node-file-system.ts";
-import type { KeyedLogWriter, LogWrite, LogWriterEvents, RecoveredLog, Vote } from "./ports.ts";
+import type {
+  KeyedLogWriter,
+  LogCursor,
+  LogWrite,
+  LogWriterEvents,
+  RecoveredLog,
+  TermLookup,
+  Vote,
+} from "./ports.ts";
 import { SegmentedLog } from "./segmented-log.ts";
 import { prepareWrite, putWrite } from "./write-codec.ts";
 import type { PreparedWrite } from "./write-codec.ts";
@@ -51,7 +61,7 @@ export async function openLog(
   const { log, recovered } = SegmentedLog.open(new NodeFileSystem(), logOptions);
   const writer = new WorkerLogWriter(
     {
-      options: { ...logOptions, encryption: keysForWriting(logOptions.encryption ?? null) },
+      options: logOptions,
       position: log.suspend(),
       ringBytes: ringBytes ?? ringBytesDefault,
     },
@@ -67,6 +77,8 @@ function keysForWriting<Keys extends AtRestKeys | null>(keys: Keys): Keys {
 }
 
 export class WorkerLogWriter implements KeyedLogWriter {
+  /** With the keys that are in force. */
+  #options: LogOptions;
   readonly #ring: LogRing;
   readonly #worker: Worker;
   readonly #transfers: MessagePort;
@@ -99,6 +111,7 @@ export class WorkerLogWriter implements KeyedLogWriter {
     events: LogWriterEvents,
   ) {
     this.#events = events;
+    this.#options = start.options;
     this.#ring = LogRing.create(start.ringBytes);
     const transfers = new MessageChannel();
     const urgent = new MessageChannel();
@@ -108,7 +121,7 @@ export class WorkerLogWriter implements KeyedLogWriter {
     this.ready = ready.promise;
     this.#onReady = (error) => (error === null ? ready.resolve() : ready.reject(error));
     const data: LogWorkerData = {
-      options: start.options,
+      options: { ...start.options, encryption: keysForWriting(start.options.encryption ?? null) },
       position: start.position,
       ringMemory: this.#ring.memory,
       transfers: transfers.port2,
@@ -162,6 +175,13 @@ export class WorkerLogWriter implements KeyedLogWriter {
     this.#ring.announceUrgent();
   }
 
+  /** It reads through the thread pool: the worker is not held up. */
+  cursor(index: Index, termAt: TermLookup): LogCursor {
+    const fileSystem = new NodeCallbackFileSystem();
+    const files = { ...this.#options, fileSystem, keys: () => this.#options.encryption };
+    return new FileLogCursor(files, index, termAt);
+  }
+
   compact(index: Index): void {
     if (this.#state === "open") {
       this.#ring.requestCompaction(index);
@@ -174,6 +194,7 @@ export class WorkerLogWriter implements KeyedLogWriter {
 
   useKeys(keys: AtRestKeys): void {
     checkAtRestKeys(keys);
+    this.#options = { ...this.#options, encryption: keys };
     this.#send({ kind: "useKeys", keys: keysForWriting(keys), onDone: () => undefined });
   }
 

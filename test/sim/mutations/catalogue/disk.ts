@@ -130,9 +130,8 @@ export const disk: readonly Mutation[] = [
     patches: [
       {
         file: RECOVERY,
-        find: "    this.#entries.length = Math.max(0, first - this.#afterIndex - 1);",
-        replace:
-          "    if (first <= this.#lastIndex) return;\n    this.#entries.length = Math.max(0, first - this.#afterIndex - 1);",
+        find: "    this.#entries.cutFrom(first);",
+        replace: "    if (first <= this.#lastIndex) return;\n    this.#entries.cutFrom(first);",
       },
     ],
     hunts: [inFaults(60)],
