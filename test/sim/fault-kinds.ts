@@ -35,6 +35,8 @@ export const COMMON_FAULTS: readonly string[] = [
   "trouble while a snapshot is installed",
   "part of a snapshot from a follower",
   "trouble with who lends a snapshot",
+  "log read again for a follower",
+  "log read again at a start",
   "encryption switched on",
   "node key rotated",
   "trouble while keys at rest change",

@@ -44,6 +44,7 @@ export { BlockedWrite } from "./replica/blocking/blocked-write.ts";
 export { Replica } from "./replica/replica.ts";
 export { Ticker, tickingOf } from "./replica/ticker.ts";
 export { inDatabase, readCommandRecord } from "./state/command-record.ts";
+export { replayLeft } from "./replica/backlog/replay-left.ts";
 export { restoreSnapshot } from "./replica/snapshots/snapshot-installer.ts";
 export { StateMachine } from "./state/state-machine.ts";
 export type { ApplyListener } from "./state/apply-listener.ts";

@@ -4,10 +4,12 @@ import {
   DEFAULT_REPLICA_LIMITS,
   FEATURE_LEVEL_MAX,
   Replica,
+  replayLeft,
+  restoreSnapshot,
   Ticker,
   type ReplicaLimits,
 } from "@ferrite/node/simulation";
-import { StorageError } from "@ferrite/storage";
+import { FileLogCursor, ScheduledFileSystem, StorageError } from "@ferrite/storage";
 import { settlingEarly } from "./canary.ts";
 import { comparesClocksAt, lendsSnapshotsAt, relaysMessagesAt } from "./known-payloads.ts";
 import type { OpenedDisk } from "./disk-opening.ts";
@@ -65,6 +67,42 @@ export function newTicker(
   });
 }
 
+type StartingLife = Pick<ReplicaLife, "node" | "options" | "opened" | "machine" | "schedule">;
+
+function logCursorOf({
+  node,
+  options,
+  schedule,
+}: StartingLife): ConstructorParameters<typeof Replica>[1]["logCursor"] {
+  const step = (run: () => void): void => schedule.after(options.diskSpeed.stepMs, run);
+  const fileSystem = new ScheduledFileSystem(node.disk, step);
+  const files = { ...node.places.log, fileSystem, keys: () => node.atRest.keys() };
+  return (index, termAt) => {
+    options.events.readsLog?.(node.isUp ? "for a follower" : "at a start");
+    return new FileLogCursor(
+      files,
+      index,
+      node.findsStoredEntries || !node.isUp ? termAt : () => null,
+    );
+  };
+}
+
+/** The steps of production (packages/node/src/start/load-state.ts). */
+export function loadState(life: StartingLife, done: (error: Error | null) => void): void {
+  const { opened, machine, schedule } = life;
+  const { left } = opened.recovered;
+  const ports = {
+    logCursor: logCursorOf(life),
+    defer: (run: () => void) => schedule.after(0, run),
+    commandThrew: (name: string, cause: unknown) =>
+      done(new Error(`command ${name} threw`, { cause })),
+  };
+  const replay = (error: Error | null): void =>
+    error !== null || left === undefined ? done(error) : replayLeft(left, machine, ports, done);
+  if (opened.snapshot === null) replay(null);
+  else restoreSnapshot(opened.snapshots, opened.snapshot, machine, replay);
+}
+
 export function newReplica(life: ReplicaLife): Replica {
   const { node, options, opened, clock, schedule, ticker } = life;
   const { id } = node.member;
@@ -88,6 +126,7 @@ export function newReplica(life: ReplicaLife): Replica {
       random: () => random.next(),
       defer: (run) => schedule.after(options.roundAfterMs ?? ROUND_AFTER_MS, () => ticker.run(run)),
       log: life.writer,
+      logCursor: logCursorOf(life),
       snapshots: opened.snapshots,
       transport: transport(life),
       featureLevelOf: (peer) => levelOf(options, id, peer),
@@ -126,6 +165,11 @@ function transport({
 function events(life: ReplicaLife): ConstructorParameters<typeof Replica>[1]["events"] {
   const { node, options, failed } = life;
   const trace = (line: string): void => options.events.trace(`${node.label} ${line}`);
+  // As production: the node goes on.
+  const told = (error: Error): void => {
+    if (isDiskFault(error) || error instanceof StorageError) options.events.diskFailed(node, error);
+    else failed(error);
+  };
   return {
     roleChanged: ({ role, term, leader }) => {
       trace(`${role} ${term} ${leader ?? "-"}`);
@@ -136,12 +180,8 @@ function events(life: ReplicaLife): ConstructorParameters<typeof Replica>[1]["ev
     keysEvicted: () => options.events.evicted?.(),
     snapshotTaken: ({ index }) => trace(`took snapshot ${index}`),
     snapshotInstalled: ({ index }) => trace(`installed snapshot ${index}`),
-    snapshotFailed: (error) => {
-      // As production: it is told, and tried again.
-      if (isDiskFault(error) || error instanceof StorageError)
-        options.events.diskFailed(node, error);
-      else failed(error);
-    },
+    snapshotFailed: told,
+    logUnreadable: told,
     diskStalled: (stalled) => trace(`disk ${stalled ? "hangs" : "answers again"}`),
     diskSpace: (lacks) => trace(`disk ${lacks === null ? "has room" : "full"}`),
     failed,

@@ -48,6 +48,8 @@ export interface SimNodeEvents {
   removed?(node: SimNode): void;
   /** Keys, for want of memory. */
   evicted?(): void;
+  /** It reads its log again, for this. */
+  readsLog?(purpose: "for a follower" | "at a start"): void;
   /** What it made of damage to its disk. */
   repaired?(node: SimNode, what: string): void;
 }

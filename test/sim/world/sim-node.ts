@@ -7,7 +7,6 @@ import {
   FEATURE_LEVEL_MAX,
   MembershipService,
   initialConfiguration,
-  restoreSnapshot,
   type Member,
   type MemberRecord,
   type Replica,
@@ -27,7 +26,7 @@ import { MachineClock } from "./life-clock.ts";
 import { Mirror } from "./mirror.ts";
 import { DATA_DIRECTORY, NodeHome } from "./node-home.ts";
 import { isDiskFault, nextIncarnation, ObservedMachine } from "./node-life.ts";
-import { newReplica, newTicker, replicaLimits } from "./node-replica.ts";
+import { loadState, newReplica, newTicker, replicaLimits } from "./node-replica.ts";
 import type { Prng } from "./prng.ts";
 import type { Scheduler } from "./scheduler.ts";
 import type { SimNodeOptions } from "./sim-node-options.ts";
@@ -49,6 +48,8 @@ export class SimNode {
   /** Counts starts: what belongs to an earlier life does nothing any more. */
   life = 0;
   replica: Replica | null = null;
+  /** False: for followers it is as if the segments of what has left memory were removed. */
+  findsStoredEntries = true;
   #edge: NodeEdge | null = null;
   #connections = 0;
   /** Of the version that runs in this life. */
@@ -192,15 +193,12 @@ export class SimNode {
     const machine = this.#newMachine(life);
     const finish = (): void => {
       this.mirror = new Mirror();
-      this.mirror.reset(opened.snapshot?.index ?? 0);
+      this.mirror.reset(machine.appliedIndex);
       for (const entry of opened.recovered.entries) this.mirror.write(entry);
       this.#run({ life, opened, machine, incarnation });
     };
-    if (opened.snapshot === null) {
-      finish();
-      return;
-    }
-    restoreSnapshot(opened.snapshots, opened.snapshot, machine, (error) => {
+    const schedule = this.#lifeScheduler(life);
+    loadState({ node: this, options: this.#options, opened, machine, schedule }, (error) => {
       if (life !== this.life) return;
       if (error !== null) this.#options.events.failed(this, error);
       else finish();
@@ -211,13 +209,14 @@ export class SimNode {
     const { genesis, diskSpeed, prng, events } = this.#options;
     const schedule = this.#lifeScheduler(life);
     const { log, snapshots, notePath } = this.places;
+    const heldBytes = replicaLimits(this.#options).logCacheBytesMax;
     const common = { encryption: this.atRest.open(), randomBytes: this.atRest.randomBytes };
     return openDisk({
       disk: this.disk,
       hasPeers: genesis.members.some(({ id }) => id !== this.member.id),
       repaired: (what) => events.repaired?.(this, what),
       places: {
-        log: { ...log, ...common, randomSalt: () => prng.nextUint32() },
+        log: { ...log, ...common, heldBytes, randomSalt: () => prng.nextUint32() },
         snapshots: {
           ...snapshots,
           ...common,

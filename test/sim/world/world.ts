@@ -317,6 +317,7 @@ class World {
         if (!this.#faults.givenUp(node)) this.#nodeFailed(node, error);
       },
       evicted: () => this.#faults.count("keys evicted"),
+      readsLog: (purpose) => this.#faults.count(`log read again ${purpose}`),
       repaired: (node, what) => {
         this.#telling.line(`${node.label}: ${what}`);
         this.#faults.count(what);

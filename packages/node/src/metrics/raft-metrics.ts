@@ -19,6 +19,7 @@ export type RaftMetricsSource = Pick<
   | "members"
   | "snapshotInProgress"
   | "snapshotBytesSent"
+  | "logBytesRead"
   | "leaderSilenceMs"
   | "writeRefusal"
   | "disk"
@@ -114,6 +115,14 @@ function registerLog(registry: Registry, replica: RaftMetricsSource): void {
       help: "Bytes of snapshots that other nodes got from this one.",
     },
     () => replica.snapshotBytesSent(),
+  );
+  followCounter(
+    registry,
+    {
+      name: "ferrite_raft_log_read_bytes_total",
+      help: "Bytes of entries that were read from the disk for followers that lag.",
+    },
+    () => replica.logBytesRead(),
   );
 }
 

@@ -36,6 +36,8 @@ export interface GroupDiskOptions {
   readonly fileSystem: FileSystem;
   readonly dataDirectory: string;
   readonly places: RepairPlaces;
+  /** See LogOptions. */
+  readonly heldBytes?: number;
   /** repair-damaged-disk: whether damage is repaired at all. */
   readonly mayRepair: boolean;
   /** There are other nodes that have what this one has lost. */
@@ -110,22 +112,25 @@ export async function openGroupDisk(
   dropDistrustedState(options);
   let opened: Opened;
   try {
-    opened = await openBoth(places, events);
+    opened = await openBoth(options, events);
   } catch (error) {
     if (!(error instanceof StorageError) || !isDamage(error) || !options.mayRepair) throw error;
     repair(options, error);
-    opened = await openBoth(places, events);
+    opened = await openBoth(options, events);
   }
   return { ...opened, repair: stateOf(options, opened.recovered) };
 }
 
 type Opened = Omit<GroupDisk, "repair">;
 
-async function openBoth(places: RepairPlaces, events: LogWriterEvents): Promise<Opened> {
+async function openBoth(
+  { places, heldBytes = Infinity }: GroupDiskOptions,
+  events: LogWriterEvents,
+): Promise<Opened> {
   const snapshots = new TrackedSnapshots(await FileSnapshotStore.open(places.snapshots));
   const snapshot = snapshots.latest();
   const after = { index: snapshot?.index ?? 0, term: snapshot?.term ?? 0 };
-  const { writer, recovered } = await openLog({ ...places.log, after }, events);
+  const { writer, recovered } = await openLog({ ...places.log, after, heldBytes }, events);
   return { snapshots, snapshot, writer, recovered };
 }
 

@@ -3,13 +3,22 @@ import type {
   Configuration,
   Entry,
   HardState,
+  Index,
   LogMemory,
   LogPosition,
   NodeId,
   RaftOptions,
   SnapshotMeta,
 } from "@ferrite/raft";
-import type { LogWriter, Shortage, SnapshotStore, TouchMemory } from "@ferrite/storage";
+import type {
+  LeftEntries,
+  LogCursor,
+  LogWriter,
+  Shortage,
+  SnapshotStore,
+  TermLookup,
+  TouchMemory,
+} from "@ferrite/storage";
 import type { Genesis } from "../members/member.ts";
 import type { StateVerdict } from "../commands/views/state-checks-view.ts";
 import type { WatchedClock } from "./logical-clock.ts";
@@ -124,6 +133,8 @@ export interface ReplicaEvents {
   snapshotInstalled(meta: SnapshotMeta): void;
   /** A snapshot could not be taken or received; the node goes on without it and tries again. */
   snapshotFailed(error: Error): void;
+  /** Entries could not be read for a follower, which gets a snapshot instead. */
+  logUnreadable?(error: Error): void;
   diskSpace(lacks: Shortage | null): void;
   /** The wall clock has gained (or lost) so many ms within one tick, and the machine was not suspended. */
   clockJumped?(jumpMs: number): void;
@@ -148,6 +159,8 @@ export interface ReplicaPorts {
   /** For the log's cache, as for the keyspace. */
   readonly touchMemory?: TouchMemory;
   readonly log: LogWriter;
+  /** Reads what `log` has written, from `index` on. */
+  readonly logCursor: (index: Index, termAt: TermLookup) => LogCursor;
   readonly snapshots: SnapshotStore;
   readonly transport: Transport & { flush(): void };
   /** The highest feature level that a node said it supports; null when there is no link to it. */
@@ -165,6 +178,8 @@ export interface ReplicaOptions {
   /** What the disk held, already restored. */
   readonly recovered: {
     readonly hardState: HardState | null;
+    /** Between the snapshot and `entries`; `machine` has applied them. */
+    readonly left?: LeftEntries;
     readonly entries: readonly Entry[];
     /** The newest snapshot, or null when there is none yet. */
     readonly snapshot: SnapshotMeta | null;
@@ -208,20 +223,27 @@ export function raftOptions(
     appendBytesMax: limits.appendBytesMax,
     uncommittedBytesMax: limits.uncommittedBytesMax,
     snapshotChunkBytes: limits.snapshotChunkBytes,
+    readsStoredEntries: true,
     leases: limits.leaseReads,
     memory: start.memory,
     restored: {
       hardState: start.hardState,
-      snapshot: recovered.snapshot ?? {
-        index: 0,
-        term: 0,
-        configuration: initialConfiguration(options.genesis),
-        sizeBytes: 0,
-      },
+      snapshot: startOfLog(options),
       entries: recovered.entries,
       floor: recovered.floor ?? null,
     },
   };
+}
+
+/** Behind which the entries in memory begin. */
+function startOfLog({ recovered, genesis }: ReplicaOptions): SnapshotMeta {
+  const { left, snapshot, machine } = recovered;
+  if (left !== undefined) {
+    return { ...left.ends.at(-1)!, configuration: machine.configuration, sizeBytes: 0 };
+  }
+  return (
+    snapshot ?? { index: 0, term: 0, configuration: initialConfiguration(genesis), sizeBytes: 0 }
+  );
 }
 
 /** Ids of requests begin anywhere below it: it leaves as many above as a process could ever use, all exact numbers. */

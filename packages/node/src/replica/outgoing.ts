@@ -1,5 +1,6 @@
 /** What a replica sends: payloads over the transport, snapshots chunk by chunk, and what must wait for the disk. */
 import type { Message, NodeId, RaftCoreApi } from "@ferrite/raft";
+import type { IntakePace } from "./backlog/intake-pace.ts";
 import type { SnapshotKeeper } from "./snapshots/snapshot-keeper.ts";
 import type { PeerPayload, Transport } from "./transport.ts";
 
@@ -7,6 +8,7 @@ export interface OutgoingPorts {
   readonly nodeId: NodeId;
   readonly core: RaftCoreApi;
   readonly transport: Transport;
+  readonly pace: IntakePace;
   snapshots(): SnapshotKeeper;
   /** A round is to follow: something has come up. */
   plan(): void;
@@ -36,12 +38,18 @@ export class Outgoing {
     });
   }
 
+  /** More is applied: see IntakePace. */
+  releaseHeld(): void {
+    const message = this.#ports.pace.takeDue();
+    if (message !== null) this.message(message);
+  }
+
   /** Messages that promise something may go now; those to this node itself are taken in. */
   release(messages: readonly Message[]): void {
-    const { core, nodeId } = this.#ports;
+    const { core, nodeId, pace } = this.#ports;
     for (const message of messages) {
       if (message.to !== nodeId) {
-        this.message(message);
+        if (!pace.holds(message)) this.message(message);
         continue;
       }
       core.step(message);

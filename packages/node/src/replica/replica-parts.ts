@@ -12,6 +12,9 @@ import { AbsentNodes } from "./blocking/absent-nodes.ts";
 import { BlockedReads } from "./blocking/blocked-reads.ts";
 import { BlockedWrites } from "./blocking/blocked-writes.ts";
 import { ReplicatedAnchors } from "./audit-anchors.ts";
+import { IntakePace } from "./backlog/intake-pace.ts";
+import { LogRetention } from "./backlog/log-retention.ts";
+import { StoredEntries } from "./backlog/stored-entries.ts";
 import { CacheMemory } from "./cache-memory.ts";
 import { CopyCounts } from "./copy-counts.ts";
 import { DiskOffices } from "./disk/disk-offices.ts";
@@ -96,6 +99,8 @@ export class ReplicaParts {
   readonly messages: MessagePost;
   readonly leadership: Handovers;
   readonly snapshots: SnapshotKeeper;
+  readonly retention: LogRetention;
+  readonly stored: StoredEntries;
   // The disk.
   readonly disk: DiskWatch;
   readonly offices: DiskOffices;
@@ -187,6 +192,11 @@ export class ReplicaParts {
       plan,
     });
     this.outgoing = new Outgoing({
+      pace: new IntakePace({
+        unappliedBytesMax: limits.logCacheBytesMax,
+        unappliedBytes: () => this.applied.waitingBytes,
+        commitIndex: () => this.core.commitIndex(),
+      }),
       nodeId: options.nodeId,
       core: this.core,
       transport: ports.transport,
@@ -321,7 +331,23 @@ export class ReplicaParts {
       submit,
     });
     this.settings = new ReplicatedSettings({ machine: () => this.machine, submit });
+    this.stored = new StoredEntries({
+      core: this.core,
+      logCursor: ports.logCursor,
+      events: ports.events,
+      appendBytesMax: limits.appendBytesMax,
+      isStopped: () => this.service.isStopped,
+      plan,
+    });
+    this.retention = new LogRetention({
+      core: this.core,
+      log: ports.log,
+      cacheBytesMax: limits.logCacheBytesMax,
+      snapshotLogBytes: () => this.snapshots.thresholdBytes,
+      isDiskFull: () => this.service.isDiskFull,
+    });
     this.snapshots = new SnapshotKeeper({
+      retention: this.retention,
       replica: options,
       latest: recovered.snapshot,
       core: this.core,
@@ -335,6 +361,7 @@ export class ReplicaParts {
       confirmRead: (done) => calls.confirmRead(done),
       schedule: plan,
     });
+    this.snapshots.logGrew(recovered.left?.sizeBytes ?? 0);
     this.checks = newStateChecks(
       this,
       { ports, submit, fail: (error) => calls.fail(error) },

@@ -236,6 +236,11 @@ export class Replica implements WritePath, TransportEvents {
     return this.#applied.machine.keyspace;
   }
 
+  /** See StoredEntries. */
+  get logBytesRead(): number {
+    return this.#parts.stored.readBytes;
+  }
+
   get machine(): StateMachine {
     return this.#applied.machine;
   }
@@ -285,6 +290,8 @@ export class Replica implements WritePath, TransportEvents {
     this.members.tick();
     this.checks.tick();
     this.snapshots.tick();
+    this.#parts.stored.tick();
+    this.#parts.retention.trimDisk();
     this.copies.check();
     this.#parts.blockedWrites.tick();
     this.#parts.blockedReads.tick();

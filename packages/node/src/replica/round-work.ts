@@ -43,7 +43,8 @@ export class RoundWork {
     // The others work on what is new while this node applies what they have: a batch may take as long as their disks.
     this.#ports.transport.flush();
     if (this.#ports.events.isSendingBehind?.() !== true) applied.apply(this.#budget);
-    snapshots.trimCache(applied.machine.appliedIndex);
+    this.#parts.retention.trimCache(applied.machine.appliedIndex);
+    this.#parts.outgoing.releaseHeld();
     reads.serve(applied.machine.appliedIndex);
     copies.check();
     let looksAgain = false;
@@ -87,6 +88,7 @@ export class RoundWork {
     for (const requestId of ready.readsFailed) reads.failed(requestId);
     for (const chunk of ready.snapshotChunks) snapshots.receive(chunk);
     for (const wanted of ready.snapshotsWanted) snapshots.provide(wanted);
+    for (const wanted of ready.entriesWanted) this.#parts.stored.provide(wanted);
   }
 
   #changeRole(change: RoleChange): void {
@@ -128,6 +130,7 @@ function hasMessagesOnly(ready: Ready): boolean {
     ready.reads.length === 0 &&
     ready.readsFailed.length === 0 &&
     ready.snapshotChunks.length === 0 &&
+    ready.entriesWanted.length === 0 &&
     ready.snapshotsWanted.length === 0
   );
 }

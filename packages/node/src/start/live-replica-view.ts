@@ -140,6 +140,10 @@ export class LiveReplicaView implements ReplicaView {
     return this.#replica.snapshots.isTaking;
   }
 
+  logBytesRead(): number {
+    return this.#replica.logBytesRead;
+  }
+
   snapshotBytesSent(): number {
     return this.#replica.snapshots.sentBytes;
   }

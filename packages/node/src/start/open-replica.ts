@@ -4,7 +4,6 @@ import {
   type AtRestKeys,
   type FileSystem,
   type Shortage,
-  type SnapshotStore,
   type UseCounting,
   type WorkerLogWriter,
 } from "@ferrite/storage";
@@ -30,7 +29,6 @@ import {
 import { ReplicaError } from "../state/errors.ts";
 import { Replica } from "../replica/replica.ts";
 import { Ticker, tickingOf } from "../replica/ticker.ts";
-import { restoreSnapshot } from "../replica/snapshots/snapshot-installer.ts";
 import { touchMemory } from "../machine/touch-memory.ts";
 import { StateMachine } from "../state/state-machine.ts";
 import type { AccessPorts } from "../state/write-check.ts";
@@ -39,6 +37,7 @@ import { accessPorts } from "./access-ports.ts";
 import { FailStop } from "./fail-stop.ts";
 import type { ClusterLinks } from "./join-cluster.ts";
 import { keyspaceSeed } from "./keyspace-seed.ts";
+import { loadState } from "./load-state.ts";
 import { Delays, type DelayListener } from "./delays.ts";
 import { processorMsOfProcess, Standstills } from "./standstills.ts";
 import type { StartProgress } from "./start-progress.ts";
@@ -103,6 +102,7 @@ export async function openReplica(options: OpenReplicaOptions): Promise<RunningR
       fileSystem: options.fileSystem,
       dataDirectory: config.dataDir,
       places: repairPlaces({ ...config, ...genesis, encryption: options.encryption }),
+      heldBytes: config.logCacheBytesMax,
       mayRepair: config.repairDamagedDisk,
       hasPeers: hasPeers(options),
       logger,
@@ -114,7 +114,7 @@ export async function openReplica(options: OpenReplicaOptions): Promise<RunningR
   );
   const { snapshots, snapshot, writer, recovered, repair } = disk;
   try {
-    if (snapshot !== null) await restored(snapshots, snapshot, { machine, progress });
+    await loadState(disk, machine, { progress, events: signals });
   } catch (error) {
     await new Promise<void>((resolve) => writer.close(resolve));
     throw error;
@@ -122,8 +122,9 @@ export async function openReplica(options: OpenReplicaOptions): Promise<RunningR
   if (recovered.tornTailBytes > 0) {
     logger.info({ bytes: recovered.tornTailBytes }, "cut an unfinished last write off the log");
   }
+  const snapshotIndex = snapshot?.index ?? 0;
   logger.info(
-    { snapshotIndex: snapshot?.index ?? 0, entries: recovered.entries.length },
+    { snapshotIndex, entries: machine.appliedIndex - snapshotIndex + recovered.entries.length },
     "recovered from disk",
   );
   const ticker = createTicker(options, failStop);
@@ -142,6 +143,7 @@ export async function openReplica(options: OpenReplicaOptions): Promise<RunningR
       defer: (run) => void setImmediate(() => failStop.run(() => ticker.run(run))),
       touchMemory,
       log: signals.delays.ofLog(failStop.log(writer)),
+      logCursor: (index, termAt) => writer.cursor(index, termAt),
       snapshots,
       transport: links.transport,
       featureLevelOf: (peer) => links.members.featureLevelOf(peer),
@@ -193,23 +195,6 @@ function createMachine(
     members: options.genesis.members,
     keyspaceChunksMax: options.config.keyspaceChunksMax,
     touchMemory,
-  });
-}
-
-function restored(
-  store: SnapshotStore,
-  meta: SnapshotMeta,
-  { machine, progress }: { readonly machine: StateMachine; readonly progress: StartProgress },
-): Promise<void> {
-  progress.begins("restoring the snapshot");
-  return new Promise((resolve, reject) => {
-    restoreSnapshot(
-      store,
-      meta,
-      machine,
-      (error) => (error === null ? resolve() : reject(error)),
-      (readBytes) => progress.reached(readBytes, meta.sizeBytes),
-    );
   });
 }
 
@@ -294,6 +279,13 @@ class Signals implements ReplicaEvents {
 
   snapshotFailed(error: Error): void {
     this.#logger.error({ err: error }, "a snapshot failed; it is tried again");
+  }
+
+  logUnreadable(error: Error): void {
+    this.#logger.error(
+      { err: error },
+      "the log could not be read for a follower; it gets a snapshot",
+    );
   }
 
   removing(cause: string | null): void {

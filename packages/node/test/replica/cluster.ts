@@ -92,7 +92,9 @@ export class TestNode {
           limits: cluster.limits,
           recovered: {
             hardState: this.disk.hardState,
-            entries: [...this.disk.entries],
+            entries: this.disk.entries.filter(
+              ({ index }) => index > (snapshots.latest()?.index ?? 0),
+            ),
             snapshot: snapshots.latest(),
             machine,
           },
@@ -107,6 +109,7 @@ export class TestNode {
           random: () => cluster.random(),
           defer: (run) => cluster.after(0.01, () => life === this.life && ticker.run(run)),
           log: this.disk.log(later),
+          logCursor: (index, termAt) => this.disk.cursor(index, termAt, later),
           snapshots,
           transport: cluster.transport(this.id),
           featureLevelOf: (peer) => cluster.levelOf(this.id, peer),

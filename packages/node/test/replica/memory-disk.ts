@@ -1,6 +1,13 @@
 /** What a node's disk would hold, in memory; it survives the node. */
 import type { Entry, HardState, SnapshotMeta } from "@ferrite/raft";
-import type { LogWrite, LogWriter, SnapshotSink, SnapshotStore } from "@ferrite/storage";
+import type {
+  LogCursor,
+  LogWrite,
+  LogWriter,
+  SnapshotSink,
+  SnapshotStore,
+  TermLookup,
+} from "@ferrite/storage";
 
 export class MemoryDisk {
   /** What was handed to a disk that hangs, and what it has not answered; null while it works. */
@@ -9,6 +16,8 @@ export class MemoryDisk {
   entries: Entry[] = [];
   /** What is committed while this is false never gets durable. */
   keepsSnapshots = true;
+  /** While this is false cursors find nothing: who is behind the cache gets a snapshot. */
+  findsEntries = false;
   snapshot: { readonly meta: SnapshotMeta; readonly bytes: Buffer } | null = null;
 
   /** From now on nothing is written, and nothing that was written is told. */
@@ -48,6 +57,23 @@ export class MemoryDisk {
       },
       close: (onClosed) => later(onClosed),
     };
+  }
+
+  /** An entry at a time. */
+  cursor(from: number, termAt: TermLookup, later: (run: () => void) => void): LogCursor {
+    const cursor: { nextIndex: number } & Pick<LogCursor, "read"> = {
+      nextIndex: from,
+      read: (_bytesMax, done) =>
+        later(() => {
+          const found = this.entries.filter(
+            ({ index, term }) =>
+              this.findsEntries && index === cursor.nextIndex && term === termAt(index),
+          );
+          cursor.nextIndex += found.length;
+          done(null, found);
+        }),
+    };
+    return cursor;
   }
 
   #write({ hardState, entries }: LogWrite): void {

@@ -241,6 +241,7 @@ describe("INFO", () => {
       raft_first_index: "5",
       raft_snapshot_index: "4",
       raft_snapshot_bytes_sent: "4096",
+      raft_log_bytes_read: "2048",
       raft_members: "2",
       raft_writable: "1",
     });

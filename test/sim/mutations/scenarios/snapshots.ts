@@ -22,6 +22,7 @@ function compactAt(stage: Stage, node: SimNode): void {
   replica!.snapshots.takeNow();
   stage.until("a snapshot", () => replica!.snapshots.latestIndex >= appliedIndex);
   replica!.core.compact(appliedIndex);
+  node.findsStoredEntries = false;
 }
 
 /** A follower that is behind the leader's log; it is up again, nothing is on its way yet. */

@@ -67,6 +67,8 @@ export interface ReplicaView {
   expiresActively: boolean;
   /** Bytes of snapshots that other nodes got from this one, since its start. */
   snapshotBytesSent(): number;
+  /** Of entries that were read from the disk for followers. */
+  logBytesRead(): number;
   /** The keyspace, for reading only. */
   readonly keyspace: KeyspaceApi;
   /** The same. */

@@ -38,13 +38,14 @@ export const STORAGE_SETTINGS: {
     kind: bytes({ min: 64 * 1024, max: TEBIBYTE }),
     defaultText: "64mb",
     about:
-      "Bytes of log after which the next snapshot is begun at the latest. The members of a cluster take theirs in turn, so that the first may come earlier.",
+      "Bytes of log after which the next snapshot is begun at the latest, or as many as the last snapshot has if that is more. The members of a cluster take theirs in turn, so that the first may come earlier.",
   },
   logCacheBytesMax: {
     name: "log-cache-bytes",
     group: "storage",
     kind: bytes({ min: MEBIBYTE, max: 64 * GIBIBYTE }),
     defaultText: "64mb",
-    about: "Log entries kept in memory for nodes that lag behind.",
+    about:
+      "Log entries kept in memory. A node that lags further is sent them from the leader's disk, and takes in about so much more than it has applied.",
   },
 };

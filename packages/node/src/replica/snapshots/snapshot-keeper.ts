@@ -1,5 +1,5 @@
 /**
- * All that concerns snapshots in one group: when to take one, what may be dropped from the log because of it, which one
+ * All that concerns snapshots in one group: when to take one, which one
  * a follower gets and from whom, and what becomes of one that the leader sends.
  */
 import type {
@@ -11,6 +11,7 @@ import type {
   SnapshotMeta,
   SnapshotWanted,
 } from "@ferrite/raft";
+import type { LogRetention } from "../backlog/log-retention.ts";
 import type { ReplicaLimits, ReplicaOptions, ReplicaPorts } from "../options.ts";
 import { AskedSnapshots, type SnapshotAnswer } from "./asked-snapshots.ts";
 import { Backups } from "./backups.ts";
@@ -22,10 +23,6 @@ import { isSnapshotDue, snapshotTurn, type SnapshotTurn } from "./snapshot-turns
 import type { StateMachine } from "../../state/state-machine.ts";
 import type { SnapshotLoan } from "../transport.ts";
 
-/** While a follower is being sent a snapshot, the entries behind it are kept, up to this many times the cache. */
-const CACHE_STRETCH = 4;
-/** A snapshot counts as being sent for so long after its last chunk. */
-const SENDING_GRACE_MS = 10_000;
 /** After a failure the next attempt waits this long. */
 const RETRY_MS = 5000;
 /** After a received snapshot could not be written. */
@@ -34,6 +31,7 @@ const RECEIVE_AGAIN_MS = 1000;
 export interface SnapshotKeeperOptions {
   readonly core: RaftCoreApi;
   readonly ports: ReplicaPorts;
+  readonly retention: LogRetention;
   readonly replica: Pick<ReplicaOptions, "incarnation" | "limits" | "newMachine">;
   /** On disk at the start. */
   readonly latest: SnapshotMeta | null;
@@ -62,6 +60,7 @@ export class SnapshotKeeper {
   readonly saves: Saves;
   readonly #core: RaftCoreApi;
   readonly #ports: ReplicaPorts;
+  readonly #retention: LogRetention;
   readonly #limits: ReplicaLimits;
   readonly #entries: SnapshotKeeperOptions["entries"];
   readonly #beforeTaking: () => void;
@@ -80,8 +79,6 @@ export class SnapshotKeeper {
   /** Of this node in the configuration that was last looked at. */
   #turn: (SnapshotTurn & { readonly configuration: Configuration }) | null = null;
   #waiting: Map<NodeId, number> = new Map();
-  #sentAtMs = -Infinity;
-  #sendingIndex = 0;
   #sentBytes = 0;
   #takenCount = 0;
   #retryAtMs = 0;
@@ -91,6 +88,7 @@ export class SnapshotKeeper {
   constructor(options: SnapshotKeeperOptions) {
     this.#core = options.core;
     this.#ports = options.ports;
+    this.#retention = options.retention;
     const { replica } = options;
     this.#limits = replica.limits;
     this.#latest = options.latest;
@@ -147,7 +145,6 @@ export class SnapshotKeeper {
       },
       latest: () => this.#latest,
       take: (asker, minimumIndex) => this.#takeFor(asker, minimumIndex),
-      beingTaken: (index) => this.#markSending(index),
       readFailed: (meta, error) => this.#readFailed(meta, error),
       received: (chunk) => options.onChunk(chunk),
     });
@@ -155,6 +152,11 @@ export class SnapshotKeeper {
 
   get latestIndex(): number {
     return this.#latest?.index ?? 0;
+  }
+
+  /** Of log between two snapshots. A large state is written no more often than the log grows by its size: at most half of all writing is snapshots. */
+  get thresholdBytes(): number {
+    return Math.max(this.#limits.snapshotLogBytes, this.#latest?.sizeBytes ?? 0);
   }
 
   /** Bytes of snapshots that other nodes got from this one. */
@@ -191,8 +193,6 @@ export class SnapshotKeeper {
     // To begin one is work enough for a round.
     if (this.#taker !== null) this.#taker.step();
     else if (this.#isDue(machine)) this.#take();
-    // Somebody waits for it, and will need the log behind it.
-    if (this.#taker !== null && this.#waiting.size > 0) this.#markSending(this.#taker.index);
   }
 
   tick(): void {
@@ -221,11 +221,13 @@ export class SnapshotKeeper {
   }
 
   /** A follower is behind the log: another one lends a snapshot, or it gets this node's. */
-  provide({ to, minimumIndex }: SnapshotWanted): void {
+  provide(wanted: SnapshotWanted): void {
+    const { to } = wanted;
+    // What is in memory alone may be gone before the follower has its snapshot.
+    const minimumIndex = Math.max(wanted.minimumIndex, this.#retention.removedIndex);
     const mayTake = this.latestIndex < minimumIndex;
     this.#loans.find({ to, minimumIndex, mayTake }, (lent) => {
       if (lent === null) return this.#provideOwn(to, minimumIndex);
-      this.#markSending(lent.meta.index);
       this.#core.snapshotAvailable(to, lent.meta, lent.source);
       this.#schedule();
     });
@@ -233,7 +235,6 @@ export class SnapshotKeeper {
 
   /** Sends a chunk with its bytes, or says where they are. */
   sendChunk(chunk: SnapshotChunk, send: (filled: SnapshotChunk) => void): void {
-    this.#markSending(chunk.meta.index);
     const source = chunk.source ?? null;
     if (source !== null) return this.#loans.announce({ ...chunk, source });
     const range = { offsetBytes: chunk.offsetBytes, lengthBytes: chunk.lengthBytes };
@@ -269,19 +270,6 @@ export class SnapshotKeeper {
     this.#installer.chunk(chunk);
   }
 
-  /** Keeps the entries held in memory within their limit. */
-  trimCache(appliedIndex: number): void {
-    const held = this.#core.logBytes();
-    if (held <= this.#limits.logCacheBytesMax) return;
-    const status = this.#core.status();
-    let target = status.firstIndex + Math.floor((appliedIndex - status.firstIndex) / 2);
-    const sending = this.#ports.clock.monotonicMs() - this.#sentAtMs < SENDING_GRACE_MS;
-    if (sending && held < this.#limits.logCacheBytesMax * CACHE_STRETCH) {
-      target = Math.min(target, this.#sendingIndex);
-    }
-    if (target >= status.firstIndex && target <= appliedIndex) this.#core.compact(target);
-  }
-
   cancel(): void {
     this.#taker?.cancel();
     this.#taker = null;
@@ -294,13 +282,11 @@ export class SnapshotKeeper {
     if (machine.appliedIndex <= this.latestIndex) return false;
     if (this.#installer.isReceiving) return false;
     if (this.#asked.isWaiting || this.#takesSoon) return true;
-    // A large state is written no more often than the log grows by its size: at most half of all writing is snapshots.
-    const thresholdBytes = Math.max(this.#limits.snapshotLogBytes, this.#latest?.sizeBytes ?? 0);
     const due = isSnapshotDue(this.#turnIn(machine.configuration), {
       latestIndex: this.latestIndex,
       appliedIndex: machine.appliedIndex,
       loggedBytes: this.#logBytesSince,
-      thresholdBytes,
+      thresholdBytes: this.thresholdBytes,
     });
     return due && this.#ports.clock.monotonicMs() >= this.#retryAtMs;
   }
@@ -316,7 +302,6 @@ export class SnapshotKeeper {
   #provideOwn(to: NodeId, minimumIndex: Index): void {
     const latest = this.#latest;
     if (latest !== null && latest.index >= minimumIndex) {
-      this.#markSending(latest.index);
       this.#core.snapshotAvailable(to, latest);
     } else if (this.#machine().appliedIndex < minimumIndex) {
       // It had begun with a lent one that is ahead of this node's state, which will be there when the core asks again.
@@ -359,7 +344,7 @@ export class SnapshotKeeper {
         this.#takenCount++;
         this.saves.written();
         this.#logBytesSince -= loggedBefore;
-        this.#ports.log.compact(meta.index);
+        this.#retention.covered(meta.index);
         this.#ports.snapshots.prune(1);
         this.#ports.events.snapshotTaken(meta);
         this.#answerWaiting();
@@ -391,10 +376,5 @@ export class SnapshotKeeper {
     this.#asked.failed(`the snapshot could not be written: ${error.message}`);
     this.#ports.events.snapshotFailed(error);
     this.#schedule();
-  }
-
-  #markSending(index: number): void {
-    this.#sentAtMs = this.#ports.clock.monotonicMs();
-    this.#sendingIndex = index;
   }
 }

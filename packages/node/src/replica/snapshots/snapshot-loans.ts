@@ -21,8 +21,6 @@ export interface SnapshotLoansPorts {
   latest(): SnapshotMeta | null;
   /** For the leader: the position of one that is being taken, begun now if need be; null when that can not be. */
   take(asker: NodeId, minimumIndex: Index): Index | null;
-  /** Another node is taking one, to lend it. */
-  beingTaken(index: Index): void;
   /** A snapshot of this node could not be read. */
   readFailed(meta: SnapshotMeta, error: Error): void;
   /** A chunk came together that the leader had announced. */

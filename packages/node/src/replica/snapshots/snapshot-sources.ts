@@ -20,6 +20,8 @@ const ASK_AGAIN_TIMEOUTS = 0.2;
 const TAKING_TIMEOUTS = 60;
 /** A transfer that gets nowhere for so long goes on with another source. */
 const PATIENCE_TIMEOUTS = 8;
+/** A receiver that has the whole says nothing while it reads that: it has time for 20 MB/s. */
+const RESTORED_BYTES_PER_MS_MIN = 20_000;
 /** A receiver that was announced nothing for so long was not there; its source is not to blame. */
 const ABSENT_TIMEOUTS = 3;
 /** For so long that source is not asked again for the same receiver. */
@@ -35,8 +37,6 @@ export interface SnapshotSourcesPorts {
   /** Whether its version lends snapshots, and takes lent ones. */
   lendsSnapshots(peer: NodeId): boolean;
   send(to: NodeId, payload: PeerPayload): boolean;
-  /** A follower is taking one: entries behind that position will be needed. */
-  beingTaken(index: Index): void;
 }
 
 /** Whom it is for, how new it must be, and whether one is to be taken when there is none. */
@@ -121,7 +121,6 @@ export class SnapshotSources {
     } else if (offer.state === "beingTaken" && this.#canBeFollowed(offer.index, ask)) {
       question.askAgainAtMs = this.#inTimeouts(ASK_AGAIN_TIMEOUTS);
       question.deadlineMs = Math.min(this.#inTimeouts(ANSWER_TIMEOUTS), question.endMs);
-      this.#ports.beingTaken(offer.index);
     } else {
       this.#avoid(to, asked);
       this.#end(to, null);
@@ -206,7 +205,7 @@ export class SnapshotSources {
     return best?.id ?? null;
   }
 
-  #isMoving(loan: Loan, { offsetBytes, lengthBytes }: LentChunk): boolean {
+  #isMoving(loan: Loan, { offsetBytes, lengthBytes, meta }: LentChunk): boolean {
     const { electionTimeoutMs } = this.#ports;
     const nowMs = this.#ports.monotonicMs();
     const endBytes = offsetBytes + lengthBytes;
@@ -214,7 +213,9 @@ export class SnapshotSources {
     if (endBytes > loan.announcedBytes || wasAbsent) loan.movedAtMs = nowMs;
     loan.announcedBytes = Math.max(loan.announcedBytes, endBytes);
     loan.announcedAtMs = nowMs;
-    return nowMs - loan.movedAtMs <= PATIENCE_TIMEOUTS * electionTimeoutMs;
+    const restoringMs =
+      loan.announcedBytes < meta.sizeBytes ? 0 : meta.sizeBytes / RESTORED_BYTES_PER_MS_MIN;
+    return nowMs - loan.movedAtMs <= PATIENCE_TIMEOUTS * electionTimeoutMs + restoringMs;
   }
 
   #avoid(to: NodeId, source: NodeId): void {

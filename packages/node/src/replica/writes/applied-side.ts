@@ -89,6 +89,11 @@ export class AppliedSide {
     return !this.#queue.isEmpty;
   }
 
+  /** Of its data. */
+  get waitingBytes(): number {
+    return this.#queue.waitingBytes;
+  }
+
   push(committed: readonly Entry[]): void {
     this.#queue.push(committed);
   }

@@ -6,6 +6,7 @@ import type { StateMachine } from "../../state/state-machine.ts";
 
 /** Applied entries that may stand before the next one: they are let go in portions. */
 const APPLIED_KEPT_MAX = 1024;
+const APPLIED_KEPT_BYTES_MAX = 8 * 1024 * 1024;
 
 /** How much is applied in one round. */
 export interface ApplyBudget {
@@ -20,6 +21,9 @@ export interface ApplyBudget {
 const RECORDS_UNWATCHED = 4;
 
 export class ApplyQueue implements ApplyPace {
+  /** Of the data of entries that are not applied, and of those that are and were not let go. */
+  waitingBytes = 0;
+  #passedBytes = 0;
   #entries: Entry[] = [];
   /** Where the next round goes on. */
   #at = 0;
@@ -41,7 +45,10 @@ export class ApplyQueue implements ApplyPace {
   }
 
   push(entries: readonly Entry[]): void {
-    for (const entry of entries) this.#entries.push(entry);
+    for (const entry of entries) {
+      this.#entries.push(entry);
+      this.waitingBytes += entry.data.length;
+    }
   }
 
   /** Applies entries until the budget is used up, which may be in the middle of one. */
@@ -76,6 +83,7 @@ export class ApplyQueue implements ApplyPace {
   /** Another state took this one's place: what was to come is in it. */
   clear(): void {
     this.#entries = [];
+    this.waitingBytes = this.#passedBytes = 0;
     this.#at = 0;
   }
 
@@ -88,8 +96,12 @@ export class ApplyQueue implements ApplyPace {
 
   #passOne(): void {
     this.#isAwaited = false;
-    this.#at++;
-    if (this.#at < APPLIED_KEPT_MAX && !this.isEmpty) return;
+    const { length } = this.#entries[this.#at++].data;
+    this.waitingBytes -= length;
+    this.#passedBytes += length;
+    const isLittle = this.#at < APPLIED_KEPT_MAX && this.#passedBytes < APPLIED_KEPT_BYTES_MAX;
+    if (isLittle && !this.isEmpty) return;
+    this.#passedBytes = 0;
     this.#entries = this.#entries.slice(this.#at);
     this.#at = 0;
   }

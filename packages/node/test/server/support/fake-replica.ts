@@ -254,6 +254,10 @@ export class FakeReplica implements WritePath, ReplicaView {
   snapshotInProgress(): boolean {
     return false;
   }
+  logBytesRead(): number {
+    return 2048;
+  }
+
   snapshotBytesSent(): number {
     return 4096;
   }

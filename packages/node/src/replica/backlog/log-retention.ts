@@ -1,0 +1,83 @@
+/**
+ * How much of the log is kept that this node needs no more: the newest in memory, and at a leader on disk what followers lack.
+ *
+ *    removed | on disk alone ................ | in memory too |
+ *            ^ removedIndex    ^ a snapshot
+ */
+import type { Index, RaftCoreApi } from "@ferrite/raft";
+import type { LogWriter } from "@ferrite/storage";
+
+/** For a follower that answers: so many times the log between two snapshots, as one may have to be taken, sent and read meanwhile. */
+export const BACKLOG_SNAPSHOTS_MAX = 4;
+
+export interface LogRetentionPorts {
+  readonly core: Pick<RaftCoreApi, "status" | "logBytes" | "compact">;
+  readonly log: Pick<LogWriter, "compact">;
+  readonly cacheBytesMax: number;
+  /** Of log, after which the next snapshot is due. */
+  snapshotLogBytes(): number;
+  isDiskFull(): boolean;
+}
+
+export class LogRetention {
+  /** Up to here the disk may have nothing. */
+  removedIndex: Index = 0;
+  readonly #ports: LogRetentionPorts;
+  #snapshotIndex: Index = 0;
+  /** What has left memory and not the disk, oldest first. */
+  #stretches: { readonly lastIndex: Index; readonly sizeBytes: number }[] = [];
+
+  constructor(ports: LogRetentionPorts) {
+    this.#ports = ports;
+  }
+
+  /** Keeps the entries held in memory within their limit. */
+  trimCache(appliedIndex: Index): void {
+    const { core, cacheBytesMax } = this.#ports;
+    const heldBytes = core.logBytes();
+    if (heldBytes <= cacheBytesMax) return;
+    const { firstIndex } = core.status();
+    const lastIndex = firstIndex + Math.floor((appliedIndex - firstIndex) / 2);
+    if (lastIndex < firstIndex) return;
+    core.compact(lastIndex);
+    const sizeBytes = heldBytes - core.logBytes();
+    if (sizeBytes > 0) this.#stretches.push({ lastIndex, sizeBytes });
+  }
+
+  /** A snapshot is durable. */
+  covered(index: Index): void {
+    this.#snapshotIndex = index;
+    this.trimDisk();
+  }
+
+  /** Once a tick. */
+  trimDisk(): void {
+    if (this.removedIndex >= this.#snapshotIndex) return;
+    const index = Math.min(this.#snapshotIndex, this.#unwantedIndex());
+    if (index <= this.removedIndex) return;
+    this.removedIndex = index;
+    this.#stretches = this.#stretches.filter(({ lastIndex }) => lastIndex > index);
+    this.#ports.log.compact(index);
+  }
+
+  /** For one that is silent no more is kept than the log has anyway before a snapshot. */
+  #unwantedIndex(): Index {
+    const ports = this.#ports;
+    let index = Infinity;
+    if (ports.isDiskFull()) return index;
+    for (const { matchIndex, active } of ports.core.status().progress.values()) {
+      const bytesMax = ports.snapshotLogBytes() * (active ? BACKLOG_SNAPSHOTS_MAX : 1);
+      index = Math.min(index, Math.max(matchIndex, this.#indexBefore(bytesMax)));
+    }
+    return index;
+  }
+
+  /** Behind which the log has no more than so many bytes that are not in memory. */
+  #indexBefore(bytesMax: number): Index {
+    let keptBytes = 0;
+    return (
+      this.#stretches.findLast(({ sizeBytes }) => (keptBytes += sizeBytes) > bytesMax)?.lastIndex ??
+      0
+    );
+  }
+}
