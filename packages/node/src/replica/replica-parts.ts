@@ -193,7 +193,7 @@ export class ReplicaParts {
     });
     this.outgoing = new Outgoing({
       pace: new IntakePace({
-        unappliedBytesMax: limits.logCacheBytesMax,
+        unappliedBytesMax: Math.min(limits.logCacheBytesMax, limits.inflightBytesMax),
         unappliedBytes: () => this.applied.waitingBytes,
         commitIndex: () => this.core.commitIndex(),
       }),

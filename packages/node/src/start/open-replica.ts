@@ -102,7 +102,8 @@ export async function openReplica(options: OpenReplicaOptions): Promise<RunningR
       fileSystem: options.fileSystem,
       dataDirectory: config.dataDir,
       places: repairPlaces({ ...config, ...genesis, encryption: options.encryption }),
-      heldBytes: config.logCacheBytesMax,
+      // What a running node cuts its cache back to.
+      heldBytes: config.logCacheBytesMax / 2,
       mayRepair: config.repairDamagedDisk,
       hasPeers: hasPeers(options),
       logger,

@@ -46,6 +46,8 @@ export class FileLogCursor implements LogCursor {
   /** Of the next record; Infinity: there is none in this segment. */
   #offsetBytes = 0;
   #blockBytes = cursorBlockBytes;
+  /** For one block after the other, of which entries are copied: blocks would live too long for the collector to be quick with them. */
+  #memory = nothing;
   /** Read and not looked at, the first last. */
   #entries: Entry[] = [];
   #asked: { readonly bytesMax: number; readonly done: EntriesRead } | null = null;
@@ -91,7 +93,7 @@ export class FileLogCursor implements LogCursor {
       }
       this.#entries.pop();
       if (entry.index === this.nextIndex && entry.term === term) {
-        taken.push(entry);
+        taken.push({ ...entry, data: new Uint8Array(entry.data) });
         sizeBytes += entry.data.length;
         this.nextIndex += 1;
       }
@@ -208,7 +210,10 @@ export class FileLogCursor implements LogCursor {
       if (file === null) {
         return loaded(openError, nothing);
       }
-      const bytes = Buffer.allocUnsafeSlow(range.lengthBytes);
+      if (this.#memory.length < range.lengthBytes) {
+        this.#memory = Buffer.allocUnsafeSlow(range.lengthBytes);
+      }
+      const bytes = this.#memory.subarray(0, range.lengthBytes);
       return file.read(bytes, range.offsetBytes, (readError, count) => {
         file.close((closeError) => loaded(readError ?? closeError, bytes.subarray(0, count)));
       });

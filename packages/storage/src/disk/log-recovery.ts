@@ -166,6 +166,8 @@ class LogReader {
   /** Entries behind `#afterIndex`, without gaps. */
   readonly #entries: RecoveredEntries;
   readonly #segments: KnownSegment[] = [];
+  /** Entries may be left on the disk: a cursor finds a segment to begin with. */
+  #mayLeave = false;
   #hardState: HardState | null = null;
   #lastIndex = 0;
   #lastTerm = 0;
@@ -187,14 +189,11 @@ class LogReader {
     const firstLive = headers.findLastIndex((header) => header.beginsAnew);
     const live = headers.slice(Math.max(firstLive, 0));
     this.#checkNumbers(live);
+    this.#mayLeave = live[0].baseIndex <= this.#afterIndex;
     let end: ReturnType<typeof scanRecords> | null = null;
     for (const [i, header] of live.entries()) {
       const next = live[i + 1] ?? null;
       end = this.#readSegment(header, next, end?.previousChecksum ?? null);
-      // Else a cursor would find no segment to begin with.
-      if (live[0].baseIndex <= this.#afterIndex) {
-        this.#entries.leaveUpTo(this.#hardState?.commit ?? 0);
-      }
     }
     const active = live.at(-1)!;
     if (end!.sealed) {
@@ -287,6 +286,9 @@ class LogReader {
     const end = scanRecords(bytes, context, (record, body, bodyAt) => {
       this.#takeRecord(record, body, { file, offsetBytes: bodyAt });
       highest = Math.max(highest, this.#lastIndex);
+      if (this.#mayLeave) {
+        this.#entries.leaveUpTo(this.#hardState?.commit ?? 0);
+      }
     });
     this.#segments.push({ number: header.number, lastIndex: highest });
     return end;

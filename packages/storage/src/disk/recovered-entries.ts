@@ -5,10 +5,13 @@
 import type { Entry, Index, LogPosition } from "@ferrite/raft";
 import type { RecoveredLog } from "./ports.ts";
 
+/** Entries are let go in portions: when there is so much of what is wanted. */
+const slack = 1.125;
+
 export class RecoveredEntries {
   readonly #wantedBytes: number;
   readonly #afterIndex: Index;
-  #held: Entry[] = [];
+  readonly #held: Entry[] = [];
   #heldBytes = 0;
   readonly #ends: LogPosition[] = [];
   #leftBytes = 0;
@@ -44,6 +47,9 @@ export class RecoveredEntries {
 
   /** Lets go of what is too much, as far as it is committed. */
   leaveUpTo(commitIndex: Index): void {
+    if (this.#heldBytes < this.#wantedBytes * slack) {
+      return;
+    }
     let count = 0;
     for (const { index, term, data } of this.#held) {
       if (index > commitIndex || this.#heldBytes - data.length < this.#wantedBytes) {
@@ -57,6 +63,6 @@ export class RecoveredEntries {
       this.#leftBytes += data.length;
       count += 1;
     }
-    this.#held = this.#held.slice(count);
+    this.#held.splice(0, count);
   }
 }

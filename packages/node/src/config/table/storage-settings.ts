@@ -46,6 +46,6 @@ export const STORAGE_SETTINGS: {
     kind: bytes({ min: MEBIBYTE, max: 64 * GIBIBYTE }),
     defaultText: "64mb",
     about:
-      "Log entries kept in memory. A node that lags further is sent them from the leader's disk, and takes in about so much more than it has applied.",
+      "Log entries kept in memory. A node that lags further is sent them from the leader's disk.",
   },
 };
