@@ -284,7 +284,7 @@ export interface NodeConfig
   readonly repairDamagedDisk: boolean;
   /** snapshot-log-bytes: log written since the last snapshot that starts the next one. Default 64 MiB */
   readonly snapshotLogBytes: number;
-  /** log-cache-bytes: log entries kept in memory for followers that lag. Default 64 MiB */
+  /** log-cache-bytes: log entries kept in memory. Default 64 MiB */
   readonly logCacheBytesMax: number;
   /** peer-frame-bytes-max, default 80 MiB */
   readonly peerFrameBytesMax: number;
