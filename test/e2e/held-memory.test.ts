@@ -67,6 +67,11 @@ it("holds neither the log of its start, nor the keys that a snapshot has replace
   await cluster.end(node, "SIGKILL");
   await write(leader, () => "one");
   expect(await cluster.call(leader, "FLUSHALL")).toBe("OK");
+  // Started from snapshots, the others have no log that it could be sent.
+  const others = [leader, (leader + 2) % 3];
+  for (const other of others) expect(await cluster.call(other, "SAVE")).toBe("OK");
+  for (const other of others) await cluster.end(other, "SIGKILL");
+  for (const other of others) cluster.spawn(other);
   await start(node);
   await cluster.says(node, "installed a snapshot");
   await expect.poll(() => heldBytes(node)).toBeLessThan(bytesMax);

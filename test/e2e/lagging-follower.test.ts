@@ -40,8 +40,8 @@ afterAll(async () => {
   await Promise.all(proxies.map((proxy) => proxy.close()));
 });
 
-async function writeAll(client: RespClient, count: number = WRITES): Promise<void> {
-  for (let first = 0; first < count; first += PIPELINE_DEPTH) {
+async function writeAll(client: RespClient): Promise<void> {
+  for (let first = 0; first < WRITES; first += PIPELINE_DEPTH) {
     const commands = Array.from({ length: PIPELINE_DEPTH }, (_, position) => {
       const write = first + position;
       return ["SET", `lag:${write % KEYS}`, `value ${write}`];
@@ -150,7 +150,7 @@ it(
       async () => (await cluster.call(leader, "GET", "deaf")) === "1",
     );
     const writer = await cluster.client(leader);
-    await writeAll(writer, WRITES / 2);
+    await writeAll(writer);
     writer.close();
     proxies[follower].pass();
     await until("the follower has installed a snapshot", () => {

@@ -94,8 +94,10 @@ describe("three nodes that encrypt what they keep", () => {
   it("give a node that fell behind a snapshot, which it encrypts with keys of its own (S40)", async () => {
     const { cluster } = world;
     await cluster.end(2, "SIGKILL");
-    // More than the log that is kept for nodes that lag behind.
-    await fill(cluster, 0, { prefix: `${KEY}:more`, text: VALUE, count: 3000 });
+    // More than the log that is kept for nodes that lag behind, which is about as large as the state.
+    for (let round = 0; round < 5; round++) {
+      await fill(cluster, 0, { prefix: `${KEY}:more`, text: VALUE, count: 3000 });
+    }
     cluster.spawn(2, encrypted(world.keyFile));
     await cluster.ready(2);
     await until("the node has caught up", async () => (await cluster.call(2, "DBSIZE")) === 6000);

@@ -124,7 +124,8 @@ describe("a node that comes back when the log does not go back to what it has", 
     ).toBe("OK");
     const writer = await cluster.client(leader);
     for (let first = 0; first < WRITES; first += BATCH) {
-      const writes = Array.from({ length: BATCH }, (_, at) => ["SET", `w:${first + at}`, VALUE]);
+      // The same keys: a leader keeps as much log as its state is large.
+      const writes = Array.from({ length: BATCH }, (_, at) => ["SET", `w:${at}`, VALUE]);
       expect(new Set(await Promise.all(writer.pipeline(writes)))).toEqual(new Set(["OK"]));
     }
     writer.close();
