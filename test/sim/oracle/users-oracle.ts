@@ -55,6 +55,7 @@ export class UsersOracle {
   /** Who was deleted at a position: for the answer that names it. */
   readonly #deletions: Map<number, number[]> = new Map();
   #lastChangeIndex = 0;
+  #lastRevision = 0;
 
   constructor(boundMs: number) {
     this.#boundMs = boundMs;
@@ -63,7 +64,10 @@ export class UsersOracle {
   /** A node has applied a change. */
   changed(change: UsersChange, index: number): void {
     if (index < this.#lastChangeIndex) return;
+    // Two nodes may be in the middle of one entry.
+    if (index === this.#lastChangeIndex && change.revision <= this.#lastRevision) return;
     this.#lastChangeIndex = index;
+    this.#lastRevision = change.revision;
     for (const { id } of change.removed) this.#turn(id, index, false);
     if (change.removed.length > 0) {
       this.#deletions.set(
