@@ -159,6 +159,7 @@ export class FileLogCursor implements LogCursor {
     this.#blockBytes = cursorBlockBytes;
     for (let rest = block; rest.length >= recordHeaderBytes;) {
       const header = readRecordHeader(rest, 0, segment.salt);
+      // Recovery lets a broken seal pass: to call it damage here would keep a node from starting.
       if (header === null || header.seal) {
         break;
       }
@@ -175,9 +176,13 @@ export class FileLogCursor implements LogCursor {
         throw damaged(`Log record ${header.sequence} does not match its checksum`, place);
       }
       const isPassed = header.firstIndex + header.entryCount <= this.nextIndex;
-      found.push(
-        isPassed ? [] : entriesOf(header, openBody(rest, { header, opener, place, at: 0 })),
-      );
+      const entries = isPassed
+        ? []
+        : entriesOf(header, openBody(rest, { header, opener, place, at: 0 }));
+      if (entries === null) {
+        throw damaged("The entries of a log record can not be told apart", place);
+      }
+      found.push(entries);
       this.#offsetBytes += extentBytes;
       rest = rest.subarray(extentBytes);
     }
@@ -221,7 +226,7 @@ export class FileLogCursor implements LogCursor {
   }
 }
 
-function entriesOf(header: RecordHeader, body: Uint8Array): readonly Entry[] {
+function entriesOf(header: RecordHeader, body: Uint8Array): readonly Entry[] | null {
   const bytes = body.subarray(0, body.length - header.hardStateBytes);
-  return decodeEntries(bytes, header.firstIndex) ?? [];
+  return decodeEntries(bytes, header.firstIndex);
 }

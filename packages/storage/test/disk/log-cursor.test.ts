@@ -5,6 +5,8 @@ import { ScheduledFileSystem } from "../../src/disk/callback-file-system.ts";
 import { cursorBlockBytes, FileLogCursor } from "../../src/disk/log-cursor.ts";
 import type { LogOptions } from "../../src/disk/log-options.ts";
 import type { LogCursor, TermLookup } from "../../src/disk/ports.ts";
+import { sealExtentBytes } from "../../src/disk/record-format.ts";
+import { endOfContent } from "../../src/disk/record-scan.ts";
 import { FaultFileSystem } from "./fault-file-system.ts";
 import {
   entries,
@@ -120,6 +122,27 @@ describe.each(modes)("a cursor in a log, $mode", ({ encryption }) => {
     expect(rest(begun).length).toBeLessThan(20);
     expect(rest(cursorAt(1))).toEqual([]);
     expect(rest(cursorAt(51))).toHaveLength(10);
+  });
+
+  it("tells of a record with right checksums that holds no entries", () => {
+    const { log, cursorAt, next } = scene();
+    const bytes = new Uint8Array(40).fill(0xff);
+    log.appendEncoded(null, { firstIndex: 1, count: 1, lastTerm: 1, bytes });
+    log.sync();
+    expect(() => next(cursorAt(1, () => 1))).toThrow(/can not be told apart/);
+  });
+
+  it("passes a broken seal, as recovery does", () => {
+    const { disk, log, model, write, cursorAt, rest } = scene();
+    for (let index = 1; index <= 20; index += 1) write(entries(index, 1, 1, 300));
+    expect(log.segmentCount).toBeGreaterThan(1);
+    log.close();
+    const file = disk.open(segmentPath(1), "readWrite");
+    const bytes = new Uint8Array(file.sizeBytes());
+    file.read(bytes, 0);
+    file.write(new Uint8Array(8).fill(0xab), endOfContent(bytes, 0) - sealExtentBytes + 8);
+    expect(plain(open(disk).recovered.entries)).toEqual(plain(model));
+    expect(plain(rest(cursorAt(1)))).toEqual(plain(model));
   });
 
   it("tells of a damaged record, and gives nothing of it", () => {
