@@ -32,7 +32,8 @@ export interface Answer {
 /** `mayPack`: every member can read format 2. It is taken where it is shorter: not for an embedding of many zeros. */
 export function writeAnswer(answer: Answer, mayPack: boolean): Buffer {
   const { embedding, partEnds } = answer;
-  const { greatestExponent, farCount } = packingOf(embedding);
+  const packing = packingOf(embedding);
+  const { greatestExponent, farCount } = packing;
   const isPacked = mayPack && packedBytes(embedding.length, farCount) < embedding.byteLength;
   const questionAt =
     HEAD_BYTES + (isPacked ? packedBytes(embedding.length, farCount) : embedding.byteLength);
@@ -51,7 +52,7 @@ export function writeAnswer(answer: Answer, mayPack: boolean): Buffer {
   bytes.writeUInt32LE(answer.milliseconds, 20);
   bytes.writeUInt32LE(isPacked ? farCount : 0, 24);
   bytes.writeUInt32LE(0, 28);
-  if (isPacked) packFloats(embedding, greatestExponent, bytes, HEAD_BYTES);
+  if (isPacked) packFloats(embedding, packing, bytes, HEAD_BYTES);
   else writeNumbers(bytes, embedding);
   let at = questionAt + bytes.write(answer.question, questionAt);
   at += bytes.write(answer.answer, at);

@@ -24,12 +24,19 @@ export function packedBytes(count: number, farCount: number): number {
 
 export function packingOf(numbers: Float32Array): Packing {
   const words = wordsOf(numbers);
-  let greatestExponent = 0;
-  for (let place = 0; place < words.length; place++) {
-    greatestExponent = Math.max(greatestExponent, exponentOf(words[place]));
+  const count = words.length;
+  // Without their signs the bits are in the order of their exponents.
+  let greatest = 0;
+  let least = ~SIGN;
+  for (let place = 0; place < count; place++) {
+    const size = words[place] & ~SIGN;
+    if (size > greatest) greatest = size;
+    if (size < least) least = size;
   }
+  const greatestExponent = exponentOf(greatest);
   let farCount = 0;
-  for (let place = 0; place < words.length; place++) {
+  if (greatestExponent - exponentOf(least) < FAR) return { greatestExponent, farCount };
+  for (let place = 0; place < count; place++) {
     if (greatestExponent - exponentOf(words[place]) >= FAR) farCount++;
   }
   return { greatestExponent, farCount };
@@ -38,22 +45,31 @@ export function packingOf(numbers: Float32Array): Packing {
 /** Writes `packedBytes` from `start` on. */
 export function packFloats(
   numbers: Float32Array,
-  greatestExponent: number,
+  { greatestExponent, farCount }: Packing,
   bytes: Uint8Array,
   start: number,
 ): void {
   const words = wordsOf(numbers);
-  const distancesAt = start + words.length * REST_BYTES;
-  let farAt = start + packedBytes(words.length, 0);
-  for (let place = 0, at = start; place < words.length; place++, at += REST_BYTES) {
+  const count = words.length;
+  const view = new DataView(bytes.buffer, bytes.byteOffset + start, packedBytes(count, farCount));
+  // Four bytes are written quicker than three; what comes next takes the place of the last one.
+  for (let place = 0, at = 0; place < count; place++, at += REST_BYTES) {
     const word = words[place];
-    bytes[at] = word;
-    bytes[at + 1] = word >>> 8;
-    bytes[at + 2] = ((word >>> 16) & 0x7f) | ((word >>> 24) & 0x80);
-    const distance = Math.min(greatestExponent - exponentOf(word), FAR);
-    if (distance === FAR) bytes[farAt++] = exponentOf(word);
-    if ((place & 1) === 0) bytes[distancesAt + (place >>> 1)] = distance;
-    else bytes[distancesAt + (place >>> 1)] |= distance << 4;
+    view.setInt32(at, ((word & SIGN) >>> 8) | (word & FRACTION), true);
+  }
+  let farAt = packedBytes(count, 0);
+  for (let place = 0, at = count * REST_BYTES; place < count; place += 2, at++) {
+    let lower = greatestExponent - exponentOf(words[place]);
+    let upper = place + 1 < count ? greatestExponent - exponentOf(words[place + 1]) : 0;
+    if (lower >= FAR) {
+      view.setUint8(farAt++, greatestExponent - lower);
+      lower = FAR;
+    }
+    if (upper >= FAR) {
+      view.setUint8(farAt++, greatestExponent - upper);
+      upper = FAR;
+    }
+    view.setUint8(at, lower | (upper << 4));
   }
 }
 
