@@ -23,7 +23,7 @@ export const LINKING = {
   othersBusyShare: 0.4,
   loadWindowMs: 50,
   spareCoresFrom: 4,
-  /** While more come, a pause is so many times as long as the step before. */
+  /** While more come and nobody else is busy, a pause is so many times as long as the step before. */
   busyPauses: 12,
   /** A step seems as long as the machine stood still in it, and searches do not end a pause. */
   pauseMsMax: 250,
@@ -34,8 +34,8 @@ export const LINKING = {
   waitingBytesMax: 33_554_432,
 } as const;
 
-/** Changes are sent so seldom, in ms, unless there are many. */
-export const GATHERED_MS = 5;
+/** Changes are sent so seldom, in ms, unless there are many. Well within `busyMs`, or the thread would think that no more come. */
+export const GATHERED_MS = 25;
 
 export const RESTARTS = {
   /** The pause is so many times longer after each loss. */

@@ -31,7 +31,7 @@ export class LinkingPace {
     if (this.#paidMs >= 0) return 0;
     this.#paidMs = 0;
     // However short a step is: it pushes a busy thread off its core, and the system takes milliseconds to spread them again.
-    if (!comesMore) return LINKING.pauseMsMax;
+    if (othersAreBusy) return LINKING.pauseMsMax;
     return Math.min(tookMs * LINKING.busyPauses, LINKING.pauseMsMax);
   }
 }

@@ -79,9 +79,19 @@ test("linking gives way to a node that is busy, however many wait, until somebod
   expect(pace.pauseMs(step)).toBe(0);
 });
 
+test("linking gives way as much to a node that is busy with new vectors, until many wait", () => {
+  const step = { tookMs: 1, sinceChangeMs: 0, waitingBytes: 0, othersAreBusy: true };
+  const pace = new LinkingPace();
+  expect(pace.pauseMs(step)).toBe(LINKING.pauseMsMax);
+  expect(pace.pauseMs({ ...step, waitingBytes: LINKING.waitingBytesMax })).toBe(0);
+  pace.searched(1);
+  expect(pace.pauseMs(step)).toBe(0);
+});
+
 test("`pauseMsMax`: linking goes on soon after the machine stood still in a step", () => {
   for (const sinceChangeMs of [0, LINKING.busyMs]) {
-    const step = { tookMs: 60_000, sinceChangeMs, waitingBytes: 0, othersAreBusy: true };
+    const othersAreBusy = sinceChangeMs > 0;
+    const step = { tookMs: 60_000, sinceChangeMs, waitingBytes: 0, othersAreBusy };
     expect(new LinkingPace().pauseMs(step)).toBe(LINKING.pauseMsMax);
   }
 });
