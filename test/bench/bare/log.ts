@@ -15,17 +15,19 @@ interface Shared {
 
 export class BareLog {
   readonly #shared: Shared;
+  readonly #thread: Worker;
   /** Of the batches that are not durable yet. */
   readonly #ends: number[] = [];
   #end = 0;
+  #flushedEnd = 0;
   #durableCount = 0;
 
   /** `onDurable`: with the number of all batches that are. */
   constructor(path: string, onDurable: (count: number) => void) {
     const bytes = new Uint8Array(new SharedArrayBuffer(LOG_BYTES));
     this.#shared = { path, bytes, end: new Int32Array(new SharedArrayBuffer(4)) };
-    const thread = new Worker(new URL(import.meta.url), { workerData: this.#shared });
-    thread.on("message", (end: number) => {
+    this.#thread = new Worker(new URL(import.meta.url), { workerData: this.#shared });
+    this.#thread.on("message", (end: number) => {
       this.#durableCount += this.#ends.splice(0, this.#ends.indexOf(end) + 1).length;
       onDurable(this.#durableCount);
     });
@@ -47,11 +49,17 @@ export class BareLog {
 
   /** What was appended is written. */
   flush(): void {
+    if (this.#flushedEnd === this.#end) return;
+    this.#flushedEnd = this.#end;
     Atomics.notify(this.#shared.end, 0);
+  }
+
+  async close(): Promise<void> {
+    await this.#thread.terminate();
   }
 }
 
-/** Until the process ends. */
+/** Until the thread is ended. */
 function keepWriting({ path, bytes, end }: Shared): void {
   const file = openSync(path, "w", 0o600);
   const zeros = new Uint8Array(ZERO_BYTES);
@@ -60,6 +68,8 @@ function keepWriting({ path, bytes, end }: Shared): void {
   for (let written = 0; ;) {
     Atomics.wait(end, 0, written);
     const until = Atomics.load(end, 0);
+    // It may be woken for what it has written with the batch before.
+    if (until === written) continue;
     while (written !== until) {
       const at = written & (LOG_BYTES - 1);
       const length = Math.min((until - written) | 0, LOG_BYTES - at);
