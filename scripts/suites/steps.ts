@@ -70,7 +70,7 @@ const SIM = ["--conditions=@ferrite/source", "--disable-warning=ExperimentalWarn
 /** One row of each kind. */
 const SMOKE_ROWS =
   "set-50,set-follower,set-50-p16,set-etcd-50,get,get-p16,lpush,zpopmin,xadd,lrange-100,sinter,acl-get-restricted," +
-  "bare-set-follower,bare-get,acl-denied,auth-flood,tls-get,at-rest-set,gap-hash,memory,memory-zset";
+  "bare-set-follower,bare-get,bare-blpop-p50,acl-denied,auth-flood,tls-get,at-rest-set,gap-hash,memory,memory-zset";
 
 export const steps: readonly Step[] = [
   gate("format", "node_modules/oxfmt/bin/oxfmt", "--check"),

@@ -4,12 +4,13 @@ import type { ByteStream } from "../../../packages/node/src/server/byte-stream.t
 import { directSocket } from "../../../packages/node/src/server/direct-socket.ts";
 import { readIntoStaticBuffer } from "../../../packages/node/src/server/static-read.ts";
 import { fullSettings } from "../settings.ts";
+import { initialOf, keyOf, Takers } from "./takers.ts";
 
 const READ_BUFFER_BYTES = 256 * 1024;
 const ANSWERS_MAX = 64;
 const STAR = 0x2a;
-/** `*3`, a SET. All else is answered as a GET. */
-const SET_WORDS = 0x33;
+/** `*3`: a SET, an LPUSH or a BLPOP. All else is answered as a GET. */
+const WRITE_WORDS = 0x33;
 
 /** By their number. */
 const repeated = (answer: string): readonly Buffer[] =>
@@ -18,17 +19,24 @@ const OKS = repeated("+OK\r\n");
 const VALUES = repeated(
   `$${fullSettings.valueBytes}\r\n${"x".repeat(fullSettings.valueBytes)}\r\n`,
 );
+const PUSHED = Buffer.from(":1\r\n");
 
+const takers = new Takers();
 const ignore = (): void => undefined;
 
 /** Who waits for how many answers. */
 export interface Waiting {
   readonly client: ByteStream;
   readonly count: number;
+  /** Of an LPUSH. */
+  readonly key: string | null;
 }
 
 export function answerWrites(waiting: readonly Waiting[]): void {
-  for (const { client, count } of waiting) client.write(OKS[count], ignore);
+  for (const { client, count, key } of waiting) {
+    if (key !== null) takers.give(key);
+    client.write(key === null ? OKS[count] : PUSHED, ignore);
+  }
 }
 
 /** `onWrites` gets what a client has sent: it lies at the start of `bytes` until it returns. */
@@ -44,8 +52,11 @@ export function serveClients(
   };
   const server = createServer({ noDelay: true, pauseOnConnect: true }, (accepted) => {
     const socket = readIntoStaticBuffer(accepted, bytes, (_, length) => {
-      const waiting = { client, count: countRequests(bytes, length) };
-      if (bytes[1] === SET_WORDS) onWrites(waiting, bytes, length);
+      const initial = initialOf(bytes);
+      const key = initial === "L" ? keyOf(bytes) : null;
+      const waiting = { client, count: countRequests(bytes, length), key };
+      if (initial === "B") takers.take(keyOf(bytes), client);
+      else if (bytes[1] === WRITE_WORDS) onWrites(waiting, bytes, length);
       // Together, as Redis does it: a client that is woken finds many.
       else if (readers.push(waiting) === 1) setImmediate(answerReads);
     });

@@ -1,8 +1,11 @@
-/** Rows of SET and GET once more, with bare nodes (`bare/node-main.ts`) in Ferrite's place: how far Node.js gets at all. */
+/** Rows of SET, GET and BLPOP once more, with bare nodes (`bare/node-main.ts`) in Ferrite's place: how far Node.js gets at all. */
+import { blpopRowsOf } from "./handover-rows.ts";
 import { readRowsOf } from "./read-rows.ts";
 import type { Row } from "./row.ts";
 import { setRowsOf } from "./write-rows.ts";
 
-export const bareRows: readonly Row[] = [...setRowsOf("bare"), ...readRowsOf("bare")].map((row) =>
-  Object.assign(row, { id: `bare-${row.id}`, title: `bare nodes: ${row.title}` }),
-);
+export const bareRows: readonly Row[] = [
+  ...setRowsOf("bare"),
+  ...readRowsOf("bare"),
+  ...blpopRowsOf("bare"),
+].map((row) => Object.assign(row, { id: `bare-${row.id}`, title: `bare nodes: ${row.title}` }));

@@ -42,14 +42,14 @@ function side(
   };
 }
 
-function rows(handover: Handover): readonly Row[] {
+function rows(handover: Handover, peer: PeerName = "ferrite"): readonly Row[] {
   return (["p50Ms", "p99Ms"] as const).map((part) => {
     const name = part.slice(0, 3);
     return {
       id: `${handover.id}-${name}`,
       title: `${handover.title}, ${PAIRS} pairs, ${name}`,
       unit: "ms",
-      ours: side("ferrite", "ferrite", part, handover),
+      ours: side(peer, peer, part, handover),
       theirs: side("redis, AOF always, and WAIT 1", "replicatedRedis", part, {
         ...handover,
         from: 0,
@@ -63,8 +63,13 @@ function rows(handover: Handover): readonly Row[] {
   });
 }
 
+export function blpopRowsOf(peer: PeerName): readonly Row[] {
+  const title = "LPUSH to BLPOP at one node";
+  return rows({ id: "blpop", title, kind: "list", from: 0, to: 0 }, peer);
+}
+
 export const handoverRows: readonly Row[] = [
-  ...rows({ id: "blpop", title: "LPUSH to BLPOP at one node", kind: "list", from: 0, to: 0 }),
+  ...blpopRowsOf("ferrite"),
   ...rows({ id: "blpop-across", title: "LPUSH to BLPOP at two", kind: "list", from: 1, to: 2 }),
   ...rows({ id: "xreadgroup", title: "XADD to XREADGROUP BLOCK", kind: "stream", from: 0, to: 0 }),
 ];

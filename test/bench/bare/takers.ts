@@ -1,0 +1,40 @@
+/**
+ * The hand-over of a list at a bare node. Who waits is only noted here, where Ferrite has all nodes agree on his place in line; he is
+ * answered when the LPUSH for his key is.
+ */
+import type { ByteStream } from "../../../packages/node/src/server/byte-stream.ts";
+
+const ELEMENT = Buffer.from("*2\r\n$3\r\nkey\r\n$7\r\nelement\r\n");
+const NAME_AT = "*3\r\n$5\r\n".length;
+const KEY_LENGTH_AT = NAME_AT + "BLPOP\r\n".length;
+
+const ignore = (): void => undefined;
+
+/** The first letter of the command. */
+export function initialOf(request: Buffer): string {
+  return String.fromCharCode(request[NAME_AT]);
+}
+
+/** Of a BLPOP or an LPUSH. */
+export function keyOf(request: Buffer): string {
+  const start = request.indexOf("\n", KEY_LENGTH_AT) + 1;
+  return request.toString("latin1", start, request.indexOf("\r", start));
+}
+
+/** One taker and one element for a key at a time, whichever comes first. */
+export class Takers {
+  readonly #waiting = new Map<string, ByteStream>();
+  readonly #given = new Set<string>();
+
+  take(key: string, client: ByteStream): void {
+    if (this.#given.delete(key)) client.write(ELEMENT, ignore);
+    else this.#waiting.set(key, client);
+  }
+
+  give(key: string): void {
+    const client = this.#waiting.get(key);
+    this.#waiting.delete(key);
+    if (client === undefined) this.#given.add(key);
+    else client.write(ELEMENT, ignore);
+  }
+}
