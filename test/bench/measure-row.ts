@@ -1,5 +1,6 @@
-import type { Measurement, Row } from "./rows/row.ts";
-import type { PeerSet } from "./peers/peer-set.ts";
+import { setTimeout as delay } from "node:timers/promises";
+import type { Measurement, Round, Row, Side } from "./rows/row.ts";
+import type { PeerName, PeerSet } from "./peers/peer-set.ts";
 import type { BenchSettings } from "./settings.ts";
 import { median } from "./statistics.ts";
 
@@ -43,17 +44,25 @@ export async function measureRow(
   const count = row.once ? 1 : settings.rounds;
   // Servers that have just been started are no subject: what is compared has been running.
   const first = row.once ? 0 : -settings.uncountedRounds;
+  let lastPeer: PeerName | null = null;
+  const measure = async (side: Side, round: Round): Promise<Measurement> => {
+    // Ferrite collects its garbage some seconds after its load has ended, which must not count against the next.
+    const pauseMs = settings.settleMs - settings.warmupMs;
+    if (lastPeer !== null && lastPeer !== side.peer && pauseMs > 0) await delay(pauseMs);
+    lastPeer = side.peer;
+    return side.measure(round);
+  };
   for (let number = first; number < count; number++) {
     const round = { peers, settings, number };
     let ours: Measurement;
     let theirs: Measurement;
     // Who goes first changes, so that neither always meets a warm or a tired machine.
     if (number % 2 === 0) {
-      ours = await row.ours.measure(round);
-      theirs = await row.theirs.measure(round);
+      ours = await measure(row.ours, round);
+      theirs = await measure(row.theirs, round);
     } else {
-      theirs = await row.theirs.measure(round);
-      ours = await row.ours.measure(round);
+      theirs = await measure(row.theirs, round);
+      ours = await measure(row.ours, round);
     }
     if (number < 0) continue;
     const result = { ours, theirs, ratio: ours.value / theirs.value };
