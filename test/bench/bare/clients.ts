@@ -4,13 +4,15 @@ import type { ByteStream } from "../../../packages/node/src/server/byte-stream.t
 import { directSocket } from "../../../packages/node/src/server/direct-socket.ts";
 import { readIntoStaticBuffer } from "../../../packages/node/src/server/static-read.ts";
 import { fullSettings } from "../settings.ts";
-import { initialOf, keyOf, Takers } from "./takers.ts";
+import { Takers } from "./takers.ts";
 
 const READ_BUFFER_BYTES = 256 * 1024;
 const ANSWERS_MAX = 64;
 const STAR = 0x2a;
 /** `*3`: a SET, an LPUSH or a BLPOP. All else is answered as a GET. */
 const WRITE_WORDS = 0x33;
+const NAME_AT = "*3\r\n$5\r\n".length;
+const KEY_LENGTH_AT = NAME_AT + "BLPOP\r\n".length;
 
 /** By their number. */
 const repeated = (answer: string): readonly Buffer[] =>
@@ -66,6 +68,17 @@ export function serveClients(
     socket.on("end", () => socket.end());
   });
   server.listen(port, "127.0.0.1");
+}
+
+/** The first letter of the command. */
+function initialOf(request: Buffer): string {
+  return String.fromCharCode(request[NAME_AT]);
+}
+
+/** Of a BLPOP or an LPUSH. */
+function keyOf(request: Buffer): string {
+  const start = request.indexOf("\n", KEY_LENGTH_AT) + 1;
+  return request.toString("latin1", start, request.indexOf("\r", start));
 }
 
 /** The bench sends requests of one length, and a connection's in one piece: only the first is looked through. */

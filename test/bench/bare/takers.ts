@@ -5,21 +5,8 @@
 import type { ByteStream } from "../../../packages/node/src/server/byte-stream.ts";
 
 const ELEMENT = Buffer.from("*2\r\n$3\r\nkey\r\n$7\r\nelement\r\n");
-const NAME_AT = "*3\r\n$5\r\n".length;
-const KEY_LENGTH_AT = NAME_AT + "BLPOP\r\n".length;
 
 const ignore = (): void => undefined;
-
-/** The first letter of the command. */
-export function initialOf(request: Buffer): string {
-  return String.fromCharCode(request[NAME_AT]);
-}
-
-/** Of a BLPOP or an LPUSH. */
-export function keyOf(request: Buffer): string {
-  const start = request.indexOf("\n", KEY_LENGTH_AT) + 1;
-  return request.toString("latin1", start, request.indexOf("\r", start));
-}
 
 /** One taker and one element for a key at a time, whichever comes first. */
 export class Takers {
