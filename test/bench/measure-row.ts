@@ -1,8 +1,8 @@
-import { setTimeout as delay } from "node:timers/promises";
 import type { Measurement, Round, Row, Side } from "./rows/row.ts";
-import type { PeerName, PeerSet } from "./peers/peer-set.ts";
+import type { PeerSet } from "./peers/peer-set.ts";
 import type { BenchSettings } from "./settings.ts";
 import { median } from "./statistics.ts";
+import { Turns } from "./turns.ts";
 
 export interface RoundResult {
   readonly ours: Measurement;
@@ -44,12 +44,9 @@ export async function measureRow(
   const count = row.once ? 1 : settings.rounds;
   // Servers that have just been started are no subject: what is compared has been running.
   const first = row.once ? 0 : -settings.uncountedRounds;
-  let lastPeer: PeerName | null = null;
+  const turns = new Turns(settings);
   const measure = async (side: Side, round: Round): Promise<Measurement> => {
-    // Ferrite collects its garbage some seconds after its load has ended, which must not count against the next.
-    const pauseMs = settings.settleMs - settings.warmupMs;
-    if (lastPeer !== null && lastPeer !== side.peer && pauseMs > 0) await delay(pauseMs);
-    lastPeer = side.peer;
+    await turns.begin(side.peer);
     return side.measure(round);
   };
   for (let number = first; number < count; number++) {

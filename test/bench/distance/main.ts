@@ -13,6 +13,7 @@ import type { LoadJob, LoadResult } from "../load/job.ts";
 import { runLoad } from "../load/run-load.ts";
 import { fullSettings } from "../settings.ts";
 import { median } from "../statistics.ts";
+import { Turns } from "../turns.ts";
 import type { Delay } from "./delay-line.ts";
 import { startDistantFerrite, startDistantRedis, type DistantPeer } from "./distant-peers.ts";
 import { roundTripMs } from "./round-trip.ts";
@@ -37,12 +38,15 @@ const { values } = parseArgs({
   },
 });
 
-function write(
+const turns = new Turns({ ...fullSettings, warmupMs: WARMUP_MS });
+
+async function write(
   { ports }: DistantPeer,
   kind: LoadJob["kind"],
   clients: Clients,
   durationMs = Number(values.seconds) * 1000,
 ): Promise<LoadResult> {
+  await turns.begin(String(ports[0]));
   const { keyCount, valueBytes } = fullSettings;
   const job = { kind, ports: [ports[0]], keyCount, valueBytes, seed: 1 };
   return runLoad({ ...job, ...clients, warmupMs: WARMUP_MS, durationMs });
