@@ -25,7 +25,7 @@ import { isKnownAt } from "./known-payloads.ts";
 import { MachineClock } from "./life-clock.ts";
 import { Mirror } from "./mirror.ts";
 import { DATA_DIRECTORY, NodeHome } from "./node-home.ts";
-import { isDiskFault, nextIncarnation, ObservedMachine } from "./node-life.ts";
+import { isDamage, isDiskFault, nextIncarnation, ObservedMachine } from "./node-life.ts";
 import { loadState, newReplica, newTicker, replicaLimits } from "./node-replica.ts";
 import type { Prng } from "./prng.ts";
 import type { Scheduler } from "./scheduler.ts";
@@ -476,7 +476,8 @@ export class SimNode {
 
   /** A disk that fails ends the node, as in production; anything else is a problem of its own. */
   #failed(error: Error): void {
-    if (!isDiskFault(error)) {
+    const hasLostSnapshot = this.replica?.service.lacksKeys === true && isDamage(error.cause);
+    if (!isDiskFault(error) && !hasLostSnapshot) {
       this.#options.events.failed(this, error);
       return;
     }

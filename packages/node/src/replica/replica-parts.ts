@@ -159,7 +159,7 @@ export class ReplicaParts {
       machine: () => this.machine,
       commands: ports.commands,
       monotonicMs,
-      isCaughtUp: () => this.service.isCaughtUp,
+      isCaughtUp: () => !this.service.isLoading,
       submit: calls.submit,
       tellCommit: (nodeKey) => {
         if (leads()) this.core.pushCommit(uuidText(nodeKey));
@@ -288,6 +288,7 @@ export class ReplicaParts {
         users: () => this.machine.users,
         appliedIndex,
         isCaughtUp: () => this.service.isCaughtUp,
+        lacksKeys: () => this.service.lacksKeys,
         isAlone,
         defer: (run) => ports.defer(run),
         confirm: (done) => calls.confirmRead(done),
@@ -357,7 +358,9 @@ export class ReplicaParts {
       onRestored: (meta, machine) => this.applied.adopt(meta, machine),
       onChunk: (chunk) => this.core.step(chunk),
       entries: this.applied,
-      beforeTaking: () => this.checks.giveUp(),
+      endOtherWalks: () => this.checks.giveUp(),
+      maxMemoryBytes: () => this.eviction.limits.own,
+      fail: (error) => calls.fail(error),
       confirmRead: (done) => calls.confirmRead(done),
       schedule: plan,
     });

@@ -38,7 +38,7 @@ import { ReplicaParts } from "./replica-parts.ts";
 import { leaderQuietMs, ticksUntilDue } from "./rest.ts";
 import type { Rounds } from "./rounds.ts";
 import { RoundWork } from "./round-work.ts";
-import type { ServiceState } from "./service-state.ts";
+import { LOADING, type ServiceState } from "./service-state.ts";
 import type { PeerPayload, TransportEvents } from "./transport.ts";
 import { ANY_READER, type BlockedRequest, type Reader, type WritePath } from "./write-path.ts";
 
@@ -204,6 +204,8 @@ export class Replica implements WritePath, TransportEvents {
     reader: Reader = ANY_READER,
     atMs: number = this.#parts.clock.nowMs(),
   ): void {
+    // It was let in before, and has waited.
+    if (this.service.lacksKeys) return reply.error(LOADING);
     this.#readRunner.run(command, argv, reply, reader, atMs);
   }
 

@@ -7,6 +7,8 @@ import type { Shortage } from "@ferrite/storage";
  */
 const TICK_MS_MAX = 100;
 
+export const LOADING = "LOADING Redis is loading the dataset in memory";
+
 const SHORTAGE_REFUSALS: Readonly<Record<Shortage, string>> = {
   room: "NOSPACE the disk of this node is full; the write was not applied. Free space in its data directory",
   openFiles:
@@ -35,6 +37,8 @@ export class ServiceState {
   shortage: Shortage | null = null;
   /** False until the state is known to be as new as what this node has shown before its start. */
   isCaughtUp = false;
+  /** Its keys have made room for those of a received snapshot, which are not there yet. */
+  lacksKeys = false;
 
   constructor(
     limits: ServiceLimits,
@@ -49,6 +53,10 @@ export class ServiceState {
 
   get isDiskFull(): boolean {
     return this.shortage !== null;
+  }
+
+  get isLoading(): boolean {
+    return !this.isCaughtUp || this.lacksKeys;
   }
 
   tick(nowMs: number): void {
@@ -80,7 +88,7 @@ export class ServiceState {
 
   /** Null when a session read would be answered now, else the error it would get. */
   readRefusal(): string | null {
-    if (!this.isCaughtUp) return "LOADING Redis is loading the dataset in memory";
+    if (this.isLoading) return LOADING;
     const { serveStaleData, maxStalenessMs } = this.#limits;
     if (serveStaleData || this.leaderSilenceMs() <= maxStalenessMs) return null;
     return "MASTERDOWN Link with MASTER is down and replica-serve-stale-data is set to 'no'.";

@@ -6,6 +6,7 @@ import { ValueType } from "@ferrite/storage";
 import type { GrowthToLength, KeyContext, WriteCommand } from "../commands/command.ts";
 import { extractKeys } from "../commands/key-extraction.ts";
 import type { Argv } from "../resp/argv.ts";
+import { SilentReply } from "../resp/silent-reply.ts";
 import type { ClientStream } from "./client-stream.ts";
 
 export interface Growth {
@@ -14,6 +15,7 @@ export interface Growth {
   readonly isCopy: boolean;
 }
 
+const UNHEARD = new SilentReply();
 const NONE: Growth = { bytes: 0, isCopy: false };
 const ANY: Growth = { bytes: Infinity, isCopy: false };
 
@@ -29,7 +31,7 @@ export function growthOf(command: WriteCommand, argv: Argv, client: ClientStream
   const run = (context: KeyContext): void => {
     growth = grows === "byCopies" ? growthByCopies(context, command) : growthOfKey(context, grows);
   };
-  client.host.writePath.runRead({ run }, argv, client.currentReply, client);
+  client.host.writePath.runRead({ run }, argv, UNHEARD, client);
   return growth;
 }
 

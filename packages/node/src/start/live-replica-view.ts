@@ -165,7 +165,7 @@ export class LiveReplicaView implements ReplicaView {
   }
 
   isCatchingUp(): boolean {
-    return !this.#replica.service.isCaughtUp;
+    return this.#replica.service.isLoading;
   }
 
   disk(): DiskFacts {

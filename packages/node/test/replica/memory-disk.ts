@@ -16,6 +16,7 @@ export class MemoryDisk {
   entries: Entry[] = [];
   /** What is committed while this is false never gets durable. */
   keepsSnapshots = true;
+  readsSnapshots = true;
   /** While this is false cursors find nothing: who is behind the cache gets a snapshot. */
   findsEntries = false;
   snapshot: { readonly meta: SnapshotMeta; readonly bytes: Buffer } | null = null;
@@ -95,7 +96,8 @@ export class MemoryDisk {
       read: (meta, { offsetBytes, lengthBytes }, onRead) => {
         const kept = this.snapshot;
         later(() => {
-          if (kept?.meta.index !== meta.index) onRead(new Error("pruned"), Buffer.alloc(0));
+          if (!this.readsSnapshots) onRead(new Error("input/output error"), Buffer.alloc(0));
+          else if (kept?.meta.index !== meta.index) onRead(new Error("pruned"), Buffer.alloc(0));
           else onRead(null, kept.bytes.subarray(offsetBytes, offsetBytes + lengthBytes));
         });
       },

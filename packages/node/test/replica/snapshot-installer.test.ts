@@ -120,6 +120,7 @@ beforeEach(() => {
   told = [];
   installer = new SnapshotInstaller(store, newMachine, {
     onStored: (meta, nextOffsetBytes) => told.push(`stored ${meta.index} to ${nextOffsetBytes}`),
+    onDurable: () => undefined,
     onRestored: (meta, machine) => told.push(`restored ${meta.index} at ${machine.appliedIndex}`),
     onFailed: (meta, error) => told.push(`failed ${meta.index}: ${error.message}`),
   });

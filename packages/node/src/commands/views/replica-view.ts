@@ -88,7 +88,7 @@ export interface ReplicaView {
   leaderSilenceMs(): number;
   /** What acl-max-staleness-ms bounds: this node knows the users up to so many ms ago; Infinity: not since its start. */
   aclStalenessMs(): number;
-  /** After a start: the state may still be older than what clients have seen of this node before. */
+  /** After a start, or when its keys have made room for a snapshot: it may lack what clients have seen of it before. */
   isCatchingUp(): boolean;
   /** Comparisons of the members' states. */
   readonly checks: StateChecksView;

@@ -344,6 +344,7 @@ export class AnswerService {
     const problem = await this.#door.confirm();
     if (problem !== null) throw new HttpError(503, problem);
     await this.#view.ready();
+    if (this.#door.isCatchingUp()) throw new HttpError(503, "LOADING this node reads a snapshot");
   }
 }
 

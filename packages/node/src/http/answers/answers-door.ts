@@ -27,7 +27,7 @@ export interface AnswersDoor {
   mayPack(): boolean;
   /** Whether a user (a byte string) may read this key now. Nobody is told of it. */
   mayRead(user: string, key: string): boolean;
-  /** Whether this node still applies what it had applied before its start. */
+  /** See ReplicaView. */
   isCatchingUp(): boolean;
   /** Whether reads of this node wait for a word of the leader (read-consistency). */
   readonly confirmsReads: boolean;

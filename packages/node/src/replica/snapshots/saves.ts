@@ -49,6 +49,10 @@ export class Saves implements SavesView {
     this.#end(true);
   }
 
+  givenUp(): void {
+    this.#beganAtMs = null;
+  }
+
   facts(): SaveFacts {
     const nowMs = this.#ports.monotonicMs();
     const since = (atMs: number | null): number | null => (atMs === null ? null : nowMs - atMs);

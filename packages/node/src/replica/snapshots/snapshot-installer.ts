@@ -1,7 +1,4 @@
-/**
- * Takes a snapshot from the leader's chunks to a new state machine. The old state serves reads until the new one is
- * whole: a snapshot that turns out to be bad changes nothing.
- */
+/** Takes a snapshot from the leader's chunks to a new state machine, beside the one that serves. */
 import type { Index, SnapshotChunk, SnapshotMeta } from "@ferrite/raft";
 import type { SnapshotSink, SnapshotStore } from "@ferrite/storage";
 import { ReplicaError } from "../../state/errors.ts";
@@ -13,7 +10,9 @@ const READ_BYTES = 1024 * 1024;
 export interface SnapshotInstallerEvents {
   /** The chunk is written; the next one may begin at `nextOffsetBytes`. */
   onStored(meta: SnapshotMeta, nextOffsetBytes: number): void;
-  /** The whole is durable in the store and `machine` holds its state. */
+  /** The whole is durable in the store, and is read into memory next. */
+  onDurable(meta: SnapshotMeta): void;
+  /** `machine` holds its state. */
   onRestored(meta: SnapshotMeta, machine: StateMachine): void;
   /** It has to be received again, from its beginning. */
   onFailed(meta: SnapshotMeta, error: Error): void;
@@ -152,6 +151,7 @@ export class SnapshotInstaller {
 
   #restore(meta: SnapshotMeta): void {
     this.#restoring = meta;
+    this.#events.onDurable(meta);
     const machine = this.#newMachine();
     restoreSnapshot(this.#store, meta, machine, (failure) => {
       // The node stops: nothing may be put in the place of anything any more.

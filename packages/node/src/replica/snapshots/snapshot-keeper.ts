@@ -20,6 +20,7 @@ import { SnapshotInstaller } from "./snapshot-installer.ts";
 import { SnapshotLoans } from "./snapshot-loans.ts";
 import { SnapshotTaker } from "./snapshot-taker.ts";
 import { isSnapshotDue, snapshotTurn, type SnapshotTurn } from "./snapshot-turns.ts";
+import { ReplicaError } from "../../state/errors.ts";
 import type { StateMachine } from "../../state/state-machine.ts";
 import type { SnapshotLoan } from "../transport.ts";
 
@@ -45,10 +46,16 @@ export interface SnapshotKeeperOptions {
   readonly entries: {
     readonly isWithinEntry: boolean;
     readonly reachedIndex: Index;
+    readonly lacksKeys: boolean;
     finishEntry(): void;
+    dropKeys(): void;
   };
+  /** Of this node; 0: there is no limit. */
+  maxMemoryBytes(): number;
+  /** The replica can not go on. */
+  fail(error: Error): void;
   /** Something else may be walking the keyspace, and has to give way. */
-  beforeTaking(): void;
+  endOtherWalks(): void;
   /** See WritePath. */
   confirmRead(done: (errorText: string | null) => void): void;
   /** There is work for a round. */
@@ -63,7 +70,7 @@ export class SnapshotKeeper {
   readonly #retention: LogRetention;
   readonly #limits: ReplicaLimits;
   readonly #entries: SnapshotKeeperOptions["entries"];
-  readonly #beforeTaking: () => void;
+  readonly #endOtherWalks: () => void;
   readonly #schedule: () => void;
   readonly #machine: () => StateMachine;
   readonly #installer: SnapshotInstaller;
@@ -93,7 +100,7 @@ export class SnapshotKeeper {
     this.#limits = replica.limits;
     this.#latest = options.latest;
     this.#entries = options.entries;
-    this.#beforeTaking = () => options.beforeTaking();
+    this.#endOtherWalks = () => options.endOtherWalks();
     this.#schedule = () => options.schedule();
     this.#machine = () => options.machine();
     this.#logBytesSince = options.core.logBytes();
@@ -102,9 +109,9 @@ export class SnapshotKeeper {
         this.#core.snapshotChunkStored(meta, nextOffsetBytes);
         this.#schedule();
       },
+      onDurable: (meta) => this.#makeRoom(meta, options.maxMemoryBytes()),
       onRestored: (meta, machine) => {
-        this.#taker?.cancel();
-        this.#taker = null;
+        this.#giveUpTaking();
         this.#latest = meta;
         this.#latestKeys = machine.keyspace.size;
         this.#takesSoon = false;
@@ -114,6 +121,7 @@ export class SnapshotKeeper {
         this.#answerAsked(meta);
       },
       onFailed: (meta, error) => {
+        if (this.#entries.lacksKeys) return options.fail(nothingToServe(error));
         this.#askAgain = { meta, atMs: this.#ports.clock.monotonicMs() + RECEIVE_AGAIN_MS };
         this.#ports.events.snapshotFailed(error);
       },
@@ -271,10 +279,22 @@ export class SnapshotKeeper {
   }
 
   cancel(): void {
-    this.#taker?.cancel();
-    this.#taker = null;
+    this.#giveUpTaking();
     this.#installer.cancel();
     this.#asked.failed("the node is being stopped");
+  }
+
+  /** The old keys serve until the new ones are there, unless both together would pass maxmemory. */
+  #makeRoom(received: SnapshotMeta, maxMemoryBytes: number): void {
+    const { keyspace } = this.#machine();
+    // Short keys take much more in memory than in a file.
+    const comingBytes = Math.max(received.sizeBytes, keyspace.dataBytes);
+    if (maxMemoryBytes === 0 || keyspace.dataBytes + comingBytes <= maxMemoryBytes) return;
+    this.#entries.finishEntry();
+    this.#giveUpTaking();
+    this.#endOtherWalks();
+    this.#latestKeys ??= keyspace.size;
+    this.#entries.dropKeys();
   }
 
   #isDue(machine: StateMachine): boolean {
@@ -328,9 +348,11 @@ export class SnapshotKeeper {
   }
 
   #take(): void {
+    // Who has asked for one is answered with the one that is being read.
+    if (this.#entries.lacksKeys) return;
     this.#entries.finishEntry();
     this.#takesSoon = false;
-    this.#beforeTaking();
+    this.#endOtherWalks();
     this.saves.began();
     const loggedBefore = this.#logBytesSince;
     const keys = this.#machine().keyspace.size;
@@ -359,6 +381,12 @@ export class SnapshotKeeper {
     });
   }
 
+  #giveUpTaking(): void {
+    this.#taker?.cancel();
+    this.#taker = null;
+    this.saves.givenUp();
+  }
+
   #answerWaiting(): void {
     const waiting = this.#waiting;
     this.#waiting = new Map();
@@ -377,4 +405,13 @@ export class SnapshotKeeper {
     this.#ports.events.snapshotFailed(error);
     this.#schedule();
   }
+}
+
+function nothingToServe(cause: Error): ReplicaError {
+  return new ReplicaError(
+    "BAD_SNAPSHOT",
+    `a received snapshot can not be read (${cause.message}), and the keys in memory have made room for it. ` +
+      "Start the node again: nothing was removed from its disk",
+    { cause },
+  );
 }

@@ -13,6 +13,7 @@ import { AppliedReports } from "./applied-reports.ts";
 import { NODE_ACTOR_ID } from "../../state/batch.ts";
 import { Freshness } from "./freshness.ts";
 import { InternalClient, type InternalOutcome } from "../internal-client.ts";
+import { LOADING } from "../service-state.ts";
 import { SettleWaiters } from "./settle-waiters.ts";
 import { Settlements } from "./settlements.ts";
 import type { PeerPayload } from "../transport.ts";
@@ -36,6 +37,8 @@ export interface UsersAccessPorts {
   users(): UserTable;
   appliedIndex(): Index;
   isCaughtUp(): boolean;
+  /** See ServiceState. */
+  lacksKeys(): boolean;
   isAlone(): boolean;
   /** Runs soon, after the I/O that is ready now. */
   defer(run: () => void): void;
@@ -109,8 +112,8 @@ export class UsersAccess implements AccessState {
   }
 
   credentialsRefusal(): string | null {
-    if (!this.#ports.isCaughtUp()) return "LOADING Redis is loading the dataset in memory";
-    return this.#freshness.refusal();
+    if (!this.#ports.isCaughtUp()) return LOADING;
+    return this.#freshness.refusal() ?? (this.#ports.lacksKeys() ? LOADING : null);
   }
 
   /** See `ReplicaView.aclStalenessMs`. */

@@ -95,7 +95,8 @@ export class AppliedSide {
   }
 
   push(committed: readonly Entry[]): void {
-    this.#queue.push(committed);
+    // The snapshot has them.
+    if (!this.lacksKeys) this.#queue.push(committed);
   }
 
   /** Applies what is committed, as far as the budget goes; the rest comes in the next round. */
@@ -135,6 +136,20 @@ export class AppliedSide {
     this.#ownIndex = 0;
   }
 
+  /** See ServiceState. */
+  get lacksKeys(): boolean {
+    return this.#ports.service.lacksKeys;
+  }
+
+  /** Between two entries, for a received snapshot that is durable. Nothing is read or applied until that one is adopted. */
+  dropKeys(): void {
+    const { keyspace, changes } = this.#machine;
+    this.#ports.service.lacksKeys = true;
+    this.#queue.clear();
+    keyspace.clear();
+    changes.hearer?.stateReplaced();
+  }
+
   /** A received snapshot is durable and restored: it takes the place of the state and of the log. */
   adopt(meta: SnapshotMeta, machine: StateMachine): void {
     if (meta.index <= this.#machine.appliedIndex) return;
@@ -150,6 +165,7 @@ export class AppliedSide {
     this.finishEntry();
     const { changes } = this.#machine;
     this.#machine = machine;
+    this.#ports.service.lacksKeys = false;
     this.#queue.clear();
     this.#ports.keyspaceReplaced(machine.keyspace);
     machine.changes.replace(changes);
