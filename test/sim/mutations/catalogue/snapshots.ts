@@ -182,6 +182,14 @@ export const snapshots: readonly Mutation[] = [
     hunts: [inFaults(30)],
   },
   {
+    id: "R22-room",
+    bugs: ["R22"],
+    title: "A snapshot is taken while the keys have made room for a received one",
+    source: "Thesis, 5.1",
+    patches: [{ file: KEEPER, find: "    if (this.#entries.lacksKeys) return;\n", replace: "" }],
+    hunts: [inScenario("no-room-for-both")],
+  },
+  {
     id: "R26",
     bugs: ["R26"],
     title: "Compaction removes segments that the snapshot does not cover",

@@ -175,10 +175,36 @@ const lentSnapshot: Scenario = {
   },
 };
 
+const noRoomForBoth: Scenario = {
+  name: "no-room-for-both",
+  about:
+    "a follower drops its keys for a snapshot, is asked for one of its own meanwhile, and may lose power",
+  members: 3,
+  stepMs: 2,
+  play(stage) {
+    const { follower } = lagBehind(stage);
+    const replica = follower.replica!;
+    replica.eviction.limits.own = 1;
+    stage.heal();
+    stage.until("its keys are gone", () => replica.keyspace.size === 0);
+    replica.snapshots.takeNow();
+    if (replica.readRefusal() === null || replica.snapshots.isTaking) {
+      stage.violated("no way back", "a state without its keys is read or saved");
+    }
+    stage.run(stage.prng.next() * 20);
+    if (stage.prng.chance(0.5)) {
+      stage.kill(follower);
+      follower.start();
+    }
+    stage.write(stage.servingLeader());
+  },
+};
+
 export const snapshotScenarios: readonly Scenario[] = [
   twoSnapshots,
   lentSnapshot,
   oldSnapshot,
   appendsMeanwhile,
   snapshotAndPower,
+  noRoomForBoth,
 ];
