@@ -43,7 +43,7 @@ export abstract class ClientStream extends ClientState implements Guest, ToldCli
   /** Nothing but what health checks ask is answered: it came without TLS, which is required. */
   mustUseTls = false;
   hasReservedPlace = false;
-  /** When the linearizable read runs that was taken last; undefined: the request is none, and runs now. */
+  /** When the read runs that was taken last; undefined: by the clock, once it has its turn. */
   readsAtMs: number | undefined = undefined;
   /** It stands for a session or a token of HTTP, and has no socket that could be made anew elsewhere. */
   isOverHttp = false;

@@ -224,6 +224,7 @@ export class Connection extends ClientStream implements WriteClient, TurnTaker {
     const { turns, view } = this.host;
     const sentBefore = view.counters.netOutputBytes;
     turns.begin(performance.now());
+    this.#dispatcher.begin();
     this.#decoding = true;
     while (at < to && this.#stall === Stall.None) {
       const end = decoder.decode(buffer, at, to, sharedArgv);

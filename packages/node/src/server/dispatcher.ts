@@ -59,6 +59,8 @@ export class Dispatcher {
   readonly #transactions: TransactionDesk;
   /** Few clients ask for scripts. */
   #scripts: ScriptDesk | null = null;
+  /** The last request was a read that ran at `client.readsAtMs`, and nothing else has happened since. */
+  #followsRead = false;
 
   constructor({ client, decoder, context, pipeline, reads, transaction }: DispatcherParts) {
     this.#client = client;
@@ -71,11 +73,18 @@ export class Dispatcher {
     this.#transactions = new TransactionDesk({ client, transaction, pipeline, confirmation });
   }
 
+  /** Requests follow that have all arrived by now. */
+  begin(): void {
+    this.#followsRead = false;
+  }
+
   /** Takes the request `argv`, which is `buffer[start, end)`; or says why it has to stay where it is for now. */
   dispatch(argv: Argv, buffer: Buffer, start: number, end: number): number {
     const client = this.#client;
     const { host } = client;
     const transactions = this.#transactions;
+    const lastReadMs = this.#followsRead && !host.turns.isSpent ? client.readsAtMs : undefined;
+    this.#followsRead = false;
     client.readsAtMs = undefined;
     if (transactions.holdsBack) {
       if (!this.#pipeline.isEmpty) return 0;
@@ -122,7 +131,8 @@ export class Dispatcher {
         if (needsConfirmation(client.consistency)) {
           return this.#readConfirmed(command, argv, end - start);
         }
-        break;
+        if (!this.#pipeline.isEmpty || mayWait(command, argv)) break;
+        return this.#read(command, argv, lastReadMs);
       default:
         if (isConfirmed(command) && needsConfirmation(client.consistency)) {
           return this.#readConfirmed(command, argv, end - start);
@@ -206,6 +216,15 @@ export class Dispatcher {
     if (!this.#decoder.isInline) return this.#pipeline.putAside(buffer, start, end, mayBeLong);
     const request = encodeMultibulk(argv);
     return this.#pipeline.putAside(request, 0, request.length, mayBeLong);
+  }
+
+  /** Reads in a row share one look at the clock, which is a fifteenth of a GET in a pipeline. */
+  #read(command: ReadCommand, argv: Argv, lastReadMs: number | undefined): number {
+    const client = this.#client;
+    client.readsAtMs = lastReadMs ?? client.host.view.replica.logicalNowMs();
+    this.#followsRead = true;
+    runCommand(this.#context, command, argv);
+    return TAKEN;
   }
 
   #readConfirmed(command: RunnableCommand, argv: Argv, sizeBytes: number): number {
