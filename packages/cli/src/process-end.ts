@@ -40,7 +40,13 @@ export async function waitForReaders(...streams: readonly Writable[]): Promise<v
 export async function endThreads(): Promise<void> {
   if (threads.size === 0) return;
   const late = new Promise((resolve) => setTimeout(resolve, THREADS_END_TIMEOUT_MS).unref());
-  await Promise.race([Promise.all([...threads].map((worker) => worker.terminate())), late]);
+  await Promise.race([Promise.all([...threads].map(endThread)), late]);
+}
+
+/** Its owner is not told: that of a node which was still starting would report a loss, and start another. */
+async function endThread(worker: Worker): Promise<void> {
+  await worker.removeAllListeners("exit").terminate();
+  threads.delete(worker);
 }
 
 export function endProcess(code: number): never {
