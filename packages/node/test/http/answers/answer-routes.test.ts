@@ -323,6 +323,11 @@ describe("/insert", () => {
 });
 
 describe("deleting", () => {
+  it("does not say that there is nothing when the keys have just made room for a snapshot", async () => {
+    room.resp.replica.isCatchingUp = () => true;
+    expect(await client.send("DELETE /entry/some")).toMatch(/^503 .*LOADING/);
+  });
+
   it("by id works for what another node has taken in a moment ago, and once", async () => {
     const id = await client.insert();
     room.answers.hidden.add(room.answers.byId(id)!);
