@@ -150,17 +150,13 @@ export class Keyspace implements KeyspaceApi {
   }
 
   /**
-   * To be called before each command that may write: when memory for entries runs short, those that lie scattered are gathered;
+   * To be called before each command that may write: entries that lie scattered are gathered (entries/compaction.ts),
    * and some pages of large collections that are gone are freed. References are void afterwards. No more than `blockBytesMax`
    * then always fits.
    */
   makeRoom(): void {
-    if (this.#live.store.entries.arena.isCrowded) {
-      this.#live.makeRoom();
-    }
-    if (this.#pages.live.store.entries.arena.isCrowded) {
-      this.#pages.live.makeRoom();
-    }
+    this.#live.makeRoom();
+    this.#pages.live.makeRoom();
     if (this.#pages.hasBuried) {
       this.#pages.digest(DIGESTED_PAGES);
     }

@@ -1,6 +1,16 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { CHUNK_BYTES } from "../../src/keyspace/entries/chunk-supply.ts";
+import {
+  CHUNK_BYTES,
+  KEPT_CHUNKS_MAX,
+  REGION_CHUNKS,
+} from "../../src/keyspace/entries/chunk-supply.ts";
+import {
+  COMPACTED_SLABS_MAX,
+  SLACK_BYTES,
+  SLACK_PART,
+} from "../../src/keyspace/entries/compaction.ts";
+import { SLAB_BYTES } from "../../src/keyspace/entries/size-classes.ts";
 import { Keyspace } from "../../src/keyspace/keyspace.ts";
 import { CollectedBytes, restored } from "./snapshot-taking.ts";
 import { findText, removeText, setText, valueOf } from "./twin.ts";
@@ -74,6 +84,66 @@ describe("entries that lie scattered", () => {
     expect(added).toBeGreaterThan(200);
     const copy = restored(out.bytes());
     expect(copy.stateHash()).toBe(before);
+  });
+});
+
+describe("with room for all", () => {
+  const valueFor = (number: number, length: number): string => `${number}`.padEnd(length, "v");
+
+  function filled(count: number, length: number): Keyspace {
+    const keyspace = new Keyspace({ hashSeed: 7, touchMemory: (_, done) => done() });
+    for (let number = 0; number < count; number++) {
+      setText(keyspace, `old:${number}`, valueFor(number, length), { expireAtMs: 1e12 + number });
+    }
+    return keyspace;
+  }
+
+  function expectEvery(step: number, keyspace: Keyspace, count: number, length: number): void {
+    keyspace.checkInvariants();
+    for (let number = 0; number < count; number += step) {
+      const found = findText(keyspace, `old:${number}`, 0);
+      expect(valueOf(keyspace, found).toString()).toBe(valueFor(number, length));
+      expect(keyspace.expireAtMs(found)).toBe(1e12 + number);
+    }
+  }
+
+  it("values of another size take the memory of those that go, though some stay in each slab", () => {
+    const keyspace = filled(40_000, 1000);
+    const before = keyspace.reservedBytes;
+    for (let number = 0; number < 40_000; number++) {
+      keyspace.makeRoom();
+      if (number % 20 !== 0) removeText(keyspace, `old:${number}`);
+      if (number % 4 === 0) setText(keyspace, `new:${number}`, "n".repeat(3600));
+    }
+    expect(keyspace.reservedBytes).toBeLessThan(before * (1 + SLACK_PART) + SLACK_BYTES);
+    expectEvery(20, keyspace, 40_000, 1000);
+  });
+
+  it.each([
+    ["oldest first", (turn: number) => turn],
+    ["newest first", (turn: number) => 19_999 - turn],
+    ["here and there", (turn: number) => (turn * 7919) % 20_000],
+  ])("memory is given back when most keys go, %s", (_, numberOf) => {
+    const keyspace = filled(20_000, 8000);
+    for (let turn = 0; turn < 20_000; turn++) {
+      keyspace.makeRoom();
+      if (numberOf(turn) % 20 !== 0) removeText(keyspace, `old:${numberOf(turn)}`);
+    }
+    const slackBytes = 2 * SLACK_BYTES + (REGION_CHUNKS + KEPT_CHUNKS_MAX + 1) * CHUNK_BYTES;
+    expect(keyspace.reservedBytes).toBeLessThan(keyspace.blockBytes + slackBytes);
+    expectEvery(20, keyspace, 20_000, 8000);
+  });
+
+  it.each([
+    ["slabs", 4000, 8000, COMPACTED_SLABS_MAX],
+    // Each has 341 blocks in use: the fourth passes MOVED_BLOCKS_MAX.
+    ["blocks", 250_000, 60, 4],
+  ])("one command waits for a limited number of %s", (_, count, length, slabsMax) => {
+    const keyspace = filled(count, length);
+    for (let number = 0; number < count; number += 2) removeText(keyspace, `old:${number}`);
+    const before = keyspace.usedBytes;
+    keyspace.makeRoom();
+    expect(Math.round((before - keyspace.usedBytes) / SLAB_BYTES)).toBe(slabsMax);
   });
 });
 

@@ -15,12 +15,12 @@
  * Addresses below 2^31 (16 GiB) are small integers for the engine; above, up to 32 GiB, all works, only slower.
  *
  * How many slabs are in use depends on what was there before, how many bytes the blocks take (`blockBytes`) does not. So that
- * whatever is below `blockBytesMax` fits, `compact` gathers the blocks of slabs that are little used.
+ * whatever is below `blockBytesMax` fits, blocks can be moved (compaction.ts).
  */
 import { CHUNK_BYTES, ChunkSupply } from "./chunk-supply.ts";
+import { copyBytes } from "./copy-bytes.ts";
 import { assertInvariant, KeyspaceError } from "./errors.ts";
 import type { TouchMemory } from "./ports.ts";
-import { sparseSlabs } from "./sparse-slabs.ts";
 import { CLASS_BLOCKS, CLASS_BYTES, CLASS_COUNT, SLAB_BYTES, sizeClassOf } from "./size-classes.ts";
 
 const SLABS_PER_CHUNK = CHUNK_BYTES / SLAB_BYTES;
@@ -38,8 +38,13 @@ const SLABS_KEPT_FREE = 4096;
 const SLABS_KEPT_FREE_PART = 1 / 16;
 /** Of a slab, what its blocks take together at least. */
 const SLAB_FILL_MIN = 0.99;
-/** Slabs emptied at once: some ms of work. */
-const SLABS_COMPACTED_MAX = 16;
+/** The emptiest of so many slabs of a class is emptied. */
+const SLABS_COMPARED = 16;
+/** By unit of the slab that is being emptied: 1 where a free block begins. */
+const freeMarks = new Uint8Array(SLAB_MASK + 1);
+
+/** Told behind the copy. */
+export type BlockMoved = (from: number, to: number) => void;
 
 export const CACHE_LINE_WORDS = 16;
 /** As much as a page has that is searched by key. Longer ones are walked, and the processor follows that by itself. */
@@ -67,8 +72,6 @@ export class Arena {
   readonly #supply: ChunkSupply;
   readonly #chunksMax: number;
   readonly #slabsKeptFree: number;
-  /** Slabs that were left when it was last tried to gain some. */
-  #slabsLeftBefore = Infinity;
   #blockBytes = 0;
   /** By chunk: a bit per slab that serves no class now. */
   #freeSlabs: number[] = [0];
@@ -87,6 +90,8 @@ export class Arena {
   #slabPrevious: Uint32Array = new Uint32Array(0);
   /** By class: first slab with a free block. 0 = none. */
   readonly #openSlab: Uint32Array = new Uint32Array(CLASS_COUNT);
+  /** By class, in all its slabs. */
+  readonly #freeBlocks: Uint32Array = new Uint32Array(CLASS_COUNT);
 
   constructor(options: ArenaOptions = {}) {
     this.#supply = new ChunkSupply(options.touchMemory);
@@ -103,10 +108,23 @@ export class Arena {
     return this.#blockBytes;
   }
 
-  /** Few slabs are left, and fewer than after the last attempt to gain some. */
+  /** Few slabs are left. */
   get isCrowded(): boolean {
-    const left = this.#chunksMax * SLABS_PER_CHUNK - this.#slabsInUse;
-    return left < this.#slabsKeptFree && left < this.#slabsLeftBefore;
+    return this.#chunksMax * SLABS_PER_CHUNK - this.#slabsInUse < this.#slabsKeptFree;
+  }
+
+  get bytesFreeInSlabs(): number {
+    return this.#slabsInUse * SLAB_BYTES - this.#blockBytes;
+  }
+
+  /** Of slabs that serve no class. */
+  get bytesFreeInChunks(): number {
+    return this.#chunkCount * CHUNK_BYTES - this.#slabsInUse * SLAB_BYTES;
+  }
+
+  /** See ChunkSupply. */
+  get hasSpareRegion(): boolean {
+    return this.#supply.hasSpareRegion;
   }
 
   /** Bytes of slabs that hold entries, and of the books. Back to its first value when all is freed. */
@@ -138,6 +156,7 @@ export class Arena {
       this.#slabFree[slab] = words[(address & UNIT_MASK) << 1]!;
     }
     this.#blockBytes += CLASS_BYTES[sizeClass];
+    this.#freeBlocks[sizeClass] -= 1;
     const used = this.#slabUsed[slab] + 1;
     this.#slabUsed[slab] = used;
     if (used === CLASS_BLOCKS[sizeClass]) {
@@ -154,6 +173,7 @@ export class Arena {
     const used = this.#slabUsed[slab];
     assertInvariant(used > 0, "a block is freed in an unused slab");
     this.#blockBytes -= CLASS_BYTES[sizeClass];
+    this.#freeBlocks[sizeClass] += 1;
     this.#slabUsed[slab] = used - 1;
     if (used === CLASS_BLOCKS[sizeClass]) {
       this.#open(slab, sizeClass);
@@ -186,48 +206,75 @@ export class Arena {
     return this.#views[address >>> CHUNK_SHIFT];
   }
 
-  /** Gains slabs by moving blocks of those that are little used into others. `moved` is told of each, behind its copy. */
-  compact(moved: (from: number, to: number) => void): void {
-    const books = { slabClass: this.#slabClass, slabUsed: this.#slabUsed };
-    const slabs = sparseSlabs(books, this.buffers.length * SLABS_PER_CHUNK, SLABS_COMPACTED_MAX);
-    // Out of the lists first, so that nothing is moved into one that is to be emptied.
-    for (const slab of slabs) {
-      this.#close(slab, this.#slabClass[slab]);
+  /** One whose blocks all fit into the other slabs of its class, which has most that is free; 0: there is none. */
+  spareSlab(): number {
+    let slab = 0;
+    let spareSlabsMax = 0;
+    for (let sizeClass = 0; sizeClass < CLASS_COUNT; sizeClass += 1) {
+      const spareSlabs = Math.floor(this.#freeBlocks[sizeClass] / CLASS_BLOCKS[sizeClass]);
+      if (spareSlabs <= spareSlabsMax) continue;
+      spareSlabsMax = spareSlabs;
+      slab = this.#openSlab[sizeClass];
     }
-    for (const slab of slabs) {
-      this.#empty(slab, moved);
+    let emptiest = slab;
+    for (let left = SLABS_COMPARED; left > 0 && slab !== 0; left -= 1) {
+      if (this.#slabUsed[slab] < this.#slabUsed[emptiest]) emptiest = slab;
+      slab = this.#slabNext[slab];
     }
-    this.#slabsLeftBefore = this.#chunksMax * SLABS_PER_CHUNK - this.#slabsInUse;
+    return emptiest;
   }
 
-  #empty(slab: number, moved: (from: number, to: number) => void): void {
+  /** Of those in use, of which there is one at least. New ones are taken from the other end. */
+  lastSlab(): number {
+    let chunk = this.buffers.length - 1;
+    while (this.buffers[chunk].length === 0 || this.#freeSlabs[chunk] === ALL_SLABS_FREE)
+      chunk -= 1;
+    return chunk * SLABS_PER_CHUNK + 31 - Math.clz32(~this.#freeSlabs[chunk] & ALL_SLABS_FREE);
+  }
+
+  /** Moves the blocks of a slab to where new ones would go. Returns how many. */
+  empty(slab: number, moved: BlockMoved): number {
     const sizeClass = this.#slabClass[slab];
     const bytes = CLASS_BYTES[sizeClass];
-    const free = this.#freeBlocks(slab);
+    const used = this.#slabUsed[slab];
     const first = (slab << SLAB_SHIFT) >>> 0;
+    const source = this.buffers[first >>> CHUNK_SHIFT];
+    if (used < CLASS_BLOCKS[sizeClass]) this.#close(slab, sizeClass);
+    this.#markFreeBlocks(slab);
     for (let block = 0; block < this.#slabFresh[slab]; block += 1) {
       const from = first + ((block * bytes) >>> 3);
-      if (free.has(from)) {
-        continue;
-      }
+      if (freeMarks[from & SLAB_MASK] === 1) continue;
       const to = this.allocate(bytes);
-      const word = (from & UNIT_MASK) << 1;
-      const content = this.words[from >>> CHUNK_SHIFT].subarray(word, word + (bytes >>> 2));
-      this.words[to >>> CHUNK_SHIFT].set(content, (to & UNIT_MASK) << 1);
-      this.#blockBytes -= bytes;
+      const start = (from & UNIT_MASK) << 3;
+      copyBytes(
+        source,
+        start,
+        start + bytes,
+        this.buffers[to >>> CHUNK_SHIFT],
+        (to & UNIT_MASK) << 3,
+      );
       moved(from, to);
     }
+    this.#blockBytes -= used * bytes;
+    this.#freeBlocks[sizeClass] += used;
     this.#slabUsed[slab] = 0;
     this.#releaseSlab(slab);
+    return used;
   }
 
-  #freeBlocks(slab: number): Set<number> {
-    const free = new Set<number>();
+  #markFreeBlocks(slab: number): void {
+    freeMarks.fill(0);
     for (let address = this.#slabFree[slab]; address !== 0;) {
-      free.add(address);
+      freeMarks[address & SLAB_MASK] = 1;
       address = this.words[address >>> CHUNK_SHIFT][(address & UNIT_MASK) << 1]!;
     }
-    return free;
+  }
+
+  /** While `hasSpareRegion`: one chunk gets other memory. Its addresses stay. */
+  leaveNewestRegion(): void {
+    const memory = this.#supply.newestMemory();
+    const chunk = this.buffers.findLastIndex(({ buffer }) => buffer === memory);
+    this.#placeChunk(chunk, this.#supply.exchange(this.buffers[chunk]));
   }
 
   /**
@@ -251,13 +298,20 @@ export class Arena {
       blockBytes += CLASS_BYTES[sizeClass];
     }
     let slabsInUse = 0;
+    const freeBlocks = new Uint32Array(CLASS_COUNT);
     for (let slab = SLABS_PER_CHUNK; slab < this.buffers.length * SLABS_PER_CHUNK; slab += 1) {
       const used = this.#slabUsed[slab];
       assertInvariant(used === (usedBySlab.get(slab) ?? 0), "a slab's count of blocks is wrong");
       slabsInUse += used > 0 ? 1 : 0;
+      const sizeClass = this.#slabClass[slab];
+      if (used > 0) freeBlocks[sizeClass] += CLASS_BLOCKS[sizeClass] - used;
       this.#checkFreeBlocks(slab, blocks);
     }
     assertInvariant(slabsInUse === this.#slabsInUse, "the count of slabs in use is wrong");
+    assertInvariant(
+      freeBlocks.every((count, at) => count === this.#freeBlocks[at]),
+      "free blocks are counted wrong",
+    );
     assertInvariant(blockBytes === this.#blockBytes, "the bytes of blocks are counted wrong");
   }
 
@@ -304,13 +358,16 @@ export class Arena {
     this.#slabFresh[slab] = 0;
     this.#slabFree[slab] = 0;
     this.#slabsInUse += 1;
+    this.#freeBlocks[sizeClass] += CLASS_BLOCKS[sizeClass];
     this.#open(slab, sizeClass);
     return slab;
   }
 
   #releaseSlab(slab: number): void {
     const chunk = Math.floor(slab / SLABS_PER_CHUNK);
+    const sizeClass = this.#slabClass[slab];
     this.#slabsInUse -= 1;
+    this.#freeBlocks[sizeClass] -= CLASS_BLOCKS[sizeClass];
     const free = this.#freeSlabs[chunk] | (1 << (slab % SLABS_PER_CHUNK));
     this.#freeSlabs[chunk] = free;
     if (chunk < this.#lowestOpenChunk) {
@@ -346,15 +403,18 @@ export class Arena {
         `the keyspace holds ${this.#chunksMax} chunks, its limit`,
       );
     }
-    const bytes = this.#supply.take();
-    this.buffers[chunk] = bytes;
-    this.words[chunk] = new Uint32Array(bytes.buffer, bytes.byteOffset, CHUNK_BYTES >>> 2);
-    this.#views[chunk] = new DataView(bytes.buffer, bytes.byteOffset, CHUNK_BYTES);
+    this.#placeChunk(chunk, this.#supply.take());
     this.#freeSlabs[chunk] = ALL_SLABS_FREE;
     this.#chunkCount += 1;
     this.#emptyChunks += 1;
     this.#growBooks((chunk + 1) * SLABS_PER_CHUNK);
     return chunk;
+  }
+
+  #placeChunk(chunk: number, bytes: Buffer): void {
+    this.buffers[chunk] = bytes;
+    this.words[chunk] = new Uint32Array(bytes.buffer, bytes.byteOffset, CHUNK_BYTES >>> 2);
+    this.#views[chunk] = new DataView(bytes.buffer, bytes.byteOffset, CHUNK_BYTES);
   }
 
   #growBooks(slabs: number): void {

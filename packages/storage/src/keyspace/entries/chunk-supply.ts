@@ -50,6 +50,25 @@ export class ChunkSupply {
     return this.#readyCount * CHUNK_BYTES;
   }
 
+  /** More is ready than the newest region in use and an empty one behind it can hold: older ones have room for its chunks. */
+  get hasSpareRegion(): boolean {
+    return this.#readyCount >= REGION_CHUNKS + KEPT_CHUNKS_MAX;
+  }
+
+  /** Of the regions in use. */
+  newestMemory(): ArrayBufferLike | undefined {
+    return [...this.#regions.values()].findLast(({ taken }) => taken > 0)?.memory;
+  }
+
+  /** While `hasSpareRegion`: takes a chunk back, and gives one of the oldest region with room that has the same content. */
+  exchange(chunk: Buffer): Buffer {
+    const other = this.#takeReady()!;
+    this.#regions.get(other.buffer)!.taken += 1;
+    other.set(chunk);
+    this.giveBack(chunk);
+    return other;
+  }
+
   /** A chunk of undefined content. It never waits for the other thread, and is never the one which that may still write to. */
   take(): Buffer {
     const touch = this.#touch;

@@ -3,6 +3,7 @@
  * index, the table of volatile keys and a running snapshot agree with them.
  */
 import { AccessClock, type UseCounting } from "./access-clock.ts";
+import { compact, needsCompaction } from "./compaction.ts";
 import type { ByteRange, EntryRef } from "./ports.ts";
 import type { ArenaOptions } from "./arena.ts";
 import { copyBytes } from "./copy-bytes.ts";
@@ -369,7 +370,8 @@ export class LiveEntries {
 
   /** See Keyspace.makeRoom. */
   makeRoom(): void {
-    this.store.entries.arena.compact((from, to) => this.#follow(from, to));
+    const { arena } = this.store.entries;
+    if (needsCompaction(arena)) compact(arena, this.#follow.bind(this));
   }
 
   /** Lets the index and the table of volatile keys point to where an entry has moved. */
