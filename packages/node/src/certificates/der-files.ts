@@ -9,18 +9,21 @@ const PADDING: ReadonlySet<number> = new Set([0x0a, 0x0d, 0x1a]);
 
 /** Null when the file is not in DER from its first byte to its last: text that begins with `0` looks like it. */
 export function derBlocks(bytes: Buffer): readonly PemBlock[] | null {
-  let end = bytes.length;
-  while (end > 0 && PADDING.has(bytes[end - 1])) end--;
-  const parts = sequencesIn(bytes) ?? sequencesIn(bytes.subarray(0, end));
+  const parts = sequencesIn(bytes);
   if (parts === null || parts.length === 0) return null;
   return parts.map((der) => ({ label: labelOf(der), headers: [], der }));
 }
 
 function sequencesIn(bytes: Buffer): readonly Buffer[] | null {
   try {
-    const reader = new DerReader(bytes);
     const parts: Buffer[] = [];
-    while (!reader.isDone) parts.push(reader.next(TAG.sequence).whole);
+    for (let at = 0; at < bytes.length;) {
+      const { whole } = new DerReader(bytes.subarray(at)).next(TAG.sequence);
+      parts.push(whole);
+      // Its length alone says where it ends: the last byte of a signature may look like padding.
+      at += whole.length;
+      while (PADDING.has(bytes[at])) at++;
+    }
     return parts;
   } catch {
     return null;
