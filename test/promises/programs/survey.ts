@@ -25,7 +25,7 @@ export async function surveyCheckout(root: string, release: string): Promise<Sur
 /** All of the surface that is the same whichever release it is compared with. */
 export function surveyOffers(root: string): Promise<Surface> {
   const program = compiledProgram(root);
-  return withCluster(program, async (ports, folder) => ({
+  return withCluster(program, [], async (ports, folder) => ({
     ...(await surveyServer(ports)),
     ...(await surveyHttp(ports.http[0])),
     ...(await surveyCommandLine(program, { ports, folder })),
@@ -33,9 +33,12 @@ export function surveyOffers(root: string): Promise<Surface> {
   }));
 }
 
-/** The programs of `release`, with `program` as their `ferrite` and their cluster. */
+/**
+ * The programs of `release`, with `program` as their `ferrite` and their cluster. They read through one node what they have just written
+ * through another, with a new connection for each command: by default no version has promised what that prints.
+ */
 export function runOnNewCluster(release: string, program: string): Promise<Printed> {
-  return withCluster(program, (cluster) =>
+  return withCluster(program, ["--set", "read-consistency=linearizable"], (cluster) =>
     runProgramsOfThen(release, { ferrite: program, cluster }),
   );
 }
@@ -47,11 +50,12 @@ function compiledProgram(root: string): string {
 
 async function withCluster<Result>(
   program: string,
+  flags: readonly string[],
   use: (ports: Ports, folder: string) => Promise<Result>,
 ): Promise<Result> {
   const folder = mkdtempSync(join(tmpdir(), "ferrite-survey-"));
   const ports = await freeClusterPorts(3);
-  const words = [...devWords(ports), "--nodes", "3", "--data-dir", ".ferrite"];
+  const words = [...devWords(ports), "--nodes", "3", "--data-dir", ".ferrite", ...flags];
   const ferrite = await LaunchedFerrite.start({ program, folder, words, httpPorts: ports.http });
   try {
     return await use(ports, folder);
