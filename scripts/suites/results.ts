@@ -1,7 +1,7 @@
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 
-import { strayErrorsFile } from "./stray-errors.ts";
+import { failuresFile } from "./failures.ts";
 
 /** How one step came out. */
 export interface StepResult {
@@ -20,19 +20,8 @@ interface VitestReport {
   readonly numFailedTests: number;
   readonly numPendingTests: number;
   readonly numTodoTests: number;
-  readonly testResults: readonly {
-    readonly name: string;
-    readonly message?: string;
-    readonly assertionResults: readonly {
-      readonly status: string;
-      readonly fullName: string;
-      readonly failureMessages?: readonly string[];
-    }[];
-  }[];
 }
 
-/** So much of why a test failed is repeated. */
-const FAILURE_LINES_MAX = 8;
 const FAILURES_SHOWN_MAX = 10;
 
 /**
@@ -51,24 +40,8 @@ export function countVitest(
   if (failed === 0 && (exitCode !== 0 || passed === 0)) {
     failed = 1;
   }
-  const strayErrors = readReport<string[]>(strayErrorsFile(reportFile)) ?? [];
-  const failures = report === null ? [] : describeFailures(report, strayErrors);
-  return { passed, failed, skipped, failures };
-}
-
-function describeFailures(report: VitestReport, strayErrors: readonly string[]): string[] {
-  const failures = report.testResults.flatMap(({ name, message = "", assertionResults }) => {
-    const failed = assertionResults.filter(({ status }) => status === "failed");
-    if (failed.length === 0 && message !== "") return [firstLines(`${name}: ${message}`)];
-    return failed.map(({ fullName, failureMessages = [] }) =>
-      firstLines(`${name}: ${fullName}\n${failureMessages.join("\n")}`),
-    );
-  });
-  return [...failures, ...strayErrors.map(firstLines)].slice(0, FAILURES_SHOWN_MAX);
-}
-
-function firstLines(text: string): string {
-  return text.split("\n").slice(0, FAILURE_LINES_MAX).join("\n");
+  const failures = readReport<string[]>(failuresFile(reportFile)) ?? [];
+  return { passed, failed, skipped, failures: failures.slice(0, FAILURES_SHOWN_MAX) };
 }
 
 // oxlint-disable-next-line typescript/no-unnecessary-type-parameters -- the caller knows who wrote the file
@@ -104,7 +77,7 @@ export class ResultFile {
   reportFile(name: string): string {
     const path = join(dirname(this.#path), `${name}.json`);
     rmSync(path, { force: true });
-    rmSync(strayErrorsFile(path), { force: true });
+    rmSync(failuresFile(path), { force: true });
     return path;
   }
 

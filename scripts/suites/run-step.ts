@@ -26,7 +26,7 @@ export async function runStep(
   if (step.kind === "vitest") {
     reportFile = results.reportFile(step.name);
     args.push("--reporter=default", "--reporter=json", `--outputFile.json=${reportFile}`);
-    args.push(`--reporter=${join(import.meta.dirname, "stray-errors.ts")}`);
+    args.push(`--reporter=${join(import.meta.dirname, "failures.ts")}`);
   }
   const exitCode = await runNode(root, args, { ...options, ...step });
   const durationMs = Date.now() - startedMs;

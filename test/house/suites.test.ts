@@ -45,12 +45,20 @@ describe("A vitest suite", () => {
     expect(describeResults([result])).toMatch(/a\.test\.ts: b\n.*expected 1 to be 2/);
   });
 
+  test("says where long values differ, and at which line of the test", async () => {
+    const { failures } = await runSuite({
+      "a.test.ts": `const long = Array.from({ length: 50 }, (_, at) => at);\ntest("a", () => expect(long.with(37, 1000)).toEqual(long));\n`,
+    });
+    expect(failures.join("\n")).toMatch(/\n- +37,\n\+ +1000,\n +at \S+a\.test\.ts:3:\d+$/);
+  });
+
   test("fails when a file does not load, though no test failed", async () => {
     const result = await runSuite({
       "a.test.ts": `test("a", () => {});\n`,
       "b.test.ts": `throw new Error("does not load");\n`,
     });
     expect(result).toMatchObject({ passed: 1, failed: 1 });
+    expect(describeResults([result])).toContain("b.test.ts: does not load");
   });
 
   test("fails when there is no test at all", async () => {
