@@ -7,6 +7,8 @@ import {
 } from "../../src/keyspace/entries/chunk-supply.ts";
 import {
   COMPACTED_SLABS_MAX,
+  EARNED_PER_BYTE,
+  EARNED_PER_WRITE_BYTES,
   SLACK_BYTES,
   SLACK_PART,
 } from "../../src/keyspace/entries/compaction.ts";
@@ -144,6 +146,24 @@ describe("with room for all", () => {
     const before = keyspace.usedBytes;
     keyspace.makeRoom();
     expect(Math.round((before - keyspace.usedBytes) / SLAB_BYTES)).toBe(slabsMax);
+  });
+
+  it.each([0, 500])("many writes of %i bytes wait for moves in proportion to that", (length) => {
+    const keyspace = filled(100_000, 1000);
+    const kept = Array.from({ length: 50_000 }, (_, half) => `old:${2 * half + 1}`);
+    for (let number = 0; number < 100_000; number += 2) removeText(keyspace, `old:${number}`);
+    const places = kept.map((key) => findText(keyspace, key, 0));
+    const before = keyspace.blockBytes;
+    for (let number = 0; number < 2000; number++) {
+      keyspace.makeRoom();
+      setText(keyspace, `new:${number}`, "n".repeat(length));
+    }
+    const moved = kept.filter((key, at) => findText(keyspace, key, 0) !== places[at]);
+    const movedBytes = (moved.length / kept.length) * before;
+    const earnedBytes =
+      2000 * EARNED_PER_WRITE_BYTES + (keyspace.blockBytes - before) * EARNED_PER_BYTE;
+    expect(movedBytes).toBeGreaterThan(earnedBytes);
+    expect(movedBytes).toBeLessThan(earnedBytes + (COMPACTED_SLABS_MAX + 1) * SLAB_BYTES);
   });
 });
 

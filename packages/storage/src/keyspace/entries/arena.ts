@@ -73,6 +73,7 @@ export class Arena {
   readonly #chunksMax: number;
   readonly #slabsKeptFree: number;
   #blockBytes = 0;
+  #changedBytes = 0;
   /** By chunk: a bit per slab that serves no class now. */
   #freeSlabs: number[] = [0];
   /** No chunk below has a free slab. */
@@ -106,6 +107,13 @@ export class Arena {
   /** Bytes of the blocks in use: the same wherever the same entries are. */
   get blockBytes(): number {
     return this.#blockBytes;
+  }
+
+  /** Of the blocks that were allocated or freed since the last call. */
+  takeChangedBytes(): number {
+    const bytes = this.#changedBytes;
+    this.#changedBytes = 0;
+    return bytes;
   }
 
   /** Few slabs are left. */
@@ -156,6 +164,7 @@ export class Arena {
       this.#slabFree[slab] = words[(address & UNIT_MASK) << 1]!;
     }
     this.#blockBytes += CLASS_BYTES[sizeClass];
+    this.#changedBytes += CLASS_BYTES[sizeClass];
     this.#freeBlocks[sizeClass] -= 1;
     const used = this.#slabUsed[slab] + 1;
     this.#slabUsed[slab] = used;
@@ -173,6 +182,7 @@ export class Arena {
     const used = this.#slabUsed[slab];
     assertInvariant(used > 0, "a block is freed in an unused slab");
     this.#blockBytes -= CLASS_BYTES[sizeClass];
+    this.#changedBytes += CLASS_BYTES[sizeClass];
     this.#freeBlocks[sizeClass] += 1;
     this.#slabUsed[slab] = used - 1;
     if (used === CLASS_BLOCKS[sizeClass]) {

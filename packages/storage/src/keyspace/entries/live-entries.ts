@@ -3,7 +3,7 @@
  * index, the table of volatile keys and a running snapshot agree with them.
  */
 import { AccessClock, type UseCounting } from "./access-clock.ts";
-import { compact, needsCompaction } from "./compaction.ts";
+import { Compaction } from "./compaction.ts";
 import type { ByteRange, EntryRef } from "./ports.ts";
 import type { ArenaOptions } from "./arena.ts";
 import { copyBytes } from "./copy-bytes.ts";
@@ -40,6 +40,7 @@ export class LiveEntries {
   onPagesGone: ((ref: EntryRef) => void) | null = null;
   observer: KeyObserver | null = null;
   readonly #options: ArenaOptions;
+  readonly #compaction: Compaction = new Compaction((from, to) => this.#follow(from, to));
   /** Filled anew for each entry that is made, so that making one allocates nothing. */
   readonly #fields: EntryFields = {
     database: 0,
@@ -370,8 +371,7 @@ export class LiveEntries {
 
   /** See Keyspace.makeRoom. */
   makeRoom(): void {
-    const { arena } = this.store.entries;
-    if (needsCompaction(arena)) compact(arena, this.#follow.bind(this));
+    this.#compaction.step(this.store.entries.arena);
   }
 
   /** Lets the index and the table of volatile keys point to where an entry has moved. */
