@@ -50,7 +50,7 @@ storage:
 resources:
   requests: { cpu: 500m, memory: 1Gi }
   limits: { memory: 1Gi }
-# Empty: half of the memory limit.
+# Empty: half of the memory limit. For a semantic cache, whose index is not counted, give a third.
 maxmemory: ""
 
 # Any other setting of docs/configuration.md by its name, such as loglevel: debug

@@ -24,6 +24,8 @@ export interface LiveNode {
   readonly certificates: readonly CredentialHealth[];
   /** Bytes of keys and values. */
   readonly usedBytes: number;
+  /** Of the whole process. */
+  readonly residentBytes: number;
   /** By what the wall clock was set since the start. */
   readonly clockStepMs: number;
   /** The cluster's time less the wall clock. */

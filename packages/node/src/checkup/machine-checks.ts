@@ -12,6 +12,10 @@ const MEBIBYTE = 1024 * 1024;
 const PROCESS_BYTES = 256 * MEBIBYTE;
 /** From then on a node alone on its machine is told of memory. */
 const LARGE_SHARE = 0.5;
+/** From then on a node is told of it whatever maxmemory is. */
+const NEARLY_ALL_SHARE = 0.9;
+/** With the holes between keys, a sixteenth at most, that stays below nearly all. */
+const ADVISED_SHARE = 0.84;
 const CLOCK_STEP_MS_MAX = 500;
 
 export function machineChecks(node: CheckedNode): readonly CheckResult[] {
@@ -36,7 +40,8 @@ export function memoryCheck(
   const seen = `${sizeText(limit.bytes)} of memory for ${whose}, maxmemory ${maxMemoryBytes === 0 ? "without a limit" : sizeText(maxMemoryBytes)}`;
   const besidesBytes = PROCESS_BYTES + logCacheBytesMax + proposalQueueBytesMax;
   const fittingBytes = Math.max(limit.bytes - besidesBytes, limit.bytes / 4);
-  const command = toSet(node, "maxMemoryBytes", `${Math.floor(fittingBytes / MEBIBYTE)}mb`);
+  const advisedBytes = Math.max(limit.bytes * ADVISED_SHARE - besidesBytes, limit.bytes / 4);
+  const command = toSet(node, "maxMemoryBytes", `${Math.floor(advisedBytes / MEBIBYTE)}mb`);
   if (node.live !== null && limit.isOfGroup && heapBytesMax > limit.bytes) {
     const cause = `Node.js was allowed a heap of ${sizeText(heapBytesMax)}: the kernel would end the node before it cleans up`;
     const heapMiB = Math.floor(limit.bytes / 4 / MEBIBYTE);
@@ -49,6 +54,15 @@ export function memoryCheck(
   if (maxMemoryBytes > limit.bytes - besidesBytes && maxMemoryBytes > fittingBytes) {
     const cause = `a node takes up to ${sizeText(besidesBytes)} beside its keys and values: the kernel ends it before maxmemory refuses a write`;
     return error(name, { symptom: seen, cause, command });
+  }
+  const residentBytes = node.live?.residentBytes ?? 0;
+  if (residentBytes > limit.bytes * NEARLY_ALL_SHARE) {
+    const lessBytes = maxMemoryBytes === 0 ? advisedBytes : maxMemoryBytes * (3 / 4);
+    return warning(name, {
+      symptom: `${seen}; the node takes ${sizeText(residentBytes)}`,
+      cause: `the kernel ends it when it needs a little more. maxmemory counts keys and values, ${sizeText(usedBytes)} now, and neither what clients have on their way nor the index of a semantic cache`,
+      command: toSet(node, "maxMemoryBytes", `${Math.ceil(lessBytes / MEBIBYTE)}mb`),
+    });
   }
   if (maxMemoryBytes > 0) return good(name, seen);
   if (!limit.isOfGroup && usedBytes < limit.bytes * LARGE_SHARE) return good(name, seen);

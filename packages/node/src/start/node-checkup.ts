@@ -33,6 +33,7 @@ export function createCheckup(
       disk: view.disk(),
       certificates: certificates.health(),
       usedBytes: view.keyspace.usedBytes,
+      residentBytes: process.memoryUsage.rss(),
       clockStepMs: clockSteps.sumMs(),
       clockOffsetMs: view.clockOffsetMs(),
       answersRefusal: answersRefusal(),

@@ -27,7 +27,7 @@ describe("memory", () => {
   it("is an error when maxmemory lets the node grow until the kernel ends it", () => {
     expect(memoryCheck(running({ maxmemory: "4gb" }), container, heap)).toMatchObject({
       state: "error",
-      command: "redis-cli -p 6379 config set maxmemory 3712mb",
+      command: "redis-cli -p 6379 config set maxmemory 3056mb",
     });
     expect(memoryCheck(running({ maxmemory: "3712mb" }), container, heap).state).toBe("good");
   });
@@ -38,6 +38,19 @@ describe("memory", () => {
     expect(memoryCheck(running(), machine, heap).state).toBe("good");
     const full = running({}, { usedBytes: 3 * GIBIBYTE });
     expect(memoryCheck(full, machine, heap).state).toBe("warning");
+  });
+
+  it("warns of a node that takes nearly all there is, though its maxmemory would fit", () => {
+    const taking = (gibibytes: number) => {
+      const live = { usedBytes: 2 * GIBIBYTE, residentBytes: gibibytes * GIBIBYTE };
+      return memoryCheck(running({ maxmemory: "2gb" }, live), container, heap);
+    };
+    expect(taking(3.5).state).toBe("good");
+    expect(taking(3.7)).toMatchObject({
+      state: "warning",
+      symptom: expect.stringContaining("the node takes 3.7 GiB"),
+      command: "redis-cli -p 6379 config set maxmemory 1536mb",
+    });
   });
 
   it("warns of a heap that may grow beyond the container", () => {

@@ -27,6 +27,7 @@ export function running(
     disk: { stalledMs: null, stalls: 0, damages: 0, missingUpTo: null },
     certificates: [],
     usedBytes: 0,
+    residentBytes: 0,
     clockStepMs: 0,
     clockOffsetMs: 0,
     answersRefusal: null,
