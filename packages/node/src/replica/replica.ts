@@ -38,7 +38,8 @@ import { ReplicaParts } from "./replica-parts.ts";
 import { leaderQuietMs, ticksUntilDue } from "./rest.ts";
 import type { Rounds } from "./rounds.ts";
 import { RoundWork } from "./round-work.ts";
-import { LOADING, type ServiceState } from "./service-state.ts";
+import { LOADING } from "../commands/error-texts.ts";
+import type { ServiceState } from "./service-state.ts";
 import type { PeerPayload, TransportEvents } from "./transport.ts";
 import { ANY_READER, type BlockedRequest, type Reader, type WritePath } from "./write-path.ts";
 

@@ -1,13 +1,12 @@
 /** Whether this node can serve at all: what keeps it from taking writes or answering reads, in the words a client gets. */
 import type { Shortage } from "@ferrite/storage";
+import { LOADING } from "../commands/error-texts.ts";
 
 /**
  * What one tick counts for at most. After a pause of the whole process (SIGSTOP, a machine that stood still) what the leader
  * said meanwhile is there and only not read yet: that is no silence of the leader.
  */
 const TICK_MS_MAX = 100;
-
-export const LOADING = "LOADING Redis is loading the dataset in memory";
 
 const SHORTAGE_REFUSALS: Readonly<Record<Shortage, string>> = {
   room: "NOSPACE the disk of this node is full; the write was not applied. Free space in its data directory",

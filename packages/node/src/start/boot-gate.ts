@@ -1,9 +1,7 @@
 /** Access control of a node that starts: nobody is honoured before it is known who the first users of the cluster are. */
 import type { UsersChange, UserTable } from "@ferrite/acl";
+import { LOADING } from "../commands/error-texts.ts";
 import type { AccessState, UsersOutcome, UsersProposal } from "../commands/views/access-state.ts";
-
-/** Redis' words of a server that starts, which clients know to wait for. */
-const STARTING = "LOADING Redis is loading the dataset in memory";
 
 /** The users of the replica, closed until `open` is called. */
 export class BootGate implements AccessState {
@@ -23,7 +21,7 @@ export class BootGate implements AccessState {
   }
 
   credentialsRefusal(): string | null {
-    return this.#state.credentialsRefusal() ?? (this.#isOpen ? null : STARTING);
+    return this.#state.credentialsRefusal() ?? (this.#isOpen ? null : LOADING);
   }
 
   propose(

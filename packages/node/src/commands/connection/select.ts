@@ -1,6 +1,7 @@
 import { DATABASES_LEVEL } from "../../members/feature-level.ts";
 import type { EdgeCommand, EdgeContext, WriteContext } from "../command.ts";
 import { usableDatabase } from "../database.ts";
+import { LOADING } from "../error-texts.ts";
 import { isLoading } from "../server/loading.ts";
 
 /** SELECT index */
@@ -29,7 +30,7 @@ function runSelect({ argv, client, server, reply }: EdgeContext): void {
   } else if (typeof usableDatabase(argv, 1, DATABASES_LEVEL) === "number") {
     if (isLoading(server)) {
       // The level is not known yet. Some clients do not look at the answer, and would go on in database 0 as soon as they are served.
-      reply.error("LOADING Redis is loading the dataset in memory");
+      reply.error(LOADING);
       client.close(true);
       return;
     }

@@ -13,7 +13,7 @@ import { AppliedReports } from "./applied-reports.ts";
 import { NODE_ACTOR_ID } from "../../state/batch.ts";
 import { Freshness } from "./freshness.ts";
 import { InternalClient, type InternalOutcome } from "../internal-client.ts";
-import { LOADING } from "../service-state.ts";
+import { LOADING } from "../../commands/error-texts.ts";
 import { SettleWaiters } from "./settle-waiters.ts";
 import { Settlements } from "./settlements.ts";
 import type { PeerPayload } from "../transport.ts";
