@@ -6,13 +6,12 @@ import {
   type ConnectionFlags,
   wholeNumber,
 } from "../connection/connection-options.ts";
-import type { NodeSession } from "../connection/node-session.ts";
 import { withSession } from "../connection/operator-login.ts";
 import { CliError } from "../errors.ts";
 import { findMembers, type Member } from "../status/members.ts";
 import type { World } from "../world.ts";
 import { outcomeByMembers } from "./change-outcome.ts";
-import { readMembership, type ChangeReport, type MembershipReport } from "./member-report.ts";
+import { askChange, readMembership, type ChangeReport } from "./member-report.ts";
 import { describeChange, isOver, progressLine } from "./render-members.ts";
 
 export interface ChangeFlags extends ConnectionFlags {
@@ -57,10 +56,7 @@ export async function changeMembership(
   words: readonly string[],
 ): Promise<void> {
   const members = flags.wait ? await findMembers(world, flags) : [];
-  const taken = await withSession(world, flags, async (session) => {
-    await session.askOne("FERRITE.MEMBER", ...words);
-    return ownChange(session, await readMembership(session));
-  });
+  const taken = await withSession(world, flags, (session) => askChange(session, words));
   const over = flags.wait ? await follow({ world, flags, members }, taken) : taken;
   if (flags.json) world.print(JSON.stringify(over, null, 2));
   else if (!isOver(over)) world.print(`${describeChange(over)}: taken`);
@@ -68,11 +64,6 @@ export async function changeMembership(
   if (isOver(over) && over.phase !== "done") {
     throw new CliError("refused", `${describeChange(over)}: ${over.reason ?? over.phase}`);
   }
-}
-
-function ownChange(session: NodeSession, { change }: MembershipReport): ChangeReport {
-  if (change !== null) return change;
-  throw new CliError("unreachable", `${session.where}: took the change and does not know it`);
 }
 
 interface Following {

@@ -1,4 +1,4 @@
-/** What FERRITE.MEMBER LIST says, read with care: it comes from another machine and maybe from another version. */
+/** What FERRITE.MEMBER says, read with care: it comes from another machine and maybe from another version. */
 import { CliError } from "../errors.ts";
 import type { NodeSession } from "../connection/node-session.ts";
 import type { RespValue } from "../connection/resp-value.ts";
@@ -53,7 +53,21 @@ export interface MembershipReport {
 /** Asks for the members and the change under way. @throws CliError */
 export async function readMembership(session: NodeSession): Promise<MembershipReport> {
   const reply = await session.askOne("FERRITE.MEMBER", "LIST");
-  const report = decodeMembership(reply);
+  return understood(session, decodeMembership(reply));
+}
+
+/** Asks for a change. Nothing more may be asked of that node: it may have left by it. @throws CliError */
+export async function askChange(
+  session: NodeSession,
+  words: readonly string[],
+): Promise<ChangeReport> {
+  const reply = await session.askOne("FERRITE.MEMBER", ...words);
+  if (reply === null)
+    throw new CliError("unreachable", `${session.where}: took the change and does not know it`);
+  return understood(session, decodeOne(reply, decodeChange));
+}
+
+function understood<Report>(session: NodeSession, report: Report | null): Report {
   if (report !== null) return report;
   throw new CliError(
     "unreachable",

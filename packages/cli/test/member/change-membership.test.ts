@@ -15,13 +15,14 @@ function encode(reply: Reply): string {
   return `*${reply.length}\r\n${reply.map(encode).join("")}`;
 }
 
-/** Answers each request, which comes alone, by the first of these words that is in it. */
+/** Answers each request, which comes alone, by the first of these words that is in it. An answer that closes the server is its last. */
 async function fakeNode(answers: Readonly<Record<string, () => Reply>>): Promise<Server> {
   const server = createServer((socket) => {
     socket.on("error", () => undefined);
     socket.on("data", (bytes) => {
       const word = Object.keys(answers).find((each) => bytes.includes(each));
       socket.write(encode(word === undefined ? "PONG" : answers[word]()));
+      if (!server.listening) socket.end();
     });
   });
   await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
@@ -40,19 +41,16 @@ function statusOf(servers: readonly Server[]): Reply {
   return ["id", "id-1", "cluster_id", "c", "role", "leader", "members", members];
 }
 
-/** FERRITE.MEMBER LIST with the removal of node1 this far. */
-function membership(phase: string): Reply {
-  const change = ["id", 1, "kind", "remove", "name", "node1", "phase", phase];
-  return ["members", [], "change", change];
+function removalOf(name: string, id: number, phase: string): Reply {
+  return ["id", id, "kind", "remove", "name", name, "target_id", name, "phase", phase];
 }
 
 it("hears from another member how a removal ends when the node that was asked is the one that goes", async () => {
-  const stays = await fakeNode({ LIST: () => membership("done") });
+  const stays = await fakeNode({ LIST: () => listed(1, "done", []) });
   const goes: Server = await fakeNode({
-    REMOVE: () => "OK",
-    LIST: () => {
+    REMOVE: () => {
       goes.close();
-      return membership("leaving");
+      return removalOf("node1", 1, "leaving");
     },
     STATUS: () => statusOf([goes, stays]),
   });
@@ -68,7 +66,7 @@ async function removal(lists: readonly Reply[], other: Reply): Promise<string> {
   const left = [...lists];
   const second = await fakeNode({ LIST: () => other });
   const first: Server = await fakeNode({
-    REMOVE: () => "OK",
+    REMOVE: () => removalOf("node1", 7, "asked"),
     LIST: () => (left.length > 1 ? left.shift()! : left[0]),
     STATUS: () => statusOf([first, second]),
   });
@@ -78,18 +76,7 @@ async function removal(lists: readonly Reply[], other: Reply): Promise<string> {
 }
 
 function listed(id: number, phase: string, names: readonly string[] = ["node1"]): Reply {
-  const change = [
-    "id",
-    id,
-    "kind",
-    "remove",
-    "name",
-    "node1",
-    "target_id",
-    "node1",
-    "phase",
-    phase,
-  ];
+  const change = removalOf("node1", id, phase);
   return ["members", names.map((name) => ["id", name, "name", name]), "change", change];
 }
 
@@ -108,6 +95,11 @@ it.each([
     "a later change, when it is gone",
     [listed(7, "asked"), listed(8, "asked", [])],
     "0 remove node1: done",
+  ],
+  [
+    "somebody else's change that is done at the first look",
+    [["members", [["id", "node1"]], "change", removalOf("node2", 8, "done")]],
+    "1 ferrite: remove node1: another change has taken its place, and the members are not as this one wanted them",
   ],
   ["a node that has lost its leader", [listed(7, "asked")], "0 remove node1: done"],
 ])("is not misled by %s", async (_, lists, outcome) => {
@@ -163,7 +155,7 @@ it("takes out the members that a smaller StatefulSet does not have, the highest 
   };
   const remove = (name: string) => (): Reply => {
     removed.push(name);
-    return "OK";
+    return removalOf(name, removed.length, "done");
   };
   const node = await fakeNode({
     "ferrite-10": remove("ferrite-10"),
