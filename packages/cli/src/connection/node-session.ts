@@ -78,6 +78,8 @@ export class NodeSession extends Requester {
   /** What is not answered, oldest first. */
   #exchanges: Exchange[] = [];
   #ended: Error | null = null;
+  /** Then its end says nothing about TLS. */
+  #hasAnswered = false;
 
   /**
    * Connects; what goes wrong there is thrown by the first `ask`.
@@ -96,12 +98,17 @@ export class NodeSession extends Requester {
     this.#socket = socket;
     this.#ready = new Promise((resolve) => socket.once(ready, resolve));
     this.#socket.on("data", this.#take);
-    this.#socket.once("error", (error) => this.#end(error));
+    this.#socket.once("error", (error: NodeJS.ErrnoException) => {
+      const isCut = this.#hasAnswered && error.code === "ECONNRESET";
+      this.#end(isCut ? new Error("the connection was cut", { cause: error }) : error);
+    });
     this.#socket.once("close", () => {
       const hint = this.#isTls
         ? " (does the node take our certificate? its log says why not)"
         : " (does the port speak TLS? then give --tls)";
-      this.#end(new Error(`the connection was closed without an answer${hint}`));
+      this.#end(
+        new Error(`the connection was closed without an answer${this.#hasAnswered ? "" : hint}`),
+      );
     });
   }
 
@@ -175,6 +182,7 @@ export class NodeSession extends Requester {
         const parsed = parseReply(received, at, this.#encoding);
         if (parsed === null) break;
         exchange.replies.push(parsed.value);
+        this.#hasAnswered = true;
         at = parsed.end;
       }
       if (exchange.replies.length < exchange.count) break;

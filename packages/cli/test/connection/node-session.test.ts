@@ -1,0 +1,25 @@
+import { once } from "node:events";
+import { createServer, type AddressInfo } from "node:net";
+import { expect, it, onTestFinished } from "vitest";
+import { NodeSession } from "../../src/connection/node-session.ts";
+
+it.each([
+  ["end", 0, /closed without an answer \(does the port speak TLS/],
+  ["end", 1, /closed without an answer$/],
+  ["resetAndDestroy", 0, /was cut \(.*give --tls/],
+  ["resetAndDestroy", 1, /was cut$/],
+] as const)(
+  "suspects TLS only of who has never answered: %s after %i",
+  async (how, answers, said) => {
+    const server = createServer((socket) => {
+      let left = answers;
+      socket.on("data", () => (left-- > 0 ? socket.write("+PONG\r\n") : socket[how]()));
+    });
+    await once(server.listen(0, "127.0.0.1"), "listening");
+    onTestFinished(() => void server.close());
+    const { port } = server.address() as AddressInfo;
+    const session = new NodeSession({ host: "127.0.0.1", port }, { tls: null, timeoutMs: 60_000 });
+    if (answers > 0) await session.askOne("PING");
+    await expect(session.askOne("PING")).rejects.toThrow(said);
+  },
+);
