@@ -120,6 +120,7 @@ export const CONVERSATIONS: Readonly<Record<string, string>> = {
     a> EXEC
     b> SELECT 0
     a> FLUSHALL`,
+  // EXISTS waits until the node has the last exchange: one that is still on its way at EXEC counts as a change of every key.
   "who watches a key is told when databases are exchanged, unless it is in neither": `
     a> SET k 0
     a> WATCH k
@@ -134,6 +135,7 @@ export const CONVERSATIONS: Readonly<Record<string, string>> = {
     a> EXEC
     a> WATCH nosuch
     b> SWAPDB 0 15
+    a> EXISTS nosuch
     a> MULTI
     a> SET k 2
     a> SWAPDB 15 0
