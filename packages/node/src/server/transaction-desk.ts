@@ -129,7 +129,8 @@ export class TransactionDesk {
     const blocked = transaction.forTrail && trailRefusal(transaction.forTrail, client);
     if (blocked !== null) return this.#refuse(command, argv, blocked);
     if (transaction.hasWrites) return this.#submit(command, argv);
-    if (transaction.hasReads && needsConfirmation(client.consistency)) {
+    const looksAtKeys = transaction.hasReads || transaction.isWatching;
+    if (looksAtKeys && needsConfirmation(client.consistency)) {
       const confirmation = this.#parts.confirmation(sizeBytes);
       if (typeof confirmation === "number") return confirmation;
       if (confirmation !== null) {

@@ -57,6 +57,22 @@ describe("reads", () => {
     expect(await confirmed()).toBe("*1\r\n*0\r\n");
   });
 
+  it.each([
+    ["nothing", []],
+    ["no command on keys", ["PING"]],
+  ])("that are linearizable are also the look at watched keys before %s", async (_, queued) => {
+    const test = await startTestServer();
+    const [client, other] = [await test.connect(), await test.connect()];
+    await client.ask("WATCH", "a");
+    await client.ask("FERRITE.CONSISTENCY", "linearizable");
+    for (const name of ["MULTI", ...queued]) await client.ask(name);
+    client.send("EXEC");
+    await until(() => test.replica.confirmations.length === 1);
+    await other.ask("SET", "a", "answered elsewhere before");
+    test.replica.confirm();
+    expect(await client.reply()).toBe("*-1\r\n");
+  });
+
   it("R29 that arrive while a confirmation is asked for need one of their own", async () => {
     const test = await startTestServer();
     const client = await test.connect();
