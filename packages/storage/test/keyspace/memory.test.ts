@@ -1,5 +1,6 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
+import { checkArena } from "../../src/keyspace/entries/arena-check.ts";
 import { Arena } from "../../src/keyspace/entries/arena.ts";
 import { CHUNK_BYTES } from "../../src/keyspace/entries/chunk-supply.ts";
 import { KEY_BYTES_MAX, VALUE_BYTES_MAX } from "../../src/keyspace/entries/entry-layout.ts";
@@ -58,7 +59,7 @@ describe("the arena", () => {
             arena.free(address, bytes);
             blocks.delete(address);
           }
-          arena.checkInvariants(blocks);
+          checkArena(arena.books(), blocks);
         }
         expectDisjoint(blocks);
         for (const [address, bytes] of blocks) {
@@ -75,11 +76,11 @@ describe("the arena", () => {
     const arena = new Arena();
     const one = arena.allocate(100);
     const blocks = new Map([[one, 100]]);
-    arena.checkInvariants(blocks);
+    checkArena(arena.books(), blocks);
     expect(() => arena.free(one, 1000)).toThrow(/foreign size/u);
     arena.free(one, 100);
     expect(() => arena.free(one, 100)).toThrow(/unused slab/u);
-    expect(() => arena.checkInvariants(blocks)).toThrow(
+    expect(() => checkArena(arena.books(), blocks)).toThrow(
       /never given out|count of blocks is wrong/u,
     );
   });
@@ -96,7 +97,7 @@ describe("the arena", () => {
     expect(addresses).toHaveLength((2 * CHUNK_BYTES) / BLOCK_BYTES_MAX);
     arena.free(addresses.pop()!, BLOCK_BYTES_MAX);
     addresses.push(arena.allocate(BLOCK_BYTES_MAX));
-    arena.checkInvariants(new Map(addresses.map((address) => [address, BLOCK_BYTES_MAX])));
+    checkArena(arena.books(), new Map(addresses.map((address) => [address, BLOCK_BYTES_MAX])));
   });
 
   it("returns whole chunks to the system", () => {

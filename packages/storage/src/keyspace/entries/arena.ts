@@ -23,15 +23,15 @@ import { assertInvariant, KeyspaceError } from "./errors.ts";
 import type { TouchMemory } from "./ports.ts";
 import { CLASS_BLOCKS, CLASS_BYTES, CLASS_COUNT, SLAB_BYTES, sizeClassOf } from "./size-classes.ts";
 
-const SLABS_PER_CHUNK = CHUNK_BYTES / SLAB_BYTES;
+export const SLABS_PER_CHUNK = CHUNK_BYTES / SLAB_BYTES;
 const ALL_SLABS_FREE = (1 << SLABS_PER_CHUNK) - 1;
 const CHUNK_NUMBER_MAX = 2 ** 15 - 1;
 /** Address to chunk number. */
 export const CHUNK_SHIFT = 17;
 /** The part of an address inside its chunk, in units. */
 export const UNIT_MASK = 0x1ffff;
-const SLAB_SHIFT = 13;
-const SLAB_MASK = 0x1fff;
+export const SLAB_SHIFT = 13;
+export const SLAB_MASK = 0x1fff;
 
 /** Slabs kept free for what a single command may need (256 MiB), or this part of a small arena. */
 const SLABS_KEPT_FREE = 4096;
@@ -57,6 +57,19 @@ export interface ArenaOptions {
   /** Chunks that may exist at once; 32,767 (about 32 GiB) when absent. */
   readonly chunksMax?: number | undefined;
   readonly touchMemory?: TouchMemory | undefined;
+}
+
+/** The arena's fields of the same names. */
+export interface ArenaBooks {
+  readonly words: readonly ArrayLike<number>[];
+  readonly blockBytes: number;
+  readonly slabsInUse: number;
+  readonly freeSlabs: ArrayLike<number>;
+  readonly freeBlocks: ArrayLike<number>;
+  readonly slabClass: ArrayLike<number>;
+  readonly slabUsed: ArrayLike<number>;
+  readonly slabFresh: ArrayLike<number>;
+  readonly slabFree: ArrayLike<number>;
 }
 
 export class Arena {
@@ -287,64 +300,19 @@ export class Arena {
     this.#placeChunk(chunk, this.#supply.exchange(this.buffers[chunk]));
   }
 
-  /**
-   * Throws when the books contradict themselves or `blocks`, the address and size of every block in use. For tests.
-   */
-  checkInvariants(blocks: ReadonlyMap<number, number>): void {
-    const usedBySlab = new Map<number, number>();
-    let blockBytes = 0;
-    for (const [address, sizeBytes] of blocks) {
-      const slab = address >>> SLAB_SHIFT;
-      const sizeClass = this.#slabClass[slab];
-      assertInvariant(
-        sizeClass === sizeClassOf(sizeBytes),
-        "an entry lies in a slab of another class",
-      );
-      const offset = (address & SLAB_MASK) * 8;
-      assertInvariant(offset % CLASS_BYTES[sizeClass] === 0, "an entry lies between two blocks");
-      const block = offset / CLASS_BYTES[sizeClass];
-      assertInvariant(block < this.#slabFresh[slab], "an entry lies in a block never given out");
-      usedBySlab.set(slab, (usedBySlab.get(slab) ?? 0) + 1);
-      blockBytes += CLASS_BYTES[sizeClass];
-    }
-    let slabsInUse = 0;
-    const freeBlocks = new Uint32Array(CLASS_COUNT);
-    for (let slab = SLABS_PER_CHUNK; slab < this.buffers.length * SLABS_PER_CHUNK; slab += 1) {
-      const used = this.#slabUsed[slab];
-      assertInvariant(used === (usedBySlab.get(slab) ?? 0), "a slab's count of blocks is wrong");
-      slabsInUse += used > 0 ? 1 : 0;
-      const sizeClass = this.#slabClass[slab];
-      if (used > 0) freeBlocks[sizeClass] += CLASS_BLOCKS[sizeClass] - used;
-      this.#checkFreeBlocks(slab, blocks);
-    }
-    assertInvariant(slabsInUse === this.#slabsInUse, "the count of slabs in use is wrong");
-    assertInvariant(
-      freeBlocks.every((count, at) => count === this.#freeBlocks[at]),
-      "free blocks are counted wrong",
-    );
-    assertInvariant(blockBytes === this.#blockBytes, "the bytes of blocks are counted wrong");
-  }
-
-  #checkFreeBlocks(slab: number, blocks: ReadonlyMap<number, number>): void {
-    const isFree =
-      (this.#freeSlabs[Math.floor(slab / SLABS_PER_CHUNK)] >>> (slab % SLABS_PER_CHUNK)) & 1;
-    const used = this.#slabUsed[slab];
-    if (used === 0) {
-      const exists = this.buffers[Math.floor(slab / SLABS_PER_CHUNK)].length > 0;
-      assertInvariant((isFree === 1) === exists, "an unused slab is not free");
-      return;
-    }
-    assertInvariant(isFree === 0, "a slab in use is free");
-    let free = 0;
-    let address = this.#slabFree[slab];
-    while (address !== 0) {
-      assertInvariant(address >>> SLAB_SHIFT === slab, "a free list leaves its slab");
-      assertInvariant(!blocks.has(address), "a block is in use and free");
-      free += 1;
-      assertInvariant(free <= CLASS_BLOCKS[this.#slabClass[slab]], "a free list is a loop");
-      address = this.words[address >>> CHUNK_SHIFT][(address & UNIT_MASK) << 1]!;
-    }
-    assertInvariant(free + used === this.#slabFresh[slab], "a block is neither used nor free");
+  /** For arena-check.ts. Not to be kept over a change. */
+  books(): ArenaBooks {
+    return {
+      words: this.words,
+      blockBytes: this.#blockBytes,
+      slabsInUse: this.#slabsInUse,
+      freeSlabs: this.#freeSlabs,
+      freeBlocks: this.#freeBlocks,
+      slabClass: this.#slabClass,
+      slabUsed: this.#slabUsed,
+      slabFresh: this.#slabFresh,
+      slabFree: this.#slabFree,
+    };
   }
 
   #takeSlab(sizeClass: number): number {

@@ -1,3 +1,4 @@
+import { checkArena } from "./arena-check.ts";
 import { Arena, type ArenaOptions } from "./arena.ts";
 import { EntryStore } from "./entry-store.ts";
 import { assertInvariant } from "./errors.ts";
@@ -44,7 +45,7 @@ export class Store {
         externalIds.add(id);
       }
     }
-    this.entries.arena.checkInvariants(blocks);
+    checkArena(this.entries.arena.books(), blocks);
     this.entries.external.checkInvariants(externalIds);
     this.volatile.checkInvariants(references);
   }
