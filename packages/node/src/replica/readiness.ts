@@ -27,6 +27,8 @@ export interface ReadinessSource {
    * versions. Left out: it has.
    */
   isForming?(): boolean;
+  /** Its keys have made room for those of a received snapshot. Left out: they never do. */
+  lacksKeys?(): boolean;
   /** What the log lacks for its next segment. */
   shortage(): Shortage | null;
   /** What is wrong with certificates: those from before serve, and the node is ready. Sentences. */
@@ -96,6 +98,7 @@ export class Readiness {
   }
 
   #loadFailure(): string | null {
+    if (this.#source.lacksKeys?.() === true) return "a snapshot of the leader is being read";
     if (this.#source.replica.isCatchingUp())
       return "what was agreed before the start is not all applied yet";
     return this.#source.isForming?.() === true ? "the members are forming a cluster" : null;

@@ -113,6 +113,7 @@ export async function serveNode(core: NodeCore, parts: Parts): Promise<ServedNod
       running.replica.machine.members.level === FEATURE_LEVEL_MIN &&
       // Whoever is away can not be asked, and is not waited for.
       view.members().every(({ connected }) => connected),
+    lacksKeys: () => running.replica.service.lacksKeys,
     shortage: () => running.replica.service.shortage,
     credentialsRefusal: () => access.credentialsRefusal(),
     certificateWarnings: () => certificates.warnings(),

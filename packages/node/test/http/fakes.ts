@@ -19,6 +19,7 @@ export class FakeNode {
   applied = 50;
   catchingUp = false;
   forming = false;
+  lacksKeys = false;
   draining = false;
   diskFull = false;
   disk: DiskFacts = { stalledMs: null, stalls: 0, damages: 0, missingUpTo: null };
@@ -185,6 +186,7 @@ export class FakeNode {
       disk: () => this.disk,
     },
     isDraining: () => this.draining,
+    lacksKeys: () => this.lacksKeys,
     isForming: () => this.forming,
     shortage: () => (this.diskFull ? "room" : null),
     credentialsRefusal: () => this.usersRefusal,

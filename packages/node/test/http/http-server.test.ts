@@ -109,6 +109,12 @@ describe("O03 readiness", () => {
       "LOADING what was agreed before the start is not all applied yet",
     ],
     [
+      "its keys have made room for a snapshot",
+      (it) => Object.assign(it, { catchingUp: true, lacksKeys: true }),
+      "[-]loaded failed: a snapshot of the leader is being read",
+      "LOADING a snapshot of the leader is being read",
+    ],
+    [
       "the members of a new cluster have not agreed on what they know",
       (it) => (it.forming = true),
       "[-]loaded failed: the members are forming a cluster",
