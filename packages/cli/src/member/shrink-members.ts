@@ -4,13 +4,13 @@
  */
 import { withSession } from "../connection/operator-login.ts";
 import { CliError } from "../errors.ts";
+import { readStatus } from "../status/members.ts";
 import type { World } from "../world.ts";
 import { changeMembership, type ChangeFlags } from "./change-membership.ts";
-import { readMembership } from "./member-report.ts";
 
 /**
- * The highest number goes first, as the pods do. Members that are not there any more are nothing to fail about: a script may
- * run this again.
+ * The highest number goes first, as the pods do, but the node that is asked goes last. Members that are not there any more are
+ * nothing to fail about: a script may run this again.
  * @throws CliError "badArgument" where members are not named as pods are; what changeMembership throws
  */
 export async function shrinkMembers(
@@ -18,12 +18,17 @@ export async function shrinkMembers(
   flags: ChangeFlags,
   count: number,
 ): Promise<void> {
-  const { members } = await withSession(world, flags, readMembership);
+  const { members, nodeId } = await withSession(world, flags, readStatus);
+  const asked = members.find(({ id }) => id === nodeId)?.name;
   const names = surplus(
     members.map(({ name }) => name),
     count,
-  );
-  for (const name of names) await changeMembership(world, flags, ["REMOVE", name]);
+  ).toSorted((a, b) => Number(a === asked) - Number(b === asked));
+  for (const name of names) {
+    // A cluster takes one change at a time.
+    const wait = flags.wait || name !== names.at(-1);
+    await changeMembership(world, { ...flags, wait }, ["REMOVE", name]);
+  }
   if (names.length === 0 && !flags.json) world.print(`no member has the number ${count} or above`);
 }
 

@@ -33,7 +33,8 @@ export async function findMembers(world: World, flags: ConnectionFlags): Promise
   }));
 }
 
-async function readStatus(session: NodeSession): Promise<NodeReport> {
+/** @throws CliError */
+export async function readStatus(session: NodeSession): Promise<NodeReport> {
   const report = decodeStatus(await session.askOne("FERRITE.STATUS"));
   if (report !== null) return report;
   throw new CliError("unreachable", `${session.where}: this is no Ferrite node of this version`);

@@ -143,34 +143,61 @@ it.each([
   );
 });
 
-it("takes out the members that a smaller StatefulSet does not have, the highest number first", async () => {
-  const names = ["ferrite-0", "ferrite-10", "ferrite-2", "ferrite-3", "ferrite-1"];
-  const removed: string[] = [];
-  const list = (): Reply => {
-    const members = names
-      .filter((name) => !removed.includes(name))
-      .map((name) => ["id", `id-of-${name}`, "name", name]);
-    const change = ["id", removed.length, "kind", "remove", "name", removed.at(-1) ?? ""];
-    return ["members", members, "change", [...change, "phase", "done"]];
-  };
+/** One of five pods, which ends with its own removal. Another's is over once it was looked at, and until then none is taken. */
+async function podOfFive(own: string): Promise<(...words: string[]) => Promise<string>> {
+  const names = new Set(["ferrite-0", "ferrite-10", "ferrite-2", "ferrite-3", "ferrite-1"]);
+  const members = (): Reply => [...names].map((name) => ["id", name, "name", name]);
+  let leaving = "";
+  let id = 0;
   const remove = (name: string) => (): Reply => {
-    removed.push(name);
-    return removalOf(name, removed.length, "done");
+    if (names.has(leaving)) return removalOf(name, id, "refused");
+    leaving = name;
+    id += 1;
+    if (name === own) node.close();
+    return removalOf(name, id, name === own ? "done" : "leaving");
   };
-  const node = await fakeNode({
+  const node: Server = await fakeNode({
     "ferrite-10": remove("ferrite-10"),
     "ferrite-3": remove("ferrite-3"),
-    LIST: list,
+    STATUS: () => ["id", own, "cluster_id", "c", "role", "leader", "members", members()],
+    LIST: () => {
+      names.delete(leaving);
+      return ["members", members(), "change", removalOf(leaving, id, "done")];
+    },
   });
-  const shrink = async (): Promise<string> => {
+  return async (...words) => {
     const world = new FakeWorld();
-    const words = ["member", "shrink", "3", "--no-wait", "--port", String(portOf(node))];
-    expect(await run(words, world)).toBe(0);
+    const code = await run(
+      ["member", "shrink", "3", ...words, "--port", String(portOf(node))],
+      world,
+    );
+    expect({ code, errors: world.errors }).toEqual({ code: 0, errors: "" });
     return world.output;
   };
+}
+
+it("takes out the members that a smaller StatefulSet does not have, the highest number first", async () => {
+  const shrink = await podOfFive("ferrite-0");
   expect(await shrink()).toBe("remove ferrite-10: done\nremove ferrite-3: done");
-  expect(removed).toEqual(["ferrite-10", "ferrite-3"]);
   expect(await shrink()).toBe("no member has the number 3 or above");
+});
+
+it("takes out last the member that it asks", async () => {
+  const shrink = await podOfFive("ferrite-10");
+  expect(await shrink()).toBe("remove ferrite-3: done\nremove ferrite-10: done");
+});
+
+it("waits for all removals but the last when it is told not to wait", async () => {
+  const shrink = await podOfFive("ferrite-0");
+  expect(await shrink("--no-wait")).toBe("remove ferrite-10: done\nremove ferrite-3: taken");
+});
+
+it("does not take an answer that it can not read for a change", async () => {
+  const node = await fakeNode({ REMOVE: () => "OK" });
+  const world = new FakeWorld();
+  const words = ["member", "remove", "node1", "--no-wait", "--port", String(portOf(node))];
+  expect(await run(words, world)).not.toBe(0);
+  expect(world.errors).toContain("answers in a form this version does not know");
 });
 
 it("does not guess which members a StatefulSet has where they are named otherwise", () => {
