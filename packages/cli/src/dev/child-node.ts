@@ -24,6 +24,8 @@ export class ChildNode {
   workedAtMs: number = performance.now();
   /** A drill has ended it, and will have it started again. */
   isEndedByDrill = false;
+  /** From the cluster: with its data it can not come back. */
+  isRemoved = false;
   /** How it ended ("exit status 1", "signal SIGKILL"), or null while it runs. */
   ending: string | null = null;
   readonly #process: ChildProcess;
@@ -109,6 +111,9 @@ export class ChildNode {
         return;
       case "started":
         this.started = true;
+        return;
+      case "removed":
+        this.isRemoved = true;
         return;
       case "status":
         this.#statusWaiters[0]?.(message.status);

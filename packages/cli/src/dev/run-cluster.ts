@@ -189,7 +189,7 @@ class Reporter implements ChildNodeEvents {
       this.#prefixed(node, style.bad(`has ended with ${node.ending}; the last lines of its log:`)),
     );
     for (const line of lines) complain(this.#prefixed(node, `  ${line}`));
-    if (this.stopping) return;
+    if (this.stopping || node.isRemoved) return;
     const config = shortPath(this.#world.workingDirectory, configFile);
     const again = typedCommand(this.#world, ["start", "--config", config]);
     complain(this.#prefixed(node, `start it again with: ${again}`));

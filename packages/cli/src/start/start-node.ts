@@ -10,7 +10,7 @@ import { lineWithFreePorts, type GivenStart } from "./other-ports.ts";
 import { ServiceManager } from "./service-manager.ts";
 import { describeStartFailure } from "./start-failure.ts";
 import { listenForStop } from "./stop-signals.ts";
-import { superviseNode, tellParent } from "./supervision.ts";
+import { superviseNode, tellIfRemoved, tellParent } from "./supervision.ts";
 
 /** A stop that takes longer, after shutdown-delay-ms, is given up; what was agreed is on disk all the same. */
 export const STOP_TIMEOUT_MS = 25_000;
@@ -87,6 +87,7 @@ async function start(
     return await world.startNode({ config, logger, onProgress });
   } catch (error) {
     logger.debug({ error }, "could not start");
+    if (supervised) tellIfRemoved(world.process, error);
     const line = lineWithFreePorts(error, given, world);
     const offer = line === null ? "" : `\nthis starts it on free ports: ${line}`;
     const message = `${describeStartFailure(error, config)}${offer}`;
@@ -122,7 +123,10 @@ async function serve(node: NodeHandle, serving: Serving): Promise<number> {
   try {
     const ended = node.stopped.then((error) => ({ error }));
     const reason = await Promise.race([ended, parentAsks, ...serving.ends]);
-    if (typeof reason !== "string") return reportEnd(reason.error, logger);
+    if (typeof reason !== "string") {
+      if (supervised) tellIfRemoved(world.process, reason.error);
+      return reportEnd(reason.error, logger);
+    }
     logger.info({ reason }, "stopping");
     manager.stopping();
     return await stop(node, config.shutdownDelayMs + STOP_TIMEOUT_MS, logger);

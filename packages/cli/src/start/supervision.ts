@@ -2,8 +2,10 @@
  * The link between `ferrite dev` and its nodes: messages over Node's IPC channel. When the channel breaks the parent is
  * gone, however it ended, and the node stops by itself: no orphans.
  */
-import type { NodeHandle } from "@ferrite/node";
+import type { NodeHandle, StartErrorCode } from "@ferrite/node";
 import type { ProcessPort } from "../world.ts";
+
+const REMOVED: StartErrorCode = "REMOVED";
 
 export interface NodeStatus {
   readonly nodeId: string;
@@ -18,6 +20,8 @@ export type FromNode =
   /** The node works at its own start, such as reading its data; said again and again while it does. */
   | { readonly kind: "starting" }
   | { readonly kind: "started" }
+  /** It ends, as it is no member any more. */
+  | { readonly kind: "removed" }
   | { readonly kind: "status"; readonly status: NodeStatus }
   /** A log line of level warn or above, as JSON. */
   | { readonly kind: "warning"; readonly line: string };
@@ -42,6 +46,12 @@ export function superviseNode(node: NodeHandle, port: ProcessPort, onStop: () =>
 /** Sends to the parent. A parent that is gone can not be told; that it is gone is what `disconnect` reports. */
 export function tellParent(port: ProcessPort, message: FromNode): void {
   port.send?.(message, undefined, undefined, () => undefined);
+}
+
+/** `error` has ended the node, or its start. */
+export function tellIfRemoved(port: ProcessPort, error: unknown): void {
+  const isRemoved = error instanceof Error && "code" in error && error.code === REMOVED;
+  if (isRemoved) tellParent(port, { kind: "removed" });
 }
 
 function statusOf(node: NodeHandle): NodeStatus {

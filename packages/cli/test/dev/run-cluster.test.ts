@@ -57,6 +57,16 @@ describe("ferrite dev", () => {
     expect(await dev.exited).toBe(0);
   });
 
+  it("does not advise to start a node again that the cluster has removed", async () => {
+    const dev = await startDev({ FAKE_NODE_REMOVED: "node3" });
+    await dev.printed("Ctrl-C stops all nodes.");
+    await dev.printed("node3 | has ended with exit status 1");
+    dev.process.kill("SIGTERM");
+    expect(await dev.exited).toBe(0);
+    expect(dev.output()).toContain("removed from the cluster");
+    expect(dev.output()).not.toContain("start it again");
+  });
+
   it("leaves no node behind when it is killed itself", async () => {
     const dev = await startDev();
     await dev.printed("Ctrl-C stops all nodes.");
