@@ -23,7 +23,7 @@ import { assertInvariant, KeyspaceError } from "./errors.ts";
 import type { TouchMemory } from "./ports.ts";
 import { CLASS_BLOCKS, CLASS_BYTES, CLASS_COUNT, SLAB_BYTES, sizeClassOf } from "./size-classes.ts";
 
-export const SLABS_PER_CHUNK = CHUNK_BYTES / SLAB_BYTES;
+export const SLABS_PER_CHUNK: number = CHUNK_BYTES / SLAB_BYTES;
 const ALL_SLABS_FREE = (1 << SLABS_PER_CHUNK) - 1;
 const CHUNK_NUMBER_MAX = 2 ** 15 - 1;
 /** Address to chunk number. */
