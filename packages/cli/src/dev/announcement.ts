@@ -29,7 +29,9 @@ export function announcementLines(
   const { world, dataDirectory } = context;
   const { style } = world;
   const { leader, term } = leadership;
-  const count = nodes.length === 1 ? "one node is up" : `${nodes.length} nodes are up`;
+  const running = nodes.filter((node) => node.isRunning).length;
+  const some = running < nodes.length ? `${running} of ` : "";
+  const count = nodes.length === 1 ? "one node is up" : `${some}${nodes.length} nodes are up`;
   const rows = renderTable<ChildNode>(
     [
       { title: "NODE", cell: (node) => node.plan.name },

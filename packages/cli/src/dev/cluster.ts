@@ -53,7 +53,7 @@ export class DevCluster {
   }
 
   get hasMajority(): boolean {
-    return this.running.length * 2 > this.nodes.length;
+    return this.running.length * 2 > this.nodes.filter((node) => !node.isRemoved).length;
   }
 
   /**

@@ -57,8 +57,8 @@ describe("ferrite dev", () => {
     expect(await dev.exited).toBe(0);
   });
 
-  it("does not advise to start a node again that the cluster has removed", async () => {
-    const dev = await startDev({ FAKE_NODE_REMOVED: "node3" });
+  it("neither misses nodes that the cluster has removed, nor advises to start them again", async () => {
+    const dev = await startDev({ FAKE_NODE_REMOVED: "node2,node3" });
     await dev.printed("Ctrl-C stops all nodes.");
     await dev.printed("node3 | has ended with exit status 1");
     dev.process.kill("SIGTERM");
@@ -95,6 +95,7 @@ describe("ferrite dev", () => {
     await dev.printed("Ctrl-C stops all nodes.");
     await dev.printed("start it again with: ");
     expect(dev.output()).toContain("node3 |   ferrite: segment 7 of node3 is damaged");
+    expect(dev.output()).toContain("2 of 3 nodes are up");
     expect(dev.output()).toMatch(/node3\s+down/);
     dev.process.kill("SIGINT");
     expect(await dev.exited).toBe(0);
