@@ -7,6 +7,7 @@ import type {
 } from "../../../packages/node/src/members/membership-ports.ts";
 import type { Member } from "../../../packages/node/src/members/member.ts";
 import type { PeerPayload } from "../../../packages/node/src/replica/transport.ts";
+import { until } from "../harness/cluster.ts";
 import { PeerRoom, freeAddresses } from "./peer-fixture.ts";
 import type { NodeChanges, TestNode } from "./peer-fixture.ts";
 import { RawPeer, helloOf } from "./raw-peer.ts";
@@ -330,6 +331,28 @@ describe("a member", () => {
     expect(a.network.send(c.identity.id, answer(1))).toBe(false);
     await talk(a, b);
     expect(a.network.counters.linksOpened).toBe(2);
+  });
+
+  it("that is removed and still configured is told of once, and missed only while a member is", async () => {
+    const { nodes } = await trio();
+    const [a, b, c] = nodes;
+    await talk(a, b);
+    await talk(a, c);
+    const now = linked([a, b], { removed: [c.identity.id] });
+    a.network.setMembers(now);
+    b.network.setMembers(now);
+    expect(a.logText).toContain("A configured peer is not a member of the cluster");
+    const logged = a.logs.length;
+    const isMissed = (): boolean =>
+      a.logs
+        .slice(logged)
+        .some(({ fields, message }) => fields["peer"] === "node-3" && message.includes("reached"));
+    await c.network.stop();
+    const { dials } = a.network.counters;
+    await until("it was dialed in vain", () => a.network.counters.dials > dials + 2);
+    expect(isMissed()).toBe(false);
+    await b.network.stop();
+    await seen(isMissed);
   });
 
   it("below the cluster's feature level is refused with the version to run (O13)", async () => {

@@ -137,11 +137,16 @@ export class MemberTable {
   }
 
   #vouchedAddresses(name: string): readonly string[] {
-    return [...this.#vouched.entries()]
-      .filter(([voucher]) => this.#trusted.has(voucher))
-      .flatMap(([, members]) => members)
+    return [...this.#vouched.keys()]
+      .filter((voucher) => this.#trusted.has(voucher))
+      .flatMap((voucher) => this.#vouchedBy(voucher))
       .filter((member) => member.name === name)
       .map((member) => member.peerAddress);
+  }
+
+  /** A peer that is gone takes nothing back, so its word does not count for disks that were removed since. */
+  #vouchedBy(voucher: string): readonly HintedMember[] {
+    return (this.#vouched.get(voucher) ?? []).filter(({ id }) => !this.#removed.has(id));
   }
 
   /** Trust goes on from those who have it: the operator's names, the table's, and whom these vouch for. */
@@ -149,7 +154,7 @@ export class MemberTable {
     const trusted = new Set([...this.#byName.keys(), ...this.#configured.keys(), ...this.#found]);
     // A set is walked to its end, also over what is added on the way.
     for (const name of trusted) {
-      for (const member of this.#vouched.get(name) ?? []) {
+      for (const member of this.#vouchedBy(name)) {
         if (trusted.size < TRUSTED_MAX) trusted.add(member.name);
       }
     }

@@ -61,6 +61,11 @@ export class PeerDirectory {
     return [...this.#byName.values()];
   }
 
+  /** A peer that is no stranger can not be sent to. */
+  get isSomebodyMissing(): boolean {
+    return this.all().some(({ dialer }) => !dialer.isStranger && dialer.link?.isOpen !== true);
+  }
+
   /** All links with peers. */
   links(): readonly PeerLink[] {
     return this.all().flatMap(linksOf);

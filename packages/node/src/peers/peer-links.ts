@@ -367,7 +367,10 @@ export class PeerLinks {
     if (refusal !== null) {
       this.refusals.tell(refusal, { side: "dialed", remote, peer: name, certificate });
     }
-    this.#complain(`dial ${name}`, fields, "A peer can not be reached");
+    // That it is no member was told once. While one is missing, the table may be old and this the way to a newer one.
+    if (!this.#toldStrangers.has(name) || this.#peers.isSomebodyMissing) {
+      this.#complain(`dial ${name}`, fields, "A peer can not be reached");
+    }
     if (
       peer !== undefined &&
       isGone &&

@@ -211,12 +211,7 @@ export class PeerSearch {
   }
 
   #isSomebodyMissing(): boolean {
-    if (this.#owner.isOutside()) return true;
-    const strangers = this.#owner.table.targets().filter(({ isStranger }) => isStranger);
-    const names = new Set(strangers.map(({ name }) => name));
-    return this.#peers
-      .all()
-      .some((peer) => !names.has(peer.name) && peer.dialer.link?.isOpen !== true);
+    return this.#owner.isOutside() || this.#peers.isSomebodyMissing;
   }
 
   /**

@@ -64,6 +64,19 @@ describe("the peers of a node", () => {
     expect(strangers(table)).toEqual([]);
   });
 
+  it("are not those who were removed, whatever one that left before them has said last", () => {
+    const table = tableOf(["a", "b", "founder", "later"], ["b", "founder"]);
+    table.vouch("founder", [hint("b"), hint("founder"), hint("later"), hint("unheard")]);
+    const removed = ["id-founder", "id-later"];
+    table.set({ members: [member("a"), member("b")], welcome: [], removed, featureLevel: 0 });
+    expect(table.isTrusted("later")).toBe(false);
+    expect(table.targets()).toMatchObject([
+      { name: "b", isStranger: false },
+      { name: "founder", isStranger: true },
+      { name: "unheard", isStranger: false },
+    ]);
+  });
+
   it("are looked for where the operator says, then where the table and others say", () => {
     const table = tableOf(["a", "b"], ["b"]);
     table.vouch("b", [hint("b")]);
