@@ -176,6 +176,24 @@ it("a cluster of one grows to three, and may then be started with peers", async 
   await eventually(nodes[1], ["GET", "k"], "2");
 });
 
+it("the last of three starts again, with its peers or without, and may be joined anew", async () => {
+  const { nodes, addresses } = await trio();
+  for (const name of ["node-3", "node-2"]) {
+    await expect
+      .poll(() => call(nodes[0], "FERRITE.MEMBER", "REMOVE", name, "WAIT", "30000"), PATIENCE)
+      .toContain("done");
+  }
+  for (const node of nodes) await stop(node);
+  const alone = await start(await configuration("node-1", addresses, { peers: "" }));
+  await eventually(alone, ["GET", "k"], "1");
+  await stop(alone);
+  const last = await start(await configuration("node-1", addresses));
+  await eventually(last, ["SET", "k", "2"], "OK");
+  rmSync(dataOf("node-2"), { recursive: true });
+  await call(last, "FERRITE.MEMBER", "ADD", "node-2");
+  await eventually(await start(await configuration("node-2", addresses)), ["GET", "k"], "2");
+});
+
 it("all nodes move at once, and one address that is right is enough (O05, R53)", async () => {
   const { nodes, addresses } = await trio();
   for (const node of nodes) await stop(node);

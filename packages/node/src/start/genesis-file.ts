@@ -4,8 +4,6 @@
  */
 import { writeFileDurably, type FileSystem } from "@ferrite/storage";
 import { z } from "zod";
-import { seeksOthers } from "../config/founders.ts";
-import type { NodeConfig } from "../config/node-config.ts";
 import type { Genesis, NodeIdentity } from "../members/member.ts";
 import { readJsonFile } from "./json-file.ts";
 import { StartError } from "./errors.ts";
@@ -33,9 +31,6 @@ const genesisSchema = z.strictObject({
 function pathIn(dataDirectory: string): string {
   return `${dataDirectory}/genesis.json`;
 }
-
-/** Where the others are found, if there are any. */
-type OthersConfig = Pick<NodeConfig, "dataDir" | "peers" | "seeds" | "seedsFile">;
 
 /** Whose file it may be: this node's, under its id or one that it had on this disk before. */
 export interface GenesisOwner extends NodeIdentity {
@@ -79,66 +74,6 @@ function refuseOrphans(fileSystem: FileSystem, dataDirectory: string, path: stri
     `${path} is missing, but ${dataDirectory} holds the data of a node. Put the file back (it is the same on all members ` +
       "of the cluster), or move the data directory away to start as a new node",
   );
-}
-
-/**
- * A node that belongs to a cluster with others needs to reach them; without peers it would be a cluster of one with their
- * data, or wait for them for ever on links that it has no certificates for.
- * @throws StartError WRONG_CLUSTER
- */
-export function checkPeersFit(
-  genesis: Genesis,
-  identity: NodeIdentity,
-  config: OthersConfig,
-): void {
-  if (seeksOthers(config) || isFoundedAlone(genesis, identity)) return;
-  throw new StartError(
-    "WRONG_CLUSTER",
-    `${config.dataDir} holds a node of the cluster of ${namesOf(genesis.members)}, but neither peers nor seeds are set. Set one of them ` +
-      "and the peer-tls files, or use another data directory (dir) for a cluster of one",
-  );
-}
-
-/**
- * A node that was made alone, and is alone by its log, would go on alone with peers set, and serve other data than they
- * do. One that others have joined since may name them, and needs certificates to reach them. One that was restored has the
- * settings of the cluster before, whose nodes join it with empty disks.
- * @param isAlone whether the recovered log counts on this disk only
- * @throws StartError WRONG_CLUSTER
- */
-export function checkRecoveredFits(
-  isAlone: boolean,
-  config: OthersConfig & {
-    readonly hasPeerCertificates: boolean;
-    readonly wasRestored?: boolean;
-  },
-): void {
-  if (isAlone && config.wasRestored !== true && seeksOthers(config)) {
-    const { peers } = config;
-    const [setting, others] =
-      peers.length > 0 ? ["peers", `peers names ${namesOf(peers)}`] : ["seeds", "seeds are set"];
-    throw new StartError(
-      "WRONG_CLUSTER",
-      `${config.dataDir} holds a cluster of one, but ${others}. Leave ${setting} out, and let ` +
-        "them join it (ferrite member add), or use another data directory (dir) to form a cluster with them",
-    );
-  }
-  if (!isAlone && !config.hasPeerCertificates) {
-    throw new StartError(
-      "WRONG_CLUSTER",
-      `${config.dataDir} holds a node of a cluster that others have joined, and there are no certificates for the links ` +
-        "to them. Set the peer-tls files",
-    );
-  }
-}
-
-/** Did this very disk form a cluster of one? */
-function isFoundedAlone(genesis: Genesis, identity: NodeIdentity): boolean {
-  return genesis.members.every((member) => member.id === identity.id);
-}
-
-function namesOf(list: readonly { readonly name: string }[]): string {
-  return list.map(({ name }) => name).join(", ");
 }
 
 /** Was this cluster made of a backup or of a survivor? @throws StartError DAMAGED_FILE */

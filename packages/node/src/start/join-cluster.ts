@@ -24,7 +24,8 @@ import type { PeerPolicy } from "../peers/options.ts";
 import type { PeerMetricsSource } from "../metrics/peer-metrics.ts";
 import type { Transport, TransportEvents } from "../replica/transport.ts";
 import { FERRITE_VERSION } from "../commands/ferrite-version.ts";
-import { checkPeersFit, loadGenesis, persistGenesis } from "./genesis-file.ts";
+import { loadGenesis, persistGenesis } from "./genesis-file.ts";
+import { checkGenesisFits } from "./settings-fit.ts";
 import type { GenesisOwner } from "./genesis-file.ts";
 
 export interface ClusterLinks {
@@ -79,7 +80,10 @@ export async function joinCluster(options: JoinClusterOptions): Promise<ClusterL
   const { config, fileSystem, logger } = options;
   const identity = { id: options.identity.id, name: options.identity.name };
   const known = loadGenesis(fileSystem, config.dataDir, options.identity);
-  if (known !== null) checkPeersFit(known, identity, config);
+  if (known !== null) {
+    const hasPeerCertificates = options.credentials !== null;
+    checkGenesisFits({ config, hasPeerCertificates, nodeId: identity.id, genesis: known });
+  }
   const relay = new EventRelay();
   const listen = await listenAddress(options);
   const seeds = hasSeeds(config) ? new SeedFinder(config, logger) : null;

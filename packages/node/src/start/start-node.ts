@@ -21,7 +21,8 @@ import { AskedEnding } from "./asked-ending.ts";
 import { withinOpenFiles } from "./client-places.ts";
 import { Draining } from "./draining.ts";
 import { NodeEnding } from "./ending.ts";
-import { checkRecoveredFits, wasRestored } from "./genesis-file.ts";
+import { wasRestored } from "./genesis-file.ts";
+import { checkRecoveredFits } from "./settings-fit.ts";
 import { refuseHalfRecovered } from "./half-recovered.ts";
 import { loadIdentity, renewIdentity } from "./identity.ts";
 import { checkListening } from "./listen-check.ts";
@@ -181,11 +182,11 @@ async function assemble(starting: Starting, parts: Parts): Promise<NodeHandle> {
   parts.add("log", closeLog, LOG_CLOSE_TIMEOUT_MS);
   logBegun();
   const isRestored = wasRestored(fileSystem, config.dataDir);
-  checkRecoveredFits(isAlone(running, identity.id), {
-    ...config,
-    hasPeerCertificates: certificates.peers !== null,
-    wasRestored: isRestored,
-  });
+  const hasPeerCertificates = certificates.peers !== null;
+  checkRecoveredFits(
+    { config, hasPeerCertificates, nodeId: identity.id, genesis: links.genesis },
+    { isAlone: isAlone(running, identity.id), isRestored },
+  );
   const probes = await startProbes({ config, links, running, logger });
   if (probes !== null) parts.add("pings", () => probes.stop());
   const view = new LiveReplicaView({

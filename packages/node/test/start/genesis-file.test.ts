@@ -3,12 +3,7 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { NodeFileSystem } from "@ferrite/storage";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import {
-  checkPeersFit,
-  checkRecoveredFits,
-  loadGenesis,
-  persistGenesis,
-} from "../../src/start/genesis-file.ts";
+import { loadGenesis, persistGenesis } from "../../src/start/genesis-file.ts";
 
 const IDENTITY = { id: "0b0e7f3e-6c3b-4b52-9a44-2f6f6f0b8a11", name: "node1" };
 const GENESIS = {
@@ -18,8 +13,6 @@ const GENESIS = {
 
 const JOINED = "7c9e6679-7425-40de-944b-e07fc1f90ae7";
 const RENEWED = "9b2c3e1a-1f7d-4c55-8a8e-5d5f0c1b2a3d";
-
-const noSeeds = { seeds: [], seedsFile: null };
 
 let directory: string;
 beforeEach(() => {
@@ -55,36 +48,6 @@ describe("genesis.json", () => {
     writeFileSync(join(directory, "genesis.json"), JSON.stringify({ format: 1, ...GENESIS }));
     expect(load()).toEqual(GENESIS);
     expect(() => loadAs(JOINED)).toThrow(/copied from another node/);
-  });
-
-  it("of a cluster with others needs peers; one that was founded alone does not", () => {
-    const alone = { dataDir: directory, peers: [], ...noSeeds };
-    const found = { ...alone, seedsFile: "/seeds" };
-    expect(() => checkPeersFit(GENESIS, { id: JOINED, name: "node4" }, found)).not.toThrow();
-    expect(() => checkPeersFit(GENESIS, IDENTITY, alone)).not.toThrow();
-    expect(() => checkPeersFit(GENESIS, { id: JOINED, name: "node4" }, alone)).toThrow(
-      /the cluster of node1, but neither peers nor seeds are set/,
-    );
-  });
-
-  it("of a node that is alone by its log does not fit peers, and with others needs certificates", () => {
-    const peers = [{ name: "node2", address: "127.0.0.1:1" }];
-    const check = (isAlone: boolean, names: typeof peers, hasPeerCertificates: boolean) => () =>
-      checkRecoveredFits(isAlone, {
-        dataDir: directory,
-        peers: names,
-        ...noSeeds,
-        hasPeerCertificates,
-      });
-    expect(check(true, peers, true)).toThrow(/holds a cluster of one, but peers names node2/);
-    expect(check(false, [], false)).toThrow(/no certificates for the links/);
-    for (const fits of [
-      check(true, [], false),
-      check(false, peers, true),
-      check(false, [], true),
-    ]) {
-      expect(fits).not.toThrow();
-    }
   });
 
   it.each([
