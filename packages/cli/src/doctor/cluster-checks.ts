@@ -67,12 +67,28 @@ function quorumCheck(
     return good(check, `${seen}: ${spare === 1 ? "one more" : `${spare} more`} may fail`);
   const cause = "with the next one that fails writes stop";
   if (silent !== undefined) return warning(check, { symptom: seen, cause, command });
-  const next = `node${voters.length + 1}`;
   return warning(check, {
     symptom: `${seen}: with ${voters.length} voters none may fail`,
     cause: "an even number of voters survives no more failures than one less",
-    command: `ferrite member add ${next}   # then start ${next}`,
+    command: oneMoreVoter(members),
   });
+}
+
+/** A learner, or a name of the members' kind that none of them has. */
+export function oneMoreVoter(
+  members: readonly Pick<ExaminedMember, "name" | "isLearner">[],
+): string {
+  const learner = members.find(({ isLearner }) => isLearner);
+  if (learner !== undefined) return `ferrite member promote ${learner.name}`;
+  const numbered = members.flatMap(({ name }) => {
+    const match = /^(.*\D)(\d{1,9})$/.exec(name);
+    return match === null ? [] : [{ kind: match[1], number: Number(match[2]) }];
+  });
+  const [highest = { kind: "node", number: members.length }] = numbered.toSorted(
+    (a, b) => b.number - a.number,
+  );
+  const next = `${highest.kind}${highest.number + 1}`;
+  return `ferrite member add ${next}   # then start ${next}`;
 }
 
 function leaderChecks(answering: readonly AnsweringMember[]): readonly CheckResult[] {

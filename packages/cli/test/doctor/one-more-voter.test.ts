@@ -1,0 +1,12 @@
+import { expect, it } from "vitest";
+import { oneMoreVoter } from "../../src/doctor/cluster-checks.ts";
+
+it.each([
+  [["node2", "node3"], "add node4   # then start node4"],
+  [["ferrite-1", "ferrite-0"], "add ferrite-2   # then start ferrite-2"],
+  [["oslo", "bergen"], "add node3   # then start node3"],
+  [["node1", "node2", "learner"], "promote learner"],
+])("the doctor advises %j to %s", (names, advice) => {
+  const members = names.map((name) => ({ name, isLearner: name === "learner" }));
+  expect(oneMoreVoter(members)).toBe(`ferrite member ${advice}`);
+});
