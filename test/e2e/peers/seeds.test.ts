@@ -177,3 +177,28 @@ it("Only so many addresses are asked at the same time, and one that is silent is
   expect(most).toBeGreaterThanOrEqual(inquiriesMax);
   expect(most).toBeLessThan(2 * inquiriesMax + 1);
 });
+
+it("A removed disk that still answers at the seeds is not taken for a peer again", async () => {
+  let looks = 0;
+  const all = (): readonly string[] => FOUNDERS.map((name) => addresses[name]);
+  const nodes = [
+    await start("node-0", () => {
+      looks++;
+      room.happenings.happened();
+      return all();
+    }),
+    await start("node-1", all),
+    await start("node-2", all),
+  ];
+  await form(nodes);
+  const [stays, missing, removed] = nodes;
+  const { id } = removed.identity;
+  const members = stays.network.genesis!.members.filter((member) => member.id !== id);
+  const linked = { members, welcome: [], removed: [id], featureLevel: 0 };
+  await missing.network.stop();
+  stays.network.setMembers(linked);
+  const before = looks;
+  await room.happenings.until(() => looks > before + 2);
+  stays.network.setMembers({ ...linked, welcome: ["node-3"] });
+  expect(stays.logText).not.toContain("A configured peer is not a member");
+});

@@ -31,8 +31,8 @@ const NOBODY: LinkedMembers = { members: [], welcome: [], removed: [], featureLe
 export class MemberTable {
   readonly #selfName: string;
   readonly #configured: ReadonlyMap<string, string>;
-  /** Names that are to form the cluster, and those that answered at the seeds. */
-  readonly #found: Set<string>;
+  /** Names that are to form the cluster, and those that answered at the seeds: with its disk who did so as a member. */
+  readonly #found: Map<string, NodeId | null>;
   #linked: LinkedMembers = NOBODY;
   #byName: ReadonlyMap<string, Member> = new Map();
   #byId: ReadonlyMap<NodeId, Member> = new Map();
@@ -48,7 +48,7 @@ export class MemberTable {
   ) {
     this.#selfName = selfName;
     this.#configured = new Map(peers.map(({ name, address }) => [name, address]));
-    this.#found = new Set(founders);
+    this.#found = new Map(founders.map((name) => [name, null]));
     this.#trusted = this.#namesTrusted();
   }
 
@@ -69,12 +69,16 @@ export class MemberTable {
 
   set(linked: LinkedMembers): void {
     this.#linked = linked;
-    const names = new Set(linked.members.map(({ name }) => name));
-    // Who was a member and is none any more is not looked for.
-    for (const name of this.#byName.keys()) if (!names.has(name)) this.#found.delete(name);
+    const before = this.#byName;
     this.#byName = new Map(linked.members.map((member) => [member.name, member]));
     this.#byId = new Map(linked.members.map((member) => [member.id, member]));
     this.#removed = new Set(linked.removed);
+    // Who was a member and is none any more is not looked for. But a node that catches up sees earlier disks of a name leave.
+    for (const [name, id] of this.#found) {
+      const hasLeft =
+        id === null ? before.has(name) && !this.#byName.has(name) : this.isRemoved(id);
+      if (hasLeft) this.#found.delete(name);
+    }
     this.#trusted = this.#namesTrusted();
   }
 
@@ -87,12 +91,17 @@ export class MemberTable {
     return true;
   }
 
-  /** Somebody answered at an address that the operator gave as a seed, with the certificate of this name. True when that is news. */
-  find(name: string): boolean {
-    if (this.#trusted.has(name) || this.#found.size >= TRUSTED_MAX) return false;
-    this.#found.add(name);
+  /**
+   * Somebody answered at an address that the operator gave as a seed, with the certificate of this name. True when that is news.
+   * @param id its disk, if it says that it is a member
+   */
+  find(name: string, id: NodeId | null): boolean {
+    const isNews = !this.#trusted.has(name);
+    if (id === null && !isNews) return false;
+    if (!this.#found.has(name) && this.#found.size >= TRUSTED_MAX) return false;
+    this.#found.set(name, id);
     this.#trusted = this.#namesTrusted();
-    return true;
+    return isNews;
   }
 
   named(name: string): Member | undefined {
@@ -151,7 +160,11 @@ export class MemberTable {
 
   /** Trust goes on from those who have it: the operator's names, the table's, and whom these vouch for. */
   #namesTrusted(): ReadonlySet<string> {
-    const trusted = new Set([...this.#byName.keys(), ...this.#configured.keys(), ...this.#found]);
+    const trusted = new Set([
+      ...this.#byName.keys(),
+      ...this.#configured.keys(),
+      ...this.#found.keys(),
+    ]);
     // A set is walked to its end, also over what is added on the way.
     for (const name of trusted) {
       for (const member of this.#vouchedBy(name)) {

@@ -177,7 +177,7 @@ export class PeerSearch {
     if (claimsMembership(hello)) formation.hear(hello);
     if (!this.#isWanted(hello)) return;
     const { table } = this.#owner;
-    const isNews = table.find(hello.name);
+    const isNews = table.find(hello.name, claimsMembership(hello) ? hello.nodeId : null);
     const vouches = claimsMembership(hello) && hello.members !== null;
     if ((vouches && table.vouch(hello.name, hello.members)) || isNews) this.#parts.follow();
     this.#peers.named(hello.name)?.dialer.foundAt(address);
@@ -207,6 +207,7 @@ export class PeerSearch {
       return claimsMembership(hello) || [name, hello.name].every((x) => expectedNames.includes(x));
     }
     if (hello.genesis?.clusterId !== genesis.clusterId) return false;
+    if (this.#owner.table.isRemoved(hello.nodeId)) return false;
     return claimsMembership(hello) || this.#owner.table.named(hello.name) !== undefined;
   }
 

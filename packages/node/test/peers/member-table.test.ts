@@ -77,6 +77,24 @@ describe("the peers of a node", () => {
     ]);
   });
 
+  it("are those found at the seeds until that very disk is removed, and founders until their name is", () => {
+    const table = new MemberTable("a", [], ["a", "b", "c"]);
+    const apply = (names: string[], removed: string[]): void =>
+      table.set({
+        members: names.map((name) => member(name)),
+        welcome: [],
+        removed,
+        featureLevel: 0,
+      });
+    table.find("b", "later-b");
+    table.vouch("b", [hint("d")]);
+    apply(["a", "b", "c"], []);
+    apply(["a"], ["id-b", "id-c"]);
+    expect(namesOf(table)).toEqual(["b", "d"]);
+    apply(["a"], ["id-b", "id-c", "later-b"]);
+    expect(namesOf(table)).toEqual([]);
+  });
+
   it("are looked for where the operator says, then where the table and others say", () => {
     const table = tableOf(["a", "b"], ["b"]);
     table.vouch("b", [hint("b")]);
