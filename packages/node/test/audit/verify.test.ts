@@ -3,7 +3,12 @@ import { readFileSync, truncateSync, writeFileSync } from "node:fs";
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { deriveChainKey } from "../../src/audit/chain-key.ts";
-import { findTrailFiles, verifyTrail, type VerificationReport } from "../../src/audit/index.ts";
+import {
+  findTrailFiles,
+  nodeOfTrail,
+  verifyTrail,
+  type VerificationReport,
+} from "../../src/audit/index.ts";
 import { LINE_BYTES_MAX } from "../../src/audit/limits.ts";
 import type { Anchor } from "../../src/audit/verify/chain-check.ts";
 import type { ChainKey } from "../../src/audit/chain-key.ts";
@@ -72,6 +77,15 @@ function forge(lines: readonly string[], change: (text: string) => string): stri
 }
 
 describe("Verifying a trail", () => {
+  it.each(["", "no record\n"])("knows whose it is when its first file holds %j", async (text) => {
+    const { dataDirectory } = await trailOfTen({ files: true });
+    const { nodeId } = await verify(dataDirectory);
+    const files = auditFiles(dataDirectory);
+    writeFileSync(files[0], text);
+    expect(nodeId).not.toBeNull();
+    expect(await nodeOfTrail(files)).toBe(nodeId);
+  });
+
   it("says when an editor has saved it in another form", async () => {
     const { dataDirectory } = await trailOfTen();
     edit(dataDirectory, (lines) => lines.map((line) => `${line}\r`));

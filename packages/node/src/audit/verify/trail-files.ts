@@ -35,12 +35,13 @@ async function filesAt(path: string): Promise<string[]> {
   return names;
 }
 
-/** The id of the node whose trail this says to be; null when the first line is no record. */
+/** The id of the node whose trail this says to be, by its first record; null when it has none. */
 export async function nodeOfTrail(files: readonly string[]): Promise<string | null> {
-  const [first] = files;
-  if (first === undefined) return null;
-  for await (const line of linesOf(first)) {
-    return line.bytes === null ? null : (readChainFields(line.bytes)?.nodeId ?? null);
+  for (const file of files) {
+    for await (const { bytes } of linesOf(file)) {
+      const fields = bytes === null ? null : readChainFields(bytes);
+      if (fields !== null) return fields.nodeId;
+    }
   }
   return null;
 }
