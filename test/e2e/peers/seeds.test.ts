@@ -182,11 +182,15 @@ it("A removed disk that still answers at the seeds is not taken for a peer again
   let looks = 0;
   const all = (): readonly string[] => FOUNDERS.map((name) => addresses[name]);
   const nodes = [
-    await start("node-0", () => {
-      looks++;
-      room.happenings.happened();
-      return all();
-    }),
+    await start(
+      "node-0",
+      () => {
+        looks++;
+        room.happenings.happened();
+        return all();
+      },
+      { limits: { ...limits, strangerDelayFactor: 1 } },
+    ),
     await start("node-1", all),
     await start("node-2", all),
   ];
@@ -194,11 +198,18 @@ it("A removed disk that still answers at the seeds is not taken for a peer again
   const [stays, missing, removed] = nodes;
   const { id } = removed.identity;
   const members = stays.network.genesis!.members.filter((member) => member.id !== id);
-  const linked = { members, welcome: [], removed: [id], featureLevel: 0 };
+  const someLooks = (): Promise<void> => {
+    const before = looks;
+    return room.happenings.until(() => looks > before + 2);
+  };
   await missing.network.stop();
-  stays.network.setMembers(linked);
-  const before = looks;
-  await room.happenings.until(() => looks > before + 2);
-  stays.network.setMembers({ ...linked, welcome: ["node-3"] });
-  expect(stays.logText).not.toContain("A configured peer is not a member");
+  stays.network.setMembers({ members, welcome: [], removed: [id], featureLevel: 0 });
+  await someLooks();
+  const logged = stays.logs.length;
+  await removed.network.stop();
+  await someLooks();
+  const missed = stays.logs
+    .slice(logged)
+    .filter(({ message }) => message === "A peer can not be reached");
+  expect(missed.map(({ fields }) => fields["peer"])).not.toContain("node-2");
 });
