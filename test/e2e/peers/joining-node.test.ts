@@ -194,6 +194,17 @@ it("the last of three starts again, with its peers or without, and may be joined
   await eventually(await start(await configuration("node-2", addresses)), ["GET", "k"], "2");
 });
 
+it("one of three is refused without peers, though it has certificates, and loses nothing by that", async () => {
+  const { nodes, addresses } = await trio();
+  await stop(nodes[0]);
+  await expect(start(await configuration("node-1", addresses, { peers: "" }))).rejects.toThrow(
+    "neither peers nor seeds are set",
+  );
+  const again = await start(await configuration("node-1", addresses));
+  expect(again.nodeId).toBe(nodes[0].nodeId);
+  await eventually(again, ["GET", "k"], "1");
+});
+
 it("all nodes move at once, and one address that is right is enough (O05, R53)", async () => {
   const { nodes, addresses } = await trio();
   for (const node of nodes) await stop(node);
