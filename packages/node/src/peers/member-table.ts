@@ -14,7 +14,7 @@ import type { LinkedMembers } from "../members/membership-ports.ts";
 import type { KnownAddresses } from "./dial-addresses.ts";
 import type { HintedMember } from "./hello.ts";
 import { MEMBERS_MAX } from "./hello.ts";
-import type { Genesis, Member } from "../members/member.ts";
+import type { Genesis, Member, NodeIdentity } from "../members/member.ts";
 
 /** One peer to have links with. */
 export interface LinkTarget {
@@ -29,7 +29,7 @@ export interface LinkTarget {
 const NOBODY: LinkedMembers = { members: [], welcome: [], removed: [], featureLevel: 0 };
 
 export class MemberTable {
-  readonly #selfName: string;
+  readonly #self: NodeIdentity;
   readonly #configured: ReadonlyMap<string, string>;
   /** Names that are to form the cluster, and those that answered at the seeds: with its disk who did so as a member. */
   readonly #found: Map<string, NodeId | null>;
@@ -42,11 +42,11 @@ export class MemberTable {
   #trusted: ReadonlySet<string>;
 
   constructor(
-    selfName: string,
+    self: NodeIdentity,
     peers: readonly { readonly name: string; readonly address: string }[],
     founders: readonly string[] = [],
   ) {
-    this.#selfName = selfName;
+    this.#self = self;
     this.#configured = new Map(peers.map(({ name, address }) => [name, address]));
     this.#found = new Map(founders.map((name) => [name, null]));
     this.#trusted = this.#namesTrusted();
@@ -73,11 +73,13 @@ export class MemberTable {
     this.#byName = new Map(linked.members.map((member) => [member.name, member]));
     this.#byId = new Map(linked.members.map((member) => [member.id, member]));
     this.#removed = new Set(linked.removed);
-    // Who was a member and is none any more is not looked for. But a node that catches up sees earlier disks of a name leave.
+    // Who was a member and is none any more is not looked for. But until its own place comes in the log, a newcomer sees earlier
+    // disks of a name leave. Nobody else goes by the id, which is only the word of who answered.
+    const isNewcomer = !this.#byId.has(this.#self.id);
     for (const [name, id] of this.#found) {
-      const hasLeft =
-        id === null ? before.has(name) && !this.#byName.has(name) : this.isRemoved(id);
-      if (hasLeft) this.#found.delete(name);
+      const hasNameLeft = before.has(name) && !this.#byName.has(name);
+      const isGone = id === null ? hasNameLeft : this.isRemoved(id) || (hasNameLeft && !isNewcomer);
+      if (isGone) this.#found.delete(name);
     }
     this.#trusted = this.#namesTrusted();
   }
@@ -174,7 +176,7 @@ export class MemberTable {
     for (const voucher of this.#vouched.keys()) {
       if (!trusted.has(voucher)) this.#vouched.delete(voucher);
     }
-    trusted.delete(this.#selfName);
+    trusted.delete(this.#self.name);
     return trusted;
   }
 }

@@ -88,7 +88,7 @@ export class PeerNetwork implements Transport, MemberLinks, GossipIntroductions,
     };
     this.#tokenHash = clusterTokenHash(options.clusterToken);
     this.#table = new MemberTable(
-      options.identity.name,
+      options.identity,
       options.peers,
       options.discovery?.founders ?? [],
     );

@@ -62,7 +62,7 @@ const CONTEXT: HelloContext = {
   tokenHash: clusterTokenHash("token"),
   expectedNames: ["a", "b"],
   clusterId: null,
-  table: new MemberTable("a", [{ name: "b", address: "b:1" }]),
+  table: new MemberTable({ id: "id-a", name: "a" }, [{ name: "b", address: "b:1" }]),
   dialedName: null,
   identityProblem: (name) => (name === "b" ? null : `not ${name}`),
   hasJoinToken: () => false,
@@ -71,7 +71,7 @@ const CONTEXT: HelloContext = {
 
 /** A node of the cluster with what its table says. */
 function inCluster(linked: Partial<LinkedMembers> = {}): Partial<HelloContext> {
-  const table = new MemberTable("a", []);
+  const table = new MemberTable({ id: "id-a", name: "a" }, []);
   table.set({ members: GENESIS.members, welcome: [], removed: [], featureLevel: 0, ...linked });
   return { clusterId: GENESIS.clusterId, table };
 }

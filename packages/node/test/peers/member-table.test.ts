@@ -17,7 +17,7 @@ const hint = (name: string, peerAddress = `${name}.heard:1`) => ({
 
 function tableOf(names: readonly string[], peers: readonly string[] = []): MemberTable {
   const configured = peers.map((name) => ({ name, address: `${name}.configured:1` }));
-  const table = new MemberTable("a", configured);
+  const table = new MemberTable(member("a"), configured);
   const nobody = { welcome: [], removed: [], featureLevel: 0 };
   table.set({ members: names.map((name) => member(name)), ...nobody });
   return table;
@@ -57,7 +57,7 @@ describe("the peers of a node", () => {
   it("are strangers when only the operator names them and there is a cluster that does not", () => {
     const strangers = (table: MemberTable): string[] =>
       table.targets().flatMap(({ name, isStranger }) => (isStranger ? [name] : []));
-    expect(strangers(new MemberTable("a", [{ name: "c", address: "c:1" }]))).toEqual([]);
+    expect(strangers(new MemberTable(member("a"), [{ name: "c", address: "c:1" }]))).toEqual([]);
     const table = tableOf(["a", "b"], ["b", "c"]);
     expect(strangers(table)).toEqual(["c"]);
     table.vouch("b", [hint("c")]);
@@ -77,8 +77,8 @@ describe("the peers of a node", () => {
     ]);
   });
 
-  it("are those found at the seeds until that very disk is removed, and founders until their name is", () => {
-    const table = new MemberTable("a", [], ["a", "b", "c"]);
+  it("are, for a newcomer, those found at the seeds until that very disk is removed, and founders until their name is", () => {
+    const table = new MemberTable(member("a", "later-a"), [], ["a", "b", "c"]);
     const apply = (names: string[], removed: string[]): void =>
       table.set({
         members: names.map((name) => member(name)),
@@ -93,6 +93,13 @@ describe("the peers of a node", () => {
     expect(namesOf(table)).toEqual(["b", "d"]);
     apply(["a"], ["id-b", "id-c", "later-b"]);
     expect(namesOf(table)).toEqual([]);
+  });
+
+  it("are not those who were removed, whatever disk they have claimed at the seeds", () => {
+    const table = tableOf(["a", "b"]);
+    table.find("b", "made-up");
+    table.set({ members: [member("a")], welcome: [], removed: ["id-b"], featureLevel: 0 });
+    expect(table.isTrusted("b")).toBe(false);
   });
 
   it("are looked for where the operator says, then where the table and others say", () => {
