@@ -2,6 +2,7 @@
 import { InvalidArgumentError } from "commander";
 import { CliError } from "../errors.ts";
 import { listenForStop } from "../start/stop-signals.ts";
+import { pause as pauseUntil } from "../stop-signal.ts";
 import type { World } from "../world.ts";
 
 const UNITS: Readonly<Record<string, number>> = { s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000 };
@@ -28,18 +29,13 @@ export async function untilStopped(
   work: (pause: Pause) => Promise<void>,
 ): Promise<void> {
   const signals = listenForStop(world.process, { ignoreInterrupt: false });
-  const stopped = signals.first.then(() => true);
+  // No race with `signals.first`: a promise keeps each race that it is in until it settles, and that takes months here.
+  const stopping = new AbortController();
+  void signals.first.then(() => stopping.abort());
   try {
     await work(async (waitMs) => {
-      let timer: NodeJS.Timeout | undefined;
-      const time = new Promise<boolean>((resolve) => {
-        timer = setTimeout(resolve, Math.max(0, waitMs), false);
-      });
-      try {
-        return await Promise.race([stopped, time]);
-      } finally {
-        clearTimeout(timer);
-      }
+      await pauseUntil(Math.max(0, waitMs), stopping.signal);
+      return stopping.signal.aborted;
     });
   } finally {
     signals.release();
