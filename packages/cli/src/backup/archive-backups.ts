@@ -23,11 +23,17 @@ export class ArchiveBackups {
   /** Stays when it has failed by what ends the program. */
   #running: Promise<void> | null = null;
   #hasEnded = false;
+  #hasTaken = false;
 
   constructor(world: World, plan: BackupPlan) {
     this.#world = world;
     this.#plan = plan;
     this.#dueAtMs = plan.everyMs === null ? Infinity : Date.now();
+  }
+
+  /** Has this run taken none, and will it take none unless one is needed? */
+  get reliesOnOlder(): boolean {
+    return this.#plan.everyMs === null && !this.#hasTaken;
   }
 
   /** One is needed of this index or a later one; null: none is. */
@@ -59,6 +65,7 @@ export class ArchiveBackups {
       if (this.#lackingAt !== null && index >= this.#lackingAt) this.#lackingAt = null;
       this.#dueAtMs = Date.now() + (this.#plan.everyMs ?? Infinity);
     });
+    this.#hasTaken ||= isTaken;
     const isEnough = isTaken && this.#lackingAt === null;
     this.#retryAtMs = isEnough ? 0 : Date.now() + this.#retryMs;
     this.#retryMs = isEnough ? RETRY_MS.min : Math.min(2 * this.#retryMs, RETRY_MS.max);

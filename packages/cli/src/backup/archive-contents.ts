@@ -4,16 +4,17 @@ import type { StoredFile } from "./backup-store.ts";
 import { namedParts, type NamedPart } from "./log-names.ts";
 
 export class ArchiveContents {
+  /** The name of the backup from which a restore would begin. */
+  readonly newest: string | null;
   /** Their indexes, rising. */
   readonly #backups: readonly number[];
   readonly #parts: readonly NamedPart[];
 
   constructor(files: readonly StoredFile[], clusterId: string) {
     const cluster = clusterId.slice(0, 8);
-    this.#backups = namedBackups(files)
-      .filter((backup) => backup.cluster === cluster)
-      .map(({ index }) => index)
-      .toSorted((left, right) => left - right);
+    const backups = namedBackups(files).filter((backup) => backup.cluster === cluster);
+    this.newest = backups.at(-1)?.name ?? null;
+    this.#backups = backups.map(({ index }) => index).toSorted((left, right) => left - right);
     this.#parts = namedParts(files, cluster);
   }
 

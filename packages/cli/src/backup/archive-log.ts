@@ -2,7 +2,13 @@
  * `ferrite backup --archive`: keeps the log of a running cluster beside its backups, so that any moment since the oldest of them can
  * be restored. It follows one node, and another one when that is gone: the committed log is the same everywhere.
  */
-import { logPartFacts, writeBackup, type BackupFacts } from "@ferrite/node/backup";
+import {
+  isEncryptedWith,
+  logPartFacts,
+  openBackup,
+  writeBackup,
+  type BackupFacts,
+} from "@ferrite/node/backup";
 import type { NodeSession } from "../connection/node-session.ts";
 import { withSession } from "../connection/operator-login.ts";
 import { CliError } from "../errors.ts";
@@ -114,19 +120,40 @@ async function beginToFollow(session: NodeSession): Promise<Followed> {
 async function findStart(
   followed: Followed,
   world: World,
-  { store, backups }: OpenArchive,
+  archive: OpenArchive,
 ): Promise<number | null> {
+  const { store, backups } = archive;
   const contents = new ArchiveContents(await store.list(), followed.clusterId);
   const { ends } = contents;
   const after = (await firstRemembered(followed, ends)) ?? followed.index;
   const lacking = after === null ? 0 : contents.lackingBackup(after);
-  backups.need(lacking);
+  const problem = lacking === null ? await keyProblem(archive, contents.newest) : null;
+  if (problem !== null) world.complain(`ferrite: ${problem}: a new backup is taken`);
+  backups.need(problem === null ? lacking : after);
   if (ends.length > 0 && after !== ends[0]) {
     const next =
       lacking === null ? `it goes on from the backup of index ${after}` : "a new backup is taken";
     world.complain(`ferrite: the node has no log behind index ${ends[0]} any more: ${next}`);
   }
   return after;
+}
+
+/** Why today's key alone may not restore what is archived from now on; null when it does. */
+async function keyProblem(
+  { store, secret, backups }: OpenArchive,
+  newest: string | null,
+): Promise<string | null> {
+  if (secret === null || newest === null || !backups.reliesOnOlder) return null;
+  const path = store.pathOf(newest);
+  try {
+    const backup = await openBackup(path, store.read(newest));
+    await backup.close();
+    if (await isEncryptedWith(backup.header, secret)) return null;
+    return `${path} is not encrypted with this key`;
+  } catch (error) {
+    // Such as from a store that may be written and not read.
+    return (error as Error).message;
+  }
 }
 
 async function firstRemembered(

@@ -39,10 +39,24 @@ export async function secretForReading(
   { keyFile }: KeyFlags,
   name: string,
 ): Promise<string | null> {
-  if (keyFile !== undefined) return (await readPasswordFile(world, keyFile)).text;
-  const given = fromEnvironment(world);
-  if (given !== null || !world.input.isTerminal) return given;
-  return await world.input.readHidden(`Passphrase of ${name}: `);
+  const [given] = await givenSecrets(world, keyFile === undefined ? [] : [keyFile]);
+  return given ?? (await askedSecret(world, name));
+}
+
+/** Those of the files; without files that of the environment. */
+export async function givenSecrets(
+  world: World,
+  keyFiles: readonly string[],
+): Promise<readonly string[]> {
+  const given = keyFiles.length === 0 ? fromEnvironment(world) : null;
+  const secrets = given === null ? [] : [given];
+  for (const file of keyFiles) secrets.push((await readPasswordFile(world, file)).text);
+  return secrets;
+}
+
+/** Null: nobody can be asked. */
+export async function askedSecret(world: World, name: string): Promise<string | null> {
+  return world.input.isTerminal ? await world.input.readHidden(`Passphrase of ${name}: `) : null;
 }
 
 function fromEnvironment(world: World): string | null {

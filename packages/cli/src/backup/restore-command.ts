@@ -6,7 +6,7 @@ import { readSettings } from "../start/given-settings.ts";
 import { addSettingOptions } from "../start/setting-options.ts";
 import { shortPath } from "../terminal/short-path.ts";
 import type { World } from "../world.ts";
-import type { KeyFlags } from "./backup-secret.ts";
+import { readCluster } from "./cluster-choice.ts";
 
 const NOTES = `
 It takes the settings of \`ferrite start\`, from the same places, and writes the data directory that a node with them
@@ -19,7 +19,9 @@ Examples:
   $ ferrite restore /backups/ --to-time 2026-03-01T06:30:00Z --dir /var/lib/ferrite
   $ ssh store cat ferrite.backup | ferrite restore - --dir data`;
 
-interface RestoreFlags extends KeyFlags, Readonly<Record<string, unknown>> {
+interface RestoreFlags extends Readonly<Record<string, unknown>> {
+  readonly keyFile?: readonly string[];
+  readonly fromCluster?: string;
   readonly toTime?: number;
   readonly toIndex?: number;
 }
@@ -32,7 +34,12 @@ export function restoreCommand(world: World): Command {
       "the file, a folder for the newest in it, either also in S3, or - for standard input",
     )
     .option("--config <file>", "the settings of the node, in redis.conf syntax")
-    .option("--key-file <file>", "the passphrase or key of an encrypted backup")
+    .option(
+      "--key-file <file>",
+      "the passphrase or key of an encrypted backup (repeatable)",
+      (file, before: readonly string[] = []) => [...before, file],
+    )
+    .option("--from-cluster <id>", "which one, where a folder has backups of several", readCluster)
     .option("--to-time <time>", "go on by the archived log, up to 2026-03-01T06:30:00Z", readTime)
     .option(
       "--to-index <index>",
@@ -48,7 +55,7 @@ export function restoreCommand(world: World): Command {
 async function restore(world: World, path: string, options: RestoreFlags): Promise<void> {
   const { config, warnings } = readSettings(world, options);
   for (const warning of warnings) world.complain(`ferrite: ${warning}`);
-  const { toIndex: index = null, toTime: timeMs = null, keyFile } = options;
+  const { toIndex: index = null, toTime: timeMs = null } = options;
   if (index !== null && timeMs !== null) {
     throw new CliError("badArgument", "--to-time and --to-index exclude each other");
   }
@@ -59,8 +66,8 @@ async function restore(world: World, path: string, options: RestoreFlags): Promi
   const { offlineLogger } = await import("./offline-logger.ts");
   try {
     checkEmpty(config.dataDir);
-    const key = keyFile === undefined ? {} : { keyFile };
-    const machine = await loadRestored(world, { path, to, ...key });
+    const { fromCluster: cluster = null, keyFile: keyFiles = [] } = options;
+    const machine = await loadRestored(world, { path, to, cluster, keyFiles });
     const logger = offlineLogger(world, config);
     const { clusterId } = await createCluster(machine, { config, logger });
     const directory = shortPath(world.workingDirectory, config.dataDir);

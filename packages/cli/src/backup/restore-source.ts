@@ -9,25 +9,33 @@ import {
 } from "@ferrite/node/backup";
 import { CliError } from "../errors.ts";
 import type { World } from "../world.ts";
-import { namedBackups, type NamedBackup } from "./backup-names.ts";
+import { ArchiveSecrets } from "./archive-secrets.ts";
+import { namedBackups } from "./backup-names.ts";
 import { backupPlace, readPlace } from "./backup-place.ts";
-import { secretForReading, type KeyFlags } from "./backup-secret.ts";
 import type { BackupStore } from "./backup-store.ts";
+import { backupsOfCluster } from "./cluster-choice.ts";
 import { namedParts } from "./log-names.ts";
 
 export type LoadedState = Awaited<ReturnType<typeof loadBackup>>;
 
-export interface RestoreSource extends KeyFlags {
+export interface RestoreSource {
   /** A backup, or a folder of them. */
   readonly path: string;
   /** Null: nobody has asked for a moment or an index. */
   readonly to: RestorePoint | null;
+  /** Of which one, in a folder; null: the only one there. */
+  readonly cluster: string | null;
+  readonly keyFiles: readonly string[];
 }
 
 /** All of it is in memory, and checked, when this resolves. @throws CliError, BackupError */
 export async function loadRestored(world: World, source: RestoreSource): Promise<LoadedState> {
   const place = await backupPlace(world, source.path);
   const isFolder = place.kind === "store" && place.name === null;
+  if (!isFolder && source.cluster !== null) {
+    throw new CliError("badArgument", `--from-cluster needs a folder, and ${source.path} is none`);
+  }
+  const secrets = new ArchiveSecrets(world, source.keyFiles);
   if (place.kind === "stream" || (!isFolder && source.to === null)) {
     if (source.to !== null) {
       throw new CliError(
@@ -37,47 +45,57 @@ export async function loadRestored(world: World, source: RestoreSource): Promise
     }
     const { name, pieces } = await readPlace(world, source.path);
     const backup = await openBackup(name, pieces);
-    return await loadBackup(backup, await secretOf(world, source, backup));
+    return await loadBackup(backup, await secrets.of(backup));
   }
   const to = source.to ?? { index: null, timeMs: null };
   const { store, name } = place;
   const backup =
-    name === null ? await chooseBackup(store, source.path, to) : await open(store, name);
-  const secret = await secretOf(world, source, backup);
-  const machine = await loadBackup(backup, secret);
+    name === null ? await chooseBackup(store, source, to) : await openEarlyEnough(store, name, to);
+  if (backup === null) {
+    const what = isFolder
+      ? "holds no backup from before that"
+      : "was taken after that: name an older backup, or their folder";
+    throw new CliError("notFound", `${source.path} ${what}`);
+  }
+  const machine = await loadBackup(backup, await secrets.of(backup));
   const warn = (text: string): void => world.complain(`ferrite: ${text}`);
-  await replayArchive(machine, store, { secret, clusterId: backup.header.clusterId, to, warn });
+  await replayArchive(machine, store, secrets, { clusterId: backup.header.clusterId, to, warn });
   return machine;
 }
 
 /** The newest that is not behind the point. */
 async function chooseBackup(
   store: BackupStore,
-  path: string,
-  { index, timeMs }: RestorePoint,
-): Promise<OpenBackup> {
-  const backups = namedBackups(await store.list());
-  const clusters = new Set(backups.map(({ cluster }) => cluster));
-  if (clusters.size > 1) {
-    throw new CliError(
-      "badArgument",
-      `${path} holds backups of ${clusters.size} clusters: name one of them, such as ${path}${backups.at(-1)?.name}`,
-    );
+  source: RestoreSource,
+  to: RestorePoint,
+): Promise<OpenBackup | null> {
+  const backups = backupsOfCluster(namedBackups(await store.list()), source);
+  for (const { name, index } of backups.toReversed()) {
+    if (index > (to.index ?? Infinity)) continue;
+    const backup = await openEarlyEnough(store, name, to);
+    if (backup !== null) return backup;
   }
-  const isEarlyEnough = (backup: NamedBackup): boolean => index === null || backup.index <= index;
-  for (const { name } of backups.filter(isEarlyEnough).toReversed()) {
-    const backup = await open(store, name);
-    if (timeMs === null || backup.header.timeMs <= timeMs) return backup;
-    await backup.close();
-  }
-  const what = backups.length === 0 ? "no backup" : "no backup from before that";
-  throw new CliError("notFound", `${path} holds ${what}`);
+  return null;
+}
+
+/** Null: it holds what was written behind the point, and no log takes that back. */
+async function openEarlyEnough(
+  store: BackupStore,
+  name: string,
+  to: RestorePoint,
+): Promise<OpenBackup | null> {
+  const backup = await open(store, name);
+  const { index, timeMs } = backup.header;
+  if (index <= (to.index ?? Infinity) && timeMs <= (to.timeMs ?? Infinity)) return backup;
+  await backup.close();
+  return null;
 }
 
 async function replayArchive(
   machine: LoadedState,
   store: BackupStore,
-  how: Parameters<typeof replayPart>[2],
+  secrets: ArchiveSecrets,
+  how: Omit<Parameters<typeof replayPart>[2], "secret">,
 ): Promise<void> {
   const { to, clusterId } = how;
   const parts = namedParts(await store.list(), clusterId.slice(0, 8));
@@ -85,7 +103,8 @@ async function replayArchive(
   for (const { name, last } of parts) {
     if (machine.appliedIndex === to.index) break;
     if (last <= machine.appliedIndex) continue;
-    if (await replayPart(machine, await open(store, name), how)) {
+    const part = await open(store, name);
+    if (await replayPart(machine, part, { ...how, secret: await secrets.of(part) })) {
       isReached = true;
       break;
     }
@@ -94,19 +113,11 @@ async function replayArchive(
   if (isThere) return;
   throw new BackupError(
     "NOT_REACHED",
-    `the archive ends before that, at index ${machine.appliedIndex}, ${new Date(machine.timeMs).toISOString()}: leave ` +
-      "--to-time and --to-index out to restore all of it",
+    `the archive ends before that, at index ${machine.appliedIndex}, ${new Date(machine.timeMs).toISOString()}, ` +
+      `which --to-index ${machine.appliedIndex} restores`,
   );
 }
 
 function open(store: BackupStore, name: string): Promise<OpenBackup> {
   return openBackup(store.pathOf(name), store.read(name));
-}
-
-async function secretOf(
-  world: World,
-  flags: KeyFlags,
-  { header, name }: OpenBackup,
-): Promise<string | null> {
-  return header.encryption === null ? null : await secretForReading(world, flags, name);
 }

@@ -1,8 +1,8 @@
-import { existsSync, mkdtempSync, readdirSync, renameSync, rmSync } from "node:fs";
+import { existsSync, mkdtempSync, readdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
-import { afterAll, beforeAll, expect, it, vi } from "vitest";
+import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 import { FolderStore } from "../../src/backup/folder-store.ts";
 import type { RespValue } from "../../src/connection/resp-value.ts";
 import { run } from "../../src/program.ts";
@@ -37,11 +37,19 @@ function archive(...more: readonly string[]): { world: FakeWorld; stop(): Promis
   };
 }
 
-async function restored(name: string, ...words: readonly string[]): Promise<FakeWorld> {
+function restored(name: string, ...words: readonly string[]): Promise<FakeWorld> {
+  return restoredFrom(`${target}/`, name, ...words);
+}
+
+async function restoredFrom(
+  path: string,
+  name: string,
+  ...words: readonly string[]
+): Promise<FakeWorld> {
   const world = new FakeWorld();
   world.workingDirectory = folder;
   world.environment = SECRET;
-  await run(["restore", `${target}/`, "--dir", name, "--node-name", "n1", ...words], world);
+  await run(["restore", path, "--dir", name, "--node-name", "n1", ...words], world);
   return world;
 }
 
@@ -135,6 +143,46 @@ it("says where the archive ends, and where something is missing", async () => {
   renameSync(join(folder, name), join(target, name));
 });
 
+it("goes on from a backup that is named, and not back", async () => {
+  const path = join(target, backups()[0] ?? "");
+  for (const words of [
+    ["--to-time", "2001-01-01T00:00:00Z"],
+    ["--to-index", "1"],
+  ]) {
+    expect((await restoredFrom(path, "named", ...words)).errors).toContain("was taken after that");
+    expect(existsSync(join(folder, "named"))).toBe(false);
+  }
+  const late = await restoredFrom(path, "named", "--to-time", "2999-01-01T00:00:00Z");
+  const [, index = ""] = /which --to-index (\d+) restores/.exec(late.errors) ?? [];
+  expect((await restoredFrom(path, "named", "--to-index", index)).errors).toBe("");
+  expect(await valueIn("named")).toBe("4");
+});
+
+it("restores all of one cluster from a folder that has those before it too", async () => {
+  const [own = ""] = backups();
+  const [, cluster = ""] = own.split("-");
+  const older = [
+    join(target, "ferrite-00000000-20010101T000000Z-9.backup"),
+    join(target, "ferrite-ffffffff-20020101T000000Z-9.backup"),
+  ];
+  for (const path of older) writeFileSync(path, "");
+  expect((await restored("chosen")).errors).toMatch(
+    new RegExp(
+      `3 clusters: choose by --from-cluster ${cluster} .* or ffffffff .last backup 2002-01-01T.* or 00000000`,
+    ),
+  );
+  const from = async (id: string, path = target): Promise<string> =>
+    (await restoredFrom(path, "chosen", "--from-cluster", id)).errors;
+  expect(await from("0F8FAD5B-D9CB-469F-A165-70867728950E")).toContain(
+    "no backup of cluster 0f8fad5b: choose",
+  );
+  expect(await from("shop")).toContain("must be the id of a cluster");
+  expect(await from(cluster, join(target, own))).toContain("needs a folder");
+  expect(await from(cluster)).toBe("");
+  expect(await valueIn("chosen")).toBe("4");
+  for (const path of older) rmSync(path);
+});
+
 it("takes a new backup where the node has forgotten the log", async () => {
   const value = "v".repeat(64 * 1024);
   for (let count = 0; count < 48; count++) await askNode(node.port, ["SET", "large", value]);
@@ -204,3 +252,66 @@ it.each([
     expect(await valueIn(name)).toBe(name);
   },
 );
+
+describe("an archive whose key changes", () => {
+  const keyFile = (name: string): string[] => ["--key-file", join(folder, `${name}.key`)];
+  /** Of what was written while the program was down to get a key. */
+  const indexes = new Map<string, string>();
+  const complaints: string[] = [];
+
+  async function archiveWith(key: string): Promise<void> {
+    writeFileSync(join(folder, `${key}.key`), `the ${key} key`, { mode: 0o600 });
+    await askNode(node.port, ["SET", "a", `before ${key}`]);
+    indexes.set(key, String(await appliedIndex()));
+    await askNode(node.port, ["SET", "a", key]);
+    const running = archive(...keyFile(key));
+    await archived();
+    expect(await running.stop()).toBe(0);
+    complaints.push(running.world.errors);
+  }
+
+  beforeAll(async () => {
+    vi.restoreAllMocks();
+    target = join(folder, "keys");
+    expect(await run(["backup", `${target}/`, "--port", node.port], new FakeWorld())).toBe(0);
+    await archiveWith("old");
+    await archiveWith("new");
+  });
+
+  it("is restored by the newest key alone", async () => {
+    expect((await restored("new", ...keyFile("new"))).errors).toBe("");
+    expect(await valueIn("new")).toBe("new");
+    for (const text of complaints) expect(text).toContain("is not encrypted with this key");
+  });
+
+  it("has the moments in an encrypted log on a plain backup", async () => {
+    const words = ["--to-index", indexes.get("old") ?? "", ...keyFile("old")];
+    expect((await restored("plain", ...words)).errors).toBe("");
+    expect(await valueIn("plain")).toBe("before old");
+  });
+
+  it("has the moments between two keys for who gives both", async () => {
+    const words = ["--to-index", indexes.get("new") ?? "", ...keyFile("old")];
+    expect((await restored("both", ...words)).errors).toContain(
+      ".part was encrypted with another key",
+    );
+    expect((await restored("both", ...words, ...keyFile("new"))).errors).toBe("");
+    expect(await valueIn("both")).toBe("before new");
+  });
+
+  it("asks for each at a terminal", async () => {
+    const world = new FakeWorld();
+    world.typed = ["the old key", "the new key"];
+    const place = ["--dir", join(folder, "typed"), "--node-name", "n1"];
+    await run(["restore", target, ...place, "--to-index", indexes.get("new") ?? ""], world);
+    expect(world.prompts).toHaveLength(2);
+    expect(await valueIn("typed")).toBe("before new");
+  });
+
+  it("takes a new backup when it can not read the last", async () => {
+    writeFileSync(join(target, backups().toSorted().at(-1) ?? ""), "");
+    await archiveWith("new");
+    expect(complaints.at(-1)).toContain("is no backup of Ferrite: a new backup is taken");
+    expect((await restored("unread", ...keyFile("new"))).errors).toBe("");
+  });
+});

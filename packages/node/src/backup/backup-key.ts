@@ -43,13 +43,29 @@ export async function openBackupKey(
   if (secret === null) {
     throw new BackupError("KEY_NEEDED", `${name} is encrypted: its key is needed`);
   }
+  const key = await fittingKey(encryption, nonce, secret);
+  if (key !== null) return key;
+  throw new BackupError("WRONG_KEY", `${name} was encrypted with another key`);
+}
+
+export async function isEncryptedWith(
+  { encryption, nonce }: BackupHeader,
+  secret: string,
+): Promise<boolean> {
+  return encryption !== null && (await fittingKey(encryption, nonce, secret)) !== null;
+}
+
+async function fittingKey(
+  encryption: BackupEncryption,
+  nonce: string,
+  secret: string,
+): Promise<Buffer | null> {
   const { kdf, cost, check } = encryption;
   const stretched = await stretch(secret, Buffer.from(encryption.salt, "base64"), cost);
   // The first backups had a salt of their own each, and no step behind it.
   const key = kdf === "scrypt" ? stretched : keyOf(stretched, Buffer.from(nonce, "base64"));
   const expected = Buffer.from(check, "base64");
-  if (expected.length === CHECK_BYTES && timingSafeEqual(expected, checkOf(key))) return key;
-  throw new BackupError("WRONG_KEY", `${name} was encrypted with another key`);
+  return expected.length === CHECK_BYTES && timingSafeEqual(expected, checkOf(key)) ? key : null;
 }
 
 function keyOf(stretched: Buffer, nonce: Buffer): Buffer {

@@ -1,6 +1,7 @@
 /** Backups, and data directories that are made or recovered while no node runs on them. */
 export { openBackup, writeBackup, type BackupFacts, type OpenBackup } from "./backup-file.ts";
 export type { BackupHeader } from "./backup-header.ts";
+export { isEncryptedWith } from "./backup-key.ts";
 export { BackupError, type BackupErrorCode } from "./errors.ts";
 export { logPartFacts, type LogPartFacts } from "./log-part.ts";
 export type { LogPlace, LogRest } from "./log-rest.ts";
