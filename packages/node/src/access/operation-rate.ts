@@ -9,24 +9,32 @@ interface Bucket {
   filledAtMs: number;
 }
 
-/** Users that have a limit are few; buckets of those that are gone are dropped when there are more than this. */
-const BUCKETS_MAX = 1024;
+/** A bucket that nobody has used for so long is full, as a new one is: only such are forgotten. */
+const FILLING_MS = 1000;
 
 export class OperationRate {
-  readonly #buckets = new Map<number, Bucket>();
+  /** Used since `#turnedAtMs`. */
+  #buckets = new Map<number, Bucket>();
+  /** Used in the turn before. */
+  #older = new Map<number, Bucket>();
+  #turnedAtMs = -Infinity;
 
   /** Whether one more command of `user` is within its limit at `nowMs` (any clock that only goes forward). */
-  take(user: User, nowMs: number): boolean {
+  take(user: Pick<User, "id" | "operationsPerSecondMax">, nowMs: number): boolean {
     const rate = user.operationsPerSecondMax;
     if (rate === 0) return true;
+    if (Math.abs(nowMs - this.#turnedAtMs) >= FILLING_MS) {
+      this.#older = this.#buckets;
+      this.#buckets = new Map();
+      this.#turnedAtMs = nowMs;
+    }
     let bucket = this.#buckets.get(user.id);
     if (bucket === undefined) {
-      if (this.#buckets.size >= BUCKETS_MAX) this.#buckets.clear();
-      bucket = { tokens: rate, filledAtMs: nowMs };
+      bucket = this.#older.get(user.id) ?? { tokens: rate, filledAtMs: nowMs };
       this.#buckets.set(user.id, bucket);
     }
     const elapsedMs = Math.max(0, nowMs - bucket.filledAtMs);
-    bucket.tokens = Math.min(rate, bucket.tokens + (elapsedMs * rate) / 1000);
+    bucket.tokens = Math.min(rate, bucket.tokens + (elapsedMs * rate) / FILLING_MS);
     bucket.filledAtMs = nowMs;
     if (bucket.tokens < 1) return false;
     bucket.tokens -= 1;
