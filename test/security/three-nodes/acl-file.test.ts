@@ -278,6 +278,17 @@ describe("a new cluster", () => {
         seeded.log(node).includes("requirepass differs from the default user's password"),
       );
     }
+    // CONFIG GET goes by the cluster too.
+    const client = await seeded.client(0);
+    await client.call("AUTH", `password-of-node${winners[0] + 1}`);
+    expect(await client.call("CONFIG", "SET", "requirepass", "")).toBe("OK");
+    expect(await seeded.call(1, "CONFIG", "GET", "requirepass")).toEqual(["requirepass", ""]);
+    expect(await seeded.call(1, "CONFIG", "SET", "requirepass", "again")).toBe("OK");
+    expect(await client.call("CONFIG", "GET", "requirepass")).toEqual([
+      "requirepass",
+      "(redacted)",
+    ]);
+    client.close();
   });
 
   it("is not formed by nodes of which one has a wrong file, and forms when it is right (D6, F64)", async () => {

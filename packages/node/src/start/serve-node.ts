@@ -15,11 +15,13 @@ import { ElementIndex } from "../element-index/element-index.ts";
 import { formatHostPort } from "../config/host-port.ts";
 import type { NodeConfig } from "../config/node-config.ts";
 import type { Settings } from "../config/settings.ts";
+import { REDACTED } from "../config/show.ts";
 import type { NodeAddresses } from "../node-handle.ts";
 import type { ProbeService } from "../probes/probe-service.ts";
 import { everyInterval } from "../machine/shared-wakes.ts";
 import { FEATURE_LEVEL_MIN } from "../members/feature-level.ts";
 import { Readiness } from "../replica/readiness.ts";
+import { DEFAULT_USER_NAME } from "../security/protected-mode.ts";
 import { systemClock } from "../server/clock.ts";
 import { RespServer } from "../server/server.ts";
 import { placesProblem } from "./client-places.ts";
@@ -250,6 +252,10 @@ function followSettings(
     settings.showAgreed(field, () => String(view.settings.current[field]));
   }
   settings.showAgreed("aclNewCommands", () => view.access.users().knownCommands?.policy);
+  settings.showAgreed("requirepass", () => {
+    const passwords = view.access.users().get(DEFAULT_USER_NAME)?.passwords ?? [];
+    return passwords.length > 0 ? REDACTED : "";
+  });
   settings.checkBefore(["maxClients", "maxClientsReserved"], (next) => {
     return Promise.resolve(placesProblem(next, core.openFiles));
   });
