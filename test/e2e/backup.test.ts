@@ -218,6 +218,19 @@ it(
     await cluster.end(2, "SIGKILL");
     await joinAnew(0, 2);
     expect(await cluster.call(2, "GET", "after")).toBe("1");
+
+    // Who has joined is no stranger at the next start, though the cluster began without it.
+    await cluster.end(0, "SIGKILL");
+    const logged = cluster.log(0).length;
+    cluster.spawn(0);
+    await cluster.ready(0);
+    const strangers = (): string[] =>
+      cluster
+        .log(0)
+        .slice(logged)
+        .match(/(?<="peer":")\w+(?=.*is not a member of the cluster)/g) ?? [];
+    await until("the one that has not joined is told of", () => strangers().length > 0);
+    expect(strangers()).toEqual(["node2"]);
   },
   TIMEOUT_MS,
 );

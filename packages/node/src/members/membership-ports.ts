@@ -25,6 +25,8 @@ export interface LinkedMembers {
   readonly removed: readonly NodeId[];
   /** Nodes that do not support the cluster's level are refused. */
   readonly featureLevel: number;
+  /** The node has not caught up since its start: who is missing here may be a member. */
+  readonly isBehind?: boolean;
 }
 
 /** What the links do for the membership. Implemented by the peer network. */

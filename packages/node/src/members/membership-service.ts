@@ -83,7 +83,7 @@ export class MembershipService {
 
   /** To be called a few times a second. */
   tick(): void {
-    // The setting may have changed.
+    // The setting may have changed, or the node have caught up.
     this.#tellLinks();
     this.#requests.tick();
     this.#announce();
@@ -99,7 +99,10 @@ export class MembershipService {
 
   #tellLinks(): void {
     const { members, links } = this.#ports;
-    const linked = linkedMembers(members.table, this.#ports.joinsAnybody());
+    const linked = {
+      ...linkedMembers(members.table, this.#ports.joinsAnybody()),
+      isBehind: !this.#ports.isCaughtUp(),
+    };
     const text = JSON.stringify(linked);
     if (text !== this.#told) {
       this.#told = text;

@@ -62,9 +62,13 @@ export class MemberTable {
     return this.#linked.featureLevel;
   }
 
+  get isBehind(): boolean {
+    return this.#linked.isBehind === true;
+  }
+
   /** Until the replica knows better: those who formed the cluster. */
   begin(genesis: Genesis): void {
-    this.set({ ...NOBODY, members: genesis.members });
+    this.set({ ...NOBODY, members: genesis.members, isBehind: true });
   }
 
   set(linked: LinkedMembers): void {

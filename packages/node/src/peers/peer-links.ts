@@ -226,6 +226,7 @@ export class PeerLinks {
   }
 
   #tellStrangers(): void {
+    if (this.#owner.table.isBehind) return;
     for (const { name, isStranger } of this.#owner.table.targets()) {
       if (isStranger === this.#toldStrangers.has(name)) continue;
       if (!isStranger) {
