@@ -37,7 +37,7 @@ export function restoreCommand(world: World): Command {
     .option(
       "--key-file <file>",
       "the passphrase or key of an encrypted backup (repeatable)",
-      (file, before: readonly string[] = []) => [...before, file],
+      (file, before?: readonly string[]) => [...(before ?? []), file],
     )
     .option("--from-cluster <id>", "which one, where a folder has backups of several", readCluster)
     .option("--to-time <time>", "go on by the archived log, up to 2026-03-01T06:30:00Z", readTime)
