@@ -17,18 +17,25 @@ export interface Member {
   /** As the node says it that was asked first. */
   readonly clusterId: string;
   readonly isLearner: boolean;
+  /** Its address for clients, as it says it. */
+  readonly announced: string;
   readonly flags: ConnectionFlags;
 }
 
 /** The members as the first node knows them; it is reached as it was asked, the others at the address they announce. */
 export async function findMembers(world: World, flags: ConnectionFlags): Promise<Member[]> {
+  return membersOf(await withSession(world, flags, readStatus), flags);
+}
+
+/** @param flags by which the node was reached that says so */
+export function membersOf(seen: NodeReport, flags: ConnectionFlags): Member[] {
   const first = resolveFlags(flags);
-  const seen = await withSession(world, first, readStatus);
   return seen.members.map((member) => ({
     name: member.name,
     id: member.id,
     clusterId: seen.clusterId,
     isLearner: member.learner,
+    announced: member.clientAddress,
     flags: member.id === seen.nodeId ? first : memberFlags(member, seen, first),
   }));
 }

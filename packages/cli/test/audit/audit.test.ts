@@ -112,6 +112,22 @@ describe("ferrite audit tail", () => {
     expect(world.errors).not.toContain("were gone");
   });
 
+  it.each([
+    ["joins", "n3", later(2), [1, 2]],
+    ["has moved", "n2", [...TRAILS.n2, ...later(2)], [4, 5]],
+  ])("--follow finds a member that %s", async (_, name, records, sequences) => {
+    const nodes = await FakeNodes.start(TRAILS);
+    const world = new FakeWorld();
+    const args = ["audit", "tail", "--follow", "--json", "--port", String(nodes.port("n1"))];
+    const ended = run(args, world);
+    await expect.poll(() => nodes.following).toBe(2);
+    await nodes.place(name, records);
+    await expect.poll(() => nodes.following).toBe(nodes.lines.size);
+    world.fakeProcess.emit("SIGINT");
+    expect(await ended).toBe(0);
+    expect(world.printed.slice(8).map((line) => readRecord(line)?.sequence)).toEqual(sequences);
+  });
+
   it("--follow says how many records a node has removed before they were read", async () => {
     const nodes = await FakeNodes.start(TRAILS);
     const world = new FakeWorld();

@@ -87,6 +87,13 @@ export class FakeNodes {
     for (const socket of this.#sockets) socket.destroy();
   }
 
+  /** A new member, or one that is at another port from now on. */
+  async place(name: string, records: readonly FakeRecord[]): Promise<void> {
+    this.#servers.get(name)?.close();
+    await this.#listen(name);
+    this.restart(name, trailLines(name, records));
+  }
+
   get following(): number {
     return [...this.#followers.values()].flat().length;
   }
