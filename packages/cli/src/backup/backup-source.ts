@@ -6,7 +6,7 @@ import {
 } from "../connection/connection-options.ts";
 import { memberAddress } from "../connection/member-address.ts";
 import type { NodeSession } from "../connection/node-session.ts";
-import { withSession } from "../connection/operator-login.ts";
+import { isNotServing, withSession } from "../connection/operator-login.ts";
 import { CliError } from "../errors.ts";
 import {
   decodeStatus,
@@ -60,16 +60,21 @@ export class BackupSources {
 
   /**
    * The node itself when it follows, or says nothing of the others. For a leader a follower that answers where it says; for one that is cut
-   * off a member that is not.
+   * off or loads a member that serves.
    */
   async #choose(flags: ResolvedFlags): Promise<ConnectionFlags> {
-    const seen = await withSession(this.#world, flags, readStatus);
+    const { seen, isServing } = await withSession(this.#world, flags, async (session) => ({
+      seen: await readStatus(session),
+      isServing: await serves(session),
+    }));
     if (seen === null) return flags;
     const followers = followersOf(seen).flatMap((member) => addressOf(member, seen, flags));
-    this.#seen = seen.members
+    const others = seen.members
       .filter(({ id }) => id !== seen.nodeId)
       .flatMap((member) => addressOf(member, seen, flags));
-    if (seen.leaderId === null) return (await this.#memberWithLeader()) ?? flags;
+    // One that is behind may know the members of long ago.
+    if (isServing || this.#seen.length === 0) this.#seen = others;
+    if (seen.leaderId === null || !isServing) return (await this.#memberWithLeader()) ?? flags;
     if (seen.leaderId !== seen.nodeId) return flags;
     for (const follower of followers) if (await answers(this.#world, follower)) return follower;
     return flags;
@@ -111,10 +116,14 @@ async function readStatus(session: NodeSession): Promise<NodeReport | null> {
 /** Members announce what clients inside of their network see; from here it may lead nowhere. */
 async function answers(world: World, flags: ConnectionFlags): Promise<boolean> {
   try {
-    await withSession(world, flags, (session) => session.ask([["PING"]]));
-    return true;
+    return await withSession(world, flags, serves);
   } catch (error) {
     if (error instanceof CliError) return false;
     throw error;
   }
+}
+
+async function serves(session: NodeSession): Promise<boolean> {
+  const [reply] = await session.ask([["PING"]]);
+  return !isNotServing(reply);
 }

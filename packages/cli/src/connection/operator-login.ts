@@ -6,7 +6,7 @@ import { resolveFlags, type ConnectionFlags } from "./connection-options.ts";
 import { forgetGiven, givenOnce, readOrRemember } from "./given-once.ts";
 import { NodeSession, type SessionOptions } from "./node-session.ts";
 import { readPasswordFile, readPasswordText } from "./password-file.ts";
-import { RespError } from "./resp-value.ts";
+import { RespError, type RespValue } from "./resp-value.ts";
 import { readTls } from "./tls-options.ts";
 
 /** Where the password comes from when no file is named. */
@@ -21,6 +21,13 @@ const CREDENTIALS: Credentials = {
   variables: ["FERRITE_PASSWORD", "REDISCLI_AUTH"],
   option: "--login-password-file",
 };
+
+/** The cause of an "unreachable" where the node does not know the users: it starts, or is cut off. */
+export class NotServing extends Error {}
+
+export function isNotServing(reply: RespValue | undefined): boolean {
+  return reply instanceof RespError && /^(?:LOADING|CLUSTERDOWN)\b/.test(reply.text);
+}
 
 export interface SessionWishes extends Pick<SessionOptions, "answerBytesMax" | "encoding"> {
   readonly credentials?: Credentials;
@@ -113,6 +120,12 @@ async function logIn(session: NodeSession, world: World, login: Login): Promise<
   const words = login.user === undefined ? [password.text] : [login.user, password.text];
   const [reply] = await session.ask([["AUTH", ...words]]);
   if (!(reply instanceof RespError)) return;
+  // That says nothing of the password: another node may take it, or this one later.
+  if (isNotServing(reply)) {
+    throw new CliError("unreachable", `${session.where}: ${reply.text}`, {
+      cause: new NotServing(),
+    });
+  }
   if (reply.text.startsWith("WRONGPASS")) forgetGiven(world, typed);
   throw new CliError("refused", `${session.where}: ${explain(reply.text, who, password)}`);
 }

@@ -6,7 +6,7 @@ import { isThere } from "@ferrite/node/text-files";
 import { formatHostPort } from "@ferrite/node/config";
 import { resolveFlags, type ConnectionFlags } from "../connection/connection-options.ts";
 import { Silence } from "../connection/node-session.ts";
-import { withSession } from "../connection/operator-login.ts";
+import { NotServing, withSession } from "../connection/operator-login.ts";
 import { DATA_DIRECTORY_DEFAULT } from "../dev/plan.ts";
 import { CliError } from "../errors.ts";
 import { findMembers, type Member } from "../status/members.ts";
@@ -88,6 +88,7 @@ function unreachable(world: World, flags: ConnectionFlags, failure: CliError): F
     isThere(join(world.workingDirectory, DATA_DIRECTORY_DEFAULT, "node1.conf"));
   const where = unixsocket ?? formatHostPort({ host, port });
   if (failure.cause instanceof Silence) return silent(where, failure);
+  if (failure.cause instanceof NotServing) return notServing(failure);
   return {
     node: null,
     ...error("answer", {
@@ -109,6 +110,20 @@ function silent(where: string, failure: CliError): Finding {
         `connections are taken at ${where}, and nothing more happens: the node is halted, or held by one command ` +
         '(docs/failures.md, "A command that does not end")',
       command: "top   # on its machine: a node that is held takes a whole core",
+    }),
+  };
+}
+
+function notServing(failure: CliError): Finding {
+  return {
+    node: null,
+    ...error("answer", {
+      symptom: failure.message,
+      cause:
+        "the node takes no password until it has read its data and is in step with a majority; " +
+        "/readyz on its HTTP port says what it lacks",
+      command:
+        "ferrite doctor --host OTHER   # another member, with the same options; where none serves, start those that are down",
     }),
   };
 }

@@ -2,6 +2,8 @@ import { createServer, type Server, type Socket } from "node:net";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { NodeSession } from "../../src/connection/node-session.ts";
 import { PatientSession } from "../../src/connection/patient-session.ts";
+import { openPatiently } from "../../src/import/open-patiently.ts";
+import { FakeWorld } from "../fixtures/fake-world.ts";
 
 /** Gives one answer after the other to whatever is asked; null ends the connection. */
 async function answering(...answers: readonly (string | null)[]): Promise<number> {
@@ -49,6 +51,24 @@ describe("A session that is patient", () => {
     expect(session.repeats).toBe(3);
     // Once, as it was one time of trouble.
     expect(troubles).toEqual([`127.0.0.1:${port}: CLUSTERDOWN no leader`]);
+  });
+
+  it("logs in again until a node that has restarted knows the users, and not with a wrong password", async () => {
+    const ok = "+OK\r\n";
+    const port = await answering(ok, null, "-LOADING wait\r\n", ok, ok, null, "-WRONGPASS no\r\n");
+    const world = new FakeWorld();
+    world.environment = { FERRITE_PASSWORD: "sesame" };
+    const session = await openPatiently(world, {
+      host: "127.0.0.1",
+      port,
+      timeout: 60_000,
+      json: false,
+    });
+    onTestFinished(() => session.close());
+    expect(await session.askOne("SET", "a", "1")).toBe("OK");
+    await expect(session.askOne("SET", "a", "1")).rejects.toThrow(
+      "the password of default is wrong",
+    );
   });
 
   it("takes every other error for an answer", async () => {

@@ -7,6 +7,8 @@ import { join } from "node:path";
 import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest";
 import { ensureDevelopmentCertificates } from "../../src/certs/index.ts";
 import { typedTheSameWay } from "../../src/doctor/same-way.ts";
+import { run } from "../../src/program.ts";
+import { FakeWorld } from "../fixtures/fake-world.ts";
 import { OneNode, type Answer } from "../user/one-node.ts";
 
 let node: OneNode;
@@ -60,6 +62,19 @@ it("tells a node that is held from one that is not there", async () => {
   expect([held.code, errorsIn(held)]).toEqual([1, ["answer"]]);
   expect(held.printed.join("\n")).toContain("the node is halted, or held by one command");
 });
+
+it.each(["LOADING", "CLUSTERDOWN"])(
+  "explains a node that answers a password with %s",
+  async (word) => {
+    const port = await listening(
+      createServer((socket) => socket.resume().end(`-${word} wait\r\n`)),
+    );
+    const world = new FakeWorld();
+    world.environment = { FERRITE_PASSWORD: "sesame" };
+    expect(await run(["doctor", "--port", String(port), "--json"], world)).toBe(1);
+    expect(world.output).toContain("takes no password until");
+  },
+);
 
 it("ends with 1 where nobody listens, and with 2 where it may not look", async () => {
   const server = createServer();
