@@ -13,6 +13,7 @@ import type { DenialCounters } from "./access-control.ts";
 import type { AclLogView } from "../commands/views/access-view.ts";
 import { auditClient } from "../audit/audit-client.ts";
 import { namedUser, type NamedUser } from "./certificate-user.ts";
+import type { EarlyLogins } from "./early-logins.ts";
 import { clientsMaxRefusal } from "./login.ts";
 
 /** tls-auth-clients-user and its rules, in force now. */
@@ -31,6 +32,7 @@ export interface CertificateLoginParts {
   readonly users: () => UserTable;
   /** Why nobody is honoured now, or null (a node that starts, or has lost its leader). */
   readonly credentialsRefusal: () => string | null;
+  readonly early: EarlyLogins | null;
   readonly counters: DenialCounters;
   readonly log: AclLogView;
   readonly audit: AuditTrail;
@@ -58,6 +60,11 @@ export class CertificateLogins {
   /** Whether certificates decide who their clients are. */
   get isOn(): boolean {
     return this.#parts.settings().tlsAuthClientsUser !== "off";
+  }
+
+  /** What a handshake waits for, as its end is a login; null: for nothing. */
+  turn(): Promise<void> | null {
+    return this.isOn ? (this.#parts.early?.turnOf("certificate") ?? null) : null;
   }
 
   /** Makes `client` the user that `certificate` names, or says why not: an error text, and the client has to go. */

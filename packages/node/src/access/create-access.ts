@@ -13,6 +13,7 @@ import { AccessControl } from "./access-control.ts";
 import { CertificateLogins, type CertificateUserSettings } from "./certificate-login.ts";
 import { AccessService } from "./access-service.ts";
 import type { AccessFacts, AclFileView, AclLogView } from "../commands/views/access-view.ts";
+import type { EarlyLogins } from "./early-logins.ts";
 import { Logins } from "./login.ts";
 import { passwordWork } from "./password-work.ts";
 
@@ -21,6 +22,8 @@ export interface AccessOptions {
   readonly table: CommandTable;
   readonly catalogue: NumberedCatalogue;
   readonly authenticator: Authenticator;
+  /** Left out: no login waits for the users. */
+  readonly earlyLogins?: EarlyLogins;
   readonly hasher: PasswordHasher;
   readonly log: AclLogView;
   readonly file: AclFileView;
@@ -45,7 +48,7 @@ export interface Access {
 }
 
 export function createAccess(options: AccessOptions): Access {
-  const { state, table, catalogue, log, audit, nowMs } = options;
+  const { state, table, catalogue, log, audit, nowMs, earlyLogins: early = null } = options;
   const describeClient = (client: ClientView): string => clientLine(client, nowMs());
   const users = (): UserTable => state.users();
   const guard = new AccessControl({
@@ -66,6 +69,7 @@ export function createAccess(options: AccessOptions): Access {
     settings: options.certificateUser,
     users,
     credentialsRefusal: () => state.credentialsRefusal(),
+    early,
     counters: guard.counters,
     log,
     audit,
@@ -76,6 +80,8 @@ export function createAccess(options: AccessOptions): Access {
   });
   const logins = new Logins({
     check: options.authenticator,
+    early,
+    credentialsRefusal: () => state.credentialsRefusal(),
     log,
     audit,
     users,

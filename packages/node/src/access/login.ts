@@ -12,6 +12,11 @@ import type { ClientView } from "../commands/views/client-view.ts";
 import type { AclLogView, Login } from "../commands/views/access-view.ts";
 import { auditClient } from "../audit/audit-client.ts";
 import { hostOf } from "../security/client-ends.ts";
+import type { EarlyLogins } from "./early-logins.ts";
+
+const NO_PASSWORD_SET =
+  "ERR AUTH <password> called without any password configured for the default user. " +
+  "Are you sure your configuration is correct?";
 
 /** What checks passwords: see Authenticator. */
 export interface LoginCheck {
@@ -22,7 +27,9 @@ export interface LoginParts {
   readonly check: LoginCheck;
   readonly log: AclLogView;
   readonly audit: AuditTrail;
+  readonly early: EarlyLogins | null;
   users(): UserTable;
+  credentialsRefusal(): string | null;
   nowMs(): number;
   describeClient(client: ClientView): string;
   /** How many connections of this node act as that user. */
@@ -40,8 +47,21 @@ export class Logins {
 
   /** Logs `client` in, or says why not. Wipes the password. */
   logIn(login: Login, client: ClientView): string | null | Promise<string | null> {
-    const refusal = this.#parts.audit.refusal();
-    if (refusal !== null) return refusal;
+    const turn = this.#parts.early?.turnOf(login) ?? null;
+    if (turn === null) return this.#check(login, client);
+    this.#parts.checking(client, true);
+    return turn.then(() => {
+      this.#parts.checking(client, false);
+      return this.#check(login, client);
+    });
+  }
+
+  #check(login: Login, client: ClientView): string | null | Promise<string | null> {
+    const refusal = this.#isNeedless(login) ? NO_PASSWORD_SET : this.#parts.audit.refusal();
+    if (refusal !== null) {
+      login.password.fill(0);
+      return refusal;
+    }
     const result = this.#parts.check.authenticate({
       name: login.user,
       password: login.password,
@@ -55,6 +75,12 @@ export class Logins {
       this.#parts.checking(client, false);
       return this.#finish(known, login, client);
     });
+  }
+
+  /** Only by users that are known to be those of now: a library that is told so goes on without logging in. */
+  #isNeedless({ user, isNameless = false }: Login): boolean {
+    if (!isNameless || this.#parts.credentialsRefusal() !== null) return false;
+    return this.#parts.users().get(user)?.hasNoPassword === true;
   }
 
   #finish(result: AuthenticationResult, login: Login, client: ClientView): string | null {

@@ -67,8 +67,8 @@ export class TlsHandshakes {
     this.#server = server;
   }
 
-  /** Takes over a connection that was accepted, which may be paused. */
-  begin(socket: Socket, ends: ClientEnds): void {
+  /** Takes over a connection that was accepted, which may be paused. While it waits for `turn` it counts as in progress. */
+  begin(socket: Socket, ends: ClientEnds, turn: Promise<void> | null = null): void {
     if (this.#server === null || this.#registry.refusal(placeOf(ends)) !== null) {
       socket.destroy();
       const text = "more handshakes are in progress than a node takes part in";
@@ -89,7 +89,11 @@ export class TlsHandshakes {
     });
     // Half a connection makes no handshake.
     socket.allowHalfOpen = false;
-    this.#pace.admit(socket, () => this.#server?.emit("connection", socket));
+    const admit = (): void =>
+      this.#pace.admit(socket, () => this.#server?.emit("connection", socket));
+    if (turn === null) return admit();
+    socket.on("error", () => socket.destroy());
+    void turn.then(admit);
   }
 
   /** Ends handshakes that take too long. To be called a few times a second. */

@@ -37,6 +37,8 @@ export interface TlsListenerParts<T extends TlsConnection> {
   readonly connections: () => Iterable<T>;
   /** A TCP connection has come: whether it may make a handshake. `handshakes`: those that are in progress. */
   readonly mayBegin: (ends: ClientEnds, handshakes: number) => boolean;
+  /** What that handshake waits for, or null. */
+  readonly turn: () => Promise<void> | null;
   /** A client is to be served. */
   readonly onClient: (socket: TLSSocket, ends: ClientEnds, tls: ClientTls) => void;
   readonly onFailed: (failure: HandshakeFailure, ends: ClientEnds, tls: ClientTls | null) => void;
@@ -136,7 +138,7 @@ export class TlsListener<T extends TlsConnection> {
       socket.destroy();
       return;
     }
-    this.#handshakes.begin(socket, ends);
+    this.#handshakes.begin(socket, ends, this.#parts.turn());
   }
 
   /** The handshake is done. What OpenSSL has verified is verified again here: also on a session that was resumed. */

@@ -57,6 +57,7 @@ export class TlsService {
       nowMs: host.nowMs,
       connections: () => host.connections().values(),
       mayBegin: (ends, handshakes) => this.#mayBegin(ends, handshakes),
+      turn: () => logins.turn(),
       onClient: (socket, ends, tls) => this.#onClient(socket, ends, tls),
       onFailed: (failure, ends, tls) => this.#onFailed(failure, ends, tls),
       onRefused: (connection, refusal) => this.#close(connection, refusal),

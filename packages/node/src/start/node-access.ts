@@ -3,6 +3,7 @@ import type { PasswordWork, UsersChange } from "@ferrite/acl";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { createAccess, type Access } from "../access/create-access.ts";
+import { EarlyLogins } from "../access/early-logins.ts";
 import { AclLog } from "../access/acl-log.ts";
 import { AccessError } from "../access/errors.ts";
 import { checkUserLines, type SettingsUsers } from "../access/settings-users.ts";
@@ -53,6 +54,7 @@ export class NodeAccess {
   readonly file: AclFile;
   readonly throttle: AuthThrottle;
   readonly #gate: BootGate;
+  readonly #earlyLogins = new EarlyLogins();
   readonly #endListening: () => void;
   #saveTimer: NodeJS.Timeout | null = null;
   readonly #passwords: PasswordWork;
@@ -102,6 +104,7 @@ export class NodeAccess {
       table: options.table,
       catalogue: this.#catalogue,
       authenticator: this.authenticator,
+      earlyLogins: this.#earlyLogins,
       hasher,
       log: new AclLog(() => config().aclLogEntriesMax),
       file: this.file,
@@ -158,11 +161,13 @@ export class NodeAccess {
         signal,
       });
     } catch (error) {
+      this.#earlyLogins.end();
       if (signal.aborted) return;
       throw error;
     }
     await clusterReady(signal);
     this.#gate.open();
+    this.#earlyLogins.end();
     await this.#applyNewCommandsPolicy();
   }
 

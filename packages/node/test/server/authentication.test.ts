@@ -302,7 +302,13 @@ describe("users", () => {
       expect(await client.ask(...words.split(" ")), words).toBe(`-${loading}\r\n`);
     }
     // Redis answers these. Here nobody can know yet who may run them.
-    for (const words of ["CLIENT LIST", "CONFIG GET port", "ACL LIST", "AUTH default x"]) {
+    for (const words of [
+      "CLIENT LIST",
+      "CONFIG GET port",
+      "ACL LIST",
+      "AUTH default x",
+      "AUTH x",
+    ]) {
       expect(await client.ask(...words.split(" ")), words).toBe(`-${loading}\r\n`);
     }
     for (const words of ["ECHO a", "TIME", "INFO", "SELECT 0", "CLIENT ID", "COMMAND COUNT"]) {

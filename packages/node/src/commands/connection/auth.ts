@@ -3,10 +3,6 @@ import { SYNTAX_ERROR } from "../error-texts.ts";
 import { secretsFrom } from "../secret-arguments.ts";
 import { awaitLogin } from "./authentication.ts";
 
-const NO_PASSWORD_SET =
-  "ERR AUTH <password> called without any password configured for the default user. " +
-  "Are you sure your configuration is correct?";
-
 /** AUTH [username] password */
 export const auth: EdgeCommand = {
   kind: "edge",
@@ -36,14 +32,10 @@ function runAuth(context: LaterContext): void {
     reply.error(SYNTAX_ERROR);
     return;
   }
-  if (argv.count === 2 && server.access.users().get("default")?.hasNoPassword === true) {
-    reply.error(NO_PASSWORD_SET);
-    return;
-  }
   const user = argv.count === 3 ? argv.latin1(1) : "default";
   const password = Buffer.from(argv.bytes(argv.count - 1));
-  const login = { user, password, command: argv.latin1(0) };
-  awaitLogin(context, context.server.access.logIn(login, context.client), (errorText) => {
+  const login = { user, password, command: argv.latin1(0), isNameless: argv.count === 2 };
+  awaitLogin(context, server.access.logIn(login, context.client), (errorText) => {
     if (errorText === null) reply.ok();
     else reply.error(errorText);
   });

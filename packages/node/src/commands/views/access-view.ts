@@ -68,6 +68,8 @@ export interface Login {
   readonly password: Buffer;
   /** The command as the client wrote it, for ACL LOG. */
   readonly command: string;
+  /** AUTH with a password alone. */
+  readonly isNameless?: boolean;
 }
 
 /** nobody: there is no such user to act as. unavailable: this node can not know now, or can not say. */

@@ -1,0 +1,59 @@
+/** Libraries that have to log in, at a node that has started and has not heard from the others yet. */
+import { Redis } from "ioredis";
+import { createClient } from "redis";
+import { expect, it, onTestFinished } from "vitest";
+import { EARLY_LOGINS_MS } from "../../../packages/node/src/access/early-logins.ts";
+import { pause } from "../../e2e/harness/cluster.ts";
+import { TlsCluster } from "./tls-cluster.ts";
+
+/** In which logins reach the node. */
+const ALONE_MS = 300;
+
+it("keep the commands that they have queued, and are judged by the users of now", async () => {
+  const cluster = await TlsCluster.start({ settings: { "tls-auth-clients-user": "CN" } });
+  onTestFinished(() => cluster.close());
+  const { base } = cluster;
+  const leader = await base.leader();
+  const node = (leader + 1) % 3;
+  for (const user of ["shop", "gone"]) {
+    await cluster.admin(leader, "ACL", "SETUSER", user, "on", ">sesame", "~*", "+@all");
+  }
+  await base.end(node, "SIGKILL");
+  await cluster.admin(leader, "ACL", "DELUSER", "gone");
+  const { options: tls } = cluster.room.client("shop");
+  const others = cluster.nodes.filter((each) => each !== node).map((each) => base.pid(each));
+  for (const pid of others) process.kill(pid, "SIGSTOP");
+  const startedAtMs = performance.now();
+  cluster.spawn(node);
+  await base.answers(node);
+
+  const { host, port } = base.nodes[node];
+  const clients = [
+    new Redis({ host, port, username: "shop", password: "sesame" }),
+    new Redis({ host, port: cluster.tlsPorts[node], tls }),
+    new Redis({ host, port, username: "gone", password: "sesame" }),
+  ];
+  const byHello = createClient({ url: `redis://shop:sesame@${host}:${port}`, RESP: 3 });
+  onTestFinished(() => {
+    for (const client of clients) client.disconnect();
+    byHello.destroy();
+  });
+  // What fails shows in the answers.
+  for (const client of [...clients, byHello]) client.on("error", () => undefined);
+  byHello.connect().catch(() => undefined);
+  const answers = [...clients.map((client) => client.set("a", "1")), byHello.set("a", "1")].map(
+    async (answer) => ({
+      text: await answer.catch(String),
+      afterMs: performance.now() - startedAtMs,
+    }),
+  );
+  await pause(ALONE_MS);
+  for (const pid of others) process.kill(pid, "SIGCONT");
+
+  for (const [at, expected] of ["^OK$", "^OK$", "WRONGPASS", "^OK$"].entries()) {
+    const { text, afterMs } = await answers[at];
+    // A machine may be too busy for an election within that time.
+    const late = afterMs >= EARLY_LOGINS_MS ? "|LOADING" : "";
+    expect.soft(text).toMatch(new RegExp(expected + late));
+  }
+});
