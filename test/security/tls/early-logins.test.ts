@@ -28,32 +28,33 @@ it("keep the commands that they have queued, and are judged by the users of now"
   await base.answers(node);
 
   const { host, port } = base.nodes[node];
-  const clients = [
-    new Redis({ host, port, username: "shop", password: "sesame" }),
-    new Redis({ host, port: cluster.tlsPorts[node], tls }),
-    new Redis({ host, port, username: "gone", password: "sesame" }),
-  ];
-  const byHello = createClient({ url: `redis://shop:sesame@${host}:${port}`, RESP: 3 });
-  onTestFinished(() => {
-    for (const client of clients) client.disconnect();
-    byHello.destroy();
-  });
-  // What fails shows in the answers.
-  for (const client of [...clients, byHello]) client.on("error", () => undefined);
-  byHello.connect().catch(() => undefined);
-  const answers = [...clients.map((client) => client.set("a", "1")), byHello.set("a", "1")].map(
-    async (answer) => ({
-      text: await answer.catch(String),
-      afterMs: performance.now() - startedAtMs,
-    }),
+  const ofIoredis = ["shop", "gone"].map(
+    (username) => new Redis({ host, port, username, password: "sesame" }),
   );
+  const ofNodeRedis = [
+    createClient({ url: `redis://shop:sesame@${host}:${port}`, RESP: 3 }),
+    // By certificate. ioredis would keep its queue anyway, as a refusal closes the connection.
+    createClient({ socket: { ...tls, tls: true, host, port: cluster.tlsPorts[node] }, RESP: 3 }),
+  ];
+  onTestFinished(() => {
+    for (const client of ofIoredis) client.disconnect();
+    for (const client of ofNodeRedis) client.destroy();
+  });
+  const clients = [...ofIoredis, ...ofNodeRedis];
+  // What fails in these two lines shows in the answers.
+  for (const client of clients) client.on("error", () => undefined);
+  for (const client of ofNodeRedis) client.connect().catch(() => undefined);
+  const answers = clients.map(async (client) => ({
+    text: await client.set("a", "1").catch(String),
+    afterMs: performance.now() - startedAtMs,
+  }));
   await pause(ALONE_MS);
   for (const pid of others) process.kill(pid, "SIGCONT");
 
-  for (const [at, expected] of ["^OK$", "^OK$", "WRONGPASS", "^OK$"].entries()) {
+  for (const [at, expected] of ["^OK$", "WRONGPASS", "^OK$", "^OK$"].entries()) {
     const { text, afterMs } = await answers[at];
     // A machine may be too busy for an election within that time.
     const late = afterMs >= EARLY_LOGINS_MS ? "|LOADING" : "";
-    expect.soft(text).toMatch(new RegExp(expected + late));
+    expect.soft(text, `client ${at}`).toMatch(new RegExp(expected + late));
   }
 });
