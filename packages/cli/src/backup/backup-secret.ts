@@ -33,16 +33,6 @@ export async function secretForWriting(
   throw new CliError("badArgument", "the two are not the same");
 }
 
-/** To be called for a backup that is encrypted. Null: none was given, and nobody can be asked. */
-export async function secretForReading(
-  world: World,
-  { keyFile }: KeyFlags,
-  name: string,
-): Promise<string | null> {
-  const [given] = await givenSecrets(world, keyFile === undefined ? [] : [keyFile]);
-  return given ?? (await askedSecret(world, name));
-}
-
 /** Those of the files; without files that of the environment. */
 export async function givenSecrets(
   world: World,

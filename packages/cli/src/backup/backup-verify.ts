@@ -1,61 +1,78 @@
 /** `ferrite backup verify`: is a backup whole, and what is in it? Needs no node. */
 import type { BackupHeader } from "@ferrite/node/backup";
-import { Command } from "commander";
+import { Command, Option } from "commander";
 import { CliError } from "../errors.ts";
 import { printable } from "../terminal/table.ts";
 import type { World } from "../world.ts";
 import { readPlace } from "./backup-place.ts";
-import { secretForReading, type KeyFlags } from "./backup-secret.ts";
+import { withSourceOptions, type SourceFlags } from "./source-options.ts";
 
-interface VerifyFlags extends KeyFlags {
+interface VerifyFlags extends SourceFlags {
   readonly headerOnly: boolean;
   readonly json: boolean;
+}
+
+interface Verified {
+  readonly header: BackupHeader;
+  /** Of a folder: how far its log leads. */
+  readonly end: { readonly index: number; readonly time: string } | null;
 }
 
 const NOTES = `
 The whole backup is read and loaded as a restore would do it, in memory, so that needs as much of it as a node. With
 --header-only no more than its first lines are looked at: no key is needed for that.
 
+Of a folder the newest backup is read, and the archived log behind it.
+
 The exit status is 0 for one that can be restored.`;
 
 export function backupVerify(world: World, finish: (code: number) => void): Command {
-  return new Command("verify")
-    .argument("<backup>", "the file, or - for standard input")
-    .option("--key-file <file>", "with the passphrase or key in this file")
-    .option("--header-only", "show what it says of itself", false)
+  return withSourceOptions(new Command("verify"))
+    .addOption(
+      new Option("--header-only", "show what it says of itself")
+        .default(false)
+        .conflicts(["requireEncryption", "fromCluster"]),
+    )
     .option("--json", "for programs", false)
     .description("read a backup and say whether it can be restored")
     .addHelpText("after", NOTES)
     .action(async (path: string, flags: VerifyFlags) => {
-      const header = await verify(world, path, flags);
-      if (flags.json) world.print(JSON.stringify(headerFields(header), null, 2));
-      else for (const line of headerLines(header)) world.print(line);
-      if (!flags.json && !flags.headerOnly) world.print("whole: it can be restored");
+      const { telling } = await import("./backup-problem.ts");
+      const { header, end } = await telling(() =>
+        flags.headerOnly ? readHeader(world, path) : verify(world, path, flags),
+      );
+      if (flags.json) {
+        const ofLog = end === null ? {} : { last_index: end.index, last_time: end.time };
+        world.print(JSON.stringify({ ...headerFields(header), ...ofLog }, null, 2));
+      } else {
+        for (const line of headerLines(header)) world.print(line);
+        if (end !== null) world.print(`leads up to index ${end.index}, ${end.time}`);
+        if (!flags.headerOnly) world.print("whole: it can be restored");
+      }
       finish(0);
     });
 }
 
-async function verify(world: World, path: string, flags: VerifyFlags): Promise<BackupHeader> {
-  const { openBackup, loadBackup } = await import("@ferrite/node/backup");
-  const { telling } = await import("./backup-problem.ts");
+async function readHeader(world: World, path: string): Promise<Verified> {
+  const { openBackup } = await import("@ferrite/node/backup");
   const { name, pieces } = await readPlace(world, path);
-  return await telling(async () => {
-    const backup = await openBackup(name, pieces);
-    const { header } = backup;
-    if (flags.headerOnly) {
-      await backup.close();
-      return header;
-    }
-    const secret = header.encryption === null ? null : await secretForReading(world, flags, name);
-    const { appliedIndex, keyspace } = await loadBackup(backup, secret);
-    if (appliedIndex !== header.index || keyspace.size !== header.keys) {
-      throw new CliError(
-        "refused",
-        `${name} holds ${keyspace.size} keys, and its header says ${header.keys}`,
-      );
-    }
-    return header;
-  });
+  const backup = await openBackup(name, pieces);
+  await backup.close();
+  return { header: backup.header, end: null };
+}
+
+async function verify(world: World, path: string, flags: SourceFlags): Promise<Verified> {
+  const { loadRestored } = await import("./restore-source.ts");
+  const { machine, header, isOfArchive } = await loadRestored(world, { path, to: null, flags });
+  const { appliedIndex: index, keyspace, timeMs } = machine;
+  const hasGoneOn = isOfArchive && index > header.index;
+  if (!hasGoneOn && (index !== header.index || keyspace.size !== header.keys)) {
+    throw new CliError(
+      "refused",
+      `${path} holds ${keyspace.size} keys, and its header says ${header.keys}`,
+    );
+  }
+  return { header, end: isOfArchive ? { index, time: new Date(timeMs).toISOString() } : null };
 }
 
 function headerFields(header: BackupHeader): Readonly<Record<string, unknown>> {

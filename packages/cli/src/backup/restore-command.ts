@@ -6,7 +6,7 @@ import { readSettings } from "../start/given-settings.ts";
 import { addSettingOptions } from "../start/setting-options.ts";
 import { shortPath } from "../terminal/short-path.ts";
 import type { World } from "../world.ts";
-import { readCluster } from "./cluster-choice.ts";
+import { withSourceOptions, type SourceFlags } from "./source-options.ts";
 
 const NOTES = `
 It takes the settings of \`ferrite start\`, from the same places, and writes the data directory that a node with them
@@ -19,27 +19,15 @@ Examples:
   $ ferrite restore /backups/ --to-time 2026-03-01T06:30:00Z --dir /var/lib/ferrite
   $ ssh store cat ferrite.backup | ferrite restore - --dir data`;
 
-interface RestoreFlags extends Readonly<Record<string, unknown>> {
-  readonly keyFile?: readonly string[];
-  readonly fromCluster?: string;
+interface RestoreFlags extends SourceFlags, Readonly<Record<string, unknown>> {
   readonly toTime?: number;
   readonly toIndex?: number;
 }
 
 export function restoreCommand(world: World): Command {
-  const command = new Command("restore")
+  const command = withSourceOptions(new Command("restore"))
     .description("make the data directory of a new cluster from a backup")
-    .argument(
-      "<backup>",
-      "the file, a folder for the newest in it, either also in S3, or - for standard input",
-    )
     .option("--config <file>", "the settings of the node, in redis.conf syntax")
-    .option(
-      "--key-file <file>",
-      "the passphrase or key of an encrypted backup (repeatable)",
-      (file, before?: readonly string[]) => [...(before ?? []), file],
-    )
-    .option("--from-cluster <id>", "which one, where a folder has backups of several", readCluster)
     .option("--to-time <time>", "go on by the archived log, up to 2026-03-01T06:30:00Z", readTime)
     .option(
       "--to-index <index>",
@@ -66,8 +54,7 @@ async function restore(world: World, path: string, options: RestoreFlags): Promi
   const { offlineLogger } = await import("./offline-logger.ts");
   try {
     checkEmpty(config.dataDir);
-    const { fromCluster: cluster = null, keyFile: keyFiles = [] } = options;
-    const machine = await loadRestored(world, { path, to, cluster, keyFiles });
+    const { machine } = await loadRestored(world, { path, to, flags: options });
     const logger = offlineLogger(world, config);
     const { clusterId } = await createCluster(machine, { config, logger });
     const directory = shortPath(world.workingDirectory, config.dataDir);

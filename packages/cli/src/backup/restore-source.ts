@@ -4,6 +4,7 @@ import {
   loadBackup,
   openBackup,
   replayPart,
+  type BackupHeader,
   type OpenBackup,
   type RestorePoint,
 } from "@ferrite/node/backup";
@@ -15,27 +16,34 @@ import { backupPlace, readPlace } from "./backup-place.ts";
 import type { BackupStore } from "./backup-store.ts";
 import { backupsOfCluster } from "./cluster-choice.ts";
 import { namedParts } from "./log-names.ts";
+import type { SourceFlags } from "./source-options.ts";
 
-export type LoadedState = Awaited<ReturnType<typeof loadBackup>>;
+type LoadedState = Awaited<ReturnType<typeof loadBackup>>;
 
 export interface RestoreSource {
   /** A backup, or a folder of them. */
   readonly path: string;
   /** Null: nobody has asked for a moment or an index. */
   readonly to: RestorePoint | null;
-  /** Of which one, in a folder; null: the only one there. */
-  readonly cluster: string | null;
-  readonly keyFiles: readonly string[];
+  readonly flags: SourceFlags;
+}
+
+export interface Restored {
+  readonly machine: LoadedState;
+  /** Of the backup with which it began. */
+  readonly header: BackupHeader;
+  /** Whether an archived log was looked for. */
+  readonly isOfArchive: boolean;
 }
 
 /** All of it is in memory, and checked, when this resolves. @throws CliError, BackupError */
-export async function loadRestored(world: World, source: RestoreSource): Promise<LoadedState> {
+export async function loadRestored(world: World, source: RestoreSource): Promise<Restored> {
   const place = await backupPlace(world, source.path);
   const isFolder = place.kind === "store" && place.name === null;
-  if (!isFolder && source.cluster !== null) {
+  if (!isFolder && source.flags.fromCluster !== undefined) {
     throw new CliError("badArgument", `--from-cluster needs a folder, and ${source.path} is none`);
   }
-  const secrets = new ArchiveSecrets(world, source.keyFiles);
+  const secrets = new ArchiveSecrets(world, source.flags);
   if (place.kind === "stream" || (!isFolder && source.to === null)) {
     if (source.to !== null) {
       throw new CliError(
@@ -45,7 +53,8 @@ export async function loadRestored(world: World, source: RestoreSource): Promise
     }
     const { name, pieces } = await readPlace(world, source.path);
     const backup = await openBackup(name, pieces);
-    return await loadBackup(backup, await secrets.of(backup));
+    const machine = await loadBackup(backup, await secrets.of(backup));
+    return { machine, header: backup.header, isOfArchive: false };
   }
   const to = source.to ?? { index: null, timeMs: null };
   const { store, name } = place;
@@ -60,16 +69,19 @@ export async function loadRestored(world: World, source: RestoreSource): Promise
   const machine = await loadBackup(backup, await secrets.of(backup));
   const warn = (text: string): void => world.complain(`ferrite: ${text}`);
   await replayArchive(machine, store, secrets, { clusterId: backup.header.clusterId, to, warn });
-  return machine;
+  return { machine, header: backup.header, isOfArchive: true };
 }
 
 /** The newest that is not behind the point. */
 async function chooseBackup(
   store: BackupStore,
-  source: RestoreSource,
+  { path, flags: { fromCluster } }: RestoreSource,
   to: RestorePoint,
 ): Promise<OpenBackup | null> {
-  const backups = backupsOfCluster(namedBackups(await store.list()), source);
+  const backups = backupsOfCluster(namedBackups(await store.list()), {
+    path,
+    cluster: fromCluster ?? null,
+  });
   for (const { name, index } of backups.toReversed()) {
     if (index > (to.index ?? Infinity)) continue;
     const backup = await openEarlyEnough(store, name, to);

@@ -2,7 +2,7 @@
 import { Command } from "commander";
 import { withConnection, type ConnectionFlags } from "../connection/connection-options.ts";
 import { backupPlace } from "../backup/backup-place.ts";
-import type { KeyFlags } from "../backup/backup-secret.ts";
+import { withReadingKeys, type ReadingKeyFlags } from "../backup/source-options.ts";
 import { CliError } from "../errors.ts";
 import { bytesText } from "../terminal/progress-line.ts";
 import type { World } from "../world.ts";
@@ -27,7 +27,7 @@ Examples:
   $ ferrite export dump.rdb --for 7.0                      for an older Redis
   $ ferrite export dump.rdb --backup monday.backup         without a cluster`;
 
-interface ExportFlags extends ConnectionFlags, KeyFlags {
+interface ExportFlags extends ConnectionFlags, ReadingKeyFlags {
   readonly backup?: string;
   readonly for?: RedisVersion;
 }
@@ -35,15 +35,22 @@ interface ExportFlags extends ConnectionFlags, KeyFlags {
 /** `finish` takes the exit status. */
 export function exportCommand(world: World, finish: (code: number) => void): Command {
   return withConnection(
-    new Command("export")
-      .argument("[file]", "the RDB file to write, or - for standard output", FILE_DEFAULT)
-      .option("--for <version>", "the Redis that has to load it, such as 7.0", redisVersion)
-      .option("--backup <file>", "the keys of this backup, not of a running cluster")
-      .option("--key-file <file>", "with the passphrase or key of that backup"),
+    withReadingKeys(
+      new Command("export")
+        .argument("[file]", "the RDB file to write, or - for standard output", FILE_DEFAULT)
+        .option("--for <version>", "the Redis that has to load it, such as 7.0", redisVersion)
+        .option("--backup <file>", "the keys of this backup, not of a running cluster"),
+    ),
   )
     .description("write the keys of the cluster to an RDB file of Redis")
     .addHelpText("after", NOTES)
     .action(async (target: string, flags: ExportFlags) => {
+      if (flags.requireEncryption && flags.backup === undefined) {
+        throw new CliError(
+          "badArgument",
+          "--require-encryption needs --backup: an RDB file is never encrypted",
+        );
+      }
       const place = await backupPlace(world, target);
       if (place.kind === "stream" && world.isTerminal) {
         const fix = "send it to a file or program";

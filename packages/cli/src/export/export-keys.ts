@@ -2,7 +2,8 @@
 import { openBackup, readStateKeys } from "@ferrite/node/backup";
 import { telling } from "../backup/backup-problem.ts";
 import { readPlace } from "../backup/backup-place.ts";
-import { secretForReading, type KeyFlags } from "../backup/backup-secret.ts";
+import { ArchiveSecrets } from "../backup/archive-secrets.ts";
+import type { ReadingKeyFlags } from "../backup/source-options.ts";
 import { chooseSource } from "../backup/backup-source.ts";
 import { readHeldBackup, withHeldBackup } from "../backup/held-backup.ts";
 import { HOLD_TIMEOUT_MS } from "../backup/take-backup.ts";
@@ -64,14 +65,14 @@ export async function exportCluster(
 export function exportBackup(
   world: World,
   path: string,
-  flags: KeyFlags & ExportOptions,
+  flags: ReadingKeyFlags & ExportOptions,
   write: WriteFile,
 ): Promise<Exported> {
   return telling(async () => {
     const { name, pieces } = await readPlace(world, path);
     const backup = await openBackup(name, pieces);
-    const { encryption, index, sizeBytes } = backup.header;
-    const secret = encryption === null ? null : await secretForReading(world, flags, name);
+    const { index, sizeBytes } = backup.header;
+    const secret = await new ArchiveSecrets(world, flags).of(backup);
     const state = { pieces: backup.body(secret), index, totalBytes: sizeBytes };
     return exportState(world, state, flags, write);
   });

@@ -286,7 +286,9 @@ describe("an archive whose key changes", () => {
 
   it("has the moments in an encrypted log on a plain backup", async () => {
     const words = ["--to-index", indexes.get("old") ?? "", ...keyFile("old")];
-    expect((await restored("plain", ...words)).errors).toBe("");
+    expect((await restored("plain", ...words)).errors).toMatch(
+      /^[^\n]*\.backup is not encrypted[^\n]*$/,
+    );
     expect(await valueIn("plain")).toBe("before old");
   });
 

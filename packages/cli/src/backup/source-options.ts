@@ -1,0 +1,31 @@
+/** What the commands that read backups are told of them: the same, so that `backup verify` says what the others will do. */
+import type { Command } from "commander";
+import { readCluster } from "./cluster-choice.ts";
+
+export interface ReadingKeyFlags {
+  readonly keyFile?: readonly string[];
+  readonly requireEncryption: boolean;
+}
+
+export interface SourceFlags extends ReadingKeyFlags {
+  readonly fromCluster?: string;
+}
+
+export function withSourceOptions(command: Command): Command {
+  return withReadingKeys(command)
+    .argument(
+      "<backup>",
+      "the file, a folder for the newest in it, either also in S3, or - for standard input",
+    )
+    .option("--from-cluster <id>", "which one, where a folder has backups of several", readCluster);
+}
+
+export function withReadingKeys(command: Command): Command {
+  return command
+    .option(
+      "--key-file <file>",
+      "the passphrase or key of an encrypted backup (repeatable)",
+      (file, before?: readonly string[]) => [...(before ?? []), file],
+    )
+    .option("--require-encryption", "refuse files that were written without a key", false);
+}
