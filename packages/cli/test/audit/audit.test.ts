@@ -128,6 +128,28 @@ describe("ferrite audit tail", () => {
     expect(world.printed.slice(8).map((line) => readRecord(line)?.sequence)).toEqual(sequences);
   });
 
+  it("--follow does not go back to a member that was removed", async () => {
+    const nodes = await FakeNodes.start(TRAILS);
+    const world = new FakeWorld();
+    const ended = run(["audit", "tail", "--follow", "--port", String(nodes.port("n1"))], world);
+    await expect.poll(() => nodes.following).toBe(2);
+    const askedOf = (name: string): number =>
+      nodes.asked.filter((line) => line.startsWith(name)).length;
+    const reconnect = async (): Promise<void> => {
+      const before = askedOf("n1 FERRITE.AUDIT FOLLOW");
+      nodes.restart("n1", nodes.lines.get("n1") ?? []);
+      await expect.poll(() => askedOf("n1 FERRITE.AUDIT FOLLOW")).toBeGreaterThan(before);
+    };
+    nodes.lines.delete("n2");
+    // In the first it hears of that, in the second its last connection there ends.
+    for (let time = 0; time < 2; time++) await reconnect();
+    const last = askedOf("n2");
+    await reconnect();
+    world.fakeProcess.emit("SIGINT");
+    expect(await ended).toBe(0);
+    expect(askedOf("n2")).toBe(last);
+  });
+
   it("--follow says how many records a node has removed before they were read", async () => {
     const nodes = await FakeNodes.start(TRAILS);
     const world = new FakeWorld();
