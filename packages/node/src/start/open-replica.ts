@@ -335,7 +335,12 @@ class Signals implements ReplicaEvents {
   stateJudged({ outcome, index, members }: StateVerdict): void {
     const facts = { outcome, index, members };
     if (outcome === "equal") this.#logger.info({ index }, "the members' states are equal");
-    else this.#logger.error(facts, "the members' states could not be shown to be equal");
+    // A member that is away has no other state.
+    else
+      this.#logger[outcome === "incomplete" ? "warn" : "error"](
+        facts,
+        "the members' states could not be shown to be equal",
+      );
   }
 
   failed(error: Error): void {
