@@ -50,6 +50,11 @@ export class PeerLinks {
     }
   }
 
+  /** The same between nodes 0 and 1 alone. Any other two would find a way round by what they announce. */
+  separateFirstTwo(): void {
+    for (const { from, to, proxy } of this.#links) if (from < 2 && to < 2) proxy.lose("both");
+  }
+
   /** Everybody reaches everybody again. */
   heal(): void {
     for (const { proxy } of this.#links) if (proxy.isLosing) proxy.pass();

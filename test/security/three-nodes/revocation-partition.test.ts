@@ -3,7 +3,8 @@
  * acl-max-staleness-ms are over and nobody's afterwards, says why, and follows the new rules when it is reached again
  * (S09; design: one set of rules, everywhere at once).
  */
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { Redis } from "ioredis";
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { TestCluster, pause, report, until } from "../../e2e/harness/cluster.ts";
 import { PeerLinks } from "../../e2e/harness/peer-links.ts";
 import { RespError, type RespClient, type RespValue } from "../../e2e/harness/resp-client.ts";
@@ -157,4 +158,38 @@ describe.each([
     },
     TIMEOUT_MS,
   );
+});
+
+it("cut off from the leader alone, a node lets a revoked user neither publish nor hear what the third one sends", async () => {
+  await until("the first node leads", async () => {
+    await cluster.call(0, "FERRITE.LEADER", "TRANSFER", cluster.nodes[0].name);
+    return (await cluster.leader()) === 0;
+  });
+  expect(await cluster.call(0, "ACL", "SETUSER", "gone", "on", ">pw", "&*", "+@all")).toBe("OK");
+  const { host, port } = cluster.nodes[1];
+  const login = { host, port, username: "gone", password: "pw", retryStrategy: () => null };
+  const [publisher, revoked, other] = [
+    new Redis(login),
+    new Redis(login),
+    new Redis({ host, port }),
+  ];
+  onTestFinished(() => {
+    for (const client of [publisher, revoked, other]) client.disconnect();
+  });
+  const heard = { revoked: [] as string[], other: [] as string[] };
+  revoked.on("message", (_, text) => heard.revoked.push(text));
+  other.on("message", (_, text) => heard.other.push(text));
+  await Promise.all([revoked.subscribe("c"), other.subscribe("c")]);
+  await publisher.publish("c", "before");
+
+  links.separateFirstTwo();
+  expect(await cluster.call(0, "ACL", "DELUSER", "gone")).toBe(1);
+  await pause(STALENESS_MS);
+  expect.soft(await publisher.publish("c", "forged").catch(String)).toContain("CLUSTERDOWN");
+  expect.soft(await cluster.call(2, "PUBLISH", "c", "secret")).toBe(0);
+
+  links.heal();
+  await expect.poll(() => cluster.call(1, "PUBLISH", "c", "after")).toBe(1);
+  await expect.poll(() => heard.other.at(-1)).toBe("after");
+  expect(heard).toEqual({ revoked: ["before"], other: ["before", "after"] });
 });

@@ -20,7 +20,8 @@ import type { ClientAccess } from "./client-access.ts";
 import { ALL_KEYS_DENIED, denialReason, denialText, lateDenialText } from "../commands/denial.ts";
 import { OperationRate } from "./operation-rate.ts";
 import { AccessRequestFiller, newAccessRequest } from "./request-filler.ts";
-import { isServedWithoutCredentials } from "./without-credentials.ts";
+import type { EarlyLogins } from "./early-logins.ts";
+import { isServedWithoutCredentials, reachesSubscribers } from "./without-credentials.ts";
 
 /** Redis' words for a client that has to authenticate first. */
 export const NOAUTH = "NOAUTH Authentication required.";
@@ -48,6 +49,7 @@ export interface DenialCounters {
 
 export interface AccessControlParts {
   readonly state: AccessState;
+  readonly early: EarlyLogins | null;
   readonly catalogue: NumberedCatalogue;
   readonly log: AclLogView;
   readonly audit: AuditTrail;
@@ -77,6 +79,17 @@ export class AccessControl {
 
   users(): UserTable {
     return this.#parts.state.users();
+  }
+
+  /** See AccessState. */
+  credentialsRefusal(): string | null {
+    return this.#parts.state.credentialsRefusal();
+  }
+
+  /** Resolves when a request that got `refusal` is to be judged anew; null: that is its answer. */
+  secondChance(command: CommandSpec, refusal: string): Promise<void> | null {
+    if (!refusal.startsWith("LOADING ") || !reachesSubscribers(command)) return null;
+    return this.#parts.early?.turnOf("request") ?? null;
   }
 
   /** The error of a client that may not run this request now, or null. `wording`: of what the rules deny. */

@@ -53,6 +53,7 @@ export function createAccess(options: AccessOptions): Access {
   const users = (): UserTable => state.users();
   const guard = new AccessControl({
     state,
+    early,
     catalogue,
     log,
     audit,

@@ -1,6 +1,7 @@
 /**
  * Logins that come before a node that starts knows the users. Redis takes them while it loads, and libraries count on that: when
  * AUTH is refused they fail all that they have queued for the reconnection. So these wait, in the first seconds of a start.
+ * So does PUBLISH, which Redis takes as well.
  */
 import type { Login } from "../commands/views/access-view.ts";
 
@@ -18,8 +19,8 @@ export class EarlyLogins {
   #sizeBytes = 0;
 
   /** Resolves when it is to be checked; null: now. */
-  turnOf(login: Login | "certificate"): Promise<void> | null {
-    const ownBytes = login === "certificate" ? 0 : login.user.length + login.password.length;
+  turnOf(login: Login | "certificate" | "request"): Promise<void> | null {
+    const ownBytes = typeof login === "string" ? 0 : login.user.length + login.password.length;
     const sizeBytes = this.#sizeBytes + LOGIN_BYTES + ownBytes;
     if (this.#over === null || sizeBytes > EARLY_LOGINS_BYTES_MAX) return null;
     this.#sizeBytes = sizeBytes;

@@ -10,16 +10,19 @@ const WORDS = { channel: "message", pattern: "pmessage", shard: "smessage" } as 
 
 export class Deliveries {
   readonly #subscriptions: Subscriptions;
+  readonly #knowsUsers: () => boolean;
   /** Of RESP2 and RESP3. */
   readonly #rolls: readonly [MessageRoll, MessageRoll] = [new MessageRoll(), new MessageRoll()];
 
-  constructor(subscriptions: Subscriptions) {
+  /** Nobody hears anything but while this node `knowsUsers`: messages still come over links by which a revocation does not. */
+  constructor(subscriptions: Subscriptions, knowsUsers: () => boolean) {
+    this.#knowsUsers = knowsUsers;
     this.#subscriptions = subscriptions;
   }
 
   /** Returns how often it was given. */
   deliver(publication: Publication): number {
-    return this.#subscriptions.each(publication, (listened) => this.#give(listened, [publication]));
+    return this.#each(publication, (listened) => this.#give(listened, [publication]));
   }
 
   /**
@@ -29,7 +32,7 @@ export class Deliveries {
   deliverRun(publications: readonly Publication[], receivers: number[]): number {
     const first = publications[receivers.length];
     const hearers: Listened[] = [];
-    const count = this.#subscriptions.each(first, (listened) => hearers.push(listened));
+    const count = this.#each(first, (listened) => hearers.push(listened));
     // Who listens in two ways hears each message twice before the next.
     const isOneByOne = hearers.length > 1;
     const lengthMax = isOneByOne ? HANDOUTS_PER_TURN_MAX / count : Infinity;
@@ -38,6 +41,10 @@ export class Deliveries {
     for (const part of parts) for (const listened of hearers) this.#give(listened, part);
     for (let left = run.length; left > 0; left--) receivers.push(count);
     return count * parts.length;
+  }
+
+  #each(publication: Publication, visit: (listened: Listened) => void): number {
+    return this.#knowsUsers() ? this.#subscriptions.each(publication, visit) : 0;
   }
 
   #give(listened: Listened, run: readonly Publication[]): void {

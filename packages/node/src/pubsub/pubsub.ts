@@ -37,6 +37,8 @@ export interface PubSubPorts {
   isSendingBehind(): boolean;
   /** Somebody listens to something now, or nobody does any more. */
   audienceChanged(hasAny: boolean): void;
+  /** False while this node honours nobody. */
+  knowsUsers(): boolean;
 }
 
 export class PubSub implements PubSubView, MessageReceiver {
@@ -48,7 +50,7 @@ export class PubSub implements PubSubView, MessageReceiver {
   };
   readonly #ports: PubSubPorts;
   readonly #subscriptions = new Subscriptions();
-  readonly #deliveries = new Deliveries(this.#subscriptions);
+  readonly #deliveries = new Deliveries(this.#subscriptions, () => this.#ports.knowsUsers());
   readonly #questions: PeerQuestions;
   readonly #survey: Survey;
   readonly #outbox: Outbox;

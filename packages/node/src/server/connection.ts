@@ -21,7 +21,7 @@ import { ClientStream } from "./client-stream.ts";
 import { ConnectionContext } from "./command-runner.ts";
 import type { ConnectionHost } from "./connection-host.ts";
 import { Dispatcher } from "./dispatcher.ts";
-import { HELD_UP, PAUSED, TAKEN, TLS_HANDSHAKE, UNCONFIRMED } from "./outcomes.ts";
+import { DEFERRED, HELD_UP, PAUSED, TAKEN, TLS_HANDSHAKE, UNCONFIRMED } from "./outcomes.ts";
 import { Pipeline } from "./pipeline.ts";
 import { ScriptVoice } from "./script-voice.ts";
 import type { ScriptOutlet } from "../commands/views/scripts-view.ts";
@@ -282,7 +282,7 @@ export class Connection extends ClientStream implements WriteClient, TurnTaker {
       this.host.pause.wait(this);
     } else if (outcome === HELD_UP) {
       this.#stall = Stall.Held;
-    } else {
+    } else if (outcome !== DEFERRED) {
       this.#stall = Stall.Drain;
       this.#resumeAt = outcome;
     }

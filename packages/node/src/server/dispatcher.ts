@@ -29,7 +29,7 @@ import {
 import { conditionalWrite } from "../state/conditional-write.ts";
 import { looksLikeHttp } from "./cross-protocol.ts";
 import { namesExpiring, type Reading } from "./expiring-keys.ts";
-import { HELD_UP, PAUSED, TAKEN, TLS_HANDSHAKE, UNCONFIRMED } from "./outcomes.ts";
+import { DEFERRED, HELD_UP, PAUSED, TAKEN, TLS_HANDSHAKE, UNCONFIRMED } from "./outcomes.ts";
 import { neverWrites } from "./never-writes.ts";
 import type { Pipeline } from "./pipeline.ts";
 import { isAnsweredInPlaintext, looksLikeTls, TLS_REQUIRED } from "./plaintext.ts";
@@ -99,7 +99,7 @@ export class Dispatcher {
       return this.#refusePlaintext();
     }
     const refusal = refusalFor(command, argv, client) ?? this.#rateRefusal(command);
-    if (refusal !== null) return this.#reject(command, argv, refusal);
+    if (refusal !== null) return this.#deferOrReject(command, argv, refusal);
     if (client.hasReservedPlace && !host.doorkeeper.serves(client, command)) {
       host.statistics.of(command).rejectedCalls++;
       return TAKEN;
@@ -142,6 +142,15 @@ export class Dispatcher {
     if (this.#pipeline.isEmpty) return this.#run(command, argv);
     if (!letsWritesPass(command) || mayWait(command, argv)) return 0;
     return this.#putAside(command, argv, buffer, start, end);
+  }
+
+  #deferOrReject(command: RunnableCommand, argv: Argv, refusal: string): number {
+    const client = this.#client;
+    const turn = this.#pipeline.isEmpty ? client.host.guard.secondChance(command, refusal) : null;
+    if (turn === null) return this.#reject(command, argv, refusal);
+    const waiting = client.deferCommand(() => undefined);
+    void turn.then(() => waiting.resume());
+    return DEFERRED;
   }
 
   /**

@@ -8,6 +8,7 @@ import { auditClient, auditEnds } from "../audit/audit-client.ts";
 import type { AuditTrail } from "../audit/audit-trail.ts";
 import { connectionRefused, type ConnectionRefusal } from "../audit/events.ts";
 import type { RunnableCommand } from "../commands/command.ts";
+import { LOADING } from "../commands/error-texts.ts";
 import type { NodeConfig } from "../config/node-config.ts";
 import type { ClientOrigin } from "../security/client-origin.ts";
 import { PreAuthRegistry } from "../security/pre-auth-registry.ts";
@@ -43,6 +44,8 @@ export interface DoorkeeperParts {
   /** In force now. */
   readonly config: () => NodeConfig;
   readonly users: () => UserTable;
+  /** See AccessState. */
+  readonly credentialsRefusal: () => string | null;
   readonly counters: ServerCounters;
   readonly audit: AuditTrail;
   readonly nowMs: () => number;
@@ -65,6 +68,12 @@ const PROTECTED_MODE: Refusal = {
   kind: "protected-mode",
   text: PROTECTED_MODE_REFUSAL,
   reason: "no user has a password",
+};
+/** The advice of the other one, to turn protection off, would be wrong and harmful. */
+const PROTECTED_SO_FAR: Refusal = {
+  kind: "protected-mode",
+  text: LOADING,
+  reason: "it is not known yet whether a user has a password",
 };
 const TOO_MANY_STRANGERS: Refusal = {
   kind: "unauthenticated-limit",
@@ -119,6 +128,8 @@ export class Doorkeeper {
   /** How a connection from there begins, the users being as they are now. */
   admission(origin: ClientOrigin): Admission {
     const { config, users } = this.#parts;
+    const awaitsPassword = users().revision === 0 && config().requirepass !== "" && this.#isLoading;
+    if (awaitsPassword) return "unauthenticated";
     return admission(origin, users(), config().protectedMode);
   }
 
@@ -178,6 +189,10 @@ export class Doorkeeper {
     }
   }
 
+  get #isLoading(): boolean {
+    return this.#parts.credentialsRefusal() === LOADING;
+  }
+
   /** Clients that count for maxclients. */
   get #ordinary(): number {
     return this.#parts.guests().size - this.#reserved.count;
@@ -214,7 +229,7 @@ export class Doorkeeper {
     if (isFull && !this.#reserved.hasRoom(ends.origin)) return MAX_CLIENTS;
     if (hasNamedItself) return null;
     const begins = this.admission(ends.origin);
-    if (begins === "refuse") return PROTECTED_MODE;
+    if (begins === "refuse") return this.#isLoading ? PROTECTED_SO_FAR : PROTECTED_MODE;
     const mustLogIn = begins === "unauthenticated";
     return mustLogIn && this.#strangers.refusal(placeOf(ends)) !== null ? TOO_MANY_STRANGERS : null;
   }

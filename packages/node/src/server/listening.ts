@@ -28,6 +28,7 @@ export function listeningOf(
     after,
     publicationBytesMax: () => host.config().peerFrameBytesMax - PEER_FRAME_OVERHEAD_BYTES,
     isSendingBehind: () => host.isSendingBehind,
+    knowsUsers: () => host.guard.credentialsRefusal() === null,
     audienceChanged: (hasAny) => {
       if (hasAny) host.keyNews.listen(keyspaceEvents);
       else host.keyNews.leave(keyspaceEvents);

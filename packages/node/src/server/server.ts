@@ -184,6 +184,7 @@ export class RespServer implements ServerView, ConnectionHost {
       guests: () => this.#clients.byId,
       config: () => this.#config,
       users: () => this.guard.users(),
+      credentialsRefusal: () => this.guard.credentialsRefusal(),
       counters: this.counters,
       audit: options.audit,
       nowMs: () => this.clock.nowMs(),

@@ -1,17 +1,12 @@
 /** maxclients-reserved: an administrator gets in when all places are taken, and nobody else does for long. */
-import { createServer, type AddressInfo, type Server } from "node:net";
-import { afterEach, describe, expect, it } from "vitest";
-import { RawClient } from "./support/raw-client.ts";
+import { describe, expect, it } from "vitest";
+import { networkDoor } from "./support/network-door.ts";
+import type { RawClient } from "./support/raw-client.ts";
 import { startTestServer, type TestServer } from "./support/test-server.ts";
 import { until } from "./support/until.ts";
 
 const OK = "+OK\r\n";
 const FULL = "-ERR max number of clients reached\r\n";
-
-const doors: Server[] = [];
-afterEach(() => {
-  for (const door of doors.splice(0)) door.close();
-});
 
 /** Two clients are in, who are all that maxclients allows. */
 async function full(
@@ -25,23 +20,6 @@ async function full(
     await until(() => test.server.clientCount === count);
   }
   return test;
-}
-
-/** A port whose clients come from elsewhere, as the server sees them. */
-async function networkDoor(test: TestServer): Promise<() => Promise<RawClient>> {
-  let clients = 0;
-  const door = createServer((socket) => {
-    const address = `203.0.113.${++clients % 250}:4000`;
-    test.server.admit(socket, { address, localAddress: "203.0.113.254:6379", origin: "remote" });
-  });
-  doors.push(door);
-  await new Promise<void>((resolve) => door.listen(0, "127.0.0.1", resolve));
-  const { port } = door.address() as AddressInfo;
-  return async () => {
-    const client = await RawClient.connect(port);
-    test.clients.push(client);
-    return client;
-  };
 }
 
 describe("When maxclients are connected", () => {

@@ -3,6 +3,7 @@ import { createUserTable } from "@ferrite/acl";
 import type { ApplyOutcome, UsersChange, UserTable } from "@ferrite/acl";
 import { createAccess } from "../../../src/access/create-access.ts";
 import type { Access } from "../../../src/access/create-access.ts";
+import type { EarlyLogins } from "../../../src/access/early-logins.ts";
 import type { CertificateUserSettings } from "../../../src/access/certificate-login.ts";
 import { AclLog } from "../../../src/access/acl-log.ts";
 import type { AuditEvent, AuditTrail } from "../../../src/audit/audit-trail.ts";
@@ -106,6 +107,7 @@ export function testAccess(
     readonly clients: () => Iterable<ClientView>;
     readonly checking: (client: ClientView, begins: boolean) => void;
     readonly nowMs: () => number;
+    readonly earlyLogins?: EarlyLogins | undefined;
     readonly isProtected: () => boolean;
     readonly certificateUser?: () => CertificateUserSettings;
   },
@@ -138,6 +140,7 @@ export function testAccess(
     table,
     catalogue,
     authenticator,
+    ...(options.earlyLogins === undefined ? {} : { earlyLogins: options.earlyLogins }),
     hasher: new PasswordHasher(inPlace, () => TEST_ITERATIONS),
     log: new AclLog(() => 128),
     file: {

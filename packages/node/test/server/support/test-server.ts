@@ -8,6 +8,7 @@ import type { CertificatesView } from "../../../src/commands/views/certificates-
 import type { ElementIndex } from "../../../src/element-index/element-index.ts";
 import type { LiveCredentials } from "../../../src/certificates/live-credentials.ts";
 import type { NodeConfig } from "../../../src/config/node-config.ts";
+import type { EarlyLogins } from "../../../src/access/early-logins.ts";
 import { Readiness } from "../../../src/replica/readiness.ts";
 import type { ServerClock } from "../../../src/server/clock.ts";
 import type { SettingsView } from "../../../src/commands/views/settings-view.ts";
@@ -23,6 +24,7 @@ import { collectingLogger } from "./test-logger.ts";
 const MEBIBYTE = 1024 * 1024;
 
 export interface TestServerOptions {
+  readonly earlyLogins?: EarlyLogins;
   readonly config?: Partial<NodeConfig>;
   readonly limits?: Partial<ConnectionLimits>;
   readonly staticReads?: boolean;
@@ -121,6 +123,7 @@ export async function openTestServer(options: TestServerOptions = {}): Promise<T
     clients: () => server.clients(),
     checking: (client, begins) => server.checkingLogin(client, begins),
     nowMs: () => clock.nowMs(),
+    earlyLogins: options.earlyLogins,
     isProtected: () => server.config().protectedMode,
     certificateUser: () => server.config(),
   });

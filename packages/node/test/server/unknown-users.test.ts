@@ -1,0 +1,81 @@
+/** A node that starts or is cut off has users of the past, or none: nobody gains by that. */
+import { describe, expect, it } from "vitest";
+import { EarlyLogins } from "../../src/access/early-logins.ts";
+import { LOADING } from "../../src/commands/error-texts.ts";
+import { networkDoor } from "./support/network-door.ts";
+import { startTestServer } from "./support/test-server.ts";
+import { until } from "./support/until.ts";
+
+const CUT_OFF = "CLUSTERDOWN this node has had no contact with a majority";
+const NOAUTH = "-NOAUTH Authentication required.\r\n";
+
+describe.each([LOADING, CUT_OFF])("%s", (refusal) => {
+  it.each(["PUBLISH c m", "SPUBLISH c m", "PUBSUB CHANNELS", "PUBSUB SHARDNUMSUB c"])(
+    "refuses %s",
+    async (words) => {
+      const test = await startTestServer();
+      const client = await test.connect();
+      test.access.state.refusal = refusal;
+      expect(await client.ask(...words.split(" "))).toBe(`-${refusal}\r\n`);
+    },
+  );
+
+  it("takes subscriptions, which hear something once the users are known", async () => {
+    const test = await startTestServer();
+    const client = await test.connect();
+    const deliver = (text: string): number =>
+      test.server.pubsub.deliver({
+        isShard: false,
+        channel: Buffer.from("c"),
+        message: Buffer.from(text),
+      });
+    test.access.state.refusal = refusal;
+    expect(await client.ask("SUBSCRIBE", "c")).toContain("subscribe");
+    expect(deliver("1")).toBe(0);
+    test.access.state.refusal = null;
+    expect(deliver("2")).toBe(1);
+    const heard = "*3\r\n$7\r\nmessage\r\n$1\r\nc\r\n$1\r\n2\r\n";
+    expect(await client.expectBytes(heard)).toBe(heard);
+  });
+});
+
+it.each([
+  { what: "is allowed", refusal: null, rules: ["on"], answers: ":0\r\n+PONG\r\n" },
+  { what: "needs a login", refusal: null, rules: ["off"], answers: NOAUTH.repeat(2) },
+  {
+    what: "is still unknown",
+    refusal: LOADING,
+    rules: ["on"],
+    answers: `-${LOADING}\r\n`.repeat(2),
+  },
+])("PUBLISH waits at a start, and then $what", async ({ refusal, rules, answers }) => {
+  const earlyLogins = new EarlyLogins();
+  const test = await startTestServer({ earlyLogins });
+  const client = await test.connect();
+  test.access.state.refusal = LOADING;
+  client.send("PUBLISH c m", "PING");
+  await until(() => [...test.server.clients()].some(({ isBlocked }) => isBlocked));
+  test.access.state.apply({ kind: "set", name: "default", rules });
+  test.access.state.refusal = refusal;
+  earlyLogins.end();
+  expect(await client.expectBytes(answers)).toBe(answers);
+});
+
+it("requirepass holds before the cluster has told of it", async () => {
+  const test = await startTestServer();
+  test.access.state.refusal = LOADING;
+  test.change({ requirepass: "secret" });
+  const fromNetwork = await networkDoor(test);
+  for (const client of [await test.connect(), await fromNetwork()]) {
+    expect(await client.ask("INFO")).toBe(NOAUTH);
+  }
+});
+
+it("nobody is advised to turn protection off before it is known that there is no password", async () => {
+  const test = await startTestServer();
+  const fromNetwork = await networkDoor(test);
+  test.access.state.refusal = LOADING;
+  expect(await (await fromNetwork()).rest()).toBe(`-${LOADING}\r\n`);
+  test.access.state.refusal = null;
+  expect(await (await fromNetwork()).rest()).toMatch(/^-DENIED /);
+});
