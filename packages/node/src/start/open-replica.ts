@@ -334,13 +334,10 @@ class Signals implements ReplicaEvents {
 
   stateJudged({ outcome, index, members }: StateVerdict): void {
     const facts = { outcome, index, members };
+    // That a member is away says nothing against its state.
+    const level = outcome === "incomplete" ? "warn" : "error";
     if (outcome === "equal") this.#logger.info({ index }, "the members' states are equal");
-    // A member that is away has no other state.
-    else
-      this.#logger[outcome === "incomplete" ? "warn" : "error"](
-        facts,
-        "the members' states could not be shown to be equal",
-      );
+    else this.#logger[level](facts, "the members' states could not be shown to be equal");
   }
 
   failed(error: Error): void {
