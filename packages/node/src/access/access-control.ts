@@ -87,9 +87,9 @@ export class AccessControl {
   }
 
   /** Resolves when a request that got `refusal` is to be judged anew; null: that is its answer. */
-  secondChance(command: CommandSpec, refusal: string): Promise<void> | null {
+  secondChance(command: CommandSpec, refusal: string, sizeBytes: number): Promise<void> | null {
     if (!refusal.startsWith("LOADING ") || !reachesSubscribers(command)) return null;
-    return this.#parts.early?.turnOf("request") ?? null;
+    return this.#parts.early?.turnOf(sizeBytes) ?? null;
   }
 
   /** The error of a client that may not run this request now, or null. `wording`: of what the rules deny. */

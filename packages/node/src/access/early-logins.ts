@@ -18,10 +18,9 @@ export class EarlyLogins {
   readonly #timer = setTimeout(() => this.end(), EARLY_LOGINS_MS).unref();
   #sizeBytes = 0;
 
-  /** Resolves when it is to be checked; null: now. */
-  turnOf(login: Login | "certificate" | "request"): Promise<void> | null {
-    const ownBytes = typeof login === "string" ? 0 : login.user.length + login.password.length;
-    const sizeBytes = this.#sizeBytes + LOGIN_BYTES + ownBytes;
+  /** Resolves when it is to be checked; null: now. A number is the size of a request, in bytes. */
+  turnOf(waiting: Login | "certificate" | number): Promise<void> | null {
+    const sizeBytes = this.#sizeBytes + LOGIN_BYTES + bytesOf(waiting);
     if (this.#over === null || sizeBytes > EARLY_LOGINS_BYTES_MAX) return null;
     this.#sizeBytes = sizeBytes;
     return this.#over.promise;
@@ -33,4 +32,9 @@ export class EarlyLogins {
     this.#over?.resolve();
     this.#over = null;
   }
+}
+
+function bytesOf(waiting: Login | "certificate" | number): number {
+  if (typeof waiting === "number") return waiting;
+  return waiting === "certificate" ? 0 : waiting.user.length + waiting.password.length;
 }

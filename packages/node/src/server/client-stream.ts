@@ -110,6 +110,8 @@ export abstract class ClientStream extends ClientState implements Guest, ToldCli
   protected abstract onGone(): void;
   /** See EdgeContext.defer. */
   abstract deferCommand(onGone: () => void, unblock?: Unblock): { resume(): void };
+  /** The request that is being dispatched is taken anew then, also when the client has ended its side: the wait is short. */
+  abstract retryAfter(turn: Promise<void>): void;
   /** See EdgeContext.answerLater. */
   abstract answerLater(requestBytes?: number): LateAnswer;
 

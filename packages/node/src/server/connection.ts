@@ -57,6 +57,8 @@ const Stall = {
   Turn: 8,
   /** Until it has taken its replies (reply-uptake.ts). */
   Unread: 9,
+  /** Until a node that starts knows the users (`retryAfter`). */
+  Start: 10,
 } as const;
 type Stall = (typeof Stall)[keyof typeof Stall];
 
@@ -121,7 +123,10 @@ export class Connection extends ClientStream implements WriteClient, TurnTaker {
   /** Requests that have come are not answered, or replies were not sent yet. */
   get waitsForAnswers(): boolean {
     const isHeldUp =
-      this.#stall === Stall.Drain || this.#stall === Stall.Confirm || this.#stall === Stall.Turn;
+      this.#stall === Stall.Drain ||
+      this.#stall === Stall.Confirm ||
+      this.#stall === Stall.Turn ||
+      this.#stall === Stall.Start;
     const hasOutput = this.output.waitingBytes > 0 || this.output.heldAnswers > 0;
     return isHeldUp || !this.nothingPending || hasOutput;
   }
@@ -330,6 +335,13 @@ export class Connection extends ClientStream implements WriteClient, TurnTaker {
   #waitForTurn(): void {
     this.#stall = Stall.Turn;
     this.host.turns.wait(this);
+  }
+
+  retryAfter(turn: Promise<void>): void {
+    this.#stall = Stall.Start;
+    void turn.finally(() => {
+      if (!this.isGone && this.#stall === Stall.Start) this.#resumeDecoding();
+    });
   }
 
   takeTurn(): void {

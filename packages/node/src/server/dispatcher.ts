@@ -99,7 +99,7 @@ export class Dispatcher {
       return this.#refusePlaintext();
     }
     const refusal = refusalFor(command, argv, client) ?? this.#rateRefusal(command);
-    if (refusal !== null) return this.#deferOrReject(command, argv, refusal);
+    if (refusal !== null) return this.#deferOrReject(command, argv, refusal, end - start);
     if (client.hasReservedPlace && !host.doorkeeper.serves(client, command)) {
       host.statistics.of(command).rejectedCalls++;
       return TAKEN;
@@ -144,12 +144,11 @@ export class Dispatcher {
     return this.#putAside(command, argv, buffer, start, end);
   }
 
-  #deferOrReject(command: RunnableCommand, argv: Argv, refusal: string): number {
+  #deferOrReject(command: RunnableCommand, argv: Argv, refusal: string, sizeBytes: number): number {
     const client = this.#client;
-    const turn = this.#pipeline.isEmpty ? client.host.guard.secondChance(command, refusal) : null;
+    const turn = client.host.guard.secondChance(command, refusal, sizeBytes);
     if (turn === null) return this.#reject(command, argv, refusal);
-    const waiting = client.deferCommand(() => undefined);
-    void turn.then(() => waiting.resume());
+    client.retryAfter(turn);
     return DEFERRED;
   }
 

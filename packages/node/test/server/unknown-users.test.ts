@@ -1,10 +1,9 @@
 /** A node that starts or is cut off has users of the past, or none: nobody gains by that. */
-import { describe, expect, it } from "vitest";
-import { EarlyLogins } from "../../src/access/early-logins.ts";
+import { describe, expect, it, vi } from "vitest";
+import { EARLY_LOGINS_BYTES_MAX, EarlyLogins } from "../../src/access/early-logins.ts";
 import { LOADING } from "../../src/commands/error-texts.ts";
 import { networkDoor } from "./support/network-door.ts";
 import { startTestServer } from "./support/test-server.ts";
-import { until } from "./support/until.ts";
 
 const CUT_OFF = "CLUSTERDOWN this node has had no contact with a majority";
 const NOAUTH = "-NOAUTH Authentication required.\r\n";
@@ -51,14 +50,33 @@ it.each([
 ])("PUBLISH waits at a start, and then $what", async ({ refusal, rules, answers }) => {
   const earlyLogins = new EarlyLogins();
   const test = await startTestServer({ earlyLogins });
-  const client = await test.connect();
+  const client = await test.connect({ allowHalfOpen: true });
   test.access.state.refusal = LOADING;
   client.send("PUBLISH c m", "PING");
-  await until(() => [...test.server.clients()].some(({ isBlocked }) => isBlocked));
+  // As a pipe into `nc` does. The server has seen it when it has answered who came later.
+  await new Promise<void>((resolve) => client.socket.end(resolve));
+  const later = await test.connect();
+  for (let time = 0; time < 2; time++) await later.ask("TIME");
+  expect([...test.server.clients()].map((each) => each.lastCommandName)).toEqual([
+    "publish",
+    "time",
+  ]);
   test.access.state.apply({ kind: "set", name: "default", rules });
   test.access.state.refusal = refusal;
   earlyLogins.end();
-  expect(await client.expectBytes(answers)).toBe(answers);
+  expect(await client.rest()).toBe(answers);
+});
+
+it("a message beyond the limit of what waits at a start is refused at once", async () => {
+  const earlyLogins = new EarlyLogins();
+  const turnOf = vi.spyOn(earlyLogins, "turnOf");
+  const test = await startTestServer({ earlyLogins });
+  const client = await test.connect();
+  test.access.state.refusal = LOADING;
+  expect(await client.ask("PUBLISH", "c", "m".repeat(EARLY_LOGINS_BYTES_MAX))).toBe(
+    `-${LOADING}\r\n`,
+  );
+  expect(turnOf).toHaveNthReturnedWith(1, null);
 });
 
 it("requirepass holds before the cluster has told of it", async () => {
