@@ -76,10 +76,7 @@ function hideFields(reply: ReplyNode): ReplyNode {
 function hideClients(reply: ReplyNode): ReplyNode {
   return mapTexts(reply, (text, type) => {
     if (type !== ":" && /^\d+(\.\d+(e-\d+)?)?$/.test(text)) return "AGE";
-    return text
-      .replaceAll(CLIENT_FIELDS, "$1=N")
-      .replace(/ flags=\S*/, "")
-      .replace(/ lib-name=\S* lib-ver=\S*/g, "");
+    return text.replaceAll(CLIENT_FIELDS, "$1=N").replace(/ lib-name=\S* lib-ver=\S*/g, "");
   });
 }
 

@@ -291,7 +291,8 @@ export interface LaterContext extends EdgeContext {
    * The answer comes later (WAIT): the connection takes no further command until `resume` is called; `reply` stays
    * valid until then. The callback given to `onGone` runs when the client leaves first; `resume` then does nothing,
    * and the command must not write to `reply` any more. The arguments are not valid after `run` has returned.
-   * `unblock`: CLIENT UNBLOCK can end the waiting; absent: it can not.
+   * With `unblock`, which CLIENT UNBLOCK calls, the client is blocked (`ClientView.isBlocked`). Without it the answer has to come by
+   * itself: it is waited for also when the client has closed its side, or the server ends.
    */
   defer(onGone: () => void, unblock?: Unblock): { resume(): void };
 }

@@ -90,6 +90,8 @@ export abstract class ClientStream extends ClientState implements Guest, ToldCli
     stream.on("close", () => this.#dispose());
   }
 
+  /** See Guest. */
+  abstract readonly waitsInCommand: boolean;
   /** No request is waiting for an earlier one. */
   protected abstract readonly nothingPending: boolean;
   /** Decoding stands still for some reason. */
@@ -297,9 +299,10 @@ export abstract class ClientStream extends ClientState implements Guest, ToldCli
     this.close(false);
   }
 
-  /** The client sends nothing more; it may still be waiting for answers. */
+  /** The client sends nothing more; it may still be waiting for answers. Or it is gone, so it is not left blocked. */
   #closeWhenAnswered(maySend: boolean): void {
     if (this.isBlocked) this.close(false);
+    else if (this.waitsInCommand) this.host.doorkeeper.mayBeGone(this);
     else if (maySend && this.isAnswered) this.#finish();
   }
 

@@ -33,34 +33,8 @@ import {
   WAITING_INPUT_BYTES_MAX,
   type TurnTaker,
 } from "./client-turns.ts";
+import { PASSING_STALLS, Stall } from "./stall.ts";
 import { Transaction } from "./transactions/transaction.ts";
-
-/** Why decoding stands still. */
-const Stall = {
-  /** It does not. */
-  None: 0,
-  /** Until fewer writes and deferred commands are waiting (`#resumeAt`). */
-  Drain: 1,
-  /** A linearizable read waits for the leader. */
-  Confirm: 2,
-  /** A command answers later (WAIT). */
-  Command: 3,
-  /** Nothing more is taken from this client: it is sent what it has coming. */
-  Closing: 4,
-  /** Until CLIENT PAUSE is over. */
-  Pause: 5,
-  /** Until fewer answers are held (`answerLater`). */
-  Held: 6,
-  /** Until the current event has ended: somebody else's command may have ended the waiting, and its arguments are still in use. */
-  Event: 7,
-  /** Until it has a turn (client-turns.ts). */
-  Turn: 8,
-  /** Until it has taken its replies (reply-uptake.ts). */
-  Unread: 9,
-  /** Until a node that starts knows the users (`retryAfter`). */
-  Start: 10,
-} as const;
-type Stall = (typeof Stall)[keyof typeof Stall];
 
 /** Shared by all connections: arguments are used up before another request is decoded. */
 const sharedArgv = new Argv();
@@ -106,7 +80,11 @@ export class Connection extends ClientStream implements WriteClient, TurnTaker {
   }
 
   get isBlocked(): boolean {
-    return this.#stall === Stall.Command || this.#stall === Stall.Pause;
+    return this.#stall === Stall.Blocked || this.#stall === Stall.Pause;
+  }
+
+  get waitsInCommand(): boolean {
+    return this.#stall === Stall.Command;
   }
 
   /** Data or names of keys may reach it without another request, which could be refused. */
@@ -116,19 +94,14 @@ export class Connection extends ClientStream implements WriteClient, TurnTaker {
 
   get #waitsForData(): boolean {
     return (
-      this.#stall === Stall.Command && this.lastCommand?.categories.includes("blocking") === true
+      this.#stall === Stall.Blocked && this.lastCommand?.categories.includes("blocking") === true
     );
   }
 
   /** Requests that have come are not answered, or replies were not sent yet. */
   get waitsForAnswers(): boolean {
-    const isHeldUp =
-      this.#stall === Stall.Drain ||
-      this.#stall === Stall.Confirm ||
-      this.#stall === Stall.Turn ||
-      this.#stall === Stall.Start;
     const hasOutput = this.output.waitingBytes > 0 || this.output.heldAnswers > 0;
-    return isHeldUp || !this.nothingPending || hasOutput;
+    return PASSING_STALLS.has(this.#stall) || !this.nothingPending || hasOutput;
   }
 
   /** It has neither sent nor taken anything since before `timeMs`, and waits for nothing. */
@@ -371,7 +344,8 @@ export class Connection extends ClientStream implements WriteClient, TurnTaker {
 
   deferCommand(onGone: () => void, unblock?: Unblock): { resume(): void } {
     if (!this.nothingPending) throw new Error("invariant: a command that answers later runs alone");
-    this.#stall = Stall.Command;
+    const stall = unblock === undefined ? Stall.Command : Stall.Blocked;
+    this.#stall = stall;
     this.changesUsers = false;
     this.#onGone = onGone;
     this.#unblock = unblock;
@@ -379,7 +353,7 @@ export class Connection extends ClientStream implements WriteClient, TurnTaker {
       resume: () => {
         if (this.#onGone !== onGone) return;
         this.#onGone = null;
-        if (this.#stall === Stall.Command) this.#stall = Stall.Event;
+        if (this.#stall === stall) this.#stall = Stall.Event;
         this.host.markDirty(this);
       },
     };

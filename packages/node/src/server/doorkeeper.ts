@@ -32,6 +32,8 @@ export interface Newcomer {
 export interface Guest extends ClientView {
   /** It came when maxclients were there, and is served as far as it administers the node (ReservedPlaces). */
   hasReservedPlace: boolean;
+  /** A command of it takes time (AUTH, SAVE), and it is not blocked. */
+  readonly waitsInCommand: boolean;
   /** Says why it is not served, and ends the connection behind that. */
   turnAway(errorText: string): void;
   /** The same at once, whether the client takes the answer or not. */
@@ -85,6 +87,8 @@ export class Doorkeeper {
   readonly #parts: DoorkeeperParts;
   readonly #strangers: PreAuthRegistry;
   readonly #reserved: ReservedPlaces;
+  /** By id; see `mayBeGone`. */
+  readonly #maybeGone = new Map<number, Guest>();
 
   constructor(parts: DoorkeeperParts) {
     this.#parts = parts;
@@ -111,6 +115,7 @@ export class Doorkeeper {
 
   /** What a new client is told before it is closed, or null: it may come in. */
   refuse(newcomer: Newcomer): Buffer | null {
+    this.#makeRoom(newcomer.ends, 0);
     const refusal = this.#refusalOf(newcomer);
     if (refusal === null) return null;
     this.#refused(refusal, newcomer);
@@ -119,6 +124,7 @@ export class Doorkeeper {
 
   /** Whether a client is turned away before its handshake, which can tell it nothing. `handshakes`: those in progress. */
   isFull(ends: ClientEnds, handshakes: number): boolean {
+    this.#makeRoom(ends, handshakes);
     if (this.#ordinary + handshakes < this.#parts.config().maxClients) return false;
     if (this.#reserved.mayShakeHands(ends.origin, this.#parts.nowMs())) return false;
     this.#refused(MAX_CLIENTS, { ends, tls: { certificate: null } });
@@ -162,7 +168,16 @@ export class Doorkeeper {
     else this.#strangers.remove(client.id);
   }
 
+  /**
+   * It has closed its side while it waits in a command, and keeps its place only until a limit is reached: programs that give up on a
+   * slow login and come again would else shut out everybody at their address.
+   */
+  mayBeGone(client: Guest): void {
+    this.#maybeGone.set(client.id, client);
+  }
+
   left(clientId: number): void {
+    this.#maybeGone.delete(clientId);
     this.#strangers.remove(clientId);
     this.#reserved.leave(clientId);
     this.#fillOrdinaryPlaces();
@@ -196,6 +211,17 @@ export class Doorkeeper {
   /** Clients that count for maxclients. */
   get #ordinary(): number {
     return this.#parts.guests().size - this.#reserved.count;
+  }
+
+  /** Closes who may be gone and counts towards a limit that a newcomer has reached. */
+  #makeRoom(ends: ClientEnds, handshakes: number): void {
+    if (this.#maybeGone.size === 0) return;
+    const isFull = this.#ordinary + handshakes >= this.#parts.config().maxClients;
+    if (!isFull && this.#strangers.refusal(placeOf(ends)) === null) return;
+    for (const client of this.#maybeGone.values()) {
+      if (!client.waitsInCommand) this.#maybeGone.delete(client.id);
+      else if (isFull || client.user === null) client.close(false);
+    }
   }
 
   /** Who has a reserved place is a client like any other as soon as there is room. */

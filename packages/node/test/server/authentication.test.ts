@@ -106,9 +106,11 @@ describe("with requirepass", () => {
   it("a client that leaves while its guess is checked is forgotten", async () => {
     const test = await startTestServer({ config });
     const client = await test.connect();
+    const release = test.access.hashing.hold();
     client.write(request("AUTH", "wrong") + request("PING"));
-    await until(() => [...test.server.clients()].some((one) => one.isBlocked));
+    await until(() => test.server.counters.netInputBytes > 0);
     client.destroy();
+    release();
     await until(() => test.server.clientCount === 0);
     const other = await test.connect();
     // Stands in line behind the other guess: its answer shows that the line moves on.

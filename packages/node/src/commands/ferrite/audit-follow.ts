@@ -1,4 +1,5 @@
 import type { EdgeCommand, LaterContext } from "../command.ts";
+import { staysBlocked } from "../views/client-view.ts";
 import { COUNT_DEFAULT, readCount, replyPage, SEQUENCE_RANGE } from "./audit-page.ts";
 
 const TIMEOUT_MS_DEFAULT = 30_000;
@@ -36,7 +37,9 @@ function runFollow(context: LaterContext): void {
   if (after === null) return undefined;
   const timeoutMs = argv.count === 4 ? readCount(context, 3, TIMEOUT_RANGE) : TIMEOUT_MS_DEFAULT;
   if (timeoutMs === null) return undefined;
-  return replyPage(context, (log, done) =>
-    log.follow({ after, count: COUNT_DEFAULT, timeoutMs }, done),
+  return replyPage(
+    context,
+    (log, done) => log.follow({ after, count: COUNT_DEFAULT, timeoutMs }, done),
+    staysBlocked,
   );
 }

@@ -1,6 +1,7 @@
 /** What the sub-commands of FERRITE.AUDIT that return records have in common. */
 import type { AuditLogView, AuditPage } from "../views/audit-log-view.ts";
 import type { LaterContext } from "../command.ts";
+import type { Unblock } from "../views/client-view.ts";
 import { NOT_AN_INTEGER } from "../error-texts.ts";
 import { parseSmallInteger } from "../integer.ts";
 
@@ -8,7 +9,7 @@ import { parseSmallInteger } from "../integer.ts";
 type Ask = (log: AuditLogView, done: (page: AuditPage) => void) => () => void;
 
 /** Asks the trail and answers with its records, each the line of JSON that stands in the file. */
-export function replyPage(context: LaterContext, ask: Ask): void {
+export function replyPage(context: LaterContext, ask: Ask, unblock?: Unblock): void {
   const { client, reply, server } = context;
   const { log } = server.audit;
   if (log === undefined) return reply.error("ERR this node keeps no audit trail");
@@ -20,7 +21,7 @@ export function replyPage(context: LaterContext, ask: Ask): void {
     writePage(context, page);
     waiting?.resume();
   });
-  if (!state.isAnswered) waiting = context.defer(giveUp);
+  if (!state.isAnswered) waiting = context.defer(giveUp, unblock);
 }
 
 function writePage({ reply }: LaterContext, page: AuditPage): void {

@@ -1,6 +1,7 @@
 /** What the sub-commands of FERRITE.MEMBER that change something have in common. */
 import type { OperatorMemberWrite } from "../../members/member-writes.ts";
 import type { LaterContext } from "../command.ts";
+import { staysBlocked } from "../views/client-view.ts";
 import { answerLater } from "../acl/answer-later.ts";
 import { NOT_AN_INTEGER, SYNTAX_ERROR } from "../error-texts.ts";
 import { parseSmallInteger } from "../integer.ts";
@@ -71,7 +72,7 @@ export function readWait(
  */
 export function askChange(context: LaterContext, write: OperatorMemberWrite, waitMs: number): void {
   const { membership } = context.server.replica;
-  propose(context, write, (answer, changeId) => {
+  propose(context, { write, blocks: waitMs > 0 }, (answer, changeId) => {
     const until = waitMs > 0 ? "over" : "accepted";
     const timeoutMs = waitMs > 0 ? waitMs : ACCEPT_WITHIN_MS;
     membership.follow({ changeId, until, timeoutMs }, (change) => {
@@ -99,10 +100,10 @@ export function askAboutMember(context: LaterContext, kind: "remove" | "promote"
   );
 }
 
-/** Writes and hands over to `then` when it is applied here; an error is replied. */
+/** Writes and hands over to `then` when it is applied here; an error is replied. `blocks`: `then` waits as long as the client likes. */
 export function propose(
   context: LaterContext,
-  write: OperatorMemberWrite,
+  { write, blocks }: { readonly write: OperatorMemberWrite; readonly blocks: boolean },
   then: (answer: ReturnType<typeof answerLater>, changeId: number) => void,
 ): void {
   const { server, client, reply } = context;
@@ -110,7 +111,7 @@ export function propose(
   if (blocked !== null) return reply.error(blocked);
   const user = client.user === null ? undefined : server.access.users().get(client.user);
   if (user === undefined) return reply.error(USER_GONE);
-  const answer = answerLater(context);
+  const answer = answerLater(context, blocks ? staysBlocked : undefined);
   server.replica.membership.propose(write, user.id, (outcome) => {
     if (outcome.ok) then(answer, outcome.changeId);
     else answer((later) => later.error(outcome.errorText));

@@ -31,7 +31,6 @@ function runPriority(context: LaterContext): void {
   const text = context.argv.bytes(3);
   const priority = parseSmallInteger(text, 0, text.length);
   if (!(priority >= 0 && priority <= PRIORITY_MAX)) return context.reply.error(NOT_AN_INTEGER);
-  propose(context, { write: "priority", name, priority }, (answer) =>
-    answer((later) => later.ok()),
-  );
+  const write = { write: "priority", name, priority } as const;
+  propose(context, { write, blocks: false }, (answer) => answer((later) => later.ok()));
 }

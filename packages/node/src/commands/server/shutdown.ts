@@ -1,4 +1,5 @@
 import type { EdgeCommand, LaterContext } from "../command.ts";
+import { staysBlocked } from "../views/client-view.ts";
 import { answerLater } from "../acl/answer-later.ts";
 import { SYNTAX_ERROR } from "../error-texts.ts";
 
@@ -47,7 +48,7 @@ function runShutdown(context: LaterContext): void {
   if (words.has("ABORT")) {
     return ending.cancel() ? reply.ok() : reply.error("ERR No shutdown in progress.");
   }
-  const answer = answerLater(context);
+  const answer = answerLater(context, staysBlocked);
   const fail = (): void => answer((later) => later.error(FAILED));
   const end = (): void => ending.begin({ isNow: words.has("NOW") }, fail);
   if (!words.has("SAVE")) return end();

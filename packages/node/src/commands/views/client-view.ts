@@ -11,6 +11,9 @@ import type { TransactionView } from "./transaction-view.ts";
  */
 export type Unblock = (how: "timeout" | "error", done: (hasEnded: boolean) => void) => void;
 
+/** Of a blocked client over which CLIENT UNBLOCK has no power. */
+export const staysBlocked: Unblock = (_how, done) => done(false);
+
 /** One connected client, as CLIENT LIST shows it. */
 export interface ClientView {
   readonly id: number;
@@ -50,7 +53,7 @@ export interface ClientView {
   readonly transaction: TransactionView;
   /** The command that it waits in changes users: it hears the answer also when the change ends its connection. */
   changesUsers: boolean;
-  /** Waits in a command (WAIT). */
+  /** Waits for what may never come (WAIT, BLPOP), or for the end of a pause. */
   readonly isBlocked: boolean;
   /** CLIENT UNBLOCK: `done(false)` when it does not wait, or for something that has no timeout. */
   readonly unblock: Unblock;

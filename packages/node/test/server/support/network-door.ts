@@ -6,7 +6,7 @@ import type { TestServer } from "./test-server.ts";
 
 export async function networkDoor(test: TestServer): Promise<() => Promise<RawClient>> {
   let clients = 0;
-  const door = createServer((socket) => {
+  const door = createServer({ allowHalfOpen: true }, (socket) => {
     const address = `203.0.113.${++clients % 250}:4000`;
     test.server.admit(socket, { address, localAddress: "203.0.113.254:6379", origin: "remote" });
   });

@@ -87,15 +87,26 @@ export class LocalAccessState implements AccessState {
   }
 }
 
-const inPlace: Hashing = {
-  run: (job) =>
-    new Promise((resolve) => {
-      setImmediate(() => resolve(runHashingJob(job)));
-    }),
-};
+class HashingInPlace implements Hashing {
+  #released: Promise<void> = Promise.resolve();
+
+  readonly run: Hashing["run"] = async (job) => {
+    await this.#released;
+    await new Promise((resolve) => setImmediate(resolve));
+    return runHashingJob(job);
+  };
+
+  /** Nothing is hashed until the function that is returned is called. */
+  hold(): () => void {
+    let release: () => void;
+    this.#released = new Promise((resolve) => (release = resolve));
+    return () => release();
+  }
+}
 
 export interface TestAccess extends Access {
   readonly state: LocalAccessState;
+  readonly hashing: HashingInPlace;
   /** What the trail was told. */
   readonly events: AuditEvent[];
   readonly audit: AuditTrail & { refusalText: string | null };
@@ -122,13 +133,14 @@ export function testAccess(
       return this.refusalText;
     },
   };
+  const hashing = new HashingInPlace();
   const authenticator = new Authenticator({
     users: () => state.users(),
     credentialsRefusal: () => state.credentialsRefusal(),
     isProtected: options.isProtected,
     policyIterations: () => TEST_ITERATIONS,
     clusterNowMs: options.nowMs,
-    hashing: inPlace,
+    hashing,
     throttle: new AuthThrottle({ isEnabled: false, maxDelayMs: 1 }),
     monotonicNowMs: () => performance.now(),
     sleep: (ms) => new Promise((resolve) => setTimeout(resolve, ms)),
@@ -141,7 +153,7 @@ export function testAccess(
     catalogue,
     authenticator,
     ...(options.earlyLogins === undefined ? {} : { earlyLogins: options.earlyLogins }),
-    hasher: new PasswordHasher(inPlace, () => TEST_ITERATIONS),
+    hasher: new PasswordHasher(hashing, () => TEST_ITERATIONS),
     log: new AclLog(() => 128),
     file: {
       save: () => Promise.resolve("ERR no file in this test"),
@@ -157,5 +169,5 @@ export function testAccess(
     clusterNowMs: options.nowMs,
     nowMs: options.nowMs,
   });
-  return { ...access, state, events, audit };
+  return { ...access, state, events, audit, hashing };
 }
