@@ -2,7 +2,8 @@
  * What a node still answers when it can honour no credentials, because it can not know who may do what: Redis' flags say it.
  * `loading` has what is answered by a server that starts, `stale` what is answered by one that is cut off. PING has neither:
  * it tells whether a node serves. What an administrator may do and others may not has to wait, whatever its flags, and so has
- * what reaches the subscribers of other nodes. To subscribe is harmless: nothing is delivered meanwhile (pubsub/deliveries.ts).
+ * what reaches the subscribers of other nodes. To subscribe is harmless: nothing is delivered meanwhile (pubsub/deliveries.ts). So is
+ * to track prefixes: no key is named (tracking/tracking.ts).
  */
 import type { CommandSpec } from "../commands/command.ts";
 

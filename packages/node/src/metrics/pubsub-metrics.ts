@@ -22,6 +22,11 @@ const COUNTERS: readonly (readonly [keyof PubSubCounters, string, string])[] = [
     "Messages published here that subscribers elsewhere may have missed, counted for each member that was out of contact or stood still.",
   ],
   [
+    "withheld",
+    "withheld_messages",
+    "Messages that subscribers of this node missed while it started or was cut off, each receiver counted.",
+  ],
+  [
     "droppedClients",
     "dropped_clients",
     "Subscribers closed because they did not take their messages (client-output-buffer-limit).",

@@ -8,21 +8,31 @@ import type { Listened, Subscriptions } from "./subscriptions.ts";
 /** What is said before the message itself. */
 const WORDS = { channel: "message", pattern: "pmessage", shard: "smessage" } as const;
 
+export interface DeliveryPorts {
+  /** Nobody hears anything otherwise: messages still come over links by which a revocation does not. */
+  knowsUsers(): boolean;
+  /** So often a message was not given for that reason. */
+  withheld(count: number): void;
+}
+
 export class Deliveries {
   readonly #subscriptions: Subscriptions;
-  readonly #knowsUsers: () => boolean;
+  readonly #ports: DeliveryPorts;
   /** Of RESP2 and RESP3. */
   readonly #rolls: readonly [MessageRoll, MessageRoll] = [new MessageRoll(), new MessageRoll()];
 
-  /** Nobody hears anything but while this node `knowsUsers`: messages still come over links by which a revocation does not. */
-  constructor(subscriptions: Subscriptions, knowsUsers: () => boolean) {
-    this.#knowsUsers = knowsUsers;
+  constructor(subscriptions: Subscriptions, ports: DeliveryPorts) {
+    this.#ports = ports;
     this.#subscriptions = subscriptions;
   }
 
   /** Returns how often it was given. */
   deliver(publication: Publication): number {
-    return this.#each(publication, (listened) => this.#give(listened, [publication]));
+    if (!this.#ports.knowsUsers()) {
+      this.#withhold(publication, 1);
+      return 0;
+    }
+    return this.#subscriptions.each(publication, (listened) => this.#give(listened, [publication]));
   }
 
   /**
@@ -31,8 +41,14 @@ export class Deliveries {
    */
   deliverRun(publications: readonly Publication[], receivers: number[]): number {
     const first = publications[receivers.length];
+    if (!this.#ports.knowsUsers()) {
+      const { length } = runFrom(publications, receivers.length, Infinity);
+      this.#withhold(first, length);
+      for (let left = length; left > 0; left--) receivers.push(0);
+      return 0;
+    }
     const hearers: Listened[] = [];
-    const count = this.#each(first, (listened) => hearers.push(listened));
+    const count = this.#subscriptions.each(first, (listened) => hearers.push(listened));
     // Who listens in two ways hears each message twice before the next.
     const isOneByOne = hearers.length > 1;
     const lengthMax = isOneByOne ? HANDOUTS_PER_TURN_MAX / count : Infinity;
@@ -43,8 +59,9 @@ export class Deliveries {
     return count * parts.length;
   }
 
-  #each(publication: Publication, visit: (listened: Listened) => void): number {
-    return this.#knowsUsers() ? this.#subscriptions.each(publication, visit) : 0;
+  /** It, and as many of its channel as make `length`. */
+  #withhold(publication: Publication, length: number): void {
+    this.#ports.withheld(length * this.#subscriptions.each(publication, () => undefined));
   }
 
   #give(listened: Listened, run: readonly Publication[]): void {

@@ -24,6 +24,8 @@ export interface PubSubCounters {
   delivered: number;
   /** Of those that were published here, each counted for every other member that has not said in time that it has it. */
   unconfirmed: number;
+  /** What clients here were not given while this node did not know the users, each receiver counted. */
+  withheld: number;
   /** Subscribers that were closed because they did not take their messages. */
   droppedClients: number;
 }
@@ -46,11 +48,15 @@ export class PubSub implements PubSubView, MessageReceiver {
     published: 0,
     delivered: 0,
     unconfirmed: 0,
+    withheld: 0,
     droppedClients: 0,
   };
   readonly #ports: PubSubPorts;
   readonly #subscriptions = new Subscriptions();
-  readonly #deliveries = new Deliveries(this.#subscriptions, () => this.#ports.knowsUsers());
+  readonly #deliveries = new Deliveries(this.#subscriptions, {
+    knowsUsers: () => this.#ports.knowsUsers(),
+    withheld: (count) => void (this.counters.withheld += count),
+  });
   readonly #questions: PeerQuestions;
   readonly #survey: Survey;
   readonly #outbox: Outbox;

@@ -17,6 +17,7 @@ export function listeningOf(
   post: Post,
   after: (milliseconds: number, run: () => void) => void,
 ): Listening {
+  const knowsUsers = (): boolean => host.guard.credentialsRefusal() === null;
   const keyspaceEvents = new KeyspaceEvents((publication) => {
     // What a node applies anew after its start has happened long ago.
     if (!host.view.replica.isCatchingUp()) pubsub.deliver(publication);
@@ -28,13 +29,14 @@ export function listeningOf(
     after,
     publicationBytesMax: () => host.config().peerFrameBytesMax - PEER_FRAME_OVERHEAD_BYTES,
     isSendingBehind: () => host.isSendingBehind,
-    knowsUsers: () => host.guard.credentialsRefusal() === null,
+    knowsUsers,
     audienceChanged: (hasAny) => {
       if (hasAny) host.keyNews.listen(keyspaceEvents);
       else host.keyNews.leave(keyspaceEvents);
     },
   });
   const tracking: Tracking = new Tracking({
+    knowsUsers,
     clientById: (id) => host.view.clientById(id),
     keysMax: () => host.config().trackingKeysMax,
     writer: () => host.writer,

@@ -23,7 +23,11 @@ export const OVERDUE_KEYS_MAX = 10_000;
 /** Messages for prefixes that are made between two rounds of sending. Where all who are told also write, each would cost each a message. */
 export const EARLY_MESSAGES_MAX = 256;
 
+const ALL_KEYS = new Invalidation(null);
+
 export interface TrackingPorts {
+  /** False while this node starts or is cut off: its clients have the rights of some time in the past. */
+  knowsUsers(): boolean;
   clientById(id: number): ClientView | undefined;
   /** tracking-table-max-keys; 0: any number. */
   keysMax(): number;
@@ -158,8 +162,7 @@ export class Tracking implements TrackingView {
   }
 
   allChanged(): void {
-    const invalidation = new Invalidation(null);
-    for (const client of this.#clients) this.#tell(client, invalidation);
+    for (const client of this.#clients) this.#tell(client, ALL_KEYS);
     this.#keys.clear();
     this.#overdue.clear();
   }
@@ -171,7 +174,10 @@ export class Tracking implements TrackingView {
   /** Tells clients with prefixes of all that has changed since the last time. Before anything is sent. */
   tellGathered(): void {
     this.#earlyMessages = 0;
-    this.#prefixes.tell((client, invalidation) => this.#tell(client, invalidation));
+    this.#prefixes.tell((client, invalidation) => {
+      // Names are data, and these clients have not said them first. To say nothing would leave their caches stale.
+      this.#tell(client, this.#ports.knowsUsers() ? invalidation : ALL_KEYS);
+    });
   }
 
   /** The same before one of them is answered. False: there is something to be told, and it stays gathered. */

@@ -111,7 +111,7 @@ export class FakeNode {
         counters: this.counters,
         tls: this.tls,
         pubsub: {
-          counters: { published: 1, delivered: 2, unconfirmed: 0, droppedClients: 0 },
+          counters: { published: 1, delivered: 2, unconfirmed: 0, withheld: 0, droppedClients: 0 },
           size: () => 3,
         },
         clientCount: 2,

@@ -281,3 +281,15 @@ it("WAIT that is ended meanwhile is answered once", async () => {
   other.post.apply(one.test.replica.index);
   expect(await one.client.ask("PUBLISH", "c", "x")).toBe(":0\r\n");
 });
+
+it("a node that does not know the users counts what its subscribers miss", async () => {
+  const [one, other] = await startNodes(2);
+  await subscriber(other, "SUBSCRIBE", "news");
+  await subscriber(other, "PSUBSCRIBE", "n*");
+  other.test.access.state.refusal = "CLUSTERDOWN no contact";
+  const channels = ["news", "news", "news", "notes", "unheard"];
+  one.client.send(...channels.map((channel) => `PUBLISH ${channel} m`));
+  const answers = ":0\r\n".repeat(channels.length);
+  expect(await one.client.expectBytes(answers)).toBe(answers);
+  expect(other.test.server.pubsub.counters).toMatchObject({ withheld: 7, delivered: 0 });
+});

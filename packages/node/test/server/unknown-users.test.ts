@@ -4,6 +4,7 @@ import { EARLY_LOGINS_BYTES_MAX, EarlyLogins } from "../../src/access/early-logi
 import { LOADING } from "../../src/commands/error-texts.ts";
 import { networkDoor } from "./support/network-door.ts";
 import { startTestServer } from "./support/test-server.ts";
+import { until } from "./support/until.ts";
 
 const CUT_OFF = "CLUSTERDOWN this node has had no contact with a majority";
 const NOAUTH = "-NOAUTH Authentication required.\r\n";
@@ -35,6 +36,26 @@ describe.each([LOADING, CUT_OFF])("%s", (refusal) => {
     expect(deliver("2")).toBe(1);
     const heard = "*3\r\n$7\r\nmessage\r\n$1\r\nc\r\n$1\r\n2\r\n";
     expect(await client.expectBytes(heard)).toBe(heard);
+    expect(test.server.pubsub.counters).toMatchObject({ withheld: 1, delivered: 1 });
+  });
+
+  it("tells who tracks prefixes of changes, and names no key", async () => {
+    const test = await startTestServer();
+    const [client, writer] = [await test.connect(), await test.connect()];
+    await client.ask("HELLO", "3");
+    await client.ask("CLIENT", "TRACKING", "ON", "BCAST");
+    test.replica.autoCommit = false;
+    for (const [applyingUnder, keys] of [
+      [refusal, "_\r\n"],
+      [null, "*1\r\n$1\r\nk\r\n"],
+    ] as const) {
+      test.access.state.refusal = null;
+      writer.send("SET k v");
+      await until(() => test.replica.pending.length === 1);
+      test.access.state.refusal = applyingUnder;
+      test.replica.commit();
+      expect(await client.reply()).toBe(`>2\r\n$10\r\ninvalidate\r\n${keys}`);
+    }
   });
 });
 
