@@ -19,7 +19,7 @@ import type { NodeConfig } from "../config/node-config.ts";
 import type { ReplicaView } from "../commands/views/replica-view.ts";
 import { everyInterval } from "../machine/shared-wakes.ts";
 import type { KeyspaceEvents } from "../pubsub/keyspace-events.ts";
-import { postOfNobody, type Post } from "../pubsub/post.ts";
+import { postOfNobody } from "../pubsub/post.ts";
 import type { PubSub } from "../pubsub/pubsub.ts";
 import type { Readiness } from "../replica/readiness.ts";
 import type { WritePath } from "../replica/write-path.ts";
@@ -55,7 +55,6 @@ import type { ServerLogger } from "../logging/server-logger.ts";
 import { currentProcessFacts } from "./process-facts.ts";
 import { newCounters, Statistics } from "./statistics.ts";
 import { WatchedKeys } from "./transactions/watched-keys.ts";
-import type { TlsServiceOptions } from "./tls-service.ts";
 import { ClientPause } from "./watching/client-pause.ts";
 import { CommandWatch } from "./watching/command-watch.ts";
 import { TlsStatistics } from "./tls-statistics.ts";
@@ -64,48 +63,7 @@ import { FERRITE_VERSION } from "../commands/ferrite-version.ts";
 import type { FlushedClient } from "./flush-round.ts";
 import { ClientTurns } from "./client-turns.ts";
 import { QueuedWork } from "./queued-work.ts";
-
-export interface RespServerOptions {
-  readonly config: NodeConfig;
-  readonly table: CommandTable;
-  readonly writePath: WritePath;
-  /** Absent: reads look at every element of a vector set. */
-  readonly elements?: ElementIndex;
-  readonly replica: ReplicaView;
-  readonly settings: SettingsView;
-  readonly guard: AccessControl;
-  readonly access: AccessView;
-  readonly audit: AuditTrail;
-  /** What PING says, and whether clients are better off elsewhere. */
-  readonly readiness: Pick<Readiness, "refusal" | "isCutOff">;
-  readonly clock: ServerClock;
-  readonly logger: ServerLogger;
-  readonly limits?: Partial<ConnectionLimits>;
-  /** Where there are certificates for clients; then there is a TLS port, if there is to be one. */
-  readonly tls?: TlsServiceOptions;
-  /** Those of this node, to be shown. */
-  readonly certificates?: CertificatesView;
-  /** Absent: nothing is encrypted on disk. */
-  readonly atRest?: AtRestView;
-  readonly checkup?: CheckupView;
-  /** Absent: no command ends the node. */
-  readonly ending?: EndingView;
-  readonly processFacts?: ProcessFacts;
-  /** How messages get to the clients of other nodes; absent: there are none. */
-  readonly messages?: Post;
-  /** 40 hex digits; drawn when not given. */
-  readonly runId?: string;
-  /** 1 when not given. */
-  readonly firstClientId?: number;
-  /** False: read by "data" events only. */
-  readonly staticReads?: boolean;
-  /** Runs something when this turn of the event loop is over; the system's own way when not given. */
-  readonly defer?: (run: () => void) => void;
-  /** Runs something after so long; the system's own way when not given. */
-  readonly after?: (milliseconds: number, run: () => void) => void;
-  /** Where ids and ACL GENPASS get their chance from; the system's when not given. */
-  readonly randomBytes?: (count: number) => Buffer;
-}
+import type { RespServerOptions } from "./server-options.ts";
 
 /** Idle clients, closing clients and rates are looked at this often. */
 const HOUSEKEEPING_INTERVAL_MS = 250;
