@@ -149,7 +149,7 @@ export class Replica implements WritePath, TransportEvents {
 
   submitBlocking(
     ...[{ buffer, start, end }, client, from]: Parameters<WritePath["submitBlocking"]>
-  ): BlockedRequest | string {
+  ): ReturnType<WritePath["submitBlocking"]> {
     if (buffer[start] !== COMMAND_START) return NOT_A_COMMAND;
     return this.#parts.blockedWrites.submit(buffer.subarray(start, end), client, from);
   }
@@ -340,6 +340,11 @@ export class Replica implements WritePath, TransportEvents {
     const started = this.core.transferLeadership();
     this.#plan();
     return started;
+  }
+
+  /** See BlockedWrites. */
+  get mayOweElements(): boolean {
+    return this.#parts.blockedWrites.mayOweElements;
   }
 
   /** Nothing is taken any more; what waits is answered. The log is closed by its owner. */

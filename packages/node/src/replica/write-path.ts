@@ -32,6 +32,12 @@ export interface BlockedRequest {
   readonly unblock: Unblock;
 }
 
+/** Of a write, which the cluster may have served without this node knowing it yet. */
+export interface BlockedWriteRequest extends BlockedRequest {
+  /** It waits no more. Either it is answered all the same, or `unanswered` is called. */
+  withdraw(unanswered: () => void): void;
+}
+
 export interface WritePath {
   /**
    * Takes a write into the current batch. An error text when it can not be taken (definite: not applied), else null.
@@ -68,7 +74,7 @@ export interface WritePath {
     request: { readonly buffer: Buffer; readonly start: number; readonly end: number },
     client: WriteClient,
     from: { readonly userId: number; readonly timeoutMs: number; readonly database: number },
-  ): BlockedRequest | string;
+  ): BlockedWriteRequest | string;
   /** `runRead` for a read that waits (XREAD BLOCK). Null when it was answered at once. */
   runBlocking(
     command: ReadCommand,

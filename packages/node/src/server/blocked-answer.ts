@@ -8,7 +8,7 @@ import { Argv } from "../resp/argv.ts";
 import type { Reply } from "../resp/reply.ts";
 import { SilentReply } from "../resp/silent-reply.ts";
 import { readCommandRecord } from "../state/command-record.ts";
-import type { ClientStream } from "./client-stream.ts";
+import type { ClientStream, Withdraw } from "./client-stream.ts";
 import { countCommand, lateRefusal } from "./command-runner.ts";
 
 const NOBODY: Reply = new SilentReply();
@@ -45,13 +45,13 @@ class BlockedAnswer implements BlockedClient {
   }
 
   /** Holds the connection up, unless it is answered already. */
-  wait(request: BlockedRequest): void {
+  wait(request: BlockedRequest, withdraw?: Withdraw): void {
     if (this.#isOver) return;
     const leave = (): void => {
       this.#isOver = true;
       request.leave();
     };
-    this.#waiting = this.#client.deferCommand(leave, request.unblock);
+    this.#waiting = this.#client.deferCommand(leave, request.unblock, withdraw);
   }
 
   replyForWrite(): Reply {
@@ -162,7 +162,11 @@ export function blockOnWrite(
   }
   counts.calls++;
   if (client.tracking !== null) host.tracking.ended(client, command);
-  answer.wait(blocked);
+  answer.wait(blocked, (mayBeGone) => {
+    // An element that goes back is safer than one that is sent to nobody.
+    if (mayBeGone && command.waits?.giveBack !== undefined) client.close(true);
+    else blocked.withdraw(() => client.close(true));
+  });
 }
 
 /** Runs a read that waits when it finds nothing. */

@@ -22,6 +22,9 @@ import { ScriptGrowth } from "./script-growth.ts";
 import { outputBytesMax } from "./soft-output-limit.ts";
 import type { ToldClient } from "./telling-order.ts";
 
+/** Takes a blocking write out of line. Its client is answered if it was served first, and else closed. It may be called again. */
+export type Withdraw = (mayBeGone: boolean) => void;
+
 export abstract class ClientStream extends ClientState implements Guest, ToldClient {
   readonly host: ConnectionHost;
   readonly scriptGrowth: ScriptGrowth;
@@ -108,10 +111,16 @@ export abstract class ClientStream extends ClientState implements Guest, ToldCli
   protected abstract askForConfirmation(): void;
   /** Nothing more is taken from this client. */
   protected abstract stopTaking(): void;
+  /** A client that is blocked is closed, unless it was served first. `mayBeGone`: nobody may be there to read an answer. */
+  protected abstract endBlocking(mayBeGone: boolean): void;
   /** The socket is closed. */
   protected abstract onGone(): void;
   /** See EdgeContext.defer. */
-  abstract deferCommand(onGone: () => void, unblock?: Unblock): { resume(): void };
+  abstract deferCommand(
+    onGone: () => void,
+    unblock?: Unblock,
+    withdraw?: Withdraw,
+  ): { resume(): void };
   /** The request that is being dispatched is taken anew then, also when the client has ended its side: the wait is short. */
   abstract retryAfter(turn: Promise<void>): void;
   /** See EdgeContext.answerLater. */
@@ -301,8 +310,8 @@ export abstract class ClientStream extends ClientState implements Guest, ToldCli
 
   /** The client sends nothing more; it may still be waiting for answers. Or it is gone, so it is not left blocked. */
   #closeWhenAnswered(maySend: boolean): void {
-    if (this.isBlocked) this.close(false);
-    else if (this.waitsInCommand) this.host.doorkeeper.mayBeGone(this);
+    this.endBlocking(true);
+    if (this.waitsInCommand) this.host.doorkeeper.mayBeGone(this);
     else if (maySend && this.isAnswered) this.#finish();
   }
 
@@ -325,7 +334,7 @@ export abstract class ClientStream extends ClientState implements Guest, ToldCli
   }
 
   #leave(): void {
-    if (this.#leaves === "whenAnswered" && this.isBlocked) return this.close(false);
+    if (this.#leaves === "whenAnswered") this.endBlocking(false);
     const isBetweenRequests = this.input.length === 0 || this.#leaves === "whenAnswered";
     if (this.isAnswered && isBetweenRequests) this.close(true);
   }

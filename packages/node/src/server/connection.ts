@@ -17,7 +17,7 @@ import type { ByteStream } from "./byte-stream.ts";
 import type { ClientIdentity } from "./client-state.ts";
 import { UnreadRequestGate } from "./unread-request.ts";
 import { prefetchRequests } from "../state/prefetch.ts";
-import { ClientStream } from "./client-stream.ts";
+import { ClientStream, type Withdraw } from "./client-stream.ts";
 import { ConnectionContext } from "./command-runner.ts";
 import type { ConnectionHost } from "./connection-host.ts";
 import { Dispatcher } from "./dispatcher.ts";
@@ -55,6 +55,7 @@ export class Connection extends ClientStream implements WriteClient, TurnTaker {
   #onGone: (() => void) | null = null;
   #voice: ScriptVoice | null = null;
   #unblock: Unblock | undefined = undefined;
+  #withdraw: Withdraw | undefined = undefined;
 
   constructor(
     identity: ClientIdentity,
@@ -93,9 +94,11 @@ export class Connection extends ClientStream implements WriteClient, TurnTaker {
   }
 
   get #waitsForData(): boolean {
-    return (
-      this.#stall === Stall.Blocked && this.lastCommand?.categories.includes("blocking") === true
-    );
+    return this.#isInCommand && this.lastCommand?.categories.includes("blocking") === true;
+  }
+
+  get #isInCommand(): boolean {
+    return this.#stall === Stall.Blocked || this.#stall === Stall.Command;
   }
 
   /** Requests that have come are not answered, or replies were not sent yet. */
@@ -146,6 +149,16 @@ export class Connection extends ClientStream implements WriteClient, TurnTaker {
     // Its socket may be there for a while yet: an element that it was given would be lost.
     if (!this.isGone && this.#waitsForData) this.#leaveWaiting();
     this.#stall = Stall.Closing;
+  }
+
+  protected endBlocking(mayBeGone: boolean): void {
+    if (this.#isInCommand && this.#withdraw !== undefined) {
+      this.#stall = Stall.Command;
+      this.#withdraw(mayBeGone);
+    } else if (this.isBlocked) {
+      this.#leaveWaiting();
+      this.close(true);
+    }
   }
 
   protected onGone(): void {
@@ -342,18 +355,18 @@ export class Connection extends ClientStream implements WriteClient, TurnTaker {
     else this.#unblock(how, done);
   };
 
-  deferCommand(onGone: () => void, unblock?: Unblock): { resume(): void } {
+  deferCommand(onGone: () => void, unblock?: Unblock, withdraw?: Withdraw): { resume(): void } {
     if (!this.nothingPending) throw new Error("invariant: a command that answers later runs alone");
-    const stall = unblock === undefined ? Stall.Command : Stall.Blocked;
-    this.#stall = stall;
+    this.#stall = unblock === undefined ? Stall.Command : Stall.Blocked;
     this.changesUsers = false;
     this.#onGone = onGone;
     this.#unblock = unblock;
+    this.#withdraw = withdraw;
     return {
       resume: () => {
         if (this.#onGone !== onGone) return;
         this.#onGone = null;
-        if (this.#stall === stall) this.#stall = Stall.Event;
+        if (this.#isInCommand) this.#stall = Stall.Event;
         this.host.markDirty(this);
       },
     };

@@ -1,10 +1,12 @@
-/** The end of a node's service: no readiness any more, and leadership goes to another node before connections close. */
+/** The end of a node's service: no readiness any more, leadership goes to another node, and popped elements that nobody got go back. */
 import type { NodeConfig } from "../config/node-config.ts";
 import type { Replica } from "../replica/replica.ts";
 
 /** However long elections take: a node that ends does not wait longer for another one to lead. */
 const HANDOVER_TIMEOUT_MS_MAX = 8_000;
-/** How often it is looked at whether another node leads. */
+/** A node that ends does not wait longer for what goes back into lists and sorted sets. */
+export const GIVE_BACK_TIMEOUT_MS = 2_000;
+/** How often it is looked at whether either is done. */
 const POLL_INTERVAL_MS = 5;
 
 export class Draining {
@@ -46,4 +48,18 @@ export class Draining {
       if (replica.role() === "leader") replica.handOver();
     }
   }
+}
+
+/** To be called when the clients are gone. False: it is not known that all which was popped for them unanswered is back. */
+export async function elementsGoBack(
+  replica: Pick<Replica, "mayOweElements"> & {
+    readonly service: Pick<Replica["service"], "writeRefusal">;
+  },
+): Promise<boolean> {
+  const deadlineMs = performance.now() + GIVE_BACK_TIMEOUT_MS;
+  while (replica.mayOweElements) {
+    if (replica.service.writeRefusal() !== null || performance.now() >= deadlineMs) return false;
+    await new Promise((resolve) => setTimeout(resolve, POLL_INTERVAL_MS));
+  }
+  return true;
 }

@@ -29,7 +29,7 @@ import { clientTls } from "./client-tls.ts";
 import { CLOCK_NOTICE_INTERVAL_MS, ClockNotice } from "./clock-notice.ts";
 import { firstLevelRaised } from "./first-level.ts";
 import { beginSettings } from "./first-settings.ts";
-import type { Draining } from "./draining.ts";
+import { elementsGoBack, type Draining } from "./draining.ts";
 import type { ClusterLinks } from "./join-cluster.ts";
 import type { LiveReplicaView } from "./live-replica-view.ts";
 import { NodeAccess } from "./node-access.ts";
@@ -160,6 +160,12 @@ export async function serveNode(core: NodeCore, parts: Parts): Promise<ServedNod
   followSettings(core, { server, access });
   const answers: AnswerIndex = new AnswerIndex({ state: view, news: server.keyNews, logger });
   parts.add("index of answers", () => answers.close());
+  parts.add("elements that go back", async () => {
+    if (await elementsGoBack(running.replica)) return;
+    logger.warn(
+      "stopping without word of blocking writes: if they popped something, nobody got it",
+    );
+  });
   let { httpPort } = config;
   const gossip = await createGossip(core, { server: () => server, httpPort: () => httpPort });
   if (gossip !== null) {

@@ -97,6 +97,44 @@ describe("clients of a node that stops", () => {
   });
 });
 
+describe("a client that is withdrawn", () => {
+  it("has the element that was moved for it, or is let go and nothing is moved", () => {
+    const outcomes = new Set<string>();
+    for (let afterMs = 0; afterMs < 6; afterMs += 0.5) {
+      const cluster = readyCluster();
+      const [node, other] = cluster.followers();
+      const client = waitAt(cluster, node, ["BRPOPLPUSH", "q", "taken", "0"]);
+      inLine(cluster, 1);
+      other.write(DEFAULT_USER_ID, "RPUSH", "q", "a");
+      cluster.run(afterMs);
+      if (client.answer !== null) continue;
+      let letGo = 0;
+      client.request.withdraw(() => letGo++);
+      cluster.run(100);
+      outcomes.add(JSON.stringify([client.answer, letGo, elementsOn(other)]));
+      inLine(cluster, 0);
+      agree(cluster);
+    }
+    expect([...outcomes]).toEqual(['[null,1,["a"]]', '["$1\\r\\na\\r\\n",0,[]]']);
+  });
+
+  it("is let go without an error by a node that can not write, and taken out of line later", () => {
+    const cluster = readyCluster();
+    const [node] = cluster.followers();
+    const client = blpop(cluster, node);
+    inLine(cluster, 1);
+    node.replica.service.shortage = "room";
+    let letGo = 0;
+    client.request.withdraw(() => letGo++);
+    expect(letGo).toBe(1);
+    cluster.run(1000);
+    node.replica.service.shortage = null;
+    inLine(cluster, 0);
+    expect([client.answer, letGo]).toEqual([null, 1]);
+    agree(cluster);
+  });
+});
+
 describe("clients of all nodes that wait for a list", () => {
   it("stand in one line, and get what comes in its order", () => {
     const cluster = readyCluster();
@@ -273,6 +311,8 @@ describe("clients of all nodes that wait for a list", () => {
       cluster.run(leftAfterMs / 2);
       const wasServed = leaving.answer !== null;
       leaving.request.leave();
+      expect(node.replica.mayOweElements).toBe(!wasServed);
+      cluster.runUntil("nothing owed", () => !node.replica.mayOweElements);
       cluster.runUntil("a push", () => pushed.outcome !== null);
       inLine(cluster, 0);
       cluster.run(100);
@@ -294,9 +334,11 @@ describe("clients of all nodes that wait for a list", () => {
     node.replica.service.shortage = "room";
     cluster.run(1000);
     expect([leaving.answer, elementsOn(other)]).toEqual([null, []]);
+    expect(node.replica.mayOweElements).toBe(true);
     node.replica.service.shortage = null;
     cluster.run(1000);
     expect(elementsOn(other)).toEqual(["a"]);
+    expect(node.replica.mayOweElements).toBe(false);
     agree(cluster);
   });
 });

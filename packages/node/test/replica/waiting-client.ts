@@ -1,5 +1,5 @@
 /** Clients of simulated nodes that wait for keys. */
-import type { BlockedRequest } from "../../src/replica/write-path.ts";
+import type { BlockedWriteRequest } from "../../src/replica/write-path.ts";
 import { RespReply } from "../../src/resp/encoder.ts";
 import { encodeRequest } from "../../src/resp/multibulk.ts";
 import type { TestCluster, TestNode } from "./cluster.ts";
@@ -10,7 +10,7 @@ export interface WaitingClient {
   /** What it was answered, or null. */
   answer: string | null;
   answeredAtMs: number;
-  readonly request: BlockedRequest;
+  readonly request: BlockedWriteRequest;
 }
 
 /** A request on a connection of its own; `timeoutMs` is what the edge reads in it. */

@@ -15,6 +15,7 @@ const TAKING_TIME = [
 
 const BLOCKING = [
   "BLPOP list 0",
+  "BLMOVE list taken LEFT LEFT 0",
   "XREAD BLOCK 0 STREAMS stream $",
   "WAIT 1 0",
   "FERRITE.AUDIT FOLLOW 1000000 300000",
@@ -40,4 +41,32 @@ it("who is blocked is closed, and what follows does not run", async () => {
     expect(await client.rest(), BLOCKING[at]).toBe("+PONG\r\n");
   }
   expect(await other.ask("INCR", "n")).toBe(":1\r\n");
+});
+
+it("a blocking write that finds what it could not give back is answered", async () => {
+  const answers = {
+    "BLMOVE list taken LEFT LEFT 0": "first",
+    "BRPOPLPUSH list taken 0": "last",
+    "XREADGROUP GROUP group reader BLOCK 0 NOACK STREAMS stream >": "entry",
+    "FETCH_OR_COMPUTE value 1000 hint": "hint",
+  };
+  const [other, ...clients] = await clientsOfLoneNode(1 + Object.keys(answers).length);
+  await other.ask("RPUSH", "list", "first", "last");
+  await other.ask("XADD", "stream", "*", "field", "entry");
+  await other.ask("XGROUP", "CREATE", "stream", "group", "0");
+  for (const [at, [request, word]] of Object.entries(answers).entries()) {
+    clients[at].send("INCR n", request, "PING");
+    clients[at].socket.end();
+    expect(await clients[at].rest(), request).toMatch(new RegExp(`\r\n${word}\r\n\\+PONG\r\n$`));
+  }
+});
+
+it("what BLPOP finds for a client that may be gone goes back", async () => {
+  const [other, client] = await clientsOfLoneNode(2);
+  await other.ask("RPUSH", "list", "a");
+  // Behind a commit and a hash the end of the client is known.
+  client.send("ACL SETUSER one >first", "BLPOP list 0");
+  client.socket.end();
+  expect(await client.rest()).toBe("+OK\r\n");
+  expect(await other.ask("BRPOPLPUSH", "list", "taken", "0")).toBe("$1\r\na\r\n");
 });

@@ -5,17 +5,19 @@ import type { Argv } from "../../resp/argv.ts";
 import { encodeMultibulk } from "../../resp/multibulk.ts";
 import type { Reply } from "../../resp/reply.ts";
 import type { WriteClient } from "../../state/write-client.ts";
-import type { BlockedRequest } from "../write-path.ts";
+import type { BlockedWriteRequest } from "../write-path.ts";
 import { TakenElements } from "./taken-elements.ts";
 
 /** Why a client waits no more although nothing has come for it. */
 interface Ending {
-  readonly how: "left" | "timeout" | "error";
+  readonly how: "left" | "withdrawn" | "timeout" | "error";
   readonly done: (hasEnded: boolean) => void;
 }
 
 /** What becomes of a write that waits is decided by all of them together. */
 export interface BlockedWritesOffice {
+  /** Those whose clients have left, until they are over. */
+  readonly abandoned: Set<BlockedWrite>;
   joined(write: BlockedWrite, waiterId: number): void;
   /** It is to wait no more: `ending` says why. */
   end(write: BlockedWrite): void;
@@ -24,7 +26,7 @@ export interface BlockedWritesOffice {
 }
 
 /** A write of a client of this node that waits for keys: on its way to the log, then in line, until it is answered. */
-export class BlockedWrite implements WriteClient, BlockedRequest {
+export class BlockedWrite implements WriteClient, BlockedWriteRequest {
   readonly client: WriteClient;
   readonly deadlineMs: number;
   readonly #database: number;
@@ -82,13 +84,13 @@ export class BlockedWrite implements WriteClient, BlockedRequest {
   }
 
   writeApplied(index: number): void {
-    this.isOver = true;
+    this.#finish();
     if (!this.hasLeft) this.client.writeApplied(index);
     this.ending?.done(false);
   }
 
   writeFailed(errorText: string): void {
-    this.isOver = true;
+    this.#finish();
     this.isUnknown = errorText.startsWith("UNKNOWNOUTCOME");
     if (!this.hasLeft) this.client.writeFailed(errorText);
     this.ending?.done(false);
@@ -98,7 +100,14 @@ export class BlockedWrite implements WriteClient, BlockedRequest {
 
   leave(): void {
     this.hasLeft = true;
+    if (!this.isOver) this.#office.abandoned.add(this);
     this.end("left", () => undefined);
+  }
+
+  withdraw(unanswered: () => void): void {
+    this.end("withdrawn", (hasEnded) => {
+      if (hasEnded) unanswered();
+    });
   }
 
   readonly unblock: Unblock = (how, done) => {
@@ -112,17 +121,30 @@ export class BlockedWrite implements WriteClient, BlockedRequest {
     this.#office.end(this);
   }
 
+  /** It could not be taken out of line so far. Its client does not wait for that. */
+  endFailed(errorText: string): void {
+    if (this.hasLeft) return;
+    if (this.ending?.how === "withdrawn") this.ending.done(true);
+    else this.writeFailed(errorText);
+    this.hasLeft = true;
+  }
+
   /** It is out of line, at log position `index`, and nobody has served it. */
   ended(index: number): void {
     const { client, ending } = this;
     if (ending === null || this.isOver) return;
-    this.isOver = true;
+    this.#finish();
     if (this.hasLeft) return ending.done(false);
     if (ending.how === "error") client.writeFailed(UNBLOCKED);
-    else {
+    else if (ending.how === "timeout") {
       client.replyForWrite().nullArray();
       client.writeApplied(index);
     }
     ending.done(true);
+  }
+
+  #finish(): void {
+    this.isOver = true;
+    if (this.hasLeft) this.#office.abandoned.delete(this);
   }
 }

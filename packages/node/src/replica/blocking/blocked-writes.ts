@@ -3,7 +3,7 @@
  * whether they are still there, and when their time is up.
  *
  *   submit ─▶ on its way ─▶ in line ──offered──▶ claim on its way ─▶ served
- *                 │            └──timeout, CLIENT UNBLOCK, gone──▶ cancel on its way ─▶ ended, unless it was served first
+ *                 │            └──timeout, CLIENT UNBLOCK, withdrawn, gone──▶ cancel on its way ─▶ ended, unless it was served first
  *                 └──▶ served
  */
 import type { Entry } from "@ferrite/raft";
@@ -20,7 +20,7 @@ import type { WaitingQueue } from "../../state/waiting-queue.ts";
 import type { WriteClient, WriteLookup } from "../../state/write-client.ts";
 import type { Reply } from "../../resp/reply.ts";
 import { InternalClient, type InternalOutcome } from "../internal-client.ts";
-import type { BlockedRequest } from "../write-path.ts";
+import type { BlockedWriteRequest } from "../write-path.ts";
 import type { TakenElements } from "./taken-elements.ts";
 import { ComingKeys } from "./coming-keys.ts";
 import { BlockedWrite, type BlockedWritesOffice } from "./blocked-write.ts";
@@ -50,6 +50,7 @@ const MAY_BE_SERVED =
   "UNKNOWNOUTCOME this node is stopping while something is on its way to the client; it may be taken";
 
 export class BlockedWrites implements WaitingListener, BlockedWritesOffice {
+  readonly abandoned: Set<BlockedWrite> = new Set();
   readonly #ports: BlockedWritesPorts;
   readonly #coming: ComingKeys = new ComingKeys();
   /** By their ids in line. */
@@ -57,6 +58,8 @@ export class BlockedWrites implements WaitingListener, BlockedWritesOffice {
   /** What could not be written, and is to be tried again. */
   #again: (() => void)[] = [];
   #reviewAtMs = 0;
+  /** How many writes that give something back are not done with. */
+  #goingBack = 0;
   /** No client's time is up before. */
   dueAtMs: number = Infinity;
 
@@ -69,11 +72,16 @@ export class BlockedWrites implements WaitingListener, BlockedWritesOffice {
     return this.#again.length === 0;
   }
 
+  /** Elements may have been taken for clients that have left, and only this node would put them back. */
+  get mayOweElements(): boolean {
+    return this.abandoned.size > 0 || this.#goingBack > 0;
+  }
+
   submit(
     bytes: Buffer,
     client: WriteClient,
     from: { readonly userId: number; readonly timeoutMs: number; readonly database: number },
-  ): BlockedRequest | string {
+  ): BlockedWriteRequest | string {
     const { userId, timeoutMs, database } = from;
     const deadlineMs = this.#ports.monotonicMs() + timeoutMs;
     const write = new BlockedWrite(this, client, { deadlineMs, database });
@@ -241,8 +249,7 @@ export class BlockedWrites implements WaitingListener, BlockedWritesOffice {
         write.ended(outcome.index);
         return;
       }
-      if (!write.hasLeft) write.writeFailed(outcome.errorText);
-      write.hasLeft = true;
+      write.endFailed(outcome.errorText);
       this.#again.push(() => this.end(write));
     });
   }
@@ -257,7 +264,9 @@ export class BlockedWrites implements WaitingListener, BlockedWritesOffice {
       this.#write(bytes, (outcome) => {
         taken.isBack = outcome.ok;
         if (!outcome.ok && NOT_NOW.test(outcome.errorText)) this.#again.push(write);
+        else this.#goingBack--;
       });
+    this.#goingBack++;
     write();
   }
 

@@ -108,7 +108,13 @@ export class FakeReplica implements WritePath, ReplicaView {
     ...[{ buffer, start, end }, client]: Parameters<WritePath["submitBlocking"]>
   ): ReturnType<WritePath["submitBlocking"]> {
     const refusal = this.submit(buffer, start, end, client);
-    return refusal ?? { leave: () => undefined, unblock: (_how, done) => done(false) };
+    return (
+      refusal ?? {
+        leave: () => undefined,
+        unblock: (_how, done) => done(false),
+        withdraw: () => undefined,
+      }
+    );
   }
 
   runBlocking(...[command, argv, client]: Parameters<WritePath["runBlocking"]>): null {

@@ -1,0 +1,76 @@
+/** A node is asked to stop while blocking writes of its clients are on their way: no job is lost (O10). */
+import { afterAll, beforeAll, expect, it } from "vitest";
+import { TestCluster, pause, until } from "./harness/cluster.ts";
+import { ConnectionLost } from "./harness/resp-client.ts";
+
+/** Longer than the rest of a stop that waits for nothing. */
+const SLOW_COMMIT_MS = 200;
+
+let cluster: TestCluster;
+beforeAll(async () => {
+  // The leader outlasts the time for which it is stopped.
+  const settings = { "election-timeout-ms": "2000", "proposal-timeout-ms": "8000" };
+  cluster = await TestCluster.start({ settings });
+  await cluster.newestLevel();
+});
+afterAll(async () => {
+  await cluster.close();
+});
+
+/** What the workers of a follower are answered when it is stopped while their requests can not be committed. */
+async function stopUnderWorkers(
+  requests: readonly string[],
+  workers: "stay" | "leave",
+): Promise<unknown[]> {
+  await cluster.caughtUp();
+  const index = ((await cluster.leader()) + 1) % cluster.nodes.length;
+  const others = cluster.nodes.filter((node) => node.index !== index);
+  const idle = await cluster.client(index);
+  const clients = await Promise.all(requests.map(() => cluster.client(index)));
+  for (const node of others) process.kill(cluster.pid(node.index), "SIGSTOP");
+  const answers = clients.map((client, at) =>
+    client.call(...requests[at].split(" ")).catch((error: unknown) => error),
+  );
+  let end: Promise<number | null>;
+  try {
+    await until("all wait", async () => {
+      return (await cluster.info(index, "clients")).get("blocked_clients") === `${clients.length}`;
+    });
+    if (workers === "leave") for (const client of clients) client.close();
+    end = cluster.end(index, "SIGTERM");
+    await until("clients are sent away", () => Promise.resolve(!idle.isOpen));
+    await pause(SLOW_COMMIT_MS);
+  } finally {
+    for (const node of others) process.kill(cluster.pid(node.index), "SIGCONT");
+  }
+  expect(await end).toBe(0);
+  cluster.spawn(index);
+  await cluster.ready(index);
+  return Promise.all(answers);
+}
+
+it("workers of a node that stops get what is taken for them meanwhile (O10)", async () => {
+  await cluster.call(0, "RPUSH", "jobs", "first", "last");
+  await cluster.call(0, "XADD", "events", "1-0", "field", "value");
+  await cluster.call(0, "XGROUP", "CREATE", "events", "group", "0");
+  const requests = [
+    "BLPOP jobs 0",
+    "BRPOPLPUSH jobs taken 0",
+    "XREADGROUP GROUP group reader BLOCK 0 NOACK STREAMS events >",
+    "BLPOP empty 0",
+  ];
+  expect(await stopUnderWorkers(requests, "stay")).toEqual([
+    ["jobs", "first"],
+    "last",
+    [["events", [["1-0", ["field", "value"]]]]],
+    expect.any(ConnectionLost),
+  ]);
+});
+
+it("a node that stops puts back what is popped for workers that have just left (O10)", async () => {
+  await cluster.call(0, "RPUSH", "list", "job");
+  await cluster.call(0, "ZADD", "set", "1", "job");
+  await stopUnderWorkers(["BLPOP list 0", "BZPOPMIN set 0"], "leave");
+  expect(await cluster.call(0, "LPOP", "list")).toBe("job");
+  expect(await cluster.call(0, "ZPOPMIN", "set")).toEqual(["job", "1"]);
+});
