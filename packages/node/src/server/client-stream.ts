@@ -326,6 +326,8 @@ export abstract class ClientStream extends ClientState implements Guest, ToldCli
   /** No more is read: the connection is closed when what has come is answered. */
   leaveWhenAnswered(): void {
     this.#leaves = "whenAnswered";
+    // At once: the server looks next who has answers coming.
+    this.endBlocking(false);
     this.host.markDirty(this);
   }
 
