@@ -1,10 +1,11 @@
-/** A node is asked to stop while blocking writes of its clients are on their way: no job is lost (O10). */
+/** A node is stopped or removed while writes of its clients are on their way: no job is lost. */
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { TestCluster, pause, until } from "./harness/cluster.ts";
 import { ConnectionLost } from "./harness/resp-client.ts";
+import { settled } from "./load/outcome.ts";
 
-/** Longer than the rest of a stop that waits for nothing. */
-const SLOW_COMMIT_MS = 200;
+/** Longer than the rest of a stop that waits for no answers (`partingMs`). */
+const SLOW_COMMIT_MS = 600;
 
 let cluster: TestCluster;
 beforeAll(async () => {
@@ -73,4 +74,18 @@ it("a node that stops puts back what is popped for workers that have just left (
   await stopUnderWorkers(["BLPOP list 0", "BZPOPMIN set 0"], "leave");
   expect(await cluster.call(0, "LPOP", "list")).toBe("job");
   expect(await cluster.call(0, "ZPOPMIN", "set")).toEqual(["job", "1"]);
+});
+
+it("a member that is removed has answered every write of its clients that counts (O08)", async () => {
+  const leader = await cluster.leader();
+  const going = cluster.nodes[(leader + 1) % cluster.nodes.length];
+  const clients = await Promise.all(Array.from({ length: 8 }, () => cluster.client(going.index)));
+  let answered = 0;
+  const counting = clients.map(async (client) => {
+    while (typeof (await settled(client.call("INCR", "count"))) === "number") answered++;
+  });
+  await cluster.call(leader, "FERRITE.MEMBER", "REMOVE", going.name);
+  await Promise.all(counting);
+  expect(answered).toBeGreaterThan(0);
+  expect(await cluster.call(leader, "INCRBY", "count", "0")).toBe(answered);
 });

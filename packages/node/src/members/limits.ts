@@ -17,6 +17,8 @@ export const ABSENT_JOINER_MS = 600_000;
 export const PROMOTE_LAG_ENTRIES_MAX = 1000;
 /** How often a leader that is to leave tries to hand over before it leaves as the leader. */
 export const TRANSFER_ATTEMPTS_MAX = 3;
+/** A running node that is removed has so long to hear of it, and of what became of its clients' blocking writes. */
+export const DEPARTURE_NOTICE_MS = 500;
 
 export const NAME_LENGTH_MAX = 253;
 export const ADDRESS_LENGTH_MAX = 300;

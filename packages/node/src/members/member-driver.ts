@@ -12,12 +12,13 @@ import { DriverView, type DriverFacts, type DriverStep } from "./driver-view.ts"
 import { MEMBER_WRITES_LEVEL } from "./feature-level.ts";
 import {
   ABSENT_JOINER_MS,
+  DEPARTURE_NOTICE_MS,
   MEMBERS_MAX,
   PROMOTE_LAG_ENTRIES_MAX,
   TRANSFER_ATTEMPTS_MAX,
   WAIT_FOR_JOINER_MS,
 } from "./limits.ts";
-import { underWay, type ChangePhase, type MemberChange } from "./member-record.ts";
+import { departing, underWay, type ChangePhase, type MemberChange } from "./member-record.ts";
 import type { Joiner, Seat } from "./member-schema.ts";
 import type { PhaseStep } from "./member-writes.ts";
 import {
@@ -35,12 +36,15 @@ export class MemberDriver {
   #absent: { readonly id: NodeId; readonly sinceMs: number } | null = null;
   /** How often leadership was offered to others, for which change. */
   #handOver: { readonly changeId: number; attempts: number } | null = null;
+  /** Until when the node that departs stays, for which change. */
+  #notice: { readonly changeId: number; readonly untilMs: number } | null = null;
 
   /** Another term: what was measured before says nothing any more. */
   forget(): void {
     this.#catchUp.forget();
     this.#absent = null;
     this.#handOver = null;
+    this.#notice = null;
   }
 
   /** To be asked when everything that was done before is applied here. Null: nothing, for now. */
@@ -121,7 +125,19 @@ export class MemberDriver {
     const leaves = isVoterIn(configuration, view.selfId) && !wanted.voters.includes(view.selfId);
     if (leaves && view.facts.status.transferTarget !== null) return null;
     if (leaves && this.#mayHandOver(view, change)) return { step: "handOver" };
+    if (this.#givesNotice(view, change)) return null;
     return { step: "configure", configuration: stepTowards(configuration, wanted) };
+  }
+
+  /** A node never applies the last entries before its removal, so its clients must not be served in them. */
+  #givesNotice(view: DriverView, change: MemberChange): boolean {
+    const id = departing(change);
+    if (id === null || id === view.selfId || !view.isAlive(id)) return false;
+    const nowMs = view.facts.monotonicMs;
+    if (this.#notice?.changeId !== change.id) {
+      this.#notice = { changeId: change.id, untilMs: nowMs + DEPARTURE_NOTICE_MS };
+    }
+    return nowMs < this.#notice.untilMs;
   }
 
   /** A leader that is to go hands over first, which costs clients less. Where nobody takes it the core steps down at the end. */

@@ -76,4 +76,10 @@ export function underWay(change: MemberChange | null): MemberChange | null {
   return change === null || OVER.has(change.phase) ? null : change;
 }
 
+/** The disk that the next configuration takes out of the cluster, or null. */
+export function departing(change: MemberChange | null): NodeId | null {
+  if (change?.phase !== "changing") return null;
+  return change.kind === "remove" ? change.target : change.replaces;
+}
+
 const OVER: ReadonlySet<ChangePhase> = new Set(["done", "refused", "cancelled"]);

@@ -8,6 +8,7 @@ import { uuidBytes, uuidText } from "../state/batch.ts";
 import type { StateMachine } from "../state/state-machine.ts";
 import type { WriteClient } from "../state/write-client.ts";
 import { AppliedSide } from "./writes/applied-side.ts";
+import { departing } from "../members/member-record.ts";
 import { AbsentNodes } from "./blocking/absent-nodes.ts";
 import { BlockedReads } from "./blocking/blocked-reads.ts";
 import { BlockedWrites } from "./blocking/blocked-writes.ts";
@@ -160,6 +161,7 @@ export class ReplicaParts {
       commands: ports.commands,
       monotonicMs,
       isCaughtUp: () => !this.service.isLoading,
+      isDeparting: () => departing(this.machine.members.change) === this.nodeId,
       submit: calls.submit,
       tellCommit: (nodeKey) => {
         if (leads()) this.core.pushCommit(uuidText(nodeKey));

@@ -29,6 +29,7 @@ import { clientTls } from "./client-tls.ts";
 import { CLOCK_NOTICE_INTERVAL_MS, ClockNotice } from "./clock-notice.ts";
 import { firstLevelRaised } from "./first-level.ts";
 import { beginSettings } from "./first-settings.ts";
+import { pauseAtDeparture } from "./departure-pause.ts";
 import { elementsGoBack, type Draining } from "./draining.ts";
 import type { ClusterLinks } from "./join-cluster.ts";
 import type { LiveReplicaView } from "./live-replica-view.ts";
@@ -148,6 +149,7 @@ export async function serveNode(core: NodeCore, parts: Parts): Promise<ServedNod
     () => server.isSendingBehind,
   );
   view.access.onUsersChanged(() => server.reviewClients());
+  pauseAtDeparture(running.replica, server.pause);
   running.replica.hearKeys(server.keyNews);
   running.replica.countLookups(server.lookups);
   running.onKeysExpired((count) => {

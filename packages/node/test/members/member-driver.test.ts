@@ -3,6 +3,7 @@ import type { Configuration, PeerProgress, RaftStatus } from "@ferrite/raft";
 import type { DriverStep } from "../../src/members/driver-view.ts";
 import {
   ABSENT_JOINER_MS,
+  DEPARTURE_NOTICE_MS,
   MEMBERS_MAX,
   PROMOTE_LAG_ENTRIES_MAX,
   TRANSFER_ATTEMPTS_MAX,
@@ -353,6 +354,16 @@ describe("a removal", () => {
     leader.go();
     expect(leader.members.change).toMatchObject({ phase: "refused" });
     expect(leader.configuration.voters).toHaveLength(3);
+  });
+
+  it("of a running node waits for DEPARTURE_NOTICE_MS", () => {
+    leader.ask({ kind: "remove", name: "n2" });
+    leader.go();
+    expect(leader.step()).toBeNull();
+    leader.nowMs += DEPARTURE_NOTICE_MS - 1;
+    expect(leader.step()).toBeNull();
+    leader.nowMs += 1;
+    expect(leader.step()).toMatchObject({ configuration: { voters: [1, 3].map(uuid) } });
   });
 
   it("of the leader hands over first, so often, and goes on without when nobody takes it", () => {

@@ -1,8 +1,9 @@
 /**
- * Takes clients of nodes that are gone out of the lines for keys, so that the next get what is there. Only a leader knows who is
+ * Takes clients of nodes that are gone, or depart, out of the lines for keys, so that the next get what is there. Only a leader knows who is
  * there. A node that comes back puts its clients in again.
  */
 import type { NodeId, RaftCoreApi } from "@ferrite/raft";
+import { departing } from "../../members/member-record.ts";
 import { NODE_ACTOR_ID, uuidText } from "../../state/batch.ts";
 import type { StateMachine } from "../../state/state-machine.ts";
 import { encodeDrop } from "../../state/waiting-writes.ts";
@@ -38,10 +39,12 @@ export class AbsentNodes {
     if (clients.count === 0 || nowMs < this.#lookAtMs) return;
     this.#lookAtMs = nowMs + LOOK_MS;
     const { progress } = this.#ports.core.status();
+    const departingId = departing(this.#ports.machine().members.change);
     for (const node of clients.nodes()) {
       const id = uuidText(node);
       const isThere = progress.get(id)?.active === true && this.#ports.connected(id);
-      if (isThere || id === this.#ports.nodeId || this.#dropped.has(node)) continue;
+      const stays = (isThere || id === this.#ports.nodeId) && id !== departingId;
+      if (stays || this.#dropped.has(node)) continue;
       this.#drop(node, clients.lastId);
     }
   }

@@ -33,6 +33,8 @@ export interface BlockedWritesPorts {
   monotonicMs(): number;
   /** What this node knows of its clients is all there is to know: it has applied what it had before its start. */
   isCaughtUp(): boolean;
+  /** This node is being removed, and would not hear what its clients are given: they wait outside of the lines. */
+  isDeparting(): boolean;
   /** Takes a write; an error text when it can not be taken. `aclRevision`: when it was checked; now when it is left out. */
   submit(bytes: Buffer, userId: number, client: WriteClient, aclRevision?: number): string | null;
   /** Something has been committed that clients of this other node wait for; it is named as by `ownKey`. */
@@ -85,7 +87,12 @@ export class BlockedWrites implements WaitingListener, BlockedWritesOffice {
     const { userId, timeoutMs, database } = from;
     const deadlineMs = this.#ports.monotonicMs() + timeoutMs;
     const write = new BlockedWrite(this, client, { deadlineMs, database });
-    return this.#ports.submit(inDatabase(database, bytes), userId, write) ?? write;
+    if (!this.#ports.isDeparting()) {
+      return this.#ports.submit(inDatabase(database, bytes), userId, write) ?? write;
+    }
+    const aclRevision = this.#ports.machine().users.revision;
+    this.#standWhenAble(write, { request: Buffer.from(bytes), userId, aclRevision, database });
+    return write;
   }
 
   tick(): void {
@@ -140,11 +147,11 @@ export class BlockedWrites implements WaitingListener, BlockedWritesOffice {
     else if (waiter.node === this.#ports.ownKey()) this.#reviewAtMs = 0;
   }
 
-  /** The cluster had not heard of this node for a while: its clients begin anew, at the end of the line. */
+  /** The cluster had not heard of this node for a while, or it departs: its clients begin anew, at the end of the line. */
   dropped(waiter: Waiter): void {
     const write = this.#takeOut(waiter);
     if (write === undefined) return;
-    if (write.ending === null) this.#standAgain(write, waiter);
+    if (write.ending === null) this.#standWhenAble(write, waiter);
     else write.ended(this.#ports.machine().appliedIndex);
   }
 
@@ -180,13 +187,18 @@ export class BlockedWrites implements WaitingListener, BlockedWritesOffice {
     return write;
   }
 
-  #standAgain(write: BlockedWrite, waiter: Waiter): void {
-    const { request, userId, aclRevision, database } = waiter;
-    const record = inDatabase(database, request);
-    const refusal = this.#ports.submit(record, userId, write, aclRevision);
-    if (refusal === null) return;
+  #standWhenAble(
+    write: BlockedWrite,
+    asked: Pick<Waiter, "request" | "userId" | "aclRevision" | "database">,
+  ): void {
+    const { request, userId, aclRevision, database } = asked;
+    const isTaken =
+      !this.#ports.isDeparting() &&
+      this.#ports.submit(inDatabase(database, request), userId, write, aclRevision) === null;
+    if (isTaken) return;
     this.#again.push(() => {
-      if (write.ending === null) this.#standAgain(write, waiter);
+      if (write.deadlineMs <= this.#ports.monotonicMs()) write.end("timeout", () => undefined);
+      if (write.ending === null) this.#standWhenAble(write, asked);
       else write.ended(this.#ports.machine().appliedIndex);
     });
   }
