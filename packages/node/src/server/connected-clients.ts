@@ -95,7 +95,11 @@ export class ConnectedClients {
       { clients: leaving.length },
       "closing clients, so that they go elsewhere: this node is cut off (cut-off-client-timeout-ms)",
     );
-    for (const connection of leaving) connection.leaveWhenAnswered();
+    for (const connection of leaving) {
+      // There is no majority that could withdraw it.
+      if (connection.isBlocked) connection.close(false);
+      else connection.leaveWhenAnswered();
+    }
   }
 
   /**

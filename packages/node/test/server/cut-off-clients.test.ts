@@ -105,3 +105,14 @@ it("a write that is on its way is answered first", async () => {
   test.replica.commit();
   expect(await client.rest()).toBe("+OK\r\n");
 });
+
+it("a worker does not wait until the cluster has taken it out of line", async () => {
+  const test = await startTestServer(CLOSING);
+  const client = await connected(test);
+  test.replica.autoCommit = false;
+  client.send("BRPOPLPUSH jobs taken 0");
+  await until(() => test.replica.pending.length === 1);
+  test.access.state.refusal = CUT_OFF;
+  pass(test, TIMEOUT_MS);
+  expect(await client.rest()).toBe("");
+});
