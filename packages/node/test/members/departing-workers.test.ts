@@ -4,6 +4,9 @@ import { DEPARTURE_PAUSE_MS, pauseAtDeparture } from "../../src/start/departure-
 import { pair, waitAt, type WaitingClient } from "../replica/waiting-client.ts";
 import { change, MemberCluster, type MemberNode } from "./member-cluster.ts";
 
+/** Out of step with the network: in step, the last entries before the removal may hold nothing of the member that goes. */
+const JOB_INTERVAL_MS = 0.7;
+
 let cluster: MemberCluster;
 beforeEach(() => {
   cluster = new MemberCluster(3).settle();
@@ -37,7 +40,7 @@ it.each([
   for (; !staying.table.isRemoved(going.id) && pushed < 5000; pushed++) {
     staying.node.write(0, "RPUSH", "q", "job");
     workers.push(blpop(going));
-    cluster.timers.run(1);
+    cluster.timers.run(JOB_INTERVAL_MS);
   }
   expect(staying.table.isRemoved(going.id)).toBe(true);
   const given = workers.filter(({ answer }) => answer === pair("q", "job")).length;
