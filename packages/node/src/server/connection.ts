@@ -39,6 +39,13 @@ import { Transaction } from "./transactions/transaction.ts";
 /** Shared by all connections: arguments are used up before another request is decoded. */
 const sharedArgv = new Argv();
 
+/** The command that answers later, until it has or its client is gone. */
+interface LateCommand {
+  readonly onGone: () => void;
+  readonly unblock: Unblock | undefined;
+  readonly withdraw: Withdraw | undefined;
+}
+
 export class Connection extends ClientStream implements WriteClient, TurnTaker {
   readonly transaction: Transaction;
   readonly #reads = new ReadConfirmation();
@@ -52,10 +59,8 @@ export class Connection extends ClientStream implements WriteClient, TurnTaker {
   #protocolErrorText: string | null = null;
   /** Bytes that are decoded where they were received, without being kept. */
   #lentBytes = 0;
-  #onGone: (() => void) | null = null;
+  #late: LateCommand | null = null;
   #voice: ScriptVoice | null = null;
-  #unblock: Unblock | undefined = undefined;
-  #withdraw: Withdraw | undefined = undefined;
 
   constructor(
     identity: ClientIdentity,
@@ -142,7 +147,7 @@ export class Connection extends ClientStream implements WriteClient, TurnTaker {
   }
 
   protected get awaitsChange(): boolean {
-    return this.changesUsers && this.#onGone !== null;
+    return this.changesUsers && this.#late !== null;
   }
 
   protected stopTaking(): void {
@@ -152,9 +157,9 @@ export class Connection extends ClientStream implements WriteClient, TurnTaker {
   }
 
   protected endBlocking(mayBeGone: boolean): void {
-    if (this.#isInCommand && this.#withdraw !== undefined) {
+    if (this.#isInCommand && this.#late?.withdraw !== undefined) {
       this.#stall = Stall.Command;
-      this.#withdraw(mayBeGone);
+      this.#late.withdraw(mayBeGone);
     } else if (this.isBlocked) {
       this.#leaveWaiting();
       this.close(true);
@@ -168,9 +173,9 @@ export class Connection extends ClientStream implements WriteClient, TurnTaker {
   }
 
   #leaveWaiting(): void {
-    const onGone = this.#onGone;
-    this.#onGone = null;
-    onGone?.();
+    const late = this.#late;
+    this.#late = null;
+    late?.onGone();
   }
 
   // ---- requests -------------------------------------------------------------------------------------------------
@@ -335,7 +340,7 @@ export class Connection extends ClientStream implements WriteClient, TurnTaker {
   }
 
   protected askForConfirmation(): void {
-    const isPauseOver = this.#stall === Stall.Pause && !this.host.pause.isOn;
+    const isPauseOver = this.#stall === Stall.Pause && !this.host.pause.isWaiting(this);
     const hasRead = this.#stall === Stall.Unread && !this.#isWaitedFor(this.input.length);
     if (isPauseOver || hasRead || this.#stall === Stall.Event) this.#resumeDecoding();
     if (this.#stall !== Stall.Confirm || this.#reads.inProgress) return;
@@ -351,21 +356,20 @@ export class Connection extends ClientStream implements WriteClient, TurnTaker {
   }
 
   readonly unblock: Unblock = (how, done) => {
-    if (this.#onGone === null || this.#unblock === undefined) done(false);
-    else this.#unblock(how, done);
+    if (this.#late?.unblock === undefined) done(false);
+    else this.#late.unblock(how, done);
   };
 
   deferCommand(onGone: () => void, unblock?: Unblock, withdraw?: Withdraw): { resume(): void } {
     if (!this.nothingPending) throw new Error("invariant: a command that answers later runs alone");
     this.#stall = unblock === undefined ? Stall.Command : Stall.Blocked;
     this.changesUsers = false;
-    this.#onGone = onGone;
-    this.#unblock = unblock;
-    this.#withdraw = withdraw;
+    const late = { onGone, unblock, withdraw };
+    this.#late = late;
     return {
       resume: () => {
-        if (this.#onGone !== onGone) return;
-        this.#onGone = null;
+        if (this.#late !== late) return;
+        this.#late = null;
         if (this.#isInCommand) this.#stall = Stall.Event;
         this.host.markDirty(this);
       },

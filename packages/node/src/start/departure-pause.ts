@@ -3,7 +3,6 @@
  * connections, and their clients may send them to another node without doubling any.
  */
 import type { NodeId } from "@ferrite/raft";
-import type { ClientPauseView } from "../commands/views/watching-view.ts";
 import { departing } from "../members/member-record.ts";
 import type { AgreedMembers } from "../members/membership-service.ts";
 
@@ -16,10 +15,24 @@ export interface DepartingNode {
   readonly service: { readonly isCaughtUp: boolean };
 }
 
-export function pauseAtDeparture(node: DepartingNode, pause: Pick<ClientPauseView, "begin">): void {
+export function pauseAtDeparture(
+  node: DepartingNode,
+  pause: { holdWrites(isHolding: boolean): void },
+): void {
+  let timer: NodeJS.Timeout | null = null;
+  const end = (): void => {
+    if (timer === null) return;
+    clearTimeout(timer);
+    timer = null;
+    pause.holdWrites(false);
+  };
   node.members.onChanged(() => {
-    const departs = departing(node.members.table.change) === node.nodeId;
+    const { table } = node.members;
+    if (table.isRemoved(node.nodeId)) return;
+    if (departing(table.change) !== node.nodeId) return end();
     // What a start applies anew may have been given up long ago.
-    if (departs && node.service.isCaughtUp) pause.begin("writes", DEPARTURE_PAUSE_MS);
+    if (!node.service.isCaughtUp) return;
+    timer = timer?.refresh() ?? setTimeout(end, DEPARTURE_PAUSE_MS).unref();
+    pause.holdWrites(true);
   });
 }

@@ -1,5 +1,5 @@
 /** Clients that wait for keys at a member that is taken out of the cluster. */
-import { afterEach, beforeEach, expect, it } from "vitest";
+import { afterEach, beforeEach, expect, it, vi } from "vitest";
 import { DEPARTURE_PAUSE_MS, pauseAtDeparture } from "../../src/start/departure-pause.ts";
 import { pair, waitAt, type WaitingClient } from "../replica/waiting-client.ts";
 import { change, MemberCluster, type MemberNode } from "./member-cluster.ts";
@@ -12,6 +12,7 @@ beforeEach(() => {
   cluster = new MemberCluster(3).settle();
 });
 afterEach(() => {
+  vi.useRealTimers();
   for (const { node } of cluster.nodes) if (node.isUp) node.replica.stop();
 });
 
@@ -84,13 +85,40 @@ it("who has lost the right meanwhile gets nothing", () => {
   expect(worker.answer).toMatch(/^-NOPERM /);
 });
 
-it("only the member that goes holds writes back, and not for ever (limit: DEPARTURE_PAUSE_MS)", () => {
-  const pauses: unknown[] = [];
+/** The names of those that hold writes back, from now on. */
+function watchPauses(): ReadonlySet<string> {
+  vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
+  const holding = new Set<string>();
   for (const { name, node } of cluster.nodes) {
-    pauseAtDeparture(node.replica, { begin: (...pause) => pauses.push([name, ...pause]) });
+    pauseAtDeparture(node.replica, {
+      holdWrites: (isHolding) => void (isHolding ? holding.add(name) : holding.delete(name)),
+    });
   }
   cluster.timers.run(2000);
+  return holding;
+}
+
+it("only the member that goes holds writes back, until that is given up", () => {
+  const holding = watchPauses();
   const { going, giveUp } = giveNotice();
+  expect([...holding]).toEqual([going.name]);
   giveUp();
-  expect(pauses).toEqual([[going.name, "writes", DEPARTURE_PAUSE_MS]]);
+  expect([...holding]).toEqual([]);
+});
+
+it("a leader that has applied its own removal goes on holding them", () => {
+  const holding = watchPauses();
+  const going = cluster.leader();
+  cluster.ask(change({ kind: "remove", name: going.name }));
+  cluster.timers.run(4000);
+  expect([...holding]).toEqual([going.name]);
+});
+
+it("a member that hears no more of it takes writes again (limit: DEPARTURE_PAUSE_MS)", () => {
+  const holding = watchPauses();
+  giveNotice();
+  vi.advanceTimersByTime(DEPARTURE_PAUSE_MS - 1);
+  expect(holding.size).toBe(1);
+  vi.advanceTimersByTime(1);
+  expect(holding.size).toBe(0);
 });

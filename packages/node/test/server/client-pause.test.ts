@@ -49,6 +49,35 @@ describe("CLIENT PAUSE", () => {
     expect(performance.now() - startedMs).toBeGreaterThan(115);
   });
 
+  it("serves who has waited when one pause has followed another at once", async () => {
+    const test = await startTestServer();
+    const administrator = await test.connect();
+    const client = await test.connect();
+    await administrator.ask("CLIENT", "PAUSE", "100000", "WRITE");
+    const held = client.ask("SET", "k", "1");
+    await until(() => [...test.server.clients()].some((one) => one.isBlocked));
+    administrator.send("CLIENT UNPAUSE", "CLIENT PAUSE 100 WRITE");
+    expect(await held).toBe("+OK\r\n");
+  });
+
+  it("ends without ending the node's own hold on writes, and outlasts it", async () => {
+    const test = await startTestServer();
+    const administrator = await test.connect();
+    const client = await test.connect();
+    const isHeld = (): boolean => [...test.server.clients()].some((one) => one.isBlocked);
+    test.server.pause.holdWrites(true);
+    const held = client.ask("SET", "k", "1");
+    await until(isHeld);
+    await administrator.ask("CLIENT", "UNPAUSE");
+    await administrator.ask("CLIENT", "PAUSE", "30");
+    expect([await administrator.ask("GET", "k"), isHeld()]).toEqual(["$-1\r\n", true]);
+    await administrator.ask("CLIENT", "PAUSE", "100000", "WRITE");
+    test.server.pause.holdWrites(false);
+    expect([await administrator.ask("GET", "k"), isHeld()]).toEqual(["$-1\r\n", true]);
+    await administrator.ask("CLIENT", "UNPAUSE");
+    expect(await held).toBe("+OK\r\n");
+  });
+
   it("forgets who has left meanwhile", async () => {
     const test = await startTestServer();
     const administrator = await test.connect();

@@ -9,6 +9,7 @@ export class ClientPause<Client extends object> implements ClientPauseView {
   readonly #goOn: (client: Client) => void;
   readonly #waiting = new Set<Client>();
   #held: "all" | "writes" | null = null;
+  #isNodeHolding = false;
   #endsAtMs = 0;
   #timer: NodeJS.Timeout | undefined;
 
@@ -18,18 +19,23 @@ export class ClientPause<Client extends object> implements ClientPauseView {
   }
 
   get isOn(): boolean {
-    return this.#held !== null;
+    return this.#held !== null || this.#isNodeHolding;
   }
 
   /** Who ends the pause is let through, or nobody could before its time is up. */
   holds(command: RunnableCommand, neverWrites: boolean): boolean {
     if (this.#held === "all") return command.name !== "client|unpause";
-    if (this.#held === null) return false;
+    if (!this.isOn) return false;
     return !neverWrites || command.mayReplicate === true;
   }
 
   wait(client: Client): void {
     this.#waiting.add(client);
+  }
+
+  /** False once it is to look at its request again, also when another pause is on by then. */
+  isWaiting(client: Client): boolean {
+    return this.#waiting.has(client);
   }
 
   left(client: object): void {
@@ -46,6 +52,16 @@ export class ClientPause<Client extends object> implements ClientPauseView {
     clearTimeout(this.#timer);
     this.#held = null;
     this.#endsAtMs = 0;
+    this.#wake();
+  }
+
+  /** By the node itself. That and a pause of a client neither end nor lengthen each other. */
+  holdWrites(isHolding: boolean): void {
+    this.#isNodeHolding = isHolding;
+    if (!isHolding) this.#wake();
+  }
+
+  #wake(): void {
     const waiting = [...this.#waiting];
     this.#waiting.clear();
     for (const client of waiting) this.#goOn(client);
