@@ -125,6 +125,8 @@ export interface ReplicaEvents {
     readonly leader: NodeId | null;
   }): void;
   commandThrew(command: string, error: unknown): void;
+  /** See GiveBackPorts. */
+  giveBackFailed?(errorText: string): void;
   keysExpired(count: number): void;
   keysEvicted?(count: number): void;
   /** See ApplyListener. */

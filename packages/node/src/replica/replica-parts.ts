@@ -163,6 +163,7 @@ export class ReplicaParts {
       isCaughtUp: () => !this.service.isLoading,
       isDeparting: () => departing(this.machine.members.change) === this.nodeId,
       submit: calls.submit,
+      giveBackFailed: (errorText) => ports.events.giveBackFailed?.(errorText),
       tellCommit: (nodeKey) => {
         if (leads()) this.core.pushCommit(uuidText(nodeKey));
       },

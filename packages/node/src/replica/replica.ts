@@ -342,9 +342,9 @@ export class Replica implements WritePath, TransportEvents {
     return started;
   }
 
-  /** See BlockedWrites. */
+  /** See GiveBacks. */
   get mayOweElements(): boolean {
-    return this.#parts.blockedWrites.mayOweElements;
+    return this.#parts.blockedWrites.giveBacks.mayOwe;
   }
 
   /** Nothing is taken any more; what waits is answered. The log is closed by its owner. */

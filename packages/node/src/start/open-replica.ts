@@ -270,6 +270,13 @@ class Signals implements ReplicaEvents {
     this.#logger.error({ command, err: error }, COMMAND_THREW);
   }
 
+  giveBackFailed(errorText: string): void {
+    this.#logger.warn(
+      { error: errorText },
+      "what was popped for a client that had left may be lost",
+    );
+  }
+
   snapshotTaken(meta: SnapshotMeta): void {
     this.#logger.info({ index: meta.index, bytes: meta.sizeBytes }, "took a snapshot");
   }

@@ -46,6 +46,7 @@ export class TestNode {
   isUp = false;
   /** What was told about its disk: it has stopped answering (true), or answers again. */
   readonly stalls: boolean[] = [];
+  readonly failedGiveBacks: string[] = [];
   /** Counts starts: what belongs to an earlier one does nothing any more. */
   life = 0;
   /** The feature level that its version supports. */
@@ -117,6 +118,7 @@ export class TestNode {
           events: {
             roleChanged: () => undefined,
             commandThrew: (name, error) => cluster.failures.push(`${name} ${String(error)}`),
+            giveBackFailed: (errorText) => this.failedGiveBacks.push(errorText),
             keysExpired: () => undefined,
             snapshotTaken: () => undefined,
             snapshotInstalled: () => undefined,

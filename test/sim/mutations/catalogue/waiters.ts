@@ -3,6 +3,8 @@ import { inFaults, inScenario, type Mutation } from "../mutation.ts";
 
 const SERVICE = "packages/node/src/state/waiting-service.ts";
 const BLOCKED = "packages/node/src/replica/blocking/blocked-writes.ts";
+const WRITE = "packages/node/src/replica/blocking/blocked-write.ts";
+const GIVE_BACKS = "packages/node/src/replica/blocking/give-backs.ts";
 const HEADER = "packages/node/src/state/state-header.ts";
 
 const SOURCE = "An element goes to one client, and none is lost with a connection or a node";
@@ -29,12 +31,26 @@ export const waiters: readonly Mutation[] = [
     source: SOURCE,
     patches: [
       {
-        file: BLOCKED,
-        find: "    if (taken.words.length === 0 || waits?.giveBack === undefined) return;\n",
-        replace: "    if (taken.words.length >= 0 || waits?.giveBack === undefined) return;\n",
+        file: GIVE_BACKS,
+        find: "    if (key === null || waits?.giveBack === undefined) return;\n",
+        replace: "    return;\n",
       },
     ],
     hunts: [inScenario("left-waiter")],
+  },
+  {
+    id: "waiter-sent-away",
+    bugs: [],
+    title: "A client is sent away unanswered before the cluster has agreed that it gets nothing",
+    source: SOURCE,
+    patches: [
+      {
+        file: WRITE,
+        find: "  withdraw(unanswered: () => void): void {\n",
+        replace: "  withdraw(unanswered: () => void): void {\n    unanswered();\n",
+      },
+    ],
+    hunts: [inScenario("withdrawn-waiter")],
   },
   {
     id: "waiter-timeout",

@@ -9,8 +9,14 @@ import type { Stage } from "./stage.ts";
 
 const DEFAULT_USER = 0;
 
+interface Waiting {
+  readonly answers: string[];
+  leave(): void;
+  withdraw(unanswered: () => void): void;
+}
+
 /** Waits for an element at this node; what it is answered is in what is returned. */
-function wait(node: SimNode): { readonly answers: string[]; leave(): void } {
+function wait(node: SimNode): Waiting {
   const answers: string[] = [];
   const reply = new RespReply();
   const client = {
@@ -23,7 +29,11 @@ function wait(node: SimNode): { readonly answers: string[]; leave(): void } {
   const range = { buffer, start: 0, end: buffer.length };
   const request = node.replica!.submitBlocking(range, client, from);
   if (typeof request === "string") throw new Error(request);
-  return { answers, leave: () => request.leave() };
+  return {
+    answers,
+    leave: () => request.leave(),
+    withdraw: (unanswered) => request.withdraw(unanswered),
+  };
 }
 
 function push(node: SimNode, element: string): void {
@@ -85,4 +95,32 @@ const leftWaiter: Scenario = {
   },
 };
 
-export const waiterScenarios: readonly Scenario[] = [goneWaiter, leftWaiter];
+/** The node stops as soon as it is done with its client. */
+const withdrawnWaiter: Scenario = {
+  name: "withdrawn-waiter",
+  about: "a node sends a client away while an element comes for it; the client has it, or the list",
+  members: 3,
+  play(stage) {
+    readyToChange(stage);
+    const leader = stage.servingLeader();
+    const [node] = stage.others(leader);
+    const client = wait(node);
+    const { answers } = client;
+    inLine(stage, 1);
+    push(leader, "a");
+    const { clients } = leader.replica!.machine.waiting;
+    if (stage.prng.chance(0.5)) stage.until("the pop", () => clients.count === 0);
+    let isSentAway = false;
+    client.withdraw(() => void (isSentAway = true));
+    stage.until("an end of the wait", () => isSentAway || answers.length > 0);
+    stage.kill(node);
+    stage.run(1000);
+    const given = answers.filter((answer) => answer.includes("$1\r\na\r\n")).length;
+    const left = askNode(leader, ["LLEN", "queue"]);
+    if (left.kind !== "integer" || left.value !== 1 - given) {
+      stage.violated("queue", `the client has ${given}, the list ${JSON.stringify(left)}`);
+    }
+  },
+};
+
+export const waiterScenarios: readonly Scenario[] = [goneWaiter, leftWaiter, withdrawnWaiter];

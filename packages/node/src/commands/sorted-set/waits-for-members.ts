@@ -18,7 +18,8 @@ export function waitsForMembers(timeoutAt: (argv: Argv) => number, pop: Pop): Wa
     serve: (context, index) =>
       pop(context, index, collectionAt(context, index, ValueType.SortedSet)),
     giveBack: (_argv, [key, ...members]) => {
-      const words = ["ZADD", key];
+      // A score that was written since the pop is the newer one.
+      const words = ["ZADD", key, "NX"];
       for (let at = 0; at < members.length; at += 2) words.push(members[at + 1], members[at]);
       return words;
     },

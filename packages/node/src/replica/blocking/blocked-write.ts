@@ -6,6 +6,7 @@ import { encodeMultibulk } from "../../resp/multibulk.ts";
 import type { Reply } from "../../resp/reply.ts";
 import type { WriteClient } from "../../state/write-client.ts";
 import type { BlockedWriteRequest } from "../write-path.ts";
+import type { GiveBacks } from "./give-backs.ts";
 import { TakenElements } from "./taken-elements.ts";
 
 /** Why a client waits no more although nothing has come for it. */
@@ -16,13 +17,10 @@ interface Ending {
 
 /** What becomes of a write that waits is decided by all of them together. */
 export interface BlockedWritesOffice {
-  /** Those whose clients have left, until they are over. */
-  readonly abandoned: Set<BlockedWrite>;
+  readonly giveBacks: GiveBacks;
   joined(write: BlockedWrite, waiterId: number): void;
   /** It is to wait no more: `ending` says why. */
   end(write: BlockedWrite): void;
-  /** Its client had left when `request` was served. */
-  giveBack(request: Buffer, taken: TakenElements, database: number): void;
 }
 
 /** A write of a client of this node that waits for keys: on its way to the log, then in line, until it is answered. */
@@ -58,7 +56,7 @@ export class BlockedWrite implements WriteClient, BlockedWriteRequest {
 
   /** It was given something that may be lost with this node. */
   get holdsElements(): boolean {
-    return this.taken !== null && this.taken.words.length > 0 && !this.taken.isBack;
+    return this.taken !== null && this.taken.missingPortions > 0;
   }
 
   // ---- Its command in the log ---------------------------------------------------------------------------------
@@ -70,7 +68,7 @@ export class BlockedWrite implements WriteClient, BlockedWriteRequest {
   writeRan(command: WriteCommand, argv: Argv): void {
     this.client.writeRan?.(command, argv);
     if (this.taken !== null) {
-      this.#office.giveBack(encodeMultibulk(argv), this.taken, this.#database);
+      this.#office.giveBacks.add(encodeMultibulk(argv), this.taken, this.#database);
     }
   }
 
@@ -100,7 +98,7 @@ export class BlockedWrite implements WriteClient, BlockedWriteRequest {
 
   leave(): void {
     this.hasLeft = true;
-    if (!this.isOver) this.#office.abandoned.add(this);
+    if (!this.isOver) this.#office.giveBacks.abandoned(this);
     this.end("left", () => undefined);
   }
 
@@ -145,6 +143,6 @@ export class BlockedWrite implements WriteClient, BlockedWriteRequest {
 
   #finish(): void {
     this.isOver = true;
-    if (this.hasLeft) this.#office.abandoned.delete(this);
+    if (this.hasLeft) this.#office.giveBacks.over(this);
   }
 }

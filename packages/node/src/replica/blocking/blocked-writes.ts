@@ -7,30 +7,27 @@
  *                 └──▶ served
  */
 import type { Entry } from "@ferrite/raft";
-import { Argv } from "../../resp/argv.ts";
-import { inDatabase, readCommandRecord } from "../../state/command-record.ts";
+import { inDatabase } from "../../state/command-record.ts";
 import { NODE_ACTOR_ID } from "../../state/batch.ts";
 import { ReleasingMap } from "../../state/releasing-map.ts";
 import type { StateMachine } from "../../state/state-machine.ts";
 import type { Waiter } from "../../state/waiter.ts";
 import type { WaitingListener } from "../../state/waiting-listener.ts";
 import { CLAIM_STANDS_MS } from "../../state/waiting-service.ts";
-import { encodeCancel, encodeClaim, encodeGiveBack } from "../../state/waiting-writes.ts";
+import { encodeCancel, encodeClaim } from "../../state/waiting-writes.ts";
 import type { WaitingQueue } from "../../state/waiting-queue.ts";
-import type { WriteClient, WriteLookup } from "../../state/write-client.ts";
+import type { WriteClient } from "../../state/write-client.ts";
 import type { Reply } from "../../resp/reply.ts";
 import { InternalClient, type InternalOutcome } from "../internal-client.ts";
 import type { BlockedWriteRequest } from "../write-path.ts";
-import type { TakenElements } from "./taken-elements.ts";
+import { GiveBacks, type GiveBackPorts } from "./give-backs.ts";
 import { ComingKeys } from "./coming-keys.ts";
 import { BlockedWrite, type BlockedWritesOffice } from "./blocked-write.ts";
 
-export interface BlockedWritesPorts {
+export interface BlockedWritesPorts extends GiveBackPorts {
   /** The node's UUID as 16 bytes, in a byte string. */
   ownKey(): string;
   machine(): StateMachine;
-  readonly commands: WriteLookup;
-  monotonicMs(): number;
   /** What this node knows of its clients is all there is to know: it has applied what it had before its start. */
   isCaughtUp(): boolean;
   /** This node is being removed, and would not hear what its clients are given: they wait outside of the lines. */
@@ -44,15 +41,12 @@ export interface BlockedWritesPorts {
 /** How often it is looked whether the line has clients of this node that are not here. */
 const REVIEW_MS = 1000;
 
-/** A write that was refused for these reasons is nowhere. What may be there already is not put there twice. */
-const NOT_NOW = /^(CLUSTERDOWN|NOSPACE) /;
-
 const STOPPING = "CLUSTERDOWN this node is stopping; the client was not served";
 const MAY_BE_SERVED =
   "UNKNOWNOUTCOME this node is stopping while something is on its way to the client; it may be taken";
 
 export class BlockedWrites implements WaitingListener, BlockedWritesOffice {
-  readonly abandoned: Set<BlockedWrite> = new Set();
+  readonly giveBacks: GiveBacks;
   readonly #ports: BlockedWritesPorts;
   readonly #coming: ComingKeys = new ComingKeys();
   /** By their ids in line. */
@@ -60,23 +54,17 @@ export class BlockedWrites implements WaitingListener, BlockedWritesOffice {
   /** What could not be written, and is to be tried again. */
   #again: (() => void)[] = [];
   #reviewAtMs = 0;
-  /** How many writes that give something back are not done with. */
-  #goingBack = 0;
   /** No client's time is up before. */
   dueAtMs: number = Infinity;
 
   constructor(ports: BlockedWritesPorts) {
     this.#ports = ports;
+    this.giveBacks = new GiveBacks(ports, (bytes, done) => this.#write(bytes, done));
   }
 
   /** Nothing is left to be tried again. */
   get isIdle(): boolean {
-    return this.#again.length === 0;
-  }
-
-  /** Elements may have been taken for clients that have left, and only this node would put them back. */
-  get mayOweElements(): boolean {
-    return this.abandoned.size > 0 || this.#goingBack > 0;
+    return this.#again.length === 0 && this.giveBacks.isIdle;
   }
 
   submit(
@@ -100,6 +88,7 @@ export class BlockedWrites implements WaitingListener, BlockedWritesOffice {
     const again = this.#again;
     this.#again = [];
     for (const run of again) run();
+    this.giveBacks.tick();
     if (nowMs >= this.dueAtMs) this.#timeOut(nowMs);
     if (nowMs >= this.#reviewAtMs && this.#ports.isCaughtUp()) this.#review(nowMs);
   }
@@ -136,7 +125,7 @@ export class BlockedWrites implements WaitingListener, BlockedWritesOffice {
   endAnswer(waiter: Waiter, index: number): void {
     const write = this.#takeOut(waiter);
     if (write === undefined) return;
-    if (write.taken !== null) this.giveBack(waiter.request, write.taken, waiter.database);
+    if (write.taken !== null) this.giveBacks.add(waiter.request, write.taken, waiter.database);
     write.writeApplied(index);
   }
 
@@ -264,22 +253,6 @@ export class BlockedWrites implements WaitingListener, BlockedWritesOffice {
       write.endFailed(outcome.errorText);
       this.#again.push(() => this.end(write));
     });
-  }
-
-  giveBack(request: Buffer, taken: TakenElements, database: number): void {
-    const argv = new Argv();
-    readCommandRecord(request, 0, request.length, argv);
-    const { waits } = this.#ports.commands.lookupWrite(argv)!;
-    if (taken.words.length === 0 || waits?.giveBack === undefined) return;
-    const bytes = encodeGiveBack(waits.giveBack(argv, taken.words), database);
-    const write = (): void =>
-      this.#write(bytes, (outcome) => {
-        taken.isBack = outcome.ok;
-        if (!outcome.ok && NOT_NOW.test(outcome.errorText)) this.#again.push(write);
-        else this.#goingBack--;
-      });
-    this.#goingBack++;
-    write();
   }
 
   #write(bytes: Buffer, done: (outcome: InternalOutcome) => void): void {
