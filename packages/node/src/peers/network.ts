@@ -204,22 +204,22 @@ export class PeerNetwork implements Transport, MemberLinks, GossipIntroductions,
 
   featureLevelOf(id: NodeId): number | null {
     if (id === this.#options.identity.id) return this.#options.featureLevel;
-    return this.#links.helloOf(id)?.featureLevel ?? null;
+    return this.#links.facts.helloOf(id)?.featureLevel ?? null;
   }
 
   /** Whether the node said, on a link that is open, that it lends snapshots and takes lent ones. */
   lendsSnapshots(id: NodeId): boolean {
-    return this.#links.helloOf(id)?.lendsSnapshots ?? false;
+    return this.#links.facts.helloOf(id)?.lendsSnapshots ?? false;
   }
 
   /** Whether the node said, on a link that is open, that it knows of messages that clients publish. */
   relaysMessages(id: NodeId): boolean {
-    return this.#links.helloOf(id)?.relaysMessages ?? false;
+    return this.#links.facts.helloOf(id)?.relaysMessages ?? false;
   }
 
   /** The same of the frame that tells of a wall clock. */
   comparesClocks(id: NodeId): boolean {
-    return this.#links.helloOf(id)?.comparesClocks ?? false;
+    return this.#links.facts.helloOf(id)?.comparesClocks ?? false;
   }
 
   announceProbes(contact: ProbeContact): void {
@@ -228,11 +228,11 @@ export class PeerNetwork implements Transport, MemberLinks, GossipIntroductions,
   }
 
   probeContactOf(id: NodeId): ProbeContact | null {
-    return this.#links.probeContactOf(id);
+    return this.#links.facts.probeContactOf(id);
   }
 
   heardBytes(id: NodeId): number | null {
-    return this.#links.heardBytes(id);
+    return this.#links.facts.heardBytes(id);
   }
 
   sendProbeKey(to: NodeId, key: ProbeKey): boolean {
@@ -254,7 +254,7 @@ export class PeerNetwork implements Transport, MemberLinks, GossipIntroductions,
 
   /** When the certificate of each peer ends, as seen on the links that are open. Unix ms. */
   certificateExpiries(): readonly { readonly peer: string; readonly validUntilMs: number }[] {
-    return this.#links.certificateExpiries();
+    return this.#links.facts.certificateExpiries();
   }
 
   /** The policy has changed: links that it does not allow any more are ended. */
@@ -372,10 +372,11 @@ export class PeerNetwork implements Transport, MemberLinks, GossipIntroductions,
 
   /** The members as this node knows them, where it has heard that they are: not all of them may find each other by themselves. */
   #hintedMembers(): readonly HintedMember[] {
-    if (this.#formation.genesis === null) return this.#links.metOf(this.#formation.expectedNames);
+    if (this.#formation.genesis === null)
+      return this.#links.facts.metOf(this.#formation.expectedNames);
     const own = this.#options.identity.name;
     return this.#table.members.map(({ id, name, peerAddress }): HintedMember => {
-      const heard = name === own ? this.#announce : this.#links.heardAddressOf(name);
+      const heard = name === own ? this.#announce : this.#links.facts.heardAddressOf(name);
       return { id, name, peerAddress: heard ?? peerAddress };
     });
   }

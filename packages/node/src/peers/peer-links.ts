@@ -12,14 +12,13 @@ import type { AdmissionEffects } from "./admission.ts";
 import type { ConnectionRefusal, PeerRefusal } from "./connection-refusal.ts";
 import type { DialFailure } from "./dial-attempt.ts";
 import { PeerError } from "./errors.ts";
-import type { Hello, HintedMember } from "./hello.ts";
+import { LinkFacts } from "./link-facts.ts";
 import type { LinkHandlers, PeerLink } from "./link.ts";
 import type { LinkPayload } from "./link-payload.ts";
 import { LinkWatch } from "./link-watch.ts";
 import { LogLimiter } from "../logging/log-limiter.ts";
 import { linksOf, PeerDirectory } from "./peer-directory.ts";
 import type { PeerState } from "./peer-directory.ts";
-import type { ProbeContact } from "../members/probe-links.ts";
 import type { PeerGate } from "./peer-gate.ts";
 import { PeerSearch } from "./peer-search.ts";
 import { RefusalDesk } from "./refusal-desk.ts";
@@ -31,6 +30,7 @@ const MOVED_DELAY_MS = 50;
 
 export class PeerLinks {
   readonly refusals: RefusalDesk;
+  readonly facts: LinkFacts;
   readonly #owner: LinkOwner;
   readonly #gate: PeerGate | null;
   readonly #complaints: LogLimiter;
@@ -58,6 +58,7 @@ export class PeerLinks {
         this.#onDialFailed(name, failure, isGone);
       },
     });
+    this.facts = new LinkFacts(this.#peers, () => this.#all());
     this.#admission = new Admission(owner, this.#peers, this.#admissionEffects());
     this.#watch = owner.gate === null ? null : this.#watchOf(owner.gate);
     const seeds = owner.options.discovery?.seeds ?? null;
@@ -109,68 +110,11 @@ export class PeerLinks {
     this.#watch?.look();
   }
 
-  /**
-   * When the certificate of each peer ends, as it was seen on the links that are open: of different ones the one that ends
-   * first. Unix ms.
-   */
-  certificateExpiries(): readonly { readonly peer: string; readonly validUntilMs: number }[] {
-    return this.#peers.all().flatMap((peer) => {
-      const ends = linksOf(peer)
-        .filter((link) => link.isOpen)
-        .map((link) => link.certificates.peerValidUntilMs);
-      return ends.length === 0 ? [] : [{ peer: peer.name, validUntilMs: Math.min(...ends) }];
-    });
-  }
-
   /** This node's hello has changed, or is to be heard again: it is said on every link. */
   announceHello(): void {
     for (const link of this.#all()) {
       link.sayHello(this.#admission.helloOn(link));
     }
-  }
-
-  /** What the disk said of itself on a link that is open; null without one. */
-  helloOf(id: NodeId): Hello | null {
-    const isIts = (link: PeerLink): boolean => link.isOpen && link.hello?.nodeId === id;
-    // Asked for each batch of messages: all links are looked at only for who has none as a peer, as one that asks to join.
-    const peer = this.#peers.withId(id);
-    const own = peer === undefined ? undefined : linksOf(peer).find(isIts);
-    return (own ?? this.#all().find(isIts))?.hello ?? null;
-  }
-
-  /** What the member says of its datagrams on a link that is open; null without one, or when it takes none. */
-  probeContactOf(id: NodeId): ProbeContact | null {
-    const peer = this.#peers.withId(id);
-    const links = peer === undefined ? [] : linksOf(peer);
-    const said = links.find((link) => {
-      return link.isOpen && !link.isAsking && link.hello?.nodeId === id;
-    });
-    return said?.hello?.probes ?? null;
-  }
-
-  /** Bytes that came on the link that this disk sends on; null without one. */
-  heardBytes(id: NodeId): number | null {
-    const link = this.#peers.withId(id)?.accepted ?? null;
-    return link?.hello?.nodeId === id ? link.receivedBytes : null;
-  }
-
-  /** Where the peer of this name says that it is, on a link that is open; null without one. */
-  heardAddressOf(name: string): string | null {
-    const peer = this.#peers.named(name);
-    if (peer === undefined || !linksOf(peer).some((link) => link.isOpen && !link.isAsking)) {
-      return null;
-    }
-    return peer.dialer.addresses.said;
-  }
-
-  /** Those of these names with whom a link is open, and where they say that they are. */
-  metOf(names: readonly string[]): readonly HintedMember[] {
-    return names.flatMap((name) => {
-      const peer = this.#peers.named(name);
-      const links = peer === undefined ? [] : linksOf(peer);
-      const hello = links.find((link) => link.isOpen && !link.isAsking)?.hello ?? null;
-      return hello === null ? [] : [{ id: hello.nodeId, name, peerAddress: hello.peerAddress }];
-    });
   }
 
   /** Tells the replica of every peer that it can send to by now. */
