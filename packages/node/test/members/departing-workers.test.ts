@@ -106,12 +106,14 @@ it("only the member that goes holds writes back, until that is given up", () => 
   expect([...holding]).toEqual([]);
 });
 
-it("a leader that has applied its own removal goes on holding them", () => {
-  const holding = watchPauses();
-  const going = cluster.leader();
-  cluster.ask(change({ kind: "remove", name: going.name }));
-  cluster.timers.run(4000);
-  expect([...holding]).toEqual([going.name]);
+it("the removal itself does not end that", () => {
+  const { members, service } = cluster.leader().node.replica;
+  const holdWrites = vi.fn<(isHolding: boolean) => void>();
+  // The leader's table, as the member is not sent the entry that removes it.
+  pauseAtDeparture({ nodeId: followers()[0].id, members, service }, { holdWrites });
+  giveNotice();
+  expect(cluster.end(1)).toMatchObject({ phase: "done" });
+  expect(holdWrites).toHaveBeenLastCalledWith(true);
 });
 
 it("a member that hears no more of it takes writes again (limit: DEPARTURE_PAUSE_MS)", () => {
