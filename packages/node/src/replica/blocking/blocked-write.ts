@@ -10,10 +10,8 @@ import type { GiveBacks } from "./give-backs.ts";
 import { TakenElements } from "./taken-elements.ts";
 
 /** Why a client waits no more although nothing has come for it. */
-interface Ending {
-  readonly how: "left" | "withdrawn" | "timeout" | "error";
-  readonly done: (hasEnded: boolean) => void;
-}
+type Ending = "left" | "withdrawn" | "timeout" | "error";
+type OnEnd = (hasEnded: boolean) => void;
 
 /** What becomes of a write that waits is decided by all of them together. */
 export interface BlockedWritesOffice {
@@ -36,6 +34,7 @@ export class BlockedWrite implements WriteClient, BlockedWriteRequest {
   /** What has something for it since that claim was made: the argument, or null. */
   offeredIndex: number | null = null;
   ending: Ending | null = null;
+  #onEnd: OnEnd | null = null;
   hasLeft = false;
   /** What it was given after its client had left. */
   taken: TakenElements | null = null;
@@ -84,14 +83,14 @@ export class BlockedWrite implements WriteClient, BlockedWriteRequest {
   writeApplied(index: number): void {
     this.#finish();
     if (!this.hasLeft) this.client.writeApplied(index);
-    this.ending?.done(false);
+    this.#tellEnd(false);
   }
 
   writeFailed(errorText: string): void {
     this.#finish();
     this.isUnknown = errorText.startsWith("UNKNOWNOUTCOME");
     if (!this.hasLeft) this.client.writeFailed(errorText);
-    this.ending?.done(false);
+    this.#tellEnd(false);
   }
 
   // ---- When nothing has come for it ---------------------------------------------------------------------------
@@ -113,16 +112,16 @@ export class BlockedWrite implements WriteClient, BlockedWriteRequest {
     else done(false);
   };
 
-  end(how: Ending["how"], done: Ending["done"]): void {
+  end(how: Ending, done: OnEnd): void {
     if (this.ending !== null || this.isOver) return;
-    this.ending = { how, done };
+    this.ending = how;
+    this.#onEnd = done;
     this.#office.end(this);
   }
 
   /** It could not be taken out of line so far. Its client does not wait for that. */
   endFailed(errorText: string): void {
-    if (this.hasLeft) return;
-    if (this.ending?.how === "withdrawn") this.ending.done(true);
+    if (this.ending === "withdrawn") this.#tellEnd(true);
     else this.writeFailed(errorText);
     this.hasLeft = true;
   }
@@ -132,13 +131,20 @@ export class BlockedWrite implements WriteClient, BlockedWriteRequest {
     const { client, ending } = this;
     if (ending === null || this.isOver) return;
     this.#finish();
-    if (this.hasLeft) return ending.done(false);
-    if (ending.how === "error") client.writeFailed(UNBLOCKED);
-    else if (ending.how === "timeout") {
+    if (this.hasLeft) return this.#tellEnd(false);
+    if (ending === "error") client.writeFailed(UNBLOCKED);
+    else if (ending === "timeout") {
       client.replyForWrite().nullArray();
       client.writeApplied(index);
     }
-    ending.done(true);
+    this.#tellEnd(true);
+  }
+
+  /** Once: it may be served after its end has failed. */
+  #tellEnd(hasEnded: boolean): void {
+    const onEnd = this.#onEnd;
+    this.#onEnd = null;
+    onEnd?.(hasEnded);
   }
 
   #finish(): void {

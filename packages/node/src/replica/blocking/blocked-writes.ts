@@ -154,8 +154,9 @@ export class BlockedWrites implements WaitingListener, BlockedWritesOffice {
         continue;
       }
       this.#inLine.delete(id);
+      write.waiterId = null;
       write.writeFailed(
-        "UNKNOWNOUTCOME the client was served, but this node caught up by a snapshot that does not hold its reply",
+        "UNKNOWNOUTCOME the client may have been served, but this node caught up by a snapshot that does not hold its reply",
       );
     }
     this.#reviewAtMs = 0;
@@ -243,16 +244,24 @@ export class BlockedWrites implements WaitingListener, BlockedWritesOffice {
     this.#write(encodeCancel(id), (outcome) => {
       if (write.waiterId !== id) return;
       if (outcome.ok) {
-        // It is out of line only if nobody has served it.
-        if (outcome.count === 0) return;
+        // Nobody has served it, or it would have no id: this try has taken it out, or one whose outcome was not known.
         this.#inLine.delete(id);
         write.waiterId = null;
         write.ended(outcome.index);
         return;
       }
-      write.endFailed(outcome.errorText);
+      if (!write.hasLeft) write.endFailed(this.#unendedText(id, outcome.errorText));
       this.#again.push(() => this.end(write));
     });
+  }
+
+  /** For a client that stays in line, and may be served there or have been: "not applied" is true only of what goes back. */
+  #unendedText(waiterId: number, errorText: string): string {
+    const waiter = this.#ports.machine().waiting.clients.get(waiterId);
+    const goesBack = waiter !== undefined && this.giveBacks.undoes(waiter.request);
+    const [code] = errorText.split(" ", 1);
+    if (goesBack || code === "UNKNOWNOUTCOME") return errorText;
+    return `UNKNOWNOUTCOME the client could not be taken out of line (${code}); something may be taken for it`;
   }
 
   #write(bytes: Buffer, done: (outcome: InternalOutcome) => void): void {

@@ -67,6 +67,11 @@ export class GiveBacks {
     this.#send();
   }
 
+  /** Whether what `request` takes would go back. */
+  undoes(request: Buffer): boolean {
+    return this.#ports.commands.lookupWrite(argvOf(request))?.waits?.giveBack !== undefined;
+  }
+
   /** Its client had left when `request` was served. */
   add(request: Buffer, taken: TakenElements, database: number): void {
     const { key } = taken;
