@@ -8,9 +8,9 @@ const SEEDS_MAX = 400;
 
 /** Tried first, which saves minutes: `pnpm sim --canary NAME` names one. When it no longer catches, the others are tried. */
 const KNOWN_SEEDS: Readonly<Record<string, number | undefined>> = {
-  "commit-old-term": 75,
+  "commit-old-term": 20,
   "lose-vote": 14,
-  "settle-early": 26,
+  "settle-early": 5,
   "honour-stale": 3,
   "reuse-nonces": 2,
   "in-the-clear": 2,
