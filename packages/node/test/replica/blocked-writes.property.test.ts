@@ -26,10 +26,7 @@ class World {
 
   constructor(isAtLeader: boolean) {
     const { cluster } = this;
-    cluster.settle();
-    cluster.runUntil("the newest level", () =>
-      cluster.nodes.every(({ replica }) => replica.machine.members.level >= APPLICATIONS_LEVEL),
-    );
+    cluster.settleAtLevel(APPLICATIONS_LEVEL);
     this.node = isAtLeader ? cluster.leader() : cluster.followers()[0];
     this.other = cluster.followers()[1];
   }

@@ -9,10 +9,7 @@ const NOTHING = "*-1\r\n";
 
 function readyCluster(): TestCluster {
   const cluster = new TestCluster(3, { timeoutMs: 2000 });
-  cluster.settle();
-  cluster.runUntil("the newest level", () =>
-    cluster.nodes.every(({ replica }) => replica.machine.members.level >= APPLICATIONS_LEVEL),
-  );
+  cluster.settleAtLevel(APPLICATIONS_LEVEL);
   return cluster;
 }
 

@@ -313,6 +313,14 @@ export class TestCluster {
     );
   }
 
+  /** The same, and all know the commands of that feature level. */
+  settleAtLevel(level: number): void {
+    this.settle();
+    this.runUntil(`feature level ${level}`, () =>
+      this.nodes.every(({ replica }) => replica.machine.members.level >= level),
+    );
+  }
+
   followers(): TestNode[] {
     const leader = this.leader();
     return this.nodes.filter((node) => node !== leader && node.isUp);

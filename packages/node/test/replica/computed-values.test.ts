@@ -11,10 +11,7 @@ const COMPUTE = "*2\r\n$7\r\ncompute\r\n$4\r\nhint\r\n";
 /** A client at each node, of which the first was told to compute. */
 function fetching(): { cluster: TestCluster; clients: WaitingClient[] } {
   const cluster = new TestCluster(3, { timeoutMs: 2000 });
-  cluster.settle();
-  cluster.runUntil("the newest level", () =>
-    cluster.nodes.every(({ replica }) => replica.machine.members.level >= APPLICATIONS_LEVEL),
-  );
+  cluster.settleAtLevel(APPLICATIONS_LEVEL);
   const clients = cluster.nodes.map((node, at) => {
     const client = waitAt(cluster, node, ["FETCH_OR_COMPUTE", "k", "1000", "hint"], COMPUTE_MS);
     cluster.runUntil("its turn", () =>

@@ -16,10 +16,7 @@ beforeEach(() => {
     snapshotLogBytes: 4096,
     logCacheBytesMax: 4096,
   });
-  cluster.settle();
-  cluster.runUntil("the newest level", () =>
-    cluster.nodes.every(({ replica }) => replica.machine.members.level >= APPLICATIONS_LEVEL),
-  );
+  cluster.settleAtLevel(APPLICATIONS_LEVEL);
   [node] = cluster.followers();
   worker = waitAt(cluster, node, ["BLPOP", "q", "0"]);
   cluster.run(100);

@@ -6,10 +6,7 @@ import { pair, waitAt } from "./waiting-client.ts";
 
 function readyCluster(limits: ConstructorParameters<typeof TestCluster>[1] = {}): TestCluster {
   const cluster = new TestCluster(3, { timeoutMs: 2000, ...limits });
-  cluster.settle();
-  cluster.runUntil("the level of databases", () =>
-    cluster.nodes.every(({ replica }) => replica.machine.members.level >= DATABASES_LEVEL),
-  );
+  cluster.settleAtLevel(DATABASES_LEVEL);
   return cluster;
 }
 

@@ -14,10 +14,7 @@ let cluster: TestCluster;
 let node: TestNode;
 beforeEach(() => {
   cluster = new TestCluster(3, { timeoutMs: 2000, commandBytesMax: COMMAND_BYTES_MAX });
-  cluster.settle();
-  cluster.runUntil("the newest level", () =>
-    cluster.nodes.every(({ replica }) => replica.machine.members.level >= APPLICATIONS_LEVEL),
-  );
+  cluster.settleAtLevel(APPLICATIONS_LEVEL);
   [node] = cluster.followers();
 });
 
