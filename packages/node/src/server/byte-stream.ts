@@ -12,6 +12,8 @@ export interface ByteStream {
   write(bytes: Uint8Array, done: (error?: Error | null) => void): unknown;
   /** Closes this side behind what was written. */
   end(): unknown;
+  /** False: the kernel may hold a small write back until the one before it is acknowledged (Nagle's algorithm). */
+  setNoDelay?(noDelay: boolean): unknown;
   destroy(): unknown;
   pause(): unknown;
   resume(): unknown;

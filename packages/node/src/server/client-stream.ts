@@ -68,6 +68,8 @@ export abstract class ClientStream extends ClientState implements Guest, ToldCli
       bytesMax: () => this.#outputBytesMax(),
       maySend: () => this.#maySend(),
       taken: () => this.#onTaken(),
+      // An invalidation may not wait: others are about to be shown the new value.
+      joinsEnd: () => this.#mayLeave && this.toldOf === "nothing",
     });
     super(
       identity,
@@ -173,7 +175,7 @@ export abstract class ClientStream extends ClientState implements Guest, ToldCli
 
   #onTaken(): void {
     this.lastInteractionAtMs = this.host.clock.nowMs();
-    if (this.uptake.isBehind) this.host.markDirty(this);
+    if (this.uptake.isBehind || this.#leavesBehindWrite) this.host.markDirty(this);
     this.uptake.taken();
   }
 
@@ -337,8 +339,18 @@ export abstract class ClientStream extends ClientState implements Guest, ToldCli
 
   #leave(): void {
     if (this.#leaves === "whenAnswered") this.endBlocking(false);
+    if (this.#mayLeave && !this.#leavesBehindWrite) this.close(true);
+  }
+
+  /** Its last reply waits. In the queue of the socket it would be merged with its last byte (last-write.ts). */
+  get #leavesBehindWrite(): boolean {
+    return this.#leaves === "afterNextReply" && this.output.waitsForWrite;
+  }
+
+  get #mayLeave(): boolean {
+    if (this.#leaves === "notYet") return false;
     const isBetweenRequests = this.input.length === 0 || this.#leaves === "whenAnswered";
-    if (this.isAnswered && isBetweenRequests) this.close(true);
+    return this.isAnswered && isBetweenRequests;
   }
 
   protected get isAnswered(): boolean {

@@ -118,6 +118,10 @@ class DirectSocket implements ByteStream {
     this.socket.end();
   }
 
+  setNoDelay(noDelay: boolean): void {
+    this.socket.setNoDelay(noDelay);
+  }
+
   destroy(): void {
     this.socket.destroy();
   }

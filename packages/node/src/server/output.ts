@@ -7,6 +7,7 @@ import type { Reply } from "../resp/reply.ts";
 import { AnswerLine, type HeldAnswer } from "./answer-line.ts";
 import type { ByteStream } from "./byte-stream.ts";
 import { CountingReply } from "./counting-reply.ts";
+import { writeLast } from "./last-write.ts";
 import { LINE_PLACES_MAX, PUSHED_STEP_BYTES } from "./limits.ts";
 import { PushedMessages } from "./pushed-messages.ts";
 import type { ServerCounters } from "../commands/views/server-view.ts";
@@ -28,6 +29,8 @@ export interface OutputOptions {
   maySend(): boolean;
   /** The kernel has taken a write whole. */
   taken(): void;
+  /** The connection is closed behind what is written now, and both are to arrive together. */
+  joinsEnd(): boolean;
 }
 
 export class Output {
@@ -38,6 +41,7 @@ export class Output {
   readonly #chunkBytes: number;
   readonly #bytesMax: () => number;
   readonly #maySend: () => boolean;
+  readonly #joinsEnd: () => boolean;
   /** The buffer of a write the kernel has not taken whole; it may not be reused yet. */
   #sending: Buffer | null = null;
   readonly #onWritten: (error?: Error | null) => void;
@@ -53,6 +57,7 @@ export class Output {
   constructor(options: OutputOptions) {
     this.#bytesMax = () => options.bytesMax();
     this.#maySend = () => options.maySend();
+    this.#joinsEnd = () => options.joinsEnd();
     this.reply = new CountingReply(options.pool, options.errors, this.#bytesMax);
     this.#stream = options.stream;
     this.#pool = options.pool;
@@ -69,6 +74,11 @@ export class Output {
   get waitingBytes(): number {
     const gathered = this.reply.pendingBytes + this.#pushed.sizeBytes + this.#line.sizeBytes;
     return gathered + this.#stream.writableLength;
+  }
+
+  /** Replies are collected behind a write that is not over. Under TLS none is over at once. */
+  get waitsForWrite(): boolean {
+    return this.#sending !== null && this.reply.pendingBytes > 0;
   }
 
   /** Answers that come later than those behind them. */
@@ -240,7 +250,8 @@ export class Output {
   #write(bytes: Buffer): void {
     this.#counters.writes++;
     this.#counters.netOutputBytes += bytes.length;
-    this.#stream.write(bytes, this.#onWritten);
+    if (this.#joinsEnd()) writeLast(this.#stream, bytes, this.#onWritten);
+    else this.#stream.write(bytes, this.#onWritten);
   }
 
   #afterWrite(): void {

@@ -3,7 +3,7 @@ import { connect, createServer, type AddressInfo, type Server, type Socket } fro
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import type { ByteStream } from "../../src/server/byte-stream.ts";
 import { directSocket } from "../../src/server/direct-socket.ts";
 import { until } from "./support/until.ts";
@@ -66,6 +66,12 @@ describe("a socket that is written to through its handle", () => {
 
   it("is another stream than the socket: this Node has the short way", () => {
     expect(stream).not.toBe(accepted);
+  });
+
+  it("passes on that small writes may be delayed", () => {
+    const setNoDelay = vi.spyOn(accepted, "setNoDelay");
+    stream.setNoDelay?.(false);
+    expect(setNoDelay.mock.calls).toEqual([[false]]);
   });
 
   it("says when it returns that the kernel took a small reply, without the stream knowing of it", async () => {

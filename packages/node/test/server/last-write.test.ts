@@ -1,0 +1,84 @@
+/** What the kernel is told when a server ends: the last byte of the last reply has to wait there for the end of the connection. */
+import { Duplex } from "node:stream";
+import { setImmediate as nextTurn } from "node:timers/promises";
+import { expect, it } from "vitest";
+import { startTestServer } from "./support/test-server.ts";
+import { until } from "./support/until.ts";
+
+const ENDS = { address: "127.0.0.1:1", localAddress: "127.0.0.1:2", origin: "loopback" } as const;
+const LONG_MS = 60_000;
+
+/** As a socket of TLS around the handle of another: writes are over later, and it takes the delay for switched on. */
+class RecordingSocket extends Duplex {
+  readonly calls: string[] = [];
+  #noDelay = false;
+  #isSlow = true;
+  #done: () => void = () => undefined;
+
+  setNoDelay(noDelay: boolean): void {
+    if (this.#noDelay && !noDelay) this.calls.push("delay");
+    this.#noDelay = noDelay;
+  }
+
+  /** The write that is under way is over, and so will all others be. */
+  catchUp(): void {
+    this.#isSlow = false;
+    this.#done();
+  }
+
+  override _read(): void {}
+
+  override _writev(chunks: readonly { readonly chunk: Buffer }[], done: () => void): void {
+    this.calls.push(chunks.map(({ chunk }) => chunk.toString()).join(""));
+    if (this.#isSlow) this.#done = done;
+    else setImmediate(done);
+  }
+
+  override _final(done: () => void): void {
+    this.calls.push("end");
+    this.push(null);
+    done();
+  }
+}
+
+/** The client has said `first`, whose reply is being written, and the server waits for one more request. */
+async function atLastCall(first: string) {
+  const { server } = await startTestServer();
+  const socket = new RecordingSocket();
+  server.attach(socket, ENDS);
+  socket.push(first);
+  await until(() => socket.calls.length === 1);
+  socket.calls.length = 0;
+  const lastCall = Promise.withResolvers<void>();
+  const stopped = server.stop({
+    lastAnswersMs: LONG_MS,
+    partingMs: LONG_MS,
+    get lastCallMs() {
+      lastCall.resolve();
+      return LONG_MS;
+    },
+  });
+  await lastCall.promise;
+  return { socket, stopped };
+}
+
+it.each(["before the request", "before its reply is due", "later"])(
+  "the last byte is delayed when the write before it is over %s",
+  async (when) => {
+    const { socket, stopped } = await atLastCall("PING\r\n");
+    if (when === "before the request") socket.catchUp();
+    socket.emit("data", Buffer.from("PING\r\n"));
+    if (when === "later") await nextTurn();
+    if (when !== "before the request") socket.catchUp();
+    await stopped;
+    expect(socket.calls).toEqual(["+PONG\r", "delay", "\n", "end"]);
+  },
+);
+
+it("nothing is delayed for a client that is told of changes", async () => {
+  const { socket, stopped } = await atLastCall("HELLO 3\r\nCLIENT TRACKING ON\r\n");
+  socket.catchUp();
+  socket.push("PING\r\n");
+  await stopped;
+  expect(socket.calls).toEqual(["+PONG\r\n", "end"]);
+});
