@@ -1,9 +1,8 @@
 /** Nodes that are asked to stop, under load: nobody is let down, and the process ends by itself (O10). */
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { TestCluster, report, until } from "./harness/cluster.ts";
+import { TestCluster, pause, report, until } from "./harness/cluster.ts";
 import { ConnectionLost, type RespClient } from "./harness/resp-client.ts";
 import { Load } from "./load/load.ts";
-import { settled } from "./load/outcome.ts";
 
 /** Acknowledged writes that every connection must see before a node stops, while it is away, and when it is back. */
 const WARM_WRITES = 32;
@@ -11,6 +10,10 @@ const WARM_WRITES = 32;
 const SHUTDOWN_DELAY_MS = 6000;
 /** Timers count in whole milliseconds, by a coarse clock. */
 const TIMER_SLACK_MS = 10;
+/** A client with something else to do between two requests. */
+const THINKING_MS = 5;
+/** In the first its last bytes are read, then its end, which is told in the next. */
+const TURNS_TO_SEE_AN_END = 3;
 
 let cluster: TestCluster;
 beforeAll(async () => {
@@ -43,15 +46,21 @@ it("all nodes are restarted one after the other, and clients of the others see n
 });
 
 /**
- * Counts up until the node closes the connection: what it was answered last, and when it saw the end. On a busy machine its last
- * request may cross that end, whatever the node does. That the end follows a reply at once is tested in `packages/node/test/server`.
+ * Counts up until the node closes the connection. What it was answered last; rejects when a request has no answer. It looks
+ * before each request whether the connection is good, as clients do: the node also sends those away who were silent for too
+ * long, and this process may have stood still.
  */
 async function countUntilClosed(client: RespClient, key: string) {
   for (let count = 0; ; count++) {
-    const answer = await settled(client.call("INCR", key));
-    if (answer instanceof ConnectionLost) return { count, closedAtMs: performance.now() };
-    expect(answer).toBe(count + 1);
+    for (let turn = 0; turn < TURNS_TO_SEE_AN_END; turn++) await nextTurn();
+    if (!client.isOpen) return { count, closedAtMs: performance.now() };
+    expect(await client.call("INCR", key)).toBe(count + 1);
+    await pause(THINKING_MS);
   }
+}
+
+function nextTurn(): Promise<void> {
+  return new Promise((resolve) => setImmediate(resolve));
 }
 
 it("a node that stops says so first, serves on for a while, and lets its own clients go between two replies (O10)", async () => {
@@ -76,7 +85,7 @@ it("a node that stops says so first, serves on for a while, and lets its own cli
   for (const [at, { count, closedAtMs }] of counts.entries()) {
     expect(count).toBeGreaterThan(0);
     expect(closedAtMs - stoppedAtMs).toBeGreaterThan(SHUTDOWN_DELAY_MS - TIMER_SLACK_MS);
-    // What has no answer was not run. A write can not be behind, as a read could.
+    // A write can not be behind, as a read could.
     expect(await cluster.call(other.index, "INCRBY", `own:${at}`, "0")).toBe(count);
   }
   cluster.spawn(leader);
