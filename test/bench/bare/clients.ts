@@ -30,14 +30,19 @@ const ignore = (): void => undefined;
 export interface Waiting {
   readonly client: ByteStream;
   readonly count: number;
-  /** Of an LPUSH. */
+  /** Of an LPUSH or a BLPOP. */
   readonly key: string | null;
+  readonly isTaker: boolean;
 }
 
 export function answerWrites(waiting: readonly Waiting[]): void {
-  for (const { client, count, key } of waiting) {
-    if (key !== null) takers.give(key);
-    client.write(key === null ? OKS[count] : PUSHED, ignore);
+  for (const { client, count, key, isTaker } of waiting) {
+    if (key === null) client.write(OKS[count], ignore);
+    else if (isTaker) takers.take(key, client);
+    else {
+      takers.give(key);
+      client.write(PUSHED, ignore);
+    }
   }
 }
 
@@ -55,10 +60,10 @@ export function serveClients(
   const server = createServer({ noDelay: true, pauseOnConnect: true }, (accepted) => {
     const socket = readIntoStaticBuffer(accepted, bytes, (_, length) => {
       const initial = initialOf(bytes);
-      const key = initial === "L" ? keyOf(bytes) : null;
-      const waiting = { client, count: countRequests(bytes, length), key };
-      if (initial === "B") takers.take(keyOf(bytes), client);
-      else if (bytes[1] === WRITE_WORDS) onWrites(waiting, bytes, length);
+      const isTaker = initial === "B";
+      const key = isTaker || initial === "L" ? keyOf(bytes) : null;
+      const waiting = { client, count: countRequests(bytes, length), key, isTaker };
+      if (bytes[1] === WRITE_WORDS) onWrites(waiting, bytes, length);
       // Together, as Redis does it: a client that is woken finds many.
       else if (readers.push(waiting) === 1) setImmediate(answerReads);
     });

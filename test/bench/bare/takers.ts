@@ -1,6 +1,6 @@
 /**
- * The hand-over of a list at a bare node. Who waits is only noted here, where Ferrite has all nodes agree on his place in line; he is
- * answered when the LPUSH for his key is.
+ * The hand-over of a list at a bare node. A BLPOP goes through the log as an LPUSH does, as that is what gives the clients of all nodes
+ * one order; it is answered when both are durable.
  */
 import type { ByteStream } from "../../../packages/node/src/server/byte-stream.ts";
 
