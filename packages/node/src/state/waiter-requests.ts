@@ -1,9 +1,8 @@
 /**
- * The requests of those who wait, read. Each key of a waiter is looked at when it joins and when it leaves, so one with many keys is read once
- * and kept: reading it for each would take the square of their number.
+ * The requests of those who wait, read. A waiter may be looked at for each of its keys, so one with many is read once and kept: reading it
+ * for each would take the square of their number.
  */
 import { NameMap } from "../commands/name-map.ts";
-import { nameIn } from "../commands/database.ts";
 import { Argv } from "../resp/argv.ts";
 import { readCommandRecord } from "./command-record.ts";
 import type { Waiter } from "./waiter.ts";
@@ -13,7 +12,6 @@ export const FEW_KEYS_MAX = 8;
 
 interface ReadRequest {
   readonly argv: Argv;
-  readonly keys: readonly string[];
   /** The argument that names a key first. */
   readonly indexes: NameMap<number>;
 }
@@ -21,7 +19,6 @@ interface ReadRequest {
 export class WaiterRequests {
   readonly #kept = new WeakMap<Waiter, ReadRequest>();
   readonly #shown: Argv = new Argv();
-  readonly #argv: Argv = new Argv();
 
   /** Good until the next request is asked for. */
   argvOf(waiter: Waiter): Argv {
@@ -29,27 +26,21 @@ export class WaiterRequests {
     return read(waiter, this.#shown);
   }
 
-  /** As `nameIn` names them, in the order of the request. */
-  keysOf(waiter: Waiter): readonly string[] {
-    if (waiter.place.count > FEW_KEYS_MAX) return this.#keptOf(waiter).keys;
-    return keysIn(waiter, read(waiter, this.#argv));
-  }
-
   /** The argument that names one of its keys. */
   indexOf(waiter: Waiter, key: string): number {
     const { first, count } = waiter.place;
     if (count > FEW_KEYS_MAX) return this.#keptOf(waiter).indexes.get(key)!;
-    return count === 1 ? first : first + this.keysOf(waiter).indexOf(key);
+    return first + waiter.keys.indexOf(key);
   }
 
   #keptOf(waiter: Waiter): ReadRequest {
     let kept = this.#kept.get(waiter);
     if (kept === undefined) {
       const argv = read(waiter, new Argv());
-      const keys = keysIn(waiter, argv);
+      const { keys } = waiter;
       const indexes = new NameMap<number>();
       for (let at = keys.length - 1; at >= 0; at--) indexes.set(keys[at], waiter.place.first + at);
-      kept = { argv, keys, indexes };
+      kept = { argv, indexes };
       this.#kept.set(waiter, kept);
     }
     return kept;
@@ -59,11 +50,4 @@ export class WaiterRequests {
 function read({ request }: Waiter, argv: Argv): Argv {
   readCommandRecord(request, 0, request.length, argv);
   return argv;
-}
-
-function keysIn({ place, database }: Waiter, argv: Argv): string[] {
-  const keys: string[] = [];
-  for (let at = 0; at < place.count; at++)
-    keys.push(nameIn(database, argv.latin1(place.first + at)));
-  return keys;
 }

@@ -1,5 +1,8 @@
 import { DATABASES } from "@ferrite/storage";
+import { nameIn } from "../commands/database.ts";
 import type { WaitingPlace } from "../commands/waiting-line.ts";
+import { Argv } from "../resp/argv.ts";
+import { readCommandRecord } from "./command-record.ts";
 
 /** A client that stands in line for keys: the same on every node. */
 export interface Waiter {
@@ -15,8 +18,25 @@ export interface Waiter {
   readonly place: WaitingPlace;
   /** In which its keys are. */
   readonly database: number;
+  /** As `nameIn` names them, in the order of the request. */
+  readonly keys: readonly string[];
   /** When its node was last heard of while somebody before it was not served yet, by the time of the log; 0: never. */
   presentAtMs: number;
+}
+
+/** What is known of a client that comes to wait. */
+export type Newcomer = Omit<Waiter, "id" | "keys" | "presentAtMs">;
+
+const argv = new Argv();
+
+export function newWaiter(client: Newcomer, id: number, presentAtMs: number): Waiter {
+  const { node, userId, aclRevision, request, place, database } = client;
+  readCommandRecord(request, 0, request.length, argv);
+  const keys: string[] = [];
+  for (let at = 0; at < place.count; at++) {
+    keys.push(nameIn(database, argv.latin1(place.first + at)));
+  }
+  return { id, node, userId, aclRevision, request, place, database, keys, presentAtMs };
 }
 
 /** As written into a snapshot. */
@@ -54,14 +74,6 @@ export function waiterOf(record: WaiterRecord): Waiter {
     throw new TypeError("a client that waits is described by something else");
   }
   const place = { first, count, queue };
-  return {
-    id,
-    node,
-    userId,
-    aclRevision,
-    request: Buffer.from(request, "latin1"),
-    place,
-    database,
-    presentAtMs,
-  };
+  const bytes = Buffer.from(request, "latin1");
+  return newWaiter({ node, userId, aclRevision, request: bytes, place, database }, id, presentAtMs);
 }

@@ -7,7 +7,14 @@
 import { NameMap } from "../commands/name-map.ts";
 import { ReleasingMap } from "./releasing-map.ts";
 import { WaiterRequests } from "./waiter-requests.ts";
-import { waiterOf, waiterRecord, type Waiter, type WaiterRecord } from "./waiter.ts";
+import {
+  newWaiter,
+  waiterOf,
+  waiterRecord,
+  type Newcomer,
+  type Waiter,
+  type WaiterRecord,
+} from "./waiter.ts";
 import { WaitingQueue } from "./waiting-queue.ts";
 
 /** Bytes of requests that wait: in a snapshot's header (snapshot-format.ts) they take twice as many at most. */
@@ -67,20 +74,9 @@ export class WaitingClients {
   }
 
   /** Puts a client behind all others. Null when no more can wait. */
-  add(client: Omit<Waiter, "id" | "presentAtMs">): Waiter | null {
+  add(client: Newcomer): Waiter | null {
     if (this.#usedBytes + sizeOf(client) > WAITING_BYTES_MAX) return null;
-    const { node, userId, aclRevision, request, place, database } = client;
-    const id = ++this.#lastId;
-    const waiter: Waiter = {
-      id,
-      node,
-      userId,
-      aclRevision,
-      request,
-      place,
-      database,
-      presentAtMs: 0,
-    };
+    const waiter = newWaiter(client, ++this.#lastId, 0);
     this.#insert(waiter);
     return waiter;
   }
@@ -92,7 +88,7 @@ export class WaitingClients {
     const left = this.countOf(waiter.node) - 1;
     if (left === 0) this.#counts.delete(waiter.node);
     else this.#counts.set(waiter.node, left);
-    const keys = this.requests.keysOf(waiter);
+    const { keys } = waiter;
     for (const key of keys) {
       const queues = this.#queues.get(key);
       const queue = queues?.get(waiter.place.queue);
@@ -123,7 +119,7 @@ export class WaitingClients {
     this.#waiters.set(waiter.id, waiter);
     this.#usedBytes += sizeOf(waiter);
     this.#counts.set(waiter.node, this.countOf(waiter.node) + 1);
-    for (const key of this.requests.keysOf(waiter)) {
+    for (const key of waiter.keys) {
       const queues = entryOf(this.#queues, key, () => new Map<string, WaitingQueue>());
       entryOf(queues, waiter.place.queue, () => new WaitingQueue()).add(waiter);
     }

@@ -102,7 +102,7 @@ export class WaitingService implements WaitingLine, AwaitedLines {
     if (waiter === null) return asking.reply.error(TOO_MANY);
     this.#joined = waiter;
     // There may be more than those before it take.
-    this.#look(this.clients.requests.keysOf(waiter));
+    this.#look(waiter.keys);
   }
 
   /** Who has come to wait by the record that has just run, or null. */
@@ -269,7 +269,7 @@ export class WaitingService implements WaitingLine, AwaitedLines {
 
   /** The client is there, and takes what the key of argument `index` has for it; 0: any of its keys. */
   claim(waiter: Waiter, index: number): void {
-    const keys = this.clients.requests.keysOf(waiter);
+    const { keys } = waiter;
     const at = index - waiter.place.first;
     this.#look(index === 0 ? keys : keys.slice(at, at + 1));
   }

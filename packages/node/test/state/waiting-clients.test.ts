@@ -2,10 +2,10 @@ import { expect, it } from "vitest";
 import { nameIn } from "../../src/commands/database.ts";
 import { LIST_QUEUE } from "../../src/commands/waiting-line.ts";
 import { encodeRequest } from "../../src/resp/multibulk.ts";
-import type { Waiter } from "../../src/state/waiter.ts";
+import type { Newcomer } from "../../src/state/waiter.ts";
 import { WAITING_BYTES_MAX, WaitingClients } from "../../src/state/waiting-clients.ts";
 
-function client(node: string, ...keys: readonly string[]): Omit<Waiter, "id" | "presentAtMs"> {
+function client(node: string, ...keys: readonly string[]): Newcomer {
   return {
     node,
     userId: 0,
