@@ -1,13 +1,6 @@
 /** Recovers what the disk holds and sets a replica going on it, on the machine's clock, disk and links. */
-import {
-  keepSpareRoom,
-  type AtRestKeys,
-  type FileSystem,
-  type Shortage,
-  type UseCounting,
-  type WorkerLogWriter,
-} from "@ferrite/storage";
-import type { NodeId, SnapshotMeta } from "@ferrite/raft";
+import type { AtRestKeys, FileSystem, UseCounting, WorkerLogWriter } from "@ferrite/storage";
+import type { NodeId } from "@ferrite/raft";
 import type { Logger } from "pino";
 import type { TrackedSnapshots } from "../at-rest/tracked-snapshots.ts";
 import type { CommandTable } from "../commands/table.ts";
@@ -17,28 +10,24 @@ import { PEER_FRAME_OVERHEAD_BYTES } from "../config/table/cluster-settings.ts";
 import { ContinuousClock, machineTime } from "../machine/continuous-clock.ts";
 import type { Genesis, NodeIdentity } from "../members/member.ts";
 import { openGroupDisk, type DamageFacts, type RepairState } from "../repair/group-disk.ts";
-import { distrustState } from "../repair/distrust.ts";
 import { repairPlaces } from "../repair/places.ts";
-import type { StateVerdict } from "../commands/views/state-checks-view.ts";
 import {
   DEFAULT_REPLICA_LIMITS,
   initialConfiguration,
-  type ReplicaEvents,
   type ReplicaLimits,
 } from "../replica/options.ts";
-import { ReplicaError } from "../state/errors.ts";
 import { Replica } from "../replica/replica.ts";
 import { Ticker, tickingOf } from "../replica/ticker.ts";
 import { touchMemory } from "../machine/touch-memory.ts";
 import { StateMachine } from "../state/state-machine.ts";
 import type { AccessPorts } from "../state/write-check.ts";
-import { COMMAND_THREW } from "../server/command-defect.ts";
 import { accessPorts } from "./access-ports.ts";
 import { FailStop } from "./fail-stop.ts";
 import type { ClusterLinks } from "./join-cluster.ts";
 import { keyspaceSeed } from "./keyspace-seed.ts";
 import { loadState } from "./load-state.ts";
-import { Delays, type DelayListener } from "./delays.ts";
+import type { DelayListener } from "./delays.ts";
+import { ReplicaSignals } from "./replica-signals.ts";
 import { processorMsOfProcess, Standstills } from "./standstills.ts";
 import type { StartProgress } from "./start-progress.ts";
 
@@ -94,7 +83,13 @@ export async function openReplica(options: OpenReplicaOptions): Promise<RunningR
   const useCounting = { logFactor: config.lfuLogFactor, decayMinutes: config.lfuDecayMinutes };
   const newMachine = (): StateMachine => createMachine(options, { access, useCounting });
   const machine = newMachine();
-  const signals = new Signals(options);
+  const signals = new ReplicaSignals({
+    logger,
+    fileSystem: options.fileSystem,
+    dataDirectory: config.dataDir,
+    monotonicMs: () => performance.now(),
+    onFailed: (error) => options.onFailed(error),
+  });
   const failStop = new FailStop((error) => signals.failed(error));
   progress.begins("reading the log");
   const disk = await openGroupDisk(
@@ -220,146 +215,11 @@ function replicaLimits(config: NodeConfig): ReplicaLimits {
   };
 }
 
-const SHORTAGES: Readonly<Record<Shortage, string>> = {
-  room: "no room on the disk: writes are refused until there is",
-  openFiles:
-    "no open file is left for the log: writes are refused until one is closed. Allow the node more open files (ulimit -n)",
-};
-
-/** What the replica tells: written to the log, passed on to who listens. */
-class Signals implements ReplicaEvents {
-  readonly #logger: Logger;
-  readonly #onFailed: (error: Error) => void;
-  readonly #keepSpareRoom: () => void;
-  /** Its data directory is marked before the node stops. */
-  readonly #onDiverged: (error: ReplicaError) => void;
-  #replica: Replica | null = null;
-  /** Said before there was a replica to hear it: the log is open while a snapshot is still being read. */
-  #lacksAtStart: Shortage | null = null;
-  roundDone: () => void = () => undefined;
-  isSendingBehind: () => boolean = () => false;
-  keysExpired: (count: number) => void = () => undefined;
-  keysEvicted: (count: number) => void = () => undefined;
-  readonly delays = new Delays();
-  #hasFailed = false;
-
-  constructor(options: OpenReplicaOptions) {
-    this.#logger = options.logger;
-    this.#onFailed = (error) => options.onFailed(error);
-    this.#keepSpareRoom = () => {
-      try {
-        keepSpareRoom(options.fileSystem, options.config.dataDir);
-      } catch (error) {
-        this.#logger.error({ err: error }, "no room is kept for a start on a full disk");
-      }
-    };
-    this.#onDiverged = ({ message }) => {
-      distrustState(options.fileSystem, options.config.dataDir, message);
-    };
-  }
-
-  roleChanged(change: {
-    readonly role: string;
-    readonly term: number;
-    readonly leader: string | null;
-  }): void {
-    this.#logger.info(change, "role changed");
-  }
-
-  commandThrew(command: string, error: unknown): void {
-    this.#logger.error({ command, err: error }, COMMAND_THREW);
-  }
-
-  giveBackFailed(errorText: string): void {
-    this.#logger.warn(
-      { error: errorText },
-      "what was popped for a client that had left may be lost",
-    );
-  }
-
-  snapshotTaken(meta: SnapshotMeta): void {
-    this.#logger.info({ index: meta.index, bytes: meta.sizeBytes }, "took a snapshot");
-  }
-
-  snapshotInstalled(meta: SnapshotMeta): void {
-    this.#logger.info({ index: meta.index, bytes: meta.sizeBytes }, "installed a snapshot");
-  }
-
-  snapshotFailed(error: Error): void {
-    this.#logger.error({ err: error }, "a snapshot failed; it is tried again");
-  }
-
-  logUnreadable(error: Error): void {
-    this.#logger.error(
-      { err: error },
-      "the log could not be read for a follower; it gets a snapshot",
-    );
-  }
-
-  removing(cause: string | null): void {
-    this.delays.removing(cause);
-  }
-
-  attach(replica: Replica): void {
-    this.#replica = replica;
-    if (this.#lacksAtStart !== null) replica.diskLacks(this.#lacksAtStart);
-  }
-
-  /** From the log. */
-  space(lacks: Shortage | null): void {
-    if (this.#replica === null) this.#lacksAtStart = lacks;
-    else this.#replica.diskLacks(lacks);
-  }
-
-  diskSpace(lacks: Shortage | null): void {
-    if (lacks !== null) {
-      this.#logger.error({}, SHORTAGES[lacks]);
-      return;
-    }
-    this.#logger.warn({}, "there is room on the disk again");
-    this.#keepSpareRoom();
-  }
-
-  diskStalled(stalled: boolean): void {
-    const disk = this.#replica?.disk;
-    if (stalled)
-      this.#logger.error(disk, "the disk does not answer: this node does not lead until it does");
-    else this.#logger.warn(disk, "the disk answers again");
-  }
-
-  clockJumped(jumpMs: number): void {
-    const text =
-      "the wall clock was set, or all clocks stood still: what this node was told before is asked for anew";
-    this.#logger.warn({ jumpMs: Math.round(jumpMs) }, text);
-  }
-
-  suspended(suspendedMs: number): void {
-    const text =
-      "the machine was suspended: what this node was told before is as much older as that took";
-    this.#logger.warn({ suspendedMs: Math.round(suspendedMs) }, text);
-  }
-
-  stateJudged({ outcome, index, members }: StateVerdict): void {
-    const facts = { outcome, index, members };
-    // That a member is away says nothing against its state.
-    const level = outcome === "incomplete" ? "warn" : "error";
-    if (outcome === "equal") this.#logger.info({ index }, "the members' states are equal");
-    else this.#logger[level](facts, "the members' states could not be shown to be equal");
-  }
-
-  failed(error: Error): void {
-    if (this.#hasFailed) return;
-    this.#hasFailed = true;
-    if (error instanceof ReplicaError && error.code === "STATE_DIVERGED") this.#onDiverged(error);
-    this.#onFailed(error);
-  }
-}
-
 class Running implements RunningReplica {
   readonly replica: Replica;
   readonly disk: RunningDisk;
   readonly useCounting: UseCounting;
-  readonly #signals: Signals;
+  readonly #signals: ReplicaSignals;
   readonly #links: ClusterLinks;
   readonly #failStop: FailStop;
   readonly #repair: RepairState;
@@ -370,7 +230,7 @@ class Running implements RunningReplica {
     replica: Replica,
     disk: RunningDisk,
     around: {
-      readonly signals: Signals;
+      readonly signals: ReplicaSignals;
       readonly links: ClusterLinks;
       readonly failStop: FailStop;
       readonly repair: RepairState;
