@@ -44,38 +44,44 @@ export async function startFerrite(
   const log = join(folder, "ferrite.log");
   const server = new ServerProcess("ferrite dev", process.execPath, args, log, run.environment);
   const ports = nodes.map((offset) => base + offset);
-  let leaderPort = 0;
+  const tlsPorts = ports.map((port) => port + TLS_OFFSET);
+  const followLeader = (): Promise<void> =>
+    waitUntil("election of a leader", START_TIMEOUT_MS, async () => {
+      server.assertRunning();
+      const leader = await findLeader(ports);
+      if (leader === null) return false;
+      for (const list of [ports, tlsPorts]) list.unshift(...list.splice(leader, 1));
+      return true;
+    });
   try {
     await waitUntil("start of ferrite", START_TIMEOUT_MS, async () => {
       server.assertRunning();
-      leaderPort = await findLeader(ports);
-      return leaderPort > 0;
+      for (const port of ports) await respCall(port, "SET", "ready", "yes");
+      return true;
     });
+    await followLeader();
   } catch (error) {
     await server.stop();
     throw error;
   }
-  const leaderFirst = [leaderPort, ...ports.filter((port) => port !== leaderPort)];
   return {
     name: nodes.length === 1 ? "ferrite, 1 node" : "ferrite, 3 nodes, mutual TLS",
     version: ferriteVersion(),
-    ports: leaderFirst,
-    tlsPorts: leaderFirst.map((port) => port + TLS_OFFSET),
+    ports,
+    tlsPorts,
+    ...(nodes.length > 1 && { followLeader }),
     assertRunning: () => server.assertRunning(),
     stop: () => server.stop(),
   };
 }
 
-/** The leader's port once all nodes agree on who leads and answer writes; 0 before. */
-async function findLeader(ports: readonly number[]): Promise<number> {
+/** Its place among the ports; null unless exactly one node says that it leads. */
+async function findLeader(ports: readonly number[]): Promise<number | null> {
   const leaders: number[] = [];
-  for (const port of ports) {
-    if ((await infoField(port, "replication", "role")) === "master") {
-      leaders.push(port);
-    }
-    await respCall(port, "SET", "ready", "yes");
+  for (const [at, port] of ports.entries()) {
+    if ((await infoField(port, "replication", "role")) === "master") leaders.push(at);
   }
-  return leaders.length === 1 ? leaders[0] : 0;
+  return leaders.length === 1 ? leaders[0] : null;
 }
 
 function ferriteVersion(): string {

@@ -74,6 +74,7 @@ export class PeerSet {
     const running = this.#running.get(name);
     if (running !== undefined) {
       running.assertRunning();
+      await running.followLeader?.();
       return running;
     }
     const folder = join(this.#folder, `${name}-${this.#startCount++}`);

@@ -25,6 +25,8 @@ export interface Peer {
   readonly allPorts?: readonly number[];
   /** `ports` with TLS, where it is spoken. */
   readonly tlsPorts?: readonly number[];
+  /** Puts the ports of whoever leads now first, where that can change. */
+  readonly followLeader?: () => Promise<void>;
   /** How late its event loop was since the last call, where it tells. */
   readonly takeLoopDelays?: () => Promise<LoopDelays>;
   /** Throws if a process of it has ended. */
