@@ -1,4 +1,4 @@
-# A node in a container: docs/running.md#in-a-container. From the root of the repository:
+# A node in a container: docs/operating/running.md#in-a-container. From the root of the repository:
 #
 #   docker build -f deploy/docker/Dockerfile -t ferrite:0.1.0 .
 #

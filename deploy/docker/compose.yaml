@@ -1,4 +1,4 @@
-# Three nodes, Prometheus and Grafana on one machine: docs/running.md#in-a-container.
+# Three nodes, Prometheus and Grafana on one machine: docs/operating/running.md#in-a-container.
 #
 #   export FERRITE_PASSWORD=$(openssl rand -hex 16)
 #   docker compose -f deploy/docker/compose.yaml up --wait

@@ -1,7 +1,7 @@
-# Three nodes of Ferrite, with certificates and keys from Vault. What it needs and how it is run: docs/nomad.md.
+# Three nodes of Ferrite, with certificates and keys from Vault. What it needs and how it is run: docs/operating/nomad.md.
 
 variable "count" {
-  description = "Nodes that are started. Raise it to grow; docs/nomad.md says how to shrink."
+  description = "Nodes that are started. Raise it to grow; docs/operating/nomad.md says how to shrink."
   type        = number
   default     = 3
 }
@@ -82,7 +82,7 @@ job "ferrite" {
     healthy_deadline = "10m"
     # Longer than healthy_deadline.
     progress_deadline = "20m"
-    # The version before, by the same way. Its data stay readable: docs/running.md.
+    # The version before, by the same way. Its data stay readable: docs/operating/running.md.
     auto_revert = true
   }
 

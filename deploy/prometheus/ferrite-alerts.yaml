@@ -1,5 +1,5 @@
 # Alerts for Ferrite. Scrape the nodes of one cluster as one job: what concerns a cluster is told once for each job.
-# What each one means and what to do: docs/monitoring.md, "Alerts". Tests: ferrite-alerts-tests.yaml.
+# What each one means and what to do: docs/operating/monitoring.md, "Alerts". Tests: ferrite-alerts-tests.yaml.
 groups:
   - name: ferrite-cluster
     rules:

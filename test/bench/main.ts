@@ -1,5 +1,5 @@
 /**
- * `pnpm bench`: Ferrite against its peers on this machine, as the table of docs/benchmarks.md.
+ * `pnpm bench`: Ferrite against its peers on this machine, as the table of docs/reference/benchmarks.md.
  * Asserts nothing about speed; fails if a server fails or answers with errors.
  */
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";

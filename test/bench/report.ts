@@ -17,7 +17,7 @@ const QUIET_LOAD_MAX = 0.5;
 
 const HEADER = ["work", "against", "ours", "theirs", "ratio", "range", "floor", "goal", ""];
 
-/** The report as a Markdown table; docs/benchmarks.md holds the newest figures. */
+/** The report as a Markdown table; docs/reference/benchmarks.md holds the newest figures. */
 export function renderTable(report: BenchReport): string {
   const lines = report.rows.map((row) => [
     row.title,

@@ -62,7 +62,7 @@ function rowOf(
   };
 }
 
-/** How long clients waited (docs/benchmarks.md has a run), what they did, and what the checkers say of it. */
+/** How long clients waited (docs/reference/benchmarks.md has a run), what they did, and what the checkers say of it. */
 export function renderReport(report: ChaosReport): string {
   const seconds = Math.round(report.durationMs / 1000);
   const made = report.made.length;

@@ -181,7 +181,11 @@ it("dashboard, alerts and manual ask for metrics that a node has", async () => {
   const { host, httpPort } = cluster.nodes[0];
   const text = await (await fetch(`http://${host}:${httpPort}/metrics`)).text();
   const there = new Set([...text.matchAll(/^# TYPE (\w+) /gm)].map(([, name]) => name));
-  const files = ["grafana/ferrite.json", "prometheus/ferrite-alerts.yaml", "../docs/monitoring.md"];
+  const files = [
+    "grafana/ferrite.json",
+    "prometheus/ferrite-alerts.yaml",
+    "../docs/operating/monitoring.md",
+  ];
   for (const file of files) {
     const used = readFileSync(new URL(`../../deploy/${file}`, import.meta.url), "utf8");
     // What ends in "_" is the beginning of many.

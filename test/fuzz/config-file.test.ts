@@ -145,7 +145,7 @@ describe("A configuration file with changed bytes", () => {
   });
 
   test("the settings are those of the documentation: the fuzz reaches every one", () => {
-    const path = fileURLToPath(new URL("../../docs/configuration.md", import.meta.url));
+    const path = fileURLToPath(new URL("../../docs/reference/configuration.md", import.meta.url));
     const documentation = readFileSync(path, "utf8");
     const names = Object.values(SETTINGS).map(({ name }) => name);
     expect(names.filter((name) => !documentation.includes(name))).toEqual([]);

@@ -37,7 +37,7 @@ test.skipIf(isMissing && mayBeSkipped)("canary: promtool notices a rule that say
 });
 
 test("every alert is tested, and explained in the manual", () => {
-  const manual = readFileSync(join(root, "docs/monitoring.md"), "utf8");
+  const manual = readFileSync(join(root, "docs/operating/monitoring.md"), "utf8");
   expect(alerts.length).toBeGreaterThan(15);
   const untested = alerts.filter(
     (name) => !new RegExp(`alertname: ${name}\\n +exp_alerts:`).test(tests),

@@ -1,4 +1,4 @@
-/** The examples of docs/embedding.md as the files that a reader makes of them, in both languages. */
+/** The examples of docs/using/embedding.md as the files that a reader makes of them, in both languages. */
 import { readFileSync, symlinkSync, writeFileSync, mkdirSync, existsSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { repository } from "../house/planted-tree.ts";
@@ -12,10 +12,11 @@ const TOOLS: Readonly<Record<string, string>> = {
 
 /** The first block of code below a heading. @throws when there is none */
 function exampleBelow(heading: string): string {
-  const page = readFileSync(join(repository, "docs/embedding.md"), "utf8");
+  const page = readFileSync(join(repository, "docs/using/embedding.md"), "utf8");
   const chapter = page.split(/^## /m).find((text) => text.startsWith(`${heading}\n`));
   const [, code] = /^```ts\n([^]*?)^```/m.exec(chapter ?? "") ?? [];
-  if (code === undefined) throw new Error(`docs/embedding.md has no example below "${heading}"`);
+  if (code === undefined)
+    throw new Error(`docs/using/embedding.md has no example below "${heading}"`);
   return code;
 }
 

@@ -1,4 +1,4 @@
-# docs/kubernetes.md tells of each. With these defaults the chart gives what deploy/kubernetes/base does.
+# docs/operating/kubernetes.md tells of each. With these defaults the chart gives what deploy/kubernetes/base does.
 
 image:
   repository: ferrite
@@ -53,7 +53,7 @@ resources:
 # Empty: half of the memory limit. For a semantic cache, whose index is not counted, give a third.
 maxmemory: ""
 
-# Any other setting of docs/configuration.md by its name, such as loglevel: debug
+# Any other setting of docs/reference/configuration.md by its name, such as loglevel: debug
 settings: {}
 
 # How long clients are served by a node that is told to stop: until nobody sends new ones.

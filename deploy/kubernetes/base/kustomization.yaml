@@ -1,4 +1,4 @@
-# Three nodes and what belongs to them: docs/kubernetes.md. It wants two Secrets: ferrite-auth (password, join-token) and
+# Three nodes and what belongs to them: docs/operating/kubernetes.md. It wants two Secrets: ferrite-auth (password, join-token) and
 # ferrite-tls (tls.crt, tls.key, ca.crt), which the component cert-manager makes.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization

@@ -1,4 +1,4 @@
-/** Both ways to install Ferrite, as docs/kubernetes.md has them, made small enough for one machine. */
+/** Both ways to install Ferrite, as docs/operating/kubernetes.md has them, made small enough for one machine. */
 import { hash, randomBytes } from "node:crypto";
 import { cpSync, existsSync, mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";

@@ -12,7 +12,7 @@ import { READERS } from "./readers.ts";
 const ROOT = resolve(import.meta.dirname, "../../..");
 const PAGES = [
   "README.md",
-  ...readdirSync(join(ROOT, "docs"))
+  ...readdirSync(join(ROOT, "docs"), { recursive: true, encoding: "utf8" })
     .filter((name) => name.endsWith(".md"))
     .map((name) => `docs/${name}`),
 ];

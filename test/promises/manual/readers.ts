@@ -12,7 +12,7 @@ const CLUSTER = `
 begin '${DEV_IS_UP}' "ferrite dev --set bind=0.0.0.0 --set protected-mode=no --set audit-anchor-interval-ms=1000"
 ln -s "$HOME/.ferrite/node1" /var/lib/ferrite`;
 
-/** A node with a certificate, started as docs/membership.md says: it asks again until it is invited. */
+/** A node with a certificate, started as docs/operating/membership.md says: it asks again until it is invited. */
 const JOIN = `
 join() {
   ferrite certs node "$1" --ca-dir .ferrite/certs --out "$1-certs" && cat > "$1.conf" <<CONF &&
@@ -59,8 +59,8 @@ export const READERS: Readonly<Record<string, Reader>> = {
       },
     },
   },
-  "docs/applications.md": { has: CLUSTER },
-  "docs/audit.md": {
+  "docs/using/applications.md": { has: CLUSTER },
+  "docs/operating/audit-log.md": {
     has: `${CLUSTER}
       ferrite user set alice on nopass +ping
       redis-cli --user alice --pass x --no-auth-warning acl deluser alice
@@ -72,8 +72,8 @@ export const READERS: Readonly<Record<string, Reader>> = {
       },
     },
   },
-  "docs/backups.md": { has: CLUSTER },
-  "docs/benchmarks.md": {
+  "docs/operating/backups.md": { has: CLUSTER },
+  "docs/reference/benchmarks.md": {
     scenes: {
       "pnpm bench --rounds 7 --seconds 2 --rows set-50,set-200,set-50-p16,set-follower,get,get-p16,memory":
         SUITE,
@@ -83,7 +83,7 @@ export const READERS: Readonly<Record<string, Reader>> = {
       "pnpm answers --python python3": SUITE,
     },
   },
-  "docs/certificates.md": {
+  "docs/operating/certificates.md": {
     has: "mkdir -p /etc/ferrite",
     scenes: {
       "ferrite certs init --out ./certs": { before: "rm -r certs" },
@@ -130,7 +130,7 @@ done`]: {
       },
     },
   },
-  "docs/coming-from-redis.md": {
+  "docs/getting-started/migrating-from-redis.md": {
     // One node is enough. The old server has its port on an address of its own.
     has: `begin '${NODE_IS_UP}' "ferrite start --data-dir $HOME/.ferrite/node1"
       ln -s "$HOME/.ferrite/node1" /var/lib/ferrite
@@ -152,7 +152,7 @@ done`]: {
       },
     },
   },
-  "docs/encryption-at-rest.md": {
+  "docs/operating/encryption-at-rest.md": {
     has: "mkdir /etc/ferrite",
     scenes: {
       "vault secrets enable transit": NO_VAULT,
@@ -165,7 +165,7 @@ POLICY`]: NO_VAULT,
         NO_VAULT,
     },
   },
-  "docs/failures.md": {
+  "docs/operating/troubleshooting.md": {
     has: `${CLUSTER}
       mkdir -p /etc/ferrite && cp .ferrite/node2.conf /etc/ferrite/ferrite.conf
       redis-cli acl setuser shop on nopass '~shop:*' +@read +@write`,
@@ -183,7 +183,7 @@ POLICY`]: NO_VAULT,
       "ferrite user explain shop set prices:1 0": { isRefused: true },
     },
   },
-  "docs/five-minutes.md": {
+  "docs/getting-started/quickstart.md": {
     has: 'cd "$CHECKOUT"',
     scenes: {
       "npm start": { printsWhenBegun: DEV_IS_UP },
@@ -194,9 +194,9 @@ POLICY`]: NO_VAULT,
       },
     },
   },
-  "docs/gossip.md": { has: CLUSTER },
-  "docs/http.md": { has: CLUSTER },
-  "docs/installing.md": {
+  "docs/concepts/gossip.md": { has: CLUSTER },
+  "docs/reference/http-api.md": { has: CLUSTER },
+  "docs/getting-started/installing.md": {
     scenes: {
       "npm install ./ferrite-server-0.1.0.tgz": NO_REGISTRY,
       "npx ferrite dev": {
@@ -212,7 +212,7 @@ POLICY`]: NO_VAULT,
         NO_REGISTRY,
     },
   },
-  "docs/kubernetes.md": {
+  "docs/operating/kubernetes.md": {
     lacks: { docker: NO_DOCKER, helm: NO_KUBERNETES, kubectl: NO_KUBERNETES },
     scenes: {
       [`for number in 0 1 2; do
@@ -220,7 +220,7 @@ POLICY`]: NO_VAULT,
 done`]: { notRun: NO_KUBERNETES },
     },
   },
-  "docs/membership.md": {
+  "docs/operating/membership.md": {
     has: `${CLUSTER}${JOIN}`,
     scenes: {
       "ferrite member add node4": { before: "join node4 6679" },
@@ -230,17 +230,17 @@ done`]: { notRun: NO_KUBERNETES },
       "ferrite member cancel": { before: "ferrite member add node6 --no-wait" },
     },
   },
-  "docs/monitoring.md": {
+  "docs/operating/monitoring.md": {
     has: CLUSTER,
     scenes: {
       "ferrite status --watch": { printsWhenBegun: "every 2 s" },
       "redis-cli monitor": { printsWhenBegun: "OK" },
     },
   },
-  "docs/nomad.md": {
+  "docs/operating/nomad.md": {
     notRun: "Nomad and Vault are not on this machine; deploy/nomad/try does it with them",
   },
-  "docs/proof.md": {
+  "docs/concepts/testing.md": {
     scenes: {
       "pnpm sim --seeds 20000 --jobs 2": SUITE,
       "pnpm sim --seed 6 --trace": SUITE,
@@ -255,7 +255,7 @@ done`]: { notRun: NO_KUBERNETES },
         SUITE,
     },
   },
-  "docs/running.md": {
+  "docs/operating/running.md": {
     has: CLUSTER,
     lacks: { docker: NO_DOCKER },
     scenes: {
@@ -269,18 +269,18 @@ done`]: { notRun: NO_KUBERNETES },
       "systemctl start ferrite": NO_SYSTEMD,
     },
   },
-  "docs/semantic-cache.md": {
+  "docs/using/semantic-cache.md": {
     has: CLUSTER,
     scenes: {
       "python3 answer.py": { before: savedAs("python", "answer.py") },
       "node --experimental-strip-types stream.mts": { before: savedAs("ts", "stream.mts") },
     },
   },
-  "docs/vector-sets.md": {
+  "docs/using/vector-sets.md": {
     has: CLUSTER,
     scenes: { "redis-cli -p 6479 vsim films ele Alien count 2 withscores": caughtUp(6479) },
   },
-  "docs/security.md": {
+  "docs/operating/security.md": {
     has: CLUSTER,
     scenes: {
       // Another chapter, whose reader has not switched the default user off.
@@ -289,7 +289,7 @@ done`]: { notRun: NO_KUBERNETES },
       },
     },
   },
-  "docs/users.md": {
+  "docs/operating/users.md": {
     has: `${CLUSTER}
       redis-cli acl setuser shop on '>pw' '~shop:*' +@read +@write -@dangerous`,
     scenes: {

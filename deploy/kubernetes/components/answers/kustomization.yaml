@@ -1,4 +1,4 @@
-# The semantic cache for clients, on port 3000 of the Service: docs/semantic-cache.md. It wants the component http-tokens.
+# The semantic cache for clients, on port 3000 of the Service: docs/using/semantic-cache.md. It wants the component http-tokens.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 patches:

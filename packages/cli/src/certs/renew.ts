@@ -51,7 +51,7 @@ function renewedExtensions(old: x509.X509Certificate): x509.Extension[] {
   if (old.getExtension(x509.BasicConstraintsExtension)?.ca === true) {
     throw new CertificateError(
       "badCertificate",
-      `"${subject}" is an authority. A new one is made with \`ferrite certs init\`; docs/certificates.md says how to change over.`,
+      `"${subject}" is an authority. A new one is made with \`ferrite certs init\`; docs/operating/certificates.md says how to change over.`,
     );
   }
   const usages = old.getExtension(x509.ExtendedKeyUsageExtension);

@@ -1,4 +1,4 @@
-/** docs/commands.md, written from the table of commands so that it can not be out of date. */
+/** docs/reference/commands.md, written from the table of commands so that it can not be out of date. */
 import type { CommandGroup, CommandSpec } from "./command.ts";
 import { FORESEEN_BY_GROUP, FORESEEN_COMMANDS, type ForeseenCommand } from "./foreseen-commands.ts";
 import type { CommandTable } from "./table.ts";
@@ -35,7 +35,7 @@ Every command of Redis 7.0 beside what Ferrite makes of it, and Ferrite's own.
 | **differs** | in what is said, and in nothing else |
 | **refused** | will not come, for the reason that is given. It is an unknown command, and the error says the reason |
 
-What holds for all of them is in [clients.md](clients.md) and [coming-from-redis.md](coming-from-redis.md#what-differs).
+What holds for all of them is in [clients.md](../using/clients.md) and [migrating-from-redis.md](../getting-started/migrating-from-redis.md#what-differs).
 \`COMMAND DOCS\` has the arguments, complexity and history of each. Commands with sub-commands have \`HELP\`, which lists
 those that are there.
 

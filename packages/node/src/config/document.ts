@@ -1,4 +1,4 @@
-/** docs/configuration.md, written from the table of settings so that it can not be out of date. */
+/** docs/reference/configuration.md, written from the table of settings so that it can not be out of date. */
 import { FIXED_SETTINGS, shownFixed } from "./redis/fixed-settings.ts";
 import { IDLE_DIRECTIVES } from "./redis/idle-directives.ts";
 import {
@@ -84,8 +84,8 @@ A \`redis.conf\` of Redis 7 loads as it is, that of Debian too, and is used in w
 
 | | |
 |---|---|
-| \`user <name> <rules>\` | the first users of a new cluster, as in an [ACL file](users.md#the-acl-file); passwords may be plain text. Later changes are made by \`ACL SETUSER\` |
-| \`rename-command FLUSHALL ""\` | clients of this node call the command by another name, or not at all: say it on every node. [Rules for users](users.md#rules) hold everywhere |
+| \`user <name> <rules>\` | the first users of a new cluster, as in an [ACL file](../operating/users.md#the-acl-file); passwords may be plain text. Later changes are made by \`ACL SETUSER\` |
+| \`rename-command FLUSHALL ""\` | clients of this node call the command by another name, or not at all: say it on every node. [Rules for users](../operating/users.md#rules) hold everywhere |
 | \`min-replicas-to-write\` | refused with too few \`peers\`: a write is on a majority before it is answered |
 | \`replicaof\`, \`cluster-enabled yes\`, \`loadmodule\`, \`tls-key-file-pass\` | refused, with what to do instead |
 

@@ -1,6 +1,6 @@
 /**
  * Every setting of a node, once: its name (redis.conf's where Redis has the setting), its kind, its default and what
- * it means. Flags, environment variables, the file, CONFIG GET and SET and docs/configuration.md all come from here.
+ * it means. Flags, environment variables, the file, CONFIG GET and SET and docs/reference/configuration.md all come from here.
  */
 import type { SettingValues } from "./setting-values.ts";
 import { AGREED_SETTINGS } from "./table/agreed-settings.ts";

@@ -18,7 +18,7 @@
  * A node that asks has a place when a member says so, and a member says so when the log of its cluster does: a majority
  * has agreed. So nothing is written to a new disk on the word of one old disk that turns up alone. A cluster that was formed
  * is forgotten by all expected nodes only when all of their disks are gone at once; then they form another, though it may
- * live on elsewhere: name a node more in peers than can be lost together (docs/membership.md).
+ * live on elsewhere: name a node more in peers than can be lost together (docs/operating/membership.md).
  */
 import type { HintedMember } from "./hello.ts";
 import type { Genesis, Member } from "../members/member.ts";

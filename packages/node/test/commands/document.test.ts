@@ -6,7 +6,7 @@ import { commandsMarkdown } from "../../src/commands/document.ts";
 import { FORESEEN_COMMANDS } from "../../src/commands/foreseen-commands.ts";
 import { CommandTable } from "../../src/commands/table.ts";
 
-const PAGE = new URL("../../../../docs/commands.md", import.meta.url);
+const PAGE = new URL("../../../../docs/reference/commands.md", import.meta.url);
 const table = createCommandTable();
 
 /** How the page names a command. */
@@ -14,7 +14,7 @@ function shown(name: string): string {
   return `| \`${name.toUpperCase().replace("|", " ")}\` |`;
 }
 
-describe("docs/commands.md", () => {
+describe("docs/reference/commands.md", () => {
   it("is what the table of commands says (`pnpm pages` writes it anew)", () => {
     const wanted = commandsMarkdown(table);
     if (process.env["REWRITE"] === "1") writeFileSync(PAGE, wanted);

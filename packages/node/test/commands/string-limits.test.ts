@@ -1,4 +1,4 @@
-/** Where strings end for commands that Redis lets go further: docs/commands.md and test/compat/README.md name them. */
+/** Where strings end for commands that Redis lets go further: docs/reference/commands.md and test/compat/README.md name them. */
 import { expect, test } from "vitest";
 import { encodeRequest } from "../../src/resp/multibulk.ts";
 import { Evaluator } from "./evaluator.ts";

@@ -3,9 +3,9 @@ import { describe, expect, it } from "vitest";
 import { configurationMarkdown } from "../../src/config/document.ts";
 import { settingNames } from "../../src/config/schema.ts";
 
-const PAGE = new URL("../../../../docs/configuration.md", import.meta.url);
+const PAGE = new URL("../../../../docs/reference/configuration.md", import.meta.url);
 
-describe("docs/configuration.md", () => {
+describe("docs/reference/configuration.md", () => {
   it("is what the table of settings says (`pnpm pages` writes it anew)", () => {
     const wanted = configurationMarkdown();
     if (process.env["REWRITE"] === "1") writeFileSync(PAGE, wanted);

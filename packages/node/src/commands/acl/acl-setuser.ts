@@ -17,7 +17,7 @@ export const aclSetuser: EdgeCommand = {
   name: "acl|setuser",
   summary: "Makes a user, or changes its rules",
   differs:
-    "holds in the whole cluster before it is answered; takes more rules ([users.md](users.md#rules)) and refuses some that Redis reads in a way nobody means",
+    "holds in the whole cluster before it is answered; takes more rules ([users.md](../operating/users.md#rules)) and refuses some that Redis reads in a way nobody means",
   complexity: "O(N) in the rules given",
   since: "6.0.0",
   group: "server",

@@ -9,7 +9,7 @@ export const auth: EdgeCommand = {
   answersLater: true,
   name: "auth",
   summary: "Logs a user in",
-  differs: "guesses are slowed down ([security.md](security.md#before-login))",
+  differs: "guesses are slowed down ([security.md](../operating/security.md#before-login))",
   complexity: "O(N) in the passwords of the user",
   since: "1.0.0",
   group: "connection",

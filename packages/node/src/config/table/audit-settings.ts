@@ -18,7 +18,7 @@ export const AUDIT_SETTINGS: {
     kind: yesNo,
     defaultText: "yes",
     about:
-      "Whether logins, denials, changes of users and settings, dangerous commands and refused connections are recorded in files below `dir`, in `audit`. See docs/audit.md.",
+      "Whether logins, denials, changes of users and settings, dangerous commands and refused connections are recorded in files below `dir`, in `audit`. See docs/operating/audit-log.md.",
     common: true,
   },
   auditKeys: {

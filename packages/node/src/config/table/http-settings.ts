@@ -31,7 +31,7 @@ export const HTTP_SETTINGS: {
     defaultText: "",
     defaultMeaning: "none",
     about:
-      "A file with named tokens for HTTP and what each may do, a line each (docs/http.md). A change counts within a second, without a restart.",
+      "A file with named tokens for HTTP and what each may do, a line each (docs/reference/http-api.md). A change counts within a second, without a restart.",
     live: true,
     common: true,
   },

@@ -1,5 +1,5 @@
 /**
- * What thresholds are worth with a real embedding model: docs/semantic-cache.md has the table. A language model has written and labelled
+ * What thresholds are worth with a real embedding model: docs/using/semantic-cache.md has the table. A language model has written and labelled
  * the questions of pairs.tsv: the second of a line is the first one `reworded` or `retold`, or near to it and `different`.
  */
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
@@ -14,7 +14,7 @@ import { startNode } from "../../../../src/start/start-node.ts";
 const MODEL = "all-MiniLM-L6-v2";
 const DIMENSIONS = 384;
 const AT_ONCE = 40;
-const PAGE = new URL("../../../../../../docs/semantic-cache.md", import.meta.url);
+const PAGE = new URL("../../../../../../docs/using/semantic-cache.md", import.meta.url);
 const ROW = /^\| (0\.\d\d) \|.*$/gm;
 
 interface Question {
