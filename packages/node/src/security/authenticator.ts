@@ -14,11 +14,11 @@
 import { hash, randomBytes } from "node:crypto";
 import { formatStoredPassword } from "@ferrite/acl";
 import type { User, UserTable } from "@ferrite/acl";
+import type { ClientOrigin } from "../commands/views/client-view.ts";
 import type { ServerLogger } from "../logging/server-logger.ts";
 import type { AuthenticationResult, RefusalReason } from "./authentication-result.ts";
 import type { AuthThrottle, ThrottleTicket } from "./auth-throttle.ts";
 import { addressGroup, isLocalOrigin, UNIX_SOCKET_ADDRESS } from "./client-origin.ts";
-import type { ClientOrigin } from "./client-origin.ts";
 import { CredentialCache } from "./credential-cache.ts";
 import { EqualWork } from "./equal-work.ts";
 import type { Hashing, HashingOrder } from "./hashing/hashing-service.ts";

@@ -1,7 +1,7 @@
 /** Both ends of a client's connection, as CLIENT LIST, logs and the trail print them. */
 import type { Socket } from "node:net";
+import type { ClientOrigin } from "../commands/views/client-view.ts";
 import { originOfAddress } from "./client-origin.ts";
-import type { ClientOrigin } from "./client-origin.ts";
 import type { ClientPlace } from "./pre-auth-registry.ts";
 
 /** Both ends of a client's connection, and where from it comes. */

@@ -4,7 +4,7 @@
  */
 import { isIPv4, isIPv6 } from "node:net";
 
-export type ClientOrigin = "loopback" | "unix" | "remote";
+import type { ClientOrigin } from "../commands/views/client-view.ts";
 
 /** How addresses of Unix socket clients are written where an address is asked for. */
 export const UNIX_SOCKET_ADDRESS = "unix";

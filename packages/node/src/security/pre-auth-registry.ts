@@ -3,8 +3,8 @@
  * take the places of those who have a password. Clients on this machine have their deadline but take no places, so that
  * the administrator gets in while strangers hold all of them.
  */
+import type { ClientOrigin } from "../commands/views/client-view.ts";
 import { addressGroup, isLocalOrigin } from "./client-origin.ts";
-import type { ClientOrigin } from "./client-origin.ts";
 
 export interface PreAuthLimits {
   /** unauthenticated-clients-max */

@@ -4,8 +4,8 @@
  * matter of this machine, and everyone else has to say who they are.
  */
 import type { User, UserTable } from "@ferrite/acl";
+import type { ClientOrigin } from "../commands/views/client-view.ts";
 import { isLocalOrigin } from "./client-origin.ts";
-import type { ClientOrigin } from "./client-origin.ts";
 
 /** refuse: say why and close. unauthenticated: AUTH is needed. implicitDefault: is the default user from the start. */
 export type Admission = "refuse" | "unauthenticated" | "implicitDefault";

@@ -7,7 +7,8 @@
  * So neither strangers nor a program's idle connections hold them for good. Clients on this machine and those from
  * elsewhere have as many each: no flood from the network keeps out who sits at the machine.
  */
-import { isLocalOrigin, type ClientOrigin } from "./client-origin.ts";
+import type { ClientOrigin } from "../commands/views/client-view.ts";
+import { isLocalOrigin } from "./client-origin.ts";
 
 /** One that is taken. */
 interface Place {

@@ -10,13 +10,12 @@ import { connectionRefused, type ConnectionRefusal } from "../audit/events.ts";
 import type { RunnableCommand } from "../commands/command.ts";
 import { LOADING } from "../commands/error-texts.ts";
 import type { NodeConfig } from "../config/node-config.ts";
-import type { ClientOrigin } from "../security/client-origin.ts";
 import { PreAuthRegistry } from "../security/pre-auth-registry.ts";
 import { ReservedPlaces } from "../security/reserved-places.ts";
 import { admission, PROTECTED_MODE_REFUSAL, type Admission } from "../security/protected-mode.ts";
 import { placeOf, type ClientEnds } from "../security/client-ends.ts";
 import type { ClientTls } from "../certificates/client-tls.ts";
-import type { ClientView } from "../commands/views/client-view.ts";
+import type { ClientOrigin, ClientView } from "../commands/views/client-view.ts";
 import type { ServerCounters } from "../commands/views/server-view.ts";
 
 /** What is known of a client at the door. */

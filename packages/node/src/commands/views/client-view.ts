@@ -1,10 +1,12 @@
 import type { User, UserTable } from "@ferrite/acl";
 import type { ClientTls } from "../../certificates/client-tls.ts";
-import type { ClientOrigin } from "../../security/client-origin.ts";
 import type { Consistency } from "../consistency-levels.ts";
 import type { ClientSubscriptions } from "./client-subscriptions.ts";
 import type { ClientTracking } from "./client-tracking.ts";
 import type { TransactionView } from "./transaction-view.ts";
+
+/** Whether a client connected from this machine, and how. */
+export type ClientOrigin = "loopback" | "unix" | "remote";
 
 /**
  * Ends the waiting of a client as its timeout would, or with an error, unless it is answered first; `done` hears whether it was ended.
