@@ -4,7 +4,14 @@ import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
 
 import { checkBoundaries } from "./boundaries/check.ts";
-import { floors, HOUSE, packageRules, roomRules, type Builtins } from "./boundaries/rules.ts";
+import {
+  folderRules,
+  groups,
+  modules,
+  NODE_SOURCE,
+  packageRules,
+  type Builtins,
+} from "./boundaries/rules.ts";
 
 const { values } = parseArgs({ options: { root: { type: "string" } } });
 const root = values.root ?? dirname(dirname(fileURLToPath(import.meta.url)));
@@ -17,14 +24,15 @@ function printRules(): void {
     const ours = [...rule.values, ...types].join(", ") || "none of ours";
     console.log(`  ${name.padEnd(8)} may import ${ours}; ${builtins(rule.builtins)}`);
   }
-  for (const room of roomRules) {
-    const types = room.types.map((type) => `${type} (types)`);
-    const rooms = [...room.values, ...types, ...room.packages].join(", ") || "itself only";
-    console.log(`  ${room.folder} may import ${rooms}; ${builtins(room.builtins)}`);
+  for (const rule of folderRules) {
+    const types = rule.types.map((type) => `${type} (types)`);
+    const allowed = [...rule.values, ...types, ...rule.packages].join(", ") || "itself only";
+    console.log(`  ${rule.folder} may import ${allowed}; ${builtins(rule.builtins)}`);
   }
-  console.log(`  ${HOUSE}, from the top floor down:`);
-  for (const rooms of floors) {
-    console.log(`    ${rooms.join("  ")}`);
+  console.log(`  ${NODE_SOURCE}, from the top layer down:`);
+  for (const names of groups) {
+    const inside = (modules[names[0]] ?? []).map((layer) => layer.join(", ")).join(" > ");
+    console.log(`    ${names.join(", ").padEnd(12)} ${inside}`.trimEnd());
   }
 }
 

@@ -6,13 +6,15 @@ import { listFiles } from "../source-files.ts";
 import { findCircles, type FileImport } from "./circles.ts";
 import { findImports, type ImportStatement } from "./imports.ts";
 import {
-  floors,
-  HOUSE,
+  folderRules,
+  groups,
+  modules,
+  NODE_SOURCE,
   packageRules,
-  roomRules,
   type Builtins,
+  type FolderRule,
+  type Layers,
   type PackageRule,
-  type RoomRule,
 } from "./rules.ts";
 
 export interface BoundaryReport {
@@ -53,7 +55,7 @@ export function checkBoundaries(root: string): BoundaryReport {
     }
     problems.push(...findCircles(inside));
   }
-  problems.push(...emptyRooms(root));
+  problems.push(...emptyFolders(root));
   return { problems, fileCount, importCount };
 }
 
@@ -66,28 +68,28 @@ function explain(
   statement: ImportStatement,
 ): string | null {
   const { specifier } = statement;
-  const room = roomRules.find((candidate) => file.startsWith(`${candidate.folder}/`));
+  const limits = folderRules.find((candidate) => file.startsWith(`${candidate.folder}/`));
   if (specifier.startsWith(".")) {
-    return explainRelative(rule, room, file, statement);
+    return explainRelative(rule, limits, file, statement);
   }
   if (isBuiltin(specifier)) {
-    return explainBuiltin(room?.builtins ?? rule.builtins, specifier);
+    return explainBuiltin(limits?.builtins ?? rule.builtins, specifier);
   }
   const target = packageOf(specifier);
   if (!declared.has(target)) {
     return `not declared in ${rule.folder}/package.json`;
   }
   if (target.startsWith(OURS)) {
-    return explainOurs(packageName, rule, room, target.slice(OURS.length), statement);
+    return explainOurs(packageName, rule, limits, target.slice(OURS.length), statement);
   }
-  return room === undefined || room.registry.includes(target)
+  return limits === undefined || limits.registry.includes(target)
     ? null
-    : `${room.folder} imports no package from the registry`;
+    : `${limits.folder} imports no package from the registry`;
 }
 
 function explainRelative(
   rule: PackageRule,
-  room: RoomRule | undefined,
+  limits: FolderRule | undefined,
   file: string,
   statement: ImportStatement,
 ): string | null {
@@ -95,33 +97,34 @@ function explainRelative(
   if (!target.startsWith(`${rule.folder}/src/`)) {
     return `leaves ${rule.folder}/src; other packages are imported by name, tests never`;
   }
-  if (room === undefined || target.startsWith(`${room.folder}/`)) {
-    return explainFloor(file, target);
+  if (limits === undefined || target.startsWith(`${limits.folder}/`)) {
+    return explainLayers(file, target);
   }
-  const sibling = posix.relative(dirname(room.folder), target).split("/")[0];
-  const allowed =
-    room.values.includes(sibling) || (statement.typeOnly && room.types.includes(sibling));
+  const path = posix.relative(dirname(limits.folder), target);
+  const allowed = [...limits.values, ...(statement.typeOnly ? limits.types : [])];
   const kind = statement.typeOnly ? "types" : "code";
-  return allowed
-    ? explainFloor(file, target)
-    : `${room.folder} may not import ${kind} of ${sibling}`;
+  return allowed.some((each) => `${path}/`.startsWith(`${each}/`))
+    ? explainLayers(file, target)
+    : `${limits.folder} may not import ${kind} of ${path}`;
 }
 
-/** Imports go down, from floor to floor. */
-function explainFloor(file: string, target: string): string | null {
-  if (!file.startsWith(`${HOUSE}/`)) {
+/** Imports point down: from group to group, and from module to module inside a group. */
+function explainLayers(file: string, target: string): string | null {
+  if (!file.startsWith(`${NODE_SOURCE}/`)) {
     return null;
   }
-  const [from, to] = [file, target].map((path) => posix.relative(HOUSE, path).split("/")[0]);
-  if (from === to) {
-    return null;
+  const [from, to] = [file, target].map((path) => posix.relative(NODE_SOURCE, path).split("/"));
+  if (from[0] !== to[0]) {
+    return explainOrder(groups, from[0], to[0]);
   }
-  const [above, below] = [from, to].map((room) =>
-    floors.findIndex((rooms) => rooms.includes(room)),
-  );
+  const layers = modules[from[0]];
+  return layers === undefined || from[1] === to[1] ? null : explainOrder(layers, from[1], to[1]);
+}
+
+function explainOrder(layers: Layers, from: string, to: string): string | null {
+  const [above, below] = [from, to].map((name) => layers.findIndex((each) => each.includes(name)));
   if (above === -1 || below === -1) {
-    const missing = above === -1 ? from : to;
-    return `${HOUSE}/${missing} has no place among the floors (scripts/boundaries/rules.ts)`;
+    return `${above === -1 ? from : to} is in no layer of scripts/boundaries/rules.ts`;
   }
   return above < below ? null : `${to} is not below ${from}`;
 }
@@ -138,13 +141,13 @@ function explainBuiltin(allowed: Builtins, specifier: string): string | null {
 function explainOurs(
   packageName: string,
   rule: PackageRule,
-  room: RoomRule | undefined,
+  limits: FolderRule | undefined,
   target: string,
   statement: ImportStatement,
 ): string | null {
-  // Which doors a package has is its `exports`; the compiler finds an import of anything else.
-  if (room !== undefined && !room.packages.includes(target)) {
-    return `${room.folder} may not import ${target}`;
+  // A package's entry points are its `exports`; the compiler finds an import of anything else.
+  if (limits !== undefined && !limits.packages.includes(target)) {
+    return `${limits.folder} may not import ${target}`;
   }
   if (rule.values.includes(target)) {
     return null;
@@ -163,11 +166,11 @@ function checkManifest(rule: PackageRule, declared: ReadonlySet<string>): string
     .map((name) => `${rule.folder}/package.json: may not depend on ${name}`);
 }
 
-/** A room that was renamed would be checked no more, in silence. */
-function emptyRooms(root: string): string[] {
-  return roomRules
-    .filter((room) => listFiles(root, room.folder, [".ts"]).length === 0)
-    .map((room) => `${room.folder}: no source file was found, so nothing was checked`);
+/** The rule of a renamed folder would silently stop applying. */
+function emptyFolders(root: string): string[] {
+  return folderRules
+    .filter((limits) => listFiles(root, limits.folder, [".ts"]).length === 0)
+    .map((limits) => `${limits.folder}: no source file was found, so nothing was checked`);
 }
 
 function declaredDependencies(root: string, folder: string): ReadonlySet<string> {

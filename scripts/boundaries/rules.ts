@@ -23,12 +23,12 @@ export interface PackageRule {
 }
 
 /** A folder inside a package that promises more than its package does. */
-export interface RoomRule {
+export interface FolderRule {
   /** Folder below the root. */
   readonly folder: string;
-  /** Sibling folders whose code it may import; itself is always allowed. */
+  /** Paths, relative to its parent, whose code it may import; itself is always allowed. */
   readonly values: readonly string[];
-  /** Sibling folders of which it may import types. */
+  /** Paths, relative to its parent, whose types it may import. */
   readonly types: readonly string[];
   readonly builtins: Builtins;
   /** Packages from the registry that it may import. */
@@ -45,96 +45,76 @@ export const packageRules: Readonly<Record<string, PackageRule>> = {
   cli: { folder: "packages/cli", values: ["node", "acl"], types: [], builtins: "any" },
 };
 
-/**
- * The floors of `packages/node/src`, from the top down to the ground, with the rooms on each. A room imports from the floors
- * below its own, types included, and from no neighbour.
- */
-export const floors: readonly (readonly string[])[] = [
-  ["index.ts", "simulation.ts"],
-  ["backup"],
-  ["start"],
-  ["metrics"],
-  ["server", "repair", "checkup"],
-  ["access", "at-rest", "discovery", "peers", "probes", "gossip", "http", "pubsub", "tracking"],
-  ["answers", "audit", "element-index", "replica", "node-handle.ts"],
-  ["config", "state", "vector-thread"],
-  ["commands"],
-  ["certificates", "security", "members"],
-  ["resp", "rdb", "lua", "vectors", "text-files", "logging", "machine"],
-];
-export const HOUSE = "packages/node/src";
+export const NODE_SOURCE = "packages/node/src";
 
-export const roomRules: readonly RoomRule[] = [
+/** Names from the top layer down. A name imports from the layers below its own, types included, and not from its own layer. */
+export type Layers = readonly (readonly string[])[];
+
+/** The groups of `packages/node/src`. */
+export const groups: Layers = [
+  ["index.ts", "simulation.ts"],
+  ["app"],
+  ["diagnostics"],
+  ["server"],
+  ["cluster"],
+  ["search"],
+  ["security"],
+  ["config"],
+  ["engine"],
+  ["platform"],
+];
+
+/** The modules inside each group. `config` is one module. */
+export const modules: Readonly<Record<string, Layers>> = {
+  app: [["backup"], ["startup"]],
+  diagnostics: [["metrics"], ["doctor"]],
+  server: [["redis"], ["http", "pubsub", "tracking"]],
+  cluster: [["disk-repair"], ["discovery", "transport", "failure-detector", "gossip"], ["replica"]],
+  search: [["semantic-cache", "vector-set-index"], ["worker"]],
+  security: [["authorization", "encryption-at-rest"], ["audit"], ["authentication"]],
+  engine: [
+    ["state-machine"],
+    ["commands"],
+    ["membership"],
+    ["resp", "rdb", "lua", "vectors", "feature-level.ts"],
+  ],
+  platform: [["tls"], ["files", "logging", "os"]],
+};
+
+const NOTHING = { values: [], types: [], builtins: [], registry: [], packages: [] } as const;
+const ENGINE = `${NODE_SOURCE}/engine`;
+
+/** The first rule whose folder contains a file applies to it. */
+export const folderRules: readonly FolderRule[] = [
+  { ...NOTHING, folder: "packages/storage/src/keyspace" },
+  { ...NOTHING, folder: `${ENGINE}/resp`, builtins: ["node:buffer"] },
+  { ...NOTHING, folder: `${ENGINE}/rdb`, builtins: ["node:buffer"] },
   {
-    folder: "packages/storage/src/keyspace",
-    values: [],
-    types: [],
-    builtins: [],
-    registry: [],
-    packages: [],
-  },
-  {
-    folder: "packages/node/src/resp",
-    values: [],
-    types: [],
+    ...NOTHING,
+    folder: `${ENGINE}/commands`,
+    values: ["resp", "rdb", "lua", "vectors", "membership", "feature-level.ts"],
+    types: ["../platform/tls"],
     builtins: ["node:buffer"],
-    registry: [],
-    packages: [],
-  },
-  {
-    folder: "packages/node/src/rdb",
-    values: [],
-    types: [],
-    builtins: ["node:buffer"],
-    registry: [],
-    packages: [],
-  },
-  {
-    folder: "packages/node/src/lua",
-    values: [],
-    types: [],
-    builtins: [],
-    registry: [],
-    packages: [],
-  },
-  {
-    folder: "packages/node/src/vectors",
-    values: [],
-    types: [],
-    builtins: [],
-    registry: [],
-    packages: [],
-  },
-  {
-    folder: "packages/node/src/text-files",
-    values: [],
-    types: [],
-    builtins: ["node:buffer", "node:crypto", "node:fs", "node:fs/promises", "node:path"],
-    registry: [],
-    packages: [],
-  },
-  {
-    folder: "packages/node/src/commands",
-    values: ["resp", "rdb", "lua", "vectors", "members"],
-    types: ["certificates", "security"],
-    builtins: ["node:buffer"],
-    registry: [],
     packages: ["storage", "acl", "raft"],
   },
   {
-    folder: "packages/node/src/members",
-    values: [],
-    types: [],
-    builtins: [],
+    ...NOTHING,
+    folder: `${ENGINE}/membership`,
+    values: ["feature-level.ts"],
     registry: ["zod"],
     packages: ["raft"],
   },
   {
-    folder: "packages/node/src/state",
-    values: ["resp", "lua", "members", "commands"],
-    types: [],
+    ...NOTHING,
+    folder: `${ENGINE}/state-machine`,
+    values: ["resp", "lua", "membership", "commands", "feature-level.ts"],
     builtins: ["node:buffer"],
-    registry: [],
     packages: ["storage", "acl", "raft"],
+  },
+  { ...NOTHING, folder: ENGINE },
+  {
+    ...NOTHING,
+    folder: `${NODE_SOURCE}/platform/files`,
+    builtins: ["node:buffer", "node:crypto", "node:fs", "node:fs/promises", "node:path"],
   },
 ];

@@ -16,7 +16,7 @@ export const BLOB_SIZE_BYTES_MAX = 300_000;
 
 /** Files that may be longer, each with its reason. A file that got short again must leave. */
 export const longFiles: Readonly<Record<string, string>> = {
-  "packages/node/src/lua/machine/interpreter.ts":
+  "packages/node/src/engine/lua/machine/interpreter.ts":
     "one loop carries out all instructions: calls between them would cost more than they do",
 };
 

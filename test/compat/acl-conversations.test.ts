@@ -1,6 +1,6 @@
 /** The conversations of acl-conversations.ts, had with redis-server and with a running node: every reply is compared. */
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { escapeBytes } from "../../packages/node/test/commands/transcript.ts";
+import { escapeBytes } from "../../packages/node/test/engine/commands/transcript.ts";
 import { TestCluster } from "../e2e/harness/cluster.ts";
 import { freePorts } from "../e2e/harness/free-ports.ts";
 import { CONVERSATIONS } from "./acl-conversations.ts";
@@ -11,7 +11,7 @@ import { missingRedis, startRedis } from "./redis-server.ts";
 import { encodeWords } from "./requests.ts";
 import { SocketTarget } from "./socket-target.ts";
 import type { Session, Target } from "./target.ts";
-import { readReply } from "../../packages/node/test/commands/reply-tree.ts";
+import { readReply } from "../../packages/node/test/engine/commands/reply-tree.ts";
 
 const missing = missingRedis();
 /** Said of a connection that was closed instead of an answer. */

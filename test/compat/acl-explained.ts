@@ -2,8 +2,8 @@
  * Where access control may answer otherwise than redis-server does, each with its reason (README.md says more). What is
  * masked is masked in both replies; the rest is compared byte for byte.
  */
-import type { ReplyNode } from "../../packages/node/test/commands/reply-tree.ts";
-import { printReply, readReply } from "../../packages/node/test/commands/reply-tree.ts";
+import type { ReplyNode } from "../../packages/node/test/engine/commands/reply-tree.ts";
+import { printReply, readReply } from "../../packages/node/test/engine/commands/reply-tree.ts";
 import { CLIENT_FIELDS, explainClusterDifference } from "./cluster-explained.ts";
 
 interface Mask {

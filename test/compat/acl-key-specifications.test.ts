@@ -4,12 +4,16 @@
  * comes from here (S01, S07, F40, F48).
  */
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { readReply } from "../../packages/node/test/commands/reply-tree.ts";
-import type { ReplyNode } from "../../packages/node/test/commands/reply-tree.ts";
-import { acceptsCount } from "../../packages/node/src/commands/arity.ts";
-import type { KeyFlag, KeySpec, ReadCommand } from "../../packages/node/src/commands/command.ts";
-import { extractKeys } from "../../packages/node/src/commands/key-extraction.ts";
-import { Argv } from "../../packages/node/src/resp/argv.ts";
+import { readReply } from "../../packages/node/test/engine/commands/reply-tree.ts";
+import type { ReplyNode } from "../../packages/node/test/engine/commands/reply-tree.ts";
+import { acceptsCount } from "../../packages/node/src/engine/commands/arity.ts";
+import type {
+  KeyFlag,
+  KeySpec,
+  ReadCommand,
+} from "../../packages/node/src/engine/commands/command.ts";
+import { extractKeys } from "../../packages/node/src/engine/commands/key-extraction.ts";
+import { Argv } from "../../packages/node/src/engine/resp/argv.ts";
 import { report } from "../e2e/harness/cluster.ts";
 import { textsOf } from "./acl-vocabulary.ts";
 import { Prng } from "./prng.ts";

@@ -2,7 +2,7 @@
  * One story about users, told to two servers: rules are set one call after the other, the users are listed and
  * described, asked about (ACL DRYRUN), then logged in and let loose. What the servers say differently is returned.
  */
-import { escapeBytes } from "../../packages/node/test/commands/transcript.ts";
+import { escapeBytes } from "../../packages/node/test/engine/commands/transcript.ts";
 import { explainAclDifference } from "./acl-explained.ts";
 import { compareUsers } from "./acl-users.ts";
 import { encodeWords } from "./requests.ts";

@@ -5,8 +5,8 @@
  * it has to print them as it prints those of its own. All else is compared as it is, and each line of ACL LIST has to say
  * what ACL GETUSER says.
  */
-import { readReply } from "../../packages/node/test/commands/reply-tree.ts";
-import type { ReplyNode } from "../../packages/node/test/commands/reply-tree.ts";
+import { readReply } from "../../packages/node/test/engine/commands/reply-tree.ts";
+import type { ReplyNode } from "../../packages/node/test/engine/commands/reply-tree.ts";
 import { textsOf } from "./acl-vocabulary.ts";
 import { encodeWords } from "./requests.ts";
 import type { Session } from "./target.ts";

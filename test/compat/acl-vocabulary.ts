@@ -1,6 +1,6 @@
 /** What ACL rules of both servers may speak of: the commands that both have, and the categories of either. */
-import type { ReplyNode } from "../../packages/node/test/commands/reply-tree.ts";
-import { readReply } from "../../packages/node/test/commands/reply-tree.ts";
+import type { ReplyNode } from "../../packages/node/test/engine/commands/reply-tree.ts";
+import { readReply } from "../../packages/node/test/engine/commands/reply-tree.ts";
 import type { AclVocabulary } from "./acl-rule-generator.ts";
 import { encodeWords } from "./requests.ts";
 import type { Session } from "./target.ts";

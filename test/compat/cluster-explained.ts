@@ -2,8 +2,8 @@
  * Where a running node may differ from redis-server beyond what `explained.ts` says of single commands: what names the
  * process, the connection or the cluster. Such parts are masked in both replies; the rest is compared byte for byte.
  */
-import { printReply, readReply } from "../../packages/node/test/commands/reply-tree.ts";
-import type { ReplyNode } from "../../packages/node/test/commands/reply-tree.ts";
+import { printReply, readReply } from "../../packages/node/test/engine/commands/reply-tree.ts";
+import type { ReplyNode } from "../../packages/node/test/engine/commands/reply-tree.ts";
 import { explainDifference } from "./explained.ts";
 
 interface Mask {

@@ -1,5 +1,5 @@
 /** Ways to put the same requests to a running cluster. */
-import { readReply } from "../../packages/node/test/commands/reply-tree.ts";
+import { readReply } from "../../packages/node/test/engine/commands/reply-tree.ts";
 import { encodeWords } from "./requests.ts";
 import type { Session, Target } from "./target.ts";
 

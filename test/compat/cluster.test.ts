@@ -4,7 +4,7 @@
  */
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { createCommandTable, FORESEEN_COMMANDS } from "@ferrite/node/simulation";
-import { readReply } from "../../packages/node/test/commands/reply-tree.ts";
+import { readReply } from "../../packages/node/test/engine/commands/reply-tree.ts";
 import { report, TestCluster } from "../e2e/harness/cluster.ts";
 import { freePorts } from "../e2e/harness/free-ports.ts";
 import { EdgeGenerator } from "./cluster-edge-generator.ts";

@@ -2,7 +2,7 @@
  * Several clients of one server that talk in turn. After each request all of them send a PING of their own: what came before its
  * answer is what the request has led to, for that client. So two servers can be compared although nobody knows how many messages come.
  */
-import { RawClient } from "../../packages/node/test/server/support/raw-client.ts";
+import { RawClient } from "../../packages/node/test/server/redis/support/raw-client.ts";
 
 export interface Line {
   readonly client: string;

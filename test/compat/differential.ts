@@ -1,5 +1,5 @@
 /** Gives the same requests to two targets and compares every raw reply. */
-import { escapeBytes } from "../../packages/node/test/commands/transcript.ts";
+import { escapeBytes } from "../../packages/node/test/engine/commands/transcript.ts";
 import type { Profile } from "./command-generator.ts";
 import { CommandGenerator } from "./command-generator.ts";
 import { explainDifference } from "./explained.ts";

@@ -7,7 +7,7 @@ import {
   printReply,
   readReply,
   type ReplyNode,
-} from "../../packages/node/test/commands/reply-tree.ts";
+} from "../../packages/node/test/engine/commands/reply-tree.ts";
 import { CommandGenerator, type Profile } from "./command-generator.ts";
 import { Prng } from "./prng.ts";
 import { missingRedis, startRedis, type RedisServer } from "./redis-server.ts";

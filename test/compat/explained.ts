@@ -1,9 +1,12 @@
 /**
  * Where Ferrite may differ from redis-server, each with its reason (README.md says more). Everything else is a defect.
  */
-import { isDescription, withoutOwnWords } from "../../packages/node/test/commands/own-words.ts";
-import type { ReplyNode } from "../../packages/node/test/commands/reply-tree.ts";
-import { printReply, readReply } from "../../packages/node/test/commands/reply-tree.ts";
+import {
+  isDescription,
+  withoutOwnWords,
+} from "../../packages/node/test/engine/commands/own-words.ts";
+import type { ReplyNode } from "../../packages/node/test/engine/commands/reply-tree.ts";
+import { printReply, readReply } from "../../packages/node/test/engine/commands/reply-tree.ts";
 import { isSameButTimes } from "./stream-times.ts";
 
 /** The last moment Ferrite stores exactly, in Unix ms; Redis takes 63 bits. */

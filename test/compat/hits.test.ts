@@ -1,6 +1,6 @@
 /** Made-up requests to redis-server and to our command table count the same `keyspace_hits` and `keyspace_misses`. */
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { Evaluator } from "../../packages/node/test/commands/evaluator.ts";
+import { Evaluator } from "../../packages/node/test/engine/commands/evaluator.ts";
 import { CommandGenerator, type Profile } from "./command-generator.ts";
 import { Prng } from "./prng.ts";
 import { installedVersion, missingRedis, startRedis, type RedisServer } from "./redis-server.ts";

@@ -3,8 +3,8 @@
  * as changed. COMPAT_SEEDS=n runs more, COMPAT_FIRST_SEED=n starts elsewhere.
  */
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { Evaluator } from "../../packages/node/test/commands/evaluator.ts";
-import { readReply } from "../../packages/node/test/commands/reply-tree.ts";
+import { Evaluator } from "../../packages/node/test/engine/commands/evaluator.ts";
+import { readReply } from "../../packages/node/test/engine/commands/reply-tree.ts";
 import { CommandGenerator, type Profile } from "./command-generator.ts";
 import { explainNews } from "./explained-news.ts";
 import { HeardNews, type KeyNews } from "./key-news.ts";

@@ -1,5 +1,5 @@
 /** What a request has done to keys, as somebody hears of it who asked for that. */
-import type { KeyHearer } from "../../packages/node/src/state/key-changes.ts";
+import type { KeyHearer } from "../../packages/node/src/engine/state-machine/key-changes.ts";
 
 /** A letter of `notify-keyspace-events` for each class, by its bit in `KeyEvent`. */
 const CLASS_LETTERS = "g$lshztdxen";

@@ -1,6 +1,6 @@
 /** Unions, intersections and differences of sets and sorted sets of very different sizes, which made-up requests seldom reach. */
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { OWN_READERS_MAX } from "../../packages/node/src/commands/set-readers.ts";
+import { OWN_READERS_MAX } from "../../packages/node/src/engine/commands/set-readers.ts";
 import { compareSequences } from "./differential.ts";
 import { explainDifference } from "./explained.ts";
 import { Prng } from "./prng.ts";

@@ -3,7 +3,7 @@
  * table. COMPAT_SEEDS=n makes up more.
  */
 import { expect, test } from "vitest";
-import { Evaluator } from "../../packages/node/test/commands/evaluator.ts";
+import { Evaluator } from "../../packages/node/test/engine/commands/evaluator.ts";
 import { HeardNews } from "./key-news.ts";
 import { Prng } from "./prng.ts";
 import { RedisNews } from "./redis-news.ts";

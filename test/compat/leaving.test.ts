@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import type { NodeSession } from "../../packages/cli/src/connection/node-session.ts";
 import { OneNode } from "../../packages/cli/test/user/one-node.ts";
-import { RandomVectors } from "../../packages/node/test/vectors/random-vectors.ts";
+import { RandomVectors } from "../../packages/node/test/engine/vectors/random-vectors.ts";
 import { eventually } from "../e2e/harness/eventually.ts";
 import { freePorts } from "../e2e/harness/free-ports.ts";
 import { openSession } from "./key-contents.ts";

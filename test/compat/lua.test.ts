@@ -10,7 +10,7 @@ import {
   RECORDING,
   SHOWING,
   ShownScripts,
-} from "../../packages/node/test/lua/shown-scripts.ts";
+} from "../../packages/node/test/engine/lua/shown-scripts.ts";
 import { ScriptGenerator } from "./lua-generator.ts";
 import { Prng } from "./prng.ts";
 import { missingRedis, startRedis, type RedisServer } from "./redis-server.ts";

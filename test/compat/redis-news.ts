@@ -7,7 +7,7 @@ import {
   printReply,
   readReply,
   type ReplyNode,
-} from "../../packages/node/test/commands/reply-tree.ts";
+} from "../../packages/node/test/engine/commands/reply-tree.ts";
 import { ALL_KEYS, eventText, type KeyNews } from "./key-news.ts";
 import { encodeWords } from "./requests.ts";
 import type { SocketTarget } from "./socket-target.ts";

@@ -1,7 +1,7 @@
 /** A server behind a TCP port or a Unix socket. */
 import { connect } from "node:net";
 import type { NetConnectOpts, Socket } from "node:net";
-import { readReply } from "../../packages/node/test/commands/reply-tree.ts";
+import { readReply } from "../../packages/node/test/engine/commands/reply-tree.ts";
 import { encodeWords } from "./requests.ts";
 import type { Session, Target } from "./target.ts";
 

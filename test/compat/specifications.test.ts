@@ -1,8 +1,8 @@
 /** COMMAND INFO and COMMAND DOCS of every command we have say what redis-server says of it, in our own words. */
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { maskNode } from "../../packages/node/test/commands/own-words.ts";
-import type { ReplyNode } from "../../packages/node/test/commands/reply-tree.ts";
-import { printReply, readReply } from "../../packages/node/test/commands/reply-tree.ts";
+import { maskNode } from "../../packages/node/test/engine/commands/own-words.ts";
+import type { ReplyNode } from "../../packages/node/test/engine/commands/reply-tree.ts";
+import { printReply, readReply } from "../../packages/node/test/engine/commands/reply-tree.ts";
 import type { RedisServer } from "./redis-server.ts";
 import { missingRedis, startRedis } from "./redis-server.ts";
 import { encodeWords } from "./requests.ts";

@@ -1,6 +1,6 @@
 /** What streams tell of times: two servers that are asked one after the other do not tell the same. */
-import type { ReplyNode } from "../../packages/node/test/commands/reply-tree.ts";
-import { printReply } from "../../packages/node/test/commands/reply-tree.ts";
+import type { ReplyNode } from "../../packages/node/test/engine/commands/reply-tree.ts";
+import { printReply } from "../../packages/node/test/engine/commands/reply-tree.ts";
 
 /** What stands before a time. */
 const TIMES = new Set(["idle", "seen-time"]);

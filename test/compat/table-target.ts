@@ -1,5 +1,5 @@
 /** Our command table in this process, with the clock of this machine: no server, no network. */
-import { Evaluator } from "../../packages/node/test/commands/evaluator.ts";
+import { Evaluator } from "../../packages/node/test/engine/commands/evaluator.ts";
 import type { Session, Target } from "./target.ts";
 
 export class TableTarget implements Target {

@@ -4,7 +4,7 @@
  * COMPAT_FIRST_SEED=n starts elsewhere.
  */
 import { expect, test } from "vitest";
-import { Evaluator } from "../../packages/node/test/commands/evaluator.ts";
+import { Evaluator } from "../../packages/node/test/engine/commands/evaluator.ts";
 import { CommandGenerator, type Profile } from "./command-generator.ts";
 import { ALL_KEYS, HeardNews, type KeyNews } from "./key-news.ts";
 import { Prng } from "./prng.ts";

@@ -4,7 +4,7 @@
  */
 import { setTimeout as pause } from "node:timers/promises";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { escapeBytes } from "../../packages/node/test/commands/transcript.ts";
+import { escapeBytes } from "../../packages/node/test/engine/commands/transcript.ts";
 import { TestCluster } from "../e2e/harness/cluster.ts";
 import { compareSequences } from "./differential.ts";
 import { Prng } from "./prng.ts";

@@ -5,19 +5,19 @@
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { afterAll, describe, expect, test } from "vitest";
-import type { Exchange } from "../../packages/node/test/commands/transcript.ts";
+import type { Exchange } from "../../packages/node/test/engine/commands/transcript.ts";
 import {
   comparableReply,
   parseTranscript,
   printTranscript,
-} from "../../packages/node/test/commands/transcript.ts";
+} from "../../packages/node/test/engine/commands/transcript.ts";
 import type { RedisServer } from "./redis-server.ts";
 import { binaryOf, missingRedis, startRedis } from "./redis-server.ts";
 
 const missing = missingRedis();
 const mayRewrite = process.env["REWRITE"] === "1";
 const folder = fileURLToPath(
-  new URL("../../packages/node/test/commands/transcripts/", import.meta.url),
+  new URL("../../packages/node/test/engine/commands/transcripts/", import.meta.url),
 );
 const files = readdirSync(folder).filter((name) => name.endsWith(".txt"));
 /** Which version answers; undefined: it does not say. */

@@ -10,8 +10,8 @@ import {
   ATTRIBUTES,
   readRecording,
   RECORDING,
-} from "../../packages/node/test/commands/vector-set/recorded-filters.ts";
-import { readReply } from "../../packages/node/test/commands/reply-tree.ts";
+} from "../../packages/node/test/engine/commands/vector-set/recorded-filters.ts";
+import { readReply } from "../../packages/node/test/engine/commands/reply-tree.ts";
 import { FilterGenerator } from "./filter-generator.ts";
 import { Prng } from "./prng.ts";
 import { missingRedis8, startRedis8, type RedisServer } from "./redis-server.ts";

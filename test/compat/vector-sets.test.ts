@@ -3,7 +3,7 @@
  * commands. Every reply is compared: texts byte for byte, numbers up to what floats differ by. COMPAT_SEEDS=n makes up more.
  */
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { readReply, type ReplyNode } from "../../packages/node/test/commands/reply-tree.ts";
+import { readReply, type ReplyNode } from "../../packages/node/test/engine/commands/reply-tree.ts";
 import { Prng } from "./prng.ts";
 import { missingRedis8, startRedis8, type RedisServer } from "./redis-server.ts";
 import { encodeWords } from "./requests.ts";

@@ -2,7 +2,7 @@
 import { spawnSync } from "node:child_process";
 import { closeSync, existsSync, openSync } from "node:fs";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { BACKUPS_MAX } from "../../packages/node/src/replica/snapshots/backups.ts";
+import { BACKUPS_MAX } from "../../packages/node/src/cluster/replica/snapshots/backups.ts";
 import { FERRITE, TestCluster } from "./harness/cluster.ts";
 
 const FULL_DISK = "/dev/full";

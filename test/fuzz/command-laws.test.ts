@@ -1,6 +1,9 @@
 /** Reads and writes with arguments as they describe them, and at their edges: what holds for all commands holds for each. */
 import { expect, test, vi } from "vitest";
-import type { WriteCommand, WriteContext } from "../../packages/node/src/commands/command.ts";
+import type {
+  WriteCommand,
+  WriteContext,
+} from "../../packages/node/src/engine/commands/command.ts";
 import { Prng } from "../compat/prng.ts";
 import { CommandLaws } from "./command-laws.ts";
 import { commandRound, keyCommands } from "./command-rounds.ts";

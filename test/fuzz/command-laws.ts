@@ -3,12 +3,12 @@ import { KeyAccess } from "@ferrite/acl";
 import {
   AccessRequestFiller,
   newAccessRequest,
-} from "../../packages/node/src/access/request-filler.ts";
-import { commandCatalogue } from "../../packages/node/src/commands/catalogue.ts";
-import type { RunnableCommand } from "../../packages/node/src/commands/command.ts";
-import { valueDigest } from "../../packages/node/src/commands/debug/content-digest.ts";
-import { Evaluator } from "../../packages/node/test/commands/evaluator.ts";
-import { readReply } from "../../packages/node/test/commands/reply-tree.ts";
+} from "../../packages/node/src/security/authorization/request-filler.ts";
+import { commandCatalogue } from "../../packages/node/src/engine/commands/catalogue.ts";
+import type { RunnableCommand } from "../../packages/node/src/engine/commands/command.ts";
+import { valueDigest } from "../../packages/node/src/engine/commands/debug/content-digest.ts";
+import { Evaluator } from "../../packages/node/test/engine/commands/evaluator.ts";
+import { readReply } from "../../packages/node/test/engine/commands/reply-tree.ts";
 import { CollectedBytes, finish } from "../../packages/storage/test/keyspace/snapshot-taking.ts";
 import { ALL_KEYS, HeardNews } from "../compat/key-news.ts";
 import { encodeWords } from "../compat/requests.ts";

@@ -1,5 +1,8 @@
 /** Requests made from what a command says of its arguments (COMMAND DOCS): a new command is tried without a word about it here. */
-import type { CommandArgument, RunnableCommand } from "../../packages/node/src/commands/command.ts";
+import type {
+  CommandArgument,
+  RunnableCommand,
+} from "../../packages/node/src/engine/commands/command.ts";
 import type { Prng } from "../compat/prng.ts";
 
 export const KEYS: readonly string[] = ["a", "b", "c"];

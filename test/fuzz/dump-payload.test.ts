@@ -4,8 +4,8 @@
  */
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { payloadFooter } from "@ferrite/node/rdb";
-import { Evaluator } from "../../packages/node/test/commands/evaluator.ts";
-import { readReply } from "../../packages/node/test/commands/reply-tree.ts";
+import { Evaluator } from "../../packages/node/test/engine/commands/evaluator.ts";
+import { readReply } from "../../packages/node/test/engine/commands/reply-tree.ts";
 import { missingRedis, startRedis, type RedisServer } from "../compat/redis-server.ts";
 import { encodeWords } from "../compat/requests.ts";
 import { announceSeed, roundName, roundRandom, rounds } from "./fuzz-seed.ts";

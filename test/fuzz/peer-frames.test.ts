@@ -4,18 +4,22 @@
  */
 import * as fc from "fast-check";
 import { beforeAll, describe, expect, test } from "vitest";
-import { anyPayload, FROM, TO } from "../../packages/node/test/peers/arbitrary-payload.ts";
-import { PeerError } from "../../packages/node/src/peers/errors.ts";
-import { GROUP_ID } from "../../packages/node/src/peers/frame.ts";
-import { FrameDecoder } from "../../packages/node/src/peers/frame-decoder.ts";
-import { FrameReader } from "../../packages/node/src/peers/frame-reader.ts";
-import { FrameWriter } from "../../packages/node/src/peers/frame-writer.ts";
+import {
+  anyPayload,
+  FROM,
+  TO,
+} from "../../packages/node/test/cluster/transport/arbitrary-payload.ts";
+import { PeerError } from "../../packages/node/src/cluster/transport/errors.ts";
+import { GROUP_ID } from "../../packages/node/src/cluster/transport/frame.ts";
+import { FrameDecoder } from "../../packages/node/src/cluster/transport/frame-decoder.ts";
+import { FrameReader } from "../../packages/node/src/cluster/transport/frame-reader.ts";
+import { FrameWriter } from "../../packages/node/src/cluster/transport/frame-writer.ts";
 import {
   payloadBodyBytes,
   readPayload,
   writePayload,
-} from "../../packages/node/src/peers/payload-codec.ts";
-import type { LinkPayload } from "../../packages/node/src/peers/link-payload.ts";
+} from "../../packages/node/src/cluster/transport/payload-codec.ts";
+import type { LinkPayload } from "../../packages/node/src/cluster/transport/link-payload.ts";
 import { announceSeed, fuzzSeed, roundName, roundRandom, rounds } from "./fuzz-seed.ts";
 import { mutateStream, piecesOf, randomBytes } from "./mutate.ts";
 

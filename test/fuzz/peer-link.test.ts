@@ -11,18 +11,28 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import * as fc from "fast-check";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { anyPayload } from "../../packages/node/test/peers/arbitrary-payload.ts";
-import { BatchBuilder, BatchKind, uuidBytes } from "../../packages/node/src/state/batch.ts";
-import { FEATURE_LEVEL_MAX } from "../../packages/node/src/members/feature-level.ts";
-import { CutFrame, FRAGMENT_HEAD_BYTES } from "../../packages/node/src/peers/fragment.ts";
-import { FRAGMENT_BYTES, FrameKind } from "../../packages/node/src/peers/frame.ts";
-import { FrameWriter } from "../../packages/node/src/peers/frame-writer.ts";
-import { clusterTokenHash } from "../../packages/node/src/peers/genesis.ts";
-import { writeHello } from "../../packages/node/src/peers/hello.ts";
-import type { Hello } from "../../packages/node/src/peers/hello.ts";
-import type { Genesis } from "../../packages/node/src/members/member.ts";
-import { payloadBodyBytes, writePayload } from "../../packages/node/src/peers/payload-codec.ts";
-import type { LinkPayload } from "../../packages/node/src/peers/link-payload.ts";
+import { anyPayload } from "../../packages/node/test/cluster/transport/arbitrary-payload.ts";
+import {
+  BatchBuilder,
+  BatchKind,
+  uuidBytes,
+} from "../../packages/node/src/engine/state-machine/batch.ts";
+import { FEATURE_LEVEL_MAX } from "../../packages/node/src/engine/feature-level.ts";
+import {
+  CutFrame,
+  FRAGMENT_HEAD_BYTES,
+} from "../../packages/node/src/cluster/transport/fragment.ts";
+import { FRAGMENT_BYTES, FrameKind } from "../../packages/node/src/cluster/transport/frame.ts";
+import { FrameWriter } from "../../packages/node/src/cluster/transport/frame-writer.ts";
+import { clusterTokenHash } from "../../packages/node/src/cluster/transport/genesis.ts";
+import { writeHello } from "../../packages/node/src/cluster/transport/hello.ts";
+import type { Hello } from "../../packages/node/src/cluster/transport/hello.ts";
+import type { Genesis } from "../../packages/node/src/engine/membership/member.ts";
+import {
+  payloadBodyBytes,
+  writePayload,
+} from "../../packages/node/src/cluster/transport/payload-codec.ts";
+import type { LinkPayload } from "../../packages/node/src/cluster/transport/link-payload.ts";
 import type { Prng } from "../compat/prng.ts";
 import { report, TestCluster, until } from "../e2e/harness/cluster.ts";
 import { RawPeer } from "../e2e/peers/raw-peer.ts";

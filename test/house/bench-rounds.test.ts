@@ -1,5 +1,5 @@
 import { expect, it, vi } from "vitest";
-import { MOMENT_MS, REST_MOMENTS } from "../../packages/node/src/machine/collect-at-rest.ts";
+import { MOMENT_MS, REST_MOMENTS } from "../../packages/node/src/platform/os/collect-at-rest.ts";
 import { measureRow } from "../bench/measure-row.ts";
 import { PeerSet, type PeerName } from "../bench/peers/peer-set.ts";
 import { handoverRows } from "../bench/rows/handover-rows.ts";

@@ -80,7 +80,7 @@ test.runIf(isRoot)("a node of the image's files serves all of the console", asyn
   try {
     await expect.poll(() => get("/readyz")).toBe("ok\n");
     const page = fileURLToPath(
-      new URL("../../packages/node/src/http/console/page", import.meta.url),
+      new URL("../../packages/node/src/server/http/console/page", import.meta.url),
     );
     for (const name of readdirSync(page).filter(isServed)) {
       const path = name === "index.html" ? "/console" : `/console/${name}`;

@@ -31,7 +31,7 @@ function isThere(from: string, target: string, read: (path: string) => string | 
   return page !== null && (anchor === undefined || anchorsOf(page).includes(anchor));
 }
 
-/** Our files that a page names: `decoder.ts`, `resp/decoder.ts`. */
+/** Our files that a page names: `decoder.ts`, `engine/resp/decoder.ts`. */
 function filesNamedIn(page: string): readonly string[] {
   return [...page.matchAll(/`([\w@][\w@./-]*\.(?:ts|mjs|md))`/g)].map(([, name = ""]) => name);
 }

@@ -36,9 +36,9 @@ describe("A fault is found", () => {
     "packages/raft/src",
     "packages/storage/src/keyspace",
     "packages/acl/src",
-    "packages/node/src/commands",
-    "packages/node/src/members",
-    "packages/node/src/state",
+    "packages/node/src/engine/commands",
+    "packages/node/src/engine/membership",
+    "packages/node/src/engine/state-machine",
   ];
   const promise = "async function later(): Promise<void> {}\n";
   const union =

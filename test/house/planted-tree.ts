@@ -5,7 +5,7 @@ import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { afterAll } from "vitest";
 
-import { roomRules } from "../../scripts/boundaries/rules.ts";
+import { folderRules } from "../../scripts/boundaries/rules.ts";
 
 /** Folder of the repository. */
 export const repository = fileURLToPath(new URL("../..", import.meta.url));
@@ -33,7 +33,7 @@ export class PlantedTree {
   readonly root: string;
 
   constructor() {
-    this.root = mkdtempSync(join(tmpdir(), "ferrite-house-"));
+    this.root = mkdtempSync(join(tmpdir(), "ferrite-planted-"));
     planted.push(this.root);
     for (const file of CONFIGURATION) {
       copyFileSync(join(repository, file), join(this.root, file));
@@ -79,8 +79,8 @@ export function plantPackages(tree: PlantedTree): PlantedTree {
       .write(`packages/${name}/package.json`, JSON.stringify(manifest))
       .write(`packages/${name}/src/index.ts`, "export const answer: number = 1;\n");
   }
-  for (const { folder } of roomRules) {
-    tree.write(`${folder}/room.ts`, "export const room: number = 1;\n");
+  for (const { folder } of folderRules) {
+    tree.write(`${folder}/file.ts`, "export const value: number = 1;\n");
   }
   return tree;
 }

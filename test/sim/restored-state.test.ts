@@ -4,7 +4,7 @@
  */
 import { Keyspace } from "@ferrite/storage";
 import { describe, expect, it } from "vitest";
-import { Evaluator } from "../../packages/node/test/commands/evaluator.ts";
+import { Evaluator } from "../../packages/node/test/engine/commands/evaluator.ts";
 import { CommandGenerator, type Profile } from "../compat/command-generator.ts";
 import { Prng } from "../compat/prng.ts";
 import { encodeWords } from "../compat/requests.ts";

@@ -11,7 +11,7 @@ const TIMEOUT_MS = 240_000;
 const SLOW_TO_LOAD = [
   "/packages/raft/src/index.ts",
   "/packages/storage/src/index.ts",
-  "/packages/node/src/state/",
+  "/packages/node/src/engine/state-machine/",
   "/node_modules/zod/",
   "/node_modules/pino/",
   "/node_modules/@peculiar/",

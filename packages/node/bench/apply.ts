@@ -4,11 +4,11 @@
  * Nobody waits for answers, as on all nodes but one.
  */
 import { EntryKind, type Entry } from "@ferrite/raft";
-import { createCommandTable } from "../src/commands/all-commands.ts";
-import { sha1Hex } from "../src/commands/sha1.ts";
-import { FEATURE_LEVEL_MAX } from "../src/members/feature-level.ts";
-import { accessPorts } from "../src/start/access-ports.ts";
-import type { ApplyListener } from "../src/state/apply-listener.ts";
+import { createCommandTable } from "../src/engine/commands/all-commands.ts";
+import { sha1Hex } from "../src/engine/commands/sha1.ts";
+import { FEATURE_LEVEL_MAX } from "../src/engine/feature-level.ts";
+import { accessPorts } from "../src/app/startup/access-ports.ts";
+import type { ApplyListener } from "../src/engine/state-machine/apply-listener.ts";
 import {
   BatchBuilder,
   BatchKind,
@@ -16,9 +16,9 @@ import {
   NODE_ACTOR_ID,
   stamp,
   uuidBytes,
-} from "../src/state/batch.ts";
-import { encodeInternalWrite, InternalWrite } from "../src/state/internal-writes.ts";
-import { StateMachine } from "../src/state/state-machine.ts";
+} from "../src/engine/state-machine/batch.ts";
+import { encodeInternalWrite, InternalWrite } from "../src/engine/state-machine/internal-writes.ts";
+import { StateMachine } from "../src/engine/state-machine/state-machine.ts";
 
 /** As many as 50 clients have on their way at once, about. */
 const BATCH_COMMANDS = 25;

@@ -3,10 +3,10 @@
  * packages/node/bench/read.ts [reads]`, as `hgetall,zrange`. Prints the time of the fastest round, which others disturbed least.
  */
 import { Keyspace } from "@ferrite/storage";
-import { createCommandTable } from "../src/commands/all-commands.ts";
-import type { WriteContext } from "../src/commands/command.ts";
-import { Argv } from "../src/resp/argv.ts";
-import { RespReply } from "../src/resp/encoder.ts";
+import { createCommandTable } from "../src/engine/commands/all-commands.ts";
+import type { WriteContext } from "../src/engine/commands/command.ts";
+import { Argv } from "../src/engine/resp/argv.ts";
+import { RespReply } from "../src/engine/resp/encoder.ts";
 
 const ROUND_READS = 2000;
 const ROUNDS = 100;

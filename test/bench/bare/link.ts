@@ -1,6 +1,6 @@
 /** Frames between two bare nodes: a kind, a number, and as many bytes as the number says where it is a batch. */
 import type { TLSSocket } from "node:tls";
-import { readTlsIntoStaticBuffer } from "../../../packages/node/src/machine/tls-static-read.ts";
+import { readTlsIntoStaticBuffer } from "../../../packages/node/src/platform/os/tls-static-read.ts";
 
 export const Frame = {
   batch: 0,

@@ -1,5 +1,5 @@
 /** A vector set at a server, filled and searched over one connection. Elements are named by their places. */
-import { RawClient } from "../../../packages/node/test/server/support/raw-client.ts";
+import { RawClient } from "../../../packages/node/test/server/redis/support/raw-client.ts";
 import { embeddingAt, type Embeddings } from "../answers/made-embeddings.ts";
 import { infoField } from "../peers/peer.ts";
 

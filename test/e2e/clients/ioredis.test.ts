@@ -1,7 +1,7 @@
 /** ioredis, as its users use it, against the RESP server. */
 import { Redis } from "ioredis";
 import { afterEach, describe, expect, it } from "vitest";
-import { startTestServer } from "../../../packages/node/test/server/support/test-server.ts";
+import { startTestServer } from "../../../packages/node/test/server/redis/support/test-server.ts";
 
 const clients: Redis[] = [];
 afterEach(() => {

@@ -1,7 +1,7 @@
 /** node-redis, in both protocol versions, against the RESP server. */
 import { createClient } from "redis";
 import { afterEach, describe, expect, it } from "vitest";
-import { startTestServer } from "../../../packages/node/test/server/support/test-server.ts";
+import { startTestServer } from "../../../packages/node/test/server/redis/support/test-server.ts";
 
 const closers: (() => void)[] = [];
 afterEach(() => {

@@ -7,7 +7,7 @@ import { createWriteStream, existsSync, mkdtempSync, readFileSync, rmSync } from
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { ensureDevelopmentCertificates, type PeerCertificateFiles } from "@ferrite/cli";
-import { FEATURE_LEVEL_MAX } from "../../../packages/node/src/members/feature-level.ts";
+import { FEATURE_LEVEL_MAX } from "../../../packages/node/src/engine/feature-level.ts";
 import { ferriteProgram } from "./ferrite-program.ts";
 import { freePorts } from "./free-ports.ts";
 import { RespClient, RespError, type RespValue } from "./resp-client.ts";

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { openAuthority } from "../../../packages/cli/src/certs/authority.ts";
 import type { CertificatePair } from "../../../packages/cli/src/certs/index.ts";
 import { signRevocationList } from "../../../packages/cli/src/certs/revocation-list.ts";
-import type { TlsFiles } from "../../../packages/node/src/certificates/source.ts";
+import type { TlsFiles } from "../../../packages/node/src/platform/tls/source.ts";
 
 export function writeOwn(files: TlsFiles, pair: CertificatePair): void {
   writeFileSync(files.certFile, pair.certificatePem);

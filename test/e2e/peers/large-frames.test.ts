@@ -1,12 +1,18 @@
 import { randomBytes, randomUUID } from "node:crypto";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import type { Message } from "@ferrite/raft";
-import { CutFrame } from "../../../packages/node/src/peers/fragment.ts";
-import { FRAGMENT_BYTES, HEADER_BYTES } from "../../../packages/node/src/peers/frame.ts";
-import { FrameWriter } from "../../../packages/node/src/peers/frame-writer.ts";
-import { payloadBodyBytes, writePayload } from "../../../packages/node/src/peers/payload-codec.ts";
-import type { Genesis } from "../../../packages/node/src/members/member.ts";
-import type { PeerPayload } from "../../../packages/node/src/replica/transport.ts";
+import { CutFrame } from "../../../packages/node/src/cluster/transport/fragment.ts";
+import {
+  FRAGMENT_BYTES,
+  HEADER_BYTES,
+} from "../../../packages/node/src/cluster/transport/frame.ts";
+import { FrameWriter } from "../../../packages/node/src/cluster/transport/frame-writer.ts";
+import {
+  payloadBodyBytes,
+  writePayload,
+} from "../../../packages/node/src/cluster/transport/payload-codec.ts";
+import type { Genesis } from "../../../packages/node/src/engine/membership/member.ts";
+import type { PeerPayload } from "../../../packages/node/src/cluster/replica/transport.ts";
 import { PeerRoom, freeAddresses } from "./peer-fixture.ts";
 import type { Received, TestNode } from "./peer-fixture.ts";
 import { RawPeer, helloOf } from "./raw-peer.ts";

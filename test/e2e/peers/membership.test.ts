@@ -4,9 +4,9 @@ import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import type {
   JoinRequest,
   LinkedMembers,
-} from "../../../packages/node/src/members/membership-ports.ts";
-import type { Member } from "../../../packages/node/src/members/member.ts";
-import type { PeerPayload } from "../../../packages/node/src/replica/transport.ts";
+} from "../../../packages/node/src/engine/membership/membership-ports.ts";
+import type { Member } from "../../../packages/node/src/engine/membership/member.ts";
+import type { PeerPayload } from "../../../packages/node/src/cluster/replica/transport.ts";
 import { until } from "../harness/cluster.ts";
 import { PeerRoom, freeAddresses } from "./peer-fixture.ts";
 import type { NodeChanges, TestNode } from "./peer-fixture.ts";

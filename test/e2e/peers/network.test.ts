@@ -1,8 +1,8 @@
 import { randomBytes, randomUUID } from "node:crypto";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { genesisOf } from "../../../packages/node/src/peers/genesis.ts";
-import type { Genesis } from "../../../packages/node/src/members/member.ts";
-import type { PeerPayload } from "../../../packages/node/src/replica/transport.ts";
+import { genesisOf } from "../../../packages/node/src/cluster/transport/genesis.ts";
+import type { Genesis } from "../../../packages/node/src/engine/membership/member.ts";
+import type { PeerPayload } from "../../../packages/node/src/cluster/replica/transport.ts";
 import { PeerRoom, freeAddresses } from "./peer-fixture.ts";
 import type { NodeChanges, TestNode } from "./peer-fixture.ts";
 import { TcpProxy } from "./tcp-proxy.ts";

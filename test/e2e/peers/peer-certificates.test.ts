@@ -8,7 +8,7 @@ import {
   issueClientCertificate,
   issueNodeCertificate,
 } from "../../../packages/cli/src/certs/index.ts";
-import type { TlsFiles } from "../../../packages/node/src/certificates/source.ts";
+import type { TlsFiles } from "../../../packages/node/src/platform/tls/source.ts";
 import { PeerRoom, freeAddresses } from "./peer-fixture.ts";
 import type { TestNode } from "./peer-fixture.ts";
 

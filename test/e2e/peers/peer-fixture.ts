@@ -13,20 +13,23 @@ import type { CertificatePair } from "../../../packages/cli/src/certs/index.ts";
 import type {
   LiveCredentials,
   ReloadOutcome,
-} from "../../../packages/node/src/certificates/live-credentials.ts";
-import { peerNameProblem } from "../../../packages/node/src/certificates/peer-name.ts";
-import type { CertificatePorts } from "../../../packages/node/src/certificates/ports.ts";
-import { SETTING_NAMES } from "../../../packages/node/src/certificates/source.ts";
-import { systemCertificatePorts } from "../../../packages/node/src/certificates/system-files.ts";
-import { openCredentials } from "../../../packages/node/src/certificates/watched-credentials.ts";
-import type { TlsFiles } from "../../../packages/node/src/certificates/source.ts";
-import type { PeerRefusal } from "../../../packages/node/src/peers/connection-refusal.ts";
-import { DEFAULT_PEER_LIMITS } from "../../../packages/node/src/peers/limits.ts";
-import type { PeerLimits } from "../../../packages/node/src/peers/limits.ts";
-import type { Genesis, NodeIdentity } from "../../../packages/node/src/members/member.ts";
-import { PeerNetwork } from "../../../packages/node/src/peers/network.ts";
-import type { PeerNetworkOptions } from "../../../packages/node/src/peers/options.ts";
-import type { PeerPayload, TransportEvents } from "../../../packages/node/src/replica/transport.ts";
+} from "../../../packages/node/src/platform/tls/live-credentials.ts";
+import { peerNameProblem } from "../../../packages/node/src/platform/tls/peer-name.ts";
+import type { CertificatePorts } from "../../../packages/node/src/platform/tls/ports.ts";
+import { SETTING_NAMES } from "../../../packages/node/src/platform/tls/source.ts";
+import { systemCertificatePorts } from "../../../packages/node/src/platform/tls/system-files.ts";
+import { openCredentials } from "../../../packages/node/src/platform/tls/watched-credentials.ts";
+import type { TlsFiles } from "../../../packages/node/src/platform/tls/source.ts";
+import type { PeerRefusal } from "../../../packages/node/src/cluster/transport/connection-refusal.ts";
+import { DEFAULT_PEER_LIMITS } from "../../../packages/node/src/cluster/transport/limits.ts";
+import type { PeerLimits } from "../../../packages/node/src/cluster/transport/limits.ts";
+import type { Genesis, NodeIdentity } from "../../../packages/node/src/engine/membership/member.ts";
+import { PeerNetwork } from "../../../packages/node/src/cluster/transport/network.ts";
+import type { PeerNetworkOptions } from "../../../packages/node/src/cluster/transport/options.ts";
+import type {
+  PeerPayload,
+  TransportEvents,
+} from "../../../packages/node/src/cluster/replica/transport.ts";
 import { freePorts } from "../harness/free-ports.ts";
 
 export interface Received {

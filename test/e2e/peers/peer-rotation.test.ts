@@ -2,7 +2,7 @@ import { X509Certificate } from "node:crypto";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { createAuthority, issueNodeCertificate } from "../../../packages/cli/src/certs/index.ts";
 import type { CertificatePair } from "../../../packages/cli/src/certs/index.ts";
-import type { TlsFiles } from "../../../packages/node/src/certificates/source.ts";
+import type { TlsFiles } from "../../../packages/node/src/platform/tls/source.ts";
 import { withList, writeAuthorities, writeList, writeOwn } from "./changing-files.ts";
 import { MessageFlow } from "./message-flow.ts";
 import { PeerRoom, freeAddresses } from "./peer-fixture.ts";

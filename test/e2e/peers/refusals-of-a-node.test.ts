@@ -5,7 +5,7 @@ import { connect } from "node:tls";
 import { parseConfig, startNode, type NodeConfig, type NodeHandle } from "@ferrite/node";
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { issueClientCertificate } from "../../../packages/cli/src/certs/index.ts";
-import type { TlsFiles } from "../../../packages/node/src/certificates/source.ts";
+import type { TlsFiles } from "../../../packages/node/src/platform/tls/source.ts";
 import { PeerRoom, freeAddresses } from "./peer-fixture.ts";
 import { eventually } from "../harness/eventually.ts";
 

@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { parseConfig, startNode, type NodeHandle } from "@ferrite/node";
 import { pino, type Logger } from "pino";
 import { expect } from "vitest";
-import { DnsServer } from "../../../packages/node/test/discovery/dns-server.ts";
+import { DnsServer } from "../../../packages/node/test/cluster/discovery/dns-server.ts";
 import { freePorts } from "../harness/free-ports.ts";
 import { PeerRoom } from "./peer-fixture.ts";
 

@@ -1,8 +1,8 @@
 /** Links between nodes that know addresses and not names, over real TLS. */
 import { createServer, type Socket } from "node:net";
 import { afterEach, beforeEach, expect, it } from "vitest";
-import type { JoinRequest } from "../../../packages/node/src/members/membership-ports.ts";
-import type { SeedSource } from "../../../packages/node/src/peers/seed-source.ts";
+import type { JoinRequest } from "../../../packages/node/src/engine/membership/membership-ports.ts";
+import type { SeedSource } from "../../../packages/node/src/cluster/transport/seed-source.ts";
 import { PeerRoom, freeAddresses } from "./peer-fixture.ts";
 import type { NodeChanges, TestNode } from "./peer-fixture.ts";
 

@@ -3,7 +3,7 @@ import { copyFileSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, describe, expect, it } from "vitest";
 import { until } from "../../e2e/harness/cluster.ts";
-import { FakeVault } from "../../../packages/node/test/at-rest/fake-vault.ts";
+import { FakeVault } from "../../../packages/node/test/security/encryption-at-rest/fake-vault.ts";
 import { filesBelow } from "../../e2e/harness/files-below.ts";
 import {
   atRestStatus,

@@ -4,7 +4,7 @@
  */
 import { X509Certificate } from "node:crypto";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { dnsName } from "../../../packages/node/test/certificates/certificate-maker.ts";
+import { dnsName } from "../../../packages/node/test/platform/tls/certificate-maker.ts";
 import {
   COMMON_NAME,
   attribute,
@@ -13,7 +13,7 @@ import {
   sequence,
   set,
   utf8,
-} from "../../../packages/node/test/certificates/der-maker.ts";
+} from "../../../packages/node/test/platform/tls/der-maker.ts";
 import { until } from "../../e2e/harness/cluster.ts";
 import type { RespClient, RespValue } from "../../e2e/harness/resp-client.ts";
 import type { ClientFiles } from "./support/authority-room.ts";

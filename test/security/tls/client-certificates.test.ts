@@ -12,8 +12,8 @@ import {
   makeAuthority,
   makeCertificate,
   makeList,
-} from "../../../packages/node/test/certificates/certificate-maker.ts";
-import { nameOf } from "../../../packages/node/test/certificates/der-maker.ts";
+} from "../../../packages/node/test/platform/tls/certificate-maker.ts";
+import { nameOf } from "../../../packages/node/test/platform/tls/der-maker.ts";
 import { until } from "../../e2e/harness/cluster.ts";
 import { RawClient } from "../../e2e/harness/raw-client.ts";
 import { RespClient } from "../../e2e/harness/resp-client.ts";

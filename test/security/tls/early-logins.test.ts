@@ -2,7 +2,7 @@
 import { Redis } from "ioredis";
 import { createClient } from "redis";
 import { expect, it, onTestFinished } from "vitest";
-import { EARLY_LOGINS_MS } from "../../../packages/node/src/access/early-logins.ts";
+import { EARLY_LOGINS_MS } from "../../../packages/node/src/security/authorization/early-logins.ts";
 import { pause } from "../../e2e/harness/cluster.ts";
 import { TlsCluster } from "./tls-cluster.ts";
 

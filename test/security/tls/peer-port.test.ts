@@ -11,7 +11,7 @@ import {
   makeAuthority,
   makeCertificate,
   pem,
-} from "../../../packages/node/test/certificates/certificate-maker.ts";
+} from "../../../packages/node/test/platform/tls/certificate-maker.ts";
 import {
   COMMON_NAME,
   attribute,
@@ -19,7 +19,7 @@ import {
   sequence,
   set,
   utf8,
-} from "../../../packages/node/test/certificates/der-maker.ts";
+} from "../../../packages/node/test/platform/tls/der-maker.ts";
 import { until } from "../../e2e/harness/cluster.ts";
 import { RawClient } from "../../e2e/harness/raw-client.ts";
 import { RawPeer, helloOf } from "../../e2e/peers/raw-peer.ts";

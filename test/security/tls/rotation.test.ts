@@ -8,7 +8,7 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import {
   makeAuthority,
   type Made,
-} from "../../../packages/node/test/certificates/certificate-maker.ts";
+} from "../../../packages/node/test/platform/tls/certificate-maker.ts";
 import { pause, until } from "../../e2e/harness/cluster.ts";
 import { RawClient } from "../../e2e/harness/raw-client.ts";
 import { attempt } from "./support/attempt.ts";

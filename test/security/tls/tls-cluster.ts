@@ -7,7 +7,7 @@
 import { request as requestHttps } from "node:https";
 import { join } from "node:path";
 import type { ConnectionOptions } from "node:tls";
-import type { Made } from "../../../packages/node/test/certificates/certificate-maker.ts";
+import type { Made } from "../../../packages/node/test/platform/tls/certificate-maker.ts";
 import { TestCluster, until, type TestClusterOptions } from "../../e2e/harness/cluster.ts";
 import { freePorts } from "../../e2e/harness/free-ports.ts";
 import { RespClient, RespError, type RespValue } from "../../e2e/harness/resp-client.ts";

@@ -1,5 +1,5 @@
 /** Random bootstraps: which nodes form a cluster, in a world of broken links, dying processes and new disks. */
-import { BootstrapWorld } from "../../../packages/node/test/peers/bootstrap-world.ts";
+import { BootstrapWorld } from "../../../packages/node/test/cluster/transport/bootstrap-world.ts";
 
 const STEPS = 1500;
 

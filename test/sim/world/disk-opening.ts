@@ -1,6 +1,6 @@
 /**
  * Opens log and snapshots of a simulated node, and repairs its disk first where that is damaged: the steps of production
- * (packages/node/src/repair/group-disk.ts), which waits with promises for the thread that writes the log.
+ * (packages/node/src/cluster/disk-repair/group-disk.ts), which waits with promises for the thread that writes the log.
  */
 import { TrackedSnapshots } from "@ferrite/node/simulation";
 import type { LogPosition, SnapshotMeta } from "@ferrite/raft";

@@ -193,7 +193,7 @@ export class VirtualNetwork {
   }
 }
 
-/** A forward and its refusal arrive at most once: the transport promises that (replica/transport.ts). So do messages. */
+/** A forward and its refusal arrive at most once: the transport promises that (cluster/replica/transport.ts). So do messages. */
 function mayBeRepeated({ kind }: PeerPayload): boolean {
   return kind !== "forward" && kind !== "forwardRefused" && kind !== "messages";
 }

@@ -10,7 +10,7 @@ import { shakeHands, type HandshakeReport } from "../../src/certs/check-handshak
 import { rolesOf } from "../../src/certs/check-roles.ts";
 import { signRevocationList } from "../../src/certs/revocation-list.ts";
 import { run } from "../../src/program.ts";
-import { makeAuthority, makeNode } from "../../../node/test/certificates/certificate-maker.ts";
+import { makeAuthority, makeNode } from "../../../node/test/platform/tls/certificate-maker.ts";
 import { FakeWorld } from "../fixtures/fake-world.ts";
 import { certs } from "./certs-runner.ts";
 

@@ -2,8 +2,8 @@
 import { contentsOf, payloadContent, ValueInput } from "@ferrite/node/rdb";
 import { describe, expect, it } from "vitest";
 
-import { ListpackOutput } from "../../../node/src/rdb/listpack-output.ts";
-import { Asked } from "../../../node/test/commands/asked.ts";
+import { ListpackOutput } from "../../../node/src/engine/rdb/listpack-output.ts";
+import { Asked } from "../../../node/test/engine/commands/asked.ts";
 import { Requester } from "../../src/connection/node-session.ts";
 import { RespError, type RespValue, type Word } from "../../src/connection/resp-value.ts";
 import type { Writable } from "../../src/import/key-request.ts";

@@ -2,7 +2,7 @@
  * Settings from the environment. What sets variables (shells, env files, compose files, orchestrators) leaves its own
  * marks in them: a variable for a value that is not there is empty, quotes and line ends are kept.
  */
-import { secretOf, TextFileError } from "../text-files/index.ts";
+import { secretOf, TextFileError } from "../platform/files/index.ts";
 import { didYouMean } from "./did-you-mean.ts";
 import type { Given } from "./given.ts";
 import { environmentName, SETTING_FIELDS, SETTINGS, type Setting } from "./schema.ts";

@@ -7,8 +7,8 @@ import type { OutputBufferLimits } from "./kinds/output-buffer-kind.ts";
 import type { CertificateUserRule, TlsProtocol } from "./kinds/tls-kinds.ts";
 import type { HostFacts } from "./host-facts.ts";
 import type { Seed } from "./seed.ts";
-import type { AgreedSettings } from "../commands/agreed-settings.ts";
-import type { Consistency } from "../commands/consistency-levels.ts";
+import type { AgreedSettings } from "../engine/commands/agreed-settings.ts";
+import type { Consistency } from "../engine/commands/consistency-levels.ts";
 
 /** How certificates are used. Which files each port ends up with: tls-files.ts. Paths are absolute, null is none. */
 export interface TlsConfig {
@@ -140,7 +140,7 @@ export interface NodeConfig
   readonly bindOptional?: readonly string[];
   /** port: RESP, default 6379; null = none, written `0`; 0 picks a free one, written `auto`. */
   readonly port: number | null;
-  /** peer-bind; null: the own address, see peers/listen-address.ts. */
+  /** peer-bind; null: the own address, see cluster/transport/listen-address.ts. */
   readonly peerBind: string | null;
   /** peer-port: default port + 10000; null = none, 0 picks a free one. Unused without peers. */
   readonly peerPort: number | null;
@@ -203,7 +203,7 @@ export interface NodeConfig
   readonly clientOutputBufferSoftSeconds?: number;
   /** The same for subscribers (default 32 MiB, 8 MiB for 60 s); and what was said of replicas, of which there are none. */
   readonly otherOutputBufferLimits?: OutputBufferLimits;
-  /** notify-keyspace-events: bits of commands/key-event.ts; default 0, none */
+  /** notify-keyspace-events: bits of engine/commands/key-event.ts; default 0, none */
   readonly notifyKeyspaceEvents: number;
   /** tracking-table-max-keys, default 1000000; 0 = no limit */
   readonly trackingKeysMax: number;

@@ -11,7 +11,7 @@ import {
   replaceFile,
   TextFileError,
   type FileRights,
-} from "../text-files/index.ts";
+} from "../platform/files/index.ts";
 import { ConfigError } from "./config-error.ts";
 import type { HostFacts } from "./host-facts.ts";
 import type { NodeConfig } from "./node-config.ts";

@@ -2,7 +2,7 @@
  * The settings of a running node: what CONFIG GET shows and CONFIG SET changes. The configuration itself never
  * changes; a successful SET makes a new one and hands it to the listeners, who take from it what concerns them.
  */
-import type { SettingsView } from "../commands/views/settings-view.ts";
+import type { SettingsView } from "../engine/commands/views/settings-view.ts";
 import { crossCheck } from "./cross-check.ts";
 import { rewriteConfigFile } from "./rewrite-config-file.ts";
 import { globMatches, isGlob } from "./glob.ts";

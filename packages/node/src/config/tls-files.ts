@@ -4,7 +4,7 @@
  */
 import { seeksOthers } from "./founders.ts";
 import type { NodeConfig, TlsConfig } from "./node-config.ts";
-import type { TlsFiles } from "../certificates/source.ts";
+import type { TlsFiles } from "../platform/tls/source.ts";
 
 /** The files for clients (RESP over TLS, HTTP), or null: there is no certificate. */
 export function clientTlsFiles(config: TlsConfig): TlsFiles | null {

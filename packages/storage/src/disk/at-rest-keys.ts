@@ -1,6 +1,6 @@
 /**
  * What the disk is given to encrypt with. The keys themselves are kept, wrapped by a key-encryption key, by the node
- * (packages/node/src/at-rest); the files below `disk/` see them unwrapped, in memory only, and can be handed to a worker.
+ * (packages/node/src/security/encryption-at-rest); the files below `disk/` see them unwrapped, in memory only, and can be handed to a worker.
  *
  *   key-encryption key (file, environment, Vault)  wraps  node keys (this)  wrap  one data key a file  encrypts  the file
  */

@@ -10,8 +10,8 @@ import {
   makeCertificate,
   type CertificateOptions,
   type Made,
-} from "../../../../packages/node/test/certificates/certificate-maker.ts";
-import { der, nameOf, sequence } from "../../../../packages/node/test/certificates/der-maker.ts";
+} from "../../../../packages/node/test/platform/tls/certificate-maker.ts";
+import { der, nameOf, sequence } from "../../../../packages/node/test/platform/tls/der-maker.ts";
 
 const IP_ADDRESS_TAG = 0x87;
 const LOOPBACK: Buffer = der(IP_ADDRESS_TAG, Buffer.from([127, 0, 0, 1]));

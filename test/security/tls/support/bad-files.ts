@@ -8,8 +8,8 @@ import {
   makeAuthority,
   type CertificateOptions,
   type Made,
-} from "../../../../packages/node/test/certificates/certificate-maker.ts";
-import { sequence } from "../../../../packages/node/test/certificates/der-maker.ts";
+} from "../../../../packages/node/test/platform/tls/certificate-maker.ts";
+import { sequence } from "../../../../packages/node/test/platform/tls/der-maker.ts";
 import type { Use } from "../tls-cluster.ts";
 import { writeSecret, type AuthorityRoom } from "./authority-room.ts";
 

@@ -1,12 +1,12 @@
 /** Answers of the semantic cache that are found when they are gone, missed when they are there, or given to others. */
 import { inAnswers, type Mutation } from "../mutation.ts";
 
-const INDEX = "packages/node/src/answers/answer-index.ts";
-const FEEDER = "packages/node/src/answers/vector-feeder.ts";
-const FOLLOWER = "packages/node/src/answers/key-follower.ts";
-const SEARCH = "packages/node/src/answers/answer-search.ts";
-const PLACE = "packages/node/src/answers/answer-place.ts";
-const SERVICE = "packages/node/src/http/answers/answer-service.ts";
+const INDEX = "packages/node/src/search/semantic-cache/answer-index.ts";
+const FEEDER = "packages/node/src/search/semantic-cache/vector-feeder.ts";
+const FOLLOWER = "packages/node/src/search/semantic-cache/key-follower.ts";
+const SEARCH = "packages/node/src/search/semantic-cache/answer-search.ts";
+const PLACE = "packages/node/src/search/semantic-cache/answer-place.ts";
+const SERVICE = "packages/node/src/server/http/semantic-cache/answer-service.ts";
 
 const SOURCE = "The index says what the keyspace has now, and nothing else";
 
@@ -95,7 +95,7 @@ export const answers: readonly Mutation[] = [
         replace: "",
       },
       {
-        file: "packages/node/src/vector-thread/vector-spaces.ts",
+        file: "packages/node/src/search/worker/vector-spaces.ts",
         find: "    else space.add(number, vector);\n",
         replace:
           "    else if (space.remove(number) || vector.length > 0) space.add(number, vector);\n",

@@ -4,7 +4,7 @@ import { inFaults, inScenario, type Mutation } from "../mutation.ts";
 const ACTIVE = "packages/storage/src/disk/active-segment.ts";
 const LOADING = "packages/storage/src/disk/snapshot-loading.ts";
 const OPENING = "packages/storage/src/disk/log-opening.ts";
-const READY_WRITES = "packages/node/src/replica/writes/ready-writes.ts";
+const READY_WRITES = "packages/node/src/cluster/replica/writes/ready-writes.ts";
 const RECOVERY = "packages/storage/src/disk/log-recovery.ts";
 const SCAN = "packages/storage/src/disk/record-scan.ts";
 

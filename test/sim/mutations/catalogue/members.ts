@@ -1,11 +1,11 @@
 /** Who is a member: forming, joining, leaving, and what a change of it must not do. */
 import { inScenario, type Mutation } from "../mutation.ts";
 
-const BOOTSTRAP = "packages/node/src/peers/bootstrap.ts";
-const HEADER = "packages/node/src/state/state-header.ts";
-const SEATS = "packages/node/src/members/seats.ts";
-const TABLE = "packages/node/src/members/members-table.ts";
-const WANTED = "packages/node/src/members/wanted-configuration.ts";
+const BOOTSTRAP = "packages/node/src/cluster/transport/bootstrap.ts";
+const HEADER = "packages/node/src/engine/state-machine/state-header.ts";
+const SEATS = "packages/node/src/engine/membership/seats.ts";
+const TABLE = "packages/node/src/engine/membership/members-table.ts";
+const WANTED = "packages/node/src/engine/membership/wanted-configuration.ts";
 
 export const members: readonly Mutation[] = [
   {

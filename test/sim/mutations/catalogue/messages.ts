@@ -1,7 +1,7 @@
 /** What clients are told without asking. */
 import { inScenario, type Mutation } from "../mutation.ts";
 
-const INBOX = "packages/node/src/pubsub/inbox.ts";
+const INBOX = "packages/node/src/server/pubsub/inbox.ts";
 
 export const messages: readonly Mutation[] = [
   {

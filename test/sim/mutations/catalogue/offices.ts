@@ -1,10 +1,10 @@
 /** Offices that end by the clock, or for what a disk does. */
 import { inScenario, type Mutation } from "../mutation.ts";
 
-const CLOCK = "packages/node/src/machine/continuous-clock.ts";
-const DISK_WATCH = "packages/node/src/replica/disk/disk-watch.ts";
-const LEASES = "packages/node/src/replica/reads/lease-reads.ts";
-const OFFICES = "packages/node/src/replica/disk/stalled-disk-office.ts";
+const CLOCK = "packages/node/src/platform/os/continuous-clock.ts";
+const DISK_WATCH = "packages/node/src/cluster/replica/disk/disk-watch.ts";
+const LEASES = "packages/node/src/cluster/replica/reads/lease-reads.ts";
+const OFFICES = "packages/node/src/cluster/replica/disk/stalled-disk-office.ts";
 const STATE = "packages/raft/src/state.ts";
 
 export const offices: readonly Mutation[] = [

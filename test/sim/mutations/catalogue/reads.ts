@@ -2,9 +2,9 @@
 import { inFaults, inScenario, type Mutation } from "../mutation.ts";
 
 const LEADER = "packages/raft/src/leader.ts";
-const READS = "packages/node/src/replica/reads/reads.ts";
-const PARTS = "packages/node/src/replica/replica-parts.ts";
-const SERVICE = "packages/node/src/replica/service-state.ts";
+const READS = "packages/node/src/cluster/replica/reads/reads.ts";
+const PARTS = "packages/node/src/cluster/replica/replica-parts.ts";
+const SERVICE = "packages/node/src/cluster/replica/service-state.ts";
 
 export const reads: readonly Mutation[] = [
   {

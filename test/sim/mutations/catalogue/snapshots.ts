@@ -1,15 +1,15 @@
 /** Snapshots: taken, sent, installed, restored, and the log that is cut behind them. */
 import { inFaults, inScenario, type Mutation } from "../mutation.ts";
 
-const FORMAT = "packages/node/src/state/snapshot-format.ts";
+const FORMAT = "packages/node/src/engine/state-machine/snapshot-format.ts";
 const FOLLOWER = "packages/raft/src/follower.ts";
-const INSTALLER = "packages/node/src/replica/snapshots/snapshot-installer.ts";
-const KEEPER = "packages/node/src/replica/snapshots/snapshot-keeper.ts";
-const HEADER = "packages/node/src/state/state-header.ts";
+const INSTALLER = "packages/node/src/cluster/replica/snapshots/snapshot-installer.ts";
+const KEEPER = "packages/node/src/cluster/replica/snapshots/snapshot-keeper.ts";
+const HEADER = "packages/node/src/engine/state-machine/state-header.ts";
 const RECEIVER = "packages/raft/src/snapshot-receiver.ts";
 const SEGMENTED = "packages/storage/src/disk/segmented-log.ts";
 const SINK = "packages/storage/src/disk/file-snapshot-sink.ts";
-const TAKER = "packages/node/src/replica/snapshots/snapshot-taker.ts";
+const TAKER = "packages/node/src/cluster/replica/snapshots/snapshot-taker.ts";
 
 export const snapshots: readonly Mutation[] = [
   {

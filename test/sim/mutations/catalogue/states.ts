@@ -1,10 +1,10 @@
 /** Nodes compare their states at one log position: who counts, who is right, and what becomes of who is wrong (R32). */
 import { inScenario, type Mutation } from "../mutation.ts";
 
-const CHECKS = "packages/node/src/replica/checks/state-checks.ts";
-const PORTS = "packages/node/src/replica/checks/replica-checks.ts";
-const VERDICT = "packages/node/src/replica/checks/state-verdict.ts";
-const HEADER = "packages/node/src/state/state-header.ts";
+const CHECKS = "packages/node/src/cluster/replica/checks/state-checks.ts";
+const PORTS = "packages/node/src/cluster/replica/checks/replica-checks.ts";
+const VERDICT = "packages/node/src/cluster/replica/checks/state-verdict.ts";
+const HEADER = "packages/node/src/engine/state-machine/state-header.ts";
 
 const SOURCE = "https://github.com/etcd-io/etcd/issues/14039";
 

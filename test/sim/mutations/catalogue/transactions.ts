@@ -1,8 +1,8 @@
 /** Transactions and scripts that are no whole, and watched keys that change unnoticed: the accounts of the bank tell. */
 import { inFaults, type Mutation } from "../mutation.ts";
 
-const IN_APPLY = "packages/node/src/state/transactions-in-apply.ts";
-const HEADER = "packages/node/src/state/state-header.ts";
+const IN_APPLY = "packages/node/src/engine/state-machine/transactions-in-apply.ts";
+const HEADER = "packages/node/src/engine/state-machine/state-header.ts";
 
 export const transactions: readonly Mutation[] = [
   {
@@ -12,7 +12,7 @@ export const transactions: readonly Mutation[] = [
     source: "A script takes effect as a whole, unless it fails",
     patches: [
       {
-        file: "packages/node/src/state/scripts/script-commands.ts",
+        file: "packages/node/src/engine/state-machine/scripts/script-commands.ts",
         find: "        keyspace.makeRoom();\n        command.run(context);\n",
         replace:
           "        keyspace.makeRoom();\n" +

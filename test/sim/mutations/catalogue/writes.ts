@@ -1,12 +1,12 @@
 /** Writes on their way: forwarding, sessions, what a client is told, what apply may look at. */
 import { inFaults, inScenario, type Mutation } from "../mutation.ts";
 
-const MACHINE = "packages/node/src/state/state-machine.ts";
-const IN_APPLY = "packages/node/src/state/commands-in-apply.ts";
-const PROPOSALS = "packages/node/src/replica/writes/proposals.ts";
-const SESSIONS = "packages/node/src/state/sessions.ts";
-const CHECK = "packages/node/src/state/write-check.ts";
-const APPLIED = "packages/node/src/replica/writes/applied-side.ts";
+const MACHINE = "packages/node/src/engine/state-machine/state-machine.ts";
+const IN_APPLY = "packages/node/src/engine/state-machine/commands-in-apply.ts";
+const PROPOSALS = "packages/node/src/cluster/replica/writes/proposals.ts";
+const SESSIONS = "packages/node/src/engine/state-machine/sessions.ts";
+const CHECK = "packages/node/src/engine/state-machine/write-check.ts";
+const APPLIED = "packages/node/src/cluster/replica/writes/applied-side.ts";
 
 export const writes: readonly Mutation[] = [
   {

@@ -31,7 +31,7 @@ export const ASKERS: readonly Asker[] = [
   },
 ];
 
-/** See RESTARTS in packages/node/src/vector-thread/limits.ts. */
+/** See RESTARTS in packages/node/src/search/worker/limits.ts. */
 const LOSSES_WAITED_FOR = 2;
 
 export class NodeAnswers {

@@ -1,6 +1,6 @@
 /**
  * The thread with the vectors of answers, on virtual time: the code that runs in it (`VectorSpaces`), and around that what
- * `packages/node/src/vector-thread/vectors-worker.ts` does. A machine with much to do lets it wait now and then.
+ * `packages/node/src/search/worker/vectors-worker.ts` does. A machine with much to do lets it wait now and then.
  */
 import { EventEmitter } from "node:events";
 import type { Worker } from "node:worker_threads";

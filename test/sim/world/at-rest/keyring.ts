@@ -1,5 +1,5 @@
 /**
- * The node keys of a simulated node, in a file on its disk. The rules are those of production (packages/node/src/at-rest): a new
+ * The node keys of a simulated node, in a file on its disk. The rules are those of production (packages/node/src/security/encryption-at-rest): a new
  * key is durable before anything is encrypted with it, an old one goes after the last file that needs it. The file itself is in
  * the clear here: what is simulated is what becomes of the files below the keys.
  */

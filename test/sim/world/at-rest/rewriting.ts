@@ -1,5 +1,5 @@
 /**
- * Brings every file of a simulated node under its newest key, in the order of production (packages/node/src/at-rest/rewriting.ts
+ * Brings every file of a simulated node under its newest key, in the order of production (packages/node/src/security/encryption-at-rest/rewriting.ts
  * and node-disk.ts), which waits with promises and threads; here every wait is an event, so that a crash falls into each of them.
  *
  *   new keys, new segment -> look -> all current? -> settled

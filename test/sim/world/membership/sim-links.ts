@@ -1,6 +1,6 @@
 /**
  * What links between real nodes know beside the bytes: who is a member, who was one, who knocks. In production a hello says it on
- * every new link (packages/node/src/peers); here nodes that can reach each other find it out by looking, a few times a second.
+ * every new link (packages/node/src/cluster/transport); here nodes that can reach each other find it out by looking, a few times a second.
  */
 import type {
   JoinRequest,

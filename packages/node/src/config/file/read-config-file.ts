@@ -5,7 +5,7 @@
 import { existsSync, realpathSync } from "node:fs";
 import { homedir } from "node:os";
 import { dirname } from "node:path";
-import { isThere, readTextFileSync, TextFileError } from "../../text-files/index.ts";
+import { isThere, readTextFileSync, TextFileError } from "../../platform/files/index.ts";
 import { ConfigError } from "../config-error.ts";
 import type { HostFacts } from "../host-facts.ts";
 import { placePath } from "../place-path.ts";

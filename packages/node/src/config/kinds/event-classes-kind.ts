@@ -1,5 +1,5 @@
 /** Redis' `notify-keyspace-events`: a letter for each class of events. */
-import { KeyEvent, printEventClasses, readEventClasses } from "../../commands/key-event.ts";
+import { KeyEvent, printEventClasses, readEventClasses } from "../../engine/commands/key-event.ts";
 import { accept, refuse, type ValueKind } from "./value-kinds.ts";
 
 export const eventClasses: ValueKind<number> = {

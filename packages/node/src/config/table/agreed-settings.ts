@@ -1,4 +1,4 @@
-/** The settings that the cluster agrees on (commands/agreed-settings.ts): a part of the table in schema.ts. */
+/** The settings that the cluster agrees on (engine/commands/agreed-settings.ts): a part of the table in schema.ts. */
 import {
   agreedName,
   defaultAgreedSettings,
@@ -6,7 +6,7 @@ import {
   formerNames,
   type AgreedField,
   type AgreedSettings,
-} from "../../commands/agreed-settings.ts";
+} from "../../engine/commands/agreed-settings.ts";
 import { bytes, choice, count, integer, type ValueKind } from "../kinds/value-kinds.ts";
 import type { Setting } from "./setting.ts";
 

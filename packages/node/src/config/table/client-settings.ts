@@ -1,5 +1,5 @@
 /** The settings of the port for clients and of what a client may take: a part of the table in schema.ts. */
-import { ANNOUNCED_VERSIONS, REDIS_VERSION } from "../../commands/redis-version.ts";
+import { ANNOUNCED_VERSIONS, REDIS_VERSION } from "../../engine/commands/redis-version.ts";
 import { bindAddresses, hostPort, listenPort } from "../kinds/network-kinds.ts";
 import { outputBufferLimits } from "../kinds/output-buffer-kind.ts";
 import { bytes, choice, integer, password } from "../kinds/value-kinds.ts";

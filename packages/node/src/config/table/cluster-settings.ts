@@ -1,5 +1,5 @@
 /** The settings of the cluster: who its members are, how they reach each other and who leads: a part of the table in schema.ts. */
-import { PRIORITY_DEFAULT, PRIORITY_MAX } from "../../members/limits.ts";
+import { PRIORITY_DEFAULT, PRIORITY_MAX } from "../../engine/membership/limits.ts";
 import { hostPort, optionalListenAddress, derivedPort, peerList } from "../kinds/network-kinds.ts";
 import { bytes, choice, integer, password } from "../kinds/value-kinds.ts";
 import type { SettingValues } from "../setting-values.ts";

@@ -1,0 +1,139 @@
+/**
+ * Writes a data directory that starts as a new cluster of one, from which others join. Cluster and disk get ids that nobody has
+ * had: no member of the old cluster takes this one for its own, and the other way round.
+ */
+import { randomUUID } from "node:crypto";
+import { setImmediate as nextTurn } from "node:timers/promises";
+import type { Configuration } from "@ferrite/raft";
+import { FileSnapshotStore, SegmentedLog, type FileSystem } from "@ferrite/storage";
+import type { Logger } from "pino";
+import type { NodeConfig } from "../../config/node-config.ts";
+import { Settings } from "../../config/settings.ts";
+import { PRIORITY_DEFAULT } from "../../engine/membership/limits.ts";
+import type { Member } from "../../engine/membership/member.ts";
+import type { MembersSnapshot } from "../../engine/membership/member-schema.ts";
+import { repairPlaces } from "../../cluster/disk-repair/places.ts";
+import { SnapshotTaker } from "../../cluster/replica/snapshots/snapshot-taker.ts";
+import { persistGenesis } from "../startup/genesis-file.ts";
+import { persistIdentity } from "../startup/identity.ts";
+import { prepareNodeAtRest } from "../startup/node-at-rest.ts";
+import type { StateHeader } from "../../engine/state-machine/state-header.ts";
+import type { StateMachine } from "../../engine/state-machine/state-machine.ts";
+
+export interface NewClusterOptions {
+  readonly fileSystem: FileSystem;
+  /** Its data directory, its name, its addresses, and whether it encrypts what is on disk. */
+  readonly config: NodeConfig;
+  /** Ids that this disk had; files that stay beside the new ones may name them. */
+  readonly formerIds: readonly string[];
+  readonly logger: Logger;
+}
+
+export interface NewCluster {
+  readonly clusterId: string;
+  readonly nodeId: string;
+}
+
+/**
+ * The last thing written is `identity.json`: without it no node starts on the rest.
+ * @throws StorageError, AtRestError, or a system error
+ */
+export async function writeNewCluster(
+  machine: StateMachine,
+  options: NewClusterOptions,
+): Promise<NewCluster> {
+  const { fileSystem, config, formerIds, logger } = options;
+  const { dataDir, nodeName: name } = config;
+  const nodeId = randomUUID();
+  const clusterId = randomUUID();
+  const self: Member = {
+    id: nodeId,
+    name,
+    peerAddress: config.peerAnnounce,
+    clientAddress: config.clientAnnounce,
+  };
+  const settings = new Settings(config);
+  const prepared = await prepareNodeAtRest({ settings, fileSystem, logger });
+  const atRest = (await prepared?.begin({ nodeId, clusterId })) ?? null;
+  try {
+    const encryption = atRest?.keys() ?? null;
+    const places = repairPlaces({ ...config, clusterId, encryption });
+    // A log that ends before its snapshot begins anew behind it; a snapshot without any has lost its votes.
+    const { log } = SegmentedLog.open(fileSystem, places.log);
+    log.append({ hardState: { term: machine.appliedTerm, vote: null, commit: 0 }, entries: [] });
+    log.sync();
+    log.close();
+    const store = await FileSnapshotStore.open(places.snapshots);
+    await takeSnapshot(machine, store, self);
+  } finally {
+    atRest?.close();
+  }
+  const genesis = { clusterId, members: [self] };
+  persistGenesis(fileSystem, dataDir, genesis, { id: nodeId, name, isRestored: true });
+  persistIdentity(fileSystem, dataDir, { id: nodeId, name, formerIds });
+  return { clusterId, nodeId };
+}
+
+async function takeSnapshot(
+  machine: StateMachine,
+  store: FileSnapshotStore,
+  self: Member,
+): Promise<void> {
+  const configuration: Configuration = {
+    voters: [self.id],
+    votersOutgoing: [],
+    learners: [],
+    learnersNext: [],
+  };
+  const state = {
+    keyspace: machine.keyspace,
+    appliedIndex: machine.appliedIndex,
+    appliedTerm: machine.appliedTerm,
+    configuration,
+    header: () => headerFor(machine, self),
+  };
+  await new Promise<void>((resolve, reject) => {
+    const work = (): void => {
+      taker.step();
+      if (taker.isRunnable) soon();
+    };
+    const soon = (): void => void nextTurn().then(work).catch(reject);
+    const taker = new SnapshotTaker(state, store, {
+      onRunnable: soon,
+      onTaken: () => resolve(),
+      onFailed: reject,
+    });
+    soon();
+  });
+}
+
+/** Keys, users and time go on. Who wrote, and who was a member, is over with the old cluster. */
+function headerFor(machine: StateMachine, self: Member): StateHeader {
+  const { level, levelVersion } = machine.members;
+  const members: MembersSnapshot = {
+    seats: [
+      {
+        record: {
+          ...self,
+          tlsAddress: null,
+          priority: PRIORITY_DEFAULT,
+          featureLevel: level,
+          version: "",
+        },
+        announcedPriority: PRIORITY_DEFAULT,
+        since: 0,
+        isLeaving: false,
+      },
+    ],
+    joiners: [],
+    removed: [],
+    change: null,
+    lastChangeId: 0,
+    level,
+    levelVersion,
+    alarms: [],
+  };
+  // Nobody's clients wait there.
+  const { waiting: _waiting, ...header } = machine.header();
+  return { ...header, sessions: [], anchors: [], members };
+}

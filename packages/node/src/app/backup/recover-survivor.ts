@@ -1,0 +1,72 @@
+/** The quorum is lost for good: one disk that is left goes on as a new cluster (O09). */
+import { lockDataDirectory, NodeFileSystem, type DataDirectoryLock } from "@ferrite/storage";
+import type { Logger } from "pino";
+import type { NodeConfig } from "../../config/node-config.ts";
+import { isHalfRecovered, recoveredDirectory } from "../startup/half-recovered.ts";
+import { clearUnfinished, finishExchange } from "./exchange.ts";
+import type { LogPlace, LogRest } from "./log-rest.ts";
+import { writeNewCluster } from "./new-cluster.ts";
+import { readSlowRest, readSurvivor, type DiskParts, type Survivor } from "./survivor.ts";
+
+export interface Recovered {
+  /** Null when an earlier recovery was finished. */
+  readonly clusterId: string | null;
+  /** Where the files of before are. */
+  readonly asideDirectory: string;
+}
+
+/** The directory of a node that does not run, kept from being started meanwhile. */
+export class Recovery {
+  readonly #fileSystem = new NodeFileSystem();
+  readonly #config: NodeConfig;
+  readonly #logger: Logger;
+  readonly #lock: DataDirectoryLock;
+
+  /** @throws StorageError `directoryLocked` while a node runs on it */
+  constructor(config: NodeConfig, logger: Logger) {
+    this.#config = config;
+    this.#logger = logger;
+    this.#lock = lockDataDirectory(config.dataDir);
+  }
+
+  /** An earlier one was broken off when nothing was left to be decided. */
+  get isHalfDone(): boolean {
+    return isHalfRecovered(this.#fileSystem, this.#config.dataDir);
+  }
+
+  finish(): Recovered {
+    const asideDirectory = finishExchange(this.#fileSystem, this.#config.dataDir);
+    return { clusterId: null, asideDirectory };
+  }
+
+  /** Changes nothing. `before`: that command of the log is left out, and all behind it. */
+  read(before: LogPlace | null = null): Promise<Survivor> {
+    return readSurvivor(this.#parts, before);
+  }
+
+  /** Changes nothing on the disk. Behind one that is found, this process can not `read`. */
+  findSlowCommand(timeoutMs: number): Promise<LogRest | null> {
+    return readSlowRest(this.#parts, timeoutMs);
+  }
+
+  async run({ identity, machine }: Survivor): Promise<Recovered> {
+    const { dataDir } = this.#config;
+    clearUnfinished(dataDir);
+    this.#fileSystem.makeDirectory(recoveredDirectory(dataDir));
+    const { clusterId } = await writeNewCluster(machine, {
+      fileSystem: this.#fileSystem,
+      config: { ...this.#config, nodeName: identity.name, dataDir: recoveredDirectory(dataDir) },
+      formerIds: [...identity.formerIds, identity.id],
+      logger: this.#logger,
+    });
+    return { ...this.finish(), clusterId };
+  }
+
+  close(): void {
+    this.#lock.release();
+  }
+
+  get #parts(): DiskParts {
+    return { fileSystem: this.#fileSystem, config: this.#config, logger: this.#logger };
+  }
+}

@@ -1,0 +1,44 @@
+/**
+ * What the first bytes of a state say of it: see engine/state-machine/snapshot-format.ts, and keyspace/entries/snapshot-format.ts of
+ * storage.
+ */
+import { decodeMessagePack } from "@ferrite/storage";
+import { SNAPSHOT_HEADER_BYTES_MAX } from "../../engine/state-machine/snapshot-format.ts";
+import type { StateHeader } from "../../engine/state-machine/state-header.ts";
+import { BackupError } from "./errors.ts";
+
+export interface StateFacts {
+  readonly timeMs: number;
+  readonly keys: number;
+  readonly users: number;
+  readonly featureLevel: number;
+}
+
+/** "FKS", a version, and how many entries follow. */
+const KEYSPACE_START_BYTES = 12;
+
+/** Where the keyspace begins. Null when there are too few bytes to tell. @throws BackupError FOREIGN when it is no state */
+export function keyspaceStart(bytes: Buffer): number | null {
+  if (bytes.length < 4) return null;
+  const length = bytes.readUInt32LE(0);
+  if (length <= SNAPSHOT_HEADER_BYTES_MAX) return 4 + length;
+  throw new BackupError("FOREIGN", "the node sent something else than its state");
+}
+
+/** What stands before the keyspace. */
+export function stateHeader(bytes: Buffer, keyspaceAt: number): StateHeader {
+  return decodeMessagePack(bytes.subarray(4, keyspaceAt)) as StateHeader;
+}
+
+/** Null when there are too few bytes to tell. @throws BackupError FOREIGN when it is no state */
+export function readStateFacts(bytes: Buffer): StateFacts | null {
+  const keyspaceAt = keyspaceStart(bytes);
+  if (keyspaceAt === null || bytes.length < keyspaceAt + KEYSPACE_START_BYTES) return null;
+  const header = stateHeader(bytes, keyspaceAt);
+  return {
+    timeMs: header.timeMs,
+    keys: Number(bytes.readBigUInt64LE(keyspaceAt + 4)),
+    users: header.users.users.length,
+    featureLevel: header.members?.level ?? 0,
+  };
+}

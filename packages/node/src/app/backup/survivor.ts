@@ -1,0 +1,111 @@
+/** What a node that does not run has on its disk: snapshot and log, put together as at a start. */
+import type { Entry, Index, SnapshotMeta } from "@ferrite/raft";
+import {
+  FileSnapshotStore,
+  openRepair,
+  SegmentedLog,
+  type FileSystem,
+  type SnapshotStore,
+} from "@ferrite/storage";
+import type { Logger } from "pino";
+import type { NodeConfig } from "../../config/node-config.ts";
+import { Settings } from "../../config/settings.ts";
+import type { Genesis } from "../../engine/membership/member.ts";
+import { repairPlaces } from "../../cluster/disk-repair/places.ts";
+import { initialConfiguration } from "../../cluster/replica/options.ts";
+import { loadGenesis, type GenesisOwner } from "../startup/genesis-file.ts";
+import { storedIdentity } from "../startup/identity.ts";
+import { prepareNodeAtRest } from "../startup/node-at-rest.ts";
+import type { StateMachine } from "../../engine/state-machine/state-machine.ts";
+import { BackupError } from "./errors.ts";
+import { emptyState, loadState, replay } from "./loaded-state.ts";
+import { entriesBefore, restOfLog, type LogPlace, type LogRest } from "./log-rest.ts";
+import { findSlowCommand } from "./slow-command.ts";
+
+const READ_BYTES: number = 1024 * 1024;
+
+export interface Survivor {
+  readonly identity: GenesisOwner;
+  readonly genesis: Genesis;
+  /** With everything that is in the log and not left out, also what this node never heard to be agreed. */
+  readonly machine: StateMachine;
+  readonly leftOut: LogRest | null;
+  /** Up to here it knew the log to be agreed. */
+  readonly commitIndex: Index;
+  /** Damage took entries that this disk had, and they did not come back. */
+  readonly lacksEntries: boolean;
+}
+
+export interface DiskParts {
+  readonly fileSystem: FileSystem;
+  readonly config: NodeConfig;
+  readonly logger: Logger;
+}
+
+/** `machine` has the snapshot; `entries` follow on it. */
+interface Disk extends Omit<Survivor, "leftOut"> {
+  readonly entries: readonly Entry[];
+}
+
+/**
+ * Without the command at `before` and all behind it.
+ * @throws BackupError DIRECTORY, NO_PLACE; StartError, StorageError, AtRestError as at a start
+ */
+export async function readSurvivor(parts: DiskParts, before: LogPlace | null): Promise<Survivor> {
+  const { entries, ...disk } = await readDisk(parts);
+  const { machine } = disk;
+  const kept = before === null ? entries : entriesBefore(entries, before);
+  replay(machine, kept, (text) => parts.logger.warn(text));
+  if (machine.appliedIndex === 0) {
+    throw new BackupError("DIRECTORY", `${parts.config.dataDir} holds a node that has no data yet`);
+  }
+  return { ...disk, leftOut: before === null ? null : restOfLog(entries, before, machine.users) };
+}
+
+/** The log from the first command on that takes more than `timeoutMs`, or null. @throws like `readSurvivor` */
+export async function readSlowRest(parts: DiskParts, timeoutMs: number): Promise<LogRest | null> {
+  const { machine, entries } = await readDisk(parts);
+  const place = findSlowCommand(machine, entries, timeoutMs, (text) => parts.logger.warn(text));
+  return place === null ? null : restOfLog(entries, place, machine.users);
+}
+
+async function readDisk({ fileSystem, config, logger }: DiskParts): Promise<Disk> {
+  const { dataDir } = config;
+  const identity = storedIdentity(fileSystem, dataDir);
+  const genesis = identity === null ? null : loadGenesis(fileSystem, dataDir, identity);
+  if (identity === null || genesis === null) {
+    throw new BackupError("DIRECTORY", `${dataDir} holds no node of a cluster (setting dir)`);
+  }
+  const { clusterId } = genesis;
+  const settings = new Settings(config);
+  const prepared = await prepareNodeAtRest({ settings, fileSystem, logger });
+  const atRest = (await prepared?.begin({ nodeId: identity.id, clusterId })) ?? null;
+  try {
+    const places = repairPlaces({ ...config, clusterId, encryption: atRest?.keys() ?? null });
+    const store = await FileSnapshotStore.open(places.snapshots);
+    const snapshot = store.latest();
+    const after = { index: snapshot?.index ?? 0, term: snapshot?.term ?? 0 };
+    const { log, recovered } = SegmentedLog.open(fileSystem, { ...places.log, after });
+    log.close();
+    const { members } = genesis;
+    const machine = emptyState(clusterId, initialConfiguration(genesis), members);
+    if (snapshot !== null) await loadState(machine, snapshot, bodyOf(store, snapshot));
+    const entries = recovered.entries.filter(({ index }) => index > after.index);
+    const commitIndex = Math.max(after.index, recovered.hardState?.commit ?? 0);
+    const lacksEntries = (openRepair(fileSystem, places)?.floor ?? null) !== null;
+    return { identity, genesis, machine, entries, commitIndex, lacksEntries };
+  } finally {
+    atRest?.close();
+  }
+}
+
+async function* bodyOf(store: SnapshotStore, meta: SnapshotMeta): AsyncGenerator<Buffer> {
+  for (let offsetBytes = 0; offsetBytes < meta.sizeBytes; offsetBytes += READ_BYTES) {
+    yield await new Promise<Buffer>((resolve, reject) => {
+      store.read(meta, { offsetBytes, lengthBytes: READ_BYTES }, (error, bytes) => {
+        if (error === null) resolve(Buffer.from(bytes));
+        else reject(error);
+      });
+    });
+  }
+}

@@ -1,0 +1,67 @@
+/**
+ * Settings of the cluster at the start of a node. One that has agreed on none yet begins with what the configuration says of them;
+ * in any other what is agreed counts, and what the configuration says otherwise is only reported.
+ */
+import { setTimeout as sleep } from "node:timers/promises";
+import {
+  AGREED_FIELDS,
+  agreedName,
+  defaultAgreedSettings,
+  type AgreedSettings,
+} from "../../engine/commands/agreed-settings.ts";
+import type { ServerLogger } from "../../platform/logging/server-logger.ts";
+import type { ReplicatedSettings } from "../../cluster/replica/settings/replicated-settings.ts";
+
+const RETRY_DELAY_MS = 100;
+
+export interface FirstSettingsParts {
+  readonly settings: Pick<ReplicatedSettings, "isOpen" | "begin" | "current">;
+  /** Calls whenever the feature level may have changed; the returned function ends that. */
+  readonly onMembersChanged: (listener: () => void) => () => void;
+  readonly configured: AgreedSettings;
+  readonly logger: ServerLogger;
+  /** Aborted when the node stops. */
+  readonly signal: AbortSignal;
+}
+
+/**
+ * Resolves when the cluster has its settings, so that the first writes find them. Where some members do not know of any yet
+ * nobody waits for that: it is done when they do.
+ */
+export async function beginSettings(parts: FirstSettingsParts): Promise<void> {
+  const { settings, signal } = parts;
+  if (settings.isOpen) return begin(parts);
+  reportDifferences(parts);
+  const end = parts.onMembersChanged(() => {
+    if (!settings.isOpen) return;
+    end();
+    // Not from within apply.
+    setImmediate(() => void begin(parts));
+  });
+  signal.addEventListener("abort", end, { once: true });
+}
+
+async function begin(parts: FirstSettingsParts): Promise<void> {
+  const { settings, configured, logger, signal } = parts;
+  const changes = AGREED_FIELDS.map((field) => [field, String(configured[field])] as const);
+  while (settings.isOpen && !signal.aborted) {
+    const reason = await new Promise<string | null>((done) => settings.begin(changes, done));
+    if (reason === null) break;
+    logger.info({ reason }, "the first settings wait for the cluster");
+    await sleep(RETRY_DELAY_MS);
+  }
+  if (!signal.aborted) reportDifferences(parts);
+}
+
+/** A value that is the default may not have been given at all. */
+function reportDifferences({ settings, configured, logger }: FirstSettingsParts): void {
+  const defaults = defaultAgreedSettings();
+  for (const field of AGREED_FIELDS) {
+    const agreed = settings.current[field];
+    if (configured[field] === agreed || configured[field] === defaults[field]) continue;
+    logger.warn(
+      { setting: agreedName(field), configured: configured[field], agreed },
+      "the cluster has agreed on another value than this node's configuration says, and goes by it; CONFIG SET changes it for all",
+    );
+  }
+}

@@ -1,0 +1,98 @@
+/**
+ * Looks whether a node can listen wherever it is to, before it does anything: with peers it would else find out when the
+ * cluster has formed and counts on it.
+ */
+import { placesOfOthers } from "../../config/founders.ts";
+import { clientTlsFiles, peerTlsFiles } from "../../config/tls-files.ts";
+import type { NodeConfig } from "../../config/node-config.ts";
+import { listenProblem, nextFreePort, type WantedPort } from "../../platform/os/listen-trial.ts";
+import { describeHolder, portHolder } from "../../platform/os/port-holder.ts";
+import { socketPlace } from "../../platform/os/socket-file.ts";
+import { peerListenAddress } from "../../cluster/transport/listen-address.ts";
+import { ListenError, type ListenObstacle } from "./errors.ts";
+
+interface Door extends WantedPort {
+  /** The setting that says which port, and the one that says which addresses. */
+  readonly setting: string;
+  readonly bindSetting: string;
+  /** Others know the port: another one is not set on this node alone. */
+  readonly isFixed?: boolean;
+}
+
+/** @throws ListenError with everything that is in the way */
+export async function checkListening(config: NodeConfig): Promise<void> {
+  const doors = [...clientDoors(config), ...httpDoors(config), ...(await peerDoors(config))];
+  const own = new Set(doors.map(({ port }) => port));
+  const obstacles: ListenObstacle[] = [];
+  for (const door of doors) {
+    const problem = await listenProblem(door);
+    if (problem === null) continue;
+    const { setting, bindSetting, port, isFixed = false } = door;
+    const text = describe(problem, `${setting} ${port}`, bindSetting);
+    const mayMove = problem.code !== "EADDRNOTAVAIL" && !isFixed;
+    const freePort = mayMove ? await nextFreePort(door, own) : null;
+    if (freePort !== null) own.add(freePort);
+    obstacles.push({ setting, text, freePort });
+  }
+  const { unixSocket } = config;
+  const place = unixSocket === null ? "free" : await socketPlace(unixSocket);
+  if (typeof place === "object") {
+    const text = `unixsocket ${unixSocket}: ${place.problem}`;
+    obstacles.push({ setting: "unixsocket", text, freePort: null });
+  }
+  if (obstacles.length > 0) throw new ListenError(obstacles);
+}
+
+function describe(
+  { code, host, port, message }: { code: string; host: string; port: number; message: string },
+  what: string,
+  bindSetting: string,
+): string {
+  switch (code) {
+    case "EADDRINUSE":
+      return `${what} is taken by ${describeHolder(portHolder(host, port))}`;
+    case "EACCES":
+      return `${what}: this user may not listen there`;
+    case "EADDRNOTAVAIL":
+      return `${bindSetting}: this machine has no address ${host}`;
+    default:
+      return `${what}: ${message}`;
+  }
+}
+
+function clientDoors(config: NodeConfig): Door[] {
+  const doors: Door[] = [];
+  const add = (
+    setting: string,
+    port: number | null,
+    hosts: Pick<Door, "hosts" | "optionalHosts">,
+  ): void => {
+    const bindSetting = setting.replace("port", "bind");
+    if (port !== null) doors.push({ setting, bindSetting, port, ...hosts, ipv6Only: true });
+  };
+  const { bind, bindOptional = [], tlsBind, tlsBindOptional = [] } = config;
+  add("port", config.port, { hosts: bind, optionalHosts: bindOptional });
+  if (clientTlsFiles(config) === null) return doors;
+  add("tls-port", config.tlsPort, { hosts: tlsBind, optionalHosts: tlsBindOptional });
+  return doors;
+}
+
+function httpDoors({ httpBind, httpPort, answersPort }: NodeConfig): Door[] {
+  const ports = { "http-port": httpPort, "answers-port": answersPort };
+  return Object.entries(ports).flatMap(([setting, port]) =>
+    port === null ? [] : [{ ...oneAddress("http", httpBind, port), setting }],
+  );
+}
+
+async function peerDoors(config: NodeConfig): Promise<Door[]> {
+  const { peerPort } = config;
+  if (peerTlsFiles(config) === null || peerPort === null) return [];
+  const others = placesOfOthers(config);
+  const { host } = await peerListenAddress(config.peerBind, config.peerAnnounce, others);
+  return [{ ...oneAddress("peer", host, peerPort), isFixed: others.length > 0 }];
+}
+
+function oneAddress(name: "http" | "peer", host: string, port: number): Door {
+  const settings = { setting: `${name}-port`, bindSetting: `${name}-bind` };
+  return { ...settings, port, hosts: [host], optionalHosts: [], ipv6Only: false };
+}

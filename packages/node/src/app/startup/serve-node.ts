@@ -1,0 +1,284 @@
+/**
+ * What is served of a node that has its cluster and its state: who may do what, HTTP, the ports for clients. Whatever
+ * answers somebody from outside is put together here; what it stands on, in start-node.ts.
+ */
+import { randomInt } from "node:crypto";
+import type { FileSystem } from "@ferrite/storage";
+import type { Logger } from "pino";
+import { AnswerIndex } from "../../search/semantic-cache/answer-index.ts";
+import type { AtRestService } from "../../security/encryption-at-rest/at-rest-service.ts";
+import type { AuditService } from "../../security/audit/audit-service.ts";
+import { AGREED_FIELDS } from "../../engine/commands/agreed-settings.ts";
+import type { EndingView } from "../../engine/commands/views/ending-view.ts";
+import type { CommandTable } from "../../engine/commands/table.ts";
+import { ElementIndex } from "../../search/vector-set-index/element-index.ts";
+import { formatHostPort } from "../../config/host-port.ts";
+import type { NodeConfig } from "../../config/node-config.ts";
+import type { Settings } from "../../config/settings.ts";
+import { REDACTED } from "../../config/show.ts";
+import type { NodeAddresses } from "./node-handle.ts";
+import type { ProbeService } from "../../cluster/failure-detector/probe-service.ts";
+import { everyInterval } from "../../platform/os/shared-wakes.ts";
+import { FEATURE_LEVEL_MIN } from "../../engine/feature-level.ts";
+import { Readiness } from "../../cluster/replica/readiness.ts";
+import { DEFAULT_USER_NAME } from "../../security/authentication/protected-mode.ts";
+import { systemClock } from "../../server/redis/clock.ts";
+import { RespServer } from "../../server/redis/server.ts";
+import { placesProblem } from "./client-places.ts";
+import { clientTls } from "./client-tls.ts";
+import { CLOCK_NOTICE_INTERVAL_MS, ClockNotice } from "./clock-notice.ts";
+import { firstLevelRaised } from "./first-level.ts";
+import { beginSettings } from "./first-settings.ts";
+import { pauseAtDeparture } from "./departure-pause.ts";
+import { elementsGoBack, type Draining } from "./draining.ts";
+import type { ClusterLinks } from "./join-cluster.ts";
+import type { LiveReplicaView } from "./live-replica-view.ts";
+import { NodeAccess } from "./node-access.ts";
+import { attachAtRest } from "./node-at-rest.ts";
+import { CERTIFICATE_FIELDS, type NodeCertificates } from "./node-certificates.ts";
+import { createCheckup } from "./node-checkup.ts";
+import { createGossip } from "./node-gossip.ts";
+import { startHttp } from "./node-http.ts";
+import type { RunningReplica } from "./open-replica.ts";
+import type { Parts } from "./parts.ts";
+import type { StartProgress } from "./start-progress.ts";
+import { clientCommands, type namesForClients } from "./renamed-commands.ts";
+
+/** Both come to their end by themselves (draining.ts, server/redis/limits.ts); this is for when they do not. */
+const HANDOVER_TIMEOUT_MS = 10_000;
+const CLIENTS_TIMEOUT_MS = 8_000;
+/**
+ * Behind a balancer an id of a client is used at another node than that which gave it, and must name nobody there. So each node
+ * begins at its own number, below this one: a billion connections later it still fits into 32 bits with a sign.
+ */
+const FIRST_CLIENT_ID_END = 1_000_000_000;
+
+/** What serving stands on. */
+export interface NodeCore {
+  readonly config: NodeConfig;
+  readonly settings: Settings;
+  readonly openFiles: number | null;
+  readonly fileSystem: FileSystem;
+  readonly logger: Logger;
+  readonly certificates: NodeCertificates;
+  readonly atRest: AtRestService | null;
+  readonly table: CommandTable;
+  readonly newNames: ReturnType<typeof namesForClients>;
+  readonly links: ClusterLinks;
+  readonly running: RunningReplica;
+  /** Grows at every start. */
+  readonly incarnation: number;
+  /** Null: nobody is pinged. */
+  readonly probes: ProbeService | null;
+  readonly view: LiveReplicaView;
+  readonly audit: AuditService;
+  readonly draining: Draining;
+  readonly ending: EndingView;
+  readonly progress: StartProgress;
+}
+
+export interface ServedNode {
+  readonly addresses: NodeAddresses;
+  readonly readiness: Readiness;
+  /** Resolves when the first users are known: with null, or with why they can not be. */
+  readonly booted: Promise<Error | null>;
+}
+
+/** Begins to serve; each part that has to be closed again is added to `parts`. */
+export async function serveNode(core: NodeCore, parts: Parts): Promise<ServedNode> {
+  const { config, settings, certificates, links, running, view, audit, atRest, draining } = core;
+  const { table, logger } = core;
+  const access = new NodeAccess({
+    config: () => settings.current(),
+    replica: view,
+    table,
+    audit,
+    atRest,
+    logger,
+    clients: () => server.clients(),
+    strangers: () => server.strangerCount,
+    checking: (client, begins) => server.checkingLogin(client, begins),
+  });
+  parts.add("password hashing", () => access.close());
+  if (atRest !== null) {
+    const aclFile = access.file.path;
+    const { fileSystem } = core;
+    attachAtRest(atRest, { settings, fileSystem, running, audit, aclFile, logger });
+    parts.add("keys at rest", () => atRest.close());
+  }
+  // What is wrong stops the start before anybody is served.
+  await access.check();
+  const readiness = new Readiness({
+    replica: view,
+    isDraining: () => draining.isDraining,
+    isDrained: () => draining.isDrained,
+    isForming: () =>
+      running.replica.machine.members.level === FEATURE_LEVEL_MIN &&
+      // Whoever is away can not be asked, and is not waited for.
+      view.members().every(({ connected }) => connected),
+    lacksKeys: () => running.replica.service.lacksKeys,
+    shortage: () => running.replica.service.shortage,
+    credentialsRefusal: () => access.credentialsRefusal(),
+    certificateWarnings: () => certificates.warnings(),
+  });
+  const elements = new ElementIndex({ state: view, logger });
+  parts.add("index of elements", () => elements.close());
+  running.replica.findElementsWith(elements);
+  const server: RespServer = new RespServer({
+    config,
+    checkup: createCheckup(core, () => answers.searchRefusal),
+    ending: core.ending,
+    readiness,
+    guard: access.access.guard,
+    access: access.access.view,
+    audit,
+    ...clientCommands(table, running.replica, core.newNames),
+    elements,
+    replica: view,
+    certificates,
+    ...(atRest === null ? {} : { atRest }),
+    settings,
+    clock: systemClock,
+    logger,
+    messages: running.replica.messages,
+    firstClientId: randomInt(1, FIRST_CLIENT_ID_END),
+    ...clientTls(certificates, access),
+  });
+  running.onRoundDone(
+    () => server.flush(),
+    () => server.isSendingBehind,
+  );
+  view.access.onUsersChanged(() => server.reviewClients());
+  pauseAtDeparture(running.replica, server.pause);
+  running.replica.hearKeys(server.keyNews);
+  running.replica.countLookups(server.lookups);
+  running.onKeysExpired((count) => {
+    server.counters.expiredKeys += count;
+  });
+  running.onKeysEvicted((count) => {
+    server.counters.evictedKeys += count;
+  });
+  running.onDelay((cause, tookMs) => server.watch.delayed(cause, tookMs));
+  followSettings(core, { server, access });
+  const answers: AnswerIndex = new AnswerIndex({ state: view, news: server.keyNews, logger });
+  parts.add("index of answers", () => answers.close());
+  parts.add("elements that go back", async () => {
+    if (await elementsGoBack(running.replica)) return;
+    logger.warn(
+      "stopping without word of blocking writes: if they popped something, nobody got it",
+    );
+  });
+  let { httpPort } = config;
+  const gossip = await createGossip(core, { server: () => server, httpPort: () => httpPort });
+  if (gossip !== null) {
+    view.gossip = gossip;
+    parts.add("gossip", () => gossip.close());
+  }
+  const http = await startHttp({
+    config,
+    settings,
+    view,
+    running,
+    peers: links.network,
+    gossip,
+    probes: core.probes,
+    server,
+    access,
+    audit,
+    certificates,
+    atRest,
+    readiness,
+    draining,
+    progress: core.progress,
+    openFilesMax: core.openFiles,
+    answers,
+    logger,
+  });
+  if (http !== null) {
+    httpPort = http.address.port;
+    parts.add("HTTP server", () => http.close());
+  }
+  const resp = await server.start();
+  const { tlsAddresses } = server;
+  const tlsPort = tlsAddresses[0]?.port ?? config.tlsPort;
+  settings.adopt({ ...config, port: resp.at(0)?.port ?? null, tlsPort });
+  parts.add("RESP server", () => server.stop(), CLIENTS_TIMEOUT_MS);
+  running.start();
+  const clockNotice = new ClockNotice(logger);
+  const lookAtClock = (): void => clockNotice.look(view.clockOffsetMs());
+  parts.add("notice of the clock", everyInterval(CLOCK_NOTICE_INTERVAL_MS, lookAtClock));
+  const booting = new AbortController();
+  parts.add("first users", () => booting.abort());
+  const clusterReady = async (signal: AbortSignal): Promise<void> => {
+    await firstLevelRaised({
+      level: () => view.membership.featureLevel(),
+      supportedLevels: () => view.members().map(({ id }) => links.members.featureLevelOf(id)),
+      monotonicNowMs: () => performance.now(),
+      signal,
+    });
+    await beginSettings({
+      settings: running.replica.settings,
+      onMembersChanged: (listener) => running.replica.members.onChanged(listener),
+      configured: config,
+      logger,
+      signal,
+    });
+  };
+  const booted = access.boot(booting.signal, clusterReady).then(
+    () => null,
+    (error: Error) => error,
+  );
+  void booted.then(() => {
+    // Only over HTTP is anybody going to ask.
+    if (http !== null) answers.beginIfMany(Math.random);
+  });
+  const handOver = (): Promise<void> => draining.handOver(running.replica, config);
+  parts.add("leadership", handOver, HANDOVER_TIMEOUT_MS);
+  if (gossip !== null) {
+    gossip.beginAfter(booted);
+    parts.add("farewell", () => gossip.leave());
+  }
+  return {
+    addresses: {
+      resp: resp.map(formatHostPort),
+      tls: tlsAddresses.map(formatHostPort),
+      peer: links.address,
+      http: http === null ? null : formatHostPort(http.address),
+    },
+    readiness,
+    booted,
+  };
+}
+
+/** CONFIG SET reaches whatever goes by settings. */
+function followSettings(
+  core: NodeCore,
+  { server, access }: { readonly server: RespServer; readonly access: NodeAccess },
+): void {
+  const { settings, certificates, audit, links, running, view, logger } = core;
+  for (const field of AGREED_FIELDS) {
+    settings.showAgreed(field, () => String(view.settings.current[field]));
+  }
+  settings.showAgreed("aclNewCommands", () => view.access.users().knownCommands?.policy);
+  settings.showAgreed("requirepass", () => {
+    const passwords = view.access.users().get(DEFAULT_USER_NAME)?.passwords ?? [];
+    return passwords.length > 0 ? REDACTED : "";
+  });
+  settings.checkBefore(["maxClients", "maxClientsReserved"], (next) => {
+    return Promise.resolve(placesProblem(next, core.openFiles));
+  });
+  settings.checkBefore(CERTIFICATE_FIELDS, (next) => certificates.prepare(next));
+  settings.onChange((changed, fields) => {
+    certificates.applyConfig(changed);
+    server.applyConfig(changed, fields);
+    access.applyConfig(changed, fields);
+    audit.applySettings(changed);
+    if (fields.has("peerAllowedSan") || fields.has("tlsCloseExpired")) links.reviewLinks();
+    running.replica.access.maxStalenessMs = changed.aclMaxStalenessMs;
+    running.replica.eviction.limits.own = changed.maxMemoryBytes;
+    running.replica.eviction.samples = changed.maxMemorySamples;
+    running.useCounting.logFactor = changed.lfuLogFactor;
+    running.useCounting.decayMinutes = changed.lfuDecayMinutes;
+    if (fields.has("logLevel")) logger.level = changed.logLevel;
+  });
+}

@@ -1,0 +1,304 @@
+/**
+ * The composition root: puts a node together from its parts, in order, and takes it apart in reverse. The only place
+ * where real clock, timers, disk and network are chosen. Both the CLI and programs that embed a node come through here.
+ */
+import { keepSpareRoom, lockDataDirectory, NodeFileSystem } from "@ferrite/storage";
+import { pino, type Logger } from "pino";
+import { createCommandTable } from "../../engine/commands/all-commands.ts";
+import type { NodeConfig } from "../../config/node-config.ts";
+import { Settings } from "../../config/settings.ts";
+import { RepairError } from "../../cluster/disk-repair/errors.ts";
+import { renewalPlaces } from "../../cluster/disk-repair/places.ts";
+import { beginRenewal, finishRenewal } from "../../cluster/disk-repair/renewal.ts";
+import type { NodeHandle, StartNodeOptions } from "./node-handle.ts";
+import { checkSyslogFiles } from "../../security/audit/create-audit-trail.ts";
+import { nodeStopped } from "../../security/audit/events.ts";
+import { systemCertificatePorts } from "../../platform/tls/system-files.ts";
+import { checkLiveness, LOG_WORKER_ANSWER_MS_MAX } from "../../server/http/liveness.ts";
+import { collectAtRest } from "../../platform/os/collect-at-rest.ts";
+import { openFilesMax } from "../../platform/os/open-files.ts";
+import { AskedEnding } from "./asked-ending.ts";
+import { withinOpenFiles } from "./client-places.ts";
+import { Draining } from "./draining.ts";
+import { NodeEnding } from "./ending.ts";
+import { wasRestored } from "./genesis-file.ts";
+import { checkRecoveredFits } from "./settings-fit.ts";
+import { refuseHalfRecovered } from "./half-recovered.ts";
+import { loadIdentity, renewIdentity } from "./identity.ts";
+import { checkListening } from "./listen-check.ts";
+import { LiveReplicaView } from "./live-replica-view.ts";
+import { HeldRefusals } from "./held-refusals.ts";
+import { joinCluster, peerPolicy } from "./join-cluster.ts";
+import { startAudit } from "./node-audit.ts";
+import { NodeCertificates } from "./node-certificates.ts";
+import { answeringMeanwhile, waitingServer } from "./node-http.ts";
+import { runMembership } from "./node-membership.ts";
+import { startProbes } from "./node-probes.ts";
+import { prepareNodeAtRest } from "./node-at-rest.ts";
+import { openReplica, type RunningReplica } from "./open-replica.ts";
+import { Parts } from "./parts.ts";
+import { namesForClients } from "./renamed-commands.ts";
+import { followReplay } from "./replay.ts";
+import { serveNode } from "./serve-node.ts";
+import { announceServing } from "./serving-notice.ts";
+import { StartProgress } from "./start-progress.ts";
+
+/** How often it is looked at whether a cluster of one has applied its log. */
+const CATCH_UP_POLL_MS = 2;
+
+/** What is left for the disk to take; a disk that hangs takes nothing. */
+const LOG_CLOSE_TIMEOUT_MS = 10_000;
+
+/**
+ * Starts a node. Resolves when it takes connections; with peers that is after the cluster was formed. A cluster of one
+ * then has everything it ever acknowledged; a node with peers may wait for them, and answers reads with LOADING until then.
+ * @throws StartError, StorageError, PeerError, ServerError with a message that names the file or address and the fix
+ */
+export async function startNode(options: StartNodeOptions): Promise<NodeHandle> {
+  const { config, signal, ownsProcess = false } = options;
+  const logger = options.logger ?? silentLogger();
+  const progress = new StartProgress({
+    logger,
+    monotonicMs: () => performance.now(),
+    onProgress: (problem) => options.onProgress?.(problem),
+  });
+  const starting = { config, logger, signal, progress, ownsProcess };
+  try {
+    return await startOnce(starting);
+  } catch (error) {
+    if (!(error instanceof RepairError) || error.code !== "PAST_UNKNOWN") throw error;
+    logger.error({ err: error }, "the past of this disk is given up");
+    beginRenewal(new NodeFileSystem(), config.dataDir, error.message);
+    return await startOnce(starting);
+  }
+}
+
+/** Writes nowhere: pino's own destination would listen for the end of the process, also when nothing is logged. */
+function silentLogger(): Logger {
+  return pino({ enabled: false }, { write: () => undefined });
+}
+
+interface Starting {
+  readonly config: NodeConfig;
+  readonly logger: Logger;
+  readonly signal: AbortSignal | undefined;
+  readonly progress: StartProgress;
+  readonly ownsProcess: boolean;
+}
+
+async function startOnce(starting: Starting): Promise<NodeHandle> {
+  const parts = new Parts();
+  try {
+    return await assemble(starting, parts);
+  } catch (error) {
+    await parts.close(starting.logger);
+    throw error;
+  }
+}
+
+async function assemble(starting: Starting, parts: Parts): Promise<NodeHandle> {
+  const { logger, signal, progress } = starting;
+  const openFiles = openFilesMax();
+  const config = withinOpenFiles(starting.config, openFiles, logger);
+  const fileSystem = new NodeFileSystem();
+  const lock = lockDataDirectory(config.dataDir);
+  let isWriting = false;
+  parts.add("data directory lock", () => {
+    // Another node may not write where this one still does.
+    if (!isWriting) lock.release();
+  });
+  refuseHalfRecovered(fileSystem, config.dataDir);
+  // Before anything is written, listens or dials: files that are not good stop the start.
+  const certificates = await NodeCertificates.open(config, systemCertificatePorts(logger));
+  parts.add("certificates", () => certificates.close());
+  await checkSyslogFiles(config);
+  await checkListening(config);
+  const settings = new Settings(config);
+  const renewed = finishRenewal(fileSystem, renewalPlaces(config), {
+    renew: () => renewIdentity(fileSystem, config.dataDir),
+    logger,
+  });
+  const preparedAtRest = await prepareNodeAtRest({ settings, fileSystem, logger });
+  const { identity, formerIds, incarnation, isFirstStart, logBegun } = loadIdentity(fileSystem, {
+    dataDirectory: config.dataDir,
+    nodeName: config.nodeName,
+  });
+  keepSpareRoom(fileSystem, config.dataDir);
+  const table = createCommandTable();
+  const newNames = namesForClients(table, config.renamedCommands ?? []);
+  const draining = new Draining();
+  const ending = new NodeEnding({
+    parts,
+    draining,
+    logger,
+    delayMs: config.shutdownDelayMs,
+  });
+  const fail = (error: Error): void => ending.fail(error);
+
+  const startupProblem = (): string | null => progress.problem;
+  const answerProbes = (problem: () => string): Promise<{ close(): Promise<void> }> =>
+    waitingServer({ config, settings, certificates, logger, problem, startupProblem });
+  const refusals = new HeldRefusals();
+  const links = await joinCluster({
+    config,
+    identity: { ...identity, formerIds },
+    fileSystem,
+    logger,
+    credentials: certificates.peers,
+    policy: () => peerPolicy(settings.current()),
+    joinToken: () => settings.current().joinToken,
+    waiting: (problem) => {
+      progress.ends();
+      return answerProbes(problem);
+    },
+    signal,
+    onRefused: (refusal) => refusals.take(refusal),
+  });
+  parts.add("peer links", () => links.stop());
+  const { clusterId } = links.genesis;
+  const atRest = (await preparedAtRest?.begin({ nodeId: identity.id, clusterId })) ?? null;
+  const opening = openReplica({
+    config,
+    identity,
+    incarnation,
+    genesis: links.genesis,
+    fileSystem,
+    links,
+    table,
+    encryption: atRest?.keys() ?? null,
+    logger,
+    progress,
+    onFailed: fail,
+  });
+  const running = await answeringMeanwhile(opening, {
+    open: () => answerProbes(() => progress.problem ?? "the node is starting"),
+    logger,
+  });
+  isWriting = true;
+  const closeLog = async (): Promise<void> => {
+    await running.close();
+    isWriting = false;
+  };
+  parts.add("log", closeLog, LOG_CLOSE_TIMEOUT_MS);
+  logBegun();
+  const isRestored = wasRestored(fileSystem, config.dataDir);
+  const hasPeerCertificates = certificates.peers !== null;
+  checkRecoveredFits(
+    { config, hasPeerCertificates, nodeId: identity.id, genesis: links.genesis },
+    { isAlone: isAlone(running, identity.id), isRestored },
+  );
+  const probes = await startProbes({ config, links, running, logger });
+  if (probes !== null) parts.add("pings", () => probes.stop());
+  const view = new LiveReplicaView({
+    replica: running.replica,
+    genesis: links.genesis,
+    self: links.self,
+    damage: () => running.damage(),
+    ...(probes === null ? {} : { liveness: probes }),
+  });
+  const audit = await startAudit({
+    config,
+    nodeId: identity.id,
+    links,
+    damage: running.damage(),
+    renewed,
+    restoredFrom: isRestored && isFirstStart ? (formerIds.at(-1) ?? "a backup") : null,
+    logger,
+  });
+  parts.add("audit trail", () => audit.close());
+  certificates.attachAudit(audit);
+  refusals.attach(audit);
+  parts.add("last audit record", () => audit.record(nodeStopped(ending.cause)));
+  const { replica } = running;
+  const endMembership = runMembership({
+    replica,
+    links,
+    settings,
+    audit,
+    logger,
+    isDrained: () => draining.isDrained,
+    removed: fail,
+  });
+  parts.add("membership", endMembership);
+  audit.attachAnchors(view.anchors, () => !view.isCatchingUp());
+  const { addresses, readiness, booted } = await serveNode(
+    {
+      config,
+      settings,
+      openFiles,
+      fileSystem,
+      logger,
+      certificates,
+      atRest,
+      table,
+      newNames,
+      links,
+      running,
+      incarnation,
+      probes,
+      view,
+      audit,
+      draining,
+      ending: new AskedEnding({ ending, draining, delayMs: config.shutdownDelayMs }),
+      progress,
+    },
+    parts,
+  );
+  if (starting.ownsProcess) {
+    const endCollecting = collectAtRest(
+      () => view.keyspace.usedBytes,
+      (err) => logger.warn({ err }, "garbage is not collected at rest: memory goes back later"),
+    );
+    parts.add("collection at rest", endCollecting);
+  }
+  parts.add("start progress", followReplay(running.replica, progress));
+  const refusal = (): string | null => readiness.refusal();
+  parts.add("serving notice", announceServing({ booted, refusal, logger }));
+  if (isAlone(running, identity.id)) {
+    await caughtUp(running, ending.ended);
+    const problem = await booted;
+    if (problem !== null) throw problem;
+  } else {
+    // Waits for the other nodes.
+    void booted.then((problem) => {
+      if (problem !== null) fail(problem);
+    });
+  }
+
+  return {
+    nodeId: identity.id,
+    clusterId: links.genesis.clusterId,
+    addresses,
+    replica: view,
+    notReady: refusal,
+    livenessProblem: () =>
+      checkLiveness(
+        { pingLogWorker: (onAnswer) => running.pingLog(onAnswer) },
+        LOG_WORKER_ANSWER_MS_MAX,
+      ),
+    reloadCertificates: async () => {
+      await certificates.reload("signal");
+      await atRest?.lookAtKey();
+    },
+    stop: () => ending.stop(),
+    stopped: ending.ended,
+  };
+}
+
+/** Is this node all that its cluster counts on, as far as its log says? */
+function isAlone(running: RunningReplica, nodeId: string): boolean {
+  const { voters, votersOutgoing, learners } = running.replica.core.status().configuration;
+  return [...voters, ...votersOutgoing, ...learners].every((id) => id === nodeId);
+}
+
+/** Waits until reads are answered. @throws what ended the node meanwhile. */
+async function caughtUp(running: RunningReplica, ended: Promise<Error | null>): Promise<void> {
+  const end = ended.then((error) => ({ error }));
+  while (!running.replica.service.isCaughtUp) {
+    const time = new Promise<null>((resolve) => setTimeout(resolve, CATCH_UP_POLL_MS, null));
+    const ending = await Promise.race([end, time]);
+    if (ending === null) continue;
+    if (ending.error !== null) throw ending.error;
+    return;
+  }
+}

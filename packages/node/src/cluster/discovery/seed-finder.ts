@@ -1,0 +1,136 @@
+/**
+ * Where members may be, by the settings `seeds` and `seeds-file`. Everything is looked up anew each time, side by side, and a
+ * seed that fails does not hold up the others. What is wrong is logged once, and stays readable in `problem` until it is over.
+ */
+import { setTimeout as pause } from "node:timers/promises";
+import type { Logger } from "pino";
+import { formatHostPort, type HostPort } from "../../config/host-port.ts";
+import { formatSeed, type Seed } from "../../config/seed.ts";
+import { LOOKUP_TIMEOUT_MS, PLACES_MAX, SERVICE_RECORDS_MAX } from "./limits.ts";
+import { systemResolver, type NameResolver } from "./resolver.ts";
+import { SeedsFile } from "./seeds-file.ts";
+
+export interface SeedSettings {
+  readonly seeds: readonly Seed[];
+  readonly seedsFile: string | null;
+  readonly seedsDnsServers: readonly string[];
+}
+
+type FinderLogger = Pick<Logger, "info" | "warn">;
+
+/** What one seed led to. */
+interface Found {
+  readonly places: readonly string[];
+  readonly problem: string | null;
+}
+
+export class SeedFinder {
+  readonly #settings: SeedSettings;
+  readonly #logger: FinderLogger;
+  readonly #resolver: NameResolver;
+  readonly #lookupTimeoutMs: number;
+  readonly #file: SeedsFile | null;
+  readonly #listeners = new Set<() => void>();
+  #problems: readonly string[] = [];
+
+  constructor(
+    settings: SeedSettings,
+    logger: FinderLogger,
+    resolver: NameResolver = systemResolver(settings.seedsDnsServers),
+    lookupTimeoutMs: number = LOOKUP_TIMEOUT_MS,
+  ) {
+    this.#settings = settings;
+    this.#logger = logger;
+    this.#resolver = resolver;
+    this.#lookupTimeoutMs = lookupTimeoutMs;
+    const { seedsFile } = settings;
+    const tell = (): void => {
+      for (const listener of this.#listeners) listener();
+    };
+    this.#file = seedsFile === null ? null : new SeedsFile(seedsFile, tell);
+  }
+
+  /** Why there are fewer places than there should be, for people; null when nothing is wrong. */
+  get problem(): string | null {
+    return this.#problems.length === 0 ? null : this.#problems.join(" ");
+  }
+
+  /** Calls the listener when the file has changed. The returned function ends it. */
+  onChange(listener: () => void): () => void {
+    this.#listeners.add(listener);
+    return () => this.#listeners.delete(listener);
+  }
+
+  /** host:port of every place where a member may be. Never rejects. */
+  async look(): Promise<readonly string[]> {
+    const inFile = (await this.#file?.read()) ?? { seeds: [], problem: null };
+    const seeds = [...this.#settings.seeds, ...inFile.seeds];
+    const found = await Promise.all(seeds.map((seed) => this.#follow(seed)));
+    const places = [...new Set(found.flatMap((each) => each.places))];
+    const problems = [inFile.problem, ...found.map((each) => each.problem)];
+    if (places.length > PLACES_MAX) {
+      problems.push(`The seeds give more than ${PLACES_MAX} addresses: the others are left out.`);
+    }
+    this.#tell(problems.filter((problem) => problem !== null));
+    return places.slice(0, PLACES_MAX);
+  }
+
+  close(): void {
+    this.#file?.close();
+    this.#resolver.cancel();
+    this.#listeners.clear();
+  }
+
+  async #follow(seed: Seed): Promise<Found> {
+    const timeoutMs = this.#lookupTimeoutMs;
+    const giveUp = new AbortController();
+    const late = pause(timeoutMs, null, { signal: giveUp.signal, ref: false }).then(() => {
+      throw new Error(`no answer within ${timeoutMs} ms`);
+    });
+    // It loses the race, or ends it.
+    late.catch(() => undefined);
+    try {
+      return { places: await Promise.race([this.#placesOf(seed), late]), problem: null };
+    } catch (error) {
+      return { places: [], problem: problemOf(seed, error) };
+    } finally {
+      giveUp.abort();
+    }
+  }
+
+  async #placesOf(seed: Seed): Promise<readonly string[]> {
+    if (seed.kind === "host") return await this.#placesAt(seed);
+    const records = (await this.#resolver.services(seed.name)).slice(0, SERVICE_RECORDS_MAX);
+    const found = await Promise.allSettled(records.map((record) => this.#placesAt(record)));
+    const places = found.flatMap((each) => (each.status === "fulfilled" ? each.value : []));
+    const failed = found.find((each) => each.status === "rejected");
+    // One of several may have no address yet, as a pod that is being started.
+    if (places.length === 0 && failed !== undefined) throw failed.reason;
+    return places;
+  }
+
+  async #placesAt({ host, port }: HostPort): Promise<readonly string[]> {
+    const addresses = await this.#resolver.addresses(host);
+    return addresses.map((address) => formatHostPort({ host: address, port }));
+  }
+
+  /** Each problem once, when it begins and when it is over. */
+  #tell(problems: readonly string[]): void {
+    for (const problem of problems) {
+      if (!this.#problems.includes(problem)) this.#logger.warn({ problem }, "a seed leads nowhere");
+    }
+    if (problems.length === 0 && this.#problems.length > 0) {
+      this.#logger.info({}, "all seeds lead somewhere again");
+    }
+    this.#problems = problems;
+  }
+}
+
+function problemOf(seed: Seed, error: unknown): string {
+  const reason = error instanceof Error ? error.message : String(error);
+  const hint =
+    seed.kind === "service"
+      ? " (SRV records are looked up by their full name; a name of addresses is written with a port)"
+      : "";
+  return `The seed ${formatSeed(seed)} can not be looked up: ${reason}${hint}.`;
+}

@@ -1,0 +1,84 @@
+/**
+ * The file of `seeds-file`: read anew at every look, and watched, so that what an operator or a template program writes there
+ * counts at once. It need not be there yet.
+ *
+ *   10.0.0.1:16379 10.0.0.2:16379    # several on a line
+ *   _peer._tcp.ferrite.example.org
+ */
+import { parseSeed, type Seed } from "../../config/seed.ts";
+import { readTextFile, watchPaths } from "../../platform/files/index.ts";
+import { FILE_BYTES_MAX, FILE_SEEDS_MAX, FILE_SETTLES_MS } from "./limits.ts";
+
+export interface ReadSeeds {
+  readonly seeds: readonly Seed[];
+  /** What is wrong with the file, for people; null: nothing. What is good in it counts all the same. */
+  readonly problem: string | null;
+}
+
+export class SeedsFile {
+  readonly #path: string;
+  readonly #onChange: () => void;
+  #endWatching: () => void = () => undefined;
+  #settling: NodeJS.Timeout | null = null;
+  #isClosed = false;
+
+  constructor(path: string, onChange: () => void) {
+    this.#path = path;
+    this.#onChange = onChange;
+  }
+
+  async read(): Promise<ReadSeeds> {
+    // Before reading: what changes from here on is told. Anew each time, as links may lead elsewhere by now.
+    this.#watch();
+    const name = `seeds-file ${this.#path}`;
+    try {
+      return seedsIn(await readTextFile(this.#path, { bytesMax: FILE_BYTES_MAX, name }), name);
+    } catch (error) {
+      return { seeds: [], problem: `${error instanceof Error ? error.message : String(error)}.` };
+    }
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#endWatching();
+    if (this.#settling !== null) clearTimeout(this.#settling);
+  }
+
+  #watch(): void {
+    this.#endWatching();
+    if (this.#isClosed) return;
+    // What can not be watched is read at the next look.
+    this.#endWatching = watchPaths(
+      [this.#path],
+      () => this.#changed(),
+      () => undefined,
+    );
+  }
+
+  #changed(): void {
+    this.#settling ??= setTimeout(() => {
+      this.#settling = null;
+      this.#onChange();
+    }, FILE_SETTLES_MS).unref();
+  }
+}
+
+function seedsIn(text: string, name: string): ReadSeeds {
+  const lines = text.split("\n").map((line) => line.replace(/#.*/, ""));
+  const words = lines.flatMap((line, at) =>
+    line.split(/[\s,]+/).flatMap((word) => (word === "" ? [] : [{ word, line: at + 1 }])),
+  );
+  const seeds: Seed[] = [];
+  let problem: string | null = null;
+  for (const { word, line } of words) {
+    const seed = parseSeed(word);
+    if (seed === null) {
+      problem ??= `${name}: "${word.slice(0, 100)}" in line ${line} is neither host:port nor a name of SRV records.`;
+    } else if (seeds.length < FILE_SEEDS_MAX) {
+      seeds.push(seed);
+    } else {
+      problem ??= `${name} holds more than ${FILE_SEEDS_MAX} seeds: those behind line ${line} are left out.`;
+    }
+  }
+  return { seeds, problem };
+}

@@ -1,0 +1,34 @@
+/** Members whose links work and whose datagrams do not come: said once in the log, and once when they come again. */
+import type { NodeId } from "@ferrite/raft";
+import type { ServerLogger } from "../../platform/logging/server-logger.ts";
+import { BLOCKED_AFTER_MS } from "./limits.ts";
+import type { WatchedMember } from "./watched-member.ts";
+
+const BLOCKED =
+  "Members do not answer pings on their gossip ports: is UDP let through to them? Without, a member that hangs is noticed later";
+
+export class BlockedMembers {
+  readonly #logger: ServerLogger;
+  #isTold = false;
+
+  constructor(logger: ServerLogger) {
+    this.#logger = logger;
+  }
+
+  /** `isLinked`: it has a link and says that it takes datagrams. */
+  look(
+    members: Iterable<WatchedMember>,
+    ports: { isLinked(id: NodeId): boolean; nameOf(id: NodeId): string },
+    nowMs: number,
+  ): void {
+    const blocked = [...members].filter(({ id, health, unansweredSinceMs }) => {
+      const isSilent = unansweredSinceMs !== null && nowMs - unansweredSinceMs >= BLOCKED_AFTER_MS;
+      return isSilent && (health === "alive" || health === "unknown") && ports.isLinked(id);
+    });
+    if (blocked.length > 0 === this.#isTold) return;
+    this.#isTold = !this.#isTold;
+    if (this.#isTold)
+      this.#logger.warn({ members: blocked.map(({ id }) => ports.nameOf(id)) }, BLOCKED);
+    else this.#logger.info({}, "All members answer pings again");
+  }
+}

@@ -1,0 +1,134 @@
+/**
+ * The UDP port. It is a hint's port, so nothing about it ends the node: one that can not be opened is tried again, and one
+ * that is flooded is closed for the rest of the second, which bounds what a flood costs.
+ */
+import { createSocket, type Socket } from "node:dgram";
+import { isIPv6 } from "node:net";
+import type { HostPort } from "../../config/host-port.ts";
+import { DATAGRAMS_PER_SECOND_MAX, REOPEN_MS } from "./limits.ts";
+import { PerSecond } from "./per-second.ts";
+
+/** Tried first where no number is set: the one that is usual for gossip. */
+const USUAL_PORT = 7946;
+
+export interface DatagramPortEvents {
+  onOpened(port: number): void;
+  /** It is tried again. */
+  onOpenFailed(error: Error): void;
+  onDatagram(bytes: Buffer): void;
+  /** No way there, or a rule of this machine against it. */
+  onSendFailed(): void;
+  /** It is closed until the next second. */
+  onFlood(): void;
+}
+
+export class DatagramPort {
+  readonly #host: string;
+  readonly #events: DatagramPortEvents;
+  readonly #flood: PerSecond;
+  #port: number | "usual";
+  #socket: Socket | null = null;
+  #isOpening = false;
+  #isClosed = false;
+  #openAtMs = -Infinity;
+
+  /** `host`: an address. `port` "usual": 7946, or a free one where that is taken; 0: a free one. */
+  constructor(host: string, port: number | "usual", events: DatagramPortEvents) {
+    this.#host = host;
+    this.#port = port;
+    this.#events = events;
+    this.#flood = new PerSecond(DATAGRAMS_PER_SECOND_MAX);
+  }
+
+  /** To be called again and again: opens it when it is to be open and is not. Once open it keeps its number. */
+  keepOpen(nowMs: number): void {
+    if (this.#socket !== null || this.#isOpening || this.#isClosed || nowMs < this.#openAtMs)
+      return;
+    this.#isOpening = true;
+    this.#openAtMs = nowMs + REOPEN_MS;
+    this.#bind().then(
+      (socket) => this.#opened(socket),
+      (error: Error) => {
+        this.#isOpening = false;
+        this.#events.onOpenFailed(error);
+      },
+    );
+  }
+
+  send(bytes: Buffer, to: HostPort): void {
+    const socket = this.#socket;
+    if (socket === null) return;
+    const host = isIPv6(this.#host) && !isIPv6(to.host) ? `::ffff:${to.host}` : to.host;
+    socket.send(bytes, to.port, host, (error) => {
+      if (error !== null) this.#events.onSendFailed();
+    });
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#drop();
+  }
+
+  async #bind(): Promise<Socket> {
+    if (this.#port !== "usual") return await bound(this.#host, this.#port);
+    try {
+      return await bound(this.#host, USUAL_PORT);
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code !== "EADDRINUSE") throw error;
+      return await bound(this.#host, 0);
+    }
+  }
+
+  #opened(socket: Socket): void {
+    this.#isOpening = false;
+    if (this.#isClosed) {
+      socket.close();
+      return;
+    }
+    const { port } = socket.address();
+    this.#port = port;
+    this.#socket = socket;
+    socket.unref();
+    socket.on("error", () => this.#drop());
+    socket.on("message", (bytes) => {
+      // What was read already when it was closed.
+      if (socket === this.#socket) this.#received(bytes);
+    });
+    this.#events.onOpened(port);
+  }
+
+  #received(bytes: Buffer): void {
+    const nowMs = performance.now();
+    if (this.#flood.take(nowMs)) {
+      this.#events.onDatagram(bytes);
+      return;
+    }
+    this.#openAtMs = this.#flood.nextSecondMs;
+    this.#drop();
+    this.#events.onFlood();
+  }
+
+  #drop(): void {
+    const socket = this.#socket;
+    this.#socket = null;
+    socket?.close();
+  }
+}
+
+function bound(host: string, port: number): Promise<Socket> {
+  const socket = createSocket({
+    type: isIPv6(host) ? "udp6" : "udp4",
+    // Only addresses come here: nothing is to be looked up for a datagram.
+    lookup: (address, _options, found) => found(null, address, isIPv6(address) ? 6 : 4),
+  });
+  return new Promise((resolve, reject) => {
+    socket.once("error", (error) => {
+      socket.close();
+      reject(error);
+    });
+    socket.bind(port, host, () => {
+      socket.removeAllListeners("error");
+      resolve(socket);
+    });
+  });
+}

@@ -1,0 +1,100 @@
+/**
+ * The keys that the leaders have handed out, the few newest. From each a key per sender and session is derived, so that a
+ * counter is nonce enough: no two datagrams are ever sealed under the same key and counter.
+ */
+import { createSecretKey, hkdfSync, type KeyObject } from "node:crypto";
+import type { NodeId } from "@ferrite/raft";
+import type { ProbeKey } from "../../engine/membership/probe-links.ts";
+import { KEY_KEPT_MS, KEY_SETTLE_MS, KEYS_MAX } from "./limits.ts";
+import { idBytes } from "./message.ts";
+
+const KEY_BYTES = 32;
+const KEY_ID_BYTES = 4;
+
+interface Derived {
+  readonly session: string;
+  readonly key: KeyObject;
+}
+
+/** One key of the cluster, with what was derived from it. */
+export class ClusterKey {
+  readonly term: number;
+  readonly serial: number;
+  /** Tells the receiver which key it is; says nothing of it. */
+  readonly id: number;
+  readonly sinceMs: number;
+  readonly #secret: KeyObject;
+  readonly #derived = new Map<NodeId, Derived>();
+
+  constructor({ term, serial, secret }: ProbeKey, sinceMs: number) {
+    this.term = term;
+    this.serial = serial;
+    this.sinceMs = sinceMs;
+    this.#secret = createSecretKey(secret);
+    const id = hkdfSync("sha256", this.#secret, "", "ferrite probes: id", KEY_ID_BYTES);
+    this.id = Buffer.from(id).readUInt32LE(0);
+  }
+
+  /** What the sender seals with in this session. */
+  of(sender: NodeId, session: string): KeyObject {
+    const known = this.#derived.get(sender);
+    if (known?.session === session) return known.key;
+    const salt = Buffer.concat([idBytes(sender), Buffer.from(session, "hex")]);
+    const bytes = hkdfSync("sha256", this.#secret, salt, "ferrite probes: sender", KEY_BYTES);
+    const key = createSecretKey(Buffer.from(bytes));
+    this.#derived.set(sender, { session, key });
+    return key;
+  }
+}
+
+export class KeyRing {
+  /** Newest first. */
+  #keys: readonly ClusterKey[] = [];
+  /** What members have sent who do not lead as far as this node knows: it may hear of the election a moment later. */
+  readonly #offered = new Map<NodeId, ProbeKey>();
+
+  get newest(): ClusterKey | null {
+    return this.#keys.at(0) ?? null;
+  }
+
+  /** Bounded by the number of members: the links let nobody else say anything. */
+  offer(from: NodeId, key: ProbeKey): void {
+    this.#offered.set(from, key);
+  }
+
+  /** Takes what the leader of this term has offered, and nothing that anybody else has. True when there is a new key. */
+  follow(leader: NodeId | null, term: number, nowMs: number): boolean {
+    const offered = leader === null ? undefined : this.#offered.get(leader);
+    if (offered === undefined || offered.term !== term) return false;
+    this.#offered.clear();
+    return this.add(offered, nowMs);
+  }
+
+  add(key: ProbeKey, nowMs: number): boolean {
+    const newest = this.newest;
+    if (newest !== null && !isLater(key, newest)) return false;
+    this.#keys = [new ClusterKey(key, nowMs), ...this.#keys].slice(0, KEYS_MAX);
+    return true;
+  }
+
+  /** The newest that the others have had the time to get; null without any. */
+  sealing(nowMs: number): ClusterKey | null {
+    return (
+      this.#keys.find(({ sinceMs }) => nowMs - sinceMs >= KEY_SETTLE_MS) ??
+      this.#keys.at(-1) ??
+      null
+    );
+  }
+
+  /** The key of this id, unless a newer one has been there for long. */
+  opening(id: number, nowMs: number): ClusterKey | null {
+    const at = this.#keys.findIndex((key) => key.id === id);
+    if (at < 0) return null;
+    const isKept = at === 0 || nowMs - this.#keys[at - 1].sinceMs < KEY_KEPT_MS;
+    return isKept ? this.#keys[at] : null;
+  }
+}
+
+function isLater(key: ProbeKey, than: ClusterKey): boolean {
+  return key.term > than.term || (key.term === than.term && key.serial > than.serial);
+}

@@ -1,0 +1,284 @@
+/** The pings of one node, put together: port, keys and members on the machine's clock. */
+import type { NodeId } from "@ferrite/raft";
+import {
+  UNWATCHED,
+  type LivenessView,
+  type MemberHealth,
+  type MemberLiveness,
+} from "../../engine/commands/views/liveness-view.ts";
+import { formatHostPort } from "../../config/host-port.ts";
+import type { ServerLogger } from "../../platform/logging/server-logger.ts";
+import type { ProbeContact, ProbeLinks } from "../../engine/membership/probe-links.ts";
+import { AddressBook } from "./address-book.ts";
+import { BlockedMembers } from "./blocked-members.ts";
+import { createProbeCounters, type ProbeCounters } from "./counters.ts";
+import { DatagramPort } from "./datagram-port.ts";
+import { KeyOffice } from "./key-office.ts";
+import { KeyRing } from "./key-ring.ts";
+import { MEMBER_DATAGRAMS_PER_SECOND_MAX, TURN_MS } from "./limits.ts";
+import { LookTimes } from "./look-times.ts";
+import type { ProbeMessage } from "./message.ts";
+import { PerSecond } from "./per-second.ts";
+import { Prober, type FollowedLeader, type ProberOptions } from "./prober.ts";
+import { Opener, Sealer } from "./sealed-datagram.ts";
+
+const SESSION_BYTES = 16;
+
+export interface ProbeServiceOptions extends ProberOptions {
+  readonly self: NodeId;
+  /** The address to listen on. */
+  readonly host: string;
+  readonly port: number | "usual";
+  /** host:port told to the others; null: `announceHost` and the port that was opened. */
+  readonly announce: string | null;
+  readonly announceHost: string;
+}
+
+/** What is asked of the replica, and told to it. */
+export interface ProbedReplica {
+  /** All members, with this node. */
+  members(): readonly { readonly id: NodeId; readonly name: string }[];
+  term(): number;
+  leader(): NodeId | null;
+  leaderSilenceMs(): number;
+  /** How much silence of the leader is usual now. */
+  leaderQuietMs(): number;
+  suspectLeader(leader: NodeId): void;
+}
+
+export interface ProbeServicePorts {
+  readonly links: ProbeLinks;
+  readonly replica: ProbedReplica;
+  readonly logger: ServerLogger;
+  randomBytes(count: number): Buffer;
+  /** The address of a host name. */
+  lookup(host: string): Promise<string>;
+}
+
+export class ProbeService implements LivenessView {
+  readonly counters: ProbeCounters = createProbeCounters();
+  readonly #options: ProbeServiceOptions;
+  readonly #ports: ProbeServicePorts;
+  readonly #session: string;
+  readonly #port: DatagramPort;
+  readonly #keys = new KeyRing();
+  readonly #office: KeyOffice;
+  readonly #sealer: Sealer;
+  readonly #opener: Opener;
+  readonly #prober: Prober;
+  readonly #addresses: AddressBook;
+  readonly #blocked: BlockedMembers;
+  /** What members have said of themselves last: a link that breaks does not take it away. */
+  readonly #contacts = new Map<NodeId, ProbeContact>();
+  readonly #rates = new Map<NodeId, PerSecond>();
+  #names: ReadonlyMap<NodeId, string> = new Map();
+  #nextTurnMs = 0;
+  readonly #looks: LookTimes;
+  #openProblem: string | null = null;
+  address: string | null = null;
+
+  constructor(options: ProbeServiceOptions, ports: ProbeServicePorts) {
+    this.#options = options;
+    this.#ports = ports;
+    this.#session = ports.randomBytes(SESSION_BYTES).toString("hex");
+    this.#sealer = new Sealer(options.self, this.#session);
+    this.#opener = new Opener(options.self, this.#keys, (id) => this.#contactOf(id));
+    this.#office = new KeyOffice(this.#keys, ports);
+    this.#addresses = new AddressBook((host) => ports.lookup(host));
+    this.#blocked = new BlockedMembers(ports.logger);
+    this.#port = new DatagramPort(options.host, options.port, {
+      onOpened: (port) => this.#opened(port),
+      onOpenFailed: (error) => this.#openFailed(error),
+      onDatagram: (bytes) => this.#received(bytes),
+      onSendFailed: () => this.counters.sendFailures++,
+      onFlood: () => this.counters.floods++,
+    });
+    this.#prober = new Prober(options, {
+      self: options.self,
+      send: (to, message) => this.#send(to, message),
+      heardBytes: (id) => ports.links.heardBytes(id),
+      leader: () => this.#leader(),
+      random: () => ports.randomBytes(4).readUInt32LE(0) / 2 ** 32,
+      changed: (id, health, before) => this.#changed(id, health, before),
+      leaderSuspected: (leader) => this.#leaderSuspected(leader),
+    });
+    this.#looks = new LookTimes({
+      nowMs: () => performance.now(),
+      after: (delayMs, run) => {
+        const timer = setTimeout(run, delayMs);
+        timer.unref();
+        return () => clearTimeout(timer);
+      },
+      look: (nowMs) => this.#look(nowMs),
+      isWaiting: () => this.#isReady && this.#prober.isWaiting,
+    });
+    ports.links.onProbeKey((from, key) => this.#keys.offer(from, key));
+  }
+
+  stop(): void {
+    this.#looks.stop();
+    this.#port.close();
+  }
+
+  of(id: NodeId): MemberLiveness {
+    const member = this.#prober.member(id);
+    if (member === undefined) return UNWATCHED;
+    const { health, silentSinceMs, answeredAtMs, times } = member;
+    const unixMs = (atMs: number): number => Math.round(Date.now() - performance.now() + atMs);
+    return {
+      health,
+      pingSentMs: silentSinceMs === null ? null : unixMs(silentSinceMs),
+      pongReceivedMs: Number.isFinite(answeredAtMs) ? unixMs(answeredAtMs) : null,
+      responseMs: times.isKnown ? times.meanMs : null,
+      phi: silentSinceMs === null ? 0 : times.phi(performance.now() - silentSinceMs),
+    };
+  }
+
+  /** All other members, by name. */
+  watched(): (MemberLiveness & { readonly name: string })[] {
+    return [...this.#names]
+      .filter(([id]) => id !== this.#options.self)
+      .map(([id, name]) => ({ ...this.of(id), name }));
+  }
+
+  /** To be called whenever the replica is told that time has passed. */
+  look(): void {
+    this.#looks.ticked();
+  }
+
+  /** Without a key nobody can be asked: nobody's silence means anything. */
+  get #isReady(): boolean {
+    return this.#keys.newest !== null && this.address !== null;
+  }
+
+  #look(nowMs: number): number {
+    if (nowMs >= this.#nextTurnMs) this.#takeTurn(nowMs);
+    return Math.min(this.#isReady ? this.#prober.tick(nowMs) : TURN_MS, TURN_MS);
+  }
+
+  #takeTurn(nowMs: number): void {
+    this.#nextTurnMs = nowMs + TURN_MS;
+    this.#port.keepOpen(nowMs);
+    this.#followMembers();
+    const { replica } = this.#ports;
+    const [leader, term] = [replica.leader(), replica.term()];
+    if (leader === this.#options.self) {
+      const others = [...this.#names.keys()].filter((id) => id !== this.#options.self);
+      this.#office.lead(term, others, nowMs);
+    } else {
+      this.#office.leave();
+      this.#keys.follow(leader, term, nowMs);
+    }
+    this.#blocked.look(this.#prober.members(), this.#blockedPorts, nowMs);
+  }
+
+  readonly #blockedPorts = {
+    isLinked: (id: NodeId): boolean => this.#ports.links.probeContactOf(id) !== null,
+    nameOf: (id: NodeId): string => this.#names.get(id) ?? id,
+  };
+
+  #followMembers(): void {
+    const members = this.#ports.replica.members();
+    const isSame =
+      members.length === this.#names.size && members.every(({ id }) => this.#names.has(id));
+    if (isSame) return;
+    this.#names = new Map(members.map(({ id, name }) => [id, name]));
+    this.#prober.setMembers([...this.#names.keys()]);
+    const ids = new Set(this.#names.keys());
+    this.#opener.keepOnly(ids);
+    for (const id of this.#contacts.keys()) if (!ids.has(id)) this.#contacts.delete(id);
+    for (const id of this.#rates.keys()) if (!ids.has(id)) this.#rates.delete(id);
+    this.#addresses.keepOnly(ids);
+  }
+
+  /** Null for whoever is no member. */
+  #contactOf(id: NodeId): ProbeContact | null {
+    if (!this.#names.has(id) || id === this.#options.self) return null;
+    const said = this.#ports.links.probeContactOf(id);
+    if (said !== null) this.#contacts.set(id, said);
+    return said ?? this.#contacts.get(id) ?? null;
+  }
+
+  #leader(): FollowedLeader | null {
+    const { replica } = this.#ports;
+    const id = replica.leader();
+    if (id === null || id === this.#options.self) return null;
+    return { id, silenceMs: replica.leaderSilenceMs(), quietMs: replica.leaderQuietMs() };
+  }
+
+  #send(to: NodeId, message: ProbeMessage): void {
+    const nowMs = performance.now();
+    const contact = this.#contactOf(to);
+    const key = this.#keys.sealing(nowMs);
+    if (contact === null || key === null) return;
+    const isSilent = this.#prober.member(to)?.health !== "alive";
+    const address = this.#addresses.find(to, contact.address, isSilent, nowMs);
+    if (address === null) return;
+    this.#port.send(this.#sealer.seal(key, to, message), address);
+    this.counters.sent++;
+  }
+
+  #received(bytes: Buffer): void {
+    const nowMs = performance.now();
+    this.counters.received++;
+    const opened = this.#opener.open(bytes, nowMs);
+    if ("dropped" in opened) {
+      this.counters.dropped[opened.dropped]++;
+      return;
+    }
+    if (!this.#rateOf(opened.from).take(nowMs)) {
+      this.counters.dropped.tooMany++;
+      return;
+    }
+    this.#prober.receive(opened.from, opened.message, nowMs);
+    this.#looks.received();
+  }
+
+  #rateOf(id: NodeId): PerSecond {
+    let rate = this.#rates.get(id);
+    if (rate === undefined) {
+      rate = new PerSecond(MEMBER_DATAGRAMS_PER_SECOND_MAX);
+      this.#rates.set(id, rate);
+    }
+    return rate;
+  }
+
+  #opened(port: number): void {
+    if (this.#openProblem !== null) this.#ports.logger.info({ port }, "The UDP port is open now");
+    this.#openProblem = null;
+    if (this.address !== null) return;
+    const { announce, announceHost } = this.#options;
+    this.address = announce ?? formatHostPort({ host: announceHost, port });
+    this.#ports.logger.info({ address: this.address, port }, "Members ping this node here (UDP)");
+    this.#ports.links.announceProbes({ address: this.address, session: this.#session });
+  }
+
+  #openFailed({ message }: Error): void {
+    if (this.#openProblem !== null) return;
+    this.#openProblem = message;
+    const text =
+      "The UDP port for pings (gossip-port) can not be opened; it is tried again. Without, a member that hangs is noticed later";
+    this.#ports.logger.warn({ error: message }, text);
+  }
+
+  #changed(id: NodeId, health: MemberHealth, before: MemberHealth): void {
+    const fields = { member: this.#names.get(id), before, health };
+    if (health === "alive") {
+      if (before !== "unknown") this.#ports.logger.info(fields, "A member answers again");
+      return;
+    }
+    if (before !== "suspected") this.counters.suspicions++;
+    this.#ports.logger.warn(fields, "A member does not answer");
+  }
+
+  #leaderSuspected(leader: NodeId): void {
+    this.counters.leaderSuspicions++;
+    const silenceMs = Math.round(this.#ports.replica.leaderSilenceMs());
+    const fields = { leader: this.#names.get(leader), silenceMs };
+    this.#ports.logger.warn(
+      fields,
+      "The leader reaches neither this node nor others: an election is tried early",
+    );
+    this.#ports.replica.suspectLeader(leader);
+  }
+}

@@ -1,0 +1,210 @@
+/**
+ * One member's part in the talk: when it speaks, whom it believes, and what it has heard. It knows no thread and no library,
+ * so that a hundred of them can be simulated.
+ *
+ * Everybody speaks for itself only. Who the author of a message is says its signature; who may speak says the replicated
+ * table; and whatever somebody says changes its own row and nothing else.
+ */
+import type { NodeId } from "@ferrite/raft";
+import type { MemberFacts } from "../../engine/commands/views/gossip-view.ts";
+import type { IntroducedMember } from "../../engine/membership/gossip-ports.ts";
+import { Allowance } from "./allowance.ts";
+import { AUTHOR_MESSAGES, PAYLOAD_BYTES_MAX } from "./limits.ts";
+import { neighboursOf, type Speaker } from "./neighbours.ts";
+import type { GossipMessage, GossipNetwork, GossipTopic, NetworkEvents } from "./network.ts";
+import { decodeNews, encodeNews } from "./news-codec.ts";
+import { isNewer } from "./news.ts";
+import type { Announcement, News, Stamp, Suspicion } from "./news.ts";
+import { paceOf } from "./pace.ts";
+import { TrickleTimer, type GossipClock } from "./trickle-timer.ts";
+
+/** Why a member's message was dropped. */
+export const DROP_REASONS = ["tooLarge", "tooMany", "malformed", "outdated", "untrue"] as const;
+export type DropReason = (typeof DROP_REASONS)[number];
+
+/** Suspicions that changed are repeated so often; those that last as long as they do. */
+const REPEATS = 3;
+
+/** What one member has said in this life of its process. */
+export interface HeardMember {
+  readonly id: NodeId;
+  /** Of its last message; null: it was not heard yet. */
+  readonly heardAtMs: number | null;
+  /** 0 as long as it was not heard. */
+  readonly incarnation: number;
+  readonly facts: MemberFacts | null;
+  readonly suspicions: readonly Suspicion[];
+  readonly hasLeft: boolean;
+}
+
+interface Author {
+  readonly name: string;
+  readonly allowance: Allowance;
+  /** The newest message of each topic. */
+  readonly stamps: Map<GossipTopic, Stamp>;
+  heard: HeardMember;
+}
+
+export interface GossipAgentPorts {
+  readonly clock: GossipClock;
+  random(): number;
+  /** It is time to say the facts of this node: `sayFacts` is called with them. */
+  wantFacts(): void;
+  /** A member said something new, or is one no more. */
+  changed(): void;
+}
+
+export class GossipAgent implements NetworkEvents {
+  readonly dropped: Record<DropReason, number> = {
+    tooLarge: 0,
+    tooMany: 0,
+    malformed: 0,
+    outdated: 0,
+    untrue: 0,
+  };
+  readonly #self: { readonly id: NodeId; readonly incarnation: number };
+  readonly #ports: GossipAgentPorts;
+  readonly #trickle: TrickleTimer;
+  /** By key. */
+  #authors: ReadonlyMap<string, Author> = new Map();
+  #network: GossipNetwork | null = null;
+  /** How many there are to be connected with. */
+  neighbours = 0;
+  #sequence = 0;
+  #suspicions: readonly Suspicion[] = [];
+  #repeats = 0;
+
+  constructor(
+    self: { readonly id: NodeId; readonly incarnation: number },
+    ports: GossipAgentPorts,
+  ) {
+    this.#self = self;
+    this.#ports = ports;
+    this.#trickle = new TrickleTimer(ports, paceOf(1), () => this.#speak());
+  }
+
+  begin(network: GossipNetwork): void {
+    this.#network = network;
+  }
+
+  stop(): void {
+    this.#trickle.stop();
+    this.#network = null;
+  }
+
+  /** Who the others are, by the replicated table. */
+  follow(members: readonly IntroducedMember[]): void {
+    const speakers: Speaker[] = [];
+    const authors = new Map<string, Author>();
+    let isNews = false;
+    for (const { id, name, introduction } of members) {
+      if (introduction === null) continue;
+      const { key } = introduction;
+      const known = this.#authors.get(key);
+      isNews ||= known === undefined;
+      authors.set(key, known?.heard.id === id ? known : this.#newAuthor(id, name));
+      speakers.push({ id, ...introduction });
+    }
+    this.#authors = authors;
+    const neighbours = neighboursOf(this.#self.id, speakers);
+    this.neighbours = neighbours.length;
+    this.#network?.follow({ speakers: new Set(authors.keys()), neighbours });
+    this.#trickle.setPace(paceOf(speakers.length + 1));
+    if (speakers.length === 0) this.#trickle.stop();
+    else if (isNews) this.#trickle.hurry();
+    this.#ports.changed();
+  }
+
+  sayFacts(facts: MemberFacts): void {
+    this.#publish({ topic: "facts", facts });
+  }
+
+  /** All members that do not answer this node now. */
+  saySuspicions(suspicions: readonly Suspicion[]): void {
+    this.#suspicions = suspicions;
+    this.#repeats = REPEATS;
+    this.#publish({ topic: "suspicions", suspicions });
+  }
+
+  announce(announcement: Announcement): void {
+    this.#publish({ topic: "announcements", announcement });
+  }
+
+  heard(): readonly HeardMember[] {
+    return [...this.#authors.values()].map(({ heard }) => heard);
+  }
+
+  /** What was said before it was connected is said again. */
+  onNeighbour(): void {
+    this.#trickle.hurry();
+  }
+
+  onMessage(message: GossipMessage): boolean {
+    const author = this.#authors.get(message.author);
+    if (author === undefined) return false;
+    const problem = this.#take(author, message);
+    if (problem !== null) {
+      this.dropped[problem]++;
+      return false;
+    }
+    this.#ports.changed();
+    return true;
+  }
+
+  /** Cheap checks first: a flood costs little. */
+  #take(author: Author, { topic, payload }: GossipMessage): DropReason | null {
+    const nowMs = this.#ports.clock.nowMs();
+    if (!author.allowance.take(1, nowMs)) return "tooMany";
+    if (payload.length > PAYLOAD_BYTES_MAX) return "tooLarge";
+    const decoded = decodeNews(topic, payload);
+    if (decoded === null) return "malformed";
+    const { stamp, news } = decoded;
+    const before = author.stamps.get(topic);
+    if (before !== undefined && !isNewer(stamp, before)) return "outdated";
+    if (news.topic === "facts" && news.facts.name !== author.name) return "untrue";
+    author.stamps.set(topic, stamp);
+    // Somebody who is new has not heard this node either.
+    if (author.heard.heardAtMs === null) this.#trickle.hurry();
+    const { incarnation } = stamp;
+    author.heard = { ...author.heard, heardAtMs: nowMs, incarnation, ...told(news) };
+    return null;
+  }
+
+  #speak(): void {
+    this.#ports.wantFacts();
+    if (this.#suspicions.length === 0 && this.#repeats === 0) return;
+    this.#repeats = Math.max(0, this.#repeats - 1);
+    this.#publish({ topic: "suspicions", suspicions: this.#suspicions });
+  }
+
+  #publish(news: News): void {
+    if (this.#network === null || this.#authors.size === 0) return;
+    this.#sequence++;
+    const stamp = { incarnation: this.#self.incarnation, sequence: this.#sequence };
+    this.#network.publish(news.topic, encodeNews({ stamp, news }));
+  }
+
+  #newAuthor(id: NodeId, name: string): Author {
+    const before = [...this.#authors.values()].find(({ heard }) => heard.id === id);
+    return {
+      name,
+      // Another key does not give another allowance.
+      allowance: before?.allowance ?? new Allowance(AUTHOR_MESSAGES, this.#ports.clock.nowMs()),
+      stamps: new Map(),
+      heard: {
+        id,
+        heardAtMs: null,
+        incarnation: 0,
+        facts: null,
+        suspicions: [],
+        hasLeft: false,
+      },
+    };
+  }
+}
+
+function told(news: News): Partial<HeardMember> {
+  if (news.topic === "facts") return { facts: news.facts };
+  if (news.topic === "suspicions") return { suspicions: news.suspicions };
+  return { hasLeft: true };
+}

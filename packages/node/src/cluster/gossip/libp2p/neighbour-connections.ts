@@ -1,0 +1,188 @@
+/**
+ * Keeps the connections with the neighbours. One side of each pair dials, so that two never cross. A connection is good when
+ * the other side hears what is published: a dial that succeeds proves nothing, as the other side may refuse a moment later,
+ * and a connection whose streams broke stays open and silent for ever. One that is deaf for too long is ended, and dialed anew.
+ */
+import { lookup } from "node:dns/promises";
+import { isIPv6 } from "node:net";
+import type { GossipSub } from "@chainsafe/libp2p-gossipsub";
+import type { Libp2p, PeerId } from "@libp2p/interface";
+import { multiaddr, type Multiaddr } from "@multiformats/multiaddr";
+import { parseHostPort } from "../../../config/host-port.ts";
+import type { Neighbour } from "../network.ts";
+import type { MemberGate } from "./member-gate.ts";
+import { keyOf, peerOf } from "./peer-keys.ts";
+
+/** A neighbour that has not subscribed so long after the connection hears nothing on it. */
+const DEAF_MS = 3000;
+const DIAL_TIMEOUT_MS = 3000;
+const REDIAL_MS_MIN = 200;
+const REDIAL_MS_MAX = 10_000;
+/** How often it is looked while something is under way, and when all is well. */
+const LOOK_SOON_MS = 50;
+const LOOK_MS = 5000;
+
+interface Watched {
+  neighbour: Neighbour;
+  readonly peer: PeerId;
+  isHearing: boolean;
+  /** Connected, and not hearing, since then; null: not connected, or hearing. */
+  deafSinceMs: number | null;
+  isDialing: boolean;
+  dialAtMs: number;
+  redialMs: number;
+}
+
+export interface ConnectionParts {
+  readonly node: Libp2p;
+  readonly pubsub: Pick<GossipSub, "getSubscribers" | "streamsOutbound">;
+  readonly gate: MemberGate;
+  /** One that every neighbour is subscribed to. */
+  readonly topic: string;
+  onHearing(key: string): void;
+}
+
+export class NeighbourConnections {
+  deafEnded = 0;
+  readonly #parts: ConnectionParts;
+  readonly #watched = new Map<string, Watched>();
+  readonly #closing = new AbortController();
+  #timer: NodeJS.Timeout | null = null;
+
+  constructor(parts: ConnectionParts) {
+    this.#parts = parts;
+    parts.node.addEventListener("connection:open", () => this.#lookIn(0));
+    parts.node.addEventListener("connection:close", () => this.#lookIn(0));
+  }
+
+  get hearing(): number {
+    return [...this.#watched.values()].filter(({ isHearing }) => isHearing).length;
+  }
+
+  follow(neighbours: readonly Neighbour[]): void {
+    const wanted = new Set(neighbours.map(({ key }) => key));
+    for (const [key, { neighbour }] of this.#watched) {
+      if (wanted.has(key)) continue;
+      this.#watched.delete(key);
+      if (neighbour.isDialed) this.end(key);
+    }
+    this.#endStrangers();
+    for (const neighbour of neighbours) {
+      const known = this.#watched.get(neighbour.key);
+      if (known === undefined) this.#watched.set(neighbour.key, newlyWatched(neighbour));
+      else known.neighbour = neighbour;
+    }
+    this.#lookIn(0);
+  }
+
+  /** At once and without a word: whoever is hung up on has no say in how long it takes. */
+  end(key: string): void {
+    for (const connection of this.#parts.node.getConnections(peerOf(key))) {
+      connection.abort(new Error("not connected with any more"));
+    }
+  }
+
+  close(): void {
+    this.#closing.abort();
+    if (this.#timer !== null) clearTimeout(this.#timer);
+  }
+
+  /** The gate keeps out who comes; who is in already is ended here. */
+  #endStrangers(): void {
+    const { node, gate } = this.#parts;
+    for (const connection of node.getConnections()) {
+      if (gate.isSpeaker(keyOf(connection.remotePeer))) continue;
+      connection.abort(new Error("not a member any more"));
+    }
+  }
+
+  #lookIn(delayMs: number): void {
+    if (this.#closing.signal.aborted) return;
+    if (this.#timer !== null) clearTimeout(this.#timer);
+    this.#timer = setTimeout(() => this.#look(), delayMs);
+  }
+
+  #look(): void {
+    const { pubsub, topic } = this.#parts;
+    const nowMs = performance.now();
+    const subscribed = new Set(pubsub.getSubscribers(topic).map(String));
+    let nextMs = LOOK_MS;
+    for (const watched of this.#watched.values()) {
+      const id = String(watched.peer);
+      const isHearing = subscribed.has(id) && pubsub.streamsOutbound.has(id);
+      nextMs = Math.min(nextMs, this.#lookAt(watched, isHearing, nowMs));
+    }
+    this.#lookIn(nextMs);
+  }
+
+  /** After how long to look again. */
+  #lookAt(watched: Watched, isHearing: boolean, nowMs: number): number {
+    const { neighbour, peer } = watched;
+    const isConnected = this.#parts.node.getConnections(peer).length > 0;
+    const isNews = isConnected && isHearing && !watched.isHearing;
+    watched.isHearing = isConnected && isHearing;
+    if (watched.isHearing) {
+      watched.deafSinceMs = null;
+      watched.redialMs = REDIAL_MS_MIN;
+      if (isNews) this.#parts.onHearing(neighbour.key);
+      return LOOK_MS;
+    }
+    if (!isConnected) {
+      watched.deafSinceMs = null;
+      return neighbour.isDialed ? this.#dialWhenDue(watched, nowMs) : LOOK_MS;
+    }
+    watched.deafSinceMs ??= nowMs;
+    if (nowMs - watched.deafSinceMs > DEAF_MS) {
+      this.deafEnded++;
+      watched.deafSinceMs = null;
+      this.end(neighbour.key);
+    }
+    return LOOK_SOON_MS;
+  }
+
+  #dialWhenDue(watched: Watched, nowMs: number): number {
+    if (watched.isDialing || this.#parts.gate.isPunished(watched.neighbour.key)) return LOOK_MS;
+    if (nowMs < watched.dialAtMs) return watched.dialAtMs - nowMs;
+    watched.isDialing = true;
+    void this.#dial(watched).finally(() => {
+      watched.isDialing = false;
+      // Half of the wait is drawn: members that lost a neighbour together do not come back as one.
+      watched.dialAtMs = performance.now() + watched.redialMs * (0.5 + Math.random() / 2);
+      watched.redialMs = Math.min(watched.redialMs * 2, REDIAL_MS_MAX);
+      this.#lookIn(0);
+    });
+    return LOOK_MS;
+  }
+
+  /** Never rejects: a neighbour that is not reached is not hearing, and dialed again. */
+  async #dial({ neighbour, peer }: Watched): Promise<void> {
+    const timeout = AbortSignal.timeout(DIAL_TIMEOUT_MS);
+    const signal = AbortSignal.any([timeout, this.#closing.signal]);
+    try {
+      await this.#parts.node.dial(await addressOf(neighbour.address, peer), { signal });
+    } catch {
+      // That nobody is reached for long is warned of where it is seen of all neighbours (gossip-service.ts).
+    }
+  }
+}
+
+function newlyWatched(neighbour: Neighbour): Watched {
+  return {
+    neighbour,
+    peer: peerOf(neighbour.key),
+    isHearing: false,
+    deafSinceMs: null,
+    isDialing: false,
+    dialAtMs: 0,
+    redialMs: REDIAL_MS_MIN,
+  };
+}
+
+/** Names are resolved at every try. */
+async function addressOf(text: string, peer: PeerId): Promise<Multiaddr> {
+  const parsed = parseHostPort(text);
+  if (parsed === null) throw new Error(`${text} is not host:port`);
+  const { address } = await lookup(parsed.host);
+  const family = isIPv6(address) ? "ip6" : "ip4";
+  return multiaddr(`/${family}/${address}/tcp/${parsed.port}/p2p/${peer.toString()}`);
+}

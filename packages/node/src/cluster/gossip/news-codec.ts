@@ -1,0 +1,171 @@
+/**
+ * News as bytes: MessagePack, one array a message. A later version may add elements at the end of each array; what is
+ * missing or of another form makes the whole message worthless. Members are 16 bytes, and never named by text.
+ *
+ *   facts:          [incarnation, sequence, name, version, feature level, role, applied index,
+ *                    [clients, operations a second, used bytes], certificate days left | null,
+ *                    [client, client TLS | null, peer, HTTP | null] | null]
+ *   suspicions:     [incarnation, sequence, [[member, incarnation], ...]]
+ *   announcements:  [incarnation, sequence, "leaving"]
+ *
+ * The fields are checked by hand: the gossip thread does not load a library for that.
+ */
+import type { Role } from "@ferrite/raft";
+// By this door msgpackr is JavaScript only.
+import { Packr, Unpackr } from "msgpackr/pack";
+import type { ListenerAddresses, MemberFacts } from "../../engine/commands/views/gossip-view.ts";
+import { parseHostPort } from "../../config/host-port.ts";
+import { PAYLOAD_BYTES_MAX, SUSPECTED_MAX } from "./limits.ts";
+import type { GossipTopic } from "./network.ts";
+import type { News, Stamp, Suspicion } from "./news.ts";
+
+export interface StampedNews {
+  readonly stamp: Stamp;
+  readonly news: News;
+}
+
+const packr = new Packr({ useRecords: false });
+const unpackr = new Unpackr({ useRecords: false, mapsAsObjects: true });
+const ROLES: readonly Role[] = ["follower", "preCandidate", "candidate", "leader", "learner"];
+const NAME_LENGTH_MAX = 253;
+const VERSION_LENGTH_MAX = 100;
+const FEATURE_LEVEL_MAX = 0xffff;
+const CERTIFICATE_DAYS_MAX = 1_000_000;
+const ID_BYTES = 16;
+
+/** Never more than `PAYLOAD_BYTES_MAX`: of long addresses none is told, and of many suspicions the first. */
+export function encodeNews({ stamp, news }: StampedNews): Uint8Array {
+  const bytes = pack(stamp, fieldsOf(news));
+  if (bytes.length <= PAYLOAD_BYTES_MAX || news.topic !== "facts") return bytes;
+  return pack(stamp, fieldsOf({ ...news, facts: { ...news.facts, addresses: null } }));
+}
+
+function pack({ incarnation, sequence }: Stamp, fields: readonly unknown[]): Uint8Array {
+  return packr.pack([incarnation, sequence, ...fields]);
+}
+
+function fieldsOf(news: News): readonly unknown[] {
+  if (news.topic === "announcements") return [news.announcement];
+  if (news.topic === "suspicions") {
+    const told = news.suspicions.slice(0, SUSPECTED_MAX);
+    return [told.map(({ id, incarnation }) => [idBytes(id), incarnation])];
+  }
+  const { name, version, featureLevel, role, appliedIndex, load, addresses } = news.facts;
+  return [
+    name,
+    version,
+    featureLevel,
+    role,
+    appliedIndex,
+    [load.clients, load.operationsPerSecond, load.usedBytes],
+    news.facts.certificateDaysLeft,
+    addresses === null
+      ? null
+      : [addresses.client, addresses.clientTls, addresses.peer, addresses.http],
+  ];
+}
+
+/** Null when it is no news of this topic. */
+export function decodeNews(topic: GossipTopic, bytes: Uint8Array): StampedNews | null {
+  try {
+    const [incarnation, sequence, ...fields] = list(unpackr.unpack(bytes));
+    const stamp = { incarnation: count(incarnation), sequence: count(sequence) };
+    return { stamp, news: newsOf(topic, fields) };
+  } catch {
+    // Whatever another machine may send: bytes that are no MessagePack, nested too deeply, or of another form.
+    return null;
+  }
+}
+
+function newsOf(topic: GossipTopic, fields: readonly unknown[]): News {
+  if (topic === "facts") return { topic, facts: factsOf(fields) };
+  if (topic === "suspicions") {
+    const suspicions = list(fields[0]);
+    if (suspicions.length > SUSPECTED_MAX) throw new Misfit();
+    return { topic, suspicions: suspicions.map(suspicionOf) };
+  }
+  if (fields[0] !== "leaving") throw new Misfit();
+  return { topic, announcement: fields[0] };
+}
+
+function factsOf(fields: readonly unknown[]): MemberFacts {
+  const [name, version, featureLevel, role, appliedIndex, load, daysLeft, addresses] = fields;
+  const [clients, operationsPerSecond, usedBytes] = list(load);
+  const known = ROLES.find((each) => each === role);
+  if (known === undefined) throw new Misfit();
+  return {
+    name: printable(name, NAME_LENGTH_MAX),
+    version: printable(version, VERSION_LENGTH_MAX),
+    featureLevel: count(featureLevel, FEATURE_LEVEL_MAX),
+    role: known,
+    appliedIndex: count(appliedIndex),
+    load: {
+      clients: count(clients),
+      operationsPerSecond: count(operationsPerSecond),
+      usedBytes: count(usedBytes),
+    },
+    certificateDaysLeft: daysLeft === null ? null : days(daysLeft),
+    addresses: addresses === null ? null : addressesOf(list(addresses)),
+  };
+}
+
+function addressesOf([client, clientTls, peer, http]: readonly unknown[]): ListenerAddresses {
+  return {
+    client: address(client),
+    clientTls: clientTls === null ? null : address(clientTls),
+    peer: address(peer),
+    http: http === null ? null : address(http),
+  };
+}
+
+function suspicionOf(value: unknown): Suspicion {
+  const [member, incarnation] = list(value);
+  if (!(member instanceof Uint8Array) || member.length !== ID_BYTES) throw new Misfit();
+  return { id: idText(member), incarnation: count(incarnation) };
+}
+
+/** Caught where the message is judged. */
+class Misfit extends Error {}
+
+function list(value: unknown): readonly unknown[] {
+  if (!Array.isArray(value)) throw new Misfit();
+  return value;
+}
+
+function count(value: unknown, max: number = Number.MAX_SAFE_INTEGER): number {
+  if (typeof value !== "number" || !Number.isInteger(value) || value < 0 || value > max) {
+    throw new Misfit();
+  }
+  return value;
+}
+
+/** Below 0 when the certificate has ended. */
+function days(value: unknown): number {
+  if (typeof value !== "number" || !Number.isInteger(value)) throw new Misfit();
+  if (Math.abs(value) > CERTIFICATE_DAYS_MAX) throw new Misfit();
+  return value;
+}
+
+/** It is shown to people. */
+function printable(value: unknown, lengthMax: number): string {
+  if (typeof value !== "string" || value.length > lengthMax || !/^[\x20-\x7e]*$/.test(value)) {
+    throw new Misfit();
+  }
+  return value;
+}
+
+function address(value: unknown): string {
+  const text = printable(value, NAME_LENGTH_MAX + 10);
+  if (parseHostPort(text) === null) throw new Misfit();
+  return text;
+}
+
+function idBytes(id: string): Uint8Array {
+  return Buffer.from(id.replaceAll("-", ""), "hex");
+}
+
+function idText(bytes: Uint8Array): string {
+  const hex = Buffer.from(bytes).toString("hex");
+  const parts = [hex.slice(0, 8), hex.slice(8, 12), hex.slice(12, 16), hex.slice(16, 20)];
+  return [...parts, hex.slice(20)].join("-");
+}

@@ -1,0 +1,56 @@
+/**
+ * Applies what recovery has left on the disk, piece by piece, before there is a replica. To that it is as if the snapshot had reached so
+ * far: nobody hears of these entries.
+ */
+import type { Entry } from "@ferrite/raft";
+import type { LeftEntries } from "@ferrite/storage";
+import type { ApplyListener } from "../../../engine/state-machine/apply-listener.ts";
+import { ReplicaError } from "../../../engine/state-machine/errors.ts";
+import type { StateMachine } from "../../../engine/state-machine/state-machine.ts";
+import type { ReplicaEvents, ReplicaPorts } from "../options.ts";
+
+/** Applied between two turns of the event loop, in which probes are answered. */
+const PIECE_BYTES = 256 * 1024;
+
+export interface ReplayPorts
+  extends Pick<ReplicaPorts, "logCursor" | "defer">, Pick<ReplicaEvents, "commandThrew"> {
+  onProgress?(appliedBytes: number): void;
+}
+
+/** `machine`: with the state of the snapshot. */
+export function replayLeft(
+  { ends }: LeftEntries,
+  machine: StateMachine,
+  ports: ReplayPorts,
+  done: (error: Error | null) => void,
+): void {
+  const termAt = (index: number): number | null =>
+    ends.find((end) => end.index >= index)?.term ?? null;
+  const cursor = ports.logCursor(machine.appliedIndex + 1, termAt);
+  const listener: ApplyListener = {
+    batch: () => null,
+    commandThrew: (name, error) => ports.commandThrew(name, error),
+    expired: () => undefined,
+    usersChanged: () => undefined,
+    membersChanged: () => undefined,
+  };
+  let appliedBytes = 0;
+  const apply = (error: Error | null, entries: readonly Entry[]): void => {
+    if (entries.length === 0) {
+      const text = `entry ${cursor.nextIndex} is not in the log any more: its files were changed during the start`;
+      return done(error ?? new ReplicaError("APPLY_ORDER", text));
+    }
+    try {
+      for (const entry of entries) {
+        machine.apply(entry, listener);
+        appliedBytes += entry.data.length;
+      }
+      ports.onProgress?.(appliedBytes);
+    } catch (failure) {
+      return done(failure as Error);
+    }
+    if (termAt(cursor.nextIndex) === null) return done(null);
+    return ports.defer(() => cursor.read(PIECE_BYTES, apply));
+  };
+  cursor.read(PIECE_BYTES, apply);
+}

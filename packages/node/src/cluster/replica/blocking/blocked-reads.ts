@@ -1,0 +1,182 @@
+/**
+ * Clients of this node that wait to read (XREAD BLOCK). They change nothing, so that no other node has to know: they are answered when
+ * this one has applied what they wait for.
+ */
+import { NameMap, NameSet } from "../../../engine/commands/name-map.ts";
+import type { AwaitedRead, ReadCommand } from "../../../engine/commands/command.ts";
+import { nameIn } from "../../../engine/commands/database.ts";
+import { UNBLOCKED } from "../../../engine/commands/error-texts.ts";
+import type { Argv } from "../../../engine/resp/argv.ts";
+import { SERVED_AT_ONCE_MIN, type ApplyPace } from "../../../engine/state-machine/apply-pace.ts";
+import { asBuffer } from "../../../engine/state-machine/batch.ts";
+import type { AwaitedReads } from "../../../engine/state-machine/key-changes.ts";
+import { ReleasingMap } from "../../../engine/state-machine/releasing-map.ts";
+import type { ReadRunner } from "../reads/read-runner.ts";
+import type { BlockedClient, BlockedRequest } from "../write-path.ts";
+
+interface BlockedRead {
+  readonly id: number;
+  readonly command: ReadCommand;
+  readonly client: BlockedClient;
+  readonly awaited: readonly AwaitedRead[];
+  readonly deadlineMs: number;
+}
+
+export interface BlockedReadsClock {
+  monotonicMs(): number;
+  /** This node's view of the leader's clock. */
+  nowMs(): number;
+}
+
+export class BlockedReads implements AwaitedReads {
+  readonly #runner: ReadRunner;
+  readonly #clock: BlockedReadsClock;
+  readonly #reads = new ReleasingMap<number, BlockedRead>();
+  #lastId = 0;
+  /** By the name of the key (`nameIn`), in the order in which they came. */
+  readonly #byKey = new NameMap<Map<BlockedRead, Buffer>>(new ReleasingMap());
+  #ready = new NameSet();
+  #serving: Generator<void> | null = null;
+  /** No client's time is up before. */
+  dueAtMs: number = Infinity;
+
+  constructor(runner: ReadRunner, clock: BlockedReadsClock) {
+    this.#runner = runner;
+    this.#clock = clock;
+  }
+
+  /** Null: it was answered at once. */
+  run(
+    command: ReadCommand,
+    argv: Argv,
+    client: BlockedClient,
+    timeoutMs: number,
+  ): BlockedRequest | null {
+    const reply = client.replyForWrite();
+    const awaited = this.#runner.runOrWait(command, argv, reply, client, this.#clock.nowMs());
+    if (awaited === null) {
+      client.readAnswered();
+      return null;
+    }
+    const deadlineMs = this.#clock.monotonicMs() + timeoutMs;
+    const read = { id: ++this.#lastId, command, client, awaited, deadlineMs };
+    this.#add(read);
+    return {
+      leave: () => void this.#remove(read),
+      unblock: (how, done) => {
+        const hasEnded = this.#remove(read);
+        if (hasEnded && how === "error") client.writeFailed(UNBLOCKED);
+        else if (hasEnded) answerNothing(read);
+        done(hasEnded);
+      },
+    };
+  }
+
+  tick(): void {
+    const nowMs = this.#clock.monotonicMs();
+    // Who has read behind `$` would miss for good what has come in time.
+    if (nowMs < this.dueAtMs || this.#serving !== null) return;
+    this.dueAtMs = Infinity;
+    for (const read of this.#reads.values()) {
+      if (read.deadlineMs > nowMs) this.dueAtMs = Math.min(this.dueAtMs, read.deadlineMs);
+      else if (this.#remove(read)) answerNothing(read);
+    }
+  }
+
+  /** Nobody is served any more. */
+  stop(): void {
+    for (const read of this.#reads.values()) {
+      this.#remove(read);
+      read.client.writeFailed("CLUSTERDOWN this node is stopping");
+    }
+  }
+
+  // ---- From apply ---------------------------------------------------------------------------------------------
+
+  get isAwaited(): boolean {
+    return this.#reads.size > 0;
+  }
+
+  get hasReady(): boolean {
+    return this.#ready.size > 0 || this.#serving !== null;
+  }
+
+  keyChanged(buffer: Uint8Array, start: number, end: number, database: number): void {
+    const key = nameIn(database, asBuffer(buffer).toString("latin1", start, end));
+    if (this.#byKey.has(key)) this.#ready.add(key);
+  }
+
+  allChanged(): void {
+    for (const key of this.#byKey.keys()) this.#ready.add(key);
+  }
+
+  serve(pace: ApplyPace | null): boolean {
+    const wasInterrupted = this.#serving !== null;
+    const serving = (this.#serving ??= this.#serveReady());
+    for (let count = 1; serving.next().done !== true; count++) {
+      if (count >= SERVED_AT_ONCE_MIN && pace?.isOver() === true) return false;
+    }
+    this.#serving = null;
+    // The next tick may find others being served again.
+    if (wasInterrupted) this.tick();
+    return true;
+  }
+
+  /** A client a step. */
+  *#serveReady(): Generator<void> {
+    const keys = this.#ready;
+    this.#ready = new NameSet();
+    // Who comes meanwhile has seen the change.
+    const lastId = this.#lastId;
+    const nowMs = this.#clock.nowMs();
+    for (const key of keys) {
+      for (const [read, request] of this.#byKey.get(key) ?? []) {
+        if (read.id > lastId) break;
+        this.#answer(read, request, nowMs);
+        yield;
+      }
+    }
+  }
+
+  /** If there is something for it. */
+  #answer(read: BlockedRead, request: Buffer, nowMs: number): void {
+    const { command, client } = read;
+    const refusal = client.readRefusal(command, request);
+    if (refusal !== null) {
+      this.#remove(read);
+      client.writeFailed(refusal);
+    } else if (this.#runner.serve(command, request, client.replyForWrite(), client, nowMs)) {
+      this.#remove(read);
+      client.readAnswered();
+    }
+  }
+
+  #add(read: BlockedRead): void {
+    this.#reads.set(read.id, read);
+    this.dueAtMs = Math.min(this.dueAtMs, read.deadlineMs);
+    for (const { key, request } of read.awaited) {
+      const name = nameIn(read.client.database, key);
+      const reads = this.#byKey.get(name) ?? new Map<BlockedRead, Buffer>();
+      // A key that is named twice is read as it was named first.
+      if (!reads.has(read)) reads.set(read, request);
+      this.#byKey.set(name, reads);
+    }
+  }
+
+  /** False when it was answered already. */
+  #remove(read: BlockedRead): boolean {
+    if (!this.#reads.delete(read.id)) return false;
+    for (const { key } of read.awaited) {
+      const name = nameIn(read.client.database, key);
+      const reads = this.#byKey.get(name);
+      reads?.delete(read);
+      if (reads?.size === 0) this.#byKey.delete(name);
+    }
+    return true;
+  }
+}
+
+function answerNothing({ client }: BlockedRead): void {
+  client.replyForWrite().nullArray();
+  client.readAnswered();
+}

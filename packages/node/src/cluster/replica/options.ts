@@ -1,0 +1,252 @@
+/** What a replica is made of: who it is, its limits, and its ports to clock, disk and network. */
+import type {
+  Configuration,
+  Entry,
+  HardState,
+  Index,
+  LogMemory,
+  LogPosition,
+  NodeId,
+  RaftOptions,
+  SnapshotMeta,
+} from "@ferrite/raft";
+import type {
+  LeftEntries,
+  LogCursor,
+  LogWriter,
+  Shortage,
+  SnapshotStore,
+  TermLookup,
+  TouchMemory,
+} from "@ferrite/storage";
+import type { Genesis } from "../../engine/membership/member.ts";
+import type { StateVerdict } from "../../engine/commands/views/state-checks-view.ts";
+import type { WatchedClock } from "./logical-clock.ts";
+import type { StateMachine } from "../../engine/state-machine/state-machine.ts";
+import type { Transport } from "./transport.ts";
+import type { WriteLookup } from "../../engine/state-machine/write-client.ts";
+
+export interface ProposalLimits {
+  /** Bytes of writes that are not answered yet; beyond it new ones are refused. The last one taken may pass it. */
+  readonly queueBytesMax: number;
+  /** A batch is closed when it holds this much, so that one entry stays a bounded piece of work. */
+  readonly batchBytesMax: number;
+  /** One command's bytes. */
+  readonly commandBytesMax: number;
+  /** Batches on their way at once: enough for a line on which they take a tenth of a second. */
+  readonly inflightBatchesMax: number;
+  /** With this much on its way no more are sent, if it is in four batches or more. */
+  readonly inflightBatchBytesMax: number;
+  /** While others are on their way, a batch gathers until the last of them was sent so long ago, at most. */
+  readonly gatherMsMax: number;
+  /** A batch of this size gathers no more. */
+  readonly gatherBytesMax: number;
+  /** A write without an outcome for this long is answered with an error. */
+  readonly timeoutMs: number;
+  /** Batches without an outcome for this long, and the time that large ones take, are sent again. */
+  readonly resendAfterMs: number;
+}
+
+export interface ReplicaLimits extends ProposalLimits {
+  /** Length of one tick; elections and heartbeats are counted in ticks. */
+  readonly tickMs: number;
+  readonly heartbeatIntervalMs: number;
+  readonly electionTimeoutMs: number;
+  /** A write that the disk does not finish within this makes a leader give up its office; 0: the election timeout. */
+  readonly diskStallTimeoutMs: number;
+  /** How often the leader has all members compare their states (cluster/replica/checks/state-checks.ts); 0: never. */
+  readonly stateCheckIntervalMs: number;
+  /** Entry bytes in one message to a follower (at least one entry is sent). */
+  readonly appendBytesMax: number;
+  /** Entries that may wait for more before a follower is sent them that no majority needs; 0: each goes at once. */
+  readonly waitingEntriesMax: number;
+  /** Messages with entries on their way to one follower, and their bytes. */
+  readonly inflightMessagesMax: number;
+  readonly inflightBytesMax: number;
+  /** Entries a leader holds that are not committed; beyond it writes wait at the nodes that have the clients. */
+  readonly uncommittedBytesMax: number;
+  /** A snapshot is sent in pieces of this size. */
+  readonly snapshotChunkBytes: number;
+  /** Log bytes since the last snapshot that start the next one. */
+  readonly snapshotLogBytes: number;
+  /** Log bytes kept in memory for followers that lag. */
+  readonly logCacheBytesMax: number;
+  /** Records applied before the event loop gets its turn. */
+  readonly applyRecordsPerRound: number;
+  /** Reads are refused when no leader was heard for this long (with serveStaleData off). */
+  readonly maxStalenessMs: number;
+  readonly serveStaleData: boolean;
+  /** Promise leaders to elect nobody else, and serve reads by such promises (lease-reads). The same on all nodes. */
+  readonly leaseReads: boolean;
+  /** Memory for keys and values, 0 = no limit; and how many keys are looked at for each that is evicted. */
+  readonly maxMemoryBytes: number;
+  readonly maxMemorySamples: number;
+  /** A node that can not know that its users are newer than this honours no credentials (acl-max-staleness-ms). */
+  readonly aclMaxStalenessMs: number;
+}
+
+export const DEFAULT_REPLICA_LIMITS: ReplicaLimits = {
+  queueBytesMax: 64 * 1024 * 1024,
+  batchBytesMax: 1024 * 1024,
+  commandBytesMax: 72 * 1024 * 1024,
+  inflightBatchesMax: 32,
+  inflightBatchBytesMax: 4 * 1024 * 1024,
+  gatherMsMax: 5,
+  gatherBytesMax: 256 * 1024,
+  timeoutMs: 10_000,
+  resendAfterMs: 1000,
+  tickMs: 10,
+  heartbeatIntervalMs: 50,
+  electionTimeoutMs: 500,
+  diskStallTimeoutMs: 0,
+  stateCheckIntervalMs: 0,
+  appendBytesMax: 1024 * 1024,
+  waitingEntriesMax: 8,
+  inflightMessagesMax: 64,
+  inflightBytesMax: 16 * 1024 * 1024,
+  uncommittedBytesMax: 256 * 1024 * 1024,
+  snapshotChunkBytes: 1024 * 1024,
+  snapshotLogBytes: 64 * 1024 * 1024,
+  logCacheBytesMax: 64 * 1024 * 1024,
+  applyRecordsPerRound: 4096,
+  maxStalenessMs: 10_000,
+  serveStaleData: true,
+  leaseReads: false,
+  maxMemoryBytes: 0,
+  maxMemorySamples: 5,
+  aclMaxStalenessMs: 10_000,
+};
+
+/** Told about what happens; the rim logs and counts it. */
+export interface ReplicaEvents {
+  roleChanged(change: {
+    readonly role: string;
+    readonly term: number;
+    readonly leader: NodeId | null;
+  }): void;
+  commandThrew(command: string, error: unknown): void;
+  /** See GiveBackPorts. */
+  giveBackFailed?(errorText: string): void;
+  keysExpired(count: number): void;
+  keysEvicted?(count: number): void;
+  /** See ApplyListener. */
+  removing?(cause: "expire-cycle" | "eviction-cycle" | null): void;
+  snapshotTaken(meta: SnapshotMeta): void;
+  snapshotInstalled(meta: SnapshotMeta): void;
+  /** A snapshot could not be taken or received; the node goes on without it and tries again. */
+  snapshotFailed(error: Error): void;
+  /** Entries could not be read for a follower, which gets a snapshot instead. */
+  logUnreadable?(error: Error): void;
+  diskSpace(lacks: Shortage | null): void;
+  /** The wall clock has gained (or lost) so many ms within one tick, and the machine was not suspended. */
+  clockJumped?(jumpMs: number): void;
+  /** The disk does not answer (true), or it does again. */
+  diskStalled(stalled: boolean): void;
+  /** The members' states were compared (R32). */
+  stateJudged?(verdict: StateVerdict): void;
+  /** The replica can not go on (an unreadable entry, a failed log): the node must stop. */
+  failed(error: Error): void;
+  /** A round of applying is over: answers may be flushed to their sockets. */
+  roundDone(): void;
+  /** Those of an earlier round are still being sent: nothing more is applied meanwhile. */
+  isSendingBehind?(): boolean;
+}
+
+export interface ReplicaPorts {
+  readonly clock: WatchedClock;
+  /** In [0, 1). */
+  random(): number;
+  /** Runs soon, after the I/O that is ready now. */
+  defer(run: () => void): void;
+  /** For the log's cache, as for the keyspace. */
+  readonly touchMemory?: TouchMemory;
+  readonly log: LogWriter;
+  /** Reads what `log` has written, from `index` on. */
+  readonly logCursor: (index: Index, termAt: TermLookup) => LogCursor;
+  readonly snapshots: SnapshotStore;
+  readonly transport: Transport & { flush(): void };
+  /** The highest feature level that a node said it supports; null when there is no link to it. */
+  featureLevelOf(peer: NodeId): number | null;
+  readonly commands: WriteLookup;
+  readonly events: ReplicaEvents;
+}
+
+export interface ReplicaOptions {
+  readonly nodeId: NodeId;
+  readonly genesis: Genesis;
+  /** Higher at every start of this data directory (see incarnation in app/startup/identity.ts). */
+  readonly incarnation: number;
+  readonly limits: ReplicaLimits;
+  /** What the disk held, already restored. */
+  readonly recovered: {
+    readonly hardState: HardState | null;
+    /** Between the snapshot and `entries`; `machine` has applied them. */
+    readonly left?: LeftEntries;
+    readonly entries: readonly Entry[];
+    /** The newest snapshot, or null when there is none yet. */
+    readonly snapshot: SnapshotMeta | null;
+    /** Where the log ended before it was damaged (repair/); null or missing when it is whole. */
+    readonly floor?: LogPosition | null;
+    /** The state at the snapshot, or an empty one. */
+    readonly machine: StateMachine;
+  };
+  /** Makes an empty state machine, for a snapshot that is received. */
+  newMachine(): StateMachine;
+}
+
+/** The configuration a cluster begins with. */
+export function initialConfiguration(genesis: Genesis): Configuration {
+  return {
+    voters: genesis.members.map((member) => member.id),
+    votersOutgoing: [],
+    learners: [],
+    learnersNext: [],
+  };
+}
+
+export function electionTimeoutTicks(limits: ReplicaLimits): number {
+  return Math.max(2, Math.round(limits.electionTimeoutMs / limits.tickMs));
+}
+
+/** What the core is made from. Times become ticks; a new disk begins with the configuration of the genesis. */
+export function raftOptions(
+  options: ReplicaOptions,
+  start: { readonly hardState: HardState; readonly seed: number; readonly memory: LogMemory },
+): RaftOptions {
+  const { limits, recovered } = options;
+  return {
+    id: options.nodeId,
+    seed: start.seed,
+    electionTimeoutTicks: electionTimeoutTicks(limits),
+    heartbeatIntervalTicks: Math.max(1, Math.round(limits.heartbeatIntervalMs / limits.tickMs)),
+    waitingEntriesMax: limits.waitingEntriesMax,
+    inflightMessagesMax: limits.inflightMessagesMax,
+    inflightBytesMax: limits.inflightBytesMax,
+    appendBytesMax: limits.appendBytesMax,
+    uncommittedBytesMax: limits.uncommittedBytesMax,
+    snapshotChunkBytes: limits.snapshotChunkBytes,
+    readsStoredEntries: true,
+    leases: limits.leaseReads,
+    memory: start.memory,
+    restored: {
+      hardState: start.hardState,
+      snapshot: startOfLog(options),
+      entries: recovered.entries,
+      floor: recovered.floor ?? null,
+    },
+  };
+}
+
+/** Behind which the entries in memory begin. */
+function startOfLog({ recovered, genesis }: ReplicaOptions): SnapshotMeta {
+  const { left, snapshot, machine } = recovered;
+  if (left !== undefined) {
+    return { ...left.ends.at(-1)!, configuration: machine.configuration, sizeBytes: 0 };
+  }
+  return (
+    snapshot ?? { index: 0, term: 0, configuration: initialConfiguration(genesis), sizeBytes: 0 }
+  );
+}
+
+/** Ids of requests begin anywhere below it: it leaves as many above as a process could ever use, all exact numbers. */
+export const REQUEST_ID_START_MAX: number = 2 ** 52;

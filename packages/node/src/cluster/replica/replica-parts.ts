@@ -1,0 +1,382 @@
+/**
+ * What a replica is made of, and what each part needs of the others. Here they are only put together: what happens when
+ * is in replica.ts (from outside) and in round-work.ts (in a round).
+ */
+import { RaftCore, type HardState, type NodeId } from "@ferrite/raft";
+import { isAloneIn } from "../../engine/membership/configuration-roles.ts";
+import { uuidBytes, uuidText } from "../../engine/state-machine/batch.ts";
+import type { StateMachine } from "../../engine/state-machine/state-machine.ts";
+import type { WriteClient } from "../../engine/state-machine/write-client.ts";
+import { AppliedSide } from "./writes/applied-side.ts";
+import { departing } from "../../engine/membership/member-record.ts";
+import { AbsentNodes } from "./blocking/absent-nodes.ts";
+import { BlockedReads } from "./blocking/blocked-reads.ts";
+import { BlockedWrites } from "./blocking/blocked-writes.ts";
+import { ReplicatedAnchors } from "./audit-anchors.ts";
+import { IntakePace } from "./backlog/intake-pace.ts";
+import { LogRetention } from "./backlog/log-retention.ts";
+import { StoredEntries } from "./backlog/stored-entries.ts";
+import { CacheMemory } from "./cache-memory.ts";
+import { CopyCounts } from "./copy-counts.ts";
+import { DiskOffices } from "./disk/disk-offices.ts";
+import { DiskWatch, diskWatchOptions } from "./disk/disk-watch.ts";
+import { EntryWriter } from "./writes/entry-writer.ts";
+import { Handovers } from "./handovers.ts";
+import { LeaseReads } from "./reads/lease-reads.ts";
+import { LogicalClock } from "./logical-clock.ts";
+import { MajorityClock } from "./majority-clock.ts";
+import { MessagePost } from "./message-post.ts";
+import {
+  raftOptions,
+  REQUEST_ID_START_MAX,
+  type ReplicaOptions,
+  type ReplicaPorts,
+} from "./options.ts";
+import { Outgoing } from "./outgoing.ts";
+import { PeerMail } from "./peer-mail.ts";
+import { DurationCounts } from "../../platform/os/duration-counts.ts";
+import { Proposals } from "./writes/proposals.ts";
+import { LinearizableReads } from "./reads/reads.ts";
+import { ReadRunner } from "./reads/read-runner.ts";
+import { ReadyWrites } from "./writes/ready-writes.ts";
+import { newStateChecks } from "./checks/replica-checks.ts";
+import { Evictor } from "./eviction/evictor.ts";
+import { ReplicatedSettings } from "./settings/replicated-settings.ts";
+import { ReplicatedMembers } from "./members/replicated-members.ts";
+import { Rounds } from "./rounds.ts";
+import { ServiceState } from "./service-state.ts";
+import { SnapshotKeeper } from "./snapshots/snapshot-keeper.ts";
+import type { StateChecks } from "./checks/state-checks.ts";
+import type { PeerPayload } from "./transport.ts";
+import { UsersAccess } from "./users/users-access.ts";
+
+/** What parts ask of the replica as a whole. */
+export interface ReplicaCalls {
+  /** What one round does. */
+  work(): void;
+  /** Takes a write of this node itself; an error text when it can not be taken. */
+  readonly submit: (
+    bytes: Buffer,
+    userId: number,
+    client: WriteClient,
+    aclRevision?: number,
+  ) => string | null;
+  /** Calls `done(null)` when a read started now is linearizable here, or with an error text. */
+  confirmRead(done: (errorText: string | null) => void): void;
+  /** The replica can not go on. */
+  fail(error: Error): void;
+}
+
+export class ReplicaParts {
+  readonly nodeId: NodeId;
+  readonly core: RaftCore;
+  readonly clock: LogicalClock;
+  readonly clocks: MajorityClock;
+  /** Whether this node may serve. */
+  readonly service: ServiceState;
+  readonly rounds: Rounds;
+  readonly monotonicMs: () => number;
+  // Writes, from the clients to the state.
+  readonly proposals: Proposals;
+  /** From the first write of a batch to the answers of all in it. */
+  readonly writeDurations: DurationCounts = new DurationCounts();
+  readonly entries: EntryWriter;
+  readonly eviction: Evictor;
+  readonly writes: ReadyWrites;
+  readonly applied: AppliedSide;
+  // Reads.
+  readonly reads: LinearizableReads;
+  readonly leases: LeaseReads;
+  readonly readRunner: ReadRunner;
+  // Clients that wait for keys.
+  readonly blockedWrites: BlockedWrites;
+  readonly blockedReads: BlockedReads;
+  readonly absentNodes: AbsentNodes;
+  // The other nodes.
+  readonly outgoing: Outgoing;
+  readonly mail: PeerMail;
+  readonly copies: CopyCounts;
+  /** Beside the log, for what clients publish. */
+  readonly messages: MessagePost;
+  readonly leadership: Handovers;
+  readonly snapshots: SnapshotKeeper;
+  readonly retention: LogRetention;
+  readonly stored: StoredEntries;
+  // The disk.
+  readonly disk: DiskWatch;
+  readonly offices: DiskOffices;
+  // The replicated state besides the keys.
+  readonly access: UsersAccess;
+  readonly members: ReplicatedMembers;
+  readonly settings: ReplicatedSettings;
+  readonly anchors: ReplicatedAnchors;
+  readonly checks: StateChecks;
+
+  /** No function that is made here may name `recovered`: it would hold the first state and log for as long as the node runs. */
+  constructor({ recovered, ...options }: ReplicaOptions, ports: ReplicaPorts, calls: ReplicaCalls) {
+    const { limits } = options;
+    this.rounds = new Rounds({
+      defer: (run) => ports.defer(run),
+      isStopped: () => this.service.isStopped,
+      work: () => calls.work(),
+      failed: (error) => calls.fail(error),
+    });
+    this.nodeId = options.nodeId;
+    const plan = (): void => this.rounds.plan();
+    this.clocks = new MajorityClock({
+      nodeId: options.nodeId,
+      clock: ports.clock,
+      members: () => [...this.machine.configuration.voters, ...this.machine.configuration.learners],
+      voters: () => this.machine.configuration.voters,
+      tell: (to, wallMs) => {
+        if (!ports.transport.comparesClocks(to)) return;
+        ports.transport.send(to, { kind: "wallClock", wallMs: Math.max(0, Math.floor(wallMs)) });
+      },
+    });
+    this.clock = new LogicalClock(this.clocks);
+    this.clock.applied(recovered.machine.timeMs);
+    const monotonicMs = (): number => ports.clock.monotonicMs();
+    this.monotonicMs = monotonicMs;
+    const leads = (): boolean => this.core.role() === "leader";
+    this.service = new ServiceState(limits, { monotonicMs, leads });
+    const hardState: HardState = recovered.hardState ?? { term: 0, vote: null, commit: 0 };
+    const seed = Math.floor(ports.random() * 0xffffffff);
+    const memory = new CacheMemory(limits.logCacheBytesMax, ports.touchMemory);
+    this.core = new RaftCore(raftOptions({ ...options, recovered }, { hardState, seed, memory }));
+    const isAlone = (): boolean => isAloneIn(this.machine.configuration, this.nodeId);
+    this.disk = new DiskWatch(ports.log, diskWatchOptions(limits, monotonicMs));
+    const { electionTimeoutMs } = limits;
+    this.offices = new DiskOffices(this.disk, { core: this.core, electionTimeoutMs, isAlone });
+    this.proposals = new Proposals({
+      nodeBytes: uuidBytes(options.nodeId),
+      incarnation: options.incarnation,
+      limits,
+      onTaken: (sinceMs, writes) => {
+        this.writeDurations.add((monotonicMs() - sinceMs) / 1000, writes);
+      },
+    });
+    this.blockedWrites = new BlockedWrites({
+      ownKey: () => this.entries.ownKey,
+      machine: () => this.machine,
+      commands: ports.commands,
+      monotonicMs,
+      isCaughtUp: () => !this.service.isLoading,
+      isDeparting: () => departing(this.machine.members.change) === this.nodeId,
+      submit: calls.submit,
+      giveBackFailed: (errorText) => ports.events.giveBackFailed?.(errorText),
+      tellCommit: (nodeKey) => {
+        if (leads()) this.core.pushCommit(uuidText(nodeKey));
+      },
+    });
+    this.absentNodes = new AbsentNodes({
+      nodeId: this.nodeId,
+      core: this.core,
+      machine: () => this.machine,
+      monotonicMs,
+      connected: (peer) => ports.transport.connected(peer),
+      submit: calls.submit,
+    });
+    this.applied = new AppliedSide(recovered.machine, {
+      core: this.core,
+      clock: this.clock,
+      proposals: this.proposals,
+      service: this.service,
+      log: this.disk,
+      events: ports.events,
+      ownKey: () => this.entries.ownKey,
+      usersChanged: (change, index) => this.access.changed(change, index),
+      stateWrite: (words, origin, index) => this.checks.applied(words, origin, index),
+      doubtState: () => this.checks.doubt(),
+      membersChanged: () => this.members.changed(),
+      waiting: this.blockedWrites,
+      keyspaceReplaced: (keyspace) => {
+        this.readRunner.keyspace = keyspace;
+      },
+      plan,
+    });
+    this.outgoing = new Outgoing({
+      pace: new IntakePace({
+        unappliedBytesMax: Math.min(limits.logCacheBytesMax, limits.inflightBytesMax),
+        unappliedBytes: () => this.applied.waitingBytes,
+        commitIndex: () => this.core.commitIndex(),
+      }),
+      nodeId: options.nodeId,
+      core: this.core,
+      transport: ports.transport,
+      snapshots: () => this.snapshots,
+      plan,
+    });
+    this.entries = new EntryWriter({
+      nodeId: options.nodeId,
+      core: this.core,
+      clock: this.clock,
+      machine: () => this.machine,
+      isMember: (id) => this.machine.members.get(id) !== undefined,
+      hasSpace: () => !this.service.isDiskFull,
+      holds: (sizeBytes, appendedBytes) => this.eviction.holds(sizeBytes, appendedBytes),
+      random: () => ports.random(),
+      send: (to, payload) => ports.transport.send(to, payload),
+    });
+    const firstRequestId = 1 + Math.floor(ports.random() * REQUEST_ID_START_MAX);
+    this.eviction = new Evictor(
+      {
+        nodeId: options.nodeId,
+        machine: () => this.machine,
+        leader: () => this.core.leader(),
+        monotonicMs,
+        nowMs: () => this.clock.nowMs(),
+        random: () => ports.random(),
+        connected: (peer) => ports.transport.connected(peer),
+        send: (to, payload) => {
+          this.outgoing.send(to, payload);
+          plan();
+        },
+        append: (batch) => this.entries.append(batch),
+      },
+      { maxMemoryBytes: limits.maxMemoryBytes, samples: limits.maxMemorySamples, firstRequestId },
+    );
+    const { timeoutMs, resendAfterMs: askAgainAfterMs } = limits;
+    this.reads = new LinearizableReads({ timeoutMs, askAgainAfterMs, firstRequestId });
+    const appliedIndex = (): number => this.machine.appliedIndex;
+    const clockJumped = (jumpMs: number): void => {
+      if (jumpMs > 0) {
+        this.reads.distrustClock(monotonicMs());
+        this.access.renew();
+      }
+      ports.events.clockJumped?.(jumpMs);
+    };
+    this.leases = new LeaseReads(
+      { core: this.core, clock: ports.clock, appliedIndex, events: { clockJumped } },
+      limits,
+    );
+    this.readRunner = new ReadRunner(this.machine.keyspace, () => ports.random());
+    this.blockedReads = new BlockedReads(this.readRunner, {
+      monotonicMs,
+      nowMs: () => this.clock.nowMs(),
+    });
+    this.applied.awaitedReads = this.blockedReads;
+    this.writes = new ReadyWrites(this.disk, hardState, {
+      written: (entries) => {
+        for (const entry of entries) this.snapshots.logGrew(entry.data.length);
+        this.blockedWrites.foresee(entries);
+      },
+      durable: (messages, last) => {
+        if (this.service.isStopped) return;
+        this.outgoing.release(messages);
+        if (last !== undefined) this.core.persisted({ index: last.index, term: last.term });
+        // Mostly this frees an acknowledgement, which the links send by themselves, and nothing else.
+        if (this.core.hasReady() || !this.copies.isIdle) plan();
+      },
+    });
+    const send = (to: NodeId, payload: PeerPayload): void => {
+      this.outgoing.send(to, payload);
+      plan();
+    };
+    this.leadership = new Handovers(
+      { nodeId: this.nodeId, core: this.core, monotonicMs, send, plan },
+      firstRequestId,
+    );
+    const hurry = (): void => {
+      this.core.pushCommit();
+      plan();
+    };
+    this.copies = new CopyCounts({ core: this.core, monotonicMs, send, hurry }, firstRequestId);
+    const submit = calls.submit;
+    this.access = new UsersAccess(
+      {
+        nodeId: options.nodeId,
+        core: this.core,
+        monotonicMs,
+        checkedMs: () => ports.clock.checkedMs(),
+        users: () => this.machine.users,
+        appliedIndex,
+        isCaughtUp: () => this.service.isCaughtUp,
+        lacksKeys: () => this.service.lacksKeys,
+        isAlone,
+        defer: (run) => ports.defer(run),
+        confirm: (done) => calls.confirmRead(done),
+        submit,
+        send,
+      },
+      { maxStalenessMs: limits.aclMaxStalenessMs, firstRequestId },
+    );
+    this.mail = new PeerMail({
+      entries: this.entries,
+      proposals: this.proposals,
+      copies: this.copies,
+      access: this.access,
+      leadership: this.leadership,
+      eviction: this.eviction,
+      clocks: this.clocks,
+      snapshots: () => this.snapshots,
+      monotonicMs,
+    });
+    this.messages = new MessagePost({
+      nodeId: options.nodeId,
+      incarnation: options.incarnation,
+      transport: ports.transport,
+      members: () => this.machine.members.all().map(({ record }) => record.id),
+      appliedIndex,
+      reachedIndex: () => this.applied.reachedIndex,
+      confirmRead: (done) => calls.confirmRead(done),
+      defer: (run) => ports.defer(run),
+    });
+    this.anchors = new ReplicatedAnchors({ anchors: () => this.machine.anchors, submit });
+    this.members = new ReplicatedMembers({
+      nodeId: options.nodeId,
+      core: this.core,
+      machine: () => this.machine,
+      electionTimeoutMs,
+      monotonicMs,
+      timeMs: () => this.clock.nowMs(),
+      connected: (peer) => ports.transport.connected(peer),
+      featureLevelOf: (peer) => ports.featureLevelOf(peer),
+      append: (kind, record) => this.entries.lead(kind, record),
+      submit,
+    });
+    this.settings = new ReplicatedSettings({ machine: () => this.machine, submit });
+    this.stored = new StoredEntries({
+      core: this.core,
+      logCursor: ports.logCursor,
+      events: ports.events,
+      appendBytesMax: limits.appendBytesMax,
+      isStopped: () => this.service.isStopped,
+      plan,
+    });
+    this.retention = new LogRetention({
+      core: this.core,
+      log: ports.log,
+      cacheBytesMax: limits.logCacheBytesMax,
+      snapshotLogBytes: () => this.snapshots.thresholdBytes,
+      isDiskFull: () => this.service.isDiskFull,
+    });
+    this.snapshots = new SnapshotKeeper({
+      retention: this.retention,
+      replica: options,
+      latest: recovered.snapshot,
+      core: this.core,
+      ports,
+      firstRequestId,
+      machine: () => this.machine,
+      onRestored: (meta, machine) => this.applied.adopt(meta, machine),
+      onChunk: (chunk) => this.core.step(chunk),
+      entries: this.applied,
+      endOtherWalks: () => this.checks.giveUp(),
+      maxMemoryBytes: () => this.eviction.limits.own,
+      fail: (error) => calls.fail(error),
+      confirmRead: (done) => calls.confirmRead(done),
+      schedule: plan,
+    });
+    this.snapshots.logGrew(recovered.left?.sizeBytes ?? 0);
+    this.checks = newStateChecks(
+      this,
+      { ports, submit, fail: (error) => calls.fail(error) },
+      limits,
+    );
+  }
+
+  /** The state that serves; another one once a snapshot was installed. */
+  get machine(): StateMachine {
+    return this.applied.machine;
+  }
+}

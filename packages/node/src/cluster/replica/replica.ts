@@ -1,0 +1,452 @@
+/**
+ * Drives one Raft group on one node: carries out what the core wants (Ready) over disk, network and state machine, and
+ * is the door through which the RESP edge writes and reads.
+ *
+ *   clients ─▶ proposals ─▶ core ─▶ log worker ─┐
+ *      ▲                     │  └─▶ peers       │ durable
+ *      └────── apply ◀── committed ◀────────────┘
+ *
+ * Everything happens in rounds: whatever arrives (bytes, messages, durable writes, ticks) is taken in, and one round
+ * soon after does the work for all of it together. That is where batches, group commit and single socket writes come from.
+ */
+import type { Message, NodeId, Role } from "@ferrite/raft";
+import type { KeyspaceApi, Shortage } from "@ferrite/storage";
+import type { LookupCounters, ReadRun } from "../../engine/commands/command.ts";
+import type { Consistency } from "../../engine/commands/consistency-levels.ts";
+import type { DiskAnswers } from "../../engine/commands/views/disk-facts.ts";
+import type { ElementSearchView } from "../../engine/commands/views/element-search-view.ts";
+import { APPLICATIONS_LEVEL } from "../../engine/feature-level.ts";
+import type { Argv } from "../../engine/resp/argv.ts";
+import type { Reply } from "../../engine/resp/reply.ts";
+import { NODE_ACTOR_ID } from "../../engine/state-machine/batch.ts";
+import { ReplicaError } from "../../engine/state-machine/errors.ts";
+import { isInternalWrite } from "../../engine/state-machine/internal-writes.ts";
+import type { KeyHearer } from "../../engine/state-machine/key-changes.ts";
+import type { StateMachine } from "../../engine/state-machine/state-machine.ts";
+import { NO_CHANGE } from "../../engine/state-machine/waiting-writes.ts";
+import type { WriteClient } from "../../engine/state-machine/write-client.ts";
+import type { AppliedSide } from "./writes/applied-side.ts";
+import type { LeaseReads } from "./reads/lease-reads.ts";
+import type { ReplicaLimits, ReplicaOptions, ReplicaPorts } from "./options.ts";
+import type { DurationCounts } from "../../platform/os/duration-counts.ts";
+import type { Proposals } from "./writes/proposals.ts";
+import type { ReadRunner } from "./reads/read-runner.ts";
+import type { LinearizableReads } from "./reads/reads.ts";
+import { InternalClient } from "./internal-client.ts";
+import { isMessageWord } from "./message-post.ts";
+import { ReplicaParts } from "./replica-parts.ts";
+import { leaderQuietMs, ticksUntilDue } from "./rest.ts";
+import type { Rounds } from "./rounds.ts";
+import { RoundWork } from "./round-work.ts";
+import { LOADING } from "../../engine/commands/error-texts.ts";
+import type { ServiceState } from "./service-state.ts";
+import type { PeerPayload, TransportEvents } from "./transport.ts";
+import { ANY_READER, type BlockedRequest, type Reader, type WritePath } from "./write-path.ts";
+
+const COMMAND_START = 0x2a;
+const NOT_A_COMMAND = "ERR Protocol error: this is not a command";
+const TIME_UNCONFIRMED =
+  "CLUSTERDOWN what the read names has just expired, and this node can not write to the log to have that confirmed";
+
+export class Replica implements WritePath, TransportEvents {
+  readonly nodeId: NodeId;
+  readonly core: ReplicaParts["core"];
+  readonly service: ServiceState;
+  readonly access: ReplicaParts["access"];
+  readonly anchors: ReplicaParts["anchors"];
+  readonly members: ReplicaParts["members"];
+  readonly settings: ReplicaParts["settings"];
+  readonly eviction: ReplicaParts["eviction"];
+  readonly checks: ReplicaParts["checks"];
+  readonly leadership: ReplicaParts["leadership"];
+  readonly snapshots: ReplicaParts["snapshots"];
+  readonly copies: ReplicaParts["copies"];
+  readonly messages: ReplicaParts["messages"];
+  readonly #ports: ReplicaPorts;
+  readonly #parts: ReplicaParts;
+  readonly #work: RoundWork;
+  readonly #limits: ReplicaLimits;
+  // What every request goes through is at hand.
+  readonly #rounds: Rounds;
+  readonly #proposals: Proposals;
+  readonly #applied: AppliedSide;
+  readonly #reads: LinearizableReads;
+  readonly #leases: LeaseReads;
+  readonly #readRunner: ReadRunner;
+
+  constructor(options: ReplicaOptions, ports: ReplicaPorts) {
+    const parts = new ReplicaParts(options, ports, {
+      work: () => work.run(),
+      submit: (bytes, userId, client, aclRevision) =>
+        this.#submit(bytes, { start: 0, end: bytes.length }, client, { userId, aclRevision }),
+      confirmRead: (done) => this.confirmRead(done),
+      fail: (error) => this.#fail(error),
+    });
+    const work = new RoundWork(parts, ports, options.limits.applyRecordsPerRound);
+    this.#work = work;
+    this.#ports = ports;
+    this.#parts = parts;
+    this.#limits = options.limits;
+    this.nodeId = parts.nodeId;
+    this.core = parts.core;
+    this.service = parts.service;
+    this.access = parts.access;
+    this.anchors = parts.anchors;
+    this.members = parts.members;
+    this.settings = parts.settings;
+    this.eviction = parts.eviction;
+    this.checks = parts.checks;
+    this.leadership = parts.leadership;
+    this.snapshots = parts.snapshots;
+    this.copies = parts.copies;
+    this.messages = parts.messages;
+    this.#rounds = parts.rounds;
+    this.#proposals = parts.proposals;
+    this.#applied = parts.applied;
+    this.#reads = parts.reads;
+    this.#leases = parts.leases;
+    this.#readRunner = parts.readRunner;
+    this.#catchUp();
+    this.#plan();
+  }
+
+  #plan(): void {
+    this.#rounds.plan();
+  }
+
+  // ---- Write path -------------------------------------------------------------------------------------------
+
+  submit(
+    buffer: Buffer,
+    start: number,
+    end: number,
+    client: WriteClient,
+    userId: number,
+  ): string | null {
+    // What a client says can never be what only a node may write.
+    if (buffer[start] !== COMMAND_START) return NOT_A_COMMAND;
+    return this.#submit(buffer, { start, end }, client, { userId });
+  }
+
+  submitRecord(
+    buffer: Buffer,
+    start: number,
+    end: number,
+    client: WriteClient,
+    userId: number,
+  ): string | null {
+    if (isInternalWrite(buffer, start, end)) return NOT_A_COMMAND;
+    return this.#submit(buffer, { start, end }, client, { userId });
+  }
+
+  expectLongWrite(): void {
+    this.#proposals.expectLongWrite();
+  }
+
+  shareBytes(): number {
+    return this.#proposals.shareBytes;
+  }
+
+  submitBlocking(
+    ...[{ buffer, start, end }, client, from]: Parameters<WritePath["submitBlocking"]>
+  ): ReturnType<WritePath["submitBlocking"]> {
+    if (buffer[start] !== COMMAND_START) return NOT_A_COMMAND;
+    return this.#parts.blockedWrites.submit(buffer.subarray(start, end), client, from);
+  }
+
+  #submit(
+    buffer: Buffer,
+    range: { readonly start: number; readonly end: number },
+    client: WriteClient,
+    from: { readonly userId: number; readonly aclRevision?: number | undefined },
+  ): string | null {
+    const refusal = this.service.writeRefusal();
+    if (refusal !== null) return refusal;
+    const error = this.#proposals.submit(buffer, range.start, range.end, {
+      client,
+      clock: this.#ports.clock,
+      userId: from.userId,
+      aclRevision: from.aclRevision ?? this.#applied.machine.users.revision,
+    });
+    if (error === null) this.#plan();
+    return error;
+  }
+
+  // ---- Read path --------------------------------------------------------------------------------------------
+
+  confirmRead(done: (errorText: string | null) => void): void {
+    if (this.service.isStopped) return done("CLUSTERDOWN this node is stopping");
+    this.#reads.add(done, this.#ports.clock.monotonicMs());
+    this.#plan();
+  }
+
+  agreedTimeMs(): number | null {
+    const { members, timeMs } = this.#applied.machine;
+    // Members of a version before can not read NO_CHANGE.
+    return members.level >= APPLICATIONS_LEVEL ? timeMs : null;
+  }
+
+  confirmTime(done: (errorText: string | null) => void): void {
+    const client = new InternalClient(({ ok }) => done(ok ? null : TIME_UNCONFIRMED));
+    const range = { start: 0, end: NO_CHANGE.length };
+    const refusal = this.#submit(NO_CHANGE, range, client, { userId: NODE_ACTOR_ID });
+    // Not in the middle of what has asked.
+    if (refusal !== null) this.confirmRead(() => done(TIME_UNCONFIRMED));
+  }
+
+  mayReadNow(level: Consistency, boundMs: number): boolean {
+    return this.#leases.mayReadNow(level, this.#reads.freshAsOfMs + boundMs);
+  }
+
+  runRead(
+    command: ReadRun,
+    argv: Argv,
+    reply: Reply,
+    reader: Reader = ANY_READER,
+    atMs: number = this.#parts.clock.nowMs(),
+  ): void {
+    // It was let in before, and has waited.
+    if (this.service.lacksKeys) return reply.error(LOADING);
+    this.#readRunner.run(command, argv, reply, reader, atMs);
+  }
+
+  runBlocking(...request: Parameters<WritePath["runBlocking"]>): BlockedRequest | null {
+    return this.#parts.blockedReads.run(...request);
+  }
+
+  /** Where reads count what they find and do not find. */
+  countLookups(counters: LookupCounters): void {
+    this.#readRunner.lookups = counters;
+  }
+
+  /** What finds near elements of large vector sets. */
+  findElementsWith(elements: ElementSearchView): void {
+    this.#readRunner.elements = elements;
+  }
+
+  readRefusal(): string | null {
+    return this.service.readRefusal();
+  }
+
+  /** Who is told of keys that change: the clients of this node that watch, cache or wait for them. */
+  hearKeys(hearer: KeyHearer): void {
+    this.#applied.keyHearer = hearer;
+  }
+
+  // ---- What others may know ---------------------------------------------------------------------------------
+
+  get keyspace(): KeyspaceApi {
+    return this.#applied.machine.keyspace;
+  }
+
+  /** See StoredEntries. */
+  get logBytesRead(): number {
+    return this.#parts.stored.readBytes;
+  }
+
+  get machine(): StateMachine {
+    return this.#applied.machine;
+  }
+
+  role(): Role {
+    return this.core.role();
+  }
+
+  /** See ReplicaView. */
+  get expiresActively(): boolean {
+    return this.#parts.entries.expiresActively;
+  }
+
+  set expiresActively(isActive: boolean) {
+    this.#parts.entries.expiresActively = isActive;
+  }
+
+  /** The node's view of the leader's clock. */
+  logicalNowMs(): number {
+    return this.#parts.clock.nowMs();
+  }
+
+  /** How long writes through this node took, from the first of a batch to the answers. */
+  get writeDurations(): DurationCounts {
+    return this.#parts.writeDurations;
+  }
+
+  /** Whether the disk answers. */
+  get disk(): DiskAnswers {
+    return this.#parts.disk.answers;
+  }
+
+  // ---- Time and life ----------------------------------------------------------------------------------------
+
+  /** So many ticks have passed (limits.tickMs each). More than one only as `ticksUntilDue` allows. */
+  tick(count = 1): void {
+    if (this.service.isStopped) return;
+    const nowMs = this.#ports.clock.checkedMs();
+    this.service.tick(nowMs);
+    this.#parts.clocks.tick();
+    this.#parts.offices.watch(nowMs, this.#ports.events);
+    this.#count(count);
+    this.core.pushOverdueCommit();
+    this.#proposals.tick(nowMs, this.service.writeRefusal());
+    this.#reads.tick(nowMs);
+    this.access.tick();
+    this.members.tick();
+    this.checks.tick();
+    this.snapshots.tick();
+    this.#parts.stored.tick();
+    this.#parts.retention.trimDisk();
+    this.copies.check();
+    this.#parts.blockedWrites.tick();
+    this.#parts.blockedReads.tick();
+    this.eviction.tell();
+    this.leadership.tick();
+    if (this.service.isDiskFull) this.#parts.offices.leaveFull(nowMs);
+    else if (this.core.role() === "leader") this.#lead(nowMs);
+    this.#plan();
+  }
+
+  /** So many ticks have passed at rest. Nothing was due in them, so that only the core has to know. */
+  rested(count: number): void {
+    if (!this.service.isStopped) this.#count(count);
+  }
+
+  #count(ticks: number): void {
+    if (!this.#parts.offices.mayTick()) return;
+    for (let tick = 0; tick < ticks; tick++) {
+      this.#leases.ticks();
+      this.core.tick();
+    }
+  }
+
+  /** The first tick from now, counted from 1, at which there may be something to do. */
+  ticksUntilDue(): number {
+    return ticksUntilDue(this.#parts, this.#limits.tickMs);
+  }
+
+  /** So long the leader may say nothing before somebody should look whether it is still there. */
+  get leaderQuietMs(): number {
+    return leaderQuietMs(this.#parts, this.#limits);
+  }
+
+  /** What a leader writes by itself. */
+  #lead(nowMs: number): void {
+    this.#parts.entries.tick(nowMs);
+    this.members.lead();
+    this.#parts.absentNodes.tick();
+  }
+
+  /** Leadership to another node, if this one has it. True when it was started. */
+  handOver(): boolean {
+    const started = this.core.transferLeadership();
+    this.#plan();
+    return started;
+  }
+
+  /** See GiveBacks. */
+  get mayOweElements(): boolean {
+    return this.#parts.blockedWrites.giveBacks.mayOwe;
+  }
+
+  /** Nothing is taken any more; what waits is answered. The log is closed by its owner. */
+  stop(): void {
+    if (this.service.isStopped) return;
+    try {
+      // Its clients are answered by nothing else.
+      this.#applied.finishEntry();
+    } catch (error) {
+      return this.#fail(error as Error);
+    }
+    this.service.isStopped = true;
+    this.snapshots.cancel();
+    this.#parts.blockedWrites.stop(!this.#proposals.isIdle);
+    this.#proposals.failAll();
+    this.#parts.blockedReads.stop();
+    this.access.stop();
+    this.members.stop();
+    this.leadership.stop();
+    this.#reads.failAll("CLUSTERDOWN this node is stopping");
+    this.#ports.events.roundDone();
+  }
+
+  /** From the log: what it lacks for more, or null: it has all again. */
+  diskLacks(shortage: Shortage | null): void {
+    this.service.shortage = shortage;
+    this.#parts.disk.diskFull(shortage !== null);
+    this.#ports.events.diskSpace(shortage);
+    if (shortage !== null) this.#parts.offices.leaveFull(this.#ports.clock.monotonicMs());
+    this.#plan();
+  }
+
+  // ---- From the peers ---------------------------------------------------------------------------------------
+
+  onPayload(from: NodeId, payload: PeerPayload, senderTimeMs: number): void {
+    if (this.service.isStopped) return;
+    // There is nothing in them for a round.
+    if (isMessageWord(payload)) return this.messages.received(from, payload);
+    if (payload.kind === "raft") this.#receiveMessage(from, payload.message, senderTimeMs);
+    else this.#parts.mail.receive(from, payload);
+    const needsRound = !isMostlyNews(payload) || !this.copies.isIdle;
+    if (needsRound || !this.#work.answer()) this.#plan();
+  }
+
+  #receiveMessage(from: NodeId, message: Message, senderTimeMs: number): void {
+    if (this.#parts.offices.isRefused(message)) return;
+    if (message.kind === "voteRequest") this.#parts.clocks.tell(from);
+    this.core.step(message);
+    if (from !== this.core.leader() || message.term !== this.core.term()) return;
+    this.#parts.clock.heard(senderTimeMs);
+    this.service.leaderHeard();
+  }
+
+  onConnected(peer: NodeId): void {
+    // What was sent over the old link may be lost; apply drops what is not.
+    if (peer === this.core.leader()) this.#proposals.sendAllAgain();
+    this.#plan();
+  }
+
+  onDisconnected(peer: NodeId): void {
+    this.core.peerUnreachable(peer);
+    this.snapshots.disconnected(peer);
+    this.messages.disconnected(peer);
+    this.#plan();
+  }
+
+  /**
+   * Its pings find that nobody reaches the leader (probes/). This node is loyal to it no more and asks the others, who
+   * are or are not by what they have seen themselves: where they still hear the leader nothing comes of it.
+   */
+  leaderSuspected(leader: NodeId): void {
+    if (this.service.isStopped) return;
+    this.core.peerUnreachable(leader);
+    this.#plan();
+  }
+
+  /**
+   * After a start the log is applied anew, as far as a leader says that it is committed. Only the index of a
+   * linearizable read tells when that reaches what this node had applied before, whose end need not be in its own log:
+   * until then reads would go back in time (R21).
+   */
+  #catchUp(): void {
+    const done = (errorText: string | null): void => {
+      if (errorText === null) this.service.isCaughtUp = true;
+      else if (!this.service.isStopped) this.#catchUp();
+    };
+    this.#reads.add(done, this.#ports.clock.monotonicMs());
+  }
+
+  #fail(cause: Error): void {
+    this.stop();
+    const isOwn = cause instanceof ReplicaError;
+    this.#ports.events.failed(isOwn ? cause : new ReplicaError("DEFECT", cause.message, { cause }));
+  }
+}
+
+/**
+ * What often changes nothing that a round would have to deal with: signs of life, which are most of what an idle node hears, and
+ * acknowledgements, of which the majority has come already.
+ */
+function isMostlyNews(payload: PeerPayload): boolean {
+  if (payload.kind !== "raft") return false;
+  const { kind } = payload.message;
+  return kind === "heartbeat" || kind === "heartbeatResponse" || kind === "appendResponse";
+}

@@ -1,0 +1,80 @@
+/** The settings of the cluster as one node sees them, and how they are changed from here: by writes like any others. */
+import {
+  agreedName,
+  levelOfField,
+  type AgreedSettings,
+} from "../../../engine/commands/agreed-settings.ts";
+import type {
+  AgreedChange,
+  ClusterSettingsView,
+} from "../../../engine/commands/views/cluster-settings-view.ts";
+import { COLLECTIONS_LEVEL } from "../../../engine/feature-level.ts";
+import type { MembersTable } from "../../../engine/membership/members-table.ts";
+import { NODE_ACTOR_ID } from "../../../engine/state-machine/batch.ts";
+import type { ClusterSettings } from "../../../engine/state-machine/cluster-settings.ts";
+import {
+  encodeInternalWrite,
+  InternalWrite,
+} from "../../../engine/state-machine/internal-writes.ts";
+import type { WriteClient } from "../../../engine/state-machine/write-client.ts";
+import { InternalClient } from "../internal-client.ts";
+
+export interface ReplicatedSettingsPorts {
+  /** As of what this node has applied. Another one once a snapshot was installed. */
+  machine(): { readonly settings: ClusterSettings; readonly members: MembersTable };
+  /** Takes an internal write; an error text when it can not be taken. */
+  submit(bytes: Buffer, userId: number, client: WriteClient): string | null;
+}
+
+export class ReplicatedSettings implements ClusterSettingsView {
+  readonly #ports: ReplicatedSettingsPorts;
+
+  constructor(ports: ReplicatedSettingsPorts) {
+    this.#ports = ports;
+  }
+
+  get current(): AgreedSettings {
+    return this.#ports.machine().settings.current;
+  }
+
+  /** Whether the cluster can agree on settings, and has not yet. */
+  get isOpen(): boolean {
+    const { settings, members } = this.#ports.machine();
+    return members.level >= COLLECTIONS_LEVEL && settings.revision === 0;
+  }
+
+  propose(
+    changes: readonly AgreedChange[],
+    actorId: number,
+    done: (errorText: string | null) => void,
+  ): void {
+    const { level } = this.#ports.machine().members;
+    const needed = Math.max(COLLECTIONS_LEVEL, ...changes.map(([field]) => levelOfField(field)));
+    if (level < needed) {
+      return done(
+        `REFUSED the cluster is at feature level ${level}, and agrees on this from ${needed} on: it is reached ` +
+          "when every member runs a version that supports it and is connected to the leader",
+      );
+    }
+    this.#write(InternalWrite.ChangeSettings, changes, actorId, done);
+  }
+
+  /** What this node's configuration says: a new cluster begins with it. */
+  begin(changes: readonly AgreedChange[], done: (errorText: string | null) => void): void {
+    const { level } = this.#ports.machine().members;
+    const known = changes.filter(([field]) => levelOfField(field) <= level);
+    this.#write(InternalWrite.FirstSettings, known, NODE_ACTOR_ID, done);
+  }
+
+  #write(
+    name: InternalWrite,
+    changes: readonly AgreedChange[],
+    actorId: number,
+    done: (errorText: string | null) => void,
+  ): void {
+    const words = changes.flatMap(([field, text]) => [agreedName(field), text]);
+    const client = new InternalClient((outcome) => done(outcome.ok ? null : outcome.errorText));
+    const refusal = this.#ports.submit(encodeInternalWrite(name, words), actorId, client);
+    if (refusal !== null) done(refusal);
+  }
+}

@@ -1,0 +1,140 @@
+/**
+ * Backups that are being read from this node. Each is a snapshot that is kept from being removed until it was read, whatever
+ * is written meanwhile; one that nobody reads on is let go, as its reader may be gone.
+ */
+import type { Entry, Index, SnapshotMeta } from "@ferrite/raft";
+import { encodeEntries, type SnapshotStore } from "@ferrite/storage";
+import type { BackupReader, BackupsView } from "../../../engine/commands/views/backups-view.ts";
+import type { SnapshotAnswer } from "./asked-snapshots.ts";
+
+/** Each may keep another file of the size of all data. */
+export const BACKUPS_MAX = 4;
+/** Since the last read. A slow disk or store on the other side takes seconds, not minutes. */
+export const BACKUP_IDLE_MS = 600_000;
+/** Of the log, in one answer, but for an entry that is larger by itself. */
+export const LOG_PART_BYTES: number = 2 * 1024 * 1024;
+/** Who follows the log. */
+export const FOLLOWERS_MAX = 16;
+
+const GONE =
+  "ERR there is no such backup: it has ended, or was not read for 10 minutes, or the node was restarted";
+
+interface Place {
+  readonly reader: BackupReader;
+  lastReadMs: number;
+}
+
+interface Held extends Place {
+  readonly meta: SnapshotMeta;
+  readonly release: () => void;
+}
+
+export interface BackupsPorts {
+  readonly store: Pick<SnapshotStore, "read" | "hold">;
+  monotonicMs(): number;
+  /** See WritePath.confirmRead. */
+  confirm(done: (errorText: string | null) => void): void;
+  /** See RaftCoreApi. */
+  appliedEntries(after: Index, bytesMax: number): readonly Entry[] | null;
+  /** See SnapshotKeeper.ask. */
+  take(done: (answer: SnapshotAnswer) => void): void;
+}
+
+export class Backups implements BackupsView {
+  readonly #ports: BackupsPorts;
+  readonly #held: Map<string, Held> = new Map();
+  readonly #followers: Map<string, Place> = new Map();
+  /** Those whose snapshot is still being written. */
+  #beginning = 0;
+
+  constructor(ports: BackupsPorts) {
+    this.#ports = ports;
+  }
+
+  begin(
+    name: string,
+    { isFresh, reader }: { readonly isFresh: boolean; readonly reader: BackupReader },
+    done: (backup: SnapshotMeta | string) => void,
+  ): void {
+    this.tick();
+    if (this.#held.size + this.#beginning >= BACKUPS_MAX && !this.#displace(this.#held)) {
+      return done(
+        `ERR ${BACKUPS_MAX} backups are being read from this node already; try again later`,
+      );
+    }
+    this.#beginning++;
+    const end = (backup: SnapshotMeta | string): void => {
+      this.#beginning--;
+      done(backup);
+    };
+    if (!isFresh) return this.#take(name, reader, end);
+    return this.#ports.confirm((errorText) => {
+      if (errorText === null) this.#take(name, reader, end);
+      else end(errorText);
+    });
+  }
+
+  #take(name: string, reader: BackupReader, done: (backup: SnapshotMeta | string) => void): void {
+    this.#ports.take((answer) => {
+      if (!answer.ok) return done(`ERR ${answer.errorText}`);
+      const { meta } = answer.snapshot;
+      const release = this.#ports.store.hold(meta);
+      this.#held.set(name, { meta, release, reader, lastReadMs: this.#ports.monotonicMs() });
+      return done(meta);
+    });
+  }
+
+  read(
+    name: string,
+    range: { readonly offsetBytes: number; readonly lengthBytes: number },
+    done: (bytes: Uint8Array | string) => void,
+  ): void {
+    const held = this.#held.get(name);
+    if (held === undefined) return done(GONE);
+    held.lastReadMs = this.#ports.monotonicMs();
+    this.#ports.store.read(held.meta, range, (error, bytes) => {
+      done(error === null ? bytes : `ERR the snapshot can not be read: ${error.message}`);
+    });
+  }
+
+  end(name: string): void {
+    this.#held.get(name)?.release();
+    this.#held.delete(name);
+    this.#followers.delete(name);
+  }
+
+  follow(name: string, reader: BackupReader): string | null {
+    this.tick();
+    if (this.#followers.size >= FOLLOWERS_MAX && !this.#displace(this.#followers)) {
+      return `ERR ${FOLLOWERS_MAX} programs follow the log of this node already`;
+    }
+    this.#followers.set(name, { reader, lastReadMs: this.#ports.monotonicMs() });
+    return null;
+  }
+
+  log(name: string, after: Index): Uint8Array | string | null {
+    const follower = this.#followers.get(name);
+    if (follower === undefined) return GONE;
+    follower.lastReadMs = this.#ports.monotonicMs();
+    const entries = this.#ports.appliedEntries(after, LOG_PART_BYTES);
+    return entries === null ? null : encodeEntries(entries);
+  }
+
+  /** Lets go what nobody reads any more. */
+  tick(): void {
+    if (this.#held.size === 0 && this.#followers.size === 0) return;
+    const oldestMs = this.#ports.monotonicMs() - BACKUP_IDLE_MS;
+    for (const places of [this.#followers, this.#held]) {
+      for (const [name, { lastReadMs }] of places) if (lastReadMs < oldestMs) this.end(name);
+    }
+  }
+
+  /** Of those whose reader has gone it ends the one that was read longest ago. False: there is none. */
+  #displace(places: ReadonlyMap<string, Place>): boolean {
+    const [oldest] = [...places]
+      .filter(([, { reader }]) => reader.hasGone())
+      .toSorted(([, one], [, other]) => one.lastReadMs - other.lastReadMs);
+    if (oldest !== undefined) this.end(oldest[0]);
+    return oldest !== undefined;
+  }
+}

@@ -1,0 +1,73 @@
+/** Snapshots as commands see them: asked for, waited for, and remembered for INFO. */
+import type { SaveFacts, SavesView } from "../../../engine/commands/views/saves-view.ts";
+import type { SnapshotAnswer } from "./asked-snapshots.ts";
+
+export interface SavesPorts {
+  monotonicMs(): number;
+  /** See SnapshotKeeper.ask. */
+  ask(done: (answer: SnapshotAnswer) => void): void;
+}
+
+export class Saves implements SavesView {
+  readonly #ports: SavesPorts;
+  #asked = 0;
+  #written = 0;
+  #hasFailed = false;
+  #savedAtMs: number | null = null;
+  #beganAtMs: number | null = null;
+  #lastTookMs: number | null = null;
+
+  constructor(ports: SavesPorts) {
+    this.#ports = ports;
+  }
+
+  get isSaving(): boolean {
+    return this.#asked > 0;
+  }
+
+  save(done: (errorText: string | null) => void): void {
+    this.#asked++;
+    this.#ports.ask((answer) => {
+      this.#asked--;
+      // Also when nothing had to be written: the last one has everything.
+      if (answer.ok) this.#savedAtMs = this.#ports.monotonicMs();
+      done(answer.ok ? null : answer.errorText);
+    });
+  }
+
+  began(): void {
+    this.#beganAtMs = this.#ports.monotonicMs();
+  }
+
+  written(): void {
+    this.#end(false);
+    this.#written++;
+    this.#savedAtMs = this.#ports.monotonicMs();
+  }
+
+  failed(): void {
+    this.#end(true);
+  }
+
+  givenUp(): void {
+    this.#beganAtMs = null;
+  }
+
+  facts(): SaveFacts {
+    const nowMs = this.#ports.monotonicMs();
+    const since = (atMs: number | null): number | null => (atMs === null ? null : nowMs - atMs);
+    return {
+      written: this.#written,
+      hasFailed: this.#hasFailed,
+      savedAgoMs: since(this.#savedAtMs),
+      lastTookMs: this.#lastTookMs,
+      takesMs: since(this.#beganAtMs),
+    };
+  }
+
+  #end(hasFailed: boolean): void {
+    this.#hasFailed = hasFailed;
+    if (this.#beganAtMs !== null) this.#lastTookMs = this.#ports.monotonicMs() - this.#beganAtMs;
+    this.#beganAtMs = null;
+  }
+}

@@ -1,0 +1,108 @@
+/** What is committed and not applied yet. A round applies a bounded part of it, so that nothing else waits for long. */
+import type { Entry } from "@ferrite/raft";
+import type { ApplyListener } from "../../../engine/state-machine/apply-listener.ts";
+import type { ApplyPace } from "../../../engine/state-machine/apply-pace.ts";
+import type { StateMachine } from "../../../engine/state-machine/state-machine.ts";
+
+/** Applied entries that may stand before the next one: they are let go in portions. */
+const APPLIED_KEPT_MAX = 1024;
+const APPLIED_KEPT_BYTES_MAX = 8 * 1024 * 1024;
+
+/** How much is applied in one round. */
+export interface ApplyBudget {
+  /** About so many records... */
+  readonly recordsMax: number;
+  /** ...and not for much longer than this: commands differ by a factor of a hundred. */
+  readonly msMax: number;
+  monotonicMs(): number;
+}
+
+/** Commands that run without a look at the clock. */
+const RECORDS_UNWATCHED = 4;
+
+export class ApplyQueue implements ApplyPace {
+  /** Of the data of entries that are not applied, and of those that are and were not let go. */
+  waitingBytes = 0;
+  #passedBytes = 0;
+  #entries: Entry[] = [];
+  /** Where the next round goes on. */
+  #at = 0;
+  #budget: ApplyBudget | null = null;
+  /** Of the budget. */
+  #recordsLeft = 0;
+  #endMs = 0;
+  /** What is answered in an entry may lead to anything. Stays true when apply throws: nothing is applied behind that. */
+  #isApplying = false;
+  /** A command of the entry that is being applied wants its end. */
+  #isAwaited = false;
+
+  get isEmpty(): boolean {
+    return this.#at === this.#entries.length;
+  }
+
+  get isApplying(): boolean {
+    return this.#isApplying;
+  }
+
+  push(entries: readonly Entry[]): void {
+    for (const entry of entries) {
+      this.#entries.push(entry);
+      this.waitingBytes += entry.data.length;
+    }
+  }
+
+  /** Applies entries until the budget is used up, which may be in the middle of one. */
+  apply(machine: StateMachine, listener: ApplyListener, budget: ApplyBudget): void {
+    if (this.isEmpty) return;
+    this.#budget = budget;
+    this.#recordsLeft = budget.recordsMax;
+    this.#endMs = budget.monotonicMs() + budget.msMax;
+    do this.#applyNext(machine, listener, this);
+    while (
+      !machine.isWithinEntry &&
+      !this.isEmpty &&
+      this.#recordsLeft > 0 &&
+      budget.monotonicMs() < this.#endMs
+    );
+  }
+
+  /** Applies what is left of an entry that has begun. Asked for by a command of the entry, this is done as soon as that is over. */
+  finish(machine: StateMachine, listener: ApplyListener): void {
+    if (this.#isApplying) this.#isAwaited = true;
+    else if (machine.isWithinEntry) this.#applyNext(machine, listener, null);
+  }
+
+  /** A command has run. */
+  isOver(): boolean {
+    const left = --this.#recordsLeft;
+    if (this.#isAwaited) return false;
+    if (left <= 0) return true;
+    return left % RECORDS_UNWATCHED === 0 && this.#budget!.monotonicMs() >= this.#endMs;
+  }
+
+  /** Another state took this one's place: what was to come is in it. */
+  clear(): void {
+    this.#entries = [];
+    this.waitingBytes = this.#passedBytes = 0;
+    this.#at = 0;
+  }
+
+  #applyNext(machine: StateMachine, listener: ApplyListener, pace: ApplyPace | null): void {
+    this.#isApplying = true;
+    machine.apply(this.#entries[this.#at], listener, pace);
+    this.#isApplying = false;
+    if (!machine.isWithinEntry) this.#passOne();
+  }
+
+  #passOne(): void {
+    this.#isAwaited = false;
+    const { length } = this.#entries[this.#at++].data;
+    this.waitingBytes -= length;
+    this.#passedBytes += length;
+    const isLittle = this.#at < APPLIED_KEPT_MAX && this.#passedBytes < APPLIED_KEPT_BYTES_MAX;
+    if (isLittle && !this.isEmpty) return;
+    this.#passedBytes = 0;
+    this.#entries = this.#entries.slice(this.#at);
+    this.#at = 0;
+  }
+}

@@ -1,0 +1,108 @@
+/**
+ * Writes that clients call by other names (`rename-command`) on their way into the log, where every node has to know them:
+ * there they have their own. All else goes past.
+ */
+import { Argv } from "../../../engine/resp/argv.ts";
+import { encodeRequest } from "../../../engine/resp/multibulk.ts";
+import { commandStart, readCommandRecord } from "../../../engine/state-machine/command-record.ts";
+import {
+  isTransaction,
+  renameInTransaction,
+} from "../../../engine/state-machine/transaction-record.ts";
+import type { WritePath } from "../write-path.ts";
+
+export class RenamedWrites implements WritePath {
+  readonly #path: WritePath;
+  readonly #ownNames: ReadonlyMap<string, string>;
+  readonly #argv: Argv = new Argv();
+
+  /** `ownNames`: by what clients call them, in lower case. */
+  constructor(path: WritePath, ownNames: ReadonlyMap<string, string>) {
+    this.#path = path;
+    this.#ownNames = ownNames;
+  }
+
+  submit(...request: Parameters<WritePath["submit"]>): string | null {
+    const [buffer, start, end, client, userId] = request;
+    const renamed = this.#renamed(buffer, start, end);
+    if (renamed === null) return this.#path.submit(...request);
+    return this.#path.submit(renamed, 0, renamed.length, client, userId);
+  }
+
+  expectLongWrite(): void {
+    this.#path.expectLongWrite();
+  }
+
+  shareBytes(): number {
+    return this.#path.shareBytes();
+  }
+
+  submitBlocking(
+    ...[request, ...details]: Parameters<WritePath["submitBlocking"]>
+  ): ReturnType<WritePath["submitBlocking"]> {
+    const buffer = this.#renamed(request.buffer, request.start, request.end);
+    const renamed = buffer === null ? request : { buffer, start: 0, end: buffer.length };
+    return this.#path.submitBlocking(renamed, ...details);
+  }
+
+  /** The request by its own name; null when it has that already. */
+  #renamed(buffer: Buffer, start: number, end: number): Buffer | null {
+    const argv = this.#argv;
+    return readCommandRecord(buffer, start, end, argv) ? this.#renamedFrom(argv) : null;
+  }
+
+  submitRecord(...request: Parameters<WritePath["submitRecord"]>): string | null {
+    const [buffer, start, end, client, userId] = request;
+    const renamed = this.#renamedRecord(buffer.subarray(start, end));
+    return this.#path.submitRecord(renamed, 0, renamed.length, client, userId);
+  }
+
+  /** A transaction, or a command that says more than its client did. */
+  #renamedRecord(record: Buffer): Buffer {
+    const { length } = record;
+    if (isTransaction(record, 0, length)) {
+      return renameInTransaction(record, (argv) => this.#renamedFrom(argv));
+    }
+    const start = commandStart(record, 0, length);
+    const renamed = this.#renamed(record, start, length);
+    return renamed === null ? record : Buffer.concat([record.subarray(0, start), renamed]);
+  }
+
+  #renamedFrom(argv: Argv): Buffer | null {
+    const ownName = this.#ownNames.get(argv.latin1(0).toLowerCase());
+    if (ownName === undefined) return null;
+    const words: (string | Buffer)[] = [ownName];
+    for (let index = 1; index < argv.count; index++) words.push(argv.bytes(index));
+    return encodeRequest(words);
+  }
+
+  runBlocking(
+    ...details: Parameters<WritePath["runBlocking"]>
+  ): ReturnType<WritePath["runBlocking"]> {
+    return this.#path.runBlocking(...details);
+  }
+
+  confirmRead(...details: Parameters<WritePath["confirmRead"]>): void {
+    this.#path.confirmRead(...details);
+  }
+
+  agreedTimeMs(): number | null {
+    return this.#path.agreedTimeMs();
+  }
+
+  confirmTime(...details: Parameters<WritePath["confirmTime"]>): void {
+    this.#path.confirmTime(...details);
+  }
+
+  mayReadNow(...details: Parameters<WritePath["mayReadNow"]>): boolean {
+    return this.#path.mayReadNow(...details);
+  }
+
+  runRead(...details: Parameters<WritePath["runRead"]>): void {
+    this.#path.runRead(...details);
+  }
+
+  readRefusal(): string | null {
+    return this.#path.readRefusal();
+  }
+}

@@ -1,0 +1,431 @@
+/**
+ * The links of one node to all others, as the replica's transport.
+ *
+ * Each node dials every other and sends on what it dialed; it receives on what it accepted. So there is no
+ * question of who keeps which of two crossing connections, a link has one writer and one reader, and either
+ * direction can break and heal by itself.
+ *
+ *   start()     certificates are checked, the port opens, dialing begins, hellos are exchanged
+ *   form()      resolves with the cluster, known from disk, formed with the others or adopted from them (bootstrap.ts)
+ *   activate()  payload flows from here on
+ *   setMembers() whom the links are for, from the replicated state; said again whenever it changes
+ */
+import type { NodeId } from "@ferrite/raft";
+import { formatHostPort } from "../../config/host-port.ts";
+import type {
+  JoinRequest,
+  LinkedMembers,
+  MemberLinks,
+} from "../../engine/membership/membership-ports.ts";
+import type { ProbeContact, ProbeKey, ProbeLinks } from "../../engine/membership/probe-links.ts";
+import type { PeerPayload, Transport, TransportEvents } from "../replica/transport.ts";
+import type { PeerRefusalReason } from "./connection-refusal.ts";
+import { createPeerCounters } from "./counters.ts";
+import type { PeerCounters } from "./counters.ts";
+import { PeerError } from "./errors.ts";
+import { Formation } from "./formation.ts";
+import { GROUP_ID } from "./frame.ts";
+import { clusterTokenHash } from "./genesis.ts";
+import type { Hello, HintedMember } from "./hello.ts";
+import { Introductions } from "./introductions.ts";
+import type { LinkServices, PeerLink } from "./link.ts";
+import { MemberTable } from "./member-table.ts";
+import type {
+  GossipIntroduction,
+  GossipIntroductions,
+  IntroducedMember,
+} from "../../engine/membership/gossip-ports.ts";
+import type { Genesis, Member } from "../../engine/membership/member.ts";
+import { checkPeerNetworkOptions, needsOthers } from "./options.ts";
+import type { PeerNetworkOptions } from "./options.ts";
+import { PeerGate } from "./peer-gate.ts";
+import { PeerLinks } from "./peer-links.ts";
+import { systemPeerClock } from "./ports.ts";
+import type { PeerPorts } from "./ports.ts";
+
+export class PeerNetwork implements Transport, MemberLinks, GossipIntroductions, ProbeLinks {
+  readonly counters: PeerCounters = createPeerCounters();
+  readonly #options: PeerNetworkOptions;
+  readonly #ports: PeerPorts;
+  readonly #services: LinkServices & { random(): number };
+  readonly #tokenHash: string;
+  readonly #formation: Formation;
+  readonly #table: MemberTable;
+  readonly #introductions: Introductions;
+  #ownIntroduction: GossipIntroduction | null = null;
+  readonly #joinListeners: ((request: JoinRequest) => void)[] = [];
+  readonly #removedListeners: ((text: string) => void)[] = [];
+  #probes: ProbeContact | null = null;
+  #probeKeyListener: (from: NodeId, key: ProbeKey) => void = () => undefined;
+  /** What a member said of this disk's removal; null: it is none. */
+  #removedText: string | null = null;
+  #cancelAsking: () => void = () => undefined;
+  /** Links with frames that were queued and not flushed. */
+  readonly #unflushed: PeerLink[] = [];
+  readonly #gate: PeerGate | null;
+  readonly #links: PeerLinks;
+  #announce: string;
+  #active = false;
+  #stopped = false;
+  #flushPlanned: NodeJS.Immediate | null = null;
+
+  /** @throws PeerError badOption */
+  constructor(
+    options: PeerNetworkOptions,
+    events: TransportEvents,
+    ports: Pick<PeerPorts, "logger"> & Partial<PeerPorts>,
+  ) {
+    checkPeerNetworkOptions(options);
+    this.#options = options;
+    this.#ports = {
+      logger: ports.logger,
+      onRefused: ports.onRefused ?? (() => undefined),
+      clock: ports.clock ?? systemPeerClock,
+      random: ports.random ?? Math.random,
+    };
+    this.#services = {
+      limits: options.limits,
+      counters: this.counters,
+      clock: this.#ports.clock,
+      random: () => this.#ports.random(),
+      logicalNowMs: () => options.logicalNowMs(),
+    };
+    this.#tokenHash = clusterTokenHash(options.clusterToken);
+    this.#table = new MemberTable(
+      options.identity,
+      options.peers,
+      options.discovery?.founders ?? [],
+    );
+    if (options.genesis !== null) this.#table.begin(options.genesis);
+    this.#introductions = new Introductions(options.identity.id);
+    this.#introductions.follow(this.#table.members);
+    this.#announce = options.announce ?? formatHostPort(options.listen);
+    const { credentials, identity } = options;
+    const gateOptions = { selfName: identity.name, policy: () => options.policy() };
+    this.#gate =
+      credentials === null ? null : new PeerGate(credentials, gateOptions, this.#ports.clock);
+    this.#links = new PeerLinks({
+      options,
+      self: identity,
+      tokenHash: this.#tokenHash,
+      table: this.#table,
+      services: this.#services,
+      ports: this.#ports,
+      events,
+      gate: this.#gate,
+      formation: () => this.#formation,
+      currentHello: () => this.#currentHello(),
+      isOutside: () =>
+        this.#formation.genesis === null || this.#table.withId(identity.id) === undefined,
+      isActive: () => this.#active,
+      isStopped: () => this.#stopped,
+      joinRequested: (request) => {
+        for (const listener of this.#joinListeners) listener(request);
+      },
+      heard: ({ nodeId: id, name, gossip }) => {
+        this.#introductions.hear({ id, name }, gossip);
+      },
+      probeKey: (from, key) => {
+        this.#probeKeyListener(from, key);
+      },
+      removed: (text) => {
+        this.#wasRemoved(text);
+      },
+    });
+    this.#formation = new Formation(options, () => this.#self(), this.#ports, {
+      announce: () => {
+        this.#links.announceHello();
+      },
+      formed: (genesis) => {
+        this.#table.begin(genesis);
+        this.#introductions.follow(this.#table.members);
+        this.#links.membersChanged();
+      },
+      forgetLinks: () => {
+        this.#links.endAll(
+          new Error("begins anew, as a member's disk changed while the cluster was forming"),
+        );
+      },
+    });
+  }
+
+  /**
+   * Opens the peer port and begins to dial. A cluster of one without certificates has no port.
+   * @throws PeerError tlsFiles, listen
+   */
+  async start(): Promise<void> {
+    const { listen } = this.#options;
+    const gate = this.#gate;
+    if (gate === null) {
+      if (!needsOthers(this.#options)) return;
+      throw new PeerError(
+        "tlsFiles",
+        "A node with peers needs certificates: set peer-tls-cert-file, peer-tls-key-file and " +
+          "peer-tls-ca-cert-file (ferrite certs makes them).",
+      );
+    }
+    const address = await this.#links.listen(gate, listen);
+    if (this.#options.announce === null) {
+      this.#announce = formatHostPort({ host: address.address, port: address.port });
+    }
+    this.#ports.logger.info(
+      {
+        address: this.#announce,
+        listening: formatHostPort({ host: address.address, port: address.port }),
+      },
+      "The peer port is open",
+    );
+    this.#links.dialAll();
+    this.#links.membersChanged();
+    this.#askAgain();
+  }
+
+  setMembers(linked: LinkedMembers): void {
+    this.#table.set(linked);
+    this.#introductions.follow(this.#table.members);
+    if (this.#stopped) return;
+    this.#links.membersChanged();
+    this.#links.announceHello();
+  }
+
+  onJoinRequest(listener: (request: JoinRequest) => void): void {
+    this.#joinListeners.push(listener);
+  }
+
+  onRemoved(listener: (text: string) => void): void {
+    this.#removedListeners.push(listener);
+    if (this.#removedText !== null) listener(this.#removedText);
+  }
+
+  introduce(own: GossipIntroduction | null): void {
+    this.#ownIntroduction = own;
+    if (!this.#stopped) this.#links.announceHello();
+  }
+
+  onIntroduced(listener: (members: readonly IntroducedMember[]) => void): void {
+    this.#introductions.listen(listener);
+  }
+
+  featureLevelOf(id: NodeId): number | null {
+    if (id === this.#options.identity.id) return this.#options.featureLevel;
+    return this.#links.facts.helloOf(id)?.featureLevel ?? null;
+  }
+
+  /** Whether the node said, on a link that is open, that it lends snapshots and takes lent ones. */
+  lendsSnapshots(id: NodeId): boolean {
+    return this.#links.facts.helloOf(id)?.lendsSnapshots ?? false;
+  }
+
+  /** Whether the node said, on a link that is open, that it knows of messages that clients publish. */
+  relaysMessages(id: NodeId): boolean {
+    return this.#links.facts.helloOf(id)?.relaysMessages ?? false;
+  }
+
+  /** The same of the frame that tells of a wall clock. */
+  comparesClocks(id: NodeId): boolean {
+    return this.#links.facts.helloOf(id)?.comparesClocks ?? false;
+  }
+
+  announceProbes(contact: ProbeContact): void {
+    this.#probes = contact;
+    this.#links.announceHello();
+  }
+
+  probeContactOf(id: NodeId): ProbeContact | null {
+    return this.#links.facts.probeContactOf(id);
+  }
+
+  heardBytes(id: NodeId): number | null {
+    return this.#links.facts.heardBytes(id);
+  }
+
+  sendProbeKey(to: NodeId, key: ProbeKey): boolean {
+    const link = this.#links.usableTo(to);
+    if (link === null || (link.hello?.probes ?? null) === null) return false;
+    const isTaken = link.send({ kind: "probeKey", ...key });
+    link.flush();
+    return isTaken;
+  }
+
+  onProbeKey(listener: (from: NodeId, key: ProbeKey) => void): void {
+    this.#probeKeyListener = listener;
+  }
+
+  /** Refusals by reason, since the start. */
+  get refusals(): Readonly<Record<PeerRefusalReason, number>> {
+    return this.#links.refusals.counts;
+  }
+
+  /** When the certificate of each peer ends, as seen on the links that are open. Unix ms. */
+  certificateExpiries(): readonly { readonly peer: string; readonly validUntilMs: number }[] {
+    return this.#links.facts.certificateExpiries();
+  }
+
+  /** The policy has changed: links that it does not allow any more are ended. */
+  reviewLinks(): void {
+    this.#links.review();
+  }
+
+  /** host:port that other nodes dial. */
+  get address(): string {
+    return this.#announce;
+  }
+
+  /** The cluster this node is a member of, durably; null before that. */
+  get genesis(): Genesis | null {
+    return this.#formation.genesis;
+  }
+
+  /** Why no cluster is formed yet, for people; null when it is. */
+  get formationProblem(): string | null {
+    const { problem } = this.#formation;
+    const seedsProblem = this.#options.discovery?.seeds?.problem ?? null;
+    return problem === null || seedsProblem === null ? problem : `${problem} ${seedsProblem}`;
+  }
+
+  /**
+   * Waits until this node belongs to a cluster and that is durable.
+   * @throws what `persistGenesis` throws; PeerError stopped.
+   */
+  form(): Promise<Genesis> {
+    return this.#formation.begin();
+  }
+
+  /**
+   * Lets payload through in both directions, and tells the peers so.
+   * @throws PeerError outOfOrder before the cluster is formed.
+   */
+  activate(): void {
+    if (this.#formation.genesis === null) {
+      throw new PeerError("outOfOrder", "A node can not be active before its cluster is formed.");
+    }
+    this.#active = true;
+    this.#links.announceHello();
+    this.#links.tellAllConnected();
+  }
+
+  send(to: NodeId, payload: PeerPayload): boolean {
+    const link = this.#links.usableTo(to);
+    if (link === null) {
+      this.counters.droppedNoLink++;
+      return false;
+    }
+    if (!link.send(payload)) {
+      return false;
+    }
+    if (!this.#unflushed.includes(link)) this.#unflushed.push(link);
+    // The replica flushes at the end of its round. This is for whoever sends outside of one.
+    this.#flushPlanned ??= setImmediate(this.#plannedFlush);
+    return true;
+  }
+
+  connected(peer: NodeId): boolean {
+    return this.#links.usableTo(peer) !== null;
+  }
+
+  /** Hands everything sent since the last flush to the sockets, in one write per peer. */
+  flush(): void {
+    if (this.#flushPlanned !== null) {
+      clearImmediate(this.#flushPlanned);
+      this.#flushPlanned = null;
+    }
+    while (this.#unflushed.length > 0) {
+      this.#unflushed.shift()!.flush();
+    }
+  }
+
+  /** Bytes that wait for a peer. */
+  queuedBytes(peer: NodeId): number {
+    return this.#links.usableTo(peer)?.queuedBytes ?? 0;
+  }
+
+  /** Sends what is queued, ends all links and closes the port. */
+  async stop(): Promise<void> {
+    if (this.#stopped) {
+      return;
+    }
+    this.#stopped = true;
+    this.flush();
+    this.#active = false;
+    this.#cancelAsking();
+    this.#formation.stop();
+    await this.#links.close();
+  }
+
+  /** A node that has no place says what it wants, again and again: whoever hears it may have forgotten, or be new. */
+  #askAgain(): void {
+    const { clock, limits } = this.#services;
+    this.#cancelAsking = clock.after(limits.joinAskIntervalMs, () => {
+      if (this.#isOutside()) this.#links.announceHello();
+      this.#askAgain();
+    });
+  }
+
+  /** Does this node know a cluster in which it is not known to have a place? */
+  #isOutside(): boolean {
+    if (this.#formation.genesis === null) return this.#formation.isAsking;
+    return this.#table.withId(this.#options.identity.id) === undefined;
+  }
+
+  #wasRemoved(text: string): void {
+    if (this.#removedText !== null || this.#stopped) return;
+    this.#removedText = text;
+    this.#ports.logger.error({ text }, "This node is not a member of its cluster any more");
+    for (const listener of this.#removedListeners) listener(text);
+  }
+
+  /** The members as this node knows them, where it has heard that they are: not all of them may find each other by themselves. */
+  #hintedMembers(): readonly HintedMember[] {
+    if (this.#formation.genesis === null)
+      return this.#links.facts.metOf(this.#formation.expectedNames);
+    const own = this.#options.identity.name;
+    return this.#table.members.map(({ id, name, peerAddress }): HintedMember => {
+      const heard = name === own ? this.#announce : this.#links.facts.heardAddressOf(name);
+      return { id, name, peerAddress: heard ?? peerAddress };
+    });
+  }
+
+  readonly #plannedFlush = (): void => {
+    this.#flushPlanned = null;
+    this.flush();
+  };
+
+  #self(): Member {
+    const { identity, clientAnnounce } = this.#options;
+    return {
+      id: identity.id,
+      name: identity.name,
+      peerAddress: this.#announce,
+      clientAddress: clientAnnounce,
+    };
+  }
+
+  #currentHello(): Hello {
+    const self = this.#self();
+    return {
+      groupId: GROUP_ID,
+      nodeId: self.id,
+      name: self.name,
+      tokenHash: this.#tokenHash,
+      peerAddress: self.peerAddress,
+      clientAddress: self.clientAddress,
+      expected: this.#formation.saidNames,
+      promise: this.#formation.promise,
+      genesis: this.#formation.genesis,
+      active: this.#active,
+      certificate: this.#gate?.ownFingerprint ?? null,
+      successor: false,
+      inquiry: false,
+      joinProof: null,
+      featureLevel: this.#options.featureLevel,
+      version: this.#options.version,
+      tlsAddress: this.#options.tlsAddress,
+      lendsSnapshots: true,
+      relaysMessages: true,
+      comparesClocks: true,
+      probes: this.#probes,
+      members: this.#hintedMembers(),
+      gossip: this.#ownIntroduction,
+    };
+  }
+}

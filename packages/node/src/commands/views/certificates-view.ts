@@ -1,6 +1,0 @@
-import type { CredentialHealth } from "../../certificates/live-credentials.ts";
-
-/** The same of all uses that a node has. */
-export interface CertificatesView {
-  health(): readonly CredentialHealth[];
-}

@@ -1,0 +1,123 @@
+/** The certificates of a node: those that a running one uses, and those in the files of one that does not run. */
+import { endsSoon, NOTICE_DAYS, type Validity } from "../../platform/tls/end-notice.ts";
+import { inspectCredentials } from "../../platform/tls/inspect.ts";
+import type { CredentialHealth, CredentialUse } from "../../platform/tls/live-credentials.ts";
+import type { TlsFiles } from "../../platform/tls/source.ts";
+import { certificateDaysLeft } from "../../engine/commands/certificate-days.ts";
+import type { CheckResult } from "../../engine/commands/views/checkup-view.ts";
+import type { NodeConfig } from "../../config/node-config.ts";
+import { clientTlsFiles, peerTlsFiles } from "../../config/tls-files.ts";
+import { shellWord, type CheckedNode } from "./checked-node.ts";
+import { error, good, warning } from "./results.ts";
+
+export async function certificateChecks(
+  node: CheckedNode,
+  nowMs: number,
+): Promise<readonly CheckResult[]> {
+  const { config, live } = node;
+  if (live !== null) return live.certificates.flatMap((health) => healthChecks(health, live.nowMs));
+  const uses: readonly (readonly [CredentialUse, TlsFiles | null])[] = [
+    ["clients", clientTlsFiles(config)],
+    ["peers", peerTlsFiles(config)],
+  ];
+  const results: CheckResult[] = [];
+  for (const [use, files] of uses) {
+    if (files !== null) results.push(...(await fileChecks(use, files, { config, nowMs })));
+  }
+  return results;
+}
+
+function nameOf(use: CredentialUse): string {
+  return `certificate-${use}`;
+}
+
+function renewal(certFile: string): string {
+  return `ferrite certs renew ${shellWord(certFile)}   # or put the files of your authority there; a running node takes them by itself`;
+}
+
+function healthChecks(health: CredentialHealth, nowMs: number): readonly CheckResult[] {
+  const { use, subject, certFile, validFromMs, validUntilMs, refused, warnings } = health;
+  const check = nameOf(use);
+  const results: CheckResult[] = [];
+  if (refused !== null) {
+    results.push(
+      error(check, {
+        symptom: `new files for ${use} are not used: ${refused.text}`,
+        cause: "what was served before goes on being served, until it ends",
+        command: `ferrite certs show ${shellWord(certFile)}`,
+      }),
+    );
+  }
+  const command = `ferrite certs show ${shellWord(certFile)}`;
+  for (const text of warnings) {
+    results.push(
+      warning(check, { symptom: text, cause: `it concerns what is shown to ${use}`, command }),
+    );
+  }
+  results.push(ageCheck(check, { subject, certFile, validFromMs, validUntilMs, nowMs }));
+  const [authorityUntilMs] = health.authoritiesUntilMs;
+  if (
+    authorityUntilMs !== undefined &&
+    certificateDaysLeft(authorityUntilMs, nowMs) < NOTICE_DAYS
+  ) {
+    const subject = `an authority for ${use}`;
+    // They live long.
+    const validity = { validFromMs: 0, validUntilMs: authorityUntilMs };
+    results.push(ageCheck(check, { subject, certFile, ...validity, nowMs }));
+  }
+  return results;
+}
+
+function ageCheck(
+  check: string,
+  what: Validity & {
+    readonly subject: string;
+    readonly certFile: string;
+    readonly nowMs: number;
+  },
+): CheckResult {
+  const { subject, certFile, nowMs } = what;
+  const days = certificateDaysLeft(what.validUntilMs, nowMs);
+  const command = renewal(certFile);
+  if (days < 0) {
+    const cause = "whoever looks at it refuses the connection";
+    return error(check, { symptom: `${subject} has expired`, cause, command });
+  }
+  const seen = `${subject} is good for ${days === 1 ? "1 day" : `${days} days`}`;
+  if (!endsSoon(what, NOTICE_DAYS, nowMs)) return good(check, seen);
+  return warning(check, { symptom: seen, cause: "after that it is refused by everybody", command });
+}
+
+/** As the start of the node will look at them, and as others will when they meet it. */
+async function fileChecks(
+  use: CredentialUse,
+  files: TlsFiles,
+  { config, nowMs }: { readonly config: NodeConfig; readonly nowMs: number },
+): Promise<readonly CheckResult[]> {
+  const check = nameOf(use);
+  const { certFile, keyFile } = files;
+  const found = await inspectCredentials(files, use, {
+    ...(use === "peers" ? { nodeName: config.nodeName, allowedSans: config.peerAllowedSan } : {}),
+    staleLists: config.tlsCrlStale,
+    nowMs,
+  });
+  const asPeer = use === "peers" ? ` --as peer --node-name ${shellWord(config.nodeName)}` : "";
+  const command = `ferrite certs check --cert ${shellWord(certFile)} --key ${shellWord(keyFile)}${asPeer}`;
+  const results = found.problems.map(({ text }) =>
+    error(check, { symptom: text, cause: "the node does not start with them", command }),
+  );
+  const verdict = use === "peers" ? (found.verdicts?.both ?? null) : null;
+  if (results.length === 0 && verdict !== null) {
+    const symptom = `other nodes will refuse ${certFile}: ${verdict.text}`;
+    const cause = "they trust the same authorities as this one";
+    results.push(error(check, { symptom, cause, command }));
+  }
+  for (const text of found.warnings) {
+    results.push(warning(check, { symptom: text, cause: `it concerns ${use}`, command }));
+  }
+  const [own] = found.chain;
+  if (own !== undefined) {
+    results.push(ageCheck(check, { ...own, certFile, nowMs }));
+  }
+  return results;
+}

@@ -1,0 +1,74 @@
+/** Which files of a node others on its machine can reach, and as whom it runs. */
+import { stat } from "node:fs/promises";
+import type { CheckResult } from "../../engine/commands/views/checkup-view.ts";
+import type { NodeConfig } from "../../config/node-config.ts";
+import { shellWord, type CheckedNode } from "./checked-node.ts";
+import { error, good, warning } from "./results.ts";
+
+/** Bits of group and others. */
+const OTHERS = 0o077;
+
+const SECRET_PATHS = [
+  "dataDir",
+  "aclFile",
+  "tlsKeyFile",
+  "tlsKeyPassphraseFile",
+  "peerTlsKeyFile",
+  "peerTlsKeyPassphraseFile",
+  "atRestKeyFile",
+  "atRestVaultTokenFile",
+  "authTokenFile",
+  "auditKeyFile",
+  "auditSyslogKeyFile",
+] as const;
+
+export async function fileRightChecks(node: CheckedNode): Promise<readonly CheckResult[]> {
+  const check = "file-rights";
+  const reachable: string[] = [];
+  for (const path of secretFiles(node.config)) if (await isReachable(path)) reachable.push(path);
+  const results = reachable.map((path) =>
+    error(check, {
+      symptom: `others on this machine can reach ${path}`,
+      cause: "it holds keys, passwords or data",
+      command: `chmod go= ${shellWord(path)}`,
+    }),
+  );
+  return [
+    ...(results.length > 0
+      ? results
+      : [good(check, "keys, settings and data are for the node's user only")]),
+    ...userCheck(node),
+  ];
+}
+
+function secretFiles(config: NodeConfig): readonly string[] {
+  const { origin } = config;
+  // CONFIG REWRITE may have put it there since.
+  const rewritten = config.requirepass === "" ? null : (origin?.file ?? null);
+  const files = [
+    rewritten,
+    ...(origin?.filesWithSecrets ?? []),
+    ...SECRET_PATHS.map((field) => config[field]),
+  ];
+  return [...new Set(files.filter((path) => path !== null))];
+}
+
+/** What is not there, or closed to us, is told by other checks. */
+async function isReachable(path: string): Promise<boolean> {
+  const found = await stat(path).catch(() => null);
+  return found !== null && (found.mode & OTHERS) !== 0;
+}
+
+function userCheck({ live }: CheckedNode): readonly CheckResult[] {
+  // Whoever looks at a file of settings is not the node.
+  if (live === null) return [];
+  const check = "process-user";
+  if (process.getuid?.() !== 0) return [good(check, "the node does not run as root")];
+  return [
+    warning(check, {
+      symptom: "the node runs as root",
+      cause: "a hole in it would be one in the whole machine",
+      command: "systemctl edit ferrite   # User=ferrite; in a container: USER, runAsNonRoot",
+    }),
+  ];
+}

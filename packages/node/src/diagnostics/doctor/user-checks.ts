@@ -1,0 +1,103 @@
+/** Who gets in, and as whom. */
+import type { User } from "@ferrite/acl";
+import type { CheckResult } from "../../engine/commands/views/checkup-view.ts";
+import { redisCli, shellWord, type CheckedNode } from "./checked-node.ts";
+import { error, good, manual, unknown, warning } from "./results.ts";
+
+/** Names shown of a longer list. */
+const NAMES_MAX = 10;
+
+/** `isOpen`: clients from other machines reach a port. */
+export function userChecks(node: CheckedNode, isOpen: boolean): readonly CheckResult[] {
+  const { live } = node;
+  if (live === null) {
+    const text =
+      "users are in the data of the cluster, and not in the settings: ask a node that runs";
+    return [unknown("users", text, "ferrite doctor --security")];
+  }
+  const users = live.users.all().filter((user) => user.isEnabled);
+  return [
+    defaultUserCheck(node, users, isOpen),
+    administratorsCheck(users),
+    ...openUsersCheck(users),
+    wideUsersCheck(node, users),
+  ];
+}
+
+function defaultUserCheck(
+  { config }: CheckedNode,
+  users: readonly User[],
+  isOpen: boolean,
+): CheckResult {
+  const check = "users-default";
+  const user = users.find(({ name }) => name === "default");
+  if (user === undefined) return good(check, "the default user is off");
+  if (!user.hasNoPassword) return good(check, "the default user has a password");
+  const found = {
+    symptom: "whoever connects from this machine is the default user, without a password",
+    cause: "any program and any proxy here may do all that it may",
+    command:
+      "ferrite user set default off   # once an administrator has a password: ferrite user passwd admin --generate",
+  };
+  if (!isOpen || config.protectedMode) return warning(check, found);
+  const cause = "protected-mode is off, and the port is open to other machines";
+  return error(check, {
+    ...found,
+    symptom: "whoever connects is the default user, without a password",
+    cause,
+  });
+}
+
+function administratorsCheck(users: readonly User[]): CheckResult {
+  const check = "users-administrators";
+  const administrators = users.filter((user) => user.isUnrestricted && user.passwords.length > 0);
+  if (administrators.length >= 2) {
+    return good(check, `${administrators.length} users with a password may do everything`);
+  }
+  const [one] = administrators;
+  return warning(check, {
+    symptom:
+      one === undefined
+        ? "nobody with a password may do everything"
+        : `only ${nameOf(one)} may do everything`,
+    cause: "there is no way back in when nobody knows the password of a user that may change users",
+    command:
+      "ferrite user set rescue on '~*' '&*' +@all && ferrite user passwd rescue --generate   # keep it in a safe place",
+  });
+}
+
+function openUsersCheck(users: readonly User[]): readonly CheckResult[] {
+  const open = users.filter((user) => user.hasNoPassword && user.name !== "default");
+  if (open.length === 0) return [];
+  return [
+    error("users-open", {
+      symptom: `${namesOf(open)} can be entered with any password`,
+      cause: "`nopass` counts from wherever a connection is let in",
+      command: `ferrite user passwd ${shellWord(nameOf(open[0]))} --generate`,
+    }),
+  ];
+}
+
+function wideUsersCheck({ config }: CheckedNode, users: readonly User[]): CheckResult {
+  const check = "users-applications";
+  const others = users.filter(({ name }) => name !== "default");
+  const wide = others.filter((user) => user.isUnrestricted || user.selectors().some(isWide));
+  if (wide.length === 0) return good(check, `${others.length} users, each with keys of its own`);
+  const text = `${namesOf(wide)} may reach every key: that is for people who administer, not for applications`;
+  return manual(check, text, `${redisCli(config)} acl list`);
+}
+
+/** Also who may only read all keys, or only write them. */
+function isWide({ keys }: { readonly keys: string }): boolean {
+  return keys.split(" ").some((rule) => /^(?:%[RW])?~\*+$/.test(rule));
+}
+
+function namesOf(users: readonly User[]): string {
+  const names = users.slice(0, NAMES_MAX).map(nameOf).join(", ");
+  return users.length > NAMES_MAX ? `${names} and ${users.length - NAMES_MAX} more` : names;
+}
+
+/** Names are byte strings. */
+function nameOf({ name }: User): string {
+  return Buffer.from(name, "latin1").toString("utf8");
+}

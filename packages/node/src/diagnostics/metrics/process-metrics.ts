@@ -1,0 +1,43 @@
+/** What the process takes of the machine, and which build it is. */
+import { collectDefaultMetrics, Gauge, Registry, type Metric } from "prom-client";
+import { lostLogLines } from "../../platform/logging/line-output.ts";
+import { registerEventLoopMetrics } from "./event-loop-metrics.ts";
+import { followCounter } from "./running-counter.ts";
+
+/** A day: the monitor that prom-client begins can not be left out, and is not asked (event-loop-metrics.ts). */
+const NEVER_MS = 86_400_000;
+
+/**
+ * Shared by all nodes of a process, and made once: what watches the garbage collector and the event loop can not be ended
+ * again, and would stay behind each node that was stopped.
+ */
+let processRegistry: Registry | null = null;
+
+export function registerProcessMetrics(
+  registry: Registry,
+  build: { readonly version: string },
+): void {
+  for (const metric of processMetrics()) registry.registerMetric(metric);
+  new Gauge({
+    name: "ferrite_build_info",
+    help: "Always 1; the label says which version runs.",
+    labelNames: ["version"],
+    registers: [registry],
+  }).set({ version: build.version }, 1);
+}
+
+function processMetrics(): readonly Metric[] {
+  if (processRegistry === null) {
+    processRegistry = new Registry();
+    collectDefaultMetrics({
+      register: processRegistry,
+      prefix: "ferrite_",
+      eventLoopMonitoringPrecision: NEVER_MS,
+    });
+    registerEventLoopMetrics(processRegistry);
+    const help = "Lines of the log that could not be written: no room, or nobody who reads them.";
+    followCounter(processRegistry, { name: "ferrite_log_lost_lines_total", help }, lostLogLines);
+  }
+  // The types promise descriptions; these are the metrics themselves.
+  return processRegistry.getMetricsAsArray() as unknown as readonly Metric[];
+}

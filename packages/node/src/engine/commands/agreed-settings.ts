@@ -1,0 +1,78 @@
+/**
+ * Settings that the whole cluster has alike, because what a write does depends on them: how collections are kept, and what is
+ * evicted. They are in the replicated state (engine/state-machine/cluster-settings.ts), under these names.
+ */
+import { defaultCollectionLimits, type CollectionLimits } from "@ferrite/storage/collection-limits";
+import { APPLICATIONS_LEVEL, COLLECTIONS_LEVEL } from "../feature-level.ts";
+
+/** In the order in which Redis names them. */
+export const EVICTION_POLICIES = [
+  "volatile-lru",
+  "volatile-lfu",
+  "volatile-random",
+  "volatile-ttl",
+  "allkeys-lru",
+  "allkeys-lfu",
+  "allkeys-random",
+  "noeviction",
+] as const;
+export type EvictionPolicy = (typeof EVICTION_POLICIES)[number];
+
+export interface AgreedSettings extends Readonly<CollectionLimits> {
+  /** Kept and shown; nothing is compressed. */
+  readonly listCompressDepth: number;
+  readonly maxMemoryPolicy: EvictionPolicy;
+  /** How far one script may run, in steps of the Lua engine. */
+  readonly scriptStepsMax: number;
+}
+export type AgreedField = keyof AgreedSettings;
+
+const SCRIPT_STEPS_MAX = 5_000_000;
+
+export function defaultAgreedSettings(): AgreedSettings {
+  return {
+    ...defaultCollectionLimits(),
+    listCompressDepth: 0,
+    maxMemoryPolicy: "noeviction",
+    scriptStepsMax: SCRIPT_STEPS_MAX,
+  };
+}
+
+/** The name of each, and the one that earlier versions of Redis had for it. Stored in logs. */
+const NAMES: Readonly<Record<AgreedField, readonly [name: string, former?: string]>> = {
+  hashPackedEntriesMax: ["hash-max-listpack-entries", "hash-max-ziplist-entries"],
+  hashPackedValueBytesMax: ["hash-max-listpack-value", "hash-max-ziplist-value"],
+  setIntegersMax: ["set-max-intset-entries"],
+  sortedSetPackedEntriesMax: ["zset-max-listpack-entries", "zset-max-ziplist-entries"],
+  sortedSetPackedValueBytesMax: ["zset-max-listpack-value", "zset-max-ziplist-value"],
+  listPackedSize: ["list-max-listpack-size", "list-max-ziplist-size"],
+  listCompressDepth: ["list-compress-depth"],
+  streamNodeBytesMax: ["stream-node-max-bytes"],
+  streamNodeEntriesMax: ["stream-node-max-entries"],
+  hllSparseBytesMax: ["hll-sparse-max-bytes"],
+  maxMemoryPolicy: ["maxmemory-policy"],
+  scriptStepsMax: ["lua-step-limit"],
+};
+export const AGREED_FIELDS: readonly AgreedField[] = Object.keys(NAMES) as AgreedField[];
+
+const FIELD_BY_NAME: ReadonlyMap<string, AgreedField> = new Map(
+  AGREED_FIELDS.flatMap((field) => NAMES[field].map((name) => [name!, field] as const)),
+);
+
+export function agreedName(field: AgreedField): string {
+  return NAMES[field][0];
+}
+
+/** The feature level from which on the cluster can agree on it. */
+export function levelOfField(field: AgreedField): number {
+  return field === "scriptStepsMax" ? APPLICATIONS_LEVEL : COLLECTIONS_LEVEL;
+}
+
+export function formerNames(field: AgreedField): readonly string[] {
+  return NAMES[field].slice(1) as string[];
+}
+
+/** By either of its names, in any case; undefined when it is no setting of the cluster. */
+export function agreedField(name: string): AgreedField | undefined {
+  return FIELD_BY_NAME.get(name.toLowerCase());
+}

@@ -1,0 +1,65 @@
+import { ValueType } from "@ferrite/storage";
+import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
+import type { WriteCommand, WriteContext } from "../command.ts";
+import { KeyEvent } from "../key-event.ts";
+import { findOfType, OTHER_TYPE } from "../lookup.ts";
+import { GROWN_KEY, KEY } from "../sketch/key-specs.ts";
+import { readInteger } from "../sketch/options.ts";
+import { loadHead } from "./bloom-dump.ts";
+import { BloomFilter } from "./bloom-filter.ts";
+import { NOT_FOUND } from "./found-filter.ts";
+
+/** BF.LOADCHUNK key iterator data */
+export const bfLoadchunk: WriteCommand = {
+  kind: "write",
+  name: "bf.loadchunk",
+  summary: "Takes a piece of a Bloom filter that BF.SCANDUMP has given",
+  complexity: "O(N): N bytes of the piece",
+  since: "1.0.0",
+  group: "probabilistic",
+  arity: 4,
+  flags: ["write", "denyoom"],
+  categories: ["write", "slow"],
+  keySpecs: GROWN_KEY,
+  needsLevel: APPLICATIONS_LEVEL,
+  arguments: [KEY, { name: "iterator", type: "integer" }, { name: "data", type: "string" }],
+  run: runLoadchunk,
+};
+
+const BAD_DATA = "ERR received bad data";
+
+function runLoadchunk(context: WriteContext): void {
+  const { argv, reply } = context;
+  const iterator = readInteger(argv, 2);
+  if (Number.isNaN(iterator)) {
+    reply.error("ERR Second argument must be numeric");
+    return;
+  }
+  const ref = findOfType(context, 1, ValueType.Bloom);
+  if (ref === OTHER_TYPE) return;
+  const refusal = ref === 0 ? loadFirst(context, iterator) : loadPiece(context, ref, iterator);
+  if (refusal !== null) {
+    reply.error(refusal);
+    return;
+  }
+  context.changed(1, KeyEvent.Module, "bf.loadchunk");
+  reply.ok();
+}
+
+function loadFirst(context: WriteContext, iterator: number): string | null {
+  if (iterator !== 1) return NOT_FOUND;
+  return loadHead(context, context.argv.bytes(3)) ? null : BAD_DATA;
+}
+
+function loadPiece({ argv, keyspace }: WriteContext, ref: number, iterator: number): string | null {
+  const piece = argv.bytes(3);
+  if (iterator <= 0 || iterator < piece.length) return BAD_DATA;
+  const filter = BloomFilter.at(keyspace, ref);
+  const offset = iterator - piece.length - 1;
+  const place = offset < 0 ? null : filter.locate(offset);
+  if (place === null) return "ERR invalid offset - no link found";
+  if (piece.length > place.bytesLeft) return "ERR invalid chunk - Too big for current filter";
+  filter.value.open();
+  filter.value.bytes.set(piece, place.at);
+  return null;
+}

@@ -1,0 +1,30 @@
+import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
+import type { KeyContext, ReadCommand } from "../command.ts";
+import { KEY, READ_KEY } from "../sketch/key-specs.ts";
+import { findFilter } from "./found-filter.ts";
+
+/** BF.MEXISTS key item [item ...] */
+export const bfMexists: ReadCommand = {
+  kind: "read",
+  name: "bf.mexists",
+  summary: "Tells of each item whether it may have been added to a Bloom filter",
+  complexity: "O(K*N): K hashes, N items",
+  since: "1.0.0",
+  group: "probabilistic",
+  arity: -3,
+  flags: ["readonly", "fast"],
+  categories: ["read", "fast"],
+  keySpecs: READ_KEY,
+  needsLevel: APPLICATIONS_LEVEL,
+  arguments: [KEY, { name: "item", type: "string", flags: ["multiple"] }],
+  run: runMexists,
+};
+
+function runMexists(context: KeyContext): void {
+  const { argv, reply } = context;
+  const filter = findFilter(context);
+  reply.array(argv.count - 2);
+  for (let index = 2; index < argv.count; index++) {
+    reply.boolean(filter !== null && filter.has(argv.buffer, argv.starts[index], argv.ends[index]));
+  }
+}

@@ -1,0 +1,34 @@
+import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
+import type { KeyContext, ReadCommand } from "../command.ts";
+import { KEY, READ_KEY } from "../sketch/key-specs.ts";
+import { requireSketch } from "./found-sketch.ts";
+
+/** CMS.INFO key */
+export const cmsInfo: ReadCommand = {
+  kind: "read",
+  name: "cms.info",
+  summary: "Describes a count-min sketch",
+  complexity: "O(1)",
+  since: "2.0.0",
+  group: "probabilistic",
+  arity: 2,
+  flags: ["readonly", "fast"],
+  categories: ["read", "fast"],
+  keySpecs: READ_KEY,
+  needsLevel: APPLICATIONS_LEVEL,
+  arguments: [KEY],
+  run: runInfo,
+};
+
+function runInfo(context: KeyContext): void {
+  const { reply } = context;
+  const sketch = requireSketch(context, 1);
+  if (sketch === null) return;
+  reply.map(3);
+  reply.simple("width");
+  reply.integer(sketch.width);
+  reply.simple("depth");
+  reply.integer(sketch.depth);
+  reply.simple("count");
+  reply.integer(sketch.count);
+}

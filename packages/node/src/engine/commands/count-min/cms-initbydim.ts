@@ -1,0 +1,34 @@
+import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
+import type { WriteCommand, WriteContext } from "../command.ts";
+import { GROWN_KEY, KEY } from "../sketch/key-specs.ts";
+import { readInteger } from "../sketch/options.ts";
+import { makeCountMinSketch } from "./make-sketch.ts";
+
+/** CMS.INITBYDIM key width depth */
+export const cmsInitbydim: WriteCommand = {
+  kind: "write",
+  name: "cms.initbydim",
+  summary: "Makes an empty count-min sketch of so many columns and rows",
+  differs: "a sketch takes 64 MiB at most",
+  complexity: "O(1)",
+  since: "2.0.0",
+  group: "probabilistic",
+  arity: 4,
+  flags: ["write", "denyoom"],
+  categories: ["write", "fast"],
+  keySpecs: GROWN_KEY,
+  needsLevel: APPLICATIONS_LEVEL,
+  arguments: [KEY, { name: "width", type: "integer" }, { name: "depth", type: "integer" }],
+  grows: "anyhow",
+  run: runInitbydim,
+};
+
+function runInitbydim(context: WriteContext): void {
+  const { argv } = context;
+  makeCountMinSketch(context, "cms.initbydim", () => {
+    const width = readInteger(argv, 2);
+    if (!(width >= 1)) return "CMS: invalid width";
+    const depth = readInteger(argv, 3);
+    return depth >= 1 ? [width, depth] : "CMS: invalid depth";
+  });
+}

@@ -1,0 +1,34 @@
+import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
+import type { WriteCommand, WriteContext } from "../command.ts";
+import { KeyEvent } from "../key-event.ts";
+import { GROWN_KEY, KEY } from "../sketch/key-specs.ts";
+import { DEFAULT_CAPACITY, filterToFill } from "./filter-to-fill.ts";
+
+/** CF.ADD key item */
+export const cfAdd: WriteCommand = {
+  kind: "write",
+  name: "cf.add",
+  summary: "Adds an item to a cuckoo filter, which is made when there is none",
+  complexity: "O(K+I): K parts of the filter, I iterations at most",
+  since: "1.0.0",
+  group: "probabilistic",
+  arity: 3,
+  flags: ["write", "denyoom"],
+  categories: ["write", "fast"],
+  keySpecs: GROWN_KEY,
+  needsLevel: APPLICATIONS_LEVEL,
+  arguments: [KEY, { name: "item", type: "string" }],
+  run: runAdd,
+};
+
+function runAdd(context: WriteContext): void {
+  const { argv, reply } = context;
+  const filter = filterToFill(context, DEFAULT_CAPACITY);
+  if (filter === null) return;
+  if (!filter.add(argv.buffer, argv.starts[2], argv.ends[2])) {
+    reply.error("Filter is full");
+    return;
+  }
+  context.changed(1, KeyEvent.Module, "cf.add");
+  reply.boolean(true);
+}

@@ -1,0 +1,27 @@
+import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
+import type { KeyContext, ReadCommand } from "../command.ts";
+import { KEY, READ_KEY } from "../sketch/key-specs.ts";
+import { findFilter } from "./found-filter.ts";
+
+/** CF.EXISTS key item */
+export const cfExists: ReadCommand = {
+  kind: "read",
+  name: "cf.exists",
+  summary: "Tells whether an item may be in a cuckoo filter",
+  complexity: "O(K): K parts of the filter",
+  since: "1.0.0",
+  group: "probabilistic",
+  arity: 3,
+  flags: ["readonly", "fast"],
+  categories: ["read", "fast"],
+  keySpecs: READ_KEY,
+  needsLevel: APPLICATIONS_LEVEL,
+  arguments: [KEY, { name: "item", type: "string" }],
+  run: runExists,
+};
+
+function runExists(context: KeyContext): void {
+  const { argv, reply } = context;
+  const filter = findFilter(context);
+  reply.boolean(filter !== null && filter.has(argv.buffer, argv.starts[2], argv.ends[2]));
+}

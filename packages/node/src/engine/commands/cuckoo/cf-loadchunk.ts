@@ -1,0 +1,64 @@
+import { ValueType } from "@ferrite/storage";
+import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
+import type { WriteCommand, WriteContext } from "../command.ts";
+import { KeyEvent } from "../key-event.ts";
+import { findOfType, OTHER_TYPE } from "../lookup.ts";
+import { GROWN_KEY, KEY } from "../sketch/key-specs.ts";
+import { readInteger } from "../sketch/options.ts";
+import { HEAD_BYTES, loadHead } from "./cuckoo-dump.ts";
+import { CuckooFilter } from "./cuckoo-filter.ts";
+import { NOT_FOUND } from "./found-filter.ts";
+
+/** CF.LOADCHUNK key iterator data */
+export const cfLoadchunk: WriteCommand = {
+  kind: "write",
+  name: "cf.loadchunk",
+  summary: "Takes a piece of a cuckoo filter that CF.SCANDUMP has given",
+  complexity: "O(N): N bytes of the piece",
+  since: "1.0.0",
+  group: "probabilistic",
+  arity: 4,
+  flags: ["write", "denyoom"],
+  categories: ["write", "slow"],
+  keySpecs: GROWN_KEY,
+  needsLevel: APPLICATIONS_LEVEL,
+  arguments: [KEY, { name: "iterator", type: "integer" }, { name: "data", type: "string" }],
+  run: runLoadchunk,
+};
+
+function runLoadchunk(context: WriteContext): void {
+  const { argv, reply } = context;
+  const iterator = readInteger(argv, 2);
+  if (Number.isNaN(iterator) || iterator === 0) {
+    reply.error("Invalid position");
+    return;
+  }
+  const ref = findOfType(context, 1, ValueType.Cuckoo);
+  if (ref === OTHER_TYPE) return;
+  const refusal = iterator === 1 ? loadFirst(context, ref) : loadPiece(context, ref, iterator);
+  if (refusal !== null) {
+    reply.error(refusal);
+    return;
+  }
+  context.changed(1, KeyEvent.Module, "cf.loadchunk");
+  reply.ok();
+}
+
+function loadFirst(context: WriteContext, ref: number): string | null {
+  if (ref !== 0) return "ERR item exists";
+  const head = context.argv.bytes(3);
+  if (head.length !== HEAD_BYTES) return "Invalid header";
+  return loadHead(context, head) ? null : "Couldn't create filter!";
+}
+
+function loadPiece({ argv, keyspace }: WriteContext, ref: number, iterator: number): string | null {
+  if (ref === 0) return NOT_FOUND;
+  const piece = argv.bytes(3);
+  const filter = CuckooFilter.at(keyspace, ref);
+  const offset = iterator - piece.length - 1;
+  const place = offset < 0 || piece.length === 0 ? null : filter.locate(offset);
+  if (place === null || piece.length > place.bytesLeft) return "Couldn't load chunk!";
+  filter.value.open();
+  filter.value.bytes.set(piece, place.at);
+  return null;
+}

@@ -1,0 +1,58 @@
+import { ValueType, type EntryRef } from "@ferrite/storage";
+import { EXPIRED_HASH_DUMPS_LEVEL, FEATURE_LEVEL_MAX } from "../../feature-level.ts";
+import { payloadFooter } from "../../rdb/payload.ts";
+import { ValueOutput } from "../../rdb/value-output.ts";
+import type { KeyContext, ReadCommand } from "../command.ts";
+import { findKeyToRead } from "../lookup.ts";
+import { typeName } from "../value-types.ts";
+import { isDumpable, writeDumpedValue } from "./dumped-value.ts";
+
+/** DUMP key */
+export const dump: ReadCommand = {
+  kind: "read",
+  name: "dump",
+  summary: "Packs the value of a key into bytes that RESTORE reads",
+  complexity: "O(1) to find the key and O(N*M) to pack it: N elements of M bytes on average",
+  since: "2.6.0",
+  group: "generic",
+  arity: 2,
+  flags: ["readonly"],
+  categories: ["keyspace", "read", "slow"],
+  keySpecs: [
+    {
+      flags: ["RO", "access"],
+      beginSearch: { kind: "index", index: 1 },
+      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
+    },
+  ],
+  arguments: [{ name: "key", type: "key", keySpecIndex: 0 }],
+  tips: ["nondeterministic_output"],
+  run: runDump,
+};
+
+function runDump(context: KeyContext): void {
+  const { keyspace, nowMs, reply } = context;
+  const ref = findKeyToRead(context, 1);
+  if (ref === 0 || hasNoFieldLeft(context, ref)) {
+    reply.nullBulk();
+    return;
+  }
+  const type = keyspace.type(ref);
+  if (!isDumpable(type)) {
+    reply.error(`ERR DUMP can not pack a value of the type ${typeName(type)}`);
+    return;
+  }
+  const output = new ValueOutput();
+  writeDumpedValue(keyspace, ref, nowMs, output);
+  output.raw(payloadFooter(output.bytes));
+  reply.bulk(output.bytes);
+}
+
+/** All have expired, and the leader has yet to remove the key. Nobody would restore an empty hash. */
+function hasNoFieldLeft(context: KeyContext, ref: EntryRef): boolean {
+  const { keyspace, nowMs, featureLevel = FEATURE_LEVEL_MAX } = context;
+  if (keyspace.type(ref) !== ValueType.Hash || featureLevel < EXPIRED_HASH_DUMPS_LEVEL)
+    return false;
+  keyspace.hashes.open(ref, nowMs);
+  return keyspace.hashes.length === 0;
+}

@@ -1,0 +1,102 @@
+/**
+ * Writes a stream as Redis 7.0 does (`engine/rdb/stream-reader.ts` has the form): entries in listpacks of some kilobytes, each under the
+ * id of its first one, then the groups.
+ */
+import { StreamId, type EntryRef, type KeyspaceApi, type Streams } from "@ferrite/storage";
+import { ListpackOutput } from "../../rdb/listpack-output.ts";
+import type { ValueOutput } from "../../rdb/value-output.ts";
+
+const FIRST_ID = new StreamId();
+
+const STREAM = 19;
+const ENTRIES_MAX = 100;
+const HAS_OWN_FIELDS = 0;
+
+export function writeStream({ streams }: KeyspaceApi, ref: EntryRef, output: ValueOutput): void {
+  streams.open(ref);
+  const { head } = streams;
+  output.byte(STREAM);
+  output.length(Math.ceil(head.length / ENTRIES_MAX));
+  streams.range.openForwards(new StreamId());
+  for (let written = 0; written < head.length; written += ENTRIES_MAX) {
+    writeNode(streams, Math.min(ENTRIES_MAX, head.length - written), output);
+  }
+  output.length(head.length);
+  writeId(head.lastId, output);
+  writeId(head.firstId, output);
+  writeId(head.maxDeletedId, output);
+  output.length(BigInt.asUintN(64, BigInt(head.added)));
+  output.length(head.groups.count);
+  for (let rank = 0; rank < head.groups.count; rank += 1) writeGroup(streams, rank, output);
+}
+
+/** The node's own list of fields is empty: each entry has its fields with it. */
+function writeNode({ range }: Streams, count: number, output: ValueOutput): void {
+  const row = new ListpackOutput();
+  const first = new StreamId();
+  for (const number of [count, 0, 0, 0]) row.integer(number);
+  for (let place = 0; place < count; place += 1) {
+    range.next();
+    const { entry } = range;
+    if (place === 0) first.copyOf(entry.id);
+    row.integer(HAS_OWN_FIELDS);
+    row.integer(above(entry.id, first, 0));
+    row.integer(above(entry.id, first, 8));
+    const { fieldCount } = entry;
+    row.integer(fieldCount);
+    for (let field = 0; field < fieldCount; field += 1) {
+      entry.nextField();
+      row.string(entry.buffer, entry.fieldStart, entry.fieldEnd);
+      row.string(entry.valueBuffer, entry.valueStart, entry.valueEnd);
+    }
+    // Cells of the entry before this one: flags, id, number of fields, fields.
+    row.integer(4 + 2 * fieldCount);
+  }
+  output.length(first.end);
+  output.raw(first.buffer);
+  const packed = row.finish();
+  output.length(packed.length);
+  output.raw(packed);
+}
+
+/** By how much the 64 bits at `at` of an id are more than those of `base`; it wraps round, as in Redis. */
+function above({ buffer }: StreamId, { buffer: base }: StreamId, at: number): number | bigint {
+  return buffer.readUInt32BE(at) === base.readUInt32BE(at)
+    ? buffer.readUInt32BE(at + 4) - base.readUInt32BE(at + 4)
+    : BigInt.asIntN(64, buffer.readBigUInt64BE(at) - base.readBigUInt64BE(at));
+}
+
+function writeId(id: StreamId, output: ValueOutput): void {
+  output.length(id.buffer.readBigUInt64BE(0));
+  output.length(id.buffer.readBigUInt64BE(8));
+}
+
+function writeGroup({ group }: Streams, rank: number, output: ValueOutput): void {
+  const { buffer, start, end } = group.openAt(rank);
+  output.string(buffer, start, end);
+  const { record } = group;
+  writeId(record.lastId, output);
+  output.length(BigInt.asUintN(64, BigInt(record.entriesRead)));
+  output.length(record.pending.count);
+  for (let isThere = group.seekPending(FIRST_ID); isThere; isThere = group.nextPending()) {
+    output.raw(group.pendingId.buffer);
+    writeTime(group.pending.deliveredAtMs, output);
+    output.length(BigInt.asUintN(64, BigInt(group.pending.deliveries)));
+  }
+  output.length(record.consumers.count);
+  for (let each = 0; each < record.consumers.count; each += 1) writeConsumer(group, each, output);
+}
+
+function writeConsumer(group: Streams["group"], rank: number, output: ValueOutput): void {
+  const { buffer, start, end } = group.consumerAt(rank);
+  output.string(buffer, start, end);
+  const { number, seenAtMs } = group.consumer;
+  writeTime(seenAtMs, output);
+  output.length(group.ownedCount(number));
+  group.forEachOwnedId(number, (id) => output.raw(id.buffer));
+}
+
+function writeTime(ms: number, output: ValueOutput): void {
+  output.signed(ms | 0, 4);
+  output.signed(Math.floor(ms / 2 ** 32), 4);
+}

@@ -1,0 +1,83 @@
+/**
+ * Writes a vector set (`engine/rdb/vector-set-reader.ts` draws the form): without links, as RESTORE reads it here, or with those of a graph, as a Redis
+ * needs it. The numbers of an element are then:
+ *
+ *   id | its top layer | for each layer: links, room for links, ids of the others | length and range, as two floats
+ */
+import type { VectorSets } from "@ferrite/storage";
+import type { ValueOutput } from "../../rdb/value-output.ts";
+import {
+  END_MARK,
+  FLAG_ATTRIBUTES,
+  FLAG_REDUCED,
+  MODULE_VALUE,
+  NUMBER_MARK,
+  OWN_VERSION,
+  STRING_MARK,
+  VECTOR_SET_MODULE,
+} from "../../rdb/vector-set-reader.ts";
+import type { LayeredGraph } from "../../vectors/layered-graph.ts";
+import { topLayerOf, type LayeredLinks } from "../../vectors/layered-links.ts";
+import { projectionRow } from "../vector-set/projection.ts";
+
+const FLOATS = Buffer.alloc(8);
+
+const FLOAT_BYTES = 4;
+
+/** The set is open; `graph` has its elements by their ranks. */
+export function writeVectorSet(
+  sets: VectorSets,
+  output: ValueOutput,
+  graph: LayeredGraph | null = null,
+): void {
+  const number = (value: number | bigint): void => {
+    output.length(NUMBER_MARK);
+    output.length(value);
+  };
+  const string = (start: number, end: number): void => {
+    output.length(STRING_MARK);
+    output.string(sets.buffer, start, end);
+  };
+  const isReduced = sets.inputDimensions > 0;
+  output.byte(MODULE_VALUE);
+  output.length(graph === null ? VECTOR_SET_MODULE | OWN_VERSION : VECTOR_SET_MODULE);
+  number(sets.dimensions);
+  number(sets.count);
+  number(sets.quantization | (sets.links << 8));
+  number(FLAG_ATTRIBUTES | (isReduced ? FLAG_REDUCED : 0));
+  if (isReduced) number(sets.inputDimensions);
+  if (isReduced && graph !== null) writeMatrix(sets, output);
+  sets.begin();
+  for (let rank = 0; sets.next(); rank++) {
+    string(sets.nameStart, sets.nameEnd);
+    string(sets.attributeStart, sets.attributeEnd);
+    string(sets.vectorStart, sets.vectorEnd);
+    const numbers = graph === null ? [] : numbersOf(graph.links, rank);
+    number(numbers.length + 1);
+    for (const one of numbers) number(one);
+    FLOATS.writeFloatLE(sets.norm, 0);
+    FLOATS.writeFloatLE(sets.range, 4);
+    number(FLOATS.readBigUInt64LE());
+  }
+  output.length(END_MARK);
+}
+
+/** By which Redis reduces what is added later. */
+function writeMatrix({ dimensions, inputDimensions }: VectorSets, output: ValueOutput): void {
+  output.length(STRING_MARK);
+  output.length(dimensions * inputDimensions * FLOAT_BYTES);
+  for (let row = 0; row < dimensions; row++) output.raw(projectionRow(row, inputDimensions));
+}
+
+/** Ids begin with 1. */
+function numbersOf(links: LayeredLinks, rank: number): readonly number[] {
+  const top = topLayerOf(rank);
+  const numbers = [rank + 1, top];
+  for (let layer = 0; layer <= top; layer++) {
+    const start = links.start(rank, layer);
+    const count = links.count(rank, layer);
+    numbers.push(count, links.capacity);
+    for (let at = start; at < start + count; at++) numbers.push(links.ends[at] + 1);
+  }
+  return numbers;
+}

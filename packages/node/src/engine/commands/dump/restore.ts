@@ -1,0 +1,170 @@
+import type { ByteRange } from "@ferrite/storage";
+import { BUILT_COLLECTIONS_LEVEL } from "../../feature-level.ts";
+import { RdbValueError } from "../../rdb/errors.ts";
+import { payloadContent } from "../../rdb/payload.ts";
+import { unpackedLengthMax } from "../../rdb/unpacked-length.ts";
+import { ValueInput } from "../../rdb/value-input.ts";
+import { readValue } from "../../rdb/value-reader.ts";
+import type { Argv } from "../../resp/argv.ts";
+import type { WriteCommand, WriteContext } from "../command.ts";
+import { KeyEvent } from "../key-event.ts";
+import { NOT_AN_INTEGER, SYNTAX_ERROR } from "../error-texts.ts";
+import { anyExpiry } from "../expire-time.ts";
+import { parseInteger } from "../integer.ts";
+import { findKey } from "../lookup.ts";
+import { STRING_BYTES_MAX } from "../string/value.ts";
+import { BuiltValue } from "./built-value.ts";
+import { payloadVersionMax } from "./payload-version.ts";
+import { RestoredValue } from "./restored-value.ts";
+
+/** RESTORE key ttl serialized-value [REPLACE] [ABSTTL] [IDLETIME seconds] [FREQ frequency] */
+export const restore: WriteCommand = {
+  kind: "write",
+  name: "restore",
+  summary: "Makes a key from the bytes that DUMP answered",
+  complexity:
+    "O(1) to make the key and O(N*M) to unpack N elements of M bytes on average; O(N*M*log(N)) for a sorted set",
+  since: "2.6.0",
+  group: "generic",
+  arity: -4,
+  flags: ["write", "denyoom"],
+  categories: ["keyspace", "write", "slow", "dangerous"],
+  keySpecs: [
+    {
+      flags: ["OW", "update"],
+      beginSearch: { kind: "index", index: 1 },
+      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
+    },
+  ],
+  arguments: [
+    { name: "key", type: "key", keySpecIndex: 0 },
+    { name: "ttl", type: "integer" },
+    { name: "serialized-value", type: "string" },
+    { name: "replace", type: "pure-token", token: "REPLACE", since: "3.0.0", flags: ["optional"] },
+    { name: "absttl", type: "pure-token", token: "ABSTTL", since: "5.0.0", flags: ["optional"] },
+    { name: "seconds", type: "integer", token: "IDLETIME", since: "5.0.0", flags: ["optional"] },
+    { name: "frequency", type: "integer", token: "FREQ", since: "5.0.0", flags: ["optional"] },
+  ],
+  history: [
+    ["3.0.0", "`REPLACE` overwrites a key that is there."],
+    ["5.0.0", "`ABSTTL` takes the expiry as a point in time."],
+    ["5.0.0", "`IDLETIME` and `FREQ` say how the key was used."],
+  ],
+  grows: { lengthOf: restoredBytes },
+  run: runRestore,
+};
+
+const FREQUENCY_MAX = 255;
+const STRING_TYPE = 0;
+/** Short numbers take a little over three times as much in a large set or sorted set as in its payload. */
+const ELEMENT_GROWTH = 4;
+
+interface Options {
+  readonly replace: boolean;
+  readonly isAbsolute: boolean;
+  readonly use: { readonly idleSeconds: number | null; readonly frequency: number | null };
+}
+
+function runRestore(context: WriteContext): void {
+  const { argv, keyspace, nowMs, reply } = context;
+  const options = parseOptions(argv);
+  if (typeof options === "string") {
+    reply.error(options);
+    return;
+  }
+  const old = findKey(context, 1);
+  if (old !== 0 && !options.replace) {
+    reply.error("BUSYKEY Target key name already exists.");
+    return;
+  }
+  const expireAtMs = expiryOf(argv, options, nowMs);
+  if (typeof expireAtMs === "string") {
+    reply.error(expireAtMs);
+    return;
+  }
+  const content = payloadContent(argv.bytes(3), payloadVersionMax(context));
+  if (content === null) {
+    reply.error("ERR DUMP payload version or checksum are wrong");
+    return;
+  }
+  const key = { buffer: argv.buffer, start: argv.starts[1], end: argv.ends[1] };
+  // What has expired is removed at once; it is not there to be exchanged.
+  if (old === 0) keyspace.remove(key.buffer, key.start, key.end, nowMs);
+  if (!keyspace.exchange(old, key, () => build(context, key, content))) {
+    reply.error("ERR Bad data format");
+    return;
+  }
+  if (expireAtMs !== 0 && expireAtMs <= nowMs) {
+    keyspace.remove(key.buffer, key.start, key.end, nowMs);
+    if (old !== 0) context.changed(1, KeyEvent.Generic, "del");
+    reply.ok();
+    return;
+  }
+  const ref = keyspace.find(key.buffer, key.start, key.end, nowMs);
+  keyspace.bringUse(ref, options.use, nowMs);
+  if (expireAtMs !== 0) keyspace.setExpireAt(ref, expireAtMs);
+  context.happened(1, KeyEvent.New, "new");
+  context.changed(1, KeyEvent.Generic, "restore");
+  reply.ok();
+}
+
+/** About what the key will take. */
+function restoredBytes(argv: Argv): number {
+  const payload = argv.bytes(3);
+  return unpackedLengthMax(payload) * (payload[0] === STRING_TYPE ? 1 : ELEMENT_GROWTH);
+}
+
+/** False when the value is damaged, or has nothing in it. */
+function build(context: WriteContext, key: ByteRange, content: Buffer): boolean {
+  const input = new ValueInput(content.subarray(1), STRING_BYTES_MAX);
+  const value =
+    context.featureLevel >= BUILT_COLLECTIONS_LEVEL
+      ? new BuiltValue(context, key)
+      : new RestoredValue(context, key);
+  try {
+    readValue(content[0], input, value);
+    return value.end();
+  } catch (error) {
+    if (!(error instanceof RdbValueError)) throw error;
+    value.abandon();
+    return false;
+  }
+}
+
+/** When the key will expire, 0 for never, or an error text. */
+function expiryOf(argv: Argv, { isAbsolute }: Options, nowMs: number): number | string {
+  const ttl = parseInteger(argv.buffer, argv.starts[2], argv.ends[2]);
+  if (ttl === null) return NOT_AN_INTEGER;
+  if (ttl < 0) return "ERR Invalid TTL value, must be >= 0";
+  if (Number(ttl) === 0) return 0;
+  const form = { unit: "milliseconds", origin: isAbsolute ? "epoch" : "now" } as const;
+  return anyExpiry(ttl, form, nowMs) ?? Number.MAX_SAFE_INTEGER;
+}
+
+function parseOptions(argv: Argv): Options | string {
+  let replace = false;
+  let isAbsolute = false;
+  let idleSeconds: number | null = null;
+  let frequency: number | null = null;
+  for (let index = 4; index < argv.count; index++) {
+    const hasValue = index + 1 < argv.count;
+    if (argv.isWord(index, "REPLACE")) replace = true;
+    else if (argv.isWord(index, "ABSTTL")) isAbsolute = true;
+    else if (argv.isWord(index, "IDLETIME") && hasValue && frequency === null) {
+      const seconds = parseInteger(argv.buffer, argv.starts[index + 1], argv.ends[index + 1]);
+      if (seconds === null) return NOT_AN_INTEGER;
+      if (seconds < 0) return "ERR Invalid IDLETIME value, must be >= 0";
+      idleSeconds = Number(seconds);
+      index++;
+    } else if (argv.isWord(index, "FREQ") && hasValue && idleSeconds === null) {
+      const given = parseInteger(argv.buffer, argv.starts[index + 1], argv.ends[index + 1]);
+      if (given === null) return NOT_AN_INTEGER;
+      if (given < 0 || given > FREQUENCY_MAX) {
+        return "ERR Invalid FREQ value, must be >= 0 and <= 255";
+      }
+      frequency = Number(given);
+      index++;
+    } else return SYNTAX_ERROR;
+  }
+  return { replace, isAbsolute, use: { idleSeconds, frequency } };
+}

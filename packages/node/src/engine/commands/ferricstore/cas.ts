@@ -1,0 +1,51 @@
+import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
+import type { WriteCommand, WriteContext } from "../command.ts";
+import { SYNTAX_ERROR } from "../error-texts.ts";
+import { KeyEvent } from "../key-event.ts";
+import { findString, NOT_A_STRING, storeArgument } from "../string/value.ts";
+import { firstKey, isArgument, NOT_A_COUNT, positiveArgument } from "./own-key.ts";
+
+const KEEP_EXPIRY = -1;
+
+/** CAS key expected new [EX seconds] */
+export const cas: WriteCommand = {
+  kind: "write",
+  name: "cas",
+  summary: "Sets a string if it still is what is expected: 1, otherwise 0, or nil without the key",
+  complexity: "O(N) in its bytes",
+  since: "1.0.0",
+  group: "ferrite",
+  arity: -4,
+  flags: ["write", "denyoom", "fast"],
+  categories: ["write", "string", "fast"],
+  keySpecs: firstKey("RW", "access", "update"),
+  arguments: [
+    { name: "key", type: "key", keySpecIndex: 0 },
+    { name: "expected", type: "string" },
+    { name: "new", type: "string" },
+    { name: "seconds", type: "integer", token: "EX", flags: ["optional"] },
+  ],
+  needsLevel: APPLICATIONS_LEVEL,
+  run: runCas,
+};
+
+function runCas(context: WriteContext): void {
+  const { argv, reply, nowMs } = context;
+  let expireAtMs = KEEP_EXPIRY;
+  if (argv.count !== 4) {
+    if (argv.count !== 6 || !argv.isWord(4, "EX")) return reply.error(SYNTAX_ERROR);
+    const seconds = positiveArgument(context, 5);
+    if (seconds === null || seconds > Number.MAX_SAFE_INTEGER / 1000 - nowMs) {
+      return reply.error(NOT_A_COUNT);
+    }
+    expireAtMs = nowMs + seconds * 1000;
+  }
+  const ref = findString(context, 1);
+  if (ref === NOT_A_STRING) return;
+  if (ref === 0) return reply.nullBulk();
+  if (!isArgument(context, ref, 2)) return reply.integer(0);
+  storeArgument(context, { key: 1, value: 3 }, expireAtMs);
+  context.changed(1, KeyEvent.String, "set");
+  if (expireAtMs !== KEEP_EXPIRY) context.happened(1, KeyEvent.Generic, "expire");
+  reply.integer(1);
+}

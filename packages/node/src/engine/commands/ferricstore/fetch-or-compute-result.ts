@@ -1,0 +1,40 @@
+import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
+import type { WriteCommand, WriteContext } from "../command.ts";
+import { parseSmallInteger } from "../integer.ts";
+import { nameIn } from "../database.ts";
+import { KeyEvent } from "../key-event.ts";
+import { storeArgument } from "../string/value.ts";
+import { firstKey, NOT_A_COUNT } from "./own-key.ts";
+
+/** FETCH_OR_COMPUTE_RESULT key value milliseconds */
+export const fetchOrComputeResult: WriteCommand = {
+  kind: "write",
+  name: "fetch_or_compute_result",
+  summary:
+    "Sets what was computed, for so many ms or (0) for good, and answers all who wait for it",
+  complexity: "O(N) in the clients that wait",
+  since: "1.0.0",
+  group: "ferrite",
+  arity: 4,
+  flags: ["write", "denyoom"],
+  categories: ["write", "string", "slow"],
+  keySpecs: firstKey("OW", "update"),
+  arguments: [
+    { name: "key", type: "key", keySpecIndex: 0 },
+    { name: "value", type: "string" },
+    { name: "milliseconds", type: "integer" },
+  ],
+  needsLevel: APPLICATIONS_LEVEL,
+  run: runResult,
+};
+
+function runResult(context: WriteContext): void {
+  const { argv, computations, keyspace, nowMs, reply } = context;
+  const milliseconds = parseSmallInteger(argv.buffer, argv.starts[3], argv.ends[3]);
+  if (!(milliseconds >= 0)) return reply.error(NOT_A_COUNT);
+  storeArgument(context, { key: 1, value: 2 }, milliseconds === 0 ? 0 : nowMs + milliseconds);
+  computations.end(nameIn(keyspace.database, argv.latin1(1)));
+  context.changed(1, KeyEvent.String, "set");
+  if (milliseconds > 0) context.happened(1, KeyEvent.Generic, "expire");
+  reply.ok();
+}

@@ -1,0 +1,49 @@
+import { ValueType } from "@ferrite/storage";
+import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
+import type { KeyContext, ReadCommand } from "../command.ts";
+import { keyBytes } from "../key-bytes.ts";
+import { findKeyUntouched } from "../lookup.ts";
+import { typeName } from "../value-types.ts";
+import { firstKey } from "./own-key.ts";
+
+/** FERRICSTORE.KEY_INFO key, which is also KEYINFO */
+function keyInfoCalled(name: string): ReadCommand {
+  return {
+    kind: "read",
+    name,
+    summary: "Tells the type of a key, the bytes of its value, and how long it lives, in ms",
+    complexity: "O(1)",
+    since: "1.0.0",
+    group: "ferrite",
+    arity: 2,
+    flags: ["readonly", "fast"],
+    categories: ["keyspace", "read", "fast"],
+    keySpecs: firstKey("RO"),
+    arguments: [{ name: "key", type: "key", keySpecIndex: 0 }],
+    needsLevel: APPLICATIONS_LEVEL,
+    run: runKeyInfo,
+  };
+}
+
+export const ferricstoreKeyInfo: ReadCommand = keyInfoCalled("ferricstore.key_info");
+export const keyInfo: ReadCommand = keyInfoCalled("keyinfo");
+
+function runKeyInfo(context: KeyContext): void {
+  const { keyspace, nowMs, reply } = context;
+  const ref = findKeyUntouched(context, 1);
+  const isThere = ref !== 0;
+  const isString = isThere && keyspace.type(ref) === ValueType.String;
+  const sizeBytes = isString ? keyspace.valueLength(ref) : isThere ? keyBytes(context, ref) : 0;
+  const expireAtMs = isThere ? keyspace.expireAtMs(ref) : 0;
+  const livesMs = expireAtMs === 0 ? -1 : Math.max(0, expireAtMs - nowMs);
+  const facts = [
+    ["type", isThere ? typeName(keyspace.type(ref)) : "none"],
+    ["value_size", String(sizeBytes)],
+    ["ttl_ms", String(isThere ? livesMs : -2)],
+    // All keys are in memory, and in one log.
+    ["hot_cache_status", isThere ? "hot" : "cold"],
+    ["last_write_shard", "0"],
+  ].flat();
+  reply.array(facts.length);
+  for (const fact of facts) reply.bulkText(fact);
+}

@@ -1,0 +1,108 @@
+/**
+ * A limit over a sliding window, in one small string: when the present window began, what was counted in it, and in the one before,
+ * of which as much still counts as the sliding window covers.
+ *
+ *   |<---- before ---->|<---- present ---->|
+ *               |<---- what counts --->| now
+ */
+import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
+import type { WriteCommand, WriteContext } from "../command.ts";
+import { KeyEvent } from "../key-event.ts";
+import { findString, NOT_A_STRING } from "../string/value.ts";
+import { firstKey, NOT_A_COUNT, positiveArgument } from "./own-key.ts";
+
+const NO_LIMIT = "WRONGTYPE the key holds a string that RATELIMIT.ADD has not written";
+
+interface Windows {
+  readonly startMs: number;
+  readonly present: number;
+  readonly before: number;
+}
+
+/** RATELIMIT.ADD key window-milliseconds max [count] */
+export const ratelimitAdd: WriteCommand = {
+  kind: "write",
+  name: "ratelimit.add",
+  summary:
+    "Lets so many through in a sliding window: `allowed` or `denied`, how many count, how many are left, ms until the next window",
+  complexity: "O(1)",
+  since: "1.0.0",
+  group: "ferrite",
+  arity: -4,
+  flags: ["write", "denyoom", "fast"],
+  categories: ["write", "string", "fast"],
+  keySpecs: firstKey("RW", "access", "update"),
+  arguments: [
+    { name: "key", type: "key", keySpecIndex: 0 },
+    { name: "window-milliseconds", type: "integer" },
+    { name: "max", type: "integer" },
+    { name: "count", type: "integer", flags: ["optional"] },
+  ],
+  needsLevel: APPLICATIONS_LEVEL,
+  run: runAdd,
+};
+
+function runAdd(context: WriteContext): void {
+  const { argv, reply, nowMs } = context;
+  const windowMs = positiveArgument(context, 2);
+  const max = positiveArgument(context, 3);
+  const count = argv.count > 4 ? positiveArgument(context, 4) : 1;
+  if (windowMs === null || max === null || count === null || argv.count > 5) {
+    return reply.error(NOT_A_COUNT);
+  }
+  const stored = readWindows(context);
+  if (stored === null) return;
+  const windows = moveOn(stored, windowMs, nowMs);
+  const elapsedMs = Math.max(0, nowMs - windows.startMs);
+  const still = Math.round(windows.before * (1 - elapsedMs / windowMs));
+  const used = windows.present + still;
+  const isAllowed = used + count <= max;
+  if (isAllowed) store(context, { ...windows, present: windows.present + count }, windowMs);
+  const counted = isAllowed ? used + count : used;
+  reply.array(4);
+  reply.bulkText(isAllowed ? "allowed" : "denied");
+  reply.integer(counted);
+  reply.integer(Math.max(0, max - counted));
+  reply.integer(windowMs - elapsedMs);
+}
+
+function moveOn(windows: Windows, windowMs: number, nowMs: number): Windows {
+  const elapsedMs = nowMs - windows.startMs;
+  if (elapsedMs < windowMs) return windows;
+  return { startMs: nowMs, present: 0, before: elapsedMs < 2 * windowMs ? windows.present : 0 };
+}
+
+/** Three numbers of 15 digits, with blanks between them. */
+const WINDOWS_BYTES_MAX = 47;
+
+/** Null: the client was told that there is something else. */
+function readWindows(context: WriteContext): Windows | null {
+  const { keyspace, nowMs, reply } = context;
+  const ref = findString(context, 1);
+  if (ref === NOT_A_STRING) return null;
+  if (ref === 0) return { startMs: nowMs, present: 0, before: 0 };
+  const start = keyspace.valueStart(ref);
+  const length = Math.min(keyspace.valueLength(ref), WINDOWS_BYTES_MAX + 1);
+  const bytes = keyspace.valueBuffer(ref).subarray(start, start + length);
+  const numbers = /^(\d{1,15}) (\d{1,15}) (\d{1,15})$/.exec(Buffer.from(bytes).toString("latin1"));
+  if (numbers === null) {
+    reply.error(NO_LIMIT);
+    return null;
+  }
+  const [, startMs, present, before] = numbers;
+  return { startMs: Number(startMs), present: Number(present), before: Number(before) };
+}
+
+/** Gone when nothing of it counts any more. */
+function store(context: WriteContext, windows: Windows, windowMs: number): void {
+  const { argv, keyspace, nowMs } = context;
+  const { startMs, present, before } = windows;
+  const value = Buffer.from(`${startMs} ${present} ${before}`, "latin1");
+  keyspace.setString(
+    { buffer: argv.buffer, start: argv.starts[1], end: argv.ends[1] },
+    { buffer: value, start: 0, end: value.length },
+    { expireAtMs: startMs + 2 * windowMs, nowMs },
+  );
+  context.changed(1, KeyEvent.String, "set");
+  context.happened(1, KeyEvent.Generic, "expire");
+}

@@ -1,0 +1,38 @@
+/**
+ * What SORT copies of the values that BY and GET name. Each element may name the same long value, so that a short command could
+ * take any amount of memory: as a write on every node, and again at each start.
+ */
+import { FEATURE_LEVEL_MAX, SORT_COPIES_LEVEL } from "../../feature-level.ts";
+import { ByteStrings } from "../byte-strings.ts";
+import type { KeyContext } from "../command.ts";
+import { addCopyEffort, addEffort } from "../effort.ts";
+import type { Found } from "./sort-pattern.ts";
+
+export const SORT_COPIES_BYTES_MAX: number = 256 * 1024 * 1024;
+/** Counted for each besides its length. */
+export const COPY_OVERHEAD_BYTES = 8;
+export const TOO_MUCH_TO_COPY =
+  "ERR the values that BY or GET name take more than 256 MiB together: sort fewer elements at a time";
+
+const LOOKUP_STEPS = 16;
+const NOTHING: Found = { buffer: Buffer.alloc(0), start: 0, end: 0 };
+
+export class SortCopies {
+  readonly strings: ByteStrings = new ByteStrings();
+  #roomBytes: number;
+
+  constructor({ featureLevel = FEATURE_LEVEL_MAX }: KeyContext) {
+    this.#roomBytes = featureLevel < SORT_COPIES_LEVEL ? Infinity : SORT_COPIES_BYTES_MAX;
+  }
+
+  /** What is missing becomes an empty string. False when there is no room for it. */
+  add(found: Found | null): boolean {
+    const { buffer, start, end } = found ?? NOTHING;
+    this.#roomBytes -= COPY_OVERHEAD_BYTES + end - start;
+    if (this.#roomBytes < 0) return false;
+    addEffort(LOOKUP_STEPS);
+    addCopyEffort(end - start);
+    this.strings.add(buffer, start, end);
+    return true;
+  }
+}

@@ -1,0 +1,75 @@
+/** In which order SORT answers: by number or text, of the elements themselves or of what BY names. */
+import { CORRECTIONS_LEVEL } from "../../feature-level.ts";
+import type { ByteStrings } from "../byte-strings.ts";
+import type { KeyContext } from "../command.ts";
+import { SortCopies, TOO_MUCH_TO_COPY } from "./sort-copies.ts";
+import type { SortOptions } from "./sort-options.ts";
+import type { SortPattern } from "./sort-pattern.ts";
+import { sortWeight } from "./sort-weight.ts";
+
+type Compare = (left: number, right: number) => number;
+
+const NO_NUMBER = "ERR One or more scores can't be converted into double";
+
+/** The places of the elements in their order, or an error text. */
+export function inSortOrder(
+  context: KeyContext,
+  elements: ByteStrings,
+  options: SortOptions,
+  isSet: boolean,
+): Uint32Array | string {
+  const { by, isAlphabetic, isDescending, isUnsorted, destination } = options;
+  // The order of a set means nothing, and must not be kept in a list or given to a script that may write by it.
+  const isKept = destination !== 0 || isForScript(context);
+  const isUnordered = isSet && isUnsorted && isKept;
+  const places = new Uint32Array(elements.count).map((_, place) => place);
+  if (isUnsorted && !isUnordered) return isDescending && !isSet ? places.toReversed() : places;
+  const compare =
+    isUnordered || isAlphabetic
+      ? byText(context, elements, isUnordered ? null : by)
+      : byNumber(context, elements, by);
+  if (typeof compare === "string") return compare;
+  const sign = isDescending ? -1 : 1;
+  return places.toSorted((left, right) => sign * compare(left, right) || left - right);
+}
+
+function isForScript({ isInScript = false, featureLevel = 0 }: KeyContext): boolean {
+  return isInScript && featureLevel >= CORRECTIONS_LEVEL;
+}
+
+/** Elements of the same number go by their bytes. What is missing counts as 0. */
+function byNumber(
+  context: KeyContext,
+  elements: ByteStrings,
+  by: SortPattern | null,
+): Compare | string {
+  const weights = new Float64Array(elements.count);
+  for (let place = 0; place < elements.count; place++) {
+    const element = elements.seek(place);
+    const text = by === null ? element : by.find(context, element);
+    if (text !== null) weights[place] = sortWeight(text);
+    if (Number.isNaN(weights[place])) return NO_NUMBER;
+  }
+  return (left, right) =>
+    weights[left] === weights[right]
+      ? elements.compare(left, right)
+      : weights[left] - weights[right];
+}
+
+/** By bytes, whatever the language of the machine: all nodes have to agree. What is missing comes first. */
+function byText(
+  context: KeyContext,
+  elements: ByteStrings,
+  by: SortPattern | null,
+): Compare | string {
+  if (by === null) return (left, right) => elements.compare(left, right);
+  const copies = new SortCopies(context);
+  const isThere = new Uint8Array(elements.count);
+  for (let place = 0; place < elements.count; place++) {
+    const text = by.find(context, elements.seek(place));
+    isThere[place] = Number(text !== null);
+    if (!copies.add(text)) return TOO_MUCH_TO_COPY;
+  }
+  const texts = copies.strings;
+  return (left, right) => isThere[left] - isThere[right] || texts.compare(left, right);
+}

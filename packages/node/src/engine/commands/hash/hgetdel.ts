@@ -1,0 +1,54 @@
+import { LATER_HASH_COMMANDS_LEVEL } from "../../feature-level.ts";
+import type { WriteCommand, WriteContext } from "../command.ts";
+import { KeyEvent } from "../key-event.ts";
+import { tellRemoval } from "../removal-events.ts";
+import { readNamedFields } from "./named-fields.ts";
+import { openHashToWrite, replyValueOf } from "./open-hash.ts";
+
+/** HGETDEL key FIELDS numfields field [field ...] */
+export const hgetdel: WriteCommand = {
+  kind: "write",
+  name: "hgetdel",
+  summary: "Reads fields of a hash and removes them",
+  complexity: "O(N) in the fields named",
+  since: "8.0.0",
+  group: "hash",
+  arity: -5,
+  flags: ["write", "fast"],
+  categories: ["write", "hash", "fast"],
+  keySpecs: [
+    {
+      flags: ["RW", "access", "delete"],
+      beginSearch: { kind: "index", index: 1 },
+      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
+    },
+  ],
+  arguments: [
+    { name: "key", type: "key", keySpecIndex: 0 },
+    {
+      name: "fields",
+      type: "block",
+      token: "FIELDS",
+      arguments: [
+        { name: "numfields", type: "integer" },
+        { name: "field", type: "string", flags: ["multiple"] },
+      ],
+    },
+  ],
+  needsLevel: LATER_HASH_COMMANDS_LEVEL,
+  run: runHgetdel,
+};
+
+function runHgetdel(context: WriteContext): void {
+  if (!openHashToWrite(context)) return;
+  const { argv, keyspace, reply } = context;
+  const first = readNamedFields(context);
+  if (first === null) return;
+  reply.array(argv.count - first);
+  let removed = 0;
+  for (let index = first; index < argv.count; index++) {
+    replyValueOf(context, index);
+    if (keyspace.hashes.delete(argv.buffer, argv.starts[index], argv.ends[index])) removed++;
+  }
+  if (removed > 0) tellRemoval(context, 1, KeyEvent.Hash, "hdel", keyspace.hashes.isMissing);
+}

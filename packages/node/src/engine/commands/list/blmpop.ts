@@ -1,0 +1,66 @@
+import { ValueType } from "@ferrite/storage";
+import type { WriteCommand, WriteContext } from "../command.ts";
+import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
+import { secondsArgument } from "../timeout.ts";
+import { LIST_QUEUE } from "../waiting-line.ts";
+import { popOrWait } from "../waiting-pops.ts";
+import { multiPopOptions, type MultiPopOptions } from "./multi-pop-options.ts";
+import { popSeveral } from "./pop-several.ts";
+import { waitsForElements } from "./waits-for-elements.ts";
+
+/** BLMPOP timeout numkeys key [key ...] <LEFT | RIGHT> [COUNT count] */
+export const blmpop: WriteCommand = {
+  kind: "write",
+  name: "blmpop",
+  summary: "Takes elements from the first list that has any, or waits for some",
+  complexity: "O(N+M) for N keys and M elements taken",
+  since: "7.0.0",
+  group: "list",
+  arity: -5,
+  flags: ["write", "blocking", "movablekeys"],
+  categories: ["write", "list", "slow", "blocking"],
+  keySpecs: [
+    {
+      flags: ["RW", "access", "delete"],
+      beginSearch: { kind: "index", index: 2 },
+      findKeys: { kind: "keynum", keyNumberIndex: 0, firstKey: 1, keyStep: 1 },
+    },
+  ],
+  arguments: [
+    { name: "timeout", type: "double" },
+    { name: "numkeys", type: "integer" },
+    { name: "key", type: "key", keySpecIndex: 0, flags: ["multiple"] },
+    {
+      name: "where",
+      type: "oneof",
+      arguments: [
+        { name: "left", type: "pure-token", token: "LEFT" },
+        { name: "right", type: "pure-token", token: "RIGHT" },
+      ],
+    },
+    { name: "count", type: "integer", token: "COUNT", flags: ["optional"] },
+  ],
+  needsLevel: APPLICATIONS_LEVEL,
+  run: runBlmpop,
+  waits: waitsForElements(
+    () => 1,
+    // They were right when the client began to wait.
+    (context, index, ref) =>
+      popSeveral(context, index, ref, multiPopOptions(context.argv, 2) as MultiPopOptions),
+    (argv) => (multiPopOptions(argv, 2) as MultiPopOptions).side,
+  ),
+};
+
+function runBlmpop(context: WriteContext): void {
+  const { argv, reply } = context;
+  const options = multiPopOptions(argv, 2);
+  const timeout = typeof options === "string" ? options : secondsArgument(argv, 1);
+  if (typeof options === "string" || typeof timeout === "string") {
+    reply.error(String(timeout));
+    return;
+  }
+  const place = { first: 3, count: options.keyCount, queue: LIST_QUEUE };
+  popOrWait(context, ValueType.List, place, (_, index, ref) =>
+    popSeveral(context, index, ref, options),
+  );
+}

@@ -1,0 +1,31 @@
+import type { WriteCommand } from "../command.ts";
+import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
+import { popPairOrWait, waitsForPair } from "./pop-pair.ts";
+
+/** BRPOP key [key ...] timeout */
+export const brpop: WriteCommand = {
+  kind: "write",
+  name: "brpop",
+  summary: "Takes the last element of the first list that has any, or waits for one",
+  complexity: "O(N) in the keys",
+  since: "2.0.0",
+  group: "list",
+  arity: -3,
+  flags: ["write", "noscript", "blocking"],
+  categories: ["write", "list", "slow", "blocking"],
+  keySpecs: [
+    {
+      flags: ["RW", "access", "delete"],
+      beginSearch: { kind: "index", index: 1 },
+      findKeys: { kind: "range", lastKey: -2, keyStep: 1, limit: 0 },
+    },
+  ],
+  arguments: [
+    { name: "key", type: "key", keySpecIndex: 0, flags: ["multiple"] },
+    { name: "timeout", type: "double" },
+  ],
+  history: [["6.0.0", "The timeout may have a fraction."]],
+  needsLevel: APPLICATIONS_LEVEL,
+  run: (context) => popPairOrWait(context, "end"),
+  waits: waitsForPair("end"),
+};

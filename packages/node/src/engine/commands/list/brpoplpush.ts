@@ -1,0 +1,45 @@
+import type { WriteCommand } from "../command.ts";
+import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
+import { moveElement } from "./move-element.ts";
+import { moveOrWait } from "./move-or-wait.ts";
+import { waitsForElements } from "./waits-for-elements.ts";
+
+/** BRPOPLPUSH source destination timeout */
+export const brpoplpush: WriteCommand = {
+  kind: "write",
+  name: "brpoplpush",
+  summary: "Moves the last element of a list to the head of another, or waits for one",
+  complexity: "O(1)",
+  since: "2.2.0",
+  group: "list",
+  arity: 4,
+  flags: ["write", "denyoom", "noscript", "blocking"],
+  categories: ["write", "list", "slow", "blocking"],
+  keySpecs: [
+    {
+      flags: ["RW", "access", "delete"],
+      beginSearch: { kind: "index", index: 1 },
+      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
+    },
+    {
+      flags: ["RW", "insert"],
+      beginSearch: { kind: "index", index: 2 },
+      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
+    },
+  ],
+  arguments: [
+    { name: "source", type: "key", keySpecIndex: 0 },
+    { name: "destination", type: "key", keySpecIndex: 1 },
+    { name: "timeout", type: "double" },
+  ],
+  history: [["6.0.0", "The timeout may have a fraction."]],
+  docFlags: ["deprecated"],
+  deprecatedSince: "6.2.0",
+  replacedBy: "`BLMOVE` with the `RIGHT` and `LEFT` arguments",
+  needsLevel: APPLICATIONS_LEVEL,
+  run: (context) => moveOrWait(context, "end", "start", 3),
+  waits: waitsForElements(
+    () => 3,
+    (context) => moveElement(context, "end", "start"),
+  ),
+};

@@ -1,0 +1,44 @@
+/** What the commands that run scripts have in common. */
+import type { CommandFacts } from "../command.ts";
+import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
+
+type CallFacts = Pick<
+  CommandFacts,
+  "group" | "arity" | "flags" | "categories" | "keySpecs" | "arguments" | "needsLevel"
+>;
+
+/** `argument` names what is run; the commands that only read have other keys and a flag more. */
+export function callFacts(
+  argument: "script" | "sha1" | "function",
+  access: "RW" | "RO",
+): CallFacts {
+  const reads = access === "RO";
+  return {
+    group: "scripting",
+    arity: -3,
+    flags: [
+      ...(reads ? (["readonly"] as const) : []),
+      "noscript",
+      "stale",
+      "skip_monitor",
+      "no_mandatory_keys",
+      "movablekeys",
+    ],
+    categories: ["slow", "scripting"],
+    keySpecs: [
+      {
+        flags: reads ? ["RO", "access"] : ["RW", "access", "update"],
+        ...(argument === "sha1" ? {} : { notes: "Nobody knows what it does to its keys." }),
+        beginSearch: { kind: "index", index: 2 },
+        findKeys: { kind: "keynum", keyNumberIndex: 0, firstKey: 1, keyStep: 1 },
+      },
+    ],
+    arguments: [
+      { name: argument, type: "string" },
+      { name: "numkeys", type: "integer" },
+      { name: "key", type: "key", keySpecIndex: 0, flags: ["optional", "multiple"] },
+      { name: "arg", type: "string", flags: ["optional", "multiple"] },
+    ],
+    needsLevel: APPLICATIONS_LEVEL,
+  };
+}

@@ -1,0 +1,23 @@
+import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
+import type { WriteCommand } from "../command.ts";
+
+/** FUNCTION DELETE library-name */
+export const functionDelete: WriteCommand = {
+  kind: "write",
+  name: "function|delete",
+  summary: "Deletes a library with its functions",
+  complexity: "O(1)",
+  since: "7.0.0",
+  group: "scripting",
+  arity: 3,
+  flags: ["write", "noscript"],
+  categories: ["write", "slow", "scripting"],
+  keySpecs: [],
+  arguments: [{ name: "library-name", type: "string" }],
+  tips: ["request_policy:all_shards", "response_policy:all_succeeded"],
+  needsLevel: APPLICATIONS_LEVEL,
+  run: ({ argv, reply, scripts }) => {
+    if (scripts.libraries.delete(argv.latin1(2))) reply.ok();
+    else reply.error("ERR Library not found");
+  },
+};

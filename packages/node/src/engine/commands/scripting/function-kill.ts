@@ -1,0 +1,21 @@
+import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
+import type { EdgeCommand } from "../command.ts";
+
+/** FUNCTION KILL: none is ever found running, as nothing else runs meanwhile. */
+export const functionKill: EdgeCommand = {
+  kind: "edge",
+  name: "function|kill",
+  summary: "Ends the function that runs",
+  differs: "there is never one to end: `lua-step-limit` ends those that run for too long",
+  complexity: "O(1)",
+  since: "7.0.0",
+  group: "scripting",
+  arity: 2,
+  flags: ["noscript", "allow_busy"],
+  categories: ["slow", "scripting"],
+  keySpecs: [],
+  arguments: [],
+  tips: ["request_policy:all_shards", "response_policy:one_succeeded"],
+  needsLevel: APPLICATIONS_LEVEL,
+  run: ({ reply }) => reply.error("NOTBUSY No scripts in execution right now."),
+};

@@ -1,0 +1,33 @@
+import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
+import type { WriteCommand } from "../command.ts";
+import { quotedArgument } from "../refusal.ts";
+
+/** FUNCTION LOAD [REPLACE] function-code */
+export const functionLoad: WriteCommand = {
+  kind: "write",
+  name: "function|load",
+  summary: "Makes a library of functions",
+  complexity: "O(N) in the length of the code",
+  since: "7.0.0",
+  group: "scripting",
+  arity: -3,
+  flags: ["write", "denyoom", "noscript"],
+  categories: ["write", "slow", "scripting"],
+  keySpecs: [],
+  arguments: [
+    { name: "replace", type: "pure-token", token: "REPLACE", flags: ["optional"] },
+    { name: "function-code", type: "string" },
+  ],
+  tips: ["request_policy:all_shards", "response_policy:all_succeeded"],
+  needsLevel: APPLICATIONS_LEVEL,
+  run: ({ argv, reply, scripts }) => {
+    const last = argv.count - 1;
+    for (let index = 2; index < last; index++) {
+      if (argv.isWord(index, "REPLACE")) continue;
+      return reply.error(`ERR Unknown option given: ${quotedArgument(argv, index)}`);
+    }
+    const library = scripts.libraries.load(argv.latin1(last), last > 2);
+    if (typeof library === "string") reply.error(library);
+    else reply.bulkText(library.name);
+  },
+};

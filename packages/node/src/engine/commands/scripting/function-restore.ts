@@ -1,0 +1,58 @@
+import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
+import { payloadVersionMax } from "../dump/payload-version.ts";
+import { readLibraries } from "../../rdb/libraries.ts";
+import type { Argv } from "../../resp/argv.ts";
+import type { WriteCommand, WriteContext } from "../command.ts";
+import { subcommandSyntaxText } from "../subcommand-syntax.ts";
+import type { RestorePolicy } from "../views/scripts-view.ts";
+
+/** FUNCTION RESTORE serialized-value [FLUSH | APPEND | REPLACE] */
+export const functionRestore: WriteCommand = {
+  kind: "write",
+  name: "function|restore",
+  summary: "Makes libraries of the bytes that FUNCTION DUMP answered",
+  complexity: "O(N) in the length of their code",
+  since: "7.0.0",
+  group: "scripting",
+  arity: -3,
+  flags: ["write", "denyoom", "noscript"],
+  categories: ["write", "slow", "scripting"],
+  keySpecs: [],
+  arguments: [
+    { name: "serialized-value", type: "string" },
+    {
+      name: "policy",
+      type: "oneof",
+      flags: ["optional"],
+      arguments: [
+        { name: "flush", type: "pure-token", token: "FLUSH" },
+        { name: "append", type: "pure-token", token: "APPEND" },
+        { name: "replace", type: "pure-token", token: "REPLACE" },
+      ],
+    },
+  ],
+  tips: ["request_policy:all_shards", "response_policy:all_succeeded"],
+  needsLevel: APPLICATIONS_LEVEL,
+  run: runRestore,
+};
+
+function runRestore(context: WriteContext): void {
+  const { argv, reply, scripts } = context;
+  if (argv.count > 4) return reply.error(subcommandSyntaxText(argv, "FUNCTION"));
+  const policy = argv.count === 4 ? policyOf(argv) : "append";
+  if (policy === null) {
+    return reply.error(
+      "ERR Wrong restore policy given, value should be either FLUSH, APPEND or REPLACE.",
+    );
+  }
+  const codes = readLibraries(argv.bytes(2), payloadVersionMax(context));
+  const error = typeof codes === "string" ? codes : scripts.libraries.restore(codes, policy);
+  if (error === null) reply.ok();
+  else reply.error(error);
+}
+
+function policyOf(argv: Argv): RestorePolicy | null {
+  if (argv.isWord(3, "APPEND")) return "append";
+  if (argv.isWord(3, "REPLACE")) return "replace";
+  return argv.isWord(3, "FLUSH") ? "flush" : null;
+}

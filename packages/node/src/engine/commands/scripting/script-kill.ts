@@ -1,0 +1,21 @@
+import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
+import type { EdgeCommand } from "../command.ts";
+
+/** SCRIPT KILL: none is ever found running, as nothing else runs meanwhile. */
+export const scriptKill: EdgeCommand = {
+  kind: "edge",
+  name: "script|kill",
+  summary: "Ends the script that runs",
+  differs: "there is never one to end: `lua-step-limit` ends those that run for too long",
+  complexity: "O(1)",
+  since: "2.6.0",
+  group: "scripting",
+  arity: 2,
+  flags: ["noscript", "allow_busy"],
+  categories: ["slow", "scripting"],
+  keySpecs: [],
+  arguments: [],
+  tips: ["request_policy:all_shards", "response_policy:one_succeeded"],
+  needsLevel: APPLICATIONS_LEVEL,
+  run: ({ reply }) => reply.error("NOTBUSY No scripts in execution right now."),
+};

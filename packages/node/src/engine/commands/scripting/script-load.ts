@@ -1,0 +1,24 @@
+import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
+import type { WriteCommand } from "../command.ts";
+
+/** SCRIPT LOAD script */
+export const scriptLoad: WriteCommand = {
+  kind: "write",
+  name: "script|load",
+  summary: "Makes a script known to the cluster without running it",
+  complexity: "O(N) in the length of the script",
+  since: "2.6.0",
+  group: "scripting",
+  arity: 3,
+  flags: ["noscript", "stale"],
+  categories: ["slow", "scripting"],
+  keySpecs: [],
+  arguments: [{ name: "script", type: "string" }],
+  tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],
+  needsLevel: APPLICATIONS_LEVEL,
+  run: ({ argv, reply, scripts }) => {
+    const script = scripts.cache.take(argv.latin1(2), "loaded");
+    if (typeof script === "string") reply.error(script);
+    else reply.bulkText(script.hash);
+  },
+};

@@ -1,0 +1,25 @@
+import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
+import type { ContainerCommand } from "../command.ts";
+import { scriptDebug } from "./script-debug.ts";
+import { scriptExists } from "./script-exists.ts";
+import { scriptFlush } from "./script-flush.ts";
+import { scriptHelp } from "./script-help.ts";
+import { scriptKill } from "./script-kill.ts";
+import { scriptLoad } from "./script-load.ts";
+
+/** SCRIPT DEBUG | EXISTS | FLUSH | HELP | KILL | LOAD */
+export const script: ContainerCommand = {
+  kind: "container",
+  name: "script",
+  summary: "Commands about the scripts that the cluster knows",
+  complexity: "Depends on the sub-command",
+  since: "2.6.0",
+  group: "scripting",
+  arity: -2,
+  flags: [],
+  categories: ["slow"],
+  keySpecs: [],
+  arguments: [],
+  needsLevel: APPLICATIONS_LEVEL,
+  subcommands: [scriptDebug, scriptExists, scriptFlush, scriptHelp, scriptKill, scriptLoad],
+};

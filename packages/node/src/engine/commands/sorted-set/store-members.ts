@@ -1,0 +1,38 @@
+/** A sorted set that a command makes of others. */
+import type { ByteRange, MemberList } from "@ferrite/storage";
+import { BUILT_COLLECTIONS_LEVEL } from "../../feature-level.ts";
+import type { WriteContext } from "../command.ts";
+import { KeyEvent } from "../key-event.ts";
+
+/**
+ * Puts members in the place of what the key of argument `index` has, which Redis calls `event`; without any the key goes. Answers
+ * with their number.
+ */
+export function storeMembers(
+  context: WriteContext,
+  index: number,
+  event: string,
+  members: MemberList,
+): void {
+  const { argv, keyspace, nowMs, reply } = context;
+  const key = { buffer: argv.buffer, start: argv.starts[index], end: argv.ends[index] };
+  if (members.count > 0) {
+    const mayBuild = context.featureLevel >= BUILT_COLLECTIONS_LEVEL;
+    if (!mayBuild || !keyspace.sortedSets.build(key, members, nowMs))
+      addEach(context, key, members);
+    context.changed(index, KeyEvent.SortedSet, event);
+  } else if (keyspace.remove(key.buffer, key.start, key.end, nowMs)) {
+    context.changed(index, KeyEvent.Generic, "del");
+  }
+  reply.integer(members.count);
+}
+
+function addEach({ keyspace, nowMs }: WriteContext, key: ByteRange, members: MemberList): void {
+  const { sortedSets } = keyspace;
+  let ref = sortedSets.make(key, nowMs);
+  for (let place = 0; place < members.count; place++) {
+    const { buffer, start, end, score } = members.seek(place);
+    sortedSets.find(ref, buffer, start, end);
+    ref = sortedSets.put(ref, score);
+  }
+}

@@ -1,0 +1,155 @@
+import { STREAM_ENTRY_BYTES_MAX } from "@ferrite/storage";
+import { STREAM_STEMS_LEVEL } from "../../feature-level.ts";
+import type { WriteCommand, WriteContext } from "../command.ts";
+import { KeyEvent } from "../key-event.ts";
+import { ArgumentRange } from "../argument-range.ts";
+import { OTHER_TYPE } from "../lookup.ts";
+import { wrongArityText } from "../refusal.ts";
+import { openStream } from "./open-stream.ts";
+import { replyId } from "./stream-id-text.ts";
+import { TrimOptions } from "./trim-options.ts";
+
+/** XADD key [NOMKSTREAM] [<MAXLEN | MINID> [= | ~] threshold [LIMIT count]] <* | id> field value [field value ...] */
+export const xadd: WriteCommand = {
+  kind: "write",
+  name: "xadd",
+  summary: "Appends an entry to a stream, and can trim the stream",
+  differs: "an entry has 400 MiB at most",
+  complexity: "O(1) to append, O(N) to trim N entries",
+  since: "5.0.0",
+  group: "stream",
+  arity: -5,
+  flags: ["write", "denyoom", "fast"],
+  categories: ["write", "stream", "fast"],
+  keySpecs: [
+    {
+      flags: ["RW", "update"],
+      notes: "Trimming removes entries, so it counts as an update",
+      beginSearch: { kind: "index", index: 1 },
+      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
+    },
+  ],
+  arguments: [
+    { name: "key", type: "key", keySpecIndex: 0 },
+    {
+      name: "nomkstream",
+      type: "pure-token",
+      token: "NOMKSTREAM",
+      since: "6.2.0",
+      flags: ["optional"],
+    },
+    {
+      name: "trim",
+      type: "block",
+      flags: ["optional"],
+      arguments: [
+        {
+          name: "strategy",
+          type: "oneof",
+          arguments: [
+            { name: "maxlen", type: "pure-token", token: "MAXLEN" },
+            { name: "minid", type: "pure-token", token: "MINID", since: "6.2.0" },
+          ],
+        },
+        {
+          name: "operator",
+          type: "oneof",
+          flags: ["optional"],
+          arguments: [
+            { name: "equal", type: "pure-token", token: "=" },
+            { name: "approximately", type: "pure-token", token: "~" },
+          ],
+        },
+        { name: "threshold", type: "string" },
+        { name: "count", type: "integer", token: "LIMIT", since: "6.2.0", flags: ["optional"] },
+      ],
+    },
+    {
+      name: "id_or_auto",
+      type: "oneof",
+      arguments: [
+        { name: "auto_id", type: "pure-token", token: "*" },
+        { name: "id", type: "string" },
+      ],
+    },
+    {
+      name: "field_value",
+      type: "block",
+      flags: ["multiple"],
+      arguments: [
+        { name: "field", type: "string" },
+        { name: "value", type: "string" },
+      ],
+    },
+  ],
+  history: [
+    ["6.2.0", "`NOMKSTREAM`, trimming by `MINID`, and `LIMIT`."],
+    ["7.0.0", "`<ms>-*` sets the time of the ID and leaves its number to the server."],
+  ],
+  tips: ["nondeterministic_output"],
+  run: runXadd,
+};
+
+const EXHAUSTED = "ERR The stream has exhausted the last possible ID, unable to add more items";
+const TOO_LOW = "ERR The ID specified in XADD is equal or smaller than the target stream top item";
+
+const TOO_LARGE = "ERR Elements are too large to be stored";
+
+function runXadd(context: WriteContext): void {
+  const { argv, keyspace, nowMs, reply } = context;
+  const options = new TrimOptions(context, true);
+  if (!options.read()) return;
+  const problem = checkEntry(context, options);
+  if (problem !== null) {
+    reply.error(problem);
+    return;
+  }
+  const ref = openStream(context, 1);
+  if (ref === OTHER_TYPE) return;
+  if (ref === 0 && !options.makesStream) {
+    reply.nullBulk();
+    return;
+  }
+  const { streams } = keyspace;
+  if (ref === 0) streams.make(new ArgumentRange().set(argv, 1), nowMs);
+  if (streams.head.lastId.isLast) {
+    reply.error(EXHAUSTED);
+    return;
+  }
+  const refusal = chooseId(context, options);
+  if (refusal !== null) {
+    reply.error(refusal);
+    return;
+  }
+  const mayStem = context.featureLevel >= STREAM_STEMS_LEVEL;
+  streams.rows.append(options.id, argv, options.index + 1, argv.count, mayStem);
+  const trimmed = options.trim === null ? 0 : streams.rows.trim(options.trim);
+  streams.close();
+  context.changed(1, KeyEvent.Stream, "xadd");
+  if (trimmed > 0) context.happened(1, KeyEvent.Stream, "xtrim");
+  replyId(reply, options.id);
+}
+
+/** An error text, or null. */
+function checkEntry({ argv }: WriteContext, { id, given, index }: TrimOptions): string | null {
+  const from = index + 1;
+  const strings = argv.count - from;
+  if (strings < 2 || strings % 2 === 1) return wrongArityText(xadd);
+  if (given === "id" && id.isFirst) return "ERR The ID specified in XADD must be greater than 0-0";
+  let bytes = 0;
+  for (let place = from; place < argv.count; place += 1) bytes += argv.length(place);
+  return bytes > STREAM_ENTRY_BYTES_MAX ? TOO_LARGE : null;
+}
+
+/** An error text when the id would not come behind the last one. */
+function chooseId({ keyspace, nowMs }: WriteContext, { id, given }: TrimOptions): string | null {
+  const { lastId } = keyspace.streams.head;
+  if (given === "nothing") {
+    id.toTime(nowMs);
+    if (id.compareTime(lastId) <= 0) id.copyOf(lastId).increment();
+  } else if (given === "time" && id.compareTime(lastId) === 0) {
+    if (lastId.isLastOfTime) return TOO_LOW;
+    id.copyOf(lastId).increment();
+  }
+  return id.compare(lastId) > 0 ? null : TOO_LOW;
+}

@@ -1,0 +1,204 @@
+/**
+ * A t-digest where it lies. New values are nodes of their own until there is no place left; then neighbours are joined.
+ *
+ *   0   | form 1 | - 7 bytes | compression f64 | min f64 | max f64 | joined nodes u32 | others u32 |
+ *   40  | weight of the joined f64 | of the others f64 | how often they were joined f64 |
+ *   64  | mean f64 | weight f64 |  for each node
+ */
+import type { EntryRef } from "@ferrite/storage";
+import { FEATURE_LEVEL_MAX, SKETCH_ARITHMETIC_LEVEL } from "../../feature-level.ts";
+import type { KeyContext } from "../command.ts";
+import { SKETCH_BYTES_MAX, SketchValue } from "../sketch/sketch-value.ts";
+import { joinWithin, type Centroids } from "./centroids.ts";
+
+const FORM = 1;
+const COMPRESSION_AT = 8;
+const MIN_AT = 16;
+const MAX_AT = 24;
+const JOINED_AT = 32;
+const OTHERS_AT = 36;
+const JOINED_WEIGHT_AT = 40;
+const OTHERS_WEIGHT_AT = 48;
+const JOINTS_AT = 56;
+const HEADER_BYTES = 64;
+const NODE_BYTES = 16;
+/** Above it numbers of values are not exact. */
+const WEIGHT_MAX: number = Number.MAX_SAFE_INTEGER;
+/** See `Centroids.unit`: for digests with a value beyond `PLAIN_VALUE_MAX`. */
+const LARGE_UNIT = 2 ** 64;
+const PLAIN_VALUE_MAX = Number.MAX_VALUE / LARGE_UNIT;
+
+export const DEFAULT_COMPRESSION = 100;
+
+/** What a digest lies in: a value of the keyspace, or bytes of its own while it is made. */
+type DigestBytes = Pick<SketchValue, "view" | "open">;
+
+function capacityFor(compression: number): number {
+  return 6 * compression + 10;
+}
+
+export class Digest {
+  readonly #value: DigestBytes;
+  readonly #featureLevel: number;
+
+  constructor(value: DigestBytes, { featureLevel = FEATURE_LEVEL_MAX }: KeyContext) {
+    this.#value = value;
+    this.#featureLevel = featureLevel;
+  }
+
+  static at(context: KeyContext, ref: EntryRef): Digest {
+    return new Digest(new SketchValue(context.keyspace, ref), context);
+  }
+
+  /** An empty one outside of the keyspace; null when it would be too large. */
+  static draft(
+    context: KeyContext,
+    compression: number,
+  ): { readonly digest: Digest; readonly bytes: Uint8Array } | null {
+    const length = HEADER_BYTES + capacityFor(compression) * NODE_BYTES;
+    if (!(length <= SKETCH_BYTES_MAX)) return null;
+    const bytes = new Uint8Array(length);
+    const view = new DataView(bytes.buffer);
+    view.setUint8(0, FORM);
+    view.setFloat64(COMPRESSION_AT, compression, true);
+    const digest = new Digest({ view, open: () => undefined }, context);
+    digest.reset();
+    return { digest, bytes };
+  }
+
+  get compression(): number {
+    return this.#value.view.getFloat64(COMPRESSION_AT, true);
+  }
+
+  get capacity(): number {
+    return capacityFor(this.compression);
+  }
+
+  /** Infinity when it is empty. */
+  get min(): number {
+    return this.#value.view.getFloat64(MIN_AT, true);
+  }
+
+  /** -Infinity when it is empty. */
+  get max(): number {
+    return this.#value.view.getFloat64(MAX_AT, true);
+  }
+
+  get joined(): number {
+    return this.#value.view.getUint32(JOINED_AT, true);
+  }
+
+  get others(): number {
+    return this.#value.view.getUint32(OTHERS_AT, true);
+  }
+
+  get joinedWeight(): number {
+    return this.#value.view.getFloat64(JOINED_WEIGHT_AT, true);
+  }
+
+  get othersWeight(): number {
+    return this.#value.view.getFloat64(OTHERS_WEIGHT_AT, true);
+  }
+
+  /** How often neighbours were joined. */
+  get joints(): number {
+    return this.#value.view.getFloat64(JOINTS_AT, true);
+  }
+
+  get weight(): number {
+    return this.joinedWeight + this.othersWeight;
+  }
+
+  reset(): void {
+    this.#value.open();
+    const { view } = this.#value;
+    view.setFloat64(MIN_AT, Infinity, true);
+    view.setFloat64(MAX_AT, -Infinity, true);
+    view.setUint32(JOINED_AT, 0, true);
+    view.setUint32(OTHERS_AT, 0, true);
+    for (const at of [JOINED_WEIGHT_AT, OTHERS_WEIGHT_AT, JOINTS_AT]) view.setFloat64(at, 0, true);
+  }
+
+  /** False when it holds as many values as can be counted. */
+  add(mean: number, weight = 1): boolean {
+    if (this.weight + weight > WEIGHT_MAX) return false;
+    this.#value.open();
+    if (this.joined + this.others >= this.capacity - 1) this.join(this.capacity - 1);
+    const { view } = this.#value;
+    const at = HEADER_BYTES + (this.joined + this.others) * NODE_BYTES;
+    view.setFloat64(at, mean, true);
+    view.setFloat64(at + 8, weight, true);
+    view.setUint32(OTHERS_AT, this.others + 1, true);
+    view.setFloat64(OTHERS_WEIGHT_AT, this.othersWeight + weight, true);
+    if (mean < this.min) view.setFloat64(MIN_AT, mean, true);
+    if (mean > this.max) view.setFloat64(MAX_AT, mean, true);
+    return true;
+  }
+
+  /** Adds all that another one knows. False as for `add`. */
+  merge({ means, weights, count, unit }: Centroids): boolean {
+    this.join();
+    for (let node = 0; node < count; node++) {
+      if (!this.add(means[node] * unit, weights[node])) return false;
+    }
+    return true;
+  }
+
+  /** Joins neighbours where values came since the last time, and until `countMax` nodes are left. */
+  join(countMax: number = Infinity): void {
+    if (this.#isJoined(countMax)) return;
+    const { means, weights, count, totalWeight, unit } = this.centroids(countMax);
+    this.#value.open();
+    const { view } = this.#value;
+    for (let node = 0; node < count; node++) {
+      const at = HEADER_BYTES + node * NODE_BYTES;
+      view.setFloat64(at, means[node] * unit, true);
+      view.setFloat64(at + 8, weights[node], true);
+    }
+    // What is left over of the others is no part of it any more: equal digests have equal bytes.
+    for (let node = count; node < this.joined + this.others; node++) {
+      const at = HEADER_BYTES + node * NODE_BYTES;
+      view.setFloat64(at, 0, true);
+      view.setFloat64(at + 8, 0, true);
+    }
+    view.setUint32(JOINED_AT, count, true);
+    view.setUint32(OTHERS_AT, 0, true);
+    view.setFloat64(JOINED_WEIGHT_AT, totalWeight, true);
+    view.setFloat64(OTHERS_WEIGHT_AT, 0, true);
+    view.setFloat64(JOINTS_AT, this.joints + 1, true);
+  }
+
+  /** As they are when neighbours are joined; the digest stays as it is. */
+  centroids(countMax: number = Infinity): Centroids {
+    const { view } = this.#value;
+    const nodes = this.joined + this.others;
+    const means = new Float64Array(nodes);
+    const weights = new Float64Array(nodes);
+    for (let node = 0; node < nodes; node++) {
+      const at = HEADER_BYTES + node * NODE_BYTES;
+      means[node] = view.getFloat64(at, true);
+      weights[node] = view.getFloat64(at + 8, true);
+    }
+    const unit = this.#unit;
+    const [min, max] = [this.min / unit, this.max / unit];
+    if (unit !== 1) {
+      for (let node = 0; node < nodes; node++) {
+        // Means that have overflowed at an earlier feature level are lost: their weights count with the neighbour's.
+        means[node] = Number.isFinite(means[node]) ? means[node] / unit : (means[node - 1] ?? min);
+      }
+    }
+    const count = this.#isJoined(countMax)
+      ? nodes
+      : joinWithin(means, weights, this.compression, countMax);
+    return { means, weights, count, totalWeight: this.weight, min, max, unit };
+  }
+
+  #isJoined(countMax: number): boolean {
+    return this.others === 0 && this.joined <= countMax;
+  }
+
+  get #unit(): number {
+    const isLarge = Math.max(-this.min, this.max) > PLAIN_VALUE_MAX;
+    return isLarge && this.#featureLevel >= SKETCH_ARITHMETIC_LEVEL ? LARGE_UNIT : 1;
+  }
+}

@@ -1,0 +1,21 @@
+import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
+import type { ReadCommand } from "../command.ts";
+import { KEY, READ_KEY } from "../sketch/key-specs.ts";
+import { replyRanked } from "./ranks.ts";
+
+/** TDIGEST.BYREVRANK key reverse_rank [reverse_rank ...] */
+export const tdigestByrevrank: ReadCommand = {
+  kind: "read",
+  name: "tdigest.byrevrank",
+  summary: "Estimates the values that have these ranks, counted from the largest",
+  complexity: "O(N*M): N arguments, M centroids",
+  since: "2.4.0",
+  group: "probabilistic",
+  arity: -3,
+  flags: ["readonly"],
+  categories: ["read", "slow"],
+  keySpecs: READ_KEY,
+  needsLevel: APPLICATIONS_LEVEL,
+  arguments: [KEY, { name: "reverse_rank", type: "integer", flags: ["multiple"] }],
+  run: (context) => replyRanked(context, true),
+};

@@ -1,0 +1,26 @@
+import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
+import type { KeyContext, ReadCommand } from "../command.ts";
+import { KEY, READ_KEY } from "../sketch/key-specs.ts";
+import { requireDigest } from "./found-digest.ts";
+
+/** TDIGEST.MAX key */
+export const tdigestMax: ReadCommand = {
+  kind: "read",
+  name: "tdigest.max",
+  summary: "Tells the largest value of a t-digest",
+  complexity: "O(1)",
+  since: "2.4.0",
+  group: "probabilistic",
+  arity: 2,
+  flags: ["readonly", "fast"],
+  categories: ["read", "fast"],
+  keySpecs: READ_KEY,
+  needsLevel: APPLICATIONS_LEVEL,
+  arguments: [KEY],
+  run: runMax,
+};
+
+function runMax(context: KeyContext): void {
+  const digest = requireDigest(context);
+  if (digest !== null) context.reply.double(digest.weight === 0 ? NaN : digest.max);
+}

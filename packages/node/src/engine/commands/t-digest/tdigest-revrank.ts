@@ -1,0 +1,21 @@
+import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
+import type { ReadCommand } from "../command.ts";
+import { KEY, READ_KEY } from "../sketch/key-specs.ts";
+import { replyRanks } from "./ranks.ts";
+
+/** TDIGEST.REVRANK key value [value ...] */
+export const tdigestRevrank: ReadCommand = {
+  kind: "read",
+  name: "tdigest.revrank",
+  summary: "Estimates how many values are above others",
+  complexity: "O(N*M): N arguments, M centroids",
+  since: "2.4.0",
+  group: "probabilistic",
+  arity: -3,
+  flags: ["readonly"],
+  categories: ["read", "slow"],
+  keySpecs: READ_KEY,
+  needsLevel: APPLICATIONS_LEVEL,
+  arguments: [KEY, { name: "value", type: "double", flags: ["multiple"] }],
+  run: (context) => replyRanks(context, true),
+};

@@ -1,0 +1,247 @@
+/**
+ * The items that were seen most, by HeavyKeeper: counters that others wear down, and a heap of the k largest with the least on top.
+ *
+ *   0   | form 1 | - 3 bytes | k u32 | width u32 | depth u32 | decay f64 |
+ *   24  | fingerprint u32 | count u32 |  for each counter, row by row
+ *       | fingerprint u32 | count u32 | where its item begins u32 | length + 1 u32, 0 for none |  for each place of the heap
+ *       | items ... |
+ */
+import { ValueType, type EntryRef, type KeyspaceApi } from "@ferrite/storage";
+import { SKETCH_ARITHMETIC_LEVEL } from "../../feature-level.ts";
+import type { WriteContext } from "../command.ts";
+import { addEffort } from "../effort.ts";
+import { murmurHash2 } from "../murmur-hash.ts";
+import { makeSketch, SKETCH_BYTES_MAX, SketchValue } from "../sketch/sketch-value.ts";
+import { failuresBefore, power } from "./chances.ts";
+
+const FORM = 1;
+const K_AT = 4;
+const WIDTH_AT = 8;
+const DEPTH_AT = 12;
+const DECAY_AT = 16;
+const HEADER_BYTES = 24;
+const COUNTER_BYTES = 8;
+const PLACE_BYTES = 16;
+const COUNT_AT = 4;
+const ITEM_AT = 8;
+const LENGTH_AT = 12;
+const FINGERPRINT_SEED = 1919;
+const COUNT_MAX = 0xffffffff;
+
+export interface TopKSettings {
+  readonly k: number;
+  readonly width: number;
+  readonly depth: number;
+  /** How likely a counter of 1 is worn down by another item; for larger ones its power. */
+  readonly decay: number;
+}
+
+type Dice = Pick<WriteContext, "random" | "featureLevel">;
+
+interface CountedItem {
+  readonly item: Uint8Array;
+  readonly count: number;
+}
+
+export class TopK {
+  readonly value: SketchValue;
+  readonly settings: TopKSettings;
+  readonly #heapAt: number;
+
+  constructor(value: SketchValue) {
+    this.value = value;
+    const { view } = value;
+    const width = view.getUint32(WIDTH_AT, true);
+    const depth = view.getUint32(DEPTH_AT, true);
+    const decay = view.getFloat64(DECAY_AT, true);
+    this.settings = { k: view.getUint32(K_AT, true), width, depth, decay };
+    this.#heapAt = HEADER_BYTES + width * depth * COUNTER_BYTES;
+  }
+
+  static at(keyspace: KeyspaceApi, ref: EntryRef): TopK {
+    return new TopK(new SketchValue(keyspace, ref));
+  }
+
+  /** Under the key that is the first argument; false when it would be too large. */
+  static make(context: WriteContext, { k, width, depth, decay }: TopKSettings): boolean {
+    const length = HEADER_BYTES + width * depth * COUNTER_BYTES + k * PLACE_BYTES;
+    if (!(length <= SKETCH_BYTES_MAX)) return false;
+    const { view } = makeSketch(context, ValueType.TopK, length);
+    view.setUint8(0, FORM);
+    view.setUint32(K_AT, k, true);
+    view.setUint32(WIDTH_AT, width, true);
+    view.setUint32(DEPTH_AT, depth, true);
+    view.setFloat64(DECAY_AT, decay, true);
+    return true;
+  }
+
+  /** Whether an item of so many bytes has room, whatever it takes the place of. */
+  hasRoomFor(length: number): boolean {
+    return this.value.length + length <= SKETCH_BYTES_MAX;
+  }
+
+  /** Counts an item, for which there is room, so many times more. Returns the one that had to go for it. */
+  add(item: Uint8Array, increment: number, dice: Dice): Uint8Array | null {
+    this.value.open();
+    const fingerprint = murmurHash2(item, 0, item.length, FINGERPRINT_SEED);
+    const least = this.#countAt(this.#heapAt);
+    const count = this.#countUp(item, fingerprint, increment, dice);
+    if (count < least) return null;
+    const place = this.#placeOf(item, fingerprint);
+    if (place < 0) return this.#replaceLeast(item, fingerprint, count);
+    this.value.view.setUint32(this.#heapAt + place * PLACE_BYTES + COUNT_AT, count, true);
+    this.#sink(place);
+    return null;
+  }
+
+  has(item: Uint8Array): boolean {
+    return this.#placeOf(item, murmurHash2(item, 0, item.length, FINGERPRINT_SEED)) >= 0;
+  }
+
+  count(item: Uint8Array): number {
+    const { view } = this.value;
+    const fingerprint = murmurHash2(item, 0, item.length, FINGERPRINT_SEED);
+    // What is in the heap was counted as often as its least, so smaller counters are those of others.
+    const least = this.has(item) ? this.#countAt(this.#heapAt) : 0;
+    let most = 0;
+    for (let row = 0; row < this.settings.depth; row++) {
+      const at = this.#counterOf(row, item);
+      const count = this.#countAt(at);
+      if (view.getUint32(at, true) === fingerprint && count >= least) most = Math.max(most, count);
+    }
+    return most;
+  }
+
+  /** Those that were seen most first. */
+  list(): readonly CountedItem[] {
+    const items: CountedItem[] = [];
+    for (let place = 0; place < this.settings.k; place++) {
+      const at = this.#heapAt + place * PLACE_BYTES;
+      const count = this.#countAt(at);
+      if (count > 0) items.push({ item: this.#itemAt(at), count });
+    }
+    return items.toSorted((one, other) => other.count - one.count);
+  }
+
+  #countAt(at: number): number {
+    return this.value.view.getUint32(at + COUNT_AT, true);
+  }
+
+  #itemAt(at: number): Uint8Array {
+    const { bytes, view } = this.value;
+    const start = view.getUint32(at + ITEM_AT, true);
+    return bytes.subarray(start, start + view.getUint32(at + LENGTH_AT, true) - 1);
+  }
+
+  #counterOf(row: number, item: Uint8Array): number {
+    const { width } = this.settings;
+    addEffort(2 + (item.length >>> 4));
+    const column = murmurHash2(item, 0, item.length, row) % width;
+    return HEADER_BYTES + (row * width + column) * COUNTER_BYTES;
+  }
+
+  /** The largest of its counters afterwards. */
+  #countUp(item: Uint8Array, fingerprint: number, increment: number, dice: Dice): number {
+    const { view } = this.value;
+    let most = 0;
+    for (let row = 0; row < this.settings.depth; row++) {
+      const at = this.#counterOf(row, item);
+      const isOwn = view.getUint32(at, true) === fingerprint;
+      const old = this.#countAt(at);
+      if (!isOwn && old > 0) {
+        const left = this.#wearDown(at, old, increment, dice);
+        if (left === 0) continue;
+        view.setUint32(at + COUNT_AT, left, true);
+      } else {
+        view.setUint32(at + COUNT_AT, Math.min(COUNT_MAX, old + increment), true);
+      }
+      view.setUint32(at, fingerprint, true);
+      most = Math.max(most, this.#countAt(at));
+    }
+    return most;
+  }
+
+  /** What is left of the increment when the counter of another item has come down to 0; 0 when it has not. */
+  #wearDown(at: number, count: number, increment: number, dice: Dice): number {
+    let rest = count;
+    for (let left = increment; left > 0; left--) {
+      const chance = power(this.settings.decay, rest);
+      if (left > 1 && dice.featureLevel >= SKETCH_ARITHMETIC_LEVEL) {
+        // To draw for each of 100,000 in each row would hold all nodes for 40 ms an item.
+        addEffort(16);
+        left -= failuresBefore(chance, left, dice.random());
+        if (left > 0) rest--;
+      } else {
+        addEffort(4);
+        if (dice.random() < chance) rest--;
+      }
+      if (rest === 0) return left;
+    }
+    this.value.view.setUint32(at + COUNT_AT, rest, true);
+    return 0;
+  }
+
+  #placeOf(item: Uint8Array, fingerprint: number): number {
+    const { view } = this.value;
+    addEffort(this.settings.k >>> 3);
+    for (let place = this.settings.k - 1; place >= 0; place--) {
+      const at = this.#heapAt + place * PLACE_BYTES;
+      if (view.getUint32(at, true) !== fingerprint) continue;
+      if (view.getUint32(at + LENGTH_AT, true) !== item.length + 1) continue;
+      if (this.#itemAt(at).every((byte, index) => byte === item[index])) return place;
+    }
+    return -1;
+  }
+
+  #replaceLeast(item: Uint8Array, fingerprint: number, count: number): Uint8Array | null {
+    const top = this.#heapAt;
+    const isEmpty = this.value.view.getUint32(top + LENGTH_AT, true) === 0;
+    const expelled = isEmpty ? null : this.#itemAt(top).slice();
+    if (expelled !== null) this.#closeGap(top, expelled.length);
+    const start = this.value.length - (expelled?.length ?? 0);
+    this.value.open(start + item.length);
+    this.value.bytes.set(item, start);
+    const { view } = this.value;
+    view.setUint32(top, fingerprint, true);
+    view.setUint32(top + COUNT_AT, count, true);
+    view.setUint32(top + ITEM_AT, start, true);
+    view.setUint32(top + LENGTH_AT, item.length + 1, true);
+    this.#sink(0);
+    return expelled;
+  }
+
+  /** Moves the items behind that of a place of the heap over it. */
+  #closeGap(place: number, length: number): void {
+    const { bytes, view } = this.value;
+    const gap = view.getUint32(place + ITEM_AT, true);
+    bytes.copyWithin(gap, gap + length);
+    const heapEnd = this.#heapAt + this.settings.k * PLACE_BYTES;
+    for (let at = this.#heapAt; at < heapEnd; at += PLACE_BYTES) {
+      const start = view.getUint32(at + ITEM_AT, true);
+      if (start > gap) view.setUint32(at + ITEM_AT, start - length, true);
+    }
+  }
+
+  /** Equal ones change places once, as in RedisBloom: who goes first among equals follows from it. */
+  #sink(from: number): void {
+    const { k } = this.settings;
+    const countOf = (place: number): number => this.#countAt(this.#heapAt + place * PLACE_BYTES);
+    let place = from;
+    while (2 * place + 1 < k) {
+      let child = 2 * place + 1;
+      if (child + 1 < k && countOf(child) > countOf(child + 1)) child++;
+      const above = countOf(child) - countOf(place);
+      if (above > 0 || (above === 0 && place !== from)) return;
+      this.#swap(place, child);
+      place = child;
+    }
+  }
+
+  #swap(one: number, other: number): void {
+    const { bytes } = this.value;
+    const [first, second] = [one, other].map((place) => this.#heapAt + place * PLACE_BYTES);
+    const kept = bytes.slice(first, first + PLACE_BYTES);
+    bytes.copyWithin(first, second, second + PLACE_BYTES);
+    bytes.set(kept, second);
+  }
+}

@@ -1,0 +1,29 @@
+import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
+import type { KeyContext, ReadCommand } from "../command.ts";
+import { KEY, READ_KEY } from "../sketch/key-specs.ts";
+import { requireTopK } from "./found-top-k.ts";
+
+/** TOPK.QUERY key item [item ...] */
+export const topkQuery: ReadCommand = {
+  kind: "read",
+  name: "topk.query",
+  summary: "Tells of each item whether it is among those seen most",
+  complexity: "O(N*K): N items, K items that are kept",
+  since: "2.0.0",
+  group: "probabilistic",
+  arity: -3,
+  flags: ["readonly", "fast"],
+  categories: ["read", "fast"],
+  keySpecs: READ_KEY,
+  needsLevel: APPLICATIONS_LEVEL,
+  arguments: [KEY, { name: "item", type: "string", flags: ["multiple"] }],
+  run: runQuery,
+};
+
+function runQuery(context: KeyContext): void {
+  const { argv, reply } = context;
+  const topK = requireTopK(context);
+  if (topK === null) return;
+  reply.array(argv.count - 2);
+  for (let index = 2; index < argv.count; index++) reply.boolean(topK.has(argv.bytes(index)));
+}

@@ -1,0 +1,34 @@
+import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
+import type { EdgeCommand, EdgeContext } from "../command.ts";
+
+export const watch: EdgeCommand = {
+  kind: "edge",
+  name: "watch",
+  summary: "Lets the next transaction run only if these keys stay as they are",
+  complexity: "O(1) for each key",
+  since: "2.2.0",
+  group: "transactions",
+  arity: -2,
+  flags: ["noscript", "loading", "stale", "fast", "allow_busy"],
+  categories: ["fast", "transaction"],
+  keySpecs: [
+    {
+      flags: ["RO"],
+      beginSearch: { kind: "index", index: 1 },
+      findKeys: { kind: "range", lastKey: -1, keyStep: 1, limit: 0 },
+    },
+  ],
+  arguments: [{ name: "key", type: "key", keySpecIndex: 0, flags: ["multiple"] }],
+  needsLevel: APPLICATIONS_LEVEL,
+  // It looks whether keys are there, and what was written before is no change of them.
+  isConfirmed: true,
+  run: runWatch,
+};
+
+function runWatch({ argv, reply, client }: EdgeContext): void {
+  for (let index = 1; index < argv.count; index++) {
+    const refusal = client.transaction.watch(argv.bytes(index), client.database);
+    if (refusal !== null) return reply.error(refusal);
+  }
+  return reply.ok();
+}

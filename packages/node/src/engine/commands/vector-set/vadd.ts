@@ -1,0 +1,160 @@
+import type { VectorForm } from "@ferrite/storage";
+import { VECTOR_SETS_LEVEL } from "../../feature-level.ts";
+import type { Argv } from "../../resp/argv.ts";
+import { ArgumentRange } from "../argument-range.ts";
+import type { WriteCommand, WriteContext } from "../command.ts";
+import { parseSmallInteger } from "../integer.ts";
+import { KeyEvent } from "../key-event.ts";
+import { wrongArityText } from "../refusal.ts";
+import { GROWN_KEY, KEY } from "../sketch/key-specs.ts";
+import { readAddOptions, type AddOptions } from "./add-options.ts";
+import { openSetToWrite } from "./found-set.ts";
+import { ATTRIBUTE_BYTES_MAX, DIMENSIONS_MAX, NAME_BYTES_MAX } from "./limits.ts";
+import { project } from "./projection.ts";
+import { INVALID_VECTOR, SentVector } from "./sent-vector.ts";
+import { VectorCode } from "./vector-code.ts";
+
+/** VADD key [REDUCE dim] FP32 | VALUES vector element [CAS] [NOQUANT | Q8 | BIN] [EF ef] [SETATTR json] [M links] */
+export const vadd: WriteCommand = {
+  kind: "write",
+  name: "vadd",
+  summary: "Adds an element with its vector to a vector set, or gives it another vector",
+  differs:
+    "numbers that are not finite are refused, names above 64 KiB and attributes above 1 MiB as well; an empty attribute is none. `CAS` and `EF` have no effect",
+  complexity: "O(log(N) + D): N elements of D numbers; O(D*log(D)) with `REDUCE`",
+  since: "8.0.0",
+  group: "vector-set",
+  arity: -5,
+  flags: ["write", "denyoom"],
+  categories: ["write", "slow"],
+  keySpecs: GROWN_KEY,
+  needsLevel: VECTOR_SETS_LEVEL,
+  arguments: [
+    KEY,
+    { name: "dim", type: "integer", token: "REDUCE", flags: ["optional"] },
+    {
+      name: "format",
+      type: "oneof",
+      arguments: [
+        { name: "fp32", type: "pure-token", token: "FP32" },
+        { name: "values", type: "pure-token", token: "VALUES" },
+      ],
+    },
+    { name: "vector", type: "string" },
+    { name: "element", type: "string" },
+    { name: "cas", type: "pure-token", token: "CAS", flags: ["optional"] },
+    {
+      name: "quant_type",
+      type: "oneof",
+      flags: ["optional"],
+      arguments: [
+        { name: "noquant", type: "pure-token", token: "NOQUANT" },
+        { name: "bin", type: "pure-token", token: "BIN" },
+        { name: "q8", type: "pure-token", token: "Q8" },
+      ],
+    },
+    { name: "build-exploration-factor", type: "integer", token: "EF", flags: ["optional"] },
+    { name: "attributes", type: "string", token: "SETATTR", flags: ["optional"] },
+    { name: "numlinks", type: "integer", token: "M", flags: ["optional"] },
+  ],
+  run: runVadd,
+};
+
+const FIRST = 2;
+const key = new ArgumentRange();
+const name = new ArgumentRange();
+const attribute = new ArgumentRange();
+const vector = new SentVector();
+const code = new VectorCode();
+
+function runVadd(context: WriteContext): void {
+  const { argv, keyspace, nowMs, reply } = context;
+  const reducedTo = readReduction(argv);
+  if (reducedTo === null || !vector.read(argv, reducedTo === 0 ? FIRST : FIRST + 2)) {
+    reply.error(INVALID_VECTOR);
+    return;
+  }
+  const element = vector.next;
+  const options = element < argv.count ? readAddOptions(argv, element + 1) : wrongArityText(vadd);
+  const problem = typeof options === "string" ? options : sizeProblem(argv, element, options);
+  if (problem !== null || typeof options === "string") {
+    reply.error(problem ?? "");
+    return;
+  }
+  const found = openSetToWrite(context);
+  if (found === "refused") return;
+  const { vectorSets } = keyspace;
+  const sent = vector.numbers.length;
+  if (found === "open") {
+    const mismatch = mismatchOf(vectorSets, options, sent, reducedTo);
+    if (mismatch !== null) {
+      reply.error(mismatch);
+      return;
+    }
+  }
+  if (reducedTo > 0) project(vector, reducedTo);
+  const form: VectorForm = {
+    ...options,
+    dimensions: vector.numbers.length,
+    inputDimensions: reducedTo > 0 ? sent : 0,
+  };
+  // What is longer than a float can say has lost its direction.
+  if (code.encode(vector.numbers, form).norm === Infinity) {
+    reply.error(INVALID_VECTOR);
+    return;
+  }
+  if (found === "absent") vectorSets.make(key.set(argv, 1), form, nowMs);
+  const given = options.attribute === 0 ? null : attribute.set(argv, options.attribute);
+  const isNew = vectorSets.put(name.set(argv, element), code, given);
+  context.changed(1, KeyEvent.Module, "vadd");
+  reply.boolean(isNew);
+}
+
+/** To how many numbers vectors are reduced, 0: they are not. Null when that is no number. */
+function readReduction(argv: Argv): number | null {
+  if (!argv.isWord(FIRST, "REDUCE")) return 0;
+  const dimensions = parseSmallInteger(argv.buffer, argv.starts[FIRST + 1], argv.ends[FIRST + 1]);
+  return dimensions >= 1 && dimensions <= DIMENSIONS_MAX ? dimensions : null;
+}
+
+function sizeProblem(argv: Argv, element: number, options: AddOptions): string | null {
+  if (argv.length(element) > NAME_BYTES_MAX) {
+    return `ERR the name of an element is longer than ${NAME_BYTES_MAX} bytes`;
+  }
+  return options.attribute === 0 ? null : attributeProblem(argv, options.attribute);
+}
+
+/** The error for an attribute that is too long, or null. */
+export function attributeProblem(argv: Argv, index: number): string | null {
+  return argv.length(index) > ATTRIBUTE_BYTES_MAX
+    ? `ERR an attribute is longer than ${ATTRIBUTE_BYTES_MAX} bytes`
+    : null;
+}
+
+/** Why the set that is there does not take such a vector, or null. */
+function mismatchOf(
+  set: VectorForm,
+  { quantization, links }: AddOptions,
+  sent: number,
+  reducedTo: number,
+): string | null {
+  if (set.quantization !== quantization) {
+    return "ERR asked quantization mismatch with existing vector set";
+  }
+  if (set.links !== links) return "ERR asked M value mismatch with existing vector set";
+  const isReduced = set.inputDimensions > 0;
+  if (set.dimensions !== (isReduced ? reducedTo : sent)) {
+    return `ERR Vector dimension mismatch - got ${sent} but set has ${set.dimensions}`;
+  }
+  if (reducedTo > 0 && !isReduced) {
+    return "ERR cannot add projection to existing set without projection";
+  }
+  return isReduced ? inputProblem(set, sent) : null;
+}
+
+/** The error for a vector that can not be reduced as those of the set were, or null. */
+export function inputProblem({ inputDimensions }: VectorForm, sent: number): string | null {
+  return sent === inputDimensions
+    ? null
+    : `ERR Input dimension mismatch for projection - got ${sent} but projection expects ${inputDimensions}`;
+}

@@ -1,0 +1,27 @@
+import { VECTOR_SETS_LEVEL } from "../../feature-level.ts";
+import type { KeyContext, ReadCommand } from "../command.ts";
+import { KEY, READ_KEY } from "../sketch/key-specs.ts";
+import { openSetToRead } from "./found-set.ts";
+
+/** VDIM key */
+export const vdim: ReadCommand = {
+  kind: "read",
+  name: "vdim",
+  summary: "Tells how many numbers the vectors of a set have",
+  complexity: "O(1)",
+  since: "8.0.0",
+  group: "vector-set",
+  arity: 2,
+  flags: ["readonly", "fast"],
+  categories: ["read", "fast"],
+  keySpecs: READ_KEY,
+  needsLevel: VECTOR_SETS_LEVEL,
+  arguments: [KEY],
+  run: runVdim,
+};
+
+function runVdim(context: KeyContext): void {
+  const found = openSetToRead(context);
+  if (found === "absent") context.reply.error("ERR key does not exist");
+  if (found === "open") context.reply.integer(context.keyspace.vectorSets.dimensions);
+}

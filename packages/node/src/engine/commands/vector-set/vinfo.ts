@@ -1,0 +1,48 @@
+import { VECTOR_SETS_LEVEL } from "../../feature-level.ts";
+import type { KeyContext, ReadCommand } from "../command.ts";
+import { KEY, READ_KEY } from "../sketch/key-specs.ts";
+import { openSetToRead } from "./found-set.ts";
+import { quantizationName } from "./quantization-name.ts";
+
+/** VINFO key */
+export const vinfo: ReadCommand = {
+  kind: "read",
+  name: "vinfo",
+  summary: "Tells how a vector set is made",
+  differs: "`max-level` is 0: the value itself has no graph",
+  complexity: "O(1)",
+  since: "8.0.0",
+  group: "vector-set",
+  arity: 2,
+  flags: ["readonly", "fast"],
+  categories: ["read", "fast"],
+  keySpecs: READ_KEY,
+  needsLevel: VECTOR_SETS_LEVEL,
+  arguments: [KEY],
+  run: runVinfo,
+};
+
+function runVinfo(context: KeyContext): void {
+  const { keyspace, reply } = context;
+  const found = openSetToRead(context);
+  if (found === "absent") reply.nullArray();
+  if (found !== "open") return;
+  const set = keyspace.vectorSets;
+  const numbers: readonly (readonly [string, number])[] = [
+    ["hnsw-m", set.links],
+    ["vector-dim", set.dimensions],
+    ["projection-input-dim", set.inputDimensions],
+    ["size", set.count],
+    ["max-level", 0],
+    ["attributes-count", set.attributes],
+    ["vset-uid", set.uid],
+    ["hnsw-max-node-uid", set.newestId],
+  ];
+  reply.map(numbers.length + 1);
+  reply.simple("quant-type");
+  reply.simple(quantizationName(set.quantization));
+  for (const [name, value] of numbers) {
+    reply.simple(name);
+    reply.integer(value);
+  }
+}

@@ -1,0 +1,86 @@
+import { VECTOR_SETS_LEVEL } from "../../feature-level.ts";
+import { readKeptVector } from "../../rdb/kept-vector.ts";
+import type { KeyContext, ReadCommand } from "../command.ts";
+import { wrongArityText } from "../refusal.ts";
+import { KEY, READ_KEY } from "../sketch/key-specs.ts";
+import { findElement, openSetToRead } from "./found-set.ts";
+import { nearestOf, nearestOfAll } from "./nearest-elements.ts";
+import { pickCandidates } from "./picked-candidates.ts";
+import { shortDecimal } from "./short-decimal.ts";
+import { VectorCode } from "./vector-code.ts";
+import { VectorDistance } from "./vector-distance.ts";
+
+/** What VSIM takes where nothing is said. */
+const AS_VSIM = { explored: 0, isExact: false } as const;
+
+/** VLINKS key element [WITHSCORES] */
+export const vlinks: ReadCommand = {
+  kind: "read",
+  name: "vlinks",
+  summary: "Answers with the neighbours of an element",
+  differs:
+    "the value itself has no graph: there is one layer, with the nearest elements, as many as Redis links to at most",
+  complexity: "O(N*D): N elements of D numbers",
+  since: "8.0.0",
+  group: "vector-set",
+  arity: -3,
+  flags: ["readonly"],
+  categories: ["read", "slow"],
+  keySpecs: READ_KEY,
+  needsLevel: VECTOR_SETS_LEVEL,
+  arguments: [
+    KEY,
+    { name: "element", type: "string" },
+    { name: "withscores", type: "pure-token", token: "WITHSCORES", flags: ["optional"] },
+  ],
+  run: runVlinks,
+  searches: true,
+};
+
+const code = new VectorCode();
+const direction = new VectorCode();
+
+function runVlinks(context: KeyContext): void {
+  const { argv, keyspace, reply } = context;
+  const withScores = argv.count > 3;
+  if (argv.count > 4 || (withScores && !argv.isWord(3, "WITHSCORES"))) {
+    reply.error(wrongArityText(vlinks));
+    return;
+  }
+  const found = openSetToRead(context);
+  if (found === "refused") return;
+  if (found === "absent" || !findElement(context, 2)) {
+    reply.nullBulk();
+    return;
+  }
+  const sets = keyspace.vectorSets;
+  const { id } = sets;
+  const distance = new VectorDistance(
+    sets,
+    code.copy(sets.buffer, sets.vectorStart, sets.vectorEnd, sets.range),
+  );
+  const vector = new Float32Array(sets.dimensions);
+  readKeptVector(sets, vector);
+  direction.encode(vector, sets);
+  // Twice as many links as elsewhere lead from an element in the lowest layer; and it finds itself.
+  const wanted = { count: 2 * sets.links + 1, distanceMax: Infinity, filter: null };
+  const picked = pickCandidates(context, { ...wanted, ...AS_VSIM }, { vector, distance });
+  if (picked === "none") return;
+  const best =
+    picked === "all"
+      ? nearestOfAll(sets, distance, wanted)
+      : nearestOf(sets, picked, distance, wanted);
+  const others = Array.from(best.ids.subarray(0, best.size), (other, place) => ({ other, place }))
+    .filter(({ other }) => other !== id)
+    .slice(0, 2 * sets.links);
+  reply.array(1);
+  if (withScores) reply.map(others.length);
+  else reply.array(others.length);
+  for (const { other, place } of others) {
+    sets.toId(other);
+    reply.bulkRange(sets.buffer, sets.nameStart, sets.nameEnd);
+    if (withScores) {
+      reply.decimal(shortDecimal(Math.fround(1 - best.distances[place] / 2)));
+    }
+  }
+}

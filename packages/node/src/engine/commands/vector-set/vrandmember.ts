@@ -1,0 +1,69 @@
+import { VECTOR_SETS_LEVEL } from "../../feature-level.ts";
+import type { Argv } from "../../resp/argv.ts";
+import type { KeyContext, ReadCommand } from "../command.ts";
+import { parseInteger } from "../integer.ts";
+import { drawRanks, randomRank, REPEATED_DRAWS_MAX } from "../random-ranks.ts";
+import { wrongArityText } from "../refusal.ts";
+import { KEY, READ_KEY } from "../sketch/key-specs.ts";
+import { openSetToRead } from "./found-set.ts";
+
+/** VRANDMEMBER key [count] */
+export const vrandmember: ReadCommand = {
+  kind: "read",
+  name: "vrandmember",
+  summary: "Picks elements of a vector set at random",
+  differs: "a count below -1,048,576 is refused: such an answer has no other end",
+  complexity: "O(log(N)) for each element answered",
+  since: "8.0.0",
+  group: "vector-set",
+  arity: -2,
+  flags: ["readonly"],
+  categories: ["read", "slow"],
+  keySpecs: READ_KEY,
+  needsLevel: VECTOR_SETS_LEVEL,
+  arguments: [KEY, { name: "count", type: "integer", flags: ["optional"] }],
+  tips: ["nondeterministic_output"],
+  run: runVrandmember,
+};
+
+function runVrandmember(context: KeyContext): void {
+  const { argv, keyspace, reply } = context;
+  const { vectorSets } = keyspace;
+  if (argv.count > 2) {
+    replySeveral(context);
+    return;
+  }
+  const found = openSetToRead(context);
+  if (found === "absent") reply.nullBulk();
+  if (found !== "open") return;
+  vectorSets.seek(randomRank(context, vectorSets.count));
+  reply.bulkRange(vectorSets.buffer, vectorSets.nameStart, vectorSets.nameEnd);
+}
+
+/** Or an error text. */
+function readCount(argv: Argv): number | string {
+  if (argv.count > 3) return wrongArityText(vrandmember);
+  const count = parseInteger(argv.buffer, argv.starts[2], argv.ends[2]);
+  if (count === null) return "ERR COUNT value is not an integer";
+  return count < -REPEATED_DRAWS_MAX ? "ERR value is out of range" : Number(count);
+}
+
+/** As many as argument 2 says, each once; or so many as `-count` says, each as often as it is drawn. */
+function replySeveral(context: KeyContext): void {
+  const { argv, keyspace, reply } = context;
+  const { vectorSets } = keyspace;
+  const count = readCount(argv);
+  if (typeof count === "string") {
+    reply.error(count);
+    return;
+  }
+  const found = count === 0 ? "absent" : openSetToRead(context);
+  if (found === "absent") reply.array(0);
+  if (found !== "open") return;
+  const length = vectorSets.count;
+  reply.array(count < 0 ? -count : Math.min(count, length));
+  drawRanks(context, { count, length }, (rank) => {
+    vectorSets.seek(rank);
+    reply.bulkRange(vectorSets.buffer, vectorSets.nameStart, vectorSets.nameEnd);
+  });
+}

@@ -1,0 +1,101 @@
+import type { ByteRange } from "@ferrite/storage";
+import { VECTOR_SETS_LEVEL } from "../../feature-level.ts";
+import type { Argv } from "../../resp/argv.ts";
+import type { KeyContext, ReadCommand } from "../command.ts";
+import { parseInteger } from "../integer.ts";
+import { wrongArityText } from "../refusal.ts";
+import { KEY, READ_KEY } from "../sketch/key-specs.ts";
+import { openSetToRead } from "./found-set.ts";
+
+/** VRANGE key start end [count] */
+export const vrange: ReadCommand = {
+  kind: "read",
+  name: "vrange",
+  summary: "Answers with elements of a vector set in the order of their names",
+  complexity: "O(log(N) + M): N elements, of which M are answered",
+  since: "8.4.0",
+  group: "vector-set",
+  arity: -4,
+  flags: ["readonly"],
+  categories: ["read", "slow"],
+  keySpecs: READ_KEY,
+  needsLevel: VECTOR_SETS_LEVEL,
+  arguments: [
+    KEY,
+    { name: "start", type: "string" },
+    { name: "end", type: "string" },
+    { name: "count", type: "integer", flags: ["optional"] },
+  ],
+  run: runVrange,
+};
+
+/** "least" and "greatest" are `-` and `+`, and have no bytes. */
+interface Bound extends ByteRange {
+  readonly buffer: Buffer;
+  readonly kind: "least" | "greatest" | "with" | "without";
+}
+
+function runVrange(context: KeyContext): void {
+  const { argv, reply } = context;
+  const range = readRange(argv);
+  if (typeof range === "string") {
+    reply.error(range);
+    return;
+  }
+  const found = openSetToRead(context);
+  if (found === "absent") reply.array(0);
+  if (found !== "open") return;
+  const names = namesIn(context, range);
+  reply.array(names.length);
+  for (const name of names) reply.bulk(name);
+}
+
+interface NameRange {
+  readonly start: Bound;
+  readonly end: Bound;
+  readonly count: number;
+}
+
+/** Or an error text. */
+function readRange(argv: Argv): NameRange | string {
+  if (argv.count > 5) return wrongArityText(vrange);
+  const count = argv.count < 5 ? -1 : parseInteger(argv.buffer, argv.starts[4], argv.ends[4]);
+  if (count === null) return "ERR invalid COUNT value";
+  const start = readBound(argv, 2);
+  if (start === null) return "ERR invalid start range format";
+  const end = readBound(argv, 3);
+  if (end === null) return "ERR invalid end range format";
+  if (start.kind === "greatest" || end.kind === "least") {
+    return "ERR '-' can only be used as first argument, '+' only as second";
+  }
+  return { start, end, count: count < 0 ? Infinity : Number(count) };
+}
+
+function readBound(argv: Argv, index: number): Bound | null {
+  const { buffer } = argv;
+  const end = argv.ends[index];
+  const text = argv.latin1(index);
+  if (text === "-" || text === "+") {
+    return { buffer, start: end, end, kind: text === "-" ? "least" : "greatest" };
+  }
+  if (text.length < 2 || (text[0] !== "[" && text[0] !== "(")) return null;
+  const start = argv.starts[index] + 1;
+  return { buffer, start, end, kind: text[0] === "[" ? "with" : "without" };
+}
+
+function namesIn({ keyspace }: KeyContext, { start, end, count }: NameRange): readonly Buffer[] {
+  const names: Buffer[] = [];
+  keyspace.vectorSets.visitNames(start, (buffer, nameStart, nameEnd) => {
+    if (names.length >= count) return false;
+    if (end.kind !== "greatest") {
+      const order = buffer.compare(end.buffer, end.start, end.end, nameStart, nameEnd);
+      if (order > 0 || (order === 0 && end.kind === "without")) return false;
+    }
+    const isStart =
+      start.kind === "without" &&
+      buffer.compare(start.buffer, start.start, start.end, nameStart, nameEnd) === 0;
+    if (!isStart) names.push(buffer.subarray(nameStart, nameEnd));
+    return true;
+  });
+  return names;
+}

@@ -1,0 +1,44 @@
+import { VECTOR_SETS_LEVEL } from "../../feature-level.ts";
+import { ArgumentRange } from "../argument-range.ts";
+import type { WriteCommand, WriteContext } from "../command.ts";
+import { KeyEvent } from "../key-event.ts";
+import { CHANGED_KEY, KEY } from "../sketch/key-specs.ts";
+import { findElement, openSetToWrite } from "./found-set.ts";
+import { attributeProblem } from "./vadd.ts";
+
+/** VSETATTR key element json */
+export const vsetattr: WriteCommand = {
+  kind: "write",
+  name: "vsetattr",
+  summary: "Gives an element another attribute; an empty one takes it away",
+  differs: "an attribute has 1 MiB at most",
+  complexity: "O(log(N)): N elements",
+  since: "8.0.0",
+  group: "vector-set",
+  arity: 4,
+  flags: ["write", "fast"],
+  categories: ["write", "fast"],
+  keySpecs: CHANGED_KEY,
+  needsLevel: VECTOR_SETS_LEVEL,
+  arguments: [KEY, { name: "element", type: "string" }, { name: "json", type: "string" }],
+  run: runVsetattr,
+};
+
+const attribute = new ArgumentRange();
+
+function runVsetattr(context: WriteContext): void {
+  const { argv, keyspace, reply } = context;
+  const found = openSetToWrite(context);
+  if (found === "refused") return;
+  const problem = attributeProblem(argv, 3);
+  if (problem !== null) {
+    reply.error(problem);
+    return;
+  }
+  const isThere = found === "open" && findElement(context, 2);
+  if (isThere) {
+    keyspace.vectorSets.setAttribute(attribute.set(argv, 3));
+    context.changed(1, KeyEvent.Module, "vsetattr");
+  }
+  reply.boolean(isThere);
+}

@@ -1,0 +1,128 @@
+import { VECTOR_SETS_LEVEL } from "../../feature-level.ts";
+import { readKeptVector } from "../../rdb/kept-vector.ts";
+import type { KeyContext, ReadCommand } from "../command.ts";
+import { KEY, READ_KEY } from "../sketch/key-specs.ts";
+import type { BestElements } from "./best-elements.ts";
+import { findElement, openSetToRead } from "./found-set.ts";
+import { nearestOf, nearestOfAll } from "./nearest-elements.ts";
+import { pickCandidates } from "./picked-candidates.ts";
+import { project } from "./projection.ts";
+import { replyAttribute } from "./reply-attribute.ts";
+import { readSearchOptions, type SearchOptions } from "./search-options.ts";
+import { INVALID_VECTOR, SentVector } from "./sent-vector.ts";
+import { shortDecimal } from "./short-decimal.ts";
+import { inputProblem } from "./vadd.ts";
+import { VectorCode } from "./vector-code.ts";
+import { VectorDistance } from "./vector-distance.ts";
+
+/**
+ * VSIM key ELE | FP32 | VALUES vector-or-element [WITHSCORES] [WITHATTRIBS] [COUNT count] [EPSILON distance] [EF ef]
+ * [FILTER expression] [FILTER-EF ef] [TRUTH] [NOTHREAD]
+ */
+export const vsim: ReadCommand = {
+  kind: "read",
+  name: "vsim",
+  summary:
+    "Finds the elements of a vector set that are most similar to a vector, or to one of them",
+  differs:
+    "the answer is exact unless a set is large, `FILTER` finds all that match, and so `FILTER-EF` and `NOTHREAD` change nothing; transactions and scripts refuse to search a set of more than some 500,000 elements",
+  complexity: "O(N*D): N elements of D numbers",
+  since: "8.0.0",
+  group: "vector-set",
+  arity: -4,
+  flags: ["readonly"],
+  categories: ["read", "slow"],
+  keySpecs: READ_KEY,
+  needsLevel: VECTOR_SETS_LEVEL,
+  arguments: [
+    KEY,
+    {
+      name: "format",
+      type: "oneof",
+      arguments: [
+        { name: "ele", type: "pure-token", token: "ELE" },
+        { name: "fp32", type: "pure-token", token: "FP32" },
+        { name: "values", type: "pure-token", token: "VALUES" },
+      ],
+    },
+    { name: "vector_or_element", type: "string" },
+    { name: "withscores", type: "pure-token", token: "WITHSCORES", flags: ["optional"] },
+    { name: "withattribs", type: "pure-token", token: "WITHATTRIBS", flags: ["optional"] },
+    { name: "count", type: "integer", token: "COUNT", flags: ["optional"] },
+    { name: "max_distance", type: "double", token: "EPSILON", flags: ["optional"] },
+    { name: "search-exploration-factor", type: "integer", token: "EF", flags: ["optional"] },
+    { name: "expression", type: "string", token: "FILTER", flags: ["optional"] },
+    { name: "max-filtering-effort", type: "integer", token: "FILTER-EF", flags: ["optional"] },
+    { name: "truth", type: "pure-token", token: "TRUTH", flags: ["optional"] },
+    { name: "nothread", type: "pure-token", token: "NOTHREAD", flags: ["optional"] },
+  ],
+  run: runVsim,
+  searches: true,
+};
+
+const vector = new SentVector();
+const code = new VectorCode();
+
+function runVsim(context: KeyContext): void {
+  const { argv, keyspace, reply } = context;
+  const found = openSetToRead(context);
+  if (found === "absent") reply.array(0);
+  if (found !== "open") return;
+  const options = readVector(context) ?? readSearchOptions(argv, vector.next);
+  if (typeof options === "string") {
+    reply.error(options);
+    return;
+  }
+  const { vectorSets } = keyspace;
+  const distance = new VectorDistance(vectorSets, code.encode(vector.numbers, vectorSets));
+  const picked = pickCandidates(context, options, { vector: vector.numbers, distance });
+  if (picked === "none") return;
+  const { count, epsilon, filter } = options;
+  const wanted = { count, distanceMax: 2 * Math.fround(epsilon), filter };
+  const best =
+    picked === "all"
+      ? nearestOfAll(vectorSets, distance, wanted)
+      : nearestOf(vectorSets, picked, distance, wanted);
+  replyElements(context, best, options);
+}
+
+/** Puts what the request is about into `vector`. An error text, or null. */
+function readVector(context: KeyContext): string | null {
+  const { argv, keyspace } = context;
+  const { vectorSets } = keyspace;
+  if (argv.isWord(2, "ELE")) {
+    if (!findElement(context, 3)) return "ERR element not found in set";
+    readKeptVector(vectorSets, vector.resize(vectorSets.dimensions));
+    vector.next = 4;
+    return null;
+  }
+  if (!vector.read(argv, 2)) return INVALID_VECTOR;
+  const sent = vector.numbers.length;
+  const { dimensions, inputDimensions } = vectorSets;
+  if (sent === dimensions) return null;
+  if (inputDimensions === 0) {
+    return `ERR Vector dimension mismatch - got ${sent} but set has ${dimensions}`;
+  }
+  const problem = inputProblem(vectorSets, sent);
+  if (problem === null) project(vector, dimensions);
+  return problem;
+}
+
+function replyElements(
+  context: KeyContext,
+  best: BestElements,
+  { withScores, withAttributes }: SearchOptions,
+): void {
+  const { keyspace, reply } = context;
+  const { vectorSets } = keyspace;
+  const parts = 1 + Number(withScores) + Number(withAttributes);
+  if (reply.protocol === 3 && parts > 1) reply.map(best.size);
+  else reply.array(best.size * parts);
+  for (let place = 0; place < best.size; place++) {
+    vectorSets.toId(best.ids[place]);
+    reply.bulkRange(vectorSets.buffer, vectorSets.nameStart, vectorSets.nameEnd);
+    if (reply.protocol === 3 && parts > 2) reply.array(2);
+    if (withScores) reply.decimal(shortDecimal(1 - best.distances[place] / 2));
+    if (withAttributes) replyAttribute(context);
+  }
+}

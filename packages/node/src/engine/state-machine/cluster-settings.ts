@@ -1,0 +1,128 @@
+/**
+ * What the cluster has agreed on of its settings (engine/commands/agreed-settings.ts). Changed in apply alone, where the keyspace gets
+ * what it has to know of them.
+ */
+import type { KeyspaceApi } from "@ferrite/storage";
+import {
+  AGREED_FIELDS,
+  agreedField,
+  agreedName,
+  defaultAgreedSettings,
+  EVICTION_POLICIES,
+  levelOfField,
+  type AgreedField,
+  type AgreedSettings,
+  type EvictionPolicy,
+} from "../commands/agreed-settings.ts";
+import { COLLECTIONS_LEVEL } from "../feature-level.ts";
+
+const DEFAULTS: AgreedSettings = defaultAgreedSettings();
+
+/** In a snapshot, and in the hash of the state: values by the names of the settings. */
+export interface ClusterSettingsRecord {
+  readonly revision: number;
+  readonly values: Readonly<Record<string, string>>;
+}
+
+type Change = readonly [AgreedField, number | EvictionPolicy];
+
+export class ClusterSettings {
+  readonly #keyspace: Pick<KeyspaceApi, "limits" | "countsUses">;
+  #current: AgreedSettings = defaultAgreedSettings();
+  #revision = 0;
+
+  constructor(keyspace: Pick<KeyspaceApi, "limits" | "countsUses">) {
+    this.#keyspace = keyspace;
+  }
+
+  /** Another object after each change. */
+  get current(): AgreedSettings {
+    return this.#current;
+  }
+
+  /** 0: nothing was ever agreed, so that all are at their defaults. */
+  get revision(): number {
+    return this.#revision;
+  }
+
+  /** Names and values in turn: all are taken, or none and an error is returned. */
+  change(words: readonly string[]): string | null {
+    const changes = readChanges(words);
+    if (typeof changes === "string") return changes;
+    this.#take(changes);
+    return null;
+  }
+
+  /**
+   * What the configuration of a node says, which a new cluster begins with: one that has agreed on nothing and has no keys.
+   * One that has keys has lived with the defaults, and stays with them.
+   */
+  begin(words: readonly string[], hasKeys: boolean): string | null {
+    if (this.#revision > 0) return null;
+    return this.change(hasKeys ? [] : words);
+  }
+
+  /** Null before anything was agreed: versions that know nothing of it then have the same state. */
+  record(): ClusterSettingsRecord | null {
+    if (this.#revision === 0) return null;
+    const fields = AGREED_FIELDS.filter((field) => this.#isTold(field));
+    const values = fields.map((field) => [agreedName(field), String(this.#current[field])]);
+    return {
+      revision: this.#revision,
+      values: Object.fromEntries(values) as Record<string, string>,
+    };
+  }
+
+  /** Versions that do not know a setting have the same state as long as it is at its default. */
+  #isTold(field: AgreedField): boolean {
+    return levelOfField(field) === COLLECTIONS_LEVEL || this.#current[field] !== DEFAULTS[field];
+  }
+
+  /** @throws RangeError when it is none that this version can read */
+  restore(record: ClusterSettingsRecord | null): void {
+    const { revision, values } = record ?? { revision: 0, values: {} };
+    if (!Number.isSafeInteger(revision) || typeof values !== "object") {
+      throw new RangeError("they are no settings");
+    }
+    const changes = readChanges(Object.entries(values).flat());
+    if (typeof changes === "string") throw new RangeError(changes);
+    this.#current = defaultAgreedSettings();
+    this.#take(changes);
+    this.#revision = revision;
+  }
+
+  #take(changes: readonly Change[]): void {
+    this.#current = { ...this.#current, ...Object.fromEntries(changes) };
+    this.#revision++;
+    const {
+      listCompressDepth: _kept,
+      scriptStepsMax: _ofScripts,
+      maxMemoryPolicy: policy,
+      ...limits
+    } = this.#current;
+    Object.assign(this.#keyspace.limits, limits);
+    this.#keyspace.countsUses = policy.endsWith("-lfu");
+  }
+}
+
+function readChanges(words: readonly string[]): readonly Change[] | string {
+  const changes: Change[] = [];
+  for (let at = 0; at < words.length; at += 2) {
+    const field = agreedField(words[at]);
+    const value = field === undefined ? null : readValue(field, words[at + 1]);
+    if (field === undefined || value === null) {
+      return `ERR the cluster can not agree on ${words[at]} ${words[at + 1]}`;
+    }
+    changes.push([field, value]);
+  }
+  return changes;
+}
+
+/** The edge knows which values make sense; here it matters that all nodes read the same. */
+function readValue(field: AgreedField, text: string | undefined): number | EvictionPolicy | null {
+  if (field === "maxMemoryPolicy") {
+    return EVICTION_POLICIES.find((policy) => policy === text) ?? null;
+  }
+  const value = /^-?\d{1,16}$/.test(text ?? "") ? Number(text) : NaN;
+  return Number.isSafeInteger(value) ? value : null;
+}

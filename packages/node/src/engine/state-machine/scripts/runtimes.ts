@@ -1,0 +1,96 @@
+/**
+ * The environments in which Lua runs here. Scripts and functions see the same libraries, but for a few functions of `redis`; while a library is
+ * loaded it sees nothing but `redis.register_function` and `redis.log`.
+ */
+import type { AgreedSettings } from "../../commands/agreed-settings.ts";
+import { LuaRuntime, type LuaLimits, type NativeFunction } from "../../lua/index.ts";
+import { SCRIPT_MEMORY_LEVEL, SCRIPT_WORK_LEVEL } from "../../feature-level.ts";
+import { loadingLibrary, redisLibrary } from "./redis-library.ts";
+import type { ScriptCommands } from "./script-commands.ts";
+import { entriesOf } from "./table-entries.ts";
+
+/** `lua-memory-limit`: what one script may make, forgotten or not. V8 holds a multiple of it at worst. */
+const SCRIPT_BYTES_MAX = 128 * 1024 * 1024;
+/** These never change: what was loaded once can be loaded again. */
+const LOADING_AGAIN: Partial<LuaLimits> = { bytesMax: 512 * 1024 * 1024, countsClosures: false };
+const LOADING_FIRST: Partial<LuaLimits> = { bytesMax: SCRIPT_BYTES_MAX, countsClosures: true };
+
+export interface RuntimesParts {
+  readonly settings: { readonly current: AgreedSettings };
+  readonly commands: ScriptCommands;
+  /** That the cluster has reached. */
+  readonly level: () => number;
+  /** What `redis.register_function` does. */
+  readonly register: NativeFunction;
+}
+
+/** Of a script: of many cluster nodes few have any, so they are made when somebody asks. */
+export class Runtimes {
+  readonly #parts: RuntimesParts;
+  #texts: LuaRuntime | null = null;
+  #functions: LuaRuntime | null = null;
+  #loading: LuaRuntime | null = null;
+
+  constructor(parts: RuntimesParts) {
+    this.#parts = parts;
+  }
+
+  get texts(): LuaRuntime {
+    this.#texts ??= this.#made(true);
+    return this.#limited(this.#texts);
+  }
+
+  get functions(): LuaRuntime {
+    this.#functions ??= this.#made(false);
+    return this.#limited(this.#functions);
+  }
+
+  /** `isFirst`: the cluster does not have the library yet. */
+  loading(isFirst: boolean): LuaRuntime {
+    const runtime = (this.#loading ??= this.#bare());
+    const level = this.#parts.level();
+    const memory = isFirst && level >= SCRIPT_MEMORY_LEVEL ? LOADING_FIRST : LOADING_AGAIN;
+    const countsWork = isFirst && level >= SCRIPT_WORK_LEVEL;
+    runtime.limits = { ...runtime.limits, ...memory, countsWork };
+    return runtime;
+  }
+
+  /** By what the cluster has agreed on now. */
+  #limited(runtime: LuaRuntime): LuaRuntime {
+    const { scriptStepsMax: stepsMax } = this.#parts.settings.current;
+    const level = this.#parts.level();
+    const countsClosures = level >= SCRIPT_MEMORY_LEVEL;
+    const countsWork = level >= SCRIPT_WORK_LEVEL;
+    const { limits } = runtime;
+    if (
+      limits.stepsMax !== stepsMax ||
+      limits.countsClosures !== countsClosures ||
+      limits.countsWork !== countsWork
+    ) {
+      runtime.limits = { ...limits, stepsMax, countsClosures, countsWork };
+    }
+    return runtime;
+  }
+
+  #made(forTexts: boolean): LuaRuntime {
+    const { commands } = this.#parts;
+    const runtime = new LuaRuntime({ bytesMax: SCRIPT_BYTES_MAX });
+    runtime.drawSeed = () => commands.drawSeed();
+    runtime.globals.set("redis", redisLibrary(commands, forTexts));
+    runtime.protect();
+    return runtime;
+  }
+
+  #bare(): LuaRuntime {
+    const { register, commands } = this.#parts;
+    const runtime = new LuaRuntime();
+    const { globals } = runtime;
+    for (const [name] of entriesOf(globals)) globals.set(name, undefined);
+    const library = loadingLibrary(register, commands);
+    globals.set("redis", library);
+    runtime.protect();
+    // Its fields are asked for as variables are, with the same error.
+    library.metatable = globals.metatable;
+    return runtime;
+  }
+}

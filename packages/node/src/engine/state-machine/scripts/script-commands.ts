@@ -1,0 +1,351 @@
+/**
+ * The commands that a script gives. They run in the context of the command that runs the script: at the time, with the chance and the rights of
+ * its entry. Their arguments are written into a buffer that is used again, and their answers are values of Lua at once.
+ */
+import type { Keyspace, KeyspaceApi } from "@ferrite/storage";
+import { Verdict, type User } from "@ferrite/acl";
+import type { AgreedSettings } from "../../commands/agreed-settings.ts";
+import { effort } from "../../commands/effort.ts";
+import { isFull, KEYSPACE_FULL, OOM } from "../../commands/memory-refusals.ts";
+import type {
+  CommandSpec,
+  LookupCounters,
+  RunnableCommand,
+  ScriptContext,
+} from "../../commands/command.ts";
+import type { KeyEvent } from "../../commands/key-event.ts";
+import { isForScripts } from "../../commands/scripting/for-scripts.ts";
+import { ALLOW_OOM, NO_WRITES } from "../../commands/scripting/script-flags.ts";
+import { FEATURE_LEVEL_MAX, SCRIPT_ARGUMENTS_LEVEL } from "../../feature-level.ts";
+import type {
+  AudienceView,
+  ScriptCall,
+  ScriptCaller,
+  ScriptLogLevel,
+  ScriptOutlet,
+  ScriptsView,
+} from "../../commands/views/scripts-view.ts";
+import type { LuaCall } from "../../lua/values/function.ts";
+import { meter, spendBytes, spendSteps, spendWork } from "../../lua/values/meter.ts";
+import { Argv } from "../../resp/argv.ts";
+import { writeByteString } from "../../resp/byte-strings.ts";
+import { formatDouble } from "../../resp/double.ts";
+import type { Reply } from "../../resp/reply.ts";
+import type { Computations } from "../../commands/computations.ts";
+import type { KeyChanges } from "../key-changes.ts";
+import type { WriteCheck } from "../write-check.ts";
+import type { WriteLookup } from "../write-client.ts";
+import { CommandAnswer } from "./command-answer.ts";
+import { costOf } from "./command-cost.ts";
+import { workOf } from "./command-work.ts";
+
+/** What each command costs a script besides its answer, in steps of the engine: they take about as long. */
+const COMMAND_STEPS = 64;
+/** Bytes of an argument that are copied for a step, as of an answer; whether the command then runs or not. */
+const ARGUMENT_BYTES_PER_STEP = 64;
+/** To write a number that is no plain integer. */
+const FRACTION_WORK = 32;
+const EXPONENT_WORK = 512;
+/** More than any command charges. */
+const AMPLE = 2 ** 50;
+const BUFFER_BYTES = 4096;
+/** A larger buffer is given back when the script has ended. */
+const BUFFER_BYTES_KEPT_MAX = 1024 * 1024;
+
+const NO_ARGUMENTS = "ERR Please specify at least one argument for this redis lib call";
+const WRONG_ARGUMENT = "ERR Lua redis lib command arguments must be strings or integers";
+const UNKNOWN = "ERR Unknown Redis command called from script";
+const WRONG_COUNT = "ERR Wrong number of args calling Redis command from script";
+const NOT_ALLOWED = "ERR This Redis command is not allowed from script";
+const READ_ONLY = "ERR Write commands are not allowed from read-only scripts.";
+
+export interface ScriptCommandsParts {
+  readonly keyspace: Keyspace;
+  readonly scripts: ScriptsView;
+  readonly commands: WriteLookup;
+  readonly check: WriteCheck;
+  readonly changes: KeyChanges;
+  readonly computations: Computations;
+  readonly settings: { readonly current: AgreedSettings };
+}
+
+export class ScriptCommands {
+  readonly answer: CommandAnswer = new CommandAnswer();
+  readonly #parts: ScriptCommandsParts;
+  readonly #context: NestedContext;
+  #user: User | undefined;
+  #isRunning = false;
+  #lacksMemory = false;
+  /** In which the script was called: SELECT holds until it ends. */
+  #database = 0;
+  /** Of the last command. */
+  #steps = 0;
+  #bytes = 0;
+
+  constructor(parts: ScriptCommandsParts) {
+    this.#parts = parts;
+    this.#context = new NestedContext(this.answer, parts);
+  }
+
+  /** Whether a script or function runs, in a cluster that has reached this feature level; a library that is loaded is neither. */
+  runsAt(featureLevel: number): boolean {
+    return this.#isRunning && this.#context.featureLevel >= featureLevel;
+  }
+
+  /** Of the script that runs next. */
+  begin(caller: ScriptCaller, call: ScriptCall, flags: number): void {
+    this.#isRunning = true;
+    this.#database = caller.keyspace.database;
+    this.#context.begin(caller, call);
+    call.outlet?.began(caller.argv, call.keyCount);
+    this.answer.protocol = 2;
+    this.#user = this.#parts.check.user(call.userId);
+    this.#context.isReadOnly = call.isReadOnly || (flags & NO_WRITES) !== 0;
+    this.#lacksMemory = call.lacksMemory && (flags & ALLOW_OOM) === 0;
+  }
+
+  log(level: ScriptLogLevel, text: string): void {
+    this.#context.outlet?.logged(level, text);
+  }
+
+  /** For the random numbers of the script: of the entry, so that they are the same on all nodes and others for each script. */
+  drawSeed(): number {
+    return Math.floor(this.#context.random() * 2 ** 32);
+  }
+
+  end(passesErrorOn: boolean): void {
+    this.#context.outlet?.ended(passesErrorOn);
+    this.#isRunning = false;
+    this.#context.keyspace.database = this.#database;
+    this.#context.argv.forget();
+  }
+
+  /** Null when the arguments of a call are a command's; else an error. */
+  read(call: LuaCall): string | null {
+    const { count } = call;
+    if (count === 0) return NO_ARGUMENTS;
+    const { argv, featureLevel } = this.#context;
+    argv.begin();
+    for (let index = 1; index <= count; index++) {
+      const value = call.get(index);
+      if (typeof value === "string") {
+        if (featureLevel >= SCRIPT_ARGUMENTS_LEVEL) {
+          spendSteps(Math.floor(value.length / ARGUMENT_BYTES_PER_STEP));
+        }
+        argv.add(value);
+      } else if (typeof value === "number") {
+        const text = formatDouble(value);
+        if (!Number.isSafeInteger(value))
+          spendWork(text.includes("e") ? EXPONENT_WORK : FRACTION_WORK);
+        argv.add(text);
+      } else return WRONG_ARGUMENT;
+    }
+    return null;
+  }
+
+  /** Runs the command that was read. Null when `answer` has what it answered, else why it did not run. */
+  run(): string | null {
+    const { argv } = this.#context;
+    const { commands } = this.#parts;
+    const command = commands.lookup(argv);
+    const misfit = command === null && commands.resolve(argv) === null ? UNKNOWN : WRONG_COUNT;
+    const refusal = command === null ? misfit : this.#refusal(command);
+    if (refusal === null) this.#perform(command!);
+    else this.#context.outlet?.refused(argv, refusal);
+    return refusal;
+  }
+
+  /** What `redis.acl_check_cmd` answers for the command that was read; null when there is none. */
+  mayRun(): boolean | null {
+    const { argv } = this.#context;
+    const command = this.#parts.commands.resolve(argv);
+    return command === null ? null : this.#verdict(command) === Verdict.Allowed;
+  }
+
+  #refusal(command: RunnableCommand): string | null {
+    const { flags } = command;
+    if (!isForScripts(command)) return NOT_ALLOWED;
+    // Other commands that some member lacks are not found at all.
+    if ((command.scriptsNeedLevel ?? command.needsLevel ?? 0) > this.#context.featureLevel)
+      return NOT_ALLOWED;
+    const verdict = this.#verdict(command);
+    if (verdict !== Verdict.Allowed) return this.#denial(command, verdict);
+    const waits = command.kind === "edge" ? undefined : command.waits;
+    if (waits !== undefined && waits.timeoutMsOf(this.#context.argv) !== null) {
+      return `ERR ${command.name} command is not allowed with BLOCK option from scripts`;
+    }
+    const isWrite = command.kind === "write";
+    if (this.#context.isReadOnly && (isWrite || command.mayReplicate === true)) return READ_ONLY;
+    if (!isWrite) return null;
+    if (flags.includes("denyoom")) {
+      if (this.#lacksMemory) return OOM;
+      if (isFull(this.#context.keyspace)) return KEYSPACE_FULL;
+    }
+    // What has begun to write goes on: it could not be stopped at a place that its author has foreseen.
+    this.#lacksMemory = false;
+    return null;
+  }
+
+  #verdict(command: CommandSpec): Verdict {
+    const user = this.#user;
+    if (user === undefined) return Verdict.Command;
+    if (user.isUnrestricted) return Verdict.Allowed;
+    return this.#parts.check.verdict(user, command, this.#context.argv);
+  }
+
+  #denial(command: RunnableCommand, verdict: Verdict): string {
+    const { argv, outlet } = this.#context;
+    const ofKeys = verdict === Verdict.Key ? command.unnamedKeysOf?.(argv) : null;
+    const text = ofKeys ?? `ERR The user executing the script ${DENIALS[verdict]}`;
+    if (this.#user !== undefined) outlet?.denied(argv, this.#user, verdict, text);
+    return text;
+  }
+
+  /**
+   * The script pays when the command has ended: one that ended in the middle of what it does could leave anything behind. What it answers
+   * beyond the script's limits is dropped.
+   */
+  #perform(command: RunnableCommand): void {
+    const context = this.#context;
+    const { keyspace } = this.#parts;
+    const { stepsLeft, bytesLeft, countsWork } = meter;
+    const { madePageBytes } = keyspace;
+    effort.steps = 0;
+    meter.countsWork = false;
+    meter.stepsLeft = AMPLE;
+    meter.bytesLeft = AMPLE;
+    this.answer.begin(bytesLeft);
+    try {
+      if (command.kind === "edge") command.runInScript!(context);
+      else if (command.kind === "read") command.run(context);
+      else if (command.kind === "write") {
+        keyspace.makeRoom();
+        command.run(context);
+      }
+    } finally {
+      this.#steps = AMPLE - meter.stepsLeft;
+      this.#bytes = AMPLE - meter.bytesLeft;
+      meter.stepsLeft = stepsLeft;
+      meter.bytesLeft = bytesLeft;
+      meter.countsWork = countsWork;
+    }
+    context.outlet?.called(context.argv, this.answer.errorText, keyspace.database);
+    spendSteps(COMMAND_STEPS + this.#steps + costOf(command, context));
+    spendBytes(this.#bytes);
+    if (countsWork) spendWork(workOf(command, context, keyspace.madePageBytes - madePageBytes));
+  }
+}
+
+/** As Redis words them. */
+const DENIALS: Readonly<Record<Verdict, string>> = {
+  [Verdict.Allowed]: "lacking the permissions for the command",
+  [Verdict.Command]: "can't run this command or subcommand",
+  [Verdict.Key]: "can't access at least one of the keys mentioned in the command arguments",
+  [Verdict.Channel]: "can't publish to the channel mentioned in the command",
+};
+
+/** Arguments one behind the other, in a buffer of their own. */
+class ScriptArgv extends Argv {
+  #length = 0;
+
+  begin(): void {
+    if (this.buffer.length === 0) this.buffer = Buffer.allocUnsafeSlow(BUFFER_BYTES);
+    this.count = 0;
+    this.#length = 0;
+  }
+
+  add(text: string): void {
+    const start = this.#length;
+    const end = start + text.length;
+    if (end > this.buffer.length) this.#grow(end);
+    writeByteString(text, this.buffer, start);
+    this.push(start, end);
+    this.#length = end;
+  }
+
+  forget(): void {
+    if (this.buffer.length > BUFFER_BYTES_KEPT_MAX) {
+      this.buffer = Buffer.allocUnsafeSlow(BUFFER_BYTES);
+    }
+  }
+
+  #grow(needed: number): void {
+    const grown = Buffer.allocUnsafeSlow(Math.max(needed, this.buffer.length * 2));
+    this.buffer.copy(grown, 0, 0, this.#length);
+    this.buffer = grown;
+  }
+}
+
+/** One serves all commands of all scripts, which run one after the other: scripts run no scripts. */
+class NestedContext implements ScriptContext {
+  readonly argv: ScriptArgv = new ScriptArgv();
+  readonly reply: Reply;
+  readonly scripts: ScriptsView;
+  readonly lacksMemory = false;
+  readonly isInScript = true;
+  keyspace: KeyspaceApi;
+  isReadOnly = false;
+  nowMs = 0;
+  userId = 0;
+  featureLevel = 0;
+  outlet: ScriptOutlet | null = null;
+  audience: AudienceView | null = null;
+  leavesNoTrace = false;
+  lookups: LookupCounters = { hits: 0, misses: 0 };
+  readonly #settings: ScriptCommandsParts["settings"];
+  readonly #changes: KeyChanges;
+  readonly computations: Computations;
+  #caller: ScriptCaller | null = null;
+
+  constructor(reply: Reply, parts: ScriptCommandsParts) {
+    const { keyspace, scripts, changes, computations } = parts;
+    this.computations = computations;
+    this.reply = reply;
+    this.keyspace = keyspace;
+    this.scripts = scripts;
+    this.#changes = changes;
+    this.#settings = parts.settings;
+  }
+
+  begin(caller: ScriptCaller, { userId, audience = null, outlet }: ScriptCall): void {
+    this.#caller = caller;
+    this.userId = userId;
+    this.outlet = outlet;
+    this.audience = audience;
+    this.keyspace = caller.keyspace;
+    this.nowMs = caller.nowMs;
+    this.featureLevel = caller.featureLevel ?? FEATURE_LEVEL_MAX;
+    this.leavesNoTrace = caller.leavesNoTrace === true;
+    this.lookups = caller.lookups ?? { hits: 0, misses: 0 };
+  }
+
+  random(): number {
+    return this.#caller!.random();
+  }
+
+  get settings(): AgreedSettings {
+    return this.#settings.current;
+  }
+
+  get changeNumber(): number {
+    return this.#changes.stamps.count;
+  }
+
+  changed(index: number, kind: KeyEvent, event: string): void {
+    const { buffer, starts, ends } = this.argv;
+    this.#changes.changed(buffer, starts[index], ends[index], kind, event);
+  }
+
+  happened(index: number, kind: KeyEvent, event: string): void {
+    const { buffer, starts, ends } = this.argv;
+    this.#changes.happened(buffer, starts[index], ends[index], kind, event);
+  }
+
+  allChanged(database: number | null): void {
+    this.#changes.allChanged(database);
+  }
+
+  exchanged(first: number, second: number): void {
+    this.#changes.exchanged(first, second);
+  }
+}

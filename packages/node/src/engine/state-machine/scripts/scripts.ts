@@ -1,0 +1,78 @@
+/** The scripts and functions of the cluster: a part of the replicated state, and what runs them. */
+import type { Keyspace } from "@ferrite/storage";
+import type { AgreedSettings } from "../../commands/agreed-settings.ts";
+import type { ScriptsView } from "../../commands/views/scripts-view.ts";
+import type { Computations } from "../../commands/computations.ts";
+import type { KeyChanges } from "../key-changes.ts";
+import type { WriteCheck } from "../write-check.ts";
+import type { WriteLookup } from "../write-client.ts";
+import { CORRECTIONS_LEVEL } from "../../feature-level.ts";
+import { Libraries, type LibraryRecord } from "./libraries.ts";
+import { refuseRegistration, registerFunction, type Registered } from "./registration.ts";
+import { Runner } from "./runner.ts";
+import { Runtimes } from "./runtimes.ts";
+import { ScriptCache, type ScriptCacheRecord } from "./script-cache.ts";
+import { ScriptCommands } from "./script-commands.ts";
+import { sha1Hex } from "../../commands/sha1.ts";
+
+export interface ScriptsParts {
+  readonly keyspace: Keyspace;
+  readonly commands: WriteLookup;
+  readonly check: WriteCheck;
+  readonly changes: KeyChanges;
+  readonly computations: Computations;
+  readonly settings: { readonly current: AgreedSettings };
+  /** That the cluster has reached. */
+  readonly level: () => number;
+}
+
+/** In a snapshot. */
+export interface ScriptsRecord {
+  readonly cache: ScriptCacheRecord;
+  readonly libraries: readonly LibraryRecord[];
+}
+
+export class Scripts implements ScriptsView {
+  readonly cache: ScriptCache;
+  readonly libraries: Libraries;
+
+  constructor(parts: ScriptsParts) {
+    const commands = new ScriptCommands({ ...parts, scripts: this });
+    const registered = new Map<string, Registered>();
+    const runtimes = new Runtimes({
+      commands,
+      settings: parts.settings,
+      level: parts.level,
+      register: (call) =>
+        commands.runsAt(CORRECTIONS_LEVEL)
+          ? refuseRegistration(call)
+          : registerFunction(call, registered),
+    });
+    const runner = new Runner(commands);
+    this.cache = new ScriptCache({ runner, runtimes });
+    this.libraries = new Libraries({ runner, runtimes, registered });
+  }
+
+  /** Null when there are none: versions that know of none then have the same state. */
+  record(): ScriptsRecord | null {
+    if (this.#isEmpty) return null;
+    return { cache: this.cache.record(), libraries: this.libraries.record() };
+  }
+
+  /** @throws RangeError when it is none */
+  restore(record: ScriptsRecord | null): void {
+    this.cache.restore(record?.cache ?? { evaluated: [], loaded: [] });
+    this.libraries.restoreRecord(record?.libraries ?? []);
+  }
+
+  /** Equal on nodes that have the same, and would forget them in the same order. */
+  digest(): string | null {
+    if (this.#isEmpty) return null;
+    const hashes = [...this.cache.hashes(), this.libraries.hashes()];
+    return sha1Hex(Buffer.from(hashes.map(String).join(";")));
+  }
+
+  get #isEmpty(): boolean {
+    return this.cache.isEmpty && this.libraries.isEmpty;
+  }
+}

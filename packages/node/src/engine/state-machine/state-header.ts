@@ -1,0 +1,125 @@
+/** All of the state that is not in the keyspace's own records: as a snapshot has it, and as a hash. */
+import type { UserTable, UserTableRecord } from "@ferrite/acl";
+import type { Keyspace } from "@ferrite/storage";
+import type { ComputationRecord, Computations } from "../commands/computations.ts";
+import { APPLICATIONS_LEVEL, COLLECTIONS_LEVEL } from "../feature-level.ts";
+import type { MembersSnapshot } from "../membership/member-schema.ts";
+import type { MembersTable } from "../membership/members-table.ts";
+import type { AnchorRecord, Anchors } from "./anchors.ts";
+import { canonicalJson } from "./canonical-json.ts";
+import type { ChangeStampsRecord } from "./change-stamps.ts";
+import type { ClusterSettings, ClusterSettingsRecord } from "./cluster-settings.ts";
+import { ReplicaError } from "./errors.ts";
+import type { KeyChanges } from "./key-changes.ts";
+import { checkLevel } from "./members-in-apply.ts";
+import type { Scripts, ScriptsRecord } from "./scripts/scripts.ts";
+import type { Sessions } from "./sessions.ts";
+import type { WaitingClientsRecord } from "./waiting-clients.ts";
+import type { WaitingService } from "./waiting-service.ts";
+
+export interface StateHeader {
+  readonly sessions: ReturnType<Sessions["records"]>;
+  readonly timeMs: number;
+  readonly users: UserTableRecord;
+  readonly anchors: readonly AnchorRecord[];
+  /** Absent in what versions wrote that had none. */
+  readonly members?: MembersSnapshot;
+  /** Absent as long as none was agreed on. */
+  readonly settings?: ClusterSettingsRecord;
+  /** Clients that stand in line for keys. Absent as long as nobody has. */
+  readonly waiting?: WaitingClientsRecord;
+  /** Absent as long as there are none. */
+  readonly scripts?: ScriptsRecord;
+  /** Of the keyspace, whose large collections lie in the order of its hash. Absent in what versions wrote that had none. */
+  readonly hashSeed?: number;
+  /** Values that clients compute. Absent as long as there are none. */
+  readonly computations?: readonly ComputationRecord[];
+  /** When keys changed last. Absent below the feature level that needs it. */
+  readonly changes?: ChangeStampsRecord;
+}
+
+/** Of a state machine. */
+export interface StateParts {
+  readonly keyspace: Keyspace;
+  readonly sessions: Sessions;
+  readonly users: UserTable;
+  readonly anchors: Anchors;
+  readonly members: MembersTable;
+  readonly settings: ClusterSettings;
+  readonly changes: KeyChanges;
+  readonly waiting: WaitingService;
+  readonly scripts: Scripts;
+  readonly computations: Computations;
+  readonly supportedLevel: number;
+  readonly timeMs: number;
+}
+
+export function headerOf(parts: StateParts): StateHeader {
+  const settings = parts.settings.record();
+  const waiting = parts.waiting.clients.record();
+  const scripts = parts.scripts.record();
+  const computations = parts.computations.record();
+  return {
+    sessions: parts.sessions.records(),
+    timeMs: parts.timeMs,
+    users: parts.users.record(),
+    anchors: parts.anchors.records(),
+    members: parts.members.record(),
+    ...(settings === null ? {} : { settings }),
+    ...(waiting === null ? {} : { waiting }),
+    ...(scripts === null ? {} : { scripts }),
+    ...(computations === null ? {} : { computations }),
+    ...(parts.members.level < COLLECTIONS_LEVEL ? {} : { hashSeed: parts.keyspace.hashSeed }),
+    ...(parts.members.level < APPLICATIONS_LEVEL ? {} : { changes: parts.changes.stamps.record() }),
+  };
+}
+
+/**
+ * All but the time.
+ * @throws ReplicaError BAD_SNAPSHOT when a part can not be read, or is of a later feature level
+ */
+export function restoreParts(parts: StateParts, header: StateHeader): void {
+  readable("users", () => parts.users.restore(header.users));
+  readable("members", () => parts.members.restore(header.members));
+  readable("settings", () => parts.settings.restore(header.settings ?? null));
+  readable("changes", () => parts.changes.stamps.restore(header.changes ?? null));
+  readable("waiting clients", () => parts.waiting.clients.restore(header.waiting ?? null));
+  readable("scripts", () => parts.scripts.restore(header.scripts ?? null));
+  readable("computations", () => parts.computations.restore(header.computations ?? null));
+  const { level, levelVersion: version } = parts.members;
+  checkLevel({ level, version, supportedLevel: parts.supportedLevel }, "BAD_SNAPSHOT");
+  if (header.hashSeed !== undefined) parts.keyspace.hashSeed = header.hashSeed;
+  parts.sessions.restore(header.sessions);
+  parts.anchors.restore(header.anchors);
+}
+
+export function partsHash(parts: StateParts): string {
+  const settings = parts.settings.record();
+  const waiting = parts.waiting.clients.record();
+  const scripts = parts.scripts.digest();
+  const computations = parts.computations.record();
+  const small = canonicalJson([
+    parts.sessions.records(),
+    parts.anchors.records(),
+    parts.members.record(),
+    // Members of versions that know of none have the same hash before there are any.
+    ...(settings === null ? [] : [settings]),
+    ...(parts.members.level < APPLICATIONS_LEVEL ? [] : [parts.changes.stamps.digest()]),
+    ...(waiting === null ? [] : [waiting]),
+    ...(scripts === null ? [] : [scripts]),
+    ...(computations === null ? [] : [computations]),
+  ]);
+  return `${parts.timeMs}-${parts.users.stateHash()}-${small}`;
+}
+
+/** @throws ReplicaError BAD_SNAPSHOT with what `restore` throws */
+function readable(what: string, restore: () => void): void {
+  try {
+    restore();
+  } catch (error) {
+    const reason = (error as Error).message;
+    throw new ReplicaError("BAD_SNAPSHOT", `the ${what} in the snapshot: ${reason}`, {
+      cause: error,
+    });
+  }
+}

@@ -1,0 +1,383 @@
+/**
+ * What the cluster agrees on: the keyspace, the users, the members, the sessions of the nodes that write to it, and their
+ * anchors. `apply` is the only way in. It is deterministic: time and randomness come with the entry, and it does no I/O.
+ * The same entries give the same state and the same replies on every node; the node that holds the clients is merely the
+ * one that keeps the replies.
+ */
+import type { UserTable } from "@ferrite/acl";
+import {
+  EntryKind,
+  decodeConfiguration,
+  type Configuration,
+  type Entry,
+  type Index,
+} from "@ferrite/raft";
+import { Keyspace, type KeyspaceOptions } from "@ferrite/storage";
+import { APPLICATIONS_LEVEL, COLLECTIONS_LEVEL, FEATURE_LEVEL_MAX } from "../feature-level.ts";
+import { Computations } from "../commands/computations.ts";
+import { MembersTable } from "../membership/members-table.ts";
+import type { Member } from "../membership/member.ts";
+import { SilentReply } from "../resp/encoder.ts";
+import type { Reply } from "../resp/reply.ts";
+import { Anchors } from "./anchors.ts";
+import { BatchKind, BatchReader } from "./batch.ts";
+import { ClusterSettings } from "./cluster-settings.ts";
+import { CommandsInApply } from "./commands-in-apply.ts";
+import { readCommandRecord } from "./command-record.ts";
+import { ReplicaError, unreadableEntry } from "./errors.ts";
+import { KeyChanges } from "./key-changes.ts";
+import { isInternalWrite } from "./internal-writes.ts";
+import { MembersInApply } from "./members-in-apply.ts";
+import { InternalWritesInApply, type WritePlace } from "./internal-writes-in-apply.ts";
+import { prefetchRecords } from "./prefetch.ts";
+import { applyEviction, applyExpiry } from "./removals-in-apply.ts";
+import { CommandsOfLevel } from "./scripts/commands-of-level.ts";
+import { Scripts } from "./scripts/scripts.ts";
+import { Sessions } from "./sessions.ts";
+import { headerOf, partsHash, restoreParts, type StateHeader } from "./state-header.ts";
+import { isTransaction } from "./transaction-record.ts";
+import { TransactionsInApply } from "./transactions-in-apply.ts";
+import { WaitingService, type ServicePlace } from "./waiting-service.ts";
+import { WriteCheck, type AccessPorts } from "./write-check.ts";
+import type { WriteClient, WriteLookup } from "./write-client.ts";
+import { ApplyContext } from "./apply-context.ts";
+import type { ApplyListener } from "./apply-listener.ts";
+import type { ApplyPace } from "./apply-pace.ts";
+
+export interface StateMachineOptions {
+  readonly commands: WriteLookup;
+  /**
+   * Seeds the keyspace's hash; from the cluster id, so that SCAN cursors mean the same on every node. A cluster made of a backup
+   * goes on with the one in its first snapshot.
+   */
+  readonly hashSeed: number;
+  /** At index 0, before anything was applied. */
+  readonly configuration: Configuration;
+  /** Of the genesis. */
+  readonly members: readonly Member[];
+  readonly access: AccessPorts;
+  /** The highest feature level that this node supports; what this version knows when it is left out. */
+  readonly supportedLevel?: number;
+  /** See KeyspaceOptions. */
+  readonly keyspaceChunksMax?: number | undefined;
+  readonly useCounting?: KeyspaceOptions["useCounting"];
+  readonly touchMemory?: KeyspaceOptions["touchMemory"];
+}
+
+/** An entry that is applied in part. */
+interface BegunEntry {
+  /** Of its commands; null: they are clients of another node. */
+  readonly clients: readonly WriteClient[] | null;
+  readonly place: ServicePlace;
+  /** False: it has removed keys, and only those who wait for them are left. */
+  readonly hasCommands: boolean;
+  /** How many have run. */
+  ran: number;
+}
+
+export class StateMachine {
+  readonly keyspace: Keyspace;
+  readonly sessions: Sessions = new Sessions();
+  readonly users: UserTable;
+  readonly anchors: Anchors = new Anchors();
+  readonly members: MembersTable;
+  readonly settings: ClusterSettings;
+  readonly changes: KeyChanges;
+  /** Clients that wait for keys. */
+  readonly waiting: WaitingService;
+  readonly scripts: Scripts;
+  readonly computations: Computations = new Computations();
+  readonly supportedLevel: number;
+  readonly #membership: MembersInApply;
+  readonly #commands: CommandsInApply;
+  readonly #transactions: TransactionsInApply;
+  readonly #context: ApplyContext;
+  readonly #silent: SilentReply = new SilentReply();
+  readonly #reader: BatchReader = new BatchReader();
+  readonly #internal: InternalWritesInApply;
+  #configuration: Configuration;
+  #appliedIndex = 0;
+  #appliedTerm = 0;
+  #timeMs = 0;
+  #begun: BegunEntry | null = null;
+
+  constructor(options: StateMachineOptions) {
+    const { hashSeed, keyspaceChunksMax: chunksMax, useCounting, touchMemory } = options;
+    this.keyspace = new Keyspace({ hashSeed, chunksMax, useCounting, touchMemory });
+    this.changes = new KeyChanges(this.keyspace);
+    this.keyspace.observer = this.changes;
+    this.settings = new ClusterSettings(this.keyspace);
+    this.users = options.access.newUsers();
+    this.members = new MembersTable(options.members);
+    this.supportedLevel = options.supportedLevel ?? FEATURE_LEVEL_MAX;
+    this.#membership = new MembersInApply(this);
+    const check = new WriteCheck(this.users, options.access);
+    this.#commands = new CommandsInApply({
+      keyspace: this.keyspace,
+      commands: options.commands,
+      check,
+      reader: this.#reader,
+      refusesWhenFull: () => this.refusesWhenFull,
+    });
+    this.#transactions = new TransactionsInApply({
+      keyspace: this.keyspace,
+      stamps: this.changes.stamps,
+      lookup: options.commands,
+      commands: this.#commands,
+      check,
+      reader: this.#reader,
+    });
+    const level = (): number => this.members.level;
+    this.scripts = new Scripts({
+      keyspace: this.keyspace,
+      commands: new CommandsOfLevel(options.commands, level),
+      level,
+      check,
+      changes: this.changes,
+      computations: this.computations,
+      settings: this.settings,
+    });
+    this.#configuration = options.configuration;
+    this.#context = new ApplyContext(this.keyspace, this.#silent, this);
+    this.waiting = new WaitingService({
+      keyspace: this.keyspace,
+      lookup: options.commands,
+      commands: this.#commands,
+      reader: this.#reader,
+      asking: this.#context,
+      serving: new ApplyContext(this.keyspace, this.#silent, this),
+      aclRevision: () => this.users.revision,
+    });
+    this.changes.waiting = this.waiting;
+    this.#internal = new InternalWritesInApply(
+      {
+        users: this.users,
+        anchors: this.anchors,
+        membership: this.#membership,
+        settings: this.settings,
+        keyspace: this.keyspace,
+        check,
+        waiting: this.waiting,
+      },
+      this.#reader,
+      this.#context.argv,
+    );
+  }
+
+  get appliedIndex(): number {
+    return this.#appliedIndex;
+  }
+
+  get appliedTerm(): number {
+    return this.#appliedTerm;
+  }
+
+  /** The configuration as of the applied index (the core's may be newer). */
+  get configuration(): Configuration {
+    return this.#configuration;
+  }
+
+  /** Writes that need room get none in a full keyspace. Versions that do not know this run them. */
+  get refusesWhenFull(): boolean {
+    return this.members.level >= COLLECTIONS_LEVEL;
+  }
+
+  /** Time of the newest applied batch, in Unix ms. */
+  get timeMs(): number {
+    return this.#timeMs;
+  }
+
+  /** Some commands of the next entry have run, and others have not: `apply` goes on with it. The state belongs to no index until then. */
+  get isWithinEntry(): boolean {
+    return this.#begun !== null;
+  }
+
+  /**
+   * Applies one entry, or as much of it as `pace` allows.
+   * Throws ReplicaError when the entry is not readable: a newer format, or damage that no checksum saw.
+   */
+  apply(entry: Entry, listener: ApplyListener, pace: ApplyPace | null = null): void {
+    if (entry.index !== this.#appliedIndex + 1) {
+      throw new ReplicaError(
+        "APPLY_ORDER",
+        `entry ${entry.index} came after ${this.#appliedIndex}`,
+      );
+    }
+    if (entry.kind === EntryKind.Normal) {
+      this.#begun ??= this.#beginBatch(entry, listener);
+      if (this.#begun !== null && !this.#runCommands(this.#begun, entry, listener, pace)) return;
+      this.#begun = null;
+      const expired = this.changes.takeExpiredCount();
+      if (expired > 0) listener.expired(expired);
+    } else if (entry.kind === EntryKind.Configuration) {
+      this.#configure(entry, listener);
+    }
+    this.#appliedIndex = entry.index;
+    this.#appliedTerm = entry.term;
+  }
+
+  header(): StateHeader {
+    return headerOf(this);
+  }
+
+  /**
+   * Takes over what a snapshot says besides the keyspace, which is restored on its own, and afterwards.
+   * Throws ReplicaError BAD_SNAPSHOT when the users, members or settings in it can not be read, or are of a later feature level.
+   */
+  restoreHeader(
+    header: StateHeader,
+    at: { readonly index: number; readonly term: number; readonly configuration: Configuration },
+  ): void {
+    restoreParts(this, header);
+    this.#timeMs = header.timeMs;
+    this.#appliedIndex = at.index;
+    this.#appliedTerm = at.term;
+    this.#configuration = at.configuration;
+  }
+
+  /** Equal on all nodes at the same applied index. */
+  stateHash(): string {
+    return `${this.keyspace.stateHash()}-${this.restHash()}`;
+  }
+
+  /** What of the state hash is not in the keyspace. */
+  restHash(): string {
+    return partsHash(this);
+  }
+
+  /** Null: all is done with it. */
+  #beginBatch(entry: Entry, listener: ApplyListener): BegunEntry | null {
+    const reader = this.#reader;
+    if (!reader.open(entry.data)) {
+      throw new ReplicaError(
+        "UNKNOWN_ENTRY",
+        `entry ${entry.index} is in a format this version does not know; run the version that wrote it`,
+      );
+    }
+    if (reader.timeMs > this.#timeMs) this.#timeMs = reader.timeMs;
+    this.#context.nowMs = this.#timeMs;
+    this.changes.isCounting = this.members.level >= APPLICATIONS_LEVEL;
+    if (reader.kind === BatchKind.Expiry || reader.kind === BatchKind.Eviction) {
+      this.keyspace.database = reader.database;
+      if (reader.kind === BatchKind.Expiry) this.#applyExpiry(reader, listener);
+      else this.#applyEviction(reader, listener);
+      this.keyspace.database = 0;
+      const place = { index: entry.index, timeMs: this.#timeMs, node: "" };
+      return { clients: null, place, hasCommands: false, ran: 0 };
+    }
+    if (reader.kind !== BatchKind.Commands) {
+      if (reader.kind === BatchKind.UserExpiry) this.#expireUsers(entry.index, listener);
+      else this.#internal.lead(this.#placeOf(entry), listener);
+      return null;
+    }
+    this.keyspace.marksChangedStrings = this.members.level >= COLLECTIONS_LEVEL;
+    const verdict = this.sessions.advance(reader.originKey, reader.incarnation, reader.sequence);
+    const clients = listener.batch(reader, verdict);
+    if (verdict !== "next") return null;
+    const { waiting } = this;
+    const place = { index: entry.index, timeMs: this.#timeMs, node: reader.originKey };
+    // The process that had them is gone, or has given up what it had on its way.
+    if (reader.sequence === 1) waiting.drop(place.node, waiting.clients.lastId, listener);
+    this.#context.entryRandom.seed(reader.seed);
+    return { clients, place, hasCommands: true, ran: 0 };
+  }
+
+  /** False: some are left. */
+  #runCommands(
+    begun: BegunEntry,
+    entry: Entry,
+    listener: ApplyListener,
+    pace: ApplyPace | null,
+  ): boolean {
+    const reader = this.#reader;
+    const { waiting } = this;
+    const { clients, place } = begun;
+    if (!begun.hasCommands) return this.#serveWaiting(place, listener, pace);
+    if (begun.ran > 0 && !this.#serveWaiting(place, listener, pace)) return false;
+    let prefetched = 0;
+    while (reader.next()) {
+      if (--prefetched <= 0) prefetched = prefetchRecords(this.keyspace.prefetcher, reader);
+      const client = clients === null ? undefined : clients[begun.ran];
+      begun.ran++;
+      const reply = client === undefined ? this.#silent : client.replyForWrite();
+      if (isInternalWrite(reader.buffer, reader.recordStart, reader.recordEnd)) {
+        this.#internal.run(this.#placeOf(entry), reply, listener);
+      } else {
+        this.#runCommand(reply, listener, client);
+      }
+      const joined = waiting.takeJoined();
+      if (joined === null) client?.writeApplied(entry.index);
+      else client?.writeWaits?.(joined.id);
+      if (!this.#serveWaiting(place, listener, pace)) return false;
+      if (pace !== null && pace.isOver() && begun.ran < reader.count) return false;
+    }
+    if (begun.ran !== reader.count) {
+      throw unreadableEntry(entry.index, `${begun.ran} of ${reader.count} records`);
+    }
+    return true;
+  }
+
+  #runCommand(reply: Reply, listener: ApplyListener, client: WriteClient | undefined): void {
+    const { buffer, recordStart, recordEnd } = this.#reader;
+    const context = this.#context;
+    context.reply = reply;
+    const start = context.takeMarks(buffer, recordStart, recordEnd);
+    if (isTransaction(buffer, recordStart, recordEnd)) {
+      this.#transactions.run(context, listener, client);
+      return;
+    }
+    if (!readCommandRecord(buffer, start, recordEnd, context.argv)) {
+      reply.error("ERR Protocol error: the record is not a command");
+      return;
+    }
+    context.line = this.members.level >= APPLICATIONS_LEVEL ? this.waiting : undefined;
+    this.keyspace.database = context.database;
+    this.#commands.run(context, listener, client);
+    this.keyspace.database = 0;
+    context.line = undefined;
+  }
+
+  /** A record has run, and with it all that belongs together: whoever waits sees it as a whole. False: some are left. */
+  #serveWaiting(at: ServicePlace, listener: ApplyListener, pace: ApplyPace | null): boolean {
+    this.waiting.work(at, listener, pace);
+    if (this.waiting.isInterrupted) return false;
+    const { reads } = this.changes;
+    return reads === null || !reads.hasReady || reads.serve(pace);
+  }
+
+  #placeOf({ index }: Entry): WritePlace {
+    return { index, timeMs: this.#timeMs, configuration: this.#configuration };
+  }
+
+  #configure(entry: Entry, listener: ApplyListener): void {
+    const before = this.#configuration;
+    this.#configuration = decodeConfiguration(entry.data);
+    this.anchors.keepMembers(this.#configuration);
+    this.#membership.configured(before, this.#configuration);
+    listener.membersChanged(entry.index);
+  }
+
+  /** Users whose time is up at the entry's time. */
+  #expireUsers(index: Index, listener: ApplyListener): void {
+    const outcome = this.users.expire(this.#timeMs);
+    if (outcome.ok && outcome.change !== null) listener.usersChanged(outcome.change, index);
+  }
+
+  #applyExpiry(reader: BatchReader, listener: ApplyListener): void {
+    listener.removing?.("expire-cycle");
+    applyExpiry(this.keyspace, reader, { timeMs: this.#timeMs, changes: this.changes });
+    listener.removing?.(null);
+  }
+
+  #applyEviction(reader: BatchReader, listener: ApplyListener): void {
+    const { maxMemoryPolicy: policy } = this.settings.current;
+    listener.removing?.("eviction-cycle");
+    const removed = applyEviction(this.keyspace, reader, {
+      policy,
+      timeMs: this.#timeMs,
+      changes: this.changes,
+    });
+    listener.removing?.(null);
+    if (removed > 0) listener.evicted?.(removed);
+  }
+}

@@ -1,0 +1,90 @@
+/** What to say of a file that holds something else than what is wanted of it: what that is, and the command that helps. */
+import type { FileKind } from "../files/index.ts";
+import { nameOf, type RawFile } from "./read-files.ts";
+
+export type WantedContents = "certificate" | "authority" | "key" | "list" | "anything";
+
+const NOUNS: Readonly<Record<WantedContents, string>> = {
+  certificate: "certificate",
+  authority: "certificate",
+  key: "private key",
+  list: "revocation list",
+  anything: "certificate, key or revocation list",
+};
+
+/** "-----BEGIN " */
+const PEM_IN_BASE64 = "LS0tLS1CRUdJTi";
+
+/** With which options `openssl pkcs12` gives one part of such a file. */
+const PKCS12_PARTS: Readonly<Record<WantedContents, string>> = {
+  certificate: "-nokeys",
+  authority: "-cacerts -nokeys",
+  key: "-nocerts -nodes",
+  list: "-nokeys",
+  anything: "-nodes",
+};
+
+/** `found` is the label of the first block, the kind of a file that has none, or null for neither. */
+export function fileAdvice(
+  file: RawFile,
+  wanted: WantedContents,
+  found: string | FileKind | null,
+): string {
+  const name = nameOf(file);
+  const noun = NOUNS[wanted];
+  if (found === null) {
+    return file.bytes.includes(PEM_IN_BASE64)
+      ? `${name} is PEM in base64 once more, as kubectl shows a secret: base64 -d ${shellWord(file.path)} > node.pem`
+      : `${name} holds no ${noun} in PEM form.`;
+  }
+  if (typeof found === "string") {
+    if (found === "PKCS12")
+      return `${name} is a PKCS#12 file (.p12, .pfx): ${pkcs12(file, wanted)}.`;
+    const advice = adviceOn(found, file, wanted);
+    return `${name} holds no ${noun} (it holds: ${found.toLowerCase()})${advice === "" ? "" : `: ${advice}`}.`;
+  }
+  switch (found.id) {
+    case "pkcs12":
+      return `${name} is ${found.name}: ${pkcs12(file, wanted)}.`;
+    case "javaKeyStore":
+      return `${name} is ${found.name}: take the PEM out of it: keytool -importkeystore -srckeystore ${shellWord(file.path)} -destkeystore node.p12 -deststoretype pkcs12, then openssl pkcs12 -in node.p12 ${PKCS12_PARTS[wanted]} -out node.pem.`;
+    case "der":
+      return `${name} is in DER form and cut off or damaged: copy it anew, as a binary file.`;
+    default:
+      return `${name} is ${found.name}, not PEM: name the file with the ${noun} itself.`;
+  }
+}
+
+/** Those of Windows Server before 2022 need `-legacy` with OpenSSL 3. */
+function pkcs12({ path }: RawFile, wanted: WantedContents): string {
+  return `turn it into PEM with openssl pkcs12 -in ${shellWord(path)} ${PKCS12_PARTS[wanted]} -out node.pem (older ones need -legacy)`;
+}
+
+function adviceOn(label: string, { path, bytes }: RawFile, wanted: WantedContents): string {
+  const form = bytes.includes("-----BEGIN ") ? "" : "-inform der ";
+  switch (label) {
+    case "PKCS7":
+    case "PKCS #7 SIGNED DATA":
+    case "CMS":
+      return wanted === "key"
+        ? "the key is in the file that was made before the certificate was asked for"
+        : `take the certificates out of it with openssl pkcs7 ${form}-in ${shellWord(path)} -print_certs -out node.pem`;
+    case "CERTIFICATE REQUEST":
+    case "NEW CERTIFICATE REQUEST":
+      return wanted === "key"
+        ? "the key was made together with it, in another file"
+        : "that is what an authority is asked with; give the certificate that it made of it";
+    case "CERTIFICATE":
+    case "PUBLIC KEY":
+      return wanted === "key" ? "are certificate and key swapped?" : "";
+    default:
+      return label.endsWith("PRIVATE KEY") && wanted !== "list"
+        ? "are certificate and key swapped?"
+        : "";
+  }
+}
+
+/** Commands are there to be copied, and paths have spaces. */
+function shellWord(path: string): string {
+  return /^[\w./:@+-]+$/.test(path) ? path : `'${path.replaceAll("'", String.raw`'\''`)}'`;
+}

@@ -1,0 +1,266 @@
+/**
+ * The answers of language models that this node's keyspace holds, found by meaning, by question and by id. It is derived from the
+ * keyspace and follows it:
+ *
+ *   keys that change ─▶ key-follower ─▶ answer-table (main thread: which there are)
+ *                                            └─▶ vector-feeder ─▶ vectors-thread (another thread: their vectors)
+ *   search ─▶ vectors-thread: candidates ─▶ compared again as the keyspace has them now
+ */
+import type { Worker } from "node:worker_threads";
+import type { ServerLogger } from "../../platform/logging/server-logger.ts";
+import { DurationCounts } from "../../platform/os/duration-counts.ts";
+import { eventLoop, type EventLoop } from "../../platform/os/event-loop.ts";
+import { placePrefix, splitAnswerKey, type AnswerPlace } from "./answer-place.ts";
+import { copyEmbedding, DIMENSIONS_MAX, dimensionsIn } from "./answer-record.ts";
+import { AnswerSearch } from "./answer-search.ts";
+import { AnswerTable } from "./answer-table.ts";
+import type {
+  AnswersFacts,
+  AnswersView,
+  FoundAnswer,
+  PlaceFacts,
+  PlaceMember,
+} from "./answers-view.ts";
+import { KeyFollower, type KeyNews } from "./key-follower.ts";
+import { DEFAULT_ANSWER_LIMITS, type AnswerLimits } from "./limits.ts";
+import { NearestOthers } from "./nearest-others.ts";
+import { plainQuestion, plainQuestionIn } from "./question.ts";
+import { NO_ROW } from "./word-rows.ts";
+import { hasDirection } from "./similarity.ts";
+import { StoredAnswers, type StoredState } from "./stored-answers.ts";
+import { VectorFeeder } from "./vector-feeder.ts";
+import { VectorsThread } from "../worker/vectors-thread.ts";
+
+/** While answers are read their vectors get less time: texts are found sooner, and the thread has enough to do. */
+const READING_SHARE = 1 / 4;
+
+export interface AnswerIndexOptions {
+  readonly state: StoredState;
+  readonly news: KeyNews;
+  readonly logger: ServerLogger;
+  readonly limits?: Partial<AnswerLimits>;
+  /** Makes the thread; tests give other ones. */
+  readonly startWorker?: () => Worker;
+  /** The system's own when not given. */
+  readonly loop?: EventLoop;
+}
+
+export class AnswerIndex implements AnswersView, AnswersFacts {
+  readonly searchDurations: DurationCounts = new DurationCounts();
+  readonly #limits: AnswerLimits;
+  readonly #logger: ServerLogger;
+  readonly #stored: StoredAnswers;
+  readonly #follower: KeyFollower;
+  readonly #thread: VectorsThread;
+  readonly #feeder: VectorFeeder;
+  readonly #search: AnswerSearch;
+  readonly #others: NearestOthers;
+  /** The embedding that is being looked at. */
+  readonly #embedding = new Float32Array(DIMENSIONS_MAX);
+  #table = new AnswerTable();
+  #toldOfLimit = false;
+
+  constructor(options: AnswerIndexOptions) {
+    const limits = { ...DEFAULT_ANSWER_LIMITS, ...options.limits };
+    const loop = options.loop ?? eventLoop;
+    this.#limits = limits;
+    this.#logger = options.logger;
+    this.#stored = new StoredAnswers(options.state);
+    this.#thread = new VectorsThread({
+      owners: "answers",
+      logger: options.logger,
+      limits,
+      loop,
+      startWorker: options.startWorker,
+      lost: () => this.#feeder.lost(),
+      roomMade: () => this.#feeder.goOn(),
+    });
+    const parts = { table: () => this.#table, thread: this.#thread, stored: this.#stored };
+    this.#feeder = new VectorFeeder({ ...parts, limits, loop });
+    this.#follower = new KeyFollower({
+      news: options.news,
+      stored: this.#stored,
+      limits,
+      loop,
+      look: (key) => this.#look(key),
+      forget: () => this.#forget(),
+      paused: (hasMore) => this.#feeder.work(hasMore ? READING_SHARE : 1),
+    });
+    this.#search = new AnswerSearch({
+      ...parts,
+      follower: this.#follower,
+      feeder: this.#feeder,
+      durations: this.searchDurations,
+      limits,
+      loop,
+    });
+    this.#others = new NearestOthers({ search: this.#search, stored: this.#stored, limits, loop });
+  }
+
+  /** To be called when the node has its state: to read many answers takes long, so that it is done before somebody asks. */
+  beginIfMany(random: () => number): void {
+    if (this.#stored.areMany(random)) this.#follower.begin();
+  }
+
+  async close(): Promise<void> {
+    this.#follower.close();
+    this.#feeder.close();
+    await this.#thread.close();
+  }
+
+  // ---- what is asked --------------------------------------------------------------------------------------------
+
+  ready(): Promise<void> {
+    return this.#search.ready();
+  }
+
+  nearest(
+    place: AnswerPlace,
+    embedding: Float32Array,
+    count: number,
+    similarityMin?: number,
+  ): Promise<readonly FoundAnswer[]> {
+    return this.#search.nearest(place, embedding, count, similarityMin);
+  }
+
+  within(
+    place: AnswerPlace,
+    embedding: Float32Array,
+    similarityMin: number,
+  ): Promise<readonly FoundAnswer[]> {
+    return this.#search.within(place, embedding, similarityMin);
+  }
+
+  nearestOthers(places: readonly AnswerPlace[]): Promise<readonly number[]> {
+    return this.#others.find(places);
+  }
+
+  toQuestion(place: AnswerPlace, question: string): string | null {
+    this.#follower.look();
+    const plain = plainQuestion(question);
+    let left = this.#limits.sameQuestionsMax;
+    for (const row of this.#table.byQuestion(place, plain)) {
+      if (left-- === 0) break;
+      const key = this.#table.keyOf(row);
+      const value = this.#stored.living(key);
+      if (value !== null && this.#questionIn(value) === plain) return key;
+    }
+    return null;
+  }
+
+  byId(id: string): string | null {
+    this.#follower.look();
+    for (const row of this.#table.byId(id)) {
+      const key = this.#table.keyOf(row);
+      if (this.#stored.living(key) !== null) return key;
+    }
+    return null;
+  }
+
+  dimensionsOf(place: AnswerPlace): number | null {
+    this.#follower.look();
+    return this.#table.spaces.dimensionsOf(placePrefix(place));
+  }
+
+  memberOf(place: AnswerPlace, dimensions: number): PlaceMember | null {
+    this.#follower.look();
+    const space = this.#table.spaces.find(placePrefix(place), dimensions);
+    if (space === null) return null;
+    const key = this.#table.keyOf(space.last);
+    const living = this.#stored.living(key);
+    const value = living ?? this.#stored.present(key);
+    const isOne = value !== null && dimensionsIn(value) === dimensions;
+    return isOne ? { key, isLiving: living !== null } : null;
+  }
+
+  get isCurrent(): boolean {
+    this.#follower.look();
+    return !this.#follower.isBehind;
+  }
+
+  places(): Iterable<PlaceFacts> {
+    this.#follower.look();
+    return this.#table.spaces.places();
+  }
+
+  get changeCount(): number {
+    return this.#follower.changeCount;
+  }
+
+  get count(): number {
+    this.#follower.look();
+    return this.#table.count;
+  }
+
+  // ---- what can be said without asking --------------------------------------------------------------------------
+
+  get knownAnswers(): number {
+    return this.#table.count;
+  }
+
+  get knownPlaces(): number {
+    return this.#table.spaces.placeCount;
+  }
+
+  get tableBytes(): number {
+    return this.#table.usedBytes;
+  }
+
+  get vectorBytes(): number {
+    return this.#thread.usedBytes;
+  }
+
+  get vectorLosses(): number {
+    return this.#thread.lossCount;
+  }
+
+  get searchRefusal(): string | null {
+    return this.#thread.refusal;
+  }
+
+  // ---- what changes ---------------------------------------------------------------------------------------------
+
+  #look(key: string): void {
+    const names = splitAnswerKey(key);
+    if (names === null) return;
+    const { prefix, id } = names;
+    const former = this.#table.find(prefix, id);
+    if (former !== NO_ROW) {
+      this.#feeder.leaves(this.#table.spaceOf(former), former);
+      this.#table.remove(former);
+    }
+    const value = this.#stored.present(key);
+    if (value === null) return;
+    const dimensions = copyEmbedding(value, this.#embedding);
+    const embedding = this.#embedding.subarray(0, dimensions);
+    if (!hasDirection(embedding)) return;
+    if (!this.#hasRoomFor(prefix, dimensions)) return this.#tellOfLimit();
+    const row = this.#table.add(prefix, id, { dimensions, question: this.#questionIn(value) });
+    this.#feeder.added(this.#table.spaceOf(row), row);
+  }
+
+  #hasRoomFor(prefix: string, dimensions: number): boolean {
+    const { count, spaces } = this.#table;
+    const { answersMax, spacesMax } = this.#limits;
+    if (count >= answersMax) return false;
+    return spaces.count < spacesMax || spaces.find(prefix, dimensions) !== null;
+  }
+
+  #forget(): void {
+    this.#table = new AnswerTable();
+    this.#feeder.forget();
+    this.#thread.clear();
+  }
+
+  #questionIn(value: Buffer): string | null {
+    return plainQuestionIn(value, this.#limits.questionBytesMax);
+  }
+
+  #tellOfLimit(): void {
+    if (this.#toldOfLimit) return;
+    this.#toldOfLimit = true;
+    const { answersMax, spacesMax } = this.#limits;
+    const text = "more answers are stored than can be found at this node";
+    this.#logger.warn({ answersMax, spacesMax }, text);
+  }
+}

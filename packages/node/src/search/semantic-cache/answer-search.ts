@@ -1,0 +1,245 @@
+/**
+ * Searches by meaning. The thread with the vectors names candidates, which are then compared in full precision as the keyspace has
+ * them now: what is gone or has expired is not found, and hides nothing that is there.
+ */
+import type { DurationCounts } from "../../platform/os/duration-counts.ts";
+import type { EventLoop } from "../../platform/os/event-loop.ts";
+import { Turns } from "../../platform/os/turns.ts";
+import { escapedId, placePrefix, type AnswerPlace } from "./answer-place.ts";
+import { copyEmbedding, DIMENSIONS_MAX } from "./answer-record.ts";
+import type { AnswerSpace } from "./answer-space.ts";
+import type { AnswerTable } from "./answer-table.ts";
+import type { FoundAnswer } from "./answers-view.ts";
+import { AnswersError } from "./errors.ts";
+import type { KeyFollower } from "./key-follower.ts";
+import type { AnswerLimits } from "./limits.ts";
+import { SearchLimit, type Deadline } from "./search-limit.ts";
+import { cosine, hasDirection } from "./similarity.ts";
+import type { StoredAnswers } from "./stored-answers.ts";
+import type { VectorFeeder } from "./vector-feeder.ts";
+import type { VectorSearch } from "../worker/vector-messages.ts";
+import type { VectorsThread } from "../worker/vectors-thread.ts";
+import { leadsClearly } from "../../engine/vectors/rough-order.ts";
+
+export interface AnswerSearchPorts {
+  /** Another one when all answers have been forgotten. */
+  table(): AnswerTable;
+  readonly follower: KeyFollower;
+  readonly feeder: VectorFeeder;
+  readonly thread: VectorsThread;
+  readonly stored: StoredAnswers;
+  readonly durations: DurationCounts;
+  readonly limits: AnswerLimits;
+  readonly loop: EventLoop;
+}
+
+interface Wanted {
+  readonly similarityMin: number;
+  /** Called before each further piece of work; throws when nobody waits for it any more. */
+  readonly goesOn: () => void;
+}
+
+interface Candidates {
+  /** Those that the thread has named and that are there, in its order: there can be millions. */
+  readonly found: FoundAnswer[];
+  readonly namedCount: number;
+}
+
+/** The thread's order is about right: so many more candidates than wanted have the right ones among them. */
+const SPARE_CANDIDATES = 14;
+const CANDIDATES_PER_ANSWER = 2;
+/** When too many of them were gone, or the thread can not tell them apart. */
+const MORE_CANDIDATES = 4;
+/** The thread's similarities are off by no more: a miss by more stays one. */
+const ROUGHNESS = 0.03;
+/** The thread counts in float32. */
+const ROUNDING = 1e-6;
+
+export class AnswerSearch {
+  readonly #ports: AnswerSearchPorts;
+  readonly #limit: SearchLimit;
+  readonly #turns: Turns;
+  /** The embedding that is being compared. */
+  readonly #embedding = new Float32Array(DIMENSIONS_MAX);
+
+  constructor(ports: AnswerSearchPorts) {
+    this.#ports = ports;
+    this.#turns = new Turns(ports.loop);
+    this.#limit = new SearchLimit(ports.limits, ports.loop, () => this.#lateError());
+  }
+
+  ready(): Promise<void> {
+    return this.#limit.run(() => this.#ports.follower.caughtUp());
+  }
+
+  nearest(
+    place: AnswerPlace,
+    embedding: Float32Array,
+    count: number,
+    similarityMin = -1,
+  ): Promise<readonly FoundAnswer[]> {
+    const query = embedding.slice();
+    return this.#search(place, query, (space, deadline) => {
+      return this.#nearest(space, query, { count, similarityMin, goesOn: deadline.check });
+    });
+  }
+
+  within(
+    place: AnswerPlace,
+    embedding: Float32Array,
+    similarityMin: number,
+  ): Promise<readonly FoundAnswer[]> {
+    const query = embedding.slice();
+    return this.#search(place, query, async (space, deadline) => {
+      const least = similarityMin - ROUNDING;
+      const search = { kind: "within", space: space.number, query, similarityMin: least } as const;
+      const wanted = { similarityMin, goesOn: deadline.renew };
+      return (await this.#candidates(space, search, wanted))?.found ?? null;
+    });
+  }
+
+  /** Keys of some answers, taken at equal distances from all of a place; at most `count`. */
+  some(place: AnswerPlace, count: number): Promise<readonly string[]> {
+    const prefix = placePrefix(place);
+    return this.#limit.run(() =>
+      this.#inSpace(
+        ({ spaces }) => spaces.find(prefix, spaces.facts(prefix)?.dimensions ?? 0),
+        async (space) => {
+          const table = this.#ports.table();
+          const { time } = table;
+          const search = { kind: "some", space: space.number, count } as const;
+          const rows = await this.#ports.thread.find(search);
+          if (rows === null) return null;
+          const there = [...rows].filter((row) => table.wasThere(row, space, time));
+          return there.map((row) => table.keyOf(row));
+        },
+      ),
+    );
+  }
+
+  #search(
+    place: AnswerPlace,
+    query: Float32Array,
+    search: (space: AnswerSpace, deadline: Deadline) => Promise<readonly FoundAnswer[] | null>,
+  ): Promise<readonly FoundAnswer[]> {
+    return this.#limit.run(async (deadline) => {
+      if (!hasDirection(query)) return [];
+      const prefix = placePrefix(place);
+      const { loop } = this.#ports;
+      const sinceMs = loop.nowMs();
+      const found = await this.#inSpace(
+        ({ spaces }) => spaces.find(prefix, query.length),
+        (space) => search(space, deadline),
+      );
+      this.#ports.durations.add((loop.nowMs() - sinceMs) / 1000);
+      return found;
+    });
+  }
+
+  /** `search` says null when the thread was lost under its hands. It is done again then, and when all answers were forgotten. */
+  async #inSpace<Found>(
+    spaceOf: (table: AnswerTable) => AnswerSpace | null,
+    search: (space: AnswerSpace) => Promise<readonly Found[] | null>,
+  ): Promise<readonly Found[]> {
+    const { follower, feeder, loop } = this.#ports;
+    for (;;) {
+      await follower.caughtUp();
+      const table = this.#ports.table();
+      const space = spaceOf(table);
+      if (space !== null) await feeder.sent(space);
+      const found = space === null ? [] : await search(space);
+      if (found !== null && table === this.#ports.table()) return found;
+      await new Promise<void>((resolve) => loop.soon(resolve));
+    }
+  }
+
+  async #nearest(
+    space: AnswerSpace,
+    query: Float32Array,
+    { count, similarityMin, goesOn }: Wanted & { readonly count: number },
+  ): Promise<readonly FoundAnswer[] | null> {
+    if (count < 1) return [];
+    let wanted = Math.min(count, space.count) * CANDIDATES_PER_ANSWER + SPARE_CANDIDATES;
+    let kind: "rivals" | "nearest" = count === 1 ? "rivals" : "nearest";
+    // At first whatever is near: of a miss it is counted how near it came.
+    let least = -1;
+    for (;;) {
+      const search = { kind, space: space.number, query, count: wanted, similarityMin: least };
+      const candidates = await this.#candidates(space, search, { similarityMin: -1, goesOn });
+      if (candidates === null) return null;
+      const { found, namedCount } = candidates;
+      if (count === 1 && this.#needsMoreRivals(candidates, wanted, similarityMin)) {
+        goesOn();
+        wanted = Math.min(wanted * MORE_CANDIDATES, this.#ports.limits.rivalsMax);
+        continue;
+      }
+      // Who was left out could not be nearer than a rival: but that one may be gone.
+      const isEnough =
+        kind === "rivals"
+          ? found.length === namedCount
+          : found.length >= count || namedCount < wanted || wanted >= space.count;
+      if (isEnough) {
+        return found.sort((one, other) => other.similarity - one.similarity).slice(0, count);
+      }
+      goesOn();
+      if (kind === "nearest") wanted *= MORE_CANDIDATES;
+      least = similarityMin;
+      kind = "nearest";
+    }
+  }
+
+  /** All `wanted` may be the very nearest, and so may those behind them. */
+  #needsMoreRivals({ found, namedCount }: Candidates, wanted: number, least: number): boolean {
+    if (namedCount < wanted || wanted >= this.#ports.limits.rivalsMax) return false;
+    const similarities = found.map(({ similarity }) => similarity);
+    const best = Math.max(...similarities);
+    const matters = best >= least - ROUGHNESS && best < 1 - ROUNDING;
+    return matters && !leadsClearly(best, similarities);
+  }
+
+  /** Null: the thread was lost. */
+  async #candidates(
+    space: AnswerSpace,
+    search: Exclude<VectorSearch, { readonly kind: "some" }>,
+    { similarityMin, goesOn }: Wanted,
+  ): Promise<Candidates | null> {
+    const { thread, limits, loop } = this.#ports;
+    const table = this.#ports.table();
+    const { time } = table;
+    const rows = await thread.find(search);
+    if (rows === null) return null;
+    const found: FoundAnswer[] = [];
+    let endsAtMs = loop.nowMs() + limits.sliceMs;
+    for (const row of rows) {
+      if (loop.nowMs() >= endsAtMs) {
+        await this.#turns.next();
+        goesOn();
+        endsAtMs = loop.nowMs() + limits.sliceMs;
+      }
+      // Its row may be another answer's by now.
+      if (!table.wasThere(row, space, time)) continue;
+      const answer = this.#compare(space, table.idOf(row), search.query);
+      if (answer !== null && answer.similarity >= similarityMin) found.push(answer);
+    }
+    return { found, namedCount: rows.length };
+  }
+
+  /** Null: it is gone. Its similarity is not a number when its key has now an embedding without direction. */
+  #compare(space: AnswerSpace, id: string, query: Float32Array): FoundAnswer | null {
+    const key = space.prefix + escapedId(id);
+    const value = this.#ports.stored.living(key);
+    if (value === null || copyEmbedding(value, this.#embedding) !== query.length) return null;
+    return { key, id, similarity: cosine(query, this.#embedding) };
+  }
+
+  #lateError(): AnswersError {
+    const { follower, feeder, limits } = this.#ports;
+    if (!follower.isBehind && !feeder.isBehind) {
+      const text = `answers could not be searched within ${limits.searchMsMax} ms; try again in a moment`;
+      return new AnswersError("TOO_SLOW", text);
+    }
+    const { count } = this.#ports.table();
+    const text = `this node is still reading its answers, ${count} up to now; try again in a moment`;
+    return new AnswersError("STILL_READING", text);
+  }
+}

@@ -1,0 +1,190 @@
+/**
+ * Follows the keys of answers: hears of those that change, and at first walks through all. Each is looked at in the keyspace later, when
+ * no command is at work there, in slices of a turn of the event loop.
+ */
+import type { KeyEvent } from "../../engine/commands/key-event.ts";
+import type { EventLoop } from "../../platform/os/event-loop.ts";
+import { byteString } from "../../engine/resp/byte-strings.ts";
+import type { KeyHearer } from "../../engine/state-machine/key-changes.ts";
+import { AnswersError } from "./errors.ts";
+import type { AnswerLimits } from "./limits.ts";
+import { mayBeAnswerKey, type StoredAnswers } from "./stored-answers.ts";
+import { WaitingKeys } from "./waiting-keys.ts";
+
+/** What is heard of keys; see KeyHearer. */
+export type KeyListener = Omit<KeyHearer, "listens">;
+
+/** Tells of keys that change. While nobody listens, a write costs nothing more. */
+export interface KeyNews {
+  listen(listener: KeyListener): void;
+  leave(listener: KeyListener): void;
+}
+
+export interface FollowerPorts {
+  readonly news: KeyNews;
+  readonly stored: StoredAnswers;
+  readonly limits: AnswerLimits;
+  readonly loop: EventLoop;
+  /** The key may have another value, or none. */
+  look(key: string): void;
+  /** All keys are gone, or are others. */
+  forget(): void;
+  /** No more keys are looked at for now. `hasMore`: but soon. */
+  paused(hasMore: boolean): void;
+}
+
+interface Waiter {
+  /** So many keys are to be taken before. */
+  readonly heard: number;
+  readonly resolve: () => void;
+  readonly reject: (error: AnswersError) => void;
+}
+
+/** These leave the value as it is. */
+const KEEPING: ReadonlySet<string> = new Set(["new", "expire", "persist"]);
+
+export class KeyFollower implements KeyListener {
+  /** Of what it has heard. */
+  changeCount = 0;
+  readonly #ports: FollowerPorts;
+  readonly #waiting = new WaitingKeys();
+  #waiters: Waiter[] = [];
+  /** Where the walk through all keys is; null: it is over. */
+  #cursor: bigint | null = null;
+  #hasBegun = false;
+  #isPlanned = false;
+  #isClosed = false;
+
+  constructor(ports: FollowerPorts) {
+    this.#ports = ports;
+  }
+
+  /** There are keys that it has still to look at. */
+  get isBehind(): boolean {
+    return this.#cursor !== null || this.#waiting.count > 0;
+  }
+
+  /** Listens from now on. */
+  begin(): void {
+    if (this.#hasBegun || this.#isClosed) return;
+    this.#hasBegun = true;
+    this.#ports.news.listen(this);
+    this.walk();
+  }
+
+  /** All keys are looked at, anew. */
+  walk(): void {
+    this.#cursor = 0n;
+    this.#plan();
+  }
+
+  /** Looks at what has changed, for a slice at most. */
+  look(): void {
+    this.begin();
+    if (this.#waiting.count > 0) this.#work();
+  }
+
+  /** Resolves when everything was looked at that has changed up to now. */
+  caughtUp(): Promise<void> {
+    if (this.#isClosed) return Promise.reject(closedError());
+    this.look();
+    const { heard } = this.#waiting;
+    if (this.#hasTaken(heard)) return Promise.resolve();
+    return new Promise((resolve, reject) => this.#waiters.push({ heard, resolve, reject }));
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#ports.news.leave(this);
+    this.#waiting.clear();
+    this.#cursor = null;
+    for (const { reject } of this.#waiters.splice(0)) reject(closedError());
+  }
+
+  // ---- changes --------------------------------------------------------------------------------------------------
+
+  keyChanged(): void {
+    // Told again below, with its name.
+  }
+
+  keyEvent(
+    buffer: Uint8Array,
+    start: number,
+    end: number,
+    _kind: KeyEvent,
+    event: string,
+    database: number,
+  ): void {
+    if (database !== 0) return;
+    if (!mayBeAnswerKey(buffer, start, end) || KEEPING.has(event)) return;
+    if (this.#waiting.count === this.#ports.limits.answersMax) this.stateReplaced();
+    this.changeCount++;
+    this.#waiting.add(byteString(buffer, start, end));
+    this.#plan();
+  }
+
+  allChanged(database: number | null): void {
+    if ((database ?? 0) === 0) this.stateReplaced();
+  }
+
+  stateReplaced(): void {
+    this.changeCount++;
+    this.#forget();
+    this.walk();
+  }
+
+  #forget(): void {
+    this.#waiting.clear();
+    this.#ports.forget();
+  }
+
+  // ---- slices ---------------------------------------------------------------------------------------------------
+
+  #plan(): void {
+    if (this.#isPlanned || this.#isClosed) return;
+    this.#isPlanned = true;
+    this.#ports.loop.soon(() => {
+      this.#isPlanned = false;
+      if (!this.#isClosed) this.#work();
+    });
+  }
+
+  #work(): void {
+    const { limits, loop } = this.#ports;
+    const endsAtMs = loop.nowMs() + limits.sliceMs;
+    // One step at least: the machine may stand still for the whole slice.
+    let hasMore = this.#step();
+    while (hasMore && loop.nowMs() < endsAtMs) hasMore = this.#step();
+    this.#ports.paused(hasMore);
+    this.#tellWaiters();
+    if (hasMore) this.#plan();
+  }
+
+  /** False: there is nothing to do. */
+  #step(): boolean {
+    const key = this.#waiting.take();
+    if (key !== null) {
+      this.#ports.look(key);
+      return true;
+    }
+    if (this.#cursor === null) return false;
+    const next = this.#ports.stored.walk(this.#cursor, (found) => this.#ports.look(found));
+    this.#cursor = next === 0n ? null : next;
+    return true;
+  }
+
+  #hasTaken(heard: number): boolean {
+    return this.#cursor === null && this.#waiting.taken >= heard;
+  }
+
+  #tellWaiters(): void {
+    if (this.#waiters.length === 0) return;
+    const waiters = this.#waiters;
+    this.#waiters = waiters.filter(({ heard }) => !this.#hasTaken(heard));
+    for (const { heard, resolve } of waiters) if (this.#hasTaken(heard)) resolve();
+  }
+}
+
+function closedError(): AnswersError {
+  return new AnswersError("CLOSED", "this node is stopping and does not look for answers any more");
+}

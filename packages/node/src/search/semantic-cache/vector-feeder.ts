@@ -1,0 +1,216 @@
+/**
+ * Sends the vectors of answers to their thread, which takes longer to take them than the table to know of them. They stay in the
+ * keyspace until it has room. What somebody searches comes first, small places before large ones.
+ */
+import type { EventLoop } from "../../platform/os/event-loop.ts";
+import { copyEmbedding, DIMENSIONS_MAX } from "./answer-record.ts";
+import type { AnswerSpace } from "./answer-space.ts";
+import type { AnswerTable } from "./answer-table.ts";
+import { AnswersError } from "./errors.ts";
+import type { AnswerLimits } from "./limits.ts";
+import { NO_ROW } from "./word-rows.ts";
+import { hasDirection } from "./similarity.ts";
+import type { StoredAnswers } from "./stored-answers.ts";
+import type { VectorsThread } from "../worker/vectors-thread.ts";
+
+export interface FeederPorts {
+  /** Another one when all answers have been forgotten. */
+  table(): AnswerTable;
+  readonly thread: VectorsThread;
+  readonly stored: StoredAnswers;
+  readonly limits: AnswerLimits;
+  readonly loop: EventLoop;
+}
+
+interface Search {
+  readonly space: AnswerSpace;
+  /** Of the table, when it was asked for. */
+  readonly time: number;
+  readonly resolve: () => void;
+  readonly reject: (error: AnswersError) => void;
+}
+
+export class VectorFeeder {
+  readonly #ports: FeederPorts;
+  readonly #embedding = new Float32Array(DIMENSIONS_MAX);
+  #searches: Search[] = [];
+  /** Spaces with new answers, in the order in which they came. */
+  #firstInLine: AnswerSpace | null = null;
+  #lastInLine: AnswerSpace | null = null;
+  /** Counts the threads: a new one has nothing. */
+  #thread = 1;
+  /** Spaces from this number on have had nothing sent to the new thread, unless they were asked for; 0: there are none. */
+  #lostFrom = 0;
+  #isPlanned = false;
+
+  constructor(ports: FeederPorts) {
+    this.#ports = ports;
+  }
+
+  /** Some vectors are still to be sent. */
+  get isBehind(): boolean {
+    return this.#next() !== null;
+  }
+
+  /** `row` is the youngest of `space`. */
+  added(space: AnswerSpace, row: number): void {
+    if (this.#unsentOf(space) === NO_ROW) space.unsent = row;
+    this.#putInLine(space);
+  }
+
+  /** `row` is about to leave `space`. */
+  leaves(space: AnswerSpace, row: number): void {
+    if (this.#unsentOf(space) === row) space.unsent = this.#ports.table().after(row);
+    this.#ports.thread.remove(space.number, row);
+  }
+
+  /** Resolves when the thread was sent all vectors that the space has now. Rejects when there will be no thread for a while. */
+  sent(space: AnswerSpace): Promise<void> {
+    const refusal = this.#refusal();
+    if (refusal !== null) return Promise.reject(refusal);
+    const { time } = this.#ports.table();
+    if (this.#isSent(space, time)) return Promise.resolve();
+    return new Promise((resolve, reject) => {
+      this.#searches.push({ space, time, resolve, reject });
+      this.#plan();
+    });
+  }
+
+  /** The thread has room again. */
+  goOn(): void {
+    this.#plan();
+  }
+
+  /** All vectors that were sent are gone with the thread. */
+  lost(): void {
+    this.#thread++;
+    this.#lostFrom = 1;
+    const refusal = this.#refusal();
+    if (refusal === null) return;
+    for (const { reject } of this.#searches.splice(0)) reject(refusal);
+  }
+
+  #refusal(): AnswersError | null {
+    const { refusal } = this.#ports.thread;
+    if (refusal === null) return null;
+    return new AnswersError("NO_VECTORS", `answers are found by their text alone now: ${refusal}`);
+  }
+
+  close(): void {
+    this.forget();
+  }
+
+  /** The table is another one. Who waits has to look there. */
+  forget(): void {
+    this.#thread++;
+    this.#lostFrom = 0;
+    this.#firstInLine = null;
+    this.#lastInLine = null;
+    for (const { resolve } of this.#searches.splice(0)) resolve();
+  }
+
+  // ---- slices ---------------------------------------------------------------------------------------------------
+
+  #plan(): void {
+    if (this.#isPlanned) return;
+    this.#isPlanned = true;
+    this.#ports.loop.soon(() => {
+      this.#isPlanned = false;
+      this.work(1);
+    });
+  }
+
+  /** For this part of a slice, and one vector at least; the rest is done by itself. */
+  work(share: number): void {
+    const { thread, limits, loop } = this.#ports;
+    const endsAtMs = loop.nowMs() + limits.sliceMs * share;
+    let space = this.#next();
+    while (space !== null && thread.hasRoom) {
+      this.#send(space);
+      if (space.unsent === NO_ROW) space = this.#next();
+      if (loop.nowMs() >= endsAtMs) break;
+    }
+    thread.send();
+    this.#tellSearches();
+    if (space !== null && thread.hasRoom) this.#plan();
+  }
+
+  /** The oldest vector that is still to be sent. */
+  #send(space: AnswerSpace): void {
+    const { thread, stored } = this.#ports;
+    const table = this.#ports.table();
+    const row = space.unsent;
+    space.unsent = table.after(row);
+    const value = stored.present(table.keyOf(row));
+    // Something else may stand there by now: the table is about to hear of it.
+    const dimensions = value === null ? 0 : copyEmbedding(value, this.#embedding);
+    if (dimensions !== space.dimensions) return;
+    const embedding = this.#embedding.subarray(0, dimensions);
+    if (hasDirection(embedding)) thread.add(space.number, row, embedding);
+  }
+
+  #tellSearches(): void {
+    if (this.#searches.length === 0) return;
+    const searches = this.#searches;
+    this.#searches = searches.filter(({ space, time }) => !this.#isSent(space, time));
+    for (const { space, time, resolve } of searches) if (this.#isSent(space, time)) resolve();
+  }
+
+  #isSent(space: AnswerSpace, time: number): boolean {
+    const unsent = this.#unsentOf(space);
+    return unsent === NO_ROW || !this.#ports.table().wasThere(unsent, space, time);
+  }
+
+  // ---- whose turn it is -----------------------------------------------------------------------------------------
+
+  #next(): AnswerSpace | null {
+    return this.#smallestSearched() ?? this.#nextInLine() ?? this.#nextLost();
+  }
+
+  #smallestSearched(): AnswerSpace | null {
+    let smallest: AnswerSpace | null = null;
+    for (const { space } of this.#searches) {
+      if (this.#unsentOf(space) === NO_ROW) continue;
+      if (smallest === null || space.count < smallest.count) smallest = space;
+    }
+    return smallest;
+  }
+
+  #nextInLine(): AnswerSpace | null {
+    while (this.#firstInLine !== null) {
+      const space = this.#firstInLine;
+      if (this.#unsentOf(space) !== NO_ROW) return space;
+      this.#firstInLine = space.nextInLine;
+      space.nextInLine = null;
+      space.isInLine = false;
+    }
+    this.#lastInLine = null;
+    return null;
+  }
+
+  #nextLost(): AnswerSpace | null {
+    const { spaces } = this.#ports.table();
+    while (this.#lostFrom > 0) {
+      const space = spaces.byNumber(this.#lostFrom);
+      if (space !== null && this.#unsentOf(space) !== NO_ROW) return space;
+      this.#lostFrom = this.#lostFrom < spaces.lastNumber ? this.#lostFrom + 1 : 0;
+    }
+    return null;
+  }
+
+  #putInLine(space: AnswerSpace): void {
+    if (space.isInLine) return;
+    space.isInLine = true;
+    if (this.#lastInLine === null) this.#firstInLine = space;
+    else this.#lastInLine.nextInLine = space;
+    this.#lastInLine = space;
+  }
+
+  #unsentOf(space: AnswerSpace): number {
+    if (space.thread !== this.#thread) {
+      space.thread = this.#thread;
+      space.unsent = space.first;
+    }
+    return space.unsent;
+  }
+}

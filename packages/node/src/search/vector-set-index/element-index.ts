@@ -1,0 +1,144 @@
+/**
+ * Finds near elements of large vector sets. It is derived from the keyspace, at each node by itself:
+ *
+ *   VSIM ─▶ candidates ─▶ "later"          it answers nothing yet; its client waits
+ *              └▶ element-search ◀══ thread with the vectors ◀── indexed-sets: what is new of the sets that were searched
+ *   VSIM ─▶ candidates ─▶ ids              scored again, as the keyspace has them now
+ */
+import type { Worker } from "node:worker_threads";
+import type { VectorSets } from "@ferrite/storage";
+import { scanCost } from "../../engine/commands/vector-set/scan-cost.ts";
+import type {
+  ElementQuestion,
+  ElementSearchView,
+} from "../../engine/commands/views/element-search-view.ts";
+import type { ServerLogger } from "../../platform/logging/server-logger.ts";
+import { DurationCounts } from "../../platform/os/duration-counts.ts";
+import { eventLoop, type EventLoop } from "../../platform/os/event-loop.ts";
+import { VectorsThread } from "../worker/vectors-thread.ts";
+import { DIMENSIONS_MAX } from "../../engine/vectors/memory-map.ts";
+import { ElementSearch, type AskedQuestion, type FoundElements } from "./element-search.ts";
+import type { IndexedSet } from "./indexed-set.ts";
+import { IndexedSets } from "./indexed-sets.ts";
+import { DEFAULT_ELEMENT_INDEX_LIMITS, type ElementIndexLimits } from "./limits.ts";
+import { hasDirection } from "./row-direction.ts";
+import { StoredSets, type StoredState } from "./stored-sets.ts";
+import { Turns } from "../../platform/os/turns.ts";
+
+export type { FoundElements } from "./element-search.ts";
+
+export interface ElementIndexOptions {
+  readonly state: StoredState;
+  readonly logger: ServerLogger;
+  readonly limits?: Partial<ElementIndexLimits>;
+  /** The system's own when not given. */
+  readonly loop?: EventLoop;
+  /** Makes the thread; tests give other ones. */
+  readonly startWorker?: () => Worker;
+}
+
+/** While a command runs that may wait. */
+interface Offer {
+  readonly found: FoundElements | null;
+  asked: AskedQuestion | null;
+}
+
+export class ElementIndex implements ElementSearchView {
+  readonly searchDurations: DurationCounts = new DurationCounts();
+  readonly #stored: StoredSets;
+  readonly #loop: EventLoop;
+  readonly #thread: VectorsThread;
+  readonly #sets: IndexedSets;
+  readonly #search: ElementSearch;
+  readonly #costAtOnceMax: number;
+  #offer: Offer | null = null;
+
+  constructor(options: ElementIndexOptions) {
+    const limits = { ...DEFAULT_ELEMENT_INDEX_LIMITS, ...options.limits };
+    const loop = options.loop ?? eventLoop;
+    const stored = new StoredSets(options.state);
+    this.#stored = stored;
+    this.#loop = loop;
+    this.#thread = new VectorsThread({
+      owners: "vector-sets",
+      logger: options.logger,
+      limits,
+      loop,
+      startWorker: options.startWorker,
+      lost: () => this.#sets.beginAnew(),
+      roomMade: () => this.#sets.plan(),
+    });
+    const thread = this.#thread;
+    this.#sets = new IndexedSets({ stored, loop, limits, thread });
+    const { sliceMs, costAtOnceMax } = limits;
+    this.#costAtOnceMax = costAtOnceMax;
+    const indexed = (question: AskedQuestion): IndexedSet | null => this.#indexed(question);
+    this.#search = new ElementSearch({
+      stored,
+      loop,
+      thread,
+      turns: new Turns(loop),
+      sliceMs,
+      indexed,
+    });
+  }
+
+  /** Sets that it has vectors of. */
+  get setCount(): number {
+    return this.#sets.count;
+  }
+
+  /** What the vectors take in their thread. */
+  get vectorBytes(): number {
+    return this.#thread.usedBytes;
+  }
+
+  /**
+   * Runs a command that may ask for candidates. Null: it has answered. Else it has not, and is to run again with what this resolves to.
+   */
+  offer(run: () => void, found: FoundElements | null = null): Promise<FoundElements | null> | null {
+    const offer: Offer = { found, asked: null };
+    this.#offer = offer;
+    try {
+      run();
+    } finally {
+      this.#offer = null;
+    }
+    return offer.asked === null ? null : this.#find(offer.asked);
+  }
+
+  async #find(question: AskedQuestion): Promise<FoundElements | null> {
+    const sinceMs = this.#loop.nowMs();
+    const found = await this.#search.find(question);
+    this.searchDurations.add((this.#loop.nowMs() - sinceMs) / 1000);
+    return found;
+  }
+
+  candidates(
+    sets: VectorSets,
+    cost: number,
+    question: () => ElementQuestion,
+  ): Iterable<number> | "all" | "later" {
+    const offer = this.#offer;
+    if (offer === null || cost <= this.#costAtOnceMax) return "all";
+    const { uid } = sets;
+    // Another set may have taken its place.
+    if (offer.found?.uid === uid) return offer.found.ids;
+    offer.asked = { uid, database: this.#stored.database, ...question() };
+    return "later";
+  }
+
+  async close(): Promise<void> {
+    this.#sets.close();
+    await this.#thread.close();
+  }
+
+  #indexed(question: AskedQuestion): IndexedSet | null {
+    const { isExact, vector } = question;
+    if (isExact || vector.length > DIMENSIONS_MAX || !hasDirection(vector)) return null;
+    const sets = this.#stored.open(question);
+    // What is costly with a filter alone needs no index.
+    if (sets === null || scanCost(sets, false) <= this.#costAtOnceMax) return null;
+    return this.#sets.ask(sets, question);
+  }
+}

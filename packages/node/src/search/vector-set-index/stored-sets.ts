@@ -1,0 +1,45 @@
+/** Vector sets as the keyspace has them now. */
+import { ValueType, type KeyspaceApi, type VectorSets } from "@ferrite/storage";
+import { withDatabase } from "../../engine/commands/database.ts";
+
+export interface StoredState {
+  /** Of the state that serves now. */
+  readonly keyspace: KeyspaceApi;
+}
+
+/** Before all time: what has expired is there until it is removed. */
+const NEVER_MS = 0;
+
+export class StoredSets {
+  readonly #state: StoredState;
+
+  constructor(state: StoredState) {
+    this.#state = state;
+  }
+
+  /** In which the command that runs finds its keys. */
+  get database(): number {
+    return this.#state.keyspace.database;
+  }
+
+  /** Another object when a received snapshot brought another state. */
+  get all(): VectorSets {
+    return this.#state.keyspace.vectorSets;
+  }
+
+  /** Opens the set that has this number if the key has it; else null. What is read of it is good until this turn ends. */
+  open(place: {
+    readonly key: Buffer;
+    readonly database: number;
+    readonly uid: number;
+  }): VectorSets | null {
+    const { keyspace } = this.#state;
+    const { key, database, uid } = place;
+    const ref = withDatabase(keyspace, database, () => {
+      return keyspace.find(key, 0, key.length, NEVER_MS);
+    });
+    if (ref === 0 || keyspace.type(ref) !== ValueType.VectorSet) return null;
+    keyspace.vectorSets.open(ref);
+    return keyspace.vectorSets.uid === uid ? keyspace.vectorSets : null;
+  }
+}

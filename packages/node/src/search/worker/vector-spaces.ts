@@ -1,0 +1,167 @@
+/** Vectors as their thread has them, in spaces that whoever owns them tells apart by numbers. */
+import { VectorSpace, type Neighbour } from "../../engine/vectors/vector-space.ts";
+import type {
+  VectorChanges,
+  VectorReport,
+  VectorRows,
+  VectorRequest,
+  VectorSearch,
+} from "./vector-messages.ts";
+
+export class VectorSpaces {
+  /** None is empty. */
+  readonly #spaces = new Map<number, VectorSpace>();
+  readonly #untidy = new Set<VectorSpace>();
+  /** They wait for all that are untidy, whose searches are slow meanwhile. */
+  readonly #unreviewed = new Set<VectorSpace>();
+  /** The space that was searched last while it was untidy, until one is in order; else -1. */
+  #searchedName = -1;
+  #usedBytes = 0;
+
+  get usedBytes(): number {
+    return this.#usedBytes;
+  }
+
+  /** Of vectors that are found one by one as yet, in the space that `work` is at. */
+  get waitingBytes(): number {
+    return this.#next?.waitingBytes ?? 0;
+  }
+
+  /** One that is searched gains by order, and does not wait for another that may be filled for hours. */
+  get #next(): VectorSpace | undefined {
+    const searched = this.#spaces.get(this.#searchedName);
+    if (searched !== undefined && this.#untidy.has(searched)) return searched;
+    const [oldest] = this.#untidy;
+    return oldest;
+  }
+
+  handle(request: VectorRequest): VectorReport {
+    switch (request.kind) {
+      case "change":
+        return { kind: "taken", bytes: this.#take(request.changes), usedBytes: this.#usedBytes };
+      case "clear":
+        this.#spaces.clear();
+        this.#untidy.clear();
+        this.#unreviewed.clear();
+        this.#usedBytes = 0;
+        return { kind: "taken", bytes: 0, usedBytes: 0 };
+      case "drop":
+        this.drop(request.space);
+        return { kind: "taken", bytes: 0, usedBytes: this.#usedBytes };
+      case "rows":
+        this.#takeRows(request.rows);
+        return {
+          kind: "taken",
+          bytes: request.rows.words.byteLength,
+          usedBytes: this.#usedBytes,
+        };
+      default:
+        return { kind: "found", id: request.id, numbers: this.find(request.search) };
+    }
+  }
+
+  /** A small step of putting in order what changes have left. True: there is more to do. */
+  work(): boolean {
+    const space = this.#next;
+    if (space === undefined) return this.#review();
+    const before = space.usedBytes;
+    if (!space.work()) {
+      this.#untidy.delete(space);
+      this.#unreviewed.add(space);
+      this.#searchedName = -1;
+    }
+    this.#usedBytes += space.usedBytes - before;
+    return true;
+  }
+
+  /** By turns: one that changes all the time is never done. */
+  #review(): boolean {
+    const [space] = this.#unreviewed;
+    if (space === undefined) return false;
+    this.#unreviewed.delete(space);
+    const before = space.usedBytes;
+    if (space.review()) this.#unreviewed.add(space);
+    this.#usedBytes += space.usedBytes - before;
+    return this.#unreviewed.size > 0;
+  }
+
+  #take({ words, floats }: VectorChanges): number {
+    let at = 0;
+    for (let word = 0; word < words.length; word += 3) {
+      const end = at + words[word + 2];
+      this.change(words[word], words[word + 1], floats.subarray(at, end));
+      at = end;
+    }
+    return words.byteLength + floats.byteLength;
+  }
+
+  /** Takes out all vectors of a space. It has some, and `work` was never called. */
+  takeAll(name: number): VectorRows {
+    const space = this.#spaces.get(name)!;
+    this.drop(name);
+    return { space: name, dimensions: space.dimensions, words: space.takeAll() };
+  }
+
+  #takeRows({ space: name, dimensions, words }: VectorRows): void {
+    const space = this.#spaces.get(name) ?? this.#newSpace(name, dimensions);
+    const before = space.usedBytes;
+    space.addRows(words);
+    this.#usedBytes += space.usedBytes - before;
+    this.#untidy.add(space);
+  }
+
+  /** An empty vector: there is none with this number any more. */
+  change(name: number, number: number, vector: Float32Array): void {
+    const present = this.#spaces.get(name);
+    // A thread that was started anew is told of the end of vectors that it never had.
+    if (present === undefined && vector.length === 0) return;
+    const space = present ?? this.#newSpace(name, vector.length);
+    const before = space.usedBytes;
+    if (vector.length === 0) space.remove(number);
+    else space.add(number, vector);
+    this.#usedBytes += space.usedBytes - before;
+    this.#untidy.add(space);
+    if (space.size === 0) this.drop(name);
+  }
+
+  /** All its vectors are gone. */
+  drop(name: number): void {
+    const space = this.#spaces.get(name);
+    if (space === undefined) return;
+    this.#usedBytes -= space.usedBytes;
+    this.#spaces.delete(name);
+    this.#unreviewed.delete(space);
+    this.#untidy.delete(space);
+  }
+
+  #newSpace(name: number, dimensions: number): VectorSpace {
+    const space = new VectorSpace(dimensions, undefined, true);
+    this.#spaces.set(name, space);
+    this.#usedBytes += space.usedBytes;
+    return space;
+  }
+
+  get count(): number {
+    return this.#spaces.size;
+  }
+
+  /** How many vectors a space has. */
+  sizeOf(name: number): number {
+    return this.#spaces.get(name)?.size ?? 0;
+  }
+
+  /** Numbers of vectors, best first. */
+  find(search: VectorSearch): Uint32Array {
+    const space = this.#spaces.get(search.space);
+    if (space === undefined) return new Uint32Array(0);
+    if (this.#untidy.has(space)) this.#searchedName = search.space;
+    if (search.kind === "some") return Uint32Array.from(space.some(search.count));
+    if (search.kind === "within") return idsOf(space.within(search.query, search.similarityMin));
+    if (search.kind === "rivals") return idsOf(space.rivals(search.query, search.count));
+    return idsOf(space.nearest(search.query, search.count, search.similarityMin));
+  }
+}
+
+function idsOf(neighbours: readonly Neighbour[]): Uint32Array {
+  return Uint32Array.from(neighbours, ({ id }) => id);
+}

@@ -1,0 +1,261 @@
+/**
+ * Hashing in a thread of its own, behind bounded queues (S25): a flood of wrong passwords takes neither the event loop nor
+ * the thread pool, which carries the log's file system calls elsewhere.
+ *
+ * While passwords are guessed the thread has the lowest priority, and only then: with it, a login on a machine without an idle
+ * core takes half a minute. A thread can not raise its priority again, so a new one takes its place afterwards.
+ *
+ *   change      ACL SETUSER with a password: somebody who is logged in waits        first
+ *   local       logins from this machine                                           \ in turn
+ *   remote      all other logins, fair between addresses                           /
+ *   background  new hashes for passwords whose old ones have become too cheap       when nothing else waits
+ */
+import { Worker } from "node:worker_threads";
+import type { ServerLogger } from "../../../platform/logging/server-logger.ts";
+import { FairQueue } from "./fair-queue.ts";
+import type { HashingAnswer, HashingJob } from "./hashing-job.ts";
+import type { HashingReport, HashingRequest } from "./hashing-worker.ts";
+
+export type HashingLane = "change" | "local" | "remote" | "background";
+
+export interface HashingOrder {
+  readonly lane: HashingLane;
+  /** Under which the job is counted (addressGroup). */
+  readonly address: string;
+  /** Asked when its turn comes: whether the hash is not needed any more, as another one has told what it would. */
+  readonly isAnswered?: () => boolean;
+}
+
+/** answered: see `isAnswered`. busy: too much waits already. failed: the thread was lost, or the service is closed. */
+export type HashingOutcome =
+  | HashingAnswer
+  | { readonly kind: "answered" }
+  | { readonly kind: "busy" }
+  | { readonly kind: "failed" };
+
+/** What users of the service see of it. */
+export interface Hashing {
+  /** Does a job. Takes the digest over: it is wiped, whatever the outcome. Never rejects. */
+  run(job: HashingJob, order: HashingOrder): Promise<HashingOutcome>;
+}
+
+export interface HashingOptions {
+  readonly logger: ServerLogger;
+  /** Jobs that may wait in one lane; default 256. */
+  readonly queueMax?: number;
+  /** Pause before a lost thread is started anew; doubles up to the second one. Default 100 and 10,000. */
+  readonly restartDelayMs?: number;
+  readonly restartDelayMsMax?: number;
+  /** Makes the thread; tests give other ones. */
+  readonly startWorker?: () => Worker;
+  /** A clock that is never set back. */
+  readonly nowMs?: () => number;
+}
+
+interface Pending {
+  readonly job: HashingJob;
+  readonly isAnswered: () => boolean;
+  readonly settle: (outcome: HashingOutcome) => void;
+}
+
+const QUEUE_MAX_DEFAULT = 256;
+const RESTART_DELAY_MS_DEFAULT = 100;
+const RESTART_DELAY_MS_MAX_DEFAULT = 10_000;
+/** Jobs that the thread holds: the second is there when the first is done, however busy the event loop is. */
+const JOBS_AT_ONCE_MAX = 2;
+/** So many wrong passwords without a pause of `CALM_MS` between two of them are guesses. */
+export const GUESSES_MIN = 3;
+export const CALM_MS = 10_000;
+
+export class HashingService implements Hashing {
+  readonly #options: HashingOptions;
+  readonly #lanes: Readonly<Record<HashingLane, FairQueue<Pending>>>;
+  readonly #inWorker = new Map<number, Pending>();
+  #worker: Worker | null = null;
+  #restart: NodeJS.Timeout | null = null;
+  #restartDelayMs: number;
+  #nextId = 1;
+  #localIsNext = true;
+  #isClosed = false;
+  #restarts = 0;
+  /** Since the last pause. */
+  #wrongPasswords = 0;
+  #lastWrongAtMs = 0;
+  #hasLowPriority = false;
+  #hasWarned = false;
+
+  constructor(options: HashingOptions) {
+    this.#options = options;
+    const sizeMax = options.queueMax ?? QUEUE_MAX_DEFAULT;
+    this.#lanes = {
+      change: new FairQueue(sizeMax),
+      local: new FairQueue(sizeMax),
+      remote: new FairQueue(sizeMax),
+      background: new FairQueue(sizeMax),
+    };
+    this.#restartDelayMs = options.restartDelayMs ?? RESTART_DELAY_MS_DEFAULT;
+  }
+
+  /** Starts the thread before there is work for it; else the first job does. */
+  start(): void {
+    if (this.#isClosed || this.#worker !== null || this.#restart !== null) return;
+    const worker = (this.#options.startWorker ?? startHashingWorker)();
+    this.#worker = worker;
+    this.#hasLowPriority = false;
+    worker.unref();
+    worker.on("message", (report: HashingReport) => this.#onReport(worker, report));
+    worker.on("error", (error) => this.#onLost(worker, error.message));
+    worker.on("exit", () => this.#onLost(worker, "it ended unexpectedly"));
+  }
+
+  run(job: HashingJob, order: HashingOrder): Promise<HashingOutcome> {
+    // In memory that both threads see, so that no copy is made on the way which nobody could wipe.
+    const own = { ...job, digest: new Uint8Array(new SharedArrayBuffer(job.digest.length)) };
+    own.digest.set(job.digest);
+    job.digest.fill(0);
+    return new Promise((resolve) => {
+      const pending: Pending = {
+        job: own,
+        isAnswered: order.isAnswered ?? (() => false),
+        settle: (outcome) => {
+          own.digest.fill(0);
+          resolve(outcome);
+        },
+      };
+      if (this.#isClosed) {
+        pending.settle({ kind: "failed" });
+        return;
+      }
+      this.#forgetGuessesWhenCalm();
+      this.#lanes[order.lane].push(order.address, pending)?.settle({ kind: "busy" });
+      this.start();
+      this.#feed();
+    });
+  }
+
+  /** Jobs that wait or are being done. */
+  get waiting(): number {
+    const lanes = Object.values(this.#lanes);
+    return lanes.reduce((sum, lane) => sum + lane.size, this.#inWorker.size);
+  }
+
+  /** How often the thread was lost and started anew. */
+  get restarts(): number {
+    return this.#restarts;
+  }
+
+  /** Ends the thread; what waits is answered "failed". */
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    if (this.#restart !== null) clearTimeout(this.#restart);
+    this.#restart = null;
+    const worker = this.#worker;
+    this.#worker = null;
+    this.#failAll();
+    await worker?.terminate();
+  }
+
+  #forgetGuessesWhenCalm(): void {
+    if (this.waiting > 0 || this.#nowMs() - this.#lastWrongAtMs < CALM_MS) return;
+    this.#wrongPasswords = 0;
+    if (!this.#hasLowPriority) return;
+    const worker = this.#worker;
+    this.#worker = null;
+    void worker?.terminate();
+  }
+
+  #nowMs(): number {
+    return this.#options.nowMs?.() ?? performance.now();
+  }
+
+  #feed(): void {
+    const worker = this.#worker;
+    if (worker === null) return;
+    while (this.#inWorker.size < JOBS_AT_ONCE_MAX) {
+      const pending = this.#next();
+      if (pending === undefined) break;
+      if (pending.isAnswered()) {
+        pending.settle({ kind: "answered" });
+        continue;
+      }
+      const id = this.#nextId++;
+      this.#inWorker.set(id, pending);
+      const lowersPriority = this.#wrongPasswords >= GUESSES_MIN && !this.#hasLowPriority;
+      this.#hasLowPriority ||= lowersPriority;
+      const request: HashingRequest = { id, job: pending.job, lowersPriority };
+      // oxlint-disable-next-line unicorn/require-post-message-target-origin -- a thread has no origin
+      worker.postMessage(request);
+    }
+    // The process does not end while somebody waits for an answer, and is not held by an idle thread.
+    if (this.#inWorker.size > 0) worker.ref();
+    else worker.unref();
+  }
+
+  #next(): Pending | undefined {
+    const { change, local, remote, background } = this.#lanes;
+    if (change.size > 0) return change.shift();
+    const [first, second] = this.#localIsNext ? [local, remote] : [remote, local];
+    this.#localIsNext = !this.#localIsNext;
+    return first.shift() ?? second.shift() ?? background.shift();
+  }
+
+  #onReport(worker: Worker, report: HashingReport): void {
+    if (worker !== this.#worker) return;
+    if (report.kind === "priorityKept") {
+      if (this.#hasWarned) return;
+      this.#hasWarned = true;
+      this.#options.logger.warn(
+        { reason: report.reason },
+        "passwords are hashed at normal priority: floods of logins can slow down other clients",
+      );
+      return;
+    }
+    if (report.answer.kind === "verified" && report.answer.index === -1) {
+      this.#wrongPasswords++;
+      this.#lastWrongAtMs = this.#nowMs();
+    }
+    this.#restartDelayMs = this.#options.restartDelayMs ?? RESTART_DELAY_MS_DEFAULT;
+    const pending = this.#inWorker.get(report.id);
+    this.#inWorker.delete(report.id);
+    pending?.settle(report.answer);
+    this.#feed();
+  }
+
+  /** An error is followed by an exit; the first of them counts. */
+  #onLost(worker: Worker, reason: string): void {
+    if (worker !== this.#worker) return;
+    this.#worker = null;
+    const delayMs = this.#restartDelayMs;
+    const delayMsMax = this.#options.restartDelayMsMax ?? RESTART_DELAY_MS_MAX_DEFAULT;
+    this.#restartDelayMs = Math.min(delayMs * 2, delayMsMax);
+    this.#restarts++;
+    this.#options.logger.error(
+      { reason, delayMs, jobs: this.waiting },
+      "the password hashing thread was lost; starting it anew",
+    );
+    this.#restart = setTimeout(() => {
+      this.#restart = null;
+      this.start();
+      this.#feed();
+    }, delayMs);
+    this.#failAll();
+  }
+
+  #failAll(): void {
+    const inWorker = [...this.#inWorker.values()];
+    this.#inWorker.clear();
+    const queued = Object.values(this.#lanes).flatMap((lane) => lane.drain());
+    for (const pending of [...inWorker, ...queued]) pending.settle({ kind: "failed" });
+  }
+}
+
+function startHashingWorker(): Worker {
+  // The same file kind as this one: source when run from source, build when run from the build.
+  const file = import.meta.url.endsWith(".ts") ? "./hashing-worker.ts" : "./hashing-worker.js";
+  return new Worker(new URL(file, import.meta.url), {
+    execArgv: [],
+    // Passwords can be given by the environment; this thread has no use for it.
+    env: {},
+    name: "ferrite-hashing",
+  });
+}

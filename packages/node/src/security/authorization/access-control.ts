@@ -1,0 +1,295 @@
+/**
+ * The edge's half of access control: may this connection run this request, now, as whom? The other half is in apply,
+ * where a write is judged again when rules have changed since (replica/). Every denial is in ACL LOG, in the counters and
+ * in the audit trail; nothing here waits.
+ *
+ *   request --> nobody? --> credentials honoured? --> expired? --> commands, keys, channels --> rate --> run
+ */
+import { KeyAccess, Verdict } from "@ferrite/acl";
+import type { AccessRequest, User, UserTable } from "@ferrite/acl";
+import type { AuditTrail } from "../audit/audit-trail.ts";
+import { commandDenied } from "../audit/events.ts";
+import type { NumberedCatalogue } from "../../engine/commands/catalogue.ts";
+import type { CommandSpec } from "../../engine/commands/command.ts";
+import type { AccessState } from "../../engine/commands/views/access-state.ts";
+import type { Argv } from "../../engine/resp/argv.ts";
+import type { ClientView } from "../../engine/commands/views/client-view.ts";
+import type {
+  AclLogEntry,
+  AclLogView,
+  UserRefusal,
+} from "../../engine/commands/views/access-view.ts";
+import { auditClient } from "../audit/audit-client.ts";
+import type { ClientAccess } from "./client-access.ts";
+import {
+  ALL_KEYS_DENIED,
+  denialReason,
+  denialText,
+  lateDenialText,
+} from "../../engine/commands/denial.ts";
+import { OperationRate } from "./operation-rate.ts";
+import { AccessRequestFiller, newAccessRequest } from "./request-filler.ts";
+import type { EarlyLogins } from "./early-logins.ts";
+import { isServedWithoutCredentials, reachesSubscribers } from "./without-credentials.ts";
+
+/** Redis' words for a client that has to authenticate first. */
+export const NOAUTH = "NOAUTH Authentication required.";
+
+/** A connection, as access control sees it. */
+export interface AccessSubject extends ClientView {
+  readonly access: ClientAccess;
+}
+
+/** What the rules have denied to whom, and the error that says so. */
+interface Denial {
+  readonly verdict: Verdict;
+  readonly command: CommandSpec;
+  readonly user: User;
+  readonly text: string;
+}
+
+export interface DenialCounters {
+  deniedCommands: number;
+  deniedKeys: number;
+  deniedChannels: number;
+  /** Certificates that named no user that may be used. */
+  deniedCertificates: number;
+}
+
+export interface AccessControlParts {
+  readonly state: AccessState;
+  readonly early: EarlyLogins | null;
+  readonly catalogue: NumberedCatalogue;
+  readonly log: AclLogView;
+  readonly audit: AuditTrail;
+  /** This node's view of the leader's clock: users expire by it. */
+  logicalNowMs(): number;
+  nowMs(): number;
+  /** CLIENT INFO's line of a client, for ACL LOG. */
+  describeClient(client: ClientView): string;
+}
+
+export class AccessControl {
+  readonly counters: DenialCounters = {
+    deniedCommands: 0,
+    deniedKeys: 0,
+    deniedChannels: 0,
+    deniedCertificates: 0,
+  };
+  readonly #parts: AccessControlParts;
+  readonly #filler: AccessRequestFiller;
+  readonly #request: AccessRequest = newAccessRequest();
+  readonly #rate = new OperationRate();
+
+  constructor(parts: AccessControlParts) {
+    this.#parts = parts;
+    this.#filler = new AccessRequestFiller(parts.catalogue);
+  }
+
+  users(): UserTable {
+    return this.#parts.state.users();
+  }
+
+  /** See AccessState. */
+  credentialsRefusal(): string | null {
+    return this.#parts.state.credentialsRefusal();
+  }
+
+  /** Resolves when a request that got `refusal` is to be judged anew; null: that is its answer. */
+  secondChance(command: CommandSpec, refusal: string, sizeBytes: number): Promise<void> | null {
+    if (!refusal.startsWith("LOADING ") || !reachesSubscribers(command)) return null;
+    return this.#parts.early?.turnOf(sizeBytes) ?? null;
+  }
+
+  /** The error of a client that may not run this request now, or null. `wording`: of what the rules deny. */
+  refusal(
+    command: CommandSpec,
+    argv: Argv,
+    client: AccessSubject,
+    wording: typeof denialText = denialText,
+  ): string | null {
+    const user = client.access.userIn(this.#parts.state.users());
+    if (user === null) return this.#withoutLogin(command, client);
+    const refusal = this.#parts.state.credentialsRefusal();
+    if (refusal !== null && !isServedWithoutCredentials(command, refusal)) return refusal;
+    if (user.expiresAtMs > 0 && user.expiresAtMs <= this.#parts.logicalNowMs()) {
+      return this.#withoutLogin(command, client);
+    }
+    if (user.isUnrestricted) return null;
+    const verdict = this.verdictOn(user, command, argv);
+    if (verdict === Verdict.Allowed) return null;
+    return this.#denied(verdict, command, client, user, argv, wording);
+  }
+
+  /** The error of a client that may not run this command with any arguments, or null: most of them are not here yet. */
+  nameRefusal(command: CommandSpec, client: AccessSubject): string | null {
+    const user = client.access.userIn(this.#parts.state.users());
+    if (user === null) return this.#withoutLogin(command, client);
+    if (user.isUnrestricted || user.mayRun(this.#parts.catalogue.idOf(command))) return null;
+    return this.#denied(Verdict.Command, command, client, user);
+  }
+
+  /** Whether the client may run this command with some arguments. Nothing is noted of the question. */
+  mayGive(command: CommandSpec, client: AccessSubject): boolean {
+    const user = client.access.userIn(this.#parts.state.users());
+    if (user === null) return false;
+    return user.isUnrestricted || user.mayRun(this.#parts.catalogue.idOf(command));
+  }
+
+  /** The same of a user, by the command's own name. */
+  allows(user: User, command: string): boolean {
+    if (user.isUnrestricted) return true;
+    const entry = this.#parts.catalogue.find(command);
+    return entry !== undefined && user.mayRun(entry.id);
+  }
+
+  /** See AccessView. `spec`: null for a command that is only foreseen. */
+  refusalOf(name: string, command: string, spec: CommandSpec | null): UserRefusal | null {
+    const { state } = this.#parts;
+    const nowMs = this.#parts.logicalNowMs();
+    const user = state.users().get(name);
+    const hasEnded = user !== undefined && user.expiresAtMs > 0 && user.expiresAtMs <= nowMs;
+    const isSomebody = user?.isEnabled === true && !hasEnded;
+    const unknown = state.credentialsRefusal();
+    const isServed = spec !== null && unknown !== null && isServedWithoutCredentials(spec, unknown);
+    if (unknown !== null && !(isServed && isSomebody)) {
+      return { kind: "unavailable", errorText: unknown };
+    }
+    if (!isSomebody) return { kind: "nobody", errorText: NOAUTH };
+    if (!this.allows(user, command)) {
+      this.counters.deniedCommands++;
+      return { kind: "denied", errorText: denialText(Verdict.Command, command) };
+    }
+    const tooFast = this.#rateRefusalOf(user);
+    return tooFast === null ? null : { kind: "tooFast", errorText: tooFast };
+  }
+
+  /** A write that was allowed when it came was refused when its turn in the log came: it is told like any denial. */
+  deniedLate(
+    command: CommandSpec,
+    errorText: string,
+    client: AccessSubject,
+    isQueued = false,
+  ): void {
+    this.counters.deniedCommands++;
+    const username = client.user ?? "";
+    const clientInfo = this.#parts.describeClient(client);
+    const context = isQueued ? "multi" : "toplevel";
+    const denial = {
+      reason: "command",
+      context,
+      object: command.name,
+      username,
+      clientInfo,
+    } as const;
+    this.#parts.log.add(denial, this.#parts.nowMs());
+    this.#parts.audit.record(
+      commandDenied(auditClient(client), {
+        kind: "command",
+        command: command.name,
+        reason: errorText,
+      }),
+    );
+  }
+
+  /** The same for a command that a script of this client has given. */
+  deniedInScript(denial: Denial, argv: Argv, client: AccessSubject): void {
+    this.verdictOn(denial.user, denial.command, argv);
+    this.#tell(denial, client, "lua");
+  }
+
+  countDenial(verdict: Verdict): void {
+    if (verdict === Verdict.Key) this.counters.deniedKeys++;
+    else if (verdict === Verdict.Channel) this.counters.deniedChannels++;
+    else this.counters.deniedCommands++;
+  }
+
+  /** The error of a user that has run as many commands in this second as it may, or null. Counts the command. */
+  rateRefusal(client: AccessSubject): string | null {
+    const { user } = client.access;
+    return user === null ? null : this.#rateRefusalOf(user);
+  }
+
+  #rateRefusalOf(user: User): string | null {
+    if (user.operationsPerSecondMax === 0) return null;
+    if (this.#rate.take(user, this.#parts.nowMs())) return null;
+    return `ERR this user may run ${user.operationsPerSecondMax} commands per second (ops-per-sec); this one was not run`;
+  }
+
+  /** What the rules say, without consequences: real requests, ACL DRYRUN and EXPLAIN come through here. */
+  verdictOn(user: User, command: CommandSpec, argv: Argv): Verdict {
+    this.#filler.fill(command, argv, this.#request);
+    return user.check(this.#request);
+  }
+
+  /** The request of the last `verdictOn`, valid until the next one. */
+  get judged(): AccessRequest {
+    return this.#request;
+  }
+
+  /** The key or channel that the last `verdictOn` denied, as a byte string; null when it was the command. */
+  deniedName(verdict: Verdict, user: User): string | null {
+    const request = this.#request;
+    if (verdict !== Verdict.Key && verdict !== Verdict.Channel) return null;
+    const keys = verdict === Verdict.Key;
+    const starts = keys ? request.keyStarts : request.channelStarts;
+    const ends = keys ? request.keyEnds : request.channelEnds;
+    const at = user.deniedIndex;
+    return Buffer.from(request.buffer.subarray(starts[at], ends[at])).toString("latin1");
+  }
+
+  #withoutLogin(command: CommandSpec, client: AccessSubject): string | null {
+    if (command.flags.includes("no_auth")) return null;
+    const denial = { kind: "auth", command: command.name, reason: NOAUTH } as const;
+    this.#parts.audit.record(commandDenied(auditClient(client), denial));
+    return NOAUTH;
+  }
+
+  /** `argv`: of the request, unless its command was denied whatever its arguments. */
+  #denied(
+    verdict: Verdict,
+    command: CommandSpec,
+    client: AccessSubject,
+    user: User,
+    argv?: Argv,
+    wording: typeof denialText = denialText,
+  ): string {
+    const isAll =
+      verdict === Verdict.Key && this.#request.keyAccess[user.deniedIndex] === KeyAccess.ReadAll;
+    const ofCommand = argv === undefined ? null : command.unnamedKeysOf?.(argv);
+    const text = isAll ? (ofCommand ?? ALL_KEYS_DENIED) : wording(verdict, command.name);
+    const isQueued = client.transaction.queuedCommands >= 0 || wording === lateDenialText;
+    this.#tell({ verdict, command, user, text }, client, isQueued ? "multi" : "toplevel");
+    return text;
+  }
+
+  /** Of the last `verdictOn`. */
+  #tell(
+    { verdict, command, user, text }: Denial,
+    client: AccessSubject,
+    context: AclLogEntry["context"],
+  ): void {
+    this.countDenial(verdict);
+    const name = this.deniedName(verdict, user);
+    const reason = denialReason(verdict);
+    this.#parts.log.add(
+      {
+        reason,
+        context,
+        object: name ?? command.name,
+        username: user.name,
+        clientInfo: this.#parts.describeClient(client),
+      },
+      this.#parts.nowMs(),
+    );
+    const hasKey = name !== null && verdict === Verdict.Key;
+    this.#parts.audit.record(
+      commandDenied(auditClient(client), {
+        kind: reason,
+        command: command.name,
+        reason: text,
+        ...(hasKey ? { keys: [name] } : {}),
+      }),
+    );
+  }
+}

@@ -1,0 +1,30 @@
+/** Whether a client may go on listening once the rules of its user have changed: it gives no command that could be denied. */
+import type { User } from "@ferrite/acl";
+import type { ClientSubscriptions } from "../../engine/commands/views/client-subscriptions.ts";
+import type { ClientView } from "../../engine/commands/views/client-view.ts";
+
+/** The commands by which it is sent what others do. */
+export function standingCommandsOf({
+  subscriptions,
+  tracking,
+  isMonitor,
+}: ClientView): readonly string[] {
+  const names: string[] = [];
+  if (isMonitor) names.push("monitor");
+  if (tracking?.isBroadcast === true) names.push("client|tracking");
+  if (subscriptions === null) return names;
+  if (subscriptions.channel.size > 0) names.push("subscribe");
+  if (subscriptions.pattern.size > 0) names.push("psubscribe");
+  if (subscriptions.shard.size > 0) names.push("ssubscribe");
+  return names;
+}
+
+export function mayKeepSubscriptions(user: User, subscriptions: ClientSubscriptions): boolean {
+  const { channel, shard, pattern } = subscriptions;
+  const isAllowed = (name: string, isPattern: boolean): boolean =>
+    user.maySubscribe(Buffer.from(name, "latin1"), isPattern);
+  return (
+    [...channel, ...shard].every((name) => isAllowed(name, false)) &&
+    [...pattern].every((name) => isAllowed(name, true))
+  );
+}

@@ -1,0 +1,60 @@
+/** What the audit trail is told of changes of the users. */
+import type { UsersChange } from "@ferrite/acl";
+import type { AuditClient, AuditEvent } from "../audit/audit-trail.ts";
+import { usersChanged, type UsersAction } from "../audit/events.ts";
+import type { UsersOutcome, UsersProposal } from "../../engine/commands/views/access-state.ts";
+
+const ACTIONS: Readonly<Record<UsersProposal["kind"], UsersAction>> = {
+  set: "setuser",
+  delete: "deluser",
+  replace: "load",
+  seed: "seed",
+  policy: "policy",
+};
+
+/** On the node that has proposed it: who asked, and what came of it. */
+export function recordsOfProposal(
+  proposal: UsersProposal,
+  client: AuditClient | null,
+  outcome: UsersOutcome,
+): AuditEvent[] {
+  const facts = { action: ACTIONS[proposal.kind], ...(client === null ? {} : { client }) };
+  if (!outcome.ok) {
+    return [usersChanged({ ...facts, refusal: outcome.errorText + aboutWhom(proposal) })];
+  }
+  const position = { index: outcome.index };
+  if (proposal.kind === "policy") {
+    return [usersChanged({ ...facts, position, after: `acl-new-commands ${proposal.policy}` })];
+  }
+  return outcome.change === null ? [] : recordsOfUsers({ ...facts, position }, outcome.change);
+}
+
+/**
+ * On every node that applies it. What the cluster does by itself has no client whose node could tell; and the node of a client may die
+ * first, or never learn the outcome.
+ */
+export function recordsOfApplied(change: UsersChange, index: number): AuditEvent[] {
+  const { kind } = change;
+  const action = kind === "expire" || kind === "seed" ? kind : "applied";
+  return recordsOfUsers({ action, position: { index } }, change);
+}
+
+/** One for each user. */
+function recordsOfUsers(
+  facts: Parameters<typeof usersChanged>[0],
+  { changed, removed }: UsersChange,
+): AuditEvent[] {
+  return [
+    ...changed.map(({ before, after }) => {
+      const was = before === null ? {} : { before: before.describe() };
+      return usersChanged({ ...facts, ...was, after: after.describe() });
+    }),
+    ...removed.map((user) => usersChanged({ ...facts, before: user.describe() })),
+  ];
+}
+
+/** Names only: a rule that is refused may be a password without its `>`. */
+function aboutWhom(proposal: UsersProposal): string {
+  if (proposal.kind === "set") return ` (about ${proposal.name})`;
+  return proposal.kind === "delete" ? ` (about ${proposal.names.join(" ")})` : "";
+}

@@ -1,0 +1,119 @@
+/** What ferrocache answers at /stats, which is another thing here: on a port of its own it has that name too. */
+import { z } from "zod";
+import { placePrefix } from "../../../search/semantic-cache/answer-place.ts";
+import type { PlaceFacts } from "../../../search/semantic-cache/answers-view.ts";
+import type { UsedKey } from "../semantic-cache/answer-uses.ts";
+import { placeName, SHOWN_PLACES_MAX } from "../semantic-cache/used-answers.ts";
+import { FERROCACHE_STATS_PATH } from "../semantic-cache/stats-path.ts";
+import { askerOf } from "./answers.ts";
+import type { Caller } from "./caller.ts";
+import type { HttpNode } from "./http-node.ts";
+import { route, type HttpRoute } from "./route.ts";
+
+const COUNT = z.int().min(0);
+/** What a ring of partial copies has to do, and a cluster in which every node has all answers has not. */
+const NEVER = {
+  replication_forwards: 0,
+  replication_failures: 0,
+  replication_retries: 0,
+  read_repairs: 0,
+  read_repair_failures: 0,
+  index_rebuilds: 0,
+} as const;
+
+const PLACE = z.object({
+  entry_count: COUNT,
+  dimension: COUNT,
+  oldest_entry_ts: z.null().describe("Not known."),
+  newest_entry_ts: z.null(),
+  total_accesses: COUNT.describe("Of the answers that this node has given most recently."),
+  evicted_ghost_count: COUNT.describe("Always 0: what is deleted is gone."),
+});
+
+const STATS = z.object({
+  entry_count: COUNT,
+  wal_path: z.string().describe("Where the log is."),
+  hnsw: z.object({
+    max_nb_connection: COUNT,
+    ef_construction: COUNT,
+    ef_search: COUNT,
+    dimension: COUNT.nullable().describe("Null: there is none, or several."),
+  }),
+  namespaces: z.record(z.string(), PLACE),
+  counters: z
+    .object({
+      queries_total: COUNT,
+      queries_hit: COUNT,
+      queries_miss: COUNT,
+      hit_rate: z.number().min(0).max(1),
+      inserts_total: COUNT,
+      deletions_total: COUNT,
+      invalidations_total: COUNT,
+      exact_match_hits_total: COUNT,
+      expirations_total: COUNT.describe("Of all keys."),
+      evictions_total: COUNT.describe("Of all keys."),
+      compactions: COUNT,
+      ...Object.fromEntries(Object.keys(NEVER).map((name) => [name, COUNT])),
+    })
+    .describe("Since the start."),
+});
+
+export const answersStatsRoute: HttpRoute = route({
+  method: "GET",
+  path: FERROCACHE_STATS_PATH,
+  summary: "Which answers this node has, and how often it was asked",
+  description: "As ferrocache has it at /stats. With `answers-port` that is its name there.",
+  scopes: ["read", "admin"],
+  command: "info",
+  answer: STATS,
+  run: ({ node, caller }) => stats(node, caller),
+});
+
+function stats(node: HttpNode, caller: Caller): z.infer<typeof STATS> {
+  const { answers, server } = node;
+  const { counts } = answers;
+  const places = answers.places(askerOf(caller), SHOWN_PLACES_MAX);
+  const dimensions = new Set(places.map((place) => place.dimensions));
+  const [dimension = null] = dimensions.size === 1 ? dimensions : [];
+  const queries = counts.hits + counts.misses;
+  return {
+    entry_count: answers.count,
+    wal_path: node.dataDirectory,
+    hnsw: { max_nb_connection: 0, ef_construction: 0, ef_search: 0, dimension },
+    namespaces: namespacesOf(places, answers.uses.byPlace()),
+    counters: {
+      queries_total: queries,
+      queries_hit: counts.hits,
+      queries_miss: counts.misses,
+      hit_rate: counts.hits / (queries || 1),
+      inserts_total: counts.inserts,
+      deletions_total: counts.deletions,
+      invalidations_total: counts.invalidations,
+      exact_match_hits_total: counts.exactHits,
+      expirations_total: server.counters.expiredKeys,
+      evictions_total: server.counters.evictedKeys,
+      compactions: node.snapshotsTaken(),
+      ...NEVER,
+    },
+  };
+}
+
+function namespacesOf(
+  places: readonly PlaceFacts[],
+  uses: ReadonlyMap<string, readonly UsedKey[]>,
+): z.infer<typeof STATS>["namespaces"] {
+  const named = Map.groupBy(places, ({ place }) => placeName(place));
+  const described = Array.from(named, ([name, ofName]) => {
+    const used = ofName.flatMap(({ place }) => uses.get(placePrefix(place)) ?? []);
+    const facts = {
+      entry_count: ofName.reduce((sum, { count }) => sum + count, 0),
+      dimension: ofName[0].dimensions,
+      oldest_entry_ts: null,
+      newest_entry_ts: null,
+      total_accesses: used.reduce((sum, [, { count }]) => sum + count, 0),
+      evicted_ghost_count: 0,
+    };
+    return [name, facts] as const;
+  });
+  return Object.fromEntries(described);
+}

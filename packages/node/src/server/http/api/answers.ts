@@ -1,0 +1,211 @@
+/** Answers of language models, found again by meaning: requests and answers as ferrocache has them. */
+import { z } from "zod";
+import { answerEvents } from "../semantic-cache/answer-events.ts";
+import {
+  readNeighbourhood,
+  readNewAnswer,
+  readQuestion,
+  RESPONSE_BYTES_MAX,
+} from "../semantic-cache/answer-requests.ts";
+import type { Hit } from "../semantic-cache/answer-service.ts";
+import type { Asker } from "../semantic-cache/answers-door.ts";
+import { invalidatedJson } from "../semantic-cache/invalidated-json.ts";
+import { NAME_BYTES_MAX } from "../semantic-cache/request-fields.ts";
+import { parseBody } from "../semantic-cache/parse-body.ts";
+import { usedAnswers } from "../semantic-cache/used-answers.ts";
+import { HttpError } from "../http-error.ts";
+import { HTTP_LIMITS } from "../limits.ts";
+import type { Caller } from "./caller.ts";
+import { EventBytes, JsonBytes, route, type HttpRoute } from "./route.ts";
+
+const EMBEDDING = z.array(z.number()).describe("1 to 4096 numbers, not all of them 0.");
+const THRESHOLD = z.number().describe("Least cosine similarity, from 0 to 1.");
+const MODEL = z.string().describe(`Up to ${NAME_BYTES_MAX} bytes of any characters.`);
+const SCOPE = z.string().nullish().describe("A tenant, say. Answers of one scope are in no other.");
+const CONVERSATION = z.string().nullish();
+const COUNT = z.int().min(0).nullish();
+
+/** Every node has all answers, and nothing has to be repaired. */
+const IGNORED = z.enum(["true", "false"]).optional().describe("Of ferrocache; changes nothing.");
+const QUERY = z.object({ local: IGNORED, repair: IGNORED });
+
+/** Millions of answers take minutes. */
+const INVALIDATION_TIMEOUT_MS = 3_600_000;
+const UNPROCESSABLE = "A field is missing, or of another kind.";
+const SHARED = {
+  runsCommands: true,
+  bodyBytesMax: HTTP_LIMITS.answerBodyBytesMax,
+  query: QUERY,
+} as const;
+
+export const queryRoute: HttpRoute = route({
+  ...SHARED,
+  method: "POST",
+  path: "/query",
+  recordsItself: true,
+  summary: "Find the answer to a question that meant the same",
+  description:
+    "First by the text, then by the embedding; of a conversation first, then of its scope. With `stream` as server-sent events.",
+  scopes: ["read"],
+  command: "get",
+  bodyByHand: {
+    schema: z.object({
+      embedding: EMBEDDING,
+      threshold: THRESHOLD,
+      model_id: MODEL,
+      query_text: z.string().nullish(),
+      cache_scope: SCOPE,
+      conversation_id: CONVERSATION,
+      stream: z.boolean().nullish(),
+    }),
+    parse: parseBody,
+    read: readQuestion,
+  },
+  answer: z.object({
+    hit: z.boolean(),
+    id: z.string().optional(),
+    response: z.string().optional(),
+    similarity: z.number().optional(),
+    exact_match: z.boolean().optional().describe("It was found by its text."),
+    scope: z.enum(["conversation", "global"]).optional().describe("Where, if one was named."),
+  }),
+  hasEvents: true,
+  refusals: { 422: UNPROCESSABLE, 504: "Nobody knows." },
+  run: async ({ node, caller, body }) => {
+    const hit = await node.answers.find(askerOf(caller), body);
+    const scope = body.places.length > 1 && hit !== null ? { scope: scopeOf(hit) } : {};
+    if (!body.isStreamed) return hit === null ? MISS : { ...described(hit), ...scope };
+    if (hit === null) return new EventBytes(answerEvents({ hit: false }, null));
+    const { response: _, ...facts } = described(hit);
+    return new EventBytes(answerEvents({ ...facts, ...scope }, hit.answer));
+  },
+});
+
+const MISS = new JsonBytes(Buffer.from('{"hit":false}'));
+
+export const insertAnswerRoute: HttpRoute = route({
+  ...SHARED,
+  method: "POST",
+  path: "/insert",
+  recordsItself: true,
+  summary: "Keep an answer",
+  description: "Answered when a majority has it.",
+  scopes: ["write"],
+  command: "set",
+  bodyByHand: {
+    schema: z.object({
+      embedding: EMBEDDING,
+      response: z.string().describe(`Up to ${RESPONSE_BYTES_MAX} bytes.`),
+      query_text: z.string(),
+      model_id: MODEL,
+      cache_scope: SCOPE,
+      conversation_id: CONVERSATION,
+      ttl_seconds: COUNT,
+      tokens: COUNT.describe("What the model took to make it."),
+      latency_ms: COUNT.describe("And how long."),
+      parts: z.array(z.string()).nullish().describe("The response as it was streamed."),
+    }),
+    parse: parseBody,
+    read: readNewAnswer,
+  },
+  answer: z.object({ id: z.string(), status: z.literal("ok") }),
+  refusals: {
+    422: UNPROCESSABLE,
+    504: "Nobody knows whether it was kept.",
+    507: "There is no memory for it.",
+  },
+  run: async ({ node, caller, body }) => {
+    const id = await node.answers.insert(askerOf(caller), body);
+    return { id, status: "ok" } as const;
+  },
+});
+
+export const deleteAnswerRoute: HttpRoute = route({
+  ...SHARED,
+  method: "DELETE",
+  path: "/entry/:uuid",
+  recordsItself: true,
+  summary: "Delete an answer",
+  description: "In the whole cluster, through any node.",
+  scopes: ["write"],
+  command: "del",
+  answer: z.object({ deleted: z.literal(true) }),
+  refusals: { 400: "No id.", 404: "There is no such answer.", 504: "Nobody knows." },
+  run: async ({ node, caller, parameters }) => {
+    const { uuid = "" } = parameters;
+    if (uuid.trim() === "") throw new HttpError(400, "uuid is required");
+    if (await node.answers.remove(askerOf(caller), uuid)) return { deleted: true } as const;
+    throw new HttpError(404, "entry not found");
+  },
+});
+
+export const invalidateRoute: HttpRoute = route({
+  ...SHARED,
+  method: "POST",
+  // In the trail with its name: one request can delete all there is.
+  path: "/admin/invalidate",
+  summary: "Delete all answers to questions of a meaning",
+  description: "In the whole cluster. All are gone when it is answered.",
+  scopes: ["admin"],
+  command: "del",
+  bodyByHand: {
+    schema: z.object({
+      embedding: EMBEDDING,
+      threshold: THRESHOLD,
+      model_id: MODEL,
+      cache_scope: SCOPE,
+      conversation_id: CONVERSATION,
+    }),
+    parse: parseBody,
+    read: readNeighbourhood,
+  },
+  answer: z.object({ invalidated_count: z.int(), uuids: z.array(z.string()).readonly() }),
+  refusals: { 422: UNPROCESSABLE, 504: "Nobody knows whether they were deleted." },
+  answerTimeoutMs: INVALIDATION_TIMEOUT_MS,
+  run: async ({ node, caller, body }) => {
+    const uuids = await node.answers.invalidate(askerOf(caller), body);
+    return new JsonBytes(await invalidatedJson(uuids));
+  },
+});
+
+/** Counted with the routes that steer: it reads up to thousands of answers. */
+export const entryStatsRoute: HttpRoute = route({
+  query: QUERY,
+  method: "GET",
+  path: "/admin/entry-stats",
+  summary: "Which answers are given most",
+  description: "By this node, since its start.",
+  scopes: ["admin"],
+  command: "get",
+  answer: z.object({
+    namespaces: z.record(
+      z.string(),
+      z.object({
+        top_entries: z.array(
+          z.object({
+            uuid: z.string(),
+            access_count: z.int(),
+            last_accessed_at: z.int().describe("Unix seconds."),
+            query_text_preview: z.string(),
+          }),
+        ),
+      }),
+    ),
+  }),
+  run: async ({ node, caller }) => ({
+    namespaces: await usedAnswers(node.answers, askerOf(caller)),
+  }),
+});
+
+export function askerOf({ client, session, rights, from }: Caller): Asker {
+  if (rights === null) throw new Error("invariant: only a login comes without rights");
+  return { name: session === null ? client.name : (session.tokenName ?? ""), rights, from };
+}
+
+function described({ id, answer, similarity, isExact }: Hit) {
+  return { hit: true, id, response: answer.answer, similarity, exact_match: isExact };
+}
+
+function scopeOf({ place }: Hit): "conversation" | "global" {
+  return place.conversation === "" ? "global" : "conversation";
+}

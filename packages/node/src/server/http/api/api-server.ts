@@ -1,0 +1,204 @@
+/**
+ * All routes but the probes. It is a server without a port: the listener hands it what no probe answers. It and the routes are
+ * loaded with the first such request, or after the start, so that no start waits for schemas.
+ */
+import { setImmediate as nextTurn } from "node:timers/promises";
+import type { IncomingMessage, ServerResponse } from "node:http";
+import { fastify, type FastifyInstance, type FastifyReply, type FastifyRequest } from "fastify";
+import type { ZodType } from "zod";
+import { dangerousCommand } from "../../../security/audit/events.ts";
+import { HTTP_LIMITS } from "../limits.ts";
+import { NO_COMPILERS } from "../no-compilers.ts";
+import { addConsolePage } from "../console/page-files.ts";
+import type { Caller } from "./caller.ts";
+import { Gate, type GateOptions } from "./gate.ts";
+import { DirectRoutes } from "./direct-routes.ts";
+import { HttpError } from "../http-error.ts";
+import type { HttpNode } from "./http-node.ts";
+import { PROBES } from "./probe-documents.ts";
+import { readBody } from "./read-body.ts";
+import { inputProblem, parsedBody, utf8Body } from "./request-problem.ts";
+import type { HttpRoute } from "./route.ts";
+import { ROUTES } from "./routes.ts";
+import { toldAnswer, toldError, type Told } from "./told.ts";
+
+declare module "fastify" {
+  interface FastifyContextConfig {
+    readonly route?: HttpRoute;
+    /** A file of the console's page: everybody gets it, and nothing else. */
+    readonly isPage?: true;
+    /** Methods of a path that is there, where another one was used. */
+    readonly allowed?: string;
+  }
+}
+
+export interface ApiOptions {
+  readonly node: HttpNode;
+  readonly gate: GateOptions;
+  /** Told about requests that failed because of a defect. */
+  readonly onError: (error: Error) => void;
+}
+
+/** `/console/api/stats` is `/stats`. */
+const ROUTES_OF_CONSOLE = "/console/api/";
+
+export type HandleRequest = (request: IncomingMessage, response: ServerResponse) => void;
+
+const BODY_HEADERS = ["content-type", "content-length", "transfer-encoding"] as const;
+
+/** Fastify answers HEAD wherever it answers GET. */
+const WITH_HEAD = { GET: ["GET", "HEAD"], POST: ["POST"], DELETE: ["DELETE"] } as const;
+
+/** Who asks, from the gate to the route. */
+const callers = new WeakMap<FastifyRequest, Caller>();
+
+export async function createApi(options: ApiOptions): Promise<HandleRequest> {
+  const { node, onError } = options;
+  const fail = (error: Error, reply: FastifyReply): void => send(reply, toldError(error, onError));
+  const gate = new Gate(options.gate);
+  const server = fastify({
+    logger: false,
+    bodyLimit: HTTP_LIMITS.bodyBytesMax,
+    schemaController: NO_COMPILERS,
+    frameworkErrors: (error, _request, reply) => fail(error, reply),
+  });
+  server.removeAllContentTypeParsers();
+  const parseJson = server.getDefaultJsonParser("error", "error");
+  server.addContentTypeParser("application/json", async (request: FastifyRequest) => {
+    const { bodyLimit, config } = request.routeOptions;
+    const bytes = await readBody(request.raw, bodyLimit);
+    if (bytes === null) throw new HttpError(400, "the body has no end");
+    const byHand = config.route?.bodyByHand;
+    if (byHand !== undefined) return parsedBody(byHand.parse, bytes);
+    return await new Promise((resolve, reject) => {
+      void parseJson(request, utf8Body(bytes).toString(), (error, parsed) => {
+        const problem = error ?? nullProblem(parsed);
+        if (problem === null) resolve(parsed);
+        else reject(problem);
+      });
+    });
+  });
+  server.setValidatorCompiler<ZodType>(({ schema }) => checkWith(schema));
+  server.setErrorHandler<Error>((error, _request, reply) => fail(error, reply));
+  server.addHook("onRequest", async (request, reply) => {
+    const { route, allowed, isPage } = request.routeOptions.config;
+    if (isPage === true) return;
+    callers.set(request, await gate.admit(request.raw, reply.raw, route ?? null));
+    if (route === undefined) throw nothingThere(allowed);
+    ignoreBody(request, route);
+  });
+  // The node serves clients meanwhile: all at once would keep them waiting for some 40 ms.
+  for (const route of ROUTES) {
+    await nextTurn();
+    addRoute(server, route, node);
+  }
+  for (const path of new Set([...PROBES, ...ROUTES].map((route) => route.path))) {
+    await nextTurn();
+    refuseOtherMethods(server, path);
+  }
+  await addConsolePage(server);
+  await server.ready();
+  const direct = new DirectRoutes(ROUTES, { gate, node, onError });
+  return (request, response) => {
+    if (direct.take(request, response)) return;
+    // The console's cookie goes nowhere else: there its page finds what others ask with a token.
+    if (request.url?.startsWith(ROUTES_OF_CONSOLE) === true) {
+      request.url = request.url.slice(ROUTES_OF_CONSOLE.length - 1);
+    }
+    server.routing(request, response);
+  };
+}
+
+function addRoute(server: FastifyInstance, route: HttpRoute, node: HttpNode): void {
+  const { method, path, query, body, bodyBytesMax } = route;
+  server.route({
+    method,
+    url: path,
+    ...(bodyBytesMax === undefined ? {} : { bodyLimit: bodyBytesMax }),
+    config: { route },
+    schema: {
+      ...(query === undefined ? {} : { querystring: query }),
+      ...(body === undefined ? {} : { body }),
+    },
+    handler: async (request, reply) => {
+      const { headers, body } = toldAnswer(await run(route, { request, reply, node }));
+      return reply.headers(headers).send(body);
+    },
+  });
+}
+
+/** What changes something is in the trail, with what became of it; while the trail can not be written it is not done. */
+async function run(
+  route: HttpRoute,
+  around: {
+    readonly request: FastifyRequest;
+    readonly reply: FastifyReply;
+    readonly node: HttpNode;
+  },
+): Promise<unknown> {
+  const { request, reply, node } = around;
+  const caller = callers.get(request)!;
+  if (route.answerTimeoutMs !== undefined) request.raw.socket.setTimeout(route.answerTimeoutMs);
+  const call = {
+    node,
+    caller,
+    parameters: request.params as Readonly<Record<string, string>>,
+    query: request.query as never,
+    body: (route.bodyByHand?.read(request.body) ?? request.body) as never,
+    setHeader: (name: string, value: string) => void reply.header(name, value),
+    onGone: (listener: () => void) => void reply.raw.once("close", listener),
+  };
+  if (route.method === "GET" || route.recordsItself === true) return await route.run(call);
+  const blocked = node.audit.refusal();
+  if (blocked !== null) throw new HttpError(503, blocked);
+  const { client, request: command } = caller;
+  try {
+    const answer = await route.run(call);
+    node.audit.record(dangerousCommand(client, { command }));
+    return answer;
+  } catch (error) {
+    const failure = error instanceof HttpError ? error.message : "internal error";
+    node.audit.record(dangerousCommand(client, { command, failure }));
+    throw error;
+  }
+}
+
+function refuseOtherMethods(server: FastifyInstance, path: string): void {
+  const used = [...PROBES, ...ROUTES].filter((route) => route.path === path);
+  const methods = new Set<string>(used.flatMap(({ method }) => WITH_HEAD[method]));
+  const others = server.supportedMethods.filter((method) => !methods.has(method));
+  const config = { allowed: [...methods].join(", ") };
+  const handler = (): never => {
+    throw nothingThere(config.allowed);
+  };
+  server.route({ method: others, url: path, config, handler });
+}
+
+function nothingThere(allowed: string | undefined): HttpError {
+  return allowed === undefined
+    ? new HttpError(404, "there is nothing at this path; see /openapi.json")
+    : new HttpError(405, `this path takes ${allowed}`, { allow: allowed });
+}
+
+/** `curl -d ''` says that nothing is a form; and where nothing is taken, whatever is sent does not matter. */
+function ignoreBody({ raw: { headers } }: FastifyRequest, route: HttpRoute): void {
+  const takesBody = route.body !== undefined || route.bodyByHand !== undefined;
+  if (takesBody && headers["content-length"] !== "0") return;
+  for (const name of BODY_HEADERS) delete headers[name];
+}
+
+/** Fastify has null for a body that is not there. Who sends it means something else. */
+function nullProblem(body: unknown): HttpError | null {
+  return body === null ? new HttpError(400, "the body is null") : null;
+}
+
+function checkWith(schema: ZodType) {
+  return (input: unknown): { readonly value: unknown } | { readonly error: Error } => {
+    const parsed = schema.safeParse(input ?? undefined);
+    return parsed.success ? { value: parsed.data } : { error: inputProblem(parsed.error) };
+  };
+}
+
+function send(reply: FastifyReply, { status, headers, body }: Told): void {
+  void reply.code(status).headers(headers).send(body);
+}

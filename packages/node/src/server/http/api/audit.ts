@@ -1,0 +1,96 @@
+import { z } from "zod";
+import type { AuditPage } from "../../../engine/commands/views/audit-log-view.ts";
+import { HttpError } from "../http-error.ts";
+import { JsonBytes, route, type Call, type HttpRoute } from "./route.ts";
+import { wholeNumber } from "./whole-number.ts";
+
+const COUNT_DEFAULT = 100;
+const COUNT_MAX = 1000;
+/** Below the time after which an idle connection is cut. */
+const WAIT_MS_MAX = 10_000;
+/** More records than any trail has. */
+const SEQUENCE_MAX = 1e15;
+
+const TEXT = z.string().nullable();
+
+/** As it stands in the file: see security/audit/record.ts. */
+const RECORD = z.object({
+  v: z.int(),
+  seq: z.int(),
+  ts: z.string(),
+  id: z.string(),
+  chain: z.string(),
+  node: z.object({ id: z.string(), name: z.string() }),
+  cluster: z.string(),
+  category: z.string(),
+  severity: z.enum(["info", "notice", "warning", "alert"]),
+  action: z.string(),
+  outcome: z.enum(["success", "failure"]),
+  user: TEXT,
+  method: TEXT,
+  client: z.record(z.string(), z.unknown()).nullable(),
+  command: TEXT,
+  db: z.int(),
+  keys: z.array(z.string()).nullable(),
+  more_keys: z.int(),
+  reason: TEXT,
+  index: z.int().nullable(),
+  term: z.int().nullable(),
+  before: TEXT,
+  after: TEXT,
+  count: z.int(),
+  alg: z.string(),
+  prev: z.string(),
+  hash: z.string(),
+});
+
+const QUERY = z.strictObject({
+  since: wholeNumber({ min: 0, max: SEQUENCE_MAX })
+    .optional()
+    .describe(
+      "Only records above this sequence, oldest first. Left out: the newest, newest first.",
+    ),
+  count: wholeNumber({ min: 1, max: COUNT_MAX })
+    .optional()
+    .describe(`Records at most, default ${COUNT_DEFAULT}. Large ones are fewer.`),
+  wait_ms: wholeNumber({ min: 0, max: WAIT_MS_MAX })
+    .optional()
+    .describe("With since: wait so long for a record when there is none yet."),
+});
+
+export const auditRoute: HttpRoute = route({
+  method: "GET",
+  path: "/audit",
+  summary: "Records of this node's audit trail",
+  description:
+    "As FERRITE.AUDIT. To follow the trail ask again with the highest `seq` that came, and `wait_ms`. " +
+    "A record is the line of the file, byte by byte, so that its hash can be checked.",
+  scopes: ["admin"],
+  command: "ferrite.audit|since",
+  query: QUERY,
+  answer: z.object({ records: z.array(RECORD) }),
+  run: async (call) => {
+    const { node, caller } = call;
+    node.audit.readAs(caller.client);
+    const page = await new Promise<AuditPage>((resolve) => ask(call, resolve));
+    if (!page.ok) throw new HttpError(503, page.errorText.replace(/^ERR /, ""));
+    return new JsonBytes(recordsJson(page.lines));
+  },
+});
+
+function ask(call: Call<z.infer<typeof QUERY>, undefined>, done: (page: AuditPage) => void): void {
+  const { audit } = call.node;
+  const { since: after, count = COUNT_DEFAULT, wait_ms: timeoutMs = 0 } = call.query;
+  if (after === undefined) audit.newest(count, done);
+  else if (timeoutMs === 0) audit.since(after, count, done);
+  else call.onGone(audit.follow({ after, count, timeoutMs }, done));
+}
+
+/** The lines are JSON already. */
+function recordsJson(lines: readonly Buffer[]): Buffer {
+  const parts = lines.flatMap((line, index) => [
+    Buffer.from(index === 0 ? "" : ","),
+    line.subarray(0, -1),
+  ]);
+  return Buffer.concat([Buffer.from('{"records":['), ...parts, Buffer.from("]}")]);
+}

@@ -1,0 +1,62 @@
+import { z } from "zod";
+import type { ClientView } from "../../../engine/commands/views/client-view.ts";
+import { route, type HttpRoute } from "./route.ts";
+import { wholeNumber } from "./whole-number.ts";
+
+const COUNT_DEFAULT = 100;
+const COUNT_MAX = 1000;
+
+const CLIENT = z.object({
+  id: z.int(),
+  address: z.string(),
+  name: z.string(),
+  user: z.string().nullable().describe("Null: it has not logged in."),
+  tls: z.boolean(),
+  connected_seconds: z.int(),
+  idle_seconds: z.int(),
+  last_command: z.string(),
+  library: z.string(),
+});
+
+export const clientsRoute: HttpRoute = route({
+  method: "GET",
+  path: "/clients",
+  summary: "Who is connected to this node",
+  description: "What CLIENT LIST shows, the newest first.",
+  scopes: ["admin"],
+  command: "client|list",
+  query: z.strictObject({
+    count: wholeNumber({ min: 1, max: COUNT_MAX })
+      .optional()
+      .describe(`Clients at most, default ${COUNT_DEFAULT}.`),
+  }),
+  answer: z.object({ total: z.int(), clients: z.array(CLIENT) }),
+  run: ({ node: { server }, query }) => {
+    const newest = [...server.clients()].slice(-(query.count ?? COUNT_DEFAULT)).toReversed();
+    const nowMs = server.nowMs();
+    return {
+      total: server.clientCount,
+      clients: newest.map((client) => described(client, nowMs)),
+    };
+  },
+});
+
+function described(client: ClientView, nowMs: number): z.infer<typeof CLIENT> {
+  const { id, address, name, user, tls, connectedAtMs, lastInteractionAtMs } = client;
+  return {
+    id,
+    address,
+    name: textOf(name),
+    user: user === null ? null : textOf(user),
+    tls: tls !== null,
+    connected_seconds: Math.floor((nowMs - connectedAtMs) / 1000),
+    idle_seconds: Math.floor((nowMs - lastInteractionAtMs) / 1000),
+    last_command: client.lastCommandName,
+    library: textOf(`${client.libraryName} ${client.libraryVersion}`.trim()),
+  };
+}
+
+/** Of a byte string. */
+function textOf(bytes: string): string {
+  return Buffer.from(bytes, "latin1").toString("utf8");
+}

@@ -1,0 +1,140 @@
+import { z } from "zod";
+import type { GossipRow } from "../../../engine/commands/views/gossip-view.ts";
+import type { LivenessView } from "../../../engine/commands/views/liveness-view.ts";
+import type { MemberView } from "../../../engine/commands/views/replica-view.ts";
+import type { HttpNode } from "./http-node.ts";
+import { route, type HttpRoute } from "./route.ts";
+
+const HEALTH = z.object({
+  status: z.enum(["alive", "suspected", "dead"]),
+  phi: z.number().describe("How surprising its silence is: 8 is one in 10^8. 0 when it answers."),
+});
+
+const MEMBER = z.object({
+  id: z.string(),
+  name: z.string(),
+  role: z.enum(["leader", "follower", "learner"]),
+  connected: z.boolean().describe("Whether the node that was asked has a link to it."),
+  match_index: z.int().nullable().describe("How far it has the log; known by the leader only."),
+  peer_address: z.string(),
+  client_address: z.string(),
+  http_address: z
+    .string()
+    .nullable()
+    .describe("Null: it has none, was not heard, or is the node that was asked."),
+  clients: z.int().nullable().describe("As the member said last; null: it was not heard."),
+  operations_per_second: z.number().nullable().describe("The same."),
+});
+
+const STATUS = z.object({
+  mode: z.enum(["single", "clustered"]),
+  self_node_id: z.string(),
+  gossip_addr: z.string().optional().describe("Where members gossip with this one."),
+  nodes: z.array(z.string()).describe("Ids of all members."),
+  node_count: z.int(),
+  peer_health: z.record(z.string(), HEALTH).optional().describe("By id; not of this node itself."),
+  dead_nodes: z.array(z.string()).optional(),
+  read_repair_enabled: z.boolean().describe("Never: every member has all data."),
+  name: z.string(),
+  cluster_id: z.string(),
+  version: z.string(),
+  feature_level: z.int(),
+  role: z.enum(["leader", "follower", "candidate", "preCandidate", "learner"]),
+  term: z.int(),
+  leader_id: z.string().nullable(),
+  leader_name: z.string().nullable(),
+  write_refusal: z.string().nullable().describe("The error that a write would get now."),
+  not_ready: z.string().nullable().describe("Why this node should get no clients now."),
+  commit_index: z.int(),
+  applied_index: z.int(),
+  snapshot_index: z.int(),
+  members: z.array(MEMBER),
+});
+
+export const clusterStatusRoute: HttpRoute = route({
+  method: "GET",
+  path: "/cluster/status",
+  summary: "This node and the cluster as it sees it",
+  description: "What `ferrite status` and FERRITE.STATUS show, of the node that is asked.",
+  scopes: ["read", "admin"],
+  command: "ferrite.status",
+  answer: STATUS,
+  run: ({ node }) => clusterStatus(node),
+});
+
+function clusterStatus(node: HttpNode): z.infer<typeof STATUS> {
+  const { replica, ferriteVersion } = node.server;
+  const members = replica.members();
+  const others = members.filter(({ isSelf }) => !isSelf);
+  const health = others.map((member) => [member.id, healthOf(member, replica.liveness)] as const);
+  const dead = health.filter(([, { status }]) => status === "dead").map(([id]) => id);
+  const gossip = replica.gossip.rows();
+  const gossipAddress = others.length === 0 ? null : replica.gossip.address;
+  return {
+    mode: others.length === 0 ? "single" : "clustered",
+    self_node_id: replica.nodeId,
+    ...(gossipAddress === null ? {} : { gossip_addr: gossipAddress }),
+    nodes: members.map(({ id }) => id),
+    node_count: members.length,
+    ...(health.length === 0 ? {} : { peer_health: Object.fromEntries(health) }),
+    ...(dead.length === 0 ? {} : { dead_nodes: dead }),
+    read_repair_enabled: false,
+    name: replica.nodeName,
+    cluster_id: replica.clusterId,
+    version: ferriteVersion,
+    feature_level: replica.membership.featureLevel(),
+    role: replica.role(),
+    term: replica.term(),
+    leader_id: replica.leaderId(),
+    leader_name: members.find(({ isLeader }) => isLeader)?.name ?? null,
+    write_refusal: replica.writeRefusal(),
+    not_ready: node.server.readinessRefusal(),
+    commit_index: replica.commitIndex(),
+    applied_index: replica.appliedIndex(),
+    snapshot_index: replica.snapshotIndex(),
+    members: members.map((member) => ({
+      id: member.id,
+      name: member.name,
+      role: member.isLeader ? "leader" : member.learner ? "learner" : "follower",
+      connected: member.connected,
+      match_index: member.matchIndex,
+      peer_address: member.peerAddress,
+      client_address: member.clientAddress,
+      ...(member.isSelf ? ownLoad(node) : saidBy(member, gossip)),
+    })),
+  };
+}
+
+type Load = Pick<z.infer<typeof MEMBER>, "http_address" | "clients" | "operations_per_second">;
+
+function ownLoad({ server }: HttpNode): Load {
+  const { statistics, clientCount } = server;
+  return {
+    http_address: null,
+    clients: clientCount,
+    operations_per_second: statistics.instantaneousOperationsPerSecond,
+  };
+}
+
+/** What it told the others of itself. */
+function saidBy({ id }: MemberView, rows: readonly GossipRow[]): Load {
+  const facts = rows.find((row) => row.id === id)?.facts ?? null;
+  return {
+    http_address: facts?.addresses?.http ?? null,
+    clients: facts?.load.clients ?? null,
+    operations_per_second: facts?.load.operationsPerSecond ?? null,
+  };
+}
+
+/** dead: others do not reach it either. Where pings are blocked its link to this node says what there is to say. */
+function healthOf({ id, connected }: MemberView, liveness: LivenessView): z.infer<typeof HEALTH> {
+  const { health, phi } = liveness.of(id);
+  const byLink = connected ? "alive" : "suspected";
+  const status = {
+    alive: "alive",
+    suspected: "suspected",
+    failed: "dead",
+    unknown: byLink,
+  } as const;
+  return { status: status[health], phi };
+}

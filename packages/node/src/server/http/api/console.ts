@@ -1,0 +1,167 @@
+/** What the console's page needs besides the routes that there are for everybody. */
+import { z } from "zod";
+import { readWords } from "../../../config/words.ts";
+import { logIn } from "../console/login.ts";
+import { replyText } from "../console/reply-text.ts";
+import type { TokenRights } from "../tokens/token.ts";
+import { auditRoute } from "./audit.ts";
+import { clientsRoute } from "./clients.ts";
+import { clusterStatusRoute } from "./cluster-status.ts";
+import { LOGIN_PATH } from "./gate.ts";
+import { HttpError } from "../http-error.ts";
+import type { HttpNode } from "./http-node.ts";
+import { route, type HttpRoute, type RouteRights } from "./route.ts";
+
+const LINE_CHARACTERS_MAX = 16_384;
+/** A character of the line is at most six in JSON. */
+const BODY_BYTES_MAX = 6 * LINE_CHARACTERS_MAX + 64;
+/** Beyond console/inner-client.ts. */
+const ANSWER_TIMEOUT_MS = 35_000;
+
+const SESSION = z.object({
+  user: z.string().nullable().describe("Null: a token with scopes, which stands for no user."),
+  token: z.string().nullable().describe("Its name; null: it was a password, or nothing."),
+  node: z.string(),
+  may: z
+    .object({
+      status: z.boolean(),
+      clients: z.boolean(),
+      audit: z.boolean(),
+      commands: z.boolean(),
+    })
+    .describe("What would not be refused now."),
+});
+
+export const loginRoute: HttpRoute = route({
+  method: "POST",
+  path: LOGIN_PATH,
+  summary: "Begin a session of the console",
+  description:
+    "By a token, or by `Authorization: Basic` with a user of the cluster, whose name has `%` and `:` written as in URLs. " +
+    "The session is in a cookie that is good below /console only, and counts in CLIENT LIST when it is a user's.",
+  scopes: [],
+  command: null,
+  answer: SESSION,
+  run: async ({ node, caller, setHeader }) => {
+    const { proof, from } = caller;
+    if (proof === null) throw new Error("invariant: a login is never answered by a session");
+    const session = await logIn(node.console.door, proof, from);
+    setHeader("set-cookie", node.console.sessions.open(session, from.isTls));
+    const user = session.client?.view.user ?? null;
+    const scopes = proof.kind === "token" ? proof.token.rights : null;
+    const rights: TokenRights | null = user === null ? scopes : { kind: "user", user };
+    return described(node, { rights, token: session.tokenName, runs: session.client !== null });
+  },
+});
+
+export const sessionRoute: HttpRoute = route({
+  method: "GET",
+  path: "/console/session",
+  summary: "Who asks, and what he may see",
+  description: "Of a session of the console, or of the token.",
+  scopes: [],
+  command: null,
+  answer: SESSION,
+  run: ({ node, caller }) => {
+    const { session, client, rights } = caller;
+    const token = session === null ? client.name || null : session.tokenName;
+    return described(node, { rights, token, runs: (session?.client ?? null) !== null });
+  },
+});
+
+export const commandRoute: HttpRoute = route({
+  method: "POST",
+  path: "/console/command",
+  summary: "Run a command as the session's user",
+  description:
+    "By the rules of that user, as if it was sent by redis-cli. In the trail as commands are.",
+  scopes: [],
+  command: null,
+  body: z.strictObject({
+    line: z
+      .string()
+      .min(1)
+      .max(LINE_CHARACTERS_MAX)
+      .describe("As typed, with quotes as in redis-cli."),
+  }),
+  bodyBytesMax: BODY_BYTES_MAX,
+  recordsItself: true,
+  answer: z.object({
+    reply: z.string().describe("As redis-cli shows it. Of long ones the beginning."),
+    is_error: z.boolean(),
+  }),
+  refusals: {
+    409: "The command before has no answer yet.",
+    504: "There was no answer in time.",
+  },
+  answerTimeoutMs: ANSWER_TIMEOUT_MS,
+  run: async ({ caller, body: { line } }) => {
+    const client = caller.session?.client ?? null;
+    if (client === null) {
+      throw new HttpError(403, "commands are run by users: log in at the console as one");
+    }
+    const read = readWords(line.trim());
+    if (!read.ok) throw new HttpError(400, read.problem);
+    const words = read.words.map(({ text }) => Buffer.from(text, "utf8"));
+    if (words.length === 0) throw new HttpError(400, "there is no command");
+    if (isSilent(read.words.map(({ text }) => text))) {
+      throw new HttpError(400, "the console shows every reply: CLIENT REPLY is not for it");
+    }
+    const reply = await client.inner.ask(words);
+    return { reply: replyText(reply, line), is_error: reply.kind === "error" };
+  },
+});
+
+export const logoutRoute: HttpRoute = route({
+  method: "POST",
+  path: "/console/logout",
+  summary: "End a session of the console",
+  description: "Its connection is closed, with what it waits for.",
+  scopes: [],
+  command: null,
+  answer: z.object({ status: z.literal("ok") }),
+  run: ({ node, caller, setHeader }) => {
+    setHeader("set-cookie", node.console.sessions.close(caller.session));
+    return { status: "ok" } as const;
+  },
+});
+
+/** There would be no reply to wait for. */
+function isSilent([command = "", subcommand = ""]: readonly string[]): boolean {
+  return command.toLowerCase() === "client" && subcommand.toLowerCase() === "reply";
+}
+
+function described(
+  node: HttpNode,
+  who: {
+    readonly rights: TokenRights | null;
+    readonly token: string | null;
+    readonly runs: boolean;
+  },
+): z.infer<typeof SESSION> {
+  const { rights, token, runs } = who;
+  const may = (wanted: RouteRights): boolean => rights !== null && wouldAdmit(node, rights, wanted);
+  return {
+    user: rights?.kind === "user" ? Buffer.from(rights.user, "latin1").toString("utf8") : null,
+    token,
+    node: node.server.replica.nodeName,
+    may: {
+      status: may(clusterStatusRoute),
+      clients: may(clientsRoute),
+      audit: may(auditRoute),
+      commands: runs,
+    },
+  };
+}
+
+/** What the gate would say, without a denial that somebody would have to look at. */
+function wouldAdmit(node: HttpNode, rights: TokenRights, wanted: RouteRights): boolean {
+  const { scopes, command } = wanted;
+  if (rights.kind === "scopes") return scopes.some((scope) => rights.scopes.has(scope));
+  const { access } = node.server;
+  const user = access.users().get(rights.user);
+  const entry = access.catalogue.find(command ?? "");
+  return (
+    user !== undefined && (user.isUnrestricted || (entry !== undefined && user.mayRun(entry.id)))
+  );
+}

@@ -1,0 +1,67 @@
+/** What is wrong with a request, in words for who sent it. */
+import { isUtf8 } from "node:buffer";
+import type { ZodError } from "zod";
+import { AnswersError } from "../../../search/semantic-cache/errors.ts";
+import { HttpError } from "../http-error.ts";
+import { checkShape } from "./body-shape.ts";
+
+const NOT_JSON = "the body is not JSON";
+const NOT_UTF8 = "the body has to be JSON in UTF-8, not compressed";
+const BYTE_ORDER_MARK = Buffer.from("\u{feff}");
+/** What Python and JavaScript write for numbers that JSON lacks. */
+const NO_NUMBER = /[[,:]\s*-?(NaN|Infinity)\s*[\],}]/;
+
+/** The first thing that a schema has against the query or the body. */
+export function inputProblem({ issues }: ZodError): HttpError {
+  const [{ path, message }] = issues;
+  return new HttpError(400, path.length === 0 ? message : `${path.join(".")}: ${message}`);
+}
+
+/** Null: it is none of the client's, but a defect here. */
+export function requestProblem(error: Error): HttpError | null {
+  if (error instanceof HttpError) return error;
+  // It passes: too many ask, or the node is still reading what it has.
+  if (error instanceof AnswersError) {
+    return new HttpError(503, error.message, { "retry-after": "1" });
+  }
+  const { code, statusCode = 500 } = error as Error & {
+    readonly code?: string;
+    readonly statusCode?: number;
+  };
+  switch (code) {
+    case "FST_ERR_CTP_INVALID_MEDIA_TYPE":
+      return new HttpError(415, "the body has to be JSON, with Content-Type: application/json");
+    case "FST_ERR_CTP_INVALID_JSON_BODY":
+    case "FST_ERR_CTP_EMPTY_JSON_BODY":
+      return new HttpError(400, NOT_JSON);
+    default:
+      return statusCode < 500 ? new HttpError(statusCode, "bad request") : null;
+  }
+}
+
+/** The body as `parse` reads it. @throws HttpError for what is no JSON */
+export function parsedBody(parse: (bytes: Buffer) => unknown, bytes: Buffer): unknown {
+  const json = utf8Body(bytes);
+  checkShape(json);
+  try {
+    return parse(json);
+  } catch (error) {
+    if (!(error instanceof SyntaxError)) throw error;
+    const number = NO_NUMBER.exec(json.toString())?.[1];
+    const text = number === undefined ? NOT_JSON : `${NOT_JSON}, which has no ${number}`;
+    throw new HttpError(400, text, { connection: "close" });
+  }
+}
+
+/**
+ * Without the mark that some programs put first. Other bytes would become question marks, and texts that differ the same: then one
+ * question finds the answer to another. @throws HttpError
+ */
+export function utf8Body(bytes: Buffer): Buffer {
+  // JSON begins with no zero: letters of 16 or 32 bits do.
+  if (!isUtf8(bytes) || bytes[0] === 0 || bytes[1] === 0) {
+    throw new HttpError(400, NOT_UTF8, { connection: "close" });
+  }
+  const hasMark = bytes.subarray(0, BYTE_ORDER_MARK.length).equals(BYTE_ORDER_MARK);
+  return hasMark ? bytes.subarray(BYTE_ORDER_MARK.length) : bytes;
+}

@@ -1,0 +1,107 @@
+import { z } from "zod";
+import type { CommandStatistic } from "../../../engine/commands/views/server-view.ts";
+import type { HttpNode } from "./http-node.ts";
+import { route, type HttpRoute } from "./route.ts";
+
+const INSERTS = new Set(["getset", "mset", "msetnx", "psetex", "set", "setex", "setnx"]);
+const DELETIONS = new Set(["del", "getdel", "unlink"]);
+
+/**
+ * What a cache of partial copies with an index of vectors has to do and this store has not: no copy is forwarded or repaired by
+ * itself, as a majority has every write; there is no index.
+ */
+const NEVER = {
+  replication_forwards: 0,
+  replication_failures: 0,
+  replication_retries: 0,
+  read_repairs: 0,
+  read_repair_failures: 0,
+  index_rebuilds: 0,
+  invalidations_total: 0,
+} as const;
+const NO_INDEX = { max_nb_connection: 0, ef_construction: 0, ef_search: 0, dimension: null };
+
+const COUNT = z.int().min(0);
+
+const STATS = z.object({
+  entry_count: COUNT.describe("Keys."),
+  wal_path: z.string().describe("Where the log is."),
+  hnsw: z
+    .object({
+      max_nb_connection: COUNT,
+      ef_construction: COUNT,
+      ef_search: COUNT,
+      dimension: COUNT.nullable(),
+    })
+    .describe("Of the index of vectors; zeros and null: there is none."),
+  namespaces: z.record(z.string(), z.unknown()).describe("Of the index of vectors."),
+  counters: z
+    .object({
+      queries_total: COUNT.describe("Keys that reads looked for."),
+      queries_hit: COUNT,
+      queries_miss: COUNT,
+      hit_rate: z.number().min(0).max(1),
+      inserts_total: COUNT.describe("SET, MSET and their kin."),
+      deletions_total: COUNT.describe("DEL, UNLINK and GETDEL."),
+      expirations_total: COUNT,
+      evictions_total: COUNT,
+      exact_match_hits_total: COUNT.describe("All hits are exact."),
+      compactions: COUNT.describe("Snapshots, behind which the log was cut."),
+      ...Object.fromEntries(Object.keys(NEVER).map((name) => [name, COUNT])),
+    })
+    .describe("Since the start, or CONFIG RESETSTAT."),
+  keys_with_expiry: COUNT,
+  keyspace_bytes: COUNT,
+  log_bytes: COUNT.describe("Entries of the log that are kept in memory."),
+  clients: COUNT,
+  commands_processed: COUNT,
+  uptime_seconds: COUNT,
+});
+
+export const statsRoute: HttpRoute = route({
+  method: "GET",
+  path: "/stats",
+  summary: "What this node holds and has done",
+  description: "Numbers of the node that is asked. For graphs and alarms use /metrics.",
+  scopes: ["read", "admin"],
+  command: "info",
+  answer: STATS,
+  run: ({ node }) => stats(node),
+});
+
+function stats(node: HttpNode): z.infer<typeof STATS> {
+  const { server } = node;
+  const { counters, replica } = server;
+  const { keyspace } = replica;
+  const { keyspaceHits: hits, keyspaceMisses: misses } = counters;
+  const commands = server.statistics.commands();
+  return {
+    entry_count: keyspace.size,
+    wal_path: node.dataDirectory,
+    hnsw: NO_INDEX,
+    namespaces: {},
+    counters: {
+      queries_total: hits + misses,
+      queries_hit: hits,
+      queries_miss: misses,
+      hit_rate: hits === 0 ? 0 : hits / (hits + misses),
+      inserts_total: callsOf(INSERTS, commands),
+      deletions_total: callsOf(DELETIONS, commands),
+      expirations_total: counters.expiredKeys,
+      evictions_total: counters.evictedKeys,
+      exact_match_hits_total: hits,
+      compactions: node.snapshotsTaken(),
+      ...NEVER,
+    },
+    keys_with_expiry: keyspace.volatileSize,
+    keyspace_bytes: keyspace.usedBytes,
+    log_bytes: replica.logBytes(),
+    clients: server.clientCount,
+    commands_processed: counters.commandsProcessed,
+    uptime_seconds: Math.floor((server.nowMs() - server.startedAtMs) / 1000),
+  };
+}
+
+function callsOf(names: ReadonlySet<string>, commands: readonly CommandStatistic[]): number {
+  return commands.reduce((sum, { name, calls }) => (names.has(name) ? sum + calls : sum), 0);
+}

@@ -1,0 +1,81 @@
+/** The console's page: plain files that a browser gets as they are, from memory. */
+import { existsSync } from "node:fs";
+import { readFile } from "node:fs/promises";
+import { setImmediate as nextTurn } from "node:timers/promises";
+import type { FastifyInstance } from "fastify";
+
+/** Beside this file; where only this package was compiled, in its sources. */
+const FOLDERS = ["./page/", "../../../../src/server/http/console/page/"] as const;
+
+const SCRIPT = "text/javascript; charset=utf-8";
+/** By their name below /console/; nothing else is ever read. */
+const FILES: Readonly<Record<string, string>> = {
+  "console.css": "text/css; charset=utf-8",
+  "icon.svg": "image/svg+xml",
+  "main.js": SCRIPT,
+  "node-api.js": SCRIPT,
+  "elements.js": SCRIPT,
+  "login-view.js": SCRIPT,
+  "members-view.js": SCRIPT,
+  "metrics-text.js": SCRIPT,
+  "plots-view.js": SCRIPT,
+  "clients-view.js": SCRIPT,
+  "audit-view.js": SCRIPT,
+  "prompt-view.js": SCRIPT,
+};
+
+/**
+ * Only what came from here runs, is shown, or is asked; no other page has this one in a frame; and text can not become a
+ * script by any way that browsers know of (trusted types).
+ */
+const HEADERS = {
+  "content-security-policy": [
+    "default-src 'none'",
+    "script-src 'self'",
+    "style-src 'self'",
+    "img-src 'self'",
+    "connect-src 'self'",
+    "base-uri 'none'",
+    "form-action 'none'",
+    "frame-ancestors 'none'",
+    "require-trusted-types-for 'script'",
+    "trusted-types 'none'",
+  ].join("; "),
+  "x-frame-options": "DENY",
+  "x-content-type-options": "nosniff",
+  "referrer-policy": "no-referrer",
+  "cross-origin-opener-policy": "same-origin",
+  "cross-origin-resource-policy": "same-origin",
+  // An upgrade brings another page.
+  "cache-control": "no-cache",
+} as const;
+
+export async function addConsolePage(server: FastifyInstance): Promise<void> {
+  const pages = [
+    ["/console", "index.html", "text/html; charset=utf-8"] as const,
+    ...Object.entries(FILES).map(([name, type]) => [`/console/${name}`, name, type] as const),
+  ];
+  const read = new Map<string, Buffer>();
+  for (const [url, name, type] of pages) {
+    // The node serves clients meanwhile, and the router compiles code for each path.
+    await nextTurn();
+    server.get(url, { config: { isPage: true } }, async (_request, reply) => {
+      const bytes = read.get(name) ?? (await readPageFile(name));
+      read.set(name, bytes);
+      return reply.headers(HEADERS).type(type).send(bytes);
+    });
+  }
+  // Its addresses are relative, so that it works below any path of a proxy.
+  server.get("/console/", { config: { isPage: true } }, (_request, reply) =>
+    reply.redirect("../console"),
+  );
+  // Who opens the address of the node in a browser looks for it.
+  server.get("/", { config: { isPage: true } }, (_request, reply) => reply.redirect("console"));
+}
+
+async function readPageFile(name: string): Promise<Buffer> {
+  const [folder = FOLDERS[0]] = FOLDERS.filter((path) =>
+    existsSync(new URL(path, import.meta.url)),
+  );
+  return await readFile(new URL(`${folder}${name}`, import.meta.url));
+}

@@ -1,0 +1,149 @@
+/** What listens on the HTTP port: limits, TLS, and an end that does not wait for slow clients. */
+import type { RequestListener, Server } from "node:http";
+import { Server as HttpsServer } from "node:https";
+import type { Socket } from "node:net";
+import type { SecureContextOptions } from "node:tls";
+import { fastify, type FastifyInstance, type FastifyReply } from "fastify";
+import type { HostPort } from "../../config/host-port.ts";
+import { sendText } from "./answer.ts";
+import { ConnectionPlaces, type PlacesOptions } from "./connection-places.ts";
+import { paceHandshakes } from "./handshakes.ts";
+import { HTTP_LIMITS } from "./limits.ts";
+import { LOG_WORKER_ANSWER_MS_MAX } from "./liveness.ts";
+import { NO_COMPILERS } from "./no-compilers.ts";
+import { RequestPace } from "./request-pace.ts";
+
+/** http-tls: with which certificate, and when that changes. */
+export interface HttpTls {
+  /** What new connections are made with, now. */
+  readonly context: () => SecureContextOptions;
+  /** Calls back after `context` has changed, until the returned function is called. */
+  readonly onChange: (listener: () => void) => () => void;
+  readonly handshakeTimeoutMs: number;
+}
+
+export interface ListenOptions {
+  readonly host: string;
+  /** 0 picks a free one. */
+  readonly port: number;
+  /** Null: without TLS. */
+  readonly tls?: HttpTls | null;
+  /** Default: the least, and nobody is told. */
+  readonly places?: PlacesOptions;
+  /** Told about requests that failed because of a defect. The URL and headers are not logged: they may hold secrets. */
+  readonly onError?: (error: Error) => void;
+}
+
+export interface HttpServerHandle {
+  /** Where it really listens. */
+  readonly address: HostPort;
+  /** Stops listening and ends the open connections. */
+  close(): Promise<void>;
+}
+
+const FEW_PLACES: PlacesOptions = {
+  countMax: () => HTTP_LIMITS.connectionsMin,
+  isLeaving: () => false,
+  onRefusal: () => undefined,
+};
+
+/** A server to be given its routes before `listen`. */
+export function createListener(
+  tls: HttpTls | null,
+  requestTimeoutMs: number = HTTP_LIMITS.requestTimeoutMs,
+): FastifyInstance {
+  const shared = {
+    logger: false,
+    bodyLimit: HTTP_LIMITS.bodyBytesMax,
+    requestTimeout: requestTimeoutMs,
+    connectionTimeout: requestTimeoutMs + LOG_WORKER_ANSWER_MS_MAX,
+    keepAliveTimeout: HTTP_LIMITS.keepAliveTimeoutMs,
+    forceCloseConnections: "idle",
+    schemaController: NO_COMPILERS,
+    // A path that is no URL is told by Fastify before any route, with what was sent.
+    frameworkErrors: refuseUrl,
+  } as const;
+  const http = {
+    // Both: Node.js gives the shorter one to the head, and the longer one, by default 60 s, to the whole request.
+    requestTimeout: requestTimeoutMs,
+    headersTimeout: requestTimeoutMs,
+    maxHeaderSize: HTTP_LIMITS.headerBytesMax,
+    connectionsCheckingInterval: HTTP_LIMITS.requestCheckIntervalMs,
+  };
+  if (tls === null) return fastify({ ...shared, http });
+  const { handshakeTimeoutMs: handshakeTimeout } = tls;
+  const secure = fastify({ ...shared, https: { ...tls.context(), ...http, handshakeTimeout } });
+  paceHandshakes(secure.server, handshakeTimeout);
+  return secure;
+}
+
+function refuseUrl(_error: unknown, _request: unknown, reply: FastifyReply): void {
+  void reply.code(400).type("application/json").send('{"error":"the path is not a URL"}');
+}
+
+/** Rejects with Node's own error (EADDRINUSE, EACCES) when it can not. */
+export async function listen(
+  server: FastifyInstance,
+  options: ListenOptions,
+): Promise<HttpServerHandle> {
+  addErrorHandling(server, options.onError);
+  limitRequests(server.server, new ConnectionPlaces(options.places ?? FEW_PLACES));
+  await server.listen({ host: options.host, port: options.port });
+  const endFollowing = followCertificate(server, options.tls ?? null);
+  const bound = server.server.address();
+  if (bound === null || typeof bound === "string")
+    throw new Error("the HTTP server has no TCP address");
+  return {
+    address: { host: bound.address, port: bound.port },
+    async close() {
+      endFollowing();
+      const cut = setTimeout(() => server.server.closeAllConnections(), HTTP_LIMITS.closeTimeoutMs);
+      try {
+        await server.close();
+      } finally {
+        clearTimeout(cut);
+      }
+    },
+  };
+}
+
+function limitRequests(server: Server, places: ConnectionPlaces): void {
+  const pace = new RequestPace();
+  server.on("connection", (socket: Socket) => places.arrived(socket));
+  server.on(server instanceof HttpsServer ? "secureConnection" : "connection", (socket: Socket) =>
+    pace.connected(socket),
+  );
+  takeFirst(server, (request, response) => {
+    pace.begun(request, response);
+    return !places.lets(request, response);
+  });
+}
+
+/** Shows each request to `take` before what has answered them so far, which does not get those that it has taken. */
+export function takeFirst(
+  server: Server,
+  take: (...exchange: Parameters<RequestListener>) => boolean,
+): void {
+  const [answer] = server.listeners("request") as RequestListener[];
+  server.off("request", answer);
+  server.on("request", (request, response) => {
+    if (!take(request, response)) answer(request, response);
+  });
+}
+
+/** New connections get the certificate of their time. Returns how to stop that. */
+function followCertificate(server: FastifyInstance, tls: HttpTls | null): () => void {
+  const { server: listening } = server;
+  if (tls === null || !(listening instanceof HttpsServer)) return () => undefined;
+  return tls.onChange(() => listening.setSecureContext(tls.context()));
+}
+
+function addErrorHandling(server: FastifyInstance, onError?: (error: Error) => void): void {
+  server.setNotFoundHandler((_request, reply) => sendText(reply, 404, "not found\n"));
+  server.setErrorHandler<Error & { statusCode?: number }>((error, _request, reply) => {
+    const status = error.statusCode ?? 500;
+    if (status < 500) return sendText(reply, status, "bad request\n");
+    onError?.(error);
+    return sendText(reply, 500, "internal error\n");
+  });
+}

@@ -1,0 +1,33 @@
+/**
+ * Loads the API one module after the other. The node serves clients meanwhile: all at once would keep them waiting for some 30 ms.
+ */
+import { setImmediate as nextTurn } from "node:timers/promises";
+import type { createApi } from "./api/api-server.ts";
+
+/** Those that take a millisecond or more, each before those that need it. */
+const STEPS = [
+  () => import("./api/gate.ts"),
+  () => import("./semantic-cache/answer-events.ts"),
+  () => import("./semantic-cache/parse-body.ts"),
+  () => import("./semantic-cache/used-answers.ts"),
+  () => import("./api/answers.ts"),
+  () => import("./api/answers-stats.ts"),
+  () => import("./semantic-cache/threshold-report.ts"),
+  () => import("./api/threshold-report.ts"),
+  () => import("./api/audit.ts"),
+  () => import("./api/clients.ts"),
+  () => import("./api/cluster-status.ts"),
+  () => import("./api/console.ts"),
+  () => import("./api/log-level.ts"),
+  () => import("./api/stats.ts"),
+  () => import("./api/openapi-route.ts"),
+  () => import("./api/routes.ts"),
+];
+
+export async function loadApiModules(): Promise<{ readonly createApi: typeof createApi }> {
+  for (const load of STEPS) {
+    await load();
+    await nextTurn();
+  }
+  return await import("./api/api-server.ts");
+}

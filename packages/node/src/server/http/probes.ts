@@ -1,0 +1,50 @@
+/** What orchestrators and monitoring ask. Open to everybody who reaches the port: no answer holds keys, values or credentials. */
+import type { FastifyInstance } from "fastify";
+import type { Registry } from "prom-client";
+import type { Readiness } from "../../cluster/replica/readiness.ts";
+import { sendText } from "./answer.ts";
+import { formatChecks } from "./format-checks.ts";
+import { metricsText } from "./metrics-text.ts";
+import { SharedScrape } from "./shared-scrape.ts";
+import { addStartupProbe } from "./startup-probe.ts";
+import { checkLiveness, LOG_WORKER_ANSWER_MS_MAX, type LivenessSource } from "./liveness.ts";
+
+export interface ProbesOptions {
+  readonly registry: Registry;
+  readonly readiness: Readiness;
+  readonly liveness: LivenessSource;
+  /** What the node is still doing for its start, or null. */
+  startupProblem(): string | null;
+  /** Default LOG_WORKER_ANSWER_MS_MAX. */
+  readonly livenessTimeoutMs?: number;
+}
+
+export function addProbes(server: FastifyInstance, options: ProbesOptions): void {
+  server.get("/health", (_request, reply) => sendText(reply, 200, "ok\n"));
+
+  addStartupProbe(server, () => options.startupProblem());
+
+  server.get("/livez", async (_request, reply) => {
+    const timeoutMs = options.livenessTimeoutMs ?? LOG_WORKER_ANSWER_MS_MAX;
+    const failure = await checkLiveness(options.liveness, timeoutMs);
+    return failure === null ? sendText(reply, 200, "ok\n") : sendText(reply, 503, `${failure}\n`);
+  });
+
+  server.get<{ Querystring: { verbose?: unknown } }>("/readyz", (request, reply) => {
+    const checks = options.readiness.checks();
+    const ready = checks.every((check) => check.failure === null);
+    const warns = checks.some((check) => check.warning !== undefined);
+    const short = ready && !warns && request.query.verbose === undefined;
+    return sendText(reply, ready ? 200 : 503, short ? "ok\n" : formatChecks("readyz", checks));
+  });
+
+  const { registry } = options;
+  const scrape = new SharedScrape(() => metricsText(registry));
+  server.get("/metrics", async (_request, reply) => {
+    const text = await scrape.text();
+    return reply
+      .header("content-type", registry.contentType)
+      .header("cache-control", "no-store")
+      .send(text);
+  });
+}

@@ -1,0 +1,30 @@
+/** What has become of requests for answers at this node since its start. */
+import type { Answer } from "../../../search/semantic-cache/answer-record.ts";
+import { DurationCounts } from "../../../platform/os/duration-counts.ts";
+
+export class AnswerCounts {
+  hits = 0;
+  misses = 0;
+  /** Hits by the text of the question. */
+  exactHits = 0;
+  inserts = 0;
+  deletions = 0;
+  /** Answers that were deleted by their meaning. */
+  invalidations = 0;
+  /** What language models were not asked for again, as far as inserts have said it. */
+  savedTokens = 0;
+  savedMilliseconds = 0;
+  readonly queryDurations: DurationCounts = new DurationCounts();
+  readonly insertDurations: DurationCounts = new DurationCounts();
+
+  found(hit: { readonly isExact: boolean; readonly answer: Answer } | null): void {
+    if (hit === null) {
+      this.misses++;
+      return;
+    }
+    this.hits++;
+    if (hit.isExact) this.exactHits++;
+    this.savedTokens += hit.answer.tokens;
+    this.savedMilliseconds += hit.answer.milliseconds;
+  }
+}

@@ -1,0 +1,27 @@
+/**
+ * An answer as server-sent events, in the parts in which it was made:
+ *
+ *     data: {"hit":true,"id":"...","similarity":0.97,"exact_match":false}
+ *
+ *     data: {"part":"Within "}
+ *
+ *     data: {"part":"30 days."}
+ *
+ *     data: [DONE]
+ */
+import type { Answer } from "../../../search/semantic-cache/answer-record.ts";
+
+const END = "data: [DONE]\n\n";
+
+/** `facts`: all that is told of it but its text; null: there is none. */
+export function answerEvents(facts: object, answer: Answer | null): Buffer {
+  const parts = answer === null ? [] : partsOf(answer);
+  const events = [facts, ...parts.map((part) => ({ part }))];
+  return Buffer.from(events.map((event) => `data: ${JSON.stringify(event)}\n\n`).join("") + END);
+}
+
+function partsOf({ answer, partEnds }: Answer): readonly string[] {
+  if (partEnds.length === 0) return [answer];
+  const bytes = Buffer.from(answer);
+  return partEnds.map((end, at) => bytes.toString("utf8", at === 0 ? 0 : partEnds[at - 1], end));
+}

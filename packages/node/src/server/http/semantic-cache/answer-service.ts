@@ -1,0 +1,370 @@
+/**
+ * Answers as ferrocache's clients ask for them. The index says where something is; what is given back, written and deleted goes
+ * through commands of the asker's own, so that rules, limits and the trail hold by themselves:
+ *
+ *   found    GET of the answer        nothing there    GET of a key that never is: who may not read a place is not told
+ *   insert   SET                                       whether something is there
+ *   delete   DEL
+ */
+import {
+  answerKey,
+  NOBODYS_ID,
+  splitAnswerKey,
+  type AnswerPlace,
+} from "../../../search/semantic-cache/answer-place.ts";
+import {
+  readAnswer,
+  writeAnswer,
+  type Answer,
+} from "../../../search/semantic-cache/answer-record.ts";
+import type {
+  AnswersView,
+  FoundAnswer,
+  PlaceFacts,
+} from "../../../search/semantic-cache/answers-view.ts";
+import { AnswersError } from "../../../search/semantic-cache/errors.ts";
+import { cosine } from "../../../search/semantic-cache/similarity.ts";
+import { eventLoop, type EventLoop } from "../../../platform/os/event-loop.ts";
+import type { ReplyValue } from "../console/reply-reader.ts";
+import type { WriteCondition } from "../../../engine/state-machine/conditional-write.ts";
+import { HttpError } from "../http-error.ts";
+import type { AnswerCounts } from "./answer-counts.ts";
+import type { Neighbourhood, NewAnswer, Question } from "./answer-requests.ts";
+import { AnswerUses } from "./answer-uses.ts";
+import type { AnswersDoor, Asker } from "./answers-door.ts";
+import { AskedPlaces, type Nearness } from "./asked-places.ts";
+import { DimensionAgreement } from "./dimension-agreement.ts";
+import { CommandClients } from "./command-clients.ts";
+import { withoutError } from "./reply-errors.ts";
+import { TimeOrderedIds } from "./time-ordered-id.ts";
+
+/** What is invalidated is deleted by so many at a time: nobody else waits for long where that is applied. */
+export const DELETED_AT_ONCE_MAX = 5_000;
+/** A query that finds nothing waits so long at most for what other nodes have. */
+const CATCH_UP_MS_MAX = 250;
+/** One may have ended since the index was asked, and stand before another that is there. */
+const CANDIDATES = 3;
+const PLACES_LOOKED_AT_MAX = 10_000;
+/** Similarities are compared, and told, with as many digits as a number of 32 bits has: an answer is wholly similar to itself. */
+const SIMILARITY_STEPS = 1e7;
+/** Of a user that has changed between the check of a write and its turn in the log. It was not done. */
+const NOT_APPLIED = "before the command was applied; it was not applied";
+
+export interface Hit {
+  readonly id: string;
+  readonly answer: Answer;
+  readonly similarity: number;
+  /** It was found by its text. */
+  readonly isExact: boolean;
+  readonly place: AnswerPlace;
+}
+
+/** What was found at a place, and how near it is. */
+interface Look extends Nearness {
+  readonly hit: Hit | null;
+}
+
+export interface AnswerServiceParts {
+  readonly view: AnswersView;
+  readonly door: AnswersDoor;
+  readonly nowMs: () => number;
+  readonly counts: AnswerCounts;
+  /** The system's own when not given. */
+  readonly loop?: EventLoop;
+  /** Of version 4, for the chance in ids; the system's own when not given. */
+  readonly newUuid?: () => string;
+}
+
+export class AnswerService {
+  readonly uses: AnswerUses = new AnswerUses();
+  readonly asked: AskedPlaces = new AskedPlaces();
+  readonly counts: AnswerCounts;
+  readonly #view: AnswersView;
+  readonly #door: AnswersDoor;
+  readonly #nowMs: () => number;
+  readonly #loop: EventLoop;
+  readonly #clients: CommandClients;
+  readonly #ids: TimeOrderedIds;
+  readonly #dimensions: DimensionAgreement;
+
+  constructor({ view, door, nowMs, counts, loop = eventLoop, newUuid }: AnswerServiceParts) {
+    this.counts = counts;
+    this.#view = view;
+    this.#door = door;
+    this.#nowMs = nowMs;
+    this.#loop = loop;
+    this.#clients = new CommandClients(door, loop);
+    this.#ids = new TimeOrderedIds(nowMs, newUuid);
+    this.#dimensions = new DimensionAgreement(view, door);
+  }
+
+  /** Null: there is none that is similar enough. */
+  async find(asker: Asker, question: Question): Promise<Hit | null> {
+    const sinceMs = performance.now();
+    const { changeCount } = this.#view;
+    let looks = await this.#lookAround(asker, question);
+    if (hitOf(looks) === null && !this.#door.confirmsReads) {
+      await this.#catchUp();
+      if (this.#view.changeCount !== changeCount) looks = await this.#lookAround(asker, question);
+    }
+    for (const [at, look] of looks.entries()) {
+      this.asked.add(question.places[at], question.similarityMin, look);
+    }
+    const hit = hitOf(looks);
+    this.counts.queryDurations.add((performance.now() - sinceMs) / 1000);
+    this.counts.found(hit);
+    return hit;
+  }
+
+  /** Resolves to its id when a majority has it. */
+  async insert(asker: Asker, { place, answer, ttlSeconds }: NewAnswer): Promise<string> {
+    const sinceMs = performance.now();
+    const id = this.#ids.next();
+    const expiry = ttlSeconds === null ? [] : ["PX", String(Math.max(ttlSeconds * 1000, 1))];
+    const record = writeAnswer(answer, this.#door.mayPack());
+    const words = ["SET", answerKey(place, id), record, ...expiry] as const;
+    const problem = await this.#dimensions.insert(
+      place,
+      answer.embedding.length,
+      async (condition) => (await this.#write(asker, words, condition)).kind !== "nil",
+    );
+    if (problem !== null) {
+      // XX: it is not there, so nothing is written; but who may not write there is told that, and nothing of what is there.
+      await this.#write(asker, [...words, "XX"]);
+      throw problem;
+    }
+    this.counts.inserts++;
+    this.counts.insertDurations.add((performance.now() - sinceMs) / 1000);
+    return id;
+  }
+
+  /** False: there is none with this id. */
+  async remove(asker: Asker, id: string): Promise<boolean> {
+    let key = this.#view.byId(id);
+    if (key === null) {
+      // Another node may have taken it in a moment ago.
+      await this.#confirm();
+      key = this.#view.byId(id);
+    }
+    const deleted = key === null ? 0 : await this.#delete(asker, [key]);
+    this.counts.deletions += deleted;
+    if (deleted > 0) await this.#door.spread();
+    return deleted > 0;
+  }
+
+  /** Deletes all that are so similar, in the whole cluster. Resolves to their ids. */
+  async invalidate(asker: Asker, wanted: Neighbourhood): Promise<readonly string[]> {
+    const { place, embedding, similarityMin } = wanted;
+    await this.#confirm();
+    const problem = this.#dimensions.problem(place, embedding.length);
+    const near =
+      problem === null
+        ? await this.#view.within(place, embedding, similarityMin - 1 / SIMILARITY_STEPS)
+        : [];
+    const ids: string[] = [];
+    for (let at = 0; at < near.length; at += DELETED_AT_ONCE_MAX) {
+      const part = near.slice(at, at + DELETED_AT_ONCE_MAX);
+      const found = part.filter(({ similarity }) => rounded(similarity) >= similarityMin);
+      await this.#invalidatePart(asker, found, ids.length);
+      for (const { id } of found) ids.push(id);
+    }
+    // Whoever may not delete there is told so, also where there is nothing.
+    if (ids.length === 0) await this.#delete(asker, [answerKey(place, NOBODYS_ID)]);
+    else await this.#door.spread();
+    if (problem !== null) throw problem;
+    return ids;
+  }
+
+  /** `before`: how many are deleted already, which is said when these can not be. */
+  async #invalidatePart(
+    asker: Asker,
+    found: readonly FoundAnswer[],
+    before: number,
+  ): Promise<void> {
+    if (found.length === 0) return;
+    try {
+      const keys = found.map(({ key }) => key);
+      this.counts.invalidations += await this.#delete(asker, keys);
+    } catch (error) {
+      if (before === 0 || !(error instanceof HttpError)) throw error;
+      const text = `${before} answers are deleted, ask again for the others: ${error.message}`;
+      throw new HttpError(error.statusCode, text, error.headers);
+    }
+  }
+
+  /** Answers that this node has. */
+  get count(): number {
+    return this.#view.count;
+  }
+
+  /** Places that the asker may read, the largest first. Small ones are not found behind very many that are larger and not to be read. */
+  places(asker: Asker, countMax: number): readonly PlaceFacts[] {
+    const found: PlaceFacts[] = [];
+    let left = PLACES_LOOKED_AT_MAX;
+    for (const facts of this.#view.places()) {
+      if (found.length === countMax || left === 0) break;
+      left--;
+      if (this.mayRead(asker, facts.place)) found.push(facts);
+    }
+    return found;
+  }
+
+  /** Nobody is told of it. */
+  mayRead({ rights }: Asker, place: AnswerPlace): boolean {
+    return (
+      rights.kind === "scopes" || this.#door.mayRead(rights.user, answerKey(place, NOBODYS_ID))
+    );
+  }
+
+  /** @throws HttpError when the asker may not read the place; then it is in the trail */
+  async checkRead(asker: Asker, place: AnswerPlace): Promise<void> {
+    await this.read(asker, answerKey(place, NOBODYS_ID));
+  }
+
+  /** See AnswersView. */
+  nearestOthers(places: readonly AnswerPlace[]): Promise<readonly number[]> {
+    return this.#view.nearestOthers(places);
+  }
+
+  /** What stands at `key`; null: nothing, or no answer. @throws HttpError when the asker may not read it */
+  async read(asker: Asker, key: string): Promise<Answer | null> {
+    const reply = await this.#clients.of(asker, "reads").ask(["GET", key]);
+    // Somebody has written something else there.
+    if (reply.kind === "error" && reply.text.startsWith("WRONGTYPE ")) return null;
+    const value = withoutError(reply);
+    if (value.kind !== "string" || value.cutBytes > 0) return null;
+    return readAnswer(Buffer.from(value.text, "latin1"));
+  }
+
+  /** At one place after the other, until something is found. */
+  async #lookAround(asker: Asker, question: Question): Promise<readonly Look[]> {
+    const looks: Look[] = [];
+    for (const place of question.places) {
+      if (hitOf(looks) === null) looks.push(await this.#findIn(place, asker, question));
+    }
+    return looks;
+  }
+
+  /** Behind a balancer the answer may have been given to another node a moment ago, and a miss costs who asks a call of the model. */
+  #catchUp(): Promise<void> {
+    if (!this.#door.mayCatchUp()) return Promise.resolve();
+    return new Promise((resolve) => {
+      const timer = this.#loop.after(CATCH_UP_MS_MAX, resolve);
+      void this.#door.confirm().then(() => {
+        timer.close();
+        resolve();
+      });
+    });
+  }
+
+  async #findIn(place: AnswerPlace, asker: Asker, question: Question): Promise<Look> {
+    const wasLate = this.#door.isCatchingUp();
+    let look = await this.#look(place, asker, question);
+    if (look.hit === null) {
+      await this.checkRead(asker, place);
+      const problem = this.#dimensions.problem(place, question.embedding.length);
+      if (problem !== null) throw problem;
+      if (this.#door.confirmsReads) {
+        await this.#confirm();
+        look = await this.#look(place, asker, question);
+      }
+    }
+    // It was read after all: so the node has caught up meanwhile, perhaps with the answer to this very question.
+    if (wasLate && look.hit?.isExact !== true) look = await this.#look(place, asker, question);
+    return look;
+  }
+
+  async #look(place: AnswerPlace, asker: Asker, question: Question): Promise<Look> {
+    const { text, embedding, similarityMin } = question;
+    const isAsked = text.trim() !== "";
+    // Or an answer that is being taken in would be missed, and the nearest given in its place.
+    const lateness = isAsked ? await this.#lateness() : null;
+    for (let left = isAsked ? CANDIDATES : 0; left > 0; left--) {
+      const key = this.#view.toQuestion(place, text);
+      if (key === null) break;
+      const same = await this.#take(asker, key);
+      if (same === null) continue;
+      const hit = { ...same, similarity: 1, isExact: true, place };
+      return { hit, outcome: "sameText", similarity: nearness(embedding, same.answer.embedding) };
+    }
+    if (lateness !== null) throw lateness;
+    // The very nearest alone is found sooner, and is nearly always there.
+    for (const count of [1, CANDIDATES]) {
+      const nearest = await this.#view.nearest(place, embedding, count, similarityMin);
+      for (const near of nearest) {
+        const similarity = rounded(near.similarity);
+        if (similarity < similarityMin) return { hit: null, outcome: "miss", similarity };
+        const found = await this.#take(asker, near.key);
+        if (found !== null) {
+          const hit = { id: found.id, answer: found.answer, similarity, isExact: false, place };
+          return { hit, outcome: "hit", similarity };
+        }
+      }
+      if (nearest.length < count) break;
+    }
+    return { hit: null, outcome: "miss", similarity: null };
+  }
+
+  /** Null when all answers are known. While this node reads them, one to the very question that it knows already is better than none. */
+  async #lateness(): Promise<AnswersError | null> {
+    try {
+      await this.#view.ready();
+      return null;
+    } catch (error) {
+      if (error instanceof AnswersError && error.code === "STILL_READING") return error;
+      throw error;
+    }
+  }
+
+  async #take(asker: Asker, key: string): Promise<Pick<Hit, "id" | "answer"> | null> {
+    const answer = await this.read(asker, key);
+    const id = splitAnswerKey(key)?.id;
+    if (answer === null || id === undefined) return null;
+    this.uses.add(key, this.#nowMs());
+    return { id, answer };
+  }
+
+  async #delete(asker: Asker, keys: readonly string[]): Promise<number> {
+    const [first, ...others] = keys;
+    const reply = await this.#write(asker, ["DEL", first, ...others]);
+    for (const key of keys) this.uses.forget(key);
+    return reply.kind === "integer" ? Number(reply.text) : 0;
+  }
+
+  /** "nil": the condition does not hold any more. */
+  async #write(
+    asker: Asker,
+    words: readonly [command: string, key: string, ...(string | Uint8Array)[]],
+    condition: WriteCondition | null = null,
+  ): Promise<ReplyValue> {
+    const client = this.#clients.of(asker, "writes");
+    const ask = (): Promise<ReplyValue> =>
+      condition === null ? client.ask(words) : client.askIf(condition, words);
+    const reply = await ask();
+    // The log knows users only. A token with scopes is none, so that any change of the users at this moment looks like its end.
+    const isLost = reply.kind === "error" && reply.text.includes(NOT_APPLIED);
+    const isAgain = isLost && asker.rights.kind === "scopes";
+    return withoutError(isAgain ? await ask() : reply);
+  }
+
+  /** All that was agreed before is here, and in the index. */
+  async #confirm(): Promise<void> {
+    const problem = await this.#door.confirm();
+    if (problem !== null) throw new HttpError(503, problem);
+    await this.#view.ready();
+    if (this.#door.isCatchingUp()) throw new HttpError(503, "LOADING this node reads a snapshot");
+  }
+}
+
+function hitOf(looks: readonly Look[]): Hit | null {
+  return looks.at(-1)?.hit ?? null;
+}
+
+/** Null: they can not be compared. */
+function nearness(one: Float32Array, other: Float32Array): number | null {
+  return one.length === other.length ? rounded(cosine(one, other)) : null;
+}
+
+function rounded(similarity: number): number {
+  return Math.round(similarity * SIMILARITY_STEPS) / SIMILARITY_STEPS;
+}

@@ -1,0 +1,100 @@
+/**
+ * A client of Redis' protocol without a socket that many requests share: their commands are under way at once and are answered in
+ * their order. What it may is checked by the server, as for any other client.
+ */
+import { encodeRequest } from "../../../engine/resp/multibulk.ts";
+import type {
+  WriteCondition,
+  WriteConditions,
+} from "../../../engine/state-machine/conditional-write.ts";
+import { ReleasingMap } from "../../../engine/state-machine/releasing-map.ts";
+import { InnerStream } from "../console/inner-stream.ts";
+import { ReplyReader, type ReplyValue } from "../console/reply-reader.ts";
+import { HttpError } from "../http-error.ts";
+
+/** Of one reply. The largest answer that is taken has less; who writes a larger one by hand gets it by hand. */
+const REPLY_BYTES_MAX = 4 * 1024 * 1024;
+const CLOSED = "the node has closed this connection; ask again";
+/** Of a read nothing is lost; a write may be done. */
+const LOST: Readonly<Record<Use, readonly [status: number, text: string]>> = {
+  reads: [503, "the node has closed this connection before it has answered; ask again"],
+  writes: [
+    504,
+    "the node has closed this connection before it has answered; the write may be done",
+  ],
+};
+
+/** What its commands do. */
+export type Use = "reads" | "writes";
+
+interface Waiting {
+  readonly resolve: (reply: ReplyValue) => void;
+  readonly reject: (error: Error) => void;
+}
+
+export class CommandClient {
+  readonly stream: InnerStream;
+  readonly #waiting: Waiting[] = [];
+  readonly #conditions = new ReleasingMap<string, WriteCondition>();
+  #isLeaving = false;
+
+  constructor(use: Use) {
+    // What nobody has asked for says why it is not let in, or closed.
+    const reader = new ReplyReader(REPLY_BYTES_MAX, (reply) => this.#answered(reply));
+    this.stream = new InnerStream((bytes) => reader.feed(bytes));
+    this.stream.on("close", () => {
+      for (const { reject } of this.#waiting.splice(0)) reject(new HttpError(...LOST[use]));
+    });
+  }
+
+  /** Of the writes that are under way. */
+  get conditions(): WriteConditions {
+    return this.#conditions;
+  }
+
+  /** The node has closed it, or we have. */
+  get isGone(): boolean {
+    return this.stream.isClosed;
+  }
+
+  /** Strings are UTF-8. Rejects with an HttpError when there is no answer. */
+  ask(words: readonly (string | Uint8Array)[]): Promise<ReplyValue> {
+    const { promise, resolve, reject } = Promise.withResolvers<ReplyValue>();
+    if (this.isGone) {
+      reject(new HttpError(503, CLOSED));
+      return promise;
+    }
+    this.#waiting.push({ resolve, reject });
+    this.stream.say(encodeRequest(words));
+    return promise;
+  }
+
+  /**
+   * The same for a write whose key nobody else writes, with a condition. Resolves to the reply of the write; "nil" when it was not
+   * done.
+   */
+  async askIf(
+    condition: WriteCondition,
+    words: readonly [command: string, key: string, ...(string | Uint8Array)[]],
+  ): Promise<ReplyValue> {
+    const [, key] = words;
+    this.#conditions.set(key, condition);
+    try {
+      const reply = await this.ask(words);
+      return reply.kind === "list" ? reply.items.at(-1)! : reply;
+    } finally {
+      this.#conditions.delete(key);
+    }
+  }
+
+  /** Closes it when it has answered what it was asked. */
+  leave(): void {
+    this.#isLeaving = true;
+    if (this.#waiting.length === 0) this.stream.destroy();
+  }
+
+  #answered(reply: ReplyValue): void {
+    this.#waiting.shift()?.resolve(reply);
+    if (this.#isLeaving) this.leave();
+  }
+}

@@ -1,0 +1,98 @@
+/** What a node knows about thresholds: how near questions came to answers, and how near answers are to each other. */
+import type { AnswerPlace } from "../../../search/semantic-cache/answer-place.ts";
+import { HTTP_LIMITS } from "../limits.ts";
+import type { AnswerService } from "./answer-service.ts";
+import type { Asker } from "./answers-door.ts";
+import { AskedPlace } from "./asked-places.ts";
+import { SimilarityCounts, type SimilarityCount } from "./similarity-counts.ts";
+import { suggestion, THRESHOLDS, type Suggestion } from "./threshold-suggestion.ts";
+
+interface Distribution {
+  readonly count: number;
+  readonly by_similarity: readonly SimilarityCount[];
+}
+
+export interface ThresholdReport {
+  readonly suggestion: Suggestion;
+  readonly queries: number;
+  readonly hits: Distribution;
+  readonly misses: Distribution;
+  readonly same_text: Distribution;
+  readonly stored_answers: Distribution;
+  readonly thresholds: readonly {
+    readonly threshold: number;
+    readonly hits: number;
+    readonly near_answers: number;
+  }[];
+  readonly places: readonly {
+    readonly model_id: string;
+    readonly cache_scope: string;
+    readonly conversation_id: string;
+    readonly queries: number;
+    readonly hits: number;
+  }[];
+}
+
+/** `place`: null for all that the asker may read. @throws HttpError when the asker may not read it */
+export async function thresholdReport(
+  service: AnswerService,
+  asker: Asker,
+  place: AnswerPlace | null,
+): Promise<ThresholdReport> {
+  if (place !== null) await service.checkRead(asker, place);
+  const places =
+    place === null
+      ? service.asked.all().filter((one) => service.mayRead(asker, one.place))
+      : [service.asked.of(place)];
+  const stored =
+    place === null
+      ? service.places(asker, HTTP_LIMITS.comparedPlacesMax).map((facts) => facts.place)
+      : [place];
+  const near = new SimilarityCounts();
+  for (const similarity of await service.nearestOthers(stored)) near.add(similarity);
+  const asked = place === null ? sumOf(places) : places[0];
+  return {
+    suggestion: suggestion(asked, near),
+    queries: asked.queries,
+    hits: distribution(asked.hits),
+    misses: distribution(asked.misses),
+    same_text: distribution(asked.sameText),
+    stored_answers: distribution(near),
+    thresholds: THRESHOLDS.map((threshold) => ({
+      threshold,
+      hits: asked.sameText.total + asked.hits.atLeast(threshold) + asked.misses.atLeast(threshold),
+      near_answers: near.atLeast(threshold),
+    })),
+    places: mostAsked(places),
+  };
+}
+
+function sumOf(places: readonly AskedPlace[]): AskedPlace {
+  const sum = new AskedPlace({ model: "", scope: "", conversation: "" });
+  for (const { place, hits, misses, sameText, leastThreshold } of places) {
+    sum.hits.addAll(hits);
+    sum.sameText.addAll(sameText);
+    // What a conversation has not got is looked for in its scope, and counted there.
+    if (place.conversation === "") sum.misses.addAll(misses);
+    sum.leastThreshold = Math.min(sum.leastThreshold, leastThreshold);
+  }
+  return sum;
+}
+
+function distribution(counts: SimilarityCounts): Distribution {
+  return { count: counts.total, by_similarity: counts.list() };
+}
+
+function mostAsked(places: readonly AskedPlace[]): ThresholdReport["places"] {
+  return places
+    .filter(({ queries }) => queries > 0)
+    .toSorted((one, other) => other.queries - one.queries)
+    .slice(0, HTTP_LIMITS.shownAskedPlacesMax)
+    .map(({ place, queries, hits, sameText }) => ({
+      model_id: place.model,
+      cache_scope: place.scope,
+      conversation_id: place.conversation,
+      queries,
+      hits: hits.total + sameText.total,
+    }));
+}

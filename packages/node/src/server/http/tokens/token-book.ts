@@ -1,0 +1,162 @@
+/**
+ * The tokens that count now: that of `auth-token`, and those of `auth-token-file`, which is looked at again when somebody asks
+ * and a second has gone by: a node that nobody asks does nothing. A file that is not good, or gone, leaves the tokens of
+ * before in force and is told: it neither opens the node nor locks everybody out because of a typing error.
+ */
+import { timingSafeEqual } from "node:crypto";
+import type { AuditTrail } from "../../../security/audit/audit-trail.ts";
+import { tokensChanged } from "../../../security/audit/events.ts";
+import type { NodeConfig } from "../../../config/node-config.ts";
+import type { ServerLogger } from "../../../platform/logging/server-logger.ts";
+import { describeTokens, readTokenFile, SETTING_TOKEN_NAME, type TokenFile } from "./token-file.ts";
+import { TokenSet } from "./token-set.ts";
+import { digestOf, TOKEN_SCOPES, type Token } from "./token.ts";
+
+/** How old what is known of the file may be. */
+export const TOKEN_FILE_AGE_MS_MAX = 1000;
+/** A disk that hangs does not keep those out who want to know why. */
+const READING_MS_MAX = 1000;
+
+export type TokenSettings = Pick<NodeConfig, "authToken" | "authTokenFile">;
+
+export interface TokenBookOptions {
+  readonly settings: () => TokenSettings;
+  readonly audit: Pick<AuditTrail, "record">;
+  readonly logger: ServerLogger;
+  /** ms from any origin, never going back. */
+  readonly monotonicNowMs: () => number;
+}
+
+export class TokenBook {
+  readonly #options: TokenBookOptions;
+  #ofFile: readonly Token[] = [];
+  #filed = new TokenSet([]);
+  #ofSetting: { readonly text: string; readonly token: Token } | null = null;
+  #lookedAtMs = -Infinity;
+  #looking: Promise<void> | null = null;
+  #refusal: string | null = null;
+  /** The last one that was good. */
+  #file: TokenFile | null = null;
+
+  private constructor(options: TokenBookOptions) {
+    this.#options = options;
+  }
+
+  /** @throws TextFileError, TokenFileError when the file is not good: a node does not start with less than it was told. */
+  static async open(options: TokenBookOptions): Promise<TokenBook> {
+    const book = new TokenBook(options);
+    const { authTokenFile } = options.settings();
+    if (authTokenFile !== null) book.#adopt(await book.#read(authTokenFile));
+    return book;
+  }
+
+  /** Whether anybody is meant to show a token. Not whether there is one: an empty file lets nobody in. */
+  get isConfigured(): boolean {
+    const { authToken, authTokenFile } = this.#options.settings();
+    return authToken !== "" || authTokenFile !== null;
+  }
+
+  /** Why the file is not good and the tokens of before count; null: it is. */
+  get refusal(): string | null {
+    return this.#refusal;
+  }
+
+  /** To be waited for before `find`: what is known of the file is not too old then. Never rejects. */
+  async refresh(): Promise<void> {
+    const ageMs = this.#options.monotonicNowMs() - this.#lookedAtMs;
+    if (ageMs >= TOKEN_FILE_AGE_MS_MAX || this.#looking !== null) await this.#lookInTime();
+  }
+
+  find(digest: Uint8Array): Token | null {
+    const { authTokenFile } = this.#options.settings();
+    const ofFile = authTokenFile === null ? null : this.#filed.find(digest);
+    const ofSetting = this.#settingToken();
+    const isOfSetting = ofSetting !== null && timingSafeEqual(ofSetting.digest, digest);
+    return ofFile ?? (isOfSetting ? ofSetting : null);
+  }
+
+  /** Reads the file now. Never rejects: what is wrong has been told. */
+  look(): Promise<void> {
+    this.#looking ??= this.#look().finally(() => {
+      this.#looking = null;
+    });
+    return this.#looking;
+  }
+
+  #settingToken(): Token | null {
+    const { authToken: text } = this.#options.settings();
+    if (text === "") return null;
+    if (this.#ofSetting?.text !== text) {
+      const rights = { kind: "scopes", scopes: new Set(TOKEN_SCOPES) } as const;
+      this.#ofSetting = {
+        text,
+        token: { name: SETTING_TOKEN_NAME, digest: digestOf(text), rights },
+      };
+    }
+    return this.#ofSetting.token;
+  }
+
+  async #lookInTime(): Promise<void> {
+    const time = Promise.withResolvers<void>();
+    const timer = setTimeout(time.resolve, READING_MS_MAX);
+    await Promise.race([this.look(), time.promise]);
+    clearTimeout(timer);
+  }
+
+  async #look(): Promise<void> {
+    const { authTokenFile } = this.#options.settings();
+    if (authTokenFile === null) {
+      this.#adopt([]);
+    } else {
+      try {
+        this.#take(await this.#read(authTokenFile));
+      } catch (error) {
+        this.#refuse((error as Error).message);
+      }
+    }
+    this.#lookedAtMs = this.#options.monotonicNowMs();
+  }
+
+  async #read(path: string): Promise<readonly Token[]> {
+    const file = await readTokenFile(path, this.#file);
+    if (file.isOpenToOthers && this.#file?.isOpenToOthers !== true) {
+      this.#options.logger.warn(
+        { file: path },
+        "every user of this machine may read the tokens for HTTP: chmod 600",
+      );
+    }
+    this.#file = file;
+    return file.tokens;
+  }
+
+  #take(tokens: readonly Token[]): void {
+    const wasRefused = this.#refusal !== null;
+    const before = this.#ofFile;
+    this.#adopt(tokens);
+    if (!wasRefused && isSame(before, tokens)) return;
+    this.#options.logger.info({ tokens: tokens.length }, "the tokens for HTTP were read anew");
+    const event = { before: describeTokens(before), after: describeTokens(tokens) };
+    this.#options.audit.record(tokensChanged(event));
+  }
+
+  #adopt(tokens: readonly Token[]): void {
+    this.#refusal = null;
+    if (tokens !== this.#ofFile) this.#filed = new TokenSet(tokens);
+    this.#ofFile = tokens;
+    this.#lookedAtMs = this.#options.monotonicNowMs();
+  }
+
+  #refuse(reason: string): void {
+    if (this.#refusal === reason) return;
+    this.#refusal = reason;
+    this.#options.logger.error({ reason }, "the tokens for HTTP stay as they were");
+    const before = describeTokens(this.#ofFile);
+    this.#options.audit.record(tokensChanged({ before, after: before, refusal: reason }));
+  }
+}
+
+function isSame(before: readonly Token[], after: readonly Token[]): boolean {
+  const print = (tokens: readonly Token[]): string =>
+    JSON.stringify([describeTokens(tokens), tokens.map(({ digest }) => Buffer.from(digest))]);
+  return before === after || print(before) === print(after);
+}

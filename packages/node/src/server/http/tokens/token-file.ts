@@ -1,0 +1,152 @@
+/**
+ * The file of `auth-token-file`, a token a line:
+ *
+ *     # name      may          token, or its SHA-256
+ *     grafana     read         sha256:2bb80d537b1da3e38bd30361aa855686bde0eacd7162fef6a25fe97bf527a25b
+ *     deploy      read,admin   6b1f0e2c...
+ *     shop        user=shop    sha256:...
+ *
+ * A name may stand on several lines: while a token is replaced, the old and the new one both count. What is wrong is told by
+ * line, never by content.
+ */
+import { hash } from "node:crypto";
+import type { Stats } from "node:fs";
+import { bearerToken } from "../../../config/kinds/token-kind.ts";
+import { decodeText, readFileBytes, secretOf } from "../../../platform/files/index.ts";
+import { digestOf, TOKEN_SCOPES, type Token, type TokenRights, type TokenScope } from "./token.ts";
+
+export const TOKEN_FILE_LIMITS = { bytesMax: 262_144, tokensMax: 1000 } as const;
+
+/** How the token of the setting `auth-token` is called: no line of a file may say that it was that one. */
+export const SETTING_TOKEN_NAME = "auth-token";
+
+const NAME = /^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$/;
+const DIGEST = /^sha256:([0-9a-f]{64})$/i;
+const USER = /^user=(.+)$/;
+const GROUP_OR_OTHERS_WRITE = 0o022;
+const OTHERS_READ = 0o004;
+
+export interface TokenFile {
+  readonly tokens: readonly Token[];
+  /** Equal for equal bytes. */
+  readonly digest: string;
+  /** Every user of this machine may read it. */
+  readonly isOpenToOthers: boolean;
+}
+
+export class TokenFileError extends Error {
+  constructor(message: string) {
+    super(message);
+    this.name = "TokenFileError";
+  }
+}
+
+/**
+ * While it says what it said `before`, those very tokens are given back: to take a thousand apart holds up all clients.
+ * @throws TextFileError, TokenFileError: messages name the setting, the file and the line
+ */
+export async function readTokenFile(
+  path: string,
+  before: TokenFile | null = null,
+): Promise<TokenFile> {
+  const name = `auth-token-file ${path}`;
+  const check = ({ mode }: Stats): void => {
+    if ((mode & GROUP_OR_OTHERS_WRITE) === 0) return;
+    throw new TokenFileError(`${name} can be written by others than its owner; chmod 600 it`);
+  };
+  const { bytesMax } = TOKEN_FILE_LIMITS;
+  const { bytes, mode } = await readFileBytes(path, { bytesMax, name, check });
+  try {
+    const digest = hash("sha256", bytes);
+    const tokens =
+      digest === before?.digest ? before.tokens : parseTokens(decodeText(bytes, name), name);
+    return { tokens, digest, isOpenToOthers: (mode & OTHERS_READ) !== 0 };
+  } finally {
+    bytes.fill(0);
+  }
+}
+
+/** For CONFIG SET: why the file of `auth-token-file` would not be taken, or null. */
+export async function tokenFileProblem({
+  authTokenFile,
+}: {
+  readonly authTokenFile: string | null;
+}): Promise<string | null> {
+  try {
+    if (authTokenFile !== null) await readTokenFile(authTokenFile);
+    return null;
+  } catch (error) {
+    return (error as Error).message;
+  }
+}
+
+/** @throws TokenFileError */
+export function parseTokens(text: string, name: string): readonly Token[] {
+  const tokens = new Map<string, Token>();
+  for (const [index, line] of text.split("\n").entries()) {
+    const words = line.split(/\s+/).filter((word) => word !== "");
+    if (words.length === 0 || words[0].startsWith("#")) continue;
+    const token = parseLine(words);
+    const problem =
+      typeof token === "string"
+        ? token
+        : tokens.has(hexOf(token))
+          ? "the same token stands in an earlier line"
+          : tokens.size >= TOKEN_FILE_LIMITS.tokensMax
+            ? `there are more than ${TOKEN_FILE_LIMITS.tokensMax} tokens`
+            : null;
+    if (problem !== null) throw new TokenFileError(`${name}, line ${index + 1}: ${problem}`);
+    if (typeof token !== "string") tokens.set(hexOf(token), token);
+  }
+  return [...tokens.values()];
+}
+
+function hexOf({ digest }: Token): string {
+  return Buffer.from(digest).toString("hex");
+}
+
+/** The token, or what is wrong with the line. */
+function parseLine(words: readonly string[]): Token | string {
+  const [name, rightsText, secret] = words;
+  if (words.length !== 3) {
+    return "it has to be a name, what the token may do, and the token: `deploy read,admin sha256:...`";
+  }
+  if (!NAME.test(name)) return "the name has to be letters, digits, '.', '_' and '-', at most 64";
+  if (name === SETTING_TOKEN_NAME)
+    return `"${name}" is the token of the setting; take another name`;
+  const rights = parseRights(rightsText);
+  if (typeof rights === "string") return rights;
+  const digest = DIGEST.exec(secret)?.[1];
+  if (digest !== undefined) return { name, rights, digest: Buffer.from(digest, "hex") };
+  if (/^sha256:/i.test(secret)) return "behind sha256: there have to be 64 hexadecimal digits";
+  const { doubt } = secretOf(secret, "");
+  if (doubt !== null) return `it ${doubt.reason}; ${doubt.fix}`;
+  const parsed = bearerToken.parse(secret);
+  return parsed.ok
+    ? { name, rights, digest: digestOf(secret) }
+    : parsed.problem.replace("argument", "the token");
+}
+
+function parseRights(text: string): TokenRights | string {
+  const user = USER.exec(text)?.[1];
+  // Names of users are byte strings.
+  if (user !== undefined) return { kind: "user", user: Buffer.from(user).toString("latin1") };
+  const words = text.split(",");
+  const scopes = words.filter((word): word is TokenScope =>
+    (TOKEN_SCOPES as readonly string[]).includes(word),
+  );
+  return scopes.length === words.length
+    ? { kind: "scopes", scopes: new Set(scopes) }
+    : `what a token may do is ${TOKEN_SCOPES.join(", ")} (several with commas), or user=<name>`;
+}
+
+/** For the trail: who may do what, without the tokens. */
+export function describeTokens(tokens: readonly Token[]): string {
+  return tokens
+    .map(({ name, rights }) =>
+      rights.kind === "user"
+        ? `${name} user=${rights.user}`
+        : `${name} ${[...rights.scopes].join()}`,
+    )
+    .join("; ");
+}

@@ -1,0 +1,133 @@
+/** Gives messages to the clients of this node who listen. */
+import type { Publication } from "../../engine/commands/views/pubsub-view.ts";
+import { encodeReply } from "../../engine/resp/encoded-reply.ts";
+import { HANDOUTS_PER_TURN_MAX } from "./limits.ts";
+import { MessageRoll } from "./message-roll.ts";
+import type { Listened, Subscriptions } from "./subscriptions.ts";
+
+/** What is said before the message itself. */
+const WORDS = { channel: "message", pattern: "pmessage", shard: "smessage" } as const;
+
+export interface DeliveryPorts {
+  /** Nobody hears anything otherwise: messages still come over links by which a revocation does not. */
+  knowsUsers(): boolean;
+  /** So often a message was not given for that reason. */
+  withheld(count: number): void;
+}
+
+export class Deliveries {
+  readonly #subscriptions: Subscriptions;
+  readonly #ports: DeliveryPorts;
+  /** Of RESP2 and RESP3. */
+  readonly #rolls: readonly [MessageRoll, MessageRoll] = [new MessageRoll(), new MessageRoll()];
+
+  constructor(subscriptions: Subscriptions, ports: DeliveryPorts) {
+    this.#ports = ports;
+    this.#subscriptions = subscriptions;
+  }
+
+  /** Returns how often it was given. */
+  deliver(publication: Publication): number {
+    if (!this.#ports.knowsUsers()) {
+      this.#withhold(publication, 1);
+      return 0;
+    }
+    return this.#subscriptions.each(publication, (listened) => this.#give(listened, [publication]));
+  }
+
+  /**
+   * The same for the first that has no count in `receivers` yet, and those that follow it on its channel: they cost its listeners as much
+   * as one. Adds their counts, and returns how often a listener was given something.
+   */
+  deliverRun(publications: readonly Publication[], receivers: number[]): number {
+    const first = publications[receivers.length];
+    if (!this.#ports.knowsUsers()) {
+      const { length } = runFrom(publications, receivers.length, Infinity);
+      this.#withhold(first, length);
+      for (let left = length; left > 0; left--) receivers.push(0);
+      return 0;
+    }
+    const hearers: Listened[] = [];
+    const count = this.#subscriptions.each(first, (listened) => hearers.push(listened));
+    // Who listens in two ways hears each message twice before the next.
+    const isOneByOne = hearers.length > 1;
+    const lengthMax = isOneByOne ? HANDOUTS_PER_TURN_MAX / count : Infinity;
+    const run = runFrom(publications, receivers.length, lengthMax);
+    const parts = isOneByOne ? run.map((publication) => [publication]) : [run];
+    for (const part of parts) for (const listened of hearers) this.#give(listened, part);
+    for (let left = run.length; left > 0; left--) receivers.push(count);
+    return count * parts.length;
+  }
+
+  /** It, and as many of its channel as make `length`. */
+  #withhold(publication: Publication, length: number): void {
+    this.#ports.withheld(length * this.#subscriptions.each(publication, () => undefined));
+  }
+
+  #give(listened: Listened, run: readonly Publication[]): void {
+    const [two, three] = this.#rolls;
+    let isInTwo = false;
+    let isInThree = false;
+    for (const client of listened.clients) {
+      if (client.protocol === 3) {
+        if (!isInThree) write(three, 3, listened, run);
+        isInThree = true;
+        client.hear(three.memory, three.start, three.end);
+      } else {
+        if (!isInTwo) write(two, 2, listened, run);
+        isInTwo = true;
+        client.hear(two.memory, two.start, two.end);
+      }
+    }
+  }
+}
+
+/** The one at `from`, and those of the same channel right behind it. */
+function runFrom(
+  publications: readonly Publication[],
+  from: number,
+  lengthMax: number,
+): readonly Publication[] {
+  const end = Math.min(publications.length, from + lengthMax);
+  let to = from + 1;
+  while (to < end && isOfOneChannel(publications[from], publications[to])) to++;
+  return publications.slice(from, to);
+}
+
+function isOfOneChannel(one: Publication, other: Publication): boolean {
+  if (one.isShard !== other.isShard || one.channel.length !== other.channel.length) return false;
+  for (let at = 0; at < one.channel.length; at++) {
+    if (one.channel[at] !== other.channel[at]) return false;
+  }
+  return true;
+}
+
+/** Pushes of RESP3, and the same as arrays in RESP2. */
+function write(
+  roll: MessageRoll,
+  protocol: 2 | 3,
+  listened: Listened,
+  run: readonly Publication[],
+): void {
+  const head = (listened.heads[protocol - 2] ??= headOf(protocol, listened));
+  const namesChannel = listened.kind === "pattern";
+  let bytes = 0;
+  for (const { channel, message } of run) {
+    bytes += head.length + (namesChannel ? channel.length : 0) + message.length;
+  }
+  roll.begin(bytes, run.length * (namesChannel ? 2 : 1));
+  for (const { channel, message } of run) {
+    roll.raw(head);
+    if (namesChannel) roll.bulk(channel);
+    roll.bulk(message);
+  }
+}
+
+/** All that is the same in every message: of a channel its name, too. */
+function headOf(protocol: 2 | 3, { kind, name }: Listened): Buffer {
+  return encodeReply(protocol, (reply) => {
+    reply.push(kind === "pattern" ? 4 : 3);
+    reply.bulk(Buffer.from(WORDS[kind], "latin1"));
+    reply.bulk(Buffer.from(name, "latin1"));
+  });
+}

@@ -1,0 +1,60 @@
+/** What happens to keys on this node, as messages to its clients (notify-keyspace-events). */
+import { EventChannels, KeyEvent } from "../../engine/commands/key-event.ts";
+import type { Publication } from "../../engine/commands/views/pubsub-view.ts";
+
+export class KeyspaceEvents {
+  /** Which are told, and how: bits of KeyEvent and EventChannels. */
+  classes = 0;
+  readonly #deliver: (publication: Publication) => void;
+
+  constructor(deliver: (publication: Publication) => void) {
+    this.#deliver = deliver;
+  }
+
+  /** There is an event for it. */
+  keyChanged(): void {
+    return undefined;
+  }
+
+  keyEvent(
+    buffer: Uint8Array,
+    start: number,
+    end: number,
+    kind: KeyEvent,
+    event: string,
+    database: number,
+  ): void {
+    if ((this.classes & kind) === 0) return;
+    const key = Buffer.from(buffer.subarray(start, end));
+    const name = Buffer.from(event, "latin1");
+    if ((this.classes & EventChannels.Keyspace) !== 0) {
+      this.#tell(`__keyspace@${database}__:`, key, name);
+    }
+    if ((this.classes & EventChannels.Keyevent) !== 0) {
+      this.#tell(`__keyevent@${database}__:`, name, key);
+    }
+  }
+
+  /** A read has not found the key `buffer[start, end)`. */
+  keyMissed(buffer: Uint8Array, start: number, end: number, database: number): void {
+    this.keyEvent(buffer, start, end, KeyEvent.Missed, "keymiss", database);
+  }
+
+  /** FLUSHALL has no event for each key, in Redis either. */
+  allChanged(): void {
+    return undefined;
+  }
+
+  /** What has changed on the way there happened elsewhere. */
+  stateReplaced(): void {
+    return undefined;
+  }
+
+  #tell(prefix: string, channel: Buffer, message: Buffer): void {
+    this.#deliver({
+      isShard: false,
+      channel: Buffer.concat([Buffer.from(prefix, "latin1"), channel]),
+      message,
+    });
+  }
+}

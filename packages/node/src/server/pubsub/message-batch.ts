@@ -1,0 +1,98 @@
+/**
+ * What the clients of a node have published since the last time, for the other nodes:
+ *
+ *   incarnation f64 | after f64 | messages
+ *   message:  kind u8 | channel length u32 | message length u32 | channel | message
+ *
+ * `incarnation` grows with every start of the sender. `after`: who gets these has to have applied the log up to there.
+ */
+import type { Publication } from "../../engine/commands/views/pubsub-view.ts";
+
+const HEAD_BYTES = 16;
+const MESSAGE_HEAD_BYTES = 9;
+const FIRST_BYTES = 512;
+
+export interface BatchHead {
+  readonly incarnation: number;
+  readonly afterIndex: number;
+}
+
+export class MessageBatch {
+  #buffer: Buffer = Buffer.alloc(0);
+  #length = 0;
+  #afterIndex = 0;
+  count = 0;
+
+  get sizeBytes(): number {
+    return this.#length;
+  }
+
+  add({ isShard, channel, message }: Publication, afterIndex: number): void {
+    const start = Math.max(this.#length, HEAD_BYTES);
+    const end = start + MESSAGE_HEAD_BYTES + channel.length + message.length;
+    if (end > this.#buffer.length) this.#grow(end);
+    const buffer = this.#buffer;
+    buffer[start] = isShard ? 1 : 0;
+    buffer.writeUInt32LE(channel.length, start + 1);
+    buffer.writeUInt32LE(message.length, start + 5);
+    buffer.set(channel, start + MESSAGE_HEAD_BYTES);
+    buffer.set(message, start + MESSAGE_HEAD_BYTES + channel.length);
+    this.#length = end;
+    this.#afterIndex = Math.max(this.#afterIndex, afterIndex);
+    this.count++;
+  }
+
+  /** All of it as bytes that belong to the caller, to be given to nobody before `afterIndex`; the batch is empty then. */
+  take(incarnation: number, afterIndex = 0): Buffer {
+    const bytes = this.#buffer.subarray(0, this.#length);
+    bytes.writeDoubleLE(incarnation, 0);
+    bytes.writeDoubleLE(Math.max(this.#afterIndex, afterIndex), 8);
+    this.#buffer = Buffer.alloc(0);
+    this.#length = 0;
+    this.#afterIndex = 0;
+    this.count = 0;
+    return bytes;
+  }
+
+  #grow(needed: number): void {
+    const next = Buffer.allocUnsafe(Math.max(needed, this.#buffer.length * 2, FIRST_BYTES));
+    this.#buffer.copy(next, 0, 0, this.#length);
+    this.#buffer = next;
+  }
+}
+
+/** Without messages: it is answered when the log is applied so far. */
+export function emptyBatch({ incarnation, afterIndex }: BatchHead): Buffer {
+  const bytes = Buffer.alloc(HEAD_BYTES);
+  bytes.writeDoubleLE(incarnation, 0);
+  bytes.writeDoubleLE(afterIndex, 8);
+  return bytes;
+}
+
+/** Null: these bytes are no batch. */
+export function readHead(bytes: Buffer): BatchHead | null {
+  if (bytes.length < HEAD_BYTES) return null;
+  const incarnation = bytes.readDoubleLE(0);
+  const afterIndex = bytes.readDoubleLE(8);
+  const areCounts = Number.isSafeInteger(incarnation) && Number.isSafeInteger(afterIndex);
+  return areCounts ? { incarnation, afterIndex } : null;
+}
+
+/** The messages, as views into `bytes`; what is no message ends them. */
+export function readMessages(bytes: Buffer): readonly Publication[] {
+  const messages: Publication[] = [];
+  let at = HEAD_BYTES;
+  while (at + MESSAGE_HEAD_BYTES <= bytes.length) {
+    const channelStart = at + MESSAGE_HEAD_BYTES;
+    const messageStart = channelStart + bytes.readUInt32LE(at + 1);
+    const end = messageStart + bytes.readUInt32LE(at + 5);
+    if (end > bytes.length) break;
+    messages.push({
+      isShard: bytes[at] === 1,
+      channel: bytes.subarray(channelStart, messageStart),
+      message: bytes.subarray(messageStart, end),
+    });
+    at = end;
+  }
+  return messages;
+}

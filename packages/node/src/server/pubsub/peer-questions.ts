@@ -1,0 +1,84 @@
+/**
+ * Asks all other nodes something and waits for those that can answer: one whose link breaks is not waited for, and neither is one
+ * that stands still.
+ */
+import type { NodeId } from "@ferrite/raft";
+import type { MessageWord } from "../../cluster/replica/transport.ts";
+import { ReleasingMap } from "../../engine/state-machine/releasing-map.ts";
+import { ANSWER_BYTES_PER_MS, ANSWER_MS_MAX } from "./limits.ts";
+import type { Post } from "./post.ts";
+
+export interface Question {
+  readonly kind: "messages" | "subscriptionsAsk";
+  readonly bytes: Uint8Array;
+  /** One of them has answered; not called again for the same one. */
+  answered(bytes: Buffer): void;
+  /** Nobody is waited for any more. Called once, maybe at once. */
+  over(): void;
+}
+
+interface OpenQuestion {
+  readonly question: Question;
+  readonly waitsFor: Set<NodeId>;
+  readonly endsAtMs: number;
+}
+
+export class PeerQuestions {
+  readonly #post: Post;
+  readonly #nowMs: () => number;
+  readonly #open = new ReleasingMap<number, OpenQuestion>();
+  /** Did not answer in time, and have said nothing since. They are asked, and not waited for. */
+  readonly #mute = new Set<NodeId>();
+  #lastId = 0;
+
+  constructor(post: Post, nowMs: () => number) {
+    this.#post = post;
+    this.#nowMs = nowMs;
+  }
+
+  ask(question: Question): void {
+    const { kind, bytes } = question;
+    const requestId = ++this.#lastId;
+    const waitsFor = new Set<NodeId>();
+    for (const peer of this.#post.peers()) {
+      const isSent = this.#post.send(peer, { kind, requestId, bytes });
+      if (isSent && !this.#mute.has(peer)) waitsFor.add(peer);
+    }
+    this.#post.flush();
+    const endsAtMs = this.#nowMs() + ANSWER_MS_MAX + bytes.length / ANSWER_BYTES_PER_MS;
+    if (waitsFor.size === 0) question.over();
+    else this.#open.set(requestId, { question, waitsFor, endsAtMs });
+  }
+
+  /** Of an answer. */
+  answered(from: NodeId, { requestId, bytes }: MessageWord): void {
+    this.#mute.delete(from);
+    const open = this.#open.get(requestId);
+    if (open?.waitsFor.has(from) !== true) return;
+    open.question.answered(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length));
+    this.#waitNoMore(requestId, open, from);
+  }
+
+  disconnected(peer: NodeId): void {
+    this.#mute.delete(peer);
+    for (const [requestId, open] of this.#open) this.#waitNoMore(requestId, open, peer);
+  }
+
+  /** To be called now and then. */
+  giveUpLate(): void {
+    const nowMs = this.#nowMs();
+    for (const [requestId, open] of this.#open) {
+      if (nowMs < open.endsAtMs) continue;
+      for (const peer of open.waitsFor) {
+        this.#mute.add(peer);
+        this.#waitNoMore(requestId, open, peer);
+      }
+    }
+  }
+
+  #waitNoMore(requestId: number, { question, waitsFor }: OpenQuestion, peer: NodeId): void {
+    if (!waitsFor.delete(peer) || waitsFor.size > 0) return;
+    this.#open.delete(requestId);
+    question.over();
+  }
+}

@@ -1,0 +1,32 @@
+/** How messages get to other nodes. */
+import type { MessagePost } from "../../cluster/replica/message-post.ts";
+
+export type Post = Pick<
+  MessagePost,
+  | "incarnation"
+  | "receiver"
+  | "peers"
+  | "othersCount"
+  | "send"
+  | "flush"
+  | "soon"
+  | "appliedIndex"
+  | "reachedIndex"
+  | "catchUp"
+>;
+
+/** Where there are no others. */
+export function postOfNobody(): Post {
+  return {
+    incarnation: 0,
+    receiver: null,
+    peers: () => [],
+    othersCount: () => 0,
+    send: () => false,
+    flush: () => undefined,
+    soon: (run) => run(),
+    appliedIndex: () => 0,
+    reachedIndex: () => 0,
+    catchUp: (done) => done(true),
+  };
+}

@@ -1,0 +1,231 @@
+/** Publish and subscribe: the clients of this node, and the way to those of the others. */
+import type { NodeId } from "@ferrite/raft";
+import type { ClientView } from "../../engine/commands/views/client-view.ts";
+import type { SubscriptionKind } from "../../engine/commands/views/client-subscriptions.ts";
+import type { Publication, PubSubView } from "../../engine/commands/views/pubsub-view.ts";
+import type { MessageReceiver } from "../../cluster/replica/message-post.ts";
+import type { MessageWord } from "../../cluster/replica/transport.ts";
+import { Deliveries } from "./deliveries.ts";
+import { DueBatches } from "./due-batches.ts";
+import { Inbox } from "./inbox.ts";
+import { ANSWER_MS_MAX } from "./limits.ts";
+import { emptyBatch } from "./message-batch.ts";
+import { Outbox } from "./outbox.ts";
+import { PeerQuestions } from "./peer-questions.ts";
+import type { Post } from "./post.ts";
+import { Subscriptions } from "./subscriptions.ts";
+import { Survey } from "./survey.ts";
+
+/** Since the start of the node. */
+export interface PubSubCounters {
+  /** By clients of this node. */
+  published: number;
+  /** To clients of this node, each of a message's receivers counted. */
+  delivered: number;
+  /** Of those that were published here, each counted for every other member that has not said in time that it has it. */
+  unconfirmed: number;
+  /** What clients here were not given while this node did not know the users, each receiver counted. */
+  withheld: number;
+  /** Subscribers that were closed because they did not take their messages. */
+  droppedClients: number;
+}
+
+export interface PubSubPorts {
+  readonly post: Post;
+  nowMs(): number;
+  after(milliseconds: number, run: () => void): void;
+  publicationBytesMax(): number;
+  /** Clients are still being sent what they were given before. */
+  isSendingBehind(): boolean;
+  /** Somebody listens to something now, or nobody does any more. */
+  audienceChanged(hasAny: boolean): void;
+  /** False while this node honours nobody. */
+  knowsUsers(): boolean;
+}
+
+export class PubSub implements PubSubView, MessageReceiver {
+  readonly counters: PubSubCounters = {
+    published: 0,
+    delivered: 0,
+    unconfirmed: 0,
+    withheld: 0,
+    droppedClients: 0,
+  };
+  readonly #ports: PubSubPorts;
+  readonly #subscriptions = new Subscriptions();
+  readonly #deliveries = new Deliveries(this.#subscriptions, {
+    knowsUsers: () => this.#ports.knowsUsers(),
+    withheld: (count) => void (this.counters.withheld += count),
+  });
+  readonly #questions: PeerQuestions;
+  readonly #survey: Survey;
+  readonly #outbox: Outbox;
+  readonly #due: DueBatches;
+  readonly #inbox: Inbox;
+
+  constructor(ports: PubSubPorts) {
+    const { post } = ports;
+    this.#ports = ports;
+    const nowMs = (): number => ports.nowMs();
+    this.#questions = new PeerQuestions(post, nowMs);
+    this.#survey = new Survey(this.#subscriptions, this.#questions);
+    this.#outbox = new Outbox({
+      post,
+      questions: this.#questions,
+      after: (milliseconds, run) => ports.after(milliseconds, run),
+      unconfirmed: (count) => void (this.counters.unconfirmed += count),
+    });
+    this.#due = new DueBatches({
+      deliverRun: (publications, receivers) => this.#deliveries.deliverRun(publications, receivers),
+      isSendingBehind: () => ports.isSendingBehind(),
+      soon: (run) => post.soon(run),
+    });
+    this.#inbox = new Inbox({
+      post,
+      nowMs,
+      due: this.#due,
+      delivered: (count) => void (this.counters.delivered += count),
+    });
+    post.receiver = this;
+  }
+
+  // ---- subscriptions --------------------------------------------------------------------------------------------
+
+  subscribe(client: ClientView, kind: SubscriptionKind, name: string): void {
+    const wasEmpty = this.#subscriptions.isEmpty;
+    this.#subscriptions.add(client, kind, name);
+    if (wasEmpty) this.#ports.audienceChanged(true);
+  }
+
+  unsubscribe(client: ClientView, kind: SubscriptionKind, name: string): void {
+    this.#less(() => this.#subscriptions.remove(client, kind, name));
+  }
+
+  forget(client: ClientView): void {
+    if (client.subscriptions !== null) this.#less(() => this.#subscriptions.removeAll(client));
+  }
+
+  dropped(client: ClientView): void {
+    if (client.subscriptions !== null) this.counters.droppedClients++;
+  }
+
+  size(kind: SubscriptionKind): number {
+    return this.#subscriptions.size(kind);
+  }
+
+  names(kind: SubscriptionKind, pattern: string | null): readonly string[] {
+    return this.#subscriptions.names(kind, pattern);
+  }
+
+  counts(kind: SubscriptionKind, names: readonly string[]): readonly number[] {
+    return names.map((name) => this.#subscriptions.count(kind, name));
+  }
+
+  #less(remove: () => void): void {
+    const wasEmpty = this.#subscriptions.isEmpty;
+    remove();
+    if (!wasEmpty && this.#subscriptions.isEmpty) this.#ports.audienceChanged(false);
+  }
+
+  // ---- messages -------------------------------------------------------------------------------------------------
+
+  get publicationBytesMax(): number {
+    return this.#ports.publicationBytesMax();
+  }
+
+  deliver(publication: Publication): number {
+    const receivers = this.#deliveries.deliver(publication);
+    this.counters.delivered += receivers;
+    return receivers;
+  }
+
+  /** See DueBatches.goOn. */
+  goOn(): void {
+    this.#due.goOn();
+  }
+
+  receivers(publication: Pick<Publication, "isShard" | "channel">): number {
+    return this.#subscriptions.each(publication, () => undefined);
+  }
+
+  relay(
+    publication: Publication,
+    afterIndex: number | null,
+    done: (receivers: number) => void,
+  ): void {
+    this.counters.published++;
+    this.#outbox.add(publication, afterIndex, done);
+  }
+
+  /** See Outbox.accompany. */
+  accompany(run: () => void): boolean {
+    return this.#outbox.accompany(run);
+  }
+
+  // ---- the other nodes ------------------------------------------------------------------------------------------
+
+  whenOthersApplied(index: number | null, timeoutMs: number, done: () => void): void {
+    const { post } = this.#ports;
+    let isOver = false;
+    const over = (): void => {
+      if (isOver) return;
+      isOver = true;
+      done();
+    };
+    if (timeoutMs < ANSWER_MS_MAX) this.#ports.after(timeoutMs, over);
+    const bytes = emptyBatch({
+      incarnation: post.incarnation,
+      afterIndex: index ?? post.reachedIndex(),
+    });
+    this.#questions.ask({ kind: "messages", bytes, answered: () => undefined, over });
+  }
+
+  allNames(
+    kind: SubscriptionKind,
+    pattern: string | null,
+    done: (names: readonly string[]) => void,
+  ): void {
+    this.#survey.names(kind, pattern, done);
+  }
+
+  allCounts(
+    kind: SubscriptionKind,
+    names: readonly string[],
+    done: (counts: readonly number[]) => void,
+  ): void {
+    this.#survey.counts(kind, names, done);
+  }
+
+  received(from: NodeId, word: MessageWord): void {
+    switch (word.kind) {
+      case "messages":
+        return this.#inbox.received(from, word);
+      case "subscriptionsAsk":
+        return this.#tell(from, word);
+      case "receivers":
+      case "subscriptionsTell":
+        return this.#questions.answered(from, word);
+    }
+  }
+
+  disconnected(peer: NodeId): void {
+    this.#questions.disconnected(peer);
+  }
+
+  /** To be called a few times a second: nobody is waited for without end. */
+  keepHouse(): void {
+    this.#questions.giveUpLate();
+    this.#inbox.releaseLate();
+  }
+
+  #tell(from: NodeId, { requestId, bytes }: MessageWord): void {
+    const { post } = this.#ports;
+    const question = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
+    post.send(from, {
+      kind: "subscriptionsTell",
+      requestId,
+      bytes: this.#survey.answer(question),
+    });
+    post.flush();
+  }
+}

@@ -1,0 +1,128 @@
+/** Who of this node's clients listens to what. */
+import { NameMap, NameSet } from "../../engine/commands/name-map.ts";
+import { Glob } from "../../engine/commands/glob.ts";
+import type { ClientView } from "../../engine/commands/views/client-view.ts";
+import type {
+  ClientSubscriptions,
+  SubscriptionKind,
+} from "../../engine/commands/views/client-subscriptions.ts";
+import type { Publication } from "../../engine/commands/views/pubsub-view.ts";
+
+const KINDS: readonly SubscriptionKind[] = ["channel", "pattern", "shard"];
+
+/** What somebody listens to. */
+export interface Listened {
+  readonly kind: SubscriptionKind;
+  readonly name: string;
+  /** Of a pattern. */
+  readonly glob: Glob | null;
+  readonly clients: Set<ClientView>;
+  /** How each message to them begins, in RESP2 and RESP3; null: nobody has wanted to know. */
+  readonly heads: (Buffer | null)[];
+}
+
+class OwnSubscriptions implements ClientSubscriptions {
+  readonly channel: NameSet = new NameSet();
+  readonly pattern: NameSet = new NameSet();
+  readonly shard: NameSet = new NameSet();
+
+  get isEmpty(): boolean {
+    return this.channel.size + this.pattern.size + this.shard.size === 0;
+  }
+}
+
+export class Subscriptions {
+  readonly #listened: Readonly<Record<SubscriptionKind, NameMap<Listened>>> = {
+    channel: new NameMap(),
+    pattern: new NameMap(),
+    shard: new NameMap(),
+  };
+  readonly #ofClients = new Map<ClientView, OwnSubscriptions>();
+
+  get isEmpty(): boolean {
+    return this.#ofClients.size === 0;
+  }
+
+  size(kind: SubscriptionKind): number {
+    return this.#listened[kind].size;
+  }
+
+  /** Throws RangeError for a pattern of more than GLOB_BYTES_MAX. */
+  add(client: ClientView, kind: SubscriptionKind, name: string): void {
+    const listened = this.#listened[kind];
+    let found = listened.get(name);
+    if (found === undefined) {
+      const glob = kind === "pattern" ? new Glob(Buffer.from(name, "latin1")) : null;
+      found = { kind, name, glob, clients: new Set(), heads: [null, null] };
+      listened.set(name, found);
+    }
+    found.clients.add(client);
+    let own = this.#ofClients.get(client);
+    if (own === undefined) {
+      own = new OwnSubscriptions();
+      this.#ofClients.set(client, own);
+      client.subscriptions = own;
+    }
+    own[kind].add(name);
+  }
+
+  remove(client: ClientView, kind: SubscriptionKind, name: string): void {
+    const own = this.#ofClients.get(client);
+    if (own?.[kind].delete(name) !== true) return;
+    this.#forget(client, kind, name);
+    if (!own.isEmpty) return;
+    this.#ofClients.delete(client);
+    client.subscriptions = null;
+  }
+
+  removeAll(client: ClientView): void {
+    const own = this.#ofClients.get(client);
+    if (own === undefined) return;
+    for (const kind of KINDS) for (const name of own[kind]) this.#forget(client, kind, name);
+    this.#ofClients.delete(client);
+    client.subscriptions = null;
+  }
+
+  /** Calls `give` for all that this is to be heard by. Returns how many clients that are, once for each of their subscriptions. */
+  each(
+    { isShard, channel }: Pick<Publication, "isShard" | "channel">,
+    give: (listened: Listened) => void,
+  ): number {
+    if (this.isEmpty) return 0;
+    const name = Buffer.from(channel.buffer, channel.byteOffset, channel.length).toString("latin1");
+    let count = 0;
+    const direct = this.#listened[isShard ? "shard" : "channel"].get(name);
+    if (direct !== undefined) {
+      count += direct.clients.size;
+      give(direct);
+    }
+    if (isShard) return count;
+    for (const listened of this.#listened.pattern.values()) {
+      if (listened.glob?.matches(channel, 0, channel.length) !== true) continue;
+      count += listened.clients.size;
+      give(listened);
+    }
+    return count;
+  }
+
+  /** What is listened to, or of that what a pattern matches. */
+  names(kind: SubscriptionKind, pattern: string | null): readonly string[] {
+    const names = [...this.#listened[kind].keys()];
+    if (pattern === null) return names;
+    const glob = new Glob(Buffer.from(pattern, "latin1"));
+    return names.filter((name) => {
+      const bytes = Buffer.from(name, "latin1");
+      return glob.matches(bytes, 0, bytes.length);
+    });
+  }
+
+  count(kind: SubscriptionKind, name: string): number {
+    return this.#listened[kind].get(name)?.clients.size ?? 0;
+  }
+
+  #forget(client: ClientView, kind: SubscriptionKind, name: string): void {
+    const found = this.#listened[kind].get(name);
+    found?.clients.delete(client);
+    if (found?.clients.size === 0) this.#listened[kind].delete(name);
+  }
+}

@@ -1,0 +1,102 @@
+/**
+ * What is subscribed to on all nodes (PUBSUB).
+ *
+ *   question   0 | kind u8 | names: a pattern, or nothing      which names are there?
+ *              1 | kind u8 | names                             how many clients has each?
+ *   answer     names, or a count u32 for each
+ *   names      length u32 | bytes, again and again
+ */
+import { NameSet } from "../../engine/commands/name-map.ts";
+import { GLOB_BYTES_MAX } from "../../engine/commands/glob.ts";
+import type { SubscriptionKind } from "../../engine/commands/views/client-subscriptions.ts";
+import type { PeerQuestions } from "./peer-questions.ts";
+import type { Subscriptions } from "./subscriptions.ts";
+
+const KINDS: readonly SubscriptionKind[] = ["channel", "pattern", "shard"];
+const ASKS_NAMES = 0;
+const ASKS_COUNTS = 1;
+const HEAD_BYTES = 2;
+const NUMBER_BYTES = 4;
+
+export class Survey {
+  readonly #subscriptions: Subscriptions;
+  readonly #questions: PeerQuestions;
+
+  constructor(subscriptions: Subscriptions, questions: PeerQuestions) {
+    this.#subscriptions = subscriptions;
+    this.#questions = questions;
+  }
+
+  names(
+    kind: SubscriptionKind,
+    pattern: string | null,
+    done: (names: readonly string[]) => void,
+  ): void {
+    const found = new NameSet(this.#subscriptions.names(kind, pattern));
+    const head = Buffer.from([ASKS_NAMES, KINDS.indexOf(kind)]);
+    this.#questions.ask({
+      kind: "subscriptionsAsk",
+      bytes: Buffer.concat([head, ...(pattern === null ? [] : writeNames([pattern]))]),
+      answered: (bytes) => {
+        for (const name of readNames(bytes, 0)) found.add(name);
+      },
+      over: () => done([...found]),
+    });
+  }
+
+  counts(
+    kind: SubscriptionKind,
+    names: readonly string[],
+    done: (counts: readonly number[]) => void,
+  ): void {
+    const counts = names.map((name) => this.#subscriptions.count(kind, name));
+    const head = Buffer.from([ASKS_COUNTS, KINDS.indexOf(kind)]);
+    this.#questions.ask({
+      kind: "subscriptionsAsk",
+      bytes: Buffer.concat([head, ...writeNames(names)]),
+      answered: (bytes) => {
+        const told = Math.min(names.length, Math.floor(bytes.length / NUMBER_BYTES));
+        for (let at = 0; at < told; at++) counts[at] += bytes.readUInt32LE(at * NUMBER_BYTES);
+      },
+      over: () => done(counts),
+    });
+  }
+
+  /** Of another node; empty when the question is none. */
+  answer(question: Buffer): Buffer {
+    const kind = KINDS[question[1]];
+    if (question.length < HEAD_BYTES || kind === undefined) return Buffer.alloc(0);
+    const names = readNames(question, HEAD_BYTES);
+    if (question[0] === ASKS_COUNTS) {
+      return Buffer.concat(names.map((name) => number(this.#subscriptions.count(kind, name))));
+    }
+    // Another version may allow longer patterns than this one.
+    const [pattern = null] = names;
+    if (pattern !== null && pattern.length > GLOB_BYTES_MAX) return Buffer.alloc(0);
+    return Buffer.concat(writeNames(this.#subscriptions.names(kind, pattern)));
+  }
+}
+
+function writeNames(names: readonly string[]): Buffer[] {
+  return names.flatMap((name) => [number(name.length), Buffer.from(name, "latin1")]);
+}
+
+function number(value: number): Buffer {
+  const bytes = Buffer.allocUnsafe(NUMBER_BYTES);
+  bytes.writeUInt32LE(value);
+  return bytes;
+}
+
+/** What is no name ends them. */
+function readNames(bytes: Buffer, from: number): readonly string[] {
+  const names: string[] = [];
+  let at = from;
+  while (at + NUMBER_BYTES <= bytes.length) {
+    const start = at + NUMBER_BYTES;
+    const end = start + bytes.readUInt32LE(at);
+    if (end > bytes.length) break;
+    names.push(bytes.toString("latin1", start, end));
+    at = end;
+  }
+  return names;
+}

@@ -1,0 +1,63 @@
+/** What the RESP server is given. */
+import type { AccessControl } from "../../security/authorization/access-control.ts";
+import type { AccessView } from "../../engine/commands/views/access-view.ts";
+import type { AtRestView } from "../../engine/commands/views/at-rest-view.ts";
+import type { AuditTrail } from "../../security/audit/audit-trail.ts";
+import type { CertificatesView } from "../../engine/commands/views/certificates-view.ts";
+import type { EndingView } from "../../engine/commands/views/ending-view.ts";
+import type { CheckupView } from "../../engine/commands/views/checkup-view.ts";
+import type { CommandTable } from "../../engine/commands/table.ts";
+import type { ElementIndex } from "../../search/vector-set-index/element-index.ts";
+import type { NodeConfig } from "../../config/node-config.ts";
+import type { ReplicaView } from "../../engine/commands/views/replica-view.ts";
+import type { Post } from "../pubsub/post.ts";
+import type { Readiness } from "../../cluster/replica/readiness.ts";
+import type { WritePath } from "../../cluster/replica/write-path.ts";
+import type { ServerClock } from "./clock.ts";
+import type { ProcessFacts } from "../../engine/commands/views/server-view.ts";
+import type { SettingsView } from "../../engine/commands/views/settings-view.ts";
+import type { ConnectionLimits } from "./limits.ts";
+import type { ServerLogger } from "../../platform/logging/server-logger.ts";
+import type { TlsServiceOptions } from "./tls-service.ts";
+
+export interface RespServerOptions {
+  readonly config: NodeConfig;
+  readonly table: CommandTable;
+  readonly writePath: WritePath;
+  /** Absent: reads look at every element of a vector set. */
+  readonly elements?: ElementIndex;
+  readonly replica: ReplicaView;
+  readonly settings: SettingsView;
+  readonly guard: AccessControl;
+  readonly access: AccessView;
+  readonly audit: AuditTrail;
+  /** What PING says, and whether clients are better off elsewhere. */
+  readonly readiness: Pick<Readiness, "refusal" | "isCutOff">;
+  readonly clock: ServerClock;
+  readonly logger: ServerLogger;
+  readonly limits?: Partial<ConnectionLimits>;
+  /** Where there are certificates for clients; then there is a TLS port, if there is to be one. */
+  readonly tls?: TlsServiceOptions;
+  /** Those of this node, to be shown. */
+  readonly certificates?: CertificatesView;
+  /** Absent: nothing is encrypted on disk. */
+  readonly atRest?: AtRestView;
+  readonly checkup?: CheckupView;
+  /** Absent: no command ends the node. */
+  readonly ending?: EndingView;
+  readonly processFacts?: ProcessFacts;
+  /** How messages get to the clients of other nodes; absent: there are none. */
+  readonly messages?: Post;
+  /** 40 hex digits; drawn when not given. */
+  readonly runId?: string;
+  /** 1 when not given. */
+  readonly firstClientId?: number;
+  /** False: read by "data" events only. */
+  readonly staticReads?: boolean;
+  /** Runs something when this turn of the event loop is over; the system's own way when not given. */
+  readonly defer?: (run: () => void) => void;
+  /** Runs something after so long; the system's own way when not given. */
+  readonly after?: (milliseconds: number, run: () => void) => void;
+  /** Where ids and ACL GENPASS get their chance from; the system's when not given. */
+  readonly randomBytes?: (count: number) => Buffer;
+}

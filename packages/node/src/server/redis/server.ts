@@ -1,0 +1,431 @@
+/**
+ * The RESP server: listeners, connections and what they share, put together. It knows the replica only by the two
+ * ports it is given (WritePath, ReplicaView).
+ */
+import { randomBytes } from "node:crypto";
+import type { AccessControl } from "../../security/authorization/access-control.ts";
+import type { AccessView } from "../../engine/commands/views/access-view.ts";
+import { AT_REST_OFF } from "../../security/encryption-at-rest/at-rest-off.ts";
+import type { AtRestView } from "../../engine/commands/views/at-rest-view.ts";
+import type { AuditTrail } from "../../security/audit/audit-trail.ts";
+import { auditedCommands } from "../../security/authorization/audited-commands.ts";
+import type { RunnableCommand } from "../../engine/commands/command.ts";
+import type { CertificatesView } from "../../engine/commands/views/certificates-view.ts";
+import { NEVER_ENDING, type EndingView } from "../../engine/commands/views/ending-view.ts";
+import { CHECKUP_OFF, type CheckupView } from "../../engine/commands/views/checkup-view.ts";
+import type { CommandTable } from "../../engine/commands/table.ts";
+import type { ElementIndex } from "../../search/vector-set-index/element-index.ts";
+import type { NodeConfig } from "../../config/node-config.ts";
+import type { ReplicaView } from "../../engine/commands/views/replica-view.ts";
+import { everyInterval } from "../../platform/os/shared-wakes.ts";
+import type { KeyspaceEvents } from "../pubsub/keyspace-events.ts";
+import { postOfNobody } from "../pubsub/post.ts";
+import type { PubSub } from "../pubsub/pubsub.ts";
+import type { Readiness } from "../../cluster/replica/readiness.ts";
+import type { WritePath } from "../../cluster/replica/write-path.ts";
+import { ChunkPool } from "../../engine/resp/chunk-pool.ts";
+import { DEFAULT_LIMITS } from "../../engine/resp/limits.ts";
+import type { DecoderLimits } from "../../engine/resp/limits.ts";
+import type { ServerClock } from "./clock.ts";
+import type { ClientEnds } from "../../security/authentication/client-ends.ts";
+import { CutOffClients } from "./cut-off-clients.ts";
+import { Doorkeeper } from "./doorkeeper.ts";
+import type { ByteStream } from "./byte-stream.ts";
+import type { ConnectionHost } from "./connection-host.ts";
+import type { Consistency } from "../../engine/commands/consistency-levels.ts";
+import { ConnectedClients, type PartingLimits } from "./connected-clients.ts";
+import type { Connection } from "./connection.ts";
+import type { ClientView } from "../../engine/commands/views/client-view.ts";
+import type {
+  ProcessFacts,
+  ServerCounters,
+  ServerView,
+} from "../../engine/commands/views/server-view.ts";
+import type { LatencyView, SlowLogView } from "../../engine/commands/views/watching-view.ts";
+import type { SettingsView } from "../../engine/commands/views/settings-view.ts";
+import { Entrance, type Manner } from "./entrance.ts";
+import { FlushRound } from "./flush-round.ts";
+import type { ToldClient } from "./telling-order.ts";
+import { KeyNews } from "./key-news.ts";
+import { KeyspaceLookups } from "./keyspace-lookups.ts";
+import { listeningOf } from "./listening.ts";
+import { LevelGate } from "./level-gate.ts";
+import { DEFAULT_CONNECTION_LIMITS } from "./limits.ts";
+import type { ConnectionLimits } from "./limits.ts";
+import type { ListenAddress } from "./listener.ts";
+import { TurnQueue } from "../../platform/os/turn-queue.ts";
+import { LogLimiter } from "../../platform/logging/log-limiter.ts";
+import type { ServerLogger } from "../../platform/logging/server-logger.ts";
+import { currentProcessFacts } from "./process-facts.ts";
+import { newCounters, Statistics } from "./statistics.ts";
+import { WatchedKeys } from "./transactions/watched-keys.ts";
+import { ClientPause } from "./watching/client-pause.ts";
+import { CommandWatch } from "./watching/command-watch.ts";
+import { TlsStatistics } from "./tls-statistics.ts";
+import type { Tracking } from "../tracking/tracking.ts";
+import { FERRITE_VERSION } from "../../engine/commands/ferrite-version.ts";
+import type { FlushedClient } from "./flush-round.ts";
+import { ClientTurns } from "./client-turns.ts";
+import { QueuedWork } from "./queued-work.ts";
+import type { RespServerOptions } from "./server-options.ts";
+
+/** Idle clients, closing clients and rates are looked at this often. */
+const HOUSEKEEPING_INTERVAL_MS = 250;
+
+/** Between lines about modules that clients want to load. */
+const MODULE_LOG_INTERVAL_MS = 60_000;
+
+export class RespServer implements ServerView, ConnectionHost {
+  readonly runId: string;
+  readonly startedAtMs: number;
+  readonly counters: ServerCounters = newCounters();
+  readonly statistics: Statistics;
+  readonly watch: CommandWatch;
+  readonly pause: ClientPause<FlushedClient> = new ClientPause((client) => this.markDirty(client));
+  readonly turns: ClientTurns;
+  readonly queuedWork: QueuedWork;
+  readonly closings: TurnQueue;
+  readonly tls: TlsStatistics = new TlsStatistics(() => this.#clients.countOverTls());
+  readonly process: ProcessFacts;
+  readonly settings: SettingsView;
+  readonly replica: ReplicaView;
+  readonly ferriteVersion: string = FERRITE_VERSION;
+
+  readonly table: CommandTable;
+  readonly writePath: WritePath;
+  readonly elements: ElementIndex | null;
+  readonly guard: AccessControl;
+  readonly doorkeeper: Doorkeeper;
+  readonly access: AccessView;
+  readonly audit: AuditTrail;
+  readonly certificates: CertificatesView;
+  readonly atRest: AtRestView;
+  readonly checkup: CheckupView;
+  readonly ending: EndingView;
+  readonly levels: LevelGate;
+  readonly keyNews: KeyNews = new KeyNews();
+  readonly pubsub: PubSub;
+  readonly keyspaceEvents: KeyspaceEvents;
+  readonly lookups: KeyspaceLookups;
+  readonly tracking: Tracking;
+  writer: ClientView | null = null;
+  readonly watchedKeys: WatchedKeys;
+  readonly audited: ReadonlySet<RunnableCommand>;
+  readonly clock: ServerClock;
+  readonly logger: ServerLogger;
+  readonly limits: ConnectionLimits;
+  readonly decoderLimits: DecoderLimits = { ...DEFAULT_LIMITS };
+  readonly pool: ChunkPool = new ChunkPool();
+
+  readonly #clients: ConnectedClients;
+  readonly #cutOffClients: CutOffClients;
+  readonly #entrance: Entrance;
+  readonly #flushRound: FlushRound;
+  readonly #readiness: Pick<Readiness, "refusal">;
+  readonly #randomBytes: (count: number) => Buffer;
+  #config: NodeConfig;
+  readonly #moduleLogLimiter = new LogLimiter(MODULE_LOG_INTERVAL_MS);
+  #toldOfTls = false;
+  #tcpPort: number;
+  #endHousekeeping: () => void = () => undefined;
+
+  constructor(options: RespServerOptions) {
+    this.#config = options.config;
+    this.table = options.table;
+    this.writePath = options.writePath;
+    this.elements = options.elements ?? null;
+    this.guard = options.guard;
+    this.access = options.access;
+    this.audit = options.audit;
+    this.certificates = options.certificates ?? { health: () => [] };
+    this.atRest = options.atRest ?? AT_REST_OFF;
+    this.checkup = options.checkup ?? CHECKUP_OFF;
+    this.ending = options.ending ?? NEVER_ENDING;
+    this.audited = auditedCommands(options.table);
+    this.doorkeeper = new Doorkeeper({
+      guests: () => this.#clients.byId,
+      config: () => this.#config,
+      users: () => this.guard.users(),
+      credentialsRefusal: () => this.guard.credentialsRefusal(),
+      counters: this.counters,
+      audit: options.audit,
+      nowMs: () => this.clock.nowMs(),
+    });
+    this.replica = options.replica;
+    this.watchedKeys = new WatchedKeys(this.keyNews, this.replica);
+    this.levels = new LevelGate(() => this.replica.membership.featureLevel());
+    this.#readiness = options.readiness;
+    this.settings = options.settings;
+    this.clock = options.clock;
+    this.logger = options.logger;
+    this.limits = { ...DEFAULT_CONNECTION_LIMITS, ...options.limits };
+    this.process = options.processFacts ?? currentProcessFacts();
+    // By way of the end of the event: other nodes, who have listeners of their own, are sent first what these are sent.
+    const later = options.defer ?? ((run) => process.nextTick(() => setImmediate(run)));
+    const defer = options.defer ?? ((run) => void setImmediate(run));
+    this.turns = new ClientTurns(this.limits.requestsPerTurnMs, defer);
+    this.queuedWork = new QueuedWork(this.limits.queuedWorkMsMax);
+    this.closings = new TurnQueue(this.limits.closingsPerTurnMax);
+    this.#flushRound = new FlushRound({
+      sliceMs: this.limits.sendingSliceMs,
+      fellBehind: () => this.turns.hold(),
+      caughtUp: () => {
+        this.turns.release();
+        this.pubsub.goOn();
+      },
+      afterListeners: (tookMs) => this.turns.stretch(tookMs),
+      defer,
+      later: (run) => {
+        if (!this.pubsub.accompany(run)) later(run);
+      },
+      beforeFirst: () => this.tracking.tellGathered(),
+    });
+    const listening = listeningOf(
+      this,
+      options.messages ?? postOfNobody(),
+      options.after ?? ((milliseconds, run) => void setTimeout(run, milliseconds)),
+    );
+    this.pubsub = listening.pubsub;
+    this.keyspaceEvents = listening.keyspaceEvents;
+    this.lookups = new KeyspaceLookups(this.counters, this.keyspaceEvents);
+    this.tracking = listening.tracking;
+    this.#randomBytes = options.randomBytes ?? ((count) => randomBytes(count));
+    this.runId = options.runId ?? this.#randomBytes(20).toString("hex");
+    this.startedAtMs = options.clock.nowMs();
+    this.statistics = new Statistics(this.counters, [this.tls]);
+    this.watch = new CommandWatch({
+      config: () => this.#config,
+      clock: this.clock,
+      counts: (command) => this.statistics.of(command),
+      durations: this.statistics.durations,
+      isSecretSetting: (name) => this.settings.isSecret(name),
+    });
+    this.decoderLimits.bulkBytesMax = options.config.protoMaxBulkBytes;
+    this.#tcpPort = options.config.port ?? options.config.tlsPort ?? 0;
+    this.#clients = new ConnectedClients(this);
+    this.#cutOffClients = new CutOffClients({
+      nowMs: () => this.clock.nowMs(),
+      isCutOff: () => options.readiness.isCutOff(),
+      refusesReads: () => this.writePath.readRefusal() !== null,
+      timeoutMs: () => this.#config.cutOffClientTimeoutMs,
+      invalidateCaches: () => this.tracking.allChanged(),
+      closeConnections: () => this.#clients.sendElsewhere(),
+    });
+    this.#entrance = new Entrance({
+      host: this,
+      clients: this.#clients,
+      tls: options.tls,
+      staticReads: options.staticReads ?? true,
+      firstClientId: options.firstClientId ?? 1,
+    });
+  }
+
+  // ---- life -----------------------------------------------------------------------------------------------------
+
+  /** Begins to listen. Where plain clients come in, or a ServerError that names what is in the way. */
+  async start(): Promise<readonly ListenAddress[]> {
+    const addresses = await this.#entrance.open(this.#config);
+    // As Redis says it: with no plain port the one for TLS.
+    this.#tcpPort = [...addresses, ...this.tlsAddresses].at(0)?.port ?? 0;
+    this.#endHousekeeping = everyInterval(HOUSEKEEPING_INTERVAL_MS, () => this.keepHouse());
+    return addresses;
+  }
+
+  /** Where TLS is spoken; empty where it is not. */
+  get tlsAddresses(): readonly ListenAddress[] {
+    return this.#entrance.tlsAddresses;
+  }
+
+  /** Stops accepting, answers what clients have asked for, closes them. */
+  async stop(limits: PartingLimits = this.limits): Promise<void> {
+    await this.#entrance.close();
+    this.#endHousekeeping();
+    await this.#clients.end(limits);
+  }
+
+  /** Takes over a changed configuration (CONFIG SET): the settings that can change at run time. */
+  applyConfig(config: NodeConfig, changed: ReadonlySet<keyof NodeConfig>): void {
+    this.#config = config;
+    this.decoderLimits.bulkBytesMax = config.protoMaxBulkBytes;
+    this.watch.applyConfig(config);
+    this.keyspaceEvents.classes = config.notifyKeyspaceEvents;
+    if (changed.has("protectedMode")) this.reviewClients();
+    if (changed.has("trackingKeysMax")) this.tracking.keepWithinLimit();
+    this.#entrance.applyConfig(changed);
+  }
+
+  // ---- clients --------------------------------------------------------------------------------------------------
+
+  /** See Entrance.admit. */
+  admit(stream: ByteStream, ends: ClientEnds, manner?: Manner): Connection | null {
+    return this.#entrance.admit(stream, ends, manner);
+  }
+
+  /** See Entrance.attach. */
+  attach(stream: ByteStream, ends: ClientEnds): Connection {
+    return this.#entrance.attach(stream, ends);
+  }
+
+  /** Whether plain connections are read into the static buffer. */
+  get usesStaticReads(): boolean {
+    return this.#entrance.usesStaticReads;
+  }
+
+  /** Whether connections over TLS are. */
+  get usesStaticTlsReads(): boolean {
+    return this.#entrance.usesStaticTlsReads;
+  }
+
+  removed(connection: ClientView): void {
+    this.#clients.remove(connection.id);
+    this.parted(connection);
+  }
+
+  parted(connection: ClientView): void {
+    this.pubsub.forget(connection);
+    this.tracking.end(connection);
+    this.watch.monitors.remove(connection);
+    this.pause.left(connection);
+  }
+
+  /** Told once: who scans ports would fill the log. */
+  saidTlsHere(): void {
+    if (this.#toldOfTls) return;
+    this.#toldOfTls = true;
+    const { tlsPort } = this.#config;
+    const fields = { port: this.#tcpPort, "tls-port": tlsPort ?? "no" };
+    this.logger.warn(fields, "a client began a TLS handshake on the port without TLS");
+  }
+
+  /** See Doorkeeper.checking. */
+  checkingLogin(client: ClientView, begins: boolean): void {
+    this.doorkeeper.checking(client.id, begins);
+  }
+
+  /** Connections that have to log in and have not. */
+  get strangerCount(): number {
+    return this.doorkeeper.strangers;
+  }
+
+  /** See ConnectedClients.review: to be called when the users have changed. */
+  reviewClients(): void {
+    this.#clients.review();
+  }
+
+  markDirty(connection: FlushedClient): void {
+    this.#flushRound.add(connection);
+  }
+
+  markFirst(connection: ToldClient): void {
+    this.#flushRound.addFirst(connection);
+  }
+
+  markGated(connection: ToldClient): void {
+    this.#flushRound.addGated(connection);
+  }
+
+  markListener(connection: FlushedClient): void {
+    this.#flushRound.addListener(connection);
+  }
+
+  flushFirst(): boolean {
+    return this.#flushRound.endFirst();
+  }
+
+  get isSendingBehind(): boolean {
+    return this.#flushRound.isBehind;
+  }
+
+  /** Sends the replies that applying has produced, one socket write per client. To be called after each apply round. */
+  flush(): void {
+    this.#flushRound.end();
+  }
+
+  /** Looks at clients that are idle, or take too long to log in or to go. `start` has it done every 250 ms. */
+  keepHouse(): void {
+    this.statistics.sample(this.clock.nowMs());
+    // Measured now and then, so that the peak is known.
+    this.process.usedBytes();
+    this.#clients.closeOverdue();
+    this.#cutOffClients.look();
+    this.pubsub.keepHouse();
+    this.#entrance.keepHouse();
+  }
+
+  // ---- views ----------------------------------------------------------------------------------------------------
+
+  get view(): ServerView {
+    return this;
+  }
+
+  config(): NodeConfig {
+    return this.#config;
+  }
+
+  get slowLog(): SlowLogView {
+    return this.watch.slowLog;
+  }
+
+  get latency(): LatencyView {
+    return this.watch.latency;
+  }
+
+  get tcpPort(): number {
+    return this.#tcpPort;
+  }
+
+  get redisVersion(): string {
+    return this.#config.announcedRedisVersion;
+  }
+
+  get defaultReadBoundMs(): number {
+    return this.#config.readBoundMs;
+  }
+
+  get defaultConsistency(): Consistency {
+    return this.#config.readConsistency;
+  }
+
+  get clientCount(): number {
+    return this.#clients.count;
+  }
+
+  get reservedClientCount(): number {
+    return this.doorkeeper.onReservedPlaces;
+  }
+
+  clients(): Iterable<ClientView> {
+    return this.#clients.present();
+  }
+
+  clientById(id: number): ClientView | undefined {
+    const client = this.#clients.byId.get(id);
+    return client?.hasParted === true ? undefined : client;
+  }
+
+  readinessRefusal(): string | null {
+    return this.#readiness.refusal();
+  }
+
+  randomBytes(count: number): Buffer {
+    return this.#randomBytes(count);
+  }
+
+  explainModules(): void {
+    const passed = this.#moduleLogLimiter.pass("", this.nowMs());
+    if (passed === null) return;
+    this.logger.warn(passed, "MODULE LOAD was refused: modules are not supported");
+  }
+
+  standStill(milliseconds: number): void {
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, milliseconds);
+  }
+
+  nowMs(): number {
+    return this.clock.nowMs();
+  }
+
+  nowMicroseconds(): number {
+    return this.clock.nowMicroseconds();
+  }
+}

@@ -1,0 +1,126 @@
+/**
+ * The keys that clients of this node watch, by their hash. A change that is applied here marks who watches the key. What else may have
+ * changed it on the way of EXEC through the log is found where that is applied (engine/state-machine/DESIGN.md, "Transactions").
+ */
+import type { KeyspaceApi } from "@ferrite/storage";
+import { withDatabase } from "../../../engine/commands/database.ts";
+import { KeyEvent } from "../../../engine/commands/key-event.ts";
+import { keyHash } from "../../../engine/state-machine/key-hash.ts";
+import { ReleasingMap } from "../../../engine/state-machine/releasing-map.ts";
+import type { KeyListener, KeyNews } from "../key-news.ts";
+
+export interface WatchedKey {
+  readonly key: Buffer;
+  readonly database: number;
+  readonly hash: number;
+  /** Whether it was there, its time not being up. */
+  readonly wasThere: boolean;
+  readonly watch: Watch;
+  /** Among those of its hash. */
+  place: number;
+}
+
+/** What one client watches. */
+export interface Watch {
+  keys: WatchedKey[];
+  /** One of them has changed; then none is kept. */
+  isOvertaken: boolean;
+}
+
+export interface WatchedState {
+  /** Of the state that serves now. */
+  readonly keyspace: KeyspaceApi;
+  logicalNowMs(): number;
+}
+
+export class WatchedKeys implements KeyListener {
+  readonly #byHash = new ReleasingMap<number, WatchedKey[]>();
+  readonly #news: KeyNews;
+  readonly #state: WatchedState;
+
+  constructor(news: KeyNews, state: WatchedState) {
+    this.#news = news;
+    this.#state = state;
+  }
+
+  /** `watch` is told of changes of `key`, which is not copied, from now on. */
+  add(watch: Watch, key: Buffer, database: number): void {
+    const hash = keyHash(key, 0, key.length, database);
+    const others = this.#byHash.get(hash) ?? [];
+    const isSame = (other: WatchedKey): boolean =>
+      other.watch === watch &&
+      other.hash === hash &&
+      other.database === database &&
+      other.key.equals(key);
+    // Thousands may watch one key, and one may watch thousands.
+    if ((others.length < watch.keys.length ? others : watch.keys).some(isSame)) return;
+    const wasThere = this.#isThere({ key, database });
+    const watched = { key, database, hash, wasThere, watch, place: others.length };
+    watch.keys.push(watched);
+    if (others.length === 0) this.#byHash.set(hash, [watched]);
+    else others.push(watched);
+    this.#news.listen(this);
+  }
+
+  /** Nobody wants to know of the keys of `watch` any more. */
+  remove(watch: Watch): void {
+    for (const { hash, place } of watch.keys) {
+      const all = this.#byHash.get(hash)!;
+      all[place] = all.at(-1)!;
+      all[place].place = place;
+      all.pop();
+      if (all.length === 0) this.#byHash.delete(hash);
+    }
+    watch.keys = [];
+    if (this.#byHash.size === 0) this.#news.leave(this);
+  }
+
+  /** Whether a key that was there has gone because its time was up, or the other way round. */
+  hasExpired({ keys }: Watch): boolean {
+    return keys.some((watched) => this.#isThere(watched) !== watched.wasThere);
+  }
+
+  keyChanged(
+    buffer: Uint8Array,
+    start: number,
+    end: number,
+    kind: KeyEvent,
+    database: number,
+  ): void {
+    const watched = this.#byHash.get(keyHash(buffer, start, end, database));
+    if (watched === undefined) return;
+    for (const { key, database: keyDatabase, wasThere, watch } of watched.slice()) {
+      if (keyDatabase !== database) continue;
+      // What was gone already is removed now.
+      if (kind === KeyEvent.Expired && !wasThere) continue;
+      if (key.length === end - start && key.compare(buffer, start, end) === 0)
+        this.#overtake(watch);
+    }
+  }
+
+  keyEvent(): void {
+    // Those that change a key are told of it above.
+  }
+
+  allChanged(database: number | null): void {
+    for (const watched of [...this.#byHash.values()].flat()) {
+      if ((database ?? watched.database) !== watched.database) continue;
+      if (watched.wasThere || this.#isThere(watched)) this.#overtake(watched.watch);
+    }
+  }
+
+  stateReplaced(): void {
+    for (const { watch } of [...this.#byHash.values()].flat()) this.#overtake(watch);
+  }
+
+  #overtake(watch: Watch): void {
+    watch.isOvertaken = true;
+    this.remove(watch);
+  }
+
+  #isThere({ key, database }: Pick<WatchedKey, "key" | "database">): boolean {
+    const { keyspace } = this.#state;
+    const nowMs = this.#state.logicalNowMs();
+    return withDatabase(keyspace, database, () => keyspace.find(key, 0, key.length, nowMs) !== 0);
+  }
+}

@@ -1,0 +1,180 @@
+/**
+ * Everything that is noticed of commands as they run: how long they take, those that take too long, and who wants to see all
+ * of them. Reads and edge commands come from the command runner; writes from apply, on the node that has their client.
+ */
+import type { RunnableCommand } from "../../../engine/commands/command.ts";
+import type { ClientView } from "../../../engine/commands/views/client-view.ts";
+import type { NodeConfig } from "../../../config/node-config.ts";
+import type { DurationCounts } from "../../../platform/os/duration-counts.ts";
+import type { Argv } from "../../../engine/resp/argv.ts";
+import { BRIEF_REQUEST_BYTES_MAX } from "./brief-commands.ts";
+import type { CommandCounts } from "./command-counts.ts";
+import { execRequest } from "./exec-spelling.ts";
+import { LatencyEvents } from "./latency-events.ts";
+import { Monitors } from "./monitors.ts";
+import { keptWords, SlowLog } from "./slow-log.ts";
+
+/** Of the brief commands one call in this many is timed; a power of two. */
+const TIMED_CALLS_INTERVAL = 64;
+/** Who logs what is faster than this wants to know of every call. */
+const FINE_MICROSECONDS = 1000;
+/** What stands in the place of a secret, as in Redis. */
+const REDACTED = "(redacted)";
+
+export interface CommandWatchParts {
+  readonly config: () => NodeConfig;
+  readonly clock: { nowMs(): number; nowMicroseconds(): number };
+  readonly counts: (command: RunnableCommand) => CommandCounts;
+  /** Of calls that need no agreement; a sample of one in 64. */
+  readonly durations: DurationCounts;
+  readonly isSecretSetting: (name: string) => boolean;
+}
+
+export class CommandWatch {
+  readonly slowLog: SlowLog;
+  readonly latency: LatencyEvents;
+  readonly monitors: Monitors = new Monitors();
+  readonly #parts: CommandWatchParts;
+  #timesAll = false;
+  #slowMicroseconds = Infinity;
+  #delayMs = Infinity;
+  #isTracked = true;
+  #hasShownScript = false;
+
+  constructor(parts: CommandWatchParts) {
+    this.#parts = parts;
+    this.slowLog = new SlowLog(() => parts.config().slowLogLengthMax);
+    this.latency = new LatencyEvents(() => parts.clock.nowMs());
+    this.applyConfig(parts.config());
+  }
+
+  applyConfig({
+    slowLogMicroseconds,
+    latencyThresholdMs,
+    latencyTracking,
+  }: Pick<NodeConfig, "slowLogMicroseconds" | "latencyThresholdMs" | "latencyTracking">): void {
+    this.#timesAll = slowLogMicroseconds >= 0 && slowLogMicroseconds < FINE_MICROSECONDS;
+    this.#slowMicroseconds = slowLogMicroseconds < 0 ? Infinity : slowLogMicroseconds;
+    this.#delayMs = latencyThresholdMs === 0 ? Infinity : latencyThresholdMs;
+    this.#isTracked = latencyTracking;
+  }
+
+  /** Whether the next call, a request of so many bytes, is one of those that are timed. */
+  times(counts: CommandCounts, requestBytes: number): boolean {
+    return (
+      !counts.isBrief ||
+      (counts.calls & (TIMED_CALLS_INTERVAL - 1)) === 0 ||
+      requestBytes > BRIEF_REQUEST_BYTES_MAX ||
+      this.#timesAll
+    );
+  }
+
+  /** Monitors are shown the request of a client, or what a script of it asks for that is in `scriptDatabase`. */
+  show(command: RunnableCommand, argv: Argv, client: ClientView, scriptDatabase?: number): void {
+    const { flags } = command;
+    if (flags.includes("admin")) return;
+    if (flags.includes("skip_monitor") && this.#wasScriptShown()) return;
+    this.#show(argv, client, this.#hidden(command, argv), scriptDatabase);
+  }
+
+  /** They see a script before the commands that it runs. */
+  showScript(argv: Argv, client: ClientView): void {
+    this.#hasShownScript = true;
+    this.#show(argv, client, () => null);
+  }
+
+  /** Whether the script of the call that has just run was shown: not where none began, as its text or its name was wrong. */
+  #wasScriptShown(): boolean {
+    const wasShown = this.#hasShownScript;
+    this.#hasShownScript = false;
+    return wasShown;
+  }
+
+  /** EXEC, `argv`, of a transaction that does not run. */
+  showEnd(argv: Argv, client: ClientView): void {
+    this.#show(argv, client, () => null);
+  }
+
+  /** And EXEC behind those of the transaction, as it was written. */
+  showExec(client: ClientView, spelling: number): void {
+    this.#show(execRequest(spelling), client, () => null);
+  }
+
+  #show(
+    argv: Argv,
+    client: ClientView,
+    hidden: (index: number) => string | null,
+    scriptDatabase?: number,
+  ): void {
+    const atMicroseconds = this.#parts.clock.nowMicroseconds();
+    const database = scriptDatabase ?? client.database;
+    const origin = scriptDatabase === undefined ? originOf(client) : "lua";
+    this.monitors.show(argv, { atMicroseconds, database, origin }, hidden);
+  }
+
+  /** A call has run that began at `startedMs` of the monotonic clock. Returns when it ended. */
+  ran(command: RunnableCommand, argv: Argv, client: ClientView, startedMs: number): number {
+    const endedMs = performance.now();
+    const tookMs = endedMs - startedMs;
+    this.#count(command, tookMs);
+    if (tookMs * 1000 >= this.#slowMicroseconds) {
+      this.#log(command, this.wordsOf(command, argv), client, tookMs);
+    }
+    return endedMs;
+  }
+
+  /** The same for one that has waited and has worked for `tookMs` in all. `words`: what `wordsOf` gave when it began to wait. */
+  hasWaited(
+    command: RunnableCommand,
+    words: readonly Buffer[],
+    client: ClientView,
+    tookMs: number,
+  ): void {
+    this.#count(command, tookMs);
+    if (tookMs * 1000 >= this.#slowMicroseconds) this.#log(command, words, client, tookMs);
+  }
+
+  /** What the slow log keeps of a request. */
+  wordsOf(command: RunnableCommand, argv: Argv): readonly Buffer[] {
+    return keptWords(argv, this.#hidden(command, argv));
+  }
+
+  #count(command: RunnableCommand, tookMs: number): void {
+    const counts = this.#parts.counts(command);
+    counts.addTimed(tookMs, this.#isTracked);
+    if (command.kind !== "write" && (counts.calls & (TIMED_CALLS_INTERVAL - 1)) === 1) {
+      this.#parts.durations.add(tookMs / 1000);
+    }
+    this.delayed(command.flags.includes("fast") ? "fast-command" : "command", tookMs);
+  }
+
+  /** Something else has taken so long. */
+  delayed(event: string, tookMs: number): void {
+    if (tookMs >= this.#delayMs) this.latency.add(event, tookMs);
+  }
+
+  #log(
+    command: RunnableCommand,
+    words: readonly Buffer[],
+    client: ClientView,
+    tookMs: number,
+  ): void {
+    if (command.flags.includes("skip_slowlog")) return;
+    this.slowLog.add({
+      atSeconds: Math.floor(this.#parts.clock.nowMs() / 1000),
+      microseconds: Math.floor(tookMs * 1000),
+      words,
+      address: client.address,
+      clientName: client.name,
+    });
+  }
+
+  #hidden(command: RunnableCommand, argv: Argv): (index: number) => string | null {
+    const secrets = command.secretsOf?.(argv, this.#parts.isSecretSetting) ?? [];
+    return (index) => (secrets.includes(index) ? REDACTED : null);
+  }
+}
+
+function originOf({ address, origin }: ClientView): string {
+  return origin === "unix" ? `unix:${address.replace(/:0$/, "")}` : address;
+}

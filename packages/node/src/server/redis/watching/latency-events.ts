@@ -1,0 +1,48 @@
+/** Delays that were noticed, by what caused them (LATENCY). Their number is bounded: the node chooses the names. */
+import type {
+  LatencyEvent,
+  LatencySample,
+  LatencyView,
+} from "../../../engine/commands/views/watching-view.ts";
+
+/** Seconds with a delay that are remembered of each event, as in Redis. */
+const SAMPLES_MAX = 160;
+
+interface Event {
+  samples: LatencySample[];
+  worstMilliseconds: number;
+}
+
+export class LatencyEvents implements LatencyView {
+  readonly #nowMs: () => number;
+  readonly #events = new Map<string, Event>();
+
+  constructor(nowMs: () => number) {
+    this.#nowMs = nowMs;
+  }
+
+  add(name: string, tookMs: number): void {
+    const milliseconds = Math.floor(tookMs);
+    const atSeconds = Math.floor(this.#nowMs() / 1000);
+    const event = this.#events.get(name) ?? { samples: [], worstMilliseconds: 0 };
+    this.#events.set(name, event);
+    event.worstMilliseconds = Math.max(event.worstMilliseconds, milliseconds);
+    const last = event.samples.at(-1);
+    if (last?.atSeconds !== atSeconds) {
+      event.samples = [...event.samples.slice(1 - SAMPLES_MAX), { atSeconds, milliseconds }];
+    } else if (milliseconds > last.milliseconds) {
+      event.samples[event.samples.length - 1] = { atSeconds, milliseconds };
+    }
+  }
+
+  events(): readonly LatencyEvent[] {
+    return [...this.#events].map(([name, event]) => ({ name, ...event }));
+  }
+
+  reset(name?: string): number {
+    if (name !== undefined) return Number(this.#events.delete(name));
+    const count = this.#events.size;
+    this.#events.clear();
+    return count;
+  }
+}

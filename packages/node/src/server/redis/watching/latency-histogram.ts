@@ -1,0 +1,57 @@
+/**
+ * How long the calls of one command took, in ranges that are never wider than a hundred-and-twenty-eighth of what is in them: those
+ * of the histogram that Redis uses, so that LATENCY HISTOGRAM and INFO latencystats name the same numbers.
+ *
+ *   nanoseconds   0 ... 255      one range each
+ *                 256 ... 511    128 ranges of 2
+ *                 512 ... 1023   128 ranges of 4, and so on up to a second
+ */
+import type { LatencyDistribution } from "../../../engine/commands/views/watching-view.ts";
+
+const NANOSECONDS_MAX = 1_000_000_000;
+const RANGE_COUNT = 3072;
+/** Upper ends of LATENCY HISTOGRAM: each is twice the one before. */
+const FIRST_END_NANOSECONDS = 1024;
+
+export class LatencyHistogram implements LatencyDistribution {
+  readonly #counts = new Uint32Array(RANGE_COUNT);
+  #total = 0;
+
+  add(milliseconds: number): void {
+    const nanoseconds = Math.min(NANOSECONDS_MAX, Math.max(0, Math.round(milliseconds * 1e6)));
+    this.#counts[rangeOf(nanoseconds)]++;
+    this.#total++;
+  }
+
+  percentile(percent: number): number {
+    const wanted = Math.max(1, Math.floor((percent / 100) * this.#total + 0.5));
+    let seen = 0;
+    let range = 0;
+    while (range < RANGE_COUNT - 1 && (seen += this.#counts[range]) < wanted) range++;
+    return endOf(range) / 1000;
+  }
+
+  shares(): readonly (readonly [microseconds: number, share: number])[] {
+    const shares: [number, number][] = [];
+    let seen = 0;
+    let range = 0;
+    for (let end = FIRST_END_NANOSECONDS; seen < this.#total; end *= 2) {
+      const last = rangeOf(Math.min(end, NANOSECONDS_MAX));
+      const before = seen;
+      for (; range <= last; range++) seen += this.#counts[range];
+      if (seen > before) shares.push([Math.floor(endOf(rangeOf(end)) / 1000), seen / this.#total]);
+    }
+    return shares;
+  }
+}
+
+function rangeOf(nanoseconds: number): number {
+  const shift = 24 - Math.clz32(nanoseconds | 0xff);
+  return (shift << 7) + (nanoseconds >>> shift);
+}
+
+/** The largest number in a range. */
+function endOf(range: number): number {
+  const shift = Math.max(0, (range >> 7) - 1);
+  return ((range - (shift << 7) + 1) << shift) - 1;
+}

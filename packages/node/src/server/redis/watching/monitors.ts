@@ -1,0 +1,61 @@
+/** Clients that are shown what this node's clients ask for (MONITOR). While there is none it costs one look at a number. */
+import type { ClientView } from "../../../engine/commands/views/client-view.ts";
+import type { Argv } from "../../../engine/resp/argv.ts";
+
+const PLAIN = /^[ !#-[\]-~]*$/;
+const NEEDS_ESCAPE = /[^ !#-[\]-~]/g;
+const ESCAPES: Readonly<Record<string, string>> = {
+  '"': '\\"',
+  "\\": "\\\\",
+  "\n": "\\n",
+  "\r": "\\r",
+  "\t": "\\t",
+  "\u0007": "\\a",
+  "\b": "\\b",
+};
+
+export class Monitors {
+  readonly #clients = new Set<ClientView>();
+
+  get count(): number {
+    return this.#clients.size;
+  }
+
+  has(client: ClientView): boolean {
+    return this.#clients.has(client);
+  }
+
+  add(client: ClientView): void {
+    this.#clients.add(client);
+  }
+
+  remove(client: ClientView): void {
+    this.#clients.delete(client);
+  }
+
+  /** Shows them the request of `argv`. `origin`: who asked, as Redis names it. `hidden` as in `keptWords`. */
+  show(
+    argv: Argv,
+    from: { readonly atMicroseconds: number; readonly database: number; readonly origin: string },
+    hidden: (index: number) => string | null,
+  ): void {
+    const seconds = Math.floor(from.atMicroseconds / 1e6);
+    const rest = String(from.atMicroseconds % 1e6).padStart(6, "0");
+    let text = `+${seconds}.${rest} [${from.database} ${from.origin}]`;
+    for (let index = 0; index < argv.count; index++) {
+      text += ` "${hidden(index) ?? quoted(argv.latin1(index))}"`;
+    }
+    const line = Buffer.from(`${text}\r\n`, "latin1");
+    for (const client of this.#clients) client.push(line);
+  }
+}
+
+/** No argument ends its quotes, its line or the colours of a terminal. */
+function quoted(text: string): string {
+  if (PLAIN.test(text)) return text;
+  return text.replace(
+    NEEDS_ESCAPE,
+    (character) =>
+      ESCAPES[character] ?? `\\x${character.charCodeAt(0).toString(16).padStart(2, "0")}`,
+  );
+}

@@ -1,0 +1,60 @@
+/** The last commands that took long (SLOWLOG). */
+import type { SlowCommand, SlowLogView } from "../../../engine/commands/views/watching-view.ts";
+import type { Argv } from "../../../engine/resp/argv.ts";
+
+/** Redis' own numbers: so much of a request is kept. */
+const WORDS_MAX = 32;
+const WORD_BYTES_MAX = 128;
+
+export class SlowLog implements SlowLogView {
+  readonly #lengthMax: () => number;
+  /** Oldest first. */
+  #commands: SlowCommand[] = [];
+  #nextId = 0;
+
+  constructor(lengthMax: () => number) {
+    this.#lengthMax = lengthMax;
+  }
+
+  get length(): number {
+    return this.#commands.length;
+  }
+
+  /** How many there ever were. */
+  get total(): number {
+    return this.#nextId;
+  }
+
+  add(command: Omit<SlowCommand, "id">): void {
+    this.#commands.push({ id: this.#nextId++, ...command });
+    const surplus = this.#commands.length - this.#lengthMax();
+    if (surplus > 0) this.#commands.splice(0, surplus);
+  }
+
+  newest(count: number): readonly SlowCommand[] {
+    return count === 0 ? [] : this.#commands.slice(-count).toReversed();
+  }
+
+  reset(): void {
+    this.#commands = [];
+  }
+}
+
+/** Copies what the log keeps of a request. `hidden`: what stands in the place of an argument, or null. */
+export function keptWords(argv: Argv, hidden: (index: number) => string | null): Buffer[] {
+  const isCut = argv.count > WORDS_MAX;
+  const count = isCut ? WORDS_MAX - 1 : argv.count;
+  const words: Buffer[] = [];
+  for (let index = 0; index < count; index++) {
+    const text = hidden(index);
+    words.push(text === null ? keptWord(argv.bytes(index)) : Buffer.from(text));
+  }
+  if (isCut) words.push(Buffer.from(`... (${argv.count - count} more arguments)`));
+  return words;
+}
+
+function keptWord(bytes: Buffer): Buffer {
+  if (bytes.length <= WORD_BYTES_MAX) return Buffer.from(bytes);
+  const rest = Buffer.from(`... (${bytes.length - WORD_BYTES_MAX} more bytes)`);
+  return Buffer.concat([bytes.subarray(0, WORD_BYTES_MAX), rest]);
+}

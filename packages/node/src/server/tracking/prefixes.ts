@@ -1,0 +1,86 @@
+/** Clients that are told of all keys that begin in some way (BCAST), and which of those have changed since they were last told. */
+import { NameMap } from "../../engine/commands/name-map.ts";
+import type { ClientView } from "../../engine/commands/views/client-view.ts";
+import { Invalidation } from "./invalidation.ts";
+
+interface Prefix {
+  readonly text: string;
+  readonly clients: Set<ClientView>;
+  /** With who has changed each last; null: no client of this node. */
+  readonly changed: NameMap<ClientView | null>;
+}
+
+export class Prefixes {
+  /** By their length, then their text: thousands of tenants have few lengths, and a key is looked up once for each. */
+  readonly #byLength = new Map<number, NameMap<Prefix>>();
+  #count = 0;
+  #withNews: Prefix[] = [];
+  #dueMessages = 0;
+
+  get count(): number {
+    return this.#count;
+  }
+
+  /** About so many `tell` would make. */
+  get dueMessages(): number {
+    return this.#dueMessages;
+  }
+
+  add(client: ClientView, text: string): void {
+    const prefixes = this.#byLength.get(text.length) ?? new NameMap<Prefix>();
+    this.#byLength.set(text.length, prefixes);
+    let prefix = prefixes.get(text);
+    if (prefix === undefined) {
+      prefix = { text, clients: new Set(), changed: new NameMap() };
+      prefixes.set(text, prefix);
+      this.#count++;
+    }
+    prefix.clients.add(client);
+  }
+
+  remove(client: ClientView, texts: readonly string[]): void {
+    for (const text of texts) {
+      const prefixes = this.#byLength.get(text.length);
+      const clients = prefixes?.get(text)?.clients;
+      clients?.delete(client);
+      if (prefixes === undefined || clients?.size !== 0) continue;
+      prefixes.delete(text);
+      this.#count--;
+      if (prefixes.size === 0) this.#byLength.delete(text.length);
+    }
+  }
+
+  changed(key: string, writer: ClientView | null): void {
+    for (const [length, prefixes] of this.#byLength) {
+      const prefix = length > key.length ? undefined : prefixes.get(key.slice(0, length));
+      if (prefix === undefined) continue;
+      if (prefix.changed.size === 0) {
+        this.#withNews.push(prefix);
+        this.#dueMessages += prefix.clients.size;
+      }
+      prefix.changed.set(key, writer);
+    }
+  }
+
+  /** Calls `tell` with what each client has to hear of since the last time. */
+  tell(tell: (client: ClientView, invalidation: Invalidation) => void): void {
+    if (this.#withNews.length === 0) return;
+    this.#dueMessages = 0;
+    const prefixes = this.#withNews.toSorted((one, other) => (one.text < other.text ? -1 : 1));
+    this.#withNews = [];
+    for (const { clients, changed } of prefixes) {
+      const keys = [...changed].toSorted(([one], [other]) => (one < other ? -1 : 1));
+      const writers = new Set(changed.values());
+      changed.clear();
+      const all = new Invalidation(keys.map(([key]) => key));
+      for (const client of clients) {
+        if (client.tracking?.isNoLoop !== true || !writers.has(client)) {
+          tell(client, all);
+          continue;
+        }
+        const ofOthers = keys.filter(([, writer]) => writer !== client).map(([key]) => key);
+        if (ofOthers.length > 0) tell(client, new Invalidation(ofOthers));
+      }
+    }
+  }
+}

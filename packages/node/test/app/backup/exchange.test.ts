@@ -1,0 +1,54 @@
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { NodeFileSystem } from "@ferrite/storage";
+import { expect, it, onTestFinished } from "vitest";
+import { finishExchange } from "../../../src/app/backup/exchange.ts";
+import { isHalfRecovered } from "../../../src/app/startup/half-recovered.ts";
+
+const PARTS = ["genesis.json", "identity.json", "log", "snapshots", "votes"];
+/** Each part goes aside and comes in, and `repair` goes aside. */
+const RENAMES = 2 * PARTS.length + 1;
+
+class EndingFileSystem extends NodeFileSystem {
+  renamesLeft = Infinity;
+
+  override rename(from: string, to: string): void {
+    if (this.renamesLeft-- === 0) throw new Error("the process ends");
+    super.rename(from, to);
+  }
+}
+
+function fill(directory: string, names: readonly string[], text: string): void {
+  mkdirSync(directory, { recursive: true });
+  for (const name of names) writeFileSync(join(directory, name), text);
+}
+
+function filesIn(directory: string): readonly string[] {
+  return readdirSync(directory, { withFileTypes: true })
+    .map(
+      (entry) =>
+        `${entry.name} ${entry.isFile() ? readFileSync(join(directory, entry.name), "utf8") : "/"}`,
+    )
+    .toSorted();
+}
+
+it.each(Array.from({ length: RENAMES }, (_, count) => count))(
+  "an exchange that has ended after %i renames is finished",
+  (count) => {
+    const directory = mkdtempSync(join(tmpdir(), "ferrite-exchange-"));
+    onTestFinished(() => rmSync(directory, { recursive: true }));
+    fill(directory, [...PARTS, "repair"], "old");
+    fill(join(directory, "before-recovery-1"), PARTS, "older");
+    fill(join(directory, "recovered"), PARTS, "new");
+    const fileSystem = new EndingFileSystem();
+    fileSystem.renamesLeft = count;
+    expect(() => finishExchange(fileSystem, directory)).toThrow("the process ends");
+    expect(isHalfRecovered(fileSystem, directory)).toBe(true);
+
+    const aside = finishExchange(fileSystem, directory);
+    const folders = ["before-recovery-1 /", "before-recovery-2 /"];
+    expect(filesIn(directory)).toEqual([...folders, ...PARTS.map((name) => `${name} new`)]);
+    expect(filesIn(aside)).toEqual([...PARTS, "repair"].toSorted().map((name) => `${name} old`));
+  },
+);

@@ -1,0 +1,16 @@
+import { expect, it } from "vitest";
+import { CLOCK_OFFSET_MS_MAX } from "../../../src/cluster/replica/majority-clock.ts";
+import { ClockNotice } from "../../../src/app/startup/clock-notice.ts";
+
+it("tells once that the clocks are apart and which way, and that they agree again", () => {
+  const lines: unknown[] = [];
+  const note = (...words: readonly unknown[]): void => void lines.push(words[1]);
+  const notice = new ClockNotice({ warn: note, info: note });
+  const far = CLOCK_OFFSET_MS_MAX + 1;
+  for (const offsetMs of [0, CLOCK_OFFSET_MS_MAX, far, 2 * far, -far, 5, 0]) notice.look(offsetMs);
+  expect(lines).toEqual([
+    expect.stringMatching(/^the cluster's time is ahead/),
+    expect.stringMatching(/^this node's clock is ahead/),
+    expect.stringMatching(/agrees/),
+  ]);
+});

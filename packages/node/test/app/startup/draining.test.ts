@@ -1,0 +1,72 @@
+/** A leader that ends: another node takes over first, if one can (O10). */
+import { afterEach, beforeEach, expect, it, vi } from "vitest";
+import type { Replica } from "../../../src/cluster/replica/replica.ts";
+import { Draining } from "../../../src/app/startup/draining.ts";
+
+const ELECTION_TIMEOUT_MS = 500;
+
+/** Leads until `leader` is another; counts how often it was asked to hand over. */
+class FakeReplica {
+  readonly nodeId = "n1";
+  leader: string | null = "n1";
+  asked = 0;
+  canHandOver = true;
+  readonly core = { leader: (): string | null => this.leader };
+  role = (): string => (this.leader === "n1" ? "leader" : "follower");
+  handOver(): boolean {
+    this.asked++;
+    return this.canHandOver;
+  }
+}
+
+let replica: FakeReplica;
+let isOver: boolean;
+
+beforeEach(() => {
+  vi.useFakeTimers();
+  replica = new FakeReplica();
+  isOver = false;
+});
+afterEach(() => {
+  vi.useRealTimers();
+});
+
+function handOver(electionTimeoutMs = ELECTION_TIMEOUT_MS): void {
+  void new Draining().handOver(replica as unknown as Replica, { electionTimeoutMs }).then(() => {
+    isOver = true;
+  });
+}
+
+it("O10 waits until another node leads, through the election", async () => {
+  handOver();
+  await vi.advanceTimersByTimeAsync(20);
+  replica.leader = null;
+  const { asked } = replica;
+  await vi.advanceTimersByTimeAsync(20);
+  expect([isOver, replica.asked]).toEqual([false, asked]);
+  replica.leader = "n2";
+  await vi.advanceTimersByTimeAsync(20);
+  expect(isOver).toBe(true);
+});
+
+it("O10 asks again while it still leads, for two election timeouts", async () => {
+  handOver();
+  await vi.advanceTimersByTimeAsync(2 * ELECTION_TIMEOUT_MS - 10);
+  expect(isOver).toBe(false);
+  expect(replica.asked).toBeGreaterThan(2);
+  await vi.advanceTimersByTimeAsync(20);
+  expect(isOver).toBe(true);
+});
+
+it("O10 waits for 8 s at most, and not at all when nobody can take over", async () => {
+  handOver(60_000);
+  await vi.advanceTimersByTimeAsync(7_990);
+  expect(isOver).toBe(false);
+  await vi.advanceTimersByTimeAsync(20);
+  expect(isOver).toBe(true);
+  isOver = false;
+  replica.canHandOver = false;
+  handOver();
+  await vi.advanceTimersByTimeAsync(0);
+  expect(isOver).toBe(true);
+});

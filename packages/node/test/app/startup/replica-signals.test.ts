@@ -1,0 +1,31 @@
+import { NodeFileSystem } from "@ferrite/storage";
+import { expect, it } from "vitest";
+import { createLogger } from "../../../src/platform/logging/logger.ts";
+import {
+  GIVE_BACK_LOG_INTERVAL_MS,
+  ReplicaSignals,
+} from "../../../src/app/startup/replica-signals.ts";
+
+it("warns of elements that may be lost once for each cause, and then how often it has not (limit: GIVE_BACK_LOG_INTERVAL_MS)", () => {
+  const lines: unknown[] = [];
+  const destination = { write: (line: string) => void lines.push(JSON.parse(line)) };
+  let nowMs = 0;
+  const signals = new ReplicaSignals({
+    logger: createLogger({ level: "warn", nodeName: "n1", destination }),
+    fileSystem: new NodeFileSystem(),
+    dataDirectory: "unused",
+    monotonicMs: () => nowMs,
+    onFailed: (error) => expect.unreachable(error.message),
+  });
+  for (let client = 0; client < 3000; client++) signals.giveBackFailed("UNKNOWNOUTCOME");
+  nowMs = GIVE_BACK_LOG_INTERVAL_MS - 1;
+  signals.giveBackFailed("UNKNOWNOUTCOME");
+  signals.giveBackFailed("WRONGTYPE");
+  nowMs++;
+  signals.giveBackFailed("UNKNOWNOUTCOME");
+  expect(lines).toMatchObject([
+    { level: "warn", error: "UNKNOWNOUTCOME", suppressed: 0 },
+    { level: "warn", error: "WRONGTYPE", suppressed: 0 },
+    { level: "warn", error: "UNKNOWNOUTCOME", suppressed: 3000 },
+  ]);
+});

@@ -1,0 +1,47 @@
+import { describe, expect, it } from "vitest";
+import { Standstills } from "../../../src/app/startup/standstills.ts";
+
+function watched(): { lines: object[]; ring(lateMs: number, workedMs: number): void } {
+  const lines: object[] = [];
+  const clocks = { nowMs: 0, processorMs: 5000 };
+  const standstills = new Standstills({
+    logger: { warn: (facts: unknown, text?: string) => void lines.push({ facts, text }) },
+    electionTimeoutMs: 500,
+    monotonicMs: () => clocks.nowMs,
+    processorMs: () => clocks.processorMs,
+  });
+  return {
+    lines,
+    ring(lateMs, workedMs) {
+      clocks.nowMs += 10 + lateMs;
+      clocks.processorMs += workedMs;
+      standstills.rang(lateMs);
+    },
+  };
+}
+
+describe("a node that stands still", () => {
+  it("says so from half an election timeout on", () => {
+    const node = watched();
+    node.ring(249, 249);
+    expect(node.lines).toEqual([]);
+    node.ring(250, 240);
+    expect(node.lines).toMatchObject([{ facts: { lateMs: 250, processorMs: 240, suppressed: 0 } }]);
+    expect(JSON.stringify(node.lines)).toContain("over its own work");
+  });
+
+  it("blames the machine when it has not worked meanwhile, however busy it was before", () => {
+    const node = watched();
+    for (let tick = 0; tick < 100; tick++) node.ring(0, 10);
+    node.ring(400, 10);
+    expect(node.lines).toMatchObject([{ facts: { lateMs: 400, processorMs: 10 } }]);
+    expect(JSON.stringify(node.lines)).toContain("the machine did not run it");
+  });
+
+  it("tells each cause once in ten seconds, and then how often it has not", () => {
+    const node = watched();
+    for (let count = 0; count < 11; count++) node.ring(1000, 1000);
+    node.ring(1000, 0);
+    expect(node.lines).toMatchObject([0, 9, 0].map((suppressed) => ({ facts: { suppressed } })));
+  });
+});

@@ -1,0 +1,58 @@
+import { pino } from "pino";
+import { expect, it } from "vitest";
+import { StartProgress } from "../../../src/app/startup/start-progress.ts";
+
+function start(): {
+  progress: StartProgress;
+  told: (string | null)[];
+  logged: string[];
+  readonly pass: (ms: number) => void;
+} {
+  let nowMs = 0;
+  const told: (string | null)[] = [];
+  const logged: string[] = [];
+  const progress = new StartProgress({
+    logger: pino({ base: null, timestamp: false }, { write: (line) => void logged.push(line) }),
+    monotonicMs: () => nowMs,
+    onProgress: (problem) => void told.push(problem),
+  });
+  return { progress, told, logged, pass: (ms) => void (nowMs += ms) };
+}
+
+it("O01 says what a start does and how far it is: at once to who asks, each second to who listens, every 5 s in the log", () => {
+  const { progress, told, logged, pass } = start();
+  expect(progress.problem).toBe("starting");
+  progress.begins("restoring the snapshot");
+  for (let done = 0; done <= 100; done++) {
+    progress.reached(done, 200);
+    pass(100);
+  }
+  expect(progress.problem).toBe("restoring the snapshot: 50 %");
+  expect(told).toHaveLength(11);
+  expect(told.slice(0, 3)).toEqual([
+    "restoring the snapshot",
+    "restoring the snapshot: 5 %",
+    "restoring the snapshot: 10 %",
+  ]);
+  expect(logged.map((line) => JSON.parse(line) as unknown)).toEqual(
+    [50, 100].map((done) => ({
+      level: 30,
+      step: "restoring the snapshot",
+      percent: done / 2,
+      done,
+      total: 200,
+      msg: "still starting",
+    })),
+  );
+});
+
+it("O01 is over once, whatever comes from other nodes later", () => {
+  const { progress, told } = start();
+  progress.begins("applying the log");
+  progress.ends();
+  progress.ends();
+  progress.begins("reading the log");
+  progress.reached(1, 2);
+  expect(progress.problem).toBeNull();
+  expect(told).toEqual(["applying the log", null]);
+});

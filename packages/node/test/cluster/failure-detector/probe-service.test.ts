@@ -1,0 +1,206 @@
+/** Nodes that ping each other on real sockets; what their links would say is said by the test. */
+import { randomBytes } from "node:crypto";
+import { createSocket, type Socket } from "node:dgram";
+import { pino } from "pino";
+import { Registry } from "prom-client";
+import { expect, it, onTestFinished, vi } from "vitest";
+import type { ProbeContact, ProbeKey } from "../../../src/engine/membership/probe-links.ts";
+import { registerProbeMetrics } from "../../../src/diagnostics/metrics/probe-metrics.ts";
+import { KeyRing } from "../../../src/cluster/failure-detector/key-ring.ts";
+import {
+  DATAGRAMS_PER_SECOND_MAX,
+  MEMBER_DATAGRAMS_PER_SECOND_MAX,
+} from "../../../src/cluster/failure-detector/limits.ts";
+import { ProbeService } from "../../../src/cluster/failure-detector/probe-service.ts";
+import { DATAGRAM_BYTES, Sealer } from "../../../src/cluster/failure-detector/sealed-datagram.ts";
+
+const TIMEOUT_MS = 60_000;
+const HOST = "127.0.0.1";
+/** So often a follower is awake for heartbeats. */
+const TICKS_MS = 50;
+
+/** The first of `members` leads. */
+class Node {
+  readonly warnings: string[] = [];
+  readonly givenUp: string[] = [];
+  contact: ProbeContact | null = null;
+  isGone = false;
+  keyFrom: (from: string, key: ProbeKey) => void = () => undefined;
+  readonly id: string;
+  readonly service: ProbeService;
+
+  constructor(
+    id: string,
+    members: readonly { readonly id: string; readonly name: string }[],
+    nodes: readonly Node[],
+    port: number,
+  ) {
+    this.id = id;
+    const nodeOf = (of: string): Node | undefined => nodes.find((each) => each.id === of);
+    const logger = pino(
+      { level: "warn" },
+      { write: (line: string) => this.warnings.push((JSON.parse(line) as { msg: string }).msg) },
+    );
+    this.service = new ProbeService(
+      {
+        self: id,
+        host: HOST,
+        port,
+        announce: null,
+        announceHost: HOST,
+        linkQuietMs: 150,
+        leaderSilenceMsMin: 167,
+      },
+      {
+        links: {
+          announceProbes: (contact) => (this.contact = contact),
+          probeContactOf: (of) => nodeOf(of)?.contact ?? null,
+          // They are open, and nothing comes.
+          heardBytes: () => 1,
+          sendProbeKey: (to, key) => {
+            nodeOf(to)?.keyFrom(id, key);
+            return true;
+          },
+          onProbeKey: (listener) => (this.keyFrom = listener),
+        },
+        replica: {
+          members: () => members,
+          term: () => 1,
+          leader: () => (this.givenUp.length > 0 ? null : members[0].id),
+          leaderSilenceMs: () => (nodes[0].isGone ? 1000 : 0),
+          leaderQuietMs: () => 75,
+          suspectLeader: (leader) => this.givenUp.push(leader),
+        },
+        logger,
+        randomBytes,
+        lookup: (host) => Promise.resolve(host),
+      },
+    );
+  }
+}
+
+function startNodes(names: readonly string[], port = 0, running = names.length): readonly Node[] {
+  const members = names.map((name, at) => {
+    return { id: `0000000${at}-0000-4000-8000-00000000000a`, name };
+  });
+  const nodes: Node[] = [];
+  for (const { id } of members) nodes.push(new Node(id, members, nodes, port));
+  for (const { service } of nodes.slice(0, running)) {
+    const ticks = setInterval(() => service.look(), TICKS_MS);
+    onTestFinished(() => {
+      clearInterval(ticks);
+      service.stop();
+    });
+  }
+  return nodes;
+}
+
+const until = (condition: () => void | Promise<void>): Promise<void> => {
+  return vi.waitFor(condition, { timeout: TIMEOUT_MS, interval: 20 });
+};
+
+/** Until everybody has had an answer of everybody. */
+async function settled(nodes: readonly Node[]): Promise<void> {
+  await until(() => {
+    const times = nodes.flatMap(({ service }) =>
+      service.watched().map(({ responseMs }) => responseMs),
+    );
+    expect(times).toHaveLength(nodes.length * (nodes.length - 1));
+    expect(times).not.toContain(null);
+  });
+}
+
+function stop(node: Node): void {
+  node.isGone = true;
+  node.service.stop();
+}
+
+async function metricsOf(node: Node): Promise<string> {
+  const registry = new Registry();
+  registerProbeMetrics(registry, node.service);
+  return await registry.metrics();
+}
+
+function portOf(node: Node): number {
+  return Number(node.contact!.address.split(":")[1]);
+}
+
+async function openSocket(): Promise<Socket> {
+  const socket = createSocket("udp4");
+  await new Promise<void>((resolve) => socket.bind(0, HOST, resolve));
+  onTestFinished(() => void socket.close());
+  return socket;
+}
+
+it("Nodes that have the leader's key answer each other, and give up a leader that does not", async () => {
+  const nodes = startNodes(["n1", "n2", "n3"]);
+  await settled(nodes);
+  const [leader, ...others] = nodes;
+  stop(leader);
+  await until(() => {
+    for (const { givenUp, service } of others) {
+      // More than once where the machine stood still before.
+      expect(new Set(givenUp)).toEqual(new Set([leader.id]));
+      expect(service.of(leader.id).health).toBe("failed");
+      expect(service.of(leader.id).pingSentMs).toBeGreaterThan(0);
+    }
+  });
+  // On a busy machine it may have been suspected for a moment, too.
+  await until(async () => {
+    expect(others[0].service.of(others[1].id).health).toBe("alive");
+    const metrics = await metricsOf(others[0]);
+    expect(metrics).toContain('ferrite_probe_member_suspected{member="n1"} 1');
+    expect(metrics).toContain('ferrite_probe_member_suspected{member="n3"} 0');
+    expect(metrics).toMatch(/^ferrite_probe_leader_suspicions_total [1-9]/m);
+    expect(metrics).toMatch(/ferrite_probe_response_seconds\{member="n3"\} 0\.\d+/);
+  });
+});
+
+it("A port that is flooded is closed for the rest of the second, and open again after it", async () => {
+  const nodes = startNodes(["n1", "n2"]);
+  await settled(nodes);
+  const [target, other] = nodes;
+  const socket = await openSocket();
+  await until(async () => {
+    for (let sent = 0; sent < DATAGRAMS_PER_SECOND_MAX / 10; sent++) {
+      socket.send(randomBytes(DATAGRAM_BYTES), portOf(target), HOST);
+    }
+    expect(target.service.counters.floods).toBeGreaterThan(0);
+  });
+  const { dropped, received } = target.service.counters;
+  expect(dropped.malformed + dropped.unknownSender).toBeGreaterThan(0);
+  await until(() => expect(target.service.counters.received).toBeGreaterThan(received));
+  await until(() => expect(other.service.of(target.id).pingSentMs).toBeNull());
+});
+
+it("A member that floods is heard so often in a second, and no more", async () => {
+  // The second one does not run: what is said in its name is said here.
+  const [node, flooder] = startNodes(["n1", "n2"], 0, 1);
+  const ring = new KeyRing();
+  const session = "0f".repeat(16);
+  flooder.keyFrom = (_from, key) => ring.add(key, 0);
+  flooder.contact = { address: `${HOST}:1`, session };
+  await until(() => expect(ring.newest).not.toBeNull());
+  const sealer = new Sealer(flooder.id, session);
+  const socket = await openSocket();
+  await until(() => {
+    for (let sent = 0; sent < MEMBER_DATAGRAMS_PER_SECOND_MAX; sent++) {
+      const ping = { kind: "ping", nonce: sent, target: node.id } as const;
+      socket.send(sealer.seal(ring.newest!, node.id, ping), portOf(node), HOST);
+    }
+    expect(node.service.counters.dropped.tooMany).toBeGreaterThan(0);
+  });
+});
+
+it("A port that is taken costs one warning, and is opened once it is free", async () => {
+  const holder = createSocket("udp4");
+  await new Promise<void>((resolve) => holder.bind(0, HOST, resolve));
+  const [node] = startNodes(["n1"], holder.address().port);
+  await until(() => expect(node.warnings).toHaveLength(1));
+  expect(node.warnings[0]).toContain("gossip-port");
+  expect(node.service.address).toBeNull();
+  const { port } = holder.address();
+  holder.close();
+  await until(() => expect(node.service.address).toBe(`${HOST}:${port}`));
+  expect(node.warnings).toHaveLength(1);
+});

@@ -1,0 +1,151 @@
+/** Members that let themselves be connected with, and then keep to no rule: over real libp2p. */
+import { randomBytes } from "node:crypto";
+import { setTimeout as pause } from "node:timers/promises";
+import { RPC } from "@chainsafe/libp2p-gossipsub/message";
+import { afterEach, beforeEach, expect, it } from "vitest";
+import { nameOf } from "../../../src/cluster/gossip/libp2p/gossipsub-options.ts";
+import { Libp2pNetwork } from "../../../src/cluster/gossip/libp2p/libp2p-network.ts";
+import { peerOf } from "../../../src/cluster/gossip/libp2p/peer-keys.ts";
+import type { Neighbour } from "../../../src/cluster/gossip/network.ts";
+import { HostileMember } from "./support/hostile-member.ts";
+import { Listener } from "./support/network-conformance.ts";
+
+const TIMEOUT_MS = 60_000;
+const FACTS = nameOf("facts");
+
+let victim: Listener;
+let friend: Listener;
+let hostile: HostileMember;
+
+beforeEach(async () => {
+  [victim, friend] = await Promise.all([listening(), listening()]);
+  hostile = await HostileMember.open();
+  follow(victim, friend);
+  follow(friend, victim);
+  await until(() => victim.network.hearing === 1 && friend.network.hearing === 1);
+});
+
+afterEach(async () => {
+  await Promise.all([victim.network.close(), friend.network.close(), hostile.close()]);
+});
+
+/** The hostile member may speak. Of neighbours it is asked that they hear, within seconds: which would cut short what else is tested. */
+function follow(one: Listener, other: Listener, ...neighbours: Neighbour[]): void {
+  const { key } = other.network;
+  one.network.follow({
+    speakers: new Set([key, hostile.key]),
+    neighbours: [{ key, address: other.address, isDialed: one === friend }, ...neighbours],
+  });
+}
+
+function takeAsNeighbour(): void {
+  follow(victim, friend, { key: hostile.key, address: "127.0.0.1:1", isDialed: false });
+}
+
+async function listening(): Promise<Listener> {
+  const listener = new Listener();
+  const network = await Libp2pNetwork.open({ address: "127.0.0.1", port: 0 }, listener);
+  listener.network = network;
+  listener.address = `127.0.0.1:${network.port}`;
+  return listener;
+}
+
+async function until(condition: () => boolean): Promise<void> {
+  const endMs = performance.now() + TIMEOUT_MS;
+  while (!condition() && performance.now() < endMs) await pause(10);
+  expect(condition()).toBe(true);
+}
+
+async function send(frames: Iterable<Uint8Array>): Promise<void> {
+  const port = Number(victim.address.split(":")[1]);
+  await hostile.write(await hostile.connect(port, victim.network.key), frames);
+}
+
+/** The victim hears its friend, and nobody else. */
+async function expectOnlyFriend(): Promise<void> {
+  friend.say("well");
+  await until(() => victim.texts.includes("well"));
+  expect(new Set(victim.authors)).toEqual(new Set([friend.network.key]));
+}
+
+function* repeat(frame: Uint8Array, times: number): Generator<Uint8Array> {
+  for (let at = 0; at < times; at++) yield frame;
+}
+
+/** As on the wire, with a signature that is none. */
+function forged(author: string): RPC.Message {
+  return {
+    from: peerOf(author).toMultihash().bytes,
+    data: Buffer.from("made up"),
+    seqno: randomBytes(8),
+    topic: FACTS,
+    signature: randomBytes(64),
+  };
+}
+
+it("one that is connected and hears nothing is hung up on", async () => {
+  takeAsNeighbour();
+  const connection = await hostile.connect(
+    Number(victim.address.split(":")[1]),
+    victim.network.key,
+  );
+  await until(() => victim.network.counters.deafEnded > 0);
+  await until(() => connection.status !== "open");
+  await expectOnlyFriend();
+});
+
+it("what it says in another's name, without a signature or on a topic of its own is not heard", async () => {
+  const { signature: _, ...unsigned } = forged(hostile.key);
+  const messages = [
+    forged(friend.network.key),
+    forged(hostile.key),
+    unsigned,
+    { topic: FACTS, data: Buffer.from("nobody's") },
+    { ...forged(hostile.key), topic: "elsewhere" },
+  ];
+  const before = victim.network.counters.messagesReceived;
+  await send(messages.map((message) => RPC.encode({ messages: [message] })));
+  await until(() => victim.network.counters.messagesReceived >= before + messages.length);
+  await expectOnlyFriend();
+});
+
+it.each([
+  ["messages", { messages: [{ topic: FACTS, data: Buffer.alloc(900) }] }],
+  ["subscriptions", { subscriptions: [{ subscribe: true, topic: "t".repeat(1000) }] }],
+  [
+    "ids that it says it has",
+    {
+      control: {
+        ihave: [{ topicID: FACTS, messageIDs: Array.from({ length: 200 }, () => randomBytes(16)) }],
+        iwant: [],
+        graft: [],
+        prune: [],
+        idontwant: [],
+      },
+    },
+  ],
+] satisfies [string, Partial<RPC>][])("a flood of %s ends its connection", async (_, rpc) => {
+  await send(repeat(RPC.encode(rpc), 20_000));
+  await until(() => victim.network.counters.floodsEnded > 0);
+  // It may not come back soon.
+  const { floodsEnded, bytesReceived } = victim.network.counters;
+  await send(repeat(RPC.encode(rpc), 1000)).catch(() => undefined);
+  expect(victim.network.counters.floodsEnded).toBe(floodsEnded);
+  expect(victim.network.counters.bytesReceived - bytesReceived).toBeLessThan(10_000);
+  await expectOnlyFriend();
+});
+
+it("a frame that is longer than any may be, or is none, is not kept", async () => {
+  // Its writes end when it is hung up on.
+  takeAsNeighbour();
+  await send([randomBytes(1000)]);
+  let written = 0;
+  await send(
+    (function* large() {
+      for (; written < 100; written++) yield randomBytes(1024 * 1024);
+    })(),
+  );
+  // What nobody reads waits on the side of who wrote it.
+  expect(written).toBeLessThan(5);
+  await expectOnlyFriend();
+});

@@ -1,0 +1,120 @@
+import * as fc from "fast-check";
+import { Packr } from "msgpackr/pack";
+import { describe, expect, it } from "vitest";
+import { PAYLOAD_BYTES_MAX, SUSPECTED_MAX } from "../../../src/cluster/gossip/limits.ts";
+import { GOSSIP_TOPICS } from "../../../src/cluster/gossip/network.ts";
+import { decodeNews, encodeNews } from "../../../src/cluster/gossip/news-codec.ts";
+import { isNewer, type News } from "../../../src/cluster/gossip/news.ts";
+import { factsOf } from "./support/simulated-cluster.ts";
+
+const STAMP = { incarnation: 7, sequence: 9 };
+const MEMBER = "0a1b2c3d-0000-4000-8000-00000000000b";
+const packr = new Packr({ useRecords: false });
+
+function pack(...fields: readonly unknown[]): Uint8Array {
+  return packr.pack([STAMP.incarnation, STAMP.sequence, ...fields]);
+}
+
+/** As the codec writes them, with changes by place. */
+function factFields(changes: Readonly<Record<number, unknown>> = {}): readonly unknown[] {
+  const fields = ["n1", "0.1.0", 2, "leader", 5, [1, 2, 3], 30, ["h:1", null, "h:2", null]];
+  return fields.map((field, at) => (at in changes ? changes[at] : field));
+}
+
+describe("news as bytes", () => {
+  it.each<News>([
+    { topic: "facts", facts: factsOf("n1") },
+    {
+      topic: "facts",
+      facts: { ...factsOf("n1"), certificateDaysLeft: null, addresses: null, role: "learner" },
+    },
+    { topic: "suspicions", suspicions: [] },
+    { topic: "suspicions", suspicions: [{ id: MEMBER, incarnation: 3 }] },
+    { topic: "announcements", announcement: "leaving" },
+  ])("come back as they were: $topic", (news) => {
+    expect(decodeNews(news.topic, encodeNews({ stamp: STAMP, news }))).toEqual({
+      stamp: STAMP,
+      news,
+    });
+  });
+
+  it("are never longer than a message may be", () => {
+    const host = `${"a".repeat(250)}:6379`;
+    const addresses = { client: host, clientTls: host, peer: host, http: host };
+    const facts = { ...factsOf("n1"), addresses };
+    const bytes = encodeNews({ stamp: STAMP, news: { topic: "facts", facts } });
+    expect(bytes.length).toBeLessThanOrEqual(PAYLOAD_BYTES_MAX);
+    expect(decodeNews("facts", bytes)?.news).toEqual({
+      topic: "facts",
+      facts: { ...facts, addresses: null },
+    });
+    const suspicions = Array.from({ length: 200 }, () => {
+      return { id: MEMBER, incarnation: Number.MAX_SAFE_INTEGER };
+    });
+    const many = encodeNews({ stamp: STAMP, news: { topic: "suspicions", suspicions } });
+    expect(many.length).toBeLessThanOrEqual(PAYLOAD_BYTES_MAX);
+    expect(decodeNews("suspicions", many)?.news).toEqual({
+      topic: "suspicions",
+      suspicions: suspicions.slice(0, SUSPECTED_MAX),
+    });
+  });
+
+  it("may have more elements than this version knows", () => {
+    expect(decodeNews("facts", pack(...factFields(), "later", [1]))).not.toBeNull();
+    expect(decodeNews("announcements", pack("leaving", "later"))).not.toBeNull();
+  });
+
+  it.each([
+    ["no name", { 0: null }],
+    ["a name that would move the cursor", { 0: "n1\u001b[2J" }],
+    ["a name that is too long", { 0: "n".repeat(254) }],
+    ["a version that is a number", { 1: 1 }],
+    ["a level below 0", { 2: -1 }],
+    ["a role that there is not", { 3: "king" }],
+    ["an index that is no whole number", { 4: 1.5 }],
+    ["an index that is not a number", { 4: Number.NaN }],
+    ["a load without its parts", { 5: [1] }],
+    ["a certificate that lasts for ever", { 6: Number.MAX_SAFE_INTEGER }],
+    ["addresses without a port", { 7: ["h", null, "h:2", null] }],
+    ["no address for clients", { 7: [null, null, "h:2", null] }],
+  ])("are nothing with %s", (_, changes) => {
+    expect(decodeNews("facts", pack(...factFields()))).not.toBeNull();
+    expect(decodeNews("facts", pack(...factFields(changes)))).toBeNull();
+  });
+
+  it("are nothing when they suspect what is no member's id, or more than a message can hold", () => {
+    const id = Buffer.alloc(16);
+    const suspects = (list: unknown): unknown => decodeNews("suspicions", pack(list));
+    expect(suspects([[id, 1]])).not.toBeNull();
+    expect(suspects([[Buffer.alloc(15), 1]])).toBeNull();
+    expect(suspects([[MEMBER, 1]])).toBeNull();
+    expect(suspects([[id, -1]])).toBeNull();
+    expect(suspects({})).toBeNull();
+    expect(suspects(Array.from({ length: SUSPECTED_MAX + 1 }, () => [id, 1]))).toBeNull();
+  });
+
+  it("are nothing on another topic, and whatever bytes come, nothing is thrown", () => {
+    expect(decodeNews("suspicions", pack("leaving"))).toBeNull();
+    expect(decodeNews("announcements", pack("staying"))).toBeNull();
+    const deep = new Uint8Array(PAYLOAD_BYTES_MAX).fill(0x91);
+    for (const topic of GOSSIP_TOPICS) expect(decodeNews(topic, deep)).toBeNull();
+    fc.assert(
+      fc.property(
+        fc.uint8Array({ maxLength: 200 }),
+        fc.constantFrom(...GOSSIP_TOPICS),
+        (b, topic) => {
+          const decoded = decodeNews(topic, b);
+          expect(decoded === null || decoded.news.topic === topic).toBe(true);
+        },
+      ),
+    );
+  });
+});
+
+it("news is newer by the start of its author, and then by its number", () => {
+  const stamp = (incarnation: number, sequence: number) => ({ incarnation, sequence });
+  expect(isNewer(stamp(2, 1), stamp(1, 100))).toBe(true);
+  expect(isNewer(stamp(1, 100), stamp(2, 1))).toBe(false);
+  expect(isNewer(stamp(2, 2), stamp(2, 1))).toBe(true);
+  expect(isNewer(stamp(2, 1), stamp(2, 1))).toBe(false);
+});

@@ -1,0 +1,66 @@
+/** A member that keeps to no rule: it writes whatever bytes it likes where gossipsub reads. */
+import { noise } from "@chainsafe/libp2p-noise";
+import { yamux } from "@chainsafe/libp2p-yamux";
+import { generateKeyPair } from "@libp2p/crypto/keys";
+import type { Connection, Libp2p } from "@libp2p/interface";
+import { tcp } from "@libp2p/tcp";
+import { multiaddr } from "@multiformats/multiaddr";
+import { createLibp2p } from "libp2p";
+import { keyOf, peerOf } from "../../../../src/cluster/gossip/libp2p/peer-keys.ts";
+
+const PROTOCOL = "/meshsub/1.1.0";
+
+export class HostileMember {
+  readonly key: string;
+  readonly #node: Libp2p;
+
+  static async open(): Promise<HostileMember> {
+    const node = await createLibp2p({
+      privateKey: await generateKeyPair("Ed25519"),
+      addresses: { listen: ["/ip4/127.0.0.1/tcp/0"] },
+      transports: [tcp()],
+      connectionEncrypters: [noise()],
+      streamMuxers: [yamux()],
+    });
+    return new HostileMember(node);
+  }
+
+  private constructor(node: Libp2p) {
+    this.#node = node;
+    this.key = keyOf(node.peerId) ?? "";
+  }
+
+  async connect(port: number, key: string): Promise<Connection> {
+    const peer = peerOf(key).toString();
+    return await this.#node.dial(multiaddr(`/ip4/127.0.0.1/tcp/${port}/p2p/${peer}`));
+  }
+
+  /** Frames one after the other, each with its length before it, until the other side hangs up. */
+  async write(connection: Connection, frames: Iterable<Uint8Array>): Promise<void> {
+    const stream = await connection.newStream(PROTOCOL);
+    const written = stream.sink(
+      (function* prefixed() {
+        for (const frame of frames) yield Buffer.concat([lengthOf(frame), frame]);
+      })(),
+    );
+    const closed = new Promise<void>((resolve) => {
+      this.#node.addEventListener("connection:close", ({ detail }) => {
+        if (detail === connection) resolve();
+      });
+    });
+    // A write that waits for the reader does not end with the connection, or ends with an error.
+    await Promise.race([written.catch(() => closed), closed]);
+  }
+
+  async close(): Promise<void> {
+    await this.#node.stop();
+  }
+}
+
+/** Seven bits a byte, the lowest first. */
+function lengthOf(frame: Uint8Array): Uint8Array {
+  const bytes: number[] = [];
+  let rest = frame.length;
+  for (; rest >= 0x80; rest >>>= 7) bytes.push((rest & 0x7f) | 0x80);
+  return Uint8Array.from([...bytes, rest]);
+}

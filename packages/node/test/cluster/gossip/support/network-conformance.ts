@@ -1,0 +1,197 @@
+/** What every network for gossip does: the one over libp2p, and its twin in memory. */
+import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { AUTHOR_MESSAGES } from "../../../../src/cluster/gossip/limits.ts";
+import type {
+  GossipMessage,
+  GossipNetwork,
+  GossipTopic,
+  NetworkEvents,
+} from "../../../../src/cluster/gossip/network.ts";
+
+/** Opens networks, and lets their time pass. */
+export interface NetworkWorld {
+  open(
+    events: NetworkEvents,
+  ): Promise<{ readonly network: GossipNetwork; readonly address: string }>;
+  /** Waits until the condition holds, at most some seconds; gives whether it does. */
+  until(condition: () => boolean): Promise<boolean>;
+  /** Long enough for a message to come, if one does. */
+  pass(): Promise<void>;
+  close(): Promise<void>;
+}
+
+/** A node that writes down what it hears. */
+export class Listener implements NetworkEvents {
+  readonly texts: string[] = [];
+  readonly authors: string[] = [];
+  readonly neighbours: string[] = [];
+  /** What it takes, and passes on. */
+  takes: (message: GossipMessage) => boolean = () => true;
+  network!: GossipNetwork;
+  address = "";
+
+  onMessage(message: GossipMessage): boolean {
+    this.texts.push(Buffer.from(message.payload).toString());
+    this.authors.push(message.author);
+    return this.takes(message);
+  }
+
+  onNeighbour(key: string): void {
+    this.neighbours.push(key);
+  }
+
+  say(text: string, topic: GossipTopic = "facts"): void {
+    this.network.publish(topic, Buffer.from(text));
+  }
+
+  /** All of them may speak; those at `neighbours` are connected with, dialed where the number says so. */
+  follow(speakers: readonly Listener[], neighbours: readonly Listener[] = speakers): void {
+    this.network.follow({
+      speakers: new Set(speakers.map(({ network }) => network.key)),
+      neighbours: neighbours.map(({ network, address }) => {
+        return { key: network.key, address, isDialed: this.network.key < network.key };
+      }),
+    });
+  }
+}
+
+/** Everybody with everybody. */
+export function acquaint(...listeners: readonly Listener[]): void {
+  for (const each of listeners) each.follow(listeners.filter((other) => other !== each));
+}
+
+export function describeNetwork(name: string, newWorld: () => NetworkWorld): void {
+  describe(`a network for gossip ${name}`, () => {
+    let world: NetworkWorld;
+
+    beforeEach(() => {
+      world = newWorld();
+    });
+
+    afterEach(() => world.close());
+
+    async function listeners(count: number): Promise<readonly Listener[]> {
+      return await Promise.all(
+        Array.from({ length: count }, async () => {
+          const listener = new Listener();
+          const { network, address } = await world.open(listener);
+          listener.network = network;
+          listener.address = address;
+          return listener;
+        }),
+      );
+    }
+
+    async function connected(count: number): Promise<readonly Listener[]> {
+      const all = await listeners(count);
+      acquaint(...all);
+      await heardBy(all, count - 1);
+      return all;
+    }
+
+    async function heardBy(all: readonly Listener[], neighbours: number): Promise<void> {
+      const isReady = (): boolean => all.every(({ network }) => network.hearing === neighbours);
+      expect(await world.until(isReady)).toBe(true);
+    }
+
+    it("brings a message to each member once, with its author", async () => {
+      const [first, second, third] = await connected(3);
+      first.say("hello");
+      second.say("bye", "announcements");
+      await world.until(
+        () => third.texts.length >= 2 && first.texts.length > 0 && second.texts.length > 0,
+      );
+      await world.pass();
+      expect(third.texts.toSorted()).toEqual(["bye", "hello"]);
+      expect(third.authors.toSorted()).toEqual([first.network.key, second.network.key].toSorted());
+      expect([first.texts, second.texts]).toEqual([["bye"], ["hello"]]);
+    });
+
+    it("says once of each neighbour that it hears", async () => {
+      const [first, second] = await connected(2);
+      await world.pass();
+      expect(first.neighbours).toEqual([second.network.key]);
+    });
+
+    it("passes on what is taken, over a member that both are connected with, and nothing else", async () => {
+      const [first, middle, last] = await listeners(3);
+      middle.takes = ({ payload }) => Buffer.from(payload).toString() !== "refused";
+      first.follow([middle, last], [middle]);
+      middle.follow([first, last]);
+      last.follow([first, middle], [middle]);
+      await heardBy([first, last], 1);
+      await heardBy([middle], 2);
+      // The mesh between them takes a heartbeat to form.
+      expect(
+        await world.until(() => {
+          if (last.texts.length === 0) first.say("taken");
+          return last.texts.length > 0;
+        }),
+      ).toBe(true);
+      first.say("refused");
+      await world.until(() => middle.texts.includes("refused"));
+      await world.pass();
+      expect(new Set(last.texts)).toEqual(new Set(["taken"]));
+      expect(new Set(last.authors)).toEqual(new Set([first.network.key]));
+    });
+
+    it("(S37) lets nobody in who is no speaker, and tells it nothing", async () => {
+      const [first, second, stranger] = await listeners(3);
+      acquaint(first, second);
+      // It knows them, and they do not know it.
+      stranger.network.follow({
+        speakers: new Set([first, second].map(({ network }) => network.key)),
+        neighbours: [first, second].map(({ network, address }) => {
+          return { key: network.key, address, isDialed: true };
+        }),
+      });
+      await heardBy([first, second], 1);
+      await world.until(() => first.network.counters.strangersRefused > 0);
+      first.say("secret");
+      stranger.say("made up");
+      await world.until(() => second.texts.length > 0);
+      await world.pass();
+      expect([second.texts, stranger.texts, first.texts]).toEqual([["secret"], [], []]);
+      expect(stranger.network.hearing).toBe(0);
+      expect(first.network.counters.strangersRefused).toBeGreaterThan(0);
+    });
+
+    it("hangs up on who is no speaker any more", async () => {
+      const [first, second, removed] = await connected(3);
+      acquaint(first, second);
+      await heardBy([first, second], 1);
+      expect(await world.until(() => removed.network.hearing === 0)).toBe(true);
+      first.say("secret");
+      removed.say("still here");
+      await world.until(() => second.texts.length > 0);
+      await world.pass();
+      expect([second.texts, removed.texts, first.texts]).toEqual([["secret"], [], []]);
+    });
+
+    it("hangs up on a member that sends too much, and goes on with the others", async () => {
+      const [first, second, flooder] = await connected(3);
+      first.takes = () => false;
+      // Who passes on everything is taken for a flooder, too.
+      second.takes = () => second.texts.length <= AUTHOR_MESSAGES.burst;
+      const flood = 700;
+      for (let at = 0; at < flood; at++) flooder.say(`${at}`);
+      expect(await world.until(() => first.network.counters.floodsEnded > 0)).toBe(true);
+      await world.until(() => second.network.counters.floodsEnded > 0);
+      await heardBy([first, second], 1);
+      second.say("well");
+      expect(await world.until(() => first.texts.includes("well"))).toBe(true);
+      expect(first.texts.length).toBeLessThan(flood);
+    });
+
+    it("counts what comes in", async () => {
+      const [first, second] = await connected(2);
+      const { messagesReceived, bytesReceived } = second.network.counters;
+      first.say("x".repeat(500));
+      await world.until(() => second.texts.length > 0);
+      const { counters } = second.network;
+      expect(counters.messagesReceived - messagesReceived).toBe(1);
+      expect(counters.bytesReceived - bytesReceived).toBeGreaterThan(600);
+      expect(counters.bytesReceived - bytesReceived).toBeLessThan(800);
+    });
+  });
+}

@@ -1,0 +1,134 @@
+import type { SnapshotMeta } from "@ferrite/raft";
+import { beforeEach, expect, it } from "vitest";
+import {
+  BACKUP_IDLE_MS,
+  FOLLOWERS_MAX,
+  Backups,
+  BACKUPS_MAX,
+} from "../../../src/cluster/replica/snapshots/backups.ts";
+
+const META: SnapshotMeta = {
+  index: 7,
+  term: 2,
+  sizeBytes: 3,
+  configuration: { voters: [], votersOutgoing: [], learners: [], learnersNext: [] },
+};
+
+let nowMs = 0;
+let heldCount = 0;
+let confirmation: string | null = null;
+let backups: Backups;
+
+beforeEach(() => {
+  nowMs = 0;
+  heldCount = 0;
+  confirmation = null;
+  backups = new Backups({
+    store: {
+      read: (_meta, _range, onRead) => onRead(null, Buffer.from("abc")),
+      hold: () => {
+        heldCount++;
+        return () => void heldCount--;
+      },
+    },
+    monotonicMs: () => nowMs,
+    confirm: (done) => done(confirmation),
+    appliedEntries: (after) => (after < 5 ? null : []),
+    take: (done) => done({ ok: true, snapshot: { meta: META, keys: 0 } }),
+  });
+});
+
+function readerOf(name: string): { hasGone(): boolean } {
+  return { hasGone: () => name.startsWith("gone") };
+}
+
+function begin(name: string, isFresh = true): SnapshotMeta | string {
+  let answer: SnapshotMeta | string = "no answer";
+  backups.begin(name, { isFresh, reader: readerOf(name) }, (given) => {
+    answer = given;
+  });
+  return answer;
+}
+
+function read(name: string): string {
+  let answer = "no answer";
+  backups.read(name, { offsetBytes: 0, lengthBytes: 3 }, (given) => {
+    answer = Buffer.from(given as string).toString();
+  });
+  return answer;
+}
+
+it("holds a snapshot until it was read", () => {
+  expect(begin("a")).toBe(META);
+  expect(read("a")).toBe("abc");
+  expect(heldCount).toBe(1);
+  backups.end("a");
+  expect(heldCount).toBe(0);
+  expect(read("a")).toMatch(/^ERR there is no such backup/);
+});
+
+it("lets one go that nobody reads, and keeps one that is read slowly", () => {
+  begin("left");
+  begin("slow");
+  nowMs = BACKUP_IDLE_MS;
+  read("slow");
+  backups.tick();
+  expect(heldCount).toBe(2);
+  nowMs += 1;
+  backups.tick();
+  expect(heldCount).toBe(1);
+  expect(read("slow")).toBe("abc");
+});
+
+it("holds no more than there may be", () => {
+  for (let count = 0; count < BACKUPS_MAX; count++) expect(begin(`b${count}`)).toBe(META);
+  expect(begin("another")).toMatch(/^ERR 4 backups are being read/);
+  backups.end("b0");
+  expect(begin("another")).toBe(META);
+});
+
+it("gives the place of one whose reader has gone to the next, that first which is not read on", () => {
+  for (const name of ["there", "gone, and read on", "gone", "there too"]) begin(name);
+  nowMs = 1;
+  read("gone, and read on");
+  expect(begin("next")).toBe(META);
+  expect([read("gone").slice(0, 3), read("gone, and read on"), heldCount]).toEqual([
+    "ERR",
+    "abc",
+    BACKUPS_MAX,
+  ]);
+  expect(begin("last")).toBe(META);
+  expect(begin("another")).toMatch(/^ERR 4 backups are being read/);
+});
+
+it("does the same with those who follow the log", () => {
+  backups.follow("gone", readerOf("gone"));
+  for (let count = 0; count < FOLLOWERS_MAX; count++) {
+    expect(backups.follow(`f${count}`, readerOf(""))).toBe(null);
+  }
+  expect(backups.follow("another", readerOf(""))).toMatch(/^ERR 16 programs follow/);
+});
+
+it("without a majority there is only a stale one", () => {
+  confirmation = "CLUSTERDOWN no leader";
+  expect(begin("a")).toBe(confirmation);
+  expect(heldCount).toBe(0);
+  expect(begin("a", false)).toBe(META);
+});
+
+it("has places for others when those who followed say that they have ended", () => {
+  for (let count = 0; count < 2 * FOLLOWERS_MAX; count++) {
+    expect(backups.follow(`f${count}`, readerOf(""))).toBe(null);
+    backups.end(`f${count}`);
+  }
+});
+
+it("gives the log to who has asked to follow it, until it stops reading", () => {
+  expect(backups.log("f", 7)).toMatch(/^ERR there is no such backup/);
+  expect(backups.follow("f", readerOf("f"))).toBe(null);
+  expect(backups.log("f", 7)).toEqual(new Uint8Array(0));
+  expect(backups.log("f", 4)).toBe(null);
+  nowMs = BACKUP_IDLE_MS + 1;
+  backups.tick();
+  expect(backups.log("f", 7)).toMatch(/^ERR there is no such backup/);
+});

@@ -1,0 +1,19 @@
+import { CHUNK_BYTES } from "@ferrite/storage";
+import { expect, it } from "vitest";
+import { CacheMemory, EXTRA_CHUNKS } from "../../../src/cluster/replica/cache-memory.ts";
+
+const CACHE_CHUNKS = 3;
+const KEPT = CACHE_CHUNKS + EXTRA_CHUNKS;
+
+it.each([
+  ["all that a full cache had", KEPT, KEPT],
+  ["no more of what a stretched one had", KEPT + 5, KEPT],
+])("gives again %s, and none twice", (_, count, again) => {
+  const memory = new CacheMemory(CACHE_CHUNKS * CHUNK_BYTES, undefined);
+  const take = (): Buffer[] => Array.from({ length: count }, () => memory.take());
+  const first = take();
+  for (const chunk of first) memory.giveBack(chunk);
+  const second = take();
+  expect(new Set(second).size).toBe(count);
+  expect(second.filter((chunk) => first.includes(chunk)).length).toBe(again);
+});

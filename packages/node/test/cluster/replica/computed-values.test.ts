@@ -1,0 +1,67 @@
+/** FETCH_OR_COMPUTE in a cluster: one client computes, whichever nodes they ask. */
+import { expect, test } from "vitest";
+import { COMPUTE_MS } from "../../../src/engine/commands/computations.ts";
+import { APPLICATIONS_LEVEL } from "../../../src/engine/feature-level.ts";
+import { TestCluster } from "./cluster.ts";
+import { waitAt, type WaitingClient } from "./waiting-client.ts";
+
+const DEFAULT_USER_ID = 0;
+const COMPUTE = "*2\r\n$7\r\ncompute\r\n$4\r\nhint\r\n";
+
+/** A client at each node, of which the first was told to compute. */
+function fetching(): { cluster: TestCluster; clients: WaitingClient[] } {
+  const cluster = new TestCluster(3, { timeoutMs: 2000 });
+  cluster.settleAtLevel(APPLICATIONS_LEVEL);
+  const clients = cluster.nodes.map((node, at) => {
+    const client = waitAt(cluster, node, ["FETCH_OR_COMPUTE", "k", "1000", "hint"], COMPUTE_MS);
+    cluster.runUntil("its turn", () =>
+      cluster.nodes.every(({ replica }) => replica.machine.waiting.clients.count === at),
+    );
+    return client;
+  });
+  cluster.runUntil("somebody to compute", () => clients[0].answer !== null);
+  expect(clients.map(({ answer }) => answer)).toEqual([COMPUTE, null, null]);
+  return { cluster, clients };
+}
+
+function say(cluster: TestCluster, ...words: readonly string[]): void {
+  const said = cluster.nodes[0].write(DEFAULT_USER_ID, ...words);
+  cluster.runUntil("an answer", () => said.outcome !== null);
+  expect(said.outcome).toBe("+OK\r\n");
+}
+
+function end(cluster: TestCluster): void {
+  cluster.settle();
+  const hashes = cluster.nodes.map(({ replica }) => replica.machine.stateHash());
+  expect(new Set(hashes).size).toBe(1);
+  expect(cluster.failures).toEqual([]);
+  for (const node of cluster.nodes) node.replica.stop();
+}
+
+test("all others get what it has found", () => {
+  const { cluster, clients } = fetching();
+  say(cluster, "FETCH_OR_COMPUTE_RESULT", "k", "value", "5000");
+  cluster.runUntil("all answers", () => clients.every(({ answer }) => answer !== null));
+  const hit = "*2\r\n$3\r\nhit\r\n$5\r\nvalue\r\n";
+  expect(clients.map(({ answer }) => answer)).toEqual([COMPUTE, hit, hit]);
+  end(cluster);
+});
+
+test("all others hear why there is nothing, and the next who asks tries again", () => {
+  const { cluster, clients } = fetching();
+  say(cluster, "FETCH_OR_COMPUTE_ERROR", "k", "no\r\nluck");
+  cluster.runUntil("all answers", () => clients.every(({ answer }) => answer !== null));
+  const failed = "-ERR compute failed: no luck\r\n";
+  expect(clients.map(({ answer }) => answer)).toEqual([COMPUTE, failed, failed]);
+  const next = waitAt(cluster, cluster.nodes[1], ["FETCH_OR_COMPUTE", "k", "1000", "hint"]);
+  cluster.runUntil("an answer", () => next.answer !== null);
+  expect(next.answer).toBe(COMPUTE);
+  end(cluster);
+});
+
+test("whoever computes for too long loses it: the first in line is told nothing, the next one computes", () => {
+  const { cluster, clients } = fetching();
+  cluster.runUntil("all answers", () => clients.every(({ answer }) => answer !== null), 40_000);
+  expect(clients.slice(1).map(({ answer }) => answer)).toEqual(["*-1\r\n", COMPUTE]);
+  end(cluster);
+});

@@ -1,0 +1,77 @@
+/** Clients that wait for keys at a node that can not write, or hears nothing for longer than a write may take. */
+import { beforeEach, expect, it } from "vitest";
+import { APPLICATIONS_LEVEL } from "../../../src/engine/feature-level.ts";
+import { TestCluster, type TestNode } from "./cluster.ts";
+import { waitAt, type WaitingClient } from "./waiting-client.ts";
+
+const DEFAULT_USER_ID = 0;
+const TIMEOUT_MS = 2000;
+
+let cluster: TestCluster;
+let node: TestNode;
+let worker: WaitingClient;
+beforeEach(() => {
+  cluster = new TestCluster(3, {
+    timeoutMs: TIMEOUT_MS,
+    snapshotLogBytes: 4096,
+    logCacheBytesMax: 4096,
+  });
+  cluster.settleAtLevel(APPLICATIONS_LEVEL);
+  [node] = cluster.followers();
+  worker = waitAt(cluster, node, ["BLPOP", "q", "0"]);
+  cluster.run(100);
+  cluster.drops = (_from, to) => to === node.id;
+});
+
+function hearAgainLater(): void {
+  cluster.run(2 * TIMEOUT_MS);
+  cluster.drops = () => false;
+  cluster.run(2 * TIMEOUT_MS);
+}
+
+it("a client that has left is forgotten, though the node did not hear in time that it is out of line", () => {
+  worker.request.leave();
+  hearAgainLater();
+  expect(node.replica.mayOweElements).toBe(false);
+});
+
+it("CLIENT UNBLOCK is answered once, and what was popped meanwhile goes back", () => {
+  const answers: boolean[] = [];
+  node.write(DEFAULT_USER_ID, "RPUSH", "q", "job");
+  worker.request.unblock("timeout", (hasEnded) => answers.push(hasEnded));
+  hearAgainLater();
+  const popped = node.write(DEFAULT_USER_ID, "LPOP", "q");
+  cluster.run(100);
+  expect([answers, popped.outcome]).toEqual([[false], "$3\r\njob\r\n"]);
+});
+
+it("whose time is up hears that nothing was applied only if what it may be given goes back", () => {
+  cluster.drops = () => false;
+  const [pops, moves] = [
+    ["BLPOP", "jobs", "0"],
+    ["BRPOPLPUSH", "jobs", "taken", "0"],
+  ].map((words) => waitAt(cluster, node, words, 200));
+  cluster.run(100);
+  node.replica.service.shortage = "room";
+  cluster.run(200);
+  expect(pops.answer).toMatch(/^-NOSPACE /);
+  expect(moves.answer).toMatch(/^-UNKNOWNOUTCOME .*\(NOSPACE\)/);
+  node.replica.service.shortage = null;
+  node.write(DEFAULT_USER_ID, "RPUSH", "jobs", "first", "last");
+  cluster.run(200);
+  const popped = ["jobs", "taken"].map((list) => node.write(DEFAULT_USER_ID, "LPOP", list));
+  cluster.run(100);
+  expect(popped.map(({ outcome }) => outcome)).toEqual(["$5\r\nfirst\r\n", "$4\r\nlast\r\n"]);
+});
+
+it("a snapshot without the client does not say that it was served", () => {
+  cluster.isolate(node);
+  cluster.run(2 * TIMEOUT_MS);
+  for (let at = 0; at < 200; at++) {
+    cluster.leader().write(DEFAULT_USER_ID, "SET", "k", "x".repeat(20_000));
+    cluster.run(10);
+  }
+  cluster.heal();
+  hearAgainLater();
+  expect(worker.answer).toMatch(/^-UNKNOWNOUTCOME the client may have been served/);
+});

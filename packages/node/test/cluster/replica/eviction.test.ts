@@ -1,0 +1,218 @@
+/** Three replicas on virtual time whose memory is short: they hold the same keys all the time, and those that are used. */
+import { afterEach, expect, it } from "vitest";
+import type { EvictionPolicy } from "../../../src/engine/commands/agreed-settings.ts";
+import { FEATURE_LEVEL_MAX } from "../../../src/engine/feature-level.ts";
+import { TestCluster, type Pending, type TestNode } from "./cluster.ts";
+
+const LIMIT_BYTES = 512 * 1024;
+const VALUE = "v".repeat(400);
+/** Written together, as clients do. */
+const PORTION = 40;
+
+let cluster: TestCluster;
+
+afterEach(() => {
+  expect(cluster.failures).toEqual([]);
+  for (const node of cluster.nodes) if (node.isUp) node.replica.stop();
+});
+
+function leader(): TestNode {
+  const leads = (node: TestNode): boolean => node.isUp && node.replica.role() === "leader";
+  cluster.runUntil("a leader", () => cluster.nodes.some(leads));
+  return cluster.nodes.find(leads)!;
+}
+
+function started(policy: EvictionPolicy, limits: readonly number[] = []): void {
+  cluster = new TestCluster(3, { maxMemoryBytes: LIMIT_BYTES });
+  cluster.nodes.forEach(({ replica }, at) => {
+    replica.eviction.limits.own = limits[at] ?? LIMIT_BYTES;
+  });
+  cluster.runUntil("a level", () =>
+    cluster.nodes.every(({ replica }) => replica.machine.members.level === FEATURE_LEVEL_MAX),
+  );
+  const agreed: { errorText: string | null | undefined } = { errorText: undefined };
+  leader().replica.settings.propose([["maxMemoryPolicy", policy]], 0, (errorText) => {
+    agreed.errorText = errorText;
+  });
+  cluster.runUntil("a policy", () => agreed.errorText !== undefined);
+  expect(agreed.errorText).toBeNull();
+}
+
+function answered(writes: readonly Pending<string>[]): void {
+  cluster.runUntil("answers", () => writes.every(({ outcome }) => outcome !== null));
+  for (const { outcome } of writes) expect(outcome).toMatch(/^(?:\+OK|:1)\r\n$/);
+}
+
+/** Through all nodes in turn. */
+function fill(from: number, to: number, ...options: readonly string[]): void {
+  for (let at = from; at < to; at += PORTION) {
+    const node = cluster.nodes[(at / PORTION) % 3];
+    answered(
+      Array.from({ length: PORTION }, (_, more) =>
+        node.write(0, "SET", `key:${at + more}`, VALUE, ...options),
+      ),
+    );
+  }
+}
+
+function has(node: TestNode, key: string): boolean {
+  const bytes = Buffer.from(key);
+  const { keyspace } = node.replica;
+  return keyspace.find(bytes, 0, bytes.length, node.replica.logicalNowMs()) !== 0;
+}
+
+/** All are alike, and within the limit. */
+function agree(limitBytes = LIMIT_BYTES): void {
+  cluster.run(500);
+  cluster.runUntil("agreement", () => {
+    return new Set(cluster.nodes.map(({ appliedIndex }) => appliedIndex)).size === 1;
+  });
+  const machines = cluster.nodes.map(({ replica }) => replica.machine);
+  expect(new Set(machines.map((machine) => machine.stateHash())).size).toBe(1);
+  for (const { keyspace } of machines) expect(keyspace.dataBytes).toBeLessThan(limitBytes);
+}
+
+it.each(["allkeys-lru", "allkeys-lfu", "allkeys-random"] as const)(
+  "%s: writes go on, and all nodes evict the same",
+  (policy) => {
+    started(policy);
+    fill(0, 2400);
+    agree();
+    const { size } = leader().replica.keyspace;
+    expect(size).toBeGreaterThan(500);
+    expect(size).toBeLessThan(1500);
+  },
+);
+
+it("evicts keys of every database", () => {
+  started("allkeys-lru");
+  for (let at = 0; at < 2400; at += PORTION) {
+    const node = cluster.nodes[(at / PORTION) % 3];
+    answered(
+      Array.from({ length: PORTION }, (_, more) =>
+        node.writeIn(more % 3, "SET", `key:${at + more}`, VALUE),
+      ),
+    );
+  }
+  agree();
+  const { keyspace } = leader().replica;
+  for (const database of [0, 1, 2]) {
+    expect(keyspace.sizeOf(database)).toBeGreaterThan(100);
+    expect(keyspace.sizeOf(database)).toBeLessThan(600);
+  }
+});
+
+it.each(["allkeys-lru", "allkeys-lfu"] as const)(
+  "%s: what is read stays, on whichever node it is read",
+  (policy) => {
+    started(policy);
+    fill(0, 600);
+    const followers = cluster.nodes.filter((node) => node !== leader());
+    const used = Array.from({ length: 30 }, (_, at) => `key:${at * 20}`);
+    for (let round = 0; round < 20; round++) {
+      cluster.run(1000);
+      // Nobody but a follower knows of it.
+      const { keyspace } = followers[round % 2].replica;
+      for (const key of used) {
+        const bytes = Buffer.from(key);
+        const ref = keyspace.find(bytes, 0, bytes.length, 0);
+        if (ref !== 0) keyspace.touch(ref, followers[0].replica.logicalNowMs());
+      }
+      fill(10_000 + round * 120, 10_120 + round * 120);
+    }
+    agree();
+    expect(used.filter((key) => has(leader(), key)).length).toBeGreaterThan(used.length * 0.9);
+    const others = Array.from({ length: 600 }, (_, at) => `key:${at}`);
+    expect(others.filter((key) => has(leader(), key)).length).toBeLessThan(300);
+  },
+);
+
+it.each(["volatile-lru", "volatile-lfu", "volatile-random"] as const)(
+  "%s: keys without an expiry stay, and when there are no others nothing is held back",
+  (policy) => {
+    started(policy);
+    fill(0, 400);
+    fill(10_000, 11_600, "EX", "1000");
+    agree();
+    for (let at = 0; at < 400; at++) expect(has(leader(), `key:${at}`)).toBe(true);
+    fill(1000, 2000);
+    expect(leader().replica.keyspace.volatileSize).toBe(0);
+    // The edge refuses by now (server/redis/command-runner.ts): what got this far is written.
+    fill(2000, 2080);
+    agree(Infinity);
+  },
+);
+
+it("volatile-ttl: what expires first goes first", () => {
+  started("volatile-ttl");
+  fill(0, 400, "EX", "5000");
+  fill(1000, 1400, "EX", "500");
+  fill(2000, 2520, "EX", "5000");
+  agree();
+  const left = (from: number): number =>
+    Array.from({ length: 400 }, (_, at) => `key:${from + at}`).filter((key) => has(leader(), key))
+      .length;
+  expect(left(1000)).toBeLessThan(250);
+  expect(left(0)).toBeGreaterThan(370);
+});
+
+it("goes by the lowest limit of the members", () => {
+  started("allkeys-lru", [LIMIT_BYTES, LIMIT_BYTES / 2, LIMIT_BYTES]);
+  fill(0, 1200);
+  agree(LIMIT_BYTES / 2);
+});
+
+it("evicts nothing after the cluster has agreed not to, whatever was on its way", () => {
+  started("allkeys-lru");
+  fill(0, 600);
+  const { replica } = leader();
+  for (const node of cluster.nodes) node.replica.eviction.limits.own = 1;
+  let isAgreed = false;
+  replica.settings.propose([["maxMemoryPolicy", "noeviction"]], 0, () => (isAgreed = true));
+  cluster.runUntil("an agreement", () => isAgreed);
+  const { size } = replica.keyspace;
+  cluster.run(1000);
+  expect(replica.keyspace.size).toBe(size);
+  agree(Infinity);
+});
+
+it("frees large collections, and no more keys than that takes", () => {
+  started("allkeys-lru");
+  for (let set = 0; set < 35; set++) {
+    const members = Array.from({ length: 1000 }, (_, at) => `member:${at}:${set}`);
+    const write = cluster.nodes[set % 3].write(0, "SADD", `set:${set}`, ...members);
+    cluster.runUntil("an answer", () => write.outcome !== null);
+    expect(write.outcome).toBe(":1000\r\n");
+    cluster.run(1000);
+  }
+  agree();
+  const { keyspace } = leader().replica;
+  expect(keyspace.hasWaste).toBe(false);
+  expect(keyspace.size).toBeLessThan(35);
+  expect(keyspace.dataBytes).toBeGreaterThan(LIMIT_BYTES / 2);
+  expect(has(leader(), "set:34")).toBe(true);
+});
+
+it("gives the clients of every node their turn when writes are faster than evictions", () => {
+  started("allkeys-lru");
+  const batches = cluster.nodes.map(() => 0);
+  let slowestMs = 0;
+  const writeOn = (at: number): void => {
+    const beganMs = cluster.nowMs;
+    const portion = Array.from({ length: 200 }, (_, key) =>
+      cluster.nodes[at].write(0, "SET", `${at}:${batches[at]}:${key}`, VALUE),
+    );
+    const look = (): void => {
+      if (portion.some(({ outcome }) => outcome === null)) return cluster.after(1, look);
+      for (const { outcome } of portion) expect(outcome).toBe("+OK\r\n");
+      slowestMs = Math.max(slowestMs, cluster.nowMs - beganMs);
+      batches[at]++;
+      return writeOn(at);
+    };
+    look();
+  };
+  for (const at of batches.keys()) writeOn(at);
+  cluster.run(500);
+  expect(Math.min(...batches)).toBeGreaterThan(Math.max(...batches) / 3);
+  expect(slowestMs).toBeLessThan(300);
+});

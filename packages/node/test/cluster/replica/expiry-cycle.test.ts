@@ -1,0 +1,113 @@
+import { Keyspace, SWEPT_FIELDS_MAX } from "@ferrite/storage";
+import { beforeEach, describe, expect, it } from "vitest";
+import {
+  EXPIRY_KEYS_PER_CYCLE,
+  EXPIRY_SHARES_MAX,
+  ExpiryCycle,
+  hasWork,
+} from "../../../src/cluster/replica/writes/expiry-cycle.ts";
+import { BatchReader } from "../../../src/engine/state-machine/batch.ts";
+
+const NOW_MS = 1_800_000_000_000;
+
+function range(text: string): { buffer: Buffer; start: number; end: number } {
+  return { buffer: Buffer.from(text), start: 0, end: text.length };
+}
+
+/** The keys that entries name; those of other databases than 0 behind their number. */
+function named(entries: readonly Buffer[]): string[] {
+  const reader = new BatchReader();
+  const keys: string[] = [];
+  for (const entry of entries) {
+    expect(reader.open(entry)).toBe(true);
+    const { database } = reader;
+    while (reader.next()) {
+      const key = reader.buffer.toString("latin1", reader.recordStart, reader.recordEnd);
+      keys.push(database === 0 ? key : `${database}:${key}`);
+    }
+  }
+  return keys;
+}
+
+describe("the leader's look for what has expired", () => {
+  let keyspace: Keyspace;
+  let cycle: ExpiryCycle;
+  beforeEach(() => {
+    keyspace = new Keyspace({ hashSeed: 7 });
+    cycle = new ExpiryCycle();
+  });
+
+  /** A hash with `count` fields that expire at `deadlineMs`, and one that stays. */
+  function addHash(key: string, count: number, deadlineMs: number): void {
+    const { hashes } = keyspace;
+    hashes.edit(range(key), 0, NOW_MS);
+    hashes.put(range("stays"), range("v"));
+    for (let n = 0; n < count; n++) {
+      hashes.put(range(`f${n}`), range("v"));
+      hashes.setDeadline(range(`f${n}`), deadlineMs);
+    }
+  }
+
+  function sweep(key: string, nowMs: number): void {
+    const { buffer, start, end } = range(key);
+    keyspace.hashes.sweep(keyspace.find(buffer, start, end, nowMs), nowMs);
+  }
+
+  it("names hashes whose fields have expired, and no others", () => {
+    expect(hasWork(keyspace)).toBe(false);
+    addHash("due", 2, NOW_MS + 10);
+    addHash("later", 2, NOW_MS + 11);
+    expect(hasWork(keyspace)).toBe(true);
+    expect(named(cycle.tick(keyspace, NOW_MS + 10, 0))).toEqual([]);
+    expect(named(cycle.tick(keyspace, NOW_MS + 11, 100))).toEqual(["due"]);
+  });
+
+  it("names more keys the more were changed since it looked, up to a limit, in entries of the usual size", () => {
+    const most = EXPIRY_SHARES_MAX * EXPIRY_KEYS_PER_CYCLE;
+    for (let n = 0; n < 2 * most; n++) {
+      keyspace.setString(range(`k${n}`), range("v"), { expireAtMs: NOW_MS, nowMs: NOW_MS });
+    }
+    const looks = [0, 1000, 1000, 1_000_000].map((changes, look) =>
+      cycle.tick(keyspace, NOW_MS + 1, 10 * look, changes),
+    );
+    expect(looks.map((entries) => new Set(named(entries)).size)).toEqual([512, 2048, 512, most]);
+    for (const entry of looks.flat()) expect(named([entry])).toHaveLength(EXPIRY_KEYS_PER_CYCLE);
+  });
+
+  it("does the same for fields of hashes", () => {
+    for (let n = 0; n < 20; n++) addHash(`h${n}`, SWEPT_FIELDS_MAX / 2, NOW_MS);
+    const hashesOfEntries = (changes: number, atMs: number): readonly number[] =>
+      cycle.tick(keyspace, NOW_MS + 1, atMs, changes).map((entry) => named([entry]).length);
+    expect(hashesOfEntries(0, 0)).toEqual([2]);
+    expect(hashesOfEntries(1000, 10)).toEqual([2, 2, 2, 2]);
+  });
+
+  it("names keys and hashes of every database as what they are", () => {
+    for (const database of [0, 1, 15]) {
+      keyspace.database = database;
+      addHash("h", 1, NOW_MS);
+      keyspace.setString(range("s"), range("v"), { expireAtMs: NOW_MS, nowMs: NOW_MS });
+    }
+    keyspace.database = 0;
+    const keys = named(cycle.tick(keyspace, NOW_MS + 1, 0));
+    expect(keys.toSorted()).toEqual(["15:h", "15:s", "1:h", "1:s", "h", "s"]);
+    keyspace.database = 1;
+    sweep("h", NOW_MS + 1);
+    keyspace.database = 0;
+    keyspace.checkInvariants();
+    expect(named(cycle.tick(keyspace, NOW_MS + 1, 100)).filter((key) => key.includes("h"))).toEqual(
+      ["h", "15:h"],
+    );
+  });
+
+  it("comes again soon for a hash of which more have expired than one entry removes", () => {
+    addHash("h", SWEPT_FIELDS_MAX + 1, NOW_MS);
+    expect(named(cycle.tick(keyspace, NOW_MS + 1, 0))).toEqual(["h"]);
+    sweep("h", NOW_MS + 1);
+    expect(named(cycle.tick(keyspace, NOW_MS + 1, 9))).toEqual([]);
+    expect(named(cycle.tick(keyspace, NOW_MS + 1, 10))).toEqual(["h"]);
+    sweep("h", NOW_MS + 1);
+    expect(hasWork(keyspace)).toBe(false);
+    expect(named(cycle.tick(keyspace, NOW_MS + 1, 200))).toEqual([]);
+  });
+});

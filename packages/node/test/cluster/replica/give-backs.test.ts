@@ -1,0 +1,109 @@
+/** What is popped for clients that have left. */
+import { beforeEach, expect, it } from "vitest";
+import { APPLICATIONS_LEVEL } from "../../../src/engine/feature-level.ts";
+import { GIVE_BACK_GATHER_MS } from "../../../src/cluster/replica/blocking/give-backs.ts";
+import { PORTION_BYTES_MAX } from "../../../src/cluster/replica/blocking/taken-elements.ts";
+import { encodeRequest } from "../../../src/engine/resp/multibulk.ts";
+import { TestCluster, type TestNode } from "./cluster.ts";
+import { pair, waitAt } from "./waiting-client.ts";
+
+const DEFAULT_USER_ID = 0;
+const COMMAND_BYTES_MAX = 2 * PORTION_BYTES_MAX;
+
+let cluster: TestCluster;
+let node: TestNode;
+beforeEach(() => {
+  cluster = new TestCluster(3, { timeoutMs: 2000, commandBytesMax: COMMAND_BYTES_MAX });
+  cluster.settleAtLevel(APPLICATIONS_LEVEL);
+  [node] = cluster.followers();
+});
+
+function write(...words: string[]): string | null {
+  const pending = node.write(DEFAULT_USER_ID, ...words);
+  cluster.runUntil("a write", () => pending.outcome !== null);
+  return pending.outcome;
+}
+
+const abandon = (request: string): void =>
+  waitAt(cluster, node, request.split(" ")).request.leave();
+const allBack = (): void => cluster.runUntil("nothing owed", () => !node.replica.mayOweElements);
+const listOf = (words: readonly string[]): string => encodeRequest(words).toString();
+
+/** Several portions of small ones, and one that is larger than a portion. */
+const LARGE = Array.from({ length: 40 }, (_, at) =>
+  String(at).padEnd(at === 17 ? PORTION_BYTES_MAX + 1 : PORTION_BYTES_MAX / 10, "."),
+);
+
+it("a member keeps the score that was written since its pop", () => {
+  write("ZADD", "q", "1", "moved", "2", "other");
+  abandon("BZMPOP 0 1 q MIN COUNT 2");
+  write("ZADD", "q", "9", "moved");
+  allBack();
+  expect(write("ZPOPMIN", "q", "2")).toBe(listOf(["other", "2", "moved", "9"]));
+});
+
+it.each([0, 0.5, 1.5])("a list has its order again when clients leave %d ms apart", (apartMs) => {
+  const jobs = ["a", "b", "c", "d", "e", "f", "g", "h"];
+  write("RPUSH", "q", ...jobs);
+  for (const pop of ["BLPOP", "BLPOP", "BRPOP", "BLPOP", "BRPOP", "BLPOP"]) {
+    abandon(`${pop} q 0`);
+    cluster.run(apartMs);
+  }
+  allBack();
+  expect(write("LPOP", "q", "100")).toBe(listOf(jobs));
+});
+
+it("a list has its order again when its clients had stood in line", () => {
+  const workers = [1, 2, 3].map(() => waitAt(cluster, node, ["BLPOP", "q", "0"]));
+  cluster.run(100);
+  node.write(DEFAULT_USER_ID, "RPUSH", "q", "a", "b", "c", "d");
+  for (const { request } of workers) request.leave();
+  allBack();
+  expect(write("LPOP", "q", "100")).toBe(listOf(["a", "b", "c", "d"]));
+});
+
+it("clients that keep leaving hold nothing up for long (limit: GIVE_BACK_GATHER_MS)", () => {
+  write("RPUSH", "q", "a");
+  abandon("BLPOP q 0");
+  const next = waitAt(cluster, node, ["BLPOP", "q", "0"]);
+  for (let passedMs = 0; passedMs < 2 * GIVE_BACK_GATHER_MS; passedMs++) {
+    abandon("BLPOP empty 0");
+    cluster.run(1);
+  }
+  expect(next.answer).toBe(pair("q", "a"));
+});
+
+it.each(["LEFT", "RIGHT"])(
+  "more than a write holds goes back to the %s, also over a full disk (limit: PORTION_BYTES_MAX)",
+  (end) => {
+    for (const element of LARGE) write("RPUSH", "q", element);
+    abandon(`BLMPOP 0 1 q ${end} COUNT 39`);
+    write("SET", "behind", "the pop");
+    node.replica.service.shortage = "room";
+    cluster.run(500);
+    expect(node.replica.mayOweElements).toBe(true);
+    node.replica.service.shortage = null;
+    allBack();
+    expect(write("LPOP", "q", "100")?.replaceAll(/\.+/g, "")).toBe(
+      listOf(LARGE).replaceAll(/\.+/g, ""),
+    );
+  },
+);
+
+it("more members than a write holds go back, each with its score", () => {
+  for (const [at, member] of LARGE.entries()) write("ZADD", "q", String(at), member);
+  abandon("BZMPOP 0 1 q MAX COUNT 40");
+  allBack();
+  const scores = LARGE.map((member) => write("ZADD", "q", "XX", "INCR", "0", member));
+  expect(scores).toEqual(LARGE.map((_, at) => `$${String(at).length}\r\n${at}\r\n`));
+});
+
+it("what can not go back is told of, and the rest goes back", () => {
+  write("RPUSH", "q", "a");
+  write("RPUSH", "q", ".".repeat(COMMAND_BYTES_MAX - 40));
+  write("RPUSH", "q", "b");
+  abandon("BLMPOP 0 1 q LEFT COUNT 3");
+  allBack();
+  expect(node.failedGiveBacks).toEqual([expect.stringContaining("a write may have")]);
+  expect(write("LPOP", "q", "100")).toBe(listOf(["a", "b"]));
+});

@@ -1,0 +1,26 @@
+import { expect, it } from "vitest";
+import { encodeWords } from "../../../../../test/compat/requests.ts";
+import { RenamedWrites } from "../../../src/cluster/replica/writes/renamed-writes.ts";
+import type { WritePath } from "../../../src/cluster/replica/write-path.ts";
+import { withAudience, withoutMemory } from "../../../src/engine/state-machine/command-record.ts";
+
+it("A write that a client calls by another name keeps what its node says before it", () => {
+  const submitted: Buffer[] = [];
+  const path = {
+    submitRecord: (buffer: Buffer, start: number, end: number) => {
+      submitted.push(buffer.subarray(start, end));
+      return null;
+    },
+  } as unknown as WritePath;
+  const writes = new RenamedWrites(path, new Map([["run", "eval"]]));
+  const heard = [{ argument: 3, receivers: 2, shardReceivers: 0 }];
+  const marked = (name: string): Buffer[] => {
+    const command = encodeWords([name, "return 1", "1", "news"]);
+    const told = withAudience(heard, command);
+    return [withoutMemory(command), told, withoutMemory(told)];
+  };
+  for (const record of [...marked("run"), ...marked("get")]) {
+    writes.submitRecord(record, 0, record.length, {} as never, 0);
+  }
+  expect(submitted).toEqual([...marked("eval"), ...marked("get")]);
+});

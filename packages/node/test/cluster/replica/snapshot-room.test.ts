@@ -1,0 +1,123 @@
+/** A follower whose keys and those of a received snapshot would together pass maxmemory. */
+import { describe, expect, it } from "vitest";
+import type { SnapshotAnswer } from "../../../src/cluster/replica/snapshots/asked-snapshots.ts";
+import { Argv } from "../../../src/engine/resp/argv.ts";
+import { RespReply } from "../../../src/engine/resp/encoder.ts";
+import { TestCluster, type TestNode } from "./cluster.ts";
+
+const OLD_KEYS = 30;
+const NEW_KEYS = 40;
+const LOADING = "LOADING Redis is loading the dataset in memory";
+
+interface Scene {
+  readonly cluster: TestCluster;
+  readonly leader: TestNode;
+  readonly follower: TestNode;
+}
+
+function write({ cluster, leader }: Scene, keys: number): void {
+  for (let number = 0; number < keys; number++) {
+    const pending = leader.write(0, "SET", `key:${number}`, "v".repeat(1000));
+    cluster.runUntil("a write", () => pending.outcome !== null);
+  }
+  cluster.run(500);
+}
+
+/** The follower needs a snapshot, and is about to be sent one. Its limit is so many times what it holds. */
+function behind(limitFactor: number): Scene {
+  const cluster = new TestCluster(3, { logCacheBytesMax: 8000, snapshotChunkBytes: 2000 });
+  cluster.settle();
+  const scene = { cluster, leader: cluster.leader(), follower: cluster.followers()[0] };
+  const { replica } = scene.follower;
+  write(scene, OLD_KEYS);
+  replica.eviction.limits.own = Math.floor(replica.keyspace.dataBytes * limitFactor);
+  cluster.isolate(scene.follower);
+  write(scene, NEW_KEYS);
+  cluster.heal();
+  return scene;
+}
+
+/** The snapshot is on its disk, and not read yet. */
+function received(limitFactor: number): Scene {
+  const scene = behind(limitFactor);
+  scene.cluster.runUntil("a snapshot", () => scene.follower.disk.snapshot !== null);
+  return scene;
+}
+
+/** As a read that the edge has let in. */
+function countKeys({ replica }: TestNode): string {
+  const reply = new RespReply();
+  replica.runRead({ run: ({ keyspace }) => reply.integer(keyspace.size) }, new Argv(), reply);
+  return reply.takePending().toString().trim();
+}
+
+function expectServing({ cluster, leader, follower }: Scene): void {
+  cluster.settle();
+  expect(countKeys(follower)).toBe(`:${NEW_KEYS}`);
+  expect(follower.replica.readRefusal()).toBeNull();
+  expect(follower.replica.machine.stateHash()).toBe(leader.replica.machine.stateHash());
+}
+
+describe("while a received snapshot is read", () => {
+  it.each([
+    ["there is no limit", 0],
+    ["both fit", 2.5],
+  ])("the old keys serve if %s", (_, limitFactor) => {
+    const scene = received(limitFactor);
+    expect(countKeys(scene.follower)).toBe(`:${OLD_KEYS}`);
+    expectServing(scene);
+  });
+
+  it("they are gone if both do not fit, and nobody is told that there are none", () => {
+    const scene = received(2.1);
+    const { replica } = scene.follower;
+    expect(replica.keyspace.size).toBe(0);
+    expect(countKeys(scene.follower)).toBe(`-${LOADING}`);
+    expect(replica.readRefusal()).toBe(LOADING);
+    expect(replica.access.credentialsRefusal()).toBe(LOADING);
+    expectServing(scene);
+  });
+
+  it("no snapshot is taken without keys: who asks for one gets the received", () => {
+    const scene = received(1.5);
+    const { snapshots } = scene.follower.replica;
+    const answers: SnapshotAnswer[] = [];
+    snapshots.ask((answer) => answers.push(answer));
+    expect(snapshots.isTaking).toBe(false);
+    expectServing(scene);
+    expect(answers).toMatchObject([{ ok: true, snapshot: { keys: NEW_KEYS } }]);
+  });
+
+  it("a node without keys stops if it can not read it, and starts from its disk", () => {
+    const scene = behind(1.5);
+    const { cluster, follower } = scene;
+    follower.disk.readsSnapshots = false;
+    expect(() => cluster.run(5000)).toThrow(
+      /can not be read .* the keys in memory have made room for it/,
+    );
+    expect(follower.replica.service.isStopped).toBe(true);
+    cluster.failures.length = 0;
+    follower.disk.readsSnapshots = true;
+    follower.kill();
+    follower.start();
+    cluster.runUntil("its start", () => follower.isUp);
+    expectServing(scene);
+  });
+});
+
+it.each([0, 1.5])(
+  "an own snapshot that a received one overtakes is not shown as running (%d)",
+  (limitFactor) => {
+    const scene = behind(limitFactor);
+    const { disk, replica } = scene.follower;
+    scene.cluster.isolate(scene.follower);
+    disk.keepsSnapshots = false;
+    replica.snapshots.takeNow();
+    scene.cluster.run(100);
+    expect(replica.snapshots.saves.facts().takesMs).toBeGreaterThan(0);
+    disk.keepsSnapshots = true;
+    scene.cluster.heal();
+    expectServing(scene);
+    expect(replica.snapshots.saves.facts().takesMs).toBeNull();
+  },
+);

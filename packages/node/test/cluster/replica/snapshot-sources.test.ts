@@ -1,0 +1,79 @@
+/** Which of the snapshots that followers offer a leader takes up. */
+import type { RaftCoreApi } from "@ferrite/raft";
+import { describe, expect, it } from "vitest";
+import {
+  SnapshotSources,
+  type LentSnapshot,
+} from "../../../src/cluster/replica/snapshots/snapshot-sources.ts";
+import type { PeerPayload, SnapshotOffer } from "../../../src/cluster/replica/transport.ts";
+
+const COMMIT = 532;
+const MINIMUM = 430;
+
+/** `b` is asked for a snapshot for `c` and answers so; `found` is undefined while nothing is decided. */
+function asked(offer: SnapshotOffer, clock = { nowMs: 0 }) {
+  const sent: PeerPayload[] = [];
+  const follower = { state: "replicate", active: true, matchIndex: COMMIT };
+  const sources = new SnapshotSources(
+    {
+      core: {
+        status: () => ({ progress: new Map([["b", follower]]) }),
+        commitIndex: () => COMMIT,
+      } as unknown as RaftCoreApi,
+      electionTimeoutMs: 100,
+      monotonicMs: () => clock.nowMs,
+      connected: () => true,
+      lendsSnapshots: () => true,
+      send: (_to, payload) => sent.push(payload) > 0,
+    },
+    1,
+  );
+  let found: LentSnapshot | null | undefined;
+  sources.find({ to: "c", minimumIndex: MINIMUM, mayTake: true }, (lent) => {
+    found = lent;
+  });
+  expect(sent).toMatchObject([{ kind: "snapshotAsk", requestId: 1 }]);
+  sources.answered("b", { kind: "snapshotOffer", requestId: 1, offer });
+  return { sources, found };
+}
+
+function offered(offer: SnapshotOffer): LentSnapshot | null | undefined {
+  return asked(offer).found;
+}
+
+function ready(index: number, sizeBytes = 10): SnapshotOffer {
+  const configuration = {
+    voters: ["a", "b", "c"],
+    votersOutgoing: [],
+    learners: [],
+    learnersNext: [],
+  };
+  return { state: "ready", incarnation: 7, meta: { index, term: 3, sizeBytes, configuration } };
+}
+
+describe("a leader", () => {
+  it("takes up a snapshot between what is needed and what it knows to be committed", () => {
+    expect(offered(ready(MINIMUM))).toMatchObject({ meta: { index: MINIMUM } });
+    expect(offered(ready(COMMIT))).toMatchObject({ source: { node: "b", incarnation: 7 } });
+    expect(offered(ready(MINIMUM - 1))).toBeNull();
+    expect(offered({ state: "beingTaken", index: COMMIT })).toBeUndefined();
+  });
+
+  it.each([
+    ["eight election timeouts for a chunk in the middle", 500, 900],
+    ["and behind the last one as long as it may take to read the whole", 1e9, 50_900],
+  ])("waits %s", (_what, endBytes, givenUpAtMs) => {
+    const clock = { nowMs: 0 };
+    const { sources, found } = asked(ready(COMMIT, 1e9), clock);
+    const range = { offsetBytes: endBytes - 1, lengthBytes: 1, done: endBytes === 1e9 };
+    const head = { kind: "snapshotChunk", from: "a", to: "c", term: 3 } as const;
+    const chunk = { ...head, ...found!, ...range, data: new Uint8Array(0) };
+    while (clock.nowMs < 100_000 && sources.announce(chunk)) clock.nowMs += 100;
+    expect(clock.nowMs).toBe(givenUpAtMs);
+  });
+
+  it("takes up none that is ahead of that: if its source died, nobody could ever offer one as new", () => {
+    expect(offered(ready(COMMIT + 1))).toBeNull();
+    expect(offered({ state: "beingTaken", index: COMMIT + 1 })).toBeNull();
+  });
+});

@@ -1,0 +1,91 @@
+import type { SnapshotSink, SnapshotStore } from "@ferrite/storage";
+import { describe, expect, it } from "vitest";
+import { createCommandTable } from "../../../src/engine/commands/all-commands.ts";
+import {
+  SLICE_BYTES,
+  SnapshotTaker,
+  UNWRITTEN_BYTES_MAX,
+} from "../../../src/cluster/replica/snapshots/snapshot-taker.ts";
+import { accessPorts } from "../../../src/app/startup/access-ports.ts";
+import { StateMachine } from "../../../src/engine/state-machine/state-machine.ts";
+
+const TABLE = createCommandTable();
+const KEY_COUNT = 3000;
+const VALUE_BYTES = 1000;
+
+function filledMachine(keyCount = KEY_COUNT): StateMachine {
+  const machine = new StateMachine({
+    commands: TABLE,
+    hashSeed: 1,
+    configuration: { voters: [], votersOutgoing: [], learners: [], learnersNext: [] },
+    members: [],
+    access: accessPorts(TABLE),
+  });
+  for (let number = 0; number < keyCount; number++) {
+    const buffer = Buffer.alloc(VALUE_BYTES, `${number}:`);
+    const [key, value] = [8, VALUE_BYTES].map((end) => ({ buffer, start: 0, end }));
+    machine.keyspace.setString(key, value, { expireAtMs: 0, nowMs: 1 });
+  }
+  return machine;
+}
+
+/** A disk that reads what it was given only when `behind` later writes wait. */
+function snapshotOf(behind: number): { readonly bytes: Buffer; readonly bufferCount: number } {
+  const waiting: (() => void)[] = [];
+  const parts: Buffer[] = [];
+  const buffers = new Set<ArrayBufferLike>();
+  const sink: SnapshotSink = {
+    writtenBytes: 0,
+    write: (bytes, onWritten) => {
+      buffers.add(bytes.buffer);
+      waiting.push(() => {
+        parts.push(Buffer.from(bytes));
+        onWritten(null);
+      });
+    },
+    commit: (onDurable) => waiting.push(() => onDurable(null)),
+    abort: () => expect.unreachable(),
+  };
+  const store = { create: () => sink } as unknown as SnapshotStore;
+  let sizeBytes = 0;
+  const taker = new SnapshotTaker(filledMachine(), store, {
+    onRunnable: () => expect.unreachable(),
+    onTaken: (meta) => (sizeBytes = meta.sizeBytes),
+    onFailed: (error) => expect.unreachable(error.message),
+  });
+  for (let step = 0; step < KEY_COUNT && taker.isRunnable; step++) {
+    taker.step();
+    while (waiting.length > behind) waiting.shift()!();
+  }
+  for (const finish of waiting) finish();
+  const bytes = Buffer.concat(parts);
+  expect(bytes.length).toBe(sizeBytes);
+  return { bytes, bufferCount: buffers.size };
+}
+
+describe("a snapshot of many slices", () => {
+  it("is the same on a disk that lags as on one that keeps up, and takes few buffers on both", () => {
+    const [prompt, lagging] = [snapshotOf(0), snapshotOf(3)];
+    expect(prompt.bytes.length).toBeGreaterThan(10 * SLICE_BYTES);
+    expect(lagging.bytes.equals(prompt.bytes)).toBe(true);
+    // The header has one of its own.
+    expect([prompt.bufferCount, lagging.bufferCount]).toEqual([1 + 2, 1 + 2 + 3]);
+  });
+
+  it("waits for a disk that is far behind, and says once when it can go on", () => {
+    const waiting: (() => void)[] = [];
+    const write: SnapshotSink["write"] = (_, onWritten) => waiting.push(() => onWritten(null));
+    const store = { create: () => ({ write }) } as unknown as SnapshotStore;
+    const keyCount = (2 * UNWRITTEN_BYTES_MAX) / VALUE_BYTES;
+    const told: boolean[] = [];
+    const taker: SnapshotTaker = new SnapshotTaker(filledMachine(keyCount), store, {
+      onRunnable: () => told.push(taker.isRunnable),
+      onTaken: () => expect.unreachable(),
+      onFailed: (error) => expect.unreachable(error.message),
+    });
+    for (let step = 0; step < keyCount && taker.isRunnable; step++) taker.step();
+    expect([taker.isRunnable, told]).toEqual([false, []]);
+    for (const finish of waiting) finish();
+    expect(told).toEqual([true]);
+  });
+});

@@ -1,0 +1,103 @@
+/** Members of a cluster take their snapshots one after the other, and none later than allowed. */
+import { describe, expect, it } from "vitest";
+import {
+  isSnapshotDue,
+  snapshotTurn,
+} from "../../../src/cluster/replica/snapshots/snapshot-turns.ts";
+
+const THRESHOLD_BYTES = 64 * 1024;
+
+interface Member {
+  latestIndex: number;
+  loggedBytes: number;
+  /** Where in the log, in bytes, it took its snapshots. */
+  takenAt: number[];
+}
+
+/** Members that apply the same entries at the same time. */
+class Cluster {
+  readonly members: readonly Member[];
+  #appliedIndex: number;
+  #logBytes = 0;
+
+  constructor(count: number, latestIndex = 0) {
+    this.#appliedIndex = latestIndex;
+    this.members = Array.from({ length: count }, () => ({
+      latestIndex,
+      loggedBytes: 0,
+      takenAt: [],
+    }));
+  }
+
+  /** So much log that one member takes `snapshots` of them. */
+  write(snapshots: number, entryBytes: number): void {
+    const end = this.#logBytes + snapshots * THRESHOLD_BYTES;
+    while (this.#logBytes < end) {
+      this.#appliedIndex += 1;
+      this.#logBytes += entryBytes;
+      for (const [place, member] of this.members.entries()) this.#apply(place, member, entryBytes);
+    }
+  }
+
+  /** The shortest way in the log between snapshots of two members. */
+  closest(): number {
+    const taken = this.members.flatMap(({ takenAt }) => takenAt).toSorted((a, b) => a - b);
+    return Math.min(...taken.slice(1).map((bytes, at) => bytes - (taken[at] ?? 0)));
+  }
+
+  #apply(place: number, member: Member, entryBytes: number): void {
+    member.loggedBytes += entryBytes;
+    expect(member.loggedBytes).toBeLessThan(THRESHOLD_BYTES + entryBytes);
+    const turn = { place, members: this.members.length };
+    const log = { ...member, appliedIndex: this.#appliedIndex, thresholdBytes: THRESHOLD_BYTES };
+    if (!isSnapshotDue(turn, log)) return;
+    member.takenAt.push(this.#logBytes);
+    member.loggedBytes = 0;
+    member.latestIndex = this.#appliedIndex;
+  }
+}
+
+describe("Snapshots of the members", () => {
+  it.each([
+    ["a new cluster of three", 3, 0],
+    ["a new cluster of five", 5, 0],
+    ["members that took the last one at once", 3, 1000],
+  ])("are spread evenly in %s", (_name, count, latestIndex) => {
+    for (const entryBytes of [100, 1000, 3000]) {
+      const cluster = new Cluster(count, latestIndex);
+      cluster.write(10, entryBytes);
+      for (const { takenAt } of cluster.members) expect(takenAt.length).toBeLessThanOrEqual(12);
+      expect(cluster.closest()).toBeGreaterThan(THRESHOLD_BYTES / count / 2);
+    }
+  });
+
+  it("are spread again when one member has received that of another", () => {
+    const cluster = new Cluster(3);
+    cluster.write(3, 100);
+    const [, lender, receiver] = cluster.members;
+    Object.assign(receiver, { ...lender, takenAt: [] });
+    cluster.write(10, 100);
+    expect(cluster.closest()).toBeGreaterThan(THRESHOLD_BYTES / 6);
+  });
+
+  it("of a node that is alone come when the log has grown by what is allowed, and not before", () => {
+    const log = { latestIndex: 7, appliedIndex: 9, thresholdBytes: 100 };
+    expect(isSnapshotDue({ place: 0, members: 1 }, { ...log, loggedBytes: 99 })).toBe(false);
+    expect(isSnapshotDue({ place: 0, members: 1 }, { ...log, loggedBytes: 100 })).toBe(true);
+  });
+
+  it("have turns by the order of ids, learners included", () => {
+    const configuration = {
+      voters: ["c", "a"],
+      votersOutgoing: [],
+      learners: ["b"],
+      learnersNext: [],
+    };
+    expect(["a", "b", "c", "x"].map((id) => snapshotTurn(configuration, id))).toEqual([
+      { place: 0, members: 3 },
+      { place: 1, members: 3 },
+      { place: 2, members: 3 },
+      { place: 0, members: 1 },
+    ]);
+  });
+});

@@ -1,0 +1,73 @@
+/** A client of one node that watches keys and runs transactions, by the parts that the server has for it. */
+import type { Replica } from "../../../src/cluster/replica/replica.ts";
+import { encodeRequest } from "../../../src/engine/resp/multibulk.ts";
+import { RespReply } from "../../../src/engine/resp/encoder.ts";
+import { KeyNews } from "../../../src/server/redis/key-news.ts";
+import { Transaction } from "../../../src/server/redis/transactions/transaction.ts";
+import { WatchedKeys } from "../../../src/server/redis/transactions/watched-keys.ts";
+import type { Pending, TestNode } from "./cluster.ts";
+
+const LIMITS = { transactionBytesMax: 1024 * 1024, watchedKeysMax: 1000 };
+const DEFAULT_USER_ID = 0;
+
+/** As a server has them: one for all of its clients. */
+const servers = new WeakMap<Replica, WatchedKeys>();
+
+function watchedKeysOf({ replica }: TestNode): WatchedKeys {
+  const known = servers.get(replica);
+  if (known !== undefined) return known;
+  const news = new KeyNews();
+  const keys = new WatchedKeys(news, replica);
+  replica.hearKeys(news);
+  servers.set(replica, keys);
+  return keys;
+}
+
+export class WatchingClient {
+  readonly #node: TestNode;
+  readonly #transaction: Transaction;
+
+  constructor(node: TestNode) {
+    this.#node = node;
+    this.#transaction = new Transaction(watchedKeysOf(node), LIMITS);
+  }
+
+  /** This node has seen that a watched key has changed. */
+  get isOvertaken(): boolean {
+    return this.#transaction.isOvertaken;
+  }
+
+  watch(...keys: readonly string[]): void {
+    for (const key of keys) this.#transaction.watch(Buffer.from(key), 0);
+  }
+
+  /** Each command is a line. The answer is nil at once where the node knows already that a key has changed. */
+  execute(...commands: readonly string[]): Pending<string> {
+    const transaction = this.#transaction;
+    const pending: Pending<string> = { outcome: null, endedAtMs: 0 };
+    if (transaction.isOvertaken) pending.outcome = "*-1\r\n";
+    else this.#submit(commands, pending);
+    transaction.discard();
+    return pending;
+  }
+
+  #submit(commands: readonly string[], pending: Pending<string>): void {
+    const { replica } = this.#node;
+    const transaction = this.#transaction;
+    const { revision } = replica.machine.users;
+    for (const command of commands) {
+      const request = encodeRequest(command.split(" "));
+      transaction.add(request, 0, request.length, revision);
+    }
+    const length = transaction.write(replica.machine.changes.stamps.count, 0);
+    const reply = new RespReply();
+    const client = {
+      replyForWrite: () => reply,
+      writeApplied: () => void (pending.outcome = reply.takePending().toString()),
+      writeFailed: (errorText: string) => void (pending.outcome = errorText),
+    };
+    const { bytes } = transaction;
+    const refusal = replica.submitRecord(bytes, 0, length, client, DEFAULT_USER_ID);
+    if (refusal !== null) pending.outcome = refusal;
+  }
+}

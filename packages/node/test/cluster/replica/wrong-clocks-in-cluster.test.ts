@@ -1,0 +1,94 @@
+/** What the cluster's time is when clocks are wrong. */
+import { expect, it } from "vitest";
+import { CATCH_UP_RATE } from "../../../src/cluster/replica/logical-clock.ts";
+import { CLOCK_OFFSET_MS_MAX } from "../../../src/cluster/replica/majority-clock.ts";
+import { TestCluster, type TestNode } from "./cluster.ts";
+
+const EPOCH_MS = 1_700_000_000_000;
+const HOUR_MS = 3_600_000;
+/** What frames take, and ticks. */
+const DOUBT_MS = 100;
+
+function settled(size = 3): TestCluster {
+  const cluster = new TestCluster(size);
+  cluster.settle();
+  return cluster;
+}
+
+function write(cluster: TestCluster, node: TestNode, ...words: readonly string[]): void {
+  const pending = node.write(0, ...words);
+  cluster.runUntil("a write", () => pending.outcome !== null);
+}
+
+/** Every node that runs has a time so far ahead of the true one, and so has the log. */
+function expectAhead(cluster: TestCluster, aheadMs: number): void {
+  write(cluster, cluster.leader(), "SET", "now", "1");
+  const times = cluster.nodes
+    .filter(({ isUp }) => isUp)
+    .map(({ replica }) => replica.logicalNowMs());
+  for (const timeMs of [...times, cluster.leader().replica.machine.timeMs]) {
+    expect(Math.abs(timeMs - EPOCH_MS - cluster.nowMs - aheadMs)).toBeLessThan(DOUBT_MS);
+  }
+}
+
+function makeLeader(cluster: TestCluster, node: TestNode): void {
+  cluster.leader().replica.core.transferLeadership(node.id);
+  cluster.runUntil("its election", () => node.replica.core.role() === "leader");
+  cluster.settle();
+}
+
+it.each([HOUR_MS, -HOUR_MS, CLOCK_OFFSET_MS_MAX + DOUBT_MS])(
+  "a leader whose clock is set by %i ms stamps nothing with it",
+  (offsetMs) => {
+    const cluster = settled();
+    cluster.leader().clockOffsetMs = offsetMs;
+    expectAhead(cluster, 0);
+    cluster.run(30_000);
+    expectAhead(cluster, 0);
+  },
+);
+
+it("a leader whose clock is near the others' goes by it", () => {
+  const cluster = settled();
+  cluster.leader().clockOffsetMs = CLOCK_OFFSET_MS_MAX - DOUBT_MS;
+  cluster.run(1000);
+  expectAhead(cluster, CLOCK_OFFSET_MS_MAX - DOUBT_MS);
+});
+
+it("a node that starts with a wrong clock neither reads by it nor leads by it, also beside one other", () => {
+  const cluster = settled();
+  const [wrong, other] = cluster.followers();
+  other.kill();
+  wrong.kill();
+  wrong.clockOffsetMs = HOUR_MS;
+  wrong.start();
+  cluster.run(3000);
+  expectAhead(cluster, 0);
+  if (cluster.leader() !== wrong) makeLeader(cluster, wrong);
+  expectAhead(cluster, 0);
+});
+
+it("clocks that are all set ahead are followed at once", () => {
+  const cluster = settled();
+  for (const node of cluster.nodes) node.clockOffsetMs = HOUR_MS;
+  cluster.run(1000);
+  expectAhead(cluster, HOUR_MS);
+});
+
+it.each([1, 3])("keys go on expiring when the clocks of %i are put right again", (size) => {
+  const cluster = settled(size);
+  const aheadMs = 20_000;
+  for (const node of cluster.nodes) node.clockOffsetMs = aheadMs;
+  cluster.run(1000);
+  expectAhead(cluster, aheadMs);
+  for (const node of cluster.nodes) node.clockOffsetMs = 0;
+  write(cluster, cluster.leader(), "SET", "lock", "owner", "PX", "1000");
+  const keys = (): readonly number[] => cluster.nodes.map(({ replica }) => replica.keyspace.size);
+  cluster.run(900);
+  expect(keys()).toEqual(cluster.nodes.map(() => 2));
+  cluster.run(600);
+  expect(keys()).toEqual(cluster.nodes.map(() => 1));
+  // What was told before counts until it was told anew twice.
+  cluster.run(aheadMs / (1 - CATCH_UP_RATE) + 15_000);
+  expectAhead(cluster, 0);
+});

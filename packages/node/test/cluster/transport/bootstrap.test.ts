@@ -1,0 +1,178 @@
+import { describe, expect, it } from "vitest";
+import { BootstrapState } from "../../../src/cluster/transport/bootstrap.ts";
+import { genesisOf } from "../../../src/cluster/transport/genesis.ts";
+import { BootstrapWorld } from "./bootstrap-world.ts";
+import type { WorldOptions } from "./bootstrap-world.ts";
+
+const member = (name: string, id: string) => ({ id, name, peerAddress: "", clientAddress: "" });
+const a = member("a", "0f8fad5b-d9cb-469f-a165-70867728950e");
+const b = member("b", "7c9e6679-7425-40de-944b-e07fc1f90ae7");
+const newB = member("b", "9b2c3e1a-1f7d-4c55-8a8e-5d5f0c1b2a3d");
+const unformed = { promise: null, genesis: null, members: null };
+
+function stateOfA(expectedNames = ["a", "b"]): BootstrapState {
+  return new BootstrapState({ self: a, clusterToken: "t", expectedNames });
+}
+
+describe("O06: forming a cluster", () => {
+  it("of one node needs nobody", () => {
+    expect(stateOfA(["a"]).decide()).toEqual({ kind: "form", genesis: genesisOf("t", [a]) });
+  });
+
+  it("waits for everybody, promises, and waits for everybody's promise", () => {
+    const state = stateOfA();
+    expect(state.decide()).toEqual({ kind: "wait", missing: ["b"], unpromised: [] });
+    expect(state.promise).toBeNull();
+    state.hear({ member: b, ...unformed });
+    const genesis = genesisOf("t", [a, b]);
+    expect(state.decide()).toEqual({ kind: "wait", missing: [], unpromised: ["b"] });
+    expect(state.promise).toBe(genesis.clusterId);
+    state.hear({
+      member: b,
+      promise: genesisOf("t", [a, newB]).clusterId,
+      genesis: null,
+      members: null,
+    });
+    expect(state.decide()).toEqual({ kind: "wait", missing: [], unpromised: ["b"] });
+    state.hear({ member: b, promise: genesis.clusterId, genesis: null, members: null });
+    expect(state.decide()).toEqual({ kind: "form", genesis });
+  });
+
+  it("is not for a node that is none of the expected ones: it seeks, and promises nothing", () => {
+    const state = stateOfA(["b", "c"]);
+    state.hear({ member: b, ...unformed });
+    state.hear({ member: member("c", newB.id), ...unformed });
+    expect(state.decide()).toEqual({ kind: "seek" });
+    expect(state.promise).toBeNull();
+    const genesis = genesisOf("t", [b, member("c", newB.id)]);
+    state.hear({ member: b, promise: null, genesis, members: null });
+    expect(state.decide()).toMatchObject({ kind: "ask", clusterId: genesis.clusterId });
+  });
+
+  it("begins anew when a disk changes after a promise, and is not bound any more", () => {
+    const state = stateOfA();
+    state.hear({ member: b, ...unformed });
+    state.decide();
+    state.hear({ member: newB, ...unformed });
+    expect(state.decide()).toEqual({ kind: "reset", changedName: "b" });
+    state.reset();
+    expect(state.promise).toBeNull();
+    expect(state.decide()).toEqual({ kind: "wait", missing: ["b"], unpromised: [] });
+  });
+
+  it("adopts a formed cluster that lists this very disk, whatever was promised", () => {
+    const state = stateOfA();
+    state.hear({ member: newB, ...unformed });
+    state.decide();
+    const genesis = genesisOf("t", [a, b]);
+    state.hear({ member: b, promise: genesis.clusterId, genesis, members: null });
+    expect(state.decide()).toEqual({ kind: "adopt", genesis });
+  });
+
+  it("asks to join a cluster that knows its name with another disk, or not at all", () => {
+    const strangers = genesisOf("t", [member("a", newB.id), b]);
+    const state = stateOfA();
+    state.hear({ member: b, promise: null, genesis: strangers, members: null });
+    expect(state.decide()).toEqual({
+      kind: "ask",
+      clusterId: strangers.clusterId,
+      registeredId: newB.id,
+      members: ["a", "b"],
+      heard: ["b"],
+    });
+    const without = genesisOf("t", [b]);
+    state.hear({ member: b, promise: null, genesis: without, members: null });
+    expect(state.decide()).toEqual({
+      kind: "ask",
+      clusterId: without.clusterId,
+      registeredId: null,
+      members: ["b"],
+      heard: ["b"],
+    });
+  });
+
+  it("joins neither of two clusters", () => {
+    const c = member("c", newB.id);
+    const state = stateOfA(["a", "b", "c"]);
+    const first = genesisOf("t", [a, b, c]);
+    const second = genesisOf("u", [a, b, c]);
+    state.hear({ member: b, promise: null, genesis: first, members: null });
+    state.hear({ member: c, promise: null, genesis: second, members: null });
+    expect(state.decide()).toEqual({
+      kind: "conflict",
+      clusterIds: [first.clusterId, second.clusterId].toSorted(),
+    });
+  });
+});
+
+const STEPS = 1500;
+/** BOOTSTRAP_SEEDS=10000 looks harder. */
+const SEEDS = Number(process.env["BOOTSTRAP_SEEDS"] ?? 1000);
+
+/** Runs a world to its end and says how often what it is here for happened. */
+function run(seed: number, options: WorldOptions): BootstrapWorld["counts"] {
+  const world = new BootstrapWorld(seed, options);
+  try {
+    for (let step = 0; step < STEPS; step++) {
+      world.disturb();
+      world.expectAtMostOneCluster();
+    }
+    world.heal();
+    world.expectAtMostOneCluster();
+    // One that is wrong in this way may also get stuck.
+    if (options.founders !== "byCount") world.expectConverged();
+  } catch (cause) {
+    throw new Error(`seed ${seed}: ${String(cause)}`, { cause });
+  }
+  return world.counts;
+}
+
+function runAll(options: WorldOptions): Record<string, number> {
+  const sums: Record<string, number> = {};
+  for (let seed = 1; seed <= SEEDS; seed++) {
+    for (const [what, count] of Object.entries(run(seed, options))) {
+      sums[what] = (sums[what] ?? 0) + count;
+    }
+  }
+  return sums;
+}
+
+describe("O06: under every order, partition, crash and wiped disk", () => {
+  it("1000 bootstraps with late joiners give exactly one cluster id, and in the end all nodes are members (O07)", () => {
+    const sums = runAll({ wild: false });
+    // The seeds must have gone through what they are here for.
+    for (const [what, count] of Object.entries(sums)) {
+      expect({ what, often: count > 100 }).toEqual({ what, often: true });
+    }
+  });
+
+  it("1000 bootstraps in which any disk may be lost never give two clusters for the disks there are", () => {
+    const { promoted, ...sums } = runAll({ wild: true });
+    expect(promoted).toBeGreaterThan(0);
+    for (const [what, count] of Object.entries(sums)) {
+      expect({ what, often: count > 20 }).toEqual({ what, often: true });
+    }
+  });
+
+  it("1000 bootstraps of six nodes, of which each finds another half, give one cluster of the three that are named for it", () => {
+    const sums = runAll({ wild: false, founders: "byName" });
+    for (const [what, count] of Object.entries(sums)) {
+      expect({ what, often: count > 100 }).toEqual({ what, often: true });
+    }
+  });
+
+  it("a core that forms with the first it finds makes two clusters of them", () => {
+    expect(() => {
+      for (let seed = 1; seed <= 300; seed++) run(seed, { wild: false, founders: "byCount" });
+    }).toThrow(/two clusters/);
+  });
+
+  it.each([true, false])(
+    "a core that forms without promises makes two clusters: the world can tell (wild: %s)",
+    (wild) => {
+      expect(() => {
+        for (let seed = 1; seed <= 300; seed++) run(seed, { wild, ignorePromises: true });
+      }).toThrow(/two clusters/);
+    },
+  );
+});

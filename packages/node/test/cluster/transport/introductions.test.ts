@@ -1,0 +1,68 @@
+import { describe, expect, it } from "vitest";
+import type {
+  GossipIntroduction,
+  IntroducedMember,
+} from "../../../src/engine/membership/gossip-ports.ts";
+import { Introductions } from "../../../src/cluster/transport/introductions.ts";
+
+const SELF = { id: "id-1", name: "node-1" };
+const SECOND = { id: "id-2", name: "node-2" };
+const THIRD = { id: "id-3", name: "node-3" };
+
+function said(digit: string): GossipIntroduction {
+  return { key: digit.repeat(64), proof: digit.repeat(128), address: `127.0.0.1:${digit}` };
+}
+
+function listened(introductions: Introductions): (readonly IntroducedMember[])[] {
+  const told: (readonly IntroducedMember[])[] = [];
+  introductions.listen((members) => told.push(members));
+  return told;
+}
+
+describe("what members say of their gossip", () => {
+  it("is told with every member but the node itself, once when it is the same", () => {
+    const introductions = new Introductions(SELF.id);
+    introductions.follow([SELF, SECOND, THIRD]);
+    const told = listened(introductions);
+    introductions.hear(SECOND, said("2"));
+    introductions.hear(SECOND, said("2"));
+    expect(told).toEqual([
+      [
+        { ...SECOND, introduction: null },
+        { ...THIRD, introduction: null },
+      ],
+      [
+        { ...SECOND, introduction: said("2") },
+        { ...THIRD, introduction: null },
+      ],
+    ]);
+  });
+
+  it("counts for the disk that said it, and not for another one of the name", () => {
+    const introductions = new Introductions(SELF.id);
+    introductions.hear({ id: "id-of-before", name: SECOND.name }, said("2"));
+    introductions.follow([SELF, SECOND]);
+    expect(listened(introductions)).toEqual([[{ ...SECOND, introduction: null }]]);
+  });
+
+  it("goes with a member that is removed", () => {
+    const introductions = new Introductions(SELF.id);
+    introductions.follow([SELF, SECOND, THIRD]);
+    introductions.hear(SECOND, said("2"));
+    const told = listened(introductions);
+    introductions.follow([SELF, THIRD]);
+    expect(told.at(-1)).toEqual([{ ...THIRD, introduction: null }]);
+  });
+
+  it("is kept of so many names and no more", () => {
+    const introductions = new Introductions(SELF.id);
+    for (let at = 0; at < 300; at++)
+      introductions.hear({ id: `id-${at}`, name: `${at}` }, said("1"));
+    introductions.follow([
+      { id: "id-0", name: "0" },
+      { id: "id-299", name: "299" },
+    ]);
+    const [members] = listened(introductions);
+    expect(members?.map(({ introduction }) => introduction !== null)).toEqual([false, true]);
+  });
+});

@@ -1,0 +1,215 @@
+/** What each check says of a node, with what to type. */
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { hashDigestSync, fastDigest } from "@ferrite/acl";
+import { describe, expect, it, onTestFinished } from "vitest";
+import { checkNode } from "../../../src/diagnostics/doctor/checkup.ts";
+import {
+  machineChecks,
+  memoryCheck,
+  openFilesCheck,
+} from "../../../src/diagnostics/doctor/machine-checks.ts";
+import { serviceChecks } from "../../../src/diagnostics/doctor/service-checks.ts";
+import { settingChecks } from "../../../src/diagnostics/doctor/setting-checks.ts";
+import type { CheckResult } from "../../../src/engine/commands/views/checkup-view.ts";
+import { DnsServer } from "../../cluster/discovery/dns-server.ts";
+import { running, stopped, usersWith } from "./support/checked.ts";
+
+const GIBIBYTE = 1024 ** 3;
+const PASSWORD = `#${hashDigestSync(fastDigest(Buffer.from("pw")), { iterations: 1000, salt: Buffer.alloc(16) })}`;
+
+function found(results: readonly CheckResult[], check: string): CheckResult {
+  const result = results.find((each) => each.check === check);
+  if (result === undefined) throw new Error(`nothing was said of ${check}`);
+  return result;
+}
+
+describe("memory", () => {
+  const container = { bytes: 4 * GIBIBYTE, isOfGroup: true };
+  const heap = GIBIBYTE;
+
+  it("is an error when maxmemory lets the node grow until the kernel ends it", () => {
+    expect(memoryCheck(running({ maxmemory: "4gb" }), container, heap)).toMatchObject({
+      state: "error",
+      command: "redis-cli -p 6379 config set maxmemory 3056mb",
+    });
+    expect(memoryCheck(running({ maxmemory: "3712mb" }), container, heap).state).toBe("good");
+  });
+
+  it("asks for a maxmemory in a container, and on a machine only when much of it is taken", () => {
+    expect(memoryCheck(running(), container, heap).state).toBe("warning");
+    const machine = { ...container, isOfGroup: false };
+    expect(memoryCheck(running(), machine, heap).state).toBe("good");
+    const full = running({}, { usedBytes: 3 * GIBIBYTE });
+    expect(memoryCheck(full, machine, heap).state).toBe("warning");
+  });
+
+  it("warns of a node that takes nearly all there is, though its maxmemory would fit", () => {
+    const taking = (gibibytes: number) => {
+      const live = { usedBytes: 2 * GIBIBYTE, residentBytes: gibibytes * GIBIBYTE };
+      return memoryCheck(running({ maxmemory: "2gb" }, live), container, heap);
+    };
+    expect(taking(3.5).state).toBe("good");
+    expect(taking(3.7)).toMatchObject({
+      state: "warning",
+      symptom: expect.stringContaining("the node takes 3.7 GiB"),
+      command: "redis-cli -p 6379 config set maxmemory 1536mb",
+    });
+  });
+
+  it("warns of a heap that may grow beyond the container", () => {
+    const result = memoryCheck(running({ maxmemory: "1gb" }), container, 8 * GIBIBYTE);
+    expect(result).toMatchObject({ state: "warning", cause: expect.stringContaining("8.0 GiB") });
+  });
+});
+
+it("open files: an error when the last ones are taken, a warning when they bound maxclients", () => {
+  const node = running({ maxclients: "100" });
+  expect(openFilesCheck(node, { max: 4096, count: 60 }).state).toBe("good");
+  expect(openFilesCheck(node, { max: 238, count: 60 }).state).toBe("warning");
+  expect(openFilesCheck(node, { max: 4096, count: 4090 }).state).toBe("error");
+  expect(openFilesCheck(node, { max: null, count: null }).state).toBe("unknown");
+});
+
+it("settings that work against each other are named with the line that ends it", () => {
+  expect(settingChecks(running())).toMatchObject([{ state: "good" }]);
+  const slow = running({ "election-timeout-ms": "5000", "acl-max-staleness-ms": "6000" });
+  expect(settingChecks(slow).map(({ command }) => command)).toEqual([
+    expect.stringContaining("proposal-timeout-ms 20000"),
+    expect.stringContaining("acl-max-staleness-ms 20000"),
+  ]);
+  const open = { bind: "127.0.0.1 10.0.0.5" };
+  expect(settingChecks(running(open)).map(({ symptom }) => symptom)).toEqual([
+    "clients reach this node on 10.0.0.5, and are told that it is at 127.0.0.1:6379",
+    "the port is open on 10.0.0.5, and clients from other machines are refused (DENIED)",
+  ]);
+});
+
+it("a name that leads nowhere, a disk that hangs and a clock that was set are found together", async () => {
+  const names = await DnsServer.start();
+  onTestFinished(() => names.close());
+  const settings = {
+    dir: tmpdir(),
+    seeds: "ferrite.example.org:16379",
+    "seeds-dns-servers": names.address,
+    "peer-tls-cert-file": "/n.crt",
+    "peer-tls-key-file": "/n.key",
+    "peer-tls-ca-cert-file": "/ca.crt",
+  };
+  const disk = { stalledMs: 7200, stalls: 1, damages: 0, missingUpTo: null };
+  const results = await checkNode(running(settings, { disk, clockStepMs: -90_000 }), "health");
+  expect(found(results, "names")).toMatchObject({
+    state: "error",
+    symptom: "seeds names ferrite.example.org, which leads nowhere",
+    command: "getent hosts ferrite.example.org; cat /etc/resolv.conf",
+  });
+  expect(found(results, "disk-latency")).toMatchObject({
+    state: "error",
+    symptom: `the disk of ${tmpdir()} does not answer for 7.2 s`,
+  });
+  expect(found(results, "clock-steps").symptom).toBe(
+    "the clock was set back by 90.0 s since the start",
+  );
+});
+
+it.each([
+  [7_200_000, "the cluster's time is 7200.0 s ahead of this node's clock"],
+  [-10_001, "the cluster's time is 10.0 s behind this node's clock"],
+  [10_000, undefined],
+])("a time of the cluster that is %i ms off", (clockOffsetMs, symptom) => {
+  const results = machineChecks(running({}, { clockOffsetMs }));
+  expect(results.find(({ check }) => check === "cluster-time")?.symptom).toBe(symptom);
+});
+
+it("answers that can not be searched by meaning are an error, and others nothing to speak of", () => {
+  expect(serviceChecks(running()).filter(({ check }) => check === "answers")).toEqual([]);
+  const results = serviceChecks(running({}, { answersRefusal: "the thread was lost 3 times" }));
+  expect(found(results, "answers")).toMatchObject({
+    state: "error",
+    symptom: expect.stringContaining("the thread was lost 3 times"),
+  });
+});
+
+it("what only a running node can know is unknown of a stopped one, and never good", async () => {
+  const results = await checkNode(
+    stopped({ dir: join(tmpdir(), "not", "there", "yet") }),
+    "health",
+  );
+  expect(found(results, "disk-latency").state).toBe("good");
+  for (const check of ["clock-steps", "open-files", "audit-trail"]) {
+    expect(found(results, check).state).toBe("unknown");
+  }
+});
+
+describe("the checklist for production", () => {
+  it("has an error for each door that is open to others", async () => {
+    const node = running(
+      {
+        bind: "0.0.0.0",
+        "protected-mode": "no",
+        audit: "no",
+        "http-bind": "0.0.0.0",
+        "auth-token": "t".repeat(32),
+      },
+      { users: usersWith({ guest: "on nopass ~* +@read" }) },
+    );
+    const results = await checkNode(node, "security");
+    const errors = results.filter(({ state }) => state === "error").map(({ check }) => check);
+    expect(errors).toEqual(
+      expect.arrayContaining(["users-default", "users-open", "client-tls", "http", "audit"]),
+    );
+    expect(JSON.stringify(results)).not.toContain("tttt");
+  });
+
+  it("knows that the console takes passwords over plain HTTP, also where no token is set", async () => {
+    const node = stopped({ "http-bind": "0.0.0.0" });
+    expect(found(await checkNode(node, "security"), "http").state).toBe("warning");
+    const strict = { ...node, config: { ...node.config, requireTls: true } };
+    expect(found(await checkNode(strict, "security"), "http").state).toBe("good");
+  });
+
+  it("keeps the name of a user a word in what it gives to type", async () => {
+    const users = usersWith({ "o'neil;$(id)": "on nopass" });
+    const results = await checkNode(running({}, { users }), "security");
+    expect(results.find(({ check }) => check === "users-open")?.command).toBe(
+      String.raw`ferrite user passwd 'o'\''neil;$(id)' --generate`,
+    );
+  });
+
+  it.each([
+    ["%R~*", "manual"],
+    ["%W~*", "manual"],
+    ["~shop:* (~** +get)", "manual"],
+    ["%R~shop:*", "good"],
+  ])("says of an application with %s: %s", async (keys, state) => {
+    const users = usersWith({});
+    const rules = keys.split(/ (?=\()/);
+    expect(users.setUser("app", ["on", PASSWORD, "+@read", ...rules], 0).ok).toBe(true);
+    const results = await checkNode(running({}, { users }), "security");
+    expect(results.find(({ check }) => check === "users-applications")?.state).toBe(state);
+  });
+
+  it("is content with what the checklist asks for, and names what a person has to look at", async () => {
+    const users = usersWith({
+      default: "off",
+      admin: `on ${PASSWORD} ~* &* +@all`,
+      rescue: `on ${PASSWORD} ~* &* +@all`,
+      shop: `on ${PASSWORD} ~shop:* +@read`,
+    });
+    const settings = { "acl-new-commands": "deny", "audit-stdout": "yes", dir: "/srv/ferrite" };
+    const results = await checkNode(running(settings, { users }), "security");
+    const open = results.filter(({ state }) => state === "warning" || state === "error");
+    // Tests run as whoever runs them.
+    const expected = process.getuid?.() === 0 ? ["at-rest", "process-user"] : ["at-rest"];
+    expect(open.map(({ check }) => check)).toEqual(expected);
+    expect(results.filter(({ state }) => state === "manual").map(({ check }) => check)).toEqual([
+      "users-applications",
+      "firewall",
+      "secrets",
+      "backups",
+      "drills",
+      "alarms",
+    ]);
+    expect(JSON.stringify(results)).not.toContain("pbkdf2");
+  });
+});

@@ -1,0 +1,48 @@
+/** A node that was configured so, running or not. */
+import { createUserTable, type UserTable } from "@ferrite/acl";
+import type { CheckedNode, LiveNode } from "../../../../src/diagnostics/doctor/checked-node.ts";
+import { AT_REST_OFF } from "../../../../src/security/encryption-at-rest/at-rest-off.ts";
+import { commandCatalogue } from "../../../../src/engine/commands/catalogue.ts";
+import { createCommandTable } from "../../../../src/engine/commands/all-commands.ts";
+import { parseConfig } from "../../../../src/config/parse-config.ts";
+
+export function stopped(settings: Readonly<Record<string, string>> = {}): CheckedNode {
+  const flags = Object.entries(settings).map(([name, value]) => ({
+    name,
+    value,
+    flag: `--${name}`,
+  }));
+  const host = { hostname: "box", workingDirectory: "/srv", isTerminal: false };
+  return { config: parseConfig({ flags }, host).config, live: null };
+}
+
+export function running(
+  settings: Readonly<Record<string, string>> = {},
+  live: Partial<LiveNode> = {},
+): CheckedNode {
+  const all: LiveNode = {
+    users: usersWith({}),
+    atRest: AT_REST_OFF,
+    audit: { refusal: () => null },
+    disk: { stalledMs: null, stalls: 0, damages: 0, missingUpTo: null },
+    certificates: [],
+    usedBytes: 0,
+    residentBytes: 0,
+    clockStepMs: 0,
+    clockOffsetMs: 0,
+    answersRefusal: null,
+    nowMs: 1_700_000_000_000,
+    ...live,
+  };
+  return { ...stopped(settings), live: all };
+}
+
+/** The default user of a new cluster, and these. */
+export function usersWith(rules: Readonly<Record<string, string>>): UserTable {
+  const table = createUserTable(commandCatalogue(createCommandTable()));
+  for (const [name, text] of Object.entries(rules)) {
+    const outcome = table.setUser(name, text.split(" "), 0);
+    if (!outcome.ok) throw new Error(outcome.errorText);
+  }
+  return table;
+}

@@ -1,0 +1,52 @@
+import { Registry } from "prom-client";
+import { expect, it } from "vitest";
+import { DurationCounts } from "../../../src/platform/os/duration-counts.ts";
+import {
+  registerDiskMetrics,
+  type DiskMetricsSource,
+} from "../../../src/diagnostics/metrics/disk-metrics.ts";
+import { registerLatencyMetrics } from "../../../src/diagnostics/metrics/latency-metrics.ts";
+
+it("counts durations in ranges that end where they say, and each of a batch", async () => {
+  const writes = new DurationCounts();
+  writes.add(0.001, 3);
+  writes.add(0.001_01);
+  writes.add(60);
+  const registry = new Registry();
+  registerLatencyMetrics(registry, { writes, commands: new DurationCounts() });
+  const lines = (await registry.metrics()).split("\n");
+  expect(lines).toEqual(
+    expect.arrayContaining([
+      "# TYPE ferrite_write_duration_seconds histogram",
+      'ferrite_write_duration_seconds_bucket{le="0.0005"} 0',
+      'ferrite_write_duration_seconds_bucket{le="0.001"} 3',
+      'ferrite_write_duration_seconds_bucket{le="0.0025"} 4',
+      'ferrite_write_duration_seconds_bucket{le="10"} 4',
+      'ferrite_write_duration_seconds_bucket{le="+Inf"} 5',
+      "ferrite_write_duration_seconds_count 5",
+      "ferrite_command_duration_seconds_sum 0",
+    ]),
+  );
+});
+
+async function scrapeDisk(space: DiskMetricsSource["space"], isShort = false): Promise<string> {
+  const registry = new Registry();
+  registerDiskMetrics(registry, { space, isShort: () => isShort });
+  return await registry.metrics();
+}
+
+it("tells the room on the disk, and whether the log lacks it", async () => {
+  const text = await scrapeDisk(() => Promise.resolve({ freeBytes: 7, sizeBytes: 90 }), true);
+  expect(text).toContain("\nferrite_disk_free_bytes 7\n");
+  expect(text).toContain("\nferrite_disk_size_bytes 90\n");
+  expect(text).toContain("\nferrite_disk_short 1");
+});
+
+it.each([
+  ["can not be asked", () => Promise.reject(new Error("EIO"))],
+  ["does not answer", () => new Promise<never>(() => undefined)],
+])("shows the other metrics when the disk %s", async (_what, space) => {
+  const text = await scrapeDisk(space);
+  expect(text).toContain("\nferrite_disk_short 0");
+  expect(text).not.toMatch(/^ferrite_disk_(free|size)_bytes /m);
+});

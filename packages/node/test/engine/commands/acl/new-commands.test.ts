@@ -1,0 +1,38 @@
+import { expect, it } from "vitest";
+import { newCommandRefusal } from "../../../../src/engine/commands/acl/new-commands.ts";
+import { createCommandTable } from "../../../../src/engine/commands/all-commands.ts";
+import { commandCatalogue } from "../../../../src/engine/commands/catalogue.ts";
+import { VECTOR_SETS_LEVEL } from "../../../../src/engine/feature-level.ts";
+
+const catalogue = commandCatalogue(createCommandTable());
+
+function refusalAt(level: number, ...rules: readonly string[]): string | null {
+  return newCommandRefusal({ kind: "set", name: "alice", rules }, catalogue, () => level);
+}
+
+it("Rules do not name a command that older members would refuse", () => {
+  const before = VECTOR_SETS_LEVEL - 1;
+  const refusal = expect.stringMatching(/^REFUSED rules may name VADD when all members run/);
+  for (const rule of ["+vadd", "-VADD", "+vadd|key", "(~a* +get +vadd)", "(+vadd)"]) {
+    expect(refusalAt(before, "on", "~*", rule), rule).toEqual(refusal);
+    expect(refusalAt(VECTOR_SETS_LEVEL, "on", "~*", rule), rule).toBeNull();
+  }
+  const lines = ["user default on nopass ~* +@all", "user alice on +get +vadd"];
+  expect(newCommandRefusal({ kind: "replace", lines }, catalogue, () => before)).toEqual(refusal);
+});
+
+it("All other rules are as good as ever, also those that name commands of Redis 7.0", () => {
+  const rules = [
+    "+multi",
+    "+eval",
+    "on",
+    ">+vadd",
+    "~+vadd",
+    "&+vadd",
+    "+@all",
+    "-@write",
+    "+get",
+    "+client|kill",
+  ];
+  expect(refusalAt(0, ...rules, "+nonsense", "(%R~a +set)")).toBeNull();
+});

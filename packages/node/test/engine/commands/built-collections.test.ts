@@ -1,0 +1,143 @@
+/** Large collections that a command stores: built a page at a time, or below that feature level member by member. */
+import * as fc from "fast-check";
+import { describe, expect, it, onTestFinished } from "vitest";
+import { BUILT_COLLECTIONS_LEVEL } from "../../../src/engine/feature-level.ts";
+import { checkedContent, payloadFooter, REDIS_8_6 } from "../../../src/engine/rdb/payload.ts";
+import { Asked, type Answer } from "./asked.ts";
+
+const NOW_MS = 1_800_000_000_000;
+
+/** Each command that stores, and how all that it has stored is read. */
+const STORES: readonly (readonly [store: string, read: string])[] = [
+  ["SUNIONSTORE to set half set", "SMEMBERS to"],
+  ["SINTERSTORE to set half", "SMEMBERS to"],
+  ["SDIFFSTORE to set half", "SMEMBERS to"],
+  ["ZRANGESTORE to zset 0 -1 REV", "ZRANGE to 0 -1 WITHSCORES"],
+  ["ZUNIONSTORE to 2 zset half WEIGHTS 1 0.5", "ZRANGE to 0 -1 WITHSCORES"],
+  ["ZINTERSTORE to 2 to zset", "ZRANGE to 0 -1 WITHSCORES"],
+  ["ZDIFFSTORE to 2 zset half", "ZRANGE to 0 -1 WITHSCORES"],
+  ["GEOSEARCHSTORE to places FROMLONLAT 0 0 BYRADIUS 20000 km", "ZRANGE to 0 -1 WITHSCORES"],
+  ["RESTORE set", "SMEMBERS to"],
+  ["RESTORE zset", "ZRANGE to 0 -1 WITHSCORES"],
+  ["RESTORE hash", "HGETALL to"],
+];
+
+function filled(featureLevel: number, members: readonly string[]): Asked {
+  const asked = new Asked({ nowMs: () => NOW_MS });
+  asked.evaluator.featureLevel = featureLevel;
+  for (const [at, member] of members.entries()) {
+    asked.send(["SADD", "set", member]);
+    if (at % 2 === 0) asked.send(["SADD", "half", member]);
+    asked.send(["ZADD", "zset", `${(at * 37) % 11}`, member]);
+    asked.send(["GEOADD", "places", `${(at % 350) - 175}`, `${(at % 160) - 80}`, member]);
+    asked.send(["HSET", "hash", member, `${at}`.repeat(at % 7)]);
+    if (at % 50 === 49) asked.send(["HPEXPIRE", "hash", `${at}`, "FIELDS", "1", member]);
+  }
+  return asked;
+}
+
+function store(asked: Asked, line: string): Answer {
+  const [name, key] = line.split(" ");
+  if (name !== "RESTORE") return asked.ask(line);
+  const payload = Buffer.from(asked.ask(`DUMP ${key}`) as string, "latin1");
+  return asked.send(["RESTORE", "to", "0", payload, "REPLACE"]);
+}
+
+/** All that clients see of each result, also after some members have gone. */
+function seen(featureLevel: number, members: readonly string[]): Answer[] {
+  const asked = filled(featureLevel, members);
+  const some = members.filter((_, at) => at % 3 === 0);
+  return STORES.flatMap(([line, read]) => {
+    const answers = [store(asked, line), asked.ask("OBJECT ENCODING to"), asked.ask(read)];
+    asked.evaluator.keyspace.checkInvariants();
+    if (read.startsWith("H")) {
+      answers.push(asked.send(["HPEXPIRETIME", "to", "FIELDS", `${members.length}`, ...members]));
+    }
+    answers.push(asked.send([read.startsWith("H") ? "HDEL" : `${read[0]}REM`, "to", ...some]));
+    asked.evaluator.keyspace.checkInvariants();
+    return [...answers, asked.ask(read)];
+  });
+}
+
+function named(count: number, stem = "member "): string[] {
+  return Array.from({ length: count }, (_, number) => `${stem}${number}`);
+}
+
+function expectSameAtBothLevels(members: readonly string[]): void {
+  const built = seen(BUILT_COLLECTIONS_LEVEL, members);
+  expect(built.filter((answer) => typeof answer === "string" && answer[0] === "-")).toEqual([]);
+  expect(built).toEqual(seen(BUILT_COLLECTIONS_LEVEL - 1, members));
+}
+
+describe("What is built looks to clients like what was added member by member", () => {
+  it.each([1, 128, 129, 512, 513, 1500])("with %d members", (count) => {
+    expectSameAtBothLevels(named(count));
+    expectSameAtBothLevels(named(count, ""));
+  });
+
+  it("with members that are longer than pages, and begin alike", () => {
+    const member = fc.tuple(fc.constantFrom(0, 0, 0, 240, 700, 1100, 17_000), fc.nat(9999));
+    const members = fc.array(member, { minLength: 550, maxLength: 600 });
+    fc.assert(
+      fc.property(members, (parts) => {
+        expectSameAtBothLevels(["", ...parts.map(([length, end]) => "x".repeat(length) + end)]);
+      }),
+      { numRuns: 1, endOnFailure: true },
+    );
+  });
+});
+
+describe.each([
+  ["set", "SMEMBERS to"],
+  ["zset", "ZRANGE to 0 -1 WITHSCORES"],
+  ["hash", "HGETALL to"],
+])("A forged payload of a large %s, with the right checksum", (key, read) => {
+  const members = named(600);
+
+  function prepared(level: number): { content: Buffer; restore: (content: Buffer) => Answer[] } {
+    const asked = filled(level, members);
+    const payload = Buffer.from(asked.ask(`DUMP ${key}`) as string, "latin1");
+    const restore = (content: Buffer): Answer[] => {
+      asked.ask("SET to before");
+      const forged = Buffer.concat([content, payloadFooter(content)]);
+      const answer = asked.send(["RESTORE", "to", "0", forged, "REPLACE"]);
+      return [answer, asked.ask(answer === "OK" ? read : "GET to")];
+    };
+    onTestFinished(() => asked.evaluator.keyspace.checkInvariants());
+    return { content: checkedContent(payload, REDIS_8_6)!, restore };
+  }
+
+  it("is refused when it has a member twice, or is cut, and the key keeps its value", () => {
+    const { content, restore } = prepared(BUILT_COLLECTIONS_LEVEL);
+    const twice = content.toString("latin1").replace("member 598", "member 597");
+    for (const forged of [Buffer.from(twice, "latin1"), content.subarray(0, -3)]) {
+      expect(restore(forged)).toEqual(["-ERR Bad data format", "before"]);
+    }
+  });
+
+  it("comes to the same as member by member, whichever byte is changed", () => {
+    const built = prepared(BUILT_COLLECTIONS_LEVEL);
+    const added = prepared(BUILT_COLLECTIONS_LEVEL - 1);
+    const change = fc.tuple(fc.integer({ min: 1, max: built.content.length - 1 }), fc.nat(255));
+    fc.assert(
+      fc.property(change, ([at, byte]) => {
+        const forged = Buffer.from(built.content).fill(byte, at, at + 1);
+        expect(built.restore(forged)).toEqual(added.restore(forged));
+      }),
+      { numRuns: 40 },
+    );
+  });
+});
+
+// Members of two versions compare these hashes: another layout needs another feature level.
+it.each([
+  { level: BUILT_COLLECTIONS_LEVEL - 1, hash: "9d63892f382026c33f3b6e5dc1130e26" },
+  { level: BUILT_COLLECTIONS_LEVEL, hash: "33e4049459bdd741576fed62e7fff00f" },
+])("At feature level $level the pages are what they were when it came", ({ level, hash }) => {
+  const asked = filled(level, named(2000));
+  for (const [at, [line]] of STORES.entries()) {
+    store(asked, line);
+    asked.ask(`COPY to kept:${at}`);
+  }
+  expect(asked.evaluator.keyspace.stateHash()).toBe(hash);
+});

@@ -1,0 +1,51 @@
+import { readFileSync, writeFileSync } from "node:fs";
+import { describe, expect, it } from "vitest";
+import { createCommandTable } from "../../../src/engine/commands/all-commands.ts";
+import type { CommandSpec } from "../../../src/engine/commands/command.ts";
+import { commandsMarkdown } from "../../../src/engine/commands/document.ts";
+import { FORESEEN_COMMANDS } from "../../../src/engine/commands/foreseen-commands.ts";
+import { CommandTable } from "../../../src/engine/commands/table.ts";
+
+const PAGE = new URL("../../../../../docs/reference/commands.md", import.meta.url);
+const table = createCommandTable();
+
+/** How the page names a command. */
+function shown(name: string): string {
+  return `| \`${name.toUpperCase().replace("|", " ")}\` |`;
+}
+
+describe("docs/reference/commands.md", () => {
+  it("is what the table of commands says (`pnpm pages` writes it anew)", () => {
+    const wanted = commandsMarkdown(table);
+    if (process.env["REWRITE"] === "1") writeFileSync(PAGE, wanted);
+    expect(readFileSync(PAGE, "utf8")).toBe(wanted);
+  });
+
+  it("has one line for every command, those that are not here included", () => {
+    const lines = commandsMarkdown(table).split("\n");
+    const known = table.commands.flatMap((command) =>
+      command.kind === "container" ? command.subcommands : [command],
+    );
+    const absent = new Set(FORESEEN_COMMANDS.map(([name]) => name));
+    const names = [...known.map(({ name }) => name), ...absent].filter(
+      (name) => !name.endsWith("|help") && !(name.includes("|") && absent.has(name.split("|")[0])),
+    );
+    expect(names.length).toBeGreaterThan(250);
+    for (const name of names) {
+      expect(
+        lines.filter((line) => line.startsWith(shown(name))),
+        name,
+      ).toHaveLength(1);
+    }
+  });
+
+  it("changes with a command that comes, goes or begins to differ", () => {
+    const page = commandsMarkdown(table);
+    const [first, ...others] = table.commands.filter((command) => command.kind !== "container");
+    const renamed: CommandSpec = { ...first, name: "planted", differs: "says a|b" };
+    const changed = commandsMarkdown(new CommandTable([...others, renamed]));
+    expect(page).toContain(shown(first.name));
+    expect(changed).not.toContain(shown(first.name));
+    expect(changed).toContain(`${shown("planted")} ${first.summary} | **differs**: says a\\|b |`);
+  });
+});

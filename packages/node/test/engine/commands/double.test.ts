@@ -1,0 +1,53 @@
+import * as fc from "fast-check";
+import { expect, test } from "vitest";
+import { parseDouble } from "../../../src/engine/commands/double.ts";
+
+function parse(text: string): number {
+  const bytes = Buffer.from(`<${text}>`, "latin1");
+  return parseDouble(bytes, 1, bytes.length - 1);
+}
+
+test("Doubles are read as JavaScript reads them, however they are written", () => {
+  const sign = fc.constantFrom("", "-");
+  const digits = fc.stringMatching(/^\d{0,12}$/);
+  const point = fc.constantFrom("", ".");
+  fc.assert(
+    fc.property(sign, digits, point, digits, (minus, whole, dot, fraction) => {
+      const text = `${minus}${whole}${dot}${fraction}`;
+      expect(parse(text)).toBe(/\d/.test(text) ? Number(text) : NaN);
+    }),
+  );
+  fc.assert(
+    fc.property(fc.double({ noNaN: true, noDefaultInfinity: true }), (value) => {
+      expect(parse(String(value))).toBe(value + 0);
+    }),
+  );
+});
+
+test.each([
+  ["inf", Infinity],
+  ["-Infinity", -Infinity],
+  ["0x1F", 31],
+  ["-0x.8p1", -1],
+  ["0x1p-1074", 5e-324],
+  ["1e-400", NaN],
+  ["1e400", NaN],
+  ["0e-400", 0],
+  ["0x1p2000", NaN],
+  ["nan", NaN],
+  ["", NaN],
+  [".", NaN],
+  ["-", NaN],
+  ["+", NaN],
+  [" 1", NaN],
+  ["1 ", NaN],
+  ["1.2.3", NaN],
+  ["0x", NaN],
+] as const)("%j is %d", (text, value) => {
+  expect(parse(text)).toBe(value);
+});
+
+test("A million digits with a letter behind them are no number, and not tried in every way", () => {
+  expect(parse(`${"1".repeat(1e6)}x`)).toBeNaN();
+  expect(parse(`${"0".repeat(1e6)}1.5`)).toBe(1.5);
+});

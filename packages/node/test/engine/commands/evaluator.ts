@@ -1,0 +1,118 @@
+/** A table of commands over a keyspace in this process: requests in, the raw bytes of their replies out. */
+import { Keyspace } from "@ferrite/storage";
+import { createUserTable, type UserTable } from "@ferrite/acl";
+import { defaultAgreedSettings } from "../../../src/engine/commands/agreed-settings.ts";
+import { commandCatalogue } from "../../../src/engine/commands/catalogue.ts";
+import { Computations } from "../../../src/engine/commands/computations.ts";
+import { createCommandTable } from "../../../src/engine/commands/all-commands.ts";
+import type { LaterContext, WriteContext } from "../../../src/engine/commands/command.ts";
+import type { ElementSearchView } from "../../../src/engine/commands/views/element-search-view.ts";
+import type { CommandTable } from "../../../src/engine/commands/table.ts";
+import { FEATURE_LEVEL_MAX } from "../../../src/engine/feature-level.ts";
+import { Argv } from "../../../src/engine/resp/argv.ts";
+import { Decoder } from "../../../src/engine/resp/decoder.ts";
+import { RespReply } from "../../../src/engine/resp/encoder.ts";
+import { KeyChanges } from "../../../src/engine/state-machine/key-changes.ts";
+import type { Scripts } from "../../../src/engine/state-machine/scripts/scripts.ts";
+import { scriptsOver } from "./own-scripts.ts";
+
+export interface EvaluatorOptions {
+  readonly nowMs: () => number;
+  readonly random?: () => number;
+}
+
+/** Another keyspace may take the place of the one that there is. */
+function placeOf(keyspace: () => Keyspace): { readonly database: number } {
+  return {
+    get database() {
+      return keyspace().database;
+    },
+  };
+}
+
+export class Evaluator {
+  readonly table: CommandTable = createCommandTable();
+  keyspace: Keyspace = new Keyspace({ hashSeed: 0x5eed });
+  readonly reply = new RespReply();
+  readonly computations = new Computations();
+  changeNumber = 0;
+  readonly lookups = { hits: 0, misses: 0 };
+  readonly users: UserTable = createUserTable(commandCatalogue(this.table));
+  /** Tells its hearer what requests do to keys. */
+  readonly changes: KeyChanges = new KeyChanges(placeOf(() => this.keyspace));
+
+  /** What finds near elements of large vector sets. */
+  elements: ElementSearchView | undefined = undefined;
+
+  #scripts: Scripts | null = null;
+  /** That of the cluster. */
+  featureLevel = FEATURE_LEVEL_MAX;
+  /** Those that scripts go by. */
+  readonly settings = { current: defaultAgreedSettings() };
+  /** Who gives the commands of scripts. */
+  userId = 0;
+  readonly argv: Argv = new Argv();
+  readonly #decoder = new Decoder();
+  readonly #options: EvaluatorOptions;
+
+  constructor(options: EvaluatorOptions) {
+    this.#options = options;
+    this.keyspace.observer = this.changes;
+  }
+
+  /** Forgets all keys. */
+  clear(): void {
+    this.keyspace.clear();
+  }
+
+  /** Runs the one request that `request` is, and returns its reply as it would go to the client. */
+  run(request: Buffer, protocol: 2 | 3 = 2): Buffer {
+    const argv = this.argv;
+    const reply = this.reply;
+    reply.protocol = protocol;
+    const end = this.#decoder.decode(request, 0, request.length, argv);
+    if (end !== request.length) throw new Error("the bytes are not one request");
+    const command = this.table.lookup(argv);
+    if (command === null) reply.error(this.table.refusal(argv));
+    else if (command.kind === "edge") {
+      const server = {
+        access: { users: () => this.users },
+        replica: { scripts: this.scripts },
+      };
+      command.run({ argv, reply, server } as unknown as LaterContext);
+    } else if (command.kind === "transaction")
+      throw new Error("transactions belong to connections");
+    else command.run(this.context());
+    return reply.takePending();
+  }
+
+  get scripts(): Scripts {
+    return (this.#scripts ??= scriptsOver(this.table, this.keyspace, this));
+  }
+
+  context(): WriteContext {
+    const { buffer, starts, ends } = this.argv;
+    return {
+      changed: (index, kind, event) =>
+        this.changes.changed(buffer, starts[index], ends[index], kind, event),
+      happened: (index, kind, event) =>
+        this.changes.happened(buffer, starts[index], ends[index], kind, event),
+      allChanged: (database) => this.changes.allChanged(database),
+      exchanged: (first, second) => this.changes.exchanged(first, second),
+      argv: this.argv,
+      reply: this.reply,
+      keyspace: this.keyspace,
+      nowMs: this.#options.nowMs(),
+      random: this.#options.random ?? (() => 0.5),
+      lookups: this.lookups,
+      lacksMemory: false,
+      userId: this.userId,
+      scripts: this.scripts,
+      outlet: null,
+      computations: this.computations,
+      changeNumber: ++this.changeNumber,
+      featureLevel: this.featureLevel,
+      elements: this.elements,
+    };
+  }
+}

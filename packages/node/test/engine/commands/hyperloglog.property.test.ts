@@ -1,0 +1,74 @@
+/** A HyperLogLog that grows in a draft: whatever its form, it holds the highest rank of each register. */
+import { array, assert, integer, property, tuple } from "fast-check";
+import { describe, expect, it } from "vitest";
+import { readRegister } from "../../../src/engine/commands/hyperloglog/dense-registers.ts";
+import {
+  HyperLogLogDraft,
+  NOT_RAISED,
+  RAISED,
+} from "../../../src/engine/commands/hyperloglog/draft.ts";
+import { DENSE_BYTES, HEADER_BYTES } from "../../../src/engine/commands/hyperloglog/layout.ts";
+
+/** Close together, so that runs are split and joined; the last register is among them. */
+const raises = array(tuple(integer({ min: 16_000, max: 16_383 }), integer({ min: 1, max: 6 })), {
+  maxLength: 600,
+});
+
+describe("A draft of a HyperLogLog", () => {
+  it("holds what it was told, and says when that was new", () => {
+    assert(
+      property(raises, (all) => {
+        const draft = new HyperLogLogDraft();
+        draft.begin();
+        const registers = new Map<number, number>();
+        for (const [index, rank] of all) {
+          const isNew = rank > (registers.get(index) ?? 0);
+          if (isNew) registers.set(index, rank);
+          expect(draft.raise(index, rank)).toBe(isNew ? RAISED : NOT_RAISED);
+        }
+        expect(draft.length).toBeLessThanOrEqual(draft.sparseBytesMax);
+        expect(draft.makeDense()).toBe(true);
+        for (let index = 15_900; index < 16_384; index++) {
+          expect(readRegister(draft.bytes, HEADER_BYTES, index)).toBe(registers.get(index) ?? 0);
+        }
+      }),
+    );
+  });
+
+  it("becomes dense when it would be longer than hll-sparse-max-bytes", () => {
+    const draft = new HyperLogLogDraft();
+    draft.sparseBytesMax = 24;
+    draft.begin();
+    // From 18 bytes on: each of these splits a run of zeros.
+    draft.raise(1000, 1);
+    draft.raise(2000, 1);
+    expect(draft.length).toBe(24);
+    draft.raise(1000, 2);
+    expect(draft.length).toBe(24);
+    draft.raise(3000, 1);
+    expect(draft.length).toBe(DENSE_BYTES);
+  });
+
+  it("comes out the same when it remembers where it was, in order and out of order", () => {
+    assert(
+      property(raises, (all) => {
+        for (const order of [all, all.toSorted(([one], [other]) => one - other)]) {
+          const remembering = new HyperLogLogDraft();
+          const forgetful = new HyperLogLogDraft();
+          remembering.begin();
+          forgetful.begin();
+          for (const [index, rank] of order) {
+            remembering.raise(index, rank);
+            forgetful.raise(index, rank);
+            // Loading makes it look from the beginning.
+            const copy = Buffer.from(forgetful.bytes.subarray(0, forgetful.length));
+            forgetful.load(copy, 0, copy.length);
+          }
+          const bytesOf = (draft: HyperLogLogDraft): Buffer =>
+            draft.bytes.subarray(0, draft.length);
+          expect(bytesOf(remembering).equals(bytesOf(forgetful))).toBe(true);
+        }
+      }),
+    );
+  });
+});

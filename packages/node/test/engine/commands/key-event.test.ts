@@ -1,0 +1,20 @@
+import { expect, it } from "vitest";
+import { printEventClasses, readEventClasses } from "../../../src/engine/commands/key-event.ts";
+import { eventClasses } from "../../../src/config/kinds/event-classes-kind.ts";
+
+it.each([
+  ["Egx", "gxE"],
+  ["KEA", "AKE"],
+  ["AnKm", "AKm"],
+  ["nmdKg", "gdnKm"],
+  ["g$lshzxetd", "A"],
+  ["", ""],
+])("notify-keyspace-events %j is shown as %j", (text, shown) => {
+  expect(printEventClasses(readEventClasses(text)!)).toBe(shown);
+});
+
+it("a letter that stands for nothing is refused, and a file loses none", () => {
+  expect(readEventClasses("KQ")).toBeNull();
+  const [line] = eventClasses.fileLines!(readEventClasses("AnK")!);
+  expect(readEventClasses(line)).toBe(readEventClasses("AnK"));
+});

@@ -1,0 +1,84 @@
+/** Answers that are written a row at a time (storage's `string-rows.ts`), against what was put in. */
+import * as fc from "fast-check";
+import { expect, test } from "vitest";
+import { Argv } from "../../../src/engine/resp/argv.ts";
+import { Decoder } from "../../../src/engine/resp/decoder.ts";
+import { RespReply } from "../../../src/engine/resp/encoder.ts";
+import { encodeRequest } from "../../../src/engine/resp/multibulk.ts";
+import type { ReadCommand } from "../../../src/engine/commands/command.ts";
+import { Asked } from "./asked.ts";
+
+const digits = fc.string({ unit: fc.constantFrom(..."0123456789-.:,+".split("")), maxLength: 22 });
+/** Around each length at which a string is kept or answered in another way; of members also with their scores. */
+const text = fc
+  .tuple(fc.constantFrom(0, 3, 9, 61, 90, 98, 238, 246), fc.nat(3), fc.nat(999))
+  .map(([length, more, number]) => `x${number}`.repeat(length + 2).slice(0, length + more));
+const stems = fc.constantFrom("job:x", "x".repeat(40), "x".repeat(41));
+const elements = stems.chain((stem) =>
+  fc.array(
+    fc.oneof(
+      text,
+      digits,
+      digits.map((ending) => stem + ending),
+    ),
+    { minLength: 1, maxLength: 400, size: "max" },
+  ),
+);
+const RUNS = { numRuns: 60 };
+
+test("LRANGE has the elements of any range", () => {
+  fc.assert(
+    fc.property(elements, fc.nat(400), fc.nat(400), (pushed, start, stop) => {
+      const asked = new Asked();
+      asked.send(["RPUSH", "list", ...pushed]);
+      expect(asked.ask("LRANGE list 0 -1")).toEqual(pushed);
+      expect(asked.ask(`LRANGE list ${start} ${stop}`)).toEqual(pushed.slice(start, stop + 1));
+    }),
+    RUNS,
+  );
+});
+
+test("ZRANGE has the members of any range, both ways", () => {
+  fc.assert(
+    fc.property(elements, fc.nat(400), fc.nat(400), (added, start, stop) => {
+      const members = [...new Set(added)];
+      const asked = new Asked();
+      asked.send(["ZADD", "zset", ...members.flatMap((member, rank) => [String(rank), member])]);
+      expect(asked.ask("ZRANGE zset 0 -1")).toEqual(members);
+      expect(asked.ask(`ZRANGE zset ${start} ${stop}`)).toEqual(members.slice(start, stop + 1));
+      expect(asked.ask("ZRANGE zset 0 -1 REV")).toEqual(members.toReversed());
+    }),
+    RUNS,
+  );
+});
+
+test("HGETALL of a packed hash has its fields and values in the order in which they came", () => {
+  const short = fc.oneof(text, digits).map((string) => string.slice(0, 64));
+  const pairs = fc.uniqueArray(fc.tuple(short, short), {
+    selector: ([field]) => field,
+    minLength: 1,
+    maxLength: 100,
+    size: "max",
+  });
+  fc.assert(
+    fc.property(pairs, (fields) => {
+      const asked = new Asked();
+      asked.send(["HSET", "hash", ...fields.flat()]);
+      expect(asked.ask("HGETALL hash")).toEqual(fields.flat());
+    }),
+    RUNS,
+  );
+});
+
+test("a client that may not have so long an answer is lost, and nothing more is kept for it", () => {
+  const asked = new Asked();
+  asked.send(["RPUSH", "list", ...Array.from({ length: 20_000 }, (_, at) => `element ${at}.`)]);
+  const request = encodeRequest(["LRANGE", "list", "0", "-1"]);
+  const argv = new Argv();
+  new Decoder().decode(request, 0, request.length, argv);
+  const reply = new RespReply(undefined, () => 10_000);
+  const { evaluator } = asked;
+  (evaluator.table.lookup(argv) as ReadCommand).run({ ...evaluator.context(), argv, reply });
+  expect(reply.hasOverflowed).toBe(true);
+  expect(reply.pendingBytes).toBeLessThan(10_000);
+});

@@ -1,0 +1,22 @@
+import { expect, it } from "vitest";
+import { createCommandTable } from "../../../src/engine/commands/all-commands.ts";
+import type { CommandSpec } from "../../../src/engine/commands/command.ts";
+import { connectionCommands } from "../../../src/engine/commands/connection/index.ts";
+import { listCommands } from "../../../src/engine/commands/list/index.ts";
+import { inOneShape } from "../../../src/engine/commands/one-shape.ts";
+
+function withParts(spec: CommandSpec): readonly CommandSpec[] {
+  if (spec.kind !== "container") return [spec];
+  return [spec, ...spec.subcommands, ...(spec.bare === undefined ? [] : [spec.bare])];
+}
+
+it("all commands of the table have the same fields in the same order", () => {
+  const all = createCommandTable().commands.flatMap(withParts);
+  expect(all.length).toBeGreaterThan(400);
+  expect(new Set(all.map((spec) => Object.keys(spec).join())).size).toBe(1);
+});
+
+it("a copy says what the command says", () => {
+  const written = [...connectionCommands, ...listCommands];
+  expect(written.map(inOneShape)).toEqual(written);
+});

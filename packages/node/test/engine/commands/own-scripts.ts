@@ -1,0 +1,39 @@
+/** Scripts over a keyspace without a cluster, where the default user may do everything. */
+import type { UserTable } from "@ferrite/acl";
+import type { Keyspace } from "@ferrite/storage";
+import {
+  defaultAgreedSettings,
+  type AgreedSettings,
+} from "../../../src/engine/commands/agreed-settings.ts";
+import { Computations } from "../../../src/engine/commands/computations.ts";
+import type { CommandTable } from "../../../src/engine/commands/table.ts";
+import { accessPorts } from "../../../src/app/startup/access-ports.ts";
+import { KeyChanges } from "../../../src/engine/state-machine/key-changes.ts";
+import { Scripts } from "../../../src/engine/state-machine/scripts/scripts.ts";
+import { FEATURE_LEVEL_MAX } from "../../../src/engine/feature-level.ts";
+import { WriteCheck } from "../../../src/engine/state-machine/write-check.ts";
+
+interface OwnScriptsParts {
+  readonly changes?: KeyChanges;
+  readonly users?: UserTable;
+  readonly featureLevel?: number;
+  readonly settings?: { readonly current: AgreedSettings };
+}
+
+export function scriptsOver(
+  commands: CommandTable,
+  keyspace: Keyspace,
+  parts: OwnScriptsParts = {},
+): Scripts {
+  const { changes = new KeyChanges(keyspace), users } = parts;
+  const access = accessPorts(commands);
+  return new Scripts({
+    keyspace,
+    commands,
+    check: new WriteCheck(users ?? access.newUsers(), access),
+    changes,
+    computations: new Computations(),
+    settings: parts.settings ?? { current: defaultAgreedSettings() },
+    level: () => parts.featureLevel ?? FEATURE_LEVEL_MAX,
+  });
+}

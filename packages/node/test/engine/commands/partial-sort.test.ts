@@ -1,0 +1,50 @@
+import * as fc from "fast-check";
+import { expect, test } from "vitest";
+import { partialSort } from "../../../src/engine/commands/partial-sort.ts";
+
+test("A part of a list comes out as if all were sorted, and nothing is lost", () => {
+  const few = fc.array(fc.nat({ max: 20 }), { maxLength: 200, size: "max" });
+  const many = fc.array(fc.integer(), { maxLength: 200, size: "max" });
+  fc.assert(
+    fc.property(fc.oneof(few, many), fc.nat({ max: 200 }), fc.nat({ max: 200 }), (items, a, b) => {
+      const part = { from: Math.min(a, b), to: Math.max(a, b) };
+      const compare = (left: number, right: number): number =>
+        left < right ? -1 : Number(left > right);
+      const sorted = items.toSorted(compare);
+      const partly = [...items];
+      partialSort(partly, compare, part);
+      expect(partly.slice(part.from, part.to)).toEqual(sorted.slice(part.from, part.to));
+      expect(partly.toSorted(compare)).toEqual(sorted);
+    }),
+  );
+});
+
+test("A list that is divided as badly as can be does not make the stack deep", () => {
+  // An element gets its value only when that has to be known, and the divider the least (McIlroy, "A killer adversary for quicksort").
+  const count = 1024;
+  const values = new Int32Array(count).fill(count);
+  const depths = new Set<number>();
+  let given = 0;
+  let divider = 0;
+  const compare = (left: number, right: number): number => {
+    if (values[left] === count && values[right] === count) {
+      values[left === divider ? left : right] = given++;
+      depths.add(stackDepth());
+    }
+    if (values[left] === count) divider = left;
+    else if (values[right] === count) divider = right;
+    return values[left] - values[right];
+  };
+  const items = [...values.keys()];
+  partialSort(items, compare, { from: 0, to: count });
+  expect(Int32Array.from(items, (item) => values[item])).toEqual(values.toSorted());
+  expect(Math.max(...depths) - Math.min(...depths)).toBeLessThanOrEqual(Math.log2(count));
+});
+
+function stackDepth(): number {
+  const { stackTraceLimit } = Error;
+  Error.stackTraceLimit = Infinity;
+  const { stack = "" } = new Error("here");
+  Error.stackTraceLimit = stackTraceLimit;
+  return stack.split("\n").length;
+}

@@ -1,0 +1,43 @@
+import { describe, expect, it } from "vitest";
+import {
+  COPY_OVERHEAD_BYTES,
+  SORT_COPIES_BYTES_MAX,
+  TOO_MUCH_TO_COPY,
+} from "../../../src/engine/commands/generic/sort-copies.ts";
+import { SORT_COPIES_LEVEL } from "../../../src/engine/feature-level.ts";
+import { Asked } from "./asked.ts";
+
+const FITTING = 256;
+const VALUE_BYTES = SORT_COPIES_BYTES_MAX / FITTING - COPY_OVERHEAD_BYTES;
+
+/** A list of elements that all name one long value. */
+function withElements(count: number, featureLevel: number = SORT_COPIES_LEVEL): Asked {
+  const asked = new Asked();
+  asked.evaluator.featureLevel = featureLevel;
+  asked.send(["SET", "long:1", Buffer.alloc(VALUE_BYTES)]);
+  asked.send(["RPUSH", "list", ...Array<string>(count).fill("1")]);
+  asked.ask("SET to before");
+  return asked;
+}
+
+describe("What SORT copies for BY and GET (limit: SORT_COPIES_BYTES_MAX)", () => {
+  it.each([
+    "SORT list GET long:* STORE to",
+    "SORT list BY long:* ALPHA LIMIT 0 1 STORE to",
+    "SORT_RO list BY long:* ALPHA",
+  ])("is refused beyond the limit, and nothing changes: %s", (line) => {
+    const asked = withElements(FITTING + 1);
+    expect(asked.ask(line)).toBe(`-${TOO_MUCH_TO_COPY}`);
+    expect(asked.ask("GET to")).toBe("before");
+  });
+
+  it("may reach the limit, and only what is stored counts", () => {
+    expect(withElements(FITTING).ask("SORT list GET long:* STORE to")).toBe(FITTING);
+    expect(withElements(FITTING + 1).ask("SORT list GET long:* LIMIT 0 2 STORE to")).toBe(2);
+  });
+
+  it("has no limit beside members that know none", () => {
+    const asked = withElements(FITTING + 1, SORT_COPIES_LEVEL - 1);
+    expect(asked.ask("SORT list GET long:* STORE to")).toBe(FITTING + 1);
+  });
+});

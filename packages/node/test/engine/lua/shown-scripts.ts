@@ -1,0 +1,79 @@
+/** Scripts with all that they return, or raise, as one text: made by a script of its own, so that redis-server can do it, too. */
+import { readFileSync } from "node:fs";
+import { fileURLToPath } from "node:url";
+import {
+  chunkFunction,
+  compile,
+  LuaError,
+  LuaRuntime,
+  LuaTable,
+} from "../../../src/engine/lua/index.ts";
+
+/** Given the script as its one argument. Tables are shown in the order of `pairs`. */
+export const SHOWING = `
+local function show(value, depth)
+  local kind = type(value)
+  if kind == 'number' then return string.format('%.17g', value) end
+  if kind == 'string' then return string.format('%q', value) end
+  if kind == 'function' or kind == 'thread' then return kind end
+  if kind ~= 'table' then return tostring(value) end
+  if depth > 5 then return '{...}' end
+  local parts = {}
+  for key, inner in next, value do
+    parts[#parts + 1] = '[' .. show(key, depth + 1) .. ']=' .. show(inner, depth + 1)
+  end
+  return '{' .. table.concat(parts, ',') .. '}'
+end
+local function showAll(...)
+  local parts = {}
+  for index = 1, select('#', ...) do parts[index] = show((select(index, ...)), 0) end
+  return table.concat(parts, ' ')
+end
+local script, problem = loadstring(ARGV[1], '@user_script')
+if not script then return 'syntax: ' .. problem end
+return showAll(pcall(script))`;
+
+export class ShownScripts {
+  readonly #runtime: LuaRuntime;
+  readonly #showing = chunkFunction(compile(SHOWING, "@user_script"));
+
+  constructor(runtime: LuaRuntime = new LuaRuntime({ stepsMax: 50_000_000 })) {
+    this.#runtime = runtime;
+    runtime.protect();
+  }
+
+  run(script: string): string {
+    const values = new LuaTable(1);
+    values.set(1, script);
+    this.#runtime.globals.set("ARGV", values);
+    try {
+      return this.#runtime.call(this.#showing)[0] as string;
+    } catch (error) {
+      if (error instanceof LuaError) return `raised: ${error.message}`;
+      throw error;
+    }
+  }
+}
+
+/** 0/0 has a sign in C, which says nothing. Addresses differ. */
+export function comparable(text: string): string {
+  return text
+    .replaceAll(/-nan\b/g, "nan")
+    .replaceAll(/(table|function|thread): 0x[\da-f]+/g, "$1: 0x");
+}
+
+export interface RecordedScript {
+  readonly script: string;
+  /** What redis-server 7.0 shows of it. */
+  readonly answer: string;
+}
+
+export const RECORDING: string = fileURLToPath(new URL("recorded-scripts.txt", import.meta.url));
+
+/** Two lines for each: the script, and the answer as JSON has texts. */
+export function readRecording(): readonly RecordedScript[] {
+  const lines = readFileSync(RECORDING, "latin1").trimEnd().split("\n");
+  return lines.flatMap((script, index) =>
+    index % 2 === 0 ? [{ script, answer: JSON.parse(lines[index + 1]) as string }] : [],
+  );
+}

@@ -1,0 +1,65 @@
+import { describe, expect, it } from "vitest";
+import { defaultCollectionLimits } from "@ferrite/storage";
+import { defaultAgreedSettings } from "../../../src/engine/commands/agreed-settings.ts";
+import { ClusterSettings } from "../../../src/engine/state-machine/cluster-settings.ts";
+
+function fresh(): { readonly settings: ClusterSettings; readonly limits: object } {
+  const limits = defaultCollectionLimits();
+  return { settings: new ClusterSettings({ limits, countsUses: false }), limits };
+}
+
+describe("settings of the cluster", () => {
+  it("reach the keyspace, and a replica that restores a snapshot", () => {
+    const { settings, limits } = fresh();
+    expect(
+      settings.change([
+        "hash-max-listpack-entries",
+        "7",
+        "maxmemory-policy",
+        "allkeys-lfu",
+        "list-max-listpack-size",
+        "-5",
+      ]),
+    ).toBeNull();
+    const changed = { ...defaultCollectionLimits(), hashPackedEntriesMax: 7, listPackedSize: -5 };
+    expect(limits).toEqual(changed);
+    const other = fresh();
+    other.settings.restore(settings.record());
+    expect(other.limits).toEqual(changed);
+    expect(other.settings.current.maxMemoryPolicy).toBe("allkeys-lfu");
+    expect(other.settings.record()).toEqual(settings.record());
+  });
+
+  it("are at their defaults in a snapshot of a version without them, whatever was here before", () => {
+    const { settings, limits } = fresh();
+    settings.change(["hash-max-listpack-entries", "7"]);
+    settings.restore(null);
+    expect([settings.current, limits]).toEqual([
+      defaultAgreedSettings(),
+      defaultCollectionLimits(),
+    ]);
+    expect(settings.record()).toBeNull();
+  });
+
+  it.each([
+    ["an unknown name", ["no-such-setting", "1"]],
+    ["no number", ["set-max-intset-entries", "1kb"]],
+    ["an unknown policy", ["maxmemory-policy", "whatever"]],
+    ["no value", ["set-max-intset-entries"]],
+  ])("are all as before when one of them has %s", (_what, wrong) => {
+    const { settings, limits } = fresh();
+    expect(settings.change(["hash-max-listpack-entries", "7", ...wrong])).toMatch(/^ERR /);
+    expect([settings.revision, limits]).toEqual([0, defaultCollectionLimits()]);
+    expect(() => settings.restore({ revision: 3, values: { [wrong[0]]: "?" } })).toThrow(/agree/);
+  });
+
+  it("are the first node's in a new cluster, and the defaults in one that has keys already", () => {
+    const { settings } = fresh();
+    settings.begin(["set-max-intset-entries", "9"], false);
+    settings.begin(["set-max-intset-entries", "10"], false);
+    expect(settings.current.setIntegersMax).toBe(9);
+    const lived = fresh().settings;
+    lived.begin(["maxmemory-policy", "allkeys-lru"], true);
+    expect([lived.current, lived.revision]).toEqual([defaultAgreedSettings(), 1]);
+  });
+});

@@ -1,0 +1,39 @@
+/** The errors are made by the runtime, so that a version with other words is noticed. */
+import { expect, it } from "vitest";
+import { ownMemoryError } from "../../../src/engine/state-machine/errors.ts";
+
+function thrownBy(work: () => unknown): unknown {
+  try {
+    work();
+  } catch (error) {
+    return error;
+  }
+  return expect.unreachable("nothing was thrown");
+}
+
+const deepen = (depth: number): number => (depth < 0 ? 0 : deepen(depth + 1) + 1);
+
+it.each<[string, () => unknown]>([
+  ["a place behind a buffer", () => Buffer.alloc(8).writeDoubleLE(1, 8)],
+  ["a buffer that is too short", () => Buffer.alloc(2).readUInt32LE(0)],
+  ["a number that does not fit", () => Buffer.alloc(8).writeUInt8(256)],
+  ["a place behind a view", () => new DataView(new ArrayBuffer(4)).getFloat64(0)],
+  ["a copy that does not fit", () => new Uint8Array(1).set([1, 2])],
+  ["a negative size", () => new Float64Array(-1)],
+  ["a text that is too long", () => "x".repeat(2 ** 30)],
+  ["a fraction for a whole number", () => BigInt(0.5)],
+  ["a division by zero", () => 1n / BigInt(0)],
+])("%s is the same on all nodes", (_what, work) => {
+  const error = thrownBy(work);
+  expect(error).toBeInstanceOf(RangeError);
+  expect(ownMemoryError("set", error)).toBeNull();
+});
+
+it.each<[string, () => unknown]>([
+  ["memory for numbers", () => new Uint8Array(2 ** 52)],
+  ["memory for a buffer", () => Buffer.allocUnsafeSlow(2 ** 52)],
+  ["shared memory", () => new SharedArrayBuffer(2 ** 52)],
+  ["stack", () => deepen(0)],
+])("a node that lacks %s stops", (_what, work) => {
+  expect(ownMemoryError("set", thrownBy(work))?.code).toBe("OWN_MEMORY");
+});

@@ -1,0 +1,104 @@
+/** What happens at the end of the memory that a keyspace can address, here a small one. */
+import { describe, expect, it } from "vitest";
+import { EntryKind, type Entry } from "@ferrite/raft";
+import { createCommandTable } from "../../../src/engine/commands/all-commands.ts";
+import { accessPorts } from "../../../src/app/startup/access-ports.ts";
+import type { ApplyListener } from "../../../src/engine/state-machine/apply-listener.ts";
+import {
+  BatchBuilder,
+  BatchKind,
+  stamp,
+  uuidBytes,
+} from "../../../src/engine/state-machine/batch.ts";
+import { StateMachine } from "../../../src/engine/state-machine/state-machine.ts";
+import { request } from "../../server/redis/support/raw-client.ts";
+
+const NODE = uuidBytes("00112233-4455-4677-8899-aabbccddeeff");
+const CONFIGURATION = { voters: ["a"], votersOutgoing: [], learners: [], learnersNext: [] };
+const TABLE = createCommandTable();
+const ACCESS = accessPorts(TABLE);
+const MEBIBYTE = 1024 * 1024;
+const CHUNKS_MAX = 16;
+
+const NOBODY: ApplyListener = {
+  batch: () => null,
+  commandThrew: (name, error) => {
+    throw new Error(`${name} threw`, { cause: error });
+  },
+  expired: () => undefined,
+  usersChanged: () => undefined,
+  membersChanged: () => undefined,
+};
+
+function machine(): StateMachine {
+  return new StateMachine({
+    commands: TABLE,
+    hashSeed: 1,
+    configuration: CONFIGURATION,
+    members: [],
+    access: ACCESS,
+    keyspaceChunksMax: CHUNKS_MAX,
+  });
+}
+
+function apply(machines: readonly StateMachine[], ...words: readonly string[]): void {
+  const builder = new BatchBuilder(BatchKind.Commands);
+  const bytes = Buffer.from(request(...words));
+  builder.add(bytes, 0, bytes.length, 0);
+  const index = machines[0].appliedIndex + 1;
+  const data = builder.seal({ nodeBytes: NODE, incarnation: 1, sequence: index, aclRevision: 0 });
+  stamp(data, { timeMs: 1000, seed: index });
+  const entry: Entry = { index, term: 1, kind: EntryKind.Normal, data };
+  for (const each of machines) each.apply(entry, NOBODY);
+}
+
+/** The same state, as a node has it that caught up by a snapshot. */
+function restoredFrom(source: StateMachine): StateMachine {
+  const copy = machine();
+  const restore = copy.keyspace.restore();
+  const snapshot = source.keyspace.beginSnapshot();
+  const out = {
+    length: 0,
+    append: (buffer: Uint8Array, start: number, end: number) =>
+      restore.write(buffer.subarray(start, end)),
+  };
+  while (!snapshot.step(out, { slots: 1e9, bytes: 1e9 }));
+  restore.end();
+  const { appliedIndex: index, appliedTerm: term, configuration } = source;
+  copy.restoreHeader(source.header(), { index, term, configuration });
+  return copy;
+}
+
+describe("members whose memory came to be in different ways", () => {
+  it("apply the same writes, up to the last that a leader lets in", () => {
+    const scattered = machine();
+    let count = 0;
+    while (scattered.keyspace.reservedBytes < (CHUNKS_MAX - 1) * MEBIBYTE) {
+      apply([scattered], "SET", `old:${count++}`, "o".repeat(1000));
+    }
+    for (let number = 0; number < count; number++) {
+      if (number % 50 !== 0) apply([scattered], "DEL", `old:${number}`);
+    }
+    const restored = restoredFrom(scattered);
+    expect(restored.keyspace.usedBytes).toBeLessThan(scattered.keyspace.usedBytes / 4);
+    expect(restored.keyspace.blockBytes).toBe(scattered.keyspace.blockBytes);
+
+    const { blockBytesMax } = restored.keyspace;
+    for (let next = 0; restored.keyspace.blockBytes < blockBytesMax - 5000; next++) {
+      apply([scattered, restored], "SET", `new:${next}`, "n".repeat(4000));
+    }
+    expect(scattered.stateHash()).toBe(restored.stateHash());
+    expect(scattered.keyspace.blockBytes).toBe(restored.keyspace.blockBytes);
+  });
+});
+
+describe("a member that has no memory for what the others apply", () => {
+  it("stops, and says what to do", () => {
+    const target = machine();
+    const overfill = (): void => {
+      for (let next = 0; next < 10_000; next++) apply([target], "SET", `${next}`, "n".repeat(4000));
+    };
+    expect(overfill).toThrow(expect.objectContaining({ code: "OWN_MEMORY" }));
+    expect(overfill).toThrow(/^set can not run in the memory of this node: .*Start it again/);
+  });
+});

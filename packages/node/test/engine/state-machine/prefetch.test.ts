@@ -1,0 +1,150 @@
+import * as fc from "fast-check";
+import { describe, expect, it } from "vitest";
+import { encodeRequest } from "../../../src/engine/resp/multibulk.ts";
+import {
+  BatchBuilder,
+  BatchKind,
+  BatchReader,
+  NO_ORIGIN,
+} from "../../../src/engine/state-machine/batch.ts";
+import { inDatabase } from "../../../src/engine/state-machine/command-record.ts";
+import { prefetchRecords, prefetchRequests } from "../../../src/engine/state-machine/prefetch.ts";
+import {
+  TRANSACTION_HEADER_BYTES,
+  writeTransactionHeader,
+} from "../../../src/engine/state-machine/transaction-record.ts";
+
+/** Notes what it is given. */
+class Noted {
+  isOfUse = true;
+  readonly isFull = false;
+  readonly ranges: [start: number, end: number][] = [];
+  readonly fetched: string[] = [];
+  #added: string[] = [];
+
+  add(key: Uint8Array, start: number, end: number): void {
+    this.ranges.push([start, end]);
+    this.#added.push(Buffer.from(key.subarray(start, end)).toString());
+  }
+
+  fetch(): number {
+    this.fetched.push(...this.#added);
+    this.#added = [];
+    return 0;
+  }
+}
+
+const request = (line: string): Buffer => encodeRequest(line.split(" "));
+
+function readerOf(records: readonly Buffer[]): BatchReader {
+  const builder = new BatchBuilder(BatchKind.Commands);
+  for (const record of records) builder.add(record, 0, record.length, 0);
+  const reader = new BatchReader();
+  reader.open(builder.seal(NO_ORIGIN));
+  return reader;
+}
+
+describe("guessing the keys of what runs next", () => {
+  it("takes those of the records behind the one that runs, and leaves the reader where it is", () => {
+    const noted = new Noted();
+    const reader = readerOf([
+      request("SET runs 1"),
+      inDatabase(3, request("HSET a f v")),
+      request("FLUSHALL"),
+      request("mset b 1 c 2"),
+      request("EVALSHA sha 1 d argument"),
+      request(`SET e ${"x".repeat(5000)}`),
+    ]);
+    reader.next();
+    const { recordEnd } = reader;
+    expect(prefetchRecords(noted, reader)).toBe(5);
+    expect(noted.fetched).toEqual(["a", "b", "c", "d", "e"]);
+    reader.next();
+    expect(reader.recordStart).toBe(recordEnd + 8);
+  });
+
+  it("takes those of the commands in a transaction", () => {
+    const commands = Buffer.concat(["SET a 1", "PING", "INCR b"].map(request));
+    const record = Buffer.concat([Buffer.alloc(TRANSACTION_HEADER_BYTES), commands]);
+    writeTransactionHeader(record, {
+      database: 0,
+      commands: 3,
+      commandBytes: commands.length,
+      aclRevision: 0,
+      changes: 0,
+      watchedKeys: 0,
+    });
+    const noted = new Noted();
+    const reader = readerOf([request("SET runs 1"), record, request("SET c 1")]);
+    reader.next();
+    expect(prefetchRecords(noted, reader)).toBe(2);
+    expect(noted.fetched).toEqual(["a", "b", "c"]);
+  });
+
+  it("stays within a transaction that is cut or damaged", () => {
+    const commands = ["SET a 1", "MSET b 1 c 2"].map(request);
+    const whole = Buffer.concat([Buffer.alloc(TRANSACTION_HEADER_BYTES, 1), ...commands]);
+    const place = fc.integer({ min: 1, max: whole.length - 1 });
+    fc.assert(
+      fc.property(fc.array(fc.tuple(place, fc.nat(255))), place, (changes, last) => {
+        const bytes = Buffer.from(whole);
+        for (const [at, byte] of changes) bytes[at] = byte;
+        const noted = new Noted();
+        const reader = readerOf([request("PING"), bytes.subarray(0, last + 1), request("PING")]);
+        reader.next();
+        expect(prefetchRecords(noted, reader)).toBe(2);
+        reader.next();
+        const { recordStart, recordEnd } = reader;
+        expect(
+          noted.ranges.filter(([from, to]) => from < recordStart || to < from || to > recordEnd),
+        ).toEqual([]);
+      }),
+      { numRuns: 1000 },
+    );
+  });
+
+  it("takes sixteen requests at a time, and says where they end", () => {
+    const noted = new Noted();
+    const requests = Array.from({ length: 17 }, (_, at) => request(`GET k${at}`));
+    const bytes = Buffer.concat(requests);
+    const end = prefetchRequests(noted, bytes, 0, bytes.length);
+    expect(end).toBe(bytes.length - requests[16].length);
+    expect(noted.fetched).toHaveLength(16);
+  });
+
+  it("is not asked again behind a request that is long or typed", () => {
+    const long = request(`GET ${"k".repeat(2048)}`);
+    for (const first of [long, Buffer.from("GET k\r\n")]) {
+      const noted = new Noted();
+      const bytes = Buffer.concat([first, request("GET behind")]);
+      expect(prefetchRequests(noted, bytes, 0, bytes.length)).toBe(bytes.length);
+      expect(noted.fetched).toEqual([]);
+    }
+  });
+
+  it("reads nothing where it is of no use", () => {
+    const noted = new Noted();
+    noted.isOfUse = false;
+    const bytes = request("GET k");
+    expect(prefetchRequests(noted, bytes, 0, bytes.length)).toBe(bytes.length);
+    expect(prefetchRecords(noted, readerOf([bytes, bytes]))).toBe(2);
+    expect(noted.ranges).toEqual([]);
+  });
+
+  it("gets on and stays within what it is given, whatever bytes those are", () => {
+    const whole = Buffer.concat(["GET a", "MSET b 1 c 2", "EVALSHA s 1 d"].map(request));
+    const place = fc.nat(whole.length - 1);
+    fc.assert(
+      fc.property(fc.array(fc.tuple(place, fc.nat(255))), place, (changes, last) => {
+        const bytes = Buffer.from(whole);
+        for (const [at, byte] of changes) bytes[at] = byte;
+        const noted = new Noted();
+        const end = prefetchRequests(noted, bytes, 0, last + 1);
+        expect(end).toBeGreaterThan(0);
+        expect(end).toBeLessThanOrEqual(last + 1);
+        expect(noted.ranges.filter(([from, to]) => from < 0 || to < from || to > last)).toEqual([]);
+      }),
+      { numRuns: 1000 },
+    );
+  });
+});

@@ -1,0 +1,52 @@
+/** What is put right in scripts from a feature level on: members of older versions have to come to the same before. */
+import { expect, it } from "vitest";
+import { encodeWords } from "../../../../../../test/compat/requests.ts";
+import { CORRECTIONS_LEVEL } from "../../../../src/engine/feature-level.ts";
+import { Evaluator } from "../../commands/evaluator.ts";
+
+function nodeAt(featureLevel: number): (...words: string[]) => string {
+  const evaluator = new Evaluator({ nowMs: () => 1 });
+  evaluator.featureLevel = featureLevel;
+  return (...words) => evaluator.run(encodeWords(words)).toString("latin1");
+}
+
+it("A script gets a set in order from SORT BY a constant, as in Redis", () => {
+  const members = ["b", "a", "c", "10", "9", "x", "y", "z", "aa"];
+  const sorted = "10 9 a aa b c x y z";
+  const asked = (level: number, ...options: string[]): string[] => {
+    const run = nodeAt(level);
+    run("SADD", "k", ...members);
+    return ["SORT", "SORT_RO"].map((command) => {
+      const script = `return table.concat(redis.call('${command}', unpack(ARGV)), ' ')`;
+      const answer = run("EVAL", script, "0", "k", "BY", "nosort", ...options);
+      return answer.split("\r\n")[1];
+    });
+  };
+  expect(asked(CORRECTIONS_LEVEL)).toEqual([sorted, sorted]);
+  const descending = sorted.split(" ").toReversed().join(" ");
+  expect(asked(CORRECTIONS_LEVEL, "DESC")).toEqual([descending, descending]);
+  expect(asked(CORRECTIONS_LEVEL, "LIMIT", "1", "3")).toEqual(["9 a aa", "9 a aa"]);
+  const asTheyLie = members.join(" ");
+  expect(asked(CORRECTIONS_LEVEL - 1)).toEqual([asTheyLie, asTheyLie]);
+});
+
+it("A function that runs can not register others, as in Redis", () => {
+  const library = `#!lua name=l
+local register = redis.register_function
+register('f', function() register('g', function() end) return 'done' end)
+register('caught', function() local _, told = pcall(register, 1) return told end)`;
+  const asked = (level: number): string[] => {
+    const run = nodeAt(level);
+    run("FUNCTION", "LOAD", library);
+    const answers = [run("FCALL", "f", "0"), run("FCALL", "caught", "0")];
+    // What was refused has not been in the way of a library that comes now.
+    expect(run("FUNCTION", "LOAD", "REPLACE", library)).toBe("$1\r\nl\r\n");
+    return answers;
+  };
+  const refusal = "ERR redis.register_function can only be called on FUNCTION LOAD command";
+  expect(asked(CORRECTIONS_LEVEL)).toEqual([
+    `-${refusal} script: f, on @user_function:3.\r\n`,
+    `$${refusal.length}\r\n${refusal}\r\n`,
+  ]);
+  expect(asked(CORRECTIONS_LEVEL - 1)[0]).toBe("$4\r\ndone\r\n");
+});

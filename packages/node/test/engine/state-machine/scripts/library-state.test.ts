@@ -1,0 +1,75 @@
+/** Each call of a function finds its library as it was loaded, whatever has run on this node. */
+import { afterEach, expect, it, vi } from "vitest";
+import { encodeWords } from "../../../../../../test/compat/requests.ts";
+import { Runtimes } from "../../../../src/engine/state-machine/scripts/runtimes.ts";
+import { Evaluator } from "../../commands/evaluator.ts";
+
+afterEach(() => void vi.restoreAllMocks());
+
+function load(code: string): (...words: string[]) => string {
+  const node = new Evaluator({ nowMs: () => 1 });
+  const run = (...words: string[]): string => node.run(encodeWords(words)).toString("latin1");
+  expect(run("FUNCTION", "LOAD", `#!lua name=l\n${code}`)).toBe("$1\r\nl\r\n");
+  return run;
+}
+
+function callThrice(around: string, body: string): { replies: string[]; loads: number } {
+  const run = load(`${around}\nredis.register_function('f', function() ${body} end)`);
+  const loading = vi.spyOn(Runtimes.prototype, "loading");
+  const replies = new Set([1, 2, 3].map(() => run("FCALL", "f", "0")));
+  return { replies: [...replies], loads: loading.mock.calls.length };
+}
+
+it.each([
+  ["a variable", "local n = 0", "n = n + 1 return n"],
+  ["an element", "local t = {0}", "t[1] = t[1] + 1 return t[1]"],
+  ["a list that grows", "local t = {0}", "table.insert(t, 5) return #t - 1"],
+  ["an empty table", "local t = {}", "t[#t + 1] = 5 t.n = (t.n or 0) + 1 return t.n * #t"],
+  ["a field that is removed", "local t = {n = 1}", "local n = t.n t.n = nil t.m = 2 return n"],
+  ["a table in itself", "local t = {a = {n = 0}} t.t = t", "t.a.n = t.t.a.n + 1 return t.a.n"],
+  [
+    "a table that is a key",
+    "local t = {[{0}] = 1}",
+    "local k = next(t) k[1] = k[1] + 1 return k[1]",
+  ],
+  [
+    "a metatable",
+    "local t = {}",
+    "local n = t.n or 1 setmetatable(t, {__index = {n = 2}}) return n",
+  ],
+  ["a module", "local M, n = {}, 0 function M.up() n = n + 1 return n end", "return M.up()"],
+  ["what was taken of redis", "local r, log = redis, redis.log", "return log and r.LOG_VERBOSE"],
+])("%s is put back, and the library is not loaded anew", (_what, around, body) => {
+  expect(callThrice(around, body)).toEqual({ replies: [":1\r\n"], loads: 0 });
+});
+
+it("also when the function fails", () => {
+  expect(callThrice("local n = 0", "n = n + 1 error('at ' .. n)").replies).toEqual([
+    expect.stringContaining("at 1 "),
+  ]);
+});
+
+it.each([
+  ["a search that goes on", "local digit = ('123'):gmatch('.')", "return digit() + 0"],
+  [
+    "a table far larger than its code",
+    "local t = {} for i = 1, 5000 do t[i] = i end",
+    "return table.remove(t, 1)",
+  ],
+  ["such a text", "local s = ('x'):rep(1e5)", "return #s / 1e5"],
+  [
+    "such a chain of functions",
+    "local f for i = 1, 5e4 do local g = f f = function() return g end end",
+    "return f and 1",
+  ],
+])("a library with %s is loaded for each call", (_what, around, body) => {
+  expect(callThrice(around, body)).toEqual({ replies: [":1\r\n"], loads: 3 });
+});
+
+it("a library of very many functions is loaded, replaced and called", () => {
+  const code =
+    "local function f() return 1 end for i = 1, 2e4 do redis.register_function('f' .. i, f) end";
+  const run = load(code);
+  expect(run("FUNCTION", "LOAD", "REPLACE", `#!lua name=l\n${code}`)).toBe("$1\r\nl\r\n");
+  expect(run("FCALL", "f20000", "0")).toBe(":1\r\n");
+});

@@ -1,0 +1,189 @@
+import { describe, expect, it } from "vitest";
+import { encodeWords } from "../../../../../../test/compat/requests.ts";
+import { LIBRARY_BYTES_MAX } from "../../../../src/engine/state-machine/scripts/libraries.ts";
+import {
+  EVALUATED_BYTES_MAX,
+  EVALUATED_SCRIPTS_MAX,
+  LOADED_BYTES_MAX,
+  LOADED_SCRIPTS_MAX,
+  SCRIPT_BYTES_MAX,
+} from "../../../../src/engine/state-machine/scripts/script-cache.ts";
+import { sha1Hex } from "../../../../src/engine/commands/sha1.ts";
+import {
+  SCRIPT_ARGUMENTS_LEVEL,
+  SCRIPT_MEMORY_LEVEL,
+} from "../../../../src/engine/feature-level.ts";
+import { Evaluator } from "../../commands/evaluator.ts";
+
+const STEPS_ENDED = /^-ERR the script has reached its limit \(lua-step-limit\) and was ended/;
+
+function prepared(): (...words: string[]) => string {
+  const evaluator = new Evaluator({ nowMs: () => 1_800_000_000_000 });
+  return (...words) => evaluator.run(encodeWords(words)).toString("latin1");
+}
+
+/** A script of so many bytes. */
+function long(length: number, name: string): string {
+  const script = `return 1 --${name}`;
+  return script + "-".repeat(length - script.length);
+}
+
+const hashOf = (script: string): string => sha1Hex(Buffer.from(script));
+
+describe("A script that does not end", () => {
+  it("is ended by its steps, and what it has written stays", () => {
+    const run = prepared();
+    const script = "redis.call('SET', 'k', 'written') while true do end";
+    expect(run("EVAL", script, "0")).toMatch(STEPS_ENDED);
+    expect(run("GET", "k")).toBe("$7\r\nwritten\r\n");
+  });
+
+  it("can not catch that", () => {
+    const script = "while true do pcall(function() while true do end end) end";
+    expect(prepared()("EVAL", script, "0")).toMatch(STEPS_ENDED);
+  });
+
+  it("pays for what its commands look at", () => {
+    const run = prepared();
+    run("EVAL", "for i = 1, 1000 do redis.call('RPUSH', 'l', i) end", "0");
+    const script = "while true do redis.call('INCR', 'n') redis.call('SORT', 'l') end";
+    expect(run("EVAL", script, "0")).toMatch(STEPS_ENDED);
+    const sorted = Number(run("GET", "n").split("\r\n")[1]);
+    expect(sorted).toBeGreaterThan(40);
+    expect(sorted).toBeLessThan(100);
+  });
+
+  it("pays for the keys of other databases that its commands pass", () => {
+    const run = prepared();
+    const fill =
+      "redis.call('SELECT', 1) for i = 1, 10000 do redis.call('SET', ARGV[1] .. i, 1) end";
+    for (const part of ["a", "b"]) run("EVAL", fill, "0", part);
+    for (const command of ["FLUSHDB", "RANDOMKEY"]) {
+      const script = `while true do
+        redis.call('SELECT', 2) redis.call('SET', 'k', 1) redis.call('${command}')
+        redis.call('SELECT', 1) redis.call('INCR', '${command}') end`;
+      expect(run("EVAL", script, "0")).toMatch(STEPS_ENDED);
+      const read = `redis.call('SELECT', 1) return redis.call('GET', '${command}')`;
+      const calls = Number(run("EVAL", read, "0").split("\r\n")[1]);
+      expect(calls).toBeGreaterThan(40);
+      expect(calls).toBeLessThan(100);
+    }
+  });
+
+  it.each(["pcall('EXISTS', long)", "pcall('nosuch', long)", "acl_check_cmd('GET', long)"])(
+    "pays for long arguments, from their feature level on: %s",
+    (call) => {
+      const evaluator = new Evaluator({ nowMs: () => 1_800_000_000_000 });
+      const script = `local long = string.rep('k', 1e6) for i = 1, 400 do redis.${call} end return 1`;
+      const run = (): string => evaluator.run(encodeWords(["EVAL", script, "0"])).toString();
+      expect(run()).toMatch(STEPS_ENDED);
+      evaluator.featureLevel = SCRIPT_ARGUMENTS_LEVEL - 1;
+      expect(run()).toBe(":1\r\n");
+    },
+  );
+
+  it("pays for databases that it exchanges", () => {
+    const run = prepared();
+    const script = "while true do redis.call('SWAPDB', 2, 3) redis.call('INCR', 'calls') end";
+    expect(run("EVAL", script, "0")).toMatch(STEPS_ENDED);
+    const calls = Number(run("GET", "calls").split("\r\n")[1]);
+    expect(calls).toBeGreaterThan(100);
+    expect(calls).toBeLessThan(10_000);
+  });
+
+  it("pays for the names that it scans, also where none matches", () => {
+    const run = prepared();
+    const fill = `for i = 1, 5000 do redis.call('SET', ARGV[1] .. i, 1) redis.call('HSET', 'h', ARGV[1] .. i, 1)
+      redis.call('SADD', 's', ARGV[1] .. i) redis.call('ZADD', 'z', i, ARGV[1] .. i) end`;
+    for (const part of ["a", "b"]) run("EVAL", fill, "0", part);
+    for (const words of ["'SCAN'", "'HSCAN', 'h'", "'SSCAN', 's'", "'ZSCAN', 'z'"]) {
+      const script = `redis.call('SET', 'calls', 0) while true do redis.call('INCR', 'calls')
+        redis.call(${words}, 0, 'MATCH', 'no*', 'COUNT', 1000000) end`;
+      expect(run("EVAL", script, "0")).toMatch(STEPS_ENDED);
+      const calls = Number(run("GET", "calls").split("\r\n")[1]);
+      expect(calls).toBeGreaterThan(40);
+      expect(calls).toBeLessThan(1000);
+    }
+  });
+
+  it("is ended by the bytes that it makes", () => {
+    const script = "local s = 'x' while true do s = s .. s end";
+    expect(prepared()("EVAL", script, "0")).toContain("its limit (lua-memory-limit)");
+  });
+});
+
+describe("Functions that a script makes", () => {
+  const names = Array.from({ length: 60 }, (_, at) => `v${at}`).join(", ");
+  /** 50,000 of them are 170 MB by the count, in a few hundred thousand steps. */
+  const closures = (count: number): string =>
+    `for i = 1, ${count} do local ${names} local f = function() return ${names} end end`;
+  const library = `#!lua name=l\n${closures(50_000)} redis.register_function('f', function() return 7 end)`;
+
+  it("count for its memory", () => {
+    const run = prepared();
+    expect(run("EVAL", `${closures(1000)} return 1`, "0")).toBe(":1\r\n");
+    expect(run("EVAL", closures(50_000), "0")).toContain("its limit (lua-memory-limit)");
+  });
+
+  it("count while a library is loaded", () => {
+    expect(prepared()("FUNCTION", "LOAD", library)).toMatch(/^-ERR .*lua-memory-limit/);
+  });
+
+  it("count for nothing below their feature level, and a library of then is loaded again", () => {
+    const evaluator = new Evaluator({ nowMs: () => 1_800_000_000_000 });
+    const run = (...words: string[]): string => evaluator.run(encodeWords(words)).toString();
+    evaluator.featureLevel = SCRIPT_MEMORY_LEVEL - 1;
+    expect(run("EVAL", `${closures(50_000)} return 1`, "0")).toBe(":1\r\n");
+    expect(run("FUNCTION", "LOAD", library)).toBe("$1\r\nl\r\n");
+    evaluator.featureLevel = SCRIPT_MEMORY_LEVEL;
+    evaluator.scripts.restore(evaluator.scripts.record());
+    expect(run("FCALL", "f", "0")).toBe(":7\r\n");
+  });
+});
+
+describe("The cache of scripts", () => {
+  it("forgets those that were evaluated, the one not used for longest first, and none that was loaded", () => {
+    const run = prepared();
+    const scripts = Array.from({ length: EVALUATED_SCRIPTS_MAX + 1 }, (_, at) => `return ${at}`);
+    run("SCRIPT", "LOAD", "return 'loaded'");
+    for (const script of scripts.slice(0, -1)) run("EVAL", script, "0");
+    run("EVALSHA", hashOf(scripts[0]), "0");
+    run("EVAL", scripts.at(-1)!, "0");
+    const known = ["return 'loaded'", scripts[0], scripts[1], scripts[2]].map(hashOf);
+    expect(run("SCRIPT", "EXISTS", ...known)).toBe("*4\r\n:1\r\n:1\r\n:0\r\n:1\r\n");
+  });
+
+  it("has so many bytes of those", () => {
+    const run = prepared();
+    const count = EVALUATED_BYTES_MAX / SCRIPT_BYTES_MAX;
+    const scripts = Array.from({ length: count + 1 }, (_, at) => long(SCRIPT_BYTES_MAX, `${at}`));
+    for (const script of scripts) expect(run("EVAL", script, "0")).toBe(":1\r\n");
+    const known = scripts.slice(0, 2).map(hashOf);
+    expect(run("SCRIPT", "EXISTS", ...known)).toBe("*2\r\n:0\r\n:1\r\n");
+    expect(run("EVAL", `${scripts[0]}-`, "0")).toContain(`can have ${SCRIPT_BYTES_MAX} bytes`);
+  });
+
+  it("refuses to load more than it keeps", () => {
+    const run = prepared();
+    for (let at = 0; at < LOADED_SCRIPTS_MAX; at++) run("SCRIPT", "LOAD", `return ${at}`);
+    expect(run("SCRIPT", "LOAD", "return 'more'")).toContain("SCRIPT FLUSH forgets all");
+    expect(run("SCRIPT", "LOAD", "return 1")).toContain(hashOf("return 1"));
+    run("SCRIPT", "FLUSH");
+    for (let at = 0; at < LOADED_BYTES_MAX / SCRIPT_BYTES_MAX; at++) {
+      expect(run("SCRIPT", "LOAD", long(SCRIPT_BYTES_MAX, `${at}`))).toMatch(/^\$40/);
+    }
+    expect(run("SCRIPT", "LOAD", "return 1")).toContain("SCRIPT FLUSH forgets all");
+  });
+
+  it("has so many bytes of libraries", () => {
+    const run = prepared();
+    const library = (name: string): string => {
+      const code = `#!lua name=${name}\nredis.register_function('${name}', function() end) --`;
+      return code + "-".repeat(LIBRARY_BYTES_MAX / 8 - code.length);
+    };
+    for (const name of "abcdefgh") expect(run("FUNCTION", "LOAD", library(name))).toContain(name);
+    expect(run("FUNCTION", "LOAD", library("i"))).toContain("FUNCTION DELETE makes room");
+    run("FUNCTION", "DELETE", "a");
+    expect(run("FUNCTION", "LOAD", library("i"))).toBe("$1\r\ni\r\n");
+  });
+});

@@ -1,0 +1,126 @@
+/** What is told of keys that go because of their time, or because memory is short. */
+import { beforeEach, describe, expect, it } from "vitest";
+import {
+  BatchBuilder,
+  BatchKind,
+  BatchReader,
+  NO_ORIGIN,
+} from "../../../src/engine/state-machine/batch.ts";
+import { applyEviction, applyExpiry } from "../../../src/engine/state-machine/removals-in-apply.ts";
+import { Evaluator } from "../commands/evaluator.ts";
+
+const BEGIN_MS = 1_800_000_000_000;
+
+let nowMs = BEGIN_MS;
+let told: string[] = [];
+let evaluator = new Evaluator({ nowMs: () => nowMs });
+
+beforeEach(() => {
+  nowMs = BEGIN_MS;
+  told = [];
+  evaluator = new Evaluator({ nowMs: () => nowMs });
+  evaluator.changes.hearer = {
+    listens: true,
+    keyChanged: (buffer, start, end) => told.push(`changed ${text(buffer, start, end)}`),
+    keyEvent: (buffer, start, end, _kind, event) =>
+      told.push(`${event} ${text(buffer, start, end)}`),
+    allChanged: () => told.push("all"),
+    stateReplaced: () => told.push("another state"),
+  };
+});
+
+function text(buffer: Uint8Array, start: number, end: number): string {
+  return Buffer.from(buffer.subarray(start, end)).toString("latin1");
+}
+
+/** Runs requests, and forgets what was told of them. */
+function given(...requests: readonly string[]): void {
+  run(...requests);
+  told = [];
+}
+
+function run(...requests: readonly string[]): void {
+  for (const request of requests) {
+    const words = request.split(" ");
+    const lines = words.map((word) => `$${word.length}\r\n${word}\r\n`);
+    evaluator.run(Buffer.from(`*${words.length}\r\n${lines.join("")}`));
+  }
+}
+
+function removals(kind: BatchKind, ...keys: readonly string[]): BatchReader {
+  const builder = new BatchBuilder(kind);
+  for (const key of keys) builder.add(Buffer.from(key), 0, key.length, 0);
+  const reader = new BatchReader();
+  expect(reader.open(builder.seal(NO_ORIGIN))).toBe(true);
+  return reader;
+}
+
+function sweep(...keys: readonly string[]): number {
+  const { keyspace, changes } = evaluator;
+  const reader = removals(BatchKind.Expiry, ...keys);
+  changes.takeExpiredCount();
+  applyExpiry(keyspace, reader, { timeMs: nowMs, changes });
+  return changes.takeExpiredCount();
+}
+
+describe("of a key whose time is up", () => {
+  it("is told once that it has expired, when the leader names it", () => {
+    given("SET k v PX 10", "SET other v");
+    nowMs += 11;
+    run("GET k");
+    expect(told).toEqual([]);
+    expect(sweep("k", "other", "never")).toBe(1);
+    expect(sweep("k")).toBe(0);
+    expect(told).toEqual(["changed k", "expired k"]);
+  });
+
+  it.each([
+    ["SET k w", ["new k", "changed k", "set k"]],
+    ["INCR k", ["new k", "changed k", "incrby k"]],
+    ["LPUSH k a", ["new k", "changed k", "lpush k"]],
+    ["HSET k f v", ["new k", "changed k", "hset k"]],
+    ["RENAME other k", ["new k", "changed other", "rename_from other", "changed k", "rename_to k"]],
+    ["DEL k", []],
+    ["LPUSHX k a", null],
+  ])("is told so when a write takes its place: %s", (request, then) => {
+    given("SET k v PX 10", "SET other v");
+    nowMs += 11;
+    run(request);
+    // What leaves it where it is leaves it to the leader.
+    expect(told).toEqual(then === null ? [] : ["changed k", "expired k", ...then]);
+    expect(sweep("k")).toBe(then === null ? 1 : 0);
+  });
+});
+
+describe("of fields whose time is up", () => {
+  it("is told that some have expired, and that the key is gone with the last", () => {
+    given("HSET some a 1 b 2", "HPEXPIRE some 10 FIELDS 1 a");
+    given("HSET all a 1 b 2", "HPEXPIRE all 10 FIELDS 2 a b");
+    nowMs += 11;
+    sweep("some", "all", "some");
+    expect(told).toEqual([
+      "changed some",
+      "hexpired some",
+      "changed all",
+      "hexpired all",
+      "del all",
+    ]);
+  });
+
+  it("is told before what a write does to their hash", () => {
+    given("HSET h a 1", "HPEXPIRE h 10 FIELDS 1 a");
+    nowMs += 11;
+    run("HSET h b 2");
+    expect(told).toEqual(["changed h", "hexpired h", "del h", "new h", "changed h", "hset h"]);
+  });
+});
+
+it("of keys that go because memory is short is told that they were evicted", () => {
+  given("SET k v", "SET old v PX 10");
+  nowMs += 11;
+  const { keyspace, changes } = evaluator;
+  const reader = removals(BatchKind.Eviction, "k", "old", "never");
+  const options = { policy: "allkeys-lru", timeMs: nowMs, changes } as const;
+  expect(applyEviction(keyspace, reader, options)).toBe(1);
+  expect(told).toEqual(["changed k", "evicted k", "changed old", "expired old"]);
+});

@@ -1,0 +1,193 @@
+/** Long lines of clients of three nodes: who is served when, and how much is looked at for it. */
+import { createHash } from "node:crypto";
+import { EntryKind } from "@ferrite/raft";
+import { expect, it, vi } from "vitest";
+import { createCommandTable } from "../../../src/engine/commands/all-commands.ts";
+import { encodeRequest } from "../../../src/engine/resp/multibulk.ts";
+import { accessPorts } from "../../../src/app/startup/access-ports.ts";
+import type { ApplyListener } from "../../../src/engine/state-machine/apply-listener.ts";
+import {
+  BatchBuilder,
+  BatchKind,
+  NODE_ACTOR_ID,
+  stamp,
+} from "../../../src/engine/state-machine/batch.ts";
+import { StateMachine } from "../../../src/engine/state-machine/state-machine.ts";
+import type { Waiter } from "../../../src/engine/state-machine/waiter.ts";
+import { SERVED_AT_ONCE_MIN } from "../../../src/engine/state-machine/apply-pace.ts";
+import { encodeCancel, encodeClaim } from "../../../src/engine/state-machine/waiting-writes.ts";
+import { mixedNumber } from "../../../src/engine/vectors/mixed-number.ts";
+
+const commands = createCommandTable();
+const NODES = ["a", "b", "c"].map((name) => name.repeat(16));
+const CREATE = "XGROUP CREATE s g $ MKSTREAM";
+
+class Lines {
+  readonly machine: StateMachine = new StateMachine({
+    commands,
+    access: accessPorts(commands),
+    hashSeed: 1,
+    configuration: { voters: ["a"], votersOutgoing: [], learners: [], learnersNext: [] },
+    members: [],
+  });
+  /** Ids of waiters. */
+  readonly served: number[] = [];
+  readonly offered: number[] = [];
+  timeMs = 1000;
+
+  constructor() {
+    this.machine.members.raise(7, "1.2.3");
+  }
+
+  of(node: string): readonly Waiter[] {
+    return [...this.machine.waiting.clients.all()].filter((waiter) => waiter.node === node);
+  }
+
+  /** One entry: commands of clients, and the node's own records. It is interrupted wherever it can be; returns how often. */
+  apply(node: string, records: readonly (string | Buffer)[]): number {
+    const { machine, timeMs } = this;
+    const builder = new BatchBuilder(BatchKind.Commands);
+    for (const record of records) {
+      const bytes = typeof record === "string" ? encodeRequest(record.split(" ")) : record;
+      builder.add(bytes, 0, bytes.length, bytes === record ? NODE_ACTOR_ID : 0);
+    }
+    const sequence = machine.sessions.sequenceOf(node, 1) + 1;
+    const nodeBytes = Buffer.from(node);
+    const data = builder.seal({ nodeBytes, incarnation: 1, sequence, aclRevision: 0 });
+    stamp(data, { timeMs, seed: 1 });
+    const entry = { index: machine.appliedIndex + 1, term: 1, kind: EntryKind.Normal, data };
+    const listener: ApplyListener = {
+      batch: () => null,
+      commandThrew: (name) => expect.unreachable(name),
+      expired: () => undefined,
+      usersChanged: () => undefined,
+      membersChanged: () => undefined,
+      waiting: {
+        beginAnswer: () => null,
+        endAnswer: ({ id }) => void this.served.push(id),
+        offered: ({ id }) => void this.offered.push(id),
+        dropped: () => undefined,
+      },
+    };
+    let pauses = -1;
+    for (; machine.appliedIndex < entry.index; pauses++) {
+      machine.apply(entry, listener, { isOver: () => true });
+      expect(machine.keyspace.database).toBe(0);
+    }
+    return pauses;
+  }
+}
+
+it.each([
+  ["BLPOP l 0", "RPUSH l x"],
+  ["BZPOPMIN z 0", "ZADD z 0 #"],
+  ["XREADGROUP GROUP g c COUNT 1 BLOCK 0 STREAMS s >", "XADD s * f v"],
+])("a burst for many who wait by %s takes a few looks for each", (take, give) => {
+  const ids = Array.from({ length: 300 }, (_, at) => at + 1);
+  const lines = new Lines();
+  lines.apply(NODES[0], [CREATE]);
+  for (const id of ids) lines.apply(NODES[id % 3], [take]);
+  const looks = vi.spyOn(lines.machine.keyspace, "find");
+  lines.apply(
+    NODES[0],
+    ids.map((id) => give.replace("#", `${id}`)),
+  );
+  expect(lines.offered).toEqual(ids.filter((id) => id % 3 !== 0));
+  for (const node of NODES.slice(1)) {
+    lines.apply(
+      node,
+      lines.of(node).map((waiter) => encodeClaim(waiter, 0)),
+    );
+  }
+  expect(lines.served).toEqual(ids);
+  expect(looks.mock.calls.length).toBeLessThan(20 * ids.length);
+});
+
+it("a burst for many groups of one stream takes a few looks for each", () => {
+  const ids = Array.from({ length: 200 }, (_, at) => at + 1);
+  const lines = new Lines();
+  const takes = ids.map((id) => `XREADGROUP GROUP ${id} c COUNT 1 BLOCK 0 STREAMS s >`);
+  lines.apply(
+    NODES[0],
+    ids.map((id) => `XGROUP CREATE s ${id} $ MKSTREAM`),
+  );
+  const looks = vi.spyOn(lines.machine.keyspace, "find");
+  lines.apply(NODES[1], takes);
+  lines.apply(
+    NODES[0],
+    ids.map(() => "XADD s * f v"),
+  );
+  lines.apply(
+    NODES[1],
+    lines.of(NODES[1]).map((waiter) => encodeClaim(waiter, 0)),
+  );
+  expect(lines.served).toEqual(ids);
+  expect(looks.mock.calls.length).toBeLessThan(20 * ids.length);
+});
+
+it("very many whom one command wakes are served in several turns, and before the next command", () => {
+  const ids = Array.from({ length: 2 * SERVED_AT_ONCE_MIN + 1 }, (_, at) => at + 1);
+  for (const behind of [[], ["DEL l"]]) {
+    const lines = new Lines();
+    lines.apply(
+      NODES[0],
+      ids.map(() => "BLPOP l 0"),
+    );
+    expect(lines.apply(NODES[0], [`RPUSH l ${ids.join(" ")}`, ...behind])).toBe(2);
+    expect(lines.served).toEqual(ids);
+  }
+});
+
+const MIXED = [
+  "BLPOP l m l 0",
+  "BLMOVE m l LEFT LEFT 0",
+  "BLMPOP 0 1 l LEFT COUNT 2",
+  "BZPOPMIN m 0",
+  "RPUSH l x x",
+  "RPUSH m x",
+  "LPOP l 2",
+  "ZADD m 1 x 2 y",
+  ...[1, 1, 2, 0].map((count) => `XREADGROUP GROUP g c COUNT ${count} BLOCK 0 STREAMS s >`),
+  ...Array<string>(8).fill("XADD s * f v"),
+  "XREADGROUP GROUP g c COUNT 2 STREAMS s >",
+  "XTRIM s MAXLEN 3",
+  CREATE,
+  "XGROUP CREATE s h 0 MKSTREAM",
+  "XREADGROUP GROUP h c BLOCK 0 STREAMS s >",
+  "XREADGROUP GROUP h c COUNT 5 BLOCK 0 STREAMS s >",
+];
+const SELDOM = [
+  "DEL s l m",
+  "XGROUP SETID s g 0",
+  "XGROUP SETID s h 0",
+  "XGROUP SETID s h $",
+  "XGROUP DESTROY s h",
+  "COPY s t REPLACE",
+  "RENAME t s",
+  "SWAPDB 0 1",
+  "PEXPIRE s 50",
+];
+
+// As the release of feature level 7 has it. Members that serve otherwise come to another state: that takes a new level.
+it("the same clients are served, offered something and taken for present", () => {
+  let draws = 0;
+  const draw = (count: number): number => mixedNumber(++draws) % count;
+  const lines = new Lines();
+  const hash = createHash("sha256");
+  for (let entry = 1; entry <= 3000; entry++) {
+    const node = NODES[draw(3)];
+    const own = lines.of(node);
+    const records = Array.from({ length: 1 + draw(30) }, () => {
+      if (draw(60) === 0) return SELDOM[draw(SELDOM.length)];
+      if (own.length === 0 || draw(6) > 0) return MIXED[draw(MIXED.length)];
+      const waiter = own[draw(own.length)];
+      return draw(2) === 0 ? encodeCancel(waiter.id) : encodeClaim(waiter, 0);
+    });
+    lines.timeMs += draw(80);
+    lines.apply(node, records);
+    const offered = [...new Set(lines.offered.splice(0))];
+    hash.update(JSON.stringify([offered, lines.machine.waiting.clients.record()]));
+  }
+  expect(lines.served.length).toBeGreaterThan(5000);
+  expect(hash.update(lines.served.join()).digest("hex").slice(0, 16)).toBe("82d34170347a0373");
+});

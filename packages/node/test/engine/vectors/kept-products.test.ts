@@ -1,0 +1,53 @@
+import { assert, constantFrom, integer, property } from "fast-check";
+import { expect, it } from "vitest";
+import { KeptProducts } from "../../../src/engine/vectors/kept-products.ts";
+
+const compiled = new KeptProducts();
+const plain = new KeptProducts(true);
+
+/** Bytes that look like chance, from a seed. */
+function bytesOf(length: number, seed: number): Uint8Array {
+  let state = seed;
+  return Uint8Array.from({ length }, () => {
+    state = (Math.imul(state, 1_664_525) + 1_013_904_223) >>> 0;
+    return state >>> 24;
+  });
+}
+
+function floatsOf(length: number, seed: number): Uint8Array {
+  const numbers = Float32Array.from(bytesOf(length, seed), (byte) => (byte - 127.3) / 1000);
+  return new Uint8Array(numbers.buffer);
+}
+
+it("Products by WebAssembly and without it are the same, to the last bit", () => {
+  const lengths = constantFrom(1, 3, 7, 8, 15, 16, 17, 31, 33, 40, 384, 1000, 65_536);
+  const check = property(
+    lengths,
+    integer({ min: 0, max: 2000 }),
+    integer({ min: 1 }),
+    (length, offset, seed) => {
+      const found = [compiled, plain].map((products) => {
+        products.rows.set(bytesOf(2000, seed + 2));
+        products.setQuery(bytesOf(length, seed));
+        products.rows.set(bytesOf(length, seed + 1), offset);
+        const ofBytes = products.ofBytes(offset, length);
+        products.setQuery(floatsOf(length, seed));
+        products.rows.set(floatsOf(length, seed + 1), offset);
+        return [ofBytes, products.ofFloats(offset, length)];
+      });
+      expect(found[0]).toEqual(found[1]);
+    },
+  );
+  expect(() => assert(check, { numRuns: 150 })).not.toThrow();
+});
+
+it("Products are those that one finds by hand", () => {
+  for (const products of [compiled, plain]) {
+    products.setQuery(Uint8Array.of(1, 0xff, 0x81));
+    products.rows.set([9, 2, 3, 0x81, 77], 0);
+    expect(products.ofBytes(1, 3)).toBe(2 - 3 + 127 * 127);
+    products.setQuery(new Uint8Array(Float32Array.of(0.5, -2).buffer));
+    products.rows.set(new Uint8Array(Float32Array.of(4, 0.25).buffer), 3);
+    expect(products.ofFloats(3, 2)).toBe(1.5);
+  }
+});

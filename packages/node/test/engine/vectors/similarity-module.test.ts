@@ -1,0 +1,39 @@
+import { readFileSync, writeFileSync } from "node:fs";
+import { fileURLToPath } from "node:url";
+
+import { expect, test } from "vitest";
+import openToolkit from "wabt";
+
+const sources = new URL("../../../src/", import.meta.url);
+const MODULES = [
+  "engine/vectors/similarity",
+  "engine/vectors/kept-products",
+  "server/http/semantic-cache/number-list",
+];
+
+/** The text of `<name>-module.ts`, from what `<name>.wat` is assembled to. */
+async function assembledModule(path: string): Promise<string> {
+  const toolkit = await openToolkit();
+  const text = readFileSync(new URL(`${path}.wat`, sources), "utf8");
+  const name = path.slice(path.lastIndexOf("/") + 1);
+  const features = { simd: true, relaxed_simd: true };
+  const { buffer } = toolkit.parseWat(`${name}.wat`, text, features).toBinary({});
+  const lines = Buffer.from(buffer)
+    .toString("base64")
+    .match(/.{1,90}/g)!;
+  const constant = `${name.replaceAll("-", "_").toUpperCase()}_MODULE`;
+  return [
+    `/** \`${name}.wat\`, assembled by its test: REWRITE=1 writes this file anew. */`,
+    `export const ${constant}: string = [`,
+    ...lines.map((line) => `  "${line}",`),
+    '].join("");',
+    "",
+  ].join("\n");
+}
+
+test.each(MODULES)("the module %s is what its text says", async (path) => {
+  const file = fileURLToPath(new URL(`${path}-module.ts`, sources));
+  const module = await assembledModule(path);
+  if (process.env["REWRITE"] === "1") writeFileSync(file, module);
+  expect(readFileSync(file, "utf8")).toBe(module);
+});

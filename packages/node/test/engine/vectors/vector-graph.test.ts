@@ -1,0 +1,89 @@
+import { beforeAll, expect, test } from "vitest";
+
+import { VectorSpace } from "../../../src/engine/vectors/vector-space.ts";
+import { ExactSpace } from "./exact-space.ts";
+import { RandomVectors } from "./random-vectors.ts";
+
+const DIMENSIONS = 64;
+const COUNT = 1200;
+const random = new RandomVectors(DIMENSIONS, 40, 1);
+const space = new VectorSpace(DIMENSIONS, 60);
+const exact = new ExactSpace();
+
+beforeAll(() => {
+  for (let id = 0; id < COUNT; id++) add(id);
+});
+
+function add(id: number): void {
+  const vector = random.next();
+  exact.vectors.set(id, vector);
+  space.add(id, vector);
+}
+
+function remove(id: number): void {
+  exact.vectors.delete(id);
+  expect(space.remove(id)).toBe(true);
+}
+
+/** Of 50 searches, how many find the very nearest among 16, and among its rivals. */
+function searchesThatFind(): number {
+  return Array.from({ length: 50 }, () => random.next()).filter((query) => {
+    const [best] = exact.nearest(query);
+    const searches = [space.nearest(query, 16), space.rivals(query, 16)];
+    return searches.every((found) => found.some(({ id }) => id === best.id));
+  }).length;
+}
+
+test("a graph finds the nearest", () => {
+  expect(searchesThatFind()).toBeGreaterThanOrEqual(49);
+});
+
+test("who is far ahead has no rivals", () => {
+  for (let id = 0; id < COUNT; id += 100) {
+    expect(space.rivals(exact.vectors.get(id)!, 16).map((found) => found.id)).toEqual([id]);
+  }
+});
+
+test("removed vectors hide nobody, before they are put in order and after", () => {
+  for (let id = 0; id < COUNT; id += 2) remove(id);
+  expect(searchesThatFind()).toBeGreaterThanOrEqual(49);
+  while (space.work());
+  expect(searchesThatFind()).toBeGreaterThanOrEqual(49);
+});
+
+test("their memory serves others", () => {
+  const before = space.usedBytes;
+  for (let id = 0; id < COUNT; id += 2) add(id);
+  while (space.work());
+  expect(space.usedBytes).toBeLessThan(before * 1.2);
+  expect(searchesThatFind()).toBeGreaterThanOrEqual(49);
+});
+
+test("when most have gone, so has the memory", () => {
+  const before = space.usedBytes;
+  for (let id = 0; id < COUNT; id++) if (id % 40 !== 0) remove(id);
+  while (space.work());
+  expect(space.usedBytes).toBeLessThan(before / 10);
+  expect(searchesThatFind()).toBe(50);
+});
+
+test.each([
+  ["whose landmarks are a graph too", 64, 8000],
+  ["of long vectors, whose walks end sooner", 1536, 1200],
+])(
+  "a graph %s finds the nearest",
+  (_, dimensions, count) => {
+    const vectors = new RandomVectors(dimensions, 10, 2);
+    const [graph, all] = [new VectorSpace(dimensions, 4), new ExactSpace()];
+    for (let id = 0; id < count; id++) {
+      all.vectors.set(id, vectors.next());
+      graph.add(id, all.vectors.get(id)!);
+    }
+    const missed = Array.from({ length: 50 }, () => vectors.next()).filter((query) => {
+      const [best] = all.nearest(query);
+      return !graph.rivals(query, 16).some(({ id }) => id === best.id);
+    });
+    expect(missed).toHaveLength(0);
+  },
+  60_000,
+);

@@ -1,0 +1,95 @@
+import { describe, expect, test } from "vitest";
+import { gzipSync } from "node:zlib";
+import { decodeAsciiForm, decodeText, TextFileError } from "../../../src/platform/files/index.ts";
+
+const TEXT = "requirepass schön-geheim\nmaxclients 777\n";
+const FILE = "/etc/ferrite.conf";
+
+function utf16be(text: string): Buffer {
+  return Buffer.from(text, "utf16le").swap16();
+}
+
+function utf32(text: string): Buffer {
+  return Buffer.concat(Array.from(text, (each) => Buffer.from([each.charCodeAt(0), 0, 0, 0])));
+}
+
+function problemOf(work: () => unknown): TextFileError {
+  try {
+    work();
+  } catch (error) {
+    if (error instanceof TextFileError) return error;
+    throw error;
+  }
+  throw new Error("it was taken");
+}
+
+describe("The same text comes out of every form that editors and shells save", () => {
+  test.each<[string, Buffer]>([
+    ["UTF-8", Buffer.from(TEXT)],
+    ["UTF-8 with a mark (Notepad, Excel)", Buffer.from(`\ufeff${TEXT}`)],
+    ["Windows line ends", Buffer.from(TEXT.replaceAll("\n", "\r\n"))],
+    ["line ends of old Macs", Buffer.from(TEXT.replaceAll("\n", "\r"))],
+    ["UTF-16LE with a mark (> of PowerShell)", Buffer.from(`\ufeff${TEXT}`, "utf16le")],
+    [
+      "the same with Windows line ends",
+      Buffer.from(`\ufeff${TEXT}`.replaceAll("\n", "\r\n"), "utf16le"),
+    ],
+    ["UTF-16BE with a mark", utf16be(`\ufeff${TEXT}`)],
+    ["UTF-16LE without a mark", Buffer.from(TEXT, "utf16le")],
+    ["UTF-16BE without a mark", utf16be(TEXT)],
+    [
+      "two files joined, each with its mark",
+      Buffer.from(`\ufeff${TEXT.replace("\n", "\r\n\ufeff")}`),
+    ],
+    ["joined by copy a+b of Windows", Buffer.from(`${TEXT}\x1a`)],
+  ])("%s", (_form, bytes) => {
+    expect(decodeText(bytes, FILE)).toBe(TEXT);
+    expect(decodeAsciiForm(bytes, FILE)).toBe(TEXT);
+  });
+});
+
+describe("What is no text, or in an encoding that would be guessed at, is refused by its name", () => {
+  test.each<[string, Buffer, string, number | null]>([
+    ["Windows-1252", Buffer.from(`a 1\r\n${TEXT}`, "latin1"), "line 2 is in Windows-1252", 2],
+    ["UTF-32", Buffer.concat([Buffer.from("fffe0000", "hex"), utf32("a b")]), "UTF-32", null],
+    ["UTF-32 without a mark", utf32(TEXT), "UTF-32", null],
+    ["a null byte", Buffer.from("a 1\nb 2\0\nc 3\n"), "null byte in line 2", 2],
+    [
+      "UTF-16 behind another text (>> of PowerShell)",
+      Buffer.concat([Buffer.from(`${TEXT}${TEXT}${TEXT}`), Buffer.from("port 1\r\n", "utf16le")]),
+      "null byte in line 7",
+      7,
+    ],
+    [
+      "UTF-16 that is cut off",
+      Buffer.from(`\ufeff${TEXT}`, "utf16le").subarray(0, -1),
+      "cut off",
+      null,
+    ],
+    ["a gzip archive", gzipSync(TEXT), "gzip", null],
+    ["a bzip2 archive", Buffer.from("425a6839314159265359", "hex"), "bzip2", null],
+    ["a Word document", Buffer.from("504b0304140006", "hex"), "Word", null],
+    ["a PDF", Buffer.from("%PDF-1.7\n"), "PDF", null],
+    ["rich text of WordPad", Buffer.from("{\\rtf1\\ansi port 1}"), "rich text", null],
+    ["a web page", Buffer.from("\n<!DOCTYPE html><html>"), "web page", null],
+    ["a PKCS#12 file", Buffer.from("308209a1020103308209", "hex"), "PKCS#12", null],
+    ["a certificate in DER", Buffer.from("308203a1308202", "hex"), "DER", null],
+    ["random bytes", Buffer.from("0a91c3f00511ff", "hex"), "no text", 2],
+  ])("%s", (_form, bytes, reason, line) => {
+    const problem = problemOf(() => decodeText(bytes, FILE));
+    expect(problem.message).toMatch(/^\/etc\/ferrite\.conf (?:is|holds|begins) .+; (?:save|name) /);
+    expect(problem.reason).toContain(reason);
+    expect(problem.line).toBe(line);
+    expect(problem.message).not.toContain("geheim");
+  });
+});
+
+test("An empty file is an empty text", () => {
+  expect(decodeText(Buffer.alloc(0), FILE)).toBe("");
+});
+
+test("Comments of a PEM file may be in any encoding", () => {
+  expect(decodeAsciiForm(Buffer.from("Autorit\xe9\r\n-----", "latin1"), FILE)).toBe(
+    "Autorité\n-----",
+  );
+});

@@ -1,0 +1,65 @@
+import { describe, expect, test } from "vitest";
+import { readNewSecret, readSecret, TextFileError } from "../../../src/platform/files/index.ts";
+
+const SECRET = "s3cret wörd";
+const FILE = "/run/secrets/password";
+
+describe("A secret is the same however its file was saved", () => {
+  test.each<[string, string, BufferEncoding]>([
+    ["without a line end", SECRET, "utf8"],
+    ["with one", `${SECRET}\n`, "utf8"],
+    ["with that of Windows", `${SECRET}\r\n`, "utf8"],
+    ["with empty lines behind it", `${SECRET}\n\n  \n`, "utf8"],
+    ["with that of old Macs", `${SECRET}\r`, "utf8"],
+    ["with a byte order mark", `\ufeff${SECRET}\r\n`, "utf8"],
+    ["in UTF-16", `\ufeff${SECRET}\r\n`, "utf16le"],
+  ])("%s", (_form, text, encoding) => {
+    const bytes = Buffer.from(text, encoding);
+    expect(readNewSecret(bytes, FILE)).toBe(SECRET);
+    expect(bytes.every((byte) => byte === 0)).toBe(true);
+  });
+});
+
+test("A secret may begin as archives and documents do", () => {
+  for (const secret of ["BZhx8Qm4", "PKcs12", "%PDF-ish", "7z", "Rar!", "0\u0301", "<htm"]) {
+    expect(readNewSecret(Buffer.from(`${secret}\n`), FILE)).toBe(secret);
+  }
+});
+
+describe("A file that holds no secret is refused", () => {
+  test.each([
+    ["an empty one", "", "is empty"],
+    ["a line end only", "\r\n", "is empty"],
+    ["an empty first line", `\n${SECRET}\n`, "more than one line"],
+    ["blanks", " \t \n", "nothing but blanks"],
+    ["two lines", `${SECRET}\nmore\n`, "more than one line"],
+  ])("%s", (_form, text, reason) => {
+    const bytes = Buffer.from(text);
+    expect(() => readSecret(bytes, FILE)).toThrow(`${FILE} `);
+    expect(() => readSecret(Buffer.from(text), FILE)).toThrow(reason);
+    expect(bytes.every((byte) => byte === 0)).toBe(true);
+  });
+});
+
+describe("What was most likely not meant is refused in a new secret and told of an old one", () => {
+  test.each([
+    ["quotes", `"${SECRET}"`, "quotes"],
+    ["quotes of a word processor", `\u201c${SECRET}\u201d`, "quotes"],
+    ["the blank of `echo secret > file`", `${SECRET} `, "blank"],
+    ["a tab of a spreadsheet", `bob\t${SECRET}`, "tab"],
+    ["an escape of a terminal", `\x1b[200~${SECRET}`, "control character"],
+    ["a zero-width space of a web page", `s3cret\u200bwörd`, "invisible"],
+  ])("%s", (_form, text, reason) => {
+    const { text: kept, doubt } = readSecret(Buffer.from(`${text}\n`), FILE);
+    expect(kept).toBe(text);
+    expect(doubt?.reason).toContain(reason);
+    const refused = (): string => readNewSecret(Buffer.from(`${text}\n`), FILE);
+    expect(refused).toThrow(TextFileError);
+    expect(refused).toThrow(reason);
+    expect(refused).not.toThrow("s3cret");
+  });
+
+  test("Quotes within a secret are its own", () => {
+    expect(readNewSecret(Buffer.from(`it's "so"\n`), FILE)).toBe(`it's "so"`);
+  });
+});

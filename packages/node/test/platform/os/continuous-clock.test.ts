@@ -1,0 +1,95 @@
+import { beforeEach, describe, expect, it } from "vitest";
+import {
+  BOOT_CLOCK_STEP_MS,
+  ContinuousClock,
+  machineTime,
+} from "../../../src/platform/os/continuous-clock.ts";
+
+/** What is lost of the first suspension: both readings of the clock since boot are cut. */
+const LOST_MS_MAX = 2 * BOOT_CLOCK_STEP_MS;
+const MINUTE_MS = 60_000;
+
+let runningMs: number;
+let sleptMs: number;
+let wallSetMs: number;
+let bootLooks: number;
+let suspensions: number[];
+let clock: ContinuousClock;
+
+beforeEach(() => {
+  runningMs = 5000.25;
+  sleptMs = 0;
+  wallSetMs = 1_700_000_000_000;
+  suspensions = [];
+  clock = new ContinuousClock(
+    {
+      wallMs: () => Math.floor(wallSetMs + runningMs + sleptMs),
+      runningMs: () => runningMs,
+      sinceBootMs: () => {
+        bootLooks++;
+        const sinceBootMs = 987_654 + runningMs + sleptMs;
+        return sinceBootMs - (sinceBootMs % BOOT_CLOCK_STEP_MS);
+      },
+    },
+    (ms) => void suspensions.push(ms),
+  );
+  bootLooks = 0;
+});
+
+describe("the continuous clock", () => {
+  it("goes as the monotonic clock does while the machine is awake, and never asks for the time since boot", () => {
+    for (let look = 0; look < 1000; look++) {
+      runningMs += 7.3;
+      expect(clock.checkedMs()).toBe(runningMs);
+      expect(clock.monotonicMs()).toBe(runningMs);
+    }
+    expect(bootLooks).toBe(0);
+  });
+
+  it("counts each suspension as soon as it is looked at, and at most two steps too little in all", () => {
+    for (let night = 1; night <= 5; night++) {
+      sleptMs += MINUTE_MS;
+      const missingMs = runningMs + sleptMs - clock.checkedMs();
+      expect(missingMs).toBeGreaterThanOrEqual(0);
+      expect(missingMs).toBeLessThanOrEqual(LOST_MS_MAX);
+      expect(clock.monotonicMs()).toBe(clock.checkedMs());
+      expect(suspensions).toHaveLength(night);
+      runningMs += 1234.5;
+    }
+    expect(suspensions[0]).toBeCloseTo(MINUTE_MS, -2);
+  });
+
+  it("does not follow a wall clock that is set, ahead or back", () => {
+    for (const jumpMs of [3_600_000, -7_200_000, 40]) {
+      wallSetMs += jumpMs;
+      expect(clock.checkedMs()).toBe(runningMs);
+    }
+    expect(suspensions).toEqual([]);
+    expect(clock.nowMs()).toBe(Math.floor(wallSetMs + runningMs));
+  });
+
+  it("tells a suspension from a wall clock that is set in the same moment", () => {
+    sleptMs += MINUTE_MS;
+    wallSetMs += 3_600_000;
+    expect(clock.checkedMs() - runningMs).toBeCloseTo(MINUTE_MS, -2);
+  });
+
+  it("has sources on this machine that agree on how time passes", async () => {
+    // The process may stand still between two readings, so the running clock is read around the others.
+    const read = (): number[] => [
+      machineTime.runningMs(),
+      machineTime.sinceBootMs(),
+      machineTime.wallMs(),
+      machineTime.runningMs(),
+    ];
+    const before = read();
+    await new Promise((resolve) => setTimeout(resolve, 50));
+    const after = read();
+    const [, sinceBoot, wall] = after.map((ms, at) => ms - before[at]);
+    const [runningMin, runningMax] = [after[0] - before[3], after[3] - before[0]];
+    expect(runningMin).toBeGreaterThan(45);
+    expect(sinceBoot).toBeGreaterThan(runningMin - 1000);
+    expect(sinceBoot).toBeLessThan(runningMax + 1000);
+    expect(wall).toBeLessThan(runningMax + 1000);
+  });
+});

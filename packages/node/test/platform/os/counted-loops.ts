@@ -1,0 +1,47 @@
+/** Event loops whose clocks count how often they are looked at: a slice ends at the same step, however busy the machine is. */
+import {
+  eventLoop,
+  type EventLoop,
+  type PlannedCall,
+} from "../../../src/platform/os/event-loop.ts";
+
+/** Each look at the clock takes `lookMs`; turns and timers are the system's. */
+export function countedLoop(lookMs = 1 / 256): EventLoop {
+  let looks = 0;
+  return { ...eventLoop, nowMs: () => ++looks * lookMs };
+}
+
+/** Each look at the clock takes a millisecond, and what is planned waits for `pass`. */
+export class SlowLoop implements EventLoop {
+  time = 0;
+  turns = 0;
+  readonly planned: { readonly atMs: number; readonly run: () => void }[] = [];
+
+  nowMs(): number {
+    return ++this.time;
+  }
+
+  soon(run: () => void): void {
+    setImmediate(() => {
+      this.turns++;
+      run();
+    });
+  }
+
+  after(delayMs: number, run: () => void): PlannedCall {
+    const call = { atMs: this.time + delayMs, run };
+    this.planned.push(call);
+    const close = (): void => {
+      if (this.planned.includes(call)) this.planned.splice(this.planned.indexOf(call), 1);
+    };
+    return { refresh: () => undefined, close };
+  }
+
+  /** Lets time pass, and runs what was planned until then. */
+  pass(milliseconds: number): void {
+    this.time += milliseconds;
+    const due = this.planned.filter(({ atMs }) => atMs <= this.time);
+    for (const call of due) this.planned.splice(this.planned.indexOf(call), 1);
+    for (const { run } of due) run();
+  }
+}

@@ -1,0 +1,134 @@
+/** Who is in the way of a node, and that a trial changes nothing. */
+import { spawn, type ChildProcess } from "node:child_process";
+import { once } from "node:events";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { createServer } from "node:net";
+import { tmpdir, userInfo } from "node:os";
+import { join } from "node:path";
+import { afterEach, describe, expect, it } from "vitest";
+import { listenProblem, mayLack, nextFreePort } from "../../../src/platform/os/listen-trial.ts";
+import { describeHolder, portHolder, socketHolder } from "../../../src/platform/os/port-holder.ts";
+import { socketPlace } from "../../../src/platform/os/socket-file.ts";
+
+const OWN_ADDRESS = "127.77.1.1";
+
+const cleanups: (() => unknown)[] = [];
+
+afterEach(async () => {
+  for (const cleanup of cleanups.splice(0).toReversed()) await cleanup();
+});
+
+function folder(): string {
+  const path = mkdtempSync(join(tmpdir(), "ferrite-machine-"));
+  cleanups.push(() => rmSync(path, { recursive: true, force: true }));
+  return path;
+}
+
+async function listening(at: { host: string } | { path: string }): Promise<number> {
+  const server = createServer();
+  await new Promise<void>((resolve) =>
+    server.listen("path" in at ? at : { port: 0, ...at }, resolve),
+  );
+  cleanups.push(() => server.close());
+  const address = server.address();
+  return typeof address === "object" && address !== null ? address.port : 0;
+}
+
+function wanted(port: number, ...hosts: string[]): Parameters<typeof listenProblem>[0] {
+  return { port, hosts, optionalHosts: [], ipv6Only: true };
+}
+
+describe("A trial to listen", () => {
+  it("succeeds on a port that is free, as often as it is made", async () => {
+    const port = await listening({ host: OWN_ADDRESS });
+    await cleanups.pop()?.();
+    for (let time = 0; time < 3; time++) {
+      expect(await listenProblem(wanted(port, OWN_ADDRESS))).toBeNull();
+    }
+  });
+
+  // An address where nobody else listens: a port that is free on ::1 may be somebody's on 127.0.0.1.
+  it.each([OWN_ADDRESS, "::1"])("names the address of %s that is taken", async (host) => {
+    const port = await listening({ host });
+    const problem = await listenProblem(wanted(port, OWN_ADDRESS, "::1"));
+    expect(problem).toMatchObject({ code: "EADDRINUSE", host, port });
+    const free = await nextFreePort(wanted(port, host), new Set([port + 1]));
+    expect(free).toBeGreaterThan(port + 1);
+  });
+
+  it("does without addresses that a machine may lack, and without no others", async () => {
+    expect(mayLack("::1", "EADDRNOTAVAIL", false)).toBe(true);
+    expect(mayLack("192.0.2.1", "EADDRNOTAVAIL", true)).toBe(true);
+    expect(mayLack("::1", "EADDRINUSE", true)).toBe(false);
+    expect(await listenProblem(wanted(1025, "192.0.2.1"))).toMatchObject({
+      code: "EADDRNOTAVAIL",
+      host: "192.0.2.1",
+    });
+  });
+
+  it("finds no port above the last one", async () => {
+    expect(await nextFreePort(wanted(65_535, "127.0.0.1"), new Set())).toBeNull();
+  });
+});
+
+describe("Who listens", () => {
+  it.each(["127.0.0.1", "::1", "0.0.0.0", "::"])("is found on %s", async (host) => {
+    const port = await listening({ host });
+    const asked = host.includes(":") ? "::1" : "127.0.0.1";
+    expect(portHolder(asked, port)).toMatchObject({
+      pid: process.pid,
+      user: userInfo().username,
+    });
+  });
+
+  it("is nobody on a port that is free", async () => {
+    const port = await listening({ host: "127.0.0.1" });
+    await cleanups.pop()?.();
+    expect(portHolder("127.0.0.1", port)).toBeNull();
+  });
+
+  it("is another process by the script it runs, and never by its arguments", async () => {
+    const script = join(folder(), "shop.cjs");
+    const code =
+      "require('net').createServer().listen(0, function () { console.log(this.address().port) })";
+    writeFileSync(script, code);
+    const started: ChildProcess[] = [];
+    cleanups.push(() => started.forEach((child) => child.kill("SIGKILL")));
+    const portOf = async (...args: string[]): Promise<number> => {
+      const child = spawn(process.execPath, args, { stdio: ["ignore", "pipe", "inherit"] });
+      started.push(child);
+      const [line] = (await once(child.stdout, "data")) as [Buffer];
+      return Number(line.toString());
+    };
+    const scriptPort = await portOf("--no-warnings", script, "secret");
+    expect(describeHolder(portHolder("127.0.0.1", scriptPort))).toBe(
+      `process ${started[0]?.pid} (node ${script})`,
+    );
+    const codePort = await portOf("-e", code, "secret");
+    expect(describeHolder(portHolder("127.0.0.1", codePort))).toBe(
+      `process ${started[1]?.pid} (node)`,
+    );
+  });
+
+  it("is told as far as it is known", () => {
+    const unknown = { pid: null, program: null, user: null };
+    expect(describeHolder(null)).toBe("another program");
+    expect(describeHolder(unknown)).toBe("another program");
+    expect(describeHolder({ ...unknown, user: "redis" })).toBe("a program of user redis");
+    expect(describeHolder({ ...unknown, pid: 7 })).toBe("process 7");
+  });
+});
+
+describe("The place of a Unix socket", () => {
+  it("is free, or taken by a process that is named", async () => {
+    const path = join(folder(), "a socket");
+    expect(await socketPlace(path)).toBe("free");
+    await listening({ path });
+    expect(socketHolder(path)).toMatchObject({ pid: process.pid });
+    expect(await socketPlace(path)).toEqual({
+      problem: expect.stringMatching(
+        new RegExp(`^process ${process.pid} \\(node.*\\) listens there already$`),
+      ) as string,
+    });
+  });
+});

@@ -1,0 +1,32 @@
+import * as fc from "fast-check";
+import { expect, it } from "vitest";
+import { OldestEntries } from "../../../src/platform/os/oldest-entries.ts";
+
+it("names the first key of a map, whatever is deleted, set again or cleared", () => {
+  const step = fc.tuple(fc.constantFrom("set", "set", "delete", "evict", "clear"), fc.nat(12));
+  fc.assert(
+    fc.property(fc.array(step, { minLength: 50 }), (steps) => {
+      const map = new Map<number, object>();
+      const oldest = new OldestEntries(map);
+      for (const [kind, key] of steps) {
+        map.delete(kind === "evict" ? (oldest.key() ?? key) : key);
+        if (kind === "set") map.set(key, {});
+        if (kind === "clear" && key === 0) map.clear();
+        expect(oldest.key()).toBe(map.keys().next().value);
+      }
+    }),
+  );
+});
+
+it("goes on behind those that it has taken at once", () => {
+  const keys = Array.from({ length: 3000 }, (_, key) => key);
+  const map = new Map(keys.map((key) => [key, {}]));
+  const oldest = new OldestEntries(map);
+  const evicted = keys.map(() => {
+    const key = oldest.key()!;
+    map.delete(key);
+    return key;
+  });
+  expect(evicted).toEqual(keys);
+  expect(oldest.key()).toBeUndefined();
+});

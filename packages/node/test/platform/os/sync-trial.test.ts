@@ -1,0 +1,42 @@
+import { mkdtempSync, readdirSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { expect, it, onTestFinished } from "vitest";
+import { ClockSteps } from "../../../src/platform/os/clock-steps.ts";
+import { trySync } from "../../../src/platform/os/sync-trial.ts";
+
+function temporaryDirectory(): string {
+  const directory = mkdtempSync(join(tmpdir(), "ferrite-sync-"));
+  onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
+  return directory;
+}
+
+it("measures how long the disk takes, and leaves nothing behind", async () => {
+  const directory = temporaryDirectory();
+  const trial = await trySync(directory);
+  expect(trial?.syncs).toBeGreaterThan(0);
+  expect(trial?.medianMs).toBeGreaterThan(0);
+  expect(trial?.slowestMs).toBeGreaterThanOrEqual(trial?.medianMs ?? Infinity);
+  expect(readdirSync(directory)).toEqual([]);
+});
+
+it("does not wait for a disk beyond its time, and fails where there can be no file", async () => {
+  expect(await trySync(temporaryDirectory(), 0)).toBeNull();
+  await expect(trySync("/proc/ferrite")).rejects.toMatchObject({ code: "ENOENT" });
+});
+
+it("tells by what the clock was set, and not that the machine slept or that reading takes time", () => {
+  const time = { wall: 1_700_000_000_000, boot: 50_000 };
+  const steps = new ClockSteps({ wallMs: () => time.wall, sinceBootMs: () => time.boot });
+  const pass = (durationMs: number): void => {
+    time.wall += durationMs;
+    time.boot += durationMs;
+  };
+  pass(3_600_000);
+  time.boot += 10;
+  expect(steps.sumMs()).toBe(0);
+  time.wall -= 90_000;
+  expect(steps.sumMs()).toBe(-90_010);
+  time.wall += 90_000;
+  expect(steps.sumMs()).toBe(0);
+});

@@ -1,0 +1,23 @@
+import { expect, it } from "vitest";
+import { derBlocks } from "../../../src/platform/tls/der-files.ts";
+import { octets, sequence } from "./der-maker.ts";
+
+it.each(["", "\n", "\r\n", "\x1a"])(
+  "blocks followed by %j are whole, whatever byte they end in",
+  (behind) => {
+    for (let last = 0; last < 256; last++) {
+      const block = sequence(octets(Buffer.of(last, last)));
+      const file = Buffer.concat([block, Buffer.from(behind)]);
+      expect(derBlocks(file)?.map(({ der }) => der)).toEqual([block]);
+      expect(derBlocks(Buffer.concat([file, file]))?.map(({ der }) => der)).toEqual([block, block]);
+    }
+  },
+);
+
+it("what is cut off, empty or followed by something else is none", () => {
+  const block = sequence(octets(Buffer.from("abc")));
+  const followed = Buffer.concat([block, Buffer.from("\nx")]);
+  for (const file of [block.subarray(0, -1), followed, Buffer.from("\n"), Buffer.alloc(0)]) {
+    expect(derBlocks(file)).toBeNull();
+  }
+});

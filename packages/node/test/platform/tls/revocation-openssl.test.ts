@@ -1,0 +1,158 @@
+/** Revocation lists as others write them, judged here and by `openssl verify -crl_check`. */
+import { X509Certificate } from "node:crypto";
+import { describe, expect, it } from "vitest";
+import { CertificateError } from "../../../src/platform/tls/errors.ts";
+import {
+  DAY_MS,
+  extension,
+  makeAuthority,
+  makeList,
+  makeNode,
+  reasonCode,
+} from "./certificate-maker.ts";
+import { CredentialWorld } from "./credential-world.ts";
+import {
+  attribute,
+  COMMON_NAME,
+  der,
+  integer,
+  nameOf,
+  printable,
+  sequence,
+  set,
+  utf8,
+} from "./der-maker.ts";
+import {
+  hasOpenssl,
+  opensslListNumber,
+  opensslVerdict,
+  type ListVerdict,
+} from "./openssl-verdict.ts";
+
+const ORGANIZATION = "2.5.4.10";
+const root = makeAuthority("", { subject: nameWith(utf8, "Example Org", "Example Root") });
+const leaf = makeNode("leaf", root);
+
+function nameWith(text: typeof utf8, organization: string, common: string): Buffer {
+  return sequence(
+    set(attribute(ORGANIZATION, text(organization))),
+    set(attribute(COMMON_NAME, text(common))),
+  );
+}
+
+function withEntry(extensions: Buffer): string {
+  return makeList(root, { revoked: [{ serial: leaf.serial, extensions }] });
+}
+
+/** What a node says that has only this list, and refuses where it knows none (tls-crl-stale). */
+async function verdict(list: string | Buffer): Promise<ListVerdict> {
+  const world = new CredentialWorld(root);
+  const files = { ...world.files, crlFile: world.write("ca.crl", list) };
+  try {
+    const credentials = await world.open("clients", { files, staleLists: "refuse" });
+    const chain = [new X509Certificate(leaf.der)];
+    const refusal = credentials.current().verify(chain, "client", Date.now());
+    if (refusal === null) return "good";
+    return refusal.reason === "revoked" ? "revoked" : "refused";
+  } catch (error) {
+    if (error instanceof CertificateError) return "refused";
+    throw error;
+  }
+}
+
+const CASES: readonly (readonly [string, ListVerdict, string])[] = [
+  ["with the authority's name as it is", "revoked", makeList(root, { revoked: [leaf.serial] })],
+  ["that does not name the certificate", "good", makeList(root, { revoked: [1n] })],
+  [
+    "with the name in strings of another kind, as Go writes it",
+    "revoked",
+    makeList(root, {
+      revoked: [leaf.serial],
+      issuerName: nameWith(printable, "Example Org", "Example Root"),
+    }),
+  ],
+  [
+    "with the name in other case and with other spaces",
+    "revoked",
+    makeList(root, {
+      revoked: [leaf.serial],
+      issuerName: nameWith(printable, "EXAMPLE org ", "example   root"),
+    }),
+  ],
+  [
+    "of an authority with nearly the same name",
+    "refused",
+    makeList(root, {
+      revoked: [leaf.serial],
+      issuerName: nameWith(printable, "Example Org", "ExampleRoot"),
+    }),
+  ],
+  ["with a reason", "revoked", withEntry(reasonCode(1))],
+  ["with the reason that takes a certificate off again", "good", withEntry(reasonCode(8))],
+  [
+    "with a critical extension in an entry that nobody knows",
+    "refused",
+    withEntry(extension("1.2.3.4", sequence(), true)),
+  ],
+  ["with two reasons", "revoked", withEntry(Buffer.concat([reasonCode(1), reasonCode(8)]))],
+];
+
+/** Releases of OpenSSL differ in whether they take it for a whole list. */
+const UNMARKED_CHANGES = makeList(root, {
+  number: 2,
+  extensions: [extension("2.5.29.27", integer(1))],
+});
+
+/** OpenSSL can read these, and who is on them for another authority is good for it. */
+const INDIRECT: readonly (readonly [string, string])[] = [true, false].map((isCritical) => {
+  const issuer = sequence(der(0xa4, nameOf("Other")));
+  return [`${isCritical}`, withEntry(extension("2.5.29.29", issuer, isCritical))];
+});
+
+const NUMBERS: readonly bigint[] = [
+  0n,
+  2n ** 31n - 1n,
+  2n ** 31n,
+  2n ** 32n,
+  2n ** 64n + 1n,
+  2n ** 159n - 1n,
+  2n ** 160n - 1n,
+];
+
+describe("A revocation list that others wrote (S35)", () => {
+  it.each(CASES)("%s: %s", async (_name, expected, list) => {
+    expect(await verdict(list)).toBe(expected);
+  });
+
+  it.skipIf(!hasOpenssl).each(CASES)("%s: %s, says OpenSSL, too", (_name, expected, list) => {
+    expect(opensslVerdict(root, leaf, list)).toBe(expected);
+  });
+
+  it("is refused when it has only the changes since another, though not marked as critical", async () => {
+    expect(await verdict(UNMARKED_CHANGES)).toBe("refused");
+  });
+
+  it.each(INDIRECT)("is refused with certificates of others, critical: %s", async (_name, list) => {
+    expect(await verdict(list)).toBe("refused");
+  });
+
+  it.each(NUMBERS)("tells its number, of up to twenty bytes: %s", async (number) => {
+    const list = makeList(root, { number, nextUpdateMs: Date.now() - 1000 });
+    const world = new CredentialWorld(root);
+    await world.open("peers", { files: { ...world.files, crlFile: world.write("ca.crl", list) } });
+    const told = world.eventsOf("expired").map(({ ending }) => ending.name);
+    expect(told).toEqual([`revocation list number ${number}`]);
+    if (hasOpenssl) expect(opensslListNumber(list)).toBe(number);
+  });
+
+  it("is the newer one of two from the same moment by a long number, too", async () => {
+    const thisUpdateMs = Date.now() - DAY_MS;
+    const [before, after] = [2n ** 64n, 2n ** 64n + 1n];
+    const lists = [
+      makeList(root, { thisUpdateMs, number: before }),
+      makeList(root, { thisUpdateMs, number: after, revoked: [leaf.serial] }),
+    ];
+    expect(await verdict(lists.join(""))).toBe("revoked");
+    expect(await verdict(lists.toReversed().join(""))).toBe("revoked");
+  });
+});

@@ -1,0 +1,155 @@
+/** Whatever happens to keys, the index says what a look through the whole keyspace would. */
+import * as fc from "fast-check";
+import { expect, test } from "vitest";
+import {
+  answerKey,
+  readAnswerKey,
+  type AnswerPlace,
+} from "../../../src/search/semantic-cache/answer-place.ts";
+import { readAnswer } from "../../../src/search/semantic-cache/answer-record.ts";
+import { plainQuestion } from "../../../src/search/semantic-cache/question.ts";
+import { cosine, hasDirection } from "../../../src/search/semantic-cache/similarity.ts";
+import { byteString } from "../../../src/engine/resp/byte-strings.ts";
+import { until } from "../../server/redis/support/until.ts";
+import { answerBytes, Book } from "./book.ts";
+import { LocalVectors } from "../worker/local-vectors.ts";
+
+const PLACES: readonly AnswerPlace[] = [
+  { model: "gpt", scope: "", conversation: "" },
+  { model: "gpt", scope: "shop", conversation: "" },
+];
+const QUESTIONS = ["What is it?", " what  IS it? ", "Why?"];
+
+const key = fc
+  .tuple(fc.constantFrom(...PLACES), fc.constantFrom("1", "2", "3", "4"))
+  .map(([place, id]) => answerKey(place, id));
+const embedding = fc.array(fc.integer({ min: -2, max: 2 }), { minLength: 2, maxLength: 3 });
+const value = fc
+  .tuple(embedding, fc.constantFrom(...QUESTIONS))
+  .map(([numbers, question]) => answerBytes(numbers, question));
+
+/** No place is searched without the thread; small ones, which grow out of it; all. */
+const nearMax = fc.constantFrom(0, 5, 1000);
+
+/** A command; or what else happens to a node, behind a "+". */
+type Step = readonly (string | Buffer)[];
+const step: fc.Arbitrary<Step> = fc.oneof(
+  { weight: 8, arbitrary: fc.tuple(fc.constant("SET"), key, value) },
+  fc.tuple(fc.constant("SET"), key, value, fc.constant("PX"), fc.constant("100")),
+  fc.tuple(fc.constant("RENAME"), key, key),
+  fc.tuple(fc.constant("COPY"), key, key, fc.constant("REPLACE")),
+  fc.tuple(fc.constant("SETRANGE"), key, fc.nat(50).map(String), fc.constant("\u0001")),
+  fc.tuple(fc.constant("PEXPIRE"), key, fc.constantFrom("-1", "50", "200")),
+  fc.tuple(fc.constantFrom("PERSIST", "DEL", "GETDEL"), key),
+  fc.tuple(fc.constantFrom("APPEND", "SET", "LPUSH"), key, fc.constant("no answer")),
+  fc.tuple(fc.constant("SUNIONSTORE"), key, fc.constant("set")),
+  fc.constant(["FLUSHALL"]),
+  fc.tuple(fc.constant("+restored"), key, key),
+  fc.constant(["+expired keys are removed"]),
+  fc.tuple(fc.constant("+milliseconds pass"), fc.nat(100).map(String)),
+  fc.array(fc.tuple(key, value)).map((keys) => ["+another state", ...keys.flat()]),
+);
+
+function take(book: Book, [name, ...words]: Step): void {
+  if (name === "+restored") restore(book, String(words[0]), String(words[1]));
+  else if (name === "+expired keys are removed") book.removeExpired();
+  else if (name === "+milliseconds pass") book.nowMs += Number(words[0]);
+  else if (name === "+another state") book.replaceState(words);
+  else book.run(name, ...words);
+}
+
+function restore(book: Book, from: string, to: string): void {
+  const dumped = book.run("DUMP", from);
+  // There is none.
+  if (dumped.toString("latin1") === "$-1\r\n") return;
+  const payload = Buffer.from(dumped.subarray(dumped.indexOf("\n") + 1, -2));
+  expect(book.run("RESTORE", to, "0", payload, "REPLACE").toString()).toBe("+OK\r\n");
+}
+
+/** All answers that are there, found without an index. */
+function stored({ keyspace, nowMs }: Book) {
+  const found: {
+    key: string;
+    place: AnswerPlace;
+    id: string;
+    numbers: Float32Array;
+    question: string;
+  }[] = [];
+  keyspace.forEach(nowMs, (ref) => {
+    const start = keyspace.keyStart(ref);
+    const name = byteString(keyspace.keyBuffer(ref), start, start + keyspace.keyLength(ref));
+    const names = readAnswerKey(name);
+    const at = keyspace.valueStart(ref);
+    const bytes = keyspace.valueBuffer(ref).subarray(at, at + keyspace.valueLength(ref));
+    const answer = names === null ? null : readAnswer(Buffer.from(bytes));
+    if (names === null || answer === null || !hasDirection(answer.embedding)) return;
+    const { embedding: numbers, question } = answer;
+    found.push({ key: name, ...names, numbers, question: plainQuestion(question) });
+  });
+  return found;
+}
+
+async function compare(book: Book, query: Float32Array, count: number): Promise<void> {
+  const { index } = book;
+  const all = stored(book);
+  for (const place of PLACES) {
+    const here = all.filter((answer) => answer.place.scope === place.scope);
+    const similar = here
+      .filter(({ numbers }) => numbers.length === query.length)
+      .map(({ key: name, id, numbers }) => ({ key: name, id, similarity: cosine(query, numbers) }))
+      .sort((one, other) => other.similarity - one.similarity);
+    const wanted = hasDirection(query) ? similar : [];
+    const nearest = await index.nearest(place, query, count);
+    // Of those that are equally near any may be named.
+    expect(nearest.map(({ similarity }) => similarity)).toEqual(
+      wanted.slice(0, count).map(({ similarity }) => similarity),
+    );
+    for (const found of nearest) expect(wanted).toContainEqual(found);
+    const within = await index.within(place, query, 0.5);
+    expect(new Set(within)).toEqual(new Set(wanted.filter(({ similarity }) => similarity >= 0.5)));
+    await index.ready();
+    for (const question of QUESTIONS) {
+      const asked = here.filter((answer) => answer.question === plainQuestion(question));
+      const newest = asked
+        .map(({ key: name }) => name)
+        .sort()
+        .at(-1);
+      expect(index.toQuestion(place, question)).toBe(newest ?? null);
+    }
+  }
+  for (const id of ["1", "2", "3", "4"]) {
+    const keys = all.filter((answer) => answer.id === id).map(({ key: name }) => name);
+    expect(keys.length === 0 ? [null] : keys).toContain(index.byId(id));
+  }
+  book.removeExpired();
+  await index.ready();
+  expect(index.count).toBe(all.length);
+  const places = [...index.places()];
+  const isOf = (place: AnswerPlace) => (answer: { place: AnswerPlace }) =>
+    answer.place.scope === place.scope;
+  const filled = PLACES.filter((place) => all.some(isOf(place)));
+  expect(new Set(places.map(({ place }) => place))).toEqual(new Set(filled));
+  for (const { place, count } of places) expect(count).toBe(all.filter(isOf(place)).length);
+}
+
+test("an index that follows its keyspace finds what is there, and nothing else", async () => {
+  const asked = fc.tuple(
+    fc.array(step, { maxLength: 8 }),
+    embedding,
+    fc.integer({ min: 1, max: 3 }),
+  );
+  await fc.assert(
+    fc.asyncProperty(fc.array(asked, { maxLength: 5 }), nearMax, async (rounds, nearNumbersMax) => {
+      const vectors = new LocalVectors();
+      const book = new Book({ startWorker: () => vectors.worker, limits: { nearNumbersMax } });
+      for (const [steps, query, count] of rounds) {
+        for (const words of steps) take(book, words);
+        await compare(book, Float32Array.from(query), count);
+      }
+      book.run("FLUSHALL");
+      await until(() => vectors.spaces.usedBytes === 0 && book.index.vectorBytes === 0);
+      await book.index.close();
+    }),
+    { numRuns: 100 },
+  );
+});

@@ -1,0 +1,109 @@
+/** The table against plain maps, with ids and questions that fall into the same trees, and more of them than its pieces hold. */
+import * as fc from "fast-check";
+import { expect, test } from "vitest";
+import { answerKey, placePrefix } from "../../../src/search/semantic-cache/answer-place.ts";
+import { AnswerTable } from "../../../src/search/semantic-cache/answer-table.ts";
+import { RowTrees } from "../../../src/search/semantic-cache/row-trees.ts";
+import { NO_ROW, WordRows } from "../../../src/search/semantic-cache/word-rows.ts";
+
+const PLACE = { model: "gpt", scope: "a:b", conversation: "" };
+
+const byRest = (one: number, other: number): number => (one % 5) - (other % 5);
+
+test("rows are found by their hash and in their order, however many have it, while trees are divided", () => {
+  const hash = fc.oneof(fc.nat(7), fc.nat(2 ** 31 - 1));
+  const change = fc.record({ hash, isRemoval: fc.constantFrom(false, false, true) });
+  fc.assert(
+    fc.property(fc.array(change, { maxLength: 200, size: "max" }), (changes) => {
+      const trees = new RowTrees(new WordRows(3), 0, byRest);
+      const byHash = new Map<number, Set<number>>();
+      for (const [index, { hash, isRemoval }] of changes.entries()) {
+        const rows = byHash.get(hash) ?? new Set();
+        byHash.set(hash, rows);
+        const [first] = rows;
+        if (isRemoval && first !== undefined) {
+          trees.remove(first);
+          rows.delete(first);
+        } else {
+          trees.add(index + 1, hash);
+          rows.add(index + 1);
+        }
+      }
+      for (const [hash, rows] of byHash) {
+        const found = new Set<number>();
+        for (let row = trees.first(hash); row !== NO_ROW; row = trees.after(row)) found.add(row);
+        expect([...found]).toEqual([...rows].toSorted(byRest));
+      }
+    }),
+  );
+});
+
+test("answers come and go by thousands, under ids of any kind", () => {
+  const table = new AnswerTable();
+  const ids = Array.from({ length: 4000 }, (_, at) =>
+    at % 3 === 0 ? `by hand: ${at}` : crypto.randomUUID(),
+  );
+  const about = { dimensions: 2, question: "why?" };
+  const add = (id: string): number => table.add(placePrefix(PLACE), id, about);
+  for (const id of ids) table.remove(add(id));
+  for (const id of ids) add(id);
+  for (const id of ids.slice(2000)) table.remove(table.find(placePrefix(PLACE), id));
+  expect(table.count).toBe(2000);
+  const [kept, gone] = [ids.slice(0, 2000), ids.slice(2000)];
+  expect(kept.map((id) => [...table.byId(id)].map((row) => table.keyOf(row)))).toEqual(
+    kept.map((id) => [answerKey(PLACE, id)]),
+  );
+  expect(gone.flatMap((id) => [...table.byId(id)])).toEqual([]);
+  const newestFirst = Array.from(table.byQuestion(PLACE, "why?"), (row) => table.idOf(row));
+  expect(newestFirst).toEqual(kept.toSorted().toReversed());
+});
+
+test("among 20,000 rows with one hash each step looks at few", () => {
+  let looks = 0;
+  let looksMax = 0;
+  const rows = new (class extends WordRows {
+    override get(row: number, word: number): number {
+      looksMax = Math.max(looksMax, ++looks);
+      return super.get(row, word);
+    }
+  })(3);
+  const trees = new RowTrees(rows, 0, (one, other) => other - one);
+  for (let row = 1; row <= 20_000; row++, looks = 0) trees.add(row, 0x5555_5555);
+  expect(trees.after(trees.first(0x5555_5555))).toBe(19_999);
+  for (let row = 1; row <= 20_000; row++, looks = 0) trees.remove(row);
+  expect(trees.first(0x5555_5555)).toBe(NO_ROW);
+  expect(looksMax).toBeLessThan(500);
+});
+
+test("one id in many places is another answer in each", () => {
+  const table = new AnswerTable();
+  const prefixes = Array.from({ length: 500 }, (_, at) =>
+    placePrefix({ ...PLACE, model: `${at}` }),
+  );
+  const rows = prefixes.map((prefix) => table.add(prefix, "1", { dimensions: 2, question: "" }));
+  for (const row of rows) if (row % 3 === 0) table.remove(row);
+  const found = prefixes.map((prefix) => table.find(prefix, "1"));
+  expect(found).toEqual(rows.map((row) => (row % 3 === 0 ? NO_ROW : row)));
+});
+
+test("places come in the order of their size", () => {
+  const table = new AnswerTable();
+  const sizes = [3, 1, 6, 2, 4];
+  for (const size of sizes) {
+    const place = { model: `${size}`, scope: "", conversation: "" };
+    const add = (id: number, dimensions: number): number =>
+      table.add(placePrefix(place), `${id}`, { dimensions, question: null });
+    const gone = add(0, 3);
+    for (let id = 1; id < size; id++) add(id, 2);
+    // One of the largest is of another space.
+    add(size, size === 6 ? 4 : 2);
+    table.remove(gone);
+  }
+  expect([...table.spaces.places()].map(({ place, count }) => [place.model, count])).toEqual([
+    ["6", 6],
+    ["4", 4],
+    ["3", 3],
+    ["2", 2],
+    ["1", 1],
+  ]);
+});

@@ -1,0 +1,109 @@
+/** An index of answers over a keyspace that real commands change, as on a node that applies writes. */
+import type { Worker } from "node:worker_threads";
+import { Keyspace, type KeyspaceApi } from "@ferrite/storage";
+import { AnswerIndex } from "../../../src/search/semantic-cache/answer-index.ts";
+import { answerKey, type AnswerPlace } from "../../../src/search/semantic-cache/answer-place.ts";
+import { writeAnswer } from "../../../src/search/semantic-cache/answer-record.ts";
+import type { AnswerLimits } from "../../../src/search/semantic-cache/limits.ts";
+import type { EventLoop } from "../../../src/platform/os/event-loop.ts";
+import { silentLogger } from "../../../src/platform/logging/server-logger.ts";
+import { KeyNews } from "../../../src/server/redis/key-news.ts";
+import { Evaluator } from "../../engine/commands/evaluator.ts";
+import { countedLoop } from "../../platform/os/counted-loops.ts";
+
+export interface BookOptions {
+  readonly limits?: Partial<AnswerLimits>;
+  /** The real thread when absent. */
+  readonly startWorker?: () => Worker;
+  readonly loop?: EventLoop;
+}
+
+export class Book {
+  nowMs = 1_700_000_000_000;
+  readonly evaluator: Evaluator = new Evaluator({ nowMs: () => this.nowMs });
+  readonly news: KeyNews = new KeyNews();
+  readonly warnings: string[] = [];
+  readonly index: AnswerIndex;
+
+  constructor({ limits = {}, ...others }: BookOptions = {}) {
+    this.evaluator.changes.hearer = this.news;
+    const note = (_fields: unknown, message: string): void => void this.warnings.push(message);
+    this.index = new AnswerIndex({
+      state: this,
+      news: this.news,
+      logger: { ...silentLogger, warn: note, error: note },
+      // Those of tests are few; the thread is to have them, unless a test says otherwise.
+      limits: { nearNumbersMax: 0, ...limits },
+      loop: countedLoop(),
+      ...others,
+    });
+  }
+
+  get keyspace(): KeyspaceApi {
+    return this.evaluator.keyspace;
+  }
+
+  logicalNowMs(): number {
+    return this.nowMs;
+  }
+
+  /** Runs a command, and returns the bytes of its reply. */
+  run(...words: readonly (string | Buffer)[]): Buffer {
+    const parts = words.map((word) => Buffer.from(word as string, "latin1"));
+    return this.evaluator.run(
+      Buffer.concat([
+        Buffer.from(`*${parts.length}\r\n`),
+        ...parts.flatMap((part) => [Buffer.from(`$${part.length}\r\n`), part, Buffer.from("\r\n")]),
+      ]),
+    );
+  }
+
+  /** Stores an answer; returns its key. */
+  write(place: AnswerPlace, id: string, embedding: readonly number[], question = "?"): string {
+    const key = answerKey(place, id);
+    this.run("SET", key, answerBytes(embedding, question));
+    return key;
+  }
+
+  /** A snapshot takes the place of the state, with these keys, each followed by its value. */
+  replaceState(keys: readonly (string | Buffer)[]): void {
+    const { evaluator, nowMs } = this;
+    evaluator.keyspace = new Keyspace({ hashSeed: 7 });
+    for (let at = 0; at < keys.length; at += 2) {
+      const [key, value] = [Buffer.from(keys[at] as string), Buffer.from(keys[at + 1] as string)];
+      evaluator.keyspace.setString(
+        { buffer: key, start: 0, end: key.length },
+        { buffer: value, start: 0, end: value.length },
+        { expireAtMs: 0, nowMs },
+      );
+    }
+    evaluator.keyspace.observer = evaluator.changes;
+    if (this.news.listens) this.news.stateReplaced();
+  }
+
+  /** What the leader does to keys whose time is up. */
+  removeExpired(): void {
+    const { keyspace } = this.evaluator;
+    const keys: Buffer[] = [];
+    keyspace.collectExpired(this.nowMs, { limit: 1000, examineMax: 1000 }, (ref) => {
+      const start = keyspace.keyStart(ref);
+      const end = start + keyspace.keyLength(ref);
+      keys.push(Buffer.from(keyspace.keyBuffer(ref).subarray(start, end)));
+    });
+    for (const key of keys) keyspace.remove(key, 0, key.length, this.nowMs);
+  }
+}
+
+export function answerBytes(embedding: readonly number[], question = "?"): Buffer {
+  return writeAnswer(
+    {
+      embedding: Float32Array.from(embedding),
+      question,
+      answer: "!",
+      partEnds: [],
+      tokens: 0,
+      milliseconds: 0,
+    },
+    true,
+  );
+}

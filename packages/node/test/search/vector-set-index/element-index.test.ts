@@ -1,0 +1,216 @@
+import { afterEach, describe, expect, test } from "vitest";
+import { SlowLoop } from "../../platform/os/counted-loops.ts";
+import { RandomVectors } from "../../engine/vectors/random-vectors.ts";
+import { namesIn, SearchedSets } from "./searched-sets.ts";
+
+let sets: SearchedSets;
+
+afterEach(() => sets.index.close());
+
+/** Elements in a circle, `e0` to the right. */
+function fill(count: number, attribute: (place: number) => string = () => ""): void {
+  for (let place = 0; place < count; place++) {
+    const angle = (2 * Math.PI * place) / count;
+    const numbers = [Math.cos(angle), Math.sin(angle)].map(String);
+    sets.run(
+      "VADD",
+      "set",
+      "VALUES",
+      "2",
+      ...numbers,
+      `e${place}`,
+      "NOQUANT",
+      "SETATTR",
+      attribute(place),
+    );
+  }
+}
+
+function nearestToRight(...options: readonly string[]): Promise<string> {
+  return sets.search("VSIM", "set", "VALUES", "2", "1", "0.001", ...options);
+}
+
+const toRight = ["e0", "e1", "e399"];
+
+describe("A search of a large vector set", () => {
+  test("is done by the thread, and finds what was written before it", async () => {
+    sets = new SearchedSets();
+    fill(400);
+    expect(namesIn(await nearestToRight("COUNT", "3"))).toEqual(toRight);
+    expect(sets.vectors.searches).toBe(1);
+    expect(sets.index.setCount).toBe(1);
+    sets.run("VADD", "set", "VALUES", "2", "1", "0.001", "new", "NOQUANT");
+    sets.run("VREM", "set", "e1");
+    expect(namesIn(await nearestToRight("COUNT", "3"))).toEqual(["new", "e0", "e399"]);
+    expect(sets.vectors.searches).toBe(2);
+  });
+
+  test("does not lose anybody behind those who went while it was asked", async () => {
+    sets = new SearchedSets();
+    fill(400);
+    await nearestToRight();
+    sets.vectors.isHeld = true;
+    const search = nearestToRight("COUNT", "5", "EF", "20");
+    // More than the thread is about to name.
+    for (let place = 0; place < 100; place++) {
+      sets.run("VREM", "set", `e${place}`);
+      sets.run("VREM", "set", `e${399 - place}`);
+    }
+    sets.vectors.isHeld = false;
+    sets.vectors.answer();
+    expect(namesIn(await search)).toEqual(["e100", "e101", "e299", "e102", "e298"]);
+  });
+
+  test("finds all that match a filter, however few", async () => {
+    sets = new SearchedSets();
+    fill(400, (place) => `{"isRare":${place % 150 === 149}}`);
+    await nearestToRight();
+    const found = await nearestToRight("COUNT", "3", "EF", "10", "FILTER", ".isRare");
+    expect(namesIn(found)).toEqual(["e299", "e149"]);
+  });
+
+  test("looks at every element for TRUTH, and where a vector has no direction", async () => {
+    sets = new SearchedSets();
+    fill(400);
+    expect(namesIn(await nearestToRight("COUNT", "3", "TRUTH"))).toEqual(toRight);
+    await sets.search("VSIM", "set", "VALUES", "2", "0", "0");
+    expect(sets.vectors.searches).toBe(0);
+    expect(sets.index.setCount).toBe(0);
+  });
+
+  test("answers at once where nobody can wait, and where the set is small", async () => {
+    sets = new SearchedSets({ costAtOnceMax: 2 ** 20 });
+    fill(400);
+    expect(sets.index.offer(() => void sets.run("VSIM", "set", "ELE", "e0"))).toBe(null);
+    await sets.index.close();
+    sets = new SearchedSets();
+    fill(400);
+    expect(namesIn(sets.run("VSIM", "set", "ELE", "e0", "COUNT", "3"))).toEqual(toRight);
+  });
+
+  test("runs anew when its key has another set by then, or none", async () => {
+    sets = new SearchedSets();
+    fill(400);
+    const first = nearestToRight();
+    sets.run("DEL", "set");
+    expect(await first).toBe("*0\r\n");
+    fill(400);
+    const second = nearestToRight();
+    sets.run("DEL", "set");
+    sets.run("VADD", "set", "VALUES", "2", "0", "1", "other");
+    expect(namesIn(await second)).toEqual(["other"]);
+    const third = nearestToRight();
+    sets.run("SET", "set", "text");
+    expect(await third).toMatch(/^-WRONGTYPE/);
+  });
+});
+
+describe("The limits of the index of elements", () => {
+  test("`sliceMs`: looking at every element is left off and gone on with", async () => {
+    const loop = new SlowLoop();
+    sets = new SearchedSets({ sliceMs: 2 }, loop);
+    fill(400);
+    const searches = [nearestToRight("TRUTH", "COUNT", "3"), nearestToRight("TRUTH")];
+    expect(namesIn(await searches[0])).toEqual(toRight);
+    expect(await searches[1]).toContain("e399");
+    // Some 30 elements in each turn, and one search.
+    expect(loop.turns).toBeGreaterThan(20);
+  });
+
+  test("`sliceMs`: what changes between two slices is looked at as it is then", async () => {
+    sets = new SearchedSets({ sliceMs: 2 }, new SlowLoop());
+    fill(400);
+    const search = nearestToRight("TRUTH", "COUNT", "3");
+    // The last ones move up to where those were that are gone.
+    for (let place = 1; place < 390; place++) sets.run("VREM", "set", `e${place}`);
+    expect(namesIn(await search)).toEqual(["e0", "e399", "e398"]);
+  });
+
+  test("`setsMax`: other sets are looked through", async () => {
+    sets = new SearchedSets({ setsMax: 0 });
+    fill(400);
+    expect(namesIn(await nearestToRight("COUNT", "3"))).toEqual(toRight);
+    expect(sets.vectors.searches).toBe(0);
+  });
+
+  test("`missingMsMax`, `idleMsMax`: a set that is gone, or that nobody searches, gives up its vectors", async () => {
+    const loop = new SlowLoop();
+    const limits = { lookIntervalMs: 100, missingMsMax: 10_000, idleMsMax: 100_000 };
+    sets = new SearchedSets(limits, loop);
+    fill(400);
+    await nearestToRight();
+    sets.run("RENAME", "set", "other");
+    loop.pass(5000);
+    await sets.search("VSIM", "other", "ELE", "e0");
+    expect(sets.vectors.spaces.usedBytes).toBeGreaterThan(0);
+    loop.pass(50_000);
+    expect(sets.index.setCount).toBe(1);
+    sets.run("DEL", "other");
+    loop.pass(200);
+    expect(sets.index.setCount).toBe(1);
+    loop.pass(10_100);
+    expect(sets.index.setCount).toBe(0);
+    fill(400);
+    await nearestToRight();
+    expect(sets.index.setCount).toBe(1);
+    loop.pass(100_200);
+    expect(sets.index.setCount).toBe(0);
+    await expect.poll(() => sets.vectors.spaces.usedBytes).toBe(0);
+  });
+
+  test("`sentBytesMax`: what the thread can not take yet is looked at here", async () => {
+    sets = new SearchedSets({ sentBytesMax: 1 });
+    fill(400);
+    await nearestToRight();
+    sets.vectors.isHeld = true;
+    for (let place = 0; place < 50; place++) {
+      sets.run("VADD", "set", "VALUES", "2", "1", `0.00${place}`, `late${place}`, "NOQUANT");
+    }
+    const search = nearestToRight("COUNT", "1");
+    sets.vectors.isHeld = false;
+    sets.vectors.answer();
+    expect(namesIn(await search)).toEqual(["late1"]);
+  });
+});
+
+test.each<[string, (drawn: number) => number]>([
+  ["of any size", (drawn) => drawn ** 5],
+  ["that are mostly 0", (drawn) => (drawn > 6 ? 1 : 0)],
+])(
+  "In a set of bits the thread finds what a look at each does, by numbers %s",
+  async (_what, shape) => {
+    const vectors = new RandomVectors(64, 1, 1);
+    const values = (): string[] => [
+      "VALUES",
+      "64",
+      ...Array.from(vectors.next(10), (drawn) => `${shape(drawn)}`),
+    ];
+    const scoresIn = (reply: string): string[] => namesIn(reply).filter((word) => /^\d/.test(word));
+    sets = new SearchedSets();
+    for (let place = 0; place < 400; place++)
+      sets.run("VADD", "set", ...values(), `e${place}`, "BIN");
+    for (let round = 0; round < 5; round++) {
+      const words = ["VSIM", "set", ...values(), "WITHSCORES"];
+      const truth = scoresIn(await sets.search(...words, "TRUTH"));
+      expect(truth).toHaveLength(10);
+      expect(scoresIn(await sets.search(...words))).toEqual(truth);
+    }
+    expect(sets.vectors.searches).toBe(5);
+  },
+);
+
+test.each(["Q8", "NOQUANT"])(
+  "Among elements that are almost the same the nearest are found (%s)",
+  async (form) => {
+    const vectors = new RandomVectors(64, 1, 1);
+    const values = (): string[] => ["VALUES", "64", ...Array.from(vectors.next(0.02), String)];
+    sets = new SearchedSets();
+    for (let place = 0; place < 400; place++)
+      sets.run("VADD", "set", ...values(), `e${place}`, form);
+    for (let round = 0; round < 5; round++) {
+      const words = ["VSIM", "set", ...values(), "WITHSCORES"];
+      expect(await sets.search(...words)).toBe(await sets.search(...words, "TRUTH"));
+    }
+    expect(sets.vectors.searches).toBe(5);
+  },
+);

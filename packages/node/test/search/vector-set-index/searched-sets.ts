@@ -1,0 +1,67 @@
+/** Vector sets that real commands change and search, with an index beside them, as on a node. */
+import { Keyspace, type KeyspaceApi } from "@ferrite/storage";
+import {
+  ElementIndex,
+  type FoundElements,
+} from "../../../src/search/vector-set-index/element-index.ts";
+import type { ElementIndexLimits } from "../../../src/search/vector-set-index/limits.ts";
+import type { EventLoop } from "../../../src/platform/os/event-loop.ts";
+import { silentLogger } from "../../../src/platform/logging/server-logger.ts";
+import { encodeRequest } from "../../../src/engine/resp/multibulk.ts";
+import { Evaluator } from "../../engine/commands/evaluator.ts";
+import { countedLoop } from "../../platform/os/counted-loops.ts";
+import { LocalVectors } from "../worker/local-vectors.ts";
+
+export class SearchedSets {
+  readonly evaluator: Evaluator = new Evaluator({ nowMs: () => 1 });
+  /** In the place of the thread that runs. */
+  vectors: LocalVectors = new LocalVectors();
+  readonly index: ElementIndex;
+
+  constructor(limits: Partial<ElementIndexLimits> = {}, loop: EventLoop = countedLoop()) {
+    this.index = new ElementIndex({
+      state: this,
+      logger: silentLogger,
+      limits: { costAtOnceMax: 0, lookIntervalMs: 5, ...limits },
+      loop,
+      startWorker: () => {
+        this.vectors = new LocalVectors();
+        return this.vectors.worker;
+      },
+    });
+    this.evaluator.elements = this.index;
+  }
+
+  get keyspace(): KeyspaceApi {
+    return this.evaluator.keyspace;
+  }
+
+  run(...words: readonly string[]): string {
+    return this.evaluator.run(encodeRequest(words)).toString("latin1");
+  }
+
+  /** As a client that may wait. */
+  async search(...words: readonly string[]): Promise<string> {
+    let reply = "";
+    const run = (): void => {
+      reply = this.run(...words);
+    };
+    let found: FoundElements | null = null;
+    for (;;) {
+      const search = this.index.offer(run, found);
+      if (search === null) return reply;
+      if (reply !== "") throw new Error("a search that waits has answered nothing");
+      found = await search;
+    }
+  }
+
+  /** A snapshot takes the place of the state, without any key. */
+  replaceState(): void {
+    this.evaluator.keyspace = new Keyspace({ hashSeed: 7 });
+  }
+}
+
+/** The names in a reply. */
+export function namesIn(reply: string): readonly string[] {
+  return reply.split("\r\n").filter((line) => /^\w/.test(line));
+}

@@ -1,0 +1,90 @@
+/** Shapes that prompts from templates give their embeddings: in a plain graph of near neighbours many of them are not found again. */
+import { expect, it, vi } from "vitest";
+import { VectorSpaces } from "../../../src/search/worker/vector-spaces.ts";
+import { VectorSpace } from "../../../src/engine/vectors/vector-space.ts";
+import { RandomVectors } from "../../engine/vectors/random-vectors.ts";
+
+const DIMENSIONS = 384;
+
+function crowd(seed: number, count: number, apart: (place: number) => number): Float32Array[] {
+  const random = new RandomVectors(DIMENSIONS, 1, seed);
+  return Array.from({ length: count }, (_, place) => random.next(apart(place)));
+}
+
+function fill(spaces: VectorSpaces, space: number, vectors: readonly Float32Array[]): void {
+  for (const [number, vector] of vectors.entries()) spaces.change(space, number, vector);
+}
+
+/** The share of them that are not found by their own numbers. */
+function missedShare(vectors: readonly Float32Array[]): number {
+  const spaces = new VectorSpaces();
+  fill(spaces, 1, vectors);
+  while (spaces.work());
+  const missed = vectors.filter((query, number) => {
+    return !spaces.find({ kind: "rivals", space: 1, query, count: 16 }).includes(number);
+  });
+  return missed.length / vectors.length;
+}
+
+it("crowds that came one after the other are all found", () => {
+  const crowds = Array.from({ length: 50 }, (_, seed) => crowd(seed + 1, 120, () => 0.3));
+  expect(missedShare(crowds.flat())).toBeLessThan(0.002);
+});
+
+it("so are those that stand around a few in their middle", () => {
+  const vectors = crowd(1, 3000, (place) => (place % 500 === 499 ? 0.05 : 0.6));
+  expect(missedShare(vectors)).toBeLessThan(0.002);
+});
+
+it("those to which no link can lead are found once, and not when they are gone", () => {
+  const vectors = crowd(1, 3000, (place) => (place % 20 === 19 ? 0.05 : 0.6));
+  const spaces = new VectorSpaces();
+  fill(spaces, 1, vectors);
+  while (spaces.work());
+  for (let number = 0; number < vectors.length; number += 10) {
+    const search = { kind: "rivals", space: 1, query: vectors[number], count: 16 } as const;
+    expect([...spaces.find(search)]).toEqual([number]);
+    spaces.change(1, number, new Float32Array(0));
+    expect([...spaces.find(search)]).not.toContain(number);
+  }
+});
+
+it("no space is reviewed while vectors of another wait to be linked", () => {
+  const spaces = new VectorSpaces();
+  for (const space of [1, 2])
+    fill(
+      spaces,
+      space,
+      crowd(space, 2600, () => 0.6),
+    );
+  const review = vi.spyOn(VectorSpace.prototype, "review");
+  while (review.mock.calls.length < 4) expect(spaces.work()).toBe(true);
+  const reviewed = new Set(review.mock.contexts as VectorSpace[]);
+  expect([...reviewed].map(({ waitingBytes }) => waitingBytes)).toEqual([0, 0]);
+});
+
+it("a space that is searched is put in order before one that was filled earlier", () => {
+  const spaces = new VectorSpaces();
+  const vectors = crowd(1, 3000, () => 0.6);
+  fill(spaces, 1, vectors);
+  fill(spaces, 2, vectors.slice(0, 2600));
+  const work = vi.spyOn(VectorSpace.prototype, "work");
+  spaces.work();
+  spaces.find({ kind: "rivals", space: 2, query: vectors[0], count: 16 });
+  spaces.work();
+  expect((work.mock.contexts as VectorSpace[]).map(({ size }) => size)).toEqual([3000, 2600]);
+});
+
+it("one that was searched once, and changes all the time, does not go first for ever", () => {
+  const spaces = new VectorSpaces();
+  const vectors = crowd(1, 3000, () => 0.6);
+  fill(spaces, 1, vectors);
+  spaces.change(2, 0, vectors[0]);
+  spaces.find({ kind: "rivals", space: 2, query: vectors[0], count: 16 });
+  const work = vi.spyOn(VectorSpace.prototype, "work");
+  for (let number = 1; number <= 3; number++) {
+    spaces.change(2, number, vectors[number]);
+    spaces.work();
+  }
+  expect((work.mock.contexts as VectorSpace[]).map(({ size }) => size)).toEqual([4, 3000, 3000]);
+});

@@ -1,0 +1,120 @@
+import { expect, test } from "vitest";
+import { silentLogger } from "../../../src/platform/logging/server-logger.ts";
+import { GATHERED_MS, LINKING } from "../../../src/search/worker/limits.ts";
+import { LinkingPace } from "../../../src/search/worker/linking-pace.ts";
+import { OthersLoad } from "../../../src/search/worker/others-load.ts";
+import { VectorsThread } from "../../../src/search/worker/vectors-thread.ts";
+import { LocalVectors } from "./local-vectors.ts";
+
+const VECTOR = Float32Array.of(1, 0);
+
+test("changes that come one by one go over together, and at once with a search", async () => {
+  let nowMs = 0;
+  const planned: (() => void)[] = [];
+  const vectors = new LocalVectors();
+  const thread = new VectorsThread({
+    owners: "tests",
+    logger: silentLogger,
+    limits: {
+      nearNumbersMax: 0,
+      sentBytesMax: 1_000_000,
+      restartDelayMs: 1,
+      restartDelayMsMax: 1,
+    },
+    loop: {
+      nowMs: () => nowMs,
+      soon: (run) => void setImmediate(run),
+      after(delayMs, run) {
+        expect(delayMs).toBe(GATHERED_MS - 1);
+        planned.push(run);
+        return { refresh: () => undefined, close: () => undefined };
+      },
+    },
+    startWorker: () => vectors.worker,
+    lost: () => undefined,
+    roomMade: () => undefined,
+  });
+  const add = (number: number): void => {
+    thread.add(1, number, VECTOR);
+    thread.send();
+  };
+  add(1);
+  expect(vectors.requests).toBe(1);
+  nowMs += 1;
+  for (const number of [2, 3, 4]) add(number);
+  expect([vectors.requests, planned.length]).toEqual([1, 1]);
+  planned.pop()!();
+  expect(vectors.requests).toBe(2);
+  nowMs += 1;
+  add(5);
+  const found = await thread.find({ kind: "nearest", space: 1, query: VECTOR, count: 9 });
+  expect(found?.toSorted()).toEqual(Uint32Array.of(1, 2, 3, 4, 5));
+  add(6);
+  expect([vectors.requests, planned.length]).toEqual([4, 1]);
+  planned.pop()!();
+  expect(vectors.requests).toBe(5);
+  await thread.close();
+});
+
+test("linking gives way while vectors come in, until many wait or somebody searches", () => {
+  const busy = { tookMs: 1, sinceChangeMs: 0, waitingBytes: 0, othersAreBusy: false };
+  const pace = new LinkingPace();
+  expect(pace.pauseMs(busy)).toBe(LINKING.busyPauses);
+  expect(pace.pauseMs({ ...busy, sinceChangeMs: LINKING.busyMs })).toBe(0);
+  expect(pace.pauseMs({ ...busy, waitingBytes: LINKING.waitingBytesMax - 1 })).toBeGreaterThan(0);
+  expect(pace.pauseMs({ ...busy, waitingBytes: LINKING.waitingBytesMax })).toBe(0);
+  pace.searched(0.5);
+  const pauses = Array.from({ length: LINKING.searchShare }, () => pace.pauseMs(busy));
+  expect(pauses.filter((ms) => ms === 0)).toHaveLength(LINKING.searchShare / 2);
+  pace.searched(1e9);
+  expect(pace.pauseMs({ ...busy, tookMs: LINKING.paidMsMax + 1 })).toBeGreaterThan(0);
+});
+
+test("linking gives way to a node that is busy, however many wait, until somebody searches", () => {
+  const waitingBytes = LINKING.waitingBytesMax;
+  const step = { tookMs: 1, sinceChangeMs: LINKING.busyMs, waitingBytes, othersAreBusy: true };
+  const pace = new LinkingPace();
+  expect(pace.pauseMs(step)).toBe(LINKING.pauseMsMax);
+  pace.searched(1);
+  expect(pace.pauseMs(step)).toBe(0);
+});
+
+test("linking gives way as much to a node that is busy with new vectors, until many wait", () => {
+  const step = { tookMs: 1, sinceChangeMs: 0, waitingBytes: 0, othersAreBusy: true };
+  const pace = new LinkingPace();
+  expect(pace.pauseMs(step)).toBe(LINKING.pauseMsMax);
+  expect(pace.pauseMs({ ...step, waitingBytes: LINKING.waitingBytesMax })).toBe(0);
+  pace.searched(1);
+  expect(pace.pauseMs(step)).toBe(0);
+});
+
+test("`pauseMsMax`: linking goes on soon after the machine stood still in a step", () => {
+  for (const sinceChangeMs of [0, LINKING.busyMs]) {
+    const othersAreBusy = sinceChangeMs > 0;
+    const step = { tookMs: 60_000, sinceChangeMs, waitingBytes: 0, othersAreBusy };
+    expect(new LinkingPace().pauseMs(step)).toBe(LINKING.pauseMsMax);
+  }
+});
+
+test.each([
+  { cores: LINKING.spareCoresFrom - 1, isKnown: true, busy: [false, false, true, true, false] },
+  { cores: LINKING.spareCoresFrom, isKnown: true, busy: [false, false, false, false, false] },
+  { cores: 1, isKnown: false, busy: [false, false, false, false, false] },
+])("other threads are busy by their share of a core: $cores cores", ({ cores, isKnown, busy }) => {
+  const windowMs = LINKING.loadWindowMs;
+  const busyMs = windowMs * LINKING.othersBusyShare;
+  let takenMs = 1000;
+  const load = new OthersLoad({ cores, othersMs: () => (isKnown ? takenMs : null) });
+  const looks = [
+    [0, 0],
+    [windowMs, busyMs - 1],
+    [2 * windowMs, busyMs],
+    [3 * windowMs - 1, 0],
+    [3 * windowMs, 0],
+  ];
+  const seen = looks.map(([nowMs, moreMs]) => {
+    takenMs += moreMs;
+    return load.isBusy(nowMs);
+  });
+  expect(seen).toEqual(busy);
+});

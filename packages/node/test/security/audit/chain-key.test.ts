@@ -1,0 +1,40 @@
+import { randomBytes } from "node:crypto";
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { describe, expect, it } from "vitest";
+import {
+  deriveChainKey,
+  readChainKey,
+  type ChainKey,
+} from "../../../src/security/audit/chain-key.ts";
+import { temporaryDirectory } from "../authorization/temporary-directory.ts";
+
+const KEY = "0123456789abcdef0123456789abcdef";
+
+async function keyOf(content: string | Buffer): Promise<ChainKey> {
+  const path = join(temporaryDirectory(), "audit.key");
+  writeFileSync(path, content, { mode: 0o600 });
+  return await readChainKey(path);
+}
+
+describe("The key of a trail", () => {
+  it.each([
+    ["with a line end", `${KEY}\n`],
+    ["with a byte order mark and Windows line ends", `\ufeff${KEY}\r\n`],
+    ["in UTF-16", Buffer.from(`\ufeff${KEY}\r\n`, "utf16le")],
+  ])("is the same when an editor has saved it %s", async (_form, content) => {
+    expect(await keyOf(content)).toEqual(deriveChainKey(Buffer.from(KEY)));
+  });
+
+  it("may be random bytes, also such as begin like a byte order mark", async () => {
+    for (const start of ["", "fffe", "feff", "efbbbf"]) {
+      const bytes = Buffer.concat([Buffer.from(start, "hex"), randomBytes(32), Buffer.from("k")]);
+      expect(await keyOf(bytes)).toEqual(deriveChainKey(trimmed(bytes)));
+    }
+  });
+});
+
+/** Blanks around a key have never counted. */
+function trimmed(bytes: Buffer): Buffer {
+  return Buffer.from(bytes.toString("latin1").trim(), "latin1");
+}

@@ -1,0 +1,18 @@
+import { expect, it, vi } from "vitest";
+import type { AuditClock } from "../../../src/security/audit/clock.ts";
+import type { FileReader } from "../../../src/security/audit/files/file-reader.ts";
+import { PageReader } from "../../../src/security/audit/page-reader.ts";
+import type { Ring } from "../../../src/security/audit/ring.ts";
+
+it("ends at a page that does not get on, as one of a file that somebody has changed", async () => {
+  const [fifth, third] = [5, 3].map((sequence) => Buffer.from(`{"v":1,"seq":${sequence},"a":1}`));
+  const above = vi
+    .fn<FileReader["above"]>()
+    .mockResolvedValueOnce([fifth])
+    .mockResolvedValueOnce([third])
+    .mockRejectedValue(new Error("read once more"));
+  const files = { above } as unknown as FileReader;
+  const reader = new PageReader({ oldestSequence: 10 } as Ring, files, {} as AuditClock);
+  const page = await new Promise((resolve) => reader.newest(10, 10, resolve));
+  expect(page).toEqual({ ok: true, lines: [third, fifth] });
+});

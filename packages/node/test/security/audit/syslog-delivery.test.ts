@@ -1,0 +1,193 @@
+/** Syslog confirms nothing: what a node may call delivered, shown with servers that refuse it or go away. */
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { writeFileSync } from "node:fs";
+import { createServer, type AddressInfo, type Socket } from "node:net";
+import { join } from "node:path";
+import { beforeEach, describe, expect, it, onTestFinished } from "vitest";
+import { freePorts } from "../../../../../test/e2e/harness/free-ports.ts";
+import { Chain, type SealedRecord } from "../../../src/security/audit/chain.ts";
+import { KeyNames } from "../../../src/security/audit/key-names.ts";
+import { RETRY_DELAY_MS_MAX, SYSLOG_SETTLES_MS } from "../../../src/security/audit/limits.ts";
+import { NO_HASH } from "../../../src/security/audit/record.ts";
+import { SinkQueue } from "../../../src/security/audit/sinks/sink-queue.ts";
+import { SyslogSink } from "../../../src/security/audit/sinks/syslog-sink.ts";
+import { makeAuthority, makeNode, type Made } from "../../platform/tls/certificate-maker.ts";
+import {
+  CLUSTER_ID,
+  ManualAuditClock,
+  NODE_ID,
+  note,
+  temporaryDirectory,
+  until,
+} from "./trail-world.ts";
+
+const COUNT = 10;
+const TIMEOUT_MS = 60_000;
+
+function sealed(): SealedRecord[] {
+  const chain = new Chain({
+    identity: { nodeId: NODE_ID, nodeName: "node-a", clusterId: CLUSTER_ID },
+    key: null,
+    clock: new ManualAuditClock(),
+    keyNames: new KeyNames("hash", null, CLUSTER_ID),
+    start: { sequence: 0, hash: NO_HASH, chain: "00112233aabbccdd" },
+  });
+  return Array.from({ length: COUNT }, (_, at) => chain.seal(note(String(at))));
+}
+
+/** Sequences of the records in what a server has read, in their order. */
+function sequencesIn(text: string): number[] {
+  return [...text.matchAll(/ seq="(\d+)" /g)].map(([, sequence]) => Number(sequence));
+}
+
+const ALL = Array.from({ length: COUNT }, (_, at) => at + 1);
+
+describe("Records for a syslog server over TLS", () => {
+  const [ours, theirs] = [makeAuthority("Ours"), makeAuthority("Theirs")];
+  const server = makeNode("localhost", ours);
+  const client = makeNode("n1", ours);
+  let file: (name: string) => string;
+
+  beforeEach(() => {
+    const directory = temporaryDirectory();
+    file = (name) => join(directory, name);
+    const write = (name: string, made: Made): void => writeFileSync(file(name), made.pem);
+    write("ours.crt", ours);
+    write("theirs.crt", theirs);
+    writeFileSync(file("server.pem"), server.pem + server.keyPem);
+    writeFileSync(file("client.pem"), client.pem + client.keyPem);
+  });
+
+  /** `openssl s_server`, which takes clients of one authority only. What it read is in `text`. */
+  async function listen(port: number, authority: string, version: string) {
+    const files = ["-cert", file("server.pem"), "-CAfile", file(authority)];
+    const process = spawn(
+      "openssl",
+      ["s_server", "-accept", `127.0.0.1:${port}`, ...files, version, "-Verify", "2"].concat(
+        "-verify_return_error",
+      ),
+      { stdio: ["pipe", "pipe", "pipe"] },
+    );
+    let complaints = "";
+    let hasEnded = false;
+    const ended = once(process, "close").then(() => (hasEnded = true));
+    /** It has its port until it has ended, which may be long after the signal. */
+    const stop = async (): Promise<void> => {
+      process.kill();
+      await ended;
+    };
+    const heard = { text: "", stop };
+    onTestFinished(stop);
+    process.stderr.on("data", (bytes: Buffer) => (complaints += bytes.toString("latin1")));
+    process.stdout.on("data", (bytes: Buffer) => (heard.text += bytes.toString("latin1")));
+    await until(() => hasEnded || heard.text.includes("ACCEPT"), "the start of the server");
+    if (hasEnded) throw new Error(`the server did not start: ${complaints}`);
+    return heard;
+  }
+
+  function open(port: number): { queue: SinkQueue; clock: ManualAuditClock } {
+    const clock = new ManualAuditClock();
+    const sink = new SyslogSink({
+      url: `tls://localhost:${port}`,
+      caCertFile: file("ours.crt"),
+      certFile: file("client.pem"),
+      keyFile: file("client.pem"),
+      processId: 1,
+      timeoutMs: TIMEOUT_MS,
+    });
+    return { clock, queue: new SinkQueue(sink, clock, 1_000_000) };
+  }
+
+  it.each(["-tls1_3", "-tls1_2"])(
+    "wait while it refuses this node's certificate, and arrive when it takes it (%s)",
+    async (version) => {
+      const [port] = await freePorts(1);
+      const refusing = await listen(port, "theirs.crt", version);
+      const { queue, clock } = open(port);
+      for (const record of sealed()) queue.enqueue(record);
+      for (const failures of [1, 2, 3]) {
+        await until(() => queue.counters.failures >= failures);
+        expect(queue.counters).toMatchObject({ delivered: 0, dropped: 0 });
+        expect(queue.failure).not.toBeNull();
+        clock.advance(RETRY_DELAY_MS_MAX);
+      }
+      expect(queue.queuedRecords).toBe(COUNT);
+      expect(sequencesIn(refusing.text)).toEqual([]);
+      await refusing.stop();
+
+      const taking = await listen(port, "ours.crt", version);
+      await until(() => {
+        if (queue.failure !== null) clock.advance(RETRY_DELAY_MS_MAX);
+        return sequencesIn(taking.text).length >= COUNT;
+      });
+      expect(sequencesIn(taking.text).slice(0, COUNT)).toEqual(ALL);
+      clock.advance(SYSLOG_SETTLES_MS);
+      expect(queue.counters).toMatchObject({ delivered: COUNT, dropped: 0 });
+      expect(queue.queuedBytes).toBe(0);
+      await queue.close(TIMEOUT_MS);
+    },
+  );
+
+  it("count as dropped when the node stops before they were taken", async () => {
+    const [port] = await freePorts(1);
+    await listen(port, "theirs.crt", "-tls1_3");
+    const { queue } = open(port);
+    for (const record of sealed()) queue.enqueue(record);
+    await queue.close(TIMEOUT_MS);
+    expect(queue.counters).toMatchObject({ delivered: 0, dropped: COUNT });
+  });
+
+  it("count as delivered when the node stops and the server has read to the end", async () => {
+    const [port] = await freePorts(1);
+    const heard = await listen(port, "ours.crt", "-tls1_3");
+    const { queue } = open(port);
+    for (const record of sealed()) queue.enqueue(record);
+    await queue.close(TIMEOUT_MS);
+    expect(queue.counters).toMatchObject({ delivered: COUNT, dropped: 0 });
+    await until(() => sequencesIn(heard.text).length === COUNT);
+  });
+});
+
+describe("Records for a syslog server over TCP", () => {
+  it("are sent again, in order, when the connection breaks behind them", async () => {
+    const heard: string[] = [];
+    const sockets: Socket[] = [];
+    const server = createServer((socket) => {
+      const at = sockets.push(socket) - 1;
+      heard[at] = "";
+      socket.on("error", () => undefined);
+      socket.on("data", (bytes) => (heard[at] += bytes.toString("latin1")));
+    });
+    server.listen(0, "127.0.0.1");
+    await once(server, "listening");
+    onTestFinished(() => {
+      for (const socket of sockets) socket.destroy();
+      server.close();
+    });
+    const { port } = server.address() as AddressInfo;
+    const clock = new ManualAuditClock();
+    const url = `tcp://127.0.0.1:${port}`;
+    const sink = new SyslogSink({ url, caCertFile: null, processId: 1, timeoutMs: TIMEOUT_MS });
+    const queue = new SinkQueue(sink, clock, 1_000_000);
+    const [first, ...others] = sealed();
+    queue.enqueue(first);
+    await until(() => sequencesIn(heard[0] ?? "").length === 1);
+    clock.advance(SYSLOG_SETTLES_MS);
+    for (const record of others) queue.enqueue(record);
+    await until(() => sequencesIn(heard[0]).length === COUNT);
+    // It has read them, and nobody can know whether it has kept them.
+    sockets[0].destroy();
+    await until(() => queue.failure !== null);
+    expect(queue.counters).toEqual({ delivered: 1, failures: 1, dropped: 0 });
+    clock.advance(RETRY_DELAY_MS_MAX);
+    await until(() => sequencesIn(heard[1] ?? "").length === COUNT - 1);
+    expect(sequencesIn(heard[1])).toEqual(ALL.slice(1));
+
+    // The end of a connection on which nothing is open is no failure.
+    clock.advance(SYSLOG_SETTLES_MS);
+    sockets[1].destroy();
+    await queue.close(TIMEOUT_MS);
+    expect(queue.counters).toEqual({ delivered: COUNT, failures: 1, dropped: 0 });
+  });
+});

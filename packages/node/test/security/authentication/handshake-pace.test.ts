@@ -1,0 +1,77 @@
+/** Many connections that begin their handshakes at the same moment, at both ports that strangers reach with TLS. */
+import { once } from "node:events";
+import { connect, type Socket } from "node:net";
+import { Duplex } from "node:stream";
+import { connect as connectTls } from "node:tls";
+import { beforeAll, expect, it, onTestFinished } from "vitest";
+import { HANDSHAKES_PER_TURN_MAX } from "../../../src/security/authentication/handshake-pace.ts";
+import { serverContextOptions } from "../../../src/server/redis/tls-context.ts";
+import { FakeNode } from "../../server/http/fakes.ts";
+import { startTestServer, testConfig } from "../../server/redis/support/test-server.ts";
+import { TlsRoom } from "../../server/redis/support/tls-room.ts";
+
+const TLS_HANDSHAKE_RECORD = 0x16;
+
+let room: TlsRoom;
+let hello: Buffer;
+
+beforeAll(async () => {
+  room = await TlsRoom.create();
+  hello = await new Promise((write) => {
+    connectTls({ socket: new Duplex({ write, read: () => undefined }) });
+  });
+});
+
+async function startHttps(handshakeTimeoutMs = 600_000): Promise<number> {
+  const context = () => serverContextOptions(testConfig(), room.credentials.current());
+  const tls = { context, onChange: () => () => undefined, handshakeTimeoutMs };
+  const server = await new FakeNode().start({ tls });
+  onTestFinished(() => server.close());
+  return server.address.port;
+}
+
+async function startResp(): Promise<number> {
+  return (await startTestServer({ credentials: room.credentials })).tlsPort;
+}
+
+async function open(port: number): Promise<Socket> {
+  const socket = connect(port, "127.0.0.1");
+  onTestFinished(() => void socket.destroy());
+  await once(socket, "connect");
+  return socket;
+}
+
+it.each([
+  ["tls-port", startResp],
+  ["http-port", () => startHttps()],
+])("at %s they take turns, and all are answered", async (_, start) => {
+  const port = await start();
+  const sockets: Socket[] = [];
+  while (sockets.length < 10 * HANDSHAKES_PER_TURN_MAX) sockets.push(await open(port));
+  let turn = 0;
+  let counting = setImmediate(function count() {
+    turn++;
+    counting = setImmediate(count);
+  });
+  const turns = await Promise.all(
+    sockets.map(async (socket) => {
+      socket.write(hello);
+      const [answer] = (await once(socket, "data")) as [Buffer];
+      expect(answer[0]).toBe(TLS_HANDSHAKE_RECORD);
+      return turn;
+    }),
+  );
+  clearImmediate(counting);
+  expect(new Set(turns).size).toBeGreaterThanOrEqual(5);
+});
+
+it("at http-port one that is not made in its time is ended, and no connection that has made it", async () => {
+  const port = await startHttps(2000);
+  const secure = connectTls({ socket: await open(port), rejectUnauthorized: false });
+  await once(secure, "secureConnect");
+  const [silent, halfway] = [await open(port), await open(port)];
+  halfway.write(hello);
+  await Promise.all([silent, halfway].map((socket) => once(socket.resume(), "close")));
+  secure.write("GET /health HTTP/1.1\r\nhost: x\r\n\r\n");
+  expect(String(await once(secure, "data"))).toMatch(/^HTTP\/1\.1 200 /);
+});

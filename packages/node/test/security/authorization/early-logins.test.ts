@@ -1,0 +1,33 @@
+import { afterEach, beforeEach, expect, it, vi } from "vitest";
+import {
+  EARLY_LOGINS_BYTES_MAX,
+  EARLY_LOGINS_MS,
+  EarlyLogins,
+} from "../../../src/security/authorization/early-logins.ts";
+
+const LOGIN = { user: "shop", password: Buffer.from("sesame"), command: "AUTH" };
+
+beforeEach(() => void vi.useFakeTimers());
+afterEach(() => void vi.useRealTimers());
+
+it.each<[string, (early: EarlyLogins) => void]>([
+  ["the users are known", (early) => early.end()],
+  ["the first seconds are over", () => void vi.advanceTimersByTime(1)],
+])("logins wait until %s, and never again", async (_, end) => {
+  const early = new EarlyLogins();
+  const checked = vi.fn<() => void>();
+  const turn = early.turnOf(LOGIN)?.then(checked);
+  await vi.advanceTimersByTimeAsync(EARLY_LOGINS_MS - 1);
+  expect(checked).not.toHaveBeenCalled();
+  end(early);
+  await turn;
+  expect(checked).toHaveBeenCalledOnce();
+  expect(early.turnOf(LOGIN)).toBeNull();
+});
+
+it("neither too large nor too many wait", () => {
+  const early = new EarlyLogins();
+  expect(early.turnOf({ ...LOGIN, password: Buffer.alloc(EARLY_LOGINS_BYTES_MAX) })).toBeNull();
+  const turns = Array.from({ length: 5000 }, () => early.turnOf(LOGIN));
+  expect(turns.indexOf(null)).toBeGreaterThan(4000);
+});

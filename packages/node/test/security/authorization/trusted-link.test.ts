@@ -1,0 +1,100 @@
+import {
+  chmodSync,
+  lchownSync,
+  mkdirSync,
+  renameSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
+import { join } from "node:path";
+import { describe, expect, test } from "vitest";
+import { readTrustedFile } from "../../../src/security/authorization/trusted-file.ts";
+import { TRUSTED_LINKS_MAX } from "../../../src/security/authorization/trusted-link.ts";
+import { temporaryDirectory } from "./temporary-directory.ts";
+
+const isRoot = process.geteuid?.() === 0;
+const NOBODY = 65_534;
+
+/** A folder as the kubelet writes it, and how it exchanges all that is in it. */
+function mountedFolder(text: string): {
+  file: string;
+  folder: string;
+  readonly replace: (text: string) => void;
+} {
+  const folder = temporaryDirectory();
+  let round = 0;
+  const replace = (contents: string): void => {
+    const before = `..2026_${round}`;
+    const data = `..2026_${++round}`;
+    mkdirSync(join(folder, data));
+    writeFileSync(join(folder, data, "users.acl"), contents, { mode: 0o440 });
+    symlinkSync(data, join(folder, "..data_tmp"));
+    renameSync(join(folder, "..data_tmp"), join(folder, "..data"));
+    rmSync(join(folder, before), { recursive: true, force: true });
+  };
+  replace(text);
+  symlinkSync("..data/users.acl", join(folder, "users.acl"));
+  return { file: join(folder, "users.acl"), folder, replace };
+}
+
+async function read(path: string): Promise<string | undefined> {
+  return (await readTrustedFile(path, 100))?.toString();
+}
+
+describe("A file that decides who may do what, behind symbolic links", () => {
+  test("is read as Kubernetes mounts it, and again when all of the folder was exchanged", async () => {
+    const { file, replace } = mountedFolder("one");
+    expect(await read(file)).toBe("one");
+    replace("two");
+    expect(await read(file)).toBe("two");
+  });
+
+  test("is read while the folder is exchanged all the time", async () => {
+    const { file, replace } = mountedFolder("0");
+    const reads = Promise.all(Array.from({ length: 50 }, () => read(file)));
+    for (let round = 1; round <= 20; round++) {
+      replace(`${round}`);
+      await new Promise(setImmediate);
+    }
+    for (const text of await reads) expect(text).toMatch(/^\d+$/);
+  });
+
+  test("(F59) is not read when others can turn a link on the way", async () => {
+    const { file, folder } = mountedFolder("secret");
+    chmodSync(folder, 0o777);
+    await expect(read(file)).rejects.toMatchObject({
+      code: "ACL_FILE_REFUSED",
+      message: `${file} can not be read: it is a symbolic link that others can turn: they may write to ${folder}`,
+    });
+    // A sticky folder: what is there can be exchanged by its owner only.
+    chmodSync(folder, 0o1777);
+    expect(await read(file)).toBe("secret");
+  });
+
+  test.runIf(isRoot)("(F59) is not read through a link that somebody else has made", async () => {
+    const { file } = mountedFolder("secret");
+    lchownSync(file, NOBODY, NOBODY);
+    await expect(read(file)).rejects.toThrow(
+      `it is a symbolic link that user ${NOBODY} has made (${file})`,
+    );
+  });
+
+  test("(F59) others may not write the file that a link leads to either", async () => {
+    const { file, folder } = mountedFolder("secret");
+    chmodSync(join(folder, "..data/users.acl"), 0o666);
+    await expect(read(file)).rejects.toThrow("its group or others may write it");
+  });
+
+  test("(F59) a link that leads nowhere, or in a circle, is not taken for a missing file", async () => {
+    const folder = temporaryDirectory();
+    symlinkSync("gone", join(folder, "users.acl"));
+    await expect(read(join(folder, "users.acl"))).rejects.toThrow(
+      `it is a symbolic link to ${join(folder, "gone")}, which does not exist`,
+    );
+    symlinkSync("circle", join(folder, "circle"));
+    await expect(read(join(folder, "circle"))).rejects.toThrow(
+      `that leads through more than ${TRUSTED_LINKS_MAX} others`,
+    );
+  });
+});

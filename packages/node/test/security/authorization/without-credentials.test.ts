@@ -1,0 +1,39 @@
+/**
+ * What a node answers while it does not know the users follows from flags that are set to match Redis. Here it stands by name: whoever adds
+ * one says that it shows no data and changes nothing beyond its connection, now or later, as its client may have no right to anything.
+ */
+import { expect, it } from "vitest";
+import { isServedWithoutCredentials } from "../../../src/security/authorization/without-credentials.ts";
+import { createCommandTable } from "../../../src/engine/commands/all-commands.ts";
+import { LOADING } from "../../../src/engine/commands/error-texts.ts";
+
+const ALWAYS = `
+  auth hello quit reset select readonly readwrite ferrite.consistency echo time
+  acl|cat acl|genpass acl|whoami
+  client|getname client|id client|info client|no-touch client|reply client|setinfo client|setname
+  client|caching client|getredir client|tracking client|trackinginfo
+  command command|count command|docs command|getkeys command|getkeysandflags command|info command|list
+  multi exec discard watch unwatch
+  subscribe unsubscribe psubscribe punsubscribe ssubscribe sunsubscribe
+  info ferrite.gossip ferrite.member|list ferrite.status`;
+
+const WHEN_CUT_OFF = `
+  cluster|info cluster|keyslot cluster|myid cluster|nodes cluster|shards cluster|slots
+  ferrite.leader ferrite.state`;
+
+function servedUnder(refusal: string): string[] {
+  return createCommandTable()
+    .commands.flatMap((spec) =>
+      spec.kind === "container" ? [...spec.subcommands, spec.bare ?? spec] : [spec],
+    )
+    .filter((spec) => isServedWithoutCredentials(spec, refusal) && !spec.name.endsWith("|help"))
+    .map(({ name }) => name)
+    .toSorted();
+}
+
+it.each([
+  { node: "starts", refusal: LOADING, names: ALWAYS },
+  { node: "is cut off", refusal: "CLUSTERDOWN no contact", names: ALWAYS + WHEN_CUT_OFF },
+])("a node that $node answers these commands, HELP, and no others", ({ refusal, names }) => {
+  expect(servedUnder(refusal)).toEqual(names.trim().split(/\s+/).toSorted());
+});

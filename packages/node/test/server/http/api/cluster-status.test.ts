@@ -1,0 +1,44 @@
+/** What /cluster/status says of another member, in the words that ferrocache has for it. */
+import { afterEach, expect, it } from "vitest";
+import type { MemberView } from "../../../../src/engine/commands/views/replica-view.ts";
+import {
+  UNWATCHED,
+  type MemberHealth,
+} from "../../../../src/engine/commands/views/liveness-view.ts";
+import { ApiRoom } from "./api-room.ts";
+
+const OTHER: MemberView = {
+  id: "00000000-0000-4000-8000-000000000002",
+  name: "node-b",
+  isSelf: false,
+  isLeader: false,
+  learner: false,
+  connected: true,
+  matchIndex: null,
+  peerAddress: "10.0.0.2:16379",
+  clientAddress: "10.0.0.2:6379",
+};
+
+let room: ApiRoom;
+afterEach(() => room.close());
+
+it.each<[MemberHealth, boolean, string]>([
+  ["alive", true, "alive"],
+  ["suspected", true, "suspected"],
+  ["failed", false, "dead"],
+  ["unknown", true, "alive"],
+  ["unknown", false, "suspected"],
+])("who is %s to pings, with a link: %s, is %s", async (health, connected, status) => {
+  room = await ApiRoom.open();
+  const { replica } = room.resp;
+  replica.extraMembers = [{ ...OTHER, connected }];
+  replica.liveness = { address: null, of: () => ({ ...UNWATCHED, health, phi: 1.5 }) };
+  const [, answer] = await room.ask("/cluster/status");
+  expect(answer).toMatchObject({
+    mode: "clustered",
+    node_count: 2,
+    peer_health: { [OTHER.id]: { status, phi: 1.5 } },
+  });
+  const { dead_nodes: dead } = answer as { readonly dead_nodes?: readonly string[] };
+  expect(dead).toEqual(status === "dead" ? [OTHER.id] : undefined);
+});

@@ -1,0 +1,206 @@
+/** Every operation of the document that a node serves answers as the document says, to right and to wrong requests. */
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { z } from "zod";
+import { parseConfig } from "../../../../src/config/index.ts";
+import type { NodeHandle } from "../../../../src/app/startup/node-handle.ts";
+import { startNode } from "../../../../src/app/startup/start-node.ts";
+
+const TOKEN = "a-token-that-only-this-test-has";
+/** They take turns: one alone may not ask as much in a second. */
+const TOKENS = [TOKEN, `${TOKEN}-2`, `${TOKEN}-3`, `${TOKEN}-4`];
+let asked = 0;
+
+type Schema = Parameters<typeof z.fromJSONSchema>[0];
+type Content = Readonly<Record<string, { readonly schema: Schema }>>;
+interface Answer {
+  readonly $ref?: string;
+  readonly content?: Content;
+}
+interface Operation {
+  readonly security?: unknown;
+  readonly parameters?: readonly {
+    readonly name: string;
+    readonly in: "path" | "query";
+    readonly schema: { readonly maximum?: number; readonly maxLength?: number };
+  }[];
+  readonly requestBody?: { readonly required: boolean; readonly content: Content };
+  readonly responses: Readonly<Record<string, Answer>>;
+}
+interface Document {
+  readonly paths: Readonly<Record<string, Readonly<Record<string, Operation>>>>;
+  readonly components: { readonly responses: Readonly<Record<string, Answer>> };
+}
+
+let directory: string;
+let tokenFile: string;
+let node: NodeHandle;
+let document: Document;
+
+beforeAll(async () => {
+  directory = mkdtempSync(join(tmpdir(), "ferrite-http-"));
+  tokenFile = join(directory, "http-tokens");
+  const lines = TOKENS.slice(1).map((token, at) => `t${at} read,write,admin ${token}`);
+  writeFileSync(tokenFile, lines.join("\n"), { mode: 0o600 });
+  const given = {
+    dir: join(directory, "data"),
+    port: "auto",
+    "http-port": "auto",
+    bind: "127.0.0.1",
+    "auth-token": TOKEN,
+    "auth-token-file": tokenFile,
+  };
+  const flags = Object.entries(given).map(([name, value]) => ({ name, value, flag: `--${name}` }));
+  const host = { hostname: "alone", workingDirectory: directory, isTerminal: false };
+  node = await startNode({ config: parseConfig({ flags }, host).config });
+  document = (await (await ask("get", "/openapi.json")).json()) as Document;
+});
+
+afterAll(async () => {
+  await node.stop();
+  rmSync(directory, { recursive: true, force: true });
+});
+
+function ask(
+  method: string,
+  path: string,
+  body?: unknown,
+  token = TOKENS[asked++ % TOKENS.length],
+): Promise<Response> {
+  return fetch(`http://${node.addresses.http}${path}`, {
+    method: method.toUpperCase(),
+    headers: {
+      ...(token === "" ? {} : { authorization: `Bearer ${token}` }),
+      ...(body === undefined ? {} : { "content-type": "application/json" }),
+    },
+    ...(body === undefined ? {} : { body: JSON.stringify(body) }),
+  });
+}
+
+function operations(): readonly { method: string; path: string; operation: Operation }[] {
+  return Object.entries(document.paths).flatMap(([path, methods]) =>
+    Object.entries(methods).map(([method, operation]) => ({ method, path, operation })),
+  );
+}
+
+/** What is wrong with an answer, by the document; null: nothing. */
+async function problemOf(operation: Operation, answer: Response): Promise<string | null> {
+  const documented = operation.responses[answer.status];
+  const text = await answer.text();
+  if (documented === undefined) return `the status ${answer.status} is not documented: ${text}`;
+  const name = documented.$ref?.split("/").at(-1);
+  const { content = {} } = name === undefined ? documented : document.components.responses[name];
+  const [type] = (answer.headers.get("content-type") ?? "").split(";");
+  const schema = content[type]?.schema;
+  if (schema === undefined) return `${type} is not documented`;
+  const value: unknown = type === "application/json" ? JSON.parse(text) : text;
+  return z.fromJSONSchema(schema).safeParse(value).error?.message ?? null;
+}
+
+/** The least that a schema takes. */
+function exampleOf({ requestBody }: Operation): unknown {
+  if (requestBody?.required !== true) return undefined;
+  const schema = requestBody.content["application/json"].schema as {
+    readonly properties: Readonly<Record<string, { readonly enum?: readonly string[] }>>;
+  };
+  return Object.fromEntries(
+    Object.entries(schema.properties).map(([name, to]) => [name, to.enum?.[0] ?? "text"]),
+  );
+}
+
+async function problems(
+  check: (of: { method: string; path: string; operation: Operation }) => Promise<string | null>,
+): Promise<string[]> {
+  const found: string[] = [];
+  for (const each of operations()) {
+    const problem = await check(each);
+    if (problem !== null) found.push(`${each.method} ${each.path}: ${problem}`);
+  }
+  return found;
+}
+
+describe("every documented operation", () => {
+  it("answers as the document says", async () => {
+    expect(operations().length).toBeGreaterThan(14);
+    const found = await problems(async ({ method, path, operation }) =>
+      problemOf(operation, await ask(method, path, exampleOf(operation))),
+    );
+    expect(found).toEqual([]);
+  });
+
+  it("wants a token, but for the probes", async () => {
+    const open: string[] = [];
+    const found = await problems(async ({ method, path, operation }) => {
+      const answer = await ask(method, path, undefined, "");
+      if (answer.status !== 401) open.push(path);
+      return await problemOf(operation, answer);
+    });
+    expect(found).toEqual([]);
+    expect(open).toEqual(["/health", "/startupz", "/livez", "/readyz", "/metrics"]);
+  });
+
+  it("refuses what its schema does not have", async () => {
+    const found = await problems(async ({ method, path, operation }) => {
+      const { requestBody } = operation;
+      if (requestBody === undefined) return null;
+      const answer = await ask(method, path, { wrong: 1 });
+      // 422 is ferrocache's status for it.
+      const isRefused = answer.status === 400 || answer.status === 422;
+      return isRefused ? await problemOf(operation, answer) : `${answer.status}`;
+    });
+    expect(found).toEqual([]);
+  });
+
+  it("refuses a query that its schema does not take", async () => {
+    let queries = 0;
+    const found = await problems(async ({ method, path, operation }) => {
+      const inQuery = (operation.parameters ?? []).filter((parameter) => parameter.in === "query");
+      for (const { name, schema } of inQuery) {
+        const { maxLength, maximum = NaN } = schema;
+        const wrongOnes =
+          maxLength === undefined ? ["x", "-1", `${maximum + 1}`] : ["x".repeat(maxLength + 1)];
+        for (const wrong of wrongOnes) {
+          queries++;
+          const answer = await ask(method, `${path}?${name}=${wrong}`);
+          if (answer.status !== 400) return `${name}=${wrong}: ${answer.status}`;
+          const problem = await problemOf(operation, answer);
+          if (problem !== null) return problem;
+        }
+      }
+      return null;
+    });
+    expect(found).toEqual([]);
+    expect(queries).toBeGreaterThan(0);
+  });
+
+  it("names the methods of its path to who uses another", async () => {
+    const found = await problems(async ({ path }) => {
+      const answer = await ask("patch", path);
+      const methods = Object.keys(document.paths[path]).join(", ").toUpperCase();
+      const allowed = methods.replace("GET", "GET, HEAD");
+      return answer.status === 405 && answer.headers.get("allow") === allowed
+        ? null
+        : `${answer.status} ${answer.headers.get("allow")}`;
+    });
+    expect(found).toEqual([]);
+  });
+});
+
+it("reading files again says which is not good, and what is wrong there", async () => {
+  const path = "/admin/reload-certificates";
+  writeFileSync(tokenFile, "ops reed token-of-ops");
+  const answer = await ask("post", path, undefined, TOKEN);
+  expect([answer.status, await answer.json()]).toEqual([
+    409,
+    {
+      error: expect.stringMatching(
+        /^auth-token-file .*, line 1: what a token may do is/,
+      ) as unknown,
+    },
+  ]);
+  writeFileSync(tokenFile, "ops read token-of-ops");
+  expect((await ask("post", path, undefined, TOKEN)).status).toBe(200);
+  expect((await ask("get", "/stats", undefined, "token-of-ops")).status).toBe(200);
+});

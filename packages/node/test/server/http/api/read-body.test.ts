@@ -1,0 +1,51 @@
+import { EventEmitter, once } from "node:events";
+import { IncomingMessage } from "node:http";
+import { Socket } from "node:net";
+import { expect, it } from "vitest";
+import { readBody } from "../../../../src/server/http/api/read-body.ts";
+
+function request(headers: Readonly<Record<string, string>> = {}): IncomingMessage {
+  return Object.assign(new EventEmitter(), { headers, destroyed: false }) as IncomingMessage;
+}
+
+it("keeps few of the parts in which a body comes, however small they are", async () => {
+  const sent = Buffer.from(Array.from({ length: 10_001 }, (_, at) => 1 + (at % 251)));
+  const incoming = request();
+  const body = readBody(incoming, sent.length);
+  const memory = Buffer.from(sent);
+  for (let at = 0; at < memory.length; at++) incoming.emit("data", memory.subarray(at, at + 1));
+  // A part that is still kept would show this.
+  memory.fill(0, 0, memory.length - 256);
+  incoming.emit("end");
+  expect((await body)?.equals(sent)).toBe(true);
+});
+
+it("refuses one byte too many, before its end and before its beginning when that is announced", async () => {
+  const refusal = { statusCode: 413, message: "the body has more than 10 bytes" };
+  const incoming = request();
+  const body = readBody(incoming, 10);
+  incoming.emit("data", Buffer.alloc(10));
+  incoming.emit("data", Buffer.alloc(1));
+  await expect(body).rejects.toMatchObject(refusal);
+  await expect(readBody(request({ "content-length": "11" }), 10)).rejects.toMatchObject(refusal);
+});
+
+it("has nothing of a client that goes before the end", async () => {
+  const incoming = request();
+  const body = readBody(incoming, 10);
+  incoming.emit("data", Buffer.alloc(5));
+  incoming.emit("close");
+  expect(await body).toBeNull();
+});
+
+it("takes a body that is there already to its end, under the same limit", async () => {
+  const [fitting, tooLong] = ["two", "three"].map((last) => {
+    const incoming = new IncomingMessage(new Socket());
+    for (const part of ["one ", last, null]) incoming.push(part);
+    incoming.complete = true;
+    return incoming;
+  });
+  const [body] = await Promise.all([readBody(fitting, 7), once(fitting, "end")]);
+  expect(body?.toString()).toBe("one two");
+  await expect(readBody(tooLong, 7)).rejects.toMatchObject({ statusCode: 413 });
+});

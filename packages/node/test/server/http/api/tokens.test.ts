@@ -1,0 +1,208 @@
+/** Tokens as files name them: what is read, what is refused, and what becomes of a change. */
+import { chmodSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { TOKEN_FILE_AGE_MS_MAX } from "../../../../src/server/http/tokens/token-book.ts";
+import { parseTokens, TOKEN_FILE_LIMITS } from "../../../../src/server/http/tokens/token-file.ts";
+import { digestOf } from "../../../../src/server/http/tokens/token.ts";
+import { ApiRoom } from "./api-room.ts";
+
+const READER = "token-of-the-reader";
+const ADMIN = "token-of-the-admin";
+const SHOP = "token-of-the-shop";
+const FILE = `# who     may          token
+reader    read         ${READER}
+admin     read,admin   sha256:${digestOf(ADMIN).toString("hex")}
+shop      user=shop    ${SHOP}
+`;
+
+let directory: string;
+let file: string;
+let room: ApiRoom | null = null;
+
+beforeEach(() => {
+  directory = mkdtempSync(join(tmpdir(), "ferrite-tokens-"));
+  file = join(directory, "tokens");
+});
+afterEach(async () => {
+  await room?.close();
+  room = null;
+  rmSync(directory, { recursive: true, force: true });
+});
+
+async function open(content: string | Buffer): Promise<ApiRoom> {
+  write(content);
+  room = await ApiRoom.open({ authTokenFile: file });
+  return room;
+}
+
+function write(content: string | Buffer): void {
+  writeFileSync(file, content, { mode: 0o600 });
+}
+
+async function status(
+  path: string,
+  token: string,
+  method: "GET" | "POST" = "GET",
+): Promise<number> {
+  return (await room!.ask(path, { token, method }))[0];
+}
+
+describe("a file of tokens", () => {
+  it("gives each what its line says", async () => {
+    const { resp, audit } = await open(FILE);
+    expect(await status("/stats", READER)).toBe(200);
+    expect(await status("/admin/drain", READER, "POST")).toBe(403);
+    expect(await status("/admin/drain", ADMIN, "POST")).toBe(200);
+    expect(await status("/stats", `sha256:${digestOf(ADMIN).toString("hex")}`)).toBe(401);
+    // There is no such user yet, then it has rights, then it is gone.
+    expect(await status("/stats", SHOP)).toBe(401);
+    resp.access.state.apply({ kind: "set", name: "shop", rules: ["on", "nopass", "+info"] });
+    expect(await status("/stats", SHOP)).toBe(200);
+    expect(await status("/audit", SHOP)).toBe(403);
+    resp.access.state.apply({ kind: "set", name: "shop", rules: ["off"] });
+    expect(await status("/stats", SHOP)).toBe(401);
+    expect(audit.events).toContainEqual(
+      expect.objectContaining({
+        action: "denied.command",
+        command: "GET /audit",
+        client: expect.objectContaining({ name: "shop", user: "shop" }) as unknown,
+      }),
+    );
+  });
+
+  it("is looked at again when somebody asks: a changed token counts within a second", async () => {
+    const { audit } = await open(FILE);
+    write(FILE.replace(READER, "another-token-of-it"));
+    room!.nowMs += TOKEN_FILE_AGE_MS_MAX;
+    expect(await status("/stats", READER)).toBe(401);
+    expect(await status("/stats", "another-token-of-it")).toBe(200);
+    expect(audit.events[0]).toMatchObject({
+      action: "config.tokens",
+      after: "reader read; admin read,admin; shop user=shop",
+    });
+  });
+
+  it("that is named while the node runs is told too", async () => {
+    write(FILE);
+    room = await ApiRoom.open({ authToken: ADMIN });
+    room.settings.authTokenFile = file;
+    await room.tokens.look();
+    expect(await status("/stats", READER)).toBe(200);
+    expect(room.audit.events).toMatchObject([
+      {
+        action: "config.tokens",
+        before: "",
+        after: "reader read; admin read,admin; shop user=shop",
+      },
+    ]);
+  });
+
+  it("opens nothing when it is spoiled or gone: the tokens of before count, and it is told once", async () => {
+    const { audit, warnings } = await open(FILE);
+    write(`${FILE}half a line`);
+    for (const spoil of [() => undefined, () => rmSync(file)]) {
+      spoil();
+      for (let look = 0; look < 2; look++) {
+        room!.nowMs += TOKEN_FILE_AGE_MS_MAX;
+        expect(await status("/stats", READER)).toBe(200);
+        expect((await room!.ask("/stats"))[0]).toBe(401);
+      }
+    }
+    const told = audit.events.filter(({ action }) => action === "config.tokens");
+    expect(told.map(({ outcome, reason }) => [outcome, reason])).toEqual([
+      ["failure", expect.stringContaining("line 5")],
+      ["failure", expect.stringContaining("does not exist")],
+    ]);
+    expect(warnings).toHaveLength(2);
+    expect(room!.tokens.refusal).toContain("does not exist");
+    room!.settings.authTokenFile = null;
+    await room!.tokens.look();
+    expect(room!.tokens.refusal).toBeNull();
+    room!.settings.authTokenFile = file;
+    write(FILE);
+    await room!.tokens.look();
+    expect(room!.tokens.refusal).toBeNull();
+  });
+
+  it("is taken apart again only when its bytes have changed", async () => {
+    const { tokens } = await open(FILE);
+    const shop = tokens.find(digestOf(SHOP));
+    expect(shop).toMatchObject({ name: "shop" });
+    write(FILE);
+    await tokens.look();
+    expect(tokens.find(digestOf(SHOP))).toBe(shop);
+    write(FILE.replace(SHOP, SHOP.toUpperCase()));
+    await tokens.look();
+    expect(tokens.find(digestOf(SHOP))).toBeNull();
+    expect(tokens.find(digestOf(SHOP.toUpperCase()))).toMatchObject({ name: "shop" });
+  });
+
+  it("lets nobody in when it names nobody", async () => {
+    await open("# later\n");
+    expect((await room!.ask("/stats"))[0]).toBe(401);
+  });
+
+  it("is read as editors save it, with a mark, in UTF-16, with the line ends of Windows", async () => {
+    const text = `\ufeff${FILE.replaceAll("\n", "\r\n")}`;
+    for (const bytes of [Buffer.from(text, "utf8"), Buffer.from(text, "utf16le")]) {
+      await open(bytes);
+      expect(await status("/stats", READER)).toBe(200);
+      await room!.close();
+      room = null;
+    }
+  });
+
+  it("stops the start when others may write it, or it is not there", async () => {
+    write(FILE);
+    chmodSync(file, 0o620);
+    await expect(ApiRoom.open({ authTokenFile: file })).rejects.toThrow("chmod 600");
+    rmSync(file);
+    await expect(ApiRoom.open({ authTokenFile: file })).rejects.toThrow("does not exist");
+  });
+
+  it("that everybody may read is used, with a warning", async () => {
+    write(FILE);
+    chmodSync(file, 0o644);
+    room = await ApiRoom.open({ authTokenFile: file });
+    expect(room.warnings).toEqual([expect.stringContaining("chmod 600")]);
+  });
+});
+
+it.each([
+  ["a read", "a name, what the token may do, and the token"],
+  ["a read x y", "a name, what the token may do, and the token"],
+  ["ä read x", "the name has to be letters"],
+  ["auth-token read x", "take another name"],
+  ["a reed x", "what a token may do is read, write, admin"],
+  ["a read, x", "what a token may do is"],
+  ["a read sha256:ab", "64 hexadecimal digits"],
+  ["a read schlüssel", "the token must be visible ASCII"],
+  ['a read "token"', "take the quotes away"],
+  ["a read \u201ctoken\u201d", "take the quotes away"],
+  ["a read token\u200b", "an invisible character"],
+  [`a read ${"x".repeat(1025)}`, "at most 1024 characters"],
+  ["a read x\nb read x", "line 2: the same token stands in an earlier line"],
+])("a line that is wrong is told by its number and never by its token: %s", (text, problem) => {
+  const read = (): unknown => parseTokens(text, "tokens");
+  expect(read).toThrow(problem);
+  expect(read).toThrow(/^tokens, line \d: /);
+});
+
+it("is so long at most", async () => {
+  const { bytesMax } = TOKEN_FILE_LIMITS;
+  write(FILE.padEnd(bytesMax, " "));
+  room = await ApiRoom.open({ authTokenFile: file });
+  write(FILE.padEnd(bytesMax + 1, " "));
+  await expect(ApiRoom.open({ authTokenFile: file })).rejects.toThrow(
+    /^auth-token-file .*262144 bytes/,
+  );
+});
+
+it("has so many tokens at most", () => {
+  const line = (_: unknown, at: number): string => `a${at} read token-${at}`;
+  const lines = Array.from({ length: TOKEN_FILE_LIMITS.tokensMax + 1 }, line);
+  expect(parseTokens(lines.slice(1).join("\n"), "")).toHaveLength(TOKEN_FILE_LIMITS.tokensMax);
+  expect(() => parseTokens(lines.join("\n"), "")).toThrow("more than 1000 tokens");
+});

@@ -1,0 +1,183 @@
+/** Who may have a session of the console, what it may, and when it ends. */
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterEach, describe, expect, it } from "vitest";
+import { TOKEN_FILE_AGE_MS_MAX } from "../../../../src/server/http/tokens/token-book.ts";
+import { ApiRoom } from "../api/api-room.ts";
+
+const ROOT = "the-token-of-the-settings";
+const PASSWORD = "a-password-that-is-long";
+
+let room: ApiRoom;
+afterEach(() => room.close());
+
+async function open(settings: Parameters<typeof ApiRoom.open>[0] = {}): Promise<void> {
+  room = await ApiRoom.open(settings);
+}
+
+function basic(user: string, password: string): string {
+  return `Basic ${Buffer.from(`${user}:${password}`).toString("base64")}`;
+}
+
+/** As a browser asks from our own page. */
+function fromPage(cookie = ""): Readonly<Record<string, string>> {
+  const own = { origin: `http://127.0.0.1:${room.port}`, "sec-fetch-site": "same-origin" };
+  return cookie === "" ? own : { ...own, cookie };
+}
+
+/** The cookie, or the status and error. */
+async function logIn(authorization?: string): Promise<string> {
+  const headers = { ...fromPage(), ...(authorization === undefined ? {} : { authorization }) };
+  const answer = await room.fetch("/console/login", { method: "POST", headers });
+  if (answer.status !== 200) return `${answer.status} ${await answer.text()}`;
+  const cookie = answer.headers.get("set-cookie") ?? "";
+  expect(cookie).toMatch(/; Path=\/console; HttpOnly; SameSite=Strict$/);
+  return cookie.split(";")[0];
+}
+
+async function run(cookie: string, line: string): Promise<unknown> {
+  const headers = { ...fromPage(cookie), "content-type": "application/json" };
+  const body = JSON.stringify({ line });
+  const [status, answer] = await room.ask("/console/command", { method: "POST", headers, body });
+  return status === 200 ? (answer as { readonly reply: string }).reply : [status, answer];
+}
+
+async function addUser(name: string, rules: string): Promise<void> {
+  expect(await run(await logIn(), `ACL SETUSER ${name} on >${PASSWORD} ${rules}`)).toBe("OK");
+}
+
+describe("a session", () => {
+  it("of this machine is the default user's while that needs no password", async () => {
+    await open();
+    const cookie = await logIn();
+    expect(await run(cookie, "ACL WHOAMI")).toBe('"default"');
+    expect(await run(cookie, "CLIENT LIST")).toMatch(/name=console .* user=default/);
+    room.address = "203.0.113.9";
+    expect(await logIn()).toMatch(/^403 .*no token is set/);
+  });
+
+  it("of a user has the rights of that user, and ends with it", async () => {
+    await open();
+    await addUser("a:b%", "~open* +get +acl|whoami");
+    const cookie = await logIn(basic("a%3Ab%25", PASSWORD));
+    expect(await run(cookie, "GET open")).toBe("(nil)");
+    expect(await run(cookie, "GET shut")).toMatch(/^\(error\) NOPERM/);
+    expect(await room.ask("/console/session", { headers: fromPage(cookie) })).toEqual([
+      200,
+      expect.objectContaining({
+        user: "a:b%",
+        token: null,
+        may: { status: false, clients: false, audit: false, commands: true },
+      }),
+    ]);
+    expect((await room.ask("/console/api/clients", { headers: fromPage(cookie) }))[0]).toBe(403);
+    expect(await run(await logIn(), "ACL DELUSER a:b%")).toBe("(integer) 1");
+    expect(await run(cookie, "GET open")).toEqual([401, expect.anything()]);
+  });
+
+  it("does not begin with a wrong password, and never becomes the default user by RESET", async () => {
+    await open();
+    await addUser("alice", "+@all ~*");
+    expect(await logIn(basic("alice", "wrong"))).toMatch(/^401 .*WRONGPASS/);
+    const cookie = await logIn(basic("alice", PASSWORD));
+    expect(await run(cookie, "RESET")).toBe("RESET");
+    expect(await run(cookie, "GET x")).toEqual([401, { error: "the session has ended" }]);
+  });
+
+  it("that comes through a proxy is not taken for one of this machine", async () => {
+    await open();
+    const proxied = { ...fromPage(), "x-forwarded-for": "203.0.113.9" };
+    const authorization = basic("alice", PASSWORD);
+    const ask = async (headers: Readonly<Record<string, string>>): Promise<number> =>
+      (await room.ask("/console/login", { method: "POST", headers }))[0];
+    // Protected mode: nobody has a password yet.
+    expect(await ask({ ...proxied, authorization })).toBe(403);
+    await addUser("alice", "+@all ~*");
+    expect(await ask({ ...proxied, authorization })).toBe(200);
+    expect(await ask(proxied)).toBe(403);
+  });
+
+  it("of a token with scopes has these, runs nothing, and ends with the token", async () => {
+    const directory = mkdtempSync(join(tmpdir(), "ferrite-console-"));
+    const authTokenFile = join(directory, "tokens");
+    writeFileSync(authTokenFile, "watcher read 0123456789abcdef", { mode: 0o600 });
+    await open({ authToken: ROOT, authTokenFile });
+    expect(await logIn()).toMatch(/^401/);
+    const cookie = await logIn("Bearer 0123456789abcdef");
+    const headers = fromPage(cookie);
+    expect((await room.ask("/console/api/stats", { headers }))[0]).toBe(200);
+    expect((await room.ask("/console/api/audit", { headers }))[0]).toBe(403);
+    expect(await run(cookie, "PING")).toEqual([403, expect.anything()]);
+    writeFileSync(authTokenFile, "other read 0123456789abcdeg");
+    room.nowMs += TOKEN_FILE_AGE_MS_MAX;
+    expect((await room.ask("/console/api/stats", { headers }))[0]).toBe(401);
+    rmSync(directory, { recursive: true });
+  });
+
+  it("ends when it is closed, here or by CLIENT KILL", async () => {
+    await open();
+    const [one, other] = [await logIn(), await logIn()];
+    expect(await room.ask("/console/logout", { method: "POST", headers: fromPage(one) })).toEqual([
+      200,
+      { status: "ok" },
+    ]);
+    expect(await run(one, "PING")).toEqual([401, { error: "the session has ended" }]);
+    expect(await run(other, "CLIENT KILL TYPE normal SKIPME no")).toBe("(integer) 1");
+    expect((await room.ask("/console/api/stats", { headers: fromPage(other) }))[0]).toBe(401);
+    expect(await run(other, "PING")).toEqual([401, expect.anything()]);
+  });
+});
+
+describe("the cookie", () => {
+  it("does nothing for pages of other origins, also of this machine, or where none is named", async () => {
+    await open();
+    const cookie = await logIn();
+    const own = fromPage(cookie);
+    const { origin: _, ...unnamed } = own;
+    for (const headers of [
+      { ...own, origin: "http://127.0.0.1:1" },
+      { ...own, "sec-fetch-site": "same-site" },
+      unnamed,
+    ]) {
+      const asked = { method: "POST", headers } as const;
+      expect((await room.ask("/console/api/admin/snapshot", asked))[0]).toBe(403);
+    }
+    const read = { headers: { ...unnamed, "sec-fetch-site": "same-site" } };
+    expect((await room.ask("/console/api/stats", read))[0]).toBe(403);
+    expect((await room.ask("/console/api/stats", { headers: unnamed }))[0]).toBe(200);
+  });
+});
+
+describe("a command", () => {
+  it("is read as redis-cli reads it, and refused in words when it can not be", async () => {
+    await open();
+    const cookie = await logIn();
+    expect(await run(cookie, `ECHO "a b\\n"`)).toBe('"a b\\n"');
+    expect(await run(cookie, 'ECHO "a')).toEqual([400, { error: "unbalanced quotes" }]);
+    expect(await run(cookie, " ")).toEqual([400, { error: "there is no command" }]);
+    expect(await run(cookie, "client reply off")).toEqual([400, expect.anything()]);
+    expect(await run(cookie, `ECHO ${"x".repeat(16_384)}`)).toEqual([400, expect.anything()]);
+    expect(await run(cookie, "HELLO 3")).toContain("1# ");
+  });
+});
+
+it("the page runs nothing but its own files, in no frame, and knows no other paths", async () => {
+  await open({ authToken: ROOT });
+  const page = await room.fetch("/");
+  expect(page.url).toMatch(/:\d+\/console$/);
+  expect([page.status, page.headers.get("content-type")]).toEqual([
+    200,
+    "text/html; charset=utf-8",
+  ]);
+  const policy = page.headers.get("content-security-policy") ?? "";
+  expect(policy).toContain("default-src 'none'; script-src 'self'; style-src 'self'");
+  expect(policy).toContain("frame-ancestors 'none'");
+  expect(policy).not.toContain("unsafe");
+  const html = await page.text();
+  const files = [...html.matchAll(/(?:src|href)="([^"]+)"/g)].map(([, path]) => path);
+  expect(files.length).toBeGreaterThan(2);
+  for (const path of files) expect((await room.fetch(`/${path}`)).status, path).toBe(200);
+  expect((await room.fetch("/console/tsconfig.json")).status).toBe(401);
+  expect((await room.fetch("/console/")).url).toMatch(/\/console$/);
+});

@@ -1,0 +1,62 @@
+import { Registry } from "prom-client";
+import { expect, it } from "vitest";
+import { HTTP_LIMITS } from "../../../src/server/http/limits.ts";
+import { metricsText } from "../../../src/server/http/metrics-text.ts";
+import { DurationCounts } from "../../../src/platform/os/duration-counts.ts";
+import { DurationHistogram } from "../../../src/diagnostics/metrics/duration-histogram.ts";
+import { registerProcessMetrics } from "../../../src/diagnostics/metrics/process-metrics.ts";
+import {
+  followGauge,
+  followLabelledCounter,
+} from "../../../src/diagnostics/metrics/running-counter.ts";
+
+const NAMES = ["raft_commit", "raft_applied", "keys", "disk_free", "disk_used"];
+
+/** In which turn of the loop each is read, when it takes `readMs` and others take `turnMs` of each turn. */
+async function turnsOf(readMs: number, turnMs: number): Promise<readonly number[]> {
+  const registry = new Registry();
+  let nowMs = 0;
+  let turn = 0;
+  const read = (): number => {
+    nowMs += readMs;
+    return turn;
+  };
+  for (const name of NAMES) followGauge(registry, { name: `ferrite_${name}`, help: "A." }, read);
+  const soon = (run: () => void): void => {
+    turn++;
+    nowMs += turnMs;
+    run();
+  };
+  const text = await metricsText(registry, { nowMs: () => nowMs, soon });
+  return text.match(/\d+$/gm)!.map(Number);
+}
+
+it("is the text of the registry", async () => {
+  const registry = new Registry();
+  followGauge(registry, { name: "a", help: "One\nand another." }, () => 1);
+  followLabelledCounter(registry, { name: "b", help: "B.", label: "x", read: () => [['"', 2]] });
+  registry.registerMetric(
+    new DurationHistogram({ name: "c", help: "C." }, () => new DurationCounts()),
+  );
+  expect(await metricsText(registry)).toBe(await registry.metrics());
+});
+
+it("has the present value of metrics that another one collects", async () => {
+  const registry = new Registry();
+  registerProcessMetrics(registry, { version: "1" });
+  const text = await metricsText(registry);
+  const lines = text.match(/^ferrite_process_cpu_.*$/gm)!;
+  const [user, system, all] = lines.map((line) => Number(line.split(" ")[1]));
+  expect(all).toBeGreaterThan(0);
+  expect(user + system).toBeCloseTo(all, 7);
+});
+
+it("lets others have their turn between subsystems, once a slice is over", async () => {
+  expect(await turnsOf(HTTP_LIMITS.scrapeSliceMs / 10, 0)).toEqual([0, 0, 0, 0, 0]);
+  expect(await turnsOf(HTTP_LIMITS.scrapeSliceMs, 0)).toEqual([0, 0, 1, 2, 2]);
+});
+
+it("does the rest at once at a node whose turns are long", async () => {
+  const { scrapeSliceMs, scrapeYieldingMsMax } = HTTP_LIMITS;
+  expect(await turnsOf(scrapeSliceMs, scrapeYieldingMsMax)).toEqual([0, 0, 1, 1, 1]);
+});

@@ -1,0 +1,32 @@
+/** A place has one number of dimensions, also while the index is behind. */
+import { expect, it } from "vitest";
+import { DimensionAgreement } from "../../../../src/server/http/semantic-cache/dimension-agreement.ts";
+import { Book } from "../../../search/semantic-cache/book.ts";
+import { countedLoop } from "../../../platform/os/counted-loops.ts";
+
+const place = { model: "m", scope: "begun", conversation: "" };
+const elsewhere = { ...place, scope: "other" };
+
+for (let others = 0; others < 6; others++) {
+  it(`refuses others when the place was begun behind ${others} answers that are not looked at yet`, async () => {
+    // One key at a time.
+    const book = new Book({ limits: { sliceMs: 1 }, loop: countedLoop(1) });
+    const agreement = new DimensionAgreement(book.index, { keyChanges: () => 0 });
+    await book.index.ready();
+    for (let at = 0; at < others; at++) book.write(elsewhere, `other-${at}`, [1, 0]);
+    const begun = book.write(place, "first", [1, 0]);
+    const asked: (boolean | undefined)[] = [];
+    const insert = async (dimensions: number): Promise<string | undefined> => {
+      const problem = await agreement.insert(place, dimensions, async (condition) => {
+        asked.push(condition?.wasThere && condition.keys.join() === begun);
+        return true;
+      });
+      return problem?.message;
+    };
+    expect(await insert(3)).toBe("dimension mismatch: expected 2, got 3");
+    expect(asked).toEqual([]);
+    expect(await insert(2)).toBeUndefined();
+    expect(asked).toEqual([true]);
+    await book.index.close();
+  });
+}

@@ -1,0 +1,98 @@
+/** The port for programs that were made for ferrocache: its own words for /health, /metrics and /stats, and all other routes. */
+import { afterEach, beforeEach, expect, it } from "vitest";
+import type { HttpServerHandle } from "../../../../src/server/http/listener.ts";
+import { startFerrocacheServer } from "../../../../src/server/http/ferrocache-server.ts";
+import { createFerrocacheRegistry } from "../../../../src/diagnostics/metrics/ferrocache-metrics.ts";
+import { ApiRoom } from "../api/api-room.ts";
+import { AnswersRoom } from "./answers-room.ts";
+
+const TOKEN = "a-token-of-ferrocache";
+
+let room: ApiRoom;
+let server: HttpServerHandle;
+beforeEach(async () => {
+  room = await ApiRoom.open({ authToken: TOKEN });
+  const entryCount = (): number => room.answers.count;
+  const members = [{ connected: true }, { connected: false }];
+  server = await startFerrocacheServer({
+    host: "127.0.0.1",
+    port: 0,
+    nodeId: "node-1",
+    entryCount,
+    registry: createFerrocacheRegistry({
+      counts: room.answerCounts,
+      entryCount,
+      compactions: () => 4,
+      members: () => members,
+    }),
+    loadApi: () => Promise.resolve(room.handle),
+  });
+  const client = new AnswersRoom(room, TOKEN);
+  const id = await client.insert({ tokens: 50, latency_ms: 1500, cache_scope: "shop" });
+  await client.insert({ embedding: [0, 1] });
+  await client.query({ cache_scope: "shop" });
+  await client.query({ cache_scope: "shop", query_text: "How do I return it?" });
+  await client.query({ cache_scope: "none" });
+  await client.send(`DELETE /entry/${id}`);
+});
+afterEach(async () => {
+  await server.close();
+  await room.close();
+});
+
+function get(path: string, token = TOKEN): Promise<Response> {
+  const headers = token === "" ? {} : { authorization: `Bearer ${token}` };
+  return fetch(`http://127.0.0.1:${server.address.port}${path}`, { headers });
+}
+
+it("says that it is well, to everybody", async () => {
+  const answer = await get("/health", "");
+  expect(await answer.text()).toBe('{"status":"ok","node_id":"node-1","entry_count":1}');
+});
+
+it("has the metrics of its dashboards, without the names of tenants", async () => {
+  const answer = await get("/metrics", "");
+  expect(answer.headers.get("content-type")).toBe("text/plain; version=0.0.4; charset=utf-8");
+  const text = await answer.text();
+  const numbers = Object.fromEntries(
+    [...text.matchAll(/^ferrocache_(\w+) (\S+)$/gm)].map(([, name, value]) => [
+      name,
+      Number(value),
+    ]),
+  );
+  expect(numbers).toMatchObject({
+    queries_total: 3,
+    queries_hit_total: 2,
+    queries_miss_total: 1,
+    exact_match_hits_total: 1,
+    inserts_total: 2,
+    deletions_total: 1,
+    invalidations_total: 0,
+    compactions_total: 4,
+    read_repairs_total: 0,
+    index_entries: 1,
+    cluster_nodes: 2,
+    peers_dead: 1,
+    query_duration_seconds_count: 3,
+    insert_duration_seconds_count: 2,
+  });
+  expect(numbers["hit_rate"]).toBeCloseTo(2 / 3);
+  expect(text).not.toContain("shop");
+});
+
+it("has its numbers at /stats, for who shows a token", async () => {
+  expect((await get("/stats", "")).status).toBe(401);
+  expect(await (await get("/stats")).json()).toMatchObject({
+    entry_count: 1,
+    hnsw: { dimension: 2 },
+    namespaces: { m: { entry_count: 1, dimension: 2, total_accesses: 0 } },
+    counters: { queries_total: 3, queries_hit: 2, inserts_total: 2, deletions_total: 1 },
+  });
+  expect(await (await get("/answers/stats?x")).json()).toHaveProperty("hnsw");
+});
+
+it("answers all other routes as the port of Ferrite does", async () => {
+  expect(await (await get("/cluster/status")).json()).toMatchObject({ mode: "single" });
+  expect((await get("/nothing")).status).toBe(404);
+  expect(room.answerCounts).toMatchObject({ savedTokens: 100, savedMilliseconds: 3000 });
+});

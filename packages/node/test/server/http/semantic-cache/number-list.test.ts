@@ -1,0 +1,85 @@
+/** Numbers of embeddings, however programs print them, by WebAssembly and without. */
+import { array, assert, constantFrom, double, integer, property, tuple } from "fast-check";
+import { describe, expect, it } from "vitest";
+import { DIMENSIONS_MAX } from "../../../../src/search/semantic-cache/answer-record.ts";
+import { NumberList } from "../../../../src/server/http/semantic-cache/number-list.ts";
+
+const FORMS: readonly ((number: number, digits: number) => string)[] = [
+  (number) => String(number),
+  (number, digits) => number.toFixed(digits),
+  (number, digits) => `${number.toFixed(digits + 1)}${"0".repeat(digits)}`,
+  (number, digits) => number.toExponential(digits),
+  (number) => String(Math.fround(number)),
+];
+
+describe.each([
+  ["by WebAssembly", new NumberList()],
+  ["without", new NumberList(true)],
+])("a list that is read %s", (_, list) => {
+  function read(text: string): readonly number[] | null {
+    const bytes = Buffer.from(`[${text}`);
+    list.read(bytes, 1);
+    return list.end < 0 ? null : [...list.take(), list.end];
+  }
+
+  it("has the numbers that JSON.parse finds", () => {
+    const number = tuple(
+      double({ min: -1, max: 1, noNaN: true }),
+      integer({ min: 0, max: 20 }),
+      constantFrom(...FORMS),
+    ).map(([value, digits, print]) => print(value, digits));
+    const separator = constantFrom(",", ", ", " ,", ",\r\n  ");
+    assert(
+      property(array(number, { minLength: 1, maxLength: 40 }), separator, (texts, between) => {
+        const text = `${texts.join(between)}]`;
+        const found = read(`${text},"more":0.5]`);
+        expect(found, text).not.toBeNull();
+        const exact = (JSON.parse(`[${text}`) as number[]).map(Math.fround);
+        expect(found!.slice(exact.length)).toEqual([text.length + 1]);
+        for (const [at, wanted] of exact.entries()) {
+          // Where the middle between two is near, digits that are left out decide.
+          const allowed = Math.max(Math.abs(wanted) * 2 ** -23, 2 ** -149);
+          expect(Math.abs(found![at] - wanted), texts[at]).toBeLessThanOrEqual(allowed);
+        }
+      }),
+      { numRuns: 500 },
+    );
+  });
+
+  it("is refused when it has something else, no end, nothing or too much", () => {
+    for (const text of ["", "]", "0.5", "0.5,]", "0.5 0.5]", "0.5;0.5]", "0.]", "0.5x]", "00.5]"]) {
+      expect(read(text), text).toBeNull();
+    }
+    const most = Array(DIMENSIONS_MAX).fill("0.25").join(",");
+    expect(read(`${most}]`)).toHaveLength(DIMENSIONS_MAX + 1);
+    expect(read(`${most},0.25]`)).toBeNull();
+  });
+
+  it("has numbers with any count of digits, and of zeros before them", () => {
+    for (let count = 1; count <= 70; count++) {
+      for (const text of [`0.75${"0".repeat(count)}`, `-0.${"0".repeat(count)}375`]) {
+        expect(read(`${text},0.5]`), text).toEqual([
+          Math.fround(Number(text)),
+          0.5,
+          text.length + 6,
+        ]);
+      }
+    }
+  });
+
+  it("takes no other byte for a digit", () => {
+    for (let byte = 0; byte < 256; byte++) {
+      for (const before of [1, 15, 16, 31]) {
+        const sign = String.fromCharCode(byte);
+        const bytes = Buffer.from(`[0.${"1".repeat(before)}${sign}1]`, "latin1");
+        list.read(bytes, 1);
+        expect(list.end === bytes.length, `${byte} behind ${before}`).toBe(/[\d,eE]/.test(sign));
+      }
+    }
+  });
+
+  it("may be longer than the memory for it", () => {
+    const text = `0.5${"0".repeat(300_000)},-0.25]`;
+    expect(read(text)).toEqual([0.5, -0.25, text.length + 1]);
+  });
+});

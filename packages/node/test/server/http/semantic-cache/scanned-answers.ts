@@ -1,0 +1,139 @@
+/** What is asked of answers, by looking at every key each time: slow, and right whatever has happened. */
+import { ValueType, type KeyspaceApi } from "@ferrite/storage";
+import {
+  placePrefix,
+  readAnswerKey,
+  type AnswerPlace,
+} from "../../../../src/search/semantic-cache/answer-place.ts";
+import { readAnswer, type Answer } from "../../../../src/search/semantic-cache/answer-record.ts";
+import type {
+  AnswersView,
+  FoundAnswer,
+  PlaceFacts,
+  PlaceMember,
+} from "../../../../src/search/semantic-cache/answers-view.ts";
+
+interface Stored {
+  readonly key: string;
+  readonly id: string;
+  readonly place: AnswerPlace;
+  readonly answer: Answer;
+}
+
+export class ScannedAnswers implements AnswersView {
+  readonly #state: { readonly keyspace: KeyspaceApi; readonly nowMs: number };
+  /** Keys that are not seen until `ready` is asked for: they were written at another node. */
+  hidden: Set<string> = new Set();
+  changeCount = 0;
+
+  constructor(state: { readonly keyspace: KeyspaceApi; readonly nowMs: number }) {
+    this.#state = state;
+  }
+
+  ready(): Promise<void> {
+    this.hidden.clear();
+    return Promise.resolve();
+  }
+
+  async nearest(
+    place: AnswerPlace,
+    embedding: Float32Array,
+    count: number,
+  ): Promise<readonly FoundAnswer[]> {
+    return (await this.within(place, embedding, -1)).slice(0, count);
+  }
+
+  within(
+    place: AnswerPlace,
+    embedding: Float32Array,
+    similarityMin: number,
+  ): Promise<readonly FoundAnswer[]> {
+    const found = this.#in(place)
+      .filter(({ answer }) => answer.embedding.length === embedding.length)
+      .map(({ key, id, answer }) => ({ key, id, similarity: cosine(embedding, answer.embedding) }))
+      .filter(({ similarity }) => similarity >= similarityMin)
+      .toSorted((one, other) => other.similarity - one.similarity);
+    return Promise.resolve(found);
+  }
+
+  nearestOthers(places: readonly AnswerPlace[]): Promise<readonly number[]> {
+    const found = places.flatMap((place) => {
+      const all = this.#in(place).map(({ answer }) => answer);
+      return all.map((own) => {
+        const others = all.filter(
+          ({ answer, question }) =>
+            answer !== own.answer && plain(question) !== plain(own.question),
+        );
+        return Math.max(...others.map(({ embedding }) => cosine(own.embedding, embedding)));
+      });
+    });
+    return Promise.resolve(found.filter((similarity) => similarity > -Infinity));
+  }
+
+  toQuestion(place: AnswerPlace, question: string): string | null {
+    const same = this.#in(place).filter(({ answer }) => plain(answer.question) === plain(question));
+    return same.toSorted((one, other) => (one.id < other.id ? 1 : -1)).at(0)?.key ?? null;
+  }
+
+  byId(id: string): string | null {
+    return this.#all().find((stored) => stored.id === id)?.key ?? null;
+  }
+
+  dimensionsOf(place: AnswerPlace): number | null {
+    return this.#in(place).at(0)?.answer.embedding.length ?? null;
+  }
+
+  memberOf(place: AnswerPlace, dimensions: number): PlaceMember | null {
+    const members = this.#in(place).filter(({ answer }) => answer.embedding.length === dimensions);
+    return members.length === 0 ? null : { key: members[0].key, isLiving: true };
+  }
+
+  get isCurrent(): boolean {
+    return this.hidden.size === 0;
+  }
+
+  places(): readonly PlaceFacts[] {
+    const places = Map.groupBy(this.#all(), ({ place }) => placePrefix(place));
+    return Array.from(places.values(), (stored) => {
+      const [{ place, answer }] = stored;
+      return { place, count: stored.length, dimensions: answer.embedding.length };
+    }).toSorted((one, other) => other.count - one.count);
+  }
+
+  get count(): number {
+    return this.#all().length;
+  }
+
+  #in(place: AnswerPlace): readonly Stored[] {
+    const prefix = placePrefix(place);
+    return this.#all().filter(({ key }) => key.startsWith(prefix));
+  }
+
+  #all(): readonly Stored[] {
+    const { keyspace, nowMs } = this.#state;
+    const found: Stored[] = [];
+    keyspace.forEach(nowMs, (ref) => {
+      const start = keyspace.keyStart(ref);
+      const key = Buffer.from(
+        keyspace.keyBuffer(ref).subarray(start, start + keyspace.keyLength(ref)),
+      ).toString("latin1");
+      const names = readAnswerKey(key);
+      if (names === null || this.hidden.has(key) || keyspace.type(ref) !== ValueType.String) return;
+      const at = keyspace.valueStart(ref);
+      const value = keyspace.valueBuffer(ref).subarray(at, at + keyspace.valueLength(ref));
+      const answer = readAnswer(Buffer.from(value));
+      if (answer !== null) found.push({ key, ...names, answer });
+    });
+    return found;
+  }
+}
+
+function plain(question: string): string {
+  return question.trim().toLowerCase().split(/\s+/).join(" ");
+}
+
+function cosine(one: Float32Array, other: Float32Array): number {
+  const product = (a: Float32Array, b: Float32Array): number =>
+    a.reduce((sum, number, at) => sum + number * b[at], 0);
+  return product(one, other) / Math.sqrt(product(one, one) * product(other, other));
+}

@@ -1,0 +1,128 @@
+/** What a program is told of thresholds, by what it has asked before. */
+import { afterEach, beforeEach, expect, it } from "vitest";
+import type { ThresholdReport } from "../../../../src/server/http/semantic-cache/threshold-report.ts";
+import { SUGGESTED_FROM } from "../../../../src/server/http/semantic-cache/threshold-suggestion.ts";
+import { HTTP_LIMITS } from "../../../../src/server/http/limits.ts";
+import { ApiRoom } from "../api/api-room.ts";
+import { AnswersRoom, type Fields } from "./answers-room.ts";
+
+let room: ApiRoom;
+let client: AnswersRoom;
+beforeEach(async () => {
+  room = await ApiRoom.open();
+  client = new AnswersRoom(room);
+});
+afterEach(() => room.close());
+
+async function report(about: Readonly<Record<string, string>> = {}): Promise<ThresholdReport> {
+  const path = `/admin/threshold-report?${new URLSearchParams(about).toString()}`;
+  const [status, answer] = await room.ask(path);
+  expect(status).toBe(200);
+  return answer as ThresholdReport;
+}
+
+/** A direction with this cosine to [1, 0]. */
+function at(similarity: number): Fields {
+  return { embedding: [similarity, Math.sqrt(1 - similarity ** 2)] };
+}
+
+function only(from: number, count = 1): object {
+  return { count, by_similarity: [{ from, count }] };
+}
+
+it("counts hits, misses and the same text by how near they were, and nothing else of a question", async () => {
+  await client.insert();
+  await client.insert({
+    embedding: [0.6, -0.8],
+    query_text: "Is it waterproof?",
+    response: "It is.",
+  });
+  await client.query(at(0.97));
+  await client.query(at(0.85));
+  await client.query({ ...at(0.92), query_text: "how do I return it?" });
+  await client.query({ embedding: [1, 0, 0], query_text: "how do I return it?" });
+  const told = await report({ model_id: "m" });
+  expect(told).toMatchObject({
+    queries: 4,
+    hits: only(0.97),
+    misses: only(0.85),
+    same_text: { count: 2, by_similarity: [{ from: 0.92, count: 1 }] },
+    stored_answers: only(0.6, 2),
+  });
+  const hits = told.thresholds.map(({ threshold, hits: count }) => [threshold, count]);
+  expect(hits).toHaveLength(20);
+  expect(hits).toEqual(
+    expect.arrayContaining([
+      [0.85, 4],
+      [0.86, 3],
+      [0.97, 3],
+      [0.98, 2],
+    ]),
+  );
+  expect(JSON.stringify(told)).not.toContain("return it");
+});
+
+it("is about one place, or about all; a conversation's misses count in its scope", async () => {
+  const talk = { cache_scope: "a:b", conversation_id: "c" };
+  await client.insert(talk);
+  await client.query(talk);
+  await client.query({ ...talk, ...at(0.7) });
+  await client.query({ cache_scope: "a" });
+  const [talked, scoped] = [
+    await report({ model_id: "m", ...talk }),
+    await report({ model_id: "m", cache_scope: "a:b" }),
+  ];
+  expect(talked).toMatchObject({ queries: 2, hits: only(1), misses: only(0.7) });
+  expect(scoped).toMatchObject({ queries: 1, misses: { count: 1, by_similarity: [] } });
+  const all = await report();
+  expect(all).toMatchObject({ queries: 3, hits: only(1), misses: { count: 2 } });
+  expect(all.places).toEqual([
+    { model_id: "m", cache_scope: "a:b", conversation_id: "c", queries: 2, hits: 1 },
+    { model_id: "m", cache_scope: "a:b", conversation_id: "", queries: 1, hits: 0 },
+    { model_id: "m", cache_scope: "a", conversation_id: "", queries: 1, hits: 0 },
+  ]);
+  expect(await report({ model_id: "m::a:b" })).toMatchObject({ queries: 0, places: [] });
+});
+
+it("suggests nothing while it knows little, and says how much it wants", async () => {
+  const { queries, answers } = SUGGESTED_FROM;
+  const wanted = `at least ${queries} queries and ${answers} answers`;
+  expect((await report()).suggestion).toEqual({
+    threshold: null,
+    reason: expect.stringContaining(wanted) as unknown,
+  });
+});
+
+it("shows the places that were asked most, and no more than it says", async () => {
+  const shown = HTTP_LIMITS.shownAskedPlacesMax;
+  for (let place = 0; place <= shown; place++) await client.query({ cache_scope: `${place}` });
+  await client.query({ cache_scope: `${shown}` });
+  const { places, queries } = await report();
+  expect(queries).toBe(shown + 2);
+  expect(places).toHaveLength(shown);
+  expect(places[0]).toMatchObject({ cache_scope: `${shown}`, queries: 2 });
+});
+
+it("compares answers of the largest places only", async () => {
+  const compared: number[] = [];
+  const { answers } = room;
+  const nearestOthers = answers.nearestOthers.bind(answers);
+  answers.nearestOthers = (places) => {
+    compared.push(places.length);
+    return nearestOthers(places);
+  };
+  for (let place = 0; place <= HTTP_LIMITS.comparedPlacesMax; place++) {
+    await client.insert({ cache_scope: `${place}` });
+  }
+  await report();
+  expect(compared).toEqual([HTTP_LIMITS.comparedPlacesMax]);
+});
+
+it("refuses a name that there is not, one without its model, and one that is too long", async () => {
+  const long = "é".repeat(600);
+  const wrong = { model: "m" };
+  for (const about of [wrong, { cache_scope: "a" }, { model_id: "m", cache_scope: long }]) {
+    const path = `/admin/threshold-report?${new URLSearchParams(about as never).toString()}`;
+    expect(await room.ask(path)).toEqual([400, { error: expect.any(String) as unknown }]);
+  }
+});

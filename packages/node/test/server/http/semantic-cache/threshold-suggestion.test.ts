@@ -1,0 +1,78 @@
+import { expect, it } from "vitest";
+import {
+  AskedPlace,
+  AskedPlaces,
+} from "../../../../src/server/http/semantic-cache/asked-places.ts";
+import { SimilarityCounts } from "../../../../src/server/http/semantic-cache/similarity-counts.ts";
+import { suggestion } from "../../../../src/server/http/semantic-cache/threshold-suggestion.ts";
+import { HTTP_LIMITS } from "../../../../src/server/http/limits.ts";
+
+const PLACE = { model: "m", scope: "", conversation: "" };
+
+function counts(...groups: readonly (readonly [count: number, similarity: number])[]) {
+  const made = new SimilarityCounts();
+  for (const [count, similarity] of groups) {
+    for (let at = 0; at < count; at++) made.add(similarity);
+  }
+  return made;
+}
+
+function asked(leastThreshold: number): AskedPlace {
+  const place = new AskedPlace(PLACE);
+  place.leastThreshold = leastThreshold;
+  place.hits.addAll(counts([40, 0.95]));
+  place.misses.addAll(counts([35, 0.88], [25, 0.5]));
+  return place;
+}
+
+it("a threshold is the least at which 2 in 100 answers have a different one so near", () => {
+  const near = counts([2, 0.93], [2, 0.87], [5, 0.86], [91, 0.4]);
+  expect(suggestion(asked(0.92), near)).toEqual({
+    threshold: 0.88,
+    reason:
+      "2 of 100 stored answers have a different one that is at least 0.88 similar: about as many new questions would get a wrong answer. " +
+      "75 queries would have been hits by their embedding; 40 were.",
+  });
+});
+
+it("what was asked with a lower threshold says nothing above it", () => {
+  const { threshold, reason } = suggestion(asked(0.7), counts([100, 0.4]));
+  expect(threshold).toBe(0.8);
+  expect(reason).toMatch(/Queries asked with 0.7 were given what is nearer, right or wrong/);
+});
+
+it("none is named where answers are not told apart, or little is known", () => {
+  expect(suggestion(asked(0.9), counts([3, 0.995], [97, 0.4]))).toEqual({
+    threshold: null,
+    reason:
+      "3 of 100 stored answers have a different one that is at least 0.99 similar: these embeddings do not tell them apart.",
+  });
+  const few = {
+    threshold: null,
+    reason:
+      "There is too little data: 100 queries since the start and 99 stored answers could be compared, at least 100 queries and 100 answers are needed.",
+  };
+  expect(suggestion(asked(0.9), counts([99, 0.4]))).toEqual(few);
+  const unasked = suggestion(new AskedPlace(PLACE), counts([100, 0.4]));
+  expect(unasked.reason).toMatch(/too little data: 0 queries/);
+});
+
+it("similarities are counted by hundredths, without errors of rounding", () => {
+  const made = counts([1, 0.29], [1, 0.57], [1, 0.5799999], [1, 1], [1, -0.5]);
+  made.add(null);
+  expect(made.total).toBe(6);
+  expect(made.list().map(({ from }) => from)).toEqual([0, 0.29, 0.57, 1]);
+  expect([made.atLeast(0.29), made.atLeast(0.58), made.atLeast(0)]).toEqual([4, 1, 5]);
+});
+
+it("the place that was asked longest ago is forgotten for one more", () => {
+  const places = new AskedPlaces();
+  const ask = (scope: string): void =>
+    places.add({ ...PLACE, scope }, 0.9, { outcome: "miss", similarity: null });
+  for (let at = 0; at < HTTP_LIMITS.askedPlacesMax; at++) ask(`s${at}`);
+  ask("s0");
+  ask("one more");
+  expect(places.all()).toHaveLength(HTTP_LIMITS.askedPlacesMax);
+  const queries = ["s0", "s1", "s2"].map((scope) => places.of({ ...PLACE, scope }).queries);
+  expect(queries).toEqual([2, 0, 1]);
+});

@@ -1,0 +1,295 @@
+/** Servers whose messages go to each other, without a log between them. */
+import { expect, it } from "vitest";
+import { ANSWER_MS_MAX, HELD_MS_MAX } from "../../../src/server/pubsub/limits.ts";
+import type { RawClient } from "../redis/support/raw-client.ts";
+import {
+  startTestServer,
+  type TestServer,
+  type TestServerOptions,
+} from "../redis/support/test-server.ts";
+import { testPosts, type TestPost } from "./support/test-posts.ts";
+
+interface Node {
+  readonly test: TestServer;
+  readonly post: TestPost;
+  readonly client: RawClient;
+}
+
+async function startNodes(count: number, options: TestServerOptions = {}): Promise<Node[]> {
+  const posts = testPosts(count);
+  return await Promise.all(
+    posts.map(async (post) => {
+      const test = await startTestServer({ ...options, messages: post });
+      return { test, post, client: await test.connect() };
+    }),
+  );
+}
+
+async function subscriber({ test }: Node, ...words: string[]): Promise<RawClient> {
+  const client = await test.connect();
+  await client.ask(...words);
+  return client;
+}
+
+function message(channel: string, text: string): string {
+  return `*3\r\n$7\r\nmessage\r\n$${channel.length}\r\n${channel}\r\n$${text.length}\r\n${text}\r\n`;
+}
+
+it("a message reaches the subscribers of all nodes, and the answer counts them", async () => {
+  const nodes = await startNodes(3);
+  const heard = [];
+  for (const node of nodes) heard.push(await subscriber(node, "SUBSCRIBE", "news"));
+  const byPattern = await subscriber(nodes[2], "PSUBSCRIBE", "n*");
+  expect(await nodes[0].client.ask("PUBLISH", "news", "hi")).toBe(":4\r\n");
+  for (const client of heard) expect(await client.reply()).toBe(message("news", "hi"));
+  expect(await byPattern.reply()).toBe(
+    "*4\r\n$8\r\npmessage\r\n$2\r\nn*\r\n$4\r\nnews\r\n$2\r\nhi\r\n",
+  );
+  expect(await nodes[1].client.ask("PUBLISH", "other", "hi")).toBe(":0\r\n");
+  expect(await nodes[1].client.ask("SPUBLISH", "news", "hi")).toBe(":0\r\n");
+});
+
+it("what one connection publishes arrives everywhere in its order, and its answers keep theirs", async () => {
+  const nodes = await startNodes(3);
+  const heard = [];
+  for (const node of nodes) heard.push(await subscriber(node, "SUBSCRIBE", "c"));
+  const publisher = nodes[1].client;
+  const texts = Array.from({ length: 3000 }, (_, index) => String(index));
+  publisher.send(...texts.flatMap((text) => [`PUBLISH c ${text}`, `ECHO ${text}`]));
+  const answers = texts.map((text) => `:3\r\n$${text.length}\r\n${text}\r\n`).join("");
+  expect(await publisher.expectBytes(answers)).toBe(answers);
+  const all = texts.map((text) => message("c", text)).join("");
+  for (const client of heard) expect(await client.expectBytes(all)).toBe(all);
+});
+
+it("PUBLISH runs behind the writes before it, and writes behind it do not wait for other nodes", async () => {
+  const [one, other] = await startNodes(2);
+  const heard = await subscriber(other, "SUBSCRIBE", "c");
+  one.test.replica.autoCommit = false;
+  one.client.send("SET k 1", "PUBLISH c x", "SET k 2", "GET k", "QUIT");
+  await expect.poll(() => one.test.replica.pending.length).toBe(2);
+  expect(heard.receivedBytes).toBe(0);
+  other.post.isStill = true;
+  one.test.replica.commit();
+  expect(one.test.replica.index).toBe(12);
+  other.post.apply(12);
+  other.post.goOn();
+  expect(await one.client.rest()).toBe("+OK\r\n:1\r\n+OK\r\n$1\r\n2\r\n+OK\r\n");
+  expect(await heard.reply()).toBe(message("c", "x"));
+});
+
+it("nobody hears of a message before his node has applied what its publisher had written (R27)", async () => {
+  const [one, other] = await startNodes(2);
+  const heard = await subscriber(other, "SUBSCRIBE", "c");
+  await one.client.ask("SET", "k", "1");
+  other.post.applied = 10;
+  one.client.send("PUBLISH c first", "PUBLISH c second");
+  await expect.poll(() => other.post.catchUps.length).toBe(1);
+  // What comes behind it keeps the order, whoever publishes it.
+  const third = await one.test.connect();
+  third.send("PUBLISH c third");
+  await expect.poll(() => one.test.server.pubsub.counters.published).toBe(3);
+  expect(heard.receivedBytes).toBe(0);
+  other.post.apply(11);
+  const all = ["first", "second", "third"].map((text) => message("c", text)).join("");
+  expect(await heard.expectBytes(all)).toBe(all);
+  expect(await one.client.expectBytes(":1\r\n:1\r\n")).toBe(":1\r\n:1\r\n");
+});
+
+it(`a message waits for the log for ${HELD_MS_MAX} ms at most`, async () => {
+  const [one, other] = await startNodes(2);
+  const heard = await subscriber(other, "SUBSCRIBE", "c");
+  await one.client.ask("SET", "k", "1");
+  one.client.send("PUBLISH c x");
+  await expect.poll(() => other.post.catchUps.length).toBe(1);
+  other.test.clock.time += HELD_MS_MAX - 1;
+  other.test.server.keepHouse();
+  expect(heard.receivedBytes).toBe(0);
+  other.test.clock.time += 1;
+  other.test.server.keepHouse();
+  expect(await heard.reply()).toBe(message("c", "x"));
+});
+
+it("when a link breaks in the middle the answer counts those that are left", async () => {
+  const [one, other, third] = await startNodes(3);
+  await subscriber(other, "SUBSCRIBE", "c");
+  const heard = await subscriber(third, "SUBSCRIBE", "c");
+  other.post.isStill = true;
+  one.client.send("PUBLISH c x");
+  expect(await heard.reply()).toBe(message("c", "x"));
+  expect(one.client.receivedBytes).toBe(0);
+  one.post.breakWith(other.post);
+  expect(await one.client.reply()).toBe(":1\r\n");
+});
+
+it("messages that a member may have missed are counted, for each such member", async () => {
+  const [one, other, third] = await startNodes(3);
+  const { counters } = one.test.server.pubsub;
+  await one.client.ask("PUBLISH", "c", "for all");
+  expect(counters.unconfirmed).toBe(0);
+  // Its link is up, but the queue is full.
+  const send = one.post.send.bind(one.post);
+  one.post.send = (to, word) => to !== other.post.id && send(to, word);
+  one.client.send("PUBLISH c x", "PUBLISH c y");
+  await one.client.expectBytes(":0\r\n:0\r\n");
+  expect(counters.unconfirmed).toBe(2);
+  one.post.breakWith(other.post);
+  await one.client.ask("PUBLISH", "c", "for one");
+  expect(counters.unconfirmed).toBe(3);
+  one.post.breakWith(third.post);
+  await one.client.ask("PUBLISH", "c", "for none");
+  expect(counters.unconfirmed).toBe(5);
+});
+
+it(`a node that stands still holds nobody up for more than ${ANSWER_MS_MAX} ms, and only once`, async () => {
+  const [one, other] = await startNodes(2);
+  const heard = await subscriber(other, "SUBSCRIBE", "c");
+  other.post.isStill = true;
+  one.client.send("PUBLISH c first");
+  await expect.poll(() => one.test.server.pubsub.counters.published).toBe(1);
+  await new Promise((resolve) => setImmediate(() => setImmediate(resolve)));
+  one.test.clock.time += ANSWER_MS_MAX + 1;
+  one.test.server.keepHouse();
+  expect(await one.client.reply()).toBe(":0\r\n");
+  expect(await one.client.ask("PUBLISH", "c", "second")).toBe(":0\r\n");
+  expect(one.test.server.pubsub.counters.unconfirmed).toBe(2);
+  other.post.goOn();
+  const all = message("c", "first") + message("c", "second");
+  expect(await heard.expectBytes(all)).toBe(all);
+  // It has said something: it is waited for again.
+  await expect.poll(() => one.client.ask("PUBLISH", "c", "third")).toBe(":1\r\n");
+});
+
+it("what a broken link still brings after the next one is dropped, and a node that starts again is heard", async () => {
+  const [one, other] = await startNodes(2);
+  const heard = await subscriber(other, "SUBSCRIBE", "c");
+  const sent: Parameters<NonNullable<TestPost["receiver"]>["received"]>[1][] = [];
+  const send = one.post.send.bind(one.post);
+  one.post.send = (to, word) => sent.push(word) > 0 && send(to, word);
+  await one.client.ask("PUBLISH", "c", "old");
+  await one.client.ask("PUBLISH", "c", "new");
+  expect(await heard.expectBytes(message("c", "old") + message("c", "new"))).not.toBe("");
+  other.post.receiver?.received("node-0", sent[0]);
+  one.post.incarnation = 2;
+  await one.client.ask("PUBLISH", "c", "again");
+  expect(await heard.reply()).toBe(message("c", "again"));
+});
+
+it("PUBSUB counts the subscriptions of all nodes", async () => {
+  const nodes = await startNodes(3);
+  await subscriber(nodes[0], "SUBSCRIBE", "room:1", "room:2");
+  await subscriber(nodes[1], "SUBSCRIBE", "room:1");
+  await subscriber(nodes[1], "PSUBSCRIBE", "r*");
+  await subscriber(nodes[2], "PSUBSCRIBE", "r*", "x*");
+  await subscriber(nodes[2], "SSUBSCRIBE", "orders");
+  const { client } = nodes[2];
+  const lists = [
+    await client.ask("PUBSUB", "CHANNELS"),
+    await client.ask("PUBSUB", "CHANNELS", "*:2"),
+  ];
+  expect(lists[0]).toBe("*2\r\n$6\r\nroom:1\r\n$6\r\nroom:2\r\n");
+  expect(lists[1]).toBe("*1\r\n$6\r\nroom:2\r\n");
+  expect(await client.ask("PUBSUB", "NUMSUB", "room:1", "x")).toBe(
+    "*4\r\n$6\r\nroom:1\r\n:2\r\n$1\r\nx\r\n:0\r\n",
+  );
+  expect(await client.ask("PUBSUB", "NUMPAT")).toBe(":2\r\n");
+  expect(await nodes[0].client.ask("PUBSUB", "SHARDCHANNELS")).toBe("*1\r\n$6\r\norders\r\n");
+  expect(await nodes[0].client.ask("PUBSUB", "SHARDNUMSUB", "orders")).toBe(
+    "*2\r\n$6\r\norders\r\n:1\r\n",
+  );
+});
+
+it("a message of megabytes goes through, one beyond peer-frame-bytes-max is refused and harms nobody", async () => {
+  const MEBIBYTE = 1024 * 1024;
+  const [one, other] = await startNodes(2, { config: { peerFrameBytesMax: 6 * MEBIBYTE } });
+  const heard = await subscriber(other, "SUBSCRIBE", "c");
+  const text = "x".repeat(5 * MEBIBYTE - 1);
+  expect(await one.client.ask("PUBLISH", "c", text)).toBe(":1\r\n");
+  expect(await heard.reply()).toBe(message("c", text));
+  expect(await one.client.ask("PUBLISH", "c", `${text}y`)).toBe(
+    "-ERR a message and its channel may have 5242880 bytes (peer-frame-bytes-max)\r\n",
+  );
+  expect(await one.client.ask("PUBLISH", "c", "z")).toBe(":1\r\n");
+});
+
+it("a publisher that does not wait for its answers is read no further at heldAnswersMax", async () => {
+  const [one, other] = await startNodes(2, { limits: { heldAnswersMax: 4 } });
+  await subscriber(other, "SUBSCRIBE", "c");
+  other.post.isStill = true;
+  one.client.send(...Array.from({ length: 10 }, () => "PUBLISH c x"), "PING");
+  const { counters } = one.test.server.pubsub;
+  await expect.poll(() => counters.published).toBe(4);
+  await new Promise((resolve) => setImmediate(() => setImmediate(resolve)));
+  expect(counters.published).toBe(4);
+  other.post.goOn();
+  const answers = `${":1\r\n".repeat(10)}+PONG\r\n`;
+  expect(await one.client.expectBytes(answers)).toBe(answers);
+});
+
+it("in a transaction messages go out behind what it has written, and are counted at its node", async () => {
+  const [one, other] = await startNodes(2);
+  const here = await subscriber(one, "SUBSCRIBE", "c");
+  const there = await subscriber(other, "SUBSCRIBE", "c");
+  other.post.applied = 10;
+  one.post.applied = 11;
+  one.client.send("MULTI", "SET k 1", "PUBLISH c x", "SUBSCRIBE d", "GET k", "EXEC");
+  const answer = "*4\r\n+OK\r\n:1\r\n*3\r\n$9\r\nsubscribe\r\n$1\r\nd\r\n:1\r\n$1\r\n1\r\n";
+  const all = `+OK\r\n${"+QUEUED\r\n".repeat(4)}${answer}`;
+  expect(await one.client.expectBytes(all)).toBe(all);
+  expect(await here.reply()).toBe(message("c", "x"));
+  await expect.poll(() => other.post.catchUps.length).toBe(1);
+  expect(there.receivedBytes).toBe(0);
+  other.post.apply(11);
+  expect(await there.reply()).toBe(message("c", "x"));
+});
+
+/** The first of two nodes has written, asks for `WAIT 1`, and has heard that the other one has it on disk. */
+async function waitingForAll(timeoutMs: number): Promise<Node[]> {
+  const [one, other] = await startNodes(2);
+  const { replica } = one.test;
+  replica.extraMembers = [{ ...replica.members()[0], id: "other", isSelf: false }];
+  await one.client.ask("SET", "k", "1");
+  one.client.send(`WAIT 1 ${timeoutMs}`, "ECHO behind");
+  await expect.poll(() => replica.waits.length).toBe(1);
+  replica.waits[0].done(1);
+  await expect.poll(() => other.post.catchUps.length).toBe(1);
+  return [one, other];
+}
+
+const WAITED = ":1\r\n$6\r\nbehind\r\n";
+
+it("WAIT for all others is answered when they have applied the write", async () => {
+  const [one, other] = await waitingForAll(0);
+  expect(one.client.receivedBytes).toBe(0);
+  other.post.apply(one.test.replica.index);
+  expect(await one.client.expectBytes(WAITED)).toBe(WAITED);
+});
+
+it("WAIT keeps to its time when they do not, and is answered once", async () => {
+  const [one, other] = await waitingForAll(20);
+  expect(await one.client.expectBytes(WAITED)).toBe(WAITED);
+  other.post.apply(one.test.replica.index);
+  expect(await one.client.ask("PUBLISH", "c", "x")).toBe(":0\r\n");
+});
+
+it("WAIT that is ended meanwhile is answered once", async () => {
+  const [one, other] = await waitingForAll(0);
+  const admin = await one.test.connect();
+  expect(await admin.ask("CLIENT", "UNBLOCK", "1", "ERROR")).toBe(":1\r\n");
+  expect(await one.client.reply()).toMatch(/^-UNBLOCKED/);
+  expect(await one.client.reply()).toBe("$6\r\nbehind\r\n");
+  other.post.apply(one.test.replica.index);
+  expect(await one.client.ask("PUBLISH", "c", "x")).toBe(":0\r\n");
+});
+
+it("a node that does not know the users counts what its subscribers miss", async () => {
+  const [one, other] = await startNodes(2);
+  await subscriber(other, "SUBSCRIBE", "news");
+  await subscriber(other, "PSUBSCRIBE", "n*");
+  other.test.access.state.refusal = "CLUSTERDOWN no contact";
+  const channels = ["news", "news", "news", "notes", "unheard"];
+  one.client.send(...channels.map((channel) => `PUBLISH ${channel} m`));
+  const answers = ":0\r\n".repeat(channels.length);
+  expect(await one.client.expectBytes(answers)).toBe(answers);
+  expect(other.test.server.pubsub.counters).toMatchObject({ withheld: 7, delivered: 0 });
+});

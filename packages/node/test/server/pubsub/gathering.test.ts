@@ -1,0 +1,116 @@
+/** Waiting for those who are about to publish again. */
+import { expect, it } from "vitest";
+import { Gathering } from "../../../src/server/pubsub/gathering.ts";
+import {
+  GATHER_MESSAGES_MIN,
+  GATHER_MS_MAX,
+  GATHER_PAUSE_BATCHES,
+} from "../../../src/server/pubsub/limits.ts";
+import { readMessages } from "../../../src/server/pubsub/message-batch.ts";
+import { Outbox } from "../../../src/server/pubsub/outbox.ts";
+import { PeerQuestions } from "../../../src/server/pubsub/peer-questions.ts";
+import { postOfNobody, type Post } from "../../../src/server/pubsub/post.ts";
+
+function started() {
+  const timers: (() => void)[] = [];
+  const test = {
+    ended: 0,
+    /** GATHER_MS_MAX are over. */
+    pass: () => {
+      for (const run of timers.splice(0)) run();
+    },
+    gathering: new Gathering({
+      after: (milliseconds, run) => {
+        expect(milliseconds).toBe(GATHER_MS_MAX);
+        timers.push(run);
+      },
+      ended: () => test.ended++,
+    }),
+  };
+  return test;
+}
+
+it("nobody waits for less than GATHER_MESSAGES_MIN", () => {
+  const { gathering } = started();
+  gathering.begin(GATHER_MESSAGES_MIN - 1);
+  expect(gathering.isOn).toBe(false);
+  gathering.begin(GATHER_MESSAGES_MIN);
+  expect(gathering.isOn).toBe(true);
+});
+
+it("the wait is over when all have come, once", () => {
+  const test = started();
+  test.gathering.begin(10);
+  test.gathering.reached(9);
+  expect(test.ended).toBe(0);
+  test.gathering.reached(10);
+  test.gathering.reached(11);
+  test.pass();
+  expect(test.ended).toBe(1);
+});
+
+it("the wait is over after GATHER_MS_MAX, and one for which few have come is not repeated at once", () => {
+  const test = started();
+  const { gathering } = test;
+  gathering.begin(10);
+  gathering.reached(5);
+  test.pass();
+  expect(test.ended).toBe(1);
+  gathering.begin(10);
+  expect(gathering.isOn).toBe(true);
+  gathering.reached(4);
+  test.pass();
+  expect(test.ended).toBe(2);
+  for (let batch = 0; batch < GATHER_PAUSE_BATCHES; batch++) {
+    gathering.begin(10);
+    expect(gathering.isOn).toBe(false);
+  }
+  gathering.begin(10);
+  expect(gathering.isOn).toBe(true);
+});
+
+it("those who have got their answers together publish the next batch together, and listeners here are sent it with it", () => {
+  const turn: (() => void)[] = [];
+  const batches: { requestId: number; count: number }[] = [];
+  const post: Post = {
+    ...postOfNobody(),
+    peers: () => ["other"],
+    soon: (run) => turn.push(run),
+    send: (_to, { requestId, bytes }) =>
+      batches.push({ requestId, count: readMessages(Buffer.from(bytes)).length }) > 0,
+  };
+  const questions = new PeerQuestions(post, () => 0);
+  const outbox = new Outbox({
+    post,
+    questions,
+    after: () => undefined,
+    unconfirmed: () => undefined,
+  });
+  let answered = 0;
+  const publish = (): void => {
+    const message = { isShard: false, channel: Buffer.from("c"), message: Buffer.from("x") };
+    outbox.add(message, 0, () => answered++);
+  };
+  const endTurn = (): void => {
+    for (const run of turn.splice(0)) run();
+  };
+  const events: string[] = [];
+
+  for (let count = 0; count < 10; count++) publish();
+  expect(outbox.accompany(() => events.push("never"))).toBe(false);
+  endTurn();
+  expect(batches.map(({ count }) => count)).toEqual([10]);
+  questions.answered("other", { kind: "receivers", requestId: 1, bytes: Buffer.alloc(0) });
+  expect(answered).toBe(10);
+  for (let count = 0; count < 9; count++) {
+    publish();
+    endTurn();
+  }
+  expect(outbox.accompany(() => events.push(`listeners, after ${batches.length}`))).toBe(true);
+  endTurn();
+  expect(batches).toHaveLength(1);
+  publish();
+  endTurn();
+  expect(batches.map(({ count }) => count)).toEqual([10, 10]);
+  expect(events).toEqual(["listeners, after 2"]);
+});

@@ -1,0 +1,77 @@
+import { setImmediate as nextTurn } from "node:timers/promises";
+import { describe, expect, it } from "vitest";
+import type { ClientTls } from "../../../src/platform/tls/client-tls.ts";
+import { CertificateReview } from "../../../src/server/redis/certificate-review.ts";
+
+const SLICE_MS = 5;
+
+/** A review of connections with these fingerprints, under a clock that only the test moves. */
+function reviewOf(fingerprints: readonly string[], costs: { lookMs: number; clockMs?: number }) {
+  const connections = fingerprints.map((fingerprint) => ({
+    fingerprint,
+    tls: { certificate: { fingerprint } } as ClientTls,
+  }));
+  const revoked = new Set<string>();
+  const examined: string[] = [];
+  const refused: string[] = [];
+  let nowMs = 0;
+  const review = new CertificateReview({
+    connections: () => connections,
+    examine: ({ certificate }) => {
+      const fingerprint = certificate?.fingerprint ?? "";
+      nowMs += costs.lookMs;
+      examined.push(fingerprint);
+      return revoked.has(fingerprint) ? { reason: "revoked", text: "it is revoked" } : null;
+    },
+    refuse: ({ fingerprint }) => refused.push(fingerprint),
+    sliceMs: SLICE_MS,
+    monotonicNowMs: () => (nowMs += costs.clockMs ?? 0),
+  });
+  return { review, revoked, examined, refused };
+}
+
+describe("a review of the certificates of open connections", () => {
+  it("refuses all connections of a revoked one without waiting for a timer, and looks at it once (S35)", () => {
+    const { review, revoked, examined, refused } = reviewOf(["a", "b", "a"], { lookMs: 1 });
+    revoked.add("a");
+    review.start();
+    expect(refused).toEqual(["a", "a"]);
+    expect(examined).toEqual(["a", "b"]);
+  });
+
+  it("lets others be served when its slice is over, and goes on in the next turn", async () => {
+    const { review, examined } = reviewOf(["a", "b", "c", "d", "e"], { lookMs: 2 });
+    review.start();
+    expect(examined).toHaveLength(3);
+    await nextTurn();
+    expect(examined).toHaveLength(5);
+  });
+
+  it("gets on in each turn of a machine that stands still for longer than a slice", async () => {
+    const stalls = { lookMs: 0, clockMs: 10 * SLICE_MS };
+    const { review, revoked, refused } = reviewOf(["a", "b"], stalls);
+    revoked.add("a").add("b");
+    review.start();
+    expect(refused).toEqual(["b"]);
+    await nextTurn();
+    expect(refused).toEqual(["b", "a"]);
+  });
+
+  it("begins anew with what is true now, and the one before gives up", async () => {
+    const { review, revoked, examined, refused } = reviewOf(["a", "b"], { lookMs: SLICE_MS });
+    review.start();
+    revoked.add("b");
+    review.start();
+    await nextTurn();
+    expect(refused).toEqual(["b"]);
+    expect(examined).toEqual(["b", "b", "a"]);
+  });
+
+  it("looks at no more once it is stopped", async () => {
+    const { review, examined } = reviewOf(["a", "b"], { lookMs: SLICE_MS });
+    review.start();
+    review.stop();
+    await nextTurn();
+    expect(examined).toEqual(["b"]);
+  });
+});

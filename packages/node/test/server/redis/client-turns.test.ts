@@ -1,0 +1,206 @@
+/** Requests that take longer than their share of a turn of the event loop. With none, each long one has a turn of its own. */
+import { describe, expect, it, vi } from "vitest";
+import {
+  ClientTurns,
+  PASSING_BRIEF_BYTES,
+  PASSING_WRITE_BYTES,
+  WAITING_INPUT_BYTES_MAX,
+} from "../../../src/server/redis/client-turns.ts";
+import { request } from "./support/raw-client.ts";
+import { startTestServer, type TestServer } from "./support/test-server.ts";
+import { until } from "./support/until.ts";
+
+const COUNT = 2000;
+const RANGE = "LRANGE list 0 -1";
+
+function startWithoutTime(): Promise<TestServer> {
+  return startTestServer({ limits: { requestsPerTurnMs: 0 } });
+}
+
+describe("A long pipeline", () => {
+  it.each([
+    ["of reads", [RANGE], "*0\r\n"],
+    ["of what is about the server", ["CLIENT GETNAME"], "$-1\r\n"],
+    ["of scripts", ["EVAL_RO return(1) 0"], ":1\r\n"],
+    ["of transactions", ["MULTI", RANGE, "EXEC"], "+OK\r\n+QUEUED\r\n*1\r\n*0\r\n"],
+  ])("%s lets the loop turn, and is answered whole", async (_, commands, answer) => {
+    const test = await startWithoutTime();
+    const client = await test.connect();
+    // From then on the script is known, and needs no agreement.
+    client.send(...commands);
+    await client.expectBytes(answer);
+    const { counters } = test.server;
+    const counts = [counters.commandsProcessed];
+    let counting = setImmediate(function count() {
+      counts.push(counters.commandsProcessed);
+      counting = setImmediate(count);
+    });
+    client.send(...Array.from({ length: COUNT }, () => commands).flat());
+    expect(await client.expectBytes(answer.repeat(COUNT))).toBe(answer.repeat(COUNT));
+    clearImmediate(counting);
+    counts.push(counters.commandsProcessed);
+    // One when bytes come in, one at the end of the turn, and what is brief behind them.
+    const inOneTurn = counts.slice(1).map((count, at) => count - counts[at]);
+    expect(inOneTurn.reduce((most, count) => Math.max(most, count))).toBeLessThanOrEqual(
+      3 * commands.length,
+    );
+  });
+
+  it.each([
+    ["reads", [RANGE], "*0\r\n"],
+    ["transactions", ["MULTI", RANGE, "EXEC"], "+OK\r\n+QUEUED\r\n*1\r\n*0\r\n"],
+  ])("has only so many %s put aside behind each write", async (_, commands, answer) => {
+    const limits = { deferredLongReadsMax: 2, requestsPerTurnMs: Infinity };
+    const test = await startTestServer({ limits });
+    test.replica.autoCommit = false;
+    const client = await test.connect();
+    const [write, two] = ["SET k v", [...commands, ...commands]];
+    client.send(write, ...two, "GET k", write, ...two, ...commands, write);
+    await until(() => test.replica.pending.length > 0);
+    expect(test.replica.pending).toHaveLength(2);
+    test.replica.autoCommit = true;
+    test.replica.commit();
+    const all = `+OK\r\n${answer.repeat(2)}$1\r\nv\r\n+OK\r\n${answer.repeat(3)}+OK\r\n`;
+    expect(await client.expectBytes(all)).toBe(all);
+  });
+
+  it("is answered to its end when the client has closed its side", async () => {
+    const test = await startWithoutTime();
+    const client = await test.connect({ allowHalfOpen: true });
+    client.socket.end(request(...RANGE.split(" ")).repeat(COUNT) + request("SET", "k", "v"));
+    expect(await client.rest()).toBe(`${"*0\r\n".repeat(COUNT)}+OK\r\n`);
+  });
+
+  it.each(["\n", "*0\r\n"])("of nothing but %j is read to its end", async (empty) => {
+    const test = await startWithoutTime();
+    const client = await test.connect();
+    client.write(`${empty.repeat(100_000)}PING\r\n`);
+    expect(await client.reply()).toBe("+PONG\r\n");
+  });
+
+  it("ends with its client, and others go on", async () => {
+    const test = await startWithoutTime();
+    const [client, other] = [await test.connect(), await test.connect()];
+    client.write(request(...RANGE.split(" ")).repeat(100 * COUNT));
+    await client.reply();
+    expect(await other.ask("CLIENT", "KILL", "TYPE", "normal")).toBe(":1\r\n");
+    const { commandsProcessed } = test.server.counters;
+    expect(commandsProcessed).toBeLessThan(100 * COUNT);
+    expect(await other.ask(...RANGE.split(" "))).toBe("*0\r\n");
+    expect(test.server.counters.commandsProcessed).toBe(commandsProcessed + 1);
+  });
+});
+
+describe("While the turn is spent", () => {
+  /** For ever: nothing has asked for its end. */
+  async function startSpent(config = {}): Promise<TestServer> {
+    const test = await startTestServer({ config, limits: { requestsPerTurnMs: Infinity } });
+    test.server.turns.isSpent = true;
+    return test;
+  }
+
+  it.each([
+    [["GET", "k"], PASSING_BRIEF_BYTES],
+    [["LPOP", "k"], PASSING_WRITE_BYTES],
+    [["LRANGE", "k", "0", "1"], 0],
+    [["NOPE"], 0],
+  ])("%j is taken within %d bytes, and little more is read", async (words, bytes) => {
+    const test = await startSpent();
+    const client = await test.connect();
+    const one = request(...words);
+    client.write(one.repeat(Math.ceil((8 * WAITING_INPUT_BYTES_MAX) / one.length)));
+    await until(() => test.server.counters.netInputBytes > WAITING_INPUT_BYTES_MAX + bytes);
+    // Others are served meanwhile.
+    const other = await test.connect();
+    for (let asked = 0; asked < 5; asked++) expect(await other.ask("PING")).toBe("+PONG\r\n");
+    const { commandsProcessed, netInputBytes } = test.server.counters;
+    expect(commandsProcessed - 5).toBe(Math.ceil(bytes / one.length));
+    expect(netInputBytes).toBeLessThan(5 * WAITING_INPUT_BYTES_MAX);
+  });
+
+  it.each([
+    ["empty lines", "\n", 0],
+    ["empty requests", "*0\r\n", 0],
+    ["writes", "set k v\n", PASSING_BRIEF_BYTES / 8],
+  ])("a stranger's %s wait too", async (_, one, answerCount) => {
+    const test = await startSpent({ requirepass: "secret" });
+    const client = await test.connect();
+    client.write(one.repeat(8 * WAITING_INPUT_BYTES_MAX));
+    await until(() => test.server.counters.netInputBytes > WAITING_INPUT_BYTES_MAX);
+    const other = await test.connect();
+    for (let asked = 0; asked < 5; asked++) expect(await other.ask("PING")).toMatch(/^-NOAUTH/);
+    expect(test.server.counters.netInputBytes).toBeLessThan(5 * WAITING_INPUT_BYTES_MAX);
+    expect(test.server.counters.errorReplies - 5).toBe(answerCount);
+  });
+
+  it.each([16 * 1024, 1024 * 1024])("a value of %d bytes is read once", async (sizeBytes) => {
+    const test = await startSpent();
+    const [client, other] = [await test.connect(), await test.connect()];
+    await other.ask("SETRANGE", "k", String(sizeBytes - 1), "x");
+    client.send("GET k", "GET k");
+    await client.reply();
+    await other.ask("PING");
+    expect(test.server.counters.commandsProcessed).toBe(3);
+  });
+});
+
+it("those that wait go on in their order while there is time, and wait again behind the others", () => {
+  const ends: (() => void)[] = [];
+  const turns = new ClientTurns(10, (run) => ends.push(run));
+  const ran: string[] = [];
+  const spend = (tookMs: number): void => {
+    turns.begin(1000);
+    turns.end(1000 + tookMs);
+    // What is applied is no request that is taken.
+    turns.reach(5000);
+  };
+  spend(1);
+  expect(ends).toEqual([]);
+  spend(9);
+  for (const [name, tookMs] of Object.entries({ long: 10, a: 6, b: 6, c: 1 })) {
+    const client = {
+      takeTurn() {
+        ran.push(name);
+        spend(tookMs);
+        if (ran.length === 1) turns.wait(client);
+      },
+    };
+    turns.wait(client);
+  }
+  const turn = (): string => {
+    const { length } = ran;
+    ends.shift()!();
+    return ran.slice(length).join();
+  };
+  expect([turn(), turn(), turn(), turn()]).toEqual(["long", "a,b", "c,long", ""]);
+  expect([ends, turns.isSpent]).toEqual([[], false]);
+});
+
+it.each([
+  [1, 10],
+  [40, 40],
+  [5000, 100],
+])("after %d ms of writing to listeners one turn has %d ms", (tookMs, turnMs) => {
+  const ends: (() => void)[] = [];
+  const turns = new ClientTurns(10, (run) => ends.push(run));
+  const lengthOfTurn = (): number => {
+    let spentMs = 0;
+    for (turns.begin(0); !turns.isSpent;) turns.reach(++spentMs);
+    turns.end(spentMs);
+    ends.shift()!();
+    return spentMs;
+  };
+  turns.stretch(tookMs);
+  expect([lengthOfTurn(), lengthOfTurn(), lengthOfTurn()]).toEqual([10, turnMs, 10]);
+});
+
+it("the time of writing to listeners is told to the turns", async () => {
+  const test = await startTestServer();
+  const stretch = vi.spyOn(test.server.turns, "stretch");
+  const [listener, speaker] = [await test.connect(), await test.connect()];
+  await listener.ask("SUBSCRIBE", "news");
+  expect(stretch).not.toHaveBeenCalled();
+  await speaker.ask("PUBLISH", "news", "x");
+  await listener.reply();
+  expect(stretch).toHaveBeenCalledOnce();
+});

@@ -1,0 +1,19 @@
+import { KeyspaceError } from "@ferrite/storage";
+import { expect, it } from "vitest";
+import { createCommandTable } from "../../../src/engine/commands/all-commands.ts";
+import type { RunnableCommand } from "../../../src/engine/commands/command.ts";
+import type { ClientStream } from "../../../src/server/redis/client-stream.ts";
+import { commandThrew } from "../../../src/server/redis/command-defect.ts";
+
+const table = createCommandTable();
+
+it.each([
+  ["config|set", new Error("planted")],
+  ["acl|setuser", new Error("planted")],
+  ["client|pause", new Error("planted")],
+  ["subscribe", new Error("planted")],
+  ["get", new KeyspaceError("INVARIANT", "planted")],
+])("a node does not go on behind %s that throws %s", (name, error) => {
+  const command = table.byName(name) as RunnableCommand;
+  expect(() => commandThrew({} as ClientStream, command, error)).toThrow("planted");
+});

@@ -1,0 +1,118 @@
+/** What clients notice, without asking, of a node that has lost its cluster. */
+import { expect, it } from "vitest";
+import { InnerClient } from "../../../src/server/http/console/inner-client.ts";
+import { consoleDoor } from "../../../src/app/startup/console-door.ts";
+import type { RawClient } from "./support/raw-client.ts";
+import { startTestServer, type TestServer } from "./support/test-server.ts";
+import { until } from "./support/until.ts";
+
+const CUT_OFF = "CLUSTERDOWN this node has had no contact with a majority";
+const FORGET_ALL = ">2\r\n$10\r\ninvalidate\r\n_\r\n";
+const TIMEOUT_MS = 10_000;
+const CLOSING = { config: { cutOffClientTimeoutMs: TIMEOUT_MS } };
+
+/** The server looks now, and again when so much time has passed. */
+function pass(test: TestServer, milliseconds: number): void {
+  test.server.keepHouse();
+  test.clock.time += milliseconds;
+  test.server.keepHouse();
+}
+
+async function connected(test: TestServer): Promise<RawClient> {
+  const client = await test.connect();
+  await client.ask("HELLO", "3");
+  return client;
+}
+
+/** It is still there, and was sent nothing. */
+async function expectUndisturbed(client: RawClient): Promise<void> {
+  expect(await client.ask("ECHO", "x")).toBe("$1\r\nx\r\n");
+}
+
+it.each([
+  { why: "it is cut off", refusal: CUT_OFF, staleness: null, mode: [] },
+  { why: "it is cut off", refusal: CUT_OFF, staleness: null, mode: ["BCAST"] },
+  { why: "it serves no stale data", refusal: null, staleness: "MASTERDOWN Link", mode: [] },
+])("caches $mode are emptied once each time that $why", async ({ refusal, staleness, mode }) => {
+  const test = await startTestServer();
+  const client = await connected(test);
+  await client.ask("CLIENT", "TRACKING", "ON", ...mode);
+  for (let time = 0; time < 2; time++) {
+    test.access.state.refusal = null;
+    test.replica.staleness = null;
+    expect(await client.ask("GET", "k")).toBe("_\r\n");
+    pass(test, TIMEOUT_MS);
+    await expectUndisturbed(client);
+    test.access.state.refusal = refusal;
+    test.replica.staleness = staleness;
+    pass(test, TIMEOUT_MS);
+    expect(await client.expectBytes(FORGET_ALL)).toBe(FORGET_ALL);
+    await expectUndisturbed(client);
+  }
+});
+
+it("connections are closed after cut-off-client-timeout-ms, and those that come back as well", async () => {
+  const test = await startTestServer(CLOSING);
+  test.access.state.refusal = CUT_OFF;
+  for (let time = 0; time < 2; time++) {
+    const client = await connected(test);
+    pass(test, TIMEOUT_MS - 1);
+    await expectUndisturbed(client);
+    pass(test, 1);
+    expect(await client.rest()).toBe("");
+  }
+  expect(test.warnings.join()).toContain("cut-off-client-timeout-ms");
+});
+
+it("the time begins anew when there was contact", async () => {
+  const test = await startTestServer(CLOSING);
+  const client = await connected(test);
+  for (const refusal of [CUT_OFF, null, CUT_OFF]) {
+    test.access.state.refusal = refusal;
+    pass(test, TIMEOUT_MS - 1);
+  }
+  await expectUndisturbed(client);
+});
+
+it("a node that starts keeps those who wait for it", async () => {
+  const test = await startTestServer(CLOSING);
+  const client = await connected(test);
+  test.access.state.refusal = "LOADING Redis is loading the dataset in memory";
+  pass(test, 2 * TIMEOUT_MS);
+  await expectUndisturbed(client);
+});
+
+it("a session of the console stays, from which somebody looks for the cause", async () => {
+  const test = await startTestServer(CLOSING);
+  const session = new InnerClient(() => undefined);
+  const ends = { address: "127.0.0.1:1", localAddress: "127.0.0.1:2", origin: "loopback" } as const;
+  consoleDoor(test.server).enter(session.stream, { ends, isTls: false, mayBeDefault: true });
+  const client = await connected(test);
+  test.access.state.refusal = CUT_OFF;
+  pass(test, TIMEOUT_MS);
+  expect(await client.rest()).toBe("");
+  expect(await session.ask([Buffer.from("ECHO"), Buffer.from("x")])).toMatchObject({ text: "x" });
+});
+
+it("a write that is on its way is answered first", async () => {
+  const test = await startTestServer(CLOSING);
+  const client = await connected(test);
+  test.replica.autoCommit = false;
+  client.send("SET k 1");
+  await until(() => test.replica.pending.length === 1);
+  test.access.state.refusal = CUT_OFF;
+  pass(test, TIMEOUT_MS);
+  test.replica.commit();
+  expect(await client.rest()).toBe("+OK\r\n");
+});
+
+it("a worker does not wait until the cluster has taken it out of line", async () => {
+  const test = await startTestServer(CLOSING);
+  const client = await connected(test);
+  test.replica.autoCommit = false;
+  client.send("BRPOPLPUSH jobs taken 0");
+  await until(() => test.replica.pending.length === 1);
+  test.access.state.refusal = CUT_OFF;
+  pass(test, TIMEOUT_MS);
+  expect(await client.rest()).toBe("");
+});

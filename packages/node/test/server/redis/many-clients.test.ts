@@ -1,0 +1,147 @@
+/** More clients than there is time to write to at once. With none, each has a turn of the event loop of its own. */
+import { setImmediate as nextTurn } from "node:timers/promises";
+import { describe, expect, it } from "vitest";
+import { InnerStream } from "../../../src/server/http/console/inner-stream.ts";
+import { receiveBatch } from "../pubsub/support/receive-batch.ts";
+import { testPosts } from "../pubsub/support/test-posts.ts";
+import { startTestServer, type TestServer } from "./support/test-server.ts";
+import { until } from "./support/until.ts";
+
+const COUNT = 20;
+const ENDS = { address: "127.0.0.1:1", localAddress: "127.0.0.1:2", origin: "loopback" } as const;
+const INVALIDATION = ">2\r\n$10\r\ninvalidate\r\n*1\r\n$1\r\nk\r\n";
+
+const message = (text: string): string => `*3\r\n$7\r\nmessage\r\n$1\r\nc\r\n$1\r\n${text}\r\n`;
+const forAll = (text: string): string[] => Array.from({ length: COUNT }, () => text);
+
+interface Crowd {
+  readonly test: TestServer;
+  readonly streams: readonly InnerStream[];
+  /** To anybody, in their order. */
+  readonly writes: string[];
+  /** One more client, and what it says. */
+  readonly join: (...lines: readonly string[]) => InnerStream;
+}
+
+/** Each has said these lines, and was answered. */
+async function crowdOf(...firstLines: readonly string[]): Promise<Crowd> {
+  const limits = { sendingSliceMs: 0, closingsPerTurnMax: 4, requestsPerTurnMs: Infinity };
+  const test = await startTestServer({ limits, messages: testPosts(1)[0] });
+  const writes: string[] = [];
+  const join: Crowd["join"] = (...lines) => {
+    const stream = new InnerStream((bytes) => writes.push(bytes.toString()));
+    test.server.attach(stream, ENDS);
+    stream.say(Buffer.from(lines.map((line) => `${line}\r\n`).join("")));
+    return stream;
+  };
+  const streams = Array.from({ length: COUNT }, () => join(...firstLines));
+  await until(() => writes.length === COUNT && !test.server.isSendingBehind);
+  writes.length = 0;
+  return { test, streams, writes, join };
+}
+
+/** Turn by turn, so that what follows is in the middle of the round. */
+async function afterWrites({ writes }: Crowd, count: number): Promise<void> {
+  for (let turn = 0; turn < 10 * COUNT && writes.length < count; turn++) await nextTurn();
+  expect(writes).toHaveLength(count);
+}
+
+it("replies leave in several turns", async () => {
+  const crowd = await crowdOf("PING");
+  for (const stream of crowd.streams) stream.say(Buffer.from("PING\r\n"));
+  await afterWrites(crowd, 3);
+  await afterWrites(crowd, COUNT);
+  expect(crowd.writes).toEqual(forAll("+PONG\r\n"));
+});
+
+it("others are served, though all whom a round answers are refused again at once", async () => {
+  const crowd = await crowdOf("PING");
+  await (await crowd.test.connect()).ask("ACL", "SETUSER", "default", "-set");
+  crowd.join("SUBSCRIBE c");
+  await until(() => crowd.writes.length === 1 && !crowd.test.server.isSendingBehind);
+  const insist = async (): Promise<void> => {
+    for (const stream of crowd.streams) stream.say(Buffer.from("SET k v\r\n"));
+    await nextTurn();
+  };
+  await insist();
+  expect(crowd.test.server.isSendingBehind).toBe(true);
+  crowd.join("PUBLISH c 1");
+  for (let turn = 0; turn < 4 * COUNT; turn++) await insist();
+  expect(crowd.writes[1]).toMatch(/^-NOPERM/);
+  expect(crowd.writes).toContain(":1\r\n");
+  expect(crowd.writes).toContain(message("1"));
+});
+
+describe("while a message is sent to its subscribers", () => {
+  it.each(["this", "another"])("the next one waits, published at %s node", async (node) => {
+    const crowd = await crowdOf("SUBSCRIBE c");
+    const { writes, join, test } = crowd;
+    join("CLIENT REPLY OFF", "PUBLISH c 1");
+    await afterWrites(crowd, 3);
+    const second = { isShard: false, channel: Buffer.from("c"), message: Buffer.from("2") };
+    if (node === "this") join("CLIENT REPLY OFF", "PUBLISH c 2");
+    else receiveBatch(test.server.pubsub, [second]);
+    await afterWrites(crowd, 2 * COUNT);
+    expect(writes).toEqual([...forAll(message("1")), ...forAll(message("2"))]);
+  });
+
+  it("a write goes on its way, and who leaves holds nobody up", async () => {
+    const crowd = await crowdOf("SUBSCRIBE c");
+    crowd.test.replica.autoCommit = false;
+    crowd.join("CLIENT REPLY OFF", "PUBLISH c 1");
+    await afterWrites(crowd, 3);
+    crowd.join("SET k v").destroy();
+    expect(crowd.test.replica.pending).toHaveLength(1);
+    crowd.streams[10].destroy();
+    await until(() => !crowd.test.server.isSendingBehind);
+    expect(crowd.writes).toHaveLength(COUNT - 1);
+  });
+});
+
+describe.each(["ON", "ON BCAST"])("all who track (%s) are told", (mode) => {
+  it.each([
+    ["a read behind the write", ["GET k"]],
+    ["the last answers of a connection", ["GET k", "QUIT"]],
+    ["an answer so large that it would leave at once", ["GET k", "GET large"]],
+  ])("before %s", async (_what, reads) => {
+    const crowd = await crowdOf("HELLO 3", `CLIENT TRACKING ${mode}`, "GET k");
+    const { writes, test } = crowd;
+    await (await test.connect()).ask("SETRANGE", "large", "300000", "x");
+    await until(() => !test.server.isSendingBehind);
+    writes.length = 0;
+    test.replica.autoCommit = false;
+    crowd.join("SET k new", ...reads);
+    test.replica.commit();
+    await afterWrites(crowd, 3);
+    crowd.streams[10].say(Buffer.from("GET k\r\n"));
+    await until(() => writes.filter((text) => text.includes("new")).length === 2);
+    expect(writes.slice(0, COUNT)).toEqual(forAll(INVALIDATION));
+  });
+});
+
+it.each(["are killed", "hang up"])(
+  "clients that %s are gone at once, and their sockets by and by",
+  async (how) => {
+    const { streams, join, test } = await crowdOf("SUBSCRIBE c");
+    if (how === "are killed") join("CLIENT KILL TYPE pubsub");
+    else for (const stream of streams) stream.emit("end");
+    expect(test.server.pubsub.counts("channel", ["c"])).toEqual([0]);
+    expect(streams.filter(({ isClosed }) => isClosed)).toHaveLength(4);
+    await until(() => streams.every(({ isClosed }) => isClosed));
+  },
+);
+
+it("a change overtakes all who still watch its key, whoever has left from among them", async () => {
+  const crowd = await crowdOf("WATCH a k k b");
+  const leaving = [0, COUNT - 1, 7, 8];
+  for (const at of leaving) crowd.streams[at].say(Buffer.from("UNWATCH\r\n"));
+  await (await crowd.test.connect()).ask("SET", "k", "v");
+  await until(() => !crowd.test.server.isSendingBehind);
+  crowd.writes.length = 0;
+  for (const stream of crowd.streams) stream.say(Buffer.from("MULTI\r\nEXEC\r\n"));
+  await until(() => crowd.writes.length === COUNT);
+  expect(crowd.writes).toEqual(
+    crowd.streams.map((_, at) => `+OK\r\n*${leaving.includes(at) ? 0 : -1}\r\n`),
+  );
+  expect(crowd.test.server.keyNews.listens).toBe(false);
+});

@@ -1,0 +1,146 @@
+import * as fc from "fast-check";
+import { describe, expect, it } from "vitest";
+import { Deferred, DeferredQueue } from "../../../src/server/redis/deferred-queue.ts";
+import { InputBuffer } from "../../../src/server/redis/input-buffer.ts";
+import { QueuedWork } from "../../../src/server/redis/queued-work.ts";
+import { CommandCounts } from "../../../src/server/redis/watching/command-counts.ts";
+import { WritesInFlight } from "../../../src/server/redis/writes-in-flight.ts";
+import { echo } from "../../../src/engine/commands/connection/echo.ts";
+import { ping } from "../../../src/engine/commands/connection/ping.ts";
+
+describe("the input buffer", () => {
+  it("hands out what was put in, in order, however it is filled and emptied", () => {
+    const step = fc.record({
+      add: fc.uint8Array({ maxLength: 900 }),
+      take: fc.nat({ max: 900 }),
+      expected: fc.nat({ max: 100_000 }),
+    });
+    fc.assert(
+      fc.property(fc.array(step, { maxLength: 30 }), (steps) => {
+        const buffer = new InputBuffer();
+        let model = Buffer.alloc(0);
+        for (const { add, take, expected } of steps) {
+          const range = { from: 0, to: add.length };
+          buffer.append(Buffer.from(add), range, expected);
+          model = Buffer.concat([model, add]);
+          expect(buffer.bytes.subarray(buffer.start, buffer.end).equals(model)).toBe(true);
+          const taken = Math.min(take, model.length);
+          buffer.consumeTo(buffer.start + taken);
+          model = model.subarray(taken);
+          expect(buffer.length).toBe(model.length);
+        }
+      }),
+    );
+  });
+
+  it.each<[string, (length: number) => number, number]>([
+    ["one long argument", () => 1_000_000, 0],
+    ["many arguments", (length) => length + 10, 0],
+    ["a pipeline that waits", () => 0, 0],
+    ["a pipeline that is taken more slowly than it comes", () => 0, 500],
+  ])("copies a byte only a few times as it grows: %s", (_what, expectedBehind, takenBytes) => {
+    const buffer = new InputBuffer();
+    const piece = Buffer.alloc(1000);
+    let copiedBytes = 0;
+    for (let count = 0; count < 1000; count++) {
+      const { bytes, start, length } = buffer;
+      buffer.append(piece, { from: 0, to: piece.length }, expectedBehind(length));
+      if (buffer.bytes !== bytes || buffer.start !== start) copiedBytes += length;
+      buffer.consumeTo(buffer.start + takenBytes);
+    }
+    expect(copiedBytes).toBeLessThan(3_000_000);
+    expect(buffer.capacityBytes).toBeLessThanOrEqual(1.5 * buffer.length);
+  });
+
+  it("holds no memory when it is empty", () => {
+    const buffer = new InputBuffer();
+    buffer.append(Buffer.alloc(100_000), { from: 0, to: 100_000 }, 0);
+    buffer.consumeTo(buffer.end);
+    expect(buffer.capacityBytes).toBe(0);
+  });
+
+  it("does not take memory for bytes that are only announced", () => {
+    const buffer = new InputBuffer();
+    buffer.append(
+      Buffer.from("*2\r\n$4\r\nECHO\r\n$60000000\r\nx"),
+      { from: 0, to: 27 },
+      60_000_027,
+    );
+    expect(buffer.capacityBytes).toBeLessThanOrEqual(32 * 1024);
+  });
+});
+
+describe("the queue of commands put aside", () => {
+  it("gives back commands and errors in order with the write they follow", () => {
+    const push = fc.record({
+      text: fc.string({ maxLength: 40 }),
+      isError: fc.boolean(),
+      shifts: fc.nat({ max: 3 }),
+    });
+    fc.assert(
+      fc.property(fc.array(push, { maxLength: 60 }), (pushes) => {
+        const queue = new DeferredQueue();
+        const model: { text: string; isError: boolean; after: number }[] = [];
+        pushes.forEach(({ text, isError, shifts }, after) => {
+          const bytes = Buffer.from(text, "latin1");
+          if (isError) queue.pushText(after, text, Deferred.Error);
+          else queue.push(after, bytes, { start: 0, end: bytes.length }, Deferred.Command);
+          model.push({ text: bytes.toString("latin1"), isError, after });
+          for (let shift = 0; shift < shifts && model.length > 0; shift++) {
+            const expected = model.shift()!;
+            expect(queue.headAfterWrite).toBe(expected.after);
+            expect(queue.headKind === Deferred.Error).toBe(expected.isError);
+            expect(queue.bytes.toString("latin1", queue.headStart, queue.headEnd)).toBe(
+              expected.text,
+            );
+            queue.shift();
+          }
+          expect(queue.length).toBe(model.length);
+        });
+      }),
+    );
+  });
+
+  it("gives memory back when a long queue has been worked off", () => {
+    const queue = new DeferredQueue();
+    const bytes = Buffer.alloc(1000);
+    for (let number = 0; number < 5000; number++)
+      queue.push(1, bytes, { start: 0, end: 1000 }, Deferred.Command);
+    expect(queue.usedBytes).toBe(5_000_000);
+    for (let number = 0; number < 5000; number++) queue.shift();
+    expect(queue.length).toBe(0);
+    expect(queue.usedBytes).toBe(0);
+    expect(queue.bytes.length).toBe(0);
+  });
+});
+
+describe("writes in flight", () => {
+  it("refuse an answer when there is none to be answered", () => {
+    expect(() => new WritesInFlight(new QueuedWork(Infinity)).end()).toThrow("invariant");
+  });
+
+  it("are answered oldest first", () => {
+    const writes = new WritesInFlight(new QueuedWork(Infinity));
+    writes.add(ping, 10);
+    writes.add(echo, 20);
+    expect(writes.oldest).toBe(ping);
+    expect(writes.end()).toBe(ping);
+    expect(writes.end()).toBe(echo);
+    expect(writes.count).toBe(0);
+    expect(writes.bytes).toBe(0);
+  });
+});
+
+describe("the counts of a command", () => {
+  it("estimate the time of all calls from those that were timed", () => {
+    const counts = new CommandCounts("x");
+    expect(counts.microseconds).toBe(0);
+    counts.calls = 100;
+    counts.timedCalls = 2;
+    counts.timedMicroseconds = 30;
+    expect(counts.microseconds).toBe(1500);
+    counts.addTimed(0.03, false);
+    expect(counts.timedCalls).toBe(3);
+    expect(counts.microseconds).toBe(2000);
+  });
+});

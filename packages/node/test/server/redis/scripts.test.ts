@@ -1,0 +1,124 @@
+import { hash } from "node:crypto";
+import { describe, expect, it } from "vitest";
+import { CORRECTIONS_LEVEL } from "../../../src/engine/feature-level.ts";
+import { startTestServer } from "./support/test-server.ts";
+import { until } from "./support/until.ts";
+
+const READS = "return redis.call('GET', KEYS[1])";
+const HASH_OF_READS = hash("sha1", READS);
+
+describe("A script", () => {
+  it("goes through the log, unless it is known to write nothing", async () => {
+    const test = await startTestServer();
+    const { replica } = test;
+    const client = await test.connect();
+    expect(await client.ask("SCRIPT", "LOAD", READS)).toContain(HASH_OF_READS);
+    replica.autoCommit = false;
+    expect(await client.ask("EVALSHA_RO", HASH_OF_READS, "1", "k")).toBe("$-1\r\n");
+    expect(await client.ask("EVAL_RO", READS, "1", "k")).toBe("$-1\r\n");
+    expect(replica.pending).toHaveLength(0);
+    const answer = client.ask("EVALSHA", HASH_OF_READS, "1", "k");
+    await until(() => replica.pending.length === 1);
+    replica.commit();
+    expect(await answer).toBe("$-1\r\n");
+  });
+
+  it("writes nothing that takes memory where its client's node has none left", async () => {
+    const test = await startTestServer();
+    const client = await test.connect();
+    await client.ask("SET", "k", "1");
+    test.change({ maxMemoryBytes: 1 });
+    const write = "return redis.call('SET', KEYS[1], 2)";
+    const refusal = "OOM command not allowed when used memory > 'maxmemory'.";
+    expect(await client.ask("EVAL", write, "1", "k")).toContain(refusal);
+    expect(await client.ask("EVAL", `#!lua\n${write}`, "1", "k")).toContain(refusal);
+    expect(await client.ask("EVAL", READS, "1", "k")).toBe("$1\r\n1\r\n");
+    const allowed = `#!lua flags=allow-oom\n${write}`;
+    expect(await client.ask("EVAL", allowed, "1", "k")).toBe("+OK\r\n");
+    expect(await client.ask("EVAL", "return redis.call('DEL', KEYS[1])", "1", "k")).toBe(":1\r\n");
+  });
+
+  it("is told who listens to the channels that it was given, at the node of its client", async () => {
+    const test = await startTestServer();
+    const client = await test.connect();
+    const publish = "return redis.call(ARGV[1], KEYS[1], 'x')";
+    const asked = (channel: string, command = "PUBLISH", ...more: string[]): Promise<string> =>
+      client.ask("EVAL", publish, "1", channel, command, ...more);
+    expect(await asked("news")).toBe(":0\r\n");
+    const listeners = [await test.connect(), await test.connect()];
+    for (const listener of listeners) await listener.ask("SUBSCRIBE", "news");
+    await listeners[0].ask("PSUBSCRIBE", "n*");
+    await listeners[1].ask("SSUBSCRIBE", "news");
+    expect(await asked("news")).toBe(":3\r\n");
+    expect(await asked("news", "SPUBLISH")).toBe(":1\r\n");
+    expect(await asked("others")).toBe(":0\r\n");
+    // Redisson gives up telling others when nobody has heard the first message.
+    const all =
+      "local n = 0 for i = 1, 5 do n = n + redis.call('PUBLISH', KEYS[1], i) end return n";
+    expect(await client.ask("EVAL", all, "1", "news")).toBe(":15\r\n");
+    test.change({ maxMemoryBytes: 1 });
+    expect(await asked("news")).toBe(":3\r\n");
+    expect(await client.ask("EVAL", "return redis.call('SET', KEYS[1], 1)", "1", "news")).toMatch(
+      /^-OOM/,
+    );
+  });
+
+  it("is told of nobody where it has made up the channel, or in a cluster with older members", async () => {
+    const test = await startTestServer();
+    const client = await test.connect();
+    const listener = await test.connect();
+    await listener.ask("SUBSCRIBE", "news");
+    const long = "n".repeat(513);
+    await listener.ask("SUBSCRIBE", long);
+    expect(await client.ask("EVAL", "return redis.call('PUBLISH', 'news', 1)", "0")).toBe(":0\r\n");
+    const last = "return redis.call('PUBLISH', ARGV[#ARGV], 1)";
+    const others = Array.from({ length: 63 }, () => "x");
+    expect(await client.ask("EVAL", last, "0", ...others, "news")).toBe(":1\r\n");
+    expect(await client.ask("EVAL", last, "0", ...others, "x", "news")).toBe(":0\r\n");
+    expect(await client.ask("EVAL", last, "0", long)).toBe(":0\r\n");
+    test.replica.membership.level = CORRECTIONS_LEVEL - 1;
+    expect(await client.ask("EVAL", last, "0", "news")).toBe(":0\r\n");
+  });
+
+  it("is told of fewer channels the more patterns there are to compare them with", async () => {
+    const test = await startTestServer();
+    const client = await test.connect();
+    const listener = await test.connect();
+    await listener.ask("SUBSCRIBE", "news");
+    const listenToPatterns = async (first: number, end: number): Promise<void> => {
+      for (let at = first; at < end; at++) await listener.ask("PSUBSCRIBE", `pattern ${at}`);
+    };
+    const asArgument = (place: number): Promise<string> => {
+      const others = Array.from({ length: place - 1 }, () => "x");
+      return client.ask(
+        "EVAL",
+        "return redis.call('PUBLISH', ARGV[#ARGV], 1)",
+        "0",
+        ...others,
+        "news",
+      );
+    };
+    await listenToPatterns(0, 16);
+    expect(await asArgument(64)).toBe(":1\r\n");
+    await listenToPatterns(16, 32);
+    expect(await asArgument(33)).toBe(":0\r\n");
+    expect(await asArgument(32)).toBe(":1\r\n");
+    await listenToPatterns(32, 1025);
+    expect(await asArgument(1)).toBe(":0\r\n");
+  });
+
+  it("says what it logs where its client is", async () => {
+    const test = await startTestServer();
+    const client = await test.connect();
+    await client.ask("EVAL", "redis.log(redis.LOG_WARNING, 'low', 'stock')", "0");
+    expect(test.warnings.join("\n")).toContain("a script says something");
+  });
+
+  it("can not fill the list of errors with codes of its own", async () => {
+    const test = await startTestServer();
+    const client = await test.connect();
+    for (let at = 0; at < 200; at++) await client.ask("EVAL", `return {err = 'E${at} x'}`, "0");
+    await client.ask("EVAL", `return {err = '${"E".repeat(1000)}'}`, "0");
+    expect(test.server.statistics.errors().length).toBeLessThanOrEqual(128);
+  });
+});

@@ -1,0 +1,96 @@
+/** A command that takes time, for a hash here, does not make its client a blocked one. */
+import { describe, expect, it, vi } from "vitest";
+import type { NodeConfig } from "../../../src/config/node-config.ts";
+import { networkDoor } from "./support/network-door.ts";
+import { startTestServer } from "./support/test-server.ts";
+import { until } from "./support/until.ts";
+
+const ANSWERS = "+OK\r\n:1\r\n";
+
+/** A client from the network whose login is checked until `release`. */
+async function loggingIn(config: Partial<NodeConfig> = {}, password = "secret") {
+  const test = await startTestServer({ config: { requirepass: "secret", ...config } });
+  const release = test.access.hashing.hold();
+  const connect = await networkDoor(test);
+  const admitted = vi.spyOn(test.server, "admit");
+  const client = await connect();
+  client.send(`AUTH ${password}`, "INCR n");
+  await until(() => test.server.counters.netInputBytes > 0);
+  const closeItsSide = (): Promise<void> =>
+    new Promise((resolve) => {
+      admitted.mock.calls[0][0].on("end", resolve);
+      client.socket.end();
+    });
+  return { test, client, connect, release, closeItsSide };
+}
+
+describe("a client whose password is checked", () => {
+  it("is not shown as blocked", async () => {
+    const { test } = await loggingIn();
+    expect([...test.server.clients()].map(({ isBlocked }) => isBlocked)).toEqual([false]);
+  });
+
+  it("is served when it has closed its side, while others come", async () => {
+    const { client, connect, release, closeItsSide } = await loggingIn();
+    await closeItsSide();
+    expect(await (await connect()).ask("GET", "n")).toMatch(/^-NOAUTH/);
+    release();
+    expect(await client.rest()).toBe(ANSWERS);
+  });
+
+  it("hears then that it was wrong, and nothing runs", async () => {
+    const { test, client, release, closeItsSide } = await loggingIn({}, "wrong");
+    await closeItsSide();
+    release();
+    expect(await client.rest()).toMatch(/^-WRONGPASS .*\r\n-NOAUTH .*\r\n$/);
+    expect(test.replica.keyspace.size).toBe(0);
+  });
+
+  it("is served by a server that ends", async () => {
+    const { test, client, release } = await loggingIn();
+    const stopped = test.server.stop({
+      lastCallMs: 0,
+      get lastAnswersMs() {
+        setImmediate(release);
+        return 60_000;
+      },
+      partingMs: 0,
+    });
+    expect(await client.rest()).toBe(ANSWERS);
+    await stopped;
+  });
+
+  it.each([{ unauthenticatedClientsMax: 1 }, { maxClients: 1, maxClientsReserved: 0 }])(
+    "gives up its place at a limit once it has closed its side: %o",
+    async (limit) => {
+      const { test, client, connect, release, closeItsSide } = await loggingIn(limit);
+      expect(await (await connect()).rest()).toMatch(/^-ERR max number of clients/);
+      await closeItsSide();
+      const next = await connect();
+      expect(await next.ask("GET", "n")).toMatch(/^-NOAUTH/);
+      expect(await client.rest()).toBe("");
+      release();
+      expect(await next.ask("AUTH", "secret")).toBe("+OK\r\n");
+      expect(test.replica.keyspace.size).toBe(0);
+    },
+  );
+});
+
+it.each([
+  ["on", "$3\r\njob\r\n"],
+  ["off", ""],
+])("a worker that is being withdrawn while its user is set %s hears %j", async (rule, heard) => {
+  const test = await startTestServer();
+  const [administrator, worker] = [await test.connect(), await test.connect()];
+  await administrator.ask("RPUSH", "jobs", "job");
+  await administrator.ask("ACL", "SETUSER", "worker", "on", "nopass", "+@all", "~*");
+  await worker.ask("AUTH", "worker", "any");
+  test.replica.autoCommit = false;
+  worker.send("BRPOPLPUSH jobs taken 0");
+  await until(() => test.replica.pending.length === 1);
+  worker.socket.end();
+  await until(() => ![...test.server.clients()].some(({ isBlocked }) => isBlocked));
+  expect(await administrator.ask("ACL", "SETUSER", "worker", rule)).toBe("+OK\r\n");
+  test.replica.commit();
+  expect(await worker.rest()).toBe(heard);
+});

@@ -1,0 +1,91 @@
+/** Applies what a connection has submitted, as the state machine does it, without a log and without other users. */
+import type { Keyspace } from "@ferrite/storage";
+import { Computations } from "../../../../src/engine/commands/computations.ts";
+import type { CommandTable } from "../../../../src/engine/commands/table.ts";
+import { SilentReply } from "../../../../src/engine/resp/encoder.ts";
+import { FEATURE_LEVEL_MAX } from "../../../../src/engine/feature-level.ts";
+import { ApplyContext } from "../../../../src/engine/state-machine/apply-context.ts";
+import type { ApplyListener } from "../../../../src/engine/state-machine/apply-listener.ts";
+import { BatchReader } from "../../../../src/engine/state-machine/batch.ts";
+import { readCommandRecord } from "../../../../src/engine/state-machine/command-record.ts";
+import { CommandsInApply } from "../../../../src/engine/state-machine/commands-in-apply.ts";
+import { KeyChanges } from "../../../../src/engine/state-machine/key-changes.ts";
+import { isTransaction } from "../../../../src/engine/state-machine/transaction-record.ts";
+import { TransactionsInApply } from "../../../../src/engine/state-machine/transactions-in-apply.ts";
+import type { WriteCheck } from "../../../../src/engine/state-machine/write-check.ts";
+import type { WriteClient } from "../../../../src/engine/state-machine/write-client.ts";
+import type { Scripts } from "../../../../src/engine/state-machine/scripts/scripts.ts";
+import { scriptsOver } from "../../../engine/commands/own-scripts.ts";
+
+const LISTENER: ApplyListener = {
+  batch: () => null,
+  commandThrew: (name, error) => {
+    throw new Error(`${name} threw`, { cause: error });
+  },
+  expired: () => undefined,
+  usersChanged: () => undefined,
+  membersChanged: () => undefined,
+};
+
+export class FakeApply {
+  readonly changes: KeyChanges;
+  readonly scripts: Scripts;
+  readonly #reader = new BatchReader();
+  readonly #context: ApplyContext;
+  readonly #commands: CommandsInApply;
+  readonly #transactions: TransactionsInApply;
+
+  constructor(table: CommandTable, keyspace: Keyspace) {
+    const reader = this.#reader;
+    this.changes = new KeyChanges(keyspace);
+    this.changes.isCounting = true;
+    keyspace.observer = this.changes;
+    const { changes } = this;
+    this.scripts = scriptsOver(table, keyspace, { changes });
+    this.#context = new ApplyContext(keyspace, new SilentReply(), {
+      changes,
+      scripts: this.scripts,
+      computations: new Computations(),
+      members: { level: FEATURE_LEVEL_MAX },
+    });
+    const check = { refusal: () => null } as unknown as WriteCheck;
+    this.#commands = new CommandsInApply({
+      keyspace,
+      commands: table,
+      check,
+      reader,
+      refusesWhenFull: () => false,
+    });
+    const { stamps } = this.changes;
+    const commands = this.#commands;
+    this.#transactions = new TransactionsInApply({
+      keyspace,
+      stamps,
+      lookup: table,
+      commands,
+      check,
+      reader,
+    });
+  }
+
+  run(record: Buffer, client: WriteClient, nowMs: number): void {
+    const context = this.#context;
+    const reader = this.#reader;
+    context.reply = client.replyForWrite();
+    context.nowMs = nowMs;
+    reader.buffer = record;
+    reader.recordStart = 0;
+    reader.recordEnd = record.length;
+    if (isTransaction(record, 0, record.length)) {
+      this.#transactions.run(context, LISTENER, client);
+      return;
+    }
+    const start = context.takeMarks(record, 0, record.length);
+    if (!readCommandRecord(record, start, record.length, context.argv)) {
+      throw new Error("only commands and transactions are submitted");
+    }
+    context.keyspace.database = context.database;
+    this.#commands.run(context, LISTENER, client);
+    context.keyspace.database = 0;
+  }
+}

@@ -1,0 +1,56 @@
+/** The membership of a test's node: what it says can be set, what it is asked for is kept. */
+import { FEATURE_LEVEL_MAX } from "../../../../src/engine/feature-level.ts";
+import type { MemberAlarm, MemberChange } from "../../../../src/engine/membership/member-record.ts";
+import type {
+  MemberOutcome,
+  MembershipControl,
+  MemberStatus,
+} from "../../../../src/engine/commands/views/membership-view.ts";
+import type { MemberWrite } from "../../../../src/engine/membership/member-writes.ts";
+
+export class FakeMembership implements MembershipControl {
+  members: MemberStatus[] = [];
+  lastChange: MemberChange | null = null;
+  alarmList: MemberAlarm[] = [];
+  level = FEATURE_LEVEL_MAX;
+  goal: number | null = null;
+  /** What was proposed last, and for whom. */
+  asked: { readonly write: MemberWrite; readonly actorId: number | null }[] = [];
+  /** How a proposal ends. */
+  outcome: MemberOutcome = { ok: true, changeId: 1 };
+  follows: {
+    readonly request: Parameters<MembershipControl["follow"]>[0];
+    readonly done: (change: MemberChange | null) => void;
+  }[] = [];
+
+  all(): readonly MemberStatus[] {
+    return this.members;
+  }
+  change(): MemberChange | null {
+    return this.lastChange;
+  }
+  featureLevel(): number {
+    return this.level;
+  }
+  alarms(): readonly MemberAlarm[] {
+    return this.alarmList;
+  }
+  goalIndex(): number | null {
+    return this.goal;
+  }
+  propose(
+    write: MemberWrite,
+    actorId: number | null,
+    done: (outcome: MemberOutcome) => void,
+  ): void {
+    this.asked.push({ write, actorId });
+    setImmediate(() => done(this.outcome));
+  }
+  follow(
+    request: Parameters<MembershipControl["follow"]>[0],
+    done: (change: MemberChange | null) => void,
+  ): () => void {
+    this.follows.push({ request, done });
+    return () => undefined;
+  }
+}

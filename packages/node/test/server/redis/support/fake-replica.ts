@@ -1,0 +1,348 @@
+/**
+ * A replica of one: writes wait until `commit` (or run at once when `autoCommit` is on), then run against a real
+ * keyspace. What it says of itself can be set by a test.
+ */
+import {
+  LIVENESS_OFF,
+  type LivenessView,
+} from "../../../../src/engine/commands/views/liveness-view.ts";
+import type { NodeId, Role } from "@ferrite/raft";
+import { Keyspace } from "@ferrite/storage";
+import { defaultAgreedSettings } from "../../../../src/engine/commands/agreed-settings.ts";
+import type { ReadRun } from "../../../../src/engine/commands/command.ts";
+import type { CommandTable } from "../../../../src/engine/commands/table.ts";
+import { FakeStateChecks } from "./fake-state-checks.ts";
+import type { DiskFacts } from "../../../../src/engine/commands/views/disk-facts.ts";
+import type {
+  AccessState,
+  AuditAnchors,
+} from "../../../../src/engine/commands/views/access-state.ts";
+import type { ElementSearchView } from "../../../../src/engine/commands/views/element-search-view.ts";
+import { GOSSIP_OFF, type GossipView } from "../../../../src/engine/commands/views/gossip-view.ts";
+import type {
+  MemberView,
+  ReplicaView,
+} from "../../../../src/engine/commands/views/replica-view.ts";
+import type { WriteClient } from "../../../../src/engine/state-machine/write-client.ts";
+import {
+  ANY_READER,
+  type Reader,
+  type WritePath,
+} from "../../../../src/cluster/replica/write-path.ts";
+import type { Consistency } from "../../../../src/engine/commands/consistency-levels.ts";
+import type { Argv } from "../../../../src/engine/resp/argv.ts";
+import type { KeyChanges } from "../../../../src/engine/state-machine/key-changes.ts";
+import type { Scripts } from "../../../../src/engine/state-machine/scripts/scripts.ts";
+import type { Reply } from "../../../../src/engine/resp/reply.ts";
+import { FakeApply } from "./fake-apply.ts";
+import { FakeLeadership } from "./fake-leadership.ts";
+import { FakeMembership } from "./fake-membership.ts";
+
+interface PendingWrite {
+  readonly bytes: Buffer;
+  readonly client: WriteClient;
+}
+
+export class FakeReplica implements WritePath, ReplicaView {
+  liveness: LivenessView = LIVENESS_OFF;
+  readonly nodeId: NodeId = "0a1b2c3d-0000-4000-8000-00000000000a";
+  readonly nodeName = "node-a";
+  readonly clusterId = "ffffffff-0000-4000-8000-000000000001";
+  readonly keyspace: Keyspace = new Keyspace({ hashSeed: 1 });
+  /** Where VSIM has elements found. */
+  elements: ElementSearchView | undefined = undefined;
+  readonly #apply: FakeApply;
+
+  autoCommit = true;
+  refusal: string | null = null;
+  staleness: string | null = null;
+  roleNow: Role = "leader";
+  nowMs = 1_700_000_000_000;
+  copies = 0;
+  index = 10;
+  pending: PendingWrite[] = [];
+  longWrites = 0;
+  confirmations: ((errorText: string | null) => void)[] = [];
+  timeConfirmations: ((errorText: string | null) => void)[] = [];
+  /** The time of the log; null: it is never behind `nowMs`. */
+  agreedMs: number | null = null;
+  waits: { index: number; wanted: number; timeoutMs: number; done: (count: number) => void }[] = [];
+  waitsGivenUp = 0;
+  readonly leadership: FakeLeadership = new FakeLeadership();
+  readonly membership: FakeMembership = new FakeMembership();
+  gossip: GossipView = GOSSIP_OFF;
+  extraMembers: MemberView[] = [];
+  /** Whether a read of this level needs no confirmation. */
+  readsNow: (level: Consistency, boundMs: number) => boolean = () => false;
+  /** Called when a write arrives. */
+  onSubmit: () => void = () => undefined;
+  /** Called after each apply round. */
+  onRoundDone: () => void = () => undefined;
+
+  constructor(table: CommandTable) {
+    this.#apply = new FakeApply(table, this.keyspace);
+  }
+
+  submit(buffer: Buffer, start: number, end: number, client: WriteClient): string | null {
+    if (this.refusal !== null) return this.refusal;
+    this.pending.push({ bytes: Buffer.from(buffer.subarray(start, end)), client });
+    if (this.autoCommit) setImmediate(() => this.commit());
+    this.onSubmit();
+    return null;
+  }
+
+  submitRecord(buffer: Buffer, start: number, end: number, client: WriteClient): string | null {
+    return this.submit(buffer, start, end, client);
+  }
+
+  shareBytes(): number {
+    return Infinity;
+  }
+
+  expectLongWrite(): void {
+    this.longWrites++;
+  }
+
+  /** What is told of keys as writes are applied. */
+  get changes(): KeyChanges {
+    return this.#apply.changes;
+  }
+
+  get scripts(): Scripts {
+    return this.#apply.scripts;
+  }
+
+  keyChanges(): number {
+    return this.changes.stamps.count;
+  }
+
+  /** Nothing waits here: who finds nothing is told so at once. */
+  submitBlocking(
+    ...[{ buffer, start, end }, client]: Parameters<WritePath["submitBlocking"]>
+  ): ReturnType<WritePath["submitBlocking"]> {
+    const refusal = this.submit(buffer, start, end, client);
+    return (
+      refusal ?? {
+        leave: () => undefined,
+        unblock: (_how, done) => done(false),
+        withdraw: () => undefined,
+      }
+    );
+  }
+
+  runBlocking(...[command, argv, client]: Parameters<WritePath["runBlocking"]>): null {
+    this.runRead(command, argv, client.replyForWrite());
+    client.readAnswered();
+    return null;
+  }
+
+  /** Applies the oldest `count` writes in one round. */
+  commit(count: number = this.pending.length): void {
+    for (const { bytes, client } of this.pending.splice(0, count)) {
+      this.index++;
+      this.#apply.run(bytes, client, this.nowMs);
+      client.writeApplied(this.index);
+    }
+    this.onRoundDone();
+  }
+
+  /** The oldest `count` writes have no known outcome. */
+  fail(errorText: string, count: number = this.pending.length): void {
+    for (const write of this.pending.splice(0, count)) write.client.writeFailed(errorText);
+    this.onRoundDone();
+  }
+
+  mayReadNow(level: Consistency, boundMs: number): boolean {
+    return this.readsNow(level, boundMs);
+  }
+
+  confirmRead(done: (errorText: string | null) => void): void {
+    this.confirmations.push(done);
+  }
+
+  agreedTimeMs(): number {
+    return this.agreedMs ?? this.nowMs;
+  }
+
+  confirmTime(done: (errorText: string | null) => void): void {
+    this.timeConfirmations.push(done);
+  }
+
+  confirm(errorText: string | null = null): void {
+    for (const done of this.confirmations.splice(0)) done(errorText);
+  }
+
+  runRead(
+    command: ReadRun,
+    argv: Argv,
+    reply: Reply,
+    { database }: Reader = ANY_READER,
+    nowMs: number = this.nowMs,
+  ): void {
+    const before = this.keyspace.database;
+    this.keyspace.database = database;
+    command.run({
+      argv,
+      reply,
+      keyspace: this.keyspace,
+      nowMs,
+      random: () => 0,
+      elements: this.elements,
+    });
+    this.keyspace.database = before;
+  }
+
+  readRefusal(): string | null {
+    return this.staleness;
+  }
+
+  /** The server asks access control for the users (test-access.ts), not the replica. */
+  get access(): AccessState {
+    throw new Error("the users of a test are in TestAccess");
+  }
+  get anchors(): AuditAnchors {
+    throw new Error("a test without a cluster anchors nothing");
+  }
+  role(): Role {
+    return this.roleNow;
+  }
+  term(): number {
+    return 3;
+  }
+  leaderId(): NodeId | null {
+    return this.members().find((member) => member.isLeader)?.id ?? null;
+  }
+  commitIndex(): number {
+    return this.index;
+  }
+  appliedIndex(): number {
+    return this.index;
+  }
+  lastIndex(): number {
+    return this.index + this.pending.length;
+  }
+  firstIndex(): number {
+    return 5;
+  }
+  snapshotIndex(): number {
+    return 4;
+  }
+  logBytes(): number {
+    return 4096;
+  }
+  members(): readonly MemberView[] {
+    const self: MemberView = {
+      id: this.nodeId,
+      name: this.nodeName,
+      peerAddress: "127.0.0.1:16379",
+      clientAddress: "127.0.0.1:6379",
+      learner: false,
+      isSelf: true,
+      isLeader: this.roleNow === "leader",
+      connected: true,
+      matchIndex: this.index,
+    };
+    return [self, ...this.extraMembers];
+  }
+  expiresActively = true;
+  /** Waits for `saved`. */
+  saving: ((errorText: string | null) => void)[] = [];
+  readonly saves: ReplicaView["saves"] = this.#newSaves();
+
+  #newSaves(): ReplicaView["saves"] {
+    const isSaving = (): boolean => this.saving.length > 0;
+    return {
+      get isSaving() {
+        return isSaving();
+      },
+      save: (done) => this.saving.push(done),
+      facts: () => ({
+        written: 2,
+        hasFailed: false,
+        savedAgoMs: 5_000,
+        lastTookMs: 1_500,
+        takesMs: null,
+      }),
+    };
+  }
+
+  saved(errorText: string | null = null): void {
+    for (const done of this.saving.splice(0)) done(errorText);
+  }
+
+  snapshotInProgress(): boolean {
+    return false;
+  }
+  logBytesRead(): number {
+    return 2048;
+  }
+
+  snapshotBytesSent(): number {
+    return 4096;
+  }
+  clockOffsetMs(): number {
+    return 0;
+  }
+
+  logicalNowMs(): number {
+    return this.nowMs;
+  }
+  isCatchingUp(): boolean {
+    return false;
+  }
+  readonly settings: ReplicaView["settings"] = {
+    current: defaultAgreedSettings(),
+    propose: (_changes, _actorId, done) => done(null),
+  };
+  readonly checks: FakeStateChecks = new FakeStateChecks();
+  readonly backups: ReplicaView["backups"] = {
+    begin: (_name, _how, done) => done("ERR there are no snapshots here"),
+    read: (_name, _range, done) => done("ERR there are no snapshots here"),
+    end: () => undefined,
+    follow: () => "ERR there is no log here",
+    log: () => "ERR there is no log here",
+  };
+
+  disk(): DiskFacts {
+    return { stalledMs: null, stalls: 0, damages: 0, missingUpTo: null };
+  }
+
+  aclStalenessMs(): number {
+    return 0;
+  }
+
+  leaderSilenceMs(): number {
+    return this.roleNow === "leader" ? 0 : 1500;
+  }
+  writeRefusal(): string | null {
+    return this.refusal;
+  }
+
+  countCopies(): number {
+    return this.copies;
+  }
+
+  waitForDisk(
+    request: Parameters<ReplicaView["waitForDisk"]>[0],
+    done: (count: number) => void,
+  ): () => void {
+    done(Math.min(1, request.wanted));
+    return () => undefined;
+  }
+
+  waitForCopies(
+    request: { readonly index: number; readonly wanted: number; readonly timeoutMs: number },
+    done: (count: number) => void,
+  ): () => void {
+    if (request.wanted <= this.copies) {
+      done(this.copies);
+      return () => undefined;
+    }
+    const waiting = { ...request, done };
+    this.waits.push(waiting);
+    return () => {
+      this.waitsGivenUp++;
+      this.waits = this.waits.filter((one) => one !== waiting);
+    };
+  }
+}

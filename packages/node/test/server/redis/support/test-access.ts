@@ -1,0 +1,173 @@
+/** Access control over users of its own: a change is applied at once, passwords are hashed cheaply and in place. */
+import { createUserTable } from "@ferrite/acl";
+import type { ApplyOutcome, UsersChange, UserTable } from "@ferrite/acl";
+import { createAccess } from "../../../../src/security/authorization/create-access.ts";
+import type { Access } from "../../../../src/security/authorization/create-access.ts";
+import type { EarlyLogins } from "../../../../src/security/authorization/early-logins.ts";
+import type { CertificateUserSettings } from "../../../../src/security/authorization/certificate-login.ts";
+import { AclLog } from "../../../../src/security/authorization/acl-log.ts";
+import type { AuditEvent, AuditTrail } from "../../../../src/security/audit/audit-trail.ts";
+import { commandCatalogue } from "../../../../src/engine/commands/catalogue.ts";
+import type { CommandTable } from "../../../../src/engine/commands/table.ts";
+import type {
+  AccessState,
+  UsersOutcome,
+  UsersProposal,
+} from "../../../../src/engine/commands/views/access-state.ts";
+import { Authenticator } from "../../../../src/security/authentication/authenticator.ts";
+import { AuthThrottle } from "../../../../src/security/authentication/auth-throttle.ts";
+import { runHashingJob } from "../../../../src/security/authentication/hashing/hashing-job.ts";
+import type { Hashing } from "../../../../src/security/authentication/hashing/hashing-service.ts";
+import { PasswordHasher } from "../../../../src/security/authentication/password-hasher.ts";
+import type { ClientView } from "../../../../src/engine/commands/views/client-view.ts";
+import { collectingLogger } from "./test-logger.ts";
+
+export const TEST_ITERATIONS = 1000;
+
+/** Users as if they were agreed by a cluster of one. */
+export class LocalAccessState implements AccessState {
+  readonly #users: UserTable;
+  readonly #listeners = new Set<(change: UsersChange | null, index: number) => void>();
+  refusal: string | null = null;
+  index = 10;
+
+  constructor(users: UserTable) {
+    this.#users = users;
+  }
+
+  users(): UserTable {
+    return this.#users;
+  }
+
+  credentialsRefusal(): string | null {
+    return this.refusal;
+  }
+
+  propose(
+    proposal: UsersProposal,
+    _actorId: number | null,
+    done: (outcome: UsersOutcome) => void,
+  ): void {
+    setImmediate(() => {
+      const outcome = this.apply(proposal);
+      const { index } = this;
+      // In a cluster the other members have to apply it, too.
+      setImmediate(() => done(outcome.ok ? { ...outcome, index } : outcome));
+    });
+  }
+
+  apply(proposal: UsersProposal): ApplyOutcome {
+    const outcome = this.#apply(proposal);
+    this.index++;
+    if (outcome.ok && outcome.change !== null) {
+      for (const listener of this.#listeners) listener(outcome.change, this.index);
+    }
+    return outcome;
+  }
+
+  #apply(proposal: UsersProposal): ApplyOutcome {
+    switch (proposal.kind) {
+      case "set":
+        return this.#users.setUser(proposal.name, proposal.rules, 0);
+      case "delete":
+        return this.#users.deleteUsers(proposal.names);
+      case "replace":
+        return this.#users.replaceAll(proposal.lines, 0);
+      case "policy":
+        return this.#users.setCommandPolicy(proposal);
+      case "seed":
+      default:
+        return this.#users.seed(proposal.lines, 0);
+    }
+  }
+
+  onUsersChanged(listener: (change: UsersChange | null, index: number) => void): () => void {
+    this.#listeners.add(listener);
+    return () => void this.#listeners.delete(listener);
+  }
+}
+
+class HashingInPlace implements Hashing {
+  #released: Promise<void> = Promise.resolve();
+
+  readonly run: Hashing["run"] = async (job) => {
+    await this.#released;
+    await new Promise((resolve) => setImmediate(resolve));
+    return runHashingJob(job);
+  };
+
+  /** Nothing is hashed until the function that is returned is called. */
+  hold(): () => void {
+    let release: () => void;
+    this.#released = new Promise((resolve) => (release = resolve));
+    return () => release();
+  }
+}
+
+export interface TestAccess extends Access {
+  readonly state: LocalAccessState;
+  readonly hashing: HashingInPlace;
+  /** What the trail was told. */
+  readonly events: AuditEvent[];
+  readonly audit: AuditTrail & { refusalText: string | null };
+}
+
+export function testAccess(
+  table: CommandTable,
+  options: {
+    readonly clients: () => Iterable<ClientView>;
+    readonly checking: (client: ClientView, begins: boolean) => void;
+    readonly nowMs: () => number;
+    readonly earlyLogins?: EarlyLogins | undefined;
+    readonly isProtected: () => boolean;
+    readonly certificateUser?: () => CertificateUserSettings;
+  },
+): TestAccess {
+  const catalogue = commandCatalogue(table);
+  const state = new LocalAccessState(createUserTable(catalogue));
+  const events: AuditEvent[] = [];
+  const audit = {
+    refusalText: null as string | null,
+    record: (event: AuditEvent): void => void events.push(event),
+    refusal(): string | null {
+      return this.refusalText;
+    },
+  };
+  const hashing = new HashingInPlace();
+  const authenticator = new Authenticator({
+    users: () => state.users(),
+    credentialsRefusal: () => state.credentialsRefusal(),
+    isProtected: options.isProtected,
+    policyIterations: () => TEST_ITERATIONS,
+    clusterNowMs: options.nowMs,
+    hashing,
+    throttle: new AuthThrottle({ isEnabled: false, maxDelayMs: 1 }),
+    monotonicNowMs: () => performance.now(),
+    sleep: (ms) => new Promise((resolve) => setTimeout(resolve, ms)),
+    onRehash: () => Promise.resolve(),
+    logger: collectingLogger([]),
+  });
+  const access = createAccess({
+    state,
+    table,
+    catalogue,
+    authenticator,
+    ...(options.earlyLogins === undefined ? {} : { earlyLogins: options.earlyLogins }),
+    hasher: new PasswordHasher(hashing, () => TEST_ITERATIONS),
+    log: new AclLog(() => 128),
+    file: {
+      save: () => Promise.resolve("ERR no file in this test"),
+      read: () => Promise.resolve({ ok: false, errorText: "ERR no file in this test" }),
+    },
+    audit,
+    logger: collectingLogger([]),
+    clients: options.clients,
+    certificateUser:
+      options.certificateUser ?? (() => ({ tlsAuthClientsUser: "off", tlsAuthClientsUserMap: [] })),
+    loginFacts: () => [],
+    checking: options.checking,
+    clusterNowMs: options.nowMs,
+    nowMs: options.nowMs,
+  });
+  return { ...access, state, events, audit, hashing };
+}

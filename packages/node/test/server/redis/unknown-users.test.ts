@@ -1,0 +1,123 @@
+/** A node that starts or is cut off has users of the past, or none: nobody gains by that. */
+import { describe, expect, it, vi } from "vitest";
+import {
+  EARLY_LOGINS_BYTES_MAX,
+  EarlyLogins,
+} from "../../../src/security/authorization/early-logins.ts";
+import { LOADING } from "../../../src/engine/commands/error-texts.ts";
+import { networkDoor } from "./support/network-door.ts";
+import { startTestServer } from "./support/test-server.ts";
+import { until } from "./support/until.ts";
+
+const CUT_OFF = "CLUSTERDOWN this node has had no contact with a majority";
+const NOAUTH = "-NOAUTH Authentication required.\r\n";
+
+describe.each([LOADING, CUT_OFF])("%s", (refusal) => {
+  it.each(["PUBLISH c m", "SPUBLISH c m", "PUBSUB CHANNELS", "PUBSUB SHARDNUMSUB c"])(
+    "refuses %s",
+    async (words) => {
+      const test = await startTestServer();
+      const client = await test.connect();
+      test.access.state.refusal = refusal;
+      expect(await client.ask(...words.split(" "))).toBe(`-${refusal}\r\n`);
+    },
+  );
+
+  it("takes subscriptions, which hear something once the users are known", async () => {
+    const test = await startTestServer();
+    const client = await test.connect();
+    const deliver = (text: string): number =>
+      test.server.pubsub.deliver({
+        isShard: false,
+        channel: Buffer.from("c"),
+        message: Buffer.from(text),
+      });
+    test.access.state.refusal = refusal;
+    expect(await client.ask("SUBSCRIBE", "c")).toContain("subscribe");
+    expect(deliver("1")).toBe(0);
+    test.access.state.refusal = null;
+    expect(deliver("2")).toBe(1);
+    const heard = "*3\r\n$7\r\nmessage\r\n$1\r\nc\r\n$1\r\n2\r\n";
+    expect(await client.expectBytes(heard)).toBe(heard);
+    expect(test.server.pubsub.counters).toMatchObject({ withheld: 1, delivered: 1 });
+  });
+
+  it("tells who tracks prefixes of changes, and names no key", async () => {
+    const test = await startTestServer();
+    const [client, writer] = [await test.connect(), await test.connect()];
+    await client.ask("HELLO", "3");
+    await client.ask("CLIENT", "TRACKING", "ON", "BCAST");
+    test.replica.autoCommit = false;
+    for (const [applyingUnder, keys] of [
+      [refusal, "_\r\n"],
+      [null, "*1\r\n$1\r\nk\r\n"],
+    ] as const) {
+      test.access.state.refusal = null;
+      writer.send("SET k v");
+      await until(() => test.replica.pending.length === 1);
+      test.access.state.refusal = applyingUnder;
+      test.replica.commit();
+      expect(await client.reply()).toBe(`>2\r\n$10\r\ninvalidate\r\n${keys}`);
+    }
+  });
+});
+
+it.each([
+  { what: "is allowed", refusal: null, rules: ["on"], answers: ":0\r\n+PONG\r\n" },
+  { what: "needs a login", refusal: null, rules: ["off"], answers: NOAUTH.repeat(2) },
+  {
+    what: "is still unknown",
+    refusal: LOADING,
+    rules: ["on"],
+    answers: `-${LOADING}\r\n`.repeat(2),
+  },
+])("PUBLISH waits at a start, and then $what", async ({ refusal, rules, answers }) => {
+  const earlyLogins = new EarlyLogins();
+  const test = await startTestServer({ earlyLogins });
+  const client = await test.connect({ allowHalfOpen: true });
+  test.access.state.refusal = LOADING;
+  client.send("PUBLISH c m", "PING");
+  // As a pipe into `nc` does. The server has seen it when it has answered who came later.
+  await new Promise<void>((resolve) => client.socket.end(resolve));
+  const later = await test.connect();
+  for (let time = 0; time < 2; time++) await later.ask("TIME");
+  expect([...test.server.clients()].map((each) => each.lastCommandName)).toEqual([
+    "publish",
+    "time",
+  ]);
+  test.access.state.apply({ kind: "set", name: "default", rules });
+  test.access.state.refusal = refusal;
+  earlyLogins.end();
+  expect(await client.rest()).toBe(answers);
+});
+
+it("a message beyond the limit of what waits at a start is refused at once", async () => {
+  const earlyLogins = new EarlyLogins();
+  const turnOf = vi.spyOn(earlyLogins, "turnOf");
+  const test = await startTestServer({ earlyLogins });
+  const client = await test.connect();
+  test.access.state.refusal = LOADING;
+  expect(await client.ask("PUBLISH", "c", "m".repeat(EARLY_LOGINS_BYTES_MAX))).toBe(
+    `-${LOADING}\r\n`,
+  );
+  expect(turnOf).toHaveNthReturnedWith(1, null);
+});
+
+it("requirepass holds before the cluster has told of it", async () => {
+  const test = await startTestServer();
+  test.access.state.refusal = LOADING;
+  test.change({ requirepass: "secret" });
+  const fromNetwork = await networkDoor(test);
+  for (const client of [await test.connect(), await fromNetwork()]) {
+    expect(await client.ask("INFO")).toBe(NOAUTH);
+  }
+});
+
+it("nobody is advised to turn protection off before it is known that there is no password", async () => {
+  const test = await startTestServer();
+  const fromNetwork = await networkDoor(test);
+  test.access.state.refusal = LOADING;
+  expect(await (await fromNetwork()).rest()).toBe(`-${LOADING}\r\n`);
+  test.access.state.refusal = null;
+  expect(await (await fromNetwork()).rest()).toMatch(/^-DENIED /);
+});

@@ -1,0 +1,194 @@
+/** Pipelines of short requests that add much are refused where they reach `maxmemory`, and not only behind their end. */
+import { describe, expect, it, onTestFinished } from "vitest";
+import { OOM } from "../../../src/engine/commands/memory-refusals.ts";
+import { payloadFooter } from "../../../src/engine/rdb/payload.ts";
+import { request } from "./support/raw-client.ts";
+import { startTestServer } from "./support/test-server.ts";
+import { until } from "./support/until.ts";
+
+const LIMIT_BYTES = 1024 * 1024;
+const IN_FLIGHT_BYTES = 256 * 1024;
+const STEP_BYTES = 100_000;
+const WRITES = 100;
+const MEMBERS = Array.from({ length: 100 }, (_, number) => `${"m".repeat(1000)}${number}`);
+const STRING = `SETRANGE from ${STEP_BYTES} x`;
+const SET = `SADD from ${MEMBERS.join(" ")}`;
+const SORTED_SET = `ZADD from ${MEMBERS.map((member) => `1 ${member}`).join(" ")}`;
+const PLACES = `GEOADD from 1 1 first ${MEMBERS.map((member) => `1 1 ${member}`).join(" ")}`;
+const STRING_TYPE = Buffer.of(0);
+const SCRIPT = `EVAL redis.call('SETRANGE',KEYS[1],${STEP_BYTES},'x') 1 #`;
+
+/** A string of about STEP_BYTES, packed as tightly as LZF can: a letter, and then runs of 264 that repeat it. */
+function packedString(): Buffer {
+  const runs = Math.floor(STEP_BYTES / 264);
+  const packed = Buffer.from(`0061${"e0ff00".repeat(runs)}`, "hex");
+  const lengths = [packed.length, 1 + runs * 264].map(
+    (length) => `80${length.toString(16).padStart(8, "0")}`,
+  );
+  return Buffer.concat([Buffer.from(`c3${lengths.join("")}`, "hex"), packed]);
+}
+
+/** Too many to be packed, in three bytes each. */
+function setOfNumbers(): Buffer {
+  const members = Array.from({ length: 0x700 }, (_, at) =>
+    Buffer.of(0xc1, at & 0xff, 64 + (at >> 8)),
+  );
+  return Buffer.concat([Buffer.of(2, 0x47, 0), ...members]);
+}
+
+/** Of a type and value, each to a key of its own. */
+function restores(value: Buffer): Buffer {
+  const payload = Buffer.concat([value, payloadFooter(value)]).toString("latin1");
+  // Made of as many letters, as the payload is no text.
+  const stand = "p".repeat(payload.length);
+  const requests = many("#").map((key) => request("RESTORE", key, "0", stand));
+  return Buffer.from(
+    requests.join("").replaceAll(stand, () => payload),
+    "latin1",
+  );
+}
+
+/** `#` becomes a key of its own. */
+function many(line: string): string[] {
+  return Array.from({ length: WRITES }, (_, number) => line.replace("#", `to:${number}`));
+}
+
+async function prepared(maxMemoryBytes: number) {
+  const test = await startTestServer({
+    config: { maxMemoryBytes },
+    limits: { writeBytesInFlightMax: IN_FLIGHT_BYTES },
+  });
+  return { test, replica: test.replica, client: await test.connect() };
+}
+
+describe("A pipeline of writes that add far more than they are long", () => {
+  it.each([
+    [`SETRANGE # ${STEP_BYTES} x`, "PING"],
+    [`SETBIT # ${STEP_BYTES * 8} 1`, "PING"],
+    [`BITFIELD # GET u8 0 SET u8 ${STEP_BYTES * 8} 1`, "PING"],
+    [`BITFIELD # INCRBY i64 #${STEP_BYTES / 8} 1`, "PING"],
+    ["BF.RESERVE # 0.01 100000", "PING"],
+    ["CF.RESERVE # 100000", "PING"],
+    ["BF.INSERT # CAPACITY 100000 ITEMS a", "PING"],
+    ["CF.INSERT # CAPACITY 100000 ITEMS a", "PING"],
+    ["CF.INSERTNX # CAPACITY 100000 ITEMS a", "PING"],
+    ["CMS.INITBYDIM # 5000 5", "PING"],
+    ["CMS.INITBYPROB # 0.0005 0.01", "PING"],
+    ["TOPK.RESERVE # 10 2000 7 0.9", "PING"],
+    ["COPY from #", STRING],
+    ["BITOP NOT # from", STRING],
+    ["SORT from BY nothing STORE #", SET],
+    ["SUNIONSTORE # from", SET],
+    ["SINTERSTORE # from", SET],
+    ["SDIFFSTORE # from", SET],
+    ["ZUNIONSTORE # 1 from", SET],
+    ["ZINTERSTORE # 1 from", SET],
+    ["ZDIFFSTORE # 1 from", SET],
+    ["ZRANGESTORE # from 0 -1", SORTED_SET],
+    ["GEOSEARCHSTORE # from FROMLONLAT 1 1 BYRADIUS 1 km", PLACES],
+    ["GEORADIUS from 1 1 1 km STORE #", PLACES],
+    ["GEORADIUSBYMEMBER from first 1 km STORE #", PLACES],
+  ])("stops near maxmemory, also when its source is on its way: %s", async (line, source) => {
+    const { replica, client } = await prepared(LIMIT_BYTES);
+    replica.autoCommit = false;
+    // All that is on its way is applied at once.
+    const commits = setInterval(() => replica.commit(), 1);
+    onTestFinished(() => clearInterval(commits));
+    client.send(source, ...many(line));
+    const replies: string[] = [];
+    while (replies.length <= WRITES) replies.push(await client.reply());
+    expect(replies.at(-1)).toBe(`-${OOM}\r\n`);
+    expect(replica.keyspace.dataBytes).toBeLessThan(LIMIT_BYTES + 2 * IN_FLIGHT_BYTES);
+  });
+
+  it.each([`SETBIT # ${STEP_BYTES * 8} 1`, "COPY from #", SCRIPT])(
+    "stops there with each in a transaction too: %s",
+    async (line) => {
+      const { replica, client } = await prepared(LIMIT_BYTES);
+      replica.autoCommit = false;
+      const commits = setInterval(() => replica.commit(), 1);
+      onTestFinished(() => clearInterval(commits));
+      client.send(STRING, ...many(line).flatMap((write) => ["MULTI", write, "EXEC"]));
+      const replies: string[] = [];
+      while (replies.length <= 3 * WRITES) replies.push(await client.reply());
+      expect(replies.at(-2)).toBe(`-${OOM}\r\n`);
+      expect(replica.keyspace.dataBytes).toBeLessThan(LIMIT_BYTES + 2 * IN_FLIGHT_BYTES);
+    },
+  );
+
+  it.each([
+    ["that nobody listens to", "another"],
+    ["that somebody listens to", "channel"],
+  ])("stops there with scripts that name a channel %s", async (_, heard) => {
+    const { test, replica, client } = await prepared(LIMIT_BYTES);
+    await (await test.connect()).ask("SUBSCRIBE", heard);
+    replica.autoCommit = false;
+    const commits = setInterval(() => replica.commit(), 1);
+    onTestFinished(() => clearInterval(commits));
+    client.send(...many(`${SCRIPT} channel`));
+    const replies: string[] = [];
+    while (replies.length < WRITES) replies.push(await client.reply());
+    expect(replies.at(-1)?.split(" script: ")[0]).toBe(`-${OOM}`);
+    expect(replica.keyspace.dataBytes).toBeLessThan(LIMIT_BYTES + 2 * IN_FLIGHT_BYTES);
+  });
+
+  it.each([
+    ["a string that unpacks to 88 times its length", Buffer.concat([STRING_TYPE, packedString()])],
+    ["a list of such a string", Buffer.concat([Buffer.of(1, 1), packedString()])],
+    ["a set of short numbers", setOfNumbers()],
+  ])("stops there with payloads of %s", async (_, value) => {
+    const { replica, client } = await prepared(LIMIT_BYTES);
+    replica.autoCommit = false;
+    let addedAtOnceBytes = 0;
+    // Seldom, so that all is on its way that may be.
+    const commits = setInterval(() => {
+      const before = replica.keyspace.dataBytes;
+      replica.commit();
+      addedAtOnceBytes = Math.max(addedAtOnceBytes, replica.keyspace.dataBytes - before);
+    }, 20);
+    onTestFinished(() => clearInterval(commits));
+    client.write(restores(value));
+    const replies: string[] = [];
+    while (replies.length < WRITES) replies.push(await client.reply());
+    expect([replies[0], replies.at(-1)]).toEqual(["+OK\r\n", `-${OOM}\r\n`]);
+    expect(addedAtOnceBytes).toBeLessThan(IN_FLIGHT_BYTES + STEP_BYTES);
+    expect(replica.keyspace.dataBytes).toBeLessThan(LIMIT_BYTES + 2 * IN_FLIGHT_BYTES);
+  });
+
+  it("is on its way all at once for payloads that are not packed", async () => {
+    const { replica, client } = await prepared(LIMIT_BYTES);
+    replica.autoCommit = false;
+    const text = Buffer.from("Käse für Ärzte. ".repeat(50));
+    const length = Buffer.of(0x40 | (text.length >> 8), text.length & 0xff);
+    client.write(restores(Buffer.concat([STRING_TYPE, length, text])));
+    await until(() => replica.pending.length >= WRITES);
+    expect(replica.pending).toHaveLength(WRITES);
+  });
+
+  it("is on its way all at once for scripts, when those before them have added little", async () => {
+    const { replica, client } = await prepared(LIMIT_BYTES);
+    const scripts = many("EVAL redis.call('INCR',KEYS[1]) 1 #");
+    for (const script of scripts) await client.ask(...script.split(" "));
+    replica.autoCommit = false;
+    client.send(...scripts);
+    await until(() => replica.pending.length >= WRITES);
+    expect(replica.pending).toHaveLength(WRITES);
+  });
+
+  it.each([
+    ["without maxmemory", 0, `SETRANGE # ${STEP_BYTES} x`],
+    ["of scripts, without maxmemory", 0, SCRIPT],
+    ["in a string that is long enough", LIMIT_BYTES, `SETBIT from ${STEP_BYTES * 8} 1`],
+    ["into a filter that is there", LIMIT_BYTES, "BF.INSERT filter ITEMS #"],
+    ["that store nothing", LIMIT_BYTES, "SORT from"],
+    ["that are wrong", LIMIT_BYTES, "SETRANGE # far x"],
+  ])("is on its way all at once for those %s", async (_, maxMemoryBytes, line) => {
+    const { replica, client } = await prepared(maxMemoryBytes);
+    await client.ask(...STRING.split(" "));
+    await client.ask("BF.ADD", "filter", "first");
+    replica.autoCommit = false;
+    client.send(...many(line));
+    await until(() => replica.pending.length >= WRITES);
+    expect(replica.pending).toHaveLength(WRITES);
+  });
+});

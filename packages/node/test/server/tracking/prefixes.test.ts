@@ -1,0 +1,48 @@
+import * as fc from "fast-check";
+import { expect, it } from "vitest";
+import type { ClientView } from "../../../src/engine/commands/views/client-view.ts";
+import { Invalidation } from "../../../src/server/tracking/invalidation.ts";
+import { Prefixes } from "../../../src/server/tracking/prefixes.ts";
+
+const text = fc.string({ unit: fc.constantFrom("a", "b", "\xff"), maxLength: 3 });
+const newClient = (): ClientView => ({ tracking: { isNoLoop: true } }) as ClientView;
+
+function toldBy(prefixes: Prefixes): Map<ClientView, Invalidation> {
+  const told = new Map<ClientView, Invalidation>();
+  prefixes.tell((client, invalidation) => told.set(client, invalidation));
+  return told;
+}
+
+it("who has stayed is told once of exactly the keys that begin with its prefix", () => {
+  const tenant = fc.record({ prefix: text, stays: fc.boolean() });
+  fc.assert(
+    fc.property(fc.array(tenant), fc.uniqueArray(text), (tenants, keys) => {
+      const prefixes = new Prefixes();
+      const all = tenants.map(({ prefix, stays }) => ({ prefix, stays, client: newClient() }));
+      for (const { client, prefix } of all) prefixes.add(client, prefix);
+      for (const { client, prefix, stays } of all) if (!stays) prefixes.remove(client, [prefix]);
+      for (const key of keys) prefixes.changed(key, null);
+      const told = toldBy(prefixes);
+      for (const { client, prefix, stays } of all) {
+        const own = keys.filter((key) => stays && key.startsWith(prefix)).toSorted();
+        const expected = own.length === 0 ? undefined : new Invalidation(own);
+        expect(told.get(client)?.push).toEqual(expected?.push);
+      }
+      const kept = new Set(all.filter(({ stays }) => stays).map(({ prefix }) => prefix));
+      expect(prefixes.count).toBe(kept.size);
+      expect(toldBy(prefixes).size).toBe(0);
+    }),
+  );
+});
+
+it("with NOLOOP all who have written nothing share one message", () => {
+  const prefixes = new Prefixes();
+  const [writer, one, other] = [newClient(), newClient(), newClient()];
+  for (const client of [writer, one, other]) prefixes.add(client, "");
+  prefixes.changed("a", writer);
+  prefixes.changed("b", null);
+  const told = toldBy(prefixes);
+  expect(told.get(writer)?.push).toEqual(new Invalidation(["b"]).push);
+  expect(told.get(one)?.push).toEqual(new Invalidation(["a", "b"]).push);
+  expect(told.get(other)).toBe(told.get(one));
+});
