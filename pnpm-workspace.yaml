@@ -2,7 +2,7 @@ packages:
   - packages/*
   - test
 
-# The tools of the house are dependencies of `test` and found from everywhere. At the root they would be installed by
+# The development tools are dependencies of `test` and found from everywhere. At the root they would be installed by
 # everybody who takes the package from a git address, and it takes a minute.
 publicHoistPattern:
   - "@types/node"

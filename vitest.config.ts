@@ -3,7 +3,7 @@ import { fileURLToPath } from "node:url";
 import { defineConfig } from "vitest/config";
 
 /**
- * The suites of the house. Each project is run by name (`vitest run --project unit`), so that a
+ * The test suites. Each project is run by name (`vitest run --project unit`), so that a
  * quick answer does not wait for real processes.
  *
  * Our own packages are read from source through the condition `@ferrite/source`; a test run needs
@@ -61,7 +61,7 @@ export default defineConfig({
     reporters: ["default"],
     projects: [
       project("unit", ["packages/*/test/**/*.test.ts"], 300_000, true),
-      project("house", ["test/house/**/*.test.ts"], 300_000, true),
+      project("repository", ["test/repository/**/*.test.ts"], 300_000, true),
       // These start real servers: one file at a time, or they measure each other.
       project("e2e", ["test/e2e/**/*.test.ts"], 400_000, false),
       project("package", ["test/package/**/*.test.ts"], 600_000, false),

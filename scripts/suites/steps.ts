@@ -46,7 +46,7 @@ function gate(name: string, ...args: string[]): Step {
 function vitest(name: string, needs: string, minutes: number, long: boolean): Step {
   const args = ["node_modules/vitest/vitest.mjs", "run", "--project", name];
   const timeoutMs = minutes * MINUTE_MS;
-  const verify = name === "house";
+  const verify = name === "repository";
   return { name, kind: "vitest", args, needs, verify, long, niceness: 0, timeoutMs };
 }
 
@@ -84,7 +84,7 @@ export const steps: readonly Step[] = [
   gate("boundaries", "scripts/boundaries.ts"),
   gate("tidy", "scripts/tidy.ts"),
   gate("knip", "node_modules/knip/bin/knip.js"),
-  vitest("house", "test/house", 20, false),
+  vitest("repository", "test/repository", 20, false),
   beside(TIMED, vitest("unit", "packages", 60, false)),
   beside(COMPUTING, vitest("sim", "test/sim", 40, false)),
   vitest("compat", "test/compat", 30, false),

@@ -11,7 +11,7 @@ export interface TidyReport {
 
 const LIST = "scripts/tidy/rules.ts";
 
-/** Runs every house rule over every file below `root` that was written by us. */
+/** Runs every repository rule over every file below `root` that was written by us. */
 export function checkTidiness(root: string): TidyReport {
   const paths = listFiles(root, ".", [""]);
   const problems: string[] = [];

@@ -1,5 +1,5 @@
 /**
- * House rules that no linter knows. Each rule looks at one file and returns what it found wrong,
+ * Repository rules that no linter knows. Each rule looks at one file and returns what it found wrong,
  * one sentence each; line numbers count from one.
  */
 export interface TidyFile {
@@ -87,7 +87,7 @@ const testsAreFound: TidyRule = (file) => {
     return [];
   }
   const found =
-    /^(packages\/[^/]+\/test|test\/(house|e2e|package|promises|security|compat|sim|checkers|chaos|fuzz))\/.*\.test\.ts$/;
+    /^(packages\/[^/]+\/test|test\/(repository|e2e|package|promises|security|compat|sim|checkers|chaos|fuzz))\/.*\.test\.ts$/;
   return found.test(file.path) ? [] : ["no suite runs a test that lies here"];
 };
 

@@ -6,13 +6,13 @@
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { readReply } from "../../packages/node/test/engine/commands/reply-tree.ts";
 import type { ReplyNode } from "../../packages/node/test/engine/commands/reply-tree.ts";
-import { acceptsCount } from "../../packages/node/src/engine/commands/arity.ts";
+import { acceptsCount } from "../../packages/node/src/engine/commands/registry/arity.ts";
 import type {
   KeyFlag,
   KeySpec,
   ReadCommand,
 } from "../../packages/node/src/engine/commands/command.ts";
-import { extractKeys } from "../../packages/node/src/engine/commands/key-extraction.ts";
+import { extractKeys } from "../../packages/node/src/engine/commands/registry/key-extraction.ts";
 import { Argv } from "../../packages/node/src/engine/resp/argv.ts";
 import { report } from "../e2e/harness/cluster.ts";
 import { textsOf } from "./acl-vocabulary.ts";

@@ -1,13 +1,13 @@
 /** Where Ferrite tells something else of keys than redis-server, each with its reason. Everything else is a defect. */
-import type { KeyNews } from "./key-news.ts";
+import type { KeyEvents } from "./key-news.ts";
 
 const EXPIRED = /^expired /;
 
 /** Why this difference is none, or null when it is one. `words` is the request. */
 export function explainNews(
   words: readonly string[],
-  theirs: KeyNews,
-  ours: KeyNews,
+  theirs: KeyEvents,
+  ours: KeyEvents,
 ): string | null {
   if (isSameButExpired(theirs, ours)) {
     return "reads remove nothing: what has expired goes with a write, or when the leader says so";
@@ -33,7 +33,7 @@ export function explainNews(
 }
 
 /** Whether they differ only in keys that have expired. */
-function isSameButExpired(theirs: KeyNews, ours: KeyNews): boolean {
+function isSameButExpired(theirs: KeyEvents, ours: KeyEvents): boolean {
   const all = [...theirs.events, ...ours.events];
   const expired = all.filter((event) => EXPIRED.test(event)).map((event) => event.slice(8));
   const [left, right] = [theirs, ours].map(({ events, changed }) =>
@@ -49,6 +49,6 @@ function isMadeLonger(words: readonly string[]): boolean {
   return words.some((word) => /^fail$/i.test(word));
 }
 
-function withoutBirth({ events }: KeyNews): readonly string[] {
+function withoutBirth({ events }: KeyEvents): readonly string[] {
   return events.filter((event) => !event.startsWith("new "));
 }

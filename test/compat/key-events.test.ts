@@ -7,7 +7,7 @@ import { Evaluator } from "../../packages/node/test/engine/commands/evaluator.ts
 import { readReply } from "../../packages/node/test/engine/commands/reply-tree.ts";
 import { CommandGenerator, type Profile } from "./command-generator.ts";
 import { explainNews } from "./explained-news.ts";
-import { HeardNews, type KeyNews } from "./key-news.ts";
+import { HeardNews, type KeyEvents } from "./key-news.ts";
 import { Prng } from "./prng.ts";
 import { RedisNews } from "./redis-news.ts";
 import { installedVersion, missingRedis, startRedis, type RedisServer } from "./redis-server.ts";
@@ -140,7 +140,7 @@ describe.skipIf(!knowsFieldExpiry && missingRedis() !== null)("redis-server and 
   });
 });
 
-function isSame(theirs: KeyNews, ours: KeyNews): boolean {
+function isSame(theirs: KeyEvents, ours: KeyEvents): boolean {
   return JSON.stringify(theirs) === JSON.stringify(ours);
 }
 

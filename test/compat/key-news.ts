@@ -4,7 +4,7 @@ import type { KeyHearer } from "../../packages/node/src/engine/state-machine/key
 /** A letter of `notify-keyspace-events` for each class, by its bit in `KeyEvent`. */
 const CLASS_LETTERS = "g$lshztdxen";
 
-export interface KeyNews {
+export interface KeyEvents {
   /** "lpush a", "del a", "del a @1" for one in another database than 0: in the order in which they came. */
   readonly events: readonly string[];
   /** Keys whose values are others now, sorted; "all keys" when all are gone. */
@@ -47,7 +47,7 @@ export class HeardNews implements KeyHearer {
   }
 
   /** What has come since the last call. */
-  take(): KeyNews {
+  take(): KeyEvents {
     const news = { events: this.#events, changed: [...this.#changed].toSorted() };
     this.#events = [];
     this.#changed = new Set();

@@ -8,7 +8,7 @@ import {
   readReply,
   type ReplyNode,
 } from "../../packages/node/test/engine/commands/reply-tree.ts";
-import { ALL_KEYS, eventText, type KeyNews } from "./key-news.ts";
+import { ALL_KEYS, eventText, type KeyEvents } from "./key-news.ts";
 import { encodeWords } from "./requests.ts";
 import type { SocketTarget } from "./socket-target.ts";
 import type { Session } from "./target.ts";
@@ -48,7 +48,7 @@ export class RedisNews {
   }
 
   /** What each of the requests leads to. All keys are removed first. `classes`: letters of `notify-keyspace-events`. */
-  async follow(requests: readonly Buffer[], classes: string): Promise<KeyNews[]> {
+  async follow(requests: readonly Buffer[], classes: string): Promise<KeyEvents[]> {
     await this.#asker.clear();
     const setting = encodeWords(["CONFIG", "SET", "notify-keyspace-events", `E${classes}`]);
     await this.#asker.exchange([setting]);
@@ -94,7 +94,7 @@ function markOf(mark: string): Buffer {
   return encodeWords(["PUBLISH", MARKS, mark]);
 }
 
-function newsBetweenMarks(nodes: readonly ReplyNode[]): KeyNews[] {
+function newsBetweenMarks(nodes: readonly ReplyNode[]): KeyEvents[] {
   const all: { events: string[]; changed: string[] }[] = [];
   for (const node of nodes) {
     const [kind, first, second, third] = node.kind === "aggregate" ? (node.items ?? []) : [];

@@ -6,7 +6,7 @@
 import { expect, test } from "vitest";
 import { Evaluator } from "../../packages/node/test/engine/commands/evaluator.ts";
 import { CommandGenerator, type Profile } from "./command-generator.ts";
-import { ALL_KEYS, HeardNews, type KeyNews } from "./key-news.ts";
+import { ALL_KEYS, HeardNews, type KeyEvents } from "./key-news.ts";
 import { Prng } from "./prng.ts";
 import { encodeWords } from "./requests.ts";
 
@@ -80,7 +80,7 @@ function valuesOf(evaluator: Evaluator): Values {
 }
 
 /** What was said and is not so, or is so and was not said. */
-function lies(words: readonly string[], news: KeyNews, before: Values, after: Values): string[] {
+function lies(words: readonly string[], news: KeyEvents, before: Values, after: Values): string[] {
   const command = words[0].toUpperCase();
   const isOther = (key: string): boolean => before.get(key) !== after.get(key);
   const changed = [...new Set([...before.keys(), ...after.keys()])].filter(isOther);

@@ -3,7 +3,7 @@ import { KeyAccess } from "@ferrite/acl";
 import type { AccessRequest, CommandCatalogue, PasswordWork, User } from "@ferrite/acl";
 import { formatStoredPassword, hashDigestSync, verifyDigestSync } from "@ferrite/acl";
 import { createCommandTable } from "@ferrite/node/simulation";
-import { commandCatalogue } from "../../packages/node/src/engine/commands/catalogue.ts";
+import { commandCatalogue } from "../../packages/node/src/engine/commands/registry/catalogue.ts";
 import type { AclVocabulary } from "../compat/acl-rule-generator.ts";
 
 export const CATALOGUE: CommandCatalogue = commandCatalogue(createCommandTable());

@@ -4,7 +4,7 @@ import {
   AccessRequestFiller,
   newAccessRequest,
 } from "../../packages/node/src/security/authorization/request-filler.ts";
-import { commandCatalogue } from "../../packages/node/src/engine/commands/catalogue.ts";
+import { commandCatalogue } from "../../packages/node/src/engine/commands/registry/catalogue.ts";
 import type { RunnableCommand } from "../../packages/node/src/engine/commands/command.ts";
 import { valueDigest } from "../../packages/node/src/engine/commands/debug/content-digest.ts";
 import { Evaluator } from "../../packages/node/test/engine/commands/evaluator.ts";

@@ -1,6 +1,6 @@
 /** Some dozens of requests about values of one type, with a few of any other in between. */
 import type { RunnableCommand } from "../../packages/node/src/engine/commands/command.ts";
-import type { CommandTable } from "../../packages/node/src/engine/commands/table.ts";
+import type { CommandTable } from "../../packages/node/src/engine/commands/registry/table.ts";
 import type { Prng } from "../compat/prng.ts";
 import type { LawfulRequest } from "./command-laws.ts";
 import { describedRequest } from "./described-requests.ts";

@@ -10,16 +10,16 @@ import {
   TO,
 } from "../../packages/node/test/cluster/transport/arbitrary-payload.ts";
 import { PeerError } from "../../packages/node/src/cluster/transport/errors.ts";
-import { GROUP_ID } from "../../packages/node/src/cluster/transport/frame.ts";
-import { FrameDecoder } from "../../packages/node/src/cluster/transport/frame-decoder.ts";
-import { FrameReader } from "../../packages/node/src/cluster/transport/frame-reader.ts";
-import { FrameWriter } from "../../packages/node/src/cluster/transport/frame-writer.ts";
+import { GROUP_ID } from "../../packages/node/src/cluster/transport/codec/frame.ts";
+import { FrameDecoder } from "../../packages/node/src/cluster/transport/codec/frame-decoder.ts";
+import { FrameReader } from "../../packages/node/src/cluster/transport/codec/frame-reader.ts";
+import { FrameWriter } from "../../packages/node/src/cluster/transport/codec/frame-writer.ts";
 import {
   payloadBodyBytes,
   readPayload,
   writePayload,
-} from "../../packages/node/src/cluster/transport/payload-codec.ts";
-import type { LinkPayload } from "../../packages/node/src/cluster/transport/link-payload.ts";
+} from "../../packages/node/src/cluster/transport/codec/payload-codec.ts";
+import type { LinkPayload } from "../../packages/node/src/cluster/transport/codec/link-payload.ts";
 import { announceSeed, fuzzSeed, roundName, roundRandom, rounds } from "./fuzz-seed.ts";
 import { mutateStream, piecesOf, randomBytes } from "./mutate.ts";
 

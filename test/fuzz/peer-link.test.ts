@@ -21,18 +21,21 @@ import { FEATURE_LEVEL_MAX } from "../../packages/node/src/engine/feature-level.
 import {
   CutFrame,
   FRAGMENT_HEAD_BYTES,
-} from "../../packages/node/src/cluster/transport/fragment.ts";
-import { FRAGMENT_BYTES, FrameKind } from "../../packages/node/src/cluster/transport/frame.ts";
-import { FrameWriter } from "../../packages/node/src/cluster/transport/frame-writer.ts";
-import { clusterTokenHash } from "../../packages/node/src/cluster/transport/genesis.ts";
-import { writeHello } from "../../packages/node/src/cluster/transport/hello.ts";
-import type { Hello } from "../../packages/node/src/cluster/transport/hello.ts";
+} from "../../packages/node/src/cluster/transport/codec/fragment.ts";
+import {
+  FRAGMENT_BYTES,
+  FrameKind,
+} from "../../packages/node/src/cluster/transport/codec/frame.ts";
+import { FrameWriter } from "../../packages/node/src/cluster/transport/codec/frame-writer.ts";
+import { clusterTokenHash } from "../../packages/node/src/cluster/transport/bootstrap/genesis.ts";
+import { writeHello } from "../../packages/node/src/cluster/transport/codec/hello.ts";
+import type { Hello } from "../../packages/node/src/cluster/transport/codec/hello.ts";
 import type { Genesis } from "../../packages/node/src/engine/membership/member.ts";
 import {
   payloadBodyBytes,
   writePayload,
-} from "../../packages/node/src/cluster/transport/payload-codec.ts";
-import type { LinkPayload } from "../../packages/node/src/cluster/transport/link-payload.ts";
+} from "../../packages/node/src/cluster/transport/codec/payload-codec.ts";
+import type { LinkPayload } from "../../packages/node/src/cluster/transport/codec/link-payload.ts";
 import type { Prng } from "../compat/prng.ts";
 import { report, TestCluster, until } from "../e2e/harness/cluster.ts";
 import { RawPeer } from "../e2e/peers/raw-peer.ts";

@@ -5,7 +5,7 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { devWords, freeClusterPorts, LaunchedFerrite } from "../promises/launch.ts";
 import { until } from "../e2e/harness/cluster.ts";
 import { RespClient } from "../e2e/harness/resp-client.ts";
-import { repository } from "../house/planted-tree.ts";
+import { repository } from "../repository/planted-tree.ts";
 import { lendTools, writeExample } from "./manual-examples.ts";
 import { Outside } from "./outside.ts";
 

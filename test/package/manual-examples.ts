@@ -1,7 +1,7 @@
 /** The examples of docs/using/embedding.md as the files that a reader makes of them, in both languages. */
 import { readFileSync, symlinkSync, writeFileSync, mkdirSync, existsSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { repository } from "../house/planted-tree.ts";
+import { repository } from "../repository/planted-tree.ts";
 
 /** What the examples use besides the package, where it lies here: nothing is fetched for it. */
 const TOOLS: Readonly<Record<string, string>> = {

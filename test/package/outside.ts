@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { delimiter, dirname, join } from "node:path";
 import { promisify } from "node:util";
 import { readManifest } from "../../scripts/package/manifest.mjs";
-import { repository } from "../house/planted-tree.ts";
+import { repository } from "../repository/planted-tree.ts";
 
 const PNPM = join(repository, "toolchain/node_modules/pnpm/bin/pnpm.cjs");
 

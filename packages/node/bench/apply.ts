@@ -5,9 +5,9 @@
  */
 import { EntryKind, type Entry } from "@ferrite/raft";
 import { createCommandTable } from "../src/engine/commands/all-commands.ts";
-import { sha1Hex } from "../src/engine/commands/sha1.ts";
+import { sha1Hex } from "../src/engine/commands/algorithms/sha1.ts";
 import { FEATURE_LEVEL_MAX } from "../src/engine/feature-level.ts";
-import { accessPorts } from "../src/app/startup/access-ports.ts";
+import { accessPorts } from "../src/app/startup/boot/access-ports.ts";
 import type { ApplyListener } from "../src/engine/state-machine/apply-listener.ts";
 import {
   BatchBuilder,

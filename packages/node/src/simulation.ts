@@ -2,11 +2,15 @@
  * The second door of this package: the parts of a node that run on any clock, disk and network. The simulator puts virtual ones
  * under them; nothing in production imports this file.
  */
-import { PEER_FRAME_BYTES_MAX_DEFAULT } from "./cluster/transport/frame.ts";
-import { FrameDecoder } from "./cluster/transport/frame-decoder.ts";
-import { FrameReader } from "./cluster/transport/frame-reader.ts";
-import { FrameWriter } from "./cluster/transport/frame-writer.ts";
-import { payloadBodyBytes, readPayload, writePayload } from "./cluster/transport/payload-codec.ts";
+import { PEER_FRAME_BYTES_MAX_DEFAULT } from "./cluster/transport/codec/frame.ts";
+import { FrameDecoder } from "./cluster/transport/codec/frame-decoder.ts";
+import { FrameReader } from "./cluster/transport/codec/frame-reader.ts";
+import { FrameWriter } from "./cluster/transport/codec/frame-writer.ts";
+import {
+  payloadBodyBytes,
+  readPayload,
+  writePayload,
+} from "./cluster/transport/codec/payload-codec.ts";
 import type { PeerPayload } from "./cluster/replica/transport.ts";
 
 export { AclLog } from "./security/authorization/acl-log.ts";
@@ -22,8 +26,8 @@ export { isCurrent } from "./security/encryption-at-rest/disk-files.ts";
 export { TrackedSnapshots } from "./security/encryption-at-rest/tracked-snapshots.ts";
 export { AuditOff } from "./security/audit/audit-off.ts";
 export type { EvictionPolicy } from "./engine/commands/agreed-settings.ts";
-export { commandCatalogue } from "./engine/commands/catalogue.ts";
-export { FORESEEN_COMMANDS } from "./engine/commands/foreseen-commands.ts";
+export { commandCatalogue } from "./engine/commands/registry/catalogue.ts";
+export { FORESEEN_COMMANDS } from "./engine/commands/registry/foreseen-commands.ts";
 export { AnswerCounts } from "./server/http/semantic-cache/answer-counts.ts";
 export {
   readNeighbourhood,
@@ -31,7 +35,10 @@ export {
   readQuestion,
 } from "./server/http/semantic-cache/answer-requests.ts";
 export { AnswerService } from "./server/http/semantic-cache/answer-service.ts";
-export type { AnswersDoor, Asker } from "./server/http/semantic-cache/answers-door.ts";
+export type {
+  SemanticCacheBackend,
+  Asker,
+} from "./server/http/semantic-cache/semantic-cache-backend.ts";
 export { HttpError } from "./server/http/http-error.ts";
 export { ContinuousClock } from "./platform/os/continuous-clock.ts";
 export type { EventLoop, PlannedCall } from "./platform/os/event-loop.ts";
@@ -48,7 +55,7 @@ export type {
 } from "./engine/membership/membership-ports.ts";
 export { MembershipService } from "./engine/membership/membership-service.ts";
 export { createCommandTable } from "./engine/commands/all-commands.ts";
-export type { CommandTable } from "./engine/commands/table.ts";
+export type { CommandTable } from "./engine/commands/registry/table.ts";
 export type { ReadCommand } from "./engine/commands/command.ts";
 export type { Genesis, Member } from "./engine/membership/member.ts";
 export {
@@ -75,17 +82,17 @@ export type { AccessPorts } from "./engine/state-machine/write-check.ts";
 export type { WriteClient } from "./engine/state-machine/write-client.ts";
 export type { ProcessFacts } from "./engine/commands/views/server-view.ts";
 export { Argv } from "./engine/resp/argv.ts";
-export { answersDoor } from "./app/startup/answers-door.ts";
-export { accessPorts } from "./app/startup/access-ports.ts";
+export { semanticCacheBackend } from "./app/startup/wiring/semantic-cache-backend.ts";
+export { accessPorts } from "./app/startup/boot/access-ports.ts";
 export type { VectorReport, VectorRequest } from "./search/worker/vector-messages.ts";
 export { VectorSpaces } from "./search/worker/vector-spaces.ts";
-export { LiveReplicaView } from "./app/startup/live-replica-view.ts";
+export { LiveReplicaView } from "./app/startup/wiring/live-replica-view.ts";
 export { Settings } from "./config/settings.ts";
 export { AuthThrottle } from "./security/authentication/auth-throttle.ts";
 export { Authenticator } from "./security/authentication/authenticator.ts";
 export { PasswordHasher } from "./security/authentication/password-hasher.ts";
 export type { Hashing } from "./security/authentication/hashing/hashing-service.ts";
-export type { ByteStream } from "./server/redis/byte-stream.ts";
+export type { ByteStream } from "./server/redis/sockets/byte-stream.ts";
 export { Readiness } from "./cluster/replica/readiness.ts";
 export { RespServer } from "./server/redis/server.ts";
 export { ChunkPool } from "./engine/resp/chunk-pool.ts";

@@ -1,6 +1,6 @@
 /** The consensus core: takes ticks, messages and requests in, hands out what is to be done as `Ready`. */
 import { RaftError } from "./errors.ts";
-import { Office } from "./office.ts";
+import { RoleManager } from "./role-manager.ts";
 import { RaftState } from "./state.ts";
 import { EntryKind } from "./types.ts";
 import type { ProposeResult, RaftCoreApi, RaftOptions, RaftStatus } from "./core-api.ts";
@@ -26,62 +26,62 @@ const NO_PROGRESS: RaftStatus["progress"] = new Map();
  */
 export class RaftCore implements RaftCoreApi {
   readonly #state: RaftState;
-  readonly #office: Office;
+  readonly #roles: RoleManager;
 
   /** Throws `RaftError` ("optionInvalid") for options out of range, `InvariantError` for a disk that contradicts itself. */
   constructor(options: RaftOptions) {
     validateOptions(options);
     this.#state = new RaftState(options);
-    this.#office = new Office(this.#state);
+    this.#roles = new RoleManager(this.#state);
   }
 
   tick(): void {
     this.#state.ticks += 1;
-    this.#office.holder.tick();
+    this.#roles.holder.tick();
   }
 
   missTicks(count: number): void {
-    this.#office.leader?.missTicks(count);
+    this.#roles.leader?.missTicks(count);
   }
 
   ticksUntilDue(): number {
-    return this.hasReady() ? 1 : this.#office.holder.ticksUntilDue();
+    return this.hasReady() ? 1 : this.#roles.holder.ticksUntilDue();
   }
 
   step(message: Message): void {
-    this.#office.step(message);
+    this.#roles.step(message);
   }
 
   propose(data: Uint8Array, kind: EntryKind = EntryKind.Normal): ProposeResult {
-    return this.#office.holder.propose(data, kind);
+    return this.#roles.holder.propose(data, kind);
   }
 
   readIndex(requestId: number): void {
-    this.#office.holder.readIndex(requestId);
+    this.#roles.holder.readIndex(requestId);
   }
 
   wantLease(): void {
-    this.#office.leader?.lease.want();
+    this.#roles.leader?.lease.want();
   }
 
   leaseTicksLeft(): number {
-    return this.#office.leader?.lease.ticksLeft() ?? 0;
+    return this.#roles.leader?.lease.ticksLeft() ?? 0;
   }
 
   pushCommit(to?: NodeId): void {
-    this.#office.leader?.replicator.pushCommit(to);
+    this.#roles.leader?.replicator.pushCommit(to);
   }
 
   pushOverdueCommit(): void {
-    this.#office.leader?.replicator.pushOverdueCommit();
+    this.#roles.leader?.replicator.pushOverdueCommit();
   }
 
   transferLeadership(target?: NodeId): boolean {
-    return this.#office.leader?.transfer.begin(target) ?? false;
+    return this.#roles.leader?.transfer.begin(target) ?? false;
   }
 
   cancelTransfer(): boolean {
-    return this.#office.leader?.transfer.cancel() ?? false;
+    return this.#roles.leader?.transfer.cancel() ?? false;
   }
 
   setPriorities(priorities: ReadonlyMap<NodeId, number>): void {
@@ -95,21 +95,21 @@ export class RaftCore implements RaftCoreApi {
   }
 
   stepDown(): void {
-    const { leader } = this.#office;
+    const { leader } = this.#roles;
     if (leader !== null) {
       leader.handOver();
-      this.#office.becomeFollower(this.#state.term, null);
+      this.#roles.becomeFollower(this.#state.term, null);
     }
   }
 
   peerUnreachable(peer: NodeId): void {
-    this.#office.holder.peerUnreachable(peer);
+    this.#roles.holder.peerUnreachable(peer);
   }
 
   hasReady(): boolean {
     const state = this.#state;
     return (
-      this.#office.holder.hasWork() ||
+      this.#roles.holder.hasWork() ||
       !state.outbox.isEmpty() ||
       state.durability.hasUnwritten(state.log) ||
       state.hasCommittedToTell() ||
@@ -119,7 +119,7 @@ export class RaftCore implements RaftCoreApi {
 
   ready(): Ready {
     const state = this.#state;
-    this.#office.holder.flush();
+    this.#roles.holder.flush();
     const entries = state.durability.takeUnwritten(state.log);
     const hardState = state.takeHardState(entries.length > 0);
     return state.outbox.take(hardState, entries, state.takeCommitted());
@@ -127,7 +127,7 @@ export class RaftCore implements RaftCoreApi {
 
   persisted(position: { readonly index: Index; readonly term: Term }): void {
     if (this.#state.persisted(position)) {
-      this.#office.holder.durableAdvanced();
+      this.#roles.holder.durableAdvanced();
     }
   }
 
@@ -141,7 +141,7 @@ export class RaftCore implements RaftCoreApi {
   }
 
   compact(index: Index): void {
-    const waitsFrom = this.#office.leader?.replicator.spare.firstIndex ?? Infinity;
+    const waitsFrom = this.#roles.leader?.replicator.spare.firstIndex ?? Infinity;
     this.#state.compact(Math.min(index, waitsFrom - 1));
   }
 
@@ -158,24 +158,24 @@ export class RaftCore implements RaftCoreApi {
   }
 
   entriesRead(wanted: EntriesWanted, entries: readonly Entry[]): void {
-    this.#office.leader?.replicator.entriesRead(wanted, entries);
+    this.#roles.leader?.replicator.entriesRead(wanted, entries);
   }
 
   snapshotAvailable(to: NodeId, meta: SnapshotMeta, source: SnapshotSource | null = null): void {
-    this.#office.leader?.replicator.snapshotAvailable(to, meta, source);
+    this.#roles.leader?.replicator.snapshotAvailable(to, meta, source);
   }
 
   snapshotUnavailable(to: NodeId): void {
-    this.#office.leader?.replicator.snapshotUnavailable(to);
+    this.#roles.leader?.replicator.snapshotUnavailable(to);
   }
 
   snapshotChunkStored(meta: SnapshotMeta, nextOffsetBytes: number): void {
-    this.#office.receiver.chunkStored(meta, nextOffsetBytes);
+    this.#roles.receiver.chunkStored(meta, nextOffsetBytes);
   }
 
   snapshotInstalled(meta: SnapshotMeta): void {
-    this.#office.receiver.installed(meta);
-    this.#office.announce();
+    this.#roles.receiver.installed(meta);
+    this.#roles.announce();
   }
 
   configurationAt(index: Index): Configuration {
@@ -192,7 +192,7 @@ export class RaftCore implements RaftCoreApi {
 
   status(): RaftStatus {
     const state = this.#state;
-    const { leader } = this.#office;
+    const { leader } = this.#roles;
     return {
       id: state.id,
       role: this.role(),
@@ -212,7 +212,7 @@ export class RaftCore implements RaftCoreApi {
   }
 
   role(): Role {
-    return this.#office.holder.role;
+    return this.#roles.holder.role;
   }
 
   leader(): NodeId | null {

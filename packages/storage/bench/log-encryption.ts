@@ -9,11 +9,11 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { performance } from "node:perf_hooks";
-import type { AtRestKeys } from "../src/disk/at-rest-keys.ts";
-import type { FileHandle, FileSystem } from "../src/disk/file-system.ts";
-import { NodeFileSystem } from "../src/disk/node-file-system.ts";
-import { SegmentedLog } from "../src/disk/segmented-log.ts";
-import { openLog } from "../src/disk/worker-log-writer.ts";
+import type { AtRestKeys } from "../src/disk/encryption/at-rest-keys.ts";
+import type { FileHandle, FileSystem } from "../src/disk/files/file-system.ts";
+import { NodeFileSystem } from "../src/disk/files/node-file-system.ts";
+import { SegmentedLog } from "../src/disk/log/segmented-log.ts";
+import { openLog } from "../src/disk/writer/worker-log-writer.ts";
 
 const sizes = [100, 4096, 65_536, 1_048_576];
 const turns = 6;

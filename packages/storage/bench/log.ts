@@ -8,10 +8,10 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { performance } from "node:perf_hooks";
-import { NodeFileSystem } from "../src/disk/node-file-system.ts";
-import { SegmentedLog } from "../src/disk/segmented-log.ts";
-import { openLog } from "../src/disk/worker-log-writer.ts";
-import type { WorkerLogWriter } from "../src/disk/worker-log-writer.ts";
+import { NodeFileSystem } from "../src/disk/files/node-file-system.ts";
+import { SegmentedLog } from "../src/disk/log/segmented-log.ts";
+import { openLog } from "../src/disk/writer/worker-log-writer.ts";
+import type { WorkerLogWriter } from "../src/disk/writer/worker-log-writer.ts";
 
 const data = new Uint8Array(Number(process.argv[2] ?? 512)).fill(7);
 const rounds = 3000;

@@ -1,6 +1,6 @@
-export * from "./disk/file-system.ts";
-export { atRestKeyBytes } from "./disk/at-rest-keys.ts";
-export type { AtRestKey, AtRestKeys } from "./disk/at-rest-keys.ts";
+export * from "./disk/files/file-system.ts";
+export { atRestKeyBytes } from "./disk/encryption/at-rest-keys.ts";
+export type { AtRestKey, AtRestKeys } from "./disk/encryption/at-rest-keys.ts";
 export * from "./disk/ports.ts";
 export { atRestInventory } from "./disk/at-rest-inventory.ts";
 export type {
@@ -11,18 +11,26 @@ export type {
 } from "./disk/at-rest-inventory.ts";
 export { rewrapFile } from "./disk/rewrap-file.ts";
 export type { RewrapOutcome } from "./disk/rewrap-file.ts";
-export { isSealed, openSealedBytes, sealBytes, sealedBytesMax } from "./disk/sealed-bytes.ts";
-export type { SealedFile } from "./disk/sealed-bytes.ts";
-export { decodeEntries, encodeEntries } from "./disk/entry-codec.ts";
-export { decodeMessagePack, encodeMessagePack } from "./disk/message-pack.ts";
-export type { RandomBytes } from "./disk/random-bytes.ts";
-export { ScheduledFileSystem } from "./disk/callback-file-system.ts";
-export { FileLogCursor } from "./disk/log-cursor.ts";
-export { SegmentedLog } from "./disk/segmented-log.ts";
-export { InlineLogWriter } from "./disk/inline-log-writer.ts";
-export type { Schedule } from "./disk/inline-log-writer.ts";
-export { FileSnapshotStore, FileSystemSnapshotStore } from "./disk/file-snapshot-store.ts";
-export type { SnapshotStoreOptions } from "./disk/snapshot-loading.ts";
+export {
+  isSealed,
+  openSealedBytes,
+  sealBytes,
+  sealedBytesMax,
+} from "./disk/formats/sealed-bytes.ts";
+export type { SealedFile } from "./disk/formats/sealed-bytes.ts";
+export { decodeEntries, encodeEntries } from "./disk/formats/entry-codec.ts";
+export { decodeMessagePack, encodeMessagePack } from "./disk/formats/message-pack.ts";
+export type { RandomBytes } from "./disk/encryption/random-bytes.ts";
+export { ScheduledFileSystem } from "./disk/files/callback-file-system.ts";
+export { FileLogCursor } from "./disk/log/log-cursor.ts";
+export { SegmentedLog } from "./disk/log/segmented-log.ts";
+export { InlineLogWriter } from "./disk/writer/inline-log-writer.ts";
+export type { Schedule } from "./disk/writer/inline-log-writer.ts";
+export {
+  FileSnapshotStore,
+  FileSystemSnapshotStore,
+} from "./disk/snapshots/file-snapshot-store.ts";
+export type { SnapshotStoreOptions } from "./disk/snapshots/snapshot-loading.ts";
 export {
   carryOutRepair,
   endRepair,
@@ -30,20 +38,20 @@ export {
   openRepair,
   quarantineAll,
   renewNote,
-} from "./disk/disk-repair.ts";
-export type { OpenRepair } from "./disk/disk-repair.ts";
-export { planAnew, planRepair } from "./disk/repair-plan.ts";
-export type { RepairPlaces, RepairPlan } from "./disk/repair-plan.ts";
-export type { KeptLog } from "./disk/repaired-segment.ts";
+} from "./disk/repair/disk-repair.ts";
+export type { OpenRepair } from "./disk/repair/disk-repair.ts";
+export { planAnew, planRepair } from "./disk/repair/repair-plan.ts";
+export type { RepairPlaces, RepairPlan } from "./disk/repair/repair-plan.ts";
+export type { KeptLog } from "./disk/repair/repaired-segment.ts";
 export type { Damage } from "./disk/errors.ts";
-export { lockDataDirectory } from "./disk/data-directory.ts";
-export type { DataDirectoryLock } from "./disk/data-directory.ts";
-export { writeFileDurably } from "./disk/durable-file.ts";
-export { keepSpareRoom } from "./disk/spare-room.ts";
-export type { LogOptions } from "./disk/log-options.ts";
-export { NodeFileSystem } from "./disk/node-file-system.ts";
-export { WorkerLogWriter, openLog } from "./disk/worker-log-writer.ts";
-export type { OpenLogOptions } from "./disk/worker-log-writer.ts";
+export { lockDataDirectory } from "./disk/files/data-directory.ts";
+export type { DataDirectoryLock } from "./disk/files/data-directory.ts";
+export { writeFileDurably } from "./disk/files/durable-file.ts";
+export { keepSpareRoom } from "./disk/files/spare-room.ts";
+export type { LogOptions } from "./disk/log/log-options.ts";
+export { NodeFileSystem } from "./disk/files/node-file-system.ts";
+export { WorkerLogWriter, openLog } from "./disk/writer/worker-log-writer.ts";
+export type { OpenLogOptions } from "./disk/writer/worker-log-writer.ts";
 export { StorageError } from "./disk/errors.ts";
 export { shortageOf } from "./disk/errors.ts";
 export type { Shortage, StorageErrorCode } from "./disk/errors.ts";
@@ -52,15 +60,15 @@ export { copyBytes } from "./keyspace/entries/copy-bytes.ts";
 export { compareBytes } from "./keyspace/pages/byte-order.ts";
 export { copyWords, WORD_COPY_BYTES_MAX, wordsOf } from "./keyspace/entries/words.ts";
 export { defaultCollectionLimits } from "./keyspace/values/collection-limits.ts";
-export { StreamId } from "./keyspace/values/stream-id.ts";
-export { STREAM_ENTRY_BYTES_MAX, type StreamTrim } from "./keyspace/values/stream-rows.ts";
-export type { EntryPlace } from "./keyspace/values/stream-range.ts";
-export type { RowReader } from "./keyspace/values/stream-row.ts";
-export type { StreamGroup } from "./keyspace/values/stream-group.ts";
-export type { StreamHead } from "./keyspace/values/stream-head.ts";
-export { UNKNOWN_READ, type GroupRecord } from "./keyspace/values/group-record.ts";
-export { addCounters, subtractCounters, type Counter } from "./keyspace/values/counter.ts";
-export { SWEPT_FIELDS_MAX } from "./keyspace/values/hashes.ts";
+export { StreamId } from "./keyspace/values/stream/stream-id.ts";
+export { STREAM_ENTRY_BYTES_MAX, type StreamTrim } from "./keyspace/values/stream/stream-rows.ts";
+export type { EntryPlace } from "./keyspace/values/stream/stream-range.ts";
+export type { RowReader } from "./keyspace/values/stream/stream-row.ts";
+export type { StreamGroup } from "./keyspace/values/stream/stream-group.ts";
+export type { StreamHead } from "./keyspace/values/stream/stream-head.ts";
+export { UNKNOWN_READ, type GroupRecord } from "./keyspace/values/stream/group-record.ts";
+export { addCounters, subtractCounters, type Counter } from "./keyspace/values/stream/counter.ts";
+export { SWEPT_FIELDS_MAX } from "./keyspace/values/hash/hashes.ts";
 export { Keyspace } from "./keyspace/keyspace.ts";
 export { SnapshotReader as KeyspaceSnapshotReader } from "./keyspace/snapshot-reader.ts";
 export type { SnapshotRecord } from "./keyspace/snapshot-reader.ts";
@@ -71,7 +79,11 @@ export type { TouchMemory } from "./keyspace/entries/ports.ts";
 export { KeyspaceError } from "./keyspace/entries/errors.ts";
 export type { KeyspaceErrorCode } from "./keyspace/entries/errors.ts";
 export { DATABASES, KEY_BYTES_MAX, VALUE_BYTES_MAX } from "./keyspace/entries/entry-layout.ts";
-export type { Streams } from "./keyspace/values/streams.ts";
-export { Quantization, vectorBytes, type VectorForm } from "./keyspace/values/vector-set-head.ts";
-export type { StoredVector } from "./keyspace/values/vector-row.ts";
-export type { VectorSets } from "./keyspace/values/vector-sets.ts";
+export type { Streams } from "./keyspace/values/stream/streams.ts";
+export {
+  Quantization,
+  vectorBytes,
+  type VectorForm,
+} from "./keyspace/values/vector-set/vector-set-head.ts";
+export type { StoredVector } from "./keyspace/values/vector-set/vector-row.ts";
+export type { VectorSets } from "./keyspace/values/vector-set/vector-sets.ts";

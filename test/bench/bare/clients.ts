@@ -1,8 +1,8 @@
 /** Clients of a bare node. Their requests are counted and not read; every answer was made before. */
 import { createServer } from "node:net";
-import type { ByteStream } from "../../../packages/node/src/server/redis/byte-stream.ts";
-import { directSocket } from "../../../packages/node/src/server/redis/direct-socket.ts";
-import { readIntoStaticBuffer } from "../../../packages/node/src/server/redis/static-read.ts";
+import type { ByteStream } from "../../../packages/node/src/server/redis/sockets/byte-stream.ts";
+import { directSocket } from "../../../packages/node/src/server/redis/sockets/direct-socket.ts";
+import { readIntoStaticBuffer } from "../../../packages/node/src/server/redis/sockets/static-read.ts";
 import { fullSettings } from "../settings.ts";
 import { Takers } from "./takers.ts";
 

@@ -2,7 +2,7 @@
  * The hand-over of a list at a bare node. A BLPOP goes through the log as an LPUSH does, as that is what gives the clients of all nodes
  * one order; it is answered when both are durable.
  */
-import type { ByteStream } from "../../../packages/node/src/server/redis/byte-stream.ts";
+import type { ByteStream } from "../../../packages/node/src/server/redis/sockets/byte-stream.ts";
 
 const ELEMENT = Buffer.from("*2\r\n$3\r\nkey\r\n$7\r\nelement\r\n");
 

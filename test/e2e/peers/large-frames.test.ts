@@ -1,16 +1,16 @@
 import { randomBytes, randomUUID } from "node:crypto";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import type { Message } from "@ferrite/raft";
-import { CutFrame } from "../../../packages/node/src/cluster/transport/fragment.ts";
+import { CutFrame } from "../../../packages/node/src/cluster/transport/codec/fragment.ts";
 import {
   FRAGMENT_BYTES,
   HEADER_BYTES,
-} from "../../../packages/node/src/cluster/transport/frame.ts";
-import { FrameWriter } from "../../../packages/node/src/cluster/transport/frame-writer.ts";
+} from "../../../packages/node/src/cluster/transport/codec/frame.ts";
+import { FrameWriter } from "../../../packages/node/src/cluster/transport/codec/frame-writer.ts";
 import {
   payloadBodyBytes,
   writePayload,
-} from "../../../packages/node/src/cluster/transport/payload-codec.ts";
+} from "../../../packages/node/src/cluster/transport/codec/payload-codec.ts";
 import type { Genesis } from "../../../packages/node/src/engine/membership/member.ts";
 import type { PeerPayload } from "../../../packages/node/src/cluster/replica/transport.ts";
 import { PeerRoom, freeAddresses } from "./peer-fixture.ts";

@@ -1,6 +1,6 @@
 import { randomBytes, randomUUID } from "node:crypto";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { genesisOf } from "../../../packages/node/src/cluster/transport/genesis.ts";
+import { genesisOf } from "../../../packages/node/src/cluster/transport/bootstrap/genesis.ts";
 import type { Genesis } from "../../../packages/node/src/engine/membership/member.ts";
 import type { PeerPayload } from "../../../packages/node/src/cluster/replica/transport.ts";
 import { PeerRoom, freeAddresses } from "./peer-fixture.ts";

@@ -2,7 +2,7 @@ import { randomUUID } from "node:crypto";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { issueNodeCertificate } from "../../../packages/cli/src/certs/index.ts";
 import type { TlsFiles } from "../../../packages/node/src/platform/tls/source.ts";
-import { genesisOf } from "../../../packages/node/src/cluster/transport/genesis.ts";
+import { genesisOf } from "../../../packages/node/src/cluster/transport/bootstrap/genesis.ts";
 import { PeerRoom, freeAddresses } from "./peer-fixture.ts";
 import type { TestNode } from "./peer-fixture.ts";
 import { RawPeer, helloOf } from "./raw-peer.ts";

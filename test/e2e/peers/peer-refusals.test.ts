@@ -3,14 +3,14 @@ import { connect as connectTcp } from "node:net";
 import type { Socket } from "node:net";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import type { TlsFiles } from "../../../packages/node/src/platform/tls/source.ts";
-import { HANDSHAKE_FRAME_BYTES_MAX } from "../../../packages/node/src/cluster/transport/frame.ts";
+import { HANDSHAKE_FRAME_BYTES_MAX } from "../../../packages/node/src/cluster/transport/codec/frame.ts";
 import {
   clusterTokenHash,
   genesisOf,
-} from "../../../packages/node/src/cluster/transport/genesis.ts";
-import type { Hello } from "../../../packages/node/src/cluster/transport/hello.ts";
+} from "../../../packages/node/src/cluster/transport/bootstrap/genesis.ts";
+import type { Hello } from "../../../packages/node/src/cluster/transport/codec/hello.ts";
 import type { Genesis } from "../../../packages/node/src/engine/membership/member.ts";
-import type { RefusalReason } from "../../../packages/node/src/cluster/transport/refusal.ts";
+import type { RefusalReason } from "../../../packages/node/src/cluster/transport/codec/refusal.ts";
 import type { PeerPayload } from "../../../packages/node/src/cluster/replica/transport.ts";
 import { PeerRoom, freeAddresses } from "./peer-fixture.ts";
 import type { NodeChanges, TestNode } from "./peer-fixture.ts";

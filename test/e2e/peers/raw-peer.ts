@@ -3,19 +3,22 @@ import { readFileSync } from "node:fs";
 import { connect } from "node:tls";
 import type { TLSSocket } from "node:tls";
 import type { TlsFiles } from "../../../packages/node/src/platform/tls/source.ts";
-import { FrameKind } from "../../../packages/node/src/cluster/transport/frame.ts";
-import { FrameDecoder } from "../../../packages/node/src/cluster/transport/frame-decoder.ts";
-import { FrameReader } from "../../../packages/node/src/cluster/transport/frame-reader.ts";
-import { FrameWriter } from "../../../packages/node/src/cluster/transport/frame-writer.ts";
-import { clusterTokenHash } from "../../../packages/node/src/cluster/transport/genesis.ts";
-import { readHello, writeHello } from "../../../packages/node/src/cluster/transport/hello.ts";
-import type { Hello } from "../../../packages/node/src/cluster/transport/hello.ts";
-import { readRefusal, writeRefusal } from "../../../packages/node/src/cluster/transport/refusal.ts";
-import type { Refusal } from "../../../packages/node/src/cluster/transport/refusal.ts";
+import { FrameKind } from "../../../packages/node/src/cluster/transport/codec/frame.ts";
+import { FrameDecoder } from "../../../packages/node/src/cluster/transport/codec/frame-decoder.ts";
+import { FrameReader } from "../../../packages/node/src/cluster/transport/codec/frame-reader.ts";
+import { FrameWriter } from "../../../packages/node/src/cluster/transport/codec/frame-writer.ts";
+import { clusterTokenHash } from "../../../packages/node/src/cluster/transport/bootstrap/genesis.ts";
+import { readHello, writeHello } from "../../../packages/node/src/cluster/transport/codec/hello.ts";
+import type { Hello } from "../../../packages/node/src/cluster/transport/codec/hello.ts";
+import {
+  readRefusal,
+  writeRefusal,
+} from "../../../packages/node/src/cluster/transport/codec/refusal.ts";
+import type { Refusal } from "../../../packages/node/src/cluster/transport/codec/refusal.ts";
 import {
   payloadBodyBytes,
   writePayload,
-} from "../../../packages/node/src/cluster/transport/payload-codec.ts";
+} from "../../../packages/node/src/cluster/transport/codec/payload-codec.ts";
 import type { PeerPayload } from "../../../packages/node/src/cluster/replica/transport.ts";
 
 export class RawPeer {

@@ -4,7 +4,7 @@ import { createRequire } from "node:module";
 import { dirname, join } from "node:path";
 import type { Facts, Surface } from "./surface.ts";
 
-/** For the tests of this house, which change with it. */
+/** For the tests of this repository, which change with it. */
 const FOR_OWN_TESTS = ["./simulation", "./testing"];
 
 /** Node.js' own way in: the tests' would read and rewrite every compiled file first, for minutes on a busy machine. */

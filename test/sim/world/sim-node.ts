@@ -383,7 +383,7 @@ export class SimNode {
       after: (milliseconds, run) => schedule.after(milliseconds, run),
     });
     this.#edge = opened;
-    every(schedule, HOUSEKEEPING_MS, () => opened.server.keepHouse());
+    every(schedule, HOUSEKEEPING_MS, () => opened.server.runMaintenance());
   }
 
   /** The membership of this life: links follow it, and a node that was removed ends. */

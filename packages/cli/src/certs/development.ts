@@ -34,17 +34,17 @@ export interface DevelopmentOptions {
 export async function ensureDevelopmentCertificates(
   options: DevelopmentOptions,
 ): Promise<ReadonlyMap<string, PeerCertificateFiles>> {
-  const desk = await openDesk(options);
+  const issuer = await openIssuer(options);
   const files = new Map<string, PeerCertificateFiles>();
   for (const name of options.nodeNames) {
-    const paths = desk.layout.node(name);
-    await ensure(desk, paths, {
+    const paths = issuer.layout.node(name);
+    await ensure(issuer, paths, {
       use: "node",
       name,
       isGood: (certificate) => coversNode(certificate, name),
-      issue: () => issueNodeCertificate(desk.authority, { name, nowMs: desk.nowMs }),
+      issue: () => issueNodeCertificate(issuer.authority, { name, nowMs: issuer.nowMs }),
     });
-    files.set(name, { ...paths, caFile: desk.layout.authority.certFile });
+    files.set(name, { ...paths, caFile: issuer.layout.authority.certFile });
   }
   return files;
 }
@@ -53,25 +53,25 @@ export async function ensureDevelopmentCertificates(
 export async function ensureDevelopmentClient(
   options: Omit<DevelopmentOptions, "nodeNames"> & { readonly name: string },
 ): Promise<PeerCertificateFiles> {
-  const desk = await openDesk(options);
+  const issuer = await openIssuer(options);
   const { name } = options;
-  const paths = desk.layout.client(name);
-  await ensure(desk, paths, {
+  const paths = issuer.layout.client(name);
+  await ensure(issuer, paths, {
     use: "client",
     name,
     isGood: (certificate) => certificate.subject === `CN=${name}`,
-    issue: () => issueClientCertificate(desk.authority, { name, nowMs: desk.nowMs }),
+    issue: () => issueClientCertificate(issuer.authority, { name, nowMs: issuer.nowMs }),
   });
-  return { ...paths, caFile: desk.layout.authority.certFile };
+  return { ...paths, caFile: issuer.layout.authority.certFile };
 }
 
-interface Desk {
+interface Issuer {
   readonly layout: DirectoryLayout;
   readonly authority: CertificatePair;
   readonly nowMs: number;
 }
 
-async function openDesk(options: Omit<DevelopmentOptions, "nodeNames">): Promise<Desk> {
+async function openIssuer(options: Omit<DevelopmentOptions, "nodeNames">): Promise<Issuer> {
   const nowMs = options.nowMs ?? Date.now();
   const layout = newLayout(options.directory, "flat");
   const kept = await goodPair(layout.authority, nowMs, NODE_DAYS_DEFAULT + RENEW_BEFORE_DAYS);
@@ -83,7 +83,7 @@ async function openDesk(options: Omit<DevelopmentOptions, "nodeNames">): Promise
 }
 
 async function ensure(
-  desk: Desk,
+  issuer: Issuer,
   paths: CertificatePaths,
   what: {
     readonly use: "node" | "client";
@@ -92,7 +92,7 @@ async function ensure(
     readonly issue: () => Promise<CertificatePair>;
   },
 ): Promise<void> {
-  const { layout, authority, nowMs } = desk;
+  const { layout, authority, nowMs } = issuer;
   const kept = await goodPair(paths, nowMs, RENEW_BEFORE_DAYS);
   if (kept !== null) {
     const certificate = new X509Certificate(kept.certificatePem);

@@ -8,19 +8,19 @@ import {
   type ControlRequest,
   type DrillAct,
 } from "./control-messages.ts";
-import type { DrillDesk } from "./drill-desk.ts";
+import type { DrillHandler } from "./drill-handler.ts";
 
 const ACTS: readonly string[] = ["kill", "pause", "resume", "wipe", "start"] satisfies DrillAct[];
 
 export class ControlSocket {
   readonly #server: Server;
-  readonly #desk: DrillDesk;
+  readonly #drills: DrillHandler;
   readonly #clients: Set<Socket> = new Set();
   /** Who has begun to break something, until all of it is mended. */
   #drill: Socket | null = null;
 
   /** @throws a system error */
-  static async open(path: string, desk: DrillDesk): Promise<ControlSocket> {
+  static async open(path: string, drills: DrillHandler): Promise<ControlSocket> {
     // Left behind by a process that was killed: the folder was free when this one began.
     await rm(path, { force: true });
     const server = createServer();
@@ -29,12 +29,12 @@ export class ControlSocket {
       server.listen(path, resolve);
     });
     await chmod(path, 0o600);
-    return new ControlSocket(server, desk);
+    return new ControlSocket(server, drills);
   }
 
-  private constructor(server: Server, desk: DrillDesk) {
+  private constructor(server: Server, drills: DrillHandler) {
     this.#server = server;
-    this.#desk = desk;
+    this.#drills = drills;
     server.on("connection", (socket) => void this.#serve(socket));
   }
 
@@ -68,17 +68,17 @@ export class ControlSocket {
         return { ok: false, problem: "another drill is under way" };
       }
       this.#drill = socket;
-      const problem = await this.#desk.carryOut(request.do, request.node);
+      const problem = await this.#drills.carryOut(request.do, request.node);
       if (problem !== null) return { ok: false, problem };
     }
-    return { ok: true, nodes: this.#desk.describe() };
+    return { ok: true, nodes: this.#drills.describe() };
   }
 
   async #left(socket: Socket): Promise<void> {
     this.#clients.delete(socket);
     if (this.#drill !== socket) return;
     // While the cluster is stopped nothing is started again.
-    if (this.#server.listening) await this.#desk.mend();
+    if (this.#server.listening) await this.#drills.mend();
     this.#drill = null;
   }
 }

@@ -10,7 +10,7 @@ import { DevCluster } from "./cluster.ts";
 import { controlPath } from "./control-messages.ts";
 import { ControlSocket } from "./control-socket.ts";
 import { prepareDataDirectory } from "./data-directory.ts";
-import { DrillDesk } from "./drill-desk.ts";
+import { DrillHandler } from "./drill-handler.ts";
 import { lastLogLines, shortLogLine } from "./log-lines.ts";
 import { configText, planCluster, type DevOptions, type PlannedNode } from "./plan.ts";
 import { requireRoom } from "./room-check.ts";
@@ -91,7 +91,7 @@ async function openControl(
 ): Promise<ControlSocket | null> {
   const path = controlPath(world, dataDirectory);
   try {
-    return await ControlSocket.open(path, new DrillDesk(cluster, (line) => world.print(line)));
+    return await ControlSocket.open(path, new DrillHandler(cluster, (line) => world.print(line)));
   } catch (error) {
     world.complain(`No drills here: ${path} can not be listened on: ${(error as Error).message}`);
     return null;

@@ -8,7 +8,7 @@ import type { CertificateUserRule, TlsProtocol } from "./kinds/tls-kinds.ts";
 import type { HostFacts } from "./host-facts.ts";
 import type { Seed } from "./seed.ts";
 import type { AgreedSettings } from "../engine/commands/agreed-settings.ts";
-import type { Consistency } from "../engine/commands/consistency-levels.ts";
+import type { Consistency } from "../engine/commands/arguments/consistency-levels.ts";
 
 /** How certificates are used. Which files each port ends up with: tls-files.ts. Paths are absolute, null is none. */
 export interface TlsConfig {

@@ -2,12 +2,12 @@
  * Which files of a data directory are encrypted, and with which node keys: how far switching encryption on has come, and
  * which node keys may be dropped. Reads the first sector of each file, needs no keys, and may run at any time.
  */
-import { namesIn } from "./directory-names.ts";
-import { keySlotsOf } from "./file-envelope.ts";
-import type { FileSystem } from "./file-system.ts";
-import { encryptedIdentity, isUnused, openIfThere, readFirstSector } from "./first-sector.ts";
-import { segmentNumberOf } from "./segment-format.ts";
-import { isSnapshotName } from "./snapshot-format.ts";
+import { namesIn } from "./files/directory-names.ts";
+import { keySlotsOf } from "./encryption/file-envelope.ts";
+import type { FileSystem } from "./files/file-system.ts";
+import { encryptedIdentity, isUnused, openIfThere, readFirstSector } from "./files/first-sector.ts";
+import { segmentNumberOf } from "./formats/segment-format.ts";
+import { isSnapshotName } from "./formats/snapshot-format.ts";
 
 export interface AtRestFile {
   readonly path: string;

@@ -1,7 +1,7 @@
 /**
  * What the replica sees of the disk. Callbacks, not promises, so that the simulator decides when each one runs.
  */
-import type { AtRestKeys } from "./at-rest-keys.ts";
+import type { AtRestKeys } from "./encryption/at-rest-keys.ts";
 import type { Shortage } from "./errors.ts";
 import type { Entry, HardState, Index, LogPosition, SnapshotMeta, Term } from "@ferrite/raft";
 

@@ -7,19 +7,19 @@
  *    written, synced  slot 0: key 1      slot 1: key 2        a crash may leave slot 1 half written: slot 0 is in force
  *    written, synced  slot 0: zeros      slot 1: key 2        a crash may leave slot 0 half cleared: slot 1 is in force
  */
-import type { AtRestKeys } from "./at-rest-keys.ts";
+import type { AtRestKeys } from "./encryption/at-rest-keys.ts";
 import {
   checkAtRestKeys,
   keySlotAt,
   keySlotBytes,
   openKeySlot,
   wrapFileKey,
-} from "./file-envelope.ts";
-import type { FileHandle, FileSystem } from "./file-system.ts";
-import { encryptedIdentity, isUnused, openIfThere, readFirstSector } from "./first-sector.ts";
-import { isZero } from "./record-scan.ts";
-import { randomBytesOfThisMachine } from "./random-bytes.ts";
-import type { RandomBytes } from "./random-bytes.ts";
+} from "./encryption/file-envelope.ts";
+import type { FileHandle, FileSystem } from "./files/file-system.ts";
+import { encryptedIdentity, isUnused, openIfThere, readFirstSector } from "./files/first-sector.ts";
+import { isZero } from "./log/record-scan.ts";
+import { randomBytesOfThisMachine } from "./encryption/random-bytes.ts";
+import type { RandomBytes } from "./encryption/random-bytes.ts";
 
 export type RewrapOutcome =
   /** Its data key is wrapped with the current node key now, and with no other. */

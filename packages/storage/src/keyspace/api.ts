@@ -11,14 +11,14 @@ import type { BroughtUse, UseCounting } from "./entries/access-clock.ts";
 import type { KeyPrefetcher } from "./entries/key-prefetcher.ts";
 import type { ByteRange, EntryRef, KeyspaceSnapshot, TouchMemory } from "./entries/ports.ts";
 import type { CollectionLimits } from "./values/collection-limits.ts";
-import type { Hashes } from "./values/hashes.ts";
-import type { Lists } from "./values/lists.ts";
-import type { Sets } from "./values/sets.ts";
+import type { Hashes } from "./values/hash/hashes.ts";
+import type { Lists } from "./values/list/lists.ts";
+import type { Sets } from "./values/set/sets.ts";
 import type { Sketches } from "./values/sketches.ts";
-import type { SortedSets } from "./values/sorted-sets.ts";
-import type { Streams } from "./values/streams.ts";
+import type { SortedSets } from "./values/sorted-set/sorted-sets.ts";
+import type { Streams } from "./values/stream/streams.ts";
 import type { ValueType } from "./values/value-type.ts";
-import type { VectorSets } from "./values/vector-sets.ts";
+import type { VectorSets } from "./values/vector-set/vector-sets.ts";
 
 export type { ByteRange, EntryRef, KeyspaceSnapshot, SnapshotBytes } from "./entries/ports.ts";
 export type { UseCounting } from "./entries/access-clock.ts";
@@ -26,15 +26,15 @@ export type { KeyObserver } from "./entries/key-observer.ts";
 export type { KeyPrefetcher } from "./entries/key-prefetcher.ts";
 export { ValueType } from "./values/value-type.ts";
 export type { SketchType } from "./values/sketches.ts";
-export type { ListSide } from "./values/list-writer.ts";
+export type { ListSide } from "./values/list/list-writer.ts";
 export type { MemberList } from "./values/member-list.ts";
-export type { ScoresReader } from "./values/scores-reader.ts";
+export type { ScoresReader } from "./values/sorted-set/scores-reader.ts";
 export { WALKED_RATIO } from "./pages/tree-walk.ts";
-export type { SetReader } from "./values/set-reader.ts";
+export type { SetReader } from "./values/set/set-reader.ts";
 export type { CollectionLimits } from "./values/collection-limits.ts";
-export type { LexBound, LexRange } from "./values/lex-range.ts";
-export type { RankRange } from "./values/rank-range.ts";
-export type { SortedSetWalk } from "./values/sorted-set-walk.ts";
+export type { LexBound, LexRange } from "./values/sorted-set/lex-range.ts";
+export type { RankRange } from "./values/sorted-set/rank-range.ts";
+export type { SortedSetWalk } from "./values/sorted-set/sorted-set-walk.ts";
 
 export interface KeyspaceOptions {
   /** Seeds the hash (against chosen-collision attacks); the same on all nodes of a cluster, so that cursors mean the same. */

@@ -28,17 +28,17 @@ import { StateHash } from "./entries/state-hash.ts";
 import { defaultCollectionLimits, type CollectionLimits } from "./values/collection-limits.ts";
 import { CollectionEntries } from "./values/collection-entries.ts";
 import { Collections } from "./values/collections.ts";
-import type { Hashes } from "./values/hashes.ts";
-import type { Lists } from "./values/lists.ts";
-import type { Sets } from "./values/sets.ts";
+import type { Hashes } from "./values/hash/hashes.ts";
+import type { Lists } from "./values/list/lists.ts";
+import type { Sets } from "./values/set/sets.ts";
 import type { Sketches } from "./values/sketches.ts";
-import type { SortedSets } from "./values/sorted-sets.ts";
-import type { Streams } from "./values/streams.ts";
+import type { SortedSets } from "./values/sorted-set/sorted-sets.ts";
+import type { Streams } from "./values/stream/streams.ts";
 import { PagedSnapshot } from "./paged-snapshot.ts";
 import { checkBooks } from "./pages/books-check.ts";
 import { Pages } from "./pages/pages.ts";
 import { CHANGED_STRING_TYPE_BYTE, Strings } from "./values/strings.ts";
-import type { VectorSets } from "./values/vector-sets.ts";
+import type { VectorSets } from "./values/vector-set/vector-sets.ts";
 
 const TYPE_MASK = 0x0f;
 /** Pages of collections that are gone which are freed before each command: some hundred µs. */

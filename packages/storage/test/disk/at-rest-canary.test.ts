@@ -1,12 +1,12 @@
 import { mkdtempSync, readFileSync, readdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { describe, expect, it } from "vitest";
-import type { AtRestKeys } from "../../src/disk/at-rest-keys.ts";
-import { writeFileDurably } from "../../src/disk/durable-file.ts";
-import { FileSnapshotStore } from "../../src/disk/file-snapshot-store.ts";
-import { NodeFileSystem } from "../../src/disk/node-file-system.ts";
-import { sealBytes } from "../../src/disk/sealed-bytes.ts";
-import { openLog } from "../../src/disk/worker-log-writer.ts";
+import type { AtRestKeys } from "../../src/disk/encryption/at-rest-keys.ts";
+import { writeFileDurably } from "../../src/disk/files/durable-file.ts";
+import { FileSnapshotStore } from "../../src/disk/snapshots/file-snapshot-store.ts";
+import { NodeFileSystem } from "../../src/disk/files/node-file-system.ts";
+import { sealBytes } from "../../src/disk/formats/sealed-bytes.ts";
+import { openLog } from "../../src/disk/writer/worker-log-writer.ts";
 import { atRestKeys } from "./log-fixtures.ts";
 import { closed, noEvents } from "./log-writer-suite.ts";
 import { metaAt, store } from "./snapshot-store-suite.ts";

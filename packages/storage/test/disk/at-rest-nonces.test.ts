@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
-import type { FileHandle, FileSystem } from "../../src/disk/file-system.ts";
-import { keySlotAt } from "../../src/disk/file-envelope.ts";
+import type { FileHandle, FileSystem } from "../../src/disk/files/file-system.ts";
+import { keySlotAt } from "../../src/disk/encryption/file-envelope.ts";
 import { FaultFileSystem } from "./fault-file-system.ts";
 import { atRestKeys, entries, hardState, open, segmentPath } from "./log-fixtures.ts";
 import { SeededRandom } from "./seeded-random.ts";

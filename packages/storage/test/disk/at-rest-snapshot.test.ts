@@ -1,10 +1,10 @@
 import { crc32 } from "node:zlib";
 import { describe, expect, it } from "vitest";
-import type { AtRestKeys } from "../../src/disk/at-rest-keys.ts";
+import type { AtRestKeys } from "../../src/disk/encryption/at-rest-keys.ts";
 import type { StorageError } from "../../src/disk/errors.ts";
-import { FileSystemSnapshotStore } from "../../src/disk/file-snapshot-store.ts";
-import type { SnapshotStoreOptions } from "../../src/disk/snapshot-loading.ts";
-import { snapshotBlockBytes } from "../../src/disk/snapshot-format.ts";
+import { FileSystemSnapshotStore } from "../../src/disk/snapshots/file-snapshot-store.ts";
+import type { SnapshotStoreOptions } from "../../src/disk/snapshots/snapshot-loading.ts";
+import { snapshotBlockBytes } from "../../src/disk/formats/snapshot-format.ts";
 import { FaultFileSystem } from "./fault-file-system.ts";
 import { viewOf } from "./forging.ts";
 import { atRestKeys, keysOf, storageErrorOf } from "./log-fixtures.ts";

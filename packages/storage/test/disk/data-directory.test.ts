@@ -4,8 +4,8 @@ import { mkdtempSync, readFileSync, readdirSync, rmSync, statSync, writeFileSync
 import { tmpdir } from "node:os";
 import { dirname } from "node:path";
 import { describe, expect, it, onTestFinished } from "vitest";
-import { dataDirectoryOwner, lockDataDirectory } from "../../src/disk/data-directory.ts";
-import { describeProcess } from "../../src/disk/lock-owner.ts";
+import { dataDirectoryOwner, lockDataDirectory } from "../../src/disk/files/data-directory.ts";
+import { describeProcess } from "../../src/disk/files/lock-owner.ts";
 import { storageErrorOf } from "./log-fixtures.ts";
 
 async function withDirectory(test: (directory: string) => Promise<void> | void): Promise<void> {
@@ -17,7 +17,7 @@ async function withDirectory(test: (directory: string) => Promise<void> | void):
   }
 }
 
-const source = new URL("../../src/disk/data-directory.ts", import.meta.url).href;
+const source = new URL("../../src/disk/files/data-directory.ts", import.meta.url).href;
 
 /** A program that takes the lock, says so, and stays. */
 function holdingProgram(directory: string): string {

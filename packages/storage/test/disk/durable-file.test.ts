@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { writeFileDurably } from "../../src/disk/durable-file.ts";
+import { writeFileDurably } from "../../src/disk/files/durable-file.ts";
 import { FaultFileSystem } from "./fault-file-system.ts";
 import { SeededRandom } from "./seeded-random.ts";
 

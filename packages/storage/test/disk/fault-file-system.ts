@@ -2,7 +2,7 @@
  * Files in memory on a disk that can lose what was not synced (sector by sector, or all behind some byte of the last
  * writes), run full, fail a sync, and stop in the middle of things.
  */
-import type { FileHandle, FileSystem } from "../../src/disk/file-system.ts";
+import type { FileHandle, FileSystem } from "../../src/disk/files/file-system.ts";
 import type { SeededRandom } from "./seeded-random.ts";
 
 const sectorBytes = 512;

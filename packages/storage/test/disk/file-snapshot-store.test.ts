@@ -2,12 +2,15 @@ import { mkdtempSync, readdirSync, rmSync, statSync, symlinkSync, writeFileSync 
 import { readFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { describe, expect, it } from "vitest";
-import type { AtRestKeys } from "../../src/disk/at-rest-keys.ts";
+import type { AtRestKeys } from "../../src/disk/encryption/at-rest-keys.ts";
 import { StorageError } from "../../src/disk/errors.ts";
-import { keySlotAt } from "../../src/disk/file-envelope.ts";
-import { snapshotSyncBytes } from "../../src/disk/file-snapshot-sink.ts";
-import { FileSnapshotStore, FileSystemSnapshotStore } from "../../src/disk/file-snapshot-store.ts";
-import { encodeSnapshotMeta, snapshotMetaBytesMax } from "../../src/disk/snapshot-meta.ts";
+import { keySlotAt } from "../../src/disk/encryption/file-envelope.ts";
+import { snapshotSyncBytes } from "../../src/disk/snapshots/file-snapshot-sink.ts";
+import {
+  FileSnapshotStore,
+  FileSystemSnapshotStore,
+} from "../../src/disk/snapshots/file-snapshot-store.ts";
+import { encodeSnapshotMeta, snapshotMetaBytesMax } from "../../src/disk/formats/snapshot-meta.ts";
 import { FaultFileSystem } from "./fault-file-system.ts";
 import { modes, storageErrorOf } from "./log-fixtures.ts";
 import { SeededRandom } from "./seeded-random.ts";

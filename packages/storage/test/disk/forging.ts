@@ -1,7 +1,7 @@
 /** What somebody with access to the disk can do: change bytes and make the checksums, which need no key, right again. */
 import { crc32 } from "node:zlib";
-import { keySlotsEnd, keySlotsAt } from "../../src/disk/file-envelope.ts";
-import { recordExtentBytes } from "../../src/disk/record-format.ts";
+import { keySlotsEnd, keySlotsAt } from "../../src/disk/encryption/file-envelope.ts";
+import { recordExtentBytes } from "../../src/disk/formats/record-format.ts";
 
 const headerBytes = 64;
 

@@ -17,8 +17,8 @@ import {
   GradualRemoval,
   removalSliceBytes,
   removeGradually,
-} from "../../src/disk/gradual-removal.ts";
-import { sectorBytes } from "../../src/disk/segment-format.ts";
+} from "../../src/disk/files/gradual-removal.ts";
+import { sectorBytes } from "../../src/disk/formats/segment-format.ts";
 
 const freedBytes = 2 * removalSliceBytes + 100;
 const sizeBytes = sectorBytes + freedBytes;

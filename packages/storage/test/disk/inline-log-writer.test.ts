@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { InlineLogWriter } from "../../src/disk/inline-log-writer.ts";
+import { InlineLogWriter } from "../../src/disk/writer/inline-log-writer.ts";
 import type { LogWriterEvents } from "../../src/disk/ports.ts";
 import { FaultFileSystem } from "./fault-file-system.ts";
 import { directory, entries, hardState, keysBehind, modes, open, plain } from "./log-fixtures.ts";

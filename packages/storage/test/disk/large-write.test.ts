@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
-import { PieceJoiner, piecesOf, putPiece } from "../../src/disk/large-write.ts";
-import { prepareWrite, putWrite } from "../../src/disk/write-codec.ts";
+import { PieceJoiner, piecesOf, putPiece } from "../../src/disk/writer/large-write.ts";
+import { prepareWrite, putWrite } from "../../src/disk/writer/write-codec.ts";
 import { entries, hardState } from "./log-fixtures.ts";
 
 it("pieces of any size make the bytes of the write, and nothing before the last", () => {

@@ -1,12 +1,12 @@
 import type { Entry } from "@ferrite/raft";
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { ScheduledFileSystem } from "../../src/disk/callback-file-system.ts";
-import { cursorBlockBytes, FileLogCursor } from "../../src/disk/log-cursor.ts";
-import type { LogOptions } from "../../src/disk/log-options.ts";
+import { ScheduledFileSystem } from "../../src/disk/files/callback-file-system.ts";
+import { cursorBlockBytes, FileLogCursor } from "../../src/disk/log/log-cursor.ts";
+import type { LogOptions } from "../../src/disk/log/log-options.ts";
 import type { LogCursor, TermLookup } from "../../src/disk/ports.ts";
-import { sealExtentBytes } from "../../src/disk/record-format.ts";
-import { endOfContent } from "../../src/disk/record-scan.ts";
+import { sealExtentBytes } from "../../src/disk/formats/record-format.ts";
+import { endOfContent } from "../../src/disk/log/record-scan.ts";
 import { FaultFileSystem } from "./fault-file-system.ts";
 import {
   entries,

@@ -1,8 +1,8 @@
 import { crc32 } from "node:zlib";
 import { isDeepStrictEqual } from "node:util";
 import { describe, expect, it } from "vitest";
-import { finishRecord } from "../../src/disk/record-format.ts";
-import { segmentHeaderBytes } from "../../src/disk/segment-format.ts";
+import { finishRecord } from "../../src/disk/formats/record-format.ts";
+import { segmentHeaderBytes } from "../../src/disk/formats/segment-format.ts";
 import { StorageError } from "../../src/disk/errors.ts";
 import { FaultFileSystem } from "./fault-file-system.ts";
 import {

@@ -1,11 +1,11 @@
 /** Short ways to make logs and entries in tests. */
 import type { Entry, HardState } from "@ferrite/raft";
-import type { AtRestKeys } from "../../src/disk/at-rest-keys.ts";
+import type { AtRestKeys } from "../../src/disk/encryption/at-rest-keys.ts";
 import { StorageError } from "../../src/disk/errors.ts";
-import type { FileSystem } from "../../src/disk/file-system.ts";
-import type { LogOptions } from "../../src/disk/log-options.ts";
+import type { FileSystem } from "../../src/disk/files/file-system.ts";
+import type { LogOptions } from "../../src/disk/log/log-options.ts";
 import type { RecoveredLog } from "../../src/disk/ports.ts";
-import { SegmentedLog } from "../../src/disk/segmented-log.ts";
+import { SegmentedLog } from "../../src/disk/log/segmented-log.ts";
 
 export const clusterId = "0f0e0d0c-cluster";
 export const nodeId = "5b1f4f0e-7a2c-4c5e-9d53-2f6f0e6d0a11";

@@ -1,12 +1,12 @@
 import { describe, expect, it } from "vitest";
-import type { AtRestKeys } from "../../src/disk/at-rest-keys.ts";
-import { removalSliceBytes } from "../../src/disk/gradual-removal.ts";
-import type { RemovedRoom } from "../../src/disk/gradual-removal.ts";
-import type { LogOptions } from "../../src/disk/log-options.ts";
-import { LogRing, MessageKind } from "../../src/disk/log-ring.ts";
-import { LogWorkerLoop } from "../../src/disk/log-worker-loop.ts";
-import type { UrgentRequest } from "../../src/disk/log-worker-loop.ts";
-import { prepareWrite, putWrite } from "../../src/disk/write-codec.ts";
+import type { AtRestKeys } from "../../src/disk/encryption/at-rest-keys.ts";
+import { removalSliceBytes } from "../../src/disk/files/gradual-removal.ts";
+import type { RemovedRoom } from "../../src/disk/files/gradual-removal.ts";
+import type { LogOptions } from "../../src/disk/log/log-options.ts";
+import { LogRing, MessageKind } from "../../src/disk/writer/log-ring.ts";
+import { LogWorkerLoop } from "../../src/disk/writer/log-worker-loop.ts";
+import type { UrgentRequest } from "../../src/disk/writer/log-worker-loop.ts";
+import { prepareWrite, putWrite } from "../../src/disk/writer/write-codec.ts";
 import { FaultFileSystem } from "./fault-file-system.ts";
 import {
   entries,

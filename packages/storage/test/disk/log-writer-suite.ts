@@ -1,6 +1,6 @@
 /** What every `LogWriter` must do, whatever thread it writes on. */
 import { describe, expect, it } from "vitest";
-import type { AtRestKeys } from "../../src/disk/at-rest-keys.ts";
+import type { AtRestKeys } from "../../src/disk/encryption/at-rest-keys.ts";
 import type {
   KeyedLogWriter,
   LogWriter,

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { decodeMessagePack, encodeMessagePack } from "../../src/disk/message-pack.ts";
-import { decodeSnapshotMeta, encodeSnapshotMeta } from "../../src/disk/snapshot-meta.ts";
+import { decodeMessagePack, encodeMessagePack } from "../../src/disk/formats/message-pack.ts";
+import { decodeSnapshotMeta, encodeSnapshotMeta } from "../../src/disk/formats/snapshot-meta.ts";
 
 /** Headers of snapshots as the first versions wrote them, with another encoder: maps always have two bytes of length. */
 const EARLIER_HEADER =

@@ -1,7 +1,7 @@
 import { mkdtempSync, readFileSync, rmSync, statSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { describe, expect, it } from "vitest";
-import { NodeFileSystem } from "../../src/disk/node-file-system.ts";
+import { NodeFileSystem } from "../../src/disk/files/node-file-system.ts";
 
 function withDirectory(test: (directory: string, fileSystem: NodeFileSystem) => void): void {
   const home = mkdtempSync(`${tmpdir()}/ferrite-files-`);

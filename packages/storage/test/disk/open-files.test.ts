@@ -6,7 +6,7 @@ import { expect, it } from "vitest";
 
 const OPEN_FILES_MAX = 64;
 const SEGMENTS = 12;
-const source = new URL("../../src/disk/worker-log-writer.ts", import.meta.url).href;
+const source = new URL("../../src/disk/writer/worker-log-writer.ts", import.meta.url).href;
 
 /** Takes every open file there is, again after each write, until the log says that it has none; then gives them back. */
 const program = `

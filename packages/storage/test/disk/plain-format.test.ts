@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
 import { expect, it } from "vitest";
-import { FileSystemSnapshotStore } from "../../src/disk/file-snapshot-store.ts";
+import { FileSystemSnapshotStore } from "../../src/disk/snapshots/file-snapshot-store.ts";
 import { FaultFileSystem } from "./fault-file-system.ts";
 import { directory, entries, hardState, open } from "./log-fixtures.ts";
 import { commit, metaAt } from "./snapshot-store-suite.ts";

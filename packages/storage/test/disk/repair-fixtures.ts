@@ -1,15 +1,15 @@
 /** A disk with a history that is known, to be damaged and repaired. */
 import { EntryKind, type Entry, type HardState, type LogPosition } from "@ferrite/raft";
-import type { AtRestKeys } from "../../src/disk/at-rest-keys.ts";
-import { carryOutRepair, isDamage, openRepair } from "../../src/disk/disk-repair.ts";
-import type { OpenRepair } from "../../src/disk/disk-repair.ts";
+import type { AtRestKeys } from "../../src/disk/encryption/at-rest-keys.ts";
+import { carryOutRepair, isDamage, openRepair } from "../../src/disk/repair/disk-repair.ts";
+import type { OpenRepair } from "../../src/disk/repair/disk-repair.ts";
 import { StorageError } from "../../src/disk/errors.ts";
-import { FileSystemSnapshotStore } from "../../src/disk/file-snapshot-store.ts";
+import { FileSystemSnapshotStore } from "../../src/disk/snapshots/file-snapshot-store.ts";
 import type { RecoveredLog } from "../../src/disk/ports.ts";
-import { planRepair } from "../../src/disk/repair-plan.ts";
-import type { RepairPlaces, RepairPlan } from "../../src/disk/repair-plan.ts";
-import type { KeptLog } from "../../src/disk/repaired-segment.ts";
-import { SegmentedLog } from "../../src/disk/segmented-log.ts";
+import { planRepair } from "../../src/disk/repair/repair-plan.ts";
+import type { RepairPlaces, RepairPlan } from "../../src/disk/repair/repair-plan.ts";
+import type { KeptLog } from "../../src/disk/repair/repaired-segment.ts";
+import { SegmentedLog } from "../../src/disk/log/segmented-log.ts";
 import type { FaultFileSystem } from "./fault-file-system.ts";
 import { clusterId, optionsWith } from "./log-fixtures.ts";
 import type { SeededRandom } from "./seeded-random.ts";

@@ -5,7 +5,7 @@
 import type { LogPosition } from "@ferrite/raft";
 import { describe, expect, it } from "vitest";
 import { StorageError } from "../../src/disk/errors.ts";
-import type { RepairPlaces } from "../../src/disk/repair-plan.ts";
+import type { RepairPlaces } from "../../src/disk/repair/repair-plan.ts";
 import { FaultFileSystem } from "./fault-file-system.ts";
 import { modes, plain } from "./log-fixtures.ts";
 import {

@@ -1,9 +1,9 @@
 import { describe, expect, it } from "vitest";
 import { atRestInventory } from "../../src/disk/at-rest-inventory.ts";
-import type { AtRestKeys } from "../../src/disk/at-rest-keys.ts";
-import { FileSystemSnapshotStore } from "../../src/disk/file-snapshot-store.ts";
+import type { AtRestKeys } from "../../src/disk/encryption/at-rest-keys.ts";
+import { FileSystemSnapshotStore } from "../../src/disk/snapshots/file-snapshot-store.ts";
 import { rewrapFile } from "../../src/disk/rewrap-file.ts";
-import { openSealedBytes, sealBytes } from "../../src/disk/sealed-bytes.ts";
+import { openSealedBytes, sealBytes } from "../../src/disk/formats/sealed-bytes.ts";
 import { FaultFileSystem } from "./fault-file-system.ts";
 import {
   atRestKeys,

@@ -1,9 +1,9 @@
 import { isDeepStrictEqual } from "node:util";
 import { assert, integer, property } from "fast-check";
 import { describe, expect, it } from "vitest";
-import { SegmentedLog } from "../../src/disk/segmented-log.ts";
+import { SegmentedLog } from "../../src/disk/log/segmented-log.ts";
 import { FaultFileSystem } from "./fault-file-system.ts";
-import type { AtRestKeys } from "../../src/disk/at-rest-keys.ts";
+import type { AtRestKeys } from "../../src/disk/encryption/at-rest-keys.ts";
 import { entries, hardState, modes, optionsWith, plain } from "./log-fixtures.ts";
 import {
   emptyState,

@@ -1,8 +1,12 @@
 import { describe, expect, it } from "vitest";
-import { clusterIdBytesMax } from "../../src/disk/segment-format.ts";
-import { nodeIdBytesMax } from "../../src/disk/hard-state-codec.ts";
-import { firstSegmentBytes, segmentBytesMax, segmentBytesMin } from "../../src/disk/log-options.ts";
-import { reserveSliceBytesMax } from "../../src/disk/segment-reserve.ts";
+import { clusterIdBytesMax } from "../../src/disk/formats/segment-format.ts";
+import { nodeIdBytesMax } from "../../src/disk/formats/hard-state-codec.ts";
+import {
+  firstSegmentBytes,
+  segmentBytesMax,
+  segmentBytesMin,
+} from "../../src/disk/log/log-options.ts";
+import { reserveSliceBytesMax } from "../../src/disk/log/segment-reserve.ts";
 import { FaultFileSystem } from "./fault-file-system.ts";
 import {
   directory,

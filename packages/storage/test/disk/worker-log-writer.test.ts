@@ -9,12 +9,12 @@ import {
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { describe, expect, it } from "vitest";
-import { NodeFileSystem } from "../../src/disk/node-file-system.ts";
+import { NodeFileSystem } from "../../src/disk/files/node-file-system.ts";
 import type { Shortage } from "../../src/disk/errors.ts";
 import type { LogWriterEvents } from "../../src/disk/ports.ts";
-import { SegmentedLog } from "../../src/disk/segmented-log.ts";
-import { openLog } from "../../src/disk/worker-log-writer.ts";
-import type { AtRestKeys } from "../../src/disk/at-rest-keys.ts";
+import { SegmentedLog } from "../../src/disk/log/segmented-log.ts";
+import { openLog } from "../../src/disk/writer/worker-log-writer.ts";
+import type { AtRestKeys } from "../../src/disk/encryption/at-rest-keys.ts";
 import { entries, hardState, keysBehind, modes, plain } from "./log-fixtures.ts";
 import { closed, logWriterSuite, noEvents, segmentBytes, submitted } from "./log-writer-suite.ts";
 

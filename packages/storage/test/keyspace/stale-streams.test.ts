@@ -1,7 +1,7 @@
 /** Snapshots of versions in which XTRIM did not write the head of a stream when it had taken only a row of deleted entries. */
 import { describe, expect, it } from "vitest";
 import { Keyspace } from "../../src/keyspace/keyspace.ts";
-import { StreamId } from "../../src/keyspace/values/stream-id.ts";
+import { StreamId } from "../../src/keyspace/values/stream/stream-id.ts";
 import { restored, snapshotOf } from "./snapshot-taking.ts";
 import { findText, textRange } from "./twin.ts";
 

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { StreamId } from "../../src/keyspace/values/stream-id.ts";
+import { StreamId } from "../../src/keyspace/values/stream/stream-id.ts";
 
 const MAX = 2n ** 64n - 1n;
 /** Rising, on both sides of the sign and of the end of each word. */

@@ -1,9 +1,9 @@
 /** Entries that a reader passes without reading them, against reading each. */
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { RowWriter } from "../../src/keyspace/values/row-writer.ts";
-import { STREAM_ID_BYTES, StreamId } from "../../src/keyspace/values/stream-id.ts";
-import { RowReader } from "../../src/keyspace/values/stream-row.ts";
+import { RowWriter } from "../../src/keyspace/values/stream/row-writer.ts";
+import { STREAM_ID_BYTES, StreamId } from "../../src/keyspace/values/stream/stream-id.ts";
+import { RowReader } from "../../src/keyspace/values/stream/stream-row.ts";
 
 /** Near the places at which an id needs one more byte. */
 const half = fc

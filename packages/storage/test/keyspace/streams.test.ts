@@ -4,7 +4,7 @@ import { describe, expect, it } from "vitest";
 import type { KeyspaceSnapshot } from "../../src/keyspace/api.ts";
 import { KeyspaceError } from "../../src/keyspace/entries/errors.ts";
 import { Keyspace } from "../../src/keyspace/keyspace.ts";
-import { StreamId } from "../../src/keyspace/values/stream-id.ts";
+import { StreamId } from "../../src/keyspace/values/stream/stream-id.ts";
 import { ValueType } from "../../src/keyspace/values/value-type.ts";
 import { CollectedBytes, finish, restored, snapshotOf } from "./snapshot-taking.ts";
 import { findText, textRange } from "./twin.ts";

@@ -2,7 +2,7 @@ import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import type { ByteRange, EntryRef } from "../../src/keyspace/api.ts";
 import { Keyspace } from "../../src/keyspace/keyspace.ts";
-import { Quantization, vectorBytes } from "../../src/keyspace/values/vector-set-head.ts";
+import { Quantization, vectorBytes } from "../../src/keyspace/values/vector-set/vector-set-head.ts";
 import { CollectedBytes, finish, restored, snapshotOf } from "./snapshot-taking.ts";
 
 const NOW_MS = 1_800_000_000_000;

@@ -7,7 +7,7 @@ import { disk } from "./disk.ts";
 import { elections } from "./elections.ts";
 import { members } from "./members.ts";
 import { messages } from "./messages.ts";
-import { offices } from "./offices.ts";
+import { leadership } from "./leadership.ts";
 import { reads } from "./reads.ts";
 import { replication } from "./replication.ts";
 import { snapshots } from "./snapshots.ts";
@@ -27,7 +27,7 @@ export const MUTATIONS: readonly Mutation[] = [
   ...configurations,
   ...members,
   ...messages,
-  ...offices,
+  ...leadership,
   ...collections,
   ...transactions,
   ...waiters,

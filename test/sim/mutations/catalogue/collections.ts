@@ -1,9 +1,9 @@
 /** Collections that lose, double or mix up what clients put there, alike on all nodes: only what clients have seen tells. */
 import { inFaults, type Mutation } from "../mutation.ts";
 
-const LISTS = "packages/storage/src/keyspace/values/lists.ts";
-const SETS = "packages/storage/src/keyspace/values/sets.ts";
-const STREAM_ROWS = "packages/storage/src/keyspace/values/stream-rows.ts";
+const LISTS = "packages/storage/src/keyspace/values/list/lists.ts";
+const SETS = "packages/storage/src/keyspace/values/set/sets.ts";
+const STREAM_ROWS = "packages/storage/src/keyspace/values/stream/stream-rows.ts";
 const HINCRBY = "packages/node/src/engine/commands/hash/hincrby.ts";
 
 const SOURCE = "What clients see of collections has to be judged, too";

@@ -1,12 +1,12 @@
 /** The log on the disk: what is durable, and what a start makes of what it finds. */
 import { inFaults, inScenario, type Mutation } from "../mutation.ts";
 
-const ACTIVE = "packages/storage/src/disk/active-segment.ts";
-const LOADING = "packages/storage/src/disk/snapshot-loading.ts";
-const OPENING = "packages/storage/src/disk/log-opening.ts";
+const ACTIVE = "packages/storage/src/disk/log/active-segment.ts";
+const LOADING = "packages/storage/src/disk/snapshots/snapshot-loading.ts";
+const OPENING = "packages/storage/src/disk/log/log-opening.ts";
 const READY_WRITES = "packages/node/src/cluster/replica/writes/ready-writes.ts";
-const RECOVERY = "packages/storage/src/disk/log-recovery.ts";
-const SCAN = "packages/storage/src/disk/record-scan.ts";
+const RECOVERY = "packages/storage/src/disk/log/log-recovery.ts";
+const SCAN = "packages/storage/src/disk/log/record-scan.ts";
 
 export const disk: readonly Mutation[] = [
   {

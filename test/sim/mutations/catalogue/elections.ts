@@ -4,7 +4,7 @@ import { inFaults, inScenario, type Mutation } from "../mutation.ts";
 const FOLLOWER = "packages/raft/src/follower.ts";
 const LEADER = "packages/raft/src/leader.ts";
 const LOG = "packages/raft/src/log.ts";
-const OFFICE = "packages/raft/src/office.ts";
+const ROLES = "packages/raft/src/role-manager.ts";
 const QUORUM = "packages/raft/src/quorum.ts";
 const STATE = "packages/raft/src/state.ts";
 const TICKER = "packages/node/src/cluster/replica/ticker.ts";
@@ -40,7 +40,7 @@ export const elections: readonly Mutation[] = [
     source: "https://blog.cloudflare.com/a-byzantine-failure-in-the-real-world/",
     patches: [
       {
-        file: OFFICE,
+        file: ROLES,
         find: "  campaign(kind: CampaignKind): void {\n",
         replace:
           '  campaign(kind: CampaignKind): void {\n    if (kind === "preVote") kind = "election";\n',
@@ -157,7 +157,7 @@ export const elections: readonly Mutation[] = [
     source: "Raft paper, 5.1",
     patches: [
       {
-        file: OFFICE,
+        file: ROLES,
         find: "    if (message.term < this.#state.term) {\n      this.#outdated(message);",
         replace:
           '    if (message.term < this.#state.term && message.kind !== "voteResponse") {\n      this.#outdated(message);',

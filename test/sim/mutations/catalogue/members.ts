@@ -1,7 +1,7 @@
 /** Who is a member: forming, joining, leaving, and what a change of it must not do. */
 import { inScenario, type Mutation } from "../mutation.ts";
 
-const BOOTSTRAP = "packages/node/src/cluster/transport/bootstrap.ts";
+const BOOTSTRAP = "packages/node/src/cluster/transport/bootstrap/bootstrap.ts";
 const HEADER = "packages/node/src/engine/state-machine/state-header.ts";
 const SEATS = "packages/node/src/engine/membership/seats.ts";
 const TABLE = "packages/node/src/engine/membership/members-table.ts";

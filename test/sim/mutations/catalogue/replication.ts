@@ -5,7 +5,7 @@ const ACCEPTOR = "packages/raft/src/log-acceptor.ts";
 const COMMIT_RULE = "packages/raft/src/commit-rule.ts";
 const DURABILITY = "packages/raft/src/durability.ts";
 const LEADER = "packages/raft/src/leader.ts";
-const OFFICE = "packages/raft/src/office.ts";
+const ROLES = "packages/raft/src/role-manager.ts";
 const OUTBOX = "packages/raft/src/outbox.ts";
 const REPLICATOR = "packages/raft/src/replicator.ts";
 const STATE = "packages/raft/src/state.ts";
@@ -143,7 +143,7 @@ export const replication: readonly Mutation[] = [
     source: "Raft paper, 5.1; thesis, 3.8",
     patches: [
       {
-        file: OFFICE,
+        file: ROLES,
         find: "    if (message.term < this.#state.term) {\n      this.#outdated(message);",
         replace:
           '    if (message.term < this.#state.term && message.kind !== "appendResponse") {\n      this.#outdated(message);',

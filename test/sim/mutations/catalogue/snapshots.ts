@@ -7,8 +7,8 @@ const INSTALLER = "packages/node/src/cluster/replica/snapshots/snapshot-installe
 const KEEPER = "packages/node/src/cluster/replica/snapshots/snapshot-keeper.ts";
 const HEADER = "packages/node/src/engine/state-machine/state-header.ts";
 const RECEIVER = "packages/raft/src/snapshot-receiver.ts";
-const SEGMENTED = "packages/storage/src/disk/segmented-log.ts";
-const SINK = "packages/storage/src/disk/file-snapshot-sink.ts";
+const SEGMENTED = "packages/storage/src/disk/log/segmented-log.ts";
+const SINK = "packages/storage/src/disk/snapshots/file-snapshot-sink.ts";
 const TAKER = "packages/node/src/cluster/replica/snapshots/snapshot-taker.ts";
 
 export const snapshots: readonly Mutation[] = [

@@ -4,7 +4,7 @@ import { configurationScenarios } from "./configurations.ts";
 import { electionScenarios } from "./elections.ts";
 import { memberScenarios } from "./members.ts";
 import { messageScenarios } from "./messages.ts";
-import { officeScenarios } from "./offices.ts";
+import { leadershipScenarios } from "./leadership.ts";
 import { readScenarios } from "./reads.ts";
 import type { Scenario } from "./scenario.ts";
 import { snapshotScenarios } from "./snapshots.ts";
@@ -19,7 +19,7 @@ const ALL: readonly Scenario[] = [
   ...electionScenarios,
   ...memberScenarios,
   ...messageScenarios,
-  ...officeScenarios,
+  ...leadershipScenarios,
   ...readScenarios,
   ...snapshotScenarios,
   ...stateScenarios,

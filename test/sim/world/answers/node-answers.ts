@@ -3,8 +3,8 @@ import {
   AnswerCounts,
   AnswerIndex,
   AnswerService,
-  answersDoor,
-  type AnswersDoor,
+  semanticCacheBackend,
+  type SemanticCacheBackend,
   type Asker,
   type LiveReplicaView,
   type RespServer,
@@ -50,7 +50,7 @@ export class NodeAnswers {
     const loop = new LifeLoop(time);
     this.index = new AnswerIndex({
       state,
-      news: server.keyNews,
+      news: server.keyEvents,
       logger: QUIET,
       limits: LIMITS,
       startWorker: () => {
@@ -65,10 +65,14 @@ export class NodeAnswers {
       loop,
       newUuid: () => this.#newUuid(),
     };
-    const door = answersDoor(server);
-    this.service = new AnswerService({ ...common, door, counts: new AnswerCounts() });
-    const strict = linearizableDoor(server, door);
-    this.linearizable = new AnswerService({ ...common, door: strict, counts: new AnswerCounts() });
+    const backend = semanticCacheBackend(server);
+    this.service = new AnswerService({ ...common, backend, counts: new AnswerCounts() });
+    const strict = linearizableBackend(server, backend);
+    this.linearizable = new AnswerService({
+      ...common,
+      backend: strict,
+      counts: new AnswerCounts(),
+    });
   }
 
   /** False: there is none, or the next loss would have searches refused for longer than a run takes. */
@@ -88,22 +92,25 @@ export class NodeAnswers {
   }
 }
 
-function linearizableDoor(server: RespServer, door: AnswersDoor): AnswersDoor {
+function linearizableBackend(
+  server: RespServer,
+  backend: SemanticCacheBackend,
+): SemanticCacheBackend {
   return {
     enter(stream, asker, conditions) {
-      const refusal = door.enter(stream, asker, conditions);
+      const refusal = backend.enter(stream, asker, conditions);
       const entered = [...server.clients()].at(-1);
       if (refusal === null && entered !== undefined) entered.consistency = "linearizable";
       return refusal;
     },
-    clientsMax: () => door.clientsMax(),
-    keyChanges: () => door.keyChanges(),
-    mayPack: () => door.mayPack(),
-    mayRead: (user, key) => door.mayRead(user, key),
-    isCatchingUp: () => door.isCatchingUp(),
+    clientsMax: () => backend.clientsMax(),
+    keyChanges: () => backend.keyChanges(),
+    mayPack: () => backend.mayPack(),
+    mayRead: (user, key) => backend.mayRead(user, key),
+    isCatchingUp: () => backend.isCatchingUp(),
     confirmsReads: true,
-    confirm: () => door.confirm(),
-    mayCatchUp: () => door.mayCatchUp(),
-    spread: () => door.spread(),
+    confirm: () => backend.confirm(),
+    mayCatchUp: () => backend.mayCatchUp(),
+    spread: () => backend.spread(),
   };
 }

@@ -165,7 +165,7 @@ export class NodeEdge {
         Buffer.from(Array.from({ length: count }, () => prng.between(0, 256))),
     });
     replica.access.onUsersChanged(() => this.server.reviewClients());
-    replica.hearKeys(this.server.keyNews);
+    replica.hearKeys(this.server.keyEvents);
   }
 
   /** Made when somebody asks for the first time: the other seeds have none. */

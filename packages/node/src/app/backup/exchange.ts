@@ -9,7 +9,7 @@
  */
 import { rmSync } from "node:fs";
 import { isSealed, type FileSystem } from "@ferrite/storage";
-import { recoveredDirectory } from "../startup/half-recovered.ts";
+import { recoveredDirectory } from "../startup/identity/half-recovered.ts";
 
 /** The new identity comes last: it is what says that the new one is complete. */
 const PARTS = [

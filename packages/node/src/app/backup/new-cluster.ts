@@ -14,9 +14,9 @@ import type { Member } from "../../engine/membership/member.ts";
 import type { MembersSnapshot } from "../../engine/membership/member-schema.ts";
 import { repairPlaces } from "../../cluster/disk-repair/places.ts";
 import { SnapshotTaker } from "../../cluster/replica/snapshots/snapshot-taker.ts";
-import { persistGenesis } from "../startup/genesis-file.ts";
-import { persistIdentity } from "../startup/identity.ts";
-import { prepareNodeAtRest } from "../startup/node-at-rest.ts";
+import { persistGenesis } from "../startup/identity/genesis-file.ts";
+import { persistIdentity } from "../startup/identity/identity.ts";
+import { prepareNodeAtRest } from "../startup/wiring/node-at-rest.ts";
 import type { StateHeader } from "../../engine/state-machine/state-header.ts";
 import type { StateMachine } from "../../engine/state-machine/state-machine.ts";
 

@@ -2,7 +2,7 @@
 import { lockDataDirectory, NodeFileSystem, type DataDirectoryLock } from "@ferrite/storage";
 import type { Logger } from "pino";
 import type { NodeConfig } from "../../config/node-config.ts";
-import { isHalfRecovered, recoveredDirectory } from "../startup/half-recovered.ts";
+import { isHalfRecovered, recoveredDirectory } from "../startup/identity/half-recovered.ts";
 import { clearUnfinished, finishExchange } from "./exchange.ts";
 import type { LogPlace, LogRest } from "./log-rest.ts";
 import { writeNewCluster } from "./new-cluster.ts";

@@ -11,7 +11,7 @@ import { socketPlace } from "../../platform/os/socket-file.ts";
 import { peerListenAddress } from "../../cluster/transport/listen-address.ts";
 import { ListenError, type ListenObstacle } from "./errors.ts";
 
-interface Door extends WantedPort {
+interface ListenPort extends WantedPort {
   /** The setting that says which port, and the one that says which addresses. */
   readonly setting: string;
   readonly bindSetting: string;
@@ -21,16 +21,16 @@ interface Door extends WantedPort {
 
 /** @throws ListenError with everything that is in the way */
 export async function checkListening(config: NodeConfig): Promise<void> {
-  const doors = [...clientDoors(config), ...httpDoors(config), ...(await peerDoors(config))];
-  const own = new Set(doors.map(({ port }) => port));
+  const ports = [...clientPorts(config), ...httpPorts(config), ...(await peerPorts(config))];
+  const own = new Set(ports.map(({ port }) => port));
   const obstacles: ListenObstacle[] = [];
-  for (const door of doors) {
-    const problem = await listenProblem(door);
+  for (const wanted of ports) {
+    const problem = await listenProblem(wanted);
     if (problem === null) continue;
-    const { setting, bindSetting, port, isFixed = false } = door;
+    const { setting, bindSetting, port, isFixed = false } = wanted;
     const text = describe(problem, `${setting} ${port}`, bindSetting);
     const mayMove = problem.code !== "EADDRNOTAVAIL" && !isFixed;
-    const freePort = mayMove ? await nextFreePort(door, own) : null;
+    const freePort = mayMove ? await nextFreePort(wanted, own) : null;
     if (freePort !== null) own.add(freePort);
     obstacles.push({ setting, text, freePort });
   }
@@ -60,31 +60,31 @@ function describe(
   }
 }
 
-function clientDoors(config: NodeConfig): Door[] {
-  const doors: Door[] = [];
+function clientPorts(config: NodeConfig): ListenPort[] {
+  const ports: ListenPort[] = [];
   const add = (
     setting: string,
     port: number | null,
-    hosts: Pick<Door, "hosts" | "optionalHosts">,
+    hosts: Pick<ListenPort, "hosts" | "optionalHosts">,
   ): void => {
     const bindSetting = setting.replace("port", "bind");
-    if (port !== null) doors.push({ setting, bindSetting, port, ...hosts, ipv6Only: true });
+    if (port !== null) ports.push({ setting, bindSetting, port, ...hosts, ipv6Only: true });
   };
   const { bind, bindOptional = [], tlsBind, tlsBindOptional = [] } = config;
   add("port", config.port, { hosts: bind, optionalHosts: bindOptional });
-  if (clientTlsFiles(config) === null) return doors;
+  if (clientTlsFiles(config) === null) return ports;
   add("tls-port", config.tlsPort, { hosts: tlsBind, optionalHosts: tlsBindOptional });
-  return doors;
+  return ports;
 }
 
-function httpDoors({ httpBind, httpPort, answersPort }: NodeConfig): Door[] {
+function httpPorts({ httpBind, httpPort, answersPort }: NodeConfig): ListenPort[] {
   const ports = { "http-port": httpPort, "answers-port": answersPort };
   return Object.entries(ports).flatMap(([setting, port]) =>
     port === null ? [] : [{ ...oneAddress("http", httpBind, port), setting }],
   );
 }
 
-async function peerDoors(config: NodeConfig): Promise<Door[]> {
+async function peerPorts(config: NodeConfig): Promise<ListenPort[]> {
   const { peerPort } = config;
   if (peerTlsFiles(config) === null || peerPort === null) return [];
   const others = placesOfOthers(config);
@@ -92,7 +92,7 @@ async function peerDoors(config: NodeConfig): Promise<Door[]> {
   return [{ ...oneAddress("peer", host, peerPort), isFixed: others.length > 0 }];
 }
 
-function oneAddress(name: "http" | "peer", host: string, port: number): Door {
+function oneAddress(name: "http" | "peer", host: string, port: number): ListenPort {
   const settings = { setting: `${name}-port`, bindSetting: `${name}-bind` };
   return { ...settings, port, hosts: [host], optionalHosts: [], ipv6Only: false };
 }

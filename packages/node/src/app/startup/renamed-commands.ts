@@ -1,6 +1,6 @@
 /** `rename-command`: what clients of this node call its commands. Only they are concerned: log, rules and trail keep the names. */
-import { FORESEEN_COMMANDS } from "../../engine/commands/foreseen-commands.ts";
-import type { CommandTable } from "../../engine/commands/table.ts";
+import { FORESEEN_COMMANDS } from "../../engine/commands/registry/foreseen-commands.ts";
+import type { CommandTable } from "../../engine/commands/registry/table.ts";
 import { didYouMean } from "../../config/did-you-mean.ts";
 import type { RenamedCommand } from "../../config/node-config.ts";
 import { RenamedWrites } from "../../cluster/replica/writes/renamed-writes.ts";

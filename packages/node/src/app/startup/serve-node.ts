@@ -10,7 +10,7 @@ import type { AtRestService } from "../../security/encryption-at-rest/at-rest-se
 import type { AuditService } from "../../security/audit/audit-service.ts";
 import { AGREED_FIELDS } from "../../engine/commands/agreed-settings.ts";
 import type { EndingView } from "../../engine/commands/views/ending-view.ts";
-import type { CommandTable } from "../../engine/commands/table.ts";
+import type { CommandTable } from "../../engine/commands/registry/table.ts";
 import { ElementIndex } from "../../search/vector-set-index/element-index.ts";
 import { formatHostPort } from "../../config/host-port.ts";
 import type { NodeConfig } from "../../config/node-config.ts";
@@ -24,24 +24,24 @@ import { Readiness } from "../../cluster/replica/readiness.ts";
 import { DEFAULT_USER_NAME } from "../../security/authentication/protected-mode.ts";
 import { systemClock } from "../../server/redis/clock.ts";
 import { RespServer } from "../../server/redis/server.ts";
-import { placesProblem } from "./client-places.ts";
-import { clientTls } from "./client-tls.ts";
+import { placesProblem } from "./wiring/client-places.ts";
+import { clientTls } from "./wiring/client-tls.ts";
 import { CLOCK_NOTICE_INTERVAL_MS, ClockNotice } from "./clock-notice.ts";
 import { firstLevelRaised } from "./first-level.ts";
 import { beginSettings } from "./first-settings.ts";
-import { pauseAtDeparture } from "./departure-pause.ts";
-import { elementsGoBack, type Draining } from "./draining.ts";
-import type { ClusterLinks } from "./join-cluster.ts";
-import type { LiveReplicaView } from "./live-replica-view.ts";
-import { NodeAccess } from "./node-access.ts";
-import { attachAtRest } from "./node-at-rest.ts";
-import { CERTIFICATE_FIELDS, type NodeCertificates } from "./node-certificates.ts";
-import { createCheckup } from "./node-checkup.ts";
-import { createGossip } from "./node-gossip.ts";
-import { startHttp } from "./node-http.ts";
-import type { RunningReplica } from "./open-replica.ts";
-import type { Parts } from "./parts.ts";
-import type { StartProgress } from "./start-progress.ts";
+import { pauseAtDeparture } from "./shutdown/departure-pause.ts";
+import { elementsGoBack, type Draining } from "./shutdown/draining.ts";
+import type { ClusterLinks } from "./boot/join-cluster.ts";
+import type { LiveReplicaView } from "./wiring/live-replica-view.ts";
+import { NodeAccess } from "./wiring/node-access.ts";
+import { attachAtRest } from "./wiring/node-at-rest.ts";
+import { CERTIFICATE_FIELDS, type NodeCertificates } from "./wiring/node-certificates.ts";
+import { createCheckup } from "./wiring/node-checkup.ts";
+import { createGossip } from "./wiring/node-gossip.ts";
+import { startHttp } from "./wiring/node-http.ts";
+import type { RunningReplica } from "./boot/open-replica.ts";
+import type { Parts } from "./shutdown/parts.ts";
+import type { StartProgress } from "./boot/start-progress.ts";
 import { clientCommands, type namesForClients } from "./renamed-commands.ts";
 
 /** Both come to their end by themselves (draining.ts, server/redis/limits.ts); this is for when they do not. */
@@ -150,7 +150,7 @@ export async function serveNode(core: NodeCore, parts: Parts): Promise<ServedNod
   );
   view.access.onUsersChanged(() => server.reviewClients());
   pauseAtDeparture(running.replica, server.pause);
-  running.replica.hearKeys(server.keyNews);
+  running.replica.hearKeys(server.keyEvents);
   running.replica.countLookups(server.lookups);
   running.onKeysExpired((count) => {
     server.counters.expiredKeys += count;
@@ -160,7 +160,7 @@ export async function serveNode(core: NodeCore, parts: Parts): Promise<ServedNod
   });
   running.onDelay((cause, tookMs) => server.watch.delayed(cause, tookMs));
   followSettings(core, { server, access });
-  const answers: AnswerIndex = new AnswerIndex({ state: view, news: server.keyNews, logger });
+  const answers: AnswerIndex = new AnswerIndex({ state: view, news: server.keyEvents, logger });
   parts.add("index of answers", () => answers.close());
   parts.add("elements that go back", async () => {
     if (await elementsGoBack(running.replica)) return;

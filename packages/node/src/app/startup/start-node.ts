@@ -15,33 +15,33 @@ import { checkSyslogFiles } from "../../security/audit/create-audit-trail.ts";
 import { nodeStopped } from "../../security/audit/events.ts";
 import { systemCertificatePorts } from "../../platform/tls/system-files.ts";
 import { checkLiveness, LOG_WORKER_ANSWER_MS_MAX } from "../../server/http/liveness.ts";
-import { collectAtRest } from "../../platform/os/collect-at-rest.ts";
+import { collectWhenIdle } from "../../platform/os/idle-gc.ts";
 import { openFilesMax } from "../../platform/os/open-files.ts";
-import { AskedEnding } from "./asked-ending.ts";
-import { withinOpenFiles } from "./client-places.ts";
-import { Draining } from "./draining.ts";
-import { NodeEnding } from "./ending.ts";
-import { wasRestored } from "./genesis-file.ts";
-import { checkRecoveredFits } from "./settings-fit.ts";
-import { refuseHalfRecovered } from "./half-recovered.ts";
-import { loadIdentity, renewIdentity } from "./identity.ts";
+import { AskedEnding } from "./shutdown/asked-ending.ts";
+import { withinOpenFiles } from "./wiring/client-places.ts";
+import { Draining } from "./shutdown/draining.ts";
+import { NodeEnding } from "./shutdown/ending.ts";
+import { wasRestored } from "./identity/genesis-file.ts";
+import { checkRecoveredFits } from "./identity/settings-fit.ts";
+import { refuseHalfRecovered } from "./identity/half-recovered.ts";
+import { loadIdentity, renewIdentity } from "./identity/identity.ts";
 import { checkListening } from "./listen-check.ts";
-import { LiveReplicaView } from "./live-replica-view.ts";
+import { LiveReplicaView } from "./wiring/live-replica-view.ts";
 import { HeldRefusals } from "./held-refusals.ts";
-import { joinCluster, peerPolicy } from "./join-cluster.ts";
-import { startAudit } from "./node-audit.ts";
-import { NodeCertificates } from "./node-certificates.ts";
-import { answeringMeanwhile, waitingServer } from "./node-http.ts";
-import { runMembership } from "./node-membership.ts";
-import { startProbes } from "./node-probes.ts";
-import { prepareNodeAtRest } from "./node-at-rest.ts";
-import { openReplica, type RunningReplica } from "./open-replica.ts";
-import { Parts } from "./parts.ts";
+import { joinCluster, peerPolicy } from "./boot/join-cluster.ts";
+import { startAudit } from "./wiring/node-audit.ts";
+import { NodeCertificates } from "./wiring/node-certificates.ts";
+import { answeringMeanwhile, waitingServer } from "./wiring/node-http.ts";
+import { runMembership } from "./wiring/node-membership.ts";
+import { startProbes } from "./wiring/node-probes.ts";
+import { prepareNodeAtRest } from "./wiring/node-at-rest.ts";
+import { openReplica, type RunningReplica } from "./boot/open-replica.ts";
+import { Parts } from "./shutdown/parts.ts";
 import { namesForClients } from "./renamed-commands.ts";
-import { followReplay } from "./replay.ts";
+import { followReplay } from "./boot/replay.ts";
 import { serveNode } from "./serve-node.ts";
 import { announceServing } from "./serving-notice.ts";
-import { StartProgress } from "./start-progress.ts";
+import { StartProgress } from "./boot/start-progress.ts";
 
 /** How often it is looked at whether a cluster of one has applied its log. */
 const CATCH_UP_POLL_MS = 2;
@@ -245,7 +245,7 @@ async function assemble(starting: Starting, parts: Parts): Promise<NodeHandle> {
     parts,
   );
   if (starting.ownsProcess) {
-    const endCollecting = collectAtRest(
+    const endCollecting = collectWhenIdle(
       () => view.keyspace.usedBytes,
       (err) => logger.warn({ err }, "garbage is not collected at rest: memory goes back later"),
     );

@@ -10,7 +10,7 @@ export const ACQUAINTED_ANSWERS = 4;
 export const NEWCOMERS_PER_TURN = 4;
 /**
  * A member whose link was speaking is pinged out of turn when nothing came for so many heartbeats, as they are sent while nothing
- * happens. A leader is looked after sooner (cluster/replica/rest.ts).
+ * happens. A leader is looked after sooner (cluster/replica/idle-schedule.ts).
  */
 export const LINK_QUIET_HEARTBEATS = 2.5;
 /** A ping that is not answered is repeated after the usual time of an answer, and after this at the earliest. */

@@ -13,7 +13,7 @@ import { AddressBook } from "./address-book.ts";
 import { BlockedMembers } from "./blocked-members.ts";
 import { createProbeCounters, type ProbeCounters } from "./counters.ts";
 import { DatagramPort } from "./datagram-port.ts";
-import { KeyOffice } from "./key-office.ts";
+import { KeyRotation } from "./key-rotation.ts";
 import { KeyRing } from "./key-ring.ts";
 import { MEMBER_DATAGRAMS_PER_SECOND_MAX, TURN_MS } from "./limits.ts";
 import { LookTimes } from "./look-times.ts";
@@ -62,7 +62,7 @@ export class ProbeService implements LivenessView {
   readonly #session: string;
   readonly #port: DatagramPort;
   readonly #keys = new KeyRing();
-  readonly #office: KeyOffice;
+  readonly #rotation: KeyRotation;
   readonly #sealer: Sealer;
   readonly #opener: Opener;
   readonly #prober: Prober;
@@ -83,7 +83,7 @@ export class ProbeService implements LivenessView {
     this.#session = ports.randomBytes(SESSION_BYTES).toString("hex");
     this.#sealer = new Sealer(options.self, this.#session);
     this.#opener = new Opener(options.self, this.#keys, (id) => this.#contactOf(id));
-    this.#office = new KeyOffice(this.#keys, ports);
+    this.#rotation = new KeyRotation(this.#keys, ports);
     this.#addresses = new AddressBook((host) => ports.lookup(host));
     this.#blocked = new BlockedMembers(ports.logger);
     this.#port = new DatagramPort(options.host, options.port, {
@@ -164,9 +164,9 @@ export class ProbeService implements LivenessView {
     const [leader, term] = [replica.leader(), replica.term()];
     if (leader === this.#options.self) {
       const others = [...this.#names.keys()].filter((id) => id !== this.#options.self);
-      this.#office.lead(term, others, nowMs);
+      this.#rotation.lead(term, others, nowMs);
     } else {
-      this.#office.leave();
+      this.#rotation.leave();
       this.#keys.follow(leader, term, nowMs);
     }
     this.#blocked.look(this.#prober.members(), this.#blockedPorts, nowMs);

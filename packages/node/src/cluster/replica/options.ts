@@ -174,7 +174,7 @@ export interface ReplicaPorts {
 export interface ReplicaOptions {
   readonly nodeId: NodeId;
   readonly genesis: Genesis;
-  /** Higher at every start of this data directory (see incarnation in app/startup/identity.ts). */
+  /** Higher at every start of this data directory (see incarnation in app/startup/identity/identity.ts). */
   readonly incarnation: number;
   readonly limits: ReplicaLimits;
   /** What the disk held, already restored. */

@@ -18,7 +18,7 @@ import { LogRetention } from "./backlog/log-retention.ts";
 import { StoredEntries } from "./backlog/stored-entries.ts";
 import { CacheMemory } from "./cache-memory.ts";
 import { CopyCounts } from "./copy-counts.ts";
-import { DiskOffices } from "./disk/disk-offices.ts";
+import { DiskStepDowns } from "./disk/disk-step-downs.ts";
 import { DiskWatch, diskWatchOptions } from "./disk/disk-watch.ts";
 import { EntryWriter } from "./writes/entry-writer.ts";
 import { Handovers } from "./handovers.ts";
@@ -104,7 +104,7 @@ export class ReplicaParts {
   readonly stored: StoredEntries;
   // The disk.
   readonly disk: DiskWatch;
-  readonly offices: DiskOffices;
+  readonly stepDowns: DiskStepDowns;
   // The replicated state besides the keys.
   readonly access: UsersAccess;
   readonly members: ReplicatedMembers;
@@ -146,7 +146,7 @@ export class ReplicaParts {
     const isAlone = (): boolean => isAloneIn(this.machine.configuration, this.nodeId);
     this.disk = new DiskWatch(ports.log, diskWatchOptions(limits, monotonicMs));
     const { electionTimeoutMs } = limits;
-    this.offices = new DiskOffices(this.disk, { core: this.core, electionTimeoutMs, isAlone });
+    this.stepDowns = new DiskStepDowns(this.disk, { core: this.core, electionTimeoutMs, isAlone });
     this.proposals = new Proposals({
       nodeBytes: uuidBytes(options.nodeId),
       incarnation: options.incarnation,

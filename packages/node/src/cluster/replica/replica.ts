@@ -12,7 +12,7 @@
 import type { Message, NodeId, Role } from "@ferrite/raft";
 import type { KeyspaceApi, Shortage } from "@ferrite/storage";
 import type { LookupCounters, ReadRun } from "../../engine/commands/command.ts";
-import type { Consistency } from "../../engine/commands/consistency-levels.ts";
+import type { Consistency } from "../../engine/commands/arguments/consistency-levels.ts";
 import type { DiskAnswers } from "../../engine/commands/views/disk-facts.ts";
 import type { ElementSearchView } from "../../engine/commands/views/element-search-view.ts";
 import { APPLICATIONS_LEVEL } from "../../engine/feature-level.ts";
@@ -35,7 +35,7 @@ import type { LinearizableReads } from "./reads/reads.ts";
 import { InternalClient } from "./internal-client.ts";
 import { isMessageWord } from "./message-post.ts";
 import { ReplicaParts } from "./replica-parts.ts";
-import { leaderQuietMs, ticksUntilDue } from "./rest.ts";
+import { leaderQuietMs, ticksUntilDue } from "./idle-schedule.ts";
 import type { Rounds } from "./rounds.ts";
 import { RoundWork } from "./round-work.ts";
 import { LOADING } from "../../engine/commands/error-texts.ts";
@@ -284,7 +284,7 @@ export class Replica implements WritePath, TransportEvents {
     const nowMs = this.#ports.clock.checkedMs();
     this.service.tick(nowMs);
     this.#parts.clocks.tick();
-    this.#parts.offices.watch(nowMs, this.#ports.events);
+    this.#parts.stepDowns.watch(nowMs, this.#ports.events);
     this.#count(count);
     this.core.pushOverdueCommit();
     this.#proposals.tick(nowMs, this.service.writeRefusal());
@@ -300,7 +300,7 @@ export class Replica implements WritePath, TransportEvents {
     this.#parts.blockedReads.tick();
     this.eviction.tell();
     this.leadership.tick();
-    if (this.service.isDiskFull) this.#parts.offices.leaveFull(nowMs);
+    if (this.service.isDiskFull) this.#parts.stepDowns.leaveFull(nowMs);
     else if (this.core.role() === "leader") this.#lead(nowMs);
     this.#plan();
   }
@@ -311,7 +311,7 @@ export class Replica implements WritePath, TransportEvents {
   }
 
   #count(ticks: number): void {
-    if (!this.#parts.offices.mayTick()) return;
+    if (!this.#parts.stepDowns.mayTick()) return;
     for (let tick = 0; tick < ticks; tick++) {
       this.#leases.ticks();
       this.core.tick();
@@ -373,7 +373,7 @@ export class Replica implements WritePath, TransportEvents {
     this.service.shortage = shortage;
     this.#parts.disk.diskFull(shortage !== null);
     this.#ports.events.diskSpace(shortage);
-    if (shortage !== null) this.#parts.offices.leaveFull(this.#ports.clock.monotonicMs());
+    if (shortage !== null) this.#parts.stepDowns.leaveFull(this.#ports.clock.monotonicMs());
     this.#plan();
   }
 
@@ -390,7 +390,7 @@ export class Replica implements WritePath, TransportEvents {
   }
 
   #receiveMessage(from: NodeId, message: Message, senderTimeMs: number): void {
-    if (this.#parts.offices.isRefused(message)) return;
+    if (this.#parts.stepDowns.isRefused(message)) return;
     if (message.kind === "voteRequest") this.#parts.clocks.tell(from);
     this.core.step(message);
     if (from !== this.core.leader() || message.term !== this.core.term()) return;

@@ -3,7 +3,7 @@ import type { Argv } from "../../engine/resp/argv.ts";
 import type { Reply } from "../../engine/resp/reply.ts";
 import type { ReadCommand, ReadRun } from "../../engine/commands/command.ts";
 import type { Unblock } from "../../engine/commands/views/client-view.ts";
-import type { Consistency } from "../../engine/commands/consistency-levels.ts";
+import type { Consistency } from "../../engine/commands/arguments/consistency-levels.ts";
 import type { WriteClient } from "../../engine/state-machine/write-client.ts";
 
 /** For whom a read runs. */

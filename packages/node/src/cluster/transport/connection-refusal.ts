@@ -1,8 +1,8 @@
 /** Why a connection is refused before anything was said on it, or ended because its certificate is not good any more. */
 import type { X509Certificate } from "node:crypto";
 import { subjectOf } from "../../platform/tls/name-text.ts";
-import { REFUSAL_REASONS } from "./refusal.ts";
-import type { RefusalReason } from "./refusal.ts";
+import { REFUSAL_REASONS } from "./codec/refusal.ts";
+import type { RefusalReason } from "./codec/refusal.ts";
 
 /** Labels of metrics. Those of certificates, and what is wrong before there is a certificate. */
 const CONNECTION_REFUSAL_REASONS = [

@@ -1,6 +1,6 @@
 /** What the peer network counts, for metrics. Plain numbers that only grow; the reader makes rates of them. */
-import type { RefusalReason } from "./refusal.ts";
-import { REFUSAL_REASONS } from "./refusal.ts";
+import type { RefusalReason } from "./codec/refusal.ts";
+import { REFUSAL_REASONS } from "./codec/refusal.ts";
 
 export interface PeerCounters {
   bytesSent: number;

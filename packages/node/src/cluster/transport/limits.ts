@@ -1,6 +1,6 @@
 /** Every limit of the peer network, with its unit and its default. */
 import { PeerError } from "./errors.ts";
-import { PEER_FRAME_BYTES_MAX_DEFAULT, PEER_FRAME_BYTES_MAX_LEAST } from "./frame.ts";
+import { PEER_FRAME_BYTES_MAX_DEFAULT, PEER_FRAME_BYTES_MAX_LEAST } from "./codec/frame.ts";
 
 export interface PeerLimits {
   /** Largest frame, sent or received, before it is cut (peer-frame-bytes-max). */

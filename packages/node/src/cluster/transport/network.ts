@@ -23,13 +23,13 @@ import type { PeerRefusalReason } from "./connection-refusal.ts";
 import { createPeerCounters } from "./counters.ts";
 import type { PeerCounters } from "./counters.ts";
 import { PeerError } from "./errors.ts";
-import { Formation } from "./formation.ts";
-import { GROUP_ID } from "./frame.ts";
-import { clusterTokenHash } from "./genesis.ts";
-import type { Hello, HintedMember } from "./hello.ts";
-import { Introductions } from "./introductions.ts";
-import type { LinkServices, PeerLink } from "./link.ts";
-import { MemberTable } from "./member-table.ts";
+import { Formation } from "./bootstrap/formation.ts";
+import { GROUP_ID } from "./codec/frame.ts";
+import { clusterTokenHash } from "./bootstrap/genesis.ts";
+import type { Hello, HintedMember } from "./codec/hello.ts";
+import { Introductions } from "./bootstrap/introductions.ts";
+import type { LinkServices, PeerLink } from "./link/link.ts";
+import { DialTargets } from "./dialing/dial-targets.ts";
 import type {
   GossipIntroduction,
   GossipIntroductions,
@@ -38,8 +38,8 @@ import type {
 import type { Genesis, Member } from "../../engine/membership/member.ts";
 import { checkPeerNetworkOptions, needsOthers } from "./options.ts";
 import type { PeerNetworkOptions } from "./options.ts";
-import { PeerGate } from "./peer-gate.ts";
-import { PeerLinks } from "./peer-links.ts";
+import { PeerGate } from "./handshake/peer-gate.ts";
+import { PeerLinks } from "./peers/peer-links.ts";
 import { systemPeerClock } from "./ports.ts";
 import type { PeerPorts } from "./ports.ts";
 
@@ -50,7 +50,7 @@ export class PeerNetwork implements Transport, MemberLinks, GossipIntroductions,
   readonly #services: LinkServices & { random(): number };
   readonly #tokenHash: string;
   readonly #formation: Formation;
-  readonly #table: MemberTable;
+  readonly #table: DialTargets;
   readonly #introductions: Introductions;
   #ownIntroduction: GossipIntroduction | null = null;
   readonly #joinListeners: ((request: JoinRequest) => void)[] = [];
@@ -91,7 +91,7 @@ export class PeerNetwork implements Transport, MemberLinks, GossipIntroductions,
       logicalNowMs: () => options.logicalNowMs(),
     };
     this.#tokenHash = clusterTokenHash(options.clusterToken);
-    this.#table = new MemberTable(
+    this.#table = new DialTargets(
       options.identity,
       options.peers,
       options.discovery?.founders ?? [],

@@ -3,7 +3,7 @@ import { parseHostPort } from "../../config/host-port.ts";
 import type { HostPort } from "../../config/host-port.ts";
 import type { LiveCredentials } from "../../platform/tls/live-credentials.ts";
 import { PeerError } from "./errors.ts";
-import { MEMBERS_MAX } from "./hello.ts";
+import { MEMBERS_MAX } from "./codec/hello.ts";
 import { checkPeerLimits } from "./limits.ts";
 import type { PeerLimits } from "./limits.ts";
 import type { Genesis, NodeIdentity } from "../../engine/membership/member.ts";

@@ -3,7 +3,7 @@ import {
   CONSISTENCY_LEVELS,
   READ_BOUND_MS_MAX,
   READ_BOUND_MS_MIN,
-} from "../../engine/commands/consistency-levels.ts";
+} from "../../engine/commands/arguments/consistency-levels.ts";
 import { bytes, choice, integer, yesNo } from "../kinds/value-kinds.ts";
 import type { SettingValues } from "../setting-values.ts";
 import type { Setting } from "./setting.ts";

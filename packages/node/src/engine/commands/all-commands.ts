@@ -32,8 +32,8 @@ import { tDigestCommands } from "./t-digest/index.ts";
 import { topKCommands } from "./top-k/index.ts";
 import { transactionCommands } from "./transactions/index.ts";
 import { vectorSetCommands } from "./vector-set/index.ts";
-import { inOneShape } from "./one-shape.ts";
-import { CommandTable } from "./table.ts";
+import { inOneShape } from "./registry/one-shape.ts";
+import { CommandTable } from "./registry/table.ts";
 
 const FAMILIES: readonly (readonly CommandSpec[])[] = [
   aclCommands,

@@ -1,10 +1,10 @@
 /** What HSCAN, SSCAN and ZSCAN do: some elements of a collection at each call, with SCAN's cursors and options. */
 import { ValueType, type EntryRef } from "@ferrite/storage";
-import { ByteStrings } from "./byte-strings.ts";
+import { ByteStrings } from "./algorithms/byte-strings.ts";
 import type { KeyContext } from "./command.ts";
 import { matchesWithEffort } from "./effort.ts";
 import { findOfTypeToRead, OTHER_TYPE } from "./lookup.ts";
-import { INVALID_CURSOR, parseCursor, parseScanOptions } from "./scan-options.ts";
+import { INVALID_CURSOR, parseCursor, parseScanOptions } from "./arguments/scan-options.ts";
 
 export interface ScannedRange {
   /** The hash from which to go on, 0 at the beginning. */

@@ -176,7 +176,7 @@ export interface CommandFacts {
   /** [version, what changed] */
   readonly history?: readonly (readonly [string, string])[];
   readonly tips?: readonly string[];
-  /** The feature level of the cluster from which on it may run (engine/feature-level.ts); absent: see server/redis/command-level.ts. */
+  /** The feature level of the cluster from which on it may run (engine/feature-level.ts); absent: see server/redis/client/command-level.ts. */
   readonly needsLevel?: number;
   /** Members that do not know `needsLevel` know its name all the same, and that scripts may not call it. */
   readonly wasNotForScripts?: true;
@@ -347,7 +347,7 @@ export interface WriteCommand extends CommandFacts {
   run(context: WriteContext): void;
   readonly waits?: WaitingWrite;
   /**
-   * It can add far more than its request is long (server/redis/write-growth.ts): as much as the keys hold that it reads, any amount, that where
+   * It can add far more than its request is long (server/redis/dispatch/write-growth.ts): as much as the keys hold that it reads, any amount, that where
    * the key of argument 1 is new, as much as the connection's last scripts did, or what it takes for the key of argument 1 to have about this
    * length, which is NaN for a wrong request.
    */

@@ -1,7 +1,7 @@
 /** Elements of a collection by chance, each known by its rank: HRANDFIELD, SRANDMEMBER and their kin. */
 import type { KeyContext } from "./command.ts";
 import { NOT_AN_INTEGER } from "./error-texts.ts";
-import { INT64_MIN, parseInteger } from "./integer.ts";
+import { INT64_MIN, parseInteger } from "./arguments/integer.ts";
 
 /** As often as this elements may be drawn that can repeat: there is no other end to such an answer. */
 export const REPEATED_DRAWS_MAX = 1_048_576;

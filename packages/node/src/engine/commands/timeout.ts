@@ -1,7 +1,7 @@
 /** How long clients say that they will wait. Redis takes 0 for ever. */
 import type { Argv } from "../resp/argv.ts";
-import { parseDouble } from "./double.ts";
-import { parseInteger } from "./integer.ts";
+import { parseDouble } from "./arguments/double.ts";
+import { parseInteger } from "./arguments/integer.ts";
 import { readExtended } from "./string/extended-float-text.ts";
 
 const NEGATIVE = "ERR timeout is negative";

@@ -3,7 +3,7 @@
  * runs because a watched key has changed. What decides is the same on every node: when keys changed last, and whether they are there.
  */
 import type { Keyspace } from "@ferrite/storage";
-import { selectedDatabase } from "../commands/database.ts";
+import { selectedDatabase } from "../commands/arguments/database.ts";
 import { lateDenialText } from "../commands/denial.ts";
 import type { Argv } from "../resp/argv.ts";
 import type { ApplyContext } from "./apply-context.ts";

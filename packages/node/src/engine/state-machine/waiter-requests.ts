@@ -2,7 +2,7 @@
  * The requests of those who wait, read. A waiter may be looked at for each of its keys, so one with many is read once and kept: reading it
  * for each would take the square of their number.
  */
-import { NameMap } from "../commands/name-map.ts";
+import { NameMap } from "../commands/registry/name-map.ts";
 import { Argv } from "../resp/argv.ts";
 import { readCommandRecord } from "./command-record.ts";
 import type { Waiter } from "./waiter.ts";

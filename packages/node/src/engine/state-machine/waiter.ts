@@ -1,5 +1,5 @@
 import { DATABASES } from "@ferrite/storage";
-import { nameIn } from "../commands/database.ts";
+import { nameIn } from "../commands/arguments/database.ts";
 import type { WaitingPlace } from "../commands/waiting-line.ts";
 import { Argv } from "../resp/argv.ts";
 import { readCommandRecord } from "./command-record.ts";

@@ -4,7 +4,7 @@
  *
  *   name of a key ──▶ queue (lists, sorted sets, a group of a stream) ──▶ waiters, the first first
  */
-import { NameMap } from "../commands/name-map.ts";
+import { NameMap } from "../commands/registry/name-map.ts";
 import { ReleasingMap } from "./releasing-map.ts";
 import { WaiterRequests } from "./waiter-requests.ts";
 import {

@@ -7,10 +7,10 @@
  * So a node that is gone gets nothing, and no element is given twice. Who stands behind one that is not served yet waits for him: a
  * claim that comes before its turn stands for CLAIM_STANDS_MS.
  */
-import { NameSet } from "../commands/name-map.ts";
+import { NameSet } from "../commands/registry/name-map.ts";
 import { ValueType, type Keyspace } from "@ferrite/storage";
 import type { WaitingWrite, WriteCommand } from "../commands/command.ts";
-import { databaseOfName, nameIn } from "../commands/database.ts";
+import { databaseOfName, nameIn } from "../commands/arguments/database.ts";
 import {
   isGroupQueue,
   LIST_QUEUE,

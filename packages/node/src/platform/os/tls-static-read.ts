@@ -1,5 +1,5 @@
 /**
- * Reading TLS connections into a buffer that is used again, as server/redis/static-read.ts does for plain ones: what OpenSSL has
+ * Reading TLS connections into a buffer that is used again, as server/redis/sockets/static-read.ts does for plain ones: what OpenSSL has
  * decrypted is copied there, without a buffer and a stream chunk of its own for each read.
  *
  * For a socket that connects this is the option `onread`; a TLS socket around an accepted connection ignores that option.

@@ -8,7 +8,7 @@ import type { AlternativeName } from "./san-pattern.ts";
 
 /**
  * `known`: the certificate names the member. `bound`: it has the one name `san` that a pattern allows, which does not say
- * whose it is; the name is to be bound to the member (cluster/transport/identity-bindings.ts). `none`: it is not the member's.
+ * whose it is; the name is to be bound to the member (cluster/transport/handshake/identity-bindings.ts). `none`: it is not the member's.
  */
 export type MemberIdentity =
   | { readonly kind: "known" }

@@ -60,7 +60,7 @@ const SYSLOG_SETTINGS: SettingNames = {
   authorities: "audit-syslog-ca-cert-file",
 };
 
-/** The settings that a use has by its own name. Peers may have theirs from `tls-*`: see app/startup/node-certificates.ts. */
+/** The settings that a use has by its own name. Peers may have theirs from `tls-*`: see app/startup/wiring/node-certificates.ts. */
 export const SETTING_NAMES: Readonly<Record<CredentialUse, SettingNames>> = {
   clients: CLIENT_SETTINGS,
   peers: PEER_SETTINGS,

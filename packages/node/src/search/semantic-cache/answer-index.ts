@@ -21,7 +21,7 @@ import type {
   PlaceFacts,
   PlaceMember,
 } from "./answers-view.ts";
-import { KeyFollower, type KeyNews } from "./key-follower.ts";
+import { KeyFollower, type KeyEvents } from "./key-follower.ts";
 import { DEFAULT_ANSWER_LIMITS, type AnswerLimits } from "./limits.ts";
 import { NearestOthers } from "./nearest-others.ts";
 import { plainQuestion, plainQuestionIn } from "./question.ts";
@@ -36,7 +36,7 @@ const READING_SHARE = 1 / 4;
 
 export interface AnswerIndexOptions {
   readonly state: StoredState;
-  readonly news: KeyNews;
+  readonly news: KeyEvents;
   readonly logger: ServerLogger;
   readonly limits?: Partial<AnswerLimits>;
   /** Makes the thread; tests give other ones. */

@@ -15,13 +15,13 @@ import { WaitingKeys } from "./waiting-keys.ts";
 export type KeyListener = Omit<KeyHearer, "listens">;
 
 /** Tells of keys that change. While nobody listens, a write costs nothing more. */
-export interface KeyNews {
+export interface KeyEvents {
   listen(listener: KeyListener): void;
   leave(listener: KeyListener): void;
 }
 
 export interface FollowerPorts {
-  readonly news: KeyNews;
+  readonly news: KeyEvents;
   readonly stored: StoredAnswers;
   readonly limits: AnswerLimits;
   readonly loop: EventLoop;

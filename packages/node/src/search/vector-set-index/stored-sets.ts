@@ -1,6 +1,6 @@
 /** Vector sets as the keyspace has them now. */
 import { ValueType, type KeyspaceApi, type VectorSets } from "@ferrite/storage";
-import { withDatabase } from "../../engine/commands/database.ts";
+import { withDatabase } from "../../engine/commands/arguments/database.ts";
 
 export interface StoredState {
   /** Of the state that serves now. */

@@ -133,7 +133,7 @@ export class KeptTrail implements AuditService {
       this.#parts.logger.error({ problem: recovered.problem }, "the audit trail was begun anew");
     }
     for (const event of this.#early.splice(0)) this.record(event);
-    this.#keepHouse();
+    this.#runMaintenance();
   }
 
   attachAnchors(anchors: AuditAnchors, isCaughtUp: () => boolean): void {
@@ -289,7 +289,7 @@ export class KeptTrail implements AuditService {
     return stuck === undefined ? null : `the audit sink ${stuck.name} does not keep up`;
   }
 
-  #keepHouse(): void {
+  #runMaintenance(): void {
     const delayMs = msToSharedWake(HOUSEKEEPING_INTERVAL_MS, this.#parts.clock.monotonicMs());
     this.#cancelHousekeeping = this.#parts.clock.after(delayMs, () => {
       const nowMs = this.#parts.clock.monotonicMs();
@@ -304,7 +304,7 @@ export class KeptTrail implements AuditService {
         void this.#files.sync();
       }
       this.#anchoring.tick(nowMs);
-      this.#keepHouse();
+      this.#runMaintenance();
     });
   }
 

@@ -9,7 +9,7 @@ import { KeyAccess, Verdict } from "@ferrite/acl";
 import type { AccessRequest, User, UserTable } from "@ferrite/acl";
 import type { AuditTrail } from "../audit/audit-trail.ts";
 import { commandDenied } from "../audit/events.ts";
-import type { NumberedCatalogue } from "../../engine/commands/catalogue.ts";
+import type { NumberedCatalogue } from "../../engine/commands/registry/catalogue.ts";
 import type { CommandSpec } from "../../engine/commands/command.ts";
 import type { AccessState } from "../../engine/commands/views/access-state.ts";
 import type { Argv } from "../../engine/resp/argv.ts";

@@ -4,10 +4,10 @@ import type { NewCommandsPolicy, User, UserTable } from "@ferrite/acl";
 import type { AuditTrail } from "../audit/audit-trail.ts";
 import { auditInfo } from "../audit/audit-info.ts";
 import { settingChanged } from "../audit/events.ts";
-import { acceptsCount } from "../../engine/commands/arity.ts";
-import { asCString } from "../../engine/commands/refusal.ts";
-import type { NumberedCatalogue } from "../../engine/commands/catalogue.ts";
-import type { CommandTable } from "../../engine/commands/table.ts";
+import { acceptsCount } from "../../engine/commands/registry/arity.ts";
+import { asCString } from "../../engine/commands/registry/refusal.ts";
+import type { NumberedCatalogue } from "../../engine/commands/registry/catalogue.ts";
+import type { CommandTable } from "../../engine/commands/registry/table.ts";
 import type {
   AccessState,
   UsersOutcome,

@@ -1,6 +1,6 @@
 /** Which commands are in the audit trail whenever they run: those that Redis calls dangerous or for administrators. */
 import type { RunnableCommand } from "../../engine/commands/command.ts";
-import type { CommandTable } from "../../engine/commands/table.ts";
+import type { CommandTable } from "../../engine/commands/registry/table.ts";
 
 /** They have events of their own that say more, or are asked every few seconds by monitoring. */
 const NOT_BY_CATEGORY: ReadonlySet<string> = new Set([

@@ -1,9 +1,9 @@
 /** Puts access control together from its parts: for a node, and for tests of a server without one. */
 import type { UserTable } from "@ferrite/acl";
 import type { AuditTrail } from "../audit/audit-trail.ts";
-import type { NumberedCatalogue } from "../../engine/commands/catalogue.ts";
+import type { NumberedCatalogue } from "../../engine/commands/registry/catalogue.ts";
 import { clientLine } from "../../engine/commands/connection/client-line.ts";
-import type { CommandTable } from "../../engine/commands/table.ts";
+import type { CommandTable } from "../../engine/commands/registry/table.ts";
 import type { AccessState } from "../../engine/commands/views/access-state.ts";
 import type { Authenticator } from "../authentication/authenticator.ts";
 import type { PasswordHasher } from "../authentication/password-hasher.ts";

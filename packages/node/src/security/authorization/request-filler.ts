@@ -5,9 +5,9 @@
  */
 import { KeyAccess } from "@ferrite/acl";
 import type { AccessRequest } from "@ferrite/acl";
-import type { NumberedCatalogue } from "../../engine/commands/catalogue.ts";
+import type { NumberedCatalogue } from "../../engine/commands/registry/catalogue.ts";
 import type { CommandSpec, KeyFlag, KeySpec } from "../../engine/commands/command.ts";
-import { extractKeys } from "../../engine/commands/key-extraction.ts";
+import { extractKeys } from "../../engine/commands/registry/key-extraction.ts";
 import type { Argv } from "../../engine/resp/argv.ts";
 
 /** Keys at fixed places: from `first` to `last` (negative: from the end), every `step`-th. */

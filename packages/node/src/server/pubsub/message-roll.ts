@@ -6,7 +6,7 @@
  *
  * What was written does not change any more; a chunk is left to the collector when nobody has a range of it.
  */
-import { decimalLength, writeDecimal } from "../../engine/commands/integer.ts";
+import { decimalLength, writeDecimal } from "../../engine/commands/arguments/integer.ts";
 
 const CHUNK_BYTES: number = 64 * 1024;
 /** Type byte, digits of a length, line end. */

@@ -213,7 +213,7 @@ export class PubSub implements PubSubView, MessageReceiver {
   }
 
   /** To be called a few times a second: nobody is waited for without end. */
-  keepHouse(): void {
+  runMaintenance(): void {
     this.#questions.giveUpLate();
     this.#inbox.releaseLate();
   }

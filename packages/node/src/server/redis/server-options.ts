@@ -6,7 +6,7 @@ import type { AuditTrail } from "../../security/audit/audit-trail.ts";
 import type { CertificatesView } from "../../engine/commands/views/certificates-view.ts";
 import type { EndingView } from "../../engine/commands/views/ending-view.ts";
 import type { CheckupView } from "../../engine/commands/views/checkup-view.ts";
-import type { CommandTable } from "../../engine/commands/table.ts";
+import type { CommandTable } from "../../engine/commands/registry/table.ts";
 import type { ElementIndex } from "../../search/vector-set-index/element-index.ts";
 import type { NodeConfig } from "../../config/node-config.ts";
 import type { ReplicaView } from "../../engine/commands/views/replica-view.ts";
@@ -18,7 +18,7 @@ import type { ProcessFacts } from "../../engine/commands/views/server-view.ts";
 import type { SettingsView } from "../../engine/commands/views/settings-view.ts";
 import type { ConnectionLimits } from "./limits.ts";
 import type { ServerLogger } from "../../platform/logging/server-logger.ts";
-import type { TlsServiceOptions } from "./tls-service.ts";
+import type { TlsServiceOptions } from "./listeners/tls-service.ts";
 
 export interface RespServerOptions {
   readonly config: NodeConfig;

@@ -13,7 +13,7 @@ import type { RunnableCommand } from "../../engine/commands/command.ts";
 import type { CertificatesView } from "../../engine/commands/views/certificates-view.ts";
 import { NEVER_ENDING, type EndingView } from "../../engine/commands/views/ending-view.ts";
 import { CHECKUP_OFF, type CheckupView } from "../../engine/commands/views/checkup-view.ts";
-import type { CommandTable } from "../../engine/commands/table.ts";
+import type { CommandTable } from "../../engine/commands/registry/table.ts";
 import type { ElementIndex } from "../../search/vector-set-index/element-index.ts";
 import type { NodeConfig } from "../../config/node-config.ts";
 import type { ReplicaView } from "../../engine/commands/views/replica-view.ts";
@@ -28,13 +28,13 @@ import { DEFAULT_LIMITS } from "../../engine/resp/limits.ts";
 import type { DecoderLimits } from "../../engine/resp/limits.ts";
 import type { ServerClock } from "./clock.ts";
 import type { ClientEnds } from "../../security/authentication/client-ends.ts";
-import { CutOffClients } from "./cut-off-clients.ts";
-import { Doorkeeper } from "./doorkeeper.ts";
-import type { ByteStream } from "./byte-stream.ts";
-import type { ConnectionHost } from "./connection-host.ts";
-import type { Consistency } from "../../engine/commands/consistency-levels.ts";
-import { ConnectedClients, type PartingLimits } from "./connected-clients.ts";
-import type { Connection } from "./connection.ts";
+import { CutOffClients } from "./connection/cut-off-clients.ts";
+import { AdmissionControl } from "./client/admission-control.ts";
+import type { ByteStream } from "./sockets/byte-stream.ts";
+import type { ConnectionHost } from "./client/connection-host.ts";
+import type { Consistency } from "../../engine/commands/arguments/consistency-levels.ts";
+import { ConnectedClients, type PartingLimits } from "./connection/connected-clients.ts";
+import type { Connection } from "./connection/connection.ts";
 import type { ClientView } from "../../engine/commands/views/client-view.ts";
 import type {
   ProcessFacts,
@@ -43,29 +43,29 @@ import type {
 } from "../../engine/commands/views/server-view.ts";
 import type { LatencyView, SlowLogView } from "../../engine/commands/views/watching-view.ts";
 import type { SettingsView } from "../../engine/commands/views/settings-view.ts";
-import { Entrance, type Manner } from "./entrance.ts";
-import { FlushRound } from "./flush-round.ts";
-import type { ToldClient } from "./telling-order.ts";
-import { KeyNews } from "./key-news.ts";
-import { KeyspaceLookups } from "./keyspace-lookups.ts";
-import { listeningOf } from "./listening.ts";
-import { LevelGate } from "./level-gate.ts";
+import { Acceptor, type Manner } from "./listeners/acceptor.ts";
+import { FlushRound } from "./output/flush-round.ts";
+import type { ToldClient } from "./output/invalidation-order.ts";
+import { KeyEvents } from "./key-events.ts";
+import { KeyspaceLookups } from "./monitoring/keyspace-lookups.ts";
+import { listeningOf } from "./client/listening.ts";
+import { LevelGate } from "./client/level-gate.ts";
 import { DEFAULT_CONNECTION_LIMITS } from "./limits.ts";
 import type { ConnectionLimits } from "./limits.ts";
-import type { ListenAddress } from "./listener.ts";
+import type { ListenAddress } from "./listeners/listener.ts";
 import { TurnQueue } from "../../platform/os/turn-queue.ts";
 import { LogLimiter } from "../../platform/logging/log-limiter.ts";
 import type { ServerLogger } from "../../platform/logging/server-logger.ts";
-import { currentProcessFacts } from "./process-facts.ts";
-import { newCounters, Statistics } from "./statistics.ts";
+import { currentProcessFacts } from "./monitoring/process-facts.ts";
+import { newCounters, Statistics } from "./monitoring/statistics.ts";
 import { WatchedKeys } from "./transactions/watched-keys.ts";
-import { ClientPause } from "./watching/client-pause.ts";
-import { CommandWatch } from "./watching/command-watch.ts";
-import { TlsStatistics } from "./tls-statistics.ts";
+import { ClientPause } from "./monitoring/client-pause.ts";
+import { CommandWatch } from "./monitoring/command-watch.ts";
+import { TlsStatistics } from "./tls/tls-statistics.ts";
 import type { Tracking } from "../tracking/tracking.ts";
 import { FERRITE_VERSION } from "../../engine/commands/ferrite-version.ts";
-import type { FlushedClient } from "./flush-round.ts";
-import { ClientTurns } from "./client-turns.ts";
+import type { FlushedClient } from "./output/flush-round.ts";
+import { ClientTurns } from "./client/client-turns.ts";
 import { QueuedWork } from "./queued-work.ts";
 import type { RespServerOptions } from "./server-options.ts";
 
@@ -95,7 +95,7 @@ export class RespServer implements ServerView, ConnectionHost {
   readonly writePath: WritePath;
   readonly elements: ElementIndex | null;
   readonly guard: AccessControl;
-  readonly doorkeeper: Doorkeeper;
+  readonly admissionControl: AdmissionControl;
   readonly access: AccessView;
   readonly audit: AuditTrail;
   readonly certificates: CertificatesView;
@@ -103,7 +103,7 @@ export class RespServer implements ServerView, ConnectionHost {
   readonly checkup: CheckupView;
   readonly ending: EndingView;
   readonly levels: LevelGate;
-  readonly keyNews: KeyNews = new KeyNews();
+  readonly keyEvents: KeyEvents = new KeyEvents();
   readonly pubsub: PubSub;
   readonly keyspaceEvents: KeyspaceEvents;
   readonly lookups: KeyspaceLookups;
@@ -119,7 +119,7 @@ export class RespServer implements ServerView, ConnectionHost {
 
   readonly #clients: ConnectedClients;
   readonly #cutOffClients: CutOffClients;
-  readonly #entrance: Entrance;
+  readonly #acceptor: Acceptor;
   readonly #flushRound: FlushRound;
   readonly #readiness: Pick<Readiness, "refusal">;
   readonly #randomBytes: (count: number) => Buffer;
@@ -142,7 +142,7 @@ export class RespServer implements ServerView, ConnectionHost {
     this.checkup = options.checkup ?? CHECKUP_OFF;
     this.ending = options.ending ?? NEVER_ENDING;
     this.audited = auditedCommands(options.table);
-    this.doorkeeper = new Doorkeeper({
+    this.admissionControl = new AdmissionControl({
       guests: () => this.#clients.byId,
       config: () => this.#config,
       users: () => this.guard.users(),
@@ -152,7 +152,7 @@ export class RespServer implements ServerView, ConnectionHost {
       nowMs: () => this.clock.nowMs(),
     });
     this.replica = options.replica;
-    this.watchedKeys = new WatchedKeys(this.keyNews, this.replica);
+    this.watchedKeys = new WatchedKeys(this.keyEvents, this.replica);
     this.levels = new LevelGate(() => this.replica.membership.featureLevel());
     this.#readiness = options.readiness;
     this.settings = options.settings;
@@ -211,7 +211,7 @@ export class RespServer implements ServerView, ConnectionHost {
       invalidateCaches: () => this.tracking.allChanged(),
       closeConnections: () => this.#clients.sendElsewhere(),
     });
-    this.#entrance = new Entrance({
+    this.#acceptor = new Acceptor({
       host: this,
       clients: this.#clients,
       tls: options.tls,
@@ -224,21 +224,21 @@ export class RespServer implements ServerView, ConnectionHost {
 
   /** Begins to listen. Where plain clients come in, or a ServerError that names what is in the way. */
   async start(): Promise<readonly ListenAddress[]> {
-    const addresses = await this.#entrance.open(this.#config);
+    const addresses = await this.#acceptor.open(this.#config);
     // As Redis says it: with no plain port the one for TLS.
     this.#tcpPort = [...addresses, ...this.tlsAddresses].at(0)?.port ?? 0;
-    this.#endHousekeeping = everyInterval(HOUSEKEEPING_INTERVAL_MS, () => this.keepHouse());
+    this.#endHousekeeping = everyInterval(HOUSEKEEPING_INTERVAL_MS, () => this.runMaintenance());
     return addresses;
   }
 
   /** Where TLS is spoken; empty where it is not. */
   get tlsAddresses(): readonly ListenAddress[] {
-    return this.#entrance.tlsAddresses;
+    return this.#acceptor.tlsAddresses;
   }
 
   /** Stops accepting, answers what clients have asked for, closes them. */
   async stop(limits: PartingLimits = this.limits): Promise<void> {
-    await this.#entrance.close();
+    await this.#acceptor.close();
     this.#endHousekeeping();
     await this.#clients.end(limits);
   }
@@ -251,29 +251,29 @@ export class RespServer implements ServerView, ConnectionHost {
     this.keyspaceEvents.classes = config.notifyKeyspaceEvents;
     if (changed.has("protectedMode")) this.reviewClients();
     if (changed.has("trackingKeysMax")) this.tracking.keepWithinLimit();
-    this.#entrance.applyConfig(changed);
+    this.#acceptor.applyConfig(changed);
   }
 
   // ---- clients --------------------------------------------------------------------------------------------------
 
-  /** See Entrance.admit. */
+  /** See Acceptor.admit. */
   admit(stream: ByteStream, ends: ClientEnds, manner?: Manner): Connection | null {
-    return this.#entrance.admit(stream, ends, manner);
+    return this.#acceptor.admit(stream, ends, manner);
   }
 
-  /** See Entrance.attach. */
+  /** See Acceptor.attach. */
   attach(stream: ByteStream, ends: ClientEnds): Connection {
-    return this.#entrance.attach(stream, ends);
+    return this.#acceptor.attach(stream, ends);
   }
 
   /** Whether plain connections are read into the static buffer. */
   get usesStaticReads(): boolean {
-    return this.#entrance.usesStaticReads;
+    return this.#acceptor.usesStaticReads;
   }
 
   /** Whether connections over TLS are. */
   get usesStaticTlsReads(): boolean {
-    return this.#entrance.usesStaticTlsReads;
+    return this.#acceptor.usesStaticTlsReads;
   }
 
   removed(connection: ClientView): void {
@@ -297,14 +297,14 @@ export class RespServer implements ServerView, ConnectionHost {
     this.logger.warn(fields, "a client began a TLS handshake on the port without TLS");
   }
 
-  /** See Doorkeeper.checking. */
+  /** See AdmissionControl.checking. */
   checkingLogin(client: ClientView, begins: boolean): void {
-    this.doorkeeper.checking(client.id, begins);
+    this.admissionControl.checking(client.id, begins);
   }
 
   /** Connections that have to log in and have not. */
   get strangerCount(): number {
-    return this.doorkeeper.strangers;
+    return this.admissionControl.strangers;
   }
 
   /** See ConnectedClients.review: to be called when the users have changed. */
@@ -342,14 +342,14 @@ export class RespServer implements ServerView, ConnectionHost {
   }
 
   /** Looks at clients that are idle, or take too long to log in or to go. `start` has it done every 250 ms. */
-  keepHouse(): void {
+  runMaintenance(): void {
     this.statistics.sample(this.clock.nowMs());
     // Measured now and then, so that the peak is known.
     this.process.usedBytes();
     this.#clients.closeOverdue();
     this.#cutOffClients.look();
-    this.pubsub.keepHouse();
-    this.#entrance.keepHouse();
+    this.pubsub.runMaintenance();
+    this.#acceptor.runMaintenance();
   }
 
   // ---- views ----------------------------------------------------------------------------------------------------
@@ -391,7 +391,7 @@ export class RespServer implements ServerView, ConnectionHost {
   }
 
   get reservedClientCount(): number {
-    return this.doorkeeper.onReservedPlaces;
+    return this.admissionControl.onReservedPlaces;
   }
 
   clients(): Iterable<ClientView> {

@@ -1,5 +1,5 @@
 /** Clients that are told of all keys that begin in some way (BCAST), and which of those have changed since they were last told. */
-import { NameMap } from "../../engine/commands/name-map.ts";
+import { NameMap } from "../../engine/commands/registry/name-map.ts";
 import type { ClientView } from "../../engine/commands/views/client-view.ts";
 import { Invalidation } from "./invalidation.ts";
 

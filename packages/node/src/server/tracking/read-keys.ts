@@ -1,5 +1,5 @@
 /** Which clients may have which keys in their caches, by the clients' ids: those of clients that are gone stay until the key changes. */
-import { NameMap } from "../../engine/commands/name-map.ts";
+import { NameMap } from "../../engine/commands/registry/name-map.ts";
 import { OldestEntries } from "../../platform/os/oldest-entries.ts";
 
 const NOBODY: ReadonlySet<number> = new Set();

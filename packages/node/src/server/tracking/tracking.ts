@@ -2,11 +2,11 @@
  * Clients that cache what they read (CLIENT TRACKING). A read is remembered in the same step in which it is answered, and a change
  * is told in the step that applies it: what a client has heard of is never older than what it, or anybody, reads here.
  */
-import { NameMap, NameSet } from "../../engine/commands/name-map.ts";
+import { NameMap, NameSet } from "../../engine/commands/registry/name-map.ts";
 import type { CommandSpec, RunnableCommand } from "../../engine/commands/command.ts";
-import { nameIn } from "../../engine/commands/database.ts";
+import { nameIn } from "../../engine/commands/arguments/database.ts";
 import type { KeyEvent } from "../../engine/commands/key-event.ts";
-import { extractKeys } from "../../engine/commands/key-extraction.ts";
+import { extractKeys } from "../../engine/commands/registry/key-extraction.ts";
 import type { ClientView } from "../../engine/commands/views/client-view.ts";
 import type { ClientTracking, TrackingMode } from "../../engine/commands/views/client-tracking.ts";
 import type { TrackingView } from "../../engine/commands/views/tracking-view.ts";

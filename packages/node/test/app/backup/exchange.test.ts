@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { NodeFileSystem } from "@ferrite/storage";
 import { expect, it, onTestFinished } from "vitest";
 import { finishExchange } from "../../../src/app/backup/exchange.ts";
-import { isHalfRecovered } from "../../../src/app/startup/half-recovered.ts";
+import { isHalfRecovered } from "../../../src/app/startup/identity/half-recovered.ts";
 
 const PARTS = ["genesis.json", "identity.json", "log", "snapshots", "votes"];
 /** Each part goes aside and comes in, and `repair` goes aside. */

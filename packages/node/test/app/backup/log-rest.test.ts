@@ -5,7 +5,7 @@ import { entriesBefore, restOfLog } from "../../../src/app/backup/log-rest.ts";
 import { findSlowCommand } from "../../../src/app/backup/slow-command.ts";
 import { createCommandTable } from "../../../src/engine/commands/all-commands.ts";
 import { incr } from "../../../src/engine/commands/string/incr.ts";
-import { accessPorts } from "../../../src/app/startup/access-ports.ts";
+import { accessPorts } from "../../../src/app/startup/boot/access-ports.ts";
 import {
   BatchBuilder,
   BatchKind,

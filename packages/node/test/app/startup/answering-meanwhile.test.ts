@@ -1,7 +1,7 @@
 /** Probes are answered while the disk is read, if that takes long (O01). */
 import { pino } from "pino";
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
-import { answeringMeanwhile } from "../../../src/app/startup/node-http.ts";
+import { answeringMeanwhile } from "../../../src/app/startup/wiring/node-http.ts";
 
 /** After this the port is opened. */
 const PROBES_AFTER_MS = 1_000;

@@ -1,7 +1,7 @@
 /** A leader that ends: another node takes over first, if one can (O10). */
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
 import type { Replica } from "../../../src/cluster/replica/replica.ts";
-import { Draining } from "../../../src/app/startup/draining.ts";
+import { Draining } from "../../../src/app/startup/shutdown/draining.ts";
 
 const ELECTION_TIMEOUT_MS = 500;
 

@@ -1,5 +1,8 @@
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
-import { elementsGoBack, GIVE_BACK_TIMEOUT_MS } from "../../../src/app/startup/draining.ts";
+import {
+  elementsGoBack,
+  GIVE_BACK_TIMEOUT_MS,
+} from "../../../src/app/startup/shutdown/draining.ts";
 
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());

@@ -1,9 +1,9 @@
 /** How a node comes to its end, whatever its parts do. */
 import { pino, type Logger } from "pino";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
-import { Draining } from "../../../src/app/startup/draining.ts";
-import { NodeEnding } from "../../../src/app/startup/ending.ts";
-import { PART_CLOSE_TIMEOUT_MS, Parts } from "../../../src/app/startup/parts.ts";
+import { Draining } from "../../../src/app/startup/shutdown/draining.ts";
+import { NodeEnding } from "../../../src/app/startup/shutdown/ending.ts";
+import { PART_CLOSE_TIMEOUT_MS, Parts } from "../../../src/app/startup/shutdown/parts.ts";
 
 const DELAY_MS = 2000;
 

@@ -1,6 +1,6 @@
 import type { LogWrite, LogWriter } from "@ferrite/storage";
 import { describe, expect, it } from "vitest";
-import { FailStop } from "../../../src/app/startup/fail-stop.ts";
+import { FailStop } from "../../../src/app/startup/shutdown/fail-stop.ts";
 
 const DEFECT = new Error("a broken invariant");
 

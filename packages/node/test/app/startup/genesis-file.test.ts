@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { NodeFileSystem } from "@ferrite/storage";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { loadGenesis, persistGenesis } from "../../../src/app/startup/genesis-file.ts";
+import { loadGenesis, persistGenesis } from "../../../src/app/startup/identity/genesis-file.ts";
 
 const IDENTITY = { id: "0b0e7f3e-6c3b-4b52-9a44-2f6f6f0b8a11", name: "node1" };
 const GENESIS = {

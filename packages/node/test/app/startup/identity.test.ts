@@ -4,8 +4,8 @@ import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { NodeFileSystem } from "@ferrite/storage";
 import { StartError } from "../../../src/app/startup/errors.ts";
-import { loadIdentity, renewIdentity } from "../../../src/app/startup/identity.ts";
-import type { LoadedIdentity } from "../../../src/app/startup/identity.ts";
+import { loadIdentity, renewIdentity } from "../../../src/app/startup/identity/identity.ts";
+import type { LoadedIdentity } from "../../../src/app/startup/identity/identity.ts";
 
 let directory: string;
 beforeEach(() => {

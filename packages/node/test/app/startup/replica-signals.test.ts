@@ -4,7 +4,7 @@ import { createLogger } from "../../../src/platform/logging/logger.ts";
 import {
   GIVE_BACK_LOG_INTERVAL_MS,
   ReplicaSignals,
-} from "../../../src/app/startup/replica-signals.ts";
+} from "../../../src/app/startup/boot/replica-signals.ts";
 
 it("warns of elements that may be lost once for each cause, and then how often it has not (limit: GIVE_BACK_LOG_INTERVAL_MS)", () => {
   const lines: unknown[] = [];

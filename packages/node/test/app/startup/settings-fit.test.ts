@@ -1,5 +1,8 @@
 import { expect, it } from "vitest";
-import { checkGenesisFits, checkRecoveredFits } from "../../../src/app/startup/settings-fit.ts";
+import {
+  checkGenesisFits,
+  checkRecoveredFits,
+} from "../../../src/app/startup/identity/settings-fit.ts";
 
 const NOTHING = { dataDir: "/data", peers: [], seeds: [], seedsFile: null };
 const SETTINGS = {

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { Standstills } from "../../../src/app/startup/standstills.ts";
+import { Standstills } from "../../../src/app/startup/boot/standstills.ts";
 
 function watched(): { lines: object[]; ring(lateMs: number, workedMs: number): void } {
   const lines: object[] = [];

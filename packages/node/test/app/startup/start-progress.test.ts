@@ -1,6 +1,6 @@
 import { pino } from "pino";
 import { expect, it } from "vitest";
-import { StartProgress } from "../../../src/app/startup/start-progress.ts";
+import { StartProgress } from "../../../src/app/startup/boot/start-progress.ts";
 
 function start(): {
   progress: StartProgress;

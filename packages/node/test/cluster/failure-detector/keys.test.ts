@@ -2,7 +2,7 @@
 import { randomBytes } from "node:crypto";
 import { beforeEach, describe, expect, it } from "vitest";
 import type { ProbeKey } from "../../../src/engine/membership/probe-links.ts";
-import { KeyOffice } from "../../../src/cluster/failure-detector/key-office.ts";
+import { KeyRotation } from "../../../src/cluster/failure-detector/key-rotation.ts";
 import { KeyRing } from "../../../src/cluster/failure-detector/key-ring.ts";
 import {
   KEY_INTERVAL_MS,
@@ -19,7 +19,7 @@ describe("the leader", () => {
   /** By member, what this node has heard of it on a link. */
   let sessions: Map<string, string>;
   let ring: KeyRing;
-  let office: KeyOffice;
+  let office: KeyRotation;
 
   beforeEach(() => {
     sent = [];
@@ -28,7 +28,7 @@ describe("the leader", () => {
       ["b", "1"],
     ]);
     ring = new KeyRing();
-    office = new KeyOffice(ring, {
+    office = new KeyRotation(ring, {
       randomBytes,
       links: {
         sendProbeKey: (to, handed) => sent.push({ to, key: handed }) > 0,

@@ -17,7 +17,7 @@ import { StateMachine } from "../../../src/engine/state-machine/state-machine.ts
 import { Ticker, tickingOf } from "../../../src/cluster/replica/ticker.ts";
 import type { PeerPayload, TransportEvents } from "../../../src/cluster/replica/transport.ts";
 import { RespReply } from "../../../src/engine/resp/encoder.ts";
-import { accessPorts } from "../../../src/app/startup/access-ports.ts";
+import { accessPorts } from "../../../src/app/startup/boot/access-ports.ts";
 import { MemoryDisk } from "./memory-disk.ts";
 
 const TABLE = createCommandTable();

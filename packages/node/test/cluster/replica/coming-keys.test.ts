@@ -1,6 +1,6 @@
 import { EntryKind } from "@ferrite/raft";
 import { expect, it } from "vitest";
-import { nameIn } from "../../../src/engine/commands/database.ts";
+import { nameIn } from "../../../src/engine/commands/arguments/database.ts";
 import { ComingKeys } from "../../../src/cluster/replica/blocking/coming-keys.ts";
 import { encodeRequest } from "../../../src/engine/resp/multibulk.ts";
 import { BatchBuilder, BatchKind, uuidBytes } from "../../../src/engine/state-machine/batch.ts";

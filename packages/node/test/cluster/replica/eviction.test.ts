@@ -137,7 +137,7 @@ it.each(["volatile-lru", "volatile-lfu", "volatile-random"] as const)(
     for (let at = 0; at < 400; at++) expect(has(leader(), `key:${at}`)).toBe(true);
     fill(1000, 2000);
     expect(leader().replica.keyspace.volatileSize).toBe(0);
-    // The edge refuses by now (server/redis/command-runner.ts): what got this far is written.
+    // The edge refuses by now (server/redis/dispatch/command-runner.ts): what got this far is written.
     fill(2000, 2080);
     agree(Infinity);
   },

@@ -5,7 +5,7 @@ import { createCommandTable } from "../../../src/engine/commands/all-commands.ts
 import { encodeHeader } from "../../../src/engine/state-machine/snapshot-format.ts";
 import { SnapshotInstaller } from "../../../src/cluster/replica/snapshots/snapshot-installer.ts";
 import { StateMachine } from "../../../src/engine/state-machine/state-machine.ts";
-import { accessPorts } from "../../../src/app/startup/access-ports.ts";
+import { accessPorts } from "../../../src/app/startup/boot/access-ports.ts";
 
 const TABLE = createCommandTable();
 const ACCESS = accessPorts(TABLE);

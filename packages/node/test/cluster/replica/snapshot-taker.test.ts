@@ -6,7 +6,7 @@ import {
   SnapshotTaker,
   UNWRITTEN_BYTES_MAX,
 } from "../../../src/cluster/replica/snapshots/snapshot-taker.ts";
-import { accessPorts } from "../../../src/app/startup/access-ports.ts";
+import { accessPorts } from "../../../src/app/startup/boot/access-ports.ts";
 import { StateMachine } from "../../../src/engine/state-machine/state-machine.ts";
 
 const TABLE = createCommandTable();

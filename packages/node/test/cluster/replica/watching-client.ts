@@ -2,7 +2,7 @@
 import type { Replica } from "../../../src/cluster/replica/replica.ts";
 import { encodeRequest } from "../../../src/engine/resp/multibulk.ts";
 import { RespReply } from "../../../src/engine/resp/encoder.ts";
-import { KeyNews } from "../../../src/server/redis/key-news.ts";
+import { KeyEvents } from "../../../src/server/redis/key-events.ts";
 import { Transaction } from "../../../src/server/redis/transactions/transaction.ts";
 import { WatchedKeys } from "../../../src/server/redis/transactions/watched-keys.ts";
 import type { Pending, TestNode } from "./cluster.ts";
@@ -16,7 +16,7 @@ const servers = new WeakMap<Replica, WatchedKeys>();
 function watchedKeysOf({ replica }: TestNode): WatchedKeys {
   const known = servers.get(replica);
   if (known !== undefined) return known;
-  const news = new KeyNews();
+  const news = new KeyEvents();
   const keys = new WatchedKeys(news, replica);
   replica.hearKeys(news);
   servers.set(replica, keys);

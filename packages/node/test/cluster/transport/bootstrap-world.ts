@@ -5,9 +5,9 @@
  * is modelled by agreed-members.ts.
  */
 import { numberedNames } from "../../../src/config/founders.ts";
-import { BootstrapState } from "../../../src/cluster/transport/bootstrap.ts";
-import type { BootstrapReport } from "../../../src/cluster/transport/bootstrap.ts";
-import { genesisOf } from "../../../src/cluster/transport/genesis.ts";
+import { BootstrapState } from "../../../src/cluster/transport/bootstrap/bootstrap.ts";
+import type { BootstrapReport } from "../../../src/cluster/transport/bootstrap/bootstrap.ts";
+import { genesisOf } from "../../../src/cluster/transport/bootstrap/genesis.ts";
 import type { Genesis, Member } from "../../../src/engine/membership/member.ts";
 import { AgreedMembers } from "./agreed-members.ts";
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { BootstrapState } from "../../../src/cluster/transport/bootstrap.ts";
-import { genesisOf } from "../../../src/cluster/transport/genesis.ts";
+import { BootstrapState } from "../../../src/cluster/transport/bootstrap/bootstrap.ts";
+import { genesisOf } from "../../../src/cluster/transport/bootstrap/genesis.ts";
 import { BootstrapWorld } from "./bootstrap-world.ts";
 import type { WorldOptions } from "./bootstrap-world.ts";
 

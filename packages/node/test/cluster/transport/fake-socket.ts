@@ -1,5 +1,5 @@
 /** A socket that finishes its writes when the test says so. */
-import type { OutboundSocket } from "../../../src/cluster/transport/outbound-queue.ts";
+import type { OutboundSocket } from "../../../src/cluster/transport/link/outbound-queue.ts";
 
 interface PendingWrite {
   readonly bytes: number;

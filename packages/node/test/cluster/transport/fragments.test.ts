@@ -2,11 +2,18 @@ import { randomBytes } from "node:crypto";
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { PeerError } from "../../../src/cluster/transport/errors.ts";
-import { CutFrame, FRAGMENT_HEAD_BYTES } from "../../../src/cluster/transport/fragment.ts";
-import { FRAGMENT_BYTES, FrameKind, HEADER_BYTES } from "../../../src/cluster/transport/frame.ts";
-import { FrameDecoder } from "../../../src/cluster/transport/frame-decoder.ts";
-import { FrameWriter } from "../../../src/cluster/transport/frame-writer.ts";
-import { payloadBodyBytes, writePayload } from "../../../src/cluster/transport/payload-codec.ts";
+import { CutFrame, FRAGMENT_HEAD_BYTES } from "../../../src/cluster/transport/codec/fragment.ts";
+import {
+  FRAGMENT_BYTES,
+  FrameKind,
+  HEADER_BYTES,
+} from "../../../src/cluster/transport/codec/frame.ts";
+import { FrameDecoder } from "../../../src/cluster/transport/codec/frame-decoder.ts";
+import { FrameWriter } from "../../../src/cluster/transport/codec/frame-writer.ts";
+import {
+  payloadBodyBytes,
+  writePayload,
+} from "../../../src/cluster/transport/codec/payload-codec.ts";
 
 const TOTAL_BYTES_MAX = 4 * 1024 * 1024;
 const PIECE_BYTES = FRAGMENT_BYTES - FRAGMENT_HEAD_BYTES;

@@ -1,23 +1,26 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { PeerError } from "../../../src/cluster/transport/errors.ts";
-import { FrameReader } from "../../../src/cluster/transport/frame-reader.ts";
-import { HANDSHAKE_FRAME_BYTES_MAX, HEADER_BYTES } from "../../../src/cluster/transport/frame.ts";
-import { FrameWriter } from "../../../src/cluster/transport/frame-writer.ts";
-import { clusterTokenHash, genesisOf } from "../../../src/cluster/transport/genesis.ts";
-import { MEMBERS_MAX, readHello, writeHello } from "../../../src/cluster/transport/hello.ts";
-import type { Hello } from "../../../src/cluster/transport/hello.ts";
-import { judgeHello } from "../../../src/cluster/transport/hello-check.ts";
-import type { HelloContext } from "../../../src/cluster/transport/hello-check.ts";
+import { FrameReader } from "../../../src/cluster/transport/codec/frame-reader.ts";
+import {
+  HANDSHAKE_FRAME_BYTES_MAX,
+  HEADER_BYTES,
+} from "../../../src/cluster/transport/codec/frame.ts";
+import { FrameWriter } from "../../../src/cluster/transport/codec/frame-writer.ts";
+import { clusterTokenHash, genesisOf } from "../../../src/cluster/transport/bootstrap/genesis.ts";
+import { MEMBERS_MAX, readHello, writeHello } from "../../../src/cluster/transport/codec/hello.ts";
+import type { Hello } from "../../../src/cluster/transport/codec/hello.ts";
+import { judgeHello } from "../../../src/cluster/transport/peers/hello-check.ts";
+import type { HelloContext } from "../../../src/cluster/transport/peers/hello-check.ts";
 import { LogLimiter } from "../../../src/platform/logging/log-limiter.ts";
-import { MemberTable } from "../../../src/cluster/transport/member-table.ts";
+import { DialTargets } from "../../../src/cluster/transport/dialing/dial-targets.ts";
 import type { LinkedMembers } from "../../../src/engine/membership/membership-ports.ts";
 import { isNodeId } from "../../../src/engine/membership/node-id.ts";
 import {
   REFUSAL_REASONS,
   readRefusal,
   writeRefusal,
-} from "../../../src/cluster/transport/refusal.ts";
+} from "../../../src/cluster/transport/codec/refusal.ts";
 
 const A = "0f8fad5b-d9cb-469f-a165-70867728950e";
 const B = "7c9e6679-7425-40de-944b-e07fc1f90ae7";
@@ -66,7 +69,7 @@ const CONTEXT: HelloContext = {
   tokenHash: clusterTokenHash("token"),
   expectedNames: ["a", "b"],
   clusterId: null,
-  table: new MemberTable({ id: "id-a", name: "a" }, [{ name: "b", address: "b:1" }]),
+  table: new DialTargets({ id: "id-a", name: "a" }, [{ name: "b", address: "b:1" }]),
   dialedName: null,
   identityProblem: (name) => (name === "b" ? null : `not ${name}`),
   hasJoinToken: () => false,
@@ -75,7 +78,7 @@ const CONTEXT: HelloContext = {
 
 /** A node of the cluster with what its table says. */
 function inCluster(linked: Partial<LinkedMembers> = {}): Partial<HelloContext> {
-  const table = new MemberTable({ id: "id-a", name: "a" }, []);
+  const table = new DialTargets({ id: "id-a", name: "a" }, []);
   table.set({ members: GENESIS.members, welcome: [], removed: [], featureLevel: 0, ...linked });
   return { clusterId: GENESIS.clusterId, table };
 }
@@ -313,7 +316,7 @@ describe("a peer is", () => {
     expect(verdictOf(claim, inCluster())).toBe("member");
     const stranger = { ...claim, name: "c", members: [member("c", C)] };
     expect(verdictOf(stranger, { ...inCluster(), ...cut })).toBe("unknownMember");
-    const { table } = inCluster() as { table: MemberTable };
+    const { table } = inCluster() as { table: DialTargets };
     table.vouch("b", [member("c", C)]);
     expect(verdictOf(stranger, { ...inCluster(), ...cut, table })).toBe("member");
   });

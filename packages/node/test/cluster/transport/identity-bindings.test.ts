@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { IdentityBindings } from "../../../src/cluster/transport/identity-bindings.ts";
+import { IdentityBindings } from "../../../src/cluster/transport/handshake/identity-bindings.ts";
 
 describe("S31, S32: a certificate's name that a pattern allows", () => {
   it("belongs to the member that came with it first, and to no other", () => {

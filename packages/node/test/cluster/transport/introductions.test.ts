@@ -3,7 +3,7 @@ import type {
   GossipIntroduction,
   IntroducedMember,
 } from "../../../src/engine/membership/gossip-ports.ts";
-import { Introductions } from "../../../src/cluster/transport/introductions.ts";
+import { Introductions } from "../../../src/cluster/transport/bootstrap/introductions.ts";
 
 const SELF = { id: "id-1", name: "node-1" };
 const SECOND = { id: "id-2", name: "node-2" };

@@ -1,12 +1,12 @@
 import { randomUUID } from "node:crypto";
 import { describe, expect, it } from "vitest";
-import { PEER_FRAME_BYTES_MAX_LEAST } from "../../../src/cluster/transport/frame.ts";
-import { genesisOf } from "../../../src/cluster/transport/genesis.ts";
-import { MEMBERS_MAX } from "../../../src/cluster/transport/hello.ts";
+import { PEER_FRAME_BYTES_MAX_LEAST } from "../../../src/cluster/transport/codec/frame.ts";
+import { genesisOf } from "../../../src/cluster/transport/bootstrap/genesis.ts";
+import { MEMBERS_MAX } from "../../../src/cluster/transport/codec/hello.ts";
 import { DEFAULT_PEER_LIMITS, checkPeerLimits } from "../../../src/cluster/transport/limits.ts";
 import { checkPeerNetworkOptions } from "../../../src/cluster/transport/options.ts";
 import type { PeerNetworkOptions } from "../../../src/cluster/transport/options.ts";
-import { reconnectDelayMs } from "../../../src/cluster/transport/reconnect-delay.ts";
+import { reconnectDelayMs } from "../../../src/cluster/transport/dialing/reconnect-delay.ts";
 
 describe("the wait before dialing again", () => {
   const limits = { reconnectDelayMinMs: 20, reconnectDelayMaxMs: 1000 };

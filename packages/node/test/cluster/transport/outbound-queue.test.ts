@@ -4,15 +4,19 @@ import { beforeEach, describe, expect, it } from "vitest";
 import type { Message } from "@ferrite/raft";
 import { createPeerCounters } from "../../../src/cluster/transport/counters.ts";
 import type { PeerCounters } from "../../../src/cluster/transport/counters.ts";
-import { FRAGMENT_BYTES, FrameKind, HEADER_BYTES } from "../../../src/cluster/transport/frame.ts";
-import { FrameDecoder } from "../../../src/cluster/transport/frame-decoder.ts";
-import { FrameReader } from "../../../src/cluster/transport/frame-reader.ts";
+import {
+  FRAGMENT_BYTES,
+  FrameKind,
+  HEADER_BYTES,
+} from "../../../src/cluster/transport/codec/frame.ts";
+import { FrameDecoder } from "../../../src/cluster/transport/codec/frame-decoder.ts";
+import { FrameReader } from "../../../src/cluster/transport/codec/frame-reader.ts";
 import { DEFAULT_PEER_LIMITS } from "../../../src/cluster/transport/limits.ts";
 import type { PeerLimits } from "../../../src/cluster/transport/limits.ts";
-import { OutboundQueue } from "../../../src/cluster/transport/outbound-queue.ts";
-import { readPayload } from "../../../src/cluster/transport/payload-codec.ts";
-import { writeRefusal } from "../../../src/cluster/transport/refusal.ts";
-import type { LinkPayload } from "../../../src/cluster/transport/link-payload.ts";
+import { OutboundQueue } from "../../../src/cluster/transport/link/outbound-queue.ts";
+import { readPayload } from "../../../src/cluster/transport/codec/payload-codec.ts";
+import { writeRefusal } from "../../../src/cluster/transport/codec/refusal.ts";
+import type { LinkPayload } from "../../../src/cluster/transport/codec/link-payload.ts";
 import { FROM, TO } from "./arbitrary-payload.ts";
 import { FakeSocket } from "./fake-socket.ts";
 

@@ -3,7 +3,7 @@ import { refusalOfTlsError } from "../../../src/cluster/transport/connection-ref
 import type { PeerRefusal } from "../../../src/cluster/transport/connection-refusal.ts";
 import { LogLimiter } from "../../../src/platform/logging/log-limiter.ts";
 import type { PeerPorts } from "../../../src/cluster/transport/ports.ts";
-import { RefusalDesk } from "../../../src/cluster/transport/refusal-desk.ts";
+import { RefusalHandler } from "../../../src/cluster/transport/peers/refusal-handler.ts";
 import { peerRefused } from "../../../src/cluster/transport/audit-events.ts";
 import type { AuditEvent } from "../../../src/security/audit/audit-trail.ts";
 import { HeldRefusals } from "../../../src/app/startup/held-refusals.ts";
@@ -35,7 +35,7 @@ describe("refusals of peers", () => {
   function desk(): {
     told: PeerRefusal[];
     logged: string[];
-    desk: RefusalDesk;
+    desk: RefusalHandler;
     pass(ms: number): void;
   } {
     let nowMs = 0;
@@ -55,7 +55,7 @@ describe("refusals of peers", () => {
     const pass = (ms: number): void => {
       nowMs += ms;
     };
-    return { told, logged, desk: new RefusalDesk(ports, 1000), pass };
+    return { told, logged, desk: new RefusalHandler(ports, 1000), pass };
   }
   const from = (remote: string) =>
     ({ side: "accepted", remote, peer: null, certificate: null }) as const;

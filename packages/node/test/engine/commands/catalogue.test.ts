@@ -1,8 +1,8 @@
 import { createUserTable } from "@ferrite/acl";
 import { describe, expect, it } from "vitest";
 import { createCommandTable } from "../../../src/engine/commands/all-commands.ts";
-import { commandCatalogue } from "../../../src/engine/commands/catalogue.ts";
-import { FORESEEN_COMMANDS } from "../../../src/engine/commands/foreseen-commands.ts";
+import { commandCatalogue } from "../../../src/engine/commands/registry/catalogue.ts";
+import { FORESEEN_COMMANDS } from "../../../src/engine/commands/registry/foreseen-commands.ts";
 
 const table = createCommandTable();
 const catalogue = commandCatalogue(table);

@@ -2,9 +2,9 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { describe, expect, it } from "vitest";
 import { createCommandTable } from "../../../src/engine/commands/all-commands.ts";
 import type { CommandSpec } from "../../../src/engine/commands/command.ts";
-import { commandsMarkdown } from "../../../src/engine/commands/document.ts";
-import { FORESEEN_COMMANDS } from "../../../src/engine/commands/foreseen-commands.ts";
-import { CommandTable } from "../../../src/engine/commands/table.ts";
+import { commandsMarkdown } from "../../../src/engine/commands/registry/document.ts";
+import { FORESEEN_COMMANDS } from "../../../src/engine/commands/registry/foreseen-commands.ts";
+import { CommandTable } from "../../../src/engine/commands/registry/table.ts";
 
 const PAGE = new URL("../../../../../docs/reference/commands.md", import.meta.url);
 const table = createCommandTable();

@@ -1,6 +1,6 @@
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
-import { parseDouble } from "../../../src/engine/commands/double.ts";
+import { parseDouble } from "../../../src/engine/commands/arguments/double.ts";
 
 function parse(text: string): number {
   const bytes = Buffer.from(`<${text}>`, "latin1");

@@ -2,12 +2,12 @@
 import { Keyspace } from "@ferrite/storage";
 import { createUserTable, type UserTable } from "@ferrite/acl";
 import { defaultAgreedSettings } from "../../../src/engine/commands/agreed-settings.ts";
-import { commandCatalogue } from "../../../src/engine/commands/catalogue.ts";
+import { commandCatalogue } from "../../../src/engine/commands/registry/catalogue.ts";
 import { Computations } from "../../../src/engine/commands/computations.ts";
 import { createCommandTable } from "../../../src/engine/commands/all-commands.ts";
 import type { LaterContext, WriteContext } from "../../../src/engine/commands/command.ts";
 import type { ElementSearchView } from "../../../src/engine/commands/views/element-search-view.ts";
-import type { CommandTable } from "../../../src/engine/commands/table.ts";
+import type { CommandTable } from "../../../src/engine/commands/registry/table.ts";
 import { FEATURE_LEVEL_MAX } from "../../../src/engine/feature-level.ts";
 import { Argv } from "../../../src/engine/resp/argv.ts";
 import { Decoder } from "../../../src/engine/resp/decoder.ts";

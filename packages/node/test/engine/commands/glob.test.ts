@@ -1,6 +1,6 @@
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { Glob, GLOB_BYTES_MAX } from "../../../src/engine/commands/glob.ts";
+import { Glob, GLOB_BYTES_MAX } from "../../../src/engine/commands/algorithms/glob.ts";
 
 function matches(pattern: string, text: string, ignoreCase = false): boolean {
   const bytes = Buffer.from(`<${text}>`, "latin1");

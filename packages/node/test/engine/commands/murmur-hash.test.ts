@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { murmurHash2, MurmurHash64 } from "../../../src/engine/commands/murmur-hash.ts";
+import { murmurHash2, MurmurHash64 } from "../../../src/engine/commands/algorithms/murmur-hash.ts";
 
 /** Of RedisBloom, for the first 0 to 16 of the bytes 0, 37, 74, and so on, modulo 256. */
 const HASHES = [

@@ -1,6 +1,10 @@
 import * as fc from "fast-check";
 import { expect, it, vi } from "vitest";
-import { HASHED_LENGTH_MAX, NameMap, NameSet } from "../../../src/engine/commands/name-map.ts";
+import {
+  HASHED_LENGTH_MAX,
+  NameMap,
+  NameSet,
+} from "../../../src/engine/commands/registry/name-map.ts";
 
 /** Some begin with others, and some end where a piece does. */
 const name = fc

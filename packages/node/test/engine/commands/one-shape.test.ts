@@ -3,7 +3,7 @@ import { createCommandTable } from "../../../src/engine/commands/all-commands.ts
 import type { CommandSpec } from "../../../src/engine/commands/command.ts";
 import { connectionCommands } from "../../../src/engine/commands/connection/index.ts";
 import { listCommands } from "../../../src/engine/commands/list/index.ts";
-import { inOneShape } from "../../../src/engine/commands/one-shape.ts";
+import { inOneShape } from "../../../src/engine/commands/registry/one-shape.ts";
 
 function withParts(spec: CommandSpec): readonly CommandSpec[] {
   if (spec.kind !== "container") return [spec];

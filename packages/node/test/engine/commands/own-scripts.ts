@@ -6,8 +6,8 @@ import {
   type AgreedSettings,
 } from "../../../src/engine/commands/agreed-settings.ts";
 import { Computations } from "../../../src/engine/commands/computations.ts";
-import type { CommandTable } from "../../../src/engine/commands/table.ts";
-import { accessPorts } from "../../../src/app/startup/access-ports.ts";
+import type { CommandTable } from "../../../src/engine/commands/registry/table.ts";
+import { accessPorts } from "../../../src/app/startup/boot/access-ports.ts";
 import { KeyChanges } from "../../../src/engine/state-machine/key-changes.ts";
 import { Scripts } from "../../../src/engine/state-machine/scripts/scripts.ts";
 import { FEATURE_LEVEL_MAX } from "../../../src/engine/feature-level.ts";

@@ -1,6 +1,6 @@
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
-import { partialSort } from "../../../src/engine/commands/partial-sort.ts";
+import { partialSort } from "../../../src/engine/commands/algorithms/partial-sort.ts";
 
 test("A part of a list comes out as if all were sorted, and nothing is lost", () => {
   const few = fc.array(fc.nat({ max: 20 }), { maxLength: 200, size: "max" });

@@ -2,8 +2,8 @@ import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { createCommandTable } from "../../../src/engine/commands/all-commands.ts";
 import type { CommandSpec, ReadCommand } from "../../../src/engine/commands/command.ts";
-import { extractKeys } from "../../../src/engine/commands/key-extraction.ts";
-import { CommandTable } from "../../../src/engine/commands/table.ts";
+import { extractKeys } from "../../../src/engine/commands/registry/key-extraction.ts";
+import { CommandTable } from "../../../src/engine/commands/registry/table.ts";
 import { Argv } from "../../../src/engine/resp/argv.ts";
 
 const table = createCommandTable();

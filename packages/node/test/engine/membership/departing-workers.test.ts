@@ -1,6 +1,9 @@
 /** Clients that wait for keys at a member that is taken out of the cluster. */
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
-import { DEPARTURE_PAUSE_MS, pauseAtDeparture } from "../../../src/app/startup/departure-pause.ts";
+import {
+  DEPARTURE_PAUSE_MS,
+  pauseAtDeparture,
+} from "../../../src/app/startup/shutdown/departure-pause.ts";
 import { pair, waitAt, type WaitingClient } from "../../cluster/replica/waiting-client.ts";
 import { change, MemberCluster, type MemberNode } from "./member-cluster.ts";
 

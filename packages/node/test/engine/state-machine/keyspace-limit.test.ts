@@ -2,7 +2,7 @@
 import { describe, expect, it } from "vitest";
 import { EntryKind, type Entry } from "@ferrite/raft";
 import { createCommandTable } from "../../../src/engine/commands/all-commands.ts";
-import { accessPorts } from "../../../src/app/startup/access-ports.ts";
+import { accessPorts } from "../../../src/app/startup/boot/access-ports.ts";
 import type { ApplyListener } from "../../../src/engine/state-machine/apply-listener.ts";
 import {
   BatchBuilder,

@@ -27,7 +27,7 @@ import {
 import { encodeHeader, SnapshotReader } from "../../../src/engine/state-machine/snapshot-format.ts";
 import { StateMachine } from "../../../src/engine/state-machine/state-machine.ts";
 import type { ApplyListener } from "../../../src/engine/state-machine/apply-listener.ts";
-import { accessPorts } from "../../../src/app/startup/access-ports.ts";
+import { accessPorts } from "../../../src/app/startup/boot/access-ports.ts";
 
 const TABLE = createCommandTable();
 const ACCESS = accessPorts(TABLE);

@@ -17,7 +17,7 @@ import type { ApplyListener } from "../../../src/engine/state-machine/apply-list
 import { encodeGiveBack } from "../../../src/engine/state-machine/waiting-writes.ts";
 import type { WriteClient } from "../../../src/engine/state-machine/write-client.ts";
 import { RespReply } from "../../../src/engine/resp/encoder.ts";
-import { accessPorts } from "../../../src/app/startup/access-ports.ts";
+import { accessPorts } from "../../../src/app/startup/boot/access-ports.ts";
 
 const NODE = uuidBytes("00112233-4455-4677-8899-aabbccddeeff");
 const CONFIGURATION = { voters: ["a"], votersOutgoing: [], learners: [], learnersNext: [] };

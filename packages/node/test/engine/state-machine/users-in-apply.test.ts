@@ -20,7 +20,7 @@ import type { ApplyListener } from "../../../src/engine/state-machine/apply-list
 import { encodeUsersWrite } from "../../../src/engine/state-machine/users-writes.ts";
 import type { UsersProposal } from "../../../src/engine/commands/views/access-state.ts";
 import { RespReply } from "../../../src/engine/resp/encoder.ts";
-import { accessPorts } from "../../../src/app/startup/access-ports.ts";
+import { accessPorts } from "../../../src/app/startup/boot/access-ports.ts";
 
 const NODES = ["00000000-0000-4000-8000-000000000001", "00000000-0000-4000-8000-000000000002"];
 const CONFIGURATION = { voters: NODES, votersOutgoing: [], learners: [], learnersNext: [] };

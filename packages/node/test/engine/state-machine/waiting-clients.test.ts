@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { nameIn } from "../../../src/engine/commands/database.ts";
+import { nameIn } from "../../../src/engine/commands/arguments/database.ts";
 import { LIST_QUEUE } from "../../../src/engine/commands/waiting-line.ts";
 import { encodeRequest } from "../../../src/engine/resp/multibulk.ts";
 import type { Newcomer } from "../../../src/engine/state-machine/waiter.ts";

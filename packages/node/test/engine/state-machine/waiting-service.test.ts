@@ -4,7 +4,7 @@ import { EntryKind } from "@ferrite/raft";
 import { expect, it, vi } from "vitest";
 import { createCommandTable } from "../../../src/engine/commands/all-commands.ts";
 import { encodeRequest } from "../../../src/engine/resp/multibulk.ts";
-import { accessPorts } from "../../../src/app/startup/access-ports.ts";
+import { accessPorts } from "../../../src/app/startup/boot/access-ports.ts";
 import type { ApplyListener } from "../../../src/engine/state-machine/apply-listener.ts";
 import {
   BatchBuilder,

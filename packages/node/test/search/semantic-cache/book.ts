@@ -7,7 +7,7 @@ import { writeAnswer } from "../../../src/search/semantic-cache/answer-record.ts
 import type { AnswerLimits } from "../../../src/search/semantic-cache/limits.ts";
 import type { EventLoop } from "../../../src/platform/os/event-loop.ts";
 import { silentLogger } from "../../../src/platform/logging/server-logger.ts";
-import { KeyNews } from "../../../src/server/redis/key-news.ts";
+import { KeyEvents } from "../../../src/server/redis/key-events.ts";
 import { Evaluator } from "../../engine/commands/evaluator.ts";
 import { countedLoop } from "../../platform/os/counted-loops.ts";
 
@@ -21,7 +21,7 @@ export interface BookOptions {
 export class Book {
   nowMs = 1_700_000_000_000;
   readonly evaluator: Evaluator = new Evaluator({ nowMs: () => this.nowMs });
-  readonly news: KeyNews = new KeyNews();
+  readonly news: KeyEvents = new KeyEvents();
   readonly warnings: string[] = [];
   readonly index: AnswerIndex;
 

@@ -5,7 +5,7 @@ import { Duplex } from "node:stream";
 import { connect as connectTls } from "node:tls";
 import { beforeAll, expect, it, onTestFinished } from "vitest";
 import { HANDSHAKES_PER_TURN_MAX } from "../../../src/security/authentication/handshake-pace.ts";
-import { serverContextOptions } from "../../../src/server/redis/tls-context.ts";
+import { serverContextOptions } from "../../../src/server/redis/tls/tls-context.ts";
 import { FakeNode } from "../../server/http/fakes.ts";
 import { startTestServer, testConfig } from "../../server/redis/support/test-server.ts";
 import { TlsRoom } from "../../server/redis/support/tls-room.ts";

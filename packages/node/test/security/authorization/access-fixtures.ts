@@ -11,7 +11,7 @@ import {
 import { fileSealing, type FileSealing } from "../../../src/security/authorization/file-sealing.ts";
 import { AclFile } from "../../../src/security/authorization/acl-file.ts";
 import { createCommandTable } from "../../../src/engine/commands/all-commands.ts";
-import { commandCatalogue } from "../../../src/engine/commands/catalogue.ts";
+import { commandCatalogue } from "../../../src/engine/commands/registry/catalogue.ts";
 import type {
   AccessState,
   UsersOutcome,

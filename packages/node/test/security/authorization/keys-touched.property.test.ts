@@ -13,7 +13,7 @@ import {
 } from "../../../src/security/authorization/request-filler.ts";
 import { FEATURE_LEVEL_MAX } from "../../../src/engine/feature-level.ts";
 import { createCommandTable } from "../../../src/engine/commands/all-commands.ts";
-import { commandCatalogue } from "../../../src/engine/commands/catalogue.ts";
+import { commandCatalogue } from "../../../src/engine/commands/registry/catalogue.ts";
 import type {
   CommandArgument,
   ReadCommand,

@@ -5,7 +5,7 @@ import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { createAuthority, issueNodeCertificate } from "../../../../cli/src/certs/index.ts";
 import type { CertificatePair } from "../../../../cli/src/certs/index.ts";
 import type { HttpServerHandle } from "../../../src/server/http/listener.ts";
-import { serverContextOptions } from "../../../src/server/redis/tls-context.ts";
+import { serverContextOptions } from "../../../src/server/redis/tls/tls-context.ts";
 import { testConfig } from "../redis/support/test-server.ts";
 import { TestCredentials } from "../redis/support/tls-room.ts";
 import { FakeNode } from "./fakes.ts";

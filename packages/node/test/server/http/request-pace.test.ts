@@ -9,7 +9,7 @@ import { createAuthority, issueNodeCertificate } from "../../../../cli/src/certs
 import { keepConnection } from "../../../src/server/http/connection-places.ts";
 import { HTTP_LIMITS } from "../../../src/server/http/limits.ts";
 import type { HttpServerHandle } from "../../../src/server/http/listener.ts";
-import { serverContextOptions } from "../../../src/server/redis/tls-context.ts";
+import { serverContextOptions } from "../../../src/server/redis/tls/tls-context.ts";
 import { testConfig } from "../redis/support/test-server.ts";
 import { TestCredentials } from "../redis/support/tls-room.ts";
 import { FakeNode } from "./fakes.ts";

@@ -103,10 +103,10 @@ it(`a message waits for the log for ${HELD_MS_MAX} ms at most`, async () => {
   one.client.send("PUBLISH c x");
   await expect.poll(() => other.post.catchUps.length).toBe(1);
   other.test.clock.time += HELD_MS_MAX - 1;
-  other.test.server.keepHouse();
+  other.test.server.runMaintenance();
   expect(heard.receivedBytes).toBe(0);
   other.test.clock.time += 1;
-  other.test.server.keepHouse();
+  other.test.server.runMaintenance();
   expect(await heard.reply()).toBe(message("c", "x"));
 });
 
@@ -149,7 +149,7 @@ it(`a node that stands still holds nobody up for more than ${ANSWER_MS_MAX} ms, 
   await expect.poll(() => one.test.server.pubsub.counters.published).toBe(1);
   await new Promise((resolve) => setImmediate(() => setImmediate(resolve)));
   one.test.clock.time += ANSWER_MS_MAX + 1;
-  one.test.server.keepHouse();
+  one.test.server.runMaintenance();
   expect(await one.client.reply()).toBe(":0\r\n");
   expect(await one.client.ask("PUBLISH", "c", "second")).toBe(":0\r\n");
   expect(one.test.server.pubsub.counters.unconfirmed).toBe(2);

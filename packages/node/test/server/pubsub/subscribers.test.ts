@@ -90,12 +90,12 @@ it("and at its soft limit after the seconds behind it", async () => {
   await client.ask("SUBSCRIBE", "c");
   const [connection] = test.server.clients();
   Object.defineProperty(connection, "outputBufferBytes", { value: () => 101 });
-  test.server.keepHouse();
+  test.server.runMaintenance();
   test.clock.time += 60_000;
-  test.server.keepHouse();
+  test.server.runMaintenance();
   expect(await client.ask("PING")).toContain("pong");
   test.clock.time += 1;
-  test.server.keepHouse();
+  test.server.runMaintenance();
   await client.closed;
   expect(test.server.pubsub.counters.droppedClients).toBe(1);
 });
@@ -103,7 +103,7 @@ it("and at its soft limit after the seconds behind it", async () => {
 it("events of keys are told as notify-keyspace-events says, and cost nothing without listeners", async () => {
   const test = await startTestServer();
   test.change({ notifyKeyspaceEvents: 2 | 4096 | 8192 });
-  expect(test.server.keyNews.listens).toBe(false);
+  expect(test.server.keyEvents.listens).toBe(false);
   const listener = await test.connect();
   await listener.ask("PSUBSCRIBE", "__key*__:*");
   const writer = await test.connect();
@@ -117,5 +117,5 @@ it("events of keys are told as notify-keyspace-events says, and cost nothing wit
     .join("");
   expect(await listener.expectBytes(all)).toBe(all);
   await listener.ask("PUNSUBSCRIBE");
-  expect(test.server.keyNews.listens).toBe(false);
+  expect(test.server.keyEvents.listens).toBe(false);
 });

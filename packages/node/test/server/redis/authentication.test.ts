@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { HELLO_LOGINS_MAX } from "../../../src/engine/commands/connection/hello.ts";
-import { WAITING_INPUT_BYTES_MAX } from "../../../src/server/redis/client-turns.ts";
+import { WAITING_INPUT_BYTES_MAX } from "../../../src/server/redis/client/client-turns.ts";
 import { request } from "./support/raw-client.ts";
 import { startTestServer } from "./support/test-server.ts";
 import { until } from "./support/until.ts";

@@ -5,7 +5,7 @@ import {
   PASSING_BRIEF_BYTES,
   PASSING_WRITE_BYTES,
   WAITING_INPUT_BYTES_MAX,
-} from "../../../src/server/redis/client-turns.ts";
+} from "../../../src/server/redis/client/client-turns.ts";
 import { request } from "./support/raw-client.ts";
 import { startTestServer, type TestServer } from "./support/test-server.ts";
 import { until } from "./support/until.ts";

@@ -1,7 +1,7 @@
 /** What clients notice, without asking, of a node that has lost its cluster. */
 import { expect, it } from "vitest";
 import { InnerClient } from "../../../src/server/http/console/inner-client.ts";
-import { consoleDoor } from "../../../src/app/startup/console-door.ts";
+import { consoleBackend } from "../../../src/app/startup/wiring/console-backend.ts";
 import type { RawClient } from "./support/raw-client.ts";
 import { startTestServer, type TestServer } from "./support/test-server.ts";
 import { until } from "./support/until.ts";
@@ -13,9 +13,9 @@ const CLOSING = { config: { cutOffClientTimeoutMs: TIMEOUT_MS } };
 
 /** The server looks now, and again when so much time has passed. */
 function pass(test: TestServer, milliseconds: number): void {
-  test.server.keepHouse();
+  test.server.runMaintenance();
   test.clock.time += milliseconds;
-  test.server.keepHouse();
+  test.server.runMaintenance();
 }
 
 async function connected(test: TestServer): Promise<RawClient> {
@@ -86,7 +86,7 @@ it("a session of the console stays, from which somebody looks for the cause", as
   const test = await startTestServer(CLOSING);
   const session = new InnerClient(() => undefined);
   const ends = { address: "127.0.0.1:1", localAddress: "127.0.0.1:2", origin: "loopback" } as const;
-  consoleDoor(test.server).enter(session.stream, { ends, isTls: false, mayBeDefault: true });
+  consoleBackend(test.server).enter(session.stream, { ends, isTls: false, mayBeDefault: true });
   const client = await connected(test);
   test.access.state.refusal = CUT_OFF;
   pass(test, TIMEOUT_MS);

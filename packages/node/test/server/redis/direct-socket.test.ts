@@ -4,8 +4,8 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
-import type { ByteStream } from "../../../src/server/redis/byte-stream.ts";
-import { directSocket } from "../../../src/server/redis/direct-socket.ts";
+import type { ByteStream } from "../../../src/server/redis/sockets/byte-stream.ts";
+import { directSocket } from "../../../src/server/redis/sockets/direct-socket.ts";
 import { until } from "./support/until.ts";
 
 /** More than a kernel takes of a client that does not read. */
@@ -197,7 +197,10 @@ describe("other sockets", () => {
     const internals = process as unknown as { binding: (name: string) => unknown };
     const { binding } = internals;
     for (const [at, taken] of [() => ({}), refuse, undefined].entries()) {
-      const anew = new URL(`../../../src/server/redis/direct-socket.ts?${at}`, import.meta.url);
+      const anew = new URL(
+        `../../../src/server/redis/sockets/direct-socket.ts?${at}`,
+        import.meta.url,
+      );
       const fresh = (await import(anew.href)) as { directSocket: typeof directSocket };
       internals.binding = taken as typeof binding;
       expect(fresh.directSocket(accepted)).toBe(accepted);

@@ -7,7 +7,7 @@ const config = { idleTimeoutSeconds: 10 };
 
 function clientsAfter(test: TestServer, passedMs: number): number {
   test.clock.time += passedMs;
-  test.server.keepHouse();
+  test.server.runMaintenance();
   return test.server.clientCount;
 }
 

@@ -4,7 +4,7 @@ import type { AddressInfo } from "node:net";
 import { connect, createServer, type TLSSocket } from "node:tls";
 import { describe, expect, it, onTestFinished } from "vitest";
 import type { ManagedCredentials } from "../../../src/platform/tls/watched-credentials.ts";
-import { PeerGate } from "../../../src/cluster/transport/peer-gate.ts";
+import { PeerGate } from "../../../src/cluster/transport/handshake/peer-gate.ts";
 import {
   makeAuthority,
   makeList,

@@ -1,9 +1,9 @@
 import { describe, expect, it } from "vitest";
 import { createCommandTable } from "../../../src/engine/commands/all-commands.ts";
 import type { RunnableCommand } from "../../../src/engine/commands/command.ts";
-import { levelOfCommand } from "../../../src/server/redis/command-level.ts";
+import { levelOfCommand } from "../../../src/server/redis/client/command-level.ts";
 import { COLLECTIONS_LEVEL } from "../../../src/engine/feature-level.ts";
-import { LevelGate } from "../../../src/server/redis/level-gate.ts";
+import { LevelGate } from "../../../src/server/redis/client/level-gate.ts";
 
 const TABLE = createCommandTable();
 const command = (name: string): RunnableCommand => TABLE.byName(name) as RunnableCommand;

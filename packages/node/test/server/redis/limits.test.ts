@@ -143,12 +143,12 @@ describe("a client that never reads", () => {
     client.write(request("GET", "k").repeat(200));
     const [served] = test.server.clients();
     await until(() => served.outputBufferBytes() > 5 * MEBIBYTE);
-    test.server.keepHouse();
+    test.server.runMaintenance();
     test.clock.time += 10_000;
-    test.server.keepHouse();
+    test.server.runMaintenance();
     expect(test.server.clientCount).toBe(1);
     test.clock.time += 1;
-    test.server.keepHouse();
+    test.server.runMaintenance();
     expect(test.server.clientCount).toBe(0);
     expect(test.warnings).toEqual(["closing client that does not take its replies"]);
   });

@@ -1,6 +1,6 @@
 /** Of which writes the replica is told that they may take long. */
 import { expect, it } from "vitest";
-import { CommandCounts } from "../../../src/server/redis/watching/command-counts.ts";
+import { CommandCounts } from "../../../src/server/redis/monitoring/command-counts.ts";
 import { startTestServer } from "./support/test-server.ts";
 
 const LONG = ["SUNIONSTORE", "all", "a", "b"];

@@ -143,5 +143,5 @@ it("a change overtakes all who still watch its key, whoever has left from among 
   expect(crowd.writes).toEqual(
     crowd.streams.map((_, at) => `+OK\r\n*${leaving.includes(at) ? 0 : -1}\r\n`),
   );
-  expect(crowd.test.server.keyNews.listens).toBe(false);
+  expect(crowd.test.server.keyEvents.listens).toBe(false);
 });

@@ -1,6 +1,6 @@
 /** How clients are sent away when the server ends: between two replies, and each step within its time. */
 import { describe, expect, it } from "vitest";
-import type { PartingLimits } from "../../../src/server/redis/connected-clients.ts";
+import type { PartingLimits } from "../../../src/server/redis/connection/connected-clients.ts";
 import { startTestServer, type TestServer } from "./support/test-server.ts";
 import { until } from "./support/until.ts";
 

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import type { Connection } from "../../../src/server/redis/connection.ts";
+import type { Connection } from "../../../src/server/redis/connection/connection.ts";
 import { startTestServer, type TestServer } from "./support/test-server.ts";
 
 const NEWS = Buffer.from("+news\r\n");

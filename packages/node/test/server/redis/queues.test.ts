@@ -1,10 +1,10 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { Deferred, DeferredQueue } from "../../../src/server/redis/deferred-queue.ts";
-import { InputBuffer } from "../../../src/server/redis/input-buffer.ts";
+import { Deferred, DeferredQueue } from "../../../src/server/redis/dispatch/deferred-queue.ts";
+import { InputBuffer } from "../../../src/server/redis/sockets/input-buffer.ts";
 import { QueuedWork } from "../../../src/server/redis/queued-work.ts";
-import { CommandCounts } from "../../../src/server/redis/watching/command-counts.ts";
-import { WritesInFlight } from "../../../src/server/redis/writes-in-flight.ts";
+import { CommandCounts } from "../../../src/server/redis/monitoring/command-counts.ts";
+import { WritesInFlight } from "../../../src/server/redis/dispatch/writes-in-flight.ts";
 import { echo } from "../../../src/engine/commands/connection/echo.ts";
 import { ping } from "../../../src/engine/commands/connection/ping.ts";
 

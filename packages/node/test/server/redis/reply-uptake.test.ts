@@ -37,7 +37,7 @@ describe.each(["TCP", "TLS"])("over %s", (way) => {
     await until(() => served.outputBufferBytes() >= MEBIBYTE);
     const pass = (timeMs: number): number => {
       test.clock.time += timeMs;
-      test.server.keepHouse();
+      test.server.runMaintenance();
       return test.server.clientCount;
     };
     return { test, client, served, pass };

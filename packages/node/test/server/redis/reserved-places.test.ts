@@ -1,6 +1,6 @@
 /** maxclients-reserved: an administrator gets in when all places are taken, and nobody else does for long. */
 import { describe, expect, it } from "vitest";
-import { networkDoor } from "./support/network-door.ts";
+import { networkListener } from "./support/network-listener.ts";
 import type { RawClient } from "./support/raw-client.ts";
 import { startTestServer, type TestServer } from "./support/test-server.ts";
 import { until } from "./support/until.ts";
@@ -83,7 +83,7 @@ describe("When maxclients are connected", () => {
 
   it("no flood from the network takes the places of this machine", async () => {
     const test = await full({ protectedMode: false });
-    const fromNetwork = await networkDoor(test);
+    const fromNetwork = await networkListener(test);
     const admin = await test.connect();
     expect(await admin.ask("PING")).toBe("+PONG\r\n");
     for (let count = 1; count <= 10; count++) await fromNetwork();
@@ -112,7 +112,7 @@ describe("When maxclients are connected", () => {
 
   it("protected mode and the limit for strangers hold for reserved places too", async () => {
     const test = await full();
-    const fromNetwork = await networkDoor(test);
+    const fromNetwork = await networkListener(test);
     expect(await (await fromNetwork()).rest()).toMatch(/^-DENIED /);
     const local = await test.connect();
     await local.ask("ACL", "SETUSER", "admin", "on", ">pw", "+@all", "~*");

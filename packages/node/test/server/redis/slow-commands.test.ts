@@ -1,7 +1,7 @@
 /** A command that takes time, for a hash here, does not make its client a blocked one. */
 import { describe, expect, it, vi } from "vitest";
 import type { NodeConfig } from "../../../src/config/node-config.ts";
-import { networkDoor } from "./support/network-door.ts";
+import { networkListener } from "./support/network-listener.ts";
 import { startTestServer } from "./support/test-server.ts";
 import { until } from "./support/until.ts";
 
@@ -11,7 +11,7 @@ const ANSWERS = "+OK\r\n:1\r\n";
 async function loggingIn(config: Partial<NodeConfig> = {}, password = "secret") {
   const test = await startTestServer({ config: { requirepass: "secret", ...config } });
   const release = test.access.hashing.hold();
-  const connect = await networkDoor(test);
+  const connect = await networkListener(test);
   const admitted = vi.spyOn(test.server, "admit");
   const client = await connect();
   client.send(`AUTH ${password}`, "INCR n");

@@ -7,7 +7,7 @@ import {
   TLS_HANDSHAKES_MAX,
   TLS_HANDSHAKES_PER_ADDRESS_MAX,
 } from "../../../src/server/redis/limits.ts";
-import { TlsHandshakes } from "../../../src/server/redis/tls-handshakes.ts";
+import { TlsHandshakes } from "../../../src/server/redis/tls/tls-handshakes.ts";
 import { TlsRoom } from "./support/tls-room.ts";
 
 /** The most that tls-handshake-timeout-ms takes. */

@@ -194,13 +194,13 @@ describe("a transaction", () => {
     const { server, replica, connect } = await prepared();
     const client = await connect();
     await client.ask("WATCH", "a", "b");
-    expect(server.keyNews.listens).toBe(true);
+    expect(server.keyEvents.listens).toBe(true);
     await client.ask("RESET");
-    expect(server.keyNews.listens).toBe(false);
+    expect(server.keyEvents.listens).toBe(false);
     await client.ask("WATCH", "a");
     client.destroy();
-    await until(() => !server.keyNews.listens);
-    expect(replica.changes.hearer).toBe(server.keyNews);
+    await until(() => !server.keyEvents.listens);
+    expect(replica.changes.hearer).toBe(server.keyEvents);
   });
 
   it("runs to its end before a client goes on whose waiting it has ended", async () => {

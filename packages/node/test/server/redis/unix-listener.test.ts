@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { UnixListener } from "../../../src/server/redis/unix-listener.ts";
+import { UnixListener } from "../../../src/server/redis/listeners/unix-listener.ts";
 import { silentLogger } from "../../../src/platform/logging/server-logger.ts";
 import { until } from "./support/until.ts";
 

@@ -5,7 +5,7 @@ import {
   EarlyLogins,
 } from "../../../src/security/authorization/early-logins.ts";
 import { LOADING } from "../../../src/engine/commands/error-texts.ts";
-import { networkDoor } from "./support/network-door.ts";
+import { networkListener } from "./support/network-listener.ts";
 import { startTestServer } from "./support/test-server.ts";
 import { until } from "./support/until.ts";
 
@@ -107,7 +107,7 @@ it("requirepass holds before the cluster has told of it", async () => {
   const test = await startTestServer();
   test.access.state.refusal = LOADING;
   test.change({ requirepass: "secret" });
-  const fromNetwork = await networkDoor(test);
+  const fromNetwork = await networkListener(test);
   for (const client of [await test.connect(), await fromNetwork()]) {
     expect(await client.ask("INFO")).toBe(NOAUTH);
   }
@@ -115,7 +115,7 @@ it("requirepass holds before the cluster has told of it", async () => {
 
 it("nobody is advised to turn protection off before it is known that there is no password", async () => {
   const test = await startTestServer();
-  const fromNetwork = await networkDoor(test);
+  const fromNetwork = await networkListener(test);
   test.access.state.refusal = LOADING;
   expect(await (await fromNetwork()).rest()).toBe(`-${LOADING}\r\n`);
   test.access.state.refusal = null;

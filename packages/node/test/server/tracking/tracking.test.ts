@@ -1,6 +1,6 @@
 /** Clients that cache what they read, in the order in which they hear of changes. */
 import { describe, expect, it } from "vitest";
-import type { Connection } from "../../../src/server/redis/connection.ts";
+import type { Connection } from "../../../src/server/redis/connection/connection.ts";
 import { OVERDUE_KEYS_MAX } from "../../../src/server/tracking/tracking.ts";
 import type { RawClient } from "../redis/support/raw-client.ts";
 import { startTestServer, type TestServer } from "../redis/support/test-server.ts";
@@ -150,7 +150,7 @@ it("prefixes cover keys that were never read, all of one round at once and in or
   expect(await client.ask("CLIENT", "TRACKING", "OFF")).toBe("+OK\r\n");
   await writer.ask("SET", "user:1", "d");
   expect(await client.ask("PING")).toBe("+PONG\r\n");
-  expect(test.server.keyNews.listens).toBe(false);
+  expect(test.server.keyEvents.listens).toBe(false);
 });
 
 it("of 30,000 prefixes the first that overlaps is named, with the first of its like", async () => {

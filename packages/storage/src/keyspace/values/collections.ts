@@ -2,15 +2,15 @@
 import { assertInvariant } from "../entries/errors.ts";
 import type { EntryRef } from "../entries/ports.ts";
 import type { CollectionEntries } from "./collection-entries.ts";
-import { Hashes } from "./hashes.ts";
-import { Lists } from "./lists.ts";
+import { Hashes } from "./hash/hashes.ts";
+import { Lists } from "./list/lists.ts";
 import type { PagedValue } from "./paged-value.ts";
-import { Sets } from "./sets.ts";
+import { Sets } from "./set/sets.ts";
 import { Sketches } from "./sketches.ts";
-import { SortedSets } from "./sorted-sets.ts";
-import { Streams } from "./streams.ts";
+import { SortedSets } from "./sorted-set/sorted-sets.ts";
+import { Streams } from "./stream/streams.ts";
 import { ValueType } from "./value-type.ts";
-import { VectorSets } from "./vector-sets.ts";
+import { VectorSets } from "./vector-set/vector-sets.ts";
 
 const TYPE_MASK = 0x0f;
 

@@ -2,11 +2,11 @@
 import { compareBytes } from "../pages/byte-order.ts";
 import { countStrings, endAt, startAt } from "../pages/prefixed.ts";
 import { ENCODING_PACKED, ENCODING_PAGED } from "./collection-entries.ts";
-import { Int64 } from "./int64.ts";
-import { areIntegersInOrder } from "./integer-row.ts";
-import { PACKED_HEAD_BYTES } from "./list-elements.ts";
-import { SCORE_BYTES } from "./score-bytes.ts";
-import { widthOfEncoding } from "./set-layout.ts";
+import { Int64 } from "./set/int64.ts";
+import { areIntegersInOrder } from "./set/integer-row.ts";
+import { PACKED_HEAD_BYTES } from "./list/list-elements.ts";
+import { SCORE_BYTES } from "./sorted-set/score-bytes.ts";
+import { widthOfEncoding } from "./set/set-layout.ts";
 import { ValueType } from "./value-type.ts";
 
 const TYPE_MASK = 0x0f;

@@ -2,9 +2,9 @@
  * Clients of this node that wait to read (XREAD BLOCK). They change nothing, so that no other node has to know: they are answered when
  * this one has applied what they wait for.
  */
-import { NameMap, NameSet } from "../../../engine/commands/name-map.ts";
+import { NameMap, NameSet } from "../../../engine/commands/registry/name-map.ts";
 import type { AwaitedRead, ReadCommand } from "../../../engine/commands/command.ts";
-import { nameIn } from "../../../engine/commands/database.ts";
+import { nameIn } from "../../../engine/commands/arguments/database.ts";
 import { UNBLOCKED } from "../../../engine/commands/error-texts.ts";
 import type { Argv } from "../../../engine/resp/argv.ts";
 import { SERVED_AT_ONCE_MIN, type ApplyPace } from "../../../engine/state-machine/apply-pace.ts";

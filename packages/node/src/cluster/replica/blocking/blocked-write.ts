@@ -14,7 +14,7 @@ type Ending = "left" | "withdrawn" | "timeout" | "error";
 type OnEnd = (hasEnded: boolean) => void;
 
 /** What becomes of a write that waits is decided by all of them together. */
-export interface BlockedWritesOffice {
+export interface BlockedWriteOwner {
   readonly giveBacks: GiveBacks;
   joined(write: BlockedWrite, waiterId: number): void;
   /** It is to wait no more: `ending` says why. */
@@ -26,7 +26,7 @@ export class BlockedWrite implements WriteClient, BlockedWriteRequest {
   readonly client: WriteClient;
   readonly deadlineMs: number;
   readonly #database: number;
-  readonly #office: BlockedWritesOffice;
+  readonly #owner: BlockedWriteOwner;
   /** In line; null before, and when it waits no more. */
   waiterId: number | null = null;
   /** A claim is on its way. */
@@ -43,11 +43,11 @@ export class BlockedWrite implements WriteClient, BlockedWriteRequest {
   isUnknown = false;
 
   constructor(
-    office: BlockedWritesOffice,
+    owner: BlockedWriteOwner,
     client: WriteClient,
     from: { readonly deadlineMs: number; readonly database: number },
   ) {
-    this.#office = office;
+    this.#owner = owner;
     this.client = client;
     this.deadlineMs = from.deadlineMs;
     this.#database = from.database;
@@ -67,13 +67,13 @@ export class BlockedWrite implements WriteClient, BlockedWriteRequest {
   writeRan(command: WriteCommand, argv: Argv): void {
     this.client.writeRan?.(command, argv);
     if (this.taken !== null) {
-      this.#office.giveBacks.add(encodeMultibulk(argv), this.taken, this.#database);
+      this.#owner.giveBacks.add(encodeMultibulk(argv), this.taken, this.#database);
     }
   }
 
   writeWaits(waiterId: number): void {
     this.client.writeWaits?.(waiterId);
-    this.#office.joined(this, waiterId);
+    this.#owner.joined(this, waiterId);
   }
 
   writeDenied(command: WriteCommand, errorText: string): void {
@@ -97,7 +97,7 @@ export class BlockedWrite implements WriteClient, BlockedWriteRequest {
 
   leave(): void {
     this.hasLeft = true;
-    if (!this.isOver) this.#office.giveBacks.abandoned(this);
+    if (!this.isOver) this.#owner.giveBacks.abandoned(this);
     this.end("left", () => undefined);
   }
 
@@ -116,7 +116,7 @@ export class BlockedWrite implements WriteClient, BlockedWriteRequest {
     if (this.ending !== null || this.isOver) return;
     this.ending = how;
     this.#onEnd = done;
-    this.#office.end(this);
+    this.#owner.end(this);
   }
 
   /** It could not be taken out of line so far. Its client does not wait for that. */
@@ -149,6 +149,6 @@ export class BlockedWrite implements WriteClient, BlockedWriteRequest {
 
   #finish(): void {
     this.isOver = true;
-    if (this.hasLeft) this.#office.giveBacks.over(this);
+    if (this.hasLeft) this.#owner.giveBacks.over(this);
   }
 }

@@ -22,7 +22,7 @@ import { InternalClient, type InternalOutcome } from "../internal-client.ts";
 import type { BlockedWriteRequest } from "../write-path.ts";
 import { GiveBacks, type GiveBackPorts } from "./give-backs.ts";
 import { ComingKeys } from "./coming-keys.ts";
-import { BlockedWrite, type BlockedWritesOffice } from "./blocked-write.ts";
+import { BlockedWrite, type BlockedWriteOwner } from "./blocked-write.ts";
 
 export interface BlockedWritesPorts extends GiveBackPorts {
   /** The node's UUID as 16 bytes, in a byte string. */
@@ -45,7 +45,7 @@ const STOPPING = "CLUSTERDOWN this node is stopping; the client was not served";
 const MAY_BE_SERVED =
   "UNKNOWNOUTCOME this node is stopping while something is on its way to the client; it may be taken";
 
-export class BlockedWrites implements WaitingListener, BlockedWritesOffice {
+export class BlockedWrites implements WaitingListener, BlockedWriteOwner {
   readonly giveBacks: GiveBacks;
   readonly #ports: BlockedWritesPorts;
   readonly #coming: ComingKeys = new ComingKeys();

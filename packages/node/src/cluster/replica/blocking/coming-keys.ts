@@ -4,7 +4,7 @@
  * nothing should that not last.
  */
 import { EntryKind, type Entry } from "@ferrite/raft";
-import { nameIn } from "../../../engine/commands/database.ts";
+import { nameIn } from "../../../engine/commands/arguments/database.ts";
 import { Argv } from "../../../engine/resp/argv.ts";
 import { BatchKind, BatchReader } from "../../../engine/state-machine/batch.ts";
 import {

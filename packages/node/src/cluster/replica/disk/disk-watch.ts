@@ -93,7 +93,7 @@ export class DiskWatch implements LogWriter {
     this.#log.close(onClosed);
   }
 
-  /** A full disk answers: writes wait for room, not for the device (full-disk-office.ts). */
+  /** A full disk answers: writes wait for room, not for the device (disk-full-step-down.ts). */
   diskFull(full: boolean): void {
     this.#isFull = full;
     if (!full) for (const write of this.#pending) write.handedOverMs = this.#ownMs;

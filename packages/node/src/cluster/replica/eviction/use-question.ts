@@ -6,7 +6,7 @@
  *   answer    staleness u32 ...                       (KeyspaceApi.staleness), in the same order
  */
 import { DATABASES, type KeyspaceApi } from "@ferrite/storage";
-import { withDatabase } from "../../../engine/commands/database.ts";
+import { withDatabase } from "../../../engine/commands/arguments/database.ts";
 import type { Candidate } from "./candidates.ts";
 
 /** Longer keys are few, and judged by what the leader knows. */

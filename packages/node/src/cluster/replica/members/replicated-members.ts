@@ -12,7 +12,7 @@ import {
 import type { WriteClient } from "../../../engine/state-machine/write-client.ts";
 import { FERRITE_VERSION } from "../../../engine/commands/ferrite-version.ts";
 import { ChangeFollowers } from "./change-followers.ts";
-import { LeaderDesk, type LeaderDeskPorts } from "./leader-desk.ts";
+import { LeaderHandler, type LeaderHandlerPorts } from "./leader-handler.ts";
 import { MEMBER_WRITES_LEVEL } from "../../../engine/feature-level.ts";
 import {
   underWay,
@@ -40,7 +40,7 @@ export interface MembersState {
 }
 
 export interface ReplicatedMembersPorts extends Pick<
-  LeaderDeskPorts,
+  LeaderHandlerPorts,
   | "core"
   | "electionTimeoutMs"
   | "monotonicMs"
@@ -58,13 +58,13 @@ export interface ReplicatedMembersPorts extends Pick<
 
 export class ReplicatedMembers implements MembershipControl {
   readonly #ports: ReplicatedMembersPorts;
-  readonly #desk: LeaderDesk;
+  readonly #leader: LeaderHandler;
   readonly #followers: ChangeFollowers = new ChangeFollowers();
   readonly #listeners: Set<() => void> = new Set();
 
   constructor(ports: ReplicatedMembersPorts) {
     this.#ports = ports;
-    this.#desk = new LeaderDesk({
+    this.#leader = new LeaderHandler({
       ...ports,
       supportedLevel: ports.machine().supportedLevel,
       version: FERRITE_VERSION,
@@ -169,7 +169,7 @@ export class ReplicatedMembers implements MembershipControl {
 
   /** Leader only, once a tick, as long as it may append. */
   lead(): void {
-    this.#desk.tick();
+    this.#leader.tick();
   }
 
   /**
@@ -178,7 +178,7 @@ export class ReplicatedMembers implements MembershipControl {
    */
   alarm(alarm: Omit<AlarmWrite, "write">): boolean {
     return (
-      this.table.level >= MEMBER_WRITES_LEVEL && this.#desk.write({ write: "alarm", ...alarm })
+      this.table.level >= MEMBER_WRITES_LEVEL && this.#leader.write({ write: "alarm", ...alarm })
     );
   }
 

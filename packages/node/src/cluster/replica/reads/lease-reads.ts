@@ -14,7 +14,7 @@
  */
 import { leaseLengthTicks } from "@ferrite/raft";
 import type { Index, RaftCoreApi } from "@ferrite/raft";
-import type { Consistency } from "../../../engine/commands/consistency-levels.ts";
+import type { Consistency } from "../../../engine/commands/arguments/consistency-levels.ts";
 import type { Clock } from "../logical-clock.ts";
 import { electionTimeoutTicks, type ReplicaEvents, type ReplicaLimits } from "../options.ts";
 

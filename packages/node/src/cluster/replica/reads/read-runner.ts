@@ -10,7 +10,7 @@ import type {
 import type { Reader } from "../write-path.ts";
 import type { ElementSearchView } from "../../../engine/commands/views/element-search-view.ts";
 import type { WaitingLine } from "../../../engine/commands/waiting-line.ts";
-import { withDatabase } from "../../../engine/commands/database.ts";
+import { withDatabase } from "../../../engine/commands/arguments/database.ts";
 import { readCommandRecord } from "../../../engine/state-machine/command-record.ts";
 import type { Argv } from "../../../engine/resp/argv.ts";
 import type { Reply } from "../../../engine/resp/reply.ts";

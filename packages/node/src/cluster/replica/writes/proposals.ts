@@ -74,7 +74,7 @@ export class Proposals {
   #appliedSequence = 0;
   #queuedBytes = 0;
 
-  /** `incarnation`: higher than any this node has used before (see app/startup/identity.ts). */
+  /** `incarnation`: higher than any this node has used before (see app/startup/identity/identity.ts). */
   constructor(options: {
     readonly nodeBytes: Buffer;
     readonly incarnation: number;

@@ -1,8 +1,8 @@
 import type { CommandCatalogue, CommandEntry } from "@ferrite/acl";
 import type { EdgeContext, EdgeCommand } from "../command.ts";
-import { quotedArgument } from "../refusal.ts";
+import { quotedArgument } from "../registry/refusal.ts";
 import { replyByteStrings } from "./byte-string.ts";
-import { subcommandSyntaxText } from "../subcommand-syntax.ts";
+import { subcommandSyntaxText } from "../registry/subcommand-syntax.ts";
 
 /** ACL CAT [categoryname] */
 export const aclCat: EdgeCommand = {

@@ -1,6 +1,6 @@
 import { Verdict } from "@ferrite/acl";
 import type { EdgeContext, EdgeCommand } from "../command.ts";
-import { asCString, quotedArgument } from "../refusal.ts";
+import { asCString, quotedArgument } from "../registry/refusal.ts";
 import { secretsOfQuoted } from "../secret-arguments.ts";
 import { replyBytes } from "./byte-string.ts";
 import { commandName, requestWords } from "./request-words.ts";

@@ -1,7 +1,7 @@
 import { Verdict, type AccessFinding } from "@ferrite/acl";
 import type { Reply } from "../../resp/reply.ts";
 import type { EdgeContext, EdgeCommand } from "../command.ts";
-import { quotedArgument } from "../refusal.ts";
+import { quotedArgument } from "../registry/refusal.ts";
 import { secretsOfQuoted } from "../secret-arguments.ts";
 import { replyBytes } from "./byte-string.ts";
 import { commandName, requestWords } from "./request-words.ts";

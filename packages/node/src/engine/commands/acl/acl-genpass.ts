@@ -1,7 +1,7 @@
 import type { EdgeContext, EdgeCommand } from "../command.ts";
 import { NOT_AN_INTEGER } from "../error-texts.ts";
-import { parseInteger } from "../integer.ts";
-import { subcommandSyntaxText } from "../subcommand-syntax.ts";
+import { parseInteger } from "../arguments/integer.ts";
+import { subcommandSyntaxText } from "../registry/subcommand-syntax.ts";
 
 const BITS_DEFAULT = 256;
 const BITS_MAX = 4096;

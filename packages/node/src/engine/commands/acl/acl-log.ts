@@ -2,9 +2,9 @@ import type { AclLogEntry } from "../views/access-view.ts";
 import type { Reply } from "../../resp/reply.ts";
 import type { EdgeContext, EdgeCommand } from "../command.ts";
 import { NOT_AN_INTEGER } from "../error-texts.ts";
-import { parseInteger } from "../integer.ts";
+import { parseInteger } from "../arguments/integer.ts";
 import { replyBytes } from "./byte-string.ts";
-import { subcommandSyntaxText } from "../subcommand-syntax.ts";
+import { subcommandSyntaxText } from "../registry/subcommand-syntax.ts";
 
 const COUNT_DEFAULT = 10;
 

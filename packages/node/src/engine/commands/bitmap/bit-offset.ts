@@ -1,5 +1,5 @@
 /** How commands are told of a bit: bit 0 is the highest of the first byte, and the last one a string can have is 2^32 - 1. */
-import { parseInteger, parseSmallInteger } from "../integer.ts";
+import { parseInteger, parseSmallInteger } from "../arguments/integer.ts";
 import type { KeyContext } from "../command.ts";
 import { STRING_BYTES_MAX } from "../string/value.ts";
 

@@ -2,7 +2,7 @@
 import type { Argv } from "../../resp/argv.ts";
 import type { KeyContext } from "../command.ts";
 import { NOT_AN_INTEGER, SYNTAX_ERROR } from "../error-texts.ts";
-import { parseInteger, parseSmallInteger } from "../integer.ts";
+import { parseInteger, parseSmallInteger } from "../arguments/integer.ts";
 import { NO_OFFSET, readFieldOffset } from "./bit-offset.ts";
 import type { FieldType, Overflow } from "./bit-field.ts";
 

@@ -1,6 +1,6 @@
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
-import { parseSmallInteger } from "../integer.ts";
+import { parseSmallInteger } from "../arguments/integer.ts";
 import { findString, NOT_A_STRING, resizeValue } from "../string/value.ts";
 import { NO_OFFSET, readBitOffset } from "./bit-offset.ts";
 

@@ -1,7 +1,7 @@
 import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
 import type { Argv } from "../../resp/argv.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
-import { wrongArityText } from "../refusal.ts";
+import { wrongArityText } from "../registry/refusal.ts";
 import { GROWN_KEY, KEY } from "../sketch/key-specs.ts";
 import { readInteger, readNumber } from "../sketch/options.ts";
 import { addItems } from "./add-items.ts";

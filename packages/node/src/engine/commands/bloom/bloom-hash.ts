@@ -1,5 +1,5 @@
 /** Where the bits of an item are: those of RedisBloom, so that filters can be moved. */
-import { MurmurHash64 } from "../murmur-hash.ts";
+import { MurmurHash64 } from "../algorithms/murmur-hash.ts";
 
 const SEED_LOW = 0x5bd1e995;
 const SEED_HIGH = 0xc6a4a793;

@@ -1,7 +1,7 @@
 import type { EdgeCommand } from "../command.ts";
 import type { MemberView } from "../views/replica-view.ts";
 import type { Reply } from "../../resp/reply.ts";
-import { splitAddress } from "../host-and-port.ts";
+import { splitAddress } from "../arguments/host-and-port.ts";
 import { SLOT_LAST } from "./slots.ts";
 import { toolNodeId } from "./tool-node-id.ts";
 

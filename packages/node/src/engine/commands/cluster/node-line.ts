@@ -1,7 +1,7 @@
 /** One node as CLUSTER NODES describes it. */
 import type { MemberHealth } from "../views/liveness-view.ts";
 import type { MemberView, ReplicaView } from "../views/replica-view.ts";
-import { splitAddress } from "../host-and-port.ts";
+import { splitAddress } from "../arguments/host-and-port.ts";
 import { SLOT_LAST, TOOL_BUS_PORT_OFFSET } from "./slots.ts";
 import { toolNodeId } from "./tool-node-id.ts";
 

@@ -1,6 +1,6 @@
 /** CLUSTER REPLICAS and SLAVES: lines as in CLUSTER NODES. */
 import type { EdgeContext } from "../command.ts";
-import { quotedArgument } from "../refusal.ts";
+import { quotedArgument } from "../registry/refusal.ts";
 import { nodeLine } from "./node-line.ts";
 import { toolNodeId } from "./tool-node-id.ts";
 

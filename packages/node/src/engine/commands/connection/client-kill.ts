@@ -1,8 +1,8 @@
 import type { EdgeCommand, EdgeContext } from "../command.ts";
 import type { ClientView } from "../views/client-view.ts";
 import { SYNTAX_ERROR } from "../error-texts.ts";
-import { parseInteger } from "../integer.ts";
-import { quotedArgument } from "../refusal.ts";
+import { parseInteger } from "../arguments/integer.ts";
+import { quotedArgument } from "../registry/refusal.ts";
 import { clientTypeOf, readClientType, unknownClientType } from "./client-type.ts";
 import type { ClientType } from "./client-type.ts";
 

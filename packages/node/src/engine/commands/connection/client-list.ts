@@ -1,7 +1,7 @@
 import type { EdgeCommand, EdgeContext } from "../command.ts";
 import type { ClientView } from "../views/client-view.ts";
 import { SYNTAX_ERROR } from "../error-texts.ts";
-import { parseInteger } from "../integer.ts";
+import { parseInteger } from "../arguments/integer.ts";
 import { clientLine } from "./client-line.ts";
 import { clientTypeOf, readClientType, unknownClientType } from "./client-type.ts";
 

@@ -1,5 +1,5 @@
 import type { EdgeCommand, EdgeContext } from "../command.ts";
-import { quotedArgument } from "../refusal.ts";
+import { quotedArgument } from "../registry/refusal.ts";
 import { isPrintable } from "./client-name.ts";
 
 /** CLIENT SETINFO LIB-NAME libname | LIB-VER libver: from Redis 7.2, as current client libraries send it. */

@@ -1,8 +1,8 @@
-import { NameSet } from "../name-map.ts";
+import { NameSet } from "../registry/name-map.ts";
 import type { Argv } from "../../resp/argv.ts";
 import type { EdgeCommand, EdgeContext } from "../command.ts";
 import { NOT_AN_INTEGER, SYNTAX_ERROR } from "../error-texts.ts";
-import { parseInt64 } from "../integer.ts";
+import { parseInt64 } from "../arguments/integer.ts";
 import type { ClientView } from "../views/client-view.ts";
 import type { TrackingMode } from "../views/client-tracking.ts";
 

@@ -1,6 +1,6 @@
 /** The kinds of clients that CLIENT LIST TYPE and CLIENT KILL TYPE tell apart. */
 import type { Argv } from "../../resp/argv.ts";
-import { quotedArgument } from "../refusal.ts";
+import { quotedArgument } from "../registry/refusal.ts";
 import type { ClientView } from "../views/client-view.ts";
 
 export type ClientType = "normal" | "master" | "replica" | "pubsub";

@@ -1,7 +1,7 @@
 import type { EdgeCommand, LaterContext } from "../command.ts";
 import { NOT_AN_INTEGER } from "../error-texts.ts";
-import { parseInteger } from "../integer.ts";
-import { subcommandSyntaxText } from "../subcommand-syntax.ts";
+import { parseInteger } from "../arguments/integer.ts";
+import { subcommandSyntaxText } from "../registry/subcommand-syntax.ts";
 
 /** CLIENT UNBLOCK client-id [TIMEOUT | ERROR] */
 export const clientUnblock: EdgeCommand = {

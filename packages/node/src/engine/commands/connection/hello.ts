@@ -1,8 +1,8 @@
 import type { EdgeCommand, LaterContext } from "../command.ts";
 import type { Argv } from "../../resp/argv.ts";
 import type { Reply } from "../../resp/reply.ts";
-import { parseInteger } from "../integer.ts";
-import { quotedArgument } from "../refusal.ts";
+import { parseInteger } from "../arguments/integer.ts";
+import { quotedArgument } from "../registry/refusal.ts";
 import { secretsBehindAuth } from "../secret-arguments.ts";
 import { awaitLogin, type LoginOutcome } from "./authentication.ts";
 import type { Login } from "../views/access-view.ts";

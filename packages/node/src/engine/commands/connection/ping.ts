@@ -1,5 +1,5 @@
 import type { EdgeCommand, KeyContext } from "../command.ts";
-import { wrongArityText } from "../refusal.ts";
+import { wrongArityText } from "../registry/refusal.ts";
 
 /** PING [message]: also how programs ask whether a server is ready, so that it answers with an error where it is not. */
 export const ping: EdgeCommand = {

@@ -1,6 +1,6 @@
 import { DATABASES_LEVEL } from "../../feature-level.ts";
 import type { EdgeCommand, EdgeContext, WriteContext } from "../command.ts";
-import { usableDatabase } from "../database.ts";
+import { usableDatabase } from "../arguments/database.ts";
 import { LOADING } from "../error-texts.ts";
 import { isLoading } from "../server/loading.ts";
 

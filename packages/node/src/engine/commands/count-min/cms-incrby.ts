@@ -1,9 +1,9 @@
 import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
 import type { Argv } from "../../resp/argv.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
-import { parseInteger } from "../integer.ts";
+import { parseInteger } from "../arguments/integer.ts";
 import { KeyEvent } from "../key-event.ts";
-import { wrongArityText } from "../refusal.ts";
+import { wrongArityText } from "../registry/refusal.ts";
 import { CHANGED_KEY, KEY } from "../sketch/key-specs.ts";
 import { CELL_MAX } from "./count-min-sketch.ts";
 import { requireSketchToChange } from "./found-sketch.ts";

@@ -1,6 +1,6 @@
 import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
-import { parseInteger } from "../integer.ts";
+import { parseInteger } from "../arguments/integer.ts";
 import { KeyEvent } from "../key-event.ts";
 import { MERGED_KEYS } from "../sketch/key-specs.ts";
 import { placeOf, readInteger } from "../sketch/options.ts";

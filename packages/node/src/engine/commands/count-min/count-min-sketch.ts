@@ -8,7 +8,7 @@
 import { ValueType, type EntryRef, type KeyspaceApi } from "@ferrite/storage";
 import type { WriteContext } from "../command.ts";
 import { addEffort } from "../effort.ts";
-import { murmurHash2 } from "../murmur-hash.ts";
+import { murmurHash2 } from "../algorithms/murmur-hash.ts";
 import { makeSketch, SKETCH_BYTES_MAX, SketchValue } from "../sketch/sketch-value.ts";
 
 const FORM = 1;

@@ -4,7 +4,7 @@ import type { Argv } from "../../resp/argv.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 import { findOfType, OTHER_TYPE } from "../lookup.ts";
-import { wrongArityText } from "../refusal.ts";
+import { wrongArityText } from "../registry/refusal.ts";
 import { GROWN_KEY, KEY } from "../sketch/key-specs.ts";
 import { placeOf, readInteger } from "../sketch/options.ts";
 import { TOO_LARGE } from "../sketch/sketch-value.ts";

@@ -4,8 +4,8 @@
  */
 import { DATABASES, StreamId, ValueType, type EntryRef, type KeyspaceApi } from "@ferrite/storage";
 import { formatDouble } from "../../resp/double.ts";
-import { withDatabase } from "../database.ts";
-import { sha1 } from "../sha1.ts";
+import { withDatabase } from "../arguments/database.ts";
+import { sha1 } from "../algorithms/sha1.ts";
 
 const DIGEST_BYTES = 20;
 /** Redis' numbers of the types. */

@@ -2,11 +2,11 @@
 import { ValueOutput } from "../../rdb/value-output.ts";
 import { answerLater } from "../acl/answer-later.ts";
 import type { LaterContext } from "../command.ts";
-import { withDatabase } from "../database.ts";
+import { withDatabase } from "../arguments/database.ts";
 import { isDumpable, writeDumpedValue } from "../dump/dumped-value.ts";
 import { NO_SUCH_KEY } from "../error-texts.ts";
 import { encodingName } from "../generic/object-encoding.ts";
-import { replyHelp } from "../help.ts";
+import { replyHelp } from "../registry/help.ts";
 import { keyspaceDigest, valueDigest } from "./content-digest.ts";
 import { replySample } from "./protocol-samples.ts";
 

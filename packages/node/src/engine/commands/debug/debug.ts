@@ -1,7 +1,7 @@
 import type { EdgeCommand, LaterContext } from "../command.ts";
 import { isLocal } from "./local-client.ts";
 import { DEBUG_WORDS } from "./debug-words.ts";
-import { subcommandSyntaxText } from "../subcommand-syntax.ts";
+import { subcommandSyntaxText } from "../registry/subcommand-syntax.ts";
 
 const NOT_ALLOWED =
   'ERR DEBUG command not allowed. If the enable-debug-command option is set to "local", you can run it from a local connection, otherwise you need to set this option in the configuration file, and then restart the server.';

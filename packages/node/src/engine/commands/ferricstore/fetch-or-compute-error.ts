@@ -1,6 +1,6 @@
 import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
-import { nameIn } from "../database.ts";
+import { nameIn } from "../arguments/database.ts";
 import { KeyEvent } from "../key-event.ts";
 import { firstKey } from "./own-key.ts";
 

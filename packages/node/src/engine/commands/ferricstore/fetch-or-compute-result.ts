@@ -1,7 +1,7 @@
 import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
-import { parseSmallInteger } from "../integer.ts";
-import { nameIn } from "../database.ts";
+import { parseSmallInteger } from "../arguments/integer.ts";
+import { nameIn } from "../arguments/database.ts";
 import { KeyEvent } from "../key-event.ts";
 import { storeArgument } from "../string/value.ts";
 import { firstKey, NOT_A_COUNT } from "./own-key.ts";

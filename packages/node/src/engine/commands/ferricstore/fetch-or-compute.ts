@@ -3,7 +3,7 @@ import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { findString, NOT_A_STRING, replyValue } from "../string/value.ts";
 import { COMPUTE_MS } from "../computations.ts";
-import { nameIn } from "../database.ts";
+import { nameIn } from "../arguments/database.ts";
 import { firstKey, NOT_A_COUNT, positiveArgument } from "./own-key.ts";
 
 /** Clients that wait for a value that another one computes. */

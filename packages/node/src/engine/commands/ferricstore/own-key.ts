@@ -1,7 +1,7 @@
 /** What all commands here are alike in: one key, which is the first argument, and strings as values. */
 import type { EntryRef } from "@ferrite/storage";
 import type { KeyContext, KeyFlag, KeySpec } from "../command.ts";
-import { parseSmallInteger } from "../integer.ts";
+import { parseSmallInteger } from "../arguments/integer.ts";
 
 export function firstKey(...flags: readonly KeyFlag[]): readonly KeySpec[] {
   return [

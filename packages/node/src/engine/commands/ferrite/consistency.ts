@@ -1,7 +1,11 @@
 import type { Argv } from "../../resp/argv.ts";
-import { CONSISTENCY_LEVELS, READ_BOUND_MS_MAX, READ_BOUND_MS_MIN } from "../consistency-levels.ts";
+import {
+  CONSISTENCY_LEVELS,
+  READ_BOUND_MS_MAX,
+  READ_BOUND_MS_MIN,
+} from "../arguments/consistency-levels.ts";
 import type { EdgeContext, EdgeCommand } from "../command.ts";
-import { parseSmallInteger } from "../integer.ts";
+import { parseSmallInteger } from "../arguments/integer.ts";
 
 const SYNTAX = "ERR consistency is one of: session, linearizable, lease, bounded <ms>, local";
 const BOUND = `ERR a bound is a number of milliseconds from ${READ_BOUND_MS_MIN} to ${READ_BOUND_MS_MAX}`;

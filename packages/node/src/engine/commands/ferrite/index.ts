@@ -1,14 +1,14 @@
 /** Ferrite's own commands. */
 import type { CommandSpec } from "../command.ts";
-import { ferriteAtRest } from "./at-rest.ts";
-import { ferriteAudit } from "./audit.ts";
-import { ferriteBackup } from "./backup.ts";
+import { ferriteAtRest } from "./at-rest/at-rest.ts";
+import { ferriteAudit } from "./audit/audit.ts";
+import { ferriteBackup } from "./backup/backup.ts";
 import { ferriteConsistency } from "./consistency.ts";
 import { ferriteDoctor } from "./doctor.ts";
 import { ferriteGossip } from "./gossip.ts";
-import { ferriteLeader } from "./leader.ts";
-import { ferriteMember } from "./member.ts";
-import { ferriteState } from "./state.ts";
+import { ferriteLeader } from "./leader/leader.ts";
+import { ferriteMember } from "./member/member.ts";
+import { ferriteState } from "./state/state.ts";
 import { ferriteStatus } from "./status.ts";
 
 export const ferriteCommands: readonly CommandSpec[] = [

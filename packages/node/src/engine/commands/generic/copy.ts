@@ -1,6 +1,6 @@
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
-import { usableDatabase, withDatabase } from "../database.ts";
+import { usableDatabase, withDatabase } from "../arguments/database.ts";
 import { SYNTAX_ERROR } from "../error-texts.ts";
 import { findKey, findKeyToRead } from "../lookup.ts";
 import { sameArguments } from "./same-arguments.ts";

@@ -1,6 +1,6 @@
 import type { KeyContext, ReadCommand } from "../command.ts";
 import type { EntryRef } from "@ferrite/storage";
-import { Glob, GLOB_BYTES_MAX, PATTERN_TOO_LONG } from "../glob.ts";
+import { Glob, GLOB_BYTES_MAX, PATTERN_TOO_LONG } from "../algorithms/glob.ts";
 import { entryMatches, replyKeys } from "./key-list.ts";
 
 /** KEYS pattern */

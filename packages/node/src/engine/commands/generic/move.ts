@@ -1,6 +1,6 @@
 import { DATABASES_LEVEL } from "../../feature-level.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
-import { usableDatabase, withDatabase } from "../database.ts";
+import { usableDatabase, withDatabase } from "../arguments/database.ts";
 import { addCopyEffort } from "../effort.ts";
 import { KeyEvent } from "../key-event.ts";
 import { findKey } from "../lookup.ts";

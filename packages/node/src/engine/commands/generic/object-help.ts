@@ -1,5 +1,5 @@
 import type { KeyContext, ReadCommand } from "../command.ts";
-import { replyHelp } from "../help.ts";
+import { replyHelp } from "../registry/help.ts";
 
 /** OBJECT HELP */
 export const objectHelp: ReadCommand = {

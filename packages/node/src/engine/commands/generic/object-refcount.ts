@@ -1,5 +1,5 @@
 import type { KeyContext, ReadCommand } from "../command.ts";
-import { parseSmallInteger } from "../integer.ts";
+import { parseSmallInteger } from "../arguments/integer.ts";
 import { findKeyUntouched } from "../lookup.ts";
 
 /** OBJECT REFCOUNT key */

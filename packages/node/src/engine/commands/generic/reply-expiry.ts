@@ -1,6 +1,6 @@
 /** What TTL, PTTL, EXPIRETIME and PEXPIRETIME answer. */
 import type { KeyContext } from "../command.ts";
-import type { ExpiryForm } from "../expire-time.ts";
+import type { ExpiryForm } from "../arguments/expire-time.ts";
 import { findKeyUntouched } from "../lookup.ts";
 
 const NO_KEY = -2;

@@ -1,6 +1,6 @@
 import type { KeyContext, ReadCommand } from "../command.ts";
 import type { EntryRef } from "@ferrite/storage";
-import { INVALID_CURSOR, parseCursor, parseScanOptions } from "../scan-options.ts";
+import { INVALID_CURSOR, parseCursor, parseScanOptions } from "../arguments/scan-options.ts";
 import { typeName } from "../value-types.ts";
 import { entryMatches, replyKeys } from "./key-list.ts";
 

@@ -3,11 +3,11 @@ import type { Argv } from "../../resp/argv.ts";
 import type { WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 import { invalidExpireTime, NOT_AN_INTEGER } from "../error-texts.ts";
-import type { ExpiryForm } from "../expire-time.ts";
-import { anyExpiry } from "../expire-time.ts";
-import { parseInteger } from "../integer.ts";
+import type { ExpiryForm } from "../arguments/expire-time.ts";
+import { anyExpiry } from "../arguments/expire-time.ts";
+import { parseInteger } from "../arguments/integer.ts";
 import { findKey } from "../lookup.ts";
-import { quotedArgument } from "../refusal.ts";
+import { quotedArgument } from "../registry/refusal.ts";
 
 interface Conditions {
   /** Only when the key has no expiry. */

@@ -3,7 +3,7 @@
  * take any amount of memory: as a write on every node, and again at each start.
  */
 import { FEATURE_LEVEL_MAX, SORT_COPIES_LEVEL } from "../../feature-level.ts";
-import { ByteStrings } from "../byte-strings.ts";
+import { ByteStrings } from "../algorithms/byte-strings.ts";
 import type { KeyContext } from "../command.ts";
 import { addCopyEffort, addEffort } from "../effort.ts";
 import type { Found } from "./sort-pattern.ts";

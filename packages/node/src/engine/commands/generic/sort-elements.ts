@@ -1,6 +1,6 @@
 /** What SORT and SORT_RO do. */
 import { ValueType } from "@ferrite/storage";
-import { ByteStrings } from "../byte-strings.ts";
+import { ByteStrings } from "../algorithms/byte-strings.ts";
 import type { KeyContext, WriteContext } from "../command.ts";
 import { WRONG_TYPE } from "../error-texts.ts";
 import { KeyEvent } from "../key-event.ts";

@@ -1,6 +1,6 @@
 /** What SORT sorts: the elements of a list, the members of a set or sorted set. */
 import { ValueType, type EntryRef } from "@ferrite/storage";
-import { ByteStrings } from "../byte-strings.ts";
+import { ByteStrings } from "../algorithms/byte-strings.ts";
 import type { KeyContext } from "../command.ts";
 
 export function isSortable(type: ValueType): boolean {

@@ -1,7 +1,7 @@
 /** [BY pattern] [LIMIT offset count] [GET pattern [GET pattern ...]] [ASC | DESC] [ALPHA] [STORE destination] */
 import type { Argv } from "../../resp/argv.ts";
 import { NOT_AN_INTEGER, SYNTAX_ERROR } from "../error-texts.ts";
-import { parseInteger } from "../integer.ts";
+import { parseInteger } from "../arguments/integer.ts";
 import { SortPattern } from "./sort-pattern.ts";
 import { hasStar, readSortWords } from "./sort-words.ts";
 

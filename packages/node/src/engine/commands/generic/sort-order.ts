@@ -1,6 +1,6 @@
 /** In which order SORT answers: by number or text, of the elements themselves or of what BY names. */
 import { CORRECTIONS_LEVEL } from "../../feature-level.ts";
-import type { ByteStrings } from "../byte-strings.ts";
+import type { ByteStrings } from "../algorithms/byte-strings.ts";
 import type { KeyContext } from "../command.ts";
 import { SortCopies, TOO_MUCH_TO_COPY } from "./sort-copies.ts";
 import type { SortOptions } from "./sort-options.ts";

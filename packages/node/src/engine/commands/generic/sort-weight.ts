@@ -1,5 +1,5 @@
 /** The number that a text stands for when elements are sorted, as C's strtod reads it. */
-import { parseDouble } from "../double.ts";
+import { parseDouble } from "../arguments/double.ts";
 import { addEffort } from "../effort.ts";
 import type { Found } from "./sort-pattern.ts";
 

@@ -1,7 +1,7 @@
 /** Looks for places in a sorted set. */
 import type { ByteRange, EntryRef, KeyspaceApi } from "@ferrite/storage";
 import { addEffort } from "../effort.ts";
-import { partialSort } from "../partial-sort.ts";
+import { partialSort } from "../algorithms/partial-sort.ts";
 import { firstScoreIn, positionOf } from "./cells.ts";
 import { searchCells } from "./search-cells.ts";
 import type { SearchRequest } from "./search-request.ts";

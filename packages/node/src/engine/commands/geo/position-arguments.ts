@@ -1,6 +1,6 @@
 import type { Argv } from "../../resp/argv.ts";
 import { formatFixed } from "../../resp/double.ts";
-import { parseDouble } from "../double.ts";
+import { parseDouble } from "../arguments/double.ts";
 import { NOT_A_FLOAT } from "../error-texts.ts";
 import { LATITUDE_MAX, LONGITUDE_MAX, type Position } from "./cells.ts";
 

@@ -1,10 +1,10 @@
 /** Reads the arguments of the search commands, in the order in which Redis finds fault with them. */
 import type { EntryRef, KeyspaceApi } from "@ferrite/storage";
 import type { Argv } from "../../resp/argv.ts";
-import { parseDouble } from "../double.ts";
+import { parseDouble } from "../arguments/double.ts";
 import { NOT_AN_INTEGER, SYNTAX_ERROR } from "../error-texts.ts";
-import { parseInteger } from "../integer.ts";
-import { quotedArgument } from "../refusal.ts";
+import { parseInteger } from "../arguments/integer.ts";
+import { quotedArgument } from "../registry/refusal.ts";
 import { positionOf } from "./cells.ts";
 import { readPosition } from "./position-arguments.ts";
 import {

@@ -1,11 +1,11 @@
 /** What HEXPIRE, HPEXPIRE, HEXPIREAT and HPEXPIREAT do. */
 import type { Argv } from "../../resp/argv.ts";
-import { ArgumentRange } from "../argument-range.ts";
+import { ArgumentRange } from "../arguments/argument-range.ts";
 import type { WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 import { invalidExpireTime, NOT_AN_INTEGER } from "../error-texts.ts";
-import type { ExpiryForm } from "../expire-time.ts";
-import { parseInteger } from "../integer.ts";
+import type { ExpiryForm } from "../arguments/expire-time.ts";
+import { parseInteger } from "../arguments/integer.ts";
 import { tellRemoval } from "../removal-events.ts";
 import { forEachNamedField } from "./named-fields.ts";
 import { openHashToWrite } from "./open-hash.ts";

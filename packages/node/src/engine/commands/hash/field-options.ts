@@ -1,7 +1,7 @@
 /** What HGETEX and HSETEX are told: fields, when they expire, and on which condition. In any order, as Redis 8 reads it. */
 import type { Argv } from "../../resp/argv.ts";
 import { invalidExpireTime, NOT_AN_INTEGER } from "../error-texts.ts";
-import { parseInteger } from "../integer.ts";
+import { parseInteger } from "../arguments/integer.ts";
 import { DEADLINE_MS_MAX } from "./expire-fields.ts";
 
 /** From now or from the epoch, in units of so many milliseconds. */

@@ -1,5 +1,5 @@
 import { LATER_HASH_COMMANDS_LEVEL } from "../../feature-level.ts";
-import { ArgumentRange } from "../argument-range.ts";
+import { ArgumentRange } from "../arguments/argument-range.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 import { tellRemoval } from "../removal-events.ts";

@@ -1,8 +1,8 @@
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
-import { ArgumentRange, textRange } from "../argument-range.ts";
+import { ArgumentRange, textRange } from "../arguments/argument-range.ts";
 import { NOT_AN_INTEGER } from "../error-texts.ts";
-import { INT64_MAX, INT64_MIN, parseInteger } from "../integer.ts";
+import { INT64_MAX, INT64_MIN, parseInteger } from "../arguments/integer.ts";
 import { openHashToWrite } from "./open-hash.ts";
 
 /** HINCRBY key field increment */

@@ -1,6 +1,6 @@
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
-import { ArgumentRange, textRange } from "../argument-range.ts";
+import { ArgumentRange, textRange } from "../arguments/argument-range.ts";
 import { NOT_A_FLOAT } from "../error-texts.ts";
 import { addExtended, formatHuman, isInfinite } from "../string/extended-float.ts";
 import { EXTENDED_ZERO, readExtended } from "../string/extended-float-text.ts";

@@ -1,6 +1,6 @@
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
-import { ArgumentRange } from "../argument-range.ts";
+import { ArgumentRange } from "../arguments/argument-range.ts";
 import { forEachNamedField, NO_EXPIRY } from "./named-fields.ts";
 import { openHashToWrite } from "./open-hash.ts";
 

@@ -1,6 +1,6 @@
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { SYNTAX_ERROR } from "../error-texts.ts";
-import { INT64_MAX } from "../integer.ts";
+import { INT64_MAX } from "../arguments/integer.ts";
 import { drawRanks, randomRank, readRandomCount } from "../random-ranks.ts";
 import { openHashToRead } from "./open-hash.ts";
 

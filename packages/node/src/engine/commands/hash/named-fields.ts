@@ -1,6 +1,6 @@
 /** FIELDS numfields field [field ...], and an answer for each of them. */
 import type { KeyContext } from "../command.ts";
-import { parseInteger } from "../integer.ts";
+import { parseInteger } from "../arguments/integer.ts";
 
 const NO_FIELD = -2;
 /** Answered for a field that does not expire. */

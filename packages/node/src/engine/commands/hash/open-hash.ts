@@ -1,6 +1,6 @@
 /** How hash commands get at the hash they are about. */
 import { ValueType } from "@ferrite/storage";
-import { ArgumentRange } from "../argument-range.ts";
+import { ArgumentRange } from "../arguments/argument-range.ts";
 import type { KeyContext, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 import { findOfType, findOfTypeToRead, OTHER_TYPE } from "../lookup.ts";

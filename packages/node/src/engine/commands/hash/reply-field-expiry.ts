@@ -1,6 +1,6 @@
 /** What HTTL, HPTTL, HEXPIRETIME and HPEXPIRETIME answer. */
 import type { KeyContext } from "../command.ts";
-import type { ExpiryForm } from "../expire-time.ts";
+import type { ExpiryForm } from "../arguments/expire-time.ts";
 import { forEachNamedField, NO_EXPIRY } from "./named-fields.ts";
 import { openHashToRead } from "./open-hash.ts";
 

@@ -1,5 +1,5 @@
 /** What HSET and HMSET do. */
-import { ArgumentRange } from "../argument-range.ts";
+import { ArgumentRange } from "../arguments/argument-range.ts";
 import type { WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 import { openHashToWrite } from "./open-hash.ts";

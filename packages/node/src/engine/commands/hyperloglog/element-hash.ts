@@ -1,5 +1,5 @@
 /** Which register an element belongs to, and what it says there: MurmurHash64A with the seed of Redis. */
-import { MurmurHash64 } from "../murmur-hash.ts";
+import { MurmurHash64 } from "../algorithms/murmur-hash.ts";
 
 const SEED = 0xadc83b19;
 

@@ -1,5 +1,5 @@
 import type { EdgeCommand } from "../command.ts";
-import { replyHelp } from "../help.ts";
+import { replyHelp } from "../registry/help.ts";
 
 /** COMMAND HELP */
 export const commandHelp: EdgeCommand = {

@@ -1,8 +1,8 @@
 /** What COMMAND GETKEYS and COMMAND GETKEYSANDFLAGS do. */
 import type { EdgeContext } from "../command.ts";
 import { Argv } from "../../resp/argv.ts";
-import { acceptsCount } from "../arity.ts";
-import { extractKeys, hasKeys } from "../key-extraction.ts";
+import { acceptsCount } from "../registry/arity.ts";
+import { extractKeys, hasKeys } from "../registry/key-extraction.ts";
 import { replyWords } from "./reply-info.ts";
 import type { TableView } from "./table-view.ts";
 

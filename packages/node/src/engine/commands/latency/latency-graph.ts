@@ -1,5 +1,5 @@
 import type { EdgeCommand, EdgeContext } from "../command.ts";
-import { quotedArgument } from "../refusal.ts";
+import { quotedArgument } from "../registry/refusal.ts";
 import { delayGraph } from "./delay-graph.ts";
 
 /** LATENCY GRAPH event */

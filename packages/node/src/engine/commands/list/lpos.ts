@@ -2,7 +2,7 @@ import { ValueType } from "@ferrite/storage";
 import type { Argv } from "../../resp/argv.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { NOT_AN_INTEGER, SYNTAX_ERROR } from "../error-texts.ts";
-import { INT64_MIN } from "../integer.ts";
+import { INT64_MIN } from "../arguments/integer.ts";
 import { findOfTypeToRead, OTHER_TYPE } from "../lookup.ts";
 import { integerArgument } from "./ranks.ts";
 

@@ -3,7 +3,7 @@ import { ValueType, type ListSide } from "@ferrite/storage";
 import type { WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 import { findOfType, OTHER_TYPE } from "../lookup.ts";
-import { wrongArityText } from "../refusal.ts";
+import { wrongArityText } from "../registry/refusal.ts";
 import { tellRemoval } from "../removal-events.ts";
 import { integerArgument } from "./ranks.ts";
 import { popEvent } from "./side.ts";

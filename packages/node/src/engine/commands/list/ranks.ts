@@ -1,6 +1,6 @@
 /** Positions in lists, as clients give them: whole numbers, negative ones counted from the end. */
 import type { Argv } from "../../resp/argv.ts";
-import { parseInteger } from "../integer.ts";
+import { parseInteger } from "../arguments/integer.ts";
 
 /** The 64-bit integer in argument `index`, or NaN. Those beyond 2^53 are beyond any list, and stay so as doubles. */
 export function integerArgument(argv: Argv, index: number): number {

@@ -1,5 +1,5 @@
 import type { EdgeCommand } from "../command.ts";
-import { GLOB_BYTES_MAX } from "../glob.ts";
+import { GLOB_BYTES_MAX } from "../algorithms/glob.ts";
 import { runSubscribe } from "./subscriptions.ts";
 
 /** PSUBSCRIBE pattern [pattern ...] */

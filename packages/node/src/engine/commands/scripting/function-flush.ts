@@ -1,6 +1,6 @@
 import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
 import type { WriteCommand } from "../command.ts";
-import { subcommandSyntaxText } from "../subcommand-syntax.ts";
+import { subcommandSyntaxText } from "../registry/subcommand-syntax.ts";
 
 /** FUNCTION FLUSH [ASYNC | SYNC]: both mean the same. */
 export const functionFlush: WriteCommand = {

@@ -1,6 +1,6 @@
 import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
 import type { EdgeCommand } from "../command.ts";
-import { replyHelp } from "../help.ts";
+import { replyHelp } from "../registry/help.ts";
 
 /** FUNCTION HELP */
 export const functionHelp: EdgeCommand = {

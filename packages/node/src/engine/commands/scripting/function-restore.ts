@@ -3,7 +3,7 @@ import { payloadVersionMax } from "../dump/payload-version.ts";
 import { readLibraries } from "../../rdb/libraries.ts";
 import type { Argv } from "../../resp/argv.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
-import { subcommandSyntaxText } from "../subcommand-syntax.ts";
+import { subcommandSyntaxText } from "../registry/subcommand-syntax.ts";
 import type { RestorePolicy } from "../views/scripts-view.ts";
 
 /** FUNCTION RESTORE serialized-value [FLUSH | APPEND | REPLACE] */

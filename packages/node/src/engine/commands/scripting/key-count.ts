@@ -1,6 +1,6 @@
 /** How many of the arguments of EVAL, FCALL and their kin are keys. */
 import type { KeyContext } from "../command.ts";
-import { parseInteger } from "../integer.ts";
+import { parseInteger } from "../arguments/integer.ts";
 
 /** Of argument 2. -1: there is no such number, and the client was told, by `notANumber` when it is none at all. */
 export function readKeyCount(

@@ -6,8 +6,8 @@ import type { LeadershipOutcome } from "../views/leadership-control.ts";
 import type { LaterContext, EdgeCommand } from "../command.ts";
 import { answerLater } from "../acl/answer-later.ts";
 import { NOT_AN_INTEGER, SYNTAX_ERROR } from "../error-texts.ts";
-import { splitAddress } from "../host-and-port.ts";
-import { parseSmallInteger } from "../integer.ts";
+import { splitAddress } from "../arguments/host-and-port.ts";
+import { parseSmallInteger } from "../arguments/integer.ts";
 
 /** For how long it is tried without TIMEOUT; Redis tries for ever. */
 const DEFAULT_TIMEOUT_MS = 10_000;

@@ -2,15 +2,15 @@
 import type { CommandSpec } from "../command.ts";
 import { bgrewriteaof } from "./bgrewriteaof.ts";
 import { bgsave } from "./bgsave.ts";
-import { config } from "./config.ts";
+import { config } from "./config/config.ts";
 import { dbsize } from "./dbsize.ts";
 import { failover } from "./failover.ts";
 import { flushall } from "./flushall.ts";
 import { flushdb } from "./flushdb.ts";
-import { info } from "./info.ts";
+import { info } from "./info/info.ts";
 import { lastsave } from "./lastsave.ts";
 import { lolwut } from "./lolwut.ts";
-import { memory } from "./memory.ts";
+import { memory } from "./memory/memory.ts";
 import { monitor } from "./monitor.ts";
 import { replicaof } from "./replicaof.ts";
 import { role } from "./role.ts";

@@ -1,6 +1,6 @@
 import type { EdgeCommand, EdgeContext } from "../command.ts";
 import { NOT_AN_INTEGER } from "../error-texts.ts";
-import { parseSmallInteger } from "../integer.ts";
+import { parseSmallInteger } from "../arguments/integer.ts";
 import { REDIS_VERSION } from "../redis-version.ts";
 import { drawFilings, FILINGS_DEFAULTS } from "./iron-filings.ts";
 

@@ -1,5 +1,5 @@
 import type { EdgeCommand, EdgeContext } from "../command.ts";
-import { splitAddress } from "../host-and-port.ts";
+import { splitAddress } from "../arguments/host-and-port.ts";
 
 /** ROLE */
 export const role: EdgeCommand = {

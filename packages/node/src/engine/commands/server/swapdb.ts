@@ -1,6 +1,6 @@
 import { DATABASES_LEVEL } from "../../feature-level.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
-import { readDatabase, usableDatabase } from "../database.ts";
+import { readDatabase, usableDatabase } from "../arguments/database.ts";
 
 /** SWAPDB index1 index2 */
 export const swapdb: WriteCommand = {

@@ -2,7 +2,7 @@ import type { EdgeCommand, EdgeContext, LaterContext } from "../command.ts";
 import type { CopiesRequest } from "../views/replica-view.ts";
 import type { ServerView } from "../views/server-view.ts";
 import { NOT_AN_INTEGER, UNBLOCKED } from "../error-texts.ts";
-import { parseInt64 } from "../integer.ts";
+import { parseInt64 } from "../arguments/integer.ts";
 
 /** Longer waits are taken as waits without end: timers count milliseconds in 31 bits, which is 24 days. */
 export const TIMEOUT_MS_MAX = 2_147_483_647;

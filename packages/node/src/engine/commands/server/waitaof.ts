@@ -1,6 +1,6 @@
 import type { EdgeCommand, LaterContext } from "../command.ts";
 import { NOT_AN_INTEGER, UNBLOCKED } from "../error-texts.ts";
-import { parseInt64 } from "../integer.ts";
+import { parseInt64 } from "../arguments/integer.ts";
 import { millisecondsArgument } from "../timeout.ts";
 import { TIMEOUT_MS_MAX } from "./wait.ts";
 

@@ -1,7 +1,7 @@
 /** How set commands get at the sets they are about. */
 import { ValueType, type SetReader } from "@ferrite/storage";
 import { BulkRow } from "../bulk-row.ts";
-import { ArgumentRange } from "../argument-range.ts";
+import { ArgumentRange } from "../arguments/argument-range.ts";
 import type { KeyContext } from "../command.ts";
 import { findOfType, findOfTypeToRead, OTHER_TYPE } from "../lookup.ts";
 

@@ -1,6 +1,6 @@
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
-import { ArgumentRange } from "../argument-range.ts";
+import { ArgumentRange } from "../arguments/argument-range.ts";
 import { openSetToWrite } from "./open-set.ts";
 
 /** SADD key member [member ...] */

@@ -1,6 +1,6 @@
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { SYNTAX_ERROR } from "../error-texts.ts";
-import { parseInteger } from "../integer.ts";
+import { parseInteger } from "../arguments/integer.ts";
 import { intersect } from "./set-operations.ts";
 
 /** SINTERCARD numkeys key [key ...] [LIMIT limit] */

@@ -1,7 +1,7 @@
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 import { SYNTAX_ERROR } from "../error-texts.ts";
-import { parseInteger } from "../integer.ts";
+import { parseInteger } from "../arguments/integer.ts";
 import { drawRanks, randomRank } from "../random-ranks.ts";
 import { tellRemoval } from "../removal-events.ts";
 import { openSetToWrite, replyMembers } from "./open-set.ts";

@@ -1,7 +1,7 @@
 /** A set that a command makes of others. */
 import type { ByteRange, MemberList } from "@ferrite/storage";
 import { BUILT_COLLECTIONS_LEVEL } from "../../feature-level.ts";
-import { ArgumentRange } from "../argument-range.ts";
+import { ArgumentRange } from "../arguments/argument-range.ts";
 import type { WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 

@@ -1,7 +1,7 @@
 /** What the commands on probabilistic structures share in reading their arguments. */
 import type { Argv } from "../../resp/argv.ts";
-import { parseDouble } from "../double.ts";
-import { parseInteger } from "../integer.ts";
+import { parseDouble } from "../arguments/double.ts";
+import { parseInteger } from "../arguments/integer.ts";
 
 /** The place of a word among the arguments from `first` on, or -1. */
 export function placeOf(argv: Argv, word: string, first: number): number {

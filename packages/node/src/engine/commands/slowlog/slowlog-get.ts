@@ -1,6 +1,6 @@
 import type { EdgeCommand, EdgeContext } from "../command.ts";
-import { parseInt64 } from "../integer.ts";
-import { subcommandSyntaxText } from "../subcommand-syntax.ts";
+import { parseInt64 } from "../arguments/integer.ts";
+import { subcommandSyntaxText } from "../registry/subcommand-syntax.ts";
 
 const COUNT_DEFAULT = 10;
 

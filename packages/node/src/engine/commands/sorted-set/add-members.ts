@@ -2,7 +2,7 @@ import { ValueType } from "@ferrite/storage";
 import type { Argv } from "../../resp/argv.ts";
 import type { WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
-import { parseDouble } from "../double.ts";
+import { parseDouble } from "../arguments/double.ts";
 import { NOT_A_FLOAT, SYNTAX_ERROR } from "../error-texts.ts";
 import { findOfType, OTHER_TYPE } from "../lookup.ts";
 

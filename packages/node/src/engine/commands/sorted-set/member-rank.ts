@@ -1,7 +1,7 @@
 import { ValueType } from "@ferrite/storage";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { findOfTypeToRead, OTHER_TYPE } from "../lookup.ts";
-import { wrongArityText } from "../refusal.ts";
+import { wrongArityText } from "../registry/refusal.ts";
 
 /** ZRANK and ZREVRANK. What stands in the place of WITHSCORE is one word too many, as before there was that. */
 export function replyRank(context: KeyContext, command: ReadCommand): void {

@@ -1,7 +1,7 @@
 import { ValueType, type EntryRef } from "@ferrite/storage";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { SYNTAX_ERROR } from "../error-texts.ts";
-import { INT64_MAX } from "../integer.ts";
+import { INT64_MAX } from "../arguments/integer.ts";
 import { findOfTypeToRead, OTHER_TYPE } from "../lookup.ts";
 import { drawRanks, randomRank, readRandomCount } from "../random-ranks.ts";
 import { memberForm, replyMember, replyMembers } from "./member-reply.ts";

@@ -2,10 +2,10 @@
 import { UNKNOWN_READ, type EntryRef, type Counter } from "@ferrite/storage";
 import type { KeyContext } from "../command.ts";
 import { NOT_AN_INTEGER } from "../error-texts.ts";
-import { parseInteger } from "../integer.ts";
+import { parseInteger } from "../arguments/integer.ts";
 import { OTHER_TYPE } from "../lookup.ts";
 import { noGroupOfKey, openGroup, openStream } from "./open-stream.ts";
-import { subcommandSyntaxText } from "../subcommand-syntax.ts";
+import { subcommandSyntaxText } from "../registry/subcommand-syntax.ts";
 
 const NO_KEY =
   "ERR The XGROUP subcommand requires the key to exist. Note that for CREATE you may want to use the MKSTREAM option to create an empty stream automatically.";

@@ -1,9 +1,9 @@
 /** How commands open a stream, and a consumer group of it. */
 import { ValueType, type EntryRef } from "@ferrite/storage";
-import { ArgumentRange } from "../argument-range.ts";
+import { ArgumentRange } from "../arguments/argument-range.ts";
 import type { KeyContext } from "../command.ts";
 import { findOfType, findOfTypeToRead, OTHER_TYPE } from "../lookup.ts";
-import { quotedArgument } from "../refusal.ts";
+import { quotedArgument } from "../registry/refusal.ts";
 
 /** Argument `index` as a key; 0 when there is none, OTHER_TYPE after a WRONGTYPE answer. */
 export function openStream(context: KeyContext, index: number): EntryRef {

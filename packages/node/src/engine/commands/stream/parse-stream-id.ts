@@ -1,7 +1,7 @@
 /** Reads ids of entries, in all forms that Redis takes. */
 import type { StreamId } from "@ferrite/storage";
 import type { KeyContext } from "../command.ts";
-import { INT64_MIN, parseSmallInteger } from "../integer.ts";
+import { INT64_MIN, parseSmallInteger } from "../arguments/integer.ts";
 
 export const INVALID_ID = "ERR Invalid stream ID specified as stream command argument";
 

@@ -2,7 +2,7 @@
 import type { Argv } from "../../resp/argv.ts";
 import type { KeyContext } from "../command.ts";
 import { NOT_AN_INTEGER, SYNTAX_ERROR } from "../error-texts.ts";
-import { parseInteger } from "../integer.ts";
+import { parseInteger } from "../arguments/integer.ts";
 import { millisecondsArgument } from "../timeout.ts";
 
 const UNBALANCED =

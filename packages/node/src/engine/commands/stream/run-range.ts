@@ -2,7 +2,7 @@
 import { StreamId } from "@ferrite/storage";
 import type { KeyContext } from "../command.ts";
 import { NOT_AN_INTEGER, SYNTAX_ERROR } from "../error-texts.ts";
-import { parseInteger } from "../integer.ts";
+import { parseInteger } from "../arguments/integer.ts";
 import { OTHER_TYPE } from "../lookup.ts";
 import { openStreamToRead } from "./open-stream.ts";
 import { parseRangeEnd, parseRangeStart } from "./parse-stream-id.ts";

@@ -2,7 +2,7 @@
 import { StreamId, type StreamTrim } from "@ferrite/storage";
 import type { KeyContext } from "../command.ts";
 import { NOT_AN_INTEGER, SYNTAX_ERROR } from "../error-texts.ts";
-import { parseInteger } from "../integer.ts";
+import { parseInteger } from "../arguments/integer.ts";
 import { INVALID_ID, readId, readNewId } from "./parse-stream-id.ts";
 
 /** Rows that go at most when nothing is said, so that no call takes long. */

@@ -2,7 +2,7 @@ import { StreamId } from "@ferrite/storage";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { addEffort } from "../effort.ts";
 import { SYNTAX_ERROR } from "../error-texts.ts";
-import { parseInteger } from "../integer.ts";
+import { parseInteger } from "../arguments/integer.ts";
 import { OTHER_TYPE } from "../lookup.ts";
 import { claimEntry } from "./claim.ts";
 import { IdList } from "./id-list.ts";

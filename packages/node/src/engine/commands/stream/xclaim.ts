@@ -1,8 +1,8 @@
 import { StreamId, type Counter } from "@ferrite/storage";
 import type { WriteCommand, WriteContext } from "../command.ts";
-import { parseInteger } from "../integer.ts";
+import { parseInteger } from "../arguments/integer.ts";
 import { OTHER_TYPE } from "../lookup.ts";
-import { quotedArgument } from "../refusal.ts";
+import { quotedArgument } from "../registry/refusal.ts";
 import { claimEntry } from "./claim.ts";
 import { IdList } from "./id-list.ts";
 import { closeGroup, noGroup, openGroup, openStreamToRead } from "./open-stream.ts";

@@ -1,12 +1,12 @@
 import { StreamId } from "@ferrite/storage";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
-import { ArgumentRange } from "../argument-range.ts";
+import { ArgumentRange } from "../arguments/argument-range.ts";
 import { OTHER_TYPE } from "../lookup.ts";
 import { openStreamOfGroup, readGroupOptions } from "./group-arguments.ts";
 import { closeGroup, openGroup } from "./open-stream.ts";
 import { parseId } from "./parse-stream-id.ts";
-import { subcommandSyntaxText } from "../subcommand-syntax.ts";
+import { subcommandSyntaxText } from "../registry/subcommand-syntax.ts";
 
 /** XGROUP CREATE key groupname <id | $> [MKSTREAM] [ENTRIESREAD entries_read] */
 export const xgroupCreate: WriteCommand = {

@@ -1,5 +1,5 @@
 import type { WriteCommand, WriteContext } from "../command.ts";
-import { ArgumentRange } from "../argument-range.ts";
+import { ArgumentRange } from "../arguments/argument-range.ts";
 import { openExistingGroup } from "./group-arguments.ts";
 import { closeGroup } from "./open-stream.ts";
 import { seeConsumer } from "./see-consumer.ts";

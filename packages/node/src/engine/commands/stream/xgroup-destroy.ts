@@ -1,6 +1,6 @@
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
-import { ArgumentRange } from "../argument-range.ts";
+import { ArgumentRange } from "../arguments/argument-range.ts";
 import { OTHER_TYPE } from "../lookup.ts";
 import { openStreamOfGroup } from "./group-arguments.ts";
 import { openGroup } from "./open-stream.ts";

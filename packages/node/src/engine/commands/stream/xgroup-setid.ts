@@ -4,7 +4,7 @@ import { KeyEvent } from "../key-event.ts";
 import { openExistingGroup, readGroupOptions } from "./group-arguments.ts";
 import { closeGroup } from "./open-stream.ts";
 import { parseId, readEdge } from "./parse-stream-id.ts";
-import { subcommandSyntaxText } from "../subcommand-syntax.ts";
+import { subcommandSyntaxText } from "../registry/subcommand-syntax.ts";
 
 /** XGROUP SETID key groupname <id | $> [ENTRIESREAD entries_read] */
 export const xgroupSetid: WriteCommand = {

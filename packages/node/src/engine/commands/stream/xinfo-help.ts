@@ -1,5 +1,5 @@
 import type { KeyContext, ReadCommand } from "../command.ts";
-import { replyHelp } from "../help.ts";
+import { replyHelp } from "../registry/help.ts";
 
 /** XINFO HELP */
 export const xinfoHelp: ReadCommand = {

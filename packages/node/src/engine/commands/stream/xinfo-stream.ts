@@ -2,12 +2,12 @@ import { StreamId } from "@ferrite/storage";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { addEffort } from "../effort.ts";
 import { NOT_AN_INTEGER } from "../error-texts.ts";
-import { parseInteger } from "../integer.ts";
+import { parseInteger } from "../arguments/integer.ts";
 import { openStreamOfInfo } from "./info-stream.ts";
 import { replyEntry, replyForwards } from "./reply-entry.ts";
 import { replyGroupInFull } from "./reply-group.ts";
 import { replyId } from "./stream-id-text.ts";
-import { subcommandSyntaxText } from "../subcommand-syntax.ts";
+import { subcommandSyntaxText } from "../registry/subcommand-syntax.ts";
 
 /** XINFO STREAM key [FULL [COUNT count]] */
 export const xinfoStream: ReadCommand = {

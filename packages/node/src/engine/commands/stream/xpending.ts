@@ -1,9 +1,9 @@
 import { StreamId } from "@ferrite/storage";
 import type { KeyContext, ReadCommand } from "../command.ts";
-import { ArgumentRange } from "../argument-range.ts";
+import { ArgumentRange } from "../arguments/argument-range.ts";
 import { addEffort } from "../effort.ts";
 import { NOT_AN_INTEGER, SYNTAX_ERROR } from "../error-texts.ts";
-import { parseInteger } from "../integer.ts";
+import { parseInteger } from "../arguments/integer.ts";
 import { OTHER_TYPE } from "../lookup.ts";
 import { IdList } from "./id-list.ts";
 import { noGroup, openGroup, openStreamToRead } from "./open-stream.ts";

@@ -2,7 +2,7 @@ import { StreamId, type Counter } from "@ferrite/storage";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 import { NO_SUCH_KEY, NOT_AN_INTEGER, SYNTAX_ERROR } from "../error-texts.ts";
-import { parseInteger } from "../integer.ts";
+import { parseInteger } from "../arguments/integer.ts";
 import { OTHER_TYPE } from "../lookup.ts";
 import { openStream } from "./open-stream.ts";
 import { INVALID_ID, parseId, readId } from "./parse-stream-id.ts";

@@ -1,6 +1,6 @@
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { NOT_AN_INTEGER } from "../error-texts.ts";
-import { INT64_MIN, parseInteger } from "../integer.ts";
+import { INT64_MIN, parseInteger } from "../arguments/integer.ts";
 import { increment } from "./increment.ts";
 
 /** DECRBY key decrement */

@@ -1,7 +1,7 @@
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 import { SYNTAX_ERROR } from "../error-texts.ts";
-import { INVALID_EXPIRY } from "../expire-time.ts";
+import { INVALID_EXPIRY } from "../arguments/expire-time.ts";
 import { parseSetOptions, readExpiry } from "./set-options.ts";
 import { findStringToRead, NOT_A_STRING, replyValue } from "./value.ts";
 

@@ -2,7 +2,7 @@
 import type { WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 import { NOT_AN_INTEGER } from "../error-texts.ts";
-import { INT64_MAX, INT64_MIN, parseInt64, parseSmallInteger } from "../integer.ts";
+import { INT64_MAX, INT64_MIN, parseInt64, parseSmallInteger } from "../arguments/integer.ts";
 import { findString, NOT_A_STRING, storeInteger, storeText } from "./value.ts";
 
 /** Adds `by` to the value of the key of argument 1 and answers with the sum. A missing key counts as 0. */

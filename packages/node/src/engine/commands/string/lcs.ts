@@ -2,7 +2,7 @@ import { ValueType } from "@ferrite/storage";
 import type { Argv } from "../../resp/argv.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { NOT_AN_INTEGER, SYNTAX_ERROR } from "../error-texts.ts";
-import { parseInteger } from "../integer.ts";
+import { parseInteger } from "../arguments/integer.ts";
 import { findKeyToRead } from "../lookup.ts";
 import type { MatchRange } from "./longest-common-subsequence.ts";
 import { LongestCommonSubsequence } from "./longest-common-subsequence.ts";

@@ -1,5 +1,5 @@
 import type { WriteCommand, WriteContext } from "../command.ts";
-import { wrongArityText } from "../refusal.ts";
+import { wrongArityText } from "../registry/refusal.ts";
 import { findKey } from "../lookup.ts";
 import { storePairs } from "./pairs.ts";
 

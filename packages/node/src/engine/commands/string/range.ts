@@ -1,7 +1,7 @@
 /** What GETRANGE and SUBSTR do. */
 import type { KeyContext } from "../command.ts";
 import { NOT_AN_INTEGER } from "../error-texts.ts";
-import { parseInteger } from "../integer.ts";
+import { parseInteger } from "../arguments/integer.ts";
 import { findStringToRead, NOT_A_STRING } from "./value.ts";
 
 /** Answers with the bytes from argument 2 to argument 3, both included, negative ones counted from the end. */

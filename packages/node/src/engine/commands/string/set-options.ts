@@ -1,9 +1,9 @@
 /** The options of SET and GETEX. */
 import type { Argv } from "../../resp/argv.ts";
 import { invalidExpireTime, NOT_AN_INTEGER } from "../error-texts.ts";
-import type { ExpiryForm } from "../expire-time.ts";
-import { INVALID_EXPIRY, positiveExpiry } from "../expire-time.ts";
-import { parseInteger } from "../integer.ts";
+import type { ExpiryForm } from "../arguments/expire-time.ts";
+import { INVALID_EXPIRY, positiveExpiry } from "../arguments/expire-time.ts";
+import { parseInteger } from "../arguments/integer.ts";
 import type { KeyContext } from "../command.ts";
 
 const EXPIRY_OPTIONS: readonly (readonly [string, ExpiryForm])[] = [

@@ -1,7 +1,7 @@
 import type { Argv } from "../../resp/argv.ts";
 import type { KeyFlag, WriteCommand, WriteContext } from "../command.ts";
 import { SYNTAX_ERROR } from "../error-texts.ts";
-import { INVALID_EXPIRY } from "../expire-time.ts";
+import { INVALID_EXPIRY } from "../arguments/expire-time.ts";
 import { KeyEvent } from "../key-event.ts";
 import { findKey } from "../lookup.ts";
 import type { SetOptions } from "./set-options.ts";

@@ -1,7 +1,7 @@
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
-import type { ExpiryForm } from "../expire-time.ts";
-import { INVALID_EXPIRY } from "../expire-time.ts";
+import type { ExpiryForm } from "../arguments/expire-time.ts";
+import { INVALID_EXPIRY } from "../arguments/expire-time.ts";
 import { readExpiry } from "./set-options.ts";
 import { storeArgument } from "./value.ts";
 

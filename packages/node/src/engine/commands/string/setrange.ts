@@ -1,7 +1,7 @@
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 import { NOT_AN_INTEGER, STRING_TOO_LONG } from "../error-texts.ts";
-import { parseInteger, parseSmallInteger } from "../integer.ts";
+import { parseInteger, parseSmallInteger } from "../arguments/integer.ts";
 import { findString, NOT_A_STRING, resizeValue, STRING_BYTES_MAX } from "./value.ts";
 
 /** SETRANGE key offset value */

@@ -2,7 +2,7 @@
 import { ValueType, type EntryRef } from "@ferrite/storage";
 import type { KeyContext } from "../command.ts";
 import { addCopyEffort } from "../effort.ts";
-import { decimalLength, writeDecimal } from "../integer.ts";
+import { decimalLength, writeDecimal } from "../arguments/integer.ts";
 import { findOfType, findOfTypeToRead, OTHER_TYPE } from "../lookup.ts";
 
 /**

@@ -10,7 +10,7 @@ import { ValueType, type EntryRef, type KeyspaceApi } from "@ferrite/storage";
 import { SKETCH_ARITHMETIC_LEVEL } from "../../feature-level.ts";
 import type { WriteContext } from "../command.ts";
 import { addEffort } from "../effort.ts";
-import { murmurHash2 } from "../murmur-hash.ts";
+import { murmurHash2 } from "../algorithms/murmur-hash.ts";
 import { makeSketch, SKETCH_BYTES_MAX, SketchValue } from "../sketch/sketch-value.ts";
 import { failuresBefore, power } from "./chances.ts";
 

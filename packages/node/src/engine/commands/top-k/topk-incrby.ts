@@ -1,7 +1,7 @@
 import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
-import { wrongArityText } from "../refusal.ts";
+import { wrongArityText } from "../registry/refusal.ts";
 import { CHANGED_KEY, KEY } from "../sketch/key-specs.ts";
 import { readInteger } from "../sketch/options.ts";
 import { countItem, requireTopKToChange } from "./found-top-k.ts";

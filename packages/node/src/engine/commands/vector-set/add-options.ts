@@ -1,7 +1,7 @@
 /** What may stand behind the element of VADD. */
 import { Quantization } from "@ferrite/storage";
 import type { Argv } from "../../resp/argv.ts";
-import { parseSmallInteger } from "../integer.ts";
+import { parseSmallInteger } from "../arguments/integer.ts";
 import { EXPLORED_MAX, LINKS_DEFAULT, LINKS_MAX, LINKS_MIN } from "./limits.ts";
 
 export interface AddOptions {

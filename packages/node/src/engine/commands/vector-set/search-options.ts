@@ -1,7 +1,7 @@
 /** What may stand behind the vector of VSIM. */
 import type { Argv } from "../../resp/argv.ts";
-import { parseDouble } from "../double.ts";
-import { parseInteger } from "../integer.ts";
+import { parseDouble } from "../arguments/double.ts";
+import { parseInteger } from "../arguments/integer.ts";
 import { compileFilter, type AttributeFilter } from "./filter.ts";
 import { COUNT_DEFAULT, EXPLORED_MAX } from "./limits.ts";
 

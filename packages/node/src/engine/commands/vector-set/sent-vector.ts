@@ -1,7 +1,7 @@
 /** Vectors as requests have them: `FP32 bytes`, or `VALUES count number ...`. */
 import type { Argv } from "../../resp/argv.ts";
-import { parseDouble } from "../double.ts";
-import { parseSmallInteger } from "../integer.ts";
+import { parseDouble } from "../arguments/double.ts";
+import { parseSmallInteger } from "../arguments/integer.ts";
 import { DIMENSIONS_MAX } from "./limits.ts";
 
 export const INVALID_VECTOR = "ERR invalid vector specification";

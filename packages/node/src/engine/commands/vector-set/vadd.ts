@@ -1,11 +1,11 @@
 import type { VectorForm } from "@ferrite/storage";
 import { VECTOR_SETS_LEVEL } from "../../feature-level.ts";
 import type { Argv } from "../../resp/argv.ts";
-import { ArgumentRange } from "../argument-range.ts";
+import { ArgumentRange } from "../arguments/argument-range.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
-import { parseSmallInteger } from "../integer.ts";
+import { parseSmallInteger } from "../arguments/integer.ts";
 import { KeyEvent } from "../key-event.ts";
-import { wrongArityText } from "../refusal.ts";
+import { wrongArityText } from "../registry/refusal.ts";
 import { GROWN_KEY, KEY } from "../sketch/key-specs.ts";
 import { readAddOptions, type AddOptions } from "./add-options.ts";
 import { openSetToWrite } from "./found-set.ts";

@@ -1,7 +1,7 @@
 import { VECTOR_SETS_LEVEL } from "../../feature-level.ts";
 import { readKeptVector } from "../../rdb/kept-vector.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
-import { wrongArityText } from "../refusal.ts";
+import { wrongArityText } from "../registry/refusal.ts";
 import { KEY, READ_KEY } from "../sketch/key-specs.ts";
 import { findElement, openSetToRead } from "./found-set.ts";
 import { nearestOf, nearestOfAll } from "./nearest-elements.ts";

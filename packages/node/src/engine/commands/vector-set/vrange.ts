@@ -2,8 +2,8 @@ import type { ByteRange } from "@ferrite/storage";
 import { VECTOR_SETS_LEVEL } from "../../feature-level.ts";
 import type { Argv } from "../../resp/argv.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
-import { parseInteger } from "../integer.ts";
-import { wrongArityText } from "../refusal.ts";
+import { parseInteger } from "../arguments/integer.ts";
+import { wrongArityText } from "../registry/refusal.ts";
 import { KEY, READ_KEY } from "../sketch/key-specs.ts";
 import { openSetToRead } from "./found-set.ts";
 

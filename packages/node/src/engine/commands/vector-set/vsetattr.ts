@@ -1,5 +1,5 @@
 import { VECTOR_SETS_LEVEL } from "../../feature-level.ts";
-import { ArgumentRange } from "../argument-range.ts";
+import { ArgumentRange } from "../arguments/argument-range.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 import { CHANGED_KEY, KEY } from "../sketch/key-specs.ts";

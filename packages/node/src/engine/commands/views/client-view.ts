@@ -1,6 +1,6 @@
 import type { User, UserTable } from "@ferrite/acl";
 import type { ClientTls } from "../../../platform/tls/client-tls.ts";
-import type { Consistency } from "../consistency-levels.ts";
+import type { Consistency } from "../arguments/consistency-levels.ts";
 import type { ClientSubscriptions } from "./client-subscriptions.ts";
 import type { ClientTracking } from "./client-tracking.ts";
 import type { TransactionView } from "./transaction-view.ts";

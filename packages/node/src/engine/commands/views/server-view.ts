@@ -6,7 +6,7 @@ import type { EndingView } from "./ending-view.ts";
 import type { CertificatesView } from "./certificates-view.ts";
 import type { CheckupView } from "./checkup-view.ts";
 import type { ReplicaView } from "./replica-view.ts";
-import type { Consistency } from "../consistency-levels.ts";
+import type { Consistency } from "../arguments/consistency-levels.ts";
 import type { ClientView } from "./client-view.ts";
 import type { PubSubView } from "./pubsub-view.ts";
 import type { SettingsView } from "./settings-view.ts";

@@ -4,8 +4,8 @@
  */
 import { ValueType, vectorBytes, type EntryRef, type KeyspaceApi } from "@ferrite/storage";
 import type { CommandSpec, KeyContext } from "../../commands/command.ts";
-import { extractKeys } from "../../commands/key-extraction.ts";
-import { parseScanOptions } from "../../commands/scan-options.ts";
+import { extractKeys } from "../../commands/registry/key-extraction.ts";
+import { parseScanOptions } from "../../commands/arguments/scan-options.ts";
 import { CORRECTIONS_LEVEL } from "../../feature-level.ts";
 
 /** Walks along a list. */

@@ -5,7 +5,7 @@
 import { ValueType, type EntryRef, type KeyspaceApi } from "@ferrite/storage";
 import type { CommandSpec, KeyContext } from "../../commands/command.ts";
 import { COPIED_BYTES_PER_STEP, effort } from "../../commands/effort.ts";
-import { extractKeys } from "../../commands/key-extraction.ts";
+import { extractKeys } from "../../commands/registry/key-extraction.ts";
 
 /** Each may be an element that is stored, and `unpack` gives it for one step. */
 const ARGUMENT_WORK = 64;

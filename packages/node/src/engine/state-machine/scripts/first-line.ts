@@ -6,7 +6,7 @@
  *
  * Words are separated and quoted as in requests that people type. Texts are byte strings; errors are in Redis' words, without a code.
  */
-import { asCString } from "../../commands/refusal.ts";
+import { asCString } from "../../commands/registry/refusal.ts";
 import { scriptFlag } from "../../commands/scripting/script-flags.ts";
 import { Argv } from "../../resp/argv.ts";
 import { splitInline } from "../../resp/inline.ts";

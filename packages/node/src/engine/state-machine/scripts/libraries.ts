@@ -8,7 +8,7 @@ import type {
 import { readLibrary } from "./first-line.ts";
 import { LibraryCode, type LibraryEngine } from "./library-code.ts";
 import { isName, WRONG_NAME, type FunctionFacts } from "./registration.ts";
-import { sha1Hex } from "../../commands/sha1.ts";
+import { sha1Hex } from "../../commands/algorithms/sha1.ts";
 
 /** Bytes of the code of all libraries. */
 export const LIBRARY_BYTES_MAX: number = 8 * 1024 * 1024;

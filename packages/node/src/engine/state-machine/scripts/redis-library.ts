@@ -16,7 +16,7 @@ import { LuaTable } from "../../lua/values/table.ts";
 import type { LuaValue } from "../../lua/values/value.ts";
 import { errorTable } from "./command-answer.ts";
 import type { ScriptCommands } from "./script-commands.ts";
-import { sha1Hex } from "../../commands/sha1.ts";
+import { sha1Hex } from "../../commands/algorithms/sha1.ts";
 
 /** Of `redis.log`; the last one is the most important. */
 const LOG_LEVELS = ["debug", "verbose", "notice", "warning"] as const;

@@ -2,7 +2,7 @@
  * Runs scripts and functions in the context of the command that calls them, and answers what they return. Nothing that one does stays behind:
  * a script has the same outcome on a node that has run a thousand before it and on one that has just begun.
  */
-import { asCString } from "../../commands/refusal.ts";
+import { asCString } from "../../commands/registry/refusal.ts";
 import { OOM } from "../../commands/memory-refusals.ts";
 import { ALLOW_OOM, NO_WRITES } from "../../commands/scripting/script-flags.ts";
 import type { ScriptCall, ScriptCaller } from "../../commands/views/scripts-view.ts";

@@ -5,7 +5,7 @@
 import type { CachedScript, ScriptCacheView } from "../../commands/views/scripts-view.ts";
 import { readScript } from "./first-line.ts";
 import { ScriptText, type ScriptEngine } from "./script-text.ts";
-import { sha1Hex } from "../../commands/sha1.ts";
+import { sha1Hex } from "../../commands/algorithms/sha1.ts";
 
 /** Bytes of one script: all nodes stand still while it is compiled. */
 export const SCRIPT_BYTES_MAX: number = 1024 * 1024;

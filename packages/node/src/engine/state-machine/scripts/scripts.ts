@@ -13,7 +13,7 @@ import { Runner } from "./runner.ts";
 import { Runtimes } from "./runtimes.ts";
 import { ScriptCache, type ScriptCacheRecord } from "./script-cache.ts";
 import { ScriptCommands } from "./script-commands.ts";
-import { sha1Hex } from "../../commands/sha1.ts";
+import { sha1Hex } from "../../commands/algorithms/sha1.ts";
 
 export interface ScriptsParts {
   readonly keyspace: Keyspace;

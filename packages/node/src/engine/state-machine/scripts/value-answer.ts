@@ -2,7 +2,7 @@
  * Answers a client with a value of Lua, as Redis 7.0 does: numbers lose their fraction, lists end at their first nil, and tables with certain
  * fields stand for what Lua has no type for ({ok = ...}, {err = ...}, {double = ...}, {map = ...}).
  */
-import { asCString } from "../../commands/refusal.ts";
+import { asCString } from "../../commands/registry/refusal.ts";
 import { LuaTable, type LuaValue } from "../../lua/index.ts";
 import { writeByteString } from "../../resp/byte-strings.ts";
 import type { Reply } from "../../resp/reply.ts";

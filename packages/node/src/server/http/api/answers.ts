@@ -8,7 +8,7 @@ import {
   RESPONSE_BYTES_MAX,
 } from "../semantic-cache/answer-requests.ts";
 import type { Hit } from "../semantic-cache/answer-service.ts";
-import type { Asker } from "../semantic-cache/answers-door.ts";
+import type { Asker } from "../semantic-cache/semantic-cache-backend.ts";
 import { invalidatedJson } from "../semantic-cache/invalidated-json.ts";
 import { NAME_BYTES_MAX } from "../semantic-cache/request-fields.ts";
 import { parseBody } from "../semantic-cache/parse-body.ts";

@@ -1,5 +1,5 @@
 import type { AuditClient } from "../../../security/audit/audit-trail.ts";
-import type { Visitor } from "../console/client-door.ts";
+import type { Visitor } from "../console/console-backend.ts";
 import type { Proof } from "../console/login.ts";
 import type { ConsoleSession } from "../console/session.ts";
 import type { TokenRights } from "../tokens/token.ts";

@@ -45,7 +45,7 @@ export const loginRoute: HttpRoute = route({
   run: async ({ node, caller, setHeader }) => {
     const { proof, from } = caller;
     if (proof === null) throw new Error("invariant: a login is never answered by a session");
-    const session = await logIn(node.console.door, proof, from);
+    const session = await logIn(node.console.backend, proof, from);
     setHeader("set-cookie", node.console.sessions.open(session, from.isTls));
     const user = session.client?.view.user ?? null;
     const scopes = proof.kind === "token" ? proof.token.rights : null;

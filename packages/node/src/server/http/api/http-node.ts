@@ -3,7 +3,7 @@ import type { CredentialHealth } from "../../../platform/tls/live-credentials.ts
 import type { ServerView } from "../../../engine/commands/views/server-view.ts";
 import type { AuditService } from "../../../security/audit/audit-service.ts";
 import type { AnswerService } from "../semantic-cache/answer-service.ts";
-import type { ClientDoor } from "../console/client-door.ts";
+import type { ConsoleBackend } from "../console/console-backend.ts";
 import type { SessionBook } from "../console/session-book.ts";
 import type { SnapshotAnswer } from "../../../cluster/replica/snapshots/asked-snapshots.ts";
 
@@ -34,7 +34,7 @@ export interface HttpNode {
 
 /** What sessions of the console stand on. */
 export interface Console {
-  readonly door: ClientDoor;
+  readonly backend: ConsoleBackend;
   readonly sessions: SessionBook;
 }
 

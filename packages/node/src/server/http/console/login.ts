@@ -1,5 +1,5 @@
 /** From what a browser has shown to a session. */
-import type { ClientDoor, Visitor } from "./client-door.ts";
+import type { ConsoleBackend, Visitor } from "./console-backend.ts";
 import { HttpError } from "../http-error.ts";
 import { InnerClient } from "./inner-client.ts";
 import { ConsoleSession, type SessionClient } from "./session.ts";
@@ -38,17 +38,17 @@ function decodedName(name: string): Buffer {
 
 /** @throws HttpError in the words that a client of the protocol gets. */
 export async function logIn(
-  door: ClientDoor,
+  backend: ConsoleBackend,
   proof: Proof,
   from: Omit<Visitor, "mayBeDefault">,
 ): Promise<ConsoleSession> {
   const token = proof.kind === "token" ? proof.token : null;
   if (token?.rights.kind === "scopes") return new ConsoleSession({ token, client: null });
-  const client = enter(door, { ...from, mayBeDefault: proof.kind === "here" });
+  const client = enter(backend, { ...from, mayBeDefault: proof.kind === "here" });
   try {
     const refusal =
       token?.rights.kind === "user"
-        ? door.logIn(client.view, token.rights.user)
+        ? backend.logIn(client.view, token.rights.user)
         : await refusalOf(client, proof);
     if (refusal !== null) throw new HttpError(401, refusal);
     client.view.name = "console";
@@ -59,12 +59,12 @@ export async function logIn(
   }
 }
 
-function enter(door: ClientDoor, visitor: Visitor): SessionClient {
+function enter(backend: ConsoleBackend, visitor: Visitor): SessionClient {
   const refusals: string[] = [];
   const inner = new InnerClient((said) => {
     if (said.kind === "error") refusals.push(said.text);
   });
-  const view = door.enter(inner.stream, visitor);
+  const view = backend.enter(inner.stream, visitor);
   if (view !== null) return { view, inner };
   throw new HttpError(403, refusals.join(" "));
 }

@@ -31,7 +31,7 @@ import { HttpError } from "../http-error.ts";
 import type { AnswerCounts } from "./answer-counts.ts";
 import type { Neighbourhood, NewAnswer, Question } from "./answer-requests.ts";
 import { AnswerUses } from "./answer-uses.ts";
-import type { AnswersDoor, Asker } from "./answers-door.ts";
+import type { SemanticCacheBackend, Asker } from "./semantic-cache-backend.ts";
 import { AskedPlaces, type Nearness } from "./asked-places.ts";
 import { DimensionAgreement } from "./dimension-agreement.ts";
 import { CommandClients } from "./command-clients.ts";
@@ -66,7 +66,7 @@ interface Look extends Nearness {
 
 export interface AnswerServiceParts {
   readonly view: AnswersView;
-  readonly door: AnswersDoor;
+  readonly backend: SemanticCacheBackend;
   readonly nowMs: () => number;
   readonly counts: AnswerCounts;
   /** The system's own when not given. */
@@ -80,22 +80,22 @@ export class AnswerService {
   readonly asked: AskedPlaces = new AskedPlaces();
   readonly counts: AnswerCounts;
   readonly #view: AnswersView;
-  readonly #door: AnswersDoor;
+  readonly #backend: SemanticCacheBackend;
   readonly #nowMs: () => number;
   readonly #loop: EventLoop;
   readonly #clients: CommandClients;
   readonly #ids: TimeOrderedIds;
   readonly #dimensions: DimensionAgreement;
 
-  constructor({ view, door, nowMs, counts, loop = eventLoop, newUuid }: AnswerServiceParts) {
+  constructor({ view, backend, nowMs, counts, loop = eventLoop, newUuid }: AnswerServiceParts) {
     this.counts = counts;
     this.#view = view;
-    this.#door = door;
+    this.#backend = backend;
     this.#nowMs = nowMs;
     this.#loop = loop;
-    this.#clients = new CommandClients(door, loop);
+    this.#clients = new CommandClients(backend, loop);
     this.#ids = new TimeOrderedIds(nowMs, newUuid);
-    this.#dimensions = new DimensionAgreement(view, door);
+    this.#dimensions = new DimensionAgreement(view, backend);
   }
 
   /** Null: there is none that is similar enough. */
@@ -103,7 +103,7 @@ export class AnswerService {
     const sinceMs = performance.now();
     const { changeCount } = this.#view;
     let looks = await this.#lookAround(asker, question);
-    if (hitOf(looks) === null && !this.#door.confirmsReads) {
+    if (hitOf(looks) === null && !this.#backend.confirmsReads) {
       await this.#catchUp();
       if (this.#view.changeCount !== changeCount) looks = await this.#lookAround(asker, question);
     }
@@ -121,7 +121,7 @@ export class AnswerService {
     const sinceMs = performance.now();
     const id = this.#ids.next();
     const expiry = ttlSeconds === null ? [] : ["PX", String(Math.max(ttlSeconds * 1000, 1))];
-    const record = writeAnswer(answer, this.#door.mayPack());
+    const record = writeAnswer(answer, this.#backend.mayPack());
     const words = ["SET", answerKey(place, id), record, ...expiry] as const;
     const problem = await this.#dimensions.insert(
       place,
@@ -148,7 +148,7 @@ export class AnswerService {
     }
     const deleted = key === null ? 0 : await this.#delete(asker, [key]);
     this.counts.deletions += deleted;
-    if (deleted > 0) await this.#door.spread();
+    if (deleted > 0) await this.#backend.spread();
     return deleted > 0;
   }
 
@@ -170,7 +170,7 @@ export class AnswerService {
     }
     // Whoever may not delete there is told so, also where there is nothing.
     if (ids.length === 0) await this.#delete(asker, [answerKey(place, NOBODYS_ID)]);
-    else await this.#door.spread();
+    else await this.#backend.spread();
     if (problem !== null) throw problem;
     return ids;
   }
@@ -212,7 +212,7 @@ export class AnswerService {
   /** Nobody is told of it. */
   mayRead({ rights }: Asker, place: AnswerPlace): boolean {
     return (
-      rights.kind === "scopes" || this.#door.mayRead(rights.user, answerKey(place, NOBODYS_ID))
+      rights.kind === "scopes" || this.#backend.mayRead(rights.user, answerKey(place, NOBODYS_ID))
     );
   }
 
@@ -247,10 +247,10 @@ export class AnswerService {
 
   /** Behind a balancer the answer may have been given to another node a moment ago, and a miss costs who asks a call of the model. */
   #catchUp(): Promise<void> {
-    if (!this.#door.mayCatchUp()) return Promise.resolve();
+    if (!this.#backend.mayCatchUp()) return Promise.resolve();
     return new Promise((resolve) => {
       const timer = this.#loop.after(CATCH_UP_MS_MAX, resolve);
-      void this.#door.confirm().then(() => {
+      void this.#backend.confirm().then(() => {
         timer.close();
         resolve();
       });
@@ -258,13 +258,13 @@ export class AnswerService {
   }
 
   async #findIn(place: AnswerPlace, asker: Asker, question: Question): Promise<Look> {
-    const wasLate = this.#door.isCatchingUp();
+    const wasLate = this.#backend.isCatchingUp();
     let look = await this.#look(place, asker, question);
     if (look.hit === null) {
       await this.checkRead(asker, place);
       const problem = this.#dimensions.problem(place, question.embedding.length);
       if (problem !== null) throw problem;
-      if (this.#door.confirmsReads) {
+      if (this.#backend.confirmsReads) {
         await this.#confirm();
         look = await this.#look(place, asker, question);
       }
@@ -349,10 +349,11 @@ export class AnswerService {
 
   /** All that was agreed before is here, and in the index. */
   async #confirm(): Promise<void> {
-    const problem = await this.#door.confirm();
+    const problem = await this.#backend.confirm();
     if (problem !== null) throw new HttpError(503, problem);
     await this.#view.ready();
-    if (this.#door.isCatchingUp()) throw new HttpError(503, "LOADING this node reads a snapshot");
+    if (this.#backend.isCatchingUp())
+      throw new HttpError(503, "LOADING this node reads a snapshot");
   }
 }
 

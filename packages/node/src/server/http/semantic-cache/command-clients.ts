@@ -5,7 +5,7 @@
 import { eventLoop, type EventLoop, type PlannedCall } from "../../../platform/os/event-loop.ts";
 import { hostOf } from "../../../security/authentication/client-ends.ts";
 import { ReleasingMap } from "../../../engine/state-machine/releasing-map.ts";
-import type { AnswersDoor, Asker } from "./answers-door.ts";
+import type { SemanticCacheBackend, Asker } from "./semantic-cache-backend.ts";
 import { CommandClient, type Use } from "./command-client.ts";
 
 export const COMMAND_CLIENT_LIMITS = {
@@ -19,7 +19,7 @@ export const COMMAND_CLIENT_LIMITS = {
   idleMs: 60_000,
 } as const;
 
-type Door = Pick<AnswersDoor, "enter" | "clientsMax">;
+type Backend = Pick<SemanticCacheBackend, "enter" | "clientsMax">;
 
 interface Entry {
   readonly client: CommandClient;
@@ -27,13 +27,13 @@ interface Entry {
 }
 
 export class CommandClients {
-  readonly #door: Door;
+  readonly #backend: Backend;
   readonly #loop: EventLoop;
   /** The one that was used longest ago first. */
   readonly #entries = new ReleasingMap<string, Entry>();
 
-  constructor(door: Door, loop: EventLoop = eventLoop) {
-    this.#door = door;
+  constructor(backend: Backend, loop: EventLoop = eventLoop) {
+    this.#backend = backend;
     this.#loop = loop;
   }
 
@@ -54,14 +54,14 @@ export class CommandClients {
   #enter(asker: Asker, use: Use): CommandClient {
     const key = keyOf(asker, use);
     const client = new CommandClient(use);
-    const refusal = this.#door.enter(client.stream, asker, client.conditions);
+    const refusal = this.#backend.enter(client.stream, asker, client.conditions);
     if (refusal !== null) {
       client.leave();
       throw refusal;
     }
     const [oldest] = this.#entries;
     const { shareOfClientsMax, clientsMin } = COMMAND_CLIENT_LIMITS;
-    const countMax = Math.max(this.#door.clientsMax() * shareOfClientsMax, clientsMin);
+    const countMax = Math.max(this.#backend.clientsMax() * shareOfClientsMax, clientsMin);
     if (oldest !== undefined && this.#entries.size >= countMax) this.#end(...oldest);
     const entry: Entry = {
       client,

@@ -20,7 +20,7 @@ import type { AnswersView } from "../../../search/semantic-cache/answers-view.ts
 import { encodeRequest } from "../../../engine/resp/multibulk.ts";
 import type { WriteCondition } from "../../../engine/state-machine/conditional-write.ts";
 import { HttpError } from "../http-error.ts";
-import type { AnswersDoor } from "./answers-door.ts";
+import type { SemanticCacheBackend } from "./semantic-cache-backend.ts";
 
 /** Others are quicker, again and again: a place comes and goes all the time. */
 const ATTEMPTS_MAX = 16;
@@ -31,11 +31,11 @@ const CONTINUED = `${NOBODYS_ID}-continued`;
 
 export class DimensionAgreement {
   readonly #view: AnswersView;
-  readonly #door: Pick<AnswersDoor, "keyChanges">;
+  readonly #backend: Pick<SemanticCacheBackend, "keyChanges">;
 
-  constructor(view: AnswersView, door: Pick<AnswersDoor, "keyChanges">) {
+  constructor(view: AnswersView, backend: Pick<SemanticCacheBackend, "keyChanges">) {
     this.#view = view;
-    this.#door = door;
+    this.#backend = backend;
   }
 
   /** What is wrong with as many dimensions as far as this node knows, or null. */
@@ -56,7 +56,7 @@ export class DimensionAgreement {
       const { isCurrent } = this.#view;
       const problem = this.problem(place, dimensions);
       if (problem !== null) return problem;
-      const changes = this.#door.keyChanges();
+      const changes = this.#backend.keyChanges();
       // Not all members can judge it.
       if (changes === null) return (await insert(null), null);
       const member = this.#view.memberOf(place, dimensions);

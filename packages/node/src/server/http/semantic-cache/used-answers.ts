@@ -6,7 +6,7 @@ import {
 } from "../../../search/semantic-cache/answer-place.ts";
 import type { AnswerService } from "./answer-service.ts";
 import type { UsedKey } from "./answer-uses.ts";
-import type { Asker } from "./answers-door.ts";
+import type { Asker } from "./semantic-cache-backend.ts";
 
 export const SHOWN_ANSWERS_MAX = 10;
 export const SHOWN_PLACES_MAX = 1000;

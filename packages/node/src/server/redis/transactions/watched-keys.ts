@@ -3,11 +3,11 @@
  * changed it on the way of EXEC through the log is found where that is applied (engine/state-machine/DESIGN.md, "Transactions").
  */
 import type { KeyspaceApi } from "@ferrite/storage";
-import { withDatabase } from "../../../engine/commands/database.ts";
+import { withDatabase } from "../../../engine/commands/arguments/database.ts";
 import { KeyEvent } from "../../../engine/commands/key-event.ts";
 import { keyHash } from "../../../engine/state-machine/key-hash.ts";
 import { ReleasingMap } from "../../../engine/state-machine/releasing-map.ts";
-import type { KeyListener, KeyNews } from "../key-news.ts";
+import type { KeyListener, KeyEvents } from "../key-events.ts";
 
 export interface WatchedKey {
   readonly key: Buffer;
@@ -35,10 +35,10 @@ export interface WatchedState {
 
 export class WatchedKeys implements KeyListener {
   readonly #byHash = new ReleasingMap<number, WatchedKey[]>();
-  readonly #news: KeyNews;
+  readonly #news: KeyEvents;
   readonly #state: WatchedState;
 
-  constructor(news: KeyNews, state: WatchedState) {
+  constructor(news: KeyEvents, state: WatchedState) {
     this.#news = news;
     this.#state = state;
   }

@@ -18,7 +18,7 @@ import {
   newAccessRequest,
 } from "../../../../src/security/authorization/request-filler.ts";
 import { createCommandTable } from "../../../../src/engine/commands/all-commands.ts";
-import { commandCatalogue } from "../../../../src/engine/commands/catalogue.ts";
+import { commandCatalogue } from "../../../../src/engine/commands/registry/catalogue.ts";
 import type {
   UsersOutcome,
   UsersProposal,

@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { newCommandRefusal } from "../../../../src/engine/commands/acl/new-commands.ts";
 import { createCommandTable } from "../../../../src/engine/commands/all-commands.ts";
-import { commandCatalogue } from "../../../../src/engine/commands/catalogue.ts";
+import { commandCatalogue } from "../../../../src/engine/commands/registry/catalogue.ts";
 import { VECTOR_SETS_LEVEL } from "../../../../src/engine/feature-level.ts";
 
 const catalogue = commandCatalogue(createCommandTable());

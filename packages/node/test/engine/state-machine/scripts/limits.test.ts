@@ -8,7 +8,7 @@ import {
   LOADED_SCRIPTS_MAX,
   SCRIPT_BYTES_MAX,
 } from "../../../../src/engine/state-machine/scripts/script-cache.ts";
-import { sha1Hex } from "../../../../src/engine/commands/sha1.ts";
+import { sha1Hex } from "../../../../src/engine/commands/algorithms/sha1.ts";
 import {
   SCRIPT_ARGUMENTS_LEVEL,
   SCRIPT_MEMORY_LEVEL,

@@ -11,8 +11,8 @@ import { noRefusals, type HttpRefusals } from "../../../../src/server/http/count
 import { SessionBook } from "../../../../src/server/http/console/session-book.ts";
 import { HTTP_LIMITS } from "../../../../src/server/http/limits.ts";
 import { TokenBook, type TokenSettings } from "../../../../src/server/http/tokens/token-book.ts";
-import { answersDoor } from "../../../../src/app/startup/answers-door.ts";
-import { consoleDoor } from "../../../../src/app/startup/console-door.ts";
+import { semanticCacheBackend } from "../../../../src/app/startup/wiring/semantic-cache-backend.ts";
+import { consoleBackend } from "../../../../src/app/startup/wiring/console-backend.ts";
 import {
   AuthThrottle,
   THROTTLE_SETTINGS_DEFAULT,
@@ -100,11 +100,11 @@ export class ApiRoom {
         reloadFiles: () => Promise.resolve({ certificates: [], refusals: [] }),
         answers: new AnswerService({
           view: this.answers,
-          door: answersDoor(this.resp.server),
+          backend: semanticCacheBackend(this.resp.server),
           nowMs: () => this.resp.clock.nowMs(),
           counts: this.answerCounts,
         }),
-        console: { door: consoleDoor(this.resp.server), sessions },
+        console: { backend: consoleBackend(this.resp.server), sessions },
         drain: { isDraining: true, begin: () => Promise.resolve(), end: () => false },
       },
       gate: {

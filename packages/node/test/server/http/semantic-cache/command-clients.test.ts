@@ -1,19 +1,19 @@
 /** Clients without a socket that many requests share. */
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
-import type { Asker } from "../../../../src/server/http/semantic-cache/answers-door.ts";
+import type { Asker } from "../../../../src/server/http/semantic-cache/semantic-cache-backend.ts";
 import {
   COMMAND_CLIENT_LIMITS,
   CommandClients,
 } from "../../../../src/server/http/semantic-cache/command-clients.ts";
 import { TimeOrderedIds } from "../../../../src/server/http/semantic-cache/time-ordered-id.ts";
-import { answersDoor } from "../../../../src/app/startup/answers-door.ts";
+import { semanticCacheBackend } from "../../../../src/app/startup/wiring/semantic-cache-backend.ts";
 import { startTestServer, type TestServer } from "../../redis/support/test-server.ts";
 
 let resp: TestServer;
 let clients: CommandClients;
 beforeEach(async () => {
   resp = await startTestServer();
-  clients = new CommandClients(answersDoor(resp.server));
+  clients = new CommandClients(semanticCacheBackend(resp.server));
 });
 afterEach(() => vi.useRealTimers());
 

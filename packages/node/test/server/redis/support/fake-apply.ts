@@ -1,7 +1,7 @@
 /** Applies what a connection has submitted, as the state machine does it, without a log and without other users. */
 import type { Keyspace } from "@ferrite/storage";
 import { Computations } from "../../../../src/engine/commands/computations.ts";
-import type { CommandTable } from "../../../../src/engine/commands/table.ts";
+import type { CommandTable } from "../../../../src/engine/commands/registry/table.ts";
 import { SilentReply } from "../../../../src/engine/resp/encoder.ts";
 import { FEATURE_LEVEL_MAX } from "../../../../src/engine/feature-level.ts";
 import { ApplyContext } from "../../../../src/engine/state-machine/apply-context.ts";

@@ -10,7 +10,7 @@ import type { NodeId, Role } from "@ferrite/raft";
 import { Keyspace } from "@ferrite/storage";
 import { defaultAgreedSettings } from "../../../../src/engine/commands/agreed-settings.ts";
 import type { ReadRun } from "../../../../src/engine/commands/command.ts";
-import type { CommandTable } from "../../../../src/engine/commands/table.ts";
+import type { CommandTable } from "../../../../src/engine/commands/registry/table.ts";
 import { FakeStateChecks } from "./fake-state-checks.ts";
 import type { DiskFacts } from "../../../../src/engine/commands/views/disk-facts.ts";
 import type {
@@ -29,7 +29,7 @@ import {
   type Reader,
   type WritePath,
 } from "../../../../src/cluster/replica/write-path.ts";
-import type { Consistency } from "../../../../src/engine/commands/consistency-levels.ts";
+import type { Consistency } from "../../../../src/engine/commands/arguments/consistency-levels.ts";
 import type { Argv } from "../../../../src/engine/resp/argv.ts";
 import type { KeyChanges } from "../../../../src/engine/state-machine/key-changes.ts";
 import type { Scripts } from "../../../../src/engine/state-machine/scripts/scripts.ts";

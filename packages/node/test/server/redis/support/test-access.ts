@@ -7,8 +7,8 @@ import type { EarlyLogins } from "../../../../src/security/authorization/early-l
 import type { CertificateUserSettings } from "../../../../src/security/authorization/certificate-login.ts";
 import { AclLog } from "../../../../src/security/authorization/acl-log.ts";
 import type { AuditEvent, AuditTrail } from "../../../../src/security/audit/audit-trail.ts";
-import { commandCatalogue } from "../../../../src/engine/commands/catalogue.ts";
-import type { CommandTable } from "../../../../src/engine/commands/table.ts";
+import { commandCatalogue } from "../../../../src/engine/commands/registry/catalogue.ts";
+import type { CommandTable } from "../../../../src/engine/commands/registry/table.ts";
 import type {
   AccessState,
   UsersOutcome,

@@ -155,7 +155,7 @@ export async function openTestServer(options: TestServerOptions = {}): Promise<T
     ...(credentials === undefined ? {} : { tls: { credentials, logins: access.certificates } }),
   });
   replica.onRoundDone = () => server.flush();
-  replica.changes.hearer = server.keyNews;
+  replica.changes.hearer = server.keyEvents;
   access.state.onUsersChanged(() => server.reviewClients());
   const addresses = await server.start();
   return new TestServer({

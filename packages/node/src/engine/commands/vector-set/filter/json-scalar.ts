@@ -1,5 +1,5 @@
 /** Reads a value of an attribute that is no array: a number, a text, a boolean (which is 1 or 0), or null. */
-import { parseDouble, readDouble } from "../../double.ts";
+import { parseDouble, readDouble } from "../../arguments/double.ts";
 import { isDigit, isSpace } from "./characters.ts";
 import { skipNumber, skipText, skipWord } from "./json-skip.ts";
 import type { Operand } from "./operand.ts";

@@ -1,4 +1,4 @@
-import { parseDouble, readDouble } from "../../double.ts";
+import { parseDouble, readDouble } from "../../arguments/double.ts";
 
 /** Longer texts are no numbers. */
 const TEXT_BYTES_MAX = 255;

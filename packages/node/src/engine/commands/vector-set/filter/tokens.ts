@@ -1,5 +1,5 @@
 /** Cuts an expression into literals, fields, operators and brackets, where Redis does. */
-import { readDouble } from "../../double.ts";
+import { readDouble } from "../../arguments/double.ts";
 import { isDigit, isLetter, isSpace } from "./characters.ts";
 import { ListMembers } from "./list-members.ts";
 import { Operand } from "./operand.ts";

@@ -1,0 +1,76 @@
+/** Does to the nodes of a development cluster what a drill asks for, and mends all of it when the drill is gone. */
+import { rm } from "node:fs/promises";
+import type { ChildNode } from "./child-node.ts";
+import type { DevCluster } from "./cluster.ts";
+import type { DescribedNode, DrillAct } from "./control-messages.ts";
+
+export class DrillHandler {
+  readonly #cluster: DevCluster;
+  readonly #tell: (line: string) => void;
+  readonly #paused: Set<string> = new Set();
+
+  constructor(cluster: DevCluster, tell: (line: string) => void) {
+    this.#cluster = cluster;
+    this.#tell = tell;
+  }
+
+  describe(): readonly DescribedNode[] {
+    return this.#cluster.nodes.map(({ plan, isRunning }) => ({
+      name: plan.name,
+      port: plan.port,
+      isRunning,
+      logFile: plan.logFile,
+    }));
+  }
+
+  /** Resolves with why it can not be done, or null when it is. */
+  async carryOut(act: DrillAct, name: string): Promise<string | null> {
+    const node = this.#cluster.nodes.find(({ plan }) => plan.name === name);
+    if (node === undefined) return `there is no ${name} in this cluster`;
+    if ((act === "start" || act === "wipe") === node.isRunning) {
+      return node.isRunning ? `${name} runs` : `${name} does not run`;
+    }
+    if (act === "wipe" && !node.isEndedByDrill) {
+      return `${name} was not ended by a drill: its data stay`;
+    }
+    await this.#do(act, node);
+    return null;
+  }
+
+  async #do(act: DrillAct, node: ChildNode): Promise<void> {
+    const { name, directory } = node.plan;
+    switch (act) {
+      case "kill":
+        node.isEndedByDrill = true;
+        node.kill();
+        await node.exited;
+        return this.#tell(`Drill: ${name} was ended`);
+      case "pause":
+        this.#paused.add(name);
+        node.pause();
+        return this.#tell(`Drill: ${name} stands still`);
+      case "resume":
+        this.#paused.delete(name);
+        node.resume();
+        return this.#tell(`Drill: ${name} goes on`);
+      case "wipe":
+        await rm(directory, { recursive: true, force: true });
+        return this.#tell(`Drill: the data of ${name} were deleted`);
+      case "start":
+        return this.#start(node);
+    }
+  }
+
+  /** The drill has ended, in whatever way. */
+  async mend(): Promise<void> {
+    for (const name of this.#paused) await this.carryOut("resume", name);
+    const ended = this.#cluster.nodes.filter((node) => node.isEndedByDrill);
+    await Promise.all(ended.map((node) => node.exited));
+    for (const node of ended) this.#start(node);
+  }
+
+  #start(ended: ChildNode): void {
+    this.#cluster.startAgain(ended);
+    this.#tell(`Drill: ${ended.plan.name} is started again`);
+  }
+}

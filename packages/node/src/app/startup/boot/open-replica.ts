@@ -1,0 +1,308 @@
+/** Recovers what the disk holds and sets a replica going on it, on the machine's clock, disk and links. */
+import type { AtRestKeys, FileSystem, UseCounting, WorkerLogWriter } from "@ferrite/storage";
+import type { NodeId } from "@ferrite/raft";
+import type { Logger } from "pino";
+import type { TrackedSnapshots } from "../../../security/encryption-at-rest/tracked-snapshots.ts";
+import type { CommandTable } from "../../../engine/commands/registry/table.ts";
+import type { NodeConfig } from "../../../config/node-config.ts";
+import { seeksOthers } from "../../../config/founders.ts";
+import { PEER_FRAME_OVERHEAD_BYTES } from "../../../config/table/cluster-settings.ts";
+import { ContinuousClock, machineTime } from "../../../platform/os/continuous-clock.ts";
+import type { Genesis, NodeIdentity } from "../../../engine/membership/member.ts";
+import {
+  openGroupDisk,
+  type DamageFacts,
+  type RepairState,
+} from "../../../cluster/disk-repair/group-disk.ts";
+import { repairPlaces } from "../../../cluster/disk-repair/places.ts";
+import {
+  DEFAULT_REPLICA_LIMITS,
+  initialConfiguration,
+  type ReplicaLimits,
+} from "../../../cluster/replica/options.ts";
+import { Replica } from "../../../cluster/replica/replica.ts";
+import { Ticker, tickingOf } from "../../../cluster/replica/ticker.ts";
+import { touchMemory } from "../../../platform/os/touch-memory.ts";
+import { StateMachine } from "../../../engine/state-machine/state-machine.ts";
+import type { AccessPorts } from "../../../engine/state-machine/write-check.ts";
+import { accessPorts } from "./access-ports.ts";
+import { FailStop } from "../shutdown/fail-stop.ts";
+import type { ClusterLinks } from "./join-cluster.ts";
+import { keyspaceSeed } from "../identity/keyspace-seed.ts";
+import { loadState } from "./load-state.ts";
+import type { DelayListener } from "./delays.ts";
+import { ReplicaSignals } from "./replica-signals.ts";
+import { processorMsOfProcess, Standstills } from "./standstills.ts";
+import type { StartProgress } from "./start-progress.ts";
+
+export interface OpenReplicaOptions {
+  readonly config: NodeConfig;
+  readonly identity: NodeIdentity;
+  readonly incarnation: number;
+  readonly genesis: Genesis;
+  readonly fileSystem: FileSystem;
+  readonly links: ClusterLinks;
+  readonly table: CommandTable;
+  /** With these log and snapshots are encrypted; null: they are not. */
+  readonly encryption: AtRestKeys | null;
+  readonly logger: Logger;
+  readonly progress: StartProgress;
+  /** The replica can not go on; the node must stop. Called at most once. */
+  onFailed(error: Error): void;
+}
+
+export interface RunningReplica {
+  readonly replica: Replica;
+  /** What keys at rest are changed in. */
+  readonly disk: RunningDisk;
+  /** Lets time pass and the links speak. */
+  start(): void;
+  /** `isBehind`: see ReplicaEvents.isSendingBehind. */
+  onRoundDone(listener: () => void, isBehind: () => boolean): void;
+  /** Whenever the replica is told that time has passed: four times a second at least. */
+  onTick(listener: () => void): void;
+  /** See Replica.leaderSuspected. */
+  suspectLeader(leader: NodeId): void;
+  onKeysExpired(listener: (count: number) => void): void;
+  onKeysEvicted(listener: (count: number) => void): void;
+  /** Something that no client has asked for has taken so long. */
+  onDelay(listener: DelayListener): void;
+  /** How uses of keys are counted, in all keyspaces that this node will have. May be changed. */
+  readonly useCounting: UseCounting;
+  /** What was damaged on the disk, and what is still missing because of it. */
+  damage(): DamageFacts;
+  /** Answers when the log's worker takes notice: not while the disk holds it up, but also while writes wait for room. */
+  pingLog(onAnswer: () => void): void;
+  close(): Promise<void>;
+}
+
+export interface RunningDisk {
+  readonly log: WorkerLogWriter;
+  readonly snapshots: TrackedSnapshots;
+}
+
+export async function openReplica(options: OpenReplicaOptions): Promise<RunningReplica> {
+  const { config, genesis, logger, links, progress } = options;
+  const access = accessPorts(options.table);
+  const useCounting = { logFactor: config.lfuLogFactor, decayMinutes: config.lfuDecayMinutes };
+  const newMachine = (): StateMachine => createMachine(options, { access, useCounting });
+  const machine = newMachine();
+  const signals = new ReplicaSignals({
+    logger,
+    fileSystem: options.fileSystem,
+    dataDirectory: config.dataDir,
+    monotonicMs: () => performance.now(),
+    onFailed: (error) => options.onFailed(error),
+  });
+  const failStop = new FailStop((error) => signals.failed(error));
+  progress.begins("reading the log");
+  const disk = await openGroupDisk(
+    {
+      fileSystem: options.fileSystem,
+      dataDirectory: config.dataDir,
+      places: repairPlaces({ ...config, ...genesis, encryption: options.encryption }),
+      // What a running node cuts its cache back to.
+      heldBytes: config.logCacheBytesMax / 2,
+      mayRepair: config.repairDamagedDisk,
+      hasPeers: hasPeers(options),
+      logger,
+    },
+    {
+      onFailure: (error) => signals.failed(error),
+      onSpace: (lacks) => signals.space(lacks),
+    },
+  );
+  const { snapshots, snapshot, writer, recovered, repair } = disk;
+  try {
+    await loadState(disk, machine, { progress, events: signals });
+  } catch (error) {
+    await new Promise<void>((resolve) => writer.close(resolve));
+    throw error;
+  }
+  if (recovered.tornTailBytes > 0) {
+    logger.info({ bytes: recovered.tornTailBytes }, "cut an unfinished last write off the log");
+  }
+  const snapshotIndex = snapshot?.index ?? 0;
+  logger.info(
+    { snapshotIndex, entries: machine.appliedIndex - snapshotIndex + recovered.entries.length },
+    "recovered from disk",
+  );
+  const ticker = createTicker(options, failStop);
+  const replica = new Replica(
+    {
+      nodeId: options.identity.id,
+      genesis,
+      incarnation: options.incarnation,
+      limits: replicaLimits(config),
+      recovered: { ...recovered, snapshot, machine, floor: repair.floor },
+      newMachine,
+    },
+    {
+      clock: new ContinuousClock(machineTime, (suspendedMs) => signals.suspended(suspendedMs)),
+      random: () => Math.random(),
+      defer: (run) => void setImmediate(() => failStop.run(() => ticker.run(run))),
+      touchMemory,
+      log: signals.delays.ofLog(failStop.log(writer)),
+      logCursor: (index, termAt) => writer.cursor(index, termAt),
+      snapshots,
+      transport: links.transport,
+      featureLevelOf: (peer) => links.members.featureLevelOf(peer),
+      commands: options.table,
+      events: signals,
+    },
+  );
+  signals.attach(replica);
+  return new Running(
+    replica,
+    { log: writer, snapshots },
+    { signals, links, failStop, repair, ticker, useCounting },
+  );
+}
+
+function createTicker({ config, logger }: OpenReplicaOptions, failStop: FailStop): Ticker {
+  const runningMs = (): number => performance.now();
+  const standstills = new Standstills({
+    logger,
+    electionTimeoutMs: config.electionTimeoutMs,
+    monotonicMs: runningMs,
+    processorMs: processorMsOfProcess,
+  });
+  return new Ticker({
+    tickMs: DEFAULT_REPLICA_LIMITS.tickMs,
+    runningMs,
+    after: (delayMs, run) => {
+      const timer = setTimeout(() => failStop.run(run), delayMs);
+      return () => clearTimeout(timer);
+    },
+    rang: (lateMs) => standstills.rang(lateMs),
+  });
+}
+
+/** Are there other nodes that have what this one may have lost? */
+function hasPeers({ config, genesis, identity }: OpenReplicaOptions): boolean {
+  return seeksOthers(config) || genesis.members.some(({ id }) => id !== identity.id);
+}
+
+function createMachine(
+  options: OpenReplicaOptions,
+  shared: { readonly access: AccessPorts; readonly useCounting: UseCounting },
+): StateMachine {
+  return new StateMachine({
+    ...shared,
+    commands: options.table,
+    hashSeed: keyspaceSeed(options.genesis.clusterId),
+    configuration: initialConfiguration(options.genesis),
+    members: options.genesis.members,
+    keyspaceChunksMax: options.config.keyspaceChunksMax,
+    touchMemory,
+  });
+}
+
+function replicaLimits(config: NodeConfig): ReplicaLimits {
+  return {
+    ...DEFAULT_REPLICA_LIMITS,
+    queueBytesMax: config.proposalQueueBytesMax,
+    commandBytesMax: config.peerFrameBytesMax - PEER_FRAME_OVERHEAD_BYTES,
+    timeoutMs: config.proposalTimeoutMs,
+    heartbeatIntervalMs: config.heartbeatIntervalMs,
+    electionTimeoutMs: config.electionTimeoutMs,
+    diskStallTimeoutMs: config.diskStallTimeoutMs,
+    stateCheckIntervalMs: config.stateCheckIntervalMs,
+    snapshotLogBytes: config.snapshotLogBytes,
+    logCacheBytesMax: config.logCacheBytesMax,
+    maxStalenessMs: config.replicaMaxStalenessMs,
+    serveStaleData: config.replicaServeStaleData,
+    leaseReads: config.leaseReads,
+    maxMemoryBytes: config.maxMemoryBytes,
+    maxMemorySamples: config.maxMemorySamples,
+    aclMaxStalenessMs: config.aclMaxStalenessMs,
+  };
+}
+
+class Running implements RunningReplica {
+  readonly replica: Replica;
+  readonly disk: RunningDisk;
+  readonly useCounting: UseCounting;
+  readonly #signals: ReplicaSignals;
+  readonly #links: ClusterLinks;
+  readonly #failStop: FailStop;
+  readonly #repair: RepairState;
+  readonly #ticker: Ticker;
+  #tickListener: () => void = () => undefined;
+
+  constructor(
+    replica: Replica,
+    disk: RunningDisk,
+    around: {
+      readonly signals: ReplicaSignals;
+      readonly links: ClusterLinks;
+      readonly failStop: FailStop;
+      readonly repair: RepairState;
+      readonly ticker: Ticker;
+      readonly useCounting: UseCounting;
+    },
+  ) {
+    this.replica = replica;
+    this.disk = disk;
+    this.#signals = around.signals;
+    this.#links = around.links;
+    this.#failStop = around.failStop;
+    this.#repair = around.repair;
+    this.#ticker = around.ticker;
+    this.useCounting = around.useCounting;
+  }
+
+  start(): void {
+    const failStop = this.#failStop;
+    const { replica } = this;
+    const events = failStop.events(this.#ticker.events(replica));
+    this.#links.activate(events, () => replica.logicalNowMs());
+    const ticking = tickingOf(replica, (count) => {
+      // Before the replica asks its leader anything by itself: whoever waits then waits for longer.
+      this.#tickListener();
+      replica.tick(count);
+      this.#repair.look(replica.core.floor());
+    });
+    // The only voter leads from its first tick on.
+    failStop.run(() => this.#ticker.start(ticking));
+  }
+
+  onRoundDone(listener: () => void, isBehind: () => boolean): void {
+    this.#signals.isSendingBehind = isBehind;
+    this.#signals.roundDone = listener;
+  }
+
+  onTick(listener: () => void): void {
+    this.#tickListener = listener;
+  }
+
+  suspectLeader(leader: NodeId): void {
+    this.#failStop.run(() => this.#ticker.run(() => this.replica.leaderSuspected(leader)));
+  }
+
+  onKeysExpired(listener: (count: number) => void): void {
+    this.#signals.keysExpired = listener;
+  }
+
+  onKeysEvicted(listener: (count: number) => void): void {
+    this.#signals.keysEvicted = listener;
+  }
+
+  onDelay(listener: DelayListener): void {
+    this.#signals.delays.listener = listener;
+  }
+
+  damage(): DamageFacts {
+    return this.#repair.facts;
+  }
+
+  pingLog(onAnswer: () => void): void {
+    this.disk.log.ping(onAnswer);
+  }
+
+  close(): Promise<void> {
+    this.#ticker.stop();
+    this.replica.stop();
+    return new Promise((resolve) => this.disk.log.close(resolve));
+  }
+}

@@ -1,0 +1,48 @@
+/** Tells that a node has stood still, and why. It is the usual cause of an election for which the network is not to blame. */
+import type { Logger } from "pino";
+import { LogLimiter } from "../../../platform/logging/log-limiter.ts";
+
+const LOG_INTERVAL_MS = 10_000;
+
+const BY_WORK =
+  "this node has stood still over its own work: look for a long command in SLOWLOG GET, at every node";
+const BY_MACHINE =
+  "this node has stood still as the machine did not run it: look for a limit of processor time, swapping or a pause";
+
+export interface StandstillsOptions {
+  readonly logger: Pick<Logger, "warn">;
+  /** Half of it is told: by then the others ask whether a leader is still there. */
+  readonly electionTimeoutMs: number;
+  readonly monotonicMs: () => number;
+  /** Of this process so far. */
+  readonly processorMs: () => number;
+}
+
+export class Standstills {
+  readonly #options: StandstillsOptions;
+  readonly #limiter = new LogLimiter(LOG_INTERVAL_MS);
+  #processorMs: number;
+
+  constructor(options: StandstillsOptions) {
+    this.#options = options;
+    this.#processorMs = options.processorMs();
+  }
+
+  /** Each time that the timer of the ticks rings, so long after it was due. */
+  rang(lateMs: number): void {
+    const { logger, electionTimeoutMs, monotonicMs, processorMs } = this.#options;
+    const beforeMs = this.#processorMs;
+    this.#processorMs = processorMs();
+    if (lateMs < electionTimeoutMs / 2) return;
+    const workedMs = this.#processorMs - beforeMs;
+    const text = workedMs >= lateMs / 2 ? BY_WORK : BY_MACHINE;
+    const passed = this.#limiter.pass(text, monotonicMs());
+    if (passed === null) return;
+    logger.warn({ lateMs: Math.round(lateMs), processorMs: Math.round(workedMs), ...passed }, text);
+  }
+}
+
+export function processorMsOfProcess(): number {
+  const { user, system } = process.cpuUsage();
+  return (user + system) / 1000;
+}

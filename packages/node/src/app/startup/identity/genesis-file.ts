@@ -1,0 +1,94 @@
+/**
+ * `genesis.json`: the members a cluster was formed with. Written once, durably, before the first vote. A node that joins
+ * later has the same one, which does not list it; so the file says whose it is.
+ */
+import { writeFileDurably, type FileSystem } from "@ferrite/storage";
+import { z } from "zod";
+import type { Genesis, NodeIdentity } from "../../../engine/membership/member.ts";
+import { readJsonFile } from "./json-file.ts";
+import { StartError } from "../errors.ts";
+import { findStoredParts } from "./stored-parts.ts";
+
+const genesisSchema = z.strictObject({
+  /** 1 had no owner: every node was listed. 3 is written where `restored` is, which 2 does not know. */
+  format: z.union([z.literal(1), z.literal(2), z.literal(3)]),
+  owner: z.uuid().nullable().default(null),
+  clusterId: z.uuid(),
+  /** Made of a backup or of a survivor: a cluster of one that others are to join, whatever formed the one before. */
+  restored: z.boolean().default(false),
+  members: z
+    .array(
+      z.strictObject({
+        id: z.uuid(),
+        name: z.string().min(1),
+        peerAddress: z.string(),
+        clientAddress: z.string(),
+      }),
+    )
+    .min(1),
+});
+
+function pathIn(dataDirectory: string): string {
+  return `${dataDirectory}/genesis.json`;
+}
+
+/** Whose file it may be: this node's, under its id or one that it had on this disk before. */
+export interface GenesisOwner extends NodeIdentity {
+  readonly formerIds: readonly string[];
+}
+
+/** Null when no cluster was formed here yet. @throws StartError */
+export function loadGenesis(
+  fileSystem: FileSystem,
+  dataDirectory: string,
+  owner: GenesisOwner,
+): Genesis | null {
+  const path = pathIn(dataDirectory);
+  if (!fileSystem.exists(path)) {
+    refuseOrphans(fileSystem, dataDirectory, path);
+    return null;
+  }
+  const stored = readJsonFile(fileSystem, path, genesisSchema);
+  const { clusterId, members } = stored;
+  const ids = [owner.id, ...owner.formerIds];
+  const isOwn =
+    stored.owner === null
+      ? members.some(({ id, name }) => ids.includes(id) && name === owner.name)
+      : ids.includes(stored.owner);
+  if (!isOwn) {
+    throw new StartError(
+      "WRONG_CLUSTER",
+      `${path} is not the file of this node (${owner.name}, ${owner.id}): it was copied from another node. To start as ` +
+        "a new node that joins the cluster, use an empty data directory (dir)",
+    );
+  }
+  return { clusterId, members };
+}
+
+/** The members are written before the first entry of a log: a log without them has lost them, and is nobody else's. */
+function refuseOrphans(fileSystem: FileSystem, dataDirectory: string, path: string): void {
+  const { hasLog, hasSnapshot } = findStoredParts(fileSystem, dataDirectory);
+  if (!hasLog && !hasSnapshot) return;
+  throw new StartError(
+    "MISSING_FILE",
+    `${path} is missing, but ${dataDirectory} holds the data of a node. Put the file back (it is the same on all members ` +
+      "of the cluster), or move the data directory away to start as a new node",
+  );
+}
+
+/** Was this cluster made of a backup or of a survivor? @throws StartError DAMAGED_FILE */
+export function wasRestored(fileSystem: FileSystem, dataDirectory: string): boolean {
+  return readJsonFile(fileSystem, pathIn(dataDirectory), genesisSchema).restored;
+}
+
+/** Durable when it returns. */
+export function persistGenesis(
+  fileSystem: FileSystem,
+  dataDirectory: string,
+  genesis: Genesis,
+  owner: NodeIdentity & { readonly isRestored?: boolean },
+): void {
+  const kind = owner.isRestored === true ? { format: 3, restored: true } : { format: 2 };
+  const text = `${JSON.stringify({ ...kind, owner: owner.id, ...genesis }, null, 2)}\n`;
+  writeFileDurably(fileSystem, pathIn(dataDirectory), Buffer.from(text));
+}

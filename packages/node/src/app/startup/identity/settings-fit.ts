@@ -1,0 +1,77 @@
+/** Whether what the settings say of other nodes fits the cluster that the data directory holds. */
+import { seeksOthers } from "../../../config/founders.ts";
+import type { NodeConfig } from "../../../config/node-config.ts";
+import type { Genesis } from "../../../engine/membership/member.ts";
+import { StartError } from "../errors.ts";
+
+export interface StartingNode {
+  readonly config: Pick<NodeConfig, "dataDir" | "peers" | "seeds" | "seedsFile">;
+  readonly hasPeerCertificates: boolean;
+  readonly nodeId: string;
+  readonly genesis: Genesis;
+}
+
+export interface Recovered {
+  /** The log counts on this disk only. */
+  readonly isAlone: boolean;
+  readonly isRestored: boolean;
+}
+
+/**
+ * Before the log is read. Links begin with those who formed the cluster, and there are none without certificates.
+ * @throws StartError WRONG_CLUSTER
+ */
+export function checkGenesisFits(node: StartingNode): void {
+  if (!node.hasPeerCertificates) checkOthersAreSought(node);
+}
+
+/**
+ * A node that was made alone, and is alone by its log, would go on alone with peers set, and serve other data than they do.
+ * One that was restored, or is the last of several, has the settings of a larger cluster, whose nodes join it with empty disks.
+ * @throws StartError WRONG_CLUSTER
+ */
+export function checkRecoveredFits(node: StartingNode, { isAlone, isRestored }: Recovered): void {
+  if (isAlone) {
+    if (isFoundedAlone(node) && !isRestored) checkNobodyIsSought(node);
+    return;
+  }
+  checkOthersAreSought(node);
+  if (node.hasPeerCertificates) return;
+  throw new StartError(
+    "WRONG_CLUSTER",
+    `${node.config.dataDir} holds a node of a cluster that others have joined, and there are no certificates for the links ` +
+      "to them. Set the peer-tls files",
+  );
+}
+
+/** Who was made alone may keep its settings when others have joined. */
+function checkOthersAreSought(node: StartingNode): void {
+  const { config, genesis } = node;
+  if (seeksOthers(config) || isFoundedAlone(node)) return;
+  throw new StartError(
+    "WRONG_CLUSTER",
+    `${config.dataDir} holds a node of the cluster of ${namesOf(genesis.members)}, but neither peers nor seeds are set. Set one of them ` +
+      "and the peer-tls files, or use another data directory (dir) for a cluster of one",
+  );
+}
+
+function checkNobodyIsSought({ config }: StartingNode): void {
+  if (!seeksOthers(config)) return;
+  const { peers } = config;
+  const [setting, others] =
+    peers.length > 0 ? ["peers", `peers names ${namesOf(peers)}`] : ["seeds", "seeds are set"];
+  throw new StartError(
+    "WRONG_CLUSTER",
+    `${config.dataDir} holds a cluster of one, but ${others}. Leave ${setting} out, and let ` +
+      "them join it (ferrite member add), or use another data directory (dir) to form a cluster with them",
+  );
+}
+
+/** Did this very disk form a cluster of one? */
+function isFoundedAlone({ genesis, nodeId }: StartingNode): boolean {
+  return genesis.members.every((member) => member.id === nodeId);
+}
+
+function namesOf(list: readonly { readonly name: string }[]): string {
+  return list.map(({ name }) => name).join(", ");
+}

@@ -1,0 +1,217 @@
+/** What the edge sees of the running replica: its own facts, and who the members are. */
+import type { Index, NodeId, Role } from "@ferrite/raft";
+import type { KeyspaceApi } from "@ferrite/storage";
+import type { ScriptsView } from "../../../engine/commands/views/scripts-view.ts";
+import type { ClusterSettingsView } from "../../../engine/commands/views/cluster-settings-view.ts";
+import type { MembershipControl } from "../../../engine/commands/views/membership-view.ts";
+import type { Genesis, Member } from "../../../engine/membership/member.ts";
+import type { AccessState, AuditAnchors } from "../../../engine/commands/views/access-state.ts";
+import type { DamageFacts } from "../../../cluster/disk-repair/group-disk.ts";
+import type { BackupsView } from "../../../engine/commands/views/backups-view.ts";
+import type { SavesView } from "../../../engine/commands/views/saves-view.ts";
+import type { StateChecksView } from "../../../engine/commands/views/state-checks-view.ts";
+import type { DiskFacts } from "../../../engine/commands/views/disk-facts.ts";
+import { GOSSIP_OFF, type GossipView } from "../../../engine/commands/views/gossip-view.ts";
+import type { LeadershipControl } from "../../../engine/commands/views/leadership-control.ts";
+import { LIVENESS_OFF, type LivenessView } from "../../../engine/commands/views/liveness-view.ts";
+import type {
+  CopiesRequest,
+  MemberView,
+  ReplicaView,
+} from "../../../engine/commands/views/replica-view.ts";
+import type { Replica } from "../../../cluster/replica/replica.ts";
+
+export interface LiveReplicaViewOptions {
+  readonly replica: Replica;
+  readonly genesis: Genesis;
+  /** This node, with the addresses it really listens on. */
+  readonly self: Member;
+  damage(): DamageFacts;
+  /** Absent: nobody is pinged. */
+  readonly liveness?: LivenessView;
+}
+
+export class LiveReplicaView implements ReplicaView {
+  readonly nodeId: NodeId;
+  readonly nodeName: string;
+  readonly clusterId: string;
+  /** Set once the node serves, where it gossips. */
+  gossip: GossipView = GOSSIP_OFF;
+  readonly liveness: LivenessView;
+  readonly #replica: Replica;
+  readonly #self: Member;
+  readonly #damage: () => DamageFacts;
+
+  constructor(options: LiveReplicaViewOptions) {
+    this.#replica = options.replica;
+    this.#self = options.self;
+    this.#damage = () => options.damage();
+    this.liveness = options.liveness ?? LIVENESS_OFF;
+    this.nodeId = options.self.id;
+    this.nodeName = options.self.name;
+    this.clusterId = options.genesis.clusterId;
+  }
+
+  get keyspace(): KeyspaceApi {
+    return this.#replica.keyspace;
+  }
+
+  get scripts(): ScriptsView {
+    return this.#replica.machine.scripts;
+  }
+
+  get access(): AccessState {
+    return this.#replica.access;
+  }
+
+  get anchors(): AuditAnchors {
+    return this.#replica.anchors;
+  }
+
+  get leadership(): LeadershipControl {
+    return this.#replica.leadership;
+  }
+
+  get membership(): MembershipControl {
+    return this.#replica.members;
+  }
+
+  get settings(): ClusterSettingsView {
+    return this.#replica.settings;
+  }
+
+  get checks(): StateChecksView {
+    return this.#replica.checks;
+  }
+
+  get backups(): BackupsView {
+    return this.#replica.snapshots.backups;
+  }
+
+  get saves(): SavesView {
+    return this.#replica.snapshots.saves;
+  }
+
+  get expiresActively(): boolean {
+    return this.#replica.expiresActively;
+  }
+
+  set expiresActively(isActive: boolean) {
+    this.#replica.expiresActively = isActive;
+  }
+
+  keyChanges(): number {
+    return this.#replica.machine.changes.stamps.count;
+  }
+
+  role(): Role {
+    return this.#replica.role();
+  }
+
+  term(): number {
+    return this.#replica.core.term();
+  }
+
+  leaderId(): NodeId | null {
+    return this.#replica.core.leader();
+  }
+
+  commitIndex(): number {
+    return this.#replica.core.commitIndex();
+  }
+
+  appliedIndex(): number {
+    return this.#replica.machine.appliedIndex;
+  }
+
+  lastIndex(): number {
+    return this.#replica.core.lastIndex();
+  }
+
+  firstIndex(): number {
+    return this.#replica.core.status().firstIndex;
+  }
+
+  snapshotIndex(): number {
+    return this.#replica.snapshots.latestIndex;
+  }
+
+  logBytes(): number {
+    return this.#replica.core.logBytes();
+  }
+
+  snapshotInProgress(): boolean {
+    return this.#replica.snapshots.isTaking;
+  }
+
+  logBytesRead(): number {
+    return this.#replica.logBytesRead;
+  }
+
+  snapshotBytesSent(): number {
+    return this.#replica.snapshots.sentBytes;
+  }
+
+  clockOffsetMs(): number {
+    return this.logicalNowMs() - Date.now();
+  }
+
+  logicalNowMs(): number {
+    return this.#replica.logicalNowMs();
+  }
+
+  leaderSilenceMs(): number {
+    return this.#replica.service.leaderSilenceMs();
+  }
+
+  aclStalenessMs(): number {
+    return this.#replica.access.stalenessMs;
+  }
+
+  isCatchingUp(): boolean {
+    return this.#replica.service.isLoading;
+  }
+
+  disk(): DiskFacts {
+    const { damages, floor } = this.#damage();
+    return { ...this.#replica.disk, damages: damages.length, missingUpTo: floor };
+  }
+
+  writeRefusal(): string | null {
+    return this.#replica.service.writeRefusal();
+  }
+
+  countCopies(index: Index): number {
+    return this.#replica.copies.count(index);
+  }
+
+  waitForCopies(request: CopiesRequest, done: (count: number) => void): () => void {
+    return this.#replica.copies.wait(request, done);
+  }
+
+  waitForDisk(
+    request: { readonly index: number; readonly wanted: number; readonly timeoutMs: number },
+    done: (count: number) => void,
+  ): () => void {
+    return this.#replica.copies.waitHere(request, done);
+  }
+
+  members(): readonly MemberView[] {
+    return this.#replica.members.all().map((member): MemberView => {
+      const isSelf = member.id === this.nodeId;
+      // Its own addresses it knows before the cluster does.
+      const { peerAddress, clientAddress } = isSelf ? this.#self : member;
+      return {
+        id: member.id,
+        name: member.name,
+        peerAddress,
+        clientAddress,
+        learner: member.role === "learner" || member.role === "joining",
+        isSelf,
+        isLeader: member.isLeader,
+        connected: member.isConnected,
+        matchIndex: member.matchIndex,
+      };
+    });
+  }
+}

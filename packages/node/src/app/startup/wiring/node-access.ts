@@ -1,0 +1,281 @@
+/** Access control of a running node: the parts of access/ and security/, on the replicated users, kept to the settings. */
+import type { PasswordWork, UsersChange } from "@ferrite/acl";
+import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import { createAccess, type Access } from "../../../security/authorization/create-access.ts";
+import { EarlyLogins } from "../../../security/authorization/early-logins.ts";
+import { AclLog } from "../../../security/authorization/acl-log.ts";
+import { AccessError } from "../../../security/authorization/errors.ts";
+import {
+  checkUserLines,
+  type SettingsUsers,
+} from "../../../security/authorization/settings-users.ts";
+import { AclFile } from "../../../security/authorization/acl-file.ts";
+import { fileSealing, type SealingKeys } from "../../../security/authorization/file-sealing.ts";
+import { passwordWork } from "../../../security/authorization/password-work.ts";
+import { recordsOfApplied } from "../../../security/authorization/users-records.ts";
+import type { AuditTrail } from "../../../security/audit/audit-trail.ts";
+import type { AccessFacts } from "../../../engine/commands/views/access-view.ts";
+import type { AuthMetricsSource } from "../../../diagnostics/metrics/auth-metrics.ts";
+import { bootUsers } from "../../../security/authorization/boot-users.ts";
+import {
+  commandCatalogue,
+  type NumberedCatalogue,
+} from "../../../engine/commands/registry/catalogue.ts";
+import type { CommandTable } from "../../../engine/commands/registry/table.ts";
+import type { NodeConfig } from "../../../config/node-config.ts";
+import { BootGate } from "./boot-gate.ts";
+import type { ReplicaView } from "../../../engine/commands/views/replica-view.ts";
+import {
+  Authenticator,
+  type RehashProposal,
+} from "../../../security/authentication/authenticator.ts";
+import { AuthThrottle } from "../../../security/authentication/auth-throttle.ts";
+import { HashingService } from "../../../security/authentication/hashing/hashing-service.ts";
+import { PasswordHasher } from "../../../security/authentication/password-hasher.ts";
+import type { ClientView } from "../../../engine/commands/views/client-view.ts";
+import type { ServerLogger } from "../../../platform/logging/server-logger.ts";
+import { FERRITE_VERSION } from "../../../engine/commands/ferrite-version.ts";
+
+/** After a change of users, before the file is written. */
+const AUTO_SAVE_DELAY_MS = 200;
+
+export interface NodeAccessOptions {
+  /** In force now. */
+  readonly config: () => NodeConfig;
+  readonly replica: ReplicaView;
+  readonly table: CommandTable;
+  readonly audit: AuditTrail;
+  /** With these the ACL file is encrypted; null: it is not. */
+  readonly atRest: SealingKeys | null;
+  readonly logger: ServerLogger;
+  readonly clients: () => Iterable<ClientView>;
+  /** Connections that have to log in and have not. */
+  readonly strangers: () => number;
+  /** A login is being checked, or was. */
+  readonly checking: (client: ClientView, begins: boolean) => void;
+}
+
+export class NodeAccess {
+  readonly access: Access;
+  readonly authenticator: Authenticator;
+  readonly hashing: HashingService;
+  readonly file: AclFile;
+  readonly throttle: AuthThrottle;
+  readonly #gate: BootGate;
+  readonly #earlyLogins = new EarlyLogins();
+  readonly #endListening: () => void;
+  #saveTimer: NodeJS.Timeout | null = null;
+  readonly #passwords: PasswordWork;
+  readonly #catalogue: NumberedCatalogue;
+  readonly #options: NodeAccessOptions;
+
+  constructor(options: NodeAccessOptions) {
+    const { config, replica, logger } = options;
+    this.#options = options;
+    this.#gate = new BootGate(replica.access);
+    const policyIterations = (): number => config().passwordHashIterations;
+    this.hashing = new HashingService({ logger, queueMax: config().authQueueMax });
+    this.throttle = new AuthThrottle(throttleSettings(config()));
+    this.authenticator = new Authenticator({
+      users: () => replica.access.users(),
+      credentialsRefusal: () => this.#gate.credentialsRefusal(),
+      isProtected: () => config().protectedMode,
+      policyIterations,
+      clusterNowMs: () => replica.logicalNowMs(),
+      hashing: this.hashing,
+      throttle: this.throttle,
+      monotonicNowMs: () => performance.now(),
+      sleep: (ms) => sleep(ms),
+      onRehash: (proposal) => this.#rehash(proposal),
+      logger,
+      cacheEntriesMax: config().authCacheEntriesMax,
+    });
+    this.hashing.start();
+    const hasher = new PasswordHasher(this.hashing, policyIterations);
+    this.#catalogue = commandCatalogue(options.table);
+    this.#passwords = passwordWork(hasher, () => replica.logicalNowMs());
+    this.file = new AclFile({
+      path: config().aclFile ?? join(config().dataDir, "acl.conf"),
+      catalogue: this.#catalogue,
+      users: () => replica.access.users(),
+      passwords: this.#passwords,
+      nowMs: () => Date.now(),
+      sealing: fileSealing(options.atRest, logger),
+      version: FERRITE_VERSION,
+    });
+    this.#endListening = this.#gate.onUsersChanged((change, index) => {
+      this.#saveSoon();
+      if (change !== null) this.#record(change, index);
+    });
+    this.access = createAccess({
+      state: this.#gate,
+      table: options.table,
+      catalogue: this.#catalogue,
+      authenticator: this.authenticator,
+      earlyLogins: this.#earlyLogins,
+      hasher,
+      log: new AclLog(() => config().aclLogEntriesMax),
+      file: this.file,
+      audit: options.audit,
+      logger,
+      clients: options.clients,
+      checking: options.checking,
+      certificateUser: config,
+      loginFacts: () => loginFacts(this.loginSource()),
+      clusterNowMs: () => replica.logicalNowMs(),
+      nowMs: () => Date.now(),
+    });
+  }
+
+  /**
+   * What the settings say of users is right: to be asked before anybody is served, also where the cluster has its users.
+   * @throws AccessError that names the file and line
+   */
+  async check(): Promise<void> {
+    const { aclFile } = this.#options.config();
+    const users = await this.file.parse();
+    if (users === null && aclFile !== null) {
+      throw new AccessError(
+        "ACL_FILE_REFUSED",
+        `aclfile ${aclFile} does not exist; correct the path, or leave aclfile out: ACL SAVE then writes acl.conf in dir`,
+      );
+    }
+    checkUserLines(this.#settingsUsers(), this.#catalogue, Date.now());
+  }
+
+  #settingsUsers(): SettingsUsers {
+    const { requirepass, firstUsers = [] } = this.#options.config();
+    return { requirepass, userLines: firstUsers };
+  }
+
+  /**
+   * Gives a new cluster its first users, waits for `clusterReady`, then lets credentials be honoured. Resolves when that is so, or when `signal`
+   * ends it.
+   * @throws AccessError that names the file and line, or the setting
+   */
+  async boot(
+    signal: AbortSignal,
+    clusterReady: (signal: AbortSignal) => Promise<void> = () => Promise.resolve(),
+  ): Promise<void> {
+    const { replica, logger } = this.#options;
+    try {
+      await bootUsers({
+        state: replica.access,
+        file: this.file,
+        catalogue: this.#catalogue,
+        passwords: this.#passwords,
+        settings: this.#settingsUsers(),
+        logger,
+        signal,
+      });
+    } catch (error) {
+      this.#earlyLogins.end();
+      if (signal.aborted) return;
+      throw error;
+    }
+    await clusterReady(signal);
+    this.#gate.open();
+    this.#earlyLogins.end();
+    await this.#applyNewCommandsPolicy();
+  }
+
+  /** What the configuration says of new commands counts until the cluster has agreed on something. */
+  async #applyNewCommandsPolicy(): Promise<void> {
+    const { config, replica, logger } = this.#options;
+    const users = replica.access.users();
+    const isOpen = users.knownCommands === null && config().aclNewCommands === "deny";
+    const reason = isOpen ? await this.access.view.setNewCommandsPolicy("deny", null) : null;
+    if (reason !== null) logger.warn({ reason }, "acl-new-commands deny is not agreed yet");
+    const commands = users.newCommands();
+    if (commands.length > 0) {
+      logger.warn(
+        { commands },
+        "this version has commands that users do not get by category (acl-new-commands deny); look at them, then CONFIG SET acl-new-commands again",
+      );
+    }
+  }
+
+  /** Null, or why this node honours nobody now. */
+  credentialsRefusal(): string | null {
+    return this.#gate.credentialsRefusal();
+  }
+
+  /** Not while the log is replayed. */
+  #record(change: UsersChange, index: number): void {
+    const { audit, replica } = this.#options;
+    if (replica.isCatchingUp()) return;
+    for (const event of recordsOfApplied(change, index)) audit.record(event);
+  }
+
+  /** acl-auto-save: many changes at once are written once. */
+  #saveSoon(): void {
+    const { config, logger } = this.#options;
+    if (!config().aclAutoSave || this.#saveTimer !== null) return;
+    this.#saveTimer = setTimeout(() => {
+      this.#saveTimer = null;
+      void this.file.save().then((errorText) => {
+        if (errorText !== null) logger.warn({ reason: errorText }, "the ACL file was not written");
+      });
+    }, AUTO_SAVE_DELAY_MS);
+  }
+
+  /** Takes over changed settings. */
+  applyConfig(config: NodeConfig, changed: ReadonlySet<keyof NodeConfig>): void {
+    if (changed.has("passwordHashIterations")) this.authenticator.forgetVerified();
+    this.throttle.configure(throttleSettings(config));
+  }
+
+  /** What metrics and INFO count of logins. */
+  loginSource(): AuthMetricsSource {
+    return {
+      counters: this.authenticator.counters,
+      delayedUsers: () => this.throttle.delayedUsers,
+      delayedAddresses: () => this.throttle.delayedAddresses,
+      hashingQueue: () => this.hashing.waiting,
+      hashingRestarts: () => this.hashing.restarts,
+      unauthenticatedClients: this.#options.strangers,
+    };
+  }
+
+  close(): Promise<void> {
+    if (this.#saveTimer !== null) clearTimeout(this.#saveTimer);
+    this.#endListening();
+    return this.hashing.close();
+  }
+
+  /** The policy has become more expensive: the cluster takes the better form of a password that was just seen. */
+  #rehash({ name, userId, oldStored, newStored }: RehashProposal): Promise<void> {
+    const { replica, logger } = this.#options;
+    if (replica.access.users().byId(userId)?.name !== name) return Promise.resolve();
+    // Refused as a whole when the old form is gone by then: by a change of the password, or as another node was faster.
+    const rules = [`!${oldStored}`, `#${newStored}`];
+    return new Promise((resolve) => {
+      replica.access.propose({ kind: "set", name, rules }, null, (outcome) => {
+        if (!outcome.ok)
+          logger.info({ reason: outcome.errorText }, "a password was not hashed anew");
+        resolve();
+      });
+    });
+  }
+}
+
+function loginFacts(source: AuthMetricsSource): AccessFacts {
+  const { counters } = source;
+  return [
+    // Redis' name, since 7.2.
+    ["acl_access_denied_auth", counters.refused],
+    ["auth_accepted", counters.accepted],
+    ["auth_throttled", counters.throttled],
+    ["auth_busy", counters.busy],
+    ["auth_from_cache", counters.fromCache],
+    ["auth_delayed_users", source.delayedUsers()],
+    ["auth_delayed_addresses", source.delayedAddresses()],
+    ["auth_hashing_queue", source.hashingQueue()],
+    ["auth_unauthenticated_clients", source.unauthenticatedClients()],
+  ];
+}
+
+function throttleSettings(config: NodeConfig): { isEnabled: boolean; maxDelayMs: number } {
+  return { isEnabled: config.authThrottle, maxDelayMs: config.authThrottleMaxDelayMs };
+}

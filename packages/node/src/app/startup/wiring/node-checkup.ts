@@ -1,0 +1,43 @@
+/** What FERRITE.DOCTOR looks at of this node. */
+import { AT_REST_OFF } from "../../../security/encryption-at-rest/at-rest-off.ts";
+import { NodeCheckup } from "../../../diagnostics/doctor/checkup.ts";
+import { ClockSteps } from "../../../platform/os/clock-steps.ts";
+import { systemClock } from "../../../server/redis/clock.ts";
+import type { AtRestService } from "../../../security/encryption-at-rest/at-rest-service.ts";
+import type { AuditService } from "../../../security/audit/audit-service.ts";
+import type { Settings } from "../../../config/settings.ts";
+import type { LiveReplicaView } from "./live-replica-view.ts";
+import type { NodeCertificates } from "./node-certificates.ts";
+
+/** Who is looked at. */
+export interface ExaminedNode {
+  readonly settings: Settings;
+  readonly view: LiveReplicaView;
+  readonly atRest: AtRestService | null;
+  readonly audit: AuditService;
+  readonly certificates: NodeCertificates;
+}
+
+export function createCheckup(
+  node: ExaminedNode,
+  answersRefusal: () => string | null,
+): NodeCheckup {
+  const { settings, view, atRest, audit, certificates } = node;
+  const clockSteps = new ClockSteps();
+  return new NodeCheckup(
+    () => settings.current(),
+    () => ({
+      users: view.access.users(),
+      atRest: atRest ?? AT_REST_OFF,
+      audit,
+      disk: view.disk(),
+      certificates: certificates.health(),
+      usedBytes: view.keyspace.usedBytes,
+      residentBytes: process.memoryUsage.rss(),
+      clockStepMs: clockSteps.sumMs(),
+      clockOffsetMs: view.clockOffsetMs(),
+      answersRefusal: answersRefusal(),
+      nowMs: systemClock.nowMs(),
+    }),
+  );
+}

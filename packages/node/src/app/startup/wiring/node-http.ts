@@ -1,0 +1,208 @@
+/**
+ * HTTP of a node: what answers while it waits for its cluster, and what does when it has one. Fastify and the metrics are
+ * loaded here and not with the program: a node without an HTTP port starts sooner and smaller.
+ */
+import { hasEvictable } from "../../../engine/commands/memory-refusals.ts";
+import { setTimeout as sleep } from "node:timers/promises";
+import type { Logger } from "pino";
+import type { AnswersFacts, AnswersView } from "../../../search/semantic-cache/answers-view.ts";
+import type { AtRestService } from "../../../security/encryption-at-rest/at-rest-service.ts";
+import type { AuditService } from "../../../security/audit/audit-service.ts";
+import type { NodeConfig } from "../../../config/node-config.ts";
+import type { Settings } from "../../../config/settings.ts";
+import type { HandleRequest } from "../../../server/http/api/api-server.ts";
+import { AnswerCounts } from "../../../server/http/semantic-cache/answer-counts.ts";
+import { noRefusals } from "../../../server/http/counters.ts";
+import type { HttpServerHandle } from "../../../server/http/listener.ts";
+import { HTTP_LIMITS } from "../../../server/http/limits.ts";
+import { TokenBook } from "../../../server/http/tokens/token-book.ts";
+import { tokenFileProblem } from "../../../server/http/tokens/token-file.ts";
+import type { GossipMetricsSource } from "../../../diagnostics/metrics/gossip-metrics.ts";
+import type { PeerMetricsSource } from "../../../diagnostics/metrics/peer-metrics.ts";
+import type { ProbeMetricsSource } from "../../../diagnostics/metrics/probe-metrics.ts";
+import type { Readiness } from "../../../cluster/replica/readiness.ts";
+import type { RespServer } from "../../../server/redis/server.ts";
+import { httpPlaces } from "./client-places.ts";
+import { httpTls } from "./client-tls.ts";
+import type { Draining } from "../shutdown/draining.ts";
+import { diskSpace } from "../../../platform/os/disk-space.ts";
+import { startFerrocache } from "./ferrocache-port.ts";
+import { httpNode } from "./http-node.ts";
+import type { LiveReplicaView } from "./live-replica-view.ts";
+import type { NodeAccess } from "./node-access.ts";
+import type { NodeCertificates } from "./node-certificates.ts";
+import type { RunningReplica } from "../boot/open-replica.ts";
+import type { StartProgress } from "../boot/start-progress.ts";
+
+/** Says why the node is not ready where HTTP will be; nothing where that has no port of its own to be asked at. */
+export async function waitingServer(parts: {
+  readonly config: NodeConfig;
+  readonly settings: Settings;
+  readonly certificates: NodeCertificates;
+  readonly logger: Logger;
+  problem(): string;
+  startupProblem(): string | null;
+}): Promise<{ close(): Promise<void> }> {
+  const { config, settings, certificates, logger } = parts;
+  if (config.httpPort === null || config.httpPort === 0) return { close: () => Promise.resolve() };
+  const { startWaitingServer } = await import("../../../server/http/waiting-server.ts");
+  return await startWaitingServer({
+    host: config.httpBind,
+    port: config.httpPort,
+    tls: httpTls(settings, certificates),
+    problem: () => parts.problem(),
+    startupProblem: () => parts.startupProblem(),
+    onError: (error) => logger.error({ err: error }, "an HTTP request failed"),
+  });
+}
+
+/** A start that is over sooner does not open the port twice. */
+const PROBES_AFTER_MS = 1_000;
+
+/** Answers probes where HTTP will be while `work` takes long. */
+export async function answeringMeanwhile<T>(
+  work: Promise<T>,
+  ports: { readonly open: () => Promise<{ close(): Promise<void> }>; readonly logger: Logger },
+): Promise<T> {
+  let room: Promise<{ close(): Promise<void> } | null> = Promise.resolve(null);
+  const timer = setTimeout(() => {
+    // It will be needed in a moment, and then the start says what is wrong.
+    room = ports.open().catch((error: unknown) => {
+      ports.logger.warn({ err: error }, "nobody answers probes while the disk is read");
+      return null;
+    });
+  }, PROBES_AFTER_MS);
+  try {
+    return await work;
+  } finally {
+    clearTimeout(timer);
+    await (await room)?.close();
+  }
+}
+
+export async function startHttp(parts: {
+  readonly config: NodeConfig;
+  readonly settings: Settings;
+  readonly view: LiveReplicaView;
+  readonly running: RunningReplica;
+  readonly peers: PeerMetricsSource;
+  readonly gossip: GossipMetricsSource | null;
+  readonly probes: ProbeMetricsSource | null;
+  readonly server: RespServer;
+  readonly access: NodeAccess;
+  readonly audit: AuditService;
+  readonly certificates: NodeCertificates;
+  readonly atRest: AtRestService | null;
+  readonly readiness: Readiness;
+  readonly draining: Draining;
+  readonly progress: StartProgress;
+  readonly openFilesMax: number | null;
+  readonly answers: AnswersView & AnswersFacts;
+  readonly logger: Logger;
+}): Promise<HttpServerHandle | null> {
+  const { config, settings, view, running, server, access, audit, logger } = parts;
+  const { certificates } = parts;
+  if (config.httpPort === null) return null;
+  const [{ startHttpServer }, { createMetricsRegistry }] = await Promise.all([
+    import("../../../server/http/http-server.ts"),
+    import("../../../diagnostics/metrics/registry.ts"),
+  ]);
+  const onError = (error: Error): void => logger.error({ err: error }, "an HTTP request failed");
+  const monotonicNowMs = (): number => performance.now();
+  const tokens = await TokenBook.open({
+    settings: () => settings.current(),
+    audit,
+    logger,
+    monotonicNowMs,
+  });
+  settings.checkBefore(["authTokenFile"], (next) => tokenFileProblem(next));
+  settings.onChange((_config, changed) => {
+    if (changed.has("authTokenFile")) void tokens.look();
+  });
+  const refusals = noRefusals();
+  const places = {
+    countMax: () => httpPlaces(settings.current(), parts.openFilesMax),
+    isLeaving: () =>
+      parts.draining.isDraining || parts.draining.isDrained || parts.readiness.isCutOff(),
+    onRefusal: () => void refusals.connections++,
+  };
+  const answerCounts = new AnswerCounts();
+  const createHandler = async (): Promise<HandleRequest> => {
+    const { loadApiModules } = await import("../../../server/http/load-api-modules.ts");
+    const { createApi } = await loadApiModules();
+    const { SessionBook } = await import("../../../server/http/console/session-book.ts");
+    const sessions = new SessionBook(view.nodeId, monotonicNowMs);
+    return await createApi({
+      node: httpNode({ ...parts, replica: running.replica, tokens, sessions, answerCounts }),
+      gate: {
+        tokens,
+        sessions,
+        throttle: access.throttle,
+        access: access.access.view,
+        audit,
+        refusals,
+        requestsPerSecondMax: HTTP_LIMITS.requestsPerSecondMax,
+        monotonicNowMs,
+        sleep: (ms) => sleep(ms),
+      },
+      onError,
+    });
+  };
+  // Both ports have the same one, with its sessions and clients.
+  let handler: Promise<HandleRequest> | null = null;
+  const loadApi = (): Promise<HandleRequest> => {
+    handler ??= createHandler().catch((error: unknown) => {
+      handler = null;
+      throw error;
+    });
+    return handler;
+  };
+  const http = await startHttpServer({
+    host: config.httpBind,
+    port: config.httpPort,
+    registry: createMetricsRegistry({
+      replica: view,
+      server,
+      keyspace: {
+        keyspace: () => view.keyspace,
+        memoryLimitBytes: () => settings.current().maxMemoryBytes,
+        hasEvictable: () => hasEvictable(view.settings.current.maxMemoryPolicy, view.keyspace),
+      },
+      logins: access.loginSource(),
+      access: { users: () => view.access.users(), denials: access.access.guard.counters },
+      audit: audit.log,
+      certificates,
+      http: { refusals, tokenFileRefusal: () => tokens.refusal },
+      latency: { writes: running.replica.writeDurations, commands: server.statistics.durations },
+      disk: {
+        space: () => diskSpace(config.dataDir),
+        isShort: () => running.replica.service.isDiskFull,
+      },
+      answers: parts.answers,
+      answerCounts,
+      ...(server.elements === null ? {} : { elements: server.elements }),
+      ...(parts.atRest === null ? {} : { atRest: parts.atRest }),
+      peers: parts.peers,
+      ...(parts.gossip === null ? {} : { gossip: parts.gossip }),
+      ...(parts.probes === null ? {} : { probes: parts.probes }),
+    }),
+    readiness: parts.readiness,
+    startupProblem: () => parts.progress.problem,
+    liveness: { pingLogWorker: (onAnswer) => running.pingLog(onAnswer) },
+    tls: httpTls(settings, certificates),
+    places,
+    loadApi,
+    onError,
+  });
+  if (config.answersPort === null) return http;
+  try {
+    const ferrocache = await startFerrocache({ ...parts, answerCounts, places, loadApi, onError });
+    return {
+      address: http.address,
+      close: async () => void (await Promise.all([ferrocache.close(), http.close()])),
+    };
+  } catch (error) {
+    await http.close();
+    throw error;
+  }
+}

@@ -1,0 +1,62 @@
+/** Sets the pings between members going: on the interface of the peer port, under the number of gossip-port. */
+import { randomBytes } from "node:crypto";
+import { lookup } from "node:dns/promises";
+import { isIP } from "node:net";
+import { restingHeartbeatInterval } from "@ferrite/raft";
+import type { Logger } from "pino";
+import { parseHostPort } from "../../../config/host-port.ts";
+import type { NodeConfig } from "../../../config/node-config.ts";
+import {
+  ELECTION_TIMEOUT_PART,
+  LINK_QUIET_HEARTBEATS,
+} from "../../../cluster/failure-detector/limits.ts";
+import { ProbeService } from "../../../cluster/failure-detector/probe-service.ts";
+import type { ClusterLinks } from "../boot/join-cluster.ts";
+import type { RunningReplica } from "../boot/open-replica.ts";
+
+/** Null where there is nobody to be pinged by, or none is wanted. */
+export async function startProbes(parts: {
+  readonly config: NodeConfig;
+  readonly links: ClusterLinks;
+  readonly running: RunningReplica;
+  readonly logger: Logger;
+}): Promise<ProbeService | null> {
+  const { config, links, running, logger } = parts;
+  const { gossipPort, electionTimeoutMs, heartbeatIntervalMs } = config;
+  if (gossipPort === null || links.address === null) return null;
+  const { replica } = running;
+  const { core, members, service } = replica;
+  const probes = new ProbeService(
+    {
+      self: replica.nodeId,
+      host: await addressOf(links.listenHost),
+      port: gossipPort === "derived" ? "usual" : gossipPort,
+      announce: config.gossipAnnounce,
+      announceHost: parseHostPort(links.address)?.host ?? links.listenHost,
+      linkQuietMs:
+        LINK_QUIET_HEARTBEATS * restingHeartbeatInterval(heartbeatIntervalMs, electionTimeoutMs),
+      leaderSilenceMsMin: electionTimeoutMs * ELECTION_TIMEOUT_PART,
+    },
+    {
+      links: links.probes,
+      replica: {
+        members: () => members.table.all().map(({ record }) => record),
+        term: () => core.term(),
+        leader: () => core.leader(),
+        leaderSilenceMs: () => service.leaderSilenceMs(),
+        leaderQuietMs: () => replica.leaderQuietMs,
+        // Found when the replica is about to be told of time: that comes first.
+        suspectLeader: (leader) => void setImmediate(() => running.suspectLeader(leader)),
+      },
+      logger,
+      randomBytes,
+      lookup: addressOf,
+    },
+  );
+  running.onTick(() => probes.look());
+  return probes;
+}
+
+async function addressOf(host: string): Promise<string> {
+  return isIP(host) === 0 ? (await lookup(host)).address : host;
+}

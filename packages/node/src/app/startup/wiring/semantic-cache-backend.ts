@@ -1,0 +1,71 @@
+/** Requests for answers are clients of the server, by the same rules as all others. */
+import { Verdict } from "@ferrite/acl";
+import { scopedUser } from "../../../security/authorization/scoped-user.ts";
+import { ANSWER_PREFIX } from "../../../search/semantic-cache/answer-place.ts";
+import { needsConfirmation } from "../../../engine/commands/arguments/consistency-levels.ts";
+import type { SemanticCacheBackend } from "../../../server/http/semantic-cache/semantic-cache-backend.ts";
+import { HttpError } from "../../../server/http/http-error.ts";
+import type { TokenScope } from "../../../server/http/tokens/token.ts";
+import { APPLICATIONS_LEVEL, PACKED_ANSWERS_LEVEL } from "../../../engine/feature-level.ts";
+import type { RespServer } from "../../../server/redis/server.ts";
+import { consoleBackend } from "./console-backend.ts";
+
+const READS = [`%R~${ANSWER_PREFIX}*`, "+get"];
+/** Commands of reading and of writing share no key's right: a token with both has the sum. */
+const RULES: Readonly<Record<TokenScope, readonly string[]>> = {
+  read: READS,
+  write: [`%W~${ANSWER_PREFIX}*`, "+set", "+del"],
+  // It invalidates, and shows the questions that are asked most.
+  admin: [...READS, `%W~${ANSWER_PREFIX}*`, "+del"],
+};
+
+export function semanticCacheBackend(server: RespServer): SemanticCacheBackend {
+  const backend = consoleBackend(server);
+  return {
+    enter(stream, { name, rights, from }, conditions) {
+      const tls = from.isTls ? { certificate: null } : null;
+      // The gate knows who it is: it is no stranger, wherever it comes from.
+      const client = server.admit(stream, from.ends, {
+        tls,
+        hasNamedItself: true,
+        isOverHttp: true,
+      });
+      if (client === null) return new HttpError(503, "the node takes no more clients");
+      client.name = name === "" ? "answers" : name;
+      client.conditions = conditions;
+      if (rights.kind === "scopes") {
+        const rules = [...rights.scopes].flatMap((scope) => RULES[scope]);
+        client.lendRights(
+          scopedUser(server.access.catalogue, `token:${name}`, rules),
+          server.guard.users(),
+        );
+        return null;
+      }
+      if (client.user === rights.user) return null;
+      const isThere = server.guard.users().get(rights.user)?.isEnabled === true;
+      if (!isThere) return new HttpError(401, "unauthorized");
+      const refusal = backend.logIn(client, rights.user);
+      return refusal === null ? null : new HttpError(503, refusal);
+    },
+    clientsMax: () => server.config().maxClients,
+    keyChanges() {
+      const { membership } = server.replica;
+      return membership.featureLevel() < APPLICATIONS_LEVEL ? null : server.replica.keyChanges();
+    },
+    mayPack: () => server.replica.membership.featureLevel() >= PACKED_ANSWERS_LEVEL,
+    mayRead(name, key) {
+      const user = server.guard.users().get(name);
+      if (user === undefined) return false;
+      const judgement = server.access.judge(user, [Buffer.from("get"), Buffer.from(key)]);
+      return judgement.kind === "judged" && judgement.verdict === Verdict.Allowed;
+    },
+    isCatchingUp: () => server.replica.isCatchingUp(),
+    get confirmsReads() {
+      return needsConfirmation(server.defaultConsistency);
+    },
+    confirm: () => new Promise((resolve) => server.writePath.confirmRead(resolve)),
+    mayCatchUp: () => server.defaultConsistency !== "local" && server.replica.leaderId() !== null,
+    spread: () =>
+      new Promise((resolve) => server.pubsub.whenOthersApplied(null, Infinity, resolve)),
+  };
+}

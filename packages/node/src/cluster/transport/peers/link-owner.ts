@@ -1,0 +1,38 @@
+/** What the links need of the network they belong to. */
+import type { NodeId } from "@ferrite/raft";
+import type { PeerNetworkOptions } from "../options.ts";
+import type { NodeIdentity } from "../../../engine/membership/member.ts";
+import type { DialTargets } from "../dialing/dial-targets.ts";
+import type { LinkServices } from "../link/link.ts";
+import type { PeerPorts } from "../ports.ts";
+import type { TransportEvents } from "../../replica/transport.ts";
+import type { PeerGate } from "../handshake/peer-gate.ts";
+import type { Formation } from "../bootstrap/formation.ts";
+import type { Hello } from "../codec/hello.ts";
+import type { JoinRequest } from "../../../engine/membership/membership-ports.ts";
+import type { ProbeKey } from "../../../engine/membership/probe-links.ts";
+
+export interface LinkOwner {
+  readonly options: PeerNetworkOptions;
+  readonly self: NodeIdentity;
+  readonly tokenHash: string;
+  readonly table: DialTargets;
+  readonly services: LinkServices & { random(): number };
+  readonly ports: PeerPorts;
+  readonly events: TransportEvents;
+  /** Null without certificates: then there is nobody to talk to. */
+  readonly gate: PeerGate | null;
+  formation(): Formation;
+  currentHello(): Hello;
+  /** Is this node in no cluster, or in one that does not list it yet? */
+  isOutside(): boolean;
+  isActive(): boolean;
+  isStopped(): boolean;
+  joinRequested(request: JoinRequest): void;
+  /** A peer that is let in says this of itself. */
+  heard(hello: Hello): void;
+  /** A member sends the key of the datagrams. */
+  probeKey(from: NodeId, key: ProbeKey): void;
+  /** A member of this node's cluster says that this disk is none any more. */
+  removed(text: string): void;
+}

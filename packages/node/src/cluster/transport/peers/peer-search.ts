@@ -1,0 +1,231 @@
+/**
+ * Finds peers by the addresses that the seeds give, for as long as somebody is missing: asks at each who is there, and has
+ * those dialed who belong to the cluster or are to form it.
+ *
+ *   somebody is missing ──> look up the seeds ──> ask at each address ──> wait, longer each time ──┐
+ *             ^____________________________________________________________________________________│
+ *
+ * With everybody connected nothing runs. It goes on when a peer can not be reached.
+ */
+import type { Admission } from "./admission.ts";
+import type { DialFailure } from "../dialing/dial-attempt.ts";
+import { refusalOfIdentity } from "./hello-check.ts";
+import { claimsMembership } from "../codec/hello.ts";
+import type { Hello } from "../codec/hello.ts";
+import { Inquiry } from "../dialing/inquiry.ts";
+import type { LinkOwner } from "./link-owner.ts";
+import type { PeerLink } from "../link/link.ts";
+import { LogLimiter } from "../../../platform/logging/log-limiter.ts";
+import type { PeerDirectory } from "./peer-directory.ts";
+import type { PeerGate } from "../handshake/peer-gate.ts";
+import { reconnectDelayMs } from "../dialing/reconnect-delay.ts";
+import type { RefusalHandler } from "./refusal-handler.ts";
+import type { SeedSource } from "../seed-source.ts";
+
+/** In every so many looks those addresses are asked too where a connected peer was found: others may be behind them as well. */
+const LOOKS_FOR_ALL = 4;
+
+/** What the search works with. */
+export interface SearchParts {
+  readonly owner: LinkOwner;
+  readonly peers: PeerDirectory;
+  readonly admission: Admission;
+  readonly refusals: RefusalHandler;
+  /** Whom to have links with has changed. */
+  follow(): void;
+}
+
+export class PeerSearch {
+  readonly #source: SeedSource;
+  readonly #gate: PeerGate;
+  readonly #owner: LinkOwner;
+  readonly #peers: PeerDirectory;
+  readonly #parts: SearchParts;
+  readonly #complaints: LogLimiter;
+  readonly #inquiries = new Set<Inquiry>();
+  /** Who answered last, by address. */
+  #answers = new Map<string, string>();
+  readonly #endListening: () => void;
+  #cancelWait: (() => void) | null = null;
+  #isLooking = false;
+  /** There was news while it was looked. */
+  #isHurried = false;
+  /** Rounds in a row after which somebody was still missing. */
+  #rounds = 0;
+  #hasLooked = false;
+  #isStopped = false;
+
+  constructor(source: SeedSource, gate: PeerGate, parts: SearchParts) {
+    this.#source = source;
+    this.#gate = gate;
+    this.#owner = parts.owner;
+    this.#peers = parts.peers;
+    this.#parts = parts;
+    this.#complaints = new LogLimiter(parts.owner.services.limits.repeatedLogIntervalMs);
+    this.#endListening = source.onChange(() => {
+      this.hurry();
+    });
+  }
+
+  /** A peer can not be reached: looks for it, unless that is being done. */
+  wake(): void {
+    if (this.#isLooking || this.#cancelWait !== null) return;
+    this.#plan();
+  }
+
+  /** There is news: does not wait out the delay. */
+  hurry(): void {
+    // News in a row must not put off the look that the first of them has brought forward.
+    if (this.#rounds === 0 && this.#cancelWait !== null) return;
+    this.#rounds = 0;
+    if (this.#isLooking) {
+      this.#isHurried = true;
+      return;
+    }
+    this.#cancelWait?.();
+    this.#cancelWait = null;
+    this.#plan();
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.#endListening();
+    this.#cancelWait?.();
+    for (const inquiry of this.#inquiries) inquiry.cancel();
+  }
+
+  #plan(): void {
+    if (this.#isStopped) return;
+    if (!this.#isSomebodyMissing()) {
+      this.#rounds = 0;
+      return;
+    }
+    const { services } = this.#owner;
+    const { clock, limits } = services;
+    const delays = {
+      reconnectDelayMinMs: limits.searchDelayMinMs,
+      reconnectDelayMaxMs: limits.searchDelayMaxMs,
+    };
+    // However much news there is, looks do not follow each other without a pause.
+    const chance = this.#rounds === 0 ? 1 : services.random();
+    const pauseMs = reconnectDelayMs(Math.max(1, this.#rounds), delays, chance);
+    const delayMs = this.#hasLooked ? pauseMs : 0;
+    this.#cancelWait = clock.after(delayMs, () => {
+      this.#cancelWait = null;
+      void this.#look();
+    });
+  }
+
+  async #look(): Promise<void> {
+    this.#isLooking = true;
+    this.#hasLooked = true;
+    this.#rounds++;
+    const found = await this.#source.look();
+    this.#answers = new Map([...this.#answers].filter(([address]) => found.includes(address)));
+    const addresses = [...found];
+    const askNext = async (): Promise<void> => {
+      for (let next = addresses.shift(); next !== undefined; next = addresses.shift()) {
+        if (this.#isStopped) return;
+        // Looked at now: it may have come by itself meanwhile.
+        if (!this.#isReached(next)) await this.#ask(next);
+      }
+    };
+    const { inquiriesMax } = this.#owner.services.limits;
+    await Promise.all(Array.from({ length: inquiriesMax }, askNext));
+    this.#isLooking = false;
+    if (this.#isStopped) return;
+    this.#owner.formation().searched();
+    if (this.#isHurried) this.#rounds = 0;
+    this.#isHurried = false;
+    this.#plan();
+  }
+
+  async #ask(address: string): Promise<void> {
+    const inquiry = new Inquiry(address, this.#gate, this.#owner.services, {
+      helloOn: (link) => this.#parts.admission.helloOn(link),
+      onAnswer: (link, hello) => {
+        this.#answered(link, hello, address);
+      },
+      onRefusal: (link, { reason, text }) => {
+        const fields = { remote: link.remote, reason, text };
+        this.#complain(`refused ${reason}`, fields, "A node at the seeds refuses this one");
+      },
+      onFailed: (failure) => {
+        this.#failed(failure);
+      },
+    });
+    this.#inquiries.add(inquiry);
+    inquiry.start();
+    await inquiry.over;
+    this.#inquiries.delete(inquiry);
+  }
+
+  #answered(link: PeerLink, hello: Hello, address: string): void {
+    if (this.#isStopped) return;
+    // A node is among its own seeds.
+    if (hello.nodeId === this.#owner.self.id) return;
+    const { admission, refusals } = this.#parts;
+    const refusal = refusalOfIdentity(hello, admission.contextOf(link, hello));
+    if (refusal !== null) {
+      const certificate = link.certificates.peer;
+      refusals.tell(refusal, { side: "dialed", remote: address, peer: hello.name, certificate });
+      return;
+    }
+    this.#answers.set(address, hello.name);
+    const formation = this.#owner.formation();
+    // A cluster that there is has to be known before another one is formed.
+    if (claimsMembership(hello)) formation.hear(hello);
+    if (!this.#isWanted(hello)) return;
+    const { table } = this.#owner;
+    const isNews = table.find(hello.name, claimsMembership(hello) ? hello.nodeId : null);
+    const vouches = claimsMembership(hello) && hello.members !== null;
+    if ((vouches && table.vouch(hello.name, hello.members)) || isNews) this.#parts.follow();
+    this.#peers.named(hello.name)?.dialer.foundAt(address);
+  }
+
+  #failed({ address, error, refusal, certificate }: DialFailure): void {
+    if (refusal === null) {
+      const fields = { address, error: error.message };
+      this.#complain(`failed ${address}`, fields, "Nobody answers at an address of the seeds");
+    } else {
+      const about = { side: "dialed", remote: address, peer: null, certificate } as const;
+      this.#parts.refusals.tell(refusal, about);
+    }
+  }
+
+  #complain(key: string, fields: Record<string, unknown>, message: string): void {
+    const { logger, clock } = this.#owner.ports;
+    const passed = this.#complaints.pass(key, clock.nowMs());
+    if (passed !== null) logger.info({ ...fields, suppressed: passed.suppressed }, message);
+  }
+
+  /** Members of this node's cluster, and as long as it has none those of any, and those with whom it is to form one. */
+  #isWanted(hello: Hello): boolean {
+    const { genesis, expectedNames } = this.#owner.formation();
+    if (genesis === null) {
+      const { name } = this.#owner.self;
+      return claimsMembership(hello) || [name, hello.name].every((x) => expectedNames.includes(x));
+    }
+    if (hello.genesis?.clusterId !== genesis.clusterId) return false;
+    if (this.#owner.table.isRemoved(hello.nodeId)) return false;
+    return claimsMembership(hello) || this.#owner.table.named(hello.name) !== undefined;
+  }
+
+  #isSomebodyMissing(): boolean {
+    return this.#owner.isOutside() || this.#peers.isSomebodyMissing;
+  }
+
+  /**
+   * Is it known who is there, and connected? A balancer may lead to somebody else the next time, so that is not believed for
+   * ever; but an older version takes an inquiry for a link that replaces the one there is.
+   */
+  #isReached(address: string): boolean {
+    const name = this.#answers.get(address);
+    const peer = this.#peers
+      .all()
+      .find(({ name: each, dialer }) => each === name || dialer.addresses.worked === address);
+    const link = peer?.dialer.link ?? null;
+    if (link?.isOpen !== true) return false;
+    return link.hello?.inquiry === null || this.#rounds % LOOKS_FOR_ALL !== 0;
+  }
+}

@@ -1,0 +1,71 @@
+/** The cursor and the options that SCAN and its kin for collections have in common. */
+import type { Argv } from "../../resp/argv.ts";
+import { NOT_AN_INTEGER, SYNTAX_ERROR } from "../error-texts.ts";
+import { Glob, GLOB_BYTES_MAX, PATTERN_TOO_LONG } from "../algorithms/glob.ts";
+import { parseInteger } from "./integer.ts";
+
+export const INVALID_CURSOR = "ERR invalid cursor";
+const COUNT_DEFAULT = 10;
+
+export interface ScanOptions {
+  count: number;
+  glob: Glob | null;
+  /** Lower case; a name no type has finds nothing. */
+  type: string | null;
+  /** Only the fields of a hash. */
+  noValues: boolean;
+}
+
+/** What only one of the commands has. */
+export type ScanExtra = "type" | "noValues";
+
+/** The options from argument `first` on, or an error text. TYPE is one where keys are looked for, NOVALUES for hashes. */
+export function parseScanOptions(
+  argv: Argv,
+  first: number,
+  also?: ScanExtra,
+): ScanOptions | string {
+  const options: ScanOptions = { count: COUNT_DEFAULT, glob: null, type: null, noValues: false };
+  for (let index = first; index < argv.count; index += 2) {
+    if (also === "noValues" && argv.isWord(index, "NOVALUES")) {
+      options.noValues = true;
+      index--;
+      continue;
+    }
+    const value = index + 1;
+    if (value >= argv.count) return SYNTAX_ERROR;
+    if (argv.isWord(index, "COUNT")) {
+      const count = parseInteger(argv.buffer, argv.starts[value], argv.ends[value]);
+      if (count === null) return NOT_AN_INTEGER;
+      if (count < 1) return SYNTAX_ERROR;
+      options.count = Math.min(Number(count), Number.MAX_SAFE_INTEGER);
+    } else if (argv.isWord(index, "MATCH")) {
+      if (argv.length(value) > GLOB_BYTES_MAX) return PATTERN_TOO_LONG;
+      const glob = new Glob(argv.bytes(value));
+      options.glob = glob.matchesAll ? null : glob;
+    } else if (also === "type" && argv.isWord(index, "TYPE")) {
+      options.type = argv.latin1(value).toLowerCase();
+    } else return SYNTAX_ERROR;
+  }
+  return options;
+}
+
+const CURSOR = /^[+-]?\d+$/;
+const CURSOR_LIMIT = 2n ** 64n;
+/** More digits than 2^64 has, leading zeros aside. */
+const DIGITS_MAX = 20;
+
+/**
+ * The cursor, read the way C's strtoul reads it, or null when Redis would call it invalid. An empty text is 0, a sign is taken, a negative number counts
+ * down from 2^64.
+ */
+export function parseCursor(text: string): bigint | null {
+  if (text === "") return 0n;
+  if (!CURSOR.test(text)) return null;
+  const negative = text.startsWith("-");
+  const digits = text.replace(/^[+-]?0*/, "");
+  if (digits.length > DIGITS_MAX) return null;
+  const value = BigInt(digits === "" ? "0" : digits);
+  if (value >= CURSOR_LIMIT) return null;
+  return negative ? (CURSOR_LIMIT - value) % CURSOR_LIMIT : value;
+}

@@ -1,0 +1,33 @@
+import type { EdgeCommand, EdgeContext } from "../../command.ts";
+import { newBackupName } from "./backup-name.ts";
+import { readerOf } from "./backup-reader.ts";
+import { replyFacts } from "../facts-reply.ts";
+
+/** FERRITE.BACKUP FOLLOW: the name by which FERRITE.BACKUP LOG answers from now on. This one is in the trail, and each part not. */
+export const backupFollow: EdgeCommand = {
+  kind: "edge",
+  name: "ferrite.backup|follow",
+  summary: "Begins to read the log as it grows",
+  complexity: "O(1)",
+  since: "0.1.0",
+  group: "ferrite",
+  arity: 2,
+  flags: ["admin", "noscript", "stale"],
+  categories: ["admin", "slow", "dangerous"],
+  keySpecs: [],
+  readsAllKeys: true,
+  arguments: [],
+  tips: ["nondeterministic_output"],
+  run: runFollow,
+};
+
+function runFollow(context: EdgeContext): void {
+  const { reply, server } = context;
+  const { clusterId, nodeName, backups } = server.replica;
+  const name = newBackupName(server);
+  const refusal = backups.follow(name, readerOf(context));
+  if (refusal !== null) return reply.error(refusal);
+  const index = server.replica.appliedIndex();
+  replyFacts(reply, Object.entries({ backup: name, cluster_id: clusterId, node: nodeName, index }));
+  return undefined;
+}

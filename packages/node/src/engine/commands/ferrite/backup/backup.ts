@@ -1,0 +1,23 @@
+import type { ContainerCommand } from "../../command.ts";
+import { backupBegin } from "./backup-begin.ts";
+import { backupEnd } from "./backup-end.ts";
+import { backupFollow } from "./backup-follow.ts";
+import { backupHelp } from "./backup-help.ts";
+import { backupLog } from "./backup-log.ts";
+import { backupRead } from "./backup-read.ts";
+
+/** FERRITE.BACKUP: all data of this node at one position of the log, read in parts (`ferrite backup`). */
+export const ferriteBackup: ContainerCommand = {
+  kind: "container",
+  name: "ferrite.backup",
+  summary: "Commands that read all keys and users as they are at one position of the log",
+  complexity: "Depends on the sub-command",
+  since: "0.1.0",
+  group: "ferrite",
+  arity: -2,
+  flags: [],
+  categories: ["slow"],
+  keySpecs: [],
+  arguments: [],
+  subcommands: [backupBegin, backupRead, backupEnd, backupFollow, backupLog, backupHelp],
+};

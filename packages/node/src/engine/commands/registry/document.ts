@@ -1,0 +1,112 @@
+/** docs/reference/commands.md, written from the table of commands so that it can not be out of date. */
+import type { CommandGroup, CommandSpec } from "../command.ts";
+import { FORESEEN_BY_GROUP, FORESEEN_COMMANDS, type ForeseenCommand } from "./foreseen-commands.ts";
+import type { CommandTable } from "./table.ts";
+
+const GROUP_TITLES: Readonly<Record<CommandGroup, string>> = {
+  string: "Strings",
+  bitmap: "Bitmaps",
+  hyperloglog: "HyperLogLog",
+  hash: "Hashes",
+  list: "Lists",
+  set: "Sets",
+  "sorted-set": "Sorted sets",
+  stream: "Streams",
+  geo: "Geo",
+  probabilistic: "Probabilistic structures",
+  "vector-set": "Vector sets",
+  generic: "Keys",
+  transactions: "Transactions",
+  pubsub: "Publish and subscribe",
+  scripting: "Scripts and functions",
+  connection: "Connections",
+  server: "The server",
+  cluster: "The cluster",
+  ferrite: "Ferrite's own",
+};
+
+const INTRODUCTION = `# Commands
+
+Every command of Redis 7.0 beside what Ferrite makes of it, and Ferrite's own.
+
+| | |
+|---|---|
+| same | requests, replies and errors are those of Redis 7.0, byte for byte; of a later version where one is named, and of RedisBloom 2.6 for probabilistic structures, which Redis has from Redis Stack |
+| **differs** | in what is said, and in nothing else |
+| **refused** | will not come, for the reason that is given. It is an unknown command, and the error says the reason |
+
+What holds for all of them is in [clients.md](../using/clients.md) and [migrating-from-redis.md](../getting-started/migrating-from-redis.md#what-differs).
+\`COMMAND DOCS\` has the arguments, complexity and history of each. Commands with sub-commands have \`HELP\`, which lists
+those that are there.
+
+This page is written from the table of commands by \`pnpm pages\`.
+`;
+
+/** Commands that came with a later version than the one all others are compared with. */
+const LATER_VERSION = /^(7\.[1-9]|[89]\.|\d\d)/;
+
+/** What a group is compared with that Redis 7.0 has not. */
+const LIKENESS: Readonly<Partial<Record<CommandGroup, string>>> = {
+  probabilistic: "RedisBloom 2.6",
+  "vector-set": "Redis 8.6",
+};
+
+interface Row {
+  readonly name: string;
+  readonly cells: readonly string[];
+}
+
+/** The whole page. */
+export function commandsMarkdown(table: CommandTable): string {
+  const known = table.commands.flatMap(callable);
+  const sections = (Object.keys(GROUP_TITLES) as CommandGroup[]).map((group) => {
+    const ofGroup = known.filter((command) => command.group === group);
+    if (group === "ferrite") return section(group, "| command | |", ofGroup.map(ownRow));
+    const absent = (FORESEEN_BY_GROUP[group] ?? []).filter(isWhole).map(absentRow);
+    const likeness = LIKENESS[group] ?? "Redis 7.0";
+    return section(group, `| command | | ${likeness} |`, [...ofGroup.map(redisRow), ...absent]);
+  });
+  return [INTRODUCTION, ...sections].join("\n");
+}
+
+/** A container is what its sub-commands are, unless it does something without them. */
+function callable(command: CommandSpec): readonly CommandSpec[] {
+  if (command.kind !== "container") return [command];
+  const subcommands = command.subcommands.filter(({ name }) => !name.endsWith("|help"));
+  return command.bare === undefined ? subcommands : [command, ...subcommands];
+}
+
+/** A container of which nothing is there has one line. */
+function isWhole([name]: ForeseenCommand): boolean {
+  const [container] = name.split("|");
+  return name === container || !FORESEEN_COMMANDS.some(([other]) => other === container);
+}
+
+function ownRow({ name, summary }: CommandSpec): Row {
+  return { name, cells: [summary] };
+}
+
+function redisRow({ name, summary, differs, since, group }: CommandSpec): Row {
+  const isLater = LIKENESS[group] === undefined && LATER_VERSION.test(since);
+  const same = isLater ? `same as in ${since.replace(/\.0$/, "")}` : "same";
+  return { name, cells: [summary, differs === undefined ? same : `**differs**: ${differs}`] };
+}
+
+function absentRow([name, , refused]: ForeseenCommand): Row {
+  return { name, cells: ["", `**refused**: ${refused}`] };
+}
+
+function section(group: CommandGroup, heading: string, rows: readonly Row[]): string {
+  const lines = rows
+    .toSorted((a, b) => (a.name < b.name ? -1 : 1))
+    .map(({ name, cells }) => {
+      const words = name.toUpperCase().replace("|", " ");
+      return `| \`${words}\` |${cells.map(cell).join("")}`;
+    });
+  const rule = heading.replaceAll(/[^|]+/g, "---");
+  return [`## ${GROUP_TITLES[group]}`, "", heading, rule, ...lines, ""].join("\n");
+}
+
+function cell(text: string): string {
+  return text === "" ? " |" : ` ${text.replaceAll("|", "\\|")} |`;
+}

@@ -1,0 +1,53 @@
+/**
+ * Commands of Redis 7.0 that will not come, by group, with their ACL categories and the reason. Rules may name them, so that
+ * users and ACL files of a Redis keep their meaning; nobody can run them.
+ */
+import type { CommandGroup } from "../command.ts";
+
+export type ForeseenCommand = readonly [name: string, categories: string, refused: string];
+
+const NO_SLOTS = "there are no slots: every node serves every key";
+const NO_SLOT_INDEX = "keys are not filed by slots; `SCAN` goes through all of them";
+const OTHER_MEMBERS = "members are changed by `FERRITE.MEMBER`, and leaders by `FERRITE.LEADER`";
+const NO_REPLICAS_OF_REDIS =
+  "nodes follow the log of their cluster; `ferrite export` has the data for a Redis";
+const OTHER_WAY = "`ferrite export` and `ferrite import` take keys from one server to another";
+const OTHER_FAILOVER = "`FAILOVER` hands leadership over";
+const GOSSIP = "`FERRITE.GOSSIP` tells who reaches whom";
+
+export const FORESEEN_BY_GROUP: Readonly<
+  Partial<Record<CommandGroup, readonly ForeseenCommand[]>>
+> = {
+  generic: [["migrate", "keyspace write slow dangerous", OTHER_WAY]],
+  server: [
+    ["psync", "admin slow dangerous", NO_REPLICAS_OF_REDIS],
+    ["replconf", "admin slow dangerous", NO_REPLICAS_OF_REDIS],
+    ["restore-asking", "keyspace write slow dangerous", NO_SLOTS],
+    ["sync", "admin slow dangerous", NO_REPLICAS_OF_REDIS],
+  ],
+  cluster: [
+    ["cluster|addslots", "admin slow dangerous", NO_SLOTS],
+    ["cluster|addslotsrange", "admin slow dangerous", NO_SLOTS],
+    ["cluster|bumpepoch", "admin slow dangerous", NO_SLOTS],
+    ["cluster|count-failure-reports", "admin slow dangerous", GOSSIP],
+    ["cluster|countkeysinslot", "slow", NO_SLOT_INDEX],
+    ["cluster|delslots", "admin slow dangerous", NO_SLOTS],
+    ["cluster|delslotsrange", "admin slow dangerous", NO_SLOTS],
+    ["cluster|failover", "admin slow dangerous", OTHER_FAILOVER],
+    ["cluster|flushslots", "admin slow dangerous", NO_SLOTS],
+    ["cluster|forget", "admin slow dangerous", OTHER_MEMBERS],
+    ["cluster|getkeysinslot", "slow", NO_SLOT_INDEX],
+    ["cluster|links", "slow", GOSSIP],
+    ["cluster|meet", "admin slow dangerous", OTHER_MEMBERS],
+    ["cluster|replicate", "admin slow dangerous", OTHER_MEMBERS],
+    ["cluster|reset", "admin slow dangerous", OTHER_MEMBERS],
+    ["cluster|saveconfig", "admin slow dangerous", NO_SLOTS],
+    ["cluster|set-config-epoch", "admin slow dangerous", NO_SLOTS],
+    ["cluster|setslot", "admin slow dangerous", NO_SLOTS],
+  ],
+};
+
+/** All of them, sorted by name. */
+export const FORESEEN_COMMANDS: readonly ForeseenCommand[] = Object.values(FORESEEN_BY_GROUP)
+  .flat()
+  .toSorted(([a], [b]) => (a < b ? -1 : 1));

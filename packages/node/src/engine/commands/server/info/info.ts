@@ -1,0 +1,52 @@
+import { NameSet } from "../../registry/name-map.ts";
+import { INFO_IN_SCRIPTS_LEVEL } from "../../../feature-level.ts";
+import type { EdgeCommand, EdgeContext } from "../../command.ts";
+import { SECTIONS_IN_SCRIPTS } from "./info-in-scripts.ts";
+import { INFO_SECTIONS } from "./info-sections.ts";
+import type { InfoSection } from "./info-sections.ts";
+
+/** INFO [section [section ...]] */
+export const info: EdgeCommand = {
+  kind: "edge",
+  name: "info",
+  summary: "Describes the server",
+  differs:
+    "has more about Raft, certificates and users; what tells of forks, replication buffers and defragmentation is 0. A script is told only what is the same on all nodes",
+  complexity: "O(1)",
+  since: "1.0.0",
+  group: "server",
+  arity: -1,
+  flags: ["loading", "stale"],
+  categories: ["slow", "dangerous"],
+  keySpecs: [],
+  arguments: [{ name: "section", type: "string", flags: ["optional", "multiple"] }],
+  history: [["7.0.0", "Takes several sections."]],
+  tips: ["nondeterministic_output", "request_policy:all_shards", "response_policy:special"],
+  run: (context) => answer(context, INFO_SECTIONS, context.server),
+  runInScript: (context) => answer(context, SECTIONS_IN_SCRIPTS, context),
+  scriptsNeedLevel: INFO_IN_SCRIPTS_LEVEL,
+};
+
+function answer<Source>(
+  { argv, reply }: Pick<EdgeContext, "argv" | "reply">,
+  sections: readonly InfoSection<Source>[],
+  source: Source,
+): void {
+  const texts = sections.filter(chosenSections(argv)).map((section, index) => {
+    const lines = section.lines(source).map(([name, value]) => `${name}:${value}\r\n`);
+    const text = `${index === 0 ? "" : "\r\n"}# ${section.title}\r\n${lines.join("")}`;
+    return Buffer.from(text, section.encoding);
+  });
+  reply.verbatim("txt", Buffer.concat(texts));
+}
+
+/** Sections are printed in their own order, each once, whatever the order they were asked for in. */
+function chosenSections(
+  argv: EdgeContext["argv"],
+): (section: Pick<InfoSection, "name" | "isDefault">) => boolean {
+  if (argv.count === 1) return (section) => section.isDefault;
+  const names = new NameSet();
+  for (let index = 1; index < argv.count; index++) names.add(argv.latin1(index).toLowerCase());
+  if (names.has("all") || names.has("everything")) return () => true;
+  return (section) => names.has(section.name) || (names.has("default") && section.isDefault);
+}

@@ -1,0 +1,34 @@
+import type { EdgeCommand, EdgeContext } from "../../command.ts";
+import { memoryFigures } from "./memory-figures.ts";
+
+/** MEMORY MALLOC-STATS */
+export const memoryMallocStats: EdgeCommand = {
+  kind: "edge",
+  name: "memory|malloc-stats",
+  summary: "Shows where the memory of this process is",
+  differs: "keys lie in blocks of their own, all else in the heap of V8: their sizes",
+  complexity: "O(N) in the connections",
+  since: "4.0.0",
+  group: "server",
+  arity: 2,
+  flags: [],
+  categories: ["slow"],
+  keySpecs: [],
+  arguments: [],
+  tips: ["nondeterministic_output", "request_policy:all_shards", "response_policy:special"],
+  run: runMallocStats,
+};
+
+function runMallocStats({ reply, server }: EdgeContext): void {
+  const { used, peak, resident, clients } = memoryFigures(server);
+  const { keyspace } = server.replica;
+  const lines = [
+    ["heap and buffers", used],
+    ["heap and buffers, the most so far", peak],
+    ["resident", resident],
+    ["blocks of keys and values", keyspace.usedBytes],
+    ["of those in use", keyspace.dataBytes],
+    ["requests and replies of clients", clients],
+  ] as const;
+  reply.verbatim("txt", lines.map(([name, bytes]) => `${name}: ${bytes}\n`).join(""));
+}

@@ -1,0 +1,20 @@
+import type { EdgeCommand } from "../../command.ts";
+
+/** MEMORY PURGE: there is no allocator that would have to be asked. */
+export const memoryPurge: EdgeCommand = {
+  kind: "edge",
+  name: "memory|purge",
+  summary: "Gives free memory back to the system",
+  differs:
+    "has nothing to do: a node collects its garbage by itself, two seconds after it has come to rest",
+  complexity: "O(1)",
+  since: "4.0.0",
+  group: "server",
+  arity: 2,
+  flags: [],
+  categories: ["slow"],
+  keySpecs: [],
+  arguments: [],
+  tips: ["request_policy:all_shards", "response_policy:all_succeeded"],
+  run: ({ reply }) => reply.ok(),
+};

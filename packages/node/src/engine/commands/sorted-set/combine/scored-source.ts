@@ -1,0 +1,144 @@
+/** Sorted sets as ZUNION, ZINTER and ZDIFF read them; and sets, whose members then have the score 1. */
+import {
+  ValueType,
+  WALKED_RATIO,
+  type ByteRange,
+  type EntryRef,
+  type KeyspaceApi,
+  type ScoresReader,
+  type SetReader,
+  type SortedSetWalk,
+} from "@ferrite/storage";
+import type { KeyContext } from "../../command.ts";
+import { WRONG_TYPE } from "../../error-texts.ts";
+import { findKeyToRead } from "../../lookup.ts";
+import { FIRST_OWN_PLACE, OWN_READERS_MAX, setHas, WALKED_PLACE } from "../../set-readers.ts";
+
+export interface ScoredSource {
+  readonly length: number;
+  /** The member on which it stands. */
+  readonly member: ByteRange;
+  readonly score: number;
+  /** To the next member; false when there is none. */
+  next(): boolean;
+  /** Of the member on which another one stands, which walks from its first to its last; NaN when it is not here. Not beside `next`. */
+  scoreOfThat(other: ScoredSource): number;
+}
+
+/** The sources whose keys are arguments `first` to before `behind`; null after a WRONGTYPE answer. */
+export function openSources(
+  context: KeyContext,
+  first: number,
+  behind: number,
+): ScoredSource[] | null {
+  const { keyspace, reply } = context;
+  const sources: ScoredSource[] = [];
+  for (let index = first; index < behind; index++) {
+    const ref = findKeyToRead(context, index);
+    const type = ref === 0 ? ValueType.Set : keyspace.type(ref);
+    if (type !== ValueType.Set && type !== ValueType.SortedSet) {
+      reply.error(WRONG_TYPE);
+      return null;
+    }
+    const at = sources.length;
+    if (at >= OWN_READERS_MAX) sources.push(new LaterSource(keyspace, ref, type === ValueType.Set));
+    else if (type === ValueType.SortedSet) sources.push(new SortedSetSource(keyspace, ref));
+    else sources.push(new SetSource(keyspace.sets.open(ref, FIRST_OWN_PLACE + at)));
+  }
+  return sources;
+}
+
+/** One of very many: it has a reader only while it is walked. */
+class LaterSource implements ScoredSource {
+  readonly length: number;
+  readonly #keyspace: KeyspaceApi;
+  readonly #ref: EntryRef;
+  readonly #isSet: boolean;
+  #walked: ScoredSource | null = null;
+
+  constructor(keyspace: KeyspaceApi, ref: EntryRef, isSet: boolean) {
+    this.#keyspace = keyspace;
+    this.#ref = ref;
+    this.#isSet = isSet;
+    this.length = isSet ? keyspace.sets.open(ref).length : keyspace.sortedSets.length(ref);
+  }
+
+  get member(): ByteRange {
+    return this.#walked!.member;
+  }
+
+  get score(): number {
+    return this.#walked!.score;
+  }
+
+  next(): boolean {
+    this.#walked ??= this.#isSet
+      ? new SetSource(this.#keyspace.sets.open(this.#ref, WALKED_PLACE))
+      : new SortedSetSource(this.#keyspace, this.#ref);
+    if (this.#walked.next()) return true;
+    this.#walked = null;
+    return false;
+  }
+
+  scoreOfThat({ member }: ScoredSource): number {
+    if (this.#isSet) return setHas(this.#keyspace, this.#ref, member) ? 1 : NaN;
+    return this.#keyspace.sortedSets.find(this.#ref, member.buffer, member.start, member.end);
+  }
+}
+
+class SetSource implements ScoredSource {
+  readonly length: number;
+  readonly member: SetReader;
+  readonly score = 1;
+
+  constructor(set: SetReader) {
+    this.member = set;
+    this.length = set.length;
+  }
+
+  next(): boolean {
+    return this.member.next();
+  }
+
+  scoreOfThat(other: ScoredSource): number {
+    const { buffer, start, end } = other.member;
+    const isHere =
+      other instanceof SetSource
+        ? this.member.hasThatOf(other.member)
+        : this.member.has(buffer, start, end);
+    return isHere ? 1 : NaN;
+  }
+}
+
+class SortedSetSource implements ScoredSource {
+  readonly length: number;
+  readonly member: ScoresReader | SortedSetWalk;
+  readonly #byHash: ScoresReader | null;
+  readonly #keyspace: KeyspaceApi;
+  readonly #ref: EntryRef;
+
+  constructor(keyspace: KeyspaceApi, ref: EntryRef) {
+    this.#keyspace = keyspace;
+    this.#ref = ref;
+    this.length = keyspace.sortedSets.length(ref);
+    this.#byHash = keyspace.sortedSets.walkByHash(ref);
+    this.member = this.#byHash ?? keyspace.sortedSets.walk(ref, 0, this.length, false);
+  }
+
+  get score(): number {
+    return this.member.score;
+  }
+
+  next(): boolean {
+    return this.member.next();
+  }
+
+  scoreOfThat(other: ScoredSource): number {
+    const beside = other instanceof SortedSetSource ? other.#byHash : null;
+    if (beside !== null && this.#byHash !== null && this.length <= other.length * WALKED_RATIO) {
+      return this.#byHash.scoreOfThat(beside);
+    }
+    const { buffer, start, end } = other.member;
+    return this.#keyspace.sortedSets.find(this.#ref, buffer, start, end);
+  }
+}

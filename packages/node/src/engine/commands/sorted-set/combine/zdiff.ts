@@ -1,0 +1,30 @@
+import type { ReadCommand } from "../../command.ts";
+import { replyCombination } from "./combination-reply.ts";
+import { subtract } from "./combinations.ts";
+
+/** ZDIFF numkeys key [key ...] [WITHSCORES] */
+export const zdiff: ReadCommand = {
+  kind: "read",
+  name: "zdiff",
+  summary: "Lists the members of the first sorted set that no other has",
+  complexity:
+    "O(L + (N-K)log(N)) at worst: L members in all sorted sets, N in the first, K in the result",
+  since: "6.2.0",
+  group: "sorted-set",
+  arity: -3,
+  flags: ["readonly", "movablekeys"],
+  categories: ["read", "sortedset", "slow"],
+  keySpecs: [
+    {
+      flags: ["RO", "access"],
+      beginSearch: { kind: "index", index: 1 },
+      findKeys: { kind: "keynum", keyNumberIndex: 0, firstKey: 1, keyStep: 1 },
+    },
+  ],
+  arguments: [
+    { name: "numkeys", type: "integer" },
+    { name: "key", type: "key", keySpecIndex: 0, flags: ["multiple"] },
+    { name: "withscores", type: "pure-token", token: "WITHSCORES", flags: ["optional"] },
+  ],
+  run: (context) => replyCombination(context, "zdiff", subtract),
+};

@@ -1,0 +1,38 @@
+import type { KeyContext, ReadCommand } from "../../command.ts";
+import { readCombination } from "./combination-request.ts";
+import { intersect } from "./combinations.ts";
+
+/** ZINTERCARD numkeys key [key ...] [LIMIT limit] */
+export const zintercard: ReadCommand = {
+  kind: "read",
+  name: "zintercard",
+  summary: "Counts the members that all sorted sets have, up to a limit",
+  complexity: "O(N*K) at worst: K sorted sets, the smallest with N members",
+  since: "7.0.0",
+  group: "sorted-set",
+  arity: -3,
+  flags: ["readonly", "movablekeys"],
+  categories: ["read", "sortedset", "slow"],
+  keySpecs: [
+    {
+      flags: ["RO", "access"],
+      beginSearch: { kind: "index", index: 1 },
+      findKeys: { kind: "keynum", keyNumberIndex: 0, firstKey: 1, keyStep: 1 },
+    },
+  ],
+  arguments: [
+    { name: "numkeys", type: "integer" },
+    { name: "key", type: "key", keySpecIndex: 0, flags: ["multiple"] },
+    { name: "limit", type: "integer", token: "LIMIT", flags: ["optional"] },
+  ],
+  run: runZintercard,
+};
+
+function runZintercard(context: KeyContext): void {
+  const form = { hasWeights: false, hasScores: false, hasLimit: true };
+  const request = readCombination(context, 1, "zintercard", form);
+  if (request === null) return;
+  let count = 0;
+  intersect(request, () => count++);
+  context.reply.integer(count);
+}

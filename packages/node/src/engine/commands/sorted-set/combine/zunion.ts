@@ -1,0 +1,41 @@
+import type { ReadCommand } from "../../command.ts";
+import { replyCombination } from "./combination-reply.ts";
+import { unite } from "./combinations.ts";
+
+/** ZUNION numkeys key [key ...] [WEIGHTS weight [weight ...]] [AGGREGATE <SUM | MIN | MAX>] [WITHSCORES] */
+export const zunion: ReadCommand = {
+  kind: "read",
+  name: "zunion",
+  summary: "Lists the members that any of the sorted sets has, their scores combined",
+  complexity: "O(N)+O(M*log(M)): N members in all sorted sets, M in the result",
+  since: "6.2.0",
+  group: "sorted-set",
+  arity: -3,
+  flags: ["readonly", "movablekeys"],
+  categories: ["read", "sortedset", "slow"],
+  keySpecs: [
+    {
+      flags: ["RO", "access"],
+      beginSearch: { kind: "index", index: 1 },
+      findKeys: { kind: "keynum", keyNumberIndex: 0, firstKey: 1, keyStep: 1 },
+    },
+  ],
+  arguments: [
+    { name: "numkeys", type: "integer" },
+    { name: "key", type: "key", keySpecIndex: 0, flags: ["multiple"] },
+    { name: "weight", type: "integer", token: "WEIGHTS", flags: ["optional", "multiple"] },
+    {
+      name: "aggregate",
+      type: "oneof",
+      token: "AGGREGATE",
+      flags: ["optional"],
+      arguments: [
+        { name: "sum", type: "pure-token", token: "SUM" },
+        { name: "min", type: "pure-token", token: "MIN" },
+        { name: "max", type: "pure-token", token: "MAX" },
+      ],
+    },
+    { name: "withscores", type: "pure-token", token: "WITHSCORES", flags: ["optional"] },
+  ],
+  run: (context) => replyCombination(context, "zunion", unite),
+};

@@ -1,0 +1,47 @@
+import type { WriteCommand } from "../../command.ts";
+import { storeCombination } from "./combination-reply.ts";
+import { unite } from "./combinations.ts";
+
+/** ZUNIONSTORE destination numkeys key [key ...] [WEIGHTS weight [weight ...]] [AGGREGATE <SUM | MIN | MAX>] */
+export const zunionstore: WriteCommand = {
+  kind: "write",
+  name: "zunionstore",
+  summary: "Stores the members that any of the sorted sets has, their scores combined",
+  complexity: "O(N)+O(M log(M)): N members in all sorted sets, M in the result",
+  since: "2.0.0",
+  group: "sorted-set",
+  arity: -4,
+  flags: ["write", "denyoom", "movablekeys"],
+  categories: ["write", "sortedset", "slow"],
+  keySpecs: [
+    {
+      flags: ["OW", "update"],
+      beginSearch: { kind: "index", index: 1 },
+      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
+    },
+    {
+      flags: ["RO", "access"],
+      beginSearch: { kind: "index", index: 2 },
+      findKeys: { kind: "keynum", keyNumberIndex: 0, firstKey: 1, keyStep: 1 },
+    },
+  ],
+  arguments: [
+    { name: "destination", type: "key", keySpecIndex: 0 },
+    { name: "numkeys", type: "integer" },
+    { name: "key", type: "key", keySpecIndex: 1, flags: ["multiple"] },
+    { name: "weight", type: "integer", token: "WEIGHTS", flags: ["optional", "multiple"] },
+    {
+      name: "aggregate",
+      type: "oneof",
+      token: "AGGREGATE",
+      flags: ["optional"],
+      arguments: [
+        { name: "sum", type: "pure-token", token: "SUM" },
+        { name: "min", type: "pure-token", token: "MIN" },
+        { name: "max", type: "pure-token", token: "MAX" },
+      ],
+    },
+  ],
+  grows: "byCopies",
+  run: (context) => storeCombination(context, "zunionstore", unite),
+};

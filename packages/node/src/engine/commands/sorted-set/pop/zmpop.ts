@@ -1,0 +1,58 @@
+import { ValueType } from "@ferrite/storage";
+import type { WriteCommand, WriteContext } from "../../command.ts";
+import { findOfType, OTHER_TYPE } from "../../lookup.ts";
+import { multiPopRequest } from "./multi-pop-request.ts";
+import { popMembers } from "./pop-members.ts";
+
+/** ZMPOP numkeys key [key ...] <MIN | MAX> [COUNT count] */
+export const zmpop: WriteCommand = {
+  kind: "write",
+  name: "zmpop",
+  summary: "Takes the lowest or highest members of the first sorted set that has any",
+  complexity: "O(K) + O(M*log(N)) for K keys and M members taken from a sorted set of N",
+  since: "7.0.0",
+  group: "sorted-set",
+  arity: -4,
+  flags: ["write", "movablekeys"],
+  categories: ["write", "sortedset", "slow"],
+  keySpecs: [
+    {
+      flags: ["RW", "access", "delete"],
+      beginSearch: { kind: "index", index: 1 },
+      findKeys: { kind: "keynum", keyNumberIndex: 0, firstKey: 1, keyStep: 1 },
+    },
+  ],
+  arguments: [
+    { name: "numkeys", type: "integer" },
+    { name: "key", type: "key", keySpecIndex: 0, flags: ["multiple"] },
+    {
+      name: "where",
+      type: "oneof",
+      arguments: [
+        { name: "min", type: "pure-token", token: "MIN" },
+        { name: "max", type: "pure-token", token: "MAX" },
+      ],
+    },
+    { name: "count", type: "integer", token: "COUNT", flags: ["optional"] },
+  ],
+  run: runZmpop,
+};
+
+function runZmpop(context: WriteContext): void {
+  const { argv, reply } = context;
+  const request = multiPopRequest(argv, 1);
+  if (typeof request === "string") {
+    reply.error(request);
+    return;
+  }
+  for (let index = 2; index < 2 + request.keys; index++) {
+    const ref = findOfType(context, index, ValueType.SortedSet);
+    if (ref === OTHER_TYPE) return;
+    if (ref === 0) continue;
+    reply.array(2);
+    reply.bulkRange(argv.buffer, argv.starts[index], argv.ends[index]);
+    popMembers(context, index, ref, { ...request, form: "pairs" });
+    return;
+  }
+  reply.nullArray();
+}

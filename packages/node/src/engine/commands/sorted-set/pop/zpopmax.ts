@@ -1,0 +1,27 @@
+import type { WriteCommand } from "../../command.ts";
+import { popFromKey } from "./pop-members.ts";
+
+/** ZPOPMAX key [count] */
+export const zpopmax: WriteCommand = {
+  kind: "write",
+  name: "zpopmax",
+  summary: "Takes the members with the highest scores",
+  complexity: "O(log(N)*M) for M members taken from N",
+  since: "5.0.0",
+  group: "sorted-set",
+  arity: -2,
+  flags: ["write", "fast"],
+  categories: ["write", "sortedset", "fast"],
+  keySpecs: [
+    {
+      flags: ["RW", "access", "delete"],
+      beginSearch: { kind: "index", index: 1 },
+      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
+    },
+  ],
+  arguments: [
+    { name: "key", type: "key", keySpecIndex: 0 },
+    { name: "count", type: "integer", flags: ["optional"] },
+  ],
+  run: (context) => popFromKey(context, "highest"),
+};

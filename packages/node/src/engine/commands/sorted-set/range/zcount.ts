@@ -1,0 +1,29 @@
+import type { ReadCommand } from "../../command.ts";
+import { countRange } from "./count-range.ts";
+import { parseScores } from "./range-bounds.ts";
+
+/** ZCOUNT key min max */
+export const zcount: ReadCommand = {
+  kind: "read",
+  name: "zcount",
+  summary: "Counts the members whose scores are within a range",
+  complexity: "O(log(N)) in the members of the sorted set",
+  since: "2.0.0",
+  group: "sorted-set",
+  arity: 4,
+  flags: ["readonly", "fast"],
+  categories: ["read", "sortedset", "fast"],
+  keySpecs: [
+    {
+      flags: ["RO", "access"],
+      beginSearch: { kind: "index", index: 1 },
+      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
+    },
+  ],
+  arguments: [
+    { name: "key", type: "key", keySpecIndex: 0 },
+    { name: "min", type: "double" },
+    { name: "max", type: "double" },
+  ],
+  run: (context) => countRange(context, parseScores(context.argv, 2, 3)),
+};

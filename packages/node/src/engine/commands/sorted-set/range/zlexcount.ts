@@ -1,0 +1,29 @@
+import type { ReadCommand } from "../../command.ts";
+import { countRange } from "./count-range.ts";
+import { parseNames } from "./range-bounds.ts";
+
+/** ZLEXCOUNT key min max */
+export const zlexcount: ReadCommand = {
+  kind: "read",
+  name: "zlexcount",
+  summary: "Counts the members of a sorted set that lie between two strings",
+  complexity: "O(log(N)) in the members of the sorted set",
+  since: "2.8.9",
+  group: "sorted-set",
+  arity: 4,
+  flags: ["readonly", "fast"],
+  categories: ["read", "sortedset", "fast"],
+  keySpecs: [
+    {
+      flags: ["RO", "access"],
+      beginSearch: { kind: "index", index: 1 },
+      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
+    },
+  ],
+  arguments: [
+    { name: "key", type: "key", keySpecIndex: 0 },
+    { name: "min", type: "string" },
+    { name: "max", type: "string" },
+  ],
+  run: (context) => countRange(context, parseNames(context.argv, 2, 3)),
+};

@@ -1,0 +1,52 @@
+import type { ReadCommand } from "../../command.ts";
+import { readRange } from "./read-range.ts";
+
+/** ZRANGE key start stop [BYSCORE | BYLEX] [REV] [LIMIT offset count] [WITHSCORES] */
+export const zrange: ReadCommand = {
+  kind: "read",
+  name: "zrange",
+  summary: "Reads a range of a sorted set by index, by score or by the members' order as strings",
+  complexity: "O(log(N)+M) for M members out of N",
+  since: "1.2.0",
+  group: "sorted-set",
+  arity: -4,
+  flags: ["readonly"],
+  categories: ["read", "sortedset", "slow"],
+  keySpecs: [
+    {
+      flags: ["RO", "access"],
+      beginSearch: { kind: "index", index: 1 },
+      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
+    },
+  ],
+  arguments: [
+    { name: "key", type: "key", keySpecIndex: 0 },
+    { name: "start", type: "string" },
+    { name: "stop", type: "string" },
+    {
+      name: "sortby",
+      type: "oneof",
+      since: "6.2.0",
+      flags: ["optional"],
+      arguments: [
+        { name: "byscore", type: "pure-token", token: "BYSCORE" },
+        { name: "bylex", type: "pure-token", token: "BYLEX" },
+      ],
+    },
+    { name: "rev", type: "pure-token", token: "REV", since: "6.2.0", flags: ["optional"] },
+    {
+      name: "offset_count",
+      type: "block",
+      token: "LIMIT",
+      since: "6.2.0",
+      flags: ["optional"],
+      arguments: [
+        { name: "offset", type: "integer" },
+        { name: "count", type: "integer" },
+      ],
+    },
+    { name: "withscores", type: "pure-token", token: "WITHSCORES", flags: ["optional"] },
+  ],
+  history: [["6.2.0", "The options `BYSCORE`, `BYLEX`, `REV` and `LIMIT`."]],
+  run: (context) => readRange(context, {}),
+};

@@ -1,0 +1,41 @@
+import type { ReadCommand } from "../../command.ts";
+import { readRange } from "./read-range.ts";
+
+/** ZRANGEBYLEX key min max [LIMIT offset count] */
+export const zrangebylex: ReadCommand = {
+  kind: "read",
+  name: "zrangebylex",
+  summary: "Reads the members that lie between two strings",
+  complexity: "O(log(N)+M) for M members out of N",
+  since: "2.8.9",
+  group: "sorted-set",
+  arity: -4,
+  flags: ["readonly"],
+  categories: ["read", "sortedset", "slow"],
+  keySpecs: [
+    {
+      flags: ["RO", "access"],
+      beginSearch: { kind: "index", index: 1 },
+      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
+    },
+  ],
+  arguments: [
+    { name: "key", type: "key", keySpecIndex: 0 },
+    { name: "min", type: "string" },
+    { name: "max", type: "string" },
+    {
+      name: "offset_count",
+      type: "block",
+      token: "LIMIT",
+      flags: ["optional"],
+      arguments: [
+        { name: "offset", type: "integer" },
+        { name: "count", type: "integer" },
+      ],
+    },
+  ],
+  docFlags: ["deprecated"],
+  deprecatedSince: "6.2.0",
+  replacedBy: "`ZRANGE` with the `BYLEX` argument",
+  run: (context) => readRange(context, { order: "name", isReverse: false }),
+};

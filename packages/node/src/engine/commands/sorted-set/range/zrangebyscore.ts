@@ -1,0 +1,49 @@
+import type { ReadCommand } from "../../command.ts";
+import { readRange } from "./read-range.ts";
+
+/** ZRANGEBYSCORE key min max [WITHSCORES] [LIMIT offset count] */
+export const zrangebyscore: ReadCommand = {
+  kind: "read",
+  name: "zrangebyscore",
+  summary: "Reads the members whose scores are within a range",
+  complexity: "O(log(N)+M) for M members out of N",
+  since: "1.0.5",
+  group: "sorted-set",
+  arity: -4,
+  flags: ["readonly"],
+  categories: ["read", "sortedset", "slow"],
+  keySpecs: [
+    {
+      flags: ["RO", "access"],
+      beginSearch: { kind: "index", index: 1 },
+      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
+    },
+  ],
+  arguments: [
+    { name: "key", type: "key", keySpecIndex: 0 },
+    { name: "min", type: "double" },
+    { name: "max", type: "double" },
+    {
+      name: "withscores",
+      type: "pure-token",
+      token: "WITHSCORES",
+      since: "2.0.0",
+      flags: ["optional"],
+    },
+    {
+      name: "offset_count",
+      type: "block",
+      token: "LIMIT",
+      flags: ["optional"],
+      arguments: [
+        { name: "offset", type: "integer" },
+        { name: "count", type: "integer" },
+      ],
+    },
+  ],
+  history: [["2.0.0", "`WITHSCORES` answers the scores too."]],
+  docFlags: ["deprecated"],
+  deprecatedSince: "6.2.0",
+  replacedBy: "`ZRANGE` with the `BYSCORE` argument",
+  run: (context) => readRange(context, { order: "score", isReverse: false }),
+};

@@ -1,0 +1,29 @@
+import type { WriteCommand } from "../../command.ts";
+import { parseNames } from "./range-bounds.ts";
+import { removeRange } from "./remove-range.ts";
+
+/** ZREMRANGEBYLEX key min max */
+export const zremrangebylex: WriteCommand = {
+  kind: "write",
+  name: "zremrangebylex",
+  summary: "Removes the members that lie between two strings",
+  complexity: "O(log(N)+M) for M members out of N",
+  since: "2.8.9",
+  group: "sorted-set",
+  arity: 4,
+  flags: ["write"],
+  categories: ["write", "sortedset", "slow"],
+  keySpecs: [
+    {
+      flags: ["RW", "delete"],
+      beginSearch: { kind: "index", index: 1 },
+      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
+    },
+  ],
+  arguments: [
+    { name: "key", type: "key", keySpecIndex: 0 },
+    { name: "min", type: "string" },
+    { name: "max", type: "string" },
+  ],
+  run: (context) => removeRange(context, parseNames(context.argv, 2, 3), "zremrangebylex"),
+};

@@ -1,0 +1,29 @@
+import type { WriteCommand } from "../../command.ts";
+import { parseRanks } from "./range-bounds.ts";
+import { removeRange } from "./remove-range.ts";
+
+/** ZREMRANGEBYRANK key start stop */
+export const zremrangebyrank: WriteCommand = {
+  kind: "write",
+  name: "zremrangebyrank",
+  summary: "Removes the members between two indexes",
+  complexity: "O(log(N)+M) for M members out of N",
+  since: "2.0.0",
+  group: "sorted-set",
+  arity: 4,
+  flags: ["write"],
+  categories: ["write", "sortedset", "slow"],
+  keySpecs: [
+    {
+      flags: ["RW", "delete"],
+      beginSearch: { kind: "index", index: 1 },
+      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
+    },
+  ],
+  arguments: [
+    { name: "key", type: "key", keySpecIndex: 0 },
+    { name: "start", type: "integer" },
+    { name: "stop", type: "integer" },
+  ],
+  run: (context) => removeRange(context, parseRanks(context.argv, 2, 3), "zremrangebyrank"),
+};

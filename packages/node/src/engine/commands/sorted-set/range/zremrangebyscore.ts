@@ -1,0 +1,29 @@
+import type { WriteCommand } from "../../command.ts";
+import { parseScores } from "./range-bounds.ts";
+import { removeRange } from "./remove-range.ts";
+
+/** ZREMRANGEBYSCORE key min max */
+export const zremrangebyscore: WriteCommand = {
+  kind: "write",
+  name: "zremrangebyscore",
+  summary: "Removes the members whose scores are within a range",
+  complexity: "O(log(N)+M) for M members out of N",
+  since: "1.2.0",
+  group: "sorted-set",
+  arity: 4,
+  flags: ["write"],
+  categories: ["write", "sortedset", "slow"],
+  keySpecs: [
+    {
+      flags: ["RW", "delete"],
+      beginSearch: { kind: "index", index: 1 },
+      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
+    },
+  ],
+  arguments: [
+    { name: "key", type: "key", keySpecIndex: 0 },
+    { name: "min", type: "double" },
+    { name: "max", type: "double" },
+  ],
+  run: (context) => removeRange(context, parseScores(context.argv, 2, 3), "zremrangebyscore"),
+};

@@ -1,0 +1,32 @@
+import type { ReadCommand } from "../../command.ts";
+import { readRange } from "./read-range.ts";
+
+/** ZREVRANGE key start stop [WITHSCORES] */
+export const zrevrange: ReadCommand = {
+  kind: "read",
+  name: "zrevrange",
+  summary: "Reads a range of a sorted set by index, from the highest score down",
+  complexity: "O(log(N)+M) for M members out of N",
+  since: "1.2.0",
+  group: "sorted-set",
+  arity: -4,
+  flags: ["readonly"],
+  categories: ["read", "sortedset", "slow"],
+  keySpecs: [
+    {
+      flags: ["RO", "access"],
+      beginSearch: { kind: "index", index: 1 },
+      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
+    },
+  ],
+  arguments: [
+    { name: "key", type: "key", keySpecIndex: 0 },
+    { name: "start", type: "integer" },
+    { name: "stop", type: "integer" },
+    { name: "withscores", type: "pure-token", token: "WITHSCORES", flags: ["optional"] },
+  ],
+  docFlags: ["deprecated"],
+  deprecatedSince: "6.2.0",
+  replacedBy: "`ZRANGE` with the `REV` argument",
+  run: (context) => readRange(context, { order: "rank", isReverse: true }),
+};

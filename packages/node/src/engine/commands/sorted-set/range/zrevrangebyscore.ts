@@ -1,0 +1,43 @@
+import type { ReadCommand } from "../../command.ts";
+import { readRange } from "./read-range.ts";
+
+/** ZREVRANGEBYSCORE key max min [WITHSCORES] [LIMIT offset count] */
+export const zrevrangebyscore: ReadCommand = {
+  kind: "read",
+  name: "zrevrangebyscore",
+  summary: "Reads the members whose scores are within a range, from the highest down",
+  complexity: "O(log(N)+M) for M members out of N",
+  since: "2.2.0",
+  group: "sorted-set",
+  arity: -4,
+  flags: ["readonly"],
+  categories: ["read", "sortedset", "slow"],
+  keySpecs: [
+    {
+      flags: ["RO", "access"],
+      beginSearch: { kind: "index", index: 1 },
+      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
+    },
+  ],
+  arguments: [
+    { name: "key", type: "key", keySpecIndex: 0 },
+    { name: "max", type: "double" },
+    { name: "min", type: "double" },
+    { name: "withscores", type: "pure-token", token: "WITHSCORES", flags: ["optional"] },
+    {
+      name: "offset_count",
+      type: "block",
+      token: "LIMIT",
+      flags: ["optional"],
+      arguments: [
+        { name: "offset", type: "integer" },
+        { name: "count", type: "integer" },
+      ],
+    },
+  ],
+  history: [["2.1.6", "A bound can be left out of the range with `(`."]],
+  docFlags: ["deprecated"],
+  deprecatedSince: "6.2.0",
+  replacedBy: "`ZRANGE` with the `REV` and `BYSCORE` arguments",
+  run: (context) => readRange(context, { order: "score", isReverse: true }),
+};

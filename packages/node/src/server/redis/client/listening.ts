@@ -1,0 +1,49 @@
+/** What clients are told without asking: messages, events of keys, changes of what they cache. Each listens only while it has somebody. */
+import { PEER_FRAME_OVERHEAD_BYTES } from "../../../config/table/cluster-settings.ts";
+import { KeyspaceEvents } from "../../pubsub/keyspace-events.ts";
+import type { Post } from "../../pubsub/post.ts";
+import { PubSub } from "../../pubsub/pubsub.ts";
+import { Tracking } from "../../tracking/tracking.ts";
+import type { ConnectionHost } from "./connection-host.ts";
+
+export interface Listening {
+  readonly pubsub: PubSub;
+  readonly keyspaceEvents: KeyspaceEvents;
+  readonly tracking: Tracking;
+}
+
+export function listeningOf(
+  host: ConnectionHost,
+  post: Post,
+  after: (milliseconds: number, run: () => void) => void,
+): Listening {
+  const knowsUsers = (): boolean => host.guard.credentialsRefusal() === null;
+  const keyspaceEvents = new KeyspaceEvents((publication) => {
+    // What a node applies anew after its start has happened long ago.
+    if (!host.view.replica.isCatchingUp()) pubsub.deliver(publication);
+  });
+  keyspaceEvents.classes = host.config().notifyKeyspaceEvents;
+  const pubsub: PubSub = new PubSub({
+    post,
+    nowMs: () => host.clock.nowMs(),
+    after,
+    publicationBytesMax: () => host.config().peerFrameBytesMax - PEER_FRAME_OVERHEAD_BYTES,
+    isSendingBehind: () => host.isSendingBehind,
+    knowsUsers,
+    audienceChanged: (hasAny) => {
+      if (hasAny) host.keyEvents.listen(keyspaceEvents);
+      else host.keyEvents.leave(keyspaceEvents);
+    },
+  });
+  const tracking: Tracking = new Tracking({
+    knowsUsers,
+    clientById: (id) => host.view.clientById(id),
+    keysMax: () => host.config().trackingKeysMax,
+    writer: () => host.writer,
+    listens: (isAnybody) => {
+      if (isAnybody) host.keyEvents.listen(tracking);
+      else host.keyEvents.leave(tracking);
+    },
+  });
+  return { pubsub, keyspaceEvents, tracking };
+}

@@ -1,0 +1,480 @@
+/**
+ * One client. Bytes come in, requests are decoded where they lie, replies go out in the order of the requests. A request
+ * that can not be taken yet stops decoding until it can: the bytes wait in the InputBuffer, and when too many wait the
+ * socket is not read.
+ *
+ *   bytes -> Decoder -> Dispatcher -> command ------------------------------> Output -> socket
+ *                            '------> Pipeline -> WritePath -> here again ------^
+ */
+import type { ImplicitDefault } from "../../../security/authorization/client-access.ts";
+import type { LookupCounters, LateAnswer, WriteCommand } from "../../../engine/commands/command.ts";
+import type { Unblock } from "../../../engine/commands/views/client-view.ts";
+import type { WriteClient } from "../../../engine/state-machine/write-client.ts";
+import { Argv } from "../../../engine/resp/argv.ts";
+import { NEED_MORE, PROTOCOL_ERROR } from "../../../engine/resp/decoder.ts";
+import type { Reply } from "../../../engine/resp/reply.ts";
+import type { ByteStream } from "../sockets/byte-stream.ts";
+import type { ClientIdentity } from "../client/client-state.ts";
+import { UnreadRequestGate } from "./unread-request.ts";
+import { prefetchRequests } from "../../../engine/state-machine/prefetch.ts";
+import { ClientStream, type Withdraw } from "../client/client-stream.ts";
+import { ConnectionContext } from "../dispatch/command-runner.ts";
+import type { ConnectionHost } from "../client/connection-host.ts";
+import { Dispatcher } from "../dispatch/dispatcher.ts";
+import {
+  DEFERRED,
+  HELD_UP,
+  PAUSED,
+  TAKEN,
+  TLS_HANDSHAKE,
+  UNCONFIRMED,
+} from "../dispatch/outcomes.ts";
+import { Pipeline } from "../dispatch/pipeline.ts";
+import { ScriptOutput } from "../dispatch/script-output.ts";
+import type { ScriptOutlet } from "../../../engine/commands/views/scripts-view.ts";
+import { looksLikeTls, NOT_TLS_HERE, TLS_REQUIRED } from "../tls/plaintext.ts";
+import { ReadConfirmation } from "../dispatch/read-confirmation.ts";
+import {
+  passes,
+  PASSING_BRIEF_BYTES,
+  WAITING_INPUT_BYTES_MAX,
+  type TurnTaker,
+} from "../client/client-turns.ts";
+import { PASSING_STALLS, Stall } from "./stall.ts";
+import { Transaction } from "../transactions/transaction.ts";
+
+/** Shared by all connections: arguments are used up before another request is decoded. */
+const sharedArgv = new Argv();
+
+/** The command that answers later, until it has or its client is gone. */
+interface LateCommand {
+  readonly onGone: () => void;
+  readonly unblock: Unblock | undefined;
+  readonly withdraw: Withdraw | undefined;
+}
+
+export class Connection extends ClientStream implements WriteClient, TurnTaker {
+  readonly transaction: Transaction;
+  readonly #reads = new ReadConfirmation();
+  readonly #pipeline: Pipeline;
+  readonly #dispatcher: Dispatcher;
+
+  #stall: Stall = Stall.None;
+  /** Decoding goes on when this many writes and deferred commands are left. */
+  #resumeAt = 0;
+  #decoding = false;
+  #protocolErrorText: string | null = null;
+  /** Bytes that are decoded where they were received, without being kept. */
+  #lentBytes = 0;
+  #late: LateCommand | null = null;
+  #scriptOutput: ScriptOutput | null = null;
+
+  constructor(
+    identity: ClientIdentity,
+    stream: ByteStream,
+    host: ConnectionHost,
+    isImplicitDefault: ImplicitDefault,
+  ) {
+    super(identity, stream, host, isImplicitDefault);
+    const context = new ConnectionContext(this, host.view);
+    this.#pipeline = new Pipeline(this, context);
+    this.transaction = new Transaction(host.watchedKeys, host.limits);
+    this.#dispatcher = new Dispatcher({
+      client: this,
+      transaction: this.transaction,
+      decoder: this.decoder,
+      context,
+      pipeline: this.#pipeline,
+      reads: this.#reads,
+    });
+    this.decoder.gate = new UnreadRequestGate(host.table, (command) =>
+      this.mustUseTls ? TLS_REQUIRED : host.guard.nameRefusal(command, this),
+    );
+  }
+
+  get isBlocked(): boolean {
+    return this.#stall === Stall.Blocked || this.#stall === Stall.Pause;
+  }
+
+  get waitsInCommand(): boolean {
+    return this.#stall === Stall.Command;
+  }
+
+  /** Data or names of keys may reach it without another request, which could be refused. */
+  get isSentUnasked(): boolean {
+    return this.listens || this.#waitsForData || this.tracking?.isBroadcast === true;
+  }
+
+  get #waitsForData(): boolean {
+    return this.#isInCommand && this.lastCommand?.categories.includes("blocking") === true;
+  }
+
+  get #isInCommand(): boolean {
+    return this.#stall === Stall.Blocked || this.#stall === Stall.Command;
+  }
+
+  /** Requests that have come are not answered, or replies were not sent yet. */
+  get waitsForAnswers(): boolean {
+    const hasOutput = this.output.waitingBytes > 0 || this.output.heldAnswers > 0;
+    return PASSING_STALLS.has(this.#stall) || !this.nothingPending || hasOutput;
+  }
+
+  /** It has neither sent nor taken anything since before `timeMs`, and waits for nothing. */
+  isIdleSince(timeMs: number): boolean {
+    if (this.lastInteractionAtMs >= timeMs || this.listens || this.isDirty) return false;
+    return this.isAnswered;
+  }
+
+  /** What has come and was not taken yet, with the request that runs now. */
+  queryBufferBytes(): number {
+    return this.#lentBytes + this.input.length + this.#pipeline.deferredBytes;
+  }
+
+  protected get nothingPending(): boolean {
+    return this.#pipeline.isEmpty;
+  }
+
+  protected get standsStill(): boolean {
+    return this.#stall !== Stall.None;
+  }
+
+  protected get waitingBytesMax(): number {
+    // It may read only when it has sent all. Beyond `unreadInputBytesMax` decoding goes on.
+    if (this.#stall === Stall.Unread) return Infinity;
+    const holdsLittle = this.#stall === Stall.Turn || this.user === null;
+    return holdsLittle ? WAITING_INPUT_BYTES_MAX : this.host.limits.pausedInputBytesMax;
+  }
+
+  protected get hasWritesInFlight(): boolean {
+    return this.#pipeline.hasWritesInFlight;
+  }
+
+  protected get answersPlainWrite(): boolean {
+    return this.host.writer === this && this.#pipeline.isInPlainWrite;
+  }
+
+  protected get awaitsChange(): boolean {
+    return this.changesUsers && this.#late !== null;
+  }
+
+  protected stopTaking(): void {
+    // Its socket may be there for a while yet: an element that it was given would be lost.
+    if (!this.isGone && this.#waitsForData) this.#leaveWaiting();
+    this.#stall = Stall.Closing;
+  }
+
+  protected endBlocking(mayBeGone: boolean): void {
+    if (this.#isInCommand && this.#late?.withdraw !== undefined) {
+      this.#stall = Stall.Command;
+      this.#late.withdraw(mayBeGone);
+    } else if (this.isBlocked) {
+      this.#leaveWaiting();
+      this.close(true);
+    }
+  }
+
+  protected onGone(): void {
+    this.transaction.discard();
+    this.#pipeline.clear();
+    this.#leaveWaiting();
+  }
+
+  #leaveWaiting(): void {
+    const late = this.#late;
+    this.#late = null;
+    late?.onGone();
+  }
+
+  // ---- requests -------------------------------------------------------------------------------------------------
+
+  /** Takes `bytes[0, length)`, which may be overwritten as soon as this returns. */
+  receive(bytes: Buffer, length: number): void {
+    if (this.isGone || this.takesNoMore || this.#stall === Stall.Closing) return;
+    const { counters } = this.host.view;
+    counters.reads++;
+    counters.netInputBytes += length;
+    this.lastInteractionAtMs = this.host.clock.nowMs();
+    if (this.input.length === 0 && this.#stall === Stall.None) {
+      this.#lentBytes = length;
+      const position = this.#decode(bytes, 0, length);
+      this.#lentBytes = 0;
+      if (position < length) {
+        this.input.append(bytes, { from: position, to: length }, this.decoder.requiredBytes);
+      }
+    } else {
+      this.input.append(bytes, { from: 0, to: length }, this.decoder.requiredBytes);
+      if (this.#stall === Stall.None) this.#decodeInput();
+    }
+    // Replies of all clients that are read in this turn leave together: it takes less to wake the other side once.
+    const isOver = this.input.length === 0 && this.#stall === Stall.None;
+    if (isOver && !this.isClosing) this.host.markDirty(this);
+    else this.settle();
+  }
+
+  #decodeInput(): void {
+    const input = this.input;
+    if (input.length === 0) return;
+    const position = this.#decode(input.bytes, input.start, input.end);
+    if (this.#stall === Stall.Closing) input.clear();
+    else input.consumeTo(position);
+  }
+
+  /** Takes requests of `buffer[from, to)` until one has to wait; returns where the first one not taken starts. */
+  #decode(buffer: Buffer, from: number, to: number): number {
+    const decoder = this.decoder;
+    let at = from;
+    let prefetchedTo = from;
+    const { turns, view } = this.host;
+    const sentBefore = view.counters.netOutputBytes;
+    turns.begin(performance.now());
+    this.#dispatcher.begin();
+    this.#decoding = true;
+    while (at < to && this.#stall === Stall.None) {
+      const end = decoder.decode(buffer, at, to, sharedArgv);
+      if (end === NEED_MORE || end === PROTOCOL_ERROR) {
+        if (looksLikeTls(buffer, at, to)) this.#onTlsClient();
+        else if (end === NEED_MORE) break;
+        else this.#onProtocolError(decoder.errorText);
+        at = to;
+        break;
+      }
+      const refusal = decoder.refusalText;
+      if (refusal !== null) {
+        this.#dispatcher.refuseUnread(refusal);
+      } else if (sharedArgv.count > 0) {
+        if (this.uptake.isBehind && this.#waitsForClient(to - at)) break;
+        if (
+          turns.isSpent &&
+          this.#waitsForTurn(at - from, view.counters.netOutputBytes - sentBefore)
+        )
+          break;
+        const outcome = this.#dispatcher.dispatch(sharedArgv, buffer, at, end);
+        if (outcome === TLS_HANDSHAKE) {
+          this.#onTlsClient();
+        } else if (outcome !== TAKEN) {
+          this.#standStill(outcome);
+          break;
+        }
+      } else if (turns.isSpent && end - from >= PASSING_BRIEF_BYTES) {
+        // Empty lines, and what is skipped, take time too.
+        this.#waitForTurn();
+      }
+      this.#reads.consumedBytes += end - at;
+      at = end;
+      if (at < to && at >= prefetchedTo) prefetchedTo = this.#prefetch(buffer, at, to);
+    }
+    this.#decoding = false;
+    turns.end(performance.now());
+    return this.#stall === Stall.Closing ? to : at;
+  }
+
+  /** A read is mostly followed by reads. Returns up to where it need not be asked again. */
+  #prefetch(buffer: Buffer, from: number, to: number): number {
+    if (this.lastCommand?.kind !== "read" || this.user === null) return from;
+    return prefetchRequests(this.host.view.replica.keyspace.prefetcher, buffer, from, to);
+  }
+
+  // ---- standing still -------------------------------------------------------------------------------------------
+
+  /** A request has to stay where it is for now; `outcome` is the dispatcher's. */
+  #standStill(outcome: number): void {
+    if (outcome === UNCONFIRMED) {
+      this.#stall = Stall.Confirm;
+    } else if (outcome === PAUSED) {
+      this.#stall = Stall.Pause;
+      this.host.pause.wait(this);
+    } else if (outcome === HELD_UP) {
+      this.#stall = Stall.Held;
+    } else if (outcome !== DEFERRED) {
+      this.#stall = Stall.Drain;
+      this.#resumeAt = outcome;
+    }
+  }
+
+  /** The reason to stand still is gone. Inside `#decode` the loop goes on by itself. */
+  #resumeDecoding(): void {
+    this.#stall = Stall.None;
+    if (!this.#decoding) this.#decodeInput();
+    this.host.markDirty(this);
+  }
+
+  /** With the request that was decoded, behind `takenBytes` of what came with it, for which `sentBytes` have left. */
+  #waitsForTurn(takenBytes: number, sentBytes: number): boolean {
+    const { table, statistics, turns } = this.host;
+    const command = table.lookup(sharedArgv);
+    const answeredBytes = sentBytes + this.output.reply.pendingBytes;
+    const before = {
+      takenBytes,
+      answeredBytes,
+      isLoggedIn: this.user !== null,
+      isHeld: turns.isHeld,
+    };
+    if (command !== null && passes(command, statistics.of(command), before)) return false;
+    this.#waitForTurn();
+    return true;
+  }
+
+  /** With the request that was decoded, the first of `inputBytes`. Plain writes do not: a client may send them and hang up. */
+  #waitsForClient(inputBytes: number): boolean {
+    const command = this.host.table.lookup(sharedArgv);
+    if (command?.kind === "write" && command.asRead === undefined) return false;
+    if (!this.#isWaitedFor(inputBytes)) return false;
+    this.#stall = Stall.Unread;
+    return true;
+  }
+
+  /** Who listens may never have taken all. */
+  #isWaitedFor(inputBytes: number): boolean {
+    if (!this.uptake.isBehind || this.listens) return false;
+    const { clientQueryBufferBytesMax } = this.host.config();
+    return inputBytes <= Math.min(this.host.limits.unreadInputBytesMax, clientQueryBufferBytesMax);
+  }
+
+  #waitForTurn(): void {
+    this.#stall = Stall.Turn;
+    this.host.turns.wait(this);
+  }
+
+  retryAfter(turn: Promise<void>): void {
+    this.#stall = Stall.Start;
+    void turn.finally(() => {
+      if (!this.isGone && this.#stall === Stall.Start) this.#resumeDecoding();
+    });
+  }
+
+  takeTurn(): void {
+    if (this.#stall === Stall.Turn) this.#resumeDecoding();
+  }
+
+  protected askForConfirmation(): void {
+    const isPauseOver = this.#stall === Stall.Pause && !this.host.pause.isWaiting(this);
+    const hasRead = this.#stall === Stall.Unread && !this.#isWaitedFor(this.input.length);
+    if (isPauseOver || hasRead || this.#stall === Stall.Event) this.#resumeDecoding();
+    if (this.#stall !== Stall.Confirm || this.#reads.inProgress) return;
+    this.#reads.begin(this.input.length);
+    const { writePath } = this.host;
+    const done = (errorText: string | null): void => {
+      this.#reads.end(errorText);
+      if (this.isGone || this.#stall !== Stall.Confirm) return;
+      this.#resumeDecoding();
+    };
+    if (this.#reads.wantsTime) writePath.confirmTime(done);
+    else writePath.confirmRead(done);
+  }
+
+  readonly unblock: Unblock = (how, done) => {
+    if (this.#late?.unblock === undefined) done(false);
+    else this.#late.unblock(how, done);
+  };
+
+  deferCommand(onGone: () => void, unblock?: Unblock, withdraw?: Withdraw): { resume(): void } {
+    if (!this.nothingPending) throw new Error("invariant: a command that answers later runs alone");
+    this.#stall = unblock === undefined ? Stall.Command : Stall.Blocked;
+    this.changesUsers = false;
+    const late = { onGone, unblock, withdraw };
+    this.#late = late;
+    return {
+      resume: () => {
+        if (this.#late !== late) return;
+        this.#late = null;
+        if (this.#isInCommand) this.#stall = Stall.Event;
+        this.host.markDirty(this);
+      },
+    };
+  }
+
+  answerLater(requestBytes = 0): LateAnswer {
+    const { currentReply, output } = this;
+    // Nobody hears it (CLIENT REPLY).
+    if (currentReply !== output.reply) return (answer) => answer(currentReply);
+    const place = output.hold(requestBytes);
+    return (answer) => {
+      if (this.isGone) return;
+      output.answerHeld(place, answer);
+      if (this.#stall === Stall.Held && !this.holdsMany(0.5)) this.#resumeDecoding();
+      this.host.markDirty(this);
+    };
+  }
+
+  // ---- answers from the log -------------------------------------------------------------------------------------
+
+  replyForWrite(): Reply {
+    this.host.writer = this;
+    this.#pipeline.beginAnswer();
+    return this.nextReply();
+  }
+
+  writeRan(command: WriteCommand, argv: Argv): void {
+    this.#pipeline.ran(command, argv);
+  }
+
+  writeApplied(index: number): void {
+    this.host.writer = null;
+    this.lastWriteIndex = index;
+    this.#pipeline.endAnswer();
+    this.#afterWriteAnswered();
+  }
+
+  runInTransaction(argv: Argv, timeMs: number): void {
+    this.#pipeline.runInTransaction(argv, timeMs);
+  }
+
+  get lookups(): LookupCounters {
+    return this.host.lookups;
+  }
+
+  get scriptOutlet(): ScriptOutlet {
+    this.#scriptOutput ??= new ScriptOutput(this);
+    return this.#scriptOutput;
+  }
+
+  writeDenied(command: WriteCommand, errorText: string): void {
+    this.host.guard.deniedLate(command, errorText, this, this.#pipeline.isInTransaction);
+    this.#pipeline.denied(command);
+  }
+
+  writeFailed(errorText: string): void {
+    this.#pipeline.failAnswer(errorText);
+    this.#afterWriteAnswered();
+  }
+
+  #afterWriteAnswered(): void {
+    if (this.isGone) return;
+    this.flushWhenLarge();
+    this.#pipeline.runDeferred();
+    if (this.#stall === Stall.Drain && this.#pipeline.isDrainedTo(this.#resumeAt))
+      this.#onDrained();
+    this.host.markDirty(this);
+  }
+
+  #onDrained(): void {
+    if (this.#protocolErrorText === null) this.#resumeDecoding();
+    else this.#answerProtocolError(this.#protocolErrorText);
+  }
+
+  // ---- bytes that are no request --------------------------------------------------------------------------------
+
+  /** Answered behind what came before it; then the connection ends. */
+  #onProtocolError(text: string): void {
+    this.host.view.counters.protocolErrors++;
+    this.host.logger.debug({ client: this.id, address: this.address, text }, "protocol error");
+    if (this.nothingPending) {
+      this.#answerProtocolError(text);
+    } else {
+      this.#protocolErrorText = text;
+      this.#standStill(0);
+    }
+  }
+
+  #answerProtocolError(text: string): void {
+    this.#protocolErrorText = null;
+    this.nextReply().error(text);
+    this.close(true);
+  }
+
+  /** A client began a TLS handshake here. What OpenSSL makes of the answer is "wrong version number", as of any plain port. */
+  #onTlsClient(): void {
+    this.#onProtocolError(NOT_TLS_HERE);
+    this.host.saidTlsHere();
+  }
+}

@@ -1,0 +1,205 @@
+/**
+ * A request that is answered when its keys have something for it (BLPOP, XREAD BLOCK). It runs alone: nothing behind it on its
+ * connection is taken before.
+ */
+import type {
+  ReadCommand,
+  RunnableCommand,
+  WriteCommand,
+} from "../../../engine/commands/command.ts";
+import type { BlockedClient, BlockedRequest } from "../../../cluster/replica/write-path.ts";
+import { Argv } from "../../../engine/resp/argv.ts";
+import type { Reply } from "../../../engine/resp/reply.ts";
+import { SilentReply } from "../../../engine/resp/silent-reply.ts";
+import { readCommandRecord } from "../../../engine/state-machine/command-record.ts";
+import type { ClientStream, Withdraw } from "../client/client-stream.ts";
+import { countCommand, lateRefusal } from "./command-runner.ts";
+
+const NOBODY: Reply = new SilentReply();
+/** Of a request that is looked at again. */
+const awaitedArgv = new Argv();
+
+class BlockedAnswer implements BlockedClient {
+  readonly #client: ClientStream;
+  readonly #command: RunnableCommand;
+  readonly #errorsBefore: number;
+  readonly #aclRevision: number;
+  #reply: Reply | null = null;
+  #waiting: { resume(): void } | null = null;
+  #isOver = false;
+  #startedMs = 0;
+  /** Of the write that has just run, until it is known whether it waits. */
+  #ranArgv: Argv | null = null;
+  /** What it did before it began to wait. */
+  #begun: { readonly words: readonly Buffer[]; readonly tookMs: number } | null = null;
+
+  constructor(client: ClientStream, command: RunnableCommand) {
+    this.#client = client;
+    this.#command = command;
+    this.#errorsBefore = client.errorCount;
+    this.#aclRevision = client.host.guard.users().revision;
+  }
+
+  get noTouch(): boolean {
+    return this.#client.noTouch;
+  }
+
+  get database(): number {
+    return this.#client.database;
+  }
+
+  /** Holds the connection up, unless it is answered already. */
+  wait(request: BlockedRequest, withdraw?: Withdraw): void {
+    if (this.#isOver) return;
+    const leave = (): void => {
+      this.#isOver = true;
+      request.leave();
+    };
+    this.#waiting = this.#client.deferCommand(leave, request.unblock, withdraw);
+  }
+
+  replyForWrite(): Reply {
+    this.#startedMs = performance.now();
+    if (this.#isOver) return NOBODY;
+    // What it was told while it waited comes before the answer.
+    if (this.#reply !== null) this.#client.beforeAnswer();
+    // What it is given later has been brought by somebody else.
+    else if (this.#command.kind === "write") this.#client.host.writer = this.#client;
+    return (this.#reply ??= this.#client.nextReply());
+  }
+
+  writeWaits(): void {
+    this.#endWriting();
+    if (this.#ranArgv !== null) this.beginsToWait(this.#ranArgv);
+    this.#ranArgv = null;
+  }
+
+  /** `argv` has run and found nothing. */
+  beginsToWait(argv: Argv): void {
+    const tookMs = performance.now() - this.#startedMs;
+    this.#begun = { words: this.#client.host.watch.wordsOf(this.#command, argv), tookMs };
+  }
+
+  #endWriting(): void {
+    const { host } = this.#client;
+    if (host.writer === this.#client) host.writer = null;
+  }
+
+  writeRan(command: WriteCommand, argv: Argv): void {
+    const { watch } = this.#client.host;
+    if (watch.monitors.count > 0) watch.show(command, argv, this.#client);
+    // Who has left was answered by nobody here, and so nothing was begun.
+    if (!this.#isOver) this.#ranArgv = argv;
+  }
+
+  writeApplied(index: number): void {
+    this.#endWriting();
+    if (!this.#isOver) this.#client.lastWriteIndex = index;
+    this.#end();
+  }
+
+  writeDenied(command: WriteCommand, errorText: string): void {
+    this.#client.host.guard.deniedLate(command, errorText, this.#client);
+  }
+
+  writeFailed(errorText: string): void {
+    this.replyForWrite().error(errorText);
+    this.#endWriting();
+    this.#end();
+  }
+
+  readRefusal(command: ReadCommand, request: Buffer): string | null {
+    readCommandRecord(request, 0, request.length, awaitedArgv);
+    return lateRefusal(command, awaitedArgv, this.#client, this.#aclRevision);
+  }
+
+  readAnswered(): void {
+    this.#end();
+  }
+
+  #end(): void {
+    if (this.#isOver) return;
+    this.#isOver = true;
+    const client = this.#client;
+    this.#tellTime();
+    if (client.errorCount !== this.#errorsBefore) {
+      client.host.statistics.of(this.#command).failedCalls++;
+    }
+    client.flushWhenLarge();
+    this.#waiting?.resume();
+  }
+
+  /** Only of its own work: while it waited it cost nobody anything. */
+  #tellTime(): void {
+    const { watch } = this.#client.host;
+    if (this.#ranArgv !== null) {
+      watch.ran(this.#command, this.#ranArgv, this.#client, this.#startedMs);
+    } else if (this.#begun !== null) {
+      const { words, tookMs } = this.#begun;
+      const laterMs = performance.now() - this.#startedMs;
+      watch.hasWaited(this.#command, words, this.#client, tookMs + laterMs);
+    }
+  }
+}
+
+/** Sends the write `buffer[start, end)` on its way, or answers why not. */
+export function blockOnWrite(
+  client: ClientStream,
+  command: WriteCommand,
+  request: { readonly buffer: Buffer; readonly start: number; readonly end: number },
+  timeoutMs: number,
+): void {
+  const { host, access } = client;
+  if (access.user === null) throw new Error("invariant: nobody submits nothing");
+  countCommand(client, command);
+  const counts = host.statistics.of(command);
+  const answer = new BlockedAnswer(client, command);
+  const blocked = host.writePath.submitBlocking(request, answer, {
+    userId: access.user.id,
+    timeoutMs,
+    database: client.database,
+  });
+  if (typeof blocked === "string") {
+    counts.rejectedCalls++;
+    client.nextReply().error(blocked);
+    return;
+  }
+  counts.calls++;
+  if (client.tracking !== null) host.tracking.ended(client, command);
+  answer.wait(blocked, (mayBeGone) => {
+    // An element that goes back is safer than one that is sent to nobody.
+    if (mayBeGone && command.waits?.giveBack !== undefined) client.close(true);
+    else blocked.withdraw(() => client.close(true));
+  });
+}
+
+/** Runs a read that waits when it finds nothing. */
+export function blockOnRead(
+  client: ClientStream,
+  command: ReadCommand,
+  argv: Argv,
+  timeoutMs: number,
+): void {
+  const { host } = client;
+  countCommand(client, command);
+  const counts = host.statistics.of(command);
+  const refusal = client.consistency === "session" ? host.writePath.readRefusal() : null;
+  if (refusal !== null) {
+    counts.rejectedCalls++;
+    client.nextReply().error(refusal);
+    return;
+  }
+  counts.calls++;
+  const answer = new BlockedAnswer(client, command);
+  const startedMs = performance.now();
+  const blocked = host.writePath.runBlocking(command, argv, answer, timeoutMs);
+  if (blocked === null) host.watch.ran(command, argv, client, startedMs);
+  else answer.beginsToWait(argv);
+  if (host.watch.monitors.count > 0) host.watch.show(command, argv, client);
+  if (client.tracking !== null) {
+    // Also when it has found nothing yet: the client hears that something came, and then gets it.
+    host.tracking.ran(client, command, argv);
+    host.tracking.ended(client, command);
+  }
+  if (blocked !== null) answer.wait(blocked);
+}

@@ -1,0 +1,323 @@
+/**
+ * What becomes of one request: refused, into the log, run at once, or put aside until its turn comes.
+ *
+ *   request -> who speaks RESP, and may it? -> write ----------------------> Pipeline.submit
+ *                                           -> linearizable read ----------> run, once the leader has confirmed it
+ *                                           -> nothing unanswered before it -> run
+ *                                           -> read, PING, ECHO, TIME -----> Pipeline.putAside
+ *                                           -> AUTH, WAIT, CLIENT ... -----> stays, until all before it is answered
+ */
+import type {
+  CommandSpec,
+  ReadCommand,
+  RunnableCommand,
+  WriteCommand,
+} from "../../../engine/commands/command.ts";
+import { needsConfirmation } from "../../../engine/commands/arguments/consistency-levels.ts";
+import type { Argv } from "../../../engine/resp/argv.ts";
+import type { Decoder } from "../../../engine/resp/decoder.ts";
+import { encodeMultibulk } from "../../../engine/resp/multibulk.ts";
+import { blockOnRead, blockOnWrite } from "./blocked-answer.ts";
+import type { ClientStream } from "../client/client-stream.ts";
+import {
+  letsWritesPass,
+  refusalFor,
+  runCommand,
+  type ConnectionContext,
+  isConfirmed,
+} from "./command-runner.ts";
+import { conditionalWrite } from "../../../engine/state-machine/conditional-write.ts";
+import { looksLikeHttp } from "./cross-protocol.ts";
+import { namesExpiring, type Reading } from "./expiring-keys.ts";
+import { DEFERRED, HELD_UP, PAUSED, TAKEN, TLS_HANDSHAKE, UNCONFIRMED } from "./outcomes.ts";
+import { neverWrites } from "./never-writes.ts";
+import type { Pipeline } from "./pipeline.ts";
+import { isAnsweredInPlaintext, looksLikeTls, TLS_REQUIRED } from "../tls/plaintext.ts";
+import type { ReadConfirmation } from "./read-confirmation.ts";
+import { ScriptHandler } from "./script-handler.ts";
+import { runSearch } from "./searching-answer.ts";
+import { isForSubscribers, subscriberText } from "./subscriber-mode.ts";
+import type { Transaction } from "../transactions/transaction.ts";
+import { TransactionHandler } from "./transaction-handler.ts";
+import { noteHttp, notePlaintext } from "../client/unwelcome.ts";
+
+export interface DispatcherParts {
+  readonly client: ClientStream;
+  readonly decoder: Decoder;
+  readonly context: ConnectionContext;
+  readonly pipeline: Pipeline;
+  readonly reads: ReadConfirmation;
+  readonly transaction: Transaction;
+}
+
+export class Dispatcher {
+  readonly #client: ClientStream;
+  readonly #decoder: Decoder;
+  readonly #context: ConnectionContext;
+  readonly #pipeline: Pipeline;
+  readonly #reads: ReadConfirmation;
+  readonly #transactions: TransactionHandler;
+  /** Few clients ask for scripts. */
+  #scripts: ScriptHandler | null = null;
+  /** The last request was a read that ran at `client.readsAtMs`, and nothing else has happened since. */
+  #followsRead = false;
+
+  constructor({ client, decoder, context, pipeline, reads, transaction }: DispatcherParts) {
+    this.#client = client;
+    this.#decoder = decoder;
+    this.#context = context;
+    this.#pipeline = pipeline;
+    this.#reads = reads;
+    const confirmation = (sizeBytes: number): string | number | null =>
+      this.#confirmation(sizeBytes, transaction);
+    this.#transactions = new TransactionHandler({ client, transaction, pipeline, confirmation });
+  }
+
+  /** Requests follow that have all arrived by now. */
+  begin(): void {
+    this.#followsRead = false;
+  }
+
+  /** Takes the request `argv`, which is `buffer[start, end)`; or says why it has to stay where it is for now. */
+  dispatch(argv: Argv, buffer: Buffer, start: number, end: number): number {
+    const client = this.#client;
+    const { host } = client;
+    const transactions = this.#transactions;
+    const lastReadMs = this.#followsRead && !host.turns.isSpent ? client.readsAtMs : undefined;
+    this.#followsRead = false;
+    client.readsAtMs = undefined;
+    if (transactions.holdsBack) {
+      if (!this.#pipeline.isEmpty) return 0;
+      transactions.holdsBack = false;
+    }
+    const command = host.table.lookup(argv);
+    if (command === null) return this.#dispatchUnknown(argv, buffer, start, end);
+    // Also when it is refused, as in Redis: ACL LOG shows the client as it asked.
+    client.lastCommand = command;
+    if (client.mustUseTls && !isAnsweredInPlaintext(command, argv)) {
+      host.statistics.of(command).rejectedCalls++;
+      return this.#refusePlaintext();
+    }
+    const refusal = refusalFor(command, argv, client) ?? this.#rateRefusal(command);
+    if (refusal !== null) return this.#deferOrReject(command, argv, refusal, end - start);
+    if (client.hasReservedPlace && !host.admissionControl.serves(client, command)) {
+      host.statistics.of(command).rejectedCalls++;
+      return TAKEN;
+    }
+    if (client.subscriptions !== null && client.protocol === 2 && !isForSubscribers(command)) {
+      return this.#reject(command, argv, subscriberText(command));
+    }
+    if (host.pause.isOn && host.pause.holds(command, neverWrites(command, argv, client))) {
+      return PAUSED;
+    }
+    if (client.holdsMany(1)) return HELD_UP;
+    if (transactions.takes(command)) {
+      if (!this.#decoder.isInline) return transactions.take(command, argv, buffer, start, end);
+      const request = encodeMultibulk(argv);
+      return transactions.take(command, argv, request, 0, request.length);
+    }
+    switch (command.kind) {
+      case "write": {
+        const outcome =
+          command.asRead === undefined ? null : this.#takeScript(command, argv, end - start);
+        if (typeof outcome === "string") return this.#reject(command, argv, outcome);
+        if (outcome !== null) return outcome;
+        if (command.grows !== undefined) this.#pipeline.expectGrowth(command, argv);
+        const timeoutMs = command.waits?.timeoutMsOf(argv) ?? null;
+        if (timeoutMs === null) return this.#submit(command, argv, buffer, start, end);
+        return this.#block(command, argv, { buffer, start, end }, timeoutMs);
+      }
+      case "read":
+        if (needsConfirmation(client.consistency)) {
+          return this.#readConfirmed(command, argv, end - start);
+        }
+        if (!this.#pipeline.isEmpty || mayWait(command, argv)) break;
+        return this.#read(command, argv, lastReadMs);
+      default:
+        if (isConfirmed(command) && needsConfirmation(client.consistency)) {
+          return this.#readConfirmed(command, argv, end - start);
+        }
+        break;
+    }
+    if (this.#pipeline.isEmpty) return this.#run(command, argv);
+    if (!letsWritesPass(command) || mayWait(command, argv)) return 0;
+    return this.#putAside(command, argv, buffer, start, end);
+  }
+
+  #deferOrReject(command: RunnableCommand, argv: Argv, refusal: string, sizeBytes: number): number {
+    const client = this.#client;
+    const turn = client.host.guard.secondChance(command, refusal, sizeBytes);
+    if (turn === null) return this.#reject(command, argv, refusal);
+    client.retryAfter(turn);
+    return DEFERRED;
+  }
+
+  /**
+   * What follows a refused MULTI would run alone; what is queued counts. What follows a refused SELECT would run in another database: that
+   * counts, and is not refused.
+   */
+  #rateRefusal(command: RunnableCommand): string | null {
+    if (command.kind === "transaction") return null;
+    const refusal = this.#client.host.guard.rateRefusal(this.#client);
+    return refusal === null || command.name === "select" ? null : refusal;
+  }
+
+  /** Answers a request that was refused by its first arguments (UnreadRequestGate). */
+  refuseUnread(text: string): void {
+    if (text === TLS_REQUIRED) this.#refusePlaintext();
+    else this.#transactions.refused(null, null, text);
+  }
+
+  #dispatchUnknown(argv: Argv, buffer: Buffer, start: number, end: number): number {
+    const client = this.#client;
+    const { table } = client.host;
+    if (looksLikeHttp(argv)) {
+      noteHttp(client.host, client);
+      // Nothing after its first line may run.
+      client.close(false);
+      return TAKEN;
+    }
+    if (looksLikeTls(buffer, start, end)) return TLS_HANDSHAKE;
+    if (client.mustUseTls) return this.#refusePlaintext();
+    return this.#reject(table.resolve(argv), argv, table.refusal(argv));
+  }
+
+  /** Null: it goes to the log as any other write. */
+  #takeScript(command: WriteCommand, argv: Argv, sizeBytes: number): number | string | null {
+    this.#scripts ??= new ScriptHandler({
+      client: this.#client,
+      context: this.#context,
+      pipeline: this.#pipeline,
+      confirmation: (bytes, reading) => this.#confirmation(bytes, reading),
+    });
+    return this.#scripts.take(command, argv, sizeBytes);
+  }
+
+  #submit(
+    command: RunnableCommand,
+    argv: Argv,
+    buffer: Buffer,
+    start: number,
+    end: number,
+  ): number {
+    const { conditions } = this.#client;
+    const condition = conditions === null ? undefined : conditions.get(argv.latin1(1));
+    if (condition !== undefined) {
+      const { revision } = this.#client.host.guard.users();
+      const record = conditionalWrite(buffer.subarray(start, end), condition, revision);
+      return this.#pipeline.submitMarked(command, record);
+    }
+    if (!this.#decoder.isInline) return this.#pipeline.submit(command, buffer, start, end);
+    // What was typed is not RESP: the log gets what it means.
+    const request = encodeMultibulk(argv);
+    return this.#pipeline.submit(command, request, 0, request.length);
+  }
+
+  #putAside(
+    command: RunnableCommand,
+    argv: Argv,
+    buffer: Buffer,
+    start: number,
+    end: number,
+  ): number {
+    const mayBeLong = command.kind === "read" && !this.#client.host.statistics.of(command).isBrief;
+    if (!this.#decoder.isInline) return this.#pipeline.putAside(buffer, start, end, mayBeLong);
+    const request = encodeMultibulk(argv);
+    return this.#pipeline.putAside(request, 0, request.length, mayBeLong);
+  }
+
+  /** Reads in a row share one look at the clock, which is a fifteenth of a GET in a pipeline. */
+  #read(command: ReadCommand, argv: Argv, lastReadMs: number | undefined): number {
+    const client = this.#client;
+    client.readsAtMs = lastReadMs ?? client.host.view.replica.logicalNowMs();
+    this.#followsRead = true;
+    runCommand(this.#context, command, argv);
+    return TAKEN;
+  }
+
+  #readConfirmed(command: RunnableCommand, argv: Argv, sizeBytes: number): number {
+    const confirmation = this.#confirmation(sizeBytes, { command, argv });
+    if (confirmation === null) return this.#run(command, argv);
+    return typeof confirmation === "string"
+      ? this.#reject(command, argv, confirmation)
+      : confirmation;
+  }
+
+  /** Null when a linearizable read may run now; an error when it can not; else why it stays. */
+  #confirmation(sizeBytes: number, reading: Reading): string | number | null {
+    if (!this.#pipeline.isEmpty) return 0;
+    const { host, consistency, readBoundMs } = this.#client;
+    const reads = this.#reads;
+    if (reads.wantsTime || !host.writePath.mayReadNow(consistency, readBoundMs)) {
+      if (!reads.coversNext(sizeBytes)) return UNCONFIRMED;
+      if (reads.errorText !== null) return reads.errorText;
+    }
+    return consistency === "bounded" ? null : this.#fixTime(reading);
+  }
+
+  /** A read that is confirmed gets the time at which it runs. It stays, once, when it names what has just expired. */
+  #fixTime(reading: Reading): number | null {
+    const client = this.#client;
+    const agreedMs = client.host.writePath.agreedTimeMs();
+    const nowMs = client.host.view.replica.logicalNowMs();
+    if (agreedMs === null || !namesExpiring(client, reading, { agreedMs, nowMs })) {
+      client.readsAtMs = nowMs;
+    } else if (this.#reads.wantsTime) {
+      client.readsAtMs = agreedMs;
+    } else {
+      this.#reads.wantTime();
+      return UNCONFIRMED;
+    }
+    return null;
+  }
+
+  #run(command: RunnableCommand, argv: Argv): number {
+    const timeoutMs = timeoutMsOfRead(command, argv);
+    const { elements } = this.#client.host;
+    if (timeoutMs !== null) blockOnRead(this.#client, command as ReadCommand, argv, timeoutMs);
+    else if (elements !== null && command.kind === "read" && command.searches === true) {
+      runSearch(this.#context, command, argv, elements);
+    } else runCommand(this.#context, command, argv);
+    return TAKEN;
+  }
+
+  /** A write that may wait for keys: nothing else of its client is under way meanwhile. */
+  #block(
+    command: WriteCommand,
+    argv: Argv,
+    request: { readonly buffer: Buffer; readonly start: number; readonly end: number },
+    timeoutMs: number,
+  ): number {
+    if (!this.#pipeline.isEmpty) return 0;
+    const typed = this.#decoder.isInline ? encodeMultibulk(argv) : null;
+    const sent = typed === null ? request : { buffer: typed, start: 0, end: typed.length };
+    blockOnWrite(this.#client, command, sent, timeoutMs);
+    return TAKEN;
+  }
+
+  /** Does not run a command, and counts that when it is one. */
+  #reject(command: CommandSpec | null, argv: Argv, text: string): number {
+    const isOne = command !== null && command.kind !== "container";
+    if (isOne) this.#client.host.statistics.of(command).rejectedCalls++;
+    this.#transactions.refused(command, argv, text);
+    return TAKEN;
+  }
+
+  #refusePlaintext(): number {
+    notePlaintext(this.#client.host, this.#client);
+    this.#pipeline.answerError(TLS_REQUIRED);
+    this.#client.close(true);
+    return TAKEN;
+  }
+}
+
+/** Whether a read may hold up its connection. */
+function mayWait(command: RunnableCommand, argv: Argv): boolean {
+  if (command.kind !== "read") return false;
+  return command.searches === true || timeoutMsOfRead(command, argv) !== null;
+}
+
+/** How long a read waits that finds nothing; null: it does not wait. */
+function timeoutMsOfRead(command: RunnableCommand, argv: Argv): number | null {
+  return command.kind === "read" ? (command.waits?.timeoutMsOf(argv) ?? null) : null;
+}

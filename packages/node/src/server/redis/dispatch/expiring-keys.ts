@@ -1,0 +1,58 @@
+/**
+ * Whether a read names something that has expired by this node's clock and not yet by the log. A write that renews it may be on its
+ * way, stamped before its time was up: a linearizable read must not say that it is gone.
+ *
+ *   last entry applied      PEXPIRE is stamped      expires      GET      PEXPIRE is applied
+ *   ───────┼───────────────────────┼───────────────────┼──────────┼──────────────┼──────────▶
+ *       agreedMs                                                nowMs
+ */
+import { ValueType, type KeyspaceApi } from "@ferrite/storage";
+import type { CommandSpec } from "../../../engine/commands/command.ts";
+import { withDatabase } from "../../../engine/commands/arguments/database.ts";
+import { extractKeys } from "../../../engine/commands/registry/key-extraction.ts";
+import { Argv } from "../../../engine/resp/argv.ts";
+import { TransactionReader } from "../../../engine/state-machine/transaction-record.ts";
+import type { ClientStream } from "../client/client-stream.ts";
+import { Transaction } from "../transactions/transaction.ts";
+
+/** One command, or all that are queued. */
+export type Reading = { readonly command: CommandSpec; readonly argv: Argv } | Transaction;
+
+interface Span {
+  readonly agreedMs: number;
+  readonly nowMs: number;
+}
+
+/** No other connection runs meanwhile. */
+const reader = new TransactionReader();
+const queuedArgv = new Argv();
+
+export function namesExpiring(client: ClientStream, reading: Reading, span: Span): boolean {
+  const { keyspace } = client.host.view.replica;
+  if (keyspace.volatileSize === 0 && !keyspace.hashes.haveDeadlines) return false;
+  const names = (command: CommandSpec, argv: Argv): boolean =>
+    (extractKeys(command, argv) ?? []).some(({ index }) => expires(keyspace, argv, index, span));
+  return withDatabase(keyspace, client.database, () => {
+    if (!(reading instanceof Transaction)) return names(reading.command, reading.argv);
+    const length = reading.write(0, client.database);
+    reader.open(reading.bytes, 0, length);
+    while (reader.nextCommand(queuedArgv)) {
+      if (names(client.host.table.lookup(queuedArgv)!, queuedArgv)) return true;
+    }
+    return false;
+  });
+}
+
+/** The key that is argument `index`, or a field of it. */
+function expires(keyspace: KeyspaceApi, argv: Argv, index: number, span: Span): boolean {
+  const find = (atMs: number): number =>
+    keyspace.find(argv.buffer, argv.starts[index], argv.ends[index], atMs);
+  const ref = find(span.nowMs);
+  if (ref === 0) return find(span.agreedMs) !== 0;
+  const { hashes } = keyspace;
+  if (!hashes.haveDeadlines || keyspace.type(ref) !== ValueType.Hash) return false;
+  hashes.open(ref, span.agreedMs);
+  const fields = hashes.length;
+  hashes.open(ref, span.nowMs);
+  return hashes.length !== fields;
+}

@@ -1,0 +1,365 @@
+/**
+ * The order of one client's answers. Writes go to the log at once, several in flight, and are answered in the order they
+ * were given. What comes behind an unanswered write is put aside (DeferredQueue) and runs in its place: right after that
+ * write has been applied here, and before the next one is.
+ *
+ *   SET a   GET a   SET b   PING          both SETs are on their way at once
+ *   SET a --------> SET b --------> WritePath -> replyForWrite, writeApplied --.
+ *           GET a           PING -> DeferredQueue <----------------------------' runs what has its turn now
+ */
+import type { RunnableCommand, WriteCommand } from "../../../engine/commands/command.ts";
+import { inDatabase } from "../../../engine/state-machine/command-record.ts";
+import type { WriteClient } from "../../../engine/state-machine/write-client.ts";
+import { Argv } from "../../../engine/resp/argv.ts";
+import { Decoder } from "../../../engine/resp/decoder.ts";
+import { LOG_LIMITS } from "../../../engine/resp/limits.ts";
+import type { ClientStream } from "../client/client-stream.ts";
+import { PASSING_WRITE_BYTES } from "../client/client-turns.ts";
+import {
+  countCommand,
+  countFailure,
+  countRun,
+  recordFailure,
+  refusalFor,
+  runCommand,
+  type ConnectionContext,
+} from "./command-runner.ts";
+import { Deferred, DeferredQueue, type DeferredKind } from "./deferred-queue.ts";
+import { TAKEN } from "./outcomes.ts";
+import { runQueued, runTransaction } from "./queued-commands.ts";
+import { growthOf } from "./write-growth.ts";
+import { codeOf } from "../monitoring/statistics.ts";
+import { WritesInFlight } from "./writes-in-flight.ts";
+
+/** With more any write may take long: some ten thousand members fit into it. */
+const SHORT_WRITE_BYTES_MAX = 128 * 1024;
+
+/** Commands put aside run while a request of another connection may be in the `Argv` of decoding. */
+const deferredArgv = new Argv();
+const deferredDecoder = new Decoder(LOG_LIMITS);
+
+export class Pipeline {
+  readonly #client: ClientStream & WriteClient;
+  readonly #context: ConnectionContext;
+  readonly #deferred = new DeferredQueue();
+  readonly #writes: WritesInFlight;
+  /** When the write that runs began, and the command of it that runs; 0: it is not timed. */
+  #writeStartedMs = 0;
+  #startedMs = 0;
+  /** Errors answered before the part of the oldest write that runs now. */
+  #errorsBefore = 0;
+  /** Reads that may take long and were put aside, and behind which write. */
+  #longReadCount = 0;
+  #longReadsBehind = 0;
+
+  constructor(client: ClientStream & WriteClient, context: ConnectionContext) {
+    this.#client = client;
+    this.#context = context;
+    this.#writes = new WritesInFlight(client.host.queuedWork);
+  }
+
+  /** No request is waiting for an earlier one: the next may run at once. */
+  get isEmpty(): boolean {
+    return this.#writes.count === 0 && this.#deferred.length === 0;
+  }
+
+  get hasWritesInFlight(): boolean {
+    return this.#writes.count > 0;
+  }
+
+  /** Bytes of what was put aside. */
+  get deferredBytes(): number {
+    return this.#deferred.usedBytes;
+  }
+
+  /** Whether no more than `count` writes and put-aside commands are left. */
+  isDrainedTo(count: number): boolean {
+    return this.#writes.count <= count && this.#deferred.length <= count;
+  }
+
+  // ---- requests -------------------------------------------------------------------------------------------------
+
+  /** Before a write that `grows` is submitted, or its transaction. It then stays until those before it are answered, if they are too much together. */
+  expectGrowth(command: WriteCommand, argv: Argv): void {
+    const { host } = this.#client;
+    if (host.config().maxMemoryBytes === 0) return;
+    const { bytes, isCopy } = growthOf(command, argv, this.#client);
+    this.#writes.expect(Math.min(bytes, host.limits.writeBytesInFlightMax), isCopy);
+  }
+
+  /** Sends the write `buffer[start, end)` on its way, or answers why not. */
+  submit(command: RunnableCommand, buffer: Buffer, start: number, end: number): number {
+    if (this.#client.database !== 0) {
+      return this.submitMarked(command, buffer.subarray(start, end));
+    }
+    const sizeBytes = end - start;
+    const room = this.#roomFor(sizeBytes);
+    if (room !== TAKEN) return room;
+    const { host } = this.#client;
+    const isTimed = host.watch.times(host.statistics.of(command), sizeBytes);
+    // Before submitting: it may be answered before `submit` returns.
+    this.#writes.add(command, sizeBytes, isTimed);
+    const refusal = host.writePath.submit(buffer, start, end, this.#client, this.#userId);
+    return this.#submitted(command, sizeBytes, refusal);
+  }
+
+  /** The same for one whose record says more than the client did. */
+  submitMarked(command: RunnableCommand, marked: Buffer): number {
+    const record = inDatabase(this.#client.database, marked);
+    const { length } = record;
+    const room = this.#roomFor(length);
+    if (room !== TAKEN) return room;
+    const { host } = this.#client;
+    this.#writes.add(command, length, host.watch.times(host.statistics.of(command), length));
+    const refusal = host.writePath.submitRecord(record, 0, length, this.#client, this.#userId);
+    return this.#submitted(command, length, refusal);
+  }
+
+  /** The same for a transaction, which is `record[0, length)`. `isBrief`: so are all of its commands. `spelling`: of EXEC. */
+  submitTransaction(
+    command: RunnableCommand,
+    record: Buffer,
+    length: number,
+    { isBrief, spelling }: { readonly isBrief: boolean; readonly spelling: number },
+  ): number {
+    const room = this.#roomFor(length);
+    if (room !== TAKEN) return room;
+    const { host } = this.#client;
+    const isTimed = !isBrief || host.watch.times(host.statistics.of(command), length);
+    this.#writes.add(command, length, isTimed, spelling);
+    const refusal = host.writePath.submitRecord(record, 0, length, this.#client, this.#userId);
+    if (refusal !== null) this.#showExec(spelling);
+    return this.#submitted(command, length, refusal, isBrief);
+  }
+
+  /** Whether a write may be on its way, too; else until when it stays (outcomes.ts). */
+  #roomFor(sizeBytes: number): number {
+    const writes = this.#writes;
+    if (writes.count === 0) return TAKEN;
+    const { limits, writePath } = this.#client.host;
+    const { writesInFlightMax, writeBytesInFlightMax } = limits;
+    if (writes.count >= writesInFlightMax) return writesInFlightMax >> 1;
+    const bytesMax = Math.min(writeBytesInFlightMax, writePath.shareBytes());
+    if (writes.bytes + sizeBytes > bytesMax) return 0;
+    return writes.bytes < PASSING_WRITE_BYTES || writes.hasRoomForWork ? TAKEN : writes.count >> 1;
+  }
+
+  /** `hasBriefParts`: of a transaction. */
+  #submitted(
+    command: RunnableCommand,
+    sizeBytes: number,
+    refusal: string | null,
+    hasBriefParts = true,
+  ): number {
+    const { host, lastInteractionAtMs } = this.#client;
+    countCommand(this.#client, command);
+    const counts = host.statistics.of(command);
+    if (refusal === null) {
+      counts.calls++;
+      const isSmall = hasBriefParts && sizeBytes <= SHORT_WRITE_BYTES_MAX;
+      const isShort = isSmall && (counts.isBrief || command.flags.includes("fast"));
+      this.#writes.expectWork(counts.recentWork.expectedMicroseconds(isShort));
+      // It costs a message to each node before the answer, which is not spent on what comes all the time.
+      if (!isShort && !counts.cameAt(lastInteractionAtMs)) host.writePath.expectLongWrite();
+      return TAKEN;
+    }
+    this.#writes.takeBack(sizeBytes);
+    counts.rejectedCalls++;
+    recordFailure(this.#client, command, codeOf(refusal));
+    this.answerError(refusal);
+    return TAKEN;
+  }
+
+  /** Keeps the request `buffer[start, end)` until the writes before it are answered. */
+  putAside(buffer: Buffer, start: number, end: number, mayBeLong: boolean): number {
+    if (mayBeLong && !this.#takesLongRead()) return 0;
+    return this.#defer(buffer, start, end, Deferred.Command);
+  }
+
+  /** Runs a transaction that changes nothing, which is `record[0, length)`: now, or when the writes before it are answered. */
+  runTransaction(
+    command: RunnableCommand,
+    record: Buffer,
+    length: number,
+    spelling: number,
+  ): number {
+    if (!this.isEmpty) {
+      if (!this.#takesLongRead()) return 0;
+      const outcome = this.#defer(record, 0, length, Deferred.Transaction, spelling);
+      if (outcome !== TAKEN) return outcome;
+    }
+    countCommand(this.#client, command);
+    this.#client.host.statistics.of(command).calls++;
+    if (this.isEmpty) runTransaction(this.#context, record, 0, length, spelling);
+    return TAKEN;
+  }
+
+  /** Those behind one write run all at once. More stay where they are, and then take turns (client-turns.ts). */
+  #takesLongRead(): boolean {
+    if (this.#longReadsBehind !== this.#writes.added) this.#longReadCount = 0;
+    this.#longReadsBehind = this.#writes.added;
+    return ++this.#longReadCount <= this.#client.host.limits.deferredLongReadsMax;
+  }
+
+  #defer(buffer: Buffer, start: number, end: number, kind: DeferredKind, spelling = 0): number {
+    const { deferredCommandsMax, deferredBytesMax } = this.#client.host.limits;
+    const deferred = this.#deferred;
+    if (deferred.length >= deferredCommandsMax || deferred.usedBytes >= deferredBytesMax) {
+      return deferredCommandsMax >> 1;
+    }
+    deferred.push(this.#writes.added, buffer, { start, end }, kind, spelling);
+    return TAKEN;
+  }
+
+  /** Answers an error in its place. */
+  answerError(text: string): void {
+    if (this.isEmpty) {
+      this.#client.nextReply().error(text);
+      this.#client.flushWhenLarge();
+    } else {
+      this.#deferred.pushText(this.#writes.added, text, Deferred.Error);
+    }
+  }
+
+  /** Answers `+text` in its place. */
+  answerSimple(text: string): void {
+    if (this.isEmpty) this.#client.nextReply().simple(text);
+    else this.#deferred.pushText(this.#writes.added, text, Deferred.Simple);
+  }
+
+  /** Answers with a null array in its place. */
+  answerNothing(): void {
+    if (this.isEmpty) this.#client.nextReply().nullArray();
+    else this.#deferred.pushText(this.#writes.added, "", Deferred.Nothing);
+  }
+
+  /** Of the user that was allowed to run what is submitted now. */
+  get #userId(): number {
+    const { user } = this.#client.access;
+    if (user === null) throw new Error("invariant: nobody submits nothing");
+    return user.id;
+  }
+
+  // ---- answers from the log -------------------------------------------------------------------------------------
+
+  /** The oldest write is about to run. */
+  beginAnswer(): void {
+    this.#errorsBefore = this.#client.errorCount;
+    this.#startedMs = this.#writes.isOldestTimed ? performance.now() : 0;
+    this.#writeStartedMs = this.#startedMs;
+  }
+
+  /** A command of the oldest write has run. Several may make one write: each begins where the one before it has ended. */
+  ran(command: WriteCommand, argv: Argv): void {
+    const { watch, tracking } = this.#client.host;
+    if (command !== this.#writes.oldest) this.#countPart(command);
+    if (watch.monitors.count > 0) watch.show(command, argv, this.#client);
+    if (this.#client.tracking !== null) tracking.ran(this.#client, command, argv);
+    if (this.#startedMs === 0) return;
+    this.#startedMs = watch.ran(command, argv, this.#client, this.#startedMs);
+  }
+
+  /** Runs a command of the oldest write, a transaction, that is no write itself. */
+  runInTransaction(argv: Argv, timeMs: number): void {
+    runQueued(this.#context, this.#client.host.table.own, argv, timeMs);
+    this.#errorsBefore = this.#client.errorCount;
+    if (this.#startedMs !== 0) this.#startedMs = performance.now();
+  }
+
+  /** A command of the oldest write may not run any more; its error follows. */
+  denied(command: WriteCommand): void {
+    if (command === this.#writes.oldest) return;
+    this.#client.host.statistics.of(command).rejectedCalls++;
+    this.#errorsBefore = this.#client.errorCount + 1;
+  }
+
+  /** Whether the write that runs now is a transaction. */
+  get isInTransaction(): boolean {
+    return this.#writes.oldest?.kind === "transaction";
+  }
+
+  /** Whether it is neither that nor a script. */
+  get isInPlainWrite(): boolean {
+    const { oldest } = this.#writes;
+    return oldest?.kind === "write" && oldest.asRead === undefined;
+  }
+
+  /** It counts as if it had come alone, with its errors. */
+  #countPart(command: WriteCommand): void {
+    countRun(this.#client, command);
+    this.#client.host.statistics.of(command).calls++;
+    if (this.#client.errorCount !== this.#errorsBefore) countFailure(this.#client, command);
+    this.#errorsBefore = this.#client.errorCount;
+  }
+
+  /** The oldest write has run; its answer is in the reply. */
+  endAnswer(): void {
+    const spelling = this.#writes.oldestSpelling;
+    const command = this.#writes.end();
+    const { tracking, statistics } = this.#client.host;
+    const tookMs = this.#startedMs - this.#writeStartedMs;
+    if (tookMs > 0) statistics.of(command).recentWork.took(tookMs);
+    if (this.#client.tracking !== null) tracking.ended(this.#client, command);
+    if (command.name === "exec") this.#showExec(spelling);
+    if (this.#client.errorCount !== this.#errorsBefore) countFailure(this.#client, command);
+  }
+
+  /** The oldest write has not run, or nobody knows. */
+  failAnswer(errorText: string): void {
+    const spelling = this.#writes.oldestSpelling;
+    const command = this.#writes.end();
+    if (command.name === "exec") this.#showExec(spelling);
+    if (this.#client.tracking !== null) this.#client.host.tracking.ended(this.#client, command);
+    this.#client.nextReply().error(errorText);
+    countFailure(this.#client, command);
+  }
+
+  /** Monitors see that a transaction is over, whatever became of it. */
+  #showExec(spelling: number): void {
+    const { watch } = this.#client.host;
+    if (watch.monitors.count > 0) watch.showExec(this.#client, spelling);
+  }
+
+  /** Runs what was put aside behind the writes that are answered now. */
+  runDeferred(): void {
+    const deferred = this.#deferred;
+    // A client that goes meanwhile leaves nothing behind (`clear`).
+    while (deferred.length > 0 && deferred.headAfterWrite <= this.#writes.answered) {
+      const start = deferred.headStart;
+      const end = deferred.headEnd;
+      const bytes = deferred.bytes;
+      const kind = deferred.headKind;
+      const spelling = deferred.headSpelling;
+      deferred.shift();
+      if (kind === Deferred.Command) this.#runPutAside(bytes, start, end);
+      else if (kind === Deferred.Transaction) {
+        runTransaction(this.#context, bytes, start, end, spelling);
+      } else this.#answerPutAside(kind, bytes.toString("latin1", start, end));
+    }
+  }
+
+  #answerPutAside(kind: DeferredKind, text: string): void {
+    const reply = this.#client.nextReply();
+    if (kind === Deferred.Error) reply.error(text);
+    else if (kind === Deferred.Simple) reply.simple(text);
+    else reply.nullArray();
+    this.#client.flushWhenLarge();
+  }
+
+  #runPutAside(bytes: Buffer, start: number, end: number): void {
+    deferredDecoder.decode(bytes, start, end, deferredArgv);
+    const command = this.#client.host.table.lookup(deferredArgv);
+    if (command === null || command.kind === "write") {
+      throw new Error("invariant: only reads and edge commands are put aside");
+    }
+    // What was allowed when it came may not be any more when it runs.
+    const refusal = refusalFor(command, deferredArgv, this.#client);
+    if (refusal === null) runCommand(this.#context, command, deferredArgv);
+    else this.#client.nextReply().error(refusal);
+  }
+
+  /** Nobody waits for what was put aside. */
+  clear(): void {
+    this.#deferred.clear();
+  }
+}

@@ -1,0 +1,61 @@
+/**
+ * Runs what was queued and is no write, each command in its place within the answer to EXEC: all of a transaction that changes
+ * nothing, or those between the writes of another one, when that is applied.
+ */
+import { lateDenialText } from "../../../engine/commands/denial.ts";
+import type { CommandTable } from "../../../engine/commands/registry/table.ts";
+import { Argv } from "../../../engine/resp/argv.ts";
+import { TransactionReader } from "../../../engine/state-machine/transaction-record.ts";
+import { countRun, perform, type ConnectionContext } from "./command-runner.ts";
+
+/** No command lets another connection run one before it returns. */
+const reader = new TransactionReader();
+const queuedArgv = new Argv();
+
+/** Runs all of `record[start, end)`, as at one moment. `spelling`: of EXEC. */
+export function runTransaction(
+  context: ConnectionContext,
+  record: Buffer,
+  start: number,
+  end: number,
+  spelling: number,
+): void {
+  const { client } = context;
+  const { host } = client;
+  const reply = client.nextReply();
+  const nowMs = client.readsAtMs ?? host.view.replica.logicalNowMs();
+  if (!reader.open(record, start, end)) throw new Error("invariant: a queued transaction is whole");
+  reply.array(reader.count);
+  while (reader.nextCommand(queuedArgv)) runQueued(context, host.table, queuedArgv, nowMs);
+  if (client.tracking !== null) host.tracking.ended(client, null);
+  if (host.watch.monitors.count > 0) host.watch.showExec(client, spelling);
+  client.flushWhenLarge();
+}
+
+/** Runs the command that `argv` is in `table`, as at `nowMs`. */
+export function runQueued(
+  context: ConnectionContext,
+  table: CommandTable,
+  argv: Argv,
+  nowMs: number,
+): void {
+  const { client } = context;
+  const { host } = client;
+  const command = table.lookup(argv);
+  if (command === null || command.kind === "write" || command.kind === "transaction") {
+    throw new Error("invariant: what is no write and can be queued runs here");
+  }
+  context.argv = argv;
+  context.command = command;
+  // The rules may have changed since it was queued.
+  const refusal = host.guard.refusal(command, argv, client, lateDenialText);
+  if (refusal !== null) {
+    host.statistics.of(command).rejectedCalls++;
+    context.reply.error(refusal);
+    return;
+  }
+  countRun(client, command);
+  context.answersNow = true;
+  perform(host, context, nowMs);
+  context.answersNow = false;
+}

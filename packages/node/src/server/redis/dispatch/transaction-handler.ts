@@ -1,0 +1,223 @@
+/**
+ * What becomes of the requests of a client that has begun a transaction, and of those that begin and end one. All of it is decided
+ * as requests are read, so that a pipeline of transactions does not wait for the answers of earlier ones.
+ *
+ *   MULTI   SET a 1   GET b   EXEC  -> a write among them: one record, to the log     (engine/state-machine/transactions-in-apply.ts)
+ *    +OK     +QUEUED  +QUEUED    '---> none: run here, as reads are                   (queued-commands.ts)
+ */
+import type { CommandSpec, RunnableCommand } from "../../../engine/commands/command.ts";
+import { needsConfirmation } from "../../../engine/commands/arguments/consistency-levels.ts";
+import type { Argv } from "../../../engine/resp/argv.ts";
+import type { ClientStream } from "../client/client-stream.ts";
+import { isConfirmed, letsWritesPass, memoryRefusal, outOfMemory } from "./command-runner.ts";
+import { runsScript, trailRefusal } from "./trail-refusal.ts";
+import { PAUSED, TAKEN } from "./outcomes.ts";
+import { neverWrites } from "./never-writes.ts";
+import type { Pipeline } from "./pipeline.ts";
+import { execSpelling } from "../monitoring/exec-spelling.ts";
+import { TOO_LARGE, type Transaction } from "../transactions/transaction.ts";
+
+const NOT_INSIDE = "ERR Command not allowed inside a transaction";
+const FAILED_BEFORE = "EXECABORT Transaction discarded because of previous errors.";
+
+export interface TransactionHandlerParts {
+  readonly client: ClientStream;
+  readonly transaction: Transaction;
+  readonly pipeline: Pipeline;
+  /** Null when a linearizable read that is so long may run now; an error text when it can not; else why it stays. */
+  confirmation(sizeBytes: number): string | number | null;
+}
+
+export class TransactionHandler {
+  /** What was queued may change how later requests are treated: they wait for its answer. */
+  holdsBack = false;
+  readonly #parts: TransactionHandlerParts;
+
+  constructor(parts: TransactionHandlerParts) {
+    this.#parts = parts;
+  }
+
+  /** Whether the request is one for this desk; all others go their way. */
+  takes(command: RunnableCommand): boolean {
+    if (command.kind === "transaction") return true;
+    return this.#parts.transaction.isOpen && command.name !== "quit" && command.name !== "reset";
+  }
+
+  /** Takes a request, or says why it has to stay for now (outcomes.ts). */
+  take(command: RunnableCommand, argv: Argv, buffer: Buffer, start: number, end: number): number {
+    const { transaction, pipeline } = this.#parts;
+    if (command.kind !== "transaction") {
+      if (command.name === "watch") {
+        this.#called(command, argv);
+        return this.#answerError(command, "ERR WATCH inside MULTI is not allowed");
+      }
+      return this.#queue(command, argv, buffer, start, end);
+    }
+    if (command.name === "exec" && transaction.isOpen) {
+      return this.#execute(command, argv, end - start);
+    }
+    this.#called(command, argv);
+    if (command.name === "multi") {
+      if (transaction.isOpen) {
+        return this.#answerError(command, "ERR MULTI calls can not be nested");
+      }
+      transaction.begin();
+    } else {
+      if (!transaction.isOpen) {
+        return this.#answerError(command, `ERR ${command.name.toUpperCase()} without MULTI`);
+      }
+      transaction.discard();
+      this.#ended(command);
+    }
+    pipeline.answerSimple("OK");
+    return TAKEN;
+  }
+
+  /** A request that is answered here, with an error or not: it counts, and monitors see it. */
+  #called(command: RunnableCommand, argv: Argv): void {
+    const { client } = this.#parts;
+    const { watch } = client.host;
+    this.#count(command);
+    if (watch.monitors.count > 0) watch.show(command, argv, client);
+  }
+
+  #count(command: RunnableCommand): void {
+    const { host } = this.#parts.client;
+    host.statistics.of(command).calls++;
+    host.view.counters.commandsProcessed++;
+  }
+
+  /** A request was refused before it came here. Whatever it was, the transaction will not run. */
+  refused(command: CommandSpec | null, argv: Argv | null, errorText: string): void {
+    const { transaction, pipeline } = this.#parts;
+    // Also where there is none, as in Redis.
+    if (command?.name === "exec") return this.#abort(argv!, errorText);
+    if (transaction.isOpen) transaction.isFailed = true;
+    this.#ended(command);
+    pipeline.answerError(errorText);
+  }
+
+  #queue(command: RunnableCommand, argv: Argv, buffer: Buffer, start: number, end: number): number {
+    const { client, transaction, pipeline } = this.#parts;
+    const { host } = client;
+    const refusal = answersLater(command, argv) ? NOT_INSIDE : outOfMemory(host);
+    if (refusal !== null) return this.#refuse(command, argv, refusal);
+    const { revision } = host.guard.users();
+    if (!transaction.add(buffer, start, end, revision)) {
+      return this.#refuse(command, argv, TOO_LARGE(host.limits.transactionBytesMax));
+    }
+    if (!host.statistics.of(command).isBrief) transaction.isBrief = false;
+    if (command.kind === "write") {
+      transaction.hasWrites = true;
+      transaction.changesKeys ||= !neverWrites(command, argv, client);
+      if (command.flags.includes("denyoom")) transaction.needsMemory = true;
+      if (command.grows !== undefined) pipeline.expectGrowth(command, argv);
+    } else if (command.kind === "read") transaction.hasReads = true;
+    else if (!letsWritesPass(command)) transaction.changesConnection = true;
+    if (isConfirmed(command)) transaction.hasReads = true;
+    if (host.audited.has(command)) transaction.forTrail = command;
+    else if (runsScript(command)) transaction.forTrail ??= command;
+    pipeline.answerSimple("QUEUED");
+    return TAKEN;
+  }
+
+  #execute(command: RunnableCommand, argv: Argv, sizeBytes: number): number {
+    const { client, transaction, pipeline } = this.#parts;
+    const { host } = client;
+    if (transaction.isFailed) return this.#endWithout(command, argv, FAILED_BEFORE);
+    if (transaction.isOvertaken) return this.#endWithout(command, argv, null);
+    const blocked = transaction.forTrail && trailRefusal(transaction.forTrail, client);
+    if (blocked !== null) return this.#refuse(command, argv, blocked);
+    if (transaction.hasWrites) return this.#submit(command, argv);
+    const looksAtKeys = transaction.hasReads || transaction.isWatching;
+    if (looksAtKeys && needsConfirmation(client.consistency)) {
+      const confirmation = this.#parts.confirmation(sizeBytes);
+      if (typeof confirmation === "number") return confirmation;
+      if (confirmation !== null) {
+        host.statistics.of(command).rejectedCalls++;
+        return this.#end(argv, confirmation);
+      }
+    }
+    const isOfSession = transaction.hasReads && client.consistency === "session";
+    const refusal = isOfSession ? host.writePath.readRefusal() : null;
+    if (refusal !== null) return this.#refuse(command, argv, refusal);
+    if (!pipeline.isEmpty && (transaction.changesConnection || transaction.isWatching)) return 0;
+    if (transaction.hasExpired()) return this.#endWithout(command, argv, null);
+    const length = transaction.write(0, client.database);
+    const spelling = execSpelling(argv);
+    const outcome = pipeline.runTransaction(command, transaction.bytes, length, spelling);
+    if (outcome === TAKEN) transaction.discard();
+    return outcome;
+  }
+
+  /** To the log. */
+  #submit(command: RunnableCommand, argv: Argv): number {
+    const { client, transaction, pipeline } = this.#parts;
+    const { host } = client;
+    if (host.pause.isOn && transaction.changesKeys) return PAUSED;
+    const refusal = transaction.needsMemory ? memoryRefusal(host) : null;
+    if (refusal !== null) return this.#refuse(command, argv, refusal);
+    const length = transaction.write(host.view.replica.keyChanges(), client.database);
+    const outcome = pipeline.submitTransaction(command, transaction.bytes, length, {
+      isBrief: transaction.isBrief,
+      spelling: execSpelling(argv),
+    });
+    if (outcome !== TAKEN) return outcome;
+    this.holdsBack = transaction.changesConnection;
+    transaction.discard();
+    return TAKEN;
+  }
+
+  #refuse(command: RunnableCommand, argv: Argv, errorText: string): number {
+    this.#parts.client.host.statistics.of(command).rejectedCalls++;
+    this.refused(command, argv, errorText);
+    return TAKEN;
+  }
+
+  #abort(argv: Argv, errorText: string): void {
+    const reason = errorText.startsWith("ERR ") ? errorText.slice(4) : errorText;
+    this.#end(argv, `EXECABORT Transaction discarded because of: ${reason}`);
+  }
+
+  /** The same for EXEC that was right: it counts as a call. */
+  #endWithout(command: RunnableCommand, argv: Argv, errorText: string | null): number {
+    const { statistics } = this.#parts.client.host;
+    this.#count(command);
+    if (errorText !== null) statistics.of(command).failedCalls++;
+    return this.#end(argv, errorText);
+  }
+
+  /** Nothing of it runs: because of an error, or (null) of a watched key. Monitors see EXEC as it came, and so that it is over. */
+  #end(argv: Argv, errorText: string | null): number {
+    const { client, transaction, pipeline } = this.#parts;
+    const { watch } = client.host;
+    if (watch.monitors.count > 0) watch.showEnd(argv, client);
+    transaction.discard();
+    this.#ended(null);
+    if (errorText === null) pipeline.answerNothing();
+    else pipeline.answerError(errorText);
+    return TAKEN;
+  }
+
+  /** An error that leaves the transaction as it is. */
+  #answerError(command: RunnableCommand, errorText: string): number {
+    this.#parts.client.host.statistics.of(command).failedCalls++;
+    this.#ended(null);
+    this.#parts.pipeline.answerError(errorText);
+    return TAKEN;
+  }
+
+  /** A request is over that has not run. In a transaction that goes on it is none, and what runs before it ends first. */
+  #ended(command: CommandSpec | null): void {
+    const { client, transaction, pipeline } = this.#parts;
+    if (client.tracking === null || transaction.isOpen || !pipeline.isEmpty) return;
+    client.host.tracking.ended(client, command);
+  }
+}
+
+function answersLater(command: RunnableCommand, argv: Argv): boolean {
+  if (command.flags.includes("no_multi")) return true;
+  if (command.kind !== "edge") return false;
+  const { answersLater: later = false } = command;
+  return typeof later === "boolean" ? later : later(argv);
+}

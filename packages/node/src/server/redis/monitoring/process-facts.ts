@@ -1,0 +1,45 @@
+/** What INFO says about the process, read from the operating system. */
+import { arch, platform, release, totalmem, type } from "node:os";
+import { getHeapStatistics } from "node:v8";
+import { shortageOf, untouchedBytes } from "@ferrite/storage";
+import type { ProcessFacts } from "../../../engine/commands/views/server-view.ts";
+
+/** The facts of this process. */
+export function currentProcessFacts(): ProcessFacts {
+  let peakBytes = 0;
+  let lastResidentBytes = 0;
+  const usedBytes = (): number => {
+    // Not `process.memoryUsage`: that opens a file, and throws when the process may have no more of them.
+    const { used_heap_size: heapBytes, external_memory: externalBytes } = getHeapStatistics();
+    const bytes = heapBytes + Math.max(0, externalBytes - untouchedBytes());
+    peakBytes = Math.max(peakBytes, bytes);
+    return bytes;
+  };
+  return {
+    processId: process.pid,
+    operatingSystem: `${type()} ${release()} ${machineName(arch())}`,
+    architectureBits: arch() === "ia32" || arch() === "arm" ? 32 : 64,
+    executable: process.execPath,
+    nodeVersion: `${process.versions.node} (${platform()})`,
+    totalSystemBytes: totalmem(),
+    residentBytes: () => {
+      try {
+        lastResidentBytes = process.memoryUsage.rss();
+      } catch (error) {
+        // The one of before will do until a file can be opened again.
+        if (shortageOf(error) !== "openFiles") throw error;
+      }
+      return lastResidentBytes;
+    },
+    usedBytes,
+    peakUsedBytes: () => Math.max(peakBytes, usedBytes()),
+    cpuUserSeconds: () => process.cpuUsage().user / 1e6,
+    cpuSystemSeconds: () => process.cpuUsage().system / 1e6,
+  };
+}
+
+/** The names uname prints. */
+function machineName(name: string): string {
+  if (name === "x64") return "x86_64";
+  return name === "arm64" ? "aarch64" : name;
+}

@@ -1,0 +1,179 @@
+/** What INFO says about commands, errors and rates. */
+import type { RunnableCommand } from "../../../engine/commands/command.ts";
+import { DurationCounts } from "../../../platform/os/duration-counts.ts";
+import type {
+  CommandStatistic,
+  ServerCounters,
+  ServerStatistics,
+} from "../../../engine/commands/views/server-view.ts";
+import { CommandCounts } from "./command-counts.ts";
+
+/** What is counted one by one: scripts make up codes of their own. */
+const CODES_MAX = 128;
+/** A code word ends here at the latest, as in Redis, which looks at 32 bytes with the "-" before it. */
+const CODE_LENGTH_MAX = 30;
+/** Line ends are blanks in the reply, too: a text that a script has made must not make lines of INFO. */
+const CODE_END = /[ \r\n]/;
+
+/** Error replies by code word. */
+export class ErrorCounts {
+  readonly #counters: ServerCounters;
+  readonly #byCode = new Map<string, number>();
+
+  constructor(counters: ServerCounters) {
+    this.#counters = counters;
+  }
+
+  count(code: string): void {
+    this.#counters.errorReplies++;
+    const counted = this.#byCode.get(code);
+    if (counted !== undefined || this.#byCode.size < CODES_MAX) {
+      this.#byCode.set(code, (counted ?? 0) + 1);
+    }
+  }
+
+  list(): readonly (readonly [string, number])[] {
+    return [...this.#byCode].toSorted((one, other) => (one[0] < other[0] ? -1 : 1));
+  }
+
+  reset(): void {
+    this.#byCode.clear();
+  }
+}
+
+/** What has no code word counts as ERR. */
+export function codeOf(text: string): string {
+  const end = text.search(CODE_END);
+  return end >= 0 && end <= CODE_LENGTH_MAX ? text.slice(0, end) : "ERR";
+}
+
+const RATE_SAMPLES = 16;
+
+/** What is set back with the statistics. */
+interface Resettable {
+  reset(): void;
+}
+
+export class Statistics implements ServerStatistics {
+  readonly errorCounts: ErrorCounts;
+  /** Of a sample of calls that need no agreement; grows until the end, whatever is set back. */
+  readonly durations: DurationCounts = new DurationCounts();
+  readonly #counters: ServerCounters;
+  readonly #byCommand = new Map<RunnableCommand, CommandCounts>();
+  readonly #operations = new RateSampler();
+  readonly #inputBytes = new RateSampler();
+  readonly #outputBytes = new RateSampler();
+  readonly #others: readonly Resettable[];
+
+  /** `others` are set back by CONFIG RESETSTAT too. */
+  constructor(counters: ServerCounters, others: readonly Resettable[] = []) {
+    this.#counters = counters;
+    this.#others = others;
+    this.errorCounts = new ErrorCounts(counters);
+  }
+
+  of(command: RunnableCommand): CommandCounts {
+    const counts = this.#byCommand.get(command);
+    return counts === undefined ? this.#add(command) : counts;
+  }
+
+  /** Takes a sample of the running counters; the server calls it a few times a second. */
+  sample(nowMs: number): void {
+    this.#operations.sample(this.#counters.commandsProcessed, nowMs);
+    this.#inputBytes.sample(this.#counters.netInputBytes, nowMs);
+    this.#outputBytes.sample(this.#counters.netOutputBytes, nowMs);
+  }
+
+  get instantaneousOperationsPerSecond(): number {
+    return Math.round(this.#operations.perSecond());
+  }
+
+  get instantaneousInputKilobytesPerSecond(): number {
+    return this.#inputBytes.perSecond() / 1024;
+  }
+
+  get instantaneousOutputKilobytesPerSecond(): number {
+    return this.#outputBytes.perSecond() / 1024;
+  }
+
+  commands(): readonly CommandStatistic[] {
+    return [...this.#byCommand.values()].filter((one) => one.calls > 0 || one.rejectedCalls > 0);
+  }
+
+  errors(): readonly (readonly [string, number])[] {
+    return this.errorCounts.list();
+  }
+
+  reset(): void {
+    this.#byCommand.clear();
+    this.errorCounts.reset();
+    const counters = this.#counters;
+    counters.connectionsReceived = 0;
+    counters.commandsProcessed = 0;
+    counters.rejectedConnections = 0;
+    counters.reads = 0;
+    counters.writes = 0;
+    counters.netInputBytes = 0;
+    counters.netOutputBytes = 0;
+    counters.keyspaceHits = 0;
+    counters.keyspaceMisses = 0;
+    counters.expiredKeys = 0;
+    counters.evictedKeys = 0;
+    counters.errorReplies = 0;
+    counters.protocolErrors = 0;
+    for (const other of this.#others) other.reset();
+    for (const sampler of [this.#operations, this.#inputBytes, this.#outputBytes]) sampler.reset();
+  }
+
+  #add(command: RunnableCommand): CommandCounts {
+    const counts = new CommandCounts(command.name);
+    this.#byCommand.set(command, counts);
+    return counts;
+  }
+}
+
+/** All at 0. */
+export function newCounters(): ServerCounters {
+  return {
+    connectionsReceived: 0,
+    commandsProcessed: 0,
+    rejectedConnections: 0,
+    reads: 0,
+    writes: 0,
+    netInputBytes: 0,
+    netOutputBytes: 0,
+    keyspaceHits: 0,
+    keyspaceMisses: 0,
+    expiredKeys: 0,
+    evictedKeys: 0,
+    errorReplies: 0,
+    protocolErrors: 0,
+  };
+}
+
+/** The mean of the last samples of a running counter, as Redis' instantaneous_* values. */
+class RateSampler {
+  #rates: number[] = [];
+  #lastValue = 0;
+  #lastMs = 0;
+
+  sample(value: number, nowMs: number): void {
+    const elapsedMs = nowMs - this.#lastMs;
+    if (this.#lastMs > 0 && elapsedMs > 0) {
+      this.#rates.push((Math.max(0, value - this.#lastValue) * 1000) / elapsedMs);
+      if (this.#rates.length > RATE_SAMPLES) this.#rates.shift();
+    }
+    this.#lastValue = value;
+    this.#lastMs = nowMs;
+  }
+
+  perSecond(): number {
+    if (this.#rates.length === 0) return 0;
+    return this.#rates.reduce((sum, rate) => sum + rate, 0) / this.#rates.length;
+  }
+
+  reset(): void {
+    this.#rates = [];
+    this.#lastValue = 0;
+  }
+}

@@ -1,0 +1,39 @@
+/**
+ * The soft half of `client-output-buffer-limit`: a client that has left more replies waiting than that for too long is
+ * closed, also while it is below the hard limit. Subscribers are a class of their own.
+ */
+import type { NodeConfig } from "../../../config/node-config.ts";
+import { outputBufferLimitsOf, subscriberLimitOf } from "../../../config/output-buffers.ts";
+import { NO_LIMIT } from "../../../config/kinds/output-buffer-kind.ts";
+import type { ClientView } from "../../../engine/commands/views/client-view.ts";
+
+type Limited = Pick<ClientView, "outputBufferBytes" | "subscriptions">;
+
+/** The hard half: bytes that may wait for this client. */
+export function outputBytesMax(
+  { subscriptions }: Pick<ClientView, "subscriptions">,
+  config: NodeConfig,
+): number {
+  if (subscriptions === null) return config.clientOutputBufferBytesMax;
+  const { hardBytes } = subscriberLimitOf(config);
+  return hardBytes === 0 ? Number.MAX_SAFE_INTEGER : hardBytes;
+}
+
+export class SoftOutputLimit {
+  /** Since when a client is over the limit, in ms. */
+  readonly #overSinceMs = new WeakMap<Limited, number>();
+
+  /** Asked now and then: has this client been over the limit for longer than it may? */
+  isExceeded(client: Limited, config: NodeConfig, nowMs: number): boolean {
+    const limits = outputBufferLimitsOf(config);
+    const { softBytes, softSeconds } =
+      (client.subscriptions === null ? limits.normal : limits.pubsub) ?? NO_LIMIT;
+    if (softBytes === 0 || client.outputBufferBytes() < softBytes) {
+      this.#overSinceMs.delete(client);
+      return false;
+    }
+    const sinceMs = this.#overSinceMs.get(client) ?? nowMs;
+    this.#overSinceMs.set(client, sinceMs);
+    return nowMs - sinceMs > softSeconds * 1000;
+  }
+}

@@ -1,0 +1,55 @@
+import { expect, test } from "vitest";
+import { KeyEvent } from "../../../src/engine/commands/key-event.ts";
+import { KeyEvents, type KeyListener } from "../../../src/server/redis/key-events.ts";
+
+test("keys are told to those who listen, as long as they do", () => {
+  const news = new KeyEvents();
+  const heard: string[] = [];
+  const bytes = Buffer.from("a key");
+  const listener = (name: string): KeyListener => ({
+    keyChanged: (buffer, start, end, _kind, database) => {
+      heard.push(`${name} ${database}:${Buffer.from(buffer).toString("latin1", start, end)}`);
+    },
+    keyEvent: (_buffer, _start, _end, kind, event, database) =>
+      heard.push(`${name} ${kind} ${event} ${database}`),
+    allChanged: (database) => heard.push(`${name} all of ${database}`),
+    stateReplaced: () => heard.push(`${name} replaced`),
+  });
+  const first = listener("first");
+  const second = listener("second");
+  expect(news.listens).toBe(false);
+  news.listen(first);
+  news.listen(second);
+  news.listen(first);
+  news.keyChanged(bytes, 2, 5, KeyEvent.String, 3);
+  news.keyEvent(bytes, 2, 5, KeyEvent.String, "set", 3);
+  news.leave(first);
+  expect(news.listens).toBe(true);
+  news.allChanged(7);
+  news.stateReplaced();
+  news.leave(second);
+  expect(news.listens).toBe(false);
+  expect(heard).toEqual([
+    "first 3:key",
+    "second 3:key",
+    "first 2 set 3",
+    "second 2 set 3",
+    "second all of 7",
+    "second replaced",
+  ]);
+});
+
+test("who stops listening while it is told keeps nobody from hearing", () => {
+  const news = new KeyEvents();
+  let heard = 0;
+  const leaving: KeyListener = {
+    keyChanged: () => undefined,
+    keyEvent: () => undefined,
+    allChanged: () => news.leave(leaving),
+    stateReplaced: () => undefined,
+  };
+  news.listen(leaving);
+  news.listen({ ...leaving, allChanged: () => heard++ });
+  news.allChanged(null);
+  expect(heard).toBe(1);
+});

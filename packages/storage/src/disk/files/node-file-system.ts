@@ -1,0 +1,145 @@
+/** The `FileSystem` port on the real disk: synchronous node:fs calls, for the log's worker thread and for boot. */
+import {
+  closeSync,
+  constants,
+  fdatasyncSync,
+  fstatSync,
+  ftruncateSync,
+  lstatSync,
+  openSync,
+  readdirSync,
+  readSync,
+  renameSync,
+  unlinkSync,
+  writeSync,
+} from "node:fs";
+import { makeDirectoryDurably, syncDirectoryNames } from "./durable-directory.ts";
+import { systemErrorCode } from "../errors.ts";
+import type { FileHandle, FileSystem } from "./file-system.ts";
+import type { GradualRemoval } from "./gradual-removal.ts";
+import type { SpareDescriptors } from "./spare-descriptors.ts";
+
+const fileMode = 0o600;
+
+/** Zeros are written in pieces of this size. */
+const zeroBlockBytes = 1024 * 1024;
+let zeroBlock: Uint8Array | null = null;
+
+class NodeFileHandle implements FileHandle {
+  readonly #descriptor: number;
+
+  constructor(descriptor: number) {
+    this.#descriptor = descriptor;
+  }
+
+  write(bytes: Uint8Array, position: number): void {
+    // The kernel may write less than asked (a signal, a nearly full disk): go on until all is written or it says why not.
+    let done = 0;
+    while (done < bytes.length) {
+      done += writeSync(this.#descriptor, bytes, done, bytes.length - done, position + done);
+    }
+  }
+
+  read(into: Uint8Array, position: number): number {
+    let done = 0;
+    while (done < into.length) {
+      const count = readSync(this.#descriptor, into, done, into.length - done, position + done);
+      if (count === 0) {
+        break;
+      }
+      done += count;
+    }
+    return done;
+  }
+
+  sync(): void {
+    fdatasyncSync(this.#descriptor);
+  }
+
+  reserve(sizeBytes: number): void {
+    zeroBlock ??= new Uint8Array(zeroBlockBytes);
+    let position = this.sizeBytes();
+    while (position < sizeBytes) {
+      const length = Math.min(zeroBlockBytes, sizeBytes - position);
+      // One call per step and no loop until complete: after a short write the next step starts at the new size.
+      position += writeSync(this.#descriptor, zeroBlock, 0, length, position);
+    }
+  }
+
+  truncate(sizeBytes: number): void {
+    ftruncateSync(this.#descriptor, sizeBytes);
+  }
+
+  sizeBytes(): number {
+    return fstatSync(this.#descriptor).size;
+  }
+
+  close(): void {
+    closeSync(this.#descriptor);
+  }
+}
+
+export class NodeFileSystem implements FileSystem {
+  readonly #spare: SpareDescriptors | null;
+  readonly #removal: GradualRemoval | null;
+
+  /** `spare`: open files for the day on which there are no others. `removal`: takes over the room of removed files. */
+  constructor(spare: SpareDescriptors | null = null, removal: GradualRemoval | null = null) {
+    this.#removal = removal;
+    this.#spare = spare;
+  }
+
+  open(path: string, mode: "create" | "read" | "readWrite"): FileHandle {
+    // O_NOFOLLOW: a symbolic link planted in the data directory must not make the node write somewhere else.
+    const flags =
+      mode === "create"
+        ? constants.O_RDWR | constants.O_CREAT | constants.O_EXCL
+        : mode === "read"
+          ? constants.O_RDONLY
+          : constants.O_RDWR;
+    return new NodeFileHandle(
+      this.#opening(() => openSync(path, flags | constants.O_NOFOLLOW, fileMode)),
+    );
+  }
+
+  exists(path: string): boolean {
+    try {
+      // A link to nothing is there, too: who takes it for absence would make anew what somebody keeps elsewhere.
+      lstatSync(path);
+      return true;
+    } catch (error) {
+      if (systemErrorCode(error) === "ENOENT") {
+        return false;
+      }
+      throw error;
+    }
+  }
+
+  list(directory: string): string[] {
+    return readdirSync(directory).toSorted();
+  }
+
+  makeDirectory(directory: string): void {
+    makeDirectoryDurably(directory);
+  }
+
+  rename(from: string, to: string): void {
+    renameSync(from, to);
+  }
+
+  remove(path: string): void {
+    if (this.#removal === null) {
+      unlinkSync(path);
+    } else {
+      this.#removal.remove(path);
+    }
+  }
+
+  syncDirectory(directory: string): void {
+    this.#opening(() => syncDirectoryNames(directory));
+  }
+
+  #opening<T>(open: () => T): T {
+    return this.#spare === null ? open() : this.#spare.use(open);
+  }
+}

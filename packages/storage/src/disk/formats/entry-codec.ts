@@ -1,0 +1,114 @@
+/**
+ * Log entries as bytes, one behind the other. Data is copied raw: a state machine command costs one memory copy.
+ *
+ *    0               4         5          8          16
+ *    +---------------+---------+----------+----------+---------------+
+ *    | dataSize u32  | kind u8 | 0 0 0    | term u64 | data          |  next entry ...
+ *    +---------------+---------+----------+----------+---------------+
+ *
+ * The index is not stored: entries of a record follow each other from the record's first index.
+ */
+import type { Entry, EntryKind, Index, Term } from "@ferrite/raft";
+import { readU32, readU64, writeU32, writeU64 } from "../little-endian.ts";
+import { copyShared } from "./shared-copy.ts";
+
+const entryHeaderBytes = 16;
+
+/** Entries that are already in this encoding. */
+export interface EncodedEntries {
+  readonly firstIndex: Index;
+  readonly count: number;
+  readonly lastTerm: Term;
+  readonly bytes: Uint8Array;
+}
+
+/** Bytes that `writeEntries` will need. */
+export function entriesSizeBytes(entries: readonly Entry[]): number {
+  let sizeBytes = 0;
+  for (const entry of entries) {
+    sizeBytes += entryHeaderBytes + entry.data.length;
+  }
+  return sizeBytes;
+}
+
+/** Writes all entries at `at`; returns the position behind them. */
+export function writeEntries(into: Uint8Array, at: number, entries: readonly Entry[]): number {
+  let position = at;
+  for (const entry of entries) {
+    const data = entry.data;
+    writeEntryHeader(into, position, entry);
+    copyShared(data, into, position + entryHeaderBytes);
+    position += entryHeaderBytes + data.length;
+  }
+  return position;
+}
+
+/** The same bytes as header and data of each entry in turn; no data is copied. */
+export function entryParts(entries: readonly Entry[]): readonly Uint8Array[] {
+  return entries.flatMap((entry) => {
+    const header = new Uint8Array(entryHeaderBytes);
+    writeEntryHeader(header, 0, entry);
+    return [header, entry.data];
+  });
+}
+
+function writeEntryHeader(into: Uint8Array, at: number, entry: Entry): void {
+  writeU32(into, at, entry.data.length);
+  writeU32(into, at + 4, entry.kind);
+  writeU64(into, at + 8, entry.term);
+}
+
+/** The term of the last of `count` entries, or -1 when the bytes do not hold exactly `count` entries. */
+export function lastTermOf(bytes: Uint8Array, count: number): number {
+  let position = 0;
+  let term = -1;
+  for (let i = 0; i < count; i += 1) {
+    if (position + entryHeaderBytes > bytes.length) {
+      return -1;
+    }
+    term = readU64(bytes, position + 8);
+    position += entryHeaderBytes + readU32(bytes, position);
+  }
+  return position === bytes.length ? term : -1;
+}
+
+/** Calls `visit` for each entry; data are views of `bytes`. The bytes must have passed `lastTermOf`. */
+export function readEntries(
+  bytes: Uint8Array,
+  first: { readonly index: Index; readonly count: number },
+  visit: (entry: Entry) => void,
+): void {
+  let position = 0;
+  for (let i = 0; i < first.count; i += 1) {
+    const start = position + entryHeaderBytes;
+    const end = start + readU32(bytes, position);
+    visit({
+      index: first.index + i,
+      term: readU64(bytes, position + 8),
+      kind: bytes[position + 4] as EntryKind,
+      data: bytes.subarray(start, end),
+    });
+    position = end;
+  }
+}
+
+/** Entries as they stand in a log, for keeping them elsewhere. */
+export function encodeEntries(entries: readonly Entry[]): Uint8Array {
+  const bytes = new Uint8Array(entriesSizeBytes(entries));
+  writeEntries(bytes, 0, entries);
+  return bytes;
+}
+
+/** The other way round; data are views of `bytes`. Null when these are no whole entries. */
+export function decodeEntries(bytes: Uint8Array, firstIndex: Index): readonly Entry[] | null {
+  let count = 0;
+  for (let at = 0; at + entryHeaderBytes <= bytes.length; count += 1) {
+    at += entryHeaderBytes + readU32(bytes, at);
+  }
+  if (bytes.length > 0 && lastTermOf(bytes, count) < 0) {
+    return null;
+  }
+  const entries: Entry[] = [];
+  readEntries(bytes, { index: firstIndex, count }, (entry) => entries.push(entry));
+  return entries;
+}

@@ -1,0 +1,67 @@
+/**
+ * A write that is too large for one message of the ring goes through it in pieces, and reaches the log whole or not at all. The main
+ * thread needs no memory for that, and moves none: once it has, V8 checks its every access to a buffer.
+ *
+ *    piece:   | size of the whole write u64 | the next bytes of it (write-codec.ts) |
+ */
+import { readU64, writeU64 } from "../little-endian.ts";
+import { copyShared } from "../formats/shared-copy.ts";
+import { writeParts } from "./write-codec.ts";
+import type { PreparedWrite } from "./write-codec.ts";
+
+const headerBytes = 8;
+
+export interface WritePiece {
+  readonly wholeBytes: number;
+  /** Views of the write's own bytes. */
+  readonly parts: Uint8Array[];
+  /** With its header. */
+  sizeBytes: number;
+}
+
+export function piecesOf(write: PreparedWrite, pieceBytesMax: number): readonly WritePiece[] {
+  const pieces: WritePiece[] = [];
+  let piece: WritePiece | null = null;
+  for (const part of writeParts(write)) {
+    for (let at = 0; at < part.length;) {
+      if (piece === null || piece.sizeBytes === pieceBytesMax) {
+        piece = { wholeBytes: write.sizeBytes, parts: [], sizeBytes: headerBytes };
+        pieces.push(piece);
+      }
+      const taken = part.subarray(at, at + pieceBytesMax - piece.sizeBytes);
+      piece.parts.push(taken);
+      piece.sizeBytes += taken.length;
+      at += taken.length;
+    }
+  }
+  return pieces;
+}
+
+/** Puts the piece at `at`; takes `sizeBytes` bytes. */
+export function putPiece(piece: WritePiece, into: Uint8Array, at: number): void {
+  writeU64(into, at, piece.wholeBytes);
+  let position = at + headerBytes;
+  for (const part of piece.parts) {
+    copyShared(part, into, position);
+    position += part.length;
+  }
+}
+
+export class PieceJoiner {
+  #whole: Uint8Array | null = null;
+  #joinedBytes = 0;
+
+  /** The bytes of the write when this was its last piece. */
+  take(piece: Uint8Array): Uint8Array | null {
+    const whole = this.#whole ?? Buffer.allocUnsafeSlow(readU64(piece, 0));
+    copyShared(piece.subarray(headerBytes), whole, this.#joinedBytes);
+    this.#joinedBytes += piece.length - headerBytes;
+    if (this.#joinedBytes < whole.length) {
+      this.#whole = whole;
+      return null;
+    }
+    this.#whole = null;
+    this.#joinedBytes = 0;
+    return whole;
+  }
+}

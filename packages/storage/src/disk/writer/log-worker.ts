@@ -1,0 +1,86 @@
+/**
+ * Entry of the log's worker thread. It imports relative files and Node.js only, so that it runs from source (type
+ * stripping) and from the build alike.
+ */
+import { parentPort, receiveMessageOnPort, workerData } from "node:worker_threads";
+import type { MessagePort } from "node:worker_threads";
+import type { AtRestKeys } from "../encryption/at-rest-keys.ts";
+import { StorageError } from "../errors.ts";
+import type { Shortage, StorageErrorCode } from "../errors.ts";
+import { GradualRemoval } from "../files/gradual-removal.ts";
+import type { LogOptions } from "../log/log-options.ts";
+import type { LogPosition } from "../log/log-recovery.ts";
+import { LogRing } from "./log-ring.ts";
+import { LogWorkerLoop } from "./log-worker-loop.ts";
+import type { UrgentRequest } from "./log-worker-loop.ts";
+import { NodeFileSystem } from "../files/node-file-system.ts";
+import { SegmentedLog } from "../log/segmented-log.ts";
+import { SpareDescriptors } from "../files/spare-descriptors.ts";
+
+export interface LogWorkerData {
+  readonly options: LogOptions;
+  readonly position: LogPosition;
+  readonly ringMemory: SharedArrayBuffer;
+  /** Keys, in the order of their messages in the ring. */
+  readonly transfers: MessagePort;
+  /** Urgent requests, which do not wait for their turn. */
+  readonly urgent: MessagePort;
+}
+
+export type LogWorkerMessage =
+  | { readonly kind: "ready" }
+  /** Look at the ring: more is done. */
+  | { readonly kind: "done" }
+  | { readonly kind: "space"; readonly lacks: Shortage | null }
+  | { readonly kind: "answered"; readonly id: number }
+  | { readonly kind: "rolled"; readonly count: number }
+  | { readonly kind: "closed" }
+  | { readonly kind: "failure"; readonly code: StorageErrorCode; readonly message: string };
+
+function post(message: LogWorkerMessage): void {
+  // oxlint-disable-next-line unicorn/require-post-message-target-origin -- a thread's port has no origin
+  parentPort?.postMessage(message);
+}
+
+/** What was sent with the message of the ring that was taken last. */
+function takeTransfer(port: MessagePort): unknown {
+  const received: { message: unknown } | undefined = receiveMessageOnPort(port);
+  if (received === undefined) {
+    throw new StorageError("deviceFailed", "A transfer did not reach the log's worker");
+  }
+  return received.message;
+}
+
+function run(data: LogWorkerData): void {
+  const doneMessage: LogWorkerMessage = { kind: "done" };
+  const spare = new SpareDescriptors();
+  const removal = new GradualRemoval();
+  try {
+    const fileSystem = new NodeFileSystem(spare, removal);
+    const log = SegmentedLog.resume(fileSystem, data.options, data.position);
+    const loop = new LogWorkerLoop(log, new LogRing(data.ringMemory), removal, {
+      done: () => post(doneMessage),
+      space: (lacks) => post({ kind: "space", lacks }),
+      takeUrgent: () => takeTransfer(data.urgent) as UrgentRequest,
+      answered: (id) => post({ kind: "answered", id }),
+      takeKeys: () => takeTransfer(data.transfers) as AtRestKeys,
+      rolled: (count) => post({ kind: "rolled", count }),
+      nowMs: () => performance.now(),
+    });
+    post({ kind: "ready" });
+    loop.run();
+    post({ kind: "closed" });
+  } catch (error) {
+    post({
+      kind: "failure",
+      code: error instanceof StorageError ? error.code : "deviceFailed",
+      message: error instanceof Error ? error.message : String(error),
+    });
+  }
+  removal.close();
+  spare.close();
+  data.transfers.close();
+  data.urgent.close();
+}
+
+run(workerData as LogWorkerData);

@@ -1,0 +1,141 @@
+/**
+ * When fields of a hash expire. Such a hash has two trees besides that of its fields, with an element for each field that
+ * expires, and its place in the calendar:
+ *
+ *   hash of the field, field → deadline 48 bits
+ *   deadline, hash of the field, field
+ *
+ * Others pay nothing for it.
+ */
+import type { ByteRange, EntryRef } from "../../entries/ports.ts";
+import { PageTree } from "../../pages/page-tree.ts";
+import { TreeRoot } from "../../pages/tree-root.ts";
+import type { CollectionEntries } from "../collection-entries.ts";
+import type { FieldCalendar } from "./field-calendar.ts";
+import { HASH_PREFIX_BYTES, HashedKey } from "../hashed-key.ts";
+import type { TreesInValue } from "../paged-value.ts";
+import { TIME_BYTES, timeAt, TimedKey } from "./timed-key.ts";
+
+const PLACE_BY_FIELD = 1;
+const PLACE_BY_TIME = 2;
+
+/** What the two trees consist of. */
+export function deadlineTrees(entries: CollectionEntries): readonly [PageTree, PageTree] {
+  return [
+    new PageTree(entries.pages, {
+      element: "pair",
+      keyBytesMin: HASH_PREFIX_BYTES,
+      valueBytes: TIME_BYTES,
+      leafBytesMax: 1000,
+    }),
+    new PageTree(entries.pages, {
+      element: "key",
+      keyBytesMin: TIME_BYTES + HASH_PREFIX_BYTES,
+      leafBytesMax: 1000,
+    }),
+  ];
+}
+
+/** Of one hash at a time: that which `open` has named. Fields are named by their keys in the tree of fields. */
+export class FieldDeadlines {
+  readonly #trees: TreesInValue;
+  readonly #calendar: FieldCalendar;
+  readonly #byField: PageTree;
+  readonly #byTime: PageTree;
+  readonly #fieldRoot: TreeRoot = new TreeRoot();
+  readonly #timeRoot: TreeRoot = new TreeRoot();
+  readonly #timed: TimedKey = new TimedKey();
+  readonly #name: HashedKey;
+  readonly #time: { buffer: Buffer; start: number; end: number } = {
+    buffer: Buffer.alloc(TIME_BYTES),
+    start: 0,
+    end: TIME_BYTES,
+  };
+
+  /** `trees`: of the whole value, the tree of fields first. */
+  constructor(entries: CollectionEntries, trees: TreesInValue, calendar: FieldCalendar) {
+    this.#trees = trees;
+    this.#calendar = calendar;
+    [this.#byField, this.#byTime] = deadlineTrees(entries);
+    this.#name = new HashedKey(entries.live.hasher);
+  }
+
+  open(ref: EntryRef): this {
+    this.#trees.read(ref, PLACE_BY_FIELD, this.#fieldRoot);
+    this.#trees.read(ref, PLACE_BY_TIME, this.#timeRoot);
+    return this;
+  }
+
+  /** Fields that expire. */
+  get count(): number {
+    return this.#fieldRoot.count;
+  }
+
+  /** 0 when none does. */
+  get earliestMs(): number {
+    if (this.#timeRoot.count === 0) return 0;
+    this.#byTime.seek(this.#timeRoot, 0);
+    return timeAt(this.#byTime.at.buffer, this.#byTime.at.keyStart);
+  }
+
+  /** Fields that have expired. As with keys, they live through the millisecond of their deadline. */
+  expired(nowMs: number): number {
+    const { buffer, start, end } = this.#timed.set(nowMs, this.#time.buffer, 0, 0);
+    this.#byTime.find(this.#timeRoot, buffer, start, end);
+    return this.#byTime.at.rank;
+  }
+
+  /** When a field expires, 0 for never. */
+  of(name: Uint8Array, start: number, end: number): number {
+    if (!this.#byField.find(this.#fieldRoot, name, start, end)) return 0;
+    return timeAt(this.#byField.at.buffer, this.#byField.at.valueStart);
+  }
+
+  /** Lets a field expire at another moment, 0 for never. */
+  change(ref: EntryRef, name: ByteRange, timeMs: number): void {
+    const { buffer, start, end } = name;
+    const oldMs = this.of(buffer, start, end);
+    if (oldMs === timeMs) return;
+    const earliestMs = this.earliestMs;
+    if (oldMs !== 0) {
+      const old = this.#timed.set(oldMs, buffer, start, end);
+      this.#byTime.delete(this.#timeRoot, old.buffer, old.start, old.end);
+    }
+    if (timeMs === 0) this.#byField.delete(this.#fieldRoot, buffer, start, end);
+    else {
+      this.#time.buffer.writeUIntBE(timeMs, 0, TIME_BYTES);
+      this.#byField.put(this.#fieldRoot, name, this.#time);
+      this.#byTime.put(this.#timeRoot, this.#timed.set(timeMs, buffer, start, end), null);
+    }
+    this.#save(ref, earliestMs);
+  }
+
+  /** Forgets the `count` fields that expire first, and hands each to `visit`. */
+  takeFirst(ref: EntryRef, count: number, visit: (name: ByteRange) => void): void {
+    const earliestMs = this.earliestMs;
+    for (let rank = 0; rank < count; rank += 1) {
+      const name = this.#nameAt(rank);
+      this.#byField.delete(this.#fieldRoot, name.buffer, name.start, name.end);
+      visit(name);
+    }
+    this.#byTime.remove(this.#timeRoot, 0, count);
+    this.#save(ref, earliestMs);
+  }
+
+  /** The ranks, as `rankOf` says them, of the `count` fields that expire first, in order. */
+  ranksOfFirst(count: number, rankOf: (name: ByteRange) => number): Float64Array {
+    return Float64Array.from({ length: count }, (_, rank) => rankOf(this.#nameAt(rank))).sort();
+  }
+
+  #nameAt(rank: number): HashedKey {
+    this.#byTime.seek(this.#timeRoot, rank);
+    const { buffer, keyStart, keyEnd } = this.#byTime.at;
+    return this.#name.set(buffer, keyStart + TIME_BYTES + HASH_PREFIX_BYTES, keyEnd);
+  }
+
+  #save(ref: EntryRef, earliestBeforeMs: number): void {
+    this.#trees.write(ref, PLACE_BY_FIELD, this.#fieldRoot);
+    this.#trees.write(ref, PLACE_BY_TIME, this.#timeRoot);
+    this.#calendar.move(ref, earliestBeforeMs, this.earliestMs);
+  }
+}

@@ -1,0 +1,80 @@
+/** What the keyspace does with large hashes, whatever is in them; those of which fields expire have a place in the calendar. */
+import type { EntryMeasure } from "../../entries/entry-measure.ts";
+import { KeyspaceError } from "../../entries/errors.ts";
+import type { EntryRef } from "../../entries/ports.ts";
+import type { PageTree } from "../../pages/page-tree.ts";
+import type { CollectionEntries } from "../collection-entries.ts";
+import { FieldCalendar } from "./field-calendar.ts";
+import { deadlineTrees, FieldDeadlines } from "./field-deadlines.ts";
+import { TreesInValue, type PagedValue } from "../paged-value.ts";
+import { ValueType } from "../value-type.ts";
+
+/** The type byte of a hash of which fields expire. */
+export const EXPIRING_HASH: number = (9 << 4) | ValueType.Hash;
+
+export class HashPages implements PagedValue {
+  readonly calendar: FieldCalendar;
+  /** Of hashes whose fields stay, and of those of which some expire. */
+  readonly plain: TreesInValue;
+  readonly expiring: TreesInValue;
+  readonly #entries: CollectionEntries;
+  readonly #deadlines: FieldDeadlines;
+
+  constructor(entries: CollectionEntries, fields: PageTree) {
+    this.#entries = entries;
+    this.calendar = new FieldCalendar(entries.live, entries.pages);
+    this.plain = new TreesInValue(entries, [fields]);
+    this.expiring = new TreesInValue(entries, [fields, ...deadlineTrees(entries)]);
+    this.#deadlines = new FieldDeadlines(entries, this.expiring, this.calendar);
+  }
+
+  release(ref: EntryRef): void {
+    this.leaveKey(ref);
+    this.#treesOf(ref).release(ref);
+  }
+
+  separate(ref: EntryRef): void {
+    this.#treesOf(ref).separate(ref);
+    this.takeKey(ref);
+  }
+
+  leaveKey(ref: EntryRef): void {
+    this.calendar.move(ref, this.#earliestMs(ref), 0);
+  }
+
+  takeKey(ref: EntryRef): void {
+    this.calendar.move(ref, 0, this.#earliestMs(ref));
+  }
+
+  /** The calendar's pages are whole. */
+  check(ref: EntryRef): number {
+    const pages = this.#treesOf(ref).check(ref);
+    const earliestMs = this.#earliestMs(ref);
+    if (earliestMs !== 0 && !this.calendar.has(ref, earliestMs)) {
+      throw new KeyspaceError("TREE_BROKEN", "a hash whose fields expire is not listed");
+    }
+    return pages;
+  }
+
+  /** Throws TREE_BROKEN unless the calendar lists hashes as they are, which are whole. */
+  checkListings(): void {
+    this.calendar.checkListings((ref) => this.#earliestMs(ref));
+  }
+
+  bytes(ref: EntryRef, measure: EntryMeasure): number {
+    return this.#treesOf(ref).bytes(ref, measure);
+  }
+
+  #treesOf(ref: EntryRef): TreesInValue {
+    return this.#isExpiring(ref) ? this.expiring : this.plain;
+  }
+
+  /** 0 for a hash whose fields stay, and for what is none. */
+  #earliestMs(ref: EntryRef): number {
+    return this.#isExpiring(ref) ? this.#deadlines.open(ref).earliestMs : 0;
+  }
+
+  #isExpiring(ref: EntryRef): boolean {
+    return this.#entries.live.store.entries.typeByte(ref) === EXPIRING_HASH;
+  }
+}

@@ -1,0 +1,473 @@
+/**
+ * Fields with their values: packed in the order in which they came while few and short, else in a tree in the order of their
+ * hashes.
+ *
+ * A hash is opened (`open`, `edit`), and what follows is about that one until the next is opened. `find`, `next`, `seek` and
+ * `scan` lead to a field; where it lies can be read until something changes.
+ */
+import { HAS_PAGES } from "../../entries/live-entries.ts";
+import type { ByteRange, EntryRef } from "../../entries/ports.ts";
+import { startsWith } from "../../pages/byte-order.ts";
+import { PageTree } from "../../pages/page-tree.ts";
+import {
+  endAt,
+  lengthAt,
+  SHORT_BYTES_MAX,
+  startAt,
+  stringBytes,
+  writeString,
+} from "../../pages/prefixed.ts";
+import { StringRows, type ElementSink } from "../../pages/string-rows.ts";
+import { TreeCursor } from "../../pages/tree-cursor.ts";
+import { TREE_ROOT_BYTES, TreeRoot } from "../../pages/tree-root.ts";
+import { TreeWalk, type TreeElement } from "../../pages/tree-walk.ts";
+import { ENCODING_PACKED, ENCODING_PAGED, type CollectionEntries } from "../collection-entries.ts";
+import { FieldDeadlines } from "./field-deadlines.ts";
+import { scanByHash } from "../hash-order-scan.ts";
+import { EXPIRING_HASH, HashPages } from "./hash-pages.ts";
+import { HASH_PREFIX_BYTES, HashedKey } from "../hashed-key.ts";
+import { buildHashedTree } from "../hashed-tree.ts";
+import type { MemberList } from "../member-list.ts";
+import { ValueType } from "../value-type.ts";
+
+/** Fields that have expired which one write removes from a hash: about 1 ms of work. */
+export const SWEPT_FIELDS_MAX = 200;
+const PACKED_TYPE_BYTE = (ENCODING_PACKED << 4) | ValueType.Hash;
+const PAGED_TYPE_BYTE = (ENCODING_PAGED << 4) | ValueType.Hash;
+const NO_BYTES = Buffer.alloc(0);
+const NO_RANGE: ByteRange = { buffer: NO_BYTES, start: 0, end: 0 };
+
+const packedRows = new StringRows(0);
+
+export class Hashes {
+  readonly paged: HashPages;
+
+  /** Where the field lies to which the last call has led, and its value. */
+  buffer: Buffer = NO_BYTES;
+  fieldStart = 0;
+  fieldEnd = 0;
+  valueStart = 0;
+  valueEnd = 0;
+
+  readonly #entries: CollectionEntries;
+  readonly #tree: PageTree;
+  readonly #name: HashedKey;
+  readonly #value: { buffer: Buffer; start: number; end: number } = {
+    ...NO_RANGE,
+    buffer: NO_BYTES,
+  };
+
+  /** The hash that is open; 0 when there is none under its key. */
+  #ref: EntryRef = 0;
+  #key: ByteRange = NO_RANGE;
+  #nowMs = 0;
+  #isPaged = false;
+  readonly #deadlines: FieldDeadlines;
+  #isExpiring = false;
+  /** Fields that have expired and are not removed yet: nobody sees them. Their ranks are looked for when they are needed. */
+  #hidden = 0;
+  #hiddenRanks: Float64Array | null = null;
+  #hiddenPassed = 0;
+  readonly #root: TreeRoot = new TreeRoot();
+  readonly #walk: TreeWalk;
+
+  /** Of a packed hash: where the field begins on which it stands, where the next one does, and its rank. */
+  #at = 0;
+  #next = 0;
+  #rank = -1;
+
+  constructor(entries: CollectionEntries) {
+    this.#entries = entries;
+    this.#tree = new PageTree(entries.pages, {
+      element: "pair",
+      keyBytesMin: HASH_PREFIX_BYTES,
+      leafBytesMax: 1000,
+    });
+    this.#walk = new TreeWalk(entries.pages, this.#tree.shape, this.#root);
+    this.#name = new HashedKey(entries.live.hasher);
+    this.paged = new HashPages(entries, this.#tree);
+    this.#deadlines = new FieldDeadlines(entries, this.paged.expiring, this.paged.calendar);
+  }
+
+  /** Opens the hash of an entry to read it; 0 opens one without fields. */
+  open(ref: EntryRef, nowMs: number): void {
+    this.#open(ref, nowMs);
+    if (this.#hidden > 0) this.#entries.live.announceOverdue(ref, this.#hidden);
+  }
+
+  #open(ref: EntryRef, nowMs: number): void {
+    this.#ref = ref;
+    // Reads have parts of a millisecond; deadlines have none.
+    this.#nowMs = Math.floor(nowMs);
+    const typeByte = ref === 0 ? 0 : this.#entries.live.store.entries.typeByte(ref);
+    this.#isPaged = (typeByte & HAS_PAGES) !== 0;
+    this.#isExpiring = typeByte === EXPIRING_HASH;
+    this.#hidden = 0;
+    if (this.#isPaged) this.paged.plain.read(ref, 0, this.#root);
+    if (this.#isExpiring) this.#hidden = this.#deadlines.open(ref).expired(this.#nowMs);
+    this.#hiddenRanks = null;
+    this.begin();
+  }
+
+  /**
+   * Opens the hash of a key to change it, and removes fields that have expired; returns how many. With `ref` 0 there is none
+   * yet: the first `put` makes it.
+   */
+  edit(key: ByteRange, ref: EntryRef, nowMs: number): number {
+    this.#key = key;
+    this.#open(ref, nowMs);
+    return this.#hidden > 0 ? this.#sweep() : 0;
+  }
+
+  /**
+   * Makes a large hash of these fields, whose scores are their deadlines, in the place of what the key has. False, and nothing is done,
+   * when so few may be packed.
+   */
+  build(key: ByteRange, fields: MemberList, nowMs: number): boolean {
+    if (fields.count <= this.#entries.limits.hashPackedEntriesMax) return false;
+    const ref = this.#entries.make(key, PAGED_TYPE_BYTE, TREE_ROOT_BYTES, nowMs);
+    const root = buildHashedTree(this.#entries, this.#tree.shape, fields, () => fields.value);
+    this.paged.plain.write(ref, 0, root);
+    this.edit(key, ref, nowMs);
+    for (let place = 0; place < fields.count; place += 1) {
+      if (fields.seek(place).score > 0) this.setDeadline(fields, fields.score);
+    }
+    return true;
+  }
+
+  /** Whether there is none under the key that is open: not yet, or not any more. */
+  get isMissing(): boolean {
+    return this.#ref === 0;
+  }
+
+  /** As OBJECT ENCODING says it. */
+  encodingName(ref: EntryRef): string {
+    return this.#entries.encoding(ref) === ENCODING_PACKED ? "listpack" : "hashtable";
+  }
+
+  /** Fields. Costs a look at each while packed. */
+  get length(): number {
+    if (this.#isPaged) return this.#root.count - this.#hidden;
+    const { entries } = this.#entries.live.store;
+    if (this.#ref === 0) return 0;
+    const buffer = entries.valueBuffer(this.#ref);
+    const start = entries.valueStart(this.#ref);
+    const end = start + entries.valueLength(this.#ref);
+    let count = 0;
+    for (let at = start; at < end; at = endAt(buffer, endAt(buffer, at))) count += 1;
+    return count;
+  }
+
+  find(bytes: Uint8Array, start: number, end: number): boolean {
+    if (this.#isPaged) {
+      const name = this.#name.set(bytes, start, end);
+      return (
+        this.#tree.find(this.#root, name.buffer, name.start, name.end) &&
+        !this.#isHidden(name.buffer, name.start, name.end) &&
+        this.#stand(this.#tree.at)
+      );
+    }
+    return this.#findPacked(bytes, start, end);
+  }
+
+  /** Passes fields without standing on them: until a hash gets a tree, there may be some hundred. */
+  #findPacked(bytes: Uint8Array, start: number, end: number): boolean {
+    this.begin();
+    if (this.#ref === 0) {
+      this.#rank = 0;
+      return false;
+    }
+    const { entries } = this.#entries.live.store;
+    const { buffer } = this;
+    const length = end - start;
+    let at = this.#next;
+    const last = at + entries.valueLength(this.#ref);
+    let rank = 0;
+    while (at < last) {
+      const mark = buffer[at];
+      const field = mark <= SHORT_BYTES_MAX ? at + 1 : startAt(buffer, at);
+      const fieldEnd = mark <= SHORT_BYTES_MAX ? field + mark : endAt(buffer, at);
+      if (fieldEnd - field === length && startsWith(buffer, field, bytes, start, end)) break;
+      const valueMark = buffer[fieldEnd];
+      at = valueMark <= SHORT_BYTES_MAX ? fieldEnd + 1 + valueMark : endAt(buffer, fieldEnd);
+      rank += 1;
+    }
+    this.#next = at;
+    this.#rank = rank - 1;
+    return this.next();
+  }
+
+  /** Puts it before the first field. */
+  begin(): void {
+    this.#rank = -1;
+    this.#hiddenPassed = 0;
+    if (this.#isPaged) this.#walk.begin();
+    if (this.#isPaged || this.#ref === 0) return;
+    const { entries } = this.#entries.live.store;
+    this.buffer = entries.valueBuffer(this.#ref);
+    this.#next = entries.valueStart(this.#ref);
+  }
+
+  /** To the next field, or false behind the last one. */
+  next(): boolean {
+    this.#rank += 1;
+    if (this.#isPaged) {
+      if (this.#hidden > 0) this.#passHidden();
+      return this.#walk.next() && this.#stand(this.#walk);
+    }
+    if (this.#ref === 0) return false;
+    const { entries } = this.#entries.live.store;
+    const at = this.#next;
+    if (at === entries.valueStart(this.#ref) + entries.valueLength(this.#ref)) return false;
+    const { buffer } = this;
+    this.#at = at;
+    this.fieldStart = startAt(buffer, at);
+    this.fieldEnd = this.fieldStart + lengthAt(buffer, at);
+    this.valueStart = startAt(buffer, this.fieldEnd);
+    this.valueEnd = this.valueStart + lengthAt(buffer, this.fieldEnd);
+    this.#next = this.valueEnd;
+    return true;
+  }
+
+  /** Hands on each field and its value if it is packed; false, and nothing, if not. `length` is its own, which takes a walk to count. */
+  readPacked(length: number, sink: ElementSink): boolean {
+    if (this.#isPaged) return false;
+    this.begin();
+    packedRows.read(this.buffer, this.#next, 2 * length, sink);
+    return true;
+  }
+
+  /** To the field of this rank, which has to be there. Ranks that rise cost least. */
+  seek(rank: number): void {
+    if (this.#isPaged) {
+      this.#tree.seek(this.#root, this.#hidden === 0 ? rank : this.#rankWithHidden(rank));
+      this.#stand(this.#tree.at);
+      return;
+    }
+    if (rank < this.#rank) this.begin();
+    while (this.#rank < rank) this.next();
+  }
+
+  /** Visits some fields from a cursor on, all of them while packed. Returns the next cursor, 0 at the end. */
+  scan(cursor: number, count: number, visit: () => void): number {
+    if (this.#isPaged) {
+      const elements = new TreeCursor(this.#entries.pages, this.#tree.shape, this.#root);
+      return scanByHash(elements, cursor, count, () => {
+        const { buffer, keyStart, keyEnd } = elements.at;
+        if (this.#isHidden(buffer, keyStart, keyEnd)) return;
+        this.#stand(elements.at);
+        visit();
+      });
+    }
+    for (this.begin(); this.next();) visit();
+    return 0;
+  }
+
+  /** Sets a field, which then expires only when it did before and `keepsDeadline`. True when it is new. */
+  put(field: ByteRange, value: ByteRange, keepsDeadline = false): boolean {
+    if (!this.#isPaged) {
+      const longest = Math.max(field.end - field.start, value.end - value.start);
+      if (longest <= this.#entries.limits.hashPackedValueBytesMax) {
+        return this.#putPacked(field, value);
+      }
+      this.#spread();
+    }
+    const isHidden = this.#hidden > 0 && !this.find(field.buffer, field.start, field.end);
+    const name = this.#name.set(field.buffer, field.start, field.end);
+    const isNew = this.#tree.put(this.#root, name, value) || isHidden;
+    if (this.#isExpiring && (isNew || !keepsDeadline)) this.#changeDeadline(0);
+    this.paged.plain.write(this.#ref, 0, this.#root);
+    return isNew;
+  }
+
+  /** Removes a field; true when it was there. With the last one goes the key. */
+  delete(bytes: Uint8Array, start: number, end: number): boolean {
+    if (!this.find(bytes, start, end)) return false;
+    const { live } = this.#entries;
+    if (this.#isPaged) {
+      this.#tree.delete(this.#root, this.#name.buffer, this.#name.start, this.#name.end);
+      if (this.#isExpiring) this.#changeDeadline(0);
+      this.paged.plain.write(this.#ref, 0, this.#root);
+    } else {
+      const offset = this.#at - live.store.entries.valueStart(this.#ref);
+      this.#ref = live.splice(this.#ref, offset, this.#next - this.#at, 0);
+    }
+    this.#removeEmpty();
+    return true;
+  }
+
+  /** When the field expires to which `find` has led, in Unix ms; 0 for never. */
+  get deadlineMs(): number {
+    if (!this.#isExpiring) return 0;
+    return this.#deadlines.of(this.#name.buffer, this.#name.start, this.#name.end);
+  }
+
+  /** Lets a field that is there expire, at `timeMs` below 2^48; 0 for never. */
+  setDeadline(field: ByteRange, timeMs: number): void {
+    if (!this.#isExpiring && timeMs === 0) return;
+    if (!this.#isPaged) this.#spread();
+    if (!this.#isExpiring) {
+      const length = TREE_ROOT_BYTES * 3;
+      this.#ref = this.#entries.reshape(this.#ref, EXPIRING_HASH, length);
+      const { entries } = this.#entries.live.store;
+      const start = entries.valueStart(this.#ref);
+      entries.valueBuffer(this.#ref).fill(0, start + TREE_ROOT_BYTES, start + length);
+      this.#deadlines.open(this.#ref);
+      this.#isExpiring = true;
+    }
+    this.#name.set(field.buffer, field.start, field.end);
+    this.#changeDeadline(timeMs);
+  }
+
+  /** Whether fields of any hash expire. */
+  get haveDeadlines(): boolean {
+    return !this.paged.calendar.isEmpty;
+  }
+
+  /** Visits hashes with fields that have expired, each with their number, until they have `limit` of them together. Returns how many they have. */
+  visitDue(nowMs: number, limit: number, visit: (ref: EntryRef, fields: number) => void): number {
+    let fields = 0;
+    this.paged.calendar.visitDue(Math.floor(nowMs), (ref) => {
+      this.#open(ref, nowMs);
+      fields += this.#hidden;
+      visit(ref, this.#hidden);
+      return fields < limit;
+    });
+    return fields;
+  }
+
+  /** Removes fields that have expired, up to SWEPT_FIELDS_MAX, if `ref` is a hash that has some. Returns how many. */
+  sweep(ref: EntryRef, nowMs: number): number {
+    if (this.#entries.live.store.entries.typeByte(ref) !== EXPIRING_HASH) return 0;
+    this.#open(ref, nowMs);
+    return this.#hidden > 0 ? this.#sweep() : 0;
+  }
+
+  #putPacked(field: ByteRange, value: ByteRange): boolean {
+    const { live, limits } = this.#entries;
+    const { entries } = live.store;
+    const valueBytes = stringBytes(value);
+    if (this.find(field.buffer, field.start, field.end)) {
+      const offset = this.fieldEnd - entries.valueStart(this.#ref);
+      this.#ref = live.splice(this.#ref, offset, this.valueEnd - this.fieldEnd, valueBytes);
+      writeString(entries.valueBuffer(this.#ref), entries.valueStart(this.#ref) + offset, value);
+      return false;
+    }
+    const count = this.#rank + 1;
+    const added = stringBytes(field) + valueBytes;
+    let offset = 0;
+    if (this.#ref === 0) {
+      this.#ref = this.#entries.make(this.#key, PACKED_TYPE_BYTE, added, this.#nowMs);
+    } else {
+      offset = entries.valueLength(this.#ref);
+      this.#ref = live.splice(this.#ref, offset, 0, added);
+    }
+    const buffer = entries.valueBuffer(this.#ref);
+    writeString(buffer, writeString(buffer, entries.valueStart(this.#ref) + offset, field), value);
+    if (count > limits.hashPackedEntriesMax) this.#spread();
+    return true;
+  }
+
+  /** Gives the hash that is open a tree. */
+  #spread(): void {
+    const { live } = this.#entries;
+    const { entries } = live.store;
+    let packed = NO_BYTES;
+    if (this.#ref === 0) {
+      this.#ref = this.#entries.make(this.#key, PAGED_TYPE_BYTE, TREE_ROOT_BYTES, this.#nowMs);
+    } else {
+      const start = entries.valueStart(this.#ref);
+      const end = start + entries.valueLength(this.#ref);
+      packed = Buffer.from(entries.valueBuffer(this.#ref).subarray(start, end));
+      this.#ref = this.#entries.reshape(this.#ref, PAGED_TYPE_BYTE, TREE_ROOT_BYTES);
+    }
+    this.#isPaged = true;
+    this.#root.clear();
+    const value = this.#value;
+    value.buffer = packed;
+    for (let at = 0; at < packed.length; at = value.end) {
+      const field = startAt(packed, at);
+      const fieldEnd = field + lengthAt(packed, at);
+      value.start = startAt(packed, fieldEnd);
+      value.end = value.start + lengthAt(packed, fieldEnd);
+      this.#tree.put(this.#root, this.#name.set(packed, field, fieldEnd), value);
+    }
+    value.buffer = NO_BYTES;
+    this.paged.plain.write(this.#ref, 0, this.#root);
+  }
+
+  #removeEmpty(): void {
+    const { entries } = this.#entries.live.store;
+    if (this.#isPaged ? this.#root.count > 0 : entries.valueLength(this.#ref) > 0) return;
+    this.#entries.remove(this.#ref);
+    this.open(0, this.#nowMs);
+  }
+
+  /** Of the field that `#name` names. When none expires any more, the hash is as if none ever had. */
+  #changeDeadline(timeMs: number): void {
+    this.#deadlines.change(this.#ref, this.#name, timeMs);
+    this.#hideExpired();
+  }
+
+  #sweep(): number {
+    const count = Math.min(this.#hidden, SWEPT_FIELDS_MAX);
+    this.#deadlines.takeFirst(this.#ref, count, ({ buffer, start, end }) => {
+      this.#tree.delete(this.#root, buffer, start, end);
+    });
+    this.#hideExpired();
+    this.paged.plain.write(this.#ref, 0, this.#root);
+    this.#removeEmpty();
+    return count;
+  }
+
+  #hideExpired(): void {
+    this.#hidden = this.#deadlines.expired(this.#nowMs);
+    this.#hiddenRanks = null;
+    if (this.#deadlines.count > 0) return;
+    this.#ref = this.#entries.reshape(this.#ref, PAGED_TYPE_BYTE, TREE_ROOT_BYTES);
+    this.#isExpiring = false;
+  }
+
+  /** Whether a field has expired, by its key in the tree. */
+  #isHidden(name: Uint8Array, start: number, end: number): boolean {
+    if (this.#hidden === 0) return false;
+    const deadlineMs = this.#deadlines.of(name, start, end);
+    return deadlineMs !== 0 && deadlineMs < this.#nowMs;
+  }
+
+  get #ranksOfHidden(): Float64Array {
+    this.#hiddenRanks ??= this.#deadlines.ranksOfFirst(this.#hidden, (name) => {
+      this.#tree.find(this.#root, name.buffer, name.start, name.end);
+      return this.#tree.at.rank;
+    });
+    return this.#hiddenRanks;
+  }
+
+  /** Those before the field that has the next rank among those that are seen. */
+  #passHidden(): void {
+    const ranks = this.#ranksOfHidden;
+    while (ranks[this.#hiddenPassed] === this.#rank + this.#hiddenPassed) {
+      this.#hiddenPassed += 1;
+      this.#walk.next();
+    }
+  }
+
+  /** The rank among all fields of one that has this rank among those that are seen. */
+  #rankWithHidden(rank: number): number {
+    let result = rank;
+    for (const hidden of this.#ranksOfHidden) {
+      if (hidden > result) break;
+      result += 1;
+    }
+    return result;
+  }
+
+  #stand(at: TreeElement): true {
+    this.buffer = at.buffer;
+    this.fieldStart = at.keyStart + HASH_PREFIX_BYTES;
+    this.fieldEnd = at.keyEnd;
+    this.valueStart = at.valueStart;
+    this.valueEnd = at.valueEnd;
+    return true;
+  }
+}

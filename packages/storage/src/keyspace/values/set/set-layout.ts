@@ -1,0 +1,63 @@
+/**
+ * How the members of a set lie in memory.
+ *
+ *   integers  | the numbers in rising order, see integer-row.ts |     while there are no others and they are few
+ *   packed    | members in the order in which they came |             while few and short
+ *   tree      | the root of a tree of members by hash |
+ */
+import { endAt, lengthAt, startAt } from "../../pages/prefixed.ts";
+import { startsWith } from "../../pages/byte-order.ts";
+import { ENCODING_PACKED, ENCODING_PAGED } from "../collection-entries.ts";
+import { HASH_PREFIX_BYTES } from "../hashed-key.ts";
+import { ValueType } from "../value-type.ts";
+import type { TreeShape } from "../../pages/tree-shape.ts";
+
+export type SetLayout = "integers" | "packed" | "tree";
+
+export const SET_SHAPE: TreeShape = {
+  element: "key",
+  keyBytesMin: HASH_PREFIX_BYTES,
+  leafBytesMax: 1000,
+};
+
+/** Limits of a packed set: those that Redis 7.2 has by default. */
+export const PACKED_MEMBERS_MAX = 128;
+export const PACKED_MEMBER_BYTES_MAX = 64;
+
+/** Encodings of integers, by the bytes that each takes. */
+const ENCODING_BY_WIDTH: Readonly<Record<number, number>> = { 2: 2, 4: 3, 8: 4 };
+const WIDTHS = [0, 0, 2, 4, 8];
+
+export const PACKED_SET: number = (ENCODING_PACKED << 4) | ValueType.Set;
+export const PAGED_SET: number = (ENCODING_PAGED << 4) | ValueType.Set;
+
+export function integerSetOf(width: number): number {
+  return (ENCODING_BY_WIDTH[width] << 4) | ValueType.Set;
+}
+
+export function layoutOf(encoding: number): SetLayout {
+  if (encoding === ENCODING_PAGED) return "tree";
+  return encoding === ENCODING_PACKED ? "packed" : "integers";
+}
+
+/** Bytes of each integer; 0 for an encoding of something else. */
+export function widthOfEncoding(encoding: number): number {
+  return WIDTHS[encoding] ?? 0;
+}
+
+/** Where a member begins among those of a packed set, with its length; -1 when it is not there. */
+export function findPacked(
+  buffer: Uint8Array,
+  from: number,
+  to: number,
+  bytes: Uint8Array,
+  start: number,
+  end: number,
+): number {
+  const length = end - start;
+  for (let at = from; at < to; at = endAt(buffer, at)) {
+    if (lengthAt(buffer, at) !== length) continue;
+    if (startsWith(buffer, startAt(buffer, at), bytes, start, end)) return at;
+  }
+  return -1;
+}

@@ -1,0 +1,307 @@
+/**
+ * Members. `open` reads a set, `edit` opens one to change it: `add` and `delete` are about that one. See set-layout.ts for how
+ * they lie in memory.
+ */
+import type { ByteRange, EntryRef } from "../../entries/ports.ts";
+import { PageTree } from "../../pages/page-tree.ts";
+import {
+  endAt,
+  lengthAt,
+  passStrings,
+  startAt,
+  stringBytes,
+  writeString,
+} from "../../pages/prefixed.ts";
+import type { ElementSink } from "../../pages/string-rows.ts";
+import { TREE_ROOT_BYTES, TreeRoot } from "../../pages/tree-root.ts";
+import { INTEGER_TEXT_BYTES_MAX } from "../canonical-integer.ts";
+import type { CollectionEntries } from "../collection-entries.ts";
+import { HASH_PREFIX_BYTES, HashedKey } from "../hashed-key.ts";
+import { buildHashedTree } from "../hashed-tree.ts";
+import { Int64 } from "./int64.ts";
+import { findInteger, widened, widthOf, writeInteger } from "./integer-row.ts";
+import { MemberList } from "../member-list.ts";
+import { TreesInValue, type PagedValue } from "../paged-value.ts";
+import {
+  findPacked,
+  integerSetOf,
+  layoutOf,
+  PACKED_MEMBER_BYTES_MAX,
+  PACKED_MEMBERS_MAX,
+  PACKED_SET,
+  PAGED_SET,
+  SET_SHAPE,
+  widthOfEncoding,
+  type SetLayout,
+} from "./set-layout.ts";
+import { SetReader } from "./set-reader.ts";
+
+const NO_BYTES = Buffer.alloc(0);
+
+export class Sets {
+  readonly paged: PagedValue;
+  readonly #entries: CollectionEntries;
+  readonly #trees: TreesInValue;
+  readonly #tree: PageTree;
+  readonly #root: TreeRoot = new TreeRoot();
+  readonly #name: HashedKey;
+  readonly #integer: Int64 = new Int64();
+  readonly #probe: Int64 = new Int64();
+  readonly #readers: SetReader[] = [];
+  readonly #own: SetReader;
+
+  /** The set that is open to be changed; 0 when there is none under its key. */
+  #ref: EntryRef = 0;
+  #layout: SetLayout = "packed";
+  #key: ByteRange = { buffer: NO_BYTES, start: 0, end: 0 };
+  #nowMs = 0;
+
+  constructor(entries: CollectionEntries) {
+    this.#entries = entries;
+    this.#tree = new PageTree(entries.pages, SET_SHAPE);
+    this.#trees = new TreesInValue(entries, [this.#tree]);
+    this.#name = new HashedKey(entries.live.hasher);
+    this.#own = new SetReader(entries);
+    this.paged = this.#trees;
+  }
+
+  /** Opens the set of an entry to read it, 0 one without members. Sets that are read together have places of their own. */
+  open(ref: EntryRef, place = 0): SetReader {
+    while (this.#readers.length <= place) this.#readers.push(new SetReader(this.#entries));
+    return this.#readers[place].open(ref);
+  }
+
+  /** Opens the set of a key to change it. With `ref` 0 there is none yet: the first member makes it. */
+  edit(key: ByteRange, ref: EntryRef, nowMs: number): void {
+    this.#key = key;
+    this.#nowMs = nowMs;
+    this.#ref = ref;
+    if (ref === 0) return;
+    this.#layout = layoutOf(this.#entries.encoding(ref));
+    if (this.#layout === "tree") this.#trees.read(ref, 0, this.#root);
+  }
+
+  /** An empty one, for sorted sets and hashes too. */
+  memberList(): MemberList {
+    return new MemberList(this.#entries.live.hasher);
+  }
+
+  /** Makes a large set of these members, in the place of what the key has. False, and nothing is done, when so few may be a small one. */
+  build(key: ByteRange, members: MemberList, nowMs: number): boolean {
+    const entries = this.#entries;
+    if (members.count <= Math.max(PACKED_MEMBERS_MAX, entries.limits.setIntegersMax)) return false;
+    const ref = entries.make(key, PAGED_SET, TREE_ROOT_BYTES, nowMs);
+    const root = buildHashedTree(entries, SET_SHAPE, members, () => null);
+    this.#trees.write(ref, 0, root);
+    return true;
+  }
+
+  /** Whether there is none under the key that is open to be changed: not yet, or not any more. */
+  get isMissing(): boolean {
+    return this.#ref === 0;
+  }
+
+  /** As OBJECT ENCODING says it. */
+  encodingName(ref: EntryRef): string {
+    return layoutOf(this.#entries.encoding(ref)) === "integers" ? "intset" : "hashtable";
+  }
+
+  /** True when it is new. */
+  add(member: ByteRange): boolean {
+    if (this.#ref === 0) {
+      this.#make(member);
+      return true;
+    }
+    if (this.#layout === "integers") return this.#addInteger(member);
+    if (this.#layout === "packed") return this.#addPacked(member);
+    const name = this.#name.set(member.buffer, member.start, member.end);
+    const isNew = this.#tree.put(this.#root, name, null);
+    if (isNew) this.#trees.write(this.#ref, 0, this.#root);
+    return isNew;
+  }
+
+  /** True when it was there. With the last member goes the key. */
+  delete(bytes: Uint8Array, start: number, end: number): boolean {
+    if (this.#ref === 0) return false;
+    if (this.#layout === "tree") {
+      const name = this.#name.set(bytes, start, end);
+      if (!this.#tree.delete(this.#root, name.buffer, name.start, name.end)) return false;
+      this.#trees.write(this.#ref, 0, this.#root);
+      this.#removeEmpty();
+      return true;
+    }
+    const { entries } = this.#entries.live.store;
+    const row = entries.valueBuffer(this.#ref);
+    const from = entries.valueStart(this.#ref);
+    const to = from + entries.valueLength(this.#ref);
+    if (this.#layout === "packed") {
+      const at = findPacked(row, from, to, bytes, start, end);
+      if (at >= 0) this.#cut(at - from, endAt(row, at) - at);
+      return at >= 0;
+    }
+    const width = this.#width;
+    if (!this.#integer.read(bytes, start, end)) return false;
+    const place = findInteger(row, from, to, width, this.#integer, this.#probe);
+    if (place >= 0) this.#cut(place * width, width);
+    return place >= 0;
+  }
+
+  /**
+   * Removes the member of this rank, which has to be there; `sink` gets it before. Returns the entry, 0 when the key went with its
+   * last member.
+   */
+  deleteAt(rank: number, sink?: ElementSink): EntryRef {
+    if (this.#layout === "tree") {
+      const { at } = this.#tree;
+      this.#tree.seek(this.#root, rank);
+      sink?.bulkRange(at.buffer, at.keyStart + HASH_PREFIX_BYTES, at.keyEnd);
+      this.#tree.removeFound(this.#root);
+      this.#trees.write(this.#ref, 0, this.#root);
+      this.#removeEmpty();
+      return this.#ref;
+    }
+    const member = this.#own.open(this.#ref);
+    member.seek(rank);
+    sink?.bulkRange(member.buffer, member.start, member.end);
+    if (this.#layout === "integers") {
+      this.#cut(rank * this.#width, this.#width);
+      return this.#ref;
+    }
+    const { entries } = this.#entries.live.store;
+    const row = entries.valueBuffer(this.#ref);
+    const from = entries.valueStart(this.#ref);
+    const at = passStrings(row, from, rank);
+    this.#cut(at - from, endAt(row, at) - at);
+    return this.#ref;
+  }
+
+  get #width(): number {
+    return widthOfEncoding(this.#entries.encoding(this.#ref));
+  }
+
+  #make(member: ByteRange): void {
+    const { limits, live } = this.#entries;
+    const { entries } = live.store;
+    if (limits.setIntegersMax > 0 && this.#integer.read(member.buffer, member.start, member.end)) {
+      const width = widthOf(this.#integer);
+      this.#ref = this.#entries.make(this.#key, integerSetOf(width), width, this.#nowMs);
+      this.#layout = "integers";
+      writeInteger(
+        entries.valueBuffer(this.#ref),
+        entries.valueStart(this.#ref),
+        width,
+        this.#integer,
+      );
+      return;
+    }
+    const isShort = member.end - member.start <= PACKED_MEMBER_BYTES_MAX;
+    const bytes = isShort ? stringBytes(member) : TREE_ROOT_BYTES;
+    this.#ref = this.#entries.make(this.#key, isShort ? PACKED_SET : PAGED_SET, bytes, this.#nowMs);
+    this.#layout = isShort ? "packed" : "tree";
+    if (isShort) {
+      writeString(entries.valueBuffer(this.#ref), entries.valueStart(this.#ref), member);
+      return;
+    }
+    this.#root.clear();
+    this.#tree.put(this.#root, this.#name.set(member.buffer, member.start, member.end), null);
+    this.#trees.write(this.#ref, 0, this.#root);
+  }
+
+  #addInteger(member: ByteRange): boolean {
+    const { limits, live } = this.#entries;
+    const { entries } = live.store;
+    const integer = this.#integer;
+    if (!integer.read(member.buffer, member.start, member.end)) {
+      this.#relay(member.end - member.start);
+      return this.add(member);
+    }
+    let row = entries.valueBuffer(this.#ref);
+    let from = entries.valueStart(this.#ref);
+    const length = entries.valueLength(this.#ref);
+    let width = this.#width;
+    let place = findInteger(row, from, from + length, width, integer, this.#probe);
+    if (place >= 0) return false;
+    if (length / width >= limits.setIntegersMax) {
+      this.#relay(member.end - member.start);
+      return this.add(member);
+    }
+    place = -1 - place;
+    const needed = widthOf(integer);
+    if (needed > width) {
+      const wide = widened(row.subarray(from, from + length), width, needed, this.#probe);
+      this.#replace(integerSetOf(needed), wide);
+      width = needed;
+    }
+    this.#ref = live.splice(this.#ref, place * width, 0, width);
+    row = entries.valueBuffer(this.#ref);
+    from = entries.valueStart(this.#ref);
+    writeInteger(row, from + place * width, width, integer);
+    return true;
+  }
+
+  #addPacked(member: ByteRange): boolean {
+    const { live } = this.#entries;
+    const { entries } = live.store;
+    const row = entries.valueBuffer(this.#ref);
+    const from = entries.valueStart(this.#ref);
+    const length = entries.valueLength(this.#ref);
+    const to = from + length;
+    if (findPacked(row, from, to, member.buffer, member.start, member.end) >= 0) return false;
+    let count = 1;
+    for (let at = from; at < to; at = endAt(row, at)) count += 1;
+    if (count > PACKED_MEMBERS_MAX || member.end - member.start > PACKED_MEMBER_BYTES_MAX) {
+      this.#spread(Buffer.from(row.subarray(from, to)));
+      return this.add(member);
+    }
+    this.#ref = live.splice(this.#ref, length, 0, stringBytes(member));
+    writeString(entries.valueBuffer(this.#ref), entries.valueStart(this.#ref) + length, member);
+    return true;
+  }
+
+  /** Turns integers into texts: packed, if one more of `nextLength` bytes fits there, too. */
+  #relay(nextLength: number): void {
+    const reader = this.#own.open(this.#ref);
+    const count = reader.length;
+    const texts = Buffer.allocUnsafeSlow(count * (INTEGER_TEXT_BYTES_MAX + 1));
+    let end = 0;
+    while (reader.next()) end = writeString(texts, end, reader);
+    const packed = texts.subarray(0, end);
+    if (count >= PACKED_MEMBERS_MAX || nextLength > PACKED_MEMBER_BYTES_MAX) this.#spread(packed);
+    else {
+      this.#replace(PACKED_SET, packed);
+      this.#layout = "packed";
+    }
+  }
+
+  /** Gives what was packed a tree. */
+  #spread(packed: Buffer): void {
+    this.#root.clear();
+    for (let at = 0; at < packed.length; at = endAt(packed, at)) {
+      const start = startAt(packed, at);
+      this.#tree.put(this.#root, this.#name.set(packed, start, start + lengthAt(packed, at)), null);
+    }
+    this.#ref = this.#entries.reshape(this.#ref, PAGED_SET, TREE_ROOT_BYTES);
+    this.#layout = "tree";
+    this.#trees.write(this.#ref, 0, this.#root);
+  }
+
+  #replace(typeByte: number, value: Buffer): void {
+    const { entries } = this.#entries.live.store;
+    this.#ref = this.#entries.reshape(this.#ref, typeByte, value.length);
+    entries.writeValue(this.#ref, value, 0, value.length);
+  }
+
+  #cut(offset: number, bytes: number): void {
+    this.#ref = this.#entries.live.splice(this.#ref, offset, bytes, 0);
+    this.#removeEmpty();
+  }
+
+  #removeEmpty(): void {
+    const { entries } = this.#entries.live.store;
+    const isEmpty =
+      this.#layout === "tree" ? this.#root.count === 0 : entries.valueLength(this.#ref) === 0;
+    if (!isEmpty) return;
+    this.#entries.remove(this.#ref);
+    this.#ref = 0;
+  }
+}

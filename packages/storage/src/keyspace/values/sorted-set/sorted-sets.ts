@@ -1,0 +1,193 @@
+/**
+ * Members with their scores: packed in the order of scores while few and short, else in two trees, one by the hashes of the
+ * members and one by score and member.
+ */
+import type { ByteRange, EntryRef } from "../../entries/ports.ts";
+import type { ElementSink } from "../../pages/string-rows.ts";
+import { ENCODING_PACKED, ENCODING_PAGED, type CollectionEntries } from "../collection-entries.ts";
+import type { LexBound, LexRange } from "./lex-range.ts";
+import type { MemberList } from "../member-list.ts";
+import { PackedSortedSets } from "./packed-sorted-sets.ts";
+import { PagedSortedSets, SORTED_SET_ROOTS_BYTES } from "./paged-sorted-sets.ts";
+import type { PagedValue } from "../paged-value.ts";
+import type { RankRange } from "./rank-range.ts";
+import { ScoredMember } from "./scored-member.ts";
+import type { ScoresReader } from "./scores-reader.ts";
+import { SortedSetWalk } from "./sorted-set-walk.ts";
+import { ValueType } from "../value-type.ts";
+
+const PACKED_TYPE_BYTE: number = (ENCODING_PACKED << 4) | ValueType.SortedSet;
+const PAGED_TYPE_BYTE: number = (ENCODING_PAGED << 4) | ValueType.SortedSet;
+
+export class SortedSets {
+  readonly paged: PagedValue;
+  readonly #entries: CollectionEntries;
+  readonly #packed: PackedSortedSets;
+  readonly #large: PagedSortedSets;
+  readonly #member: ScoredMember = new ScoredMember();
+  /** The member that was last looked for, and its score or NaN. */
+  #bytes: Uint8Array = Buffer.alloc(0);
+  #start = 0;
+  #end = 0;
+  #score = NaN;
+
+  constructor(entries: CollectionEntries) {
+    this.#entries = entries;
+    this.#packed = new PackedSortedSets(entries);
+    this.#large = new PagedSortedSets(entries);
+    this.paged = this.#large.trees;
+  }
+
+  /** Makes an empty one in the place of what the key has. Members have to follow at once. */
+  make(key: ByteRange, nowMs: number): EntryRef {
+    return this.#entries.make(key, PACKED_TYPE_BYTE, 0, nowMs);
+  }
+
+  /** Makes a large one of these members, in the place of what the key has. False, and nothing is done, when so few may be packed. */
+  build(key: ByteRange, members: MemberList, nowMs: number): boolean {
+    if (members.count <= this.#entries.limits.sortedSetPackedEntriesMax) return false;
+    const ref = this.#entries.make(key, PAGED_TYPE_BYTE, SORTED_SET_ROOTS_BYTES, nowMs);
+    this.#large.build(ref, members);
+    return true;
+  }
+
+  isPacked(ref: EntryRef): boolean {
+    return this.#entries.encoding(ref) === ENCODING_PACKED;
+  }
+
+  /** As OBJECT ENCODING says it. */
+  encodingName(ref: EntryRef): string {
+    return this.isPacked(ref) ? "listpack" : "skiplist";
+  }
+
+  length(ref: EntryRef): number {
+    return this.isPacked(ref) ? this.#packed.length(ref) : this.#large.length(ref);
+  }
+
+  /** The score of a member, or NaN. What follows (`put`, `removeFound`, `rankOfFound`) is about this member. */
+  find(ref: EntryRef, bytes: Uint8Array, start: number, end: number): number {
+    this.#bytes = bytes;
+    this.#start = start;
+    this.#end = end;
+    const room = this.isPacked(ref) ? this.#packed : this.#large;
+    this.#score = room.find(ref, bytes, start, end);
+    return this.#score;
+  }
+
+  /** Gives the member that was last looked for a score, whether it is there or not. */
+  put(ref: EntryRef, score: number): EntryRef {
+    const member = this.#member.set(score, this.#bytes, this.#start, this.#end);
+    const isNew = Number.isNaN(this.#score);
+    if (!this.isPacked(ref)) {
+      if (isNew) this.#large.add(ref, member);
+      else this.#large.change(ref, this.#score, member);
+      return ref;
+    }
+    if (!isNew) return this.#packed.change(ref, member);
+    const { limits } = this.#entries;
+    if (
+      this.#packed.rank < limits.sortedSetPackedEntriesMax &&
+      this.#end - this.#start <= limits.sortedSetPackedValueBytesMax
+    ) {
+      return this.#packed.add(ref, member);
+    }
+    const promoted = this.#promote(ref);
+    this.#large.find(promoted, this.#bytes, this.#start, this.#end);
+    this.#large.add(promoted, member);
+    return promoted;
+  }
+
+  /** Removes the member that was found. Returns 0 when nothing is left, and so the key is gone. */
+  removeFound(ref: EntryRef): EntryRef {
+    return this.isPacked(ref)
+      ? this.#packed.removeFound(ref)
+      : this.#large.removeFound(ref, this.#score);
+  }
+
+  rankOfFound(ref: EntryRef): number {
+    if (this.isPacked(ref)) return this.#packed.rank;
+    const member = this.#member.set(this.#score, this.#bytes, this.#start, this.#end);
+    return this.#large.rankOf(ref, member);
+  }
+
+  /** How many have a lower score; or, `isBehind`, a score that is not higher. */
+  rankOfScore(ref: EntryRef, score: number, isBehind: boolean): number {
+    return this.#rankOf(ref, this.#member.setBound(score, isBehind));
+  }
+
+  /** Members by their bytes, where all have the same score. `isReverse`: the caller goes from the end to the start. */
+  lexRange(ref: EntryRef, range: LexRange, isReverse: boolean): RankRange {
+    if (this.isPacked(ref)) return this.#packed.lexRange(ref, range, isReverse);
+    const walk = this.walk(ref, 0, 1, false);
+    walk.next();
+    const { score } = walk;
+    return {
+      from: this.#rankOfBound(ref, score, range.min, range.min.isExclusive),
+      to: this.#rankOfBound(ref, score, range.max, !range.max.isExclusive),
+    };
+  }
+
+  /** Removes members that are there. Returns 0 when nothing is left, and so the key is gone. */
+  removeRange(ref: EntryRef, range: RankRange): EntryRef {
+    return this.isPacked(ref)
+      ? this.#packed.removeRange(ref, range)
+      : this.#large.removeRange(ref, range);
+  }
+
+  /** Hands on the member of this rank, which is not the only one, and removes it. Returns its score. The entry may have moved then. */
+  takeAt(ref: EntryRef, rank: number, sink: ElementSink): number {
+    if (!this.isPacked(ref)) return this.#large.takeAt(ref, rank, sink);
+    const walk = this.walk(ref, rank, 1, false);
+    walk.next();
+    const { score } = walk;
+    sink.bulkRange(walk.buffer, walk.start, walk.end);
+    this.#packed.removeRange(ref, { from: rank, to: rank + 1 });
+    return score;
+  }
+
+  /** Over `count` members that are there, from the one of this rank on. */
+  walk(ref: EntryRef, rank: number, count: number, isReverse: boolean): SortedSetWalk {
+    const room = this.isPacked(ref) ? this.#packed : this.#large;
+    return new SortedSetWalk(room.rows(ref), rank, count, isReverse);
+  }
+
+  /** Over all members of a large one, to be walked beside another; null for one that is packed. */
+  walkByHash(ref: EntryRef): ScoresReader | null {
+    return this.isPacked(ref) ? null : this.#large.walkByHash(ref);
+  }
+
+  /** Visits members, large sets a part at a time, and returns the cursor to go on from, 0 at the end. */
+  scan(
+    ref: EntryRef,
+    cursor: number,
+    count: number,
+    visit: (buffer: Buffer, start: number, end: number, score: number) => void,
+  ): number {
+    if (!this.isPacked(ref)) return this.#large.scan(ref, cursor, count, visit);
+    const walk = this.walk(ref, 0, this.length(ref), false);
+    while (walk.next()) visit(walk.buffer, walk.start, walk.end, walk.score);
+    return 0;
+  }
+
+  #rankOf(ref: EntryRef, bytes: ByteRange): number {
+    const room = this.isPacked(ref) ? this.#packed : this.#large;
+    return room.rankOf(ref, bytes);
+  }
+
+  #rankOfBound(ref: EntryRef, score: number, bound: LexBound, isBehind: boolean): number {
+    if (bound.infinity !== 0) return bound.infinity < 0 ? 0 : this.length(ref);
+    const member = this.#member.set(score, bound.buffer, bound.start, bound.end);
+    return this.#rankOf(ref, isBehind ? member.moveBehind() : member);
+  }
+
+  #promote(ref: EntryRef): EntryRef {
+    const { entries } = this.#entries.live.store;
+    const start = entries.valueStart(ref);
+    const row = Buffer.from(
+      entries.valueBuffer(ref).subarray(start, start + entries.valueLength(ref)),
+    );
+    const promoted = this.#entries.reshape(ref, PAGED_TYPE_BYTE, SORTED_SET_ROOTS_BYTES);
+    this.#large.fill(promoted, row);
+    return promoted;
+  }
+}

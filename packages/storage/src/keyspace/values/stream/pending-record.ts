@@ -1,0 +1,47 @@
+/**
+ * An entry that was delivered and not acknowledged, as it stands under its id:
+ *
+ *   | consumer 48 bits | last delivered, Unix ms 48 bits | deliveries 8 bits, or 64 |
+ */
+import type { ByteRange } from "../../entries/ports.ts";
+import { PAGE_ID_BYTES, readPageId, writePageId } from "../../pages/page-id.ts";
+import { COUNTER_BYTES, readCounter, writeCounter, type Counter } from "./counter.ts";
+
+const OFFSET_DELIVERIES: number = 2 * PAGE_ID_BYTES;
+const SHORT_BYTES: number = OFFSET_DELIVERIES + 1;
+const LONG_BYTES: number = OFFSET_DELIVERIES + COUNTER_BYTES;
+const SHORT_DELIVERIES_MAX = 0xff;
+
+export class PendingRecord implements ByteRange {
+  readonly buffer: Buffer = Buffer.alloc(LONG_BYTES);
+  readonly start = 0;
+  end: number = SHORT_BYTES;
+  consumer = 0;
+  deliveredAtMs = 0;
+  deliveries: Counter = 0;
+
+  read(buffer: Buffer, start: number, end: number): this {
+    this.consumer = readPageId(buffer, start);
+    this.deliveredAtMs = readPageId(buffer, start + PAGE_ID_BYTES);
+    const at = start + OFFSET_DELIVERIES;
+    this.deliveries = end - start === SHORT_BYTES ? buffer[at] : readCounter(buffer, at);
+    return this;
+  }
+
+  /** Makes the range hold what the fields say. */
+  write(): this {
+    const { buffer, deliveries } = this;
+    writePageId(buffer, 0, this.consumer);
+    writePageId(buffer, PAGE_ID_BYTES, this.deliveredAtMs);
+    const isShort = deliveries >= 0 && deliveries <= SHORT_DELIVERIES_MAX;
+    this.end = isShort ? SHORT_BYTES : LONG_BYTES;
+    if (isShort) buffer[OFFSET_DELIVERIES] = Number(deliveries);
+    else writeCounter(buffer, OFFSET_DELIVERIES, deliveries);
+    return this;
+  }
+}
+
+/** Whether a value can be one. */
+export function isPendingLength(length: number): boolean {
+  return length === SHORT_BYTES || length === LONG_BYTES;
+}

@@ -1,0 +1,90 @@
+/**
+ * What is counted of each row of a stream, so that rows need not be read to be trimmed or counted.
+ *
+ *   | entries u32 | deleted ones u32 | bytes u32 |
+ *
+ * The bytes are those that Redis' listpack of the same entries would take, without the two counts: they decide when the next
+ * row begins.
+ */
+import type { ByteRange } from "../../entries/ports.ts";
+import {
+  LISTPACK_EMPTY_BYTES,
+  listpackIntegerBytes,
+  listpackStringBytes,
+} from "./listpack-size.ts";
+import type { FieldsAndValues } from "./row-writer.ts";
+import { STREAM_ID_HALF_BYTES, type StreamId } from "./stream-id.ts";
+
+export const ROW_SIZE_BYTES = 12;
+const TWO_32 = 0x100000000;
+
+export class RowSize implements ByteRange {
+  readonly buffer: Buffer = Buffer.alloc(ROW_SIZE_BYTES);
+  readonly start = 0;
+  readonly end: number = ROW_SIZE_BYTES;
+  entries = 0;
+  deleted = 0;
+  #bytes = 0;
+
+  clear(): void {
+    this.entries = 0;
+    this.deleted = 0;
+    this.#bytes = LISTPACK_EMPTY_BYTES;
+  }
+
+  read(buffer: Buffer, at: number): this {
+    this.entries = buffer.readUInt32LE(at);
+    this.deleted = buffer.readUInt32LE(at + 4);
+    this.#bytes = buffer.readUInt32LE(at + 8);
+    return this;
+  }
+
+  /** Makes the range hold what the fields say. */
+  write(): this {
+    this.buffer.writeUInt32LE(this.entries, 0);
+    this.buffer.writeUInt32LE(this.deleted, 4);
+    this.buffer.writeUInt32LE(this.#bytes, 8);
+    return this;
+  }
+
+  get listpackBytes(): number {
+    return this.#bytes + listpackIntegerBytes(this.entries) + listpackIntegerBytes(this.deleted);
+  }
+
+  /** The fields with which a row begins, and the mark behind them. */
+  addFields(source: FieldsAndValues, from: number, to: number): void {
+    this.#bytes += listpackIntegerBytes((to - from) / 2) + listpackIntegerBytes(0);
+    for (let place = from; place < to; place += 2) this.#addString(source, place);
+  }
+
+  addEntry(
+    first: StreamId,
+    id: StreamId,
+    source: FieldsAndValues,
+    { from, to, hasOwnFields }: { from: number; to: number; hasOwnFields: boolean },
+  ): void {
+    const fields = (to - from) / 2;
+    this.entries += 1;
+    this.#bytes +=
+      listpackIntegerBytes(0) +
+      listpackIntegerBytes(distance(id, first, 0)) +
+      listpackIntegerBytes(distance(id, first, STREAM_ID_HALF_BYTES)) +
+      listpackIntegerBytes(hasOwnFields ? 2 * fields + 4 : fields + 3);
+    if (hasOwnFields) this.#bytes += listpackIntegerBytes(fields);
+    for (let place = from; place < to; place += 2) {
+      if (hasOwnFields) this.#addString(source, place);
+      this.#addString(source, place + 1);
+    }
+  }
+
+  #addString({ buffer, starts, ends }: FieldsAndValues, place: number): void {
+    this.#bytes += listpackStringBytes(buffer, starts[place], ends[place]);
+  }
+}
+
+/** Between two 64-bit halves of ids, as a signed number that wraps around; not exact when it is large. */
+function distance(id: StreamId, first: StreamId, half: number): number {
+  const low = id.buffer.readUInt32BE(half + 4) - first.buffer.readUInt32BE(half + 4);
+  const high = id.buffer.readUInt32BE(half) - first.buffer.readUInt32BE(half);
+  return ((high - (low < 0 ? 1 : 0)) | 0) * TWO_32 + (low >>> 0);
+}

@@ -1,0 +1,245 @@
+/**
+ * The consumer group of a stream that was opened last: its consumers, and what they have not acknowledged. Every change is
+ * made to its trees at once; `close` writes down where they begin now.
+ */
+import type { ByteRange } from "../../entries/ports.ts";
+import { PAGE_ID_BYTES, readPageId, writePageId } from "../../pages/page-id.ts";
+import { ConsumerRecord } from "./consumer-record.ts";
+import { GroupRecord } from "./group-record.ts";
+import type { Counter } from "./counter.ts";
+import { PendingRecord } from "./pending-record.ts";
+import type { StreamHead } from "./stream-head.ts";
+import { STREAM_ID_BYTES, StreamId } from "./stream-id.ts";
+import type { StreamTrees } from "./stream-trees.ts";
+
+const OWNED_BYTES: number = PAGE_ID_BYTES + STREAM_ID_BYTES;
+const BYTE_MAX = 0xff;
+
+export class StreamGroup {
+  readonly record: GroupRecord = new GroupRecord();
+  /** The consumer that was found or made last. */
+  readonly consumer: ConsumerRecord = new ConsumerRecord();
+  /** What `findPending` and the walks have found. */
+  readonly pending: PendingRecord = new PendingRecord();
+  readonly pendingId: StreamId = new StreamId();
+  readonly #trees: StreamTrees;
+  readonly #head: StreamHead;
+  readonly #owned: Buffer = Buffer.alloc(OWNED_BYTES);
+  readonly #ownedRange: ByteRange = { buffer: this.#owned, start: 0, end: OWNED_BYTES };
+
+  constructor(trees: StreamTrees, head: StreamHead) {
+    this.#trees = trees;
+    this.#head = head;
+  }
+
+  /** Opens a group of the stream that is open; false when there is none of this name. */
+  open(name: ByteRange): boolean {
+    const { groups } = this.#trees;
+    if (!groups.find(this.#head.groups, name.buffer, name.start, name.end)) return false;
+    this.record.read(groups.at.buffer, groups.at.valueStart);
+    return true;
+  }
+
+  /** Opens the group of this rank, in the order of names; `name` is valid until the next change. */
+  openAt(rank: number): ByteRange {
+    const { groups } = this.#trees;
+    groups.seek(this.#head.groups, rank);
+    const { buffer, keyStart, keyEnd, valueStart } = groups.at;
+    this.record.read(buffer, valueStart);
+    return { buffer, start: keyStart, end: keyEnd };
+  }
+
+  /** Makes a group, or writes down what has become of it. */
+  close(name: ByteRange): void {
+    this.#trees.groups.put(this.#head.groups, name, this.record.write());
+  }
+
+  /** Removes the group that is open. */
+  destroy(name: ByteRange): void {
+    this.#trees.releaseGroup(this.record);
+    this.#trees.groups.delete(this.#head.groups, name.buffer, name.start, name.end);
+  }
+
+  findConsumer(name: ByteRange): boolean {
+    const { consumers } = this.#trees;
+    if (!consumers.find(this.record.consumers, name.buffer, name.start, name.end)) return false;
+    this.consumer.copy(consumers.at.buffer, consumers.at.valueStart);
+    return true;
+  }
+
+  /** The consumer of this rank, in the order of names; the name is valid until the next change. */
+  consumerAt(rank: number): ByteRange {
+    const { consumers } = this.#trees;
+    consumers.seek(this.record.consumers, rank);
+    const { buffer, keyStart, keyEnd, valueStart } = consumers.at;
+    this.consumer.copy(buffer, valueStart);
+    return { buffer, start: keyStart, end: keyEnd };
+  }
+
+  /** Finds a consumer or makes one, and notes that it was here. True when it is new. */
+  see(name: ByteRange, nowMs: number): boolean {
+    const { record, consumer } = this;
+    const { consumers, names } = this.#trees;
+    if (this.findConsumer(name)) {
+      consumers.replace(record.consumers, consumer.set(consumer.number, nowMs));
+      return false;
+    }
+    consumers.put(record.consumers, name, consumer.set(record.nextConsumer, nowMs));
+    names.put(record.names, this.#numberKey(consumer.number), name);
+    record.nextConsumer += 1;
+    return true;
+  }
+
+  /** Removes the consumer that was found, with what it has not acknowledged. */
+  deleteConsumer(name: ByteRange): void {
+    const { record, consumer } = this;
+    const { consumers, names, owned, pending } = this.#trees;
+    const rank = this.#ownedRank(consumer.number, 0);
+    const count = this.ownedCount(consumer.number);
+    // Alone it has all that is pending, often very much: that goes as a whole.
+    const oneByOne = count === record.pending.count ? 0 : count;
+    if (oneByOne === 0 && count > 0) pending.free(record.pending);
+    for (let place = 0; place < oneByOne; place += 1) {
+      owned.seek(record.owned, rank + place);
+      this.pendingId.copy(owned.at.buffer, owned.at.keyStart + PAGE_ID_BYTES);
+      pending.delete(record.pending, this.pendingId.buffer, 0, STREAM_ID_BYTES);
+    }
+    owned.remove(record.owned, rank, count);
+    const key = this.#numberKey(consumer.number);
+    names.delete(record.names, key.buffer, key.start, key.end);
+    consumers.delete(record.consumers, name.buffer, name.start, name.end);
+  }
+
+  /** Valid until the next change. */
+  nameOf(consumer: number): ByteRange {
+    const { names } = this.#trees;
+    const key = this.#numberKey(consumer);
+    names.find(this.record.names, key.buffer, key.start, key.end);
+    return { buffer: names.at.buffer, start: names.at.valueStart, end: names.at.valueEnd };
+  }
+
+  /** How much a consumer has not acknowledged. */
+  ownedCount(consumer: number): number {
+    return this.#ownedRank(consumer, BYTE_MAX) - this.#ownedRank(consumer, 0);
+  }
+
+  findPending(id: StreamId): boolean {
+    const { pending } = this.#trees;
+    if (!pending.find(this.record.pending, id.buffer, id.start, id.end)) return false;
+    this.#readPending();
+    return true;
+  }
+
+  /** To the first pending entry with this id or a higher one; false when there is none. */
+  seekPending(id: StreamId): boolean {
+    const { pending } = this.#trees;
+    if (!pending.seekKey(this.record.pending, id)) return false;
+    this.#readPending();
+    return true;
+  }
+
+  /** To the pending entry behind the one that was found, if nothing has changed since. False behind the last. */
+  nextPending(): boolean {
+    if (!this.#trees.pending.next(this.record.pending)) return false;
+    this.#readPending();
+    return true;
+  }
+
+  /** To the highest id that is pending: there has to be one. */
+  seekLastPending(): void {
+    const { record } = this;
+    this.#trees.pending.seek(record.pending, record.pending.count - 1);
+    this.#readPending();
+  }
+
+  /** `seekPending` among the entries of one consumer. */
+  seekOwned(consumer: number, id: StreamId): boolean {
+    this.#setOwned(consumer, id);
+    return (
+      this.#trees.owned.seekKey(this.record.owned, this.#ownedRange) && this.#readOwned(consumer)
+    );
+  }
+
+  /** `nextPending` behind what `seekOwned` has found. */
+  nextOwned(consumer: number): boolean {
+    return this.#trees.owned.next(this.record.owned) && this.#readOwned(consumer);
+  }
+
+  /** The ids alone, for which nothing has to be searched. `visit` changes nothing. */
+  forEachOwnedId(consumer: number, visit: (id: StreamId) => void): void {
+    const { owned } = this.#trees;
+    this.#setOwned(consumer, this.pendingId.toFirst());
+    let isThere = owned.seekKey(this.record.owned, this.#ownedRange);
+    for (; isThere && this.#readOwnedId(consumer); isThere = owned.next(this.record.owned)) {
+      visit(this.pendingId);
+    }
+  }
+
+  #readOwned(consumer: number): boolean {
+    return this.#readOwnedId(consumer) && this.findPending(this.pendingId);
+  }
+
+  /** False when it is of another consumer. */
+  #readOwnedId(consumer: number): boolean {
+    const { buffer, keyStart } = this.#trees.owned.at;
+    if (readPageId(buffer, keyStart) !== consumer) return false;
+    this.pendingId.copy(buffer, keyStart + PAGE_ID_BYTES);
+    return true;
+  }
+
+  /** Notes that an entry was delivered, whoever had it before. */
+  deliver(id: StreamId, consumer: number, deliveredAtMs: number, deliveries: Counter): void {
+    const { record, pending } = this;
+    const { pending: tree, owned } = this.#trees;
+    const isPending = this.findPending(id);
+    const owner = isPending ? pending.consumer : 0;
+    pending.consumer = consumer;
+    pending.deliveredAtMs = deliveredAtMs;
+    pending.deliveries = deliveries;
+    if (isPending) tree.replace(record.pending, pending.write());
+    else tree.addKey(record.pending, id, pending.write());
+    if (owner === consumer) return;
+    if (owner !== 0) this.#disown(id, owner);
+    this.#setOwned(consumer, id);
+    owned.put(record.owned, this.#ownedRange, null);
+  }
+
+  /** Takes an entry off the lists; true when it was there. */
+  acknowledge(id: StreamId): boolean {
+    const { record } = this;
+    if (!this.findPending(id)) return false;
+    this.#trees.pending.removeFound(record.pending);
+    this.#disown(id, this.pending.consumer);
+    return true;
+  }
+
+  #readPending(): void {
+    const { buffer, keyStart, valueStart, valueEnd } = this.#trees.pending.at;
+    this.pendingId.copy(buffer, keyStart);
+    this.pending.read(buffer, valueStart, valueEnd);
+  }
+
+  #disown(id: StreamId, consumer: number): void {
+    this.#setOwned(consumer, id);
+    this.#trees.owned.delete(this.record.owned, this.#owned, 0, OWNED_BYTES);
+  }
+
+  #setOwned(consumer: number, id: StreamId): void {
+    writePageId(this.#owned, 0, consumer);
+    id.writeTo(this.#owned, PAGE_ID_BYTES);
+  }
+
+  /** The rank of a consumer's entries whose ids consist of these bytes: before all others, or behind them. */
+  #ownedRank(consumer: number, idBytes: number): number {
+    const { owned } = this.#trees;
+    writePageId(this.#owned, 0, consumer);
+    this.#owned.fill(idBytes, PAGE_ID_BYTES);
+    const isThere = owned.find(this.record.owned, this.#owned, 0, OWNED_BYTES);
+    return owned.at.rank + (isThere && idBytes !== 0 ? 1 : 0);
+  }
+
+  #numberKey(consumer: number): ByteRange {
+    writePageId(this.#owned, 0, consumer);
+    return { buffer: this.#owned, start: 0, end: PAGE_ID_BYTES };
+  }
+}

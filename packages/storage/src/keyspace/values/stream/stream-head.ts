@@ -1,0 +1,85 @@
+/**
+ * What the entry of a stream's key holds: where its trees begin, and what Redis keeps of a stream besides its entries.
+ *
+ *   | rows | sizes | groups | entries 48 bits | entries ever added 64 bits | last id | first id | highest id deleted |
+ *
+ * The trees: `rows` has entries by the id with which a row of them began, `sizes` counts what is in each row, under the same
+ * ids, and `groups` has the consumer groups by name.
+ */
+import { ENCODING_PAGED } from "../collection-entries.ts";
+import type { EntryRef } from "../../entries/ports.ts";
+import type { LiveEntries } from "../../entries/live-entries.ts";
+import { wordsOf } from "../../entries/words.ts";
+import { PAGE_ID_BYTES, readPageId, writePageId } from "../../pages/page-id.ts";
+import { TREE_ROOT_BYTES, TreeRoot } from "../../pages/tree-root.ts";
+import { COUNTER_BYTES, readCounter, writeCounter, type Counter } from "./counter.ts";
+import { STREAM_ID_BYTES, StreamId } from "./stream-id.ts";
+import { ValueType } from "../value-type.ts";
+
+export const STREAM_TYPE_BYTE: number = (ENCODING_PAGED << 4) | ValueType.Stream;
+
+const OFFSET_LENGTH: number = 3 * TREE_ROOT_BYTES;
+const OFFSET_ADDED: number = OFFSET_LENGTH + PAGE_ID_BYTES;
+const OFFSET_IDS: number = OFFSET_ADDED + COUNTER_BYTES;
+export const STREAM_HEAD_BYTES: number = OFFSET_IDS + 3 * STREAM_ID_BYTES;
+
+export class StreamHead {
+  ref: EntryRef = 0;
+  readonly rows: TreeRoot = new TreeRoot();
+  readonly sizes: TreeRoot = new TreeRoot();
+  readonly groups: TreeRoot = new TreeRoot();
+  /** Entries that are there. */
+  length = 0;
+  /** Entries that ever were, as far as XSETID does not say otherwise. */
+  added: Counter = 0;
+  readonly lastId: StreamId = new StreamId();
+  /** Of the first entry that is there; 0-0 when there is none. */
+  readonly firstId: StreamId = new StreamId();
+  readonly maxDeletedId: StreamId = new StreamId();
+
+  clear(): void {
+    this.rows.clear();
+    this.sizes.clear();
+    this.groups.clear();
+    this.length = 0;
+    this.added = 0;
+    this.lastId.toFirst();
+    this.firstId.toFirst();
+    this.maxDeletedId.toFirst();
+  }
+
+  read(live: LiveEntries, ref: EntryRef): this {
+    const { entries } = live.store;
+    const buffer = entries.valueBuffer(ref);
+    const start = entries.valueStart(ref);
+    this.ref = ref;
+    this.rows.read(buffer, start);
+    this.sizes.read(buffer, start + TREE_ROOT_BYTES);
+    this.groups.read(buffer, start + 2 * TREE_ROOT_BYTES);
+    this.length = readPageId(buffer, start + OFFSET_LENGTH);
+    this.added = readCounter(buffer, start + OFFSET_ADDED);
+    const words = wordsOf(buffer);
+    this.lastId.copyWords(words, start + OFFSET_IDS);
+    this.firstId.copyWords(words, start + OFFSET_IDS + STREAM_ID_BYTES);
+    this.maxDeletedId.copyWords(words, start + OFFSET_IDS + 2 * STREAM_ID_BYTES);
+    return this;
+  }
+
+  /** Into the entry from which it was read. */
+  write(live: LiveEntries): void {
+    const { entries } = live.store;
+    const { ref } = this;
+    live.prepareWrite(ref);
+    const buffer = entries.valueBuffer(ref);
+    const start = entries.valueStart(ref);
+    this.rows.write(buffer, start);
+    this.sizes.write(buffer, start + TREE_ROOT_BYTES);
+    this.groups.write(buffer, start + 2 * TREE_ROOT_BYTES);
+    writePageId(buffer, start + OFFSET_LENGTH, this.length);
+    writeCounter(buffer, start + OFFSET_ADDED, this.added);
+    const words = wordsOf(buffer);
+    this.lastId.writeWordsTo(words, start + OFFSET_IDS);
+    this.firstId.writeWordsTo(words, start + OFFSET_IDS + STREAM_ID_BYTES);
+    this.maxDeletedId.writeWordsTo(words, start + OFFSET_IDS + 2 * STREAM_ID_BYTES);
+  }
+}

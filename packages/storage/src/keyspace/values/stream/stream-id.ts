@@ -1,0 +1,158 @@
+/**
+ * The id of a stream's entry: milliseconds and a number that tells entries of one millisecond apart, 64 bits each, highest
+ * byte first. So ids are in the order of their bytes, and stand as keys in trees.
+ */
+import { copyBytes } from "../../entries/copy-bytes.ts";
+import type { ByteRange } from "../../entries/ports.ts";
+
+export const STREAM_ID_BYTES = 16;
+export const STREAM_ID_HALF_BYTES = 8;
+const BYTE_MAX = 0xff;
+const TWO_32 = 0x100000000;
+const ZEROS = new DataView(new ArrayBuffer(STREAM_ID_BYTES));
+
+/** It takes long to make one: who needs one for each command keeps it. */
+export class StreamId implements ByteRange {
+  readonly buffer: Buffer = Buffer.alloc(STREAM_ID_BYTES);
+  readonly start = 0;
+  readonly end: number = STREAM_ID_BYTES;
+  readonly #words: DataView = new DataView(this.buffer.buffer, this.buffer.byteOffset);
+
+  copy(from: Uint8Array, at: number): this {
+    copyBytes(from, at, at + STREAM_ID_BYTES, this.buffer, 0);
+    return this;
+  }
+
+  copyOf(other: StreamId): this {
+    return this.copyWords(other.#words, 0);
+  }
+
+  copyWords(from: DataView, at: number): this {
+    copyId(from, at, this.#words, 0);
+    return this;
+  }
+
+  writeWordsTo(to: DataView, at: number): void {
+    copyId(this.#words, 0, to, at);
+  }
+
+  writeTo(to: Uint8Array, at: number): void {
+    copyBytes(this.buffer, 0, STREAM_ID_BYTES, to, at);
+  }
+
+  /** 0-0. */
+  toFirst(): this {
+    return this.copyWords(ZEROS, 0);
+  }
+
+  toLast(): this {
+    this.buffer.fill(BYTE_MAX);
+    return this;
+  }
+
+  /** From integers of which `milliseconds` is exact. The number of the entry becomes 0. */
+  toTime(milliseconds: number): this {
+    const { buffer } = this;
+    let high = Math.floor(milliseconds / TWO_32);
+    let low = milliseconds >>> 0;
+    for (let place = STREAM_ID_HALF_BYTES / 2 - 1; place >= 0; place -= 1) {
+      buffer[place] = high;
+      buffer[place + STREAM_ID_HALF_BYTES / 2] = low;
+      buffer[place + STREAM_ID_HALF_BYTES] = 0;
+      buffer[place + STREAM_ID_HALF_BYTES + STREAM_ID_HALF_BYTES / 2] = 0;
+      high >>>= 8;
+      low >>>= 8;
+    }
+    return this;
+  }
+
+  get isFirst(): boolean {
+    return compareIds(this.#words, ZEROS) === 0;
+  }
+
+  get isLast(): boolean {
+    return this.buffer[0] === BYTE_MAX && this.buffer.every((byte) => byte === BYTE_MAX);
+  }
+
+  /** Whether no entry can follow in the same millisecond. */
+  get isLastOfTime(): boolean {
+    return (this.#words.getInt32(8) & this.#words.getInt32(12)) === -1;
+  }
+
+  /** Bytes of the time, from the first one on in which it differs from that of the other. */
+  timeBytesBeside(other: StreamId): number {
+    const { buffer } = this;
+    let place = 0;
+    while (place < STREAM_ID_HALF_BYTES && buffer[place] === other.buffer[place]) place += 1;
+    return STREAM_ID_HALF_BYTES - place;
+  }
+
+  /** Bytes of the number, without leading zeros. */
+  get numberBytes(): number {
+    const { buffer } = this;
+    let place = STREAM_ID_HALF_BYTES;
+    while (place < STREAM_ID_BYTES && buffer[place] === 0) place += 1;
+    return STREAM_ID_BYTES - place;
+  }
+
+  /** Below 0, 0 or above 0. */
+  compare(other: StreamId): number {
+    return compareIds(this.#words, other.#words);
+  }
+
+  compareAt(other: Uint8Array, at: number): number {
+    return this.#compare(other, at, STREAM_ID_BYTES);
+  }
+
+  compareTime(other: StreamId): number {
+    return this.#compare(other.buffer, 0, STREAM_ID_HALF_BYTES);
+  }
+
+  /** To the next one. False when there was none: it is 0-0 then. */
+  increment(): boolean {
+    return this.#step(BYTE_MAX, 0, 1);
+  }
+
+  /** To the one before. False when there was none: it is the last one then. */
+  decrement(): boolean {
+    return this.#step(0, BYTE_MAX, -1);
+  }
+
+  #compare(other: Uint8Array, at: number, length: number): number {
+    const { buffer } = this;
+    for (let place = 0; place < length; place += 1) {
+      const difference = buffer[place] - other[at + place];
+      if (difference !== 0) return difference;
+    }
+    return 0;
+  }
+
+  /** Bytes that are at their limit begin anew, and the one before them moves. */
+  #step(limit: number, anew: number, change: number): boolean {
+    const { buffer } = this;
+    for (let place = STREAM_ID_BYTES - 1; place >= 0; place -= 1) {
+      if (buffer[place] !== limit) {
+        buffer[place] += change;
+        return true;
+      }
+      buffer[place] = anew;
+    }
+    return false;
+  }
+}
+
+function copyId(source: DataView, start: number, target: DataView, at: number): void {
+  target.setInt32(at, source.getInt32(start, true), true);
+  target.setInt32(at + 4, source.getInt32(start + 4, true), true);
+  target.setInt32(at + 8, source.getInt32(start + 8, true), true);
+  target.setInt32(at + 12, source.getInt32(start + 12, true), true);
+}
+
+function compareIds(one: DataView, other: DataView): number {
+  for (let at = 0; at < STREAM_ID_BYTES; at += 4) {
+    const own = one.getUint32(at);
+    const others = other.getUint32(at);
+    if (own !== others) return own < others ? -1 : 1;
+  }
+  return 0;
+}

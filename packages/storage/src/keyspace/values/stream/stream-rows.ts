@@ -1,0 +1,261 @@
+/** The entries of a stream, as rows in trees (`stream-head.ts`): finding, adding, deleting and trimming them. */
+import { compareBytes } from "../../pages/byte-order.ts";
+import { lengthAt, startAt } from "../../pages/prefixed.ts";
+import type { CollectionLimits } from "../collection-limits.ts";
+import { addCounters } from "./counter.ts";
+import { RowSize } from "./row-size.ts";
+import { RowWriter, type FieldsAndValues } from "./row-writer.ts";
+import type { StreamHead } from "./stream-head.ts";
+import { StreamId } from "./stream-id.ts";
+import { RowReader } from "./stream-row.ts";
+import type { StreamTrees } from "./stream-trees.ts";
+
+/** Bytes of a row, where the settings leave it open. With the longest entry it still fits a page. */
+const ROW_BYTES_MAX: number = 64 * 1024 * 1024;
+/** Fields and values of one entry, together. */
+export const STREAM_ENTRY_BYTES_MAX: number = 400 * 1024 * 1024;
+
+/** How far a stream is trimmed. */
+export interface StreamTrim {
+  /** Entries that may stay; Infinity when ids decide. */
+  readonly lengthMax: number;
+  /** Entries before it go; null when the length decides. */
+  readonly minId: StreamId | null;
+  /** Only whole rows go. */
+  readonly isApproximate: boolean;
+  /** No row goes with which more than so many entries would have gone; 0: no limit. */
+  readonly limit: number;
+}
+
+export class StreamRows {
+  readonly #trees: StreamTrees;
+  readonly #head: StreamHead;
+  readonly #limits: CollectionLimits;
+  readonly #reader: RowReader = new RowReader();
+  readonly #writer: RowWriter = new RowWriter();
+  readonly #size: RowSize = new RowSize();
+  readonly #first: StreamId = new StreamId();
+
+  constructor(trees: StreamTrees, head: StreamHead, limits: CollectionLimits) {
+    this.#trees = trees;
+    this.#head = head;
+    this.#limits = limits;
+  }
+
+  /** Puts an entry at the end. Its id has to be higher than the last one. `mayStem`: a new row may keep stems, which earlier versions can not read. */
+  append(id: StreamId, source: FieldsAndValues, from: number, to: number, mayStem = false): void {
+    const head = this.#head;
+    const { rows, sizes } = this.#trees;
+    const writer = this.#writer.clear();
+    const size = this.#size;
+    const last = head.sizes.count - 1;
+    if (last >= 0 && this.#hasRoom(last, bytesOf(source, from, to))) {
+      const hasOwnFields = !this.#hasFieldsOfRow(last, source, from, to);
+      writer.addEntry(this.#first, id, { source, from, to, hasOwnFields });
+      size.addEntry(this.#first, id, source, { from, to, hasOwnFields });
+      // A size keeps its length, so nothing moves: both trees still stand on the last row.
+      sizes.replace(head.sizes, size.write());
+      rows.spliceValue(head.rows, rows.at.valueEnd - rows.at.valueStart, 0, writer);
+    } else {
+      writer.addFields(source, from, to);
+      if (mayStem) writer.addStems(source, from, to);
+      writer.addEntry(id, id, { source, from, to, hasOwnFields: false });
+      size.clear();
+      size.addFields(source, from, to);
+      size.addEntry(id, id, source, { from, to, hasOwnFields: false });
+      rows.put(head.rows, id, writer);
+      sizes.put(head.sizes, id, size.write());
+    }
+    head.length += 1;
+    head.added = addCounters(head.added, 1);
+    head.lastId.copyOf(id);
+    if (head.length === 1) head.firstId.copyOf(id);
+  }
+
+  /** Deletes an entry; true when it was there. */
+  delete(id: StreamId): boolean {
+    const head = this.#head;
+    const reader = this.#reader;
+    const rank = this.rankOf(id);
+    if (!this.find(id, rank, reader)) return false;
+    const size = this.sizeAt(rank);
+    if (size.entries === 1) {
+      this.#removeRows(rank, 1);
+    } else {
+      this.#writer.clear().addDeleted(reader.first, id);
+      this.#replaceInRow(rank, reader.offset, reader.endOffset);
+      this.#countDeleted(rank, 1);
+    }
+    head.length -= 1;
+    if (head.firstId.compare(id) === 0) this.#findFirst();
+    if (head.maxDeletedId.compare(id) < 0) head.maxDeletedId.copyOf(id);
+    return true;
+  }
+
+  /** Removes the oldest entries and returns how many. */
+  trim(to: StreamTrim): number {
+    const head = this.#head;
+    const { minId, lengthMax } = to;
+    const before = head.length;
+    let rank = 0;
+    let isCut = false;
+    while (rank < head.sizes.count) {
+      if (minId === null && head.length <= lengthMax) break;
+      const { entries } = this.sizeAt(rank);
+      if (to.limit > 0 && before - head.length + entries > to.limit) break;
+      isCut = minId === null ? head.length - entries < lengthMax : !this.#isBefore(rank, minId);
+      if (isCut) break;
+      head.length -= entries;
+      rank += 1;
+    }
+    this.#removeRows(0, rank);
+    if (isCut && !to.isApproximate) this.#trimFirstRow(to);
+    if (head.length < before) this.#findFirst();
+    return before - head.length;
+  }
+
+  /** The rank of the row in which an entry of this id is or would be: 0 also when it comes before all rows. */
+  rankOf(id: StreamId): number {
+    const { sizes } = this.#trees;
+    const isFirst = sizes.find(this.#head.sizes, id.buffer, id.start, id.end);
+    return isFirst ? sizes.at.rank : Math.max(sizes.at.rank - 1, 0);
+  }
+
+  /** Lets `reader` stand on the entry, which is in this row if anywhere; true when it is there. */
+  find(id: StreamId, rank: number, reader: RowReader): boolean {
+    if (rank >= this.#head.rows.count) return false;
+    this.openRow(rank, reader);
+    reader.passBefore(id);
+    while (reader.next()) {
+      const order = reader.id.compare(id);
+      if (order >= 0 && !reader.isDeleted) return order === 0;
+    }
+    return false;
+  }
+
+  openRow(rank: number, reader: RowReader): void {
+    const { rows } = this.#trees;
+    rows.seek(this.#head.rows, rank);
+    const { buffer, keyStart, valueStart, valueEnd } = rows.at;
+    reader.open(buffer, keyStart, valueStart, valueEnd);
+  }
+
+  /** One object, filled anew by each call. */
+  sizeAt(rank: number): RowSize {
+    const { sizes } = this.#trees;
+    sizes.seek(this.#head.sizes, rank);
+    return this.#size.read(sizes.at.buffer, sizes.at.valueStart);
+  }
+
+  /** Whether an entry of so many bytes still goes into the last row; its size and first id are read then. */
+  #hasRoom(rank: number, bytes: number): boolean {
+    const { streamNodeBytesMax, streamNodeEntriesMax } = this.#limits;
+    const size = this.sizeAt(rank);
+    const { at } = this.#trees.sizes;
+    this.#first.copy(at.buffer, at.keyStart);
+    const bytesMax = streamNodeBytesMax === 0 ? ROW_BYTES_MAX : streamNodeBytesMax;
+    if (size.listpackBytes + bytes >= Math.min(bytesMax, ROW_BYTES_MAX)) return false;
+    return streamNodeEntriesMax === 0 || size.entries + size.deleted < streamNodeEntriesMax;
+  }
+
+  /** Lets the tree of rows stand on the row; if so, the writer has its stems. */
+  #hasFieldsOfRow(rank: number, source: FieldsAndValues, from: number, to: number): boolean {
+    const { rows } = this.#trees;
+    rows.seek(this.#head.rows, rank);
+    const { buffer, valueStart } = rows.at;
+    if (lengthAt(buffer, valueStart) !== (to - from) / 2) return false;
+    let at = startAt(buffer, valueStart);
+    for (let place = from; place < to; place += 2) {
+      const start = startAt(buffer, at);
+      const end = start + lengthAt(buffer, at);
+      const { starts, ends } = source;
+      if (compareBytes(buffer, start, end, source.buffer, starts[place], ends[place]) !== 0) {
+        return false;
+      }
+      at = end;
+    }
+    this.#writer.useStems(buffer, at);
+    return true;
+  }
+
+  /** Whether all entries of a row come before the id, deleted ones too. */
+  #isBefore(rank: number, id: StreamId): boolean {
+    const { sizes } = this.#trees;
+    if (this.#size.deleted === 0 && rank + 1 < this.#head.sizes.count) {
+      sizes.seek(this.#head.sizes, rank + 1);
+      if (id.compareAt(sizes.at.buffer, sizes.at.keyStart) >= 0) return true;
+    }
+    const reader = this.#reader;
+    this.openRow(rank, reader);
+    reader.passBefore(id);
+    if (!reader.next()) return true;
+    // The last one decides: XSETID lets entries follow deleted ones of higher ids.
+    while (reader.next());
+    return reader.id.compare(id) < 0;
+  }
+
+  #removeRows(rank: number, count: number): void {
+    const { rows, sizes } = this.#trees;
+    rows.remove(this.#head.rows, rank, count);
+    sizes.remove(this.#head.sizes, rank, count);
+  }
+
+  /** Deletes entries from the start of the first row on, of which some stay or were deleted before. */
+  #trimFirstRow({ lengthMax, minId }: StreamTrim): void {
+    const head = this.#head;
+    const reader = this.#reader;
+    const writer = this.#writer.clear();
+    this.openRow(0, reader);
+    // Trimming by id ends at a deleted entry, too.
+    if (minId === null) reader.passDeleted();
+    const start = reader.endOffset;
+    let end = start;
+    let deleted = 0;
+    while (reader.next()) {
+      const stays =
+        minId === null ? head.length - deleted <= lengthMax : reader.id.compare(minId) >= 0;
+      if (stays) break;
+      writer.addDeleted(reader.first, reader.id);
+      if (!reader.isDeleted) deleted += 1;
+      end = reader.endOffset;
+    }
+    if (deleted === 0) return;
+    this.#replaceInRow(0, start, end);
+    this.#countDeleted(0, deleted);
+    head.length -= deleted;
+  }
+
+  /** Puts what was written in the place of the bytes from `start` to `end`. */
+  #replaceInRow(rank: number, start: number, end: number): void {
+    const { rows } = this.#trees;
+    rows.seek(this.#head.rows, rank);
+    rows.spliceValue(this.#head.rows, start, end - start, this.#writer);
+  }
+
+  #countDeleted(rank: number, count: number): void {
+    const size = this.sizeAt(rank);
+    size.entries -= count;
+    size.deleted += count;
+    this.#trees.sizes.replace(this.#head.sizes, size.write());
+  }
+
+  #findFirst(): void {
+    const head = this.#head;
+    const reader = this.#reader;
+    head.firstId.toFirst();
+    for (let rank = 0; head.length > 0 && rank < head.rows.count; rank += 1) {
+      this.openRow(rank, reader);
+      reader.passDeleted();
+      if (reader.next()) {
+        head.firstId.copyOf(reader.id);
+        return;
+      }
+    }
+  }
+}
+
+export function bytesOf({ starts, ends }: FieldsAndValues, from: number, to: number): number {
+  let bytes = 0;
+  for (let place = from; place < to; place += 1) bytes += ends[place] - starts[place];
+  return bytes;
+}
