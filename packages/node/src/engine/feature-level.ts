@@ -19,16 +19,22 @@
 /** The highest level this version understands. */
 export const FEATURE_LEVEL_MAX = 9;
 
+/** The highest level of the latest release, 0.1.0. Everything added since then needs a higher one. */
+export const RELEASED_LEVEL = 9;
+
+/** The level of the commands that run in every cluster. */
+export const BASE_LEVEL = 0;
+
 /** Members are part of the replicated state from this level on. */
 export const MEMBER_WRITES_LEVEL = 1;
 
-/** Which commands need it: commands/command-level.ts. */
+/** Collections, and the other commands on keys that came with them. */
 export const COLLECTIONS_LEVEL = 2;
 
-/** Which commands need it: those that say so (`needsLevel`). */
+/** Transactions, blocking commands, scripts and probabilistic structures. */
 export const APPLICATIONS_LEVEL = 3;
 
-/** The same. */
+/** Vector sets, and DUMP payloads of Redis 8. */
 export const VECTOR_SETS_LEVEL = 4;
 
 /** Commands on fields of hashes that came with Redis 8. */

@@ -176,8 +176,11 @@ export interface CommandFacts {
   /** [version, what changed] */
   readonly history?: readonly (readonly [string, string])[];
   readonly tips?: readonly string[];
-  /** The feature level of the cluster from which on it may run (engine/feature-level.ts); absent: see server/redis/client/command-level.ts. */
-  readonly needsLevel?: number;
+  /**
+   * The lowest feature level of the cluster (engine/feature-level.ts) at which the command may run. A new command needs a level above
+   * `RELEASED_LEVEL`, so that it never reaches a member that does not know it.
+   */
+  readonly needsLevel: number;
   /** Members that do not know `needsLevel` know its name all the same, and that scripts may not call it. */
   readonly wasNotForScripts?: true;
   /** The same as `needsLevel`, for scripts alone. */

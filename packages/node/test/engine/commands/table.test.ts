@@ -26,6 +26,7 @@ function readWith(facts: Partial<ReadCommand>): ReadCommand {
     since: "1.0.0",
     group: "ferrite",
     arity: -1,
+    needsLevel: 0,
     flags: [],
     categories: [],
     keySpecs: [],

@@ -1,15 +1,12 @@
 import { describe, expect, it } from "vitest";
 import { createCommandTable } from "../../../src/engine/commands/all-commands.ts";
 import type { RunnableCommand } from "../../../src/engine/commands/command.ts";
-import { levelOfCommand } from "../../../src/server/redis/client/command-level.ts";
-import { COLLECTIONS_LEVEL } from "../../../src/engine/feature-level.ts";
 import { LevelGate } from "../../../src/server/redis/client/level-gate.ts";
 
 const TABLE = createCommandTable();
 const command = (name: string): RunnableCommand => TABLE.byName(name) as RunnableCommand;
-/** On keys, and of no name that the first version had. */
-const NEW_WRITE = { ...command("set"), name: "hset" } as RunnableCommand;
-const NEW_READ = { ...command("get"), name: "hget" } as RunnableCommand;
+const NEW_WRITE = command("hset");
+const NEW_READ = command("hget");
 
 describe("a command that not all members know", () => {
   it("is refused with what to do, writes and reads, until the cluster has reached its level (O13)", () => {
@@ -24,11 +21,5 @@ describe("a command that not all members know", () => {
     }
     level = 2;
     expect([gate.refusal(NEW_WRITE), gate.refusal(NEW_READ)]).toEqual([null, null]);
-  });
-
-  it("needs nothing to be said where it is specified", () => {
-    expect(levelOfCommand(NEW_WRITE)).toBe(COLLECTIONS_LEVEL);
-    expect(levelOfCommand({ ...command("ping"), name: "new" })).toBe(0);
-    expect(levelOfCommand({ ...NEW_WRITE, needsLevel: 3 })).toBe(3);
   });
 });

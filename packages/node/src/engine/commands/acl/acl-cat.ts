@@ -1,4 +1,5 @@
 import type { CommandCatalogue, CommandEntry } from "@ferrite/acl";
+import { BASE_LEVEL } from "../../feature-level.ts";
 import type { EdgeContext, EdgeCommand } from "../command.ts";
 import { quotedArgument } from "../registry/refusal.ts";
 import { replyByteStrings } from "./byte-string.ts";
@@ -13,6 +14,7 @@ export const aclCat: EdgeCommand = {
   since: "6.0.0",
   group: "server",
   arity: -2,
+  needsLevel: BASE_LEVEL,
   flags: ["noscript", "loading", "stale"],
   categories: ["slow"],
   keySpecs: [],

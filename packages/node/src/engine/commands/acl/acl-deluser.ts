@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../feature-level.ts";
 import type { LaterContext, EdgeCommand } from "../command.ts";
 import { proposeUsers } from "./propose-users.ts";
 
@@ -15,6 +16,7 @@ export const aclDeluser: EdgeCommand = {
   since: "6.0.0",
   group: "server",
   arity: -3,
+  needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "loading", "stale"],
   categories: ["admin", "slow", "dangerous"],
   keySpecs: [],

@@ -1,4 +1,5 @@
 import { Verdict } from "@ferrite/acl";
+import { BASE_LEVEL } from "../../feature-level.ts";
 import type { EdgeContext, EdgeCommand } from "../command.ts";
 import { asCString, quotedArgument } from "../registry/refusal.ts";
 import { secretsOfQuoted } from "../secret-arguments.ts";
@@ -14,6 +15,7 @@ export const aclDryrun: EdgeCommand = {
   since: "7.0.0",
   group: "server",
   arity: -4,
+  needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "loading", "stale"],
   categories: ["admin", "slow", "dangerous"],
   keySpecs: [],

@@ -1,4 +1,5 @@
 import { Verdict, type AccessFinding } from "@ferrite/acl";
+import { BASE_LEVEL } from "../../feature-level.ts";
 import type { Reply } from "../../resp/reply.ts";
 import type { EdgeContext, EdgeCommand } from "../command.ts";
 import { quotedArgument } from "../registry/refusal.ts";
@@ -19,6 +20,7 @@ export const aclExplain: EdgeCommand = {
   since: "0.1.0",
   group: "ferrite",
   arity: -4,
+  needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "loading", "stale"],
   categories: ["admin", "slow", "dangerous"],
   keySpecs: [],

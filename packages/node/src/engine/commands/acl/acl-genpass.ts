@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../feature-level.ts";
 import type { EdgeContext, EdgeCommand } from "../command.ts";
 import { NOT_AN_INTEGER } from "../error-texts.ts";
 import { parseInteger } from "../arguments/integer.ts";
@@ -19,6 +20,7 @@ export const aclGenpass: EdgeCommand = {
   since: "6.0.0",
   group: "server",
   arity: -2,
+  needsLevel: BASE_LEVEL,
   flags: ["noscript", "loading", "stale"],
   categories: ["slow"],
   keySpecs: [],

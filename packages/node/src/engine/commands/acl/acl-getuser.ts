@@ -1,4 +1,5 @@
 import type { SelectorDescription, User } from "@ferrite/acl";
+import { BASE_LEVEL } from "../../feature-level.ts";
 import type { Reply } from "../../resp/reply.ts";
 import type { EdgeContext, EdgeCommand } from "../command.ts";
 import { replyByteStrings, replyBytes } from "./byte-string.ts";
@@ -17,6 +18,7 @@ export const aclGetuser: EdgeCommand = {
   since: "6.0.0",
   group: "server",
   arity: 3,
+  needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "loading", "stale"],
   categories: ["admin", "slow", "dangerous"],
   keySpecs: [],

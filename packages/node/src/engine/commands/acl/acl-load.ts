@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../feature-level.ts";
 import type { LaterContext, EdgeCommand } from "../command.ts";
 import { answerLater } from "./answer-later.ts";
 import { proposeWith } from "./propose-users.ts";
@@ -17,6 +18,7 @@ export const aclLoad: EdgeCommand = {
   since: "6.0.0",
   group: "server",
   arity: 2,
+  needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "loading", "stale"],
   categories: ["admin", "slow", "dangerous"],
   keySpecs: [],

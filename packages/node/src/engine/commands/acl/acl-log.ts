@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../feature-level.ts";
 import type { AclLogEntry } from "../views/access-view.ts";
 import type { Reply } from "../../resp/reply.ts";
 import type { EdgeContext, EdgeCommand } from "../command.ts";
@@ -17,6 +18,7 @@ export const aclLog: EdgeCommand = {
   since: "6.0.0",
   group: "server",
   arity: -2,
+  needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "loading", "stale"],
   categories: ["admin", "slow", "dangerous"],
   keySpecs: [],

@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../feature-level.ts";
 import type { LaterContext, EdgeCommand } from "../command.ts";
 import { secretsFrom } from "../secret-arguments.ts";
 import { answerLater } from "./answer-later.ts";
@@ -22,6 +23,7 @@ export const aclSetuser: EdgeCommand = {
   since: "6.0.0",
   group: "server",
   arity: -3,
+  needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "loading", "stale"],
   categories: ["admin", "slow", "dangerous"],
   keySpecs: [],

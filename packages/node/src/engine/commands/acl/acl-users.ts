@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../feature-level.ts";
 import type { EdgeCommand } from "../command.ts";
 import { replyByteStrings } from "./byte-string.ts";
 
@@ -10,6 +11,7 @@ export const aclUsers: EdgeCommand = {
   since: "6.0.0",
   group: "server",
   arity: 2,
+  needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "loading", "stale"],
   categories: ["admin", "slow", "dangerous"],
   keySpecs: [],

@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../feature-level.ts";
 import type { EdgeCommand } from "../command.ts";
 import { replyBytes } from "./byte-string.ts";
 
@@ -10,6 +11,7 @@ export const aclWhoami: EdgeCommand = {
   since: "6.0.0",
   group: "server",
   arity: 2,
+  needsLevel: BASE_LEVEL,
   flags: ["noscript", "loading", "stale"],
   categories: ["slow"],
   keySpecs: [],

@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../feature-level.ts";
 import type { ContainerCommand } from "../command.ts";
 import { aclCat } from "./acl-cat.ts";
 import { aclDeluser } from "./acl-deluser.ts";
@@ -23,6 +24,7 @@ export const acl: ContainerCommand = {
   since: "6.0.0",
   group: "server",
   arity: -2,
+  needsLevel: BASE_LEVEL,
   flags: [],
   categories: ["slow"],
   keySpecs: [],

@@ -1,3 +1,4 @@
+import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { findStringToRead, NOT_A_STRING } from "../string/value.ts";
 import { runFieldOperations } from "./field-changes.ts";
@@ -12,6 +13,7 @@ export const bitfieldRo: ReadCommand = {
   since: "6.0.0",
   group: "bitmap",
   arity: -2,
+  needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly", "fast"],
   categories: ["read", "bitmap", "fast"],
   keySpecs: [

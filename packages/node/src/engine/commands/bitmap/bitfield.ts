@@ -1,3 +1,4 @@
+import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { Argv } from "../../resp/argv.ts";
 import type { KeyFlag, WriteCommand, WriteContext } from "../command.ts";
 import { STRING_TOO_LONG } from "../error-texts.ts";
@@ -23,6 +24,7 @@ export const bitfield: WriteCommand = {
   since: "3.2.0",
   group: "bitmap",
   arity: -2,
+  needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "denyoom"],
   categories: ["write", "bitmap", "slow"],
   keySpecs: [

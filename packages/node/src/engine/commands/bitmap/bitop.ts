@@ -1,3 +1,4 @@
+import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { Argv } from "../../resp/argv.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
@@ -15,6 +16,7 @@ export const bitop: WriteCommand = {
   since: "2.6.0",
   group: "bitmap",
   arity: -4,
+  needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "denyoom"],
   categories: ["write", "bitmap", "slow"],
   keySpecs: [

@@ -1,3 +1,4 @@
+import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { findStringToRead, NOT_A_STRING } from "../string/value.ts";
 import { NO_OFFSET, readBitOffset } from "./bit-offset.ts";
@@ -11,6 +12,7 @@ export const getbit: ReadCommand = {
   since: "2.2.0",
   group: "bitmap",
   arity: 3,
+  needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly", "fast"],
   categories: ["read", "bitmap", "fast"],
   keySpecs: [

@@ -1,3 +1,4 @@
+import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 import { parseSmallInteger } from "../arguments/integer.ts";
@@ -15,6 +16,7 @@ export const setbit: WriteCommand = {
   since: "2.2.0",
   group: "bitmap",
   arity: 4,
+  needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "denyoom"],
   categories: ["write", "bitmap", "slow"],
   keySpecs: [

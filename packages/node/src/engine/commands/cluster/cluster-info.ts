@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../feature-level.ts";
 import type { EdgeCommand } from "../command.ts";
 import type { ReplicaView } from "../views/replica-view.ts";
 import { SLOT_COUNT } from "./slots.ts";
@@ -13,6 +14,7 @@ export const clusterInfo: EdgeCommand = {
   since: "3.0.0",
   group: "cluster",
   arity: 2,
+  needsLevel: BASE_LEVEL,
   flags: ["stale"],
   categories: ["slow"],
   keySpecs: [],

@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../feature-level.ts";
 import type { EdgeCommand } from "../command.ts";
 import { toolNodeId } from "./tool-node-id.ts";
 
@@ -10,6 +11,7 @@ export const clusterMyid: EdgeCommand = {
   since: "3.0.0",
   group: "cluster",
   arity: 2,
+  needsLevel: BASE_LEVEL,
   flags: ["stale"],
   categories: ["slow"],
   keySpecs: [],

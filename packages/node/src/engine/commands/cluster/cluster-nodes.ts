@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../feature-level.ts";
 import type { EdgeCommand } from "../command.ts";
 import { nodeLine } from "./node-line.ts";
 
@@ -11,6 +12,7 @@ export const clusterNodes: EdgeCommand = {
   since: "3.0.0",
   group: "cluster",
   arity: 2,
+  needsLevel: BASE_LEVEL,
   flags: ["stale"],
   categories: ["slow"],
   keySpecs: [],

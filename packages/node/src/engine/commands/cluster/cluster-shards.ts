@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../feature-level.ts";
 import type { EdgeCommand } from "../command.ts";
 import type { MemberView } from "../views/replica-view.ts";
 import type { Reply } from "../../resp/reply.ts";
@@ -15,6 +16,7 @@ export const clusterShards: EdgeCommand = {
   since: "7.0.0",
   group: "cluster",
   arity: 2,
+  needsLevel: BASE_LEVEL,
   flags: ["stale"],
   categories: ["slow"],
   keySpecs: [],

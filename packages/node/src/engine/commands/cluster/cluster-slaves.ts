@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../feature-level.ts";
 import type { EdgeCommand } from "../command.ts";
 import { replyReplicas } from "./reply-replicas.ts";
 
@@ -11,6 +12,7 @@ export const clusterSlaves: EdgeCommand = {
   since: "3.0.0",
   group: "cluster",
   arity: 3,
+  needsLevel: BASE_LEVEL,
   flags: ["admin", "stale"],
   categories: ["admin", "slow", "dangerous"],
   keySpecs: [],

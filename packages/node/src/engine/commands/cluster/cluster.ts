@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../feature-level.ts";
 import type { ContainerCommand } from "../command.ts";
 import { clusterHelp } from "./cluster-help.ts";
 import { clusterInfo } from "./cluster-info.ts";
@@ -18,6 +19,7 @@ export const cluster: ContainerCommand = {
   since: "3.0.0",
   group: "cluster",
   arity: -2,
+  needsLevel: BASE_LEVEL,
   flags: [],
   categories: ["slow"],
   keySpecs: [],

@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../feature-level.ts";
 import type { EdgeCommand } from "../command.ts";
 
 /** READONLY: every node serves every key, so clients that speak to a cluster just go on. */
@@ -10,6 +11,7 @@ export const readonly: EdgeCommand = {
   since: "3.0.0",
   group: "cluster",
   arity: 1,
+  needsLevel: BASE_LEVEL,
   flags: ["loading", "stale", "fast"],
   categories: ["fast", "connection"],
   keySpecs: [],

@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../feature-level.ts";
 import type { EdgeCommand, LaterContext } from "../command.ts";
 import { SYNTAX_ERROR } from "../error-texts.ts";
 import { secretsFrom } from "../secret-arguments.ts";
@@ -14,6 +15,7 @@ export const auth: EdgeCommand = {
   since: "1.0.0",
   group: "connection",
   arity: -2,
+  needsLevel: BASE_LEVEL,
   flags: ["noscript", "loading", "stale", "fast", "no_auth", "allow_busy"],
   categories: ["fast", "connection"],
   keySpecs: [],

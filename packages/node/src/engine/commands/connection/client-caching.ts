@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../feature-level.ts";
 import type { EdgeCommand } from "../command.ts";
 import { SYNTAX_ERROR } from "../error-texts.ts";
 
@@ -13,6 +14,7 @@ export const clientCaching: EdgeCommand = {
   since: "6.0.0",
   group: "connection",
   arity: 3,
+  needsLevel: BASE_LEVEL,
   flags: ["noscript", "loading", "stale"],
   categories: ["slow", "connection"],
   keySpecs: [],

@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../feature-level.ts";
 import type { EdgeCommand } from "../command.ts";
 
 /** CLIENT GETNAME */
@@ -9,6 +10,7 @@ export const clientGetname: EdgeCommand = {
   since: "2.6.9",
   group: "connection",
   arity: 2,
+  needsLevel: BASE_LEVEL,
   flags: ["noscript", "loading", "stale"],
   categories: ["slow", "connection"],
   keySpecs: [],

@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../feature-level.ts";
 import type { EdgeCommand } from "../command.ts";
 import { replyHelp } from "../registry/help.ts";
 
@@ -57,6 +58,7 @@ export const clientHelp: EdgeCommand = {
   since: "5.0.0",
   group: "connection",
   arity: 2,
+  needsLevel: BASE_LEVEL,
   flags: ["loading", "stale"],
   categories: ["slow", "connection"],
   keySpecs: [],

@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../feature-level.ts";
 import type { EdgeCommand } from "../command.ts";
 
 /** CLIENT ID */
@@ -9,6 +10,7 @@ export const clientId: EdgeCommand = {
   since: "5.0.0",
   group: "connection",
   arity: 2,
+  needsLevel: BASE_LEVEL,
   flags: ["noscript", "loading", "stale"],
   categories: ["slow", "connection"],
   keySpecs: [],

@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../feature-level.ts";
 import type { EdgeCommand, EdgeContext } from "../command.ts";
 import type { ClientView } from "../views/client-view.ts";
 import { SYNTAX_ERROR } from "../error-texts.ts";
@@ -15,6 +16,7 @@ export const clientKill: EdgeCommand = {
   since: "2.4.0",
   group: "connection",
   arity: -3,
+  needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "loading", "stale"],
   categories: ["admin", "slow", "dangerous", "connection"],
   keySpecs: [],

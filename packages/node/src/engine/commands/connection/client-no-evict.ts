@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../feature-level.ts";
 import type { EdgeCommand } from "../command.ts";
 import { SYNTAX_ERROR } from "../error-texts.ts";
 
@@ -11,6 +12,7 @@ export const clientNoEvict: EdgeCommand = {
   since: "7.0.0",
   group: "connection",
   arity: 3,
+  needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "loading", "stale"],
   categories: ["admin", "slow", "dangerous", "connection"],
   keySpecs: [],

@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../feature-level.ts";
 import type { EdgeCommand } from "../command.ts";
 import { SYNTAX_ERROR } from "../error-texts.ts";
 
@@ -11,6 +12,7 @@ export const clientNoTouch: EdgeCommand = {
   since: "7.2.0",
   group: "connection",
   arity: 3,
+  needsLevel: BASE_LEVEL,
   flags: ["noscript", "loading", "stale"],
   categories: ["slow", "connection"],
   keySpecs: [],

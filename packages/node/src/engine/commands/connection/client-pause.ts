@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../feature-level.ts";
 import type { EdgeCommand, EdgeContext } from "../command.ts";
 import { parseInt64 } from "../arguments/integer.ts";
 import { subcommandSyntaxText } from "../registry/subcommand-syntax.ts";
@@ -12,6 +13,7 @@ export const clientPause: EdgeCommand = {
   since: "2.9.50",
   group: "connection",
   arity: -3,
+  needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "loading", "stale"],
   categories: ["admin", "slow", "dangerous", "connection"],
   keySpecs: [],

@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../feature-level.ts";
 import type { EdgeCommand, EdgeContext } from "../command.ts";
 import { SYNTAX_ERROR } from "../error-texts.ts";
 
@@ -10,6 +11,7 @@ export const clientReply: EdgeCommand = {
   since: "3.2.0",
   group: "connection",
   arity: 3,
+  needsLevel: BASE_LEVEL,
   flags: ["noscript", "loading", "stale"],
   categories: ["slow", "connection"],
   keySpecs: [],

@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../feature-level.ts";
 import type { EdgeCommand, EdgeContext } from "../command.ts";
 import { quotedArgument } from "../registry/refusal.ts";
 import { isPrintable } from "./client-name.ts";
@@ -11,6 +12,7 @@ export const clientSetinfo: EdgeCommand = {
   since: "7.2.0",
   group: "connection",
   arity: 4,
+  needsLevel: BASE_LEVEL,
   flags: ["noscript", "loading", "stale"],
   categories: ["slow", "connection"],
   keySpecs: [],

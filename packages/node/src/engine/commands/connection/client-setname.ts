@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../feature-level.ts";
 import type { EdgeCommand } from "../command.ts";
 import { INVALID_CLIENT_NAME, isPrintable } from "./client-name.ts";
 
@@ -10,6 +11,7 @@ export const clientSetname: EdgeCommand = {
   since: "2.6.9",
   group: "connection",
   arity: 3,
+  needsLevel: BASE_LEVEL,
   flags: ["noscript", "loading", "stale"],
   categories: ["slow", "connection"],
   keySpecs: [],

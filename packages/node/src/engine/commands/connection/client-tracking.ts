@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../feature-level.ts";
 import { NameSet } from "../registry/name-map.ts";
 import type { Argv } from "../../resp/argv.ts";
 import type { EdgeCommand, EdgeContext } from "../command.ts";
@@ -16,6 +17,7 @@ export const clientTracking: EdgeCommand = {
   since: "6.0.0",
   group: "connection",
   arity: -3,
+  needsLevel: BASE_LEVEL,
   flags: ["noscript", "loading", "stale"],
   categories: ["slow", "connection"],
   keySpecs: [],

@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../feature-level.ts";
 import type { EdgeCommand } from "../command.ts";
 import type { ClientTracking } from "../views/client-tracking.ts";
 
@@ -10,6 +11,7 @@ export const clientTrackinginfo: EdgeCommand = {
   since: "6.2.0",
   group: "connection",
   arity: 2,
+  needsLevel: BASE_LEVEL,
   flags: ["noscript", "loading", "stale"],
   categories: ["slow", "connection"],
   keySpecs: [],

@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../feature-level.ts";
 import type { EdgeCommand, LaterContext } from "../command.ts";
 import { NOT_AN_INTEGER } from "../error-texts.ts";
 import { parseInteger } from "../arguments/integer.ts";
@@ -13,6 +14,7 @@ export const clientUnblock: EdgeCommand = {
   since: "5.0.0",
   group: "connection",
   arity: -3,
+  needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "loading", "stale"],
   categories: ["admin", "slow", "dangerous", "connection"],
   keySpecs: [],

@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../feature-level.ts";
 import type { EdgeCommand } from "../command.ts";
 
 /** CLIENT UNPAUSE */
@@ -10,6 +11,7 @@ export const clientUnpause: EdgeCommand = {
   since: "6.2.0",
   group: "connection",
   arity: 2,
+  needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "loading", "stale"],
   categories: ["admin", "slow", "dangerous", "connection"],
   keySpecs: [],

@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../feature-level.ts";
 import type { ContainerCommand } from "../command.ts";
 import { clientCaching } from "./client-caching.ts";
 import { clientGetname } from "./client-getname.ts";
@@ -27,6 +28,7 @@ export const client: ContainerCommand = {
   since: "2.4.0",
   group: "connection",
   arity: -2,
+  needsLevel: BASE_LEVEL,
   flags: [],
   categories: ["slow"],
   keySpecs: [],

@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../feature-level.ts";
 import type { EdgeCommand, KeyContext } from "../command.ts";
 
 /** ECHO message */
@@ -9,6 +10,7 @@ export const echo: EdgeCommand = {
   since: "1.0.0",
   group: "connection",
   arity: 2,
+  needsLevel: BASE_LEVEL,
   flags: ["loading", "stale", "fast"],
   categories: ["fast", "connection"],
   keySpecs: [],

@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../feature-level.ts";
 import type { EdgeCommand, KeyContext } from "../command.ts";
 import { wrongArityText } from "../registry/refusal.ts";
 
@@ -11,6 +12,7 @@ export const ping: EdgeCommand = {
   since: "1.0.0",
   group: "connection",
   arity: -1,
+  needsLevel: BASE_LEVEL,
   flags: ["fast"],
   categories: ["fast", "connection"],
   keySpecs: [],

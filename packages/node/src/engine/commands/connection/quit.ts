@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../feature-level.ts";
 import type { EdgeCommand } from "../command.ts";
 
 /** QUIT: answers and closes. */
@@ -10,6 +11,7 @@ export const quit: EdgeCommand = {
   since: "1.0.0",
   group: "connection",
   arity: -1,
+  needsLevel: BASE_LEVEL,
   flags: ["noscript", "loading", "stale", "fast", "no_auth", "allow_busy"],
   categories: ["fast", "connection"],
   keySpecs: [],

@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../feature-level.ts";
 import type { EdgeCommand, EdgeContext } from "../command.ts";
 
 /** RESET: the connection is as it was when it was made; library name and NO-EVICT stay, as in Redis 7.0. */
@@ -9,6 +10,7 @@ export const reset: EdgeCommand = {
   since: "6.2.0",
   group: "connection",
   arity: 1,
+  needsLevel: BASE_LEVEL,
   flags: ["noscript", "loading", "stale", "fast", "no_auth", "allow_busy"],
   categories: ["fast", "connection"],
   keySpecs: [],

@@ -1,4 +1,4 @@
-import { DATABASES_LEVEL } from "../../feature-level.ts";
+import { BASE_LEVEL, DATABASES_LEVEL } from "../../feature-level.ts";
 import type { EdgeCommand, EdgeContext, WriteContext } from "../command.ts";
 import { usableDatabase } from "../arguments/database.ts";
 import { LOADING } from "../error-texts.ts";
@@ -13,6 +13,7 @@ export const select: EdgeCommand = {
   since: "1.0.0",
   group: "connection",
   arity: 2,
+  needsLevel: BASE_LEVEL,
   flags: ["loading", "stale", "fast"],
   categories: ["fast", "connection"],
   keySpecs: [],

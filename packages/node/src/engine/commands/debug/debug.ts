@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../feature-level.ts";
 import type { EdgeCommand, LaterContext } from "../command.ts";
 import { isLocal } from "./local-client.ts";
 import { DEBUG_WORDS } from "./debug-words.ts";
@@ -18,6 +19,7 @@ export const debug: EdgeCommand = {
   since: "1.0.0",
   group: "server",
   arity: -2,
+  needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "loading", "stale"],
   categories: ["admin", "slow", "dangerous"],
   keySpecs: [],

@@ -1,5 +1,9 @@
 import { ValueType, type EntryRef } from "@ferrite/storage";
-import { EXPIRED_HASH_DUMPS_LEVEL, FEATURE_LEVEL_MAX } from "../../feature-level.ts";
+import {
+  COLLECTIONS_LEVEL,
+  EXPIRED_HASH_DUMPS_LEVEL,
+  FEATURE_LEVEL_MAX,
+} from "../../feature-level.ts";
 import { payloadFooter } from "../../rdb/payload.ts";
 import { ValueOutput } from "../../rdb/value-output.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
@@ -16,6 +20,7 @@ export const dump: ReadCommand = {
   since: "2.6.0",
   group: "generic",
   arity: 2,
+  needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly"],
   categories: ["keyspace", "read", "slow"],
   keySpecs: [

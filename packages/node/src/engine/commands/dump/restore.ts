@@ -1,5 +1,5 @@
 import type { ByteRange } from "@ferrite/storage";
-import { BUILT_COLLECTIONS_LEVEL } from "../../feature-level.ts";
+import { BUILT_COLLECTIONS_LEVEL, COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import { RdbValueError } from "../../rdb/errors.ts";
 import { payloadContent } from "../../rdb/payload.ts";
 import { unpackedLengthMax } from "../../rdb/unpacked-length.ts";
@@ -27,6 +27,7 @@ export const restore: WriteCommand = {
   since: "2.6.0",
   group: "generic",
   arity: -4,
+  needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "denyoom"],
   categories: ["keyspace", "write", "slow", "dangerous"],
   keySpecs: [

@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../feature-level.ts";
 import type { Argv } from "../../resp/argv.ts";
 import {
   CONSISTENCY_LEVELS,
@@ -19,6 +20,7 @@ export const ferriteConsistency: EdgeCommand = {
   since: "0.1.0",
   group: "ferrite",
   arity: -1,
+  needsLevel: BASE_LEVEL,
   flags: ["loading", "stale", "fast"],
   categories: ["fast", "connection"],
   keySpecs: [],

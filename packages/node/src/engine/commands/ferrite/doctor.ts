@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../feature-level.ts";
 import type { EdgeCommand, LaterContext } from "../command.ts";
 import { answerLater } from "../acl/answer-later.ts";
 import { replyFacts } from "./facts-reply.ts";
@@ -14,6 +15,7 @@ export const ferriteDoctor: EdgeCommand = {
   since: "0.1.0",
   group: "ferrite",
   arity: -1,
+  needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "loading", "stale"],
   categories: ["admin", "slow", "dangerous"],
   keySpecs: [],

@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../feature-level.ts";
 import type { EdgeCommand, EdgeContext } from "../command.ts";
 import type { GossipRow } from "../views/gossip-view.ts";
 import type { MemberLiveness } from "../views/liveness-view.ts";
@@ -12,6 +13,7 @@ export const ferriteGossip: EdgeCommand = {
   since: "0.1.0",
   group: "ferrite",
   arity: 1,
+  needsLevel: BASE_LEVEL,
   flags: ["loading", "stale"],
   categories: ["slow"],
   keySpecs: [],

@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../feature-level.ts";
 import type { AtRestStatus } from "../views/at-rest-view.ts";
 import type { EdgeCommand, EdgeContext } from "../command.ts";
 import type { CredentialHealth } from "../../../platform/tls/live-credentials.ts";
@@ -16,6 +17,7 @@ export const ferriteStatus: EdgeCommand = {
   since: "0.1.0",
   group: "ferrite",
   arity: 1,
+  needsLevel: BASE_LEVEL,
   flags: ["loading", "stale", "fast"],
   categories: ["fast", "connection"],
   keySpecs: [],

@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../feature-level.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 import { usableDatabase, withDatabase } from "../arguments/database.ts";
@@ -14,6 +15,7 @@ export const copy: WriteCommand = {
   since: "6.2.0",
   group: "generic",
   arity: -3,
+  needsLevel: BASE_LEVEL,
   flags: ["write", "denyoom"],
   categories: ["keyspace", "write", "slow"],
   keySpecs: [

@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../feature-level.ts";
 import type { WriteCommand } from "../command.ts";
 import { removeKeys } from "./remove-keys.ts";
 
@@ -10,6 +11,7 @@ export const del: WriteCommand = {
   since: "1.0.0",
   group: "generic",
   arity: -2,
+  needsLevel: BASE_LEVEL,
   flags: ["write"],
   categories: ["keyspace", "write", "slow"],
   keySpecs: [

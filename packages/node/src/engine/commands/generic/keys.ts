@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../feature-level.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import type { EntryRef } from "@ferrite/storage";
 import { Glob, GLOB_BYTES_MAX, PATTERN_TOO_LONG } from "../algorithms/glob.ts";
@@ -14,6 +15,7 @@ export const keys: ReadCommand = {
   since: "1.0.0",
   group: "generic",
   arity: 2,
+  needsLevel: BASE_LEVEL,
   flags: ["readonly"],
   categories: ["keyspace", "read", "slow", "dangerous"],
   keySpecs: [],

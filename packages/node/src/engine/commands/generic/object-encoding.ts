@@ -1,4 +1,5 @@
 import { ValueType, type EntryRef, type KeyspaceApi } from "@ferrite/storage";
+import { BASE_LEVEL } from "../../feature-level.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { findKeyUntouched } from "../lookup.ts";
 
@@ -12,6 +13,7 @@ export const objectEncoding: ReadCommand = {
   since: "2.2.3",
   group: "generic",
   arity: 3,
+  needsLevel: BASE_LEVEL,
   flags: ["readonly"],
   categories: ["keyspace", "read", "slow"],
   keySpecs: [

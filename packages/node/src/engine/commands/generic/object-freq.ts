@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../feature-level.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { findKeyUntouched } from "../lookup.ts";
 import { AFTER_A_CHANGE } from "./object-idletime.ts";
@@ -12,6 +13,7 @@ export const objectFreq: ReadCommand = {
   since: "4.0.0",
   group: "generic",
   arity: 3,
+  needsLevel: BASE_LEVEL,
   flags: ["readonly"],
   categories: ["keyspace", "read", "slow"],
   keySpecs: [

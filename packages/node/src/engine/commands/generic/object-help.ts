@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../feature-level.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { replyHelp } from "../registry/help.ts";
 
@@ -10,6 +11,7 @@ export const objectHelp: ReadCommand = {
   since: "6.2.0",
   group: "generic",
   arity: 2,
+  needsLevel: BASE_LEVEL,
   flags: ["loading", "stale"],
   categories: ["keyspace", "slow"],
   keySpecs: [],

@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../feature-level.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { findKeyUntouched } from "../lookup.ts";
 
@@ -15,6 +16,7 @@ export const objectIdletime: ReadCommand = {
   since: "2.2.3",
   group: "generic",
   arity: 3,
+  needsLevel: BASE_LEVEL,
   flags: ["readonly"],
   categories: ["keyspace", "read", "slow"],
   keySpecs: [

@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../feature-level.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { parseSmallInteger } from "../arguments/integer.ts";
 import { findKeyUntouched } from "../lookup.ts";
@@ -12,6 +13,7 @@ export const objectRefcount: ReadCommand = {
   since: "2.2.3",
   group: "generic",
   arity: 3,
+  needsLevel: BASE_LEVEL,
   flags: ["readonly"],
   categories: ["keyspace", "read", "slow"],
   keySpecs: [

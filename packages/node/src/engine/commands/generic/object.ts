@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../feature-level.ts";
 import type { ContainerCommand } from "../command.ts";
 import { objectEncoding } from "./object-encoding.ts";
 import { objectFreq } from "./object-freq.ts";
@@ -14,6 +15,7 @@ export const object: ContainerCommand = {
   since: "2.2.3",
   group: "generic",
   arity: -2,
+  needsLevel: BASE_LEVEL,
   flags: [],
   categories: ["slow"],
   keySpecs: [],

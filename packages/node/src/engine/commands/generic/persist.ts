@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../feature-level.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 import { findKey } from "../lookup.ts";
@@ -11,6 +12,7 @@ export const persist: WriteCommand = {
   since: "2.2.0",
   group: "generic",
   arity: 2,
+  needsLevel: BASE_LEVEL,
   flags: ["write", "fast"],
   categories: ["keyspace", "write", "fast"],
   keySpecs: [

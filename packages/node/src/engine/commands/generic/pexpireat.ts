@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../feature-level.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { setExpiry } from "./set-expiry.ts";
 
@@ -10,6 +11,7 @@ export const pexpireat: WriteCommand = {
   since: "2.6.0",
   group: "generic",
   arity: -3,
+  needsLevel: BASE_LEVEL,
   flags: ["write", "fast"],
   categories: ["keyspace", "write", "fast"],
   keySpecs: [

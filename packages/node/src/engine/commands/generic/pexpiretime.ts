@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../feature-level.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { replyExpiry } from "./reply-expiry.ts";
 
@@ -10,6 +11,7 @@ export const pexpiretime: ReadCommand = {
   since: "7.0.0",
   group: "generic",
   arity: 2,
+  needsLevel: BASE_LEVEL,
   flags: ["readonly", "fast"],
   categories: ["keyspace", "read", "fast"],
   keySpecs: [

@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../feature-level.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { replyKey } from "./key-list.ts";
 
@@ -10,6 +11,7 @@ export const randomkey: ReadCommand = {
   since: "1.0.0",
   group: "generic",
   arity: 1,
+  needsLevel: BASE_LEVEL,
   flags: ["readonly"],
   categories: ["keyspace", "read", "slow"],
   keySpecs: [],

@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../feature-level.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import type { EntryRef } from "@ferrite/storage";
 import { INVALID_CURSOR, parseCursor, parseScanOptions } from "../arguments/scan-options.ts";
@@ -15,6 +16,7 @@ export const scan: ReadCommand = {
   since: "2.8.0",
   group: "generic",
   arity: -2,
+  needsLevel: BASE_LEVEL,
   flags: ["readonly"],
   categories: ["keyspace", "read", "slow"],
   keySpecs: [],

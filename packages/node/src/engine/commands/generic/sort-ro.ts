@@ -1,3 +1,4 @@
+import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { ReadCommand } from "../command.ts";
 import { sortElements } from "./sort-elements.ts";
 import { unnamedSortKeys } from "./sort-words.ts";
@@ -12,6 +13,7 @@ export const sortRo: ReadCommand = {
   since: "7.0.0",
   group: "generic",
   arity: -2,
+  needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly", "movablekeys"],
   categories: ["read", "set", "sortedset", "list", "slow", "dangerous"],
   keySpecs: [

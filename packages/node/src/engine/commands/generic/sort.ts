@@ -1,3 +1,4 @@
+import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { WriteCommand } from "../command.ts";
 import { sortElements } from "./sort-elements.ts";
 import { sortDestination, unnamedSortKeys } from "./sort-words.ts";
@@ -13,6 +14,7 @@ export const sort: WriteCommand = {
   since: "1.0.0",
   group: "generic",
   arity: -2,
+  needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "denyoom", "movablekeys"],
   categories: ["write", "set", "sortedset", "list", "slow", "dangerous"],
   keySpecs: [

@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../feature-level.ts";
 import type { WriteCommand } from "../command.ts";
 import { removeKeys } from "./remove-keys.ts";
 
@@ -10,6 +11,7 @@ export const unlink: WriteCommand = {
   since: "4.0.0",
   group: "generic",
   arity: -2,
+  needsLevel: BASE_LEVEL,
   flags: ["write", "fast"],
   categories: ["keyspace", "write", "fast"],
   keySpecs: [

@@ -1,3 +1,4 @@
+import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { SYNTAX_ERROR } from "../error-texts.ts";
 import { putMembers, readOptions } from "../sorted-set/add-members.ts";
@@ -13,6 +14,7 @@ export const geoadd: WriteCommand = {
   since: "3.2.0",
   group: "geo",
   arity: -5,
+  needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "denyoom"],
   categories: ["write", "geo", "slow"],
   keySpecs: [

@@ -1,4 +1,5 @@
 import { ValueType } from "@ferrite/storage";
+import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { findOfTypeToRead, OTHER_TYPE } from "../lookup.ts";
 import { formatFixed } from "../../resp/double.ts";
@@ -16,6 +17,7 @@ export const geodist: ReadCommand = {
   since: "3.2.0",
   group: "geo",
   arity: -4,
+  needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly"],
   categories: ["read", "geo", "slow"],
   keySpecs: [

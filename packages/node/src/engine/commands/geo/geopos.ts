@@ -1,3 +1,4 @@
+import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { forEachPosition } from "./member-positions.ts";
 import { replyPosition } from "./position-reply.ts";
@@ -11,6 +12,7 @@ export const geopos: ReadCommand = {
   since: "3.2.0",
   group: "geo",
   arity: -2,
+  needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly"],
   categories: ["read", "geo", "slow"],
   keySpecs: [

@@ -1,3 +1,4 @@
+import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { WriteCommand } from "../command.ts";
 import { searchPlaces } from "./search.ts";
 
@@ -10,6 +11,7 @@ export const georadiusbymember: WriteCommand = {
   since: "3.2.0",
   group: "geo",
   arity: -5,
+  needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "denyoom", "movablekeys"],
   categories: ["write", "geo", "slow"],
   keySpecs: [

@@ -1,3 +1,4 @@
+import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { ReadCommand } from "../command.ts";
 import { searchPlaces } from "./search.ts";
 
@@ -10,6 +11,7 @@ export const geosearch: ReadCommand = {
   since: "6.2.0",
   group: "geo",
   arity: -7,
+  needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly"],
   categories: ["read", "geo", "slow"],
   keySpecs: [

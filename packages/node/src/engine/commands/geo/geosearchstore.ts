@@ -1,3 +1,4 @@
+import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { WriteCommand } from "../command.ts";
 import { searchPlaces } from "./search.ts";
 
@@ -11,6 +12,7 @@ export const geosearchstore: WriteCommand = {
   since: "6.2.0",
   group: "geo",
   arity: -8,
+  needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "denyoom"],
   categories: ["write", "geo", "slow"],
   keySpecs: [

@@ -1,3 +1,4 @@
+import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { ReadCommand } from "../command.ts";
 import { replyFieldExpiry } from "./reply-field-expiry.ts";
 
@@ -10,6 +11,7 @@ export const hexpiretime: ReadCommand = {
   since: "7.4.0",
   group: "hash",
   arity: -5,
+  needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly", "fast"],
   categories: ["read", "hash", "fast"],
   keySpecs: [

@@ -1,3 +1,4 @@
+import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import { BulkRow } from "../bulk-row.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { openHashToRead } from "./open-hash.ts";
@@ -11,6 +12,7 @@ export const hgetall: ReadCommand = {
   since: "2.0.0",
   group: "hash",
   arity: 2,
+  needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly"],
   categories: ["read", "hash", "slow"],
   keySpecs: [

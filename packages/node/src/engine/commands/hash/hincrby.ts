@@ -1,3 +1,4 @@
+import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 import { ArgumentRange, textRange } from "../arguments/argument-range.ts";
@@ -14,6 +15,7 @@ export const hincrby: WriteCommand = {
   since: "2.0.0",
   group: "hash",
   arity: 4,
+  needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "denyoom", "fast"],
   categories: ["write", "hash", "fast"],
   keySpecs: [

@@ -1,3 +1,4 @@
+import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { openHashToRead } from "./open-hash.ts";
 
@@ -10,6 +11,7 @@ export const hlen: ReadCommand = {
   since: "2.0.0",
   group: "hash",
   arity: 2,
+  needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly", "fast"],
   categories: ["read", "hash", "fast"],
   keySpecs: [

@@ -1,3 +1,4 @@
+import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { setFields } from "./set-fields.ts";
 
@@ -10,6 +11,7 @@ export const hmset: WriteCommand = {
   since: "2.0.0",
   group: "hash",
   arity: -4,
+  needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "denyoom", "fast"],
   categories: ["write", "hash", "fast"],
   keySpecs: [

@@ -1,3 +1,4 @@
+import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { WriteCommand } from "../command.ts";
 import { expireFields } from "./expire-fields.ts";
 
@@ -10,6 +11,7 @@ export const hpexpireat: WriteCommand = {
   since: "7.4.0",
   group: "hash",
   arity: -6,
+  needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "denyoom", "fast"],
   categories: ["write", "hash", "fast"],
   keySpecs: [

@@ -1,3 +1,4 @@
+import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { SYNTAX_ERROR } from "../error-texts.ts";
 import { INT64_MAX } from "../arguments/integer.ts";
@@ -17,6 +18,7 @@ export const hrandfield: ReadCommand = {
   since: "6.2.0",
   group: "hash",
   arity: -2,
+  needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly"],
   categories: ["read", "hash", "slow"],
   keySpecs: [

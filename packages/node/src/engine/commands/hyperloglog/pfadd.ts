@@ -1,3 +1,4 @@
+import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 import { findString } from "../string/value.ts";
@@ -17,6 +18,7 @@ export const pfadd: WriteCommand = {
   since: "2.8.9",
   group: "hyperloglog",
   arity: -2,
+  needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "denyoom", "fast"],
   categories: ["write", "hyperloglog", "fast"],
   keySpecs: [

@@ -1,3 +1,4 @@
+import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { findStringToRead } from "../string/value.ts";
 import { estimateFrom } from "./estimate.ts";
@@ -23,6 +24,7 @@ export const pfcount: ReadCommand = {
   since: "2.8.9",
   group: "hyperloglog",
   arity: -2,
+  needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly"],
   mayReplicate: true,
   categories: ["read", "hyperloglog", "slow"],

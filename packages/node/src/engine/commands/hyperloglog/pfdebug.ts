@@ -1,3 +1,4 @@
+import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { KeyContext, WriteCommand } from "../command.ts";
 import { findString } from "../string/value.ts";
 import { readRegister } from "./dense-registers.ts";
@@ -16,6 +17,7 @@ export const pfdebug: WriteCommand = {
   since: "2.8.9",
   group: "hyperloglog",
   arity: 3,
+  needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "denyoom", "admin"],
   categories: ["write", "hyperloglog", "admin", "slow", "dangerous"],
   keySpecs: [

@@ -1,3 +1,4 @@
+import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 import { findStringToRead } from "../string/value.ts";
@@ -14,6 +15,7 @@ export const pfmerge: WriteCommand = {
   since: "2.8.9",
   group: "hyperloglog",
   arity: -2,
+  needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "denyoom"],
   categories: ["write", "hyperloglog", "slow"],
   keySpecs: [

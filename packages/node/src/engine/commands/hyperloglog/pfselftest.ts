@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../feature-level.ts";
 import type { EdgeCommand, EdgeContext } from "../command.ts";
 import { DENSE, ENCODING_AT, HEADER_BYTES, REGISTERS } from "./layout.ts";
 import { countDense, readRegister, writeRegister } from "./dense-registers.ts";
@@ -15,6 +16,7 @@ export const pfselftest: EdgeCommand = {
   since: "2.8.9",
   group: "hyperloglog",
   arity: 1,
+  needsLevel: BASE_LEVEL,
   flags: ["admin"],
   categories: ["hyperloglog", "admin", "slow", "dangerous"],
   keySpecs: [],

@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../feature-level.ts";
 import type { EdgeCommand } from "../command.ts";
 import type { TableView } from "./table-view.ts";
 
@@ -11,6 +12,7 @@ export function commandCount(table: TableView): EdgeCommand {
     since: "2.8.13",
     group: "server",
     arity: 2,
+    needsLevel: BASE_LEVEL,
     flags: ["loading", "stale"],
     categories: ["slow", "connection"],
     keySpecs: [],

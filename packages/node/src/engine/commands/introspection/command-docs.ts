@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../feature-level.ts";
 import type { EdgeCommand, EdgeContext, CommandSpec } from "../command.ts";
 import { replyDocs } from "./reply-docs.ts";
 import type { TableView } from "./table-view.ts";
@@ -13,6 +14,7 @@ export function commandDocs(table: TableView): EdgeCommand {
     since: "7.0.0",
     group: "server",
     arity: -2,
+    needsLevel: BASE_LEVEL,
     flags: ["loading", "stale"],
     categories: ["slow", "connection"],
     keySpecs: [],

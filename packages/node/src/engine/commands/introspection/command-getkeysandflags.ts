@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../feature-level.ts";
 import type { EdgeCommand } from "../command.ts";
 import { secretsOfQuoted } from "../secret-arguments.ts";
 import { replyRequestKeys } from "./request-keys.ts";
@@ -13,6 +14,7 @@ export function commandGetkeysandflags(table: TableView): EdgeCommand {
     since: "7.0.0",
     group: "server",
     arity: -4,
+    needsLevel: BASE_LEVEL,
     flags: ["loading", "stale"],
     categories: ["slow", "connection"],
     keySpecs: [],

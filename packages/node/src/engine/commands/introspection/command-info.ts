@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../feature-level.ts";
 import type { EdgeCommand, EdgeContext } from "../command.ts";
 import { replyAllInfo, replyInfo } from "./reply-info.ts";
 import type { TableView } from "./table-view.ts";
@@ -12,6 +13,7 @@ export function commandInfo(table: TableView): EdgeCommand {
     since: "2.8.13",
     group: "server",
     arity: -2,
+    needsLevel: BASE_LEVEL,
     flags: ["loading", "stale"],
     categories: ["slow", "connection"],
     keySpecs: [],

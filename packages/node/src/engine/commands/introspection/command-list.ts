@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../feature-level.ts";
 import type { EdgeCommand, EdgeContext, CommandSpec } from "../command.ts";
 import { SYNTAX_ERROR } from "../error-texts.ts";
 import { Glob, GLOB_BYTES_MAX, PATTERN_TOO_LONG } from "../algorithms/glob.ts";
@@ -15,6 +16,7 @@ export function commandList(table: TableView): EdgeCommand {
     since: "7.0.0",
     group: "server",
     arity: -2,
+    needsLevel: BASE_LEVEL,
     flags: ["loading", "stale"],
     categories: ["slow", "connection"],
     keySpecs: [],

@@ -1,4 +1,5 @@
 /** COMMAND: the table, described to clients. */
+import { BASE_LEVEL } from "../../feature-level.ts";
 import type { CommandFacts, ContainerCommand } from "../command.ts";
 import { commandCount } from "./command-count.ts";
 import { commandDocs } from "./command-docs.ts";
@@ -17,6 +18,7 @@ const COMMAND_FACTS: CommandFacts = {
   since: "2.8.13",
   group: "server",
   arity: -1,
+  needsLevel: BASE_LEVEL,
   flags: ["loading", "stale"],
   categories: ["slow", "connection"],
   keySpecs: [],

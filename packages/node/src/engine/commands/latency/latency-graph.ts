@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../feature-level.ts";
 import type { EdgeCommand, EdgeContext } from "../command.ts";
 import { quotedArgument } from "../registry/refusal.ts";
 import { delayGraph } from "./delay-graph.ts";
@@ -11,6 +12,7 @@ export const latencyGraph: EdgeCommand = {
   since: "2.8.13",
   group: "server",
   arity: 3,
+  needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "loading", "stale"],
   categories: ["admin", "slow", "dangerous"],
   keySpecs: [],

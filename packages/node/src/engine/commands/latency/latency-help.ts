@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../feature-level.ts";
 import type { EdgeCommand } from "../command.ts";
 import { replyHelp } from "../registry/help.ts";
 
@@ -27,6 +28,7 @@ export const latencyHelp: EdgeCommand = {
   since: "2.8.13",
   group: "server",
   arity: 2,
+  needsLevel: BASE_LEVEL,
   flags: ["loading", "stale"],
   categories: ["slow"],
   keySpecs: [],

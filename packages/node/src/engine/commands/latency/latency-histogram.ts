@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../feature-level.ts";
 import type { EdgeCommand, EdgeContext } from "../command.ts";
 import type { CommandStatistic } from "../views/server-view.ts";
 
@@ -12,6 +13,7 @@ export const latencyHistogram: EdgeCommand = {
   since: "7.0.0",
   group: "server",
   arity: -2,
+  needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "loading", "stale"],
   categories: ["admin", "slow", "dangerous"],
   keySpecs: [],

@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../feature-level.ts";
 import type { EdgeCommand, EdgeContext } from "../command.ts";
 
 /** LATENCY HISTORY event */
@@ -9,6 +10,7 @@ export const latencyHistory: EdgeCommand = {
   since: "2.8.13",
   group: "server",
   arity: 3,
+  needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "loading", "stale"],
   categories: ["admin", "slow", "dangerous"],
   keySpecs: [],

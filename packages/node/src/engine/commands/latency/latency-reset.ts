@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../feature-level.ts";
 import type { EdgeCommand, EdgeContext } from "../command.ts";
 
 /** LATENCY RESET [event ...] */
@@ -9,6 +10,7 @@ export const latencyReset: EdgeCommand = {
   since: "2.8.13",
   group: "server",
   arity: -2,
+  needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "loading", "stale"],
   categories: ["admin", "slow", "dangerous"],
   keySpecs: [],

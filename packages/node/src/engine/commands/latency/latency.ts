@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../feature-level.ts";
 import type { ContainerCommand } from "../command.ts";
 import { latencyDoctor } from "./latency-doctor.ts";
 import { latencyGraph } from "./latency-graph.ts";
@@ -16,6 +17,7 @@ export const latency: ContainerCommand = {
   since: "2.8.13",
   group: "server",
   arity: -2,
+  needsLevel: BASE_LEVEL,
   flags: [],
   categories: ["slow"],
   keySpecs: [],

@@ -1,4 +1,5 @@
 import { ValueType } from "@ferrite/storage";
+import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { NOT_AN_INTEGER } from "../error-texts.ts";
 import { findOfTypeToRead, OTHER_TYPE } from "../lookup.ts";
@@ -13,6 +14,7 @@ export const lindex: ReadCommand = {
   since: "1.0.0",
   group: "list",
   arity: 3,
+  needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly"],
   categories: ["read", "list", "slow"],
   keySpecs: [

@@ -1,4 +1,5 @@
 import { ValueType, type EntryRef } from "@ferrite/storage";
+import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 import { SYNTAX_ERROR } from "../error-texts.ts";
@@ -13,6 +14,7 @@ export const linsert: WriteCommand = {
   since: "2.2.0",
   group: "list",
   arity: 5,
+  needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "denyoom"],
   categories: ["write", "list", "slow"],
   keySpecs: [

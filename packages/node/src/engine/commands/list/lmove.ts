@@ -1,3 +1,4 @@
+import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { SYNTAX_ERROR } from "../error-texts.ts";
 import { moveElement } from "./move-element.ts";
@@ -12,6 +13,7 @@ export const lmove: WriteCommand = {
   since: "6.2.0",
   group: "list",
   arity: 5,
+  needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "denyoom"],
   categories: ["write", "list", "slow"],
   keySpecs: [

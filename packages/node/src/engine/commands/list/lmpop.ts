@@ -1,4 +1,5 @@
 import { ValueType } from "@ferrite/storage";
+import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { findOfType, OTHER_TYPE } from "../lookup.ts";
 import { multiPopOptions } from "./multi-pop-options.ts";
@@ -13,6 +14,7 @@ export const lmpop: WriteCommand = {
   since: "7.0.0",
   group: "list",
   arity: -4,
+  needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "movablekeys"],
   categories: ["write", "list", "slow"],
   keySpecs: [

@@ -1,4 +1,5 @@
 import { ValueType } from "@ferrite/storage";
+import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { Argv } from "../../resp/argv.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { NOT_AN_INTEGER, SYNTAX_ERROR } from "../error-texts.ts";
@@ -15,6 +16,7 @@ export const lpos: ReadCommand = {
   since: "6.0.6",
   group: "list",
   arity: -3,
+  needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly"],
   categories: ["read", "list", "slow"],
   keySpecs: [

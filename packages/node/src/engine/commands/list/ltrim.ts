@@ -1,4 +1,5 @@
 import { ValueType } from "@ferrite/storage";
+import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 import { NOT_AN_INTEGER } from "../error-texts.ts";
@@ -15,6 +16,7 @@ export const ltrim: WriteCommand = {
   since: "1.0.0",
   group: "list",
   arity: 4,
+  needsLevel: COLLECTIONS_LEVEL,
   flags: ["write"],
   categories: ["write", "list", "slow"],
   keySpecs: [

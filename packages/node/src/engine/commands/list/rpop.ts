@@ -1,3 +1,4 @@
+import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { WriteCommand } from "../command.ts";
 import { popElements } from "./pop-elements.ts";
 
@@ -10,6 +11,7 @@ export const rpop: WriteCommand = {
   since: "1.0.0",
   group: "list",
   arity: -2,
+  needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "fast"],
   categories: ["write", "list", "fast"],
   keySpecs: [

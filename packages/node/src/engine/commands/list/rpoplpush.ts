@@ -1,3 +1,4 @@
+import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { WriteCommand } from "../command.ts";
 import { moveElement } from "./move-element.ts";
 
@@ -10,6 +11,7 @@ export const rpoplpush: WriteCommand = {
   since: "1.2.0",
   group: "list",
   arity: 3,
+  needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "denyoom"],
   categories: ["write", "list", "slow"],
   keySpecs: [

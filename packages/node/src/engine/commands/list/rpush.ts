@@ -1,3 +1,4 @@
+import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { WriteCommand } from "../command.ts";
 import { pushElements } from "./push-elements.ts";
 
@@ -10,6 +11,7 @@ export const rpush: WriteCommand = {
   since: "1.0.0",
   group: "list",
   arity: -3,
+  needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "denyoom", "fast"],
   categories: ["write", "list", "fast"],
   keySpecs: [

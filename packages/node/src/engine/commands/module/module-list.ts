@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../feature-level.ts";
 import type { EdgeCommand } from "../command.ts";
 
 /** MODULE LIST */
@@ -10,6 +11,7 @@ export const moduleList: EdgeCommand = {
   since: "4.0.0",
   group: "server",
   arity: 2,
+  needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript"],
   categories: ["admin", "slow", "dangerous"],
   keySpecs: [],

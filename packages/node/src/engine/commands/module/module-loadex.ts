@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../feature-level.ts";
 import type { EdgeCommand } from "../command.ts";
 import { refuseModule } from "./refuse-module.ts";
 
@@ -11,6 +12,7 @@ export const moduleLoadex: EdgeCommand = {
   since: "7.0.0",
   group: "server",
   arity: -3,
+  needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "no_async_loading"],
   categories: ["admin", "slow", "dangerous"],
   keySpecs: [],

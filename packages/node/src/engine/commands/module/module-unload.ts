@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../feature-level.ts";
 import type { EdgeCommand } from "../command.ts";
 
 /** MODULE UNLOAD */
@@ -10,6 +11,7 @@ export const moduleUnload: EdgeCommand = {
   since: "4.0.0",
   group: "server",
   arity: 3,
+  needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "no_async_loading"],
   categories: ["admin", "slow", "dangerous"],
   keySpecs: [],

@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../feature-level.ts";
 import type { ContainerCommand } from "../command.ts";
 import { moduleHelp } from "./module-help.ts";
 import { moduleList } from "./module-list.ts";
@@ -14,6 +15,7 @@ export const module: ContainerCommand = {
   since: "4.0.0",
   group: "server",
   arity: -2,
+  needsLevel: BASE_LEVEL,
   flags: [],
   categories: ["slow"],
   keySpecs: [],

@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../feature-level.ts";
 import type { EdgeCommand } from "../command.ts";
 import { GLOB_BYTES_MAX } from "../algorithms/glob.ts";
 import { runSubscribe } from "./subscriptions.ts";
@@ -12,6 +13,7 @@ export const psubscribe: EdgeCommand = {
   since: "2.0.0",
   group: "pubsub",
   arity: -2,
+  needsLevel: BASE_LEVEL,
   flags: ["pubsub", "noscript", "loading", "stale"],
   categories: ["pubsub", "slow"],
   keySpecs: [],

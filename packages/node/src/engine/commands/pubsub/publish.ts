@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../feature-level.ts";
 import type { EdgeCommand } from "../command.ts";
 import { publishInScript, runPublish } from "./run-publish.ts";
 
@@ -10,6 +11,7 @@ export const publish: EdgeCommand = {
   since: "2.0.0",
   group: "pubsub",
   arity: 3,
+  needsLevel: BASE_LEVEL,
   flags: ["pubsub", "loading", "stale", "fast"],
   mayReplicate: true,
   categories: ["pubsub", "fast"],

@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../feature-level.ts";
 import type { Reply } from "../../resp/reply.ts";
 import type { EdgeCommand, EdgeContext } from "../command.ts";
 import { GLOB_BYTES_MAX, PATTERN_TOO_LONG } from "../algorithms/glob.ts";
@@ -13,6 +14,7 @@ export const pubsubChannels: EdgeCommand = {
   since: "2.8.0",
   group: "pubsub",
   arity: -2,
+  needsLevel: BASE_LEVEL,
   flags: ["pubsub", "loading", "stale"],
   categories: ["pubsub", "slow"],
   keySpecs: [],

@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../feature-level.ts";
 import type { EdgeCommand } from "../command.ts";
 import { replyHelp } from "../registry/help.ts";
 
@@ -24,6 +25,7 @@ export const pubsubHelp: EdgeCommand = {
   since: "6.2.0",
   group: "pubsub",
   arity: 2,
+  needsLevel: BASE_LEVEL,
   flags: ["loading", "stale"],
   categories: ["slow"],
   keySpecs: [],

@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../feature-level.ts";
 import type { EdgeCommand } from "../command.ts";
 
 /** PUBSUB NUMPAT */
@@ -9,6 +10,7 @@ export const pubsubNumpat: EdgeCommand = {
   since: "2.8.0",
   group: "pubsub",
   arity: 2,
+  needsLevel: BASE_LEVEL,
   flags: ["pubsub", "loading", "stale"],
   categories: ["pubsub", "slow"],
   keySpecs: [],

@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../feature-level.ts";
 import type { Reply } from "../../resp/reply.ts";
 import type { EdgeCommand, EdgeContext } from "../command.ts";
 import type { SubscriptionKind } from "../views/client-subscriptions.ts";
@@ -12,6 +13,7 @@ export const pubsubNumsub: EdgeCommand = {
   since: "2.8.0",
   group: "pubsub",
   arity: -2,
+  needsLevel: BASE_LEVEL,
   flags: ["pubsub", "loading", "stale"],
   categories: ["pubsub", "slow"],
   keySpecs: [],

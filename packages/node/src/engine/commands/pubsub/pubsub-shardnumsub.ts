@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../feature-level.ts";
 import type { EdgeCommand } from "../command.ts";
 import { runNumsub } from "./pubsub-numsub.ts";
 
@@ -10,6 +11,7 @@ export const pubsubShardnumsub: EdgeCommand = {
   since: "7.0.0",
   group: "pubsub",
   arity: -2,
+  needsLevel: BASE_LEVEL,
   flags: ["pubsub", "loading", "stale"],
   categories: ["pubsub", "slow"],
   keySpecs: [],

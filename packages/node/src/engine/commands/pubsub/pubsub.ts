@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../feature-level.ts";
 import type { ContainerCommand } from "../command.ts";
 import { pubsubChannels } from "./pubsub-channels.ts";
 import { pubsubHelp } from "./pubsub-help.ts";
@@ -15,6 +16,7 @@ export const pubsub: ContainerCommand = {
   since: "2.8.0",
   group: "pubsub",
   arity: -2,
+  needsLevel: BASE_LEVEL,
   flags: [],
   categories: ["slow"],
   keySpecs: [],

@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../feature-level.ts";
 import type { EdgeCommand } from "../command.ts";
 import { runUnsubscribe } from "./subscriptions.ts";
 
@@ -10,6 +11,7 @@ export const punsubscribe: EdgeCommand = {
   since: "2.0.0",
   group: "pubsub",
   arity: -1,
+  needsLevel: BASE_LEVEL,
   flags: ["pubsub", "noscript", "loading", "stale"],
   categories: ["pubsub", "slow"],
   keySpecs: [],

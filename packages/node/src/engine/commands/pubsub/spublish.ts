@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../feature-level.ts";
 import type { EdgeCommand } from "../command.ts";
 import { publishInScript, runPublish } from "./run-publish.ts";
 import { ONE_SHARD_CHANNEL } from "./shard-channels.ts";
@@ -11,6 +12,7 @@ export const spublish: EdgeCommand = {
   since: "7.0.0",
   group: "pubsub",
   arity: 3,
+  needsLevel: BASE_LEVEL,
   flags: ["pubsub", "loading", "stale", "fast"],
   mayReplicate: true,
   categories: ["pubsub", "fast"],

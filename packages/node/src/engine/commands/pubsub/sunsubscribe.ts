@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../feature-level.ts";
 import type { EdgeCommand } from "../command.ts";
 import { SHARD_CHANNELS } from "./shard-channels.ts";
 import { runUnsubscribe } from "./subscriptions.ts";
@@ -11,6 +12,7 @@ export const sunsubscribe: EdgeCommand = {
   since: "7.0.0",
   group: "pubsub",
   arity: -1,
+  needsLevel: BASE_LEVEL,
   flags: ["pubsub", "noscript", "loading", "stale"],
   categories: ["pubsub", "slow"],
   keySpecs: [SHARD_CHANNELS],

@@ -1,6 +1,7 @@
 /** The command table as the ACL engine sees it: names, categories and a dense number for each. */
 import type { CommandCatalogue, CommandEntry } from "@ferrite/acl";
-import type { AclCategory, CommandGroup, CommandSpec } from "../command.ts";
+import type { AclCategory, CommandSpec } from "../command.ts";
+import { levelInRules } from "./command-level.ts";
 import { FORESEEN_COMMANDS, type ForeseenCommand } from "./foreseen-commands.ts";
 import type { CommandTable } from "./table.ts";
 
@@ -29,13 +30,6 @@ export const ACL_CATEGORIES: readonly AclCategory[] = [
   "scripting",
 ];
 
-/** All others have names that rules could have from the first version on. */
-const BEYOND_REDIS_7: ReadonlySet<CommandGroup> = new Set([
-  "probabilistic",
-  "vector-set",
-  "ferrite",
-]);
-
 /** The catalogue with the way back from a command to its number. */
 export interface NumberedCatalogue extends CommandCatalogue {
   idOf(command: CommandSpec): number;
@@ -54,9 +48,9 @@ export function commandCatalogue(table: CommandTable): NumberedCatalogue {
     return numbered;
   };
   const number = (spec: CommandSpec, subcommands: readonly CommandEntry[]): CommandEntry => {
-    const { name, categories, flags, group } = spec;
+    const { name, categories, flags } = spec;
     const isNoAuth = flags.includes("no_auth");
-    const needsLevel = BEYOND_REDIS_7.has(group) ? (spec.needsLevel ?? 0) : 0;
+    const needsLevel = levelInRules(spec);
     const entry = enter({ name, categories, subcommands, isNoAuth, needsLevel });
     ids.set(spec, entry.id);
     return entry;

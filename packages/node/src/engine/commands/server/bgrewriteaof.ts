@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../feature-level.ts";
 import type { EdgeCommand } from "../command.ts";
 
 /** BGREWRITEAOF: with a snapshot the log before it goes. */
@@ -10,6 +11,7 @@ export const bgrewriteaof: EdgeCommand = {
   since: "1.0.0",
   group: "server",
   arity: 1,
+  needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "no_async_loading"],
   categories: ["admin", "slow", "dangerous"],
   keySpecs: [],

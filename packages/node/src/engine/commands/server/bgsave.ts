@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../feature-level.ts";
 import type { EdgeCommand, EdgeContext } from "../command.ts";
 import { SYNTAX_ERROR } from "../error-texts.ts";
 
@@ -10,6 +11,7 @@ export const bgsave: EdgeCommand = {
   since: "1.0.0",
   group: "server",
   arity: -1,
+  needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "no_async_loading"],
   categories: ["admin", "slow", "dangerous"],
   keySpecs: [],

@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../feature-level.ts";
 import type { ReadCommand } from "../command.ts";
 
 /** DBSIZE: keys that have expired and are not removed yet count, as in Redis. */
@@ -9,6 +10,7 @@ export const dbsize: ReadCommand = {
   since: "1.0.0",
   group: "server",
   arity: 1,
+  needsLevel: BASE_LEVEL,
   flags: ["readonly", "fast"],
   categories: ["keyspace", "read", "fast"],
   keySpecs: [],

@@ -2,6 +2,7 @@
  * FAILOVER as Redis 7.0 spells it, for a cluster that chooses its leader itself: at any node, and without FORCE, as nobody can
  * lead who lacks what was acknowledged.
  */
+import { BASE_LEVEL } from "../../feature-level.ts";
 import type { LeadershipOutcome } from "../views/leadership-control.ts";
 import type { LaterContext, EdgeCommand } from "../command.ts";
 import { answerLater } from "../acl/answer-later.ts";
@@ -43,6 +44,7 @@ export const failover: EdgeCommand = {
   since: "6.2.0",
   group: "server",
   arity: -1,
+  needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "stale"],
   categories: ["admin", "slow", "dangerous"],
   keySpecs: [],

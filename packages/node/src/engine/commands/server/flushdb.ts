@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../feature-level.ts";
 import type { WriteCommand } from "../command.ts";
 import { flushKeyspace } from "./flush-keyspace.ts";
 
@@ -10,6 +11,7 @@ export const flushdb: WriteCommand = {
   since: "1.0.0",
   group: "server",
   arity: -1,
+  needsLevel: BASE_LEVEL,
   flags: ["write"],
   categories: ["keyspace", "write", "slow", "dangerous"],
   keySpecs: [],

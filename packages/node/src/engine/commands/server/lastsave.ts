@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../feature-level.ts";
 import type { EdgeCommand, EdgeContext } from "../command.ts";
 import { lastSaveSeconds } from "./last-save.ts";
 
@@ -11,6 +12,7 @@ export const lastsave: EdgeCommand = {
   since: "1.0.0",
   group: "server",
   arity: 1,
+  needsLevel: BASE_LEVEL,
   flags: ["loading", "stale", "fast"],
   categories: ["admin", "fast", "dangerous"],
   keySpecs: [],

@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../feature-level.ts";
 import type { EdgeCommand, EdgeContext } from "../command.ts";
 import { NOT_AN_INTEGER } from "../error-texts.ts";
 import { parseSmallInteger } from "../arguments/integer.ts";
@@ -15,6 +16,7 @@ export const lolwut: EdgeCommand = {
   since: "5.0.0",
   group: "server",
   arity: -1,
+  needsLevel: BASE_LEVEL,
   flags: ["readonly", "fast"],
   categories: ["read", "fast"],
   keySpecs: [],

@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../feature-level.ts";
 import type { EdgeCommand, EdgeContext } from "../command.ts";
 
 /** MONITOR: a second one on the same connection has no answer, as in Redis. */
@@ -10,6 +11,7 @@ export const monitor: EdgeCommand = {
   since: "1.0.0",
   group: "server",
   arity: 1,
+  needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "loading", "stale"],
   categories: ["admin", "slow", "dangerous"],
   keySpecs: [],

@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../feature-level.ts";
 import type { CommandArgument, EdgeCommand, EdgeContext } from "../command.ts";
 
 /** REPLICAOF and SLAVEOF have the same. */
@@ -39,6 +40,7 @@ export const replicaof: EdgeCommand = {
   since: "5.0.0",
   group: "server",
   arity: 3,
+  needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "stale", "no_async_loading"],
   categories: ["admin", "slow", "dangerous"],
   keySpecs: [],

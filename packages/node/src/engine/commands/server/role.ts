@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../feature-level.ts";
 import type { EdgeCommand, EdgeContext } from "../command.ts";
 import { splitAddress } from "../arguments/host-and-port.ts";
 
@@ -12,6 +13,7 @@ export const role: EdgeCommand = {
   since: "2.8.12",
   group: "server",
   arity: 1,
+  needsLevel: BASE_LEVEL,
   flags: ["noscript", "loading", "stale", "fast"],
   categories: ["admin", "fast", "dangerous"],
   keySpecs: [],

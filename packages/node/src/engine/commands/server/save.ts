@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../feature-level.ts";
 import type { EdgeCommand, LaterContext } from "../command.ts";
 import { answerLater } from "../acl/answer-later.ts";
 
@@ -13,6 +14,7 @@ export const save: EdgeCommand = {
   since: "1.0.0",
   group: "server",
   arity: 1,
+  needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "no_async_loading", "no_multi"],
   categories: ["admin", "slow", "dangerous"],
   keySpecs: [],

@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../feature-level.ts";
 import type { EdgeCommand, LaterContext } from "../command.ts";
 import { staysBlocked } from "../views/client-view.ts";
 import { answerLater } from "../acl/answer-later.ts";
@@ -19,6 +20,7 @@ export const shutdown: EdgeCommand = {
   since: "1.0.0",
   group: "server",
   arity: -1,
+  needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "loading", "stale", "no_multi", "allow_busy"],
   categories: ["admin", "slow", "dangerous"],
   keySpecs: [],

@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../feature-level.ts";
 import type { EdgeCommand } from "../command.ts";
 import { REPLICAOF_ARGUMENTS, REPLICAOF_DIFFERS, runReplicaof } from "./replicaof.ts";
 
@@ -11,6 +12,7 @@ export const slaveof: EdgeCommand = {
   since: "1.0.0",
   group: "server",
   arity: 3,
+  needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "stale", "no_async_loading"],
   categories: ["admin", "slow", "dangerous"],
   keySpecs: [],

@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../feature-level.ts";
 import type { Reply } from "../../resp/reply.ts";
 import type { EdgeCommand } from "../command.ts";
 
@@ -12,6 +13,7 @@ export const time: EdgeCommand = {
   since: "2.6.0",
   group: "server",
   arity: 1,
+  needsLevel: BASE_LEVEL,
   flags: ["loading", "stale", "fast"],
   categories: ["fast"],
   keySpecs: [],

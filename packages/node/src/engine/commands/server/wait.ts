@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../feature-level.ts";
 import type { EdgeCommand, EdgeContext, LaterContext } from "../command.ts";
 import type { CopiesRequest } from "../views/replica-view.ts";
 import type { ServerView } from "../views/server-view.ts";
@@ -22,6 +23,7 @@ export const wait: EdgeCommand = {
   since: "3.0.0",
   group: "generic",
   arity: 3,
+  needsLevel: BASE_LEVEL,
   flags: ["noscript"],
   categories: ["slow", "connection"],
   keySpecs: [],

@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../feature-level.ts";
 import type { EdgeCommand, LaterContext } from "../command.ts";
 import { NOT_AN_INTEGER, UNBLOCKED } from "../error-texts.ts";
 import { parseInt64 } from "../arguments/integer.ts";
@@ -15,6 +16,7 @@ export const waitaof: EdgeCommand = {
   since: "7.2.0",
   group: "generic",
   arity: 4,
+  needsLevel: BASE_LEVEL,
   flags: ["noscript"],
   categories: ["slow", "connection"],
   keySpecs: [],

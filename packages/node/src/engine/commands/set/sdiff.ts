@@ -1,3 +1,4 @@
+import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { replyFound } from "./reply-members.ts";
 import { subtract } from "./set-operations.ts";
@@ -11,6 +12,7 @@ export const sdiff: ReadCommand = {
   since: "1.0.0",
   group: "set",
   arity: -2,
+  needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly"],
   categories: ["read", "set", "slow"],
   keySpecs: [

@@ -1,3 +1,4 @@
+import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { SYNTAX_ERROR } from "../error-texts.ts";
 import { parseInteger } from "../arguments/integer.ts";
@@ -12,6 +13,7 @@ export const sintercard: ReadCommand = {
   since: "7.0.0",
   group: "set",
   arity: -3,
+  needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly", "movablekeys"],
   categories: ["read", "set", "slow"],
   keySpecs: [

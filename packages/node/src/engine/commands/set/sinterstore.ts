@@ -1,3 +1,4 @@
+import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { intersect } from "./set-operations.ts";
 import { storeMembers } from "./store-members.ts";
@@ -11,6 +12,7 @@ export const sinterstore: WriteCommand = {
   since: "1.0.0",
   group: "set",
   arity: -3,
+  needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "denyoom"],
   categories: ["write", "set", "slow"],
   keySpecs: [

@@ -1,3 +1,4 @@
+import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { openSetToRead } from "./open-set.ts";
 
@@ -10,6 +11,7 @@ export const sismember: ReadCommand = {
   since: "1.0.0",
   group: "set",
   arity: 3,
+  needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly", "fast"],
   categories: ["read", "set", "fast"],
   keySpecs: [

@@ -1,3 +1,4 @@
+import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { openSetToRead, replyMembers } from "./open-set.ts";
 
@@ -10,6 +11,7 @@ export const smembers: ReadCommand = {
   since: "1.0.0",
   group: "set",
   arity: 2,
+  needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly"],
   categories: ["read", "set", "slow"],
   keySpecs: [

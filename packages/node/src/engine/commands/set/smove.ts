@@ -1,3 +1,4 @@
+import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 import { ValueType } from "@ferrite/storage";
@@ -14,6 +15,7 @@ export const smove: WriteCommand = {
   since: "1.0.0",
   group: "set",
   arity: 4,
+  needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "fast"],
   categories: ["write", "set", "fast"],
   keySpecs: [

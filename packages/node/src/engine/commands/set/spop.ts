@@ -1,3 +1,4 @@
+import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 import { SYNTAX_ERROR } from "../error-texts.ts";
@@ -15,6 +16,7 @@ export const spop: WriteCommand = {
   since: "1.0.0",
   group: "set",
   arity: -2,
+  needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "fast"],
   categories: ["write", "set", "fast"],
   keySpecs: [

@@ -1,3 +1,4 @@
+import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { SYNTAX_ERROR } from "../error-texts.ts";
 import { drawRanks, randomRank, readRandomCount } from "../random-ranks.ts";
@@ -13,6 +14,7 @@ export const srandmember: ReadCommand = {
   since: "1.0.0",
   group: "set",
   arity: -2,
+  needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly"],
   categories: ["read", "set", "slow"],
   keySpecs: [

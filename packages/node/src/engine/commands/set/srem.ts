@@ -1,3 +1,4 @@
+import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 import { tellRemoval } from "../removal-events.ts";
@@ -12,6 +13,7 @@ export const srem: WriteCommand = {
   since: "1.0.0",
   group: "set",
   arity: -3,
+  needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "fast"],
   categories: ["write", "set", "fast"],
   keySpecs: [

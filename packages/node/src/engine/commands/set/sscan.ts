@@ -1,3 +1,4 @@
+import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { ValueType } from "@ferrite/storage";
 import { scanCollection } from "../collection-scan.ts";
@@ -13,6 +14,7 @@ export const sscan: ReadCommand = {
   since: "2.8.0",
   group: "set",
   arity: -3,
+  needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly"],
   categories: ["read", "set", "slow"],
   keySpecs: [

@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../feature-level.ts";
 import type { EdgeCommand, EdgeContext } from "../command.ts";
 import { parseInt64 } from "../arguments/integer.ts";
 import { subcommandSyntaxText } from "../registry/subcommand-syntax.ts";
@@ -15,6 +16,7 @@ export const slowlogGet: EdgeCommand = {
   since: "2.2.12",
   group: "server",
   arity: -2,
+  needsLevel: BASE_LEVEL,
   flags: ["admin", "loading", "stale"],
   categories: ["admin", "slow", "dangerous"],
   keySpecs: [],

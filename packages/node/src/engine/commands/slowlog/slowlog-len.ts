@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../feature-level.ts";
 import type { EdgeCommand } from "../command.ts";
 
 /** SLOWLOG LEN */
@@ -9,6 +10,7 @@ export const slowlogLen: EdgeCommand = {
   since: "2.2.12",
   group: "server",
   arity: 2,
+  needsLevel: BASE_LEVEL,
   flags: ["admin", "loading", "stale"],
   categories: ["admin", "slow", "dangerous"],
   keySpecs: [],

@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../feature-level.ts";
 import type { ContainerCommand } from "../command.ts";
 import { slowlogGet } from "./slowlog-get.ts";
 import { slowlogHelp } from "./slowlog-help.ts";
@@ -13,6 +14,7 @@ export const slowlog: ContainerCommand = {
   since: "2.2.12",
   group: "server",
   arity: -2,
+  needsLevel: BASE_LEVEL,
   flags: [],
   categories: ["slow"],
   keySpecs: [],

@@ -1,3 +1,4 @@
+import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { WriteCommand } from "../command.ts";
 import { addMembers } from "./add-members.ts";
 
@@ -11,6 +12,7 @@ export const zadd: WriteCommand = {
   since: "1.2.0",
   group: "sorted-set",
   arity: -4,
+  needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "denyoom", "fast"],
   categories: ["write", "sortedset", "fast"],
   keySpecs: [

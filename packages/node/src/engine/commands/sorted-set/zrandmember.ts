@@ -1,4 +1,5 @@
 import { ValueType, type EntryRef } from "@ferrite/storage";
+import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { SYNTAX_ERROR } from "../error-texts.ts";
 import { INT64_MAX } from "../arguments/integer.ts";
@@ -16,6 +17,7 @@ export const zrandmember: ReadCommand = {
   since: "6.2.0",
   group: "sorted-set",
   arity: -2,
+  needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly"],
   categories: ["read", "sortedset", "slow"],
   keySpecs: [

@@ -1,3 +1,4 @@
+import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { ReadCommand } from "../command.ts";
 import { replyRank } from "./member-rank.ts";
 
@@ -10,6 +11,7 @@ export const zrank: ReadCommand = {
   since: "2.0.0",
   group: "sorted-set",
   arity: -3,
+  needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly", "fast"],
   categories: ["read", "sortedset", "fast"],
   keySpecs: [

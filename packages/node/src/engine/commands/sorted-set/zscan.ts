@@ -1,4 +1,5 @@
 import { ValueType } from "@ferrite/storage";
+import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import { formatDouble } from "../../resp/double.ts";
 import { scanCollection } from "../collection-scan.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
@@ -14,6 +15,7 @@ export const zscan: ReadCommand = {
   since: "2.8.0",
   group: "sorted-set",
   arity: -3,
+  needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly"],
   categories: ["read", "sortedset", "slow"],
   keySpecs: [

@@ -1,4 +1,5 @@
 import { ValueType } from "@ferrite/storage";
+import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { findOfTypeToRead, OTHER_TYPE } from "../lookup.ts";
 import { replyScore } from "./score-reply.ts";
@@ -12,6 +13,7 @@ export const zscore: ReadCommand = {
   since: "1.2.0",
   group: "sorted-set",
   arity: 3,
+  needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly", "fast"],
   categories: ["read", "sortedset", "fast"],
   keySpecs: [

@@ -1,4 +1,5 @@
 import { StreamId } from "@ferrite/storage";
+import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { KeyContext, WriteCommand } from "../command.ts";
 import { OTHER_TYPE } from "../lookup.ts";
 import { closeGroup, openGroup, openStreamToRead } from "./open-stream.ts";
@@ -13,6 +14,7 @@ export const xack: WriteCommand = {
   since: "5.0.0",
   group: "stream",
   arity: -4,
+  needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "fast"],
   categories: ["write", "stream", "fast"],
   keySpecs: [

@@ -1,5 +1,5 @@
 import { STREAM_ENTRY_BYTES_MAX } from "@ferrite/storage";
-import { STREAM_STEMS_LEVEL } from "../../feature-level.ts";
+import { COLLECTIONS_LEVEL, STREAM_STEMS_LEVEL } from "../../feature-level.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 import { ArgumentRange } from "../arguments/argument-range.ts";
@@ -19,6 +19,7 @@ export const xadd: WriteCommand = {
   since: "5.0.0",
   group: "stream",
   arity: -5,
+  needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "denyoom", "fast"],
   categories: ["write", "stream", "fast"],
   keySpecs: [

@@ -1,4 +1,5 @@
 import { StreamId } from "@ferrite/storage";
+import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { addEffort } from "../effort.ts";
 import { SYNTAX_ERROR } from "../error-texts.ts";
@@ -20,6 +21,7 @@ export const xautoclaim: WriteCommand = {
   since: "6.2.0",
   group: "stream",
   arity: -6,
+  needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "fast"],
   categories: ["write", "stream", "fast"],
   keySpecs: [

@@ -1,4 +1,5 @@
 import { StreamId, type Counter } from "@ferrite/storage";
+import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { parseInteger } from "../arguments/integer.ts";
 import { OTHER_TYPE } from "../lookup.ts";
@@ -19,6 +20,7 @@ export const xclaim: WriteCommand = {
   since: "5.0.0",
   group: "stream",
   arity: -6,
+  needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "fast"],
   categories: ["write", "stream", "fast"],
   keySpecs: [

@@ -1,4 +1,5 @@
 import { StreamId } from "@ferrite/storage";
+import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 import { OTHER_TYPE } from "../lookup.ts";
@@ -14,6 +15,7 @@ export const xdel: WriteCommand = {
   since: "5.0.0",
   group: "stream",
   arity: -3,
+  needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "fast"],
   categories: ["write", "stream", "fast"],
   keySpecs: [

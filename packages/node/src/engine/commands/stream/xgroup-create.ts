@@ -1,4 +1,5 @@
 import { StreamId } from "@ferrite/storage";
+import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 import { ArgumentRange } from "../arguments/argument-range.ts";
@@ -17,6 +18,7 @@ export const xgroupCreate: WriteCommand = {
   since: "5.0.0",
   group: "stream",
   arity: -5,
+  needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "denyoom"],
   categories: ["write", "stream", "slow"],
   keySpecs: [

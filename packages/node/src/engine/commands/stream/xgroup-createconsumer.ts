@@ -1,3 +1,4 @@
+import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { ArgumentRange } from "../arguments/argument-range.ts";
 import { openExistingGroup } from "./group-arguments.ts";
@@ -13,6 +14,7 @@ export const xgroupCreateconsumer: WriteCommand = {
   since: "6.2.0",
   group: "stream",
   arity: 5,
+  needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "denyoom"],
   categories: ["write", "stream", "slow"],
   keySpecs: [

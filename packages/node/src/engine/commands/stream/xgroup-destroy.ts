@@ -1,3 +1,4 @@
+import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 import { ArgumentRange } from "../arguments/argument-range.ts";
@@ -14,6 +15,7 @@ export const xgroupDestroy: WriteCommand = {
   since: "5.0.0",
   group: "stream",
   arity: 4,
+  needsLevel: COLLECTIONS_LEVEL,
   flags: ["write"],
   categories: ["write", "stream", "slow"],
   keySpecs: [

@@ -1,4 +1,5 @@
 import { StreamId } from "@ferrite/storage";
+import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 import { openExistingGroup, readGroupOptions } from "./group-arguments.ts";
@@ -15,6 +16,7 @@ export const xgroupSetid: WriteCommand = {
   since: "5.0.0",
   group: "stream",
   arity: -5,
+  needsLevel: COLLECTIONS_LEVEL,
   flags: ["write"],
   categories: ["write", "stream", "slow"],
   keySpecs: [

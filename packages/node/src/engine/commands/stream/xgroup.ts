@@ -1,3 +1,4 @@
+import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { ContainerCommand } from "../command.ts";
 import { xgroupCreate } from "./xgroup-create.ts";
 import { xgroupCreateconsumer } from "./xgroup-createconsumer.ts";
@@ -15,6 +16,7 @@ export const xgroup: ContainerCommand = {
   since: "5.0.0",
   group: "stream",
   arity: -2,
+  needsLevel: COLLECTIONS_LEVEL,
   flags: [],
   categories: ["slow"],
   keySpecs: [],

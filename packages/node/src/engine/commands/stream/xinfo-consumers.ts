@@ -1,3 +1,4 @@
+import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { openStreamOfInfo } from "./info-stream.ts";
 import { noGroupOfKey, openGroup } from "./open-stream.ts";
@@ -11,6 +12,7 @@ export const xinfoConsumers: ReadCommand = {
   since: "5.0.0",
   group: "stream",
   arity: 4,
+  needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly"],
   categories: ["read", "stream", "slow"],
   keySpecs: [

@@ -1,4 +1,5 @@
 import { UNKNOWN_READ } from "@ferrite/storage";
+import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { openStreamOfInfo, replyIfKnown } from "./info-stream.ts";
 import { replyId } from "./stream-id-text.ts";
@@ -13,6 +14,7 @@ export const xinfoGroups: ReadCommand = {
   since: "5.0.0",
   group: "stream",
   arity: 3,
+  needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly"],
   categories: ["read", "stream", "slow"],
   keySpecs: [

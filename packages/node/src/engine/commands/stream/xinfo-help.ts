@@ -1,3 +1,4 @@
+import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { replyHelp } from "../registry/help.ts";
 
@@ -10,6 +11,7 @@ export const xinfoHelp: ReadCommand = {
   since: "5.0.0",
   group: "stream",
   arity: 2,
+  needsLevel: COLLECTIONS_LEVEL,
   flags: ["loading", "stale"],
   categories: ["stream", "slow"],
   keySpecs: [],

@@ -1,4 +1,5 @@
 import { StreamId } from "@ferrite/storage";
+import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { addEffort } from "../effort.ts";
 import { NOT_AN_INTEGER } from "../error-texts.ts";
@@ -18,6 +19,7 @@ export const xinfoStream: ReadCommand = {
   since: "5.0.0",
   group: "stream",
   arity: -3,
+  needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly"],
   categories: ["read", "stream", "slow"],
   keySpecs: [

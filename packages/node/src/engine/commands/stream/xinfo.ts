@@ -1,3 +1,4 @@
+import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { ContainerCommand } from "../command.ts";
 import { xinfoConsumers } from "./xinfo-consumers.ts";
 import { xinfoGroups } from "./xinfo-groups.ts";
@@ -13,6 +14,7 @@ export const xinfo: ContainerCommand = {
   since: "5.0.0",
   group: "stream",
   arity: -2,
+  needsLevel: COLLECTIONS_LEVEL,
   flags: [],
   categories: ["slow"],
   keySpecs: [],

@@ -1,3 +1,4 @@
+import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { OTHER_TYPE } from "../lookup.ts";
 import { openStreamToRead } from "./open-stream.ts";
@@ -11,6 +12,7 @@ export const xlen: ReadCommand = {
   since: "5.0.0",
   group: "stream",
   arity: 2,
+  needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly", "fast"],
   categories: ["read", "stream", "fast"],
   keySpecs: [

@@ -1,4 +1,5 @@
 import { StreamId } from "@ferrite/storage";
+import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { ArgumentRange } from "../arguments/argument-range.ts";
 import { addEffort } from "../effort.ts";
@@ -20,6 +21,7 @@ export const xpending: ReadCommand = {
   since: "5.0.0",
   group: "stream",
   arity: -3,
+  needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly"],
   categories: ["read", "stream", "slow"],
   keySpecs: [

@@ -1,3 +1,4 @@
+import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { runRange } from "./run-range.ts";
 
@@ -10,6 +11,7 @@ export const xrange: ReadCommand = {
   since: "5.0.0",
   group: "stream",
   arity: -4,
+  needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly"],
   categories: ["read", "stream", "slow"],
   keySpecs: [

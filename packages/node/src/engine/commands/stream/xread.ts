@@ -1,4 +1,5 @@
 import { StreamId } from "@ferrite/storage";
+import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { AwaitedRead, KeyContext, ReadCommand } from "../command.ts";
 import { OTHER_TYPE } from "../lookup.ts";
 import { STREAM_QUEUE } from "../waiting-line.ts";
@@ -20,6 +21,7 @@ export const xread: ReadCommand = {
   since: "5.0.0",
   group: "stream",
   arity: -4,
+  needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly", "blocking", "movablekeys"],
   categories: ["read", "stream", "slow", "blocking"],
   keySpecs: [

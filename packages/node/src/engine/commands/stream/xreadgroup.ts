@@ -1,4 +1,5 @@
 import { StreamId } from "@ferrite/storage";
+import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { OTHER_TYPE } from "../lookup.ts";
 import { groupQueue } from "../waiting-line.ts";
@@ -21,6 +22,7 @@ export const xreadgroup: WriteCommand = {
   since: "5.0.0",
   group: "stream",
   arity: -7,
+  needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "blocking", "movablekeys"],
   categories: ["write", "stream", "slow", "blocking"],
   keySpecs: [

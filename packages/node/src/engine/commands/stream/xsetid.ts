@@ -1,4 +1,5 @@
 import { StreamId, type Counter } from "@ferrite/storage";
+import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 import { NO_SUCH_KEY, NOT_AN_INTEGER, SYNTAX_ERROR } from "../error-texts.ts";
@@ -16,6 +17,7 @@ export const xsetid: WriteCommand = {
   since: "5.0.0",
   group: "stream",
   arity: -3,
+  needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "denyoom", "fast"],
   categories: ["write", "stream", "fast"],
   keySpecs: [

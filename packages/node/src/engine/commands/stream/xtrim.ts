@@ -1,3 +1,4 @@
+import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 import { OTHER_TYPE } from "../lookup.ts";
@@ -13,6 +14,7 @@ export const xtrim: WriteCommand = {
   since: "5.0.0",
   group: "stream",
   arity: -4,
+  needsLevel: COLLECTIONS_LEVEL,
   flags: ["write"],
   categories: ["write", "stream", "slow"],
   keySpecs: [

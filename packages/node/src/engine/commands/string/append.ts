@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../feature-level.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 import { STRING_TOO_LONG } from "../error-texts.ts";
@@ -14,6 +15,7 @@ export const append: WriteCommand = {
   since: "2.0.0",
   group: "string",
   arity: 3,
+  needsLevel: BASE_LEVEL,
   flags: ["write", "denyoom", "fast"],
   categories: ["write", "string", "fast"],
   keySpecs: [

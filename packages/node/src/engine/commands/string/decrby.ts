@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../feature-level.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { NOT_AN_INTEGER } from "../error-texts.ts";
 import { INT64_MIN, parseInteger } from "../arguments/integer.ts";
@@ -12,6 +13,7 @@ export const decrby: WriteCommand = {
   since: "1.0.0",
   group: "string",
   arity: 3,
+  needsLevel: BASE_LEVEL,
   flags: ["write", "denyoom", "fast"],
   categories: ["write", "string", "fast"],
   keySpecs: [

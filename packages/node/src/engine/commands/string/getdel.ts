@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../feature-level.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 import { findStringToRead, NOT_A_STRING, replyValue } from "./value.ts";
@@ -11,6 +12,7 @@ export const getdel: WriteCommand = {
   since: "6.2.0",
   group: "string",
   arity: 2,
+  needsLevel: BASE_LEVEL,
   flags: ["write", "fast"],
   categories: ["write", "string", "fast"],
   keySpecs: [

@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../feature-level.ts";
 import type { ReadCommand } from "../command.ts";
 import { getRange } from "./range.ts";
 
@@ -10,6 +11,7 @@ export const getrange: ReadCommand = {
   since: "2.4.0",
   group: "string",
   arity: 4,
+  needsLevel: BASE_LEVEL,
   flags: ["readonly"],
   categories: ["read", "string", "slow"],
   keySpecs: [

@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../feature-level.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 import { findStringToRead, NOT_A_STRING, replyValue, storeArgument } from "./value.ts";
@@ -11,6 +12,7 @@ export const getset: WriteCommand = {
   since: "1.0.0",
   group: "string",
   arity: 3,
+  needsLevel: BASE_LEVEL,
   flags: ["write", "denyoom", "fast"],
   categories: ["write", "string", "fast"],
   keySpecs: [

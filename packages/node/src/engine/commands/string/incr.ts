@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../feature-level.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { increment } from "./increment.ts";
 
@@ -10,6 +11,7 @@ export const incr: WriteCommand = {
   since: "1.0.0",
   group: "string",
   arity: 2,
+  needsLevel: BASE_LEVEL,
   flags: ["write", "denyoom", "fast"],
   categories: ["write", "string", "fast"],
   keySpecs: [

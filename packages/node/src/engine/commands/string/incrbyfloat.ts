@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../feature-level.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 import { NOT_A_FLOAT } from "../error-texts.ts";
@@ -15,6 +16,7 @@ export const incrbyfloat: WriteCommand = {
   since: "2.6.0",
   group: "string",
   arity: 3,
+  needsLevel: BASE_LEVEL,
   flags: ["write", "denyoom", "fast"],
   categories: ["write", "string", "fast"],
   keySpecs: [

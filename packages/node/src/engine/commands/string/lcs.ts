@@ -1,4 +1,5 @@
 import { ValueType } from "@ferrite/storage";
+import { BASE_LEVEL } from "../../feature-level.ts";
 import type { Argv } from "../../resp/argv.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { NOT_AN_INTEGER, SYNTAX_ERROR } from "../error-texts.ts";
@@ -20,6 +21,7 @@ export const lcs: ReadCommand = {
   since: "7.0.0",
   group: "string",
   arity: -3,
+  needsLevel: BASE_LEVEL,
   flags: ["readonly"],
   categories: ["read", "string", "slow"],
   keySpecs: [

@@ -1,4 +1,5 @@
 import { ValueType } from "@ferrite/storage";
+import { BASE_LEVEL } from "../../feature-level.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { findKeyToRead } from "../lookup.ts";
 import { replyValue } from "./value.ts";
@@ -12,6 +13,7 @@ export const mget: ReadCommand = {
   since: "1.0.0",
   group: "string",
   arity: -2,
+  needsLevel: BASE_LEVEL,
   flags: ["readonly", "fast"],
   categories: ["read", "string", "fast"],
   keySpecs: [

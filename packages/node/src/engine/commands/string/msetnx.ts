@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../feature-level.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { wrongArityText } from "../registry/refusal.ts";
 import { findKey } from "../lookup.ts";
@@ -12,6 +13,7 @@ export const msetnx: WriteCommand = {
   since: "1.0.1",
   group: "string",
   arity: -3,
+  needsLevel: BASE_LEVEL,
   flags: ["write", "denyoom"],
   categories: ["write", "string", "slow"],
   keySpecs: [

@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../feature-level.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 import type { ExpiryForm } from "../arguments/expire-time.ts";
@@ -16,6 +17,7 @@ export const setex: WriteCommand = {
   since: "2.0.0",
   group: "string",
   arity: 4,
+  needsLevel: BASE_LEVEL,
   flags: ["write", "denyoom"],
   categories: ["write", "string", "slow"],
   keySpecs: [

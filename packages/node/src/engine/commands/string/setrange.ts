@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../feature-level.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 import { NOT_AN_INTEGER, STRING_TOO_LONG } from "../error-texts.ts";
@@ -15,6 +16,7 @@ export const setrange: WriteCommand = {
   since: "2.2.0",
   group: "string",
   arity: 4,
+  needsLevel: BASE_LEVEL,
   flags: ["write", "denyoom"],
   categories: ["write", "string", "slow"],
   keySpecs: [

@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../feature-level.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { findStringToRead, NOT_A_STRING } from "./value.ts";
 
@@ -10,6 +11,7 @@ export const strlen: ReadCommand = {
   since: "2.2.0",
   group: "string",
   arity: 2,
+  needsLevel: BASE_LEVEL,
   flags: ["readonly", "fast"],
   categories: ["read", "string", "fast"],
   keySpecs: [

@@ -3,6 +3,7 @@
  * has to do the same everywhere.
  */
 import type { CommandSpec, RunnableCommand, WriteCommand } from "../../commands/command.ts";
+import { levelInScripts } from "../../commands/registry/command-level.ts";
 import type { Argv } from "../../resp/argv.ts";
 import type { WriteLookup } from "../write-client.ts";
 
@@ -30,6 +31,6 @@ export class CommandsOfLevel implements WriteLookup {
 
   #known<Command extends CommandSpec>(command: Command | null): Command | null {
     if (command === null || command.wasNotForScripts === true) return command;
-    return (command.needsLevel ?? 0) > this.#level() ? null : command;
+    return levelInScripts(command) > this.#level() ? null : command;
   }
 }

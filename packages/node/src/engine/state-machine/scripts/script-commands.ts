@@ -38,6 +38,7 @@ import type { WriteLookup } from "../write-client.ts";
 import { CommandAnswer } from "./command-answer.ts";
 import { costOf } from "./command-cost.ts";
 import { workOf } from "./command-work.ts";
+import { levelInScripts } from "../../commands/registry/command-level.ts";
 
 /** What each command costs a script besides its answer, in steps of the engine: they take about as long. */
 const COMMAND_STEPS = 64;
@@ -166,7 +167,7 @@ export class ScriptCommands {
     const { flags } = command;
     if (!isForScripts(command)) return NOT_ALLOWED;
     // Other commands that some member lacks are not found at all.
-    if ((command.scriptsNeedLevel ?? command.needsLevel ?? 0) > this.#context.featureLevel)
+    if ((command.scriptsNeedLevel ?? levelInScripts(command)) > this.#context.featureLevel)
       return NOT_ALLOWED;
     const verdict = this.#verdict(command);
     if (verdict !== Verdict.Allowed) return this.#denial(command, verdict);

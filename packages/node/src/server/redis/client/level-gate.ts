@@ -1,6 +1,5 @@
 /** Refuses commands that not all members of the cluster know yet. */
 import type { RunnableCommand } from "../../../engine/commands/command.ts";
-import { levelOfCommand } from "./command-level.ts";
 import { FEATURE_LEVEL_MAX } from "../../../engine/feature-level.ts";
 
 export class LevelGate {
@@ -18,7 +17,7 @@ export class LevelGate {
     if (this.#isOpen) return null;
     const level = this.#level();
     this.#isOpen = level >= FEATURE_LEVEL_MAX;
-    const needed = levelOfCommand(command);
+    const needed = command.needsLevel;
     if (level >= needed) return null;
     return (
       `REFUSED ${command.name.toUpperCase()} has to wait until all members run a version that knows it: the cluster is at ` +

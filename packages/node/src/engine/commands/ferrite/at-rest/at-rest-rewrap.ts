@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../../feature-level.ts";
 import type { EdgeCommand } from "../../command.ts";
 import { changeKeys } from "./at-rest-change.ts";
 
@@ -11,6 +12,7 @@ export const atRestRewrap: EdgeCommand = {
   since: "0.1.0",
   group: "ferrite",
   arity: 2,
+  needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "loading", "stale"],
   categories: ["admin", "slow", "dangerous"],
   keySpecs: [],

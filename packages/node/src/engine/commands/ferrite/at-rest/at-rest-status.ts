@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../../feature-level.ts";
 import type { AtRestStatus, FileCount } from "../../views/at-rest-view.ts";
 import type { EdgeCommand, LaterContext } from "../../command.ts";
 import type { Reply } from "../../../resp/reply.ts";
@@ -14,6 +15,7 @@ export const atRestStatus: EdgeCommand = {
   since: "0.1.0",
   group: "ferrite",
   arity: 2,
+  needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "loading", "stale"],
   categories: ["admin", "slow", "dangerous"],
   keySpecs: [],

@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../../feature-level.ts";
 import type { ContainerCommand } from "../../command.ts";
 import { atRestHelp } from "./at-rest-help.ts";
 import { atRestRewrap } from "./at-rest-rewrap.ts";
@@ -13,6 +14,7 @@ export const ferriteAtRest: ContainerCommand = {
   since: "0.1.0",
   group: "ferrite",
   arity: -2,
+  needsLevel: BASE_LEVEL,
   flags: [],
   categories: ["admin", "slow", "dangerous"],
   keySpecs: [],

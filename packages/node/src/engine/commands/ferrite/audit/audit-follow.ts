@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../../feature-level.ts";
 import type { EdgeCommand, LaterContext } from "../../command.ts";
 import { staysBlocked } from "../../views/client-view.ts";
 import { COUNT_DEFAULT, readCount, replyPage, SEQUENCE_RANGE } from "./audit-page.ts";
@@ -18,6 +19,7 @@ export const auditFollow: EdgeCommand = {
   since: "0.1.0",
   group: "ferrite",
   arity: -3,
+  needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "blocking", "loading", "stale"],
   categories: ["admin", "slow", "blocking", "dangerous"],
   keySpecs: [],

@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../../feature-level.ts";
 import type { EdgeCommand, LaterContext } from "../../command.ts";
 import { COUNT_RANGE, readCount, replyPage } from "./audit-page.ts";
 
@@ -11,6 +12,7 @@ export const auditRecent: EdgeCommand = {
   since: "0.1.0",
   group: "ferrite",
   arity: 3,
+  needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "loading", "stale"],
   categories: ["admin", "slow", "dangerous"],
   keySpecs: [],

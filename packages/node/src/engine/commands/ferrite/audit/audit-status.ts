@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../../feature-level.ts";
 import type { SinkStatus } from "../../views/audit-log-view.ts";
 import type { EdgeCommand, EdgeContext } from "../../command.ts";
 import type { Reply } from "../../../resp/reply.ts";
@@ -12,6 +13,7 @@ export const auditStatus: EdgeCommand = {
   since: "0.1.0",
   group: "ferrite",
   arity: 2,
+  needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "loading", "stale"],
   categories: ["admin", "slow", "dangerous"],
   keySpecs: [],

@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../../feature-level.ts";
 import type { ContainerCommand } from "../../command.ts";
 import { auditFollow } from "./audit-follow.ts";
 import { auditHelp } from "./audit-help.ts";
@@ -14,6 +15,7 @@ export const ferriteAudit: ContainerCommand = {
   since: "0.1.0",
   group: "ferrite",
   arity: -2,
+  needsLevel: BASE_LEVEL,
   flags: [],
   categories: ["admin", "slow", "dangerous"],
   keySpecs: [],

@@ -1,4 +1,5 @@
 import type { SnapshotMeta } from "@ferrite/raft";
+import { BASE_LEVEL } from "../../../feature-level.ts";
 import type { Reply } from "../../../resp/reply.ts";
 import { answerLater } from "../../acl/answer-later.ts";
 import type { EdgeCommand, LaterContext } from "../../command.ts";
@@ -20,6 +21,7 @@ export const backupBegin: EdgeCommand = {
   since: "0.1.0",
   group: "ferrite",
   arity: -2,
+  needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "stale"],
   categories: ["admin", "slow", "dangerous"],
   keySpecs: [],

@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../../feature-level.ts";
 import type { EdgeCommand } from "../../command.ts";
 
 /** FERRITE.BACKUP END backup: the snapshot may go, or nobody follows the log any more. Without it that takes ten minutes. */
@@ -9,6 +10,7 @@ export const backupEnd: EdgeCommand = {
   since: "0.1.0",
   group: "ferrite",
   arity: 3,
+  needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "stale"],
   categories: ["admin", "slow", "dangerous"],
   keySpecs: [],

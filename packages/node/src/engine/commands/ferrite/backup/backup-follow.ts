@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../../feature-level.ts";
 import type { EdgeCommand, EdgeContext } from "../../command.ts";
 import { newBackupName } from "./backup-name.ts";
 import { readerOf } from "./backup-reader.ts";
@@ -12,6 +13,7 @@ export const backupFollow: EdgeCommand = {
   since: "0.1.0",
   group: "ferrite",
   arity: 2,
+  needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "stale"],
   categories: ["admin", "slow", "dangerous"],
   keySpecs: [],

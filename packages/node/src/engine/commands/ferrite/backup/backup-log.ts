@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../../feature-level.ts";
 import type { EdgeCommand, LaterContext } from "../../command.ts";
 import { readCount, SEQUENCE_RANGE } from "../audit/audit-page.ts";
 
@@ -14,6 +15,7 @@ export const backupLog: EdgeCommand = {
   since: "0.1.0",
   group: "ferrite",
   arity: 4,
+  needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "stale"],
   categories: ["admin", "slow", "dangerous"],
   keySpecs: [],

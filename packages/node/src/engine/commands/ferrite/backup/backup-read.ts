@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../../feature-level.ts";
 import { answerLater } from "../../acl/answer-later.ts";
 import type { EdgeCommand, LaterContext } from "../../command.ts";
 import { readCount, SEQUENCE_RANGE } from "../audit/audit-page.ts";
@@ -15,6 +16,7 @@ export const backupRead: EdgeCommand = {
   since: "0.1.0",
   group: "ferrite",
   arity: 5,
+  needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "stale"],
   categories: ["admin", "slow", "dangerous"],
   keySpecs: [],

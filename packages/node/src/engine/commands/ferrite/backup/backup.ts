@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../../feature-level.ts";
 import type { ContainerCommand } from "../../command.ts";
 import { backupBegin } from "./backup-begin.ts";
 import { backupEnd } from "./backup-end.ts";
@@ -15,6 +16,7 @@ export const ferriteBackup: ContainerCommand = {
   since: "0.1.0",
   group: "ferrite",
   arity: -2,
+  needsLevel: BASE_LEVEL,
   flags: [],
   categories: ["slow"],
   keySpecs: [],

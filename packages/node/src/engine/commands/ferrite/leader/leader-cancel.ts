@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../../feature-level.ts";
 import type { LaterContext, EdgeCommand } from "../../command.ts";
 import { answerLater } from "../../acl/answer-later.ts";
 import { replyOutcome } from "./leader-reply.ts";
@@ -14,6 +15,7 @@ export const leaderCancel: EdgeCommand = {
   since: "0.1.0",
   group: "ferrite",
   arity: 2,
+  needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "stale"],
   categories: ["admin", "slow", "dangerous"],
   keySpecs: [],

@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../../feature-level.ts";
 import type { EdgeContext, CommandFacts, ContainerCommand } from "../../command.ts";
 import { leaderCancel } from "./leader-cancel.ts";
 import { leaderHelp } from "./leader-help.ts";
@@ -12,6 +13,7 @@ const FACTS: CommandFacts = {
   since: "0.1.0",
   group: "ferrite",
   arity: -1,
+  needsLevel: BASE_LEVEL,
   flags: ["stale"],
   categories: ["slow"],
   keySpecs: [],

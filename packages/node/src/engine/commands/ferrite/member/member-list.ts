@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../../feature-level.ts";
 import type { EdgeContext, EdgeCommand } from "../../command.ts";
 import { replyFacts } from "../facts-reply.ts";
 import { replyChange, replyMember } from "./member-reply.ts";
@@ -11,6 +12,7 @@ export const memberList: EdgeCommand = {
   since: "0.1.0",
   group: "ferrite",
   arity: 2,
+  needsLevel: BASE_LEVEL,
   flags: ["loading", "stale"],
   categories: ["slow"],
   keySpecs: [],

@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../../feature-level.ts";
 import type { LaterContext, EdgeCommand } from "../../command.ts";
 import { NOT_AN_INTEGER } from "../../error-texts.ts";
 import { parseSmallInteger } from "../../arguments/integer.ts";
@@ -15,6 +16,7 @@ export const memberPriority: EdgeCommand = {
   since: "0.1.0",
   group: "ferrite",
   arity: 4,
+  needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "stale"],
   categories: ["admin", "slow", "dangerous"],
   keySpecs: [],

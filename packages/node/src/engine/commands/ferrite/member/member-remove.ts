@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../../feature-level.ts";
 import type { EdgeCommand } from "../../command.ts";
 import { askAboutMember } from "./member-ask.ts";
 
@@ -11,6 +12,7 @@ export const memberRemove: EdgeCommand = {
   since: "0.1.0",
   group: "ferrite",
   arity: -3,
+  needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "stale"],
   categories: ["admin", "slow", "dangerous"],
   keySpecs: [],

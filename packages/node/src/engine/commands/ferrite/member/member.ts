@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../../feature-level.ts";
 import type { ContainerCommand } from "../../command.ts";
 import { memberAdd } from "./member-add.ts";
 import { memberCancel } from "./member-cancel.ts";
@@ -18,6 +19,7 @@ export const ferriteMember: ContainerCommand = {
   since: "0.1.0",
   group: "ferrite",
   arity: -2,
+  needsLevel: BASE_LEVEL,
   flags: [],
   categories: ["slow"],
   keySpecs: [],

@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../../feature-level.ts";
 import type { LaterContext, EdgeCommand } from "../../command.ts";
 import { answerLater } from "../../acl/answer-later.ts";
 import { replyVerdict } from "./state-reply.ts";
@@ -12,6 +13,7 @@ export const stateCheck: EdgeCommand = {
   since: "0.1.0",
   group: "ferrite",
   arity: 2,
+  needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript"],
   categories: ["admin", "slow", "dangerous"],
   keySpecs: [],

@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../../feature-level.ts";
 import type { ContainerCommand, CommandFacts, EdgeContext } from "../../command.ts";
 import { replyVerdict } from "./state-reply.ts";
 import { stateCheck } from "./state-check.ts";
@@ -10,6 +11,7 @@ const FACTS: CommandFacts = {
   since: "0.1.0",
   group: "ferrite",
   arity: -1,
+  needsLevel: BASE_LEVEL,
   flags: ["stale"],
   categories: ["slow"],
   keySpecs: [],

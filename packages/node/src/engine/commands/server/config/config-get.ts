@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../../feature-level.ts";
 import type { EdgeCommand } from "../../command.ts";
 
 /** CONFIG GET pattern [pattern ...] */
@@ -10,6 +11,7 @@ export const configGet: EdgeCommand = {
   since: "2.0.0",
   group: "server",
   arity: -3,
+  needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "loading", "stale"],
   categories: ["admin", "slow", "dangerous"],
   keySpecs: [],

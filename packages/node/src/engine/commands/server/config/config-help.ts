@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../../feature-level.ts";
 import type { EdgeCommand } from "../../command.ts";
 import { replyHelp } from "../../registry/help.ts";
 
@@ -21,6 +22,7 @@ export const configHelp: EdgeCommand = {
   since: "5.0.0",
   group: "server",
   arity: 2,
+  needsLevel: BASE_LEVEL,
   flags: ["loading", "stale"],
   categories: ["slow"],
   keySpecs: [],

@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../../feature-level.ts";
 import type { EdgeCommand } from "../../command.ts";
 
 /** CONFIG RESETSTAT */
@@ -9,6 +10,7 @@ export const configResetstat: EdgeCommand = {
   since: "2.0.0",
   group: "server",
   arity: 2,
+  needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "loading", "stale"],
   categories: ["admin", "slow", "dangerous"],
   keySpecs: [],

@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../../feature-level.ts";
 import type { EdgeCommand } from "../../command.ts";
 import { answerLater } from "../../acl/answer-later.ts";
 
@@ -12,6 +13,7 @@ export const configRewrite: EdgeCommand = {
   since: "2.8.0",
   group: "server",
   arity: 2,
+  needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "loading", "stale"],
   categories: ["admin", "slow", "dangerous"],
   keySpecs: [],

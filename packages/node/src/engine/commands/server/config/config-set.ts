@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../../feature-level.ts";
 import type { EdgeCommand, LaterContext } from "../../command.ts";
 import type { Reply } from "../../../resp/reply.ts";
 import { answerLater } from "../../acl/answer-later.ts";
@@ -21,6 +22,7 @@ export const configSet: EdgeCommand = {
   since: "2.0.0",
   group: "server",
   arity: -4,
+  needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "loading", "stale"],
   categories: ["admin", "slow", "dangerous"],
   keySpecs: [],

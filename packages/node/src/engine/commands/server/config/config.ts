@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../../feature-level.ts";
 import type { ContainerCommand } from "../../command.ts";
 import { configGet } from "./config-get.ts";
 import { configHelp } from "./config-help.ts";
@@ -14,6 +15,7 @@ export const config: ContainerCommand = {
   since: "2.0.0",
   group: "server",
   arity: -2,
+  needsLevel: BASE_LEVEL,
   flags: [],
   categories: ["slow"],
   keySpecs: [],

@@ -1,5 +1,5 @@
 import { NameSet } from "../../registry/name-map.ts";
-import { INFO_IN_SCRIPTS_LEVEL } from "../../../feature-level.ts";
+import { BASE_LEVEL, INFO_IN_SCRIPTS_LEVEL } from "../../../feature-level.ts";
 import type { EdgeCommand, EdgeContext } from "../../command.ts";
 import { SECTIONS_IN_SCRIPTS } from "./info-in-scripts.ts";
 import { INFO_SECTIONS } from "./info-sections.ts";
@@ -16,6 +16,7 @@ export const info: EdgeCommand = {
   since: "1.0.0",
   group: "server",
   arity: -1,
+  needsLevel: BASE_LEVEL,
   flags: ["loading", "stale"],
   categories: ["slow", "dangerous"],
   keySpecs: [],

@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../../feature-level.ts";
 import type { EdgeCommand, EdgeContext } from "../../command.ts";
 import { memoryReport } from "./memory-report.ts";
 
@@ -11,6 +12,7 @@ export const memoryDoctor: EdgeCommand = {
   since: "4.0.0",
   group: "server",
   arity: 2,
+  needsLevel: BASE_LEVEL,
   flags: [],
   categories: ["slow"],
   keySpecs: [],

@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../../feature-level.ts";
 import type { EdgeCommand } from "../../command.ts";
 
 /** MEMORY PURGE: there is no allocator that would have to be asked. */
@@ -11,6 +12,7 @@ export const memoryPurge: EdgeCommand = {
   since: "4.0.0",
   group: "server",
   arity: 2,
+  needsLevel: BASE_LEVEL,
   flags: [],
   categories: ["slow"],
   keySpecs: [],

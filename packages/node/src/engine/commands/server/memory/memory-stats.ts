@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../../feature-level.ts";
 import type { EdgeCommand, EdgeContext } from "../../command.ts";
 import { memoryFigures } from "./memory-figures.ts";
 
@@ -11,6 +12,7 @@ export const memoryStats: EdgeCommand = {
   since: "4.0.0",
   group: "server",
   arity: 2,
+  needsLevel: BASE_LEVEL,
   flags: [],
   categories: ["slow"],
   keySpecs: [],

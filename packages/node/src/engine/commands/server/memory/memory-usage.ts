@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../../feature-level.ts";
 import type { Argv } from "../../../resp/argv.ts";
 import type { KeyContext, ReadCommand } from "../../command.ts";
 import { NOT_AN_INTEGER, SYNTAX_ERROR } from "../../error-texts.ts";
@@ -18,6 +19,7 @@ export const memoryUsage: ReadCommand = {
   since: "4.0.0",
   group: "server",
   arity: -3,
+  needsLevel: BASE_LEVEL,
   flags: ["readonly"],
   categories: ["read", "slow"],
   keySpecs: [

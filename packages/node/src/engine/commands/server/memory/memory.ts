@@ -1,3 +1,4 @@
+import { BASE_LEVEL } from "../../../feature-level.ts";
 import type { ContainerCommand } from "../../command.ts";
 import { memoryDoctor } from "./memory-doctor.ts";
 import { memoryHelp } from "./memory-help.ts";
@@ -15,6 +16,7 @@ export const memory: ContainerCommand = {
   since: "4.0.0",
   group: "server",
   arity: -2,
+  needsLevel: BASE_LEVEL,
   flags: [],
   categories: ["slow"],
   keySpecs: [],

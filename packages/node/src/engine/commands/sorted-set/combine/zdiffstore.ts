@@ -1,3 +1,4 @@
+import { COLLECTIONS_LEVEL } from "../../../feature-level.ts";
 import type { WriteCommand } from "../../command.ts";
 import { storeCombination } from "./combination-reply.ts";
 import { subtract } from "./combinations.ts";
@@ -12,6 +13,7 @@ export const zdiffstore: WriteCommand = {
   since: "6.2.0",
   group: "sorted-set",
   arity: -4,
+  needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "denyoom", "movablekeys"],
   categories: ["write", "sortedset", "slow"],
   keySpecs: [

@@ -1,3 +1,4 @@
+import { COLLECTIONS_LEVEL } from "../../../feature-level.ts";
 import type { ReadCommand } from "../../command.ts";
 import { replyCombination } from "./combination-reply.ts";
 import { intersect } from "./combinations.ts";
@@ -12,6 +13,7 @@ export const zinter: ReadCommand = {
   since: "6.2.0",
   group: "sorted-set",
   arity: -3,
+  needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly", "movablekeys"],
   categories: ["read", "sortedset", "slow"],
   keySpecs: [

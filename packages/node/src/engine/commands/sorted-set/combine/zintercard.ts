@@ -1,3 +1,4 @@
+import { COLLECTIONS_LEVEL } from "../../../feature-level.ts";
 import type { KeyContext, ReadCommand } from "../../command.ts";
 import { readCombination } from "./combination-request.ts";
 import { intersect } from "./combinations.ts";
@@ -11,6 +12,7 @@ export const zintercard: ReadCommand = {
   since: "7.0.0",
   group: "sorted-set",
   arity: -3,
+  needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly", "movablekeys"],
   categories: ["read", "sortedset", "slow"],
   keySpecs: [

@@ -1,3 +1,4 @@
+import { COLLECTIONS_LEVEL } from "../../../feature-level.ts";
 import type { WriteCommand } from "../../command.ts";
 import { storeCombination } from "./combination-reply.ts";
 import { unite } from "./combinations.ts";
@@ -11,6 +12,7 @@ export const zunionstore: WriteCommand = {
   since: "2.0.0",
   group: "sorted-set",
   arity: -4,
+  needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "denyoom", "movablekeys"],
   categories: ["write", "sortedset", "slow"],
   keySpecs: [

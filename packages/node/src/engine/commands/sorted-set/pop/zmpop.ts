@@ -1,4 +1,5 @@
 import { ValueType } from "@ferrite/storage";
+import { COLLECTIONS_LEVEL } from "../../../feature-level.ts";
 import type { WriteCommand, WriteContext } from "../../command.ts";
 import { findOfType, OTHER_TYPE } from "../../lookup.ts";
 import { multiPopRequest } from "./multi-pop-request.ts";
@@ -13,6 +14,7 @@ export const zmpop: WriteCommand = {
   since: "7.0.0",
   group: "sorted-set",
   arity: -4,
+  needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "movablekeys"],
   categories: ["write", "sortedset", "slow"],
   keySpecs: [

@@ -1,3 +1,4 @@
+import { COLLECTIONS_LEVEL } from "../../../feature-level.ts";
 import type { WriteCommand } from "../../command.ts";
 import { popFromKey } from "./pop-members.ts";
 
@@ -10,6 +11,7 @@ export const zpopmax: WriteCommand = {
   since: "5.0.0",
   group: "sorted-set",
   arity: -2,
+  needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "fast"],
   categories: ["write", "sortedset", "fast"],
   keySpecs: [

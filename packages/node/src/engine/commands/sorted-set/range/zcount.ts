@@ -1,3 +1,4 @@
+import { COLLECTIONS_LEVEL } from "../../../feature-level.ts";
 import type { ReadCommand } from "../../command.ts";
 import { countRange } from "./count-range.ts";
 import { parseScores } from "./range-bounds.ts";
@@ -11,6 +12,7 @@ export const zcount: ReadCommand = {
   since: "2.0.0",
   group: "sorted-set",
   arity: 4,
+  needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly", "fast"],
   categories: ["read", "sortedset", "fast"],
   keySpecs: [

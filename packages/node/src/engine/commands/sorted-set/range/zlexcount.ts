@@ -1,3 +1,4 @@
+import { COLLECTIONS_LEVEL } from "../../../feature-level.ts";
 import type { ReadCommand } from "../../command.ts";
 import { countRange } from "./count-range.ts";
 import { parseNames } from "./range-bounds.ts";
@@ -11,6 +12,7 @@ export const zlexcount: ReadCommand = {
   since: "2.8.9",
   group: "sorted-set",
   arity: 4,
+  needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly", "fast"],
   categories: ["read", "sortedset", "fast"],
   keySpecs: [

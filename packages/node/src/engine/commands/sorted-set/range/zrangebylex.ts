@@ -1,3 +1,4 @@
+import { COLLECTIONS_LEVEL } from "../../../feature-level.ts";
 import type { ReadCommand } from "../../command.ts";
 import { readRange } from "./read-range.ts";
 
@@ -10,6 +11,7 @@ export const zrangebylex: ReadCommand = {
   since: "2.8.9",
   group: "sorted-set",
   arity: -4,
+  needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly"],
   categories: ["read", "sortedset", "slow"],
   keySpecs: [

@@ -1,4 +1,5 @@
 import { ValueType } from "@ferrite/storage";
+import { COLLECTIONS_LEVEL } from "../../../feature-level.ts";
 import type { WriteCommand, WriteContext } from "../../command.ts";
 import { findOfTypeToRead, OTHER_TYPE } from "../../lookup.ts";
 import { parseRangeRequest, walkRange } from "./range-request.ts";
@@ -13,6 +14,7 @@ export const zrangestore: WriteCommand = {
   since: "6.2.0",
   group: "sorted-set",
   arity: -5,
+  needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "denyoom"],
   categories: ["write", "sortedset", "slow"],
   keySpecs: [

@@ -1,3 +1,4 @@
+import { COLLECTIONS_LEVEL } from "../../../feature-level.ts";
 import type { WriteCommand } from "../../command.ts";
 import { parseRanks } from "./range-bounds.ts";
 import { removeRange } from "./remove-range.ts";
@@ -11,6 +12,7 @@ export const zremrangebyrank: WriteCommand = {
   since: "2.0.0",
   group: "sorted-set",
   arity: 4,
+  needsLevel: COLLECTIONS_LEVEL,
   flags: ["write"],
   categories: ["write", "sortedset", "slow"],
   keySpecs: [

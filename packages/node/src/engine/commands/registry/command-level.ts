@@ -1,0 +1,21 @@
+/** What a command's `needsLevel` means for scripts and for ACL rules. Clients are checked against `needsLevel` itself. */
+import { APPLICATIONS_LEVEL, BASE_LEVEL } from "../../feature-level.ts";
+import type { CommandFacts, CommandGroup } from "../command.ts";
+
+/** The lowest level at which a script finds the command. Every member that runs scripts knows the commands that are older than scripts. */
+export function levelInScripts({ needsLevel }: CommandFacts): number {
+  return needsLevel < APPLICATIONS_LEVEL ? BASE_LEVEL : needsLevel;
+}
+
+/** Up to this level, ACL rules could name a command before it existed, unless its group is one of `BEYOND_REDIS_7`. */
+const FORESEEN_LEVEL_MAX = 9;
+const BEYOND_REDIS_7: ReadonlySet<CommandGroup> = new Set([
+  "probabilistic",
+  "vector-set",
+  "ferrite",
+]);
+
+/** The lowest level at which an ACL rule may name the command. */
+export function levelInRules({ needsLevel, group }: CommandFacts): number {
+  return needsLevel > FORESEEN_LEVEL_MAX || BEYOND_REDIS_7.has(group) ? needsLevel : BASE_LEVEL;
+}

@@ -1,0 +1,61 @@
+/**
+ * `released-levels.txt` lists the commands of the latest release under the feature levels that they need: from a client ("-" for a
+ * container), to be found by a script, to be called by a script, and to be named in an ACL rule. Only a release adds to that file.
+ */
+import { readFileSync } from "node:fs";
+import { describe, expect, it } from "vitest";
+import { createCommandTable } from "../../../src/engine/commands/all-commands.ts";
+import type { CommandSpec } from "../../../src/engine/commands/command.ts";
+import { commandCatalogue } from "../../../src/engine/commands/registry/catalogue.ts";
+import {
+  levelInRules,
+  levelInScripts,
+} from "../../../src/engine/commands/registry/command-level.ts";
+import { FEATURE_LEVEL_MAX, RELEASED_LEVEL } from "../../../src/engine/feature-level.ts";
+
+const TABLE = createCommandTable();
+const CATALOGUE = commandCatalogue(TABLE);
+const COMMANDS: readonly CommandSpec[] = TABLE.commands.flatMap((spec): CommandSpec[] =>
+  spec.kind === "container"
+    ? [spec, ...spec.subcommands, ...(spec.bare ? [spec.bare] : [])]
+    : [spec],
+);
+const RELEASED = readFileSync(new URL("released-levels.txt", import.meta.url), "utf8")
+  .trim()
+  .split("\n\n")
+  .flatMap((block) => {
+    const [levels, ...lines] = block.split("\n");
+    return lines.flatMap((line) => line.split(" ")).map((name) => ({ name, levels }));
+  });
+const RELEASED_NAMES = new Set(RELEASED.map(({ name }) => name));
+
+function levelsOf(spec: CommandSpec): string {
+  return [
+    `client=${spec.kind === "container" ? "-" : spec.needsLevel}`,
+    `script-lookup=${spec.wasNotForScripts === true ? 0 : levelInScripts(spec)}`,
+    `script-call=${spec.scriptsNeedLevel ?? levelInScripts(spec)}`,
+    `acl=${CATALOGUE.find(spec.name)?.needsLevel}`,
+  ].join(" ");
+}
+
+describe("the feature level of a command", () => {
+  it("stays as it was released", () => {
+    const today = COMMANDS.filter(({ name }) => RELEASED_NAMES.has(name));
+    expect(today.map((spec) => `${spec.name} ${levelsOf(spec)}`).toSorted()).toEqual(
+      RELEASED.map(({ name, levels }) => `${name} ${levels}`).toSorted(),
+    );
+  });
+
+  it("is above the released level, and supported by this version, if the command is new", () => {
+    const wrong = COMMANDS.filter(({ name }) => !RELEASED_NAMES.has(name)).filter(
+      ({ needsLevel }) => needsLevel <= RELEASED_LEVEL || needsLevel > FEATURE_LEVEL_MAX,
+    );
+    expect(wrong.map(({ name }) => name)).toEqual([]);
+  });
+
+  it("also holds in scripts and ACL rules if the command is new, whatever its group", () => {
+    const spec = { ...TABLE.byName("hset")!, needsLevel: RELEASED_LEVEL + 1 };
+    expect(levelInScripts(spec)).toBe(RELEASED_LEVEL + 1);
+    expect(levelInRules(spec)).toBe(RELEASED_LEVEL + 1);
+  });
+});
