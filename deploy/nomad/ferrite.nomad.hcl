@@ -82,7 +82,7 @@ job "ferrite" {
     healthy_deadline = "10m"
     # Longer than healthy_deadline.
     progress_deadline = "20m"
-    # The version before, by the same way. Its data stay readable: docs/operating/running.md.
+    # The version before, by the same way. Its data stay readable: docs/operating/upgrading.md.
     auto_revert = true
   }
 

@@ -70,6 +70,31 @@ test("no page rests on issue numbers, or on sections of papers, that are not her
   expect(citing).toEqual([]);
 });
 
+const SEARCH_TERMS = {
+  "disaster recovery": "operating/disaster-recovery.md",
+  sizing: "operating/sizing.md",
+  troubleshooting: "operating/troubleshooting.md",
+  "high availability": "concepts/overview.md",
+  "rolling upgrade": "operating/upgrading.md",
+  "point-in-time": "operating/backups.md",
+  corruption: "operating/disk-failures.md",
+  "network partition": "concepts/overview.md",
+};
+
+test.each(Object.entries(SEARCH_TERMS))("a search for '%s' leads to %s", (term, page) => {
+  const linesOf = (path: string): string[] => (readPage(path) ?? "").toLowerCase().split("\n");
+  const inIndex = linesOf("docs/README.md").filter((line) => line.includes(term));
+  expect(inIndex.flatMap(linksOf)).toEqual([page]);
+  const headings = linesOf(`docs/${page}`).filter((line) => /^#+ /.test(line));
+  expect(headings).toContainEqual(expect.stringContaining(term));
+});
+
+test("the index of the manual lists every page", () => {
+  const listed = linksOf(readPage("docs/README.md") ?? "").map((link) => `docs/${link}`);
+  const manual = pages.filter((path) => path.startsWith("docs/") && path !== "docs/README.md");
+  expect(listed.toSorted()).toEqual(manual.toSorted());
+});
+
 test("canary: a lost file, a lost heading and a cited number are noticed", () => {
   const there = "# One\n\n## Who is `who`, today?\n";
   const read = (path: string): string | null => (path === "docs/there.md" ? there : null);

@@ -78,7 +78,7 @@ export const READERS: Readonly<Record<string, Reader>> = {
       "pnpm bench --rounds 7 --seconds 2 --rows set-50,set-200,set-50-p16,set-follower,get,get-p16,memory":
         SUITE,
       "pnpm bench --rounds 7 --seconds 2 --rows multi,evalsha,publish-100,publish": SUITE,
-      "pnpm bench --rounds 7 --seconds 2 --rows blpop-p50,blpop-p99,xreadgroup-p50,xreadgroup-p99,bare-blpop-p50,bare-blpop-p99":
+      "pnpm bench --rounds 7 --seconds 2 --rows blpop-p50,blpop-p99,xreadgroup-p50,xreadgroup-p99":
         SUITE,
       "pnpm answers --python python3": SUITE,
     },
@@ -118,7 +118,7 @@ done`]: {
           ssh() { "\${@:2}"; }`,
       },
       "ferrite certs show certs": {
-        // The last step of "Another authority", on the node too.
+        // The last step of "Rotating the CA", on the node too.
         before: `cp new-ca/ca.crt certs/ca.pem
           ferrite certs crl --out new-ca && cp new-ca/ca.crl certs/ca.crl
           cp -r certs/* /etc/ferrite/certs
@@ -198,7 +198,7 @@ POLICY`]: NO_VAULT,
   "docs/reference/http-api.md": { has: CLUSTER },
   "docs/getting-started/installing.md": {
     scenes: {
-      "npm install ./ferrite-server-0.1.0.tgz": NO_REGISTRY,
+      "npm install ./ferrite-server-0.2.0.tgz": NO_REGISTRY,
       "npx ferrite dev": {
         // What installing leaves for npx.
         before: `mkdir -p node_modules/.bin && ln -s "$(command -v ferrite)" node_modules/.bin`,
@@ -256,16 +256,33 @@ done`]: { notRun: NO_KUBERNETES },
     },
   },
   "docs/operating/running.md": {
-    has: CLUSTER,
     lacks: { docker: NO_DOCKER },
     scenes: {
+      "ferrite status --host rediss://admin@10.0.0.1 --cacert certs/ca.pem --login-password-file admin.secret":
+        {
+          // All three servers are this machine, so each node needs its own files and loopback ports.
+          before: `for n in 1 2 3; do
+              cp certs/ca.pem certs/node$n
+              shown '# ferrite.conf' | sed "/^peers/!s/node1/node$n/; /^tls-bind/s/1$/$n/;
+                s|/etc/ferrite|$PWD/certs/node$n|; s|/var/lib/ferrite|data$n|" > node$n.conf
+              ferrite start node$n.conf --port 6\${n}79 --http-port 8\${n}80 > node$n.log 2>&1 &
+            done
+            for n in 1 2 3; do until grep -q '${NODE_IS_UP}' node$n.log; do sleep 0.1; done; done
+            ferrite user set --port 6179 admin on '~*' '&*' +@all
+            ferrite user passwd --port 6179 admin --generate > admin.secret`,
+        },
       "useradd --system ferrite": NO_SYSTEMD,
       "cp deploy/systemd/ferrite.service /etc/systemd/system/": NO_SYSTEMD,
       "systemctl enable --now ferrite": NO_SYSTEMD,
       "systemctl status ferrite": NO_SYSTEMD,
       "systemctl reload ferrite": NO_SYSTEMD,
+    },
+  },
+  "docs/operating/upgrading.md": {
+    has: CLUSTER,
+    scenes: {
       "systemctl stop ferrite": NO_SYSTEMD,
-      "npm install --global ./ferrite-server-0.1.0.tgz": NO_REGISTRY,
+      "npm install --global ./ferrite-server-0.2.0.tgz": NO_REGISTRY,
       "systemctl start ferrite": NO_SYSTEMD,
     },
   },

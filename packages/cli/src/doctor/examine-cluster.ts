@@ -108,7 +108,7 @@ function silent(where: string, failure: CliError): Finding {
       symptom: failure.message,
       cause:
         `connections are taken at ${where}, and nothing more happens: the node is halted, or held by one command ` +
-        '(docs/operating/troubleshooting.md, "A command that does not end")',
+        "(docs/operating/disaster-recovery.md)",
       command: "top   # on its machine: a node that is held takes a whole core",
     }),
   };
