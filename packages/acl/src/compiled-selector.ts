@@ -2,7 +2,7 @@
 import { KeyAccess, Verdict } from "./access-request.ts";
 import type { AccessRequest } from "./access-request.ts";
 import type { CatalogueIndex, CommandMask } from "./catalogue-index.ts";
-import { GlobPattern } from "./glob-pattern.ts";
+import { Glob } from "./glob.ts";
 import type { SelectorDefinition } from "./selector-definition.ts";
 
 export class CompiledSelector {
@@ -11,12 +11,12 @@ export class CompiledSelector {
   /** By command id: first arguments, in lower case, with which the command is allowed; null when there are none. */
   readonly #firstArguments: readonly (readonly Uint8Array[] | undefined)[] | null;
   readonly #allowsAllKeys: boolean;
-  readonly #keys: readonly GlobPattern[];
+  readonly #keys: readonly Glob[];
   readonly #keyAccess: Uint8Array;
   /** The first pattern by which every key may be read; -1 when there is none. */
   readonly #readAllRule: number;
   readonly #allowsAllChannels: boolean;
-  readonly #channels: readonly GlobPattern[];
+  readonly #channels: readonly Glob[];
   readonly #channelTexts: readonly Uint8Array[];
   /** Every command, key and channel is allowed. */
   readonly isUnrestricted: boolean;
@@ -34,13 +34,13 @@ export class CompiledSelector {
     }
     this.#firstArguments = firstArgumentsOf(definition);
     this.#allowsAllKeys = definition.allowsAllKeys;
-    this.#keys = definition.keys.map(({ pattern }) => new GlobPattern(pattern));
+    this.#keys = definition.keys.map(({ pattern }) => ruleGlob(pattern));
     this.#keyAccess = Uint8Array.from(definition.keys, ({ access }) => access);
     this.#readAllRule = definition.keys.findIndex(({ pattern, access }) => {
       return pattern === "*" && (access & KeyAccess.Read) !== 0;
     });
     this.#allowsAllChannels = definition.allowsAllChannels;
-    this.#channels = definition.channels.map((pattern) => new GlobPattern(pattern));
+    this.#channels = definition.channels.map((pattern) => ruleGlob(pattern));
     this.#channelTexts = definition.channels.map((pattern) => Buffer.from(pattern, "latin1"));
     this.isUnrestricted =
       this.#allowsAllKeys &&
@@ -130,6 +130,11 @@ export class CompiledSelector {
   #hasBit(id: number): boolean {
     return (this.#commands[id >>> 5] & (1 << (id & 31))) !== 0;
   }
+}
+
+/** `pattern` is a byte string whose length `AclLimits` has limited. */
+export function ruleGlob(pattern: string): Glob {
+  return new Glob(Buffer.from(pattern, "latin1"), { bytesMax: Infinity, countsLooks: false });
 }
 
 function firstArgumentsOf(

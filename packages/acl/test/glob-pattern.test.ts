@@ -1,14 +1,14 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { GlobPattern } from "../src/glob-pattern.ts";
+import { ruleGlob } from "../src/compiled-selector.ts";
 import { redisGlob } from "./support/redis-glob.ts";
 
 function matches(pattern: string, text: string): boolean {
   const bytes = Buffer.from(`<${text}>`, "latin1");
-  return new GlobPattern(pattern).matches(bytes, 1, bytes.length - 1);
+  return ruleGlob(pattern).matches(bytes, 1, bytes.length - 1);
 }
 
-describe("a glob pattern", () => {
+describe("the glob pattern of an ACL rule", () => {
   it.each([
     ["", "", true],
     ["", "a", false],
@@ -84,19 +84,21 @@ describe("a glob pattern", () => {
   });
 
   it("costs at most its longest run for each byte of the key, whatever the pattern (S11)", () => {
-    const stars = new GlobPattern(`${"a*".repeat(400)}b`);
-    expect(stars.stepsMax(1_000_000)).toBe(401 + 1_000_000);
-    const run = new GlobPattern(`*${"a".repeat(50)}b*`);
-    expect(run.stepsMax(1_000)).toBe(51 + 51 * 1_000);
+    const stars = ruleGlob(`${"a*".repeat(400)}b`);
+    expect(stars.matches(Buffer.alloc(1_000_000, "a"), 0, 1_000_000)).toBe(false);
+    expect(stars.looks).toBeLessThanOrEqual(401 + 1_000_000);
+    const run = ruleGlob(`*${"a".repeat(50)}b*`);
+    expect(run.matches(Buffer.alloc(1_000, "a"), 0, 1_000)).toBe(false);
+    expect(run.looks).toBeLessThanOrEqual(51 + 51 * 1_000);
   });
 
   it("that took years in the recursive matcher takes no time (S11)", () => {
     const key = Buffer.alloc(1_000_000, 0x61);
-    const pattern = new GlobPattern(`${"a*".repeat(500)}b`);
+    const pattern = ruleGlob(`${"a*".repeat(500)}b`);
     // Of this thread alone: on a busy machine the clock on the wall also counts the work of others.
     const before = process.threadCpuUsage();
     expect(pattern.matches(key, 0, key.length)).toBe(false);
-    const behind = new GlobPattern(`${"*a".repeat(500)}b*`);
+    const behind = ruleGlob(`${"*a".repeat(500)}b*`);
     expect(behind.matches(key, 0, key.length)).toBe(false);
     const { user, system } = process.threadCpuUsage(before);
     expect((user + system) / 1000).toBeLessThan(2_000);

@@ -5,7 +5,7 @@
 import type { SettingsView } from "../engine/commands/views/settings-view.ts";
 import { crossCheck } from "./cross-check.ts";
 import { rewriteConfigFile } from "./rewrite-config-file.ts";
-import { globMatches, isGlob } from "./glob.ts";
+import { isNamePattern, nameMatcher } from "./name-pattern.ts";
 import type { OutputBufferLimits } from "./kinds/output-buffer-kind.ts";
 import type { NodeConfig } from "./node-config.ts";
 import { outputBufferFields, outputBufferLimitsOf } from "./output-buffers.ts";
@@ -101,10 +101,10 @@ export class Settings implements SettingsView {
   match(patterns: readonly string[]): readonly (readonly [string, string])[] {
     const found = new Map<string, readonly [string, string]>();
     for (const pattern of patterns) {
-      if (isGlob(pattern)) {
+      if (isNamePattern(pattern)) {
+        const matches = nameMatcher(pattern);
         for (const name of allNames()) {
-          if (!found.has(name) && globMatches(pattern, name))
-            found.set(name, [name, this.get(name) ?? ""]);
+          if (!found.has(name) && matches(name)) found.set(name, [name, this.get(name) ?? ""]);
         }
       } else {
         const name = pattern.toLowerCase();

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { globMatches } from "../../src/config/glob.ts";
+import { nameMatcher } from "../../src/config/name-pattern.ts";
 import type { NodeConfig } from "../../src/config/node-config.ts";
 import { parseConfig } from "../../src/config/parse-config.ts";
 import { Settings } from "../../src/config/settings.ts";
@@ -314,7 +314,8 @@ describe("the settings logged at start", () => {
 
 describe("glob patterns", () => {
   it.each<[string, string, boolean]>([
-    ["*", "", true],
+    ["*", "a", true],
+    ["MAX*", "maxmemory", true],
     ["a*c", "abbc", true],
     ["a*c", "abcd", false],
     ["?", "", false],
@@ -329,13 +330,13 @@ describe("glob patterns", () => {
     ["**a**", "bab", true],
     ["", "a", false],
   ])("%s on %s is %s", (pattern, name, matches) => {
-    expect(globMatches(pattern, name)).toBe(matches);
+    expect(nameMatcher(pattern)(name)).toBe(matches);
   });
 
   it("a pattern made to be slow is not", () => {
     // Of this thread alone, as the machine may have much else to do.
     const before = process.threadCpuUsage();
-    expect(globMatches("*a".repeat(200) + "b", "a".repeat(400))).toBe(false);
+    expect(nameMatcher("*a".repeat(200) + "b")("a".repeat(400))).toBe(false);
     const { user, system } = process.threadCpuUsage(before);
     expect((user + system) / 1000).toBeLessThan(1000);
   });

@@ -1,7 +1,7 @@
 /** Paths with wildcards, as `include /etc/ferrite.d/*.conf` has them: those of glob(3), which Redis asks. */
 import { readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
-import { Glob } from "../../engine/commands/algorithms/glob.ts";
+import { Glob } from "@ferrite/acl";
 
 export function hasWildcards(path: string): boolean {
   return /[*?[]/.test(path);

@@ -4,7 +4,7 @@
  * has stored them; and who counts something else needs a feature level. So nothing counts here that also runs for the listeners of a
  * node, as `Glob` does. A step is some 15 ns.
  */
-import type { Glob } from "./algorithms/glob.ts";
+import type { Glob } from "@ferrite/acl";
 
 export const effort: { steps: number } = { steps: 0 };
 

@@ -1,6 +1,6 @@
 /** Who of this node's clients listens to what. */
+import { Glob } from "@ferrite/acl";
 import { NameMap, NameSet } from "../../engine/commands/registry/name-map.ts";
-import { Glob } from "../../engine/commands/algorithms/glob.ts";
 import type { ClientView } from "../../engine/commands/views/client-view.ts";
 import type {
   ClientSubscriptions,

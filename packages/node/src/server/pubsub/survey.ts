@@ -6,8 +6,8 @@
  *   answer     names, or a count u32 for each
  *   names      length u32 | bytes, again and again
  */
+import { GLOB_BYTES_MAX } from "@ferrite/acl";
 import { NameSet } from "../../engine/commands/registry/name-map.ts";
-import { GLOB_BYTES_MAX } from "../../engine/commands/algorithms/glob.ts";
 import type { SubscriptionKind } from "../../engine/commands/views/client-subscriptions.ts";
 import type { PeerQuestions } from "./peer-questions.ts";
 import type { Subscriptions } from "./subscriptions.ts";

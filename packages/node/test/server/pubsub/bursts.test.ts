@@ -1,7 +1,7 @@
 /** Many messages at a time: who hears what, in which order, and in how many writes. */
 import * as fc from "fast-check";
 import { expect, it, vi } from "vitest";
-import { Glob } from "../../../src/engine/commands/algorithms/glob.ts";
+import { Glob } from "@ferrite/acl";
 import type { Publication } from "../../../src/engine/commands/views/pubsub-view.ts";
 import { postOfNobody } from "../../../src/server/pubsub/post.ts";
 import { PUSHED_STEP_BYTES } from "../../../src/server/redis/limits.ts";

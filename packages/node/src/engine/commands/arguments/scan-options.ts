@@ -1,7 +1,7 @@
 /** The cursor and the options that SCAN and its kin for collections have in common. */
+import { Glob, GLOB_BYTES_MAX, PATTERN_TOO_LONG } from "@ferrite/acl";
 import type { Argv } from "../../resp/argv.ts";
 import { NOT_AN_INTEGER, SYNTAX_ERROR } from "../error-texts.ts";
-import { Glob, GLOB_BYTES_MAX, PATTERN_TOO_LONG } from "../algorithms/glob.ts";
 import { parseInteger } from "./integer.ts";
 
 export const INVALID_CURSOR = "ERR invalid cursor";

@@ -1,8 +1,8 @@
 /** Lists of keys, as KEYS and SCAN answer them. */
+import type { Glob } from "@ferrite/acl";
 import type { EntryRef, KeyspaceApi } from "@ferrite/storage";
 import type { KeyContext } from "../command.ts";
 import { matchesWithEffort } from "../effort.ts";
-import type { Glob } from "../algorithms/glob.ts";
 
 /** Does the key of `ref` match? */
 export function entryMatches(keyspace: KeyspaceApi, ref: EntryRef, glob: Glob): boolean {

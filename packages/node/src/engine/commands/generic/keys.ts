@@ -1,7 +1,7 @@
+import { Glob, GLOB_BYTES_MAX, PATTERN_TOO_LONG } from "@ferrite/acl";
 import { BASE_LEVEL } from "../../feature-level.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import type { EntryRef } from "@ferrite/storage";
-import { Glob, GLOB_BYTES_MAX, PATTERN_TOO_LONG } from "../algorithms/glob.ts";
 import { entryMatches, replyKeys } from "./key-list.ts";
 
 /** KEYS pattern */

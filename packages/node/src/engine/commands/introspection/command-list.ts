@@ -1,7 +1,7 @@
+import { Glob, GLOB_BYTES_MAX, PATTERN_TOO_LONG } from "@ferrite/acl";
 import { BASE_LEVEL } from "../../feature-level.ts";
 import type { EdgeCommand, EdgeContext, CommandSpec } from "../command.ts";
 import { SYNTAX_ERROR } from "../error-texts.ts";
-import { Glob, GLOB_BYTES_MAX, PATTERN_TOO_LONG } from "../algorithms/glob.ts";
 import type { TableView } from "./table-view.ts";
 
 /** COMMAND LIST [FILTERBY MODULE name | ACLCAT category | PATTERN pattern] */

@@ -1,6 +1,6 @@
+import { GLOB_BYTES_MAX } from "@ferrite/acl";
 import { BASE_LEVEL } from "../../feature-level.ts";
 import type { EdgeCommand } from "../command.ts";
-import { GLOB_BYTES_MAX } from "../algorithms/glob.ts";
 import { runSubscribe } from "./subscriptions.ts";
 
 /** PSUBSCRIBE pattern [pattern ...] */

@@ -1,7 +1,7 @@
+import { GLOB_BYTES_MAX, PATTERN_TOO_LONG } from "@ferrite/acl";
 import { BASE_LEVEL } from "../../feature-level.ts";
 import type { Reply } from "../../resp/reply.ts";
 import type { EdgeCommand, EdgeContext } from "../command.ts";
-import { GLOB_BYTES_MAX, PATTERN_TOO_LONG } from "../algorithms/glob.ts";
 import type { SubscriptionKind } from "../views/client-subscriptions.ts";
 import { wrongCountText } from "./wrong-count.ts";
 

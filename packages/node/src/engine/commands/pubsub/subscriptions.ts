@@ -1,8 +1,8 @@
 /** What SUBSCRIBE, UNSUBSCRIBE and their like do. */
+import { GLOB_BYTES_MAX, PATTERN_TOO_LONG } from "@ferrite/acl";
 import { encodeReply } from "../../resp/encoded-reply.ts";
 import type { Reply } from "../../resp/reply.ts";
 import type { EdgeContext } from "../command.ts";
-import { GLOB_BYTES_MAX, PATTERN_TOO_LONG } from "../algorithms/glob.ts";
 import type { SubscriptionKind } from "../views/client-subscriptions.ts";
 
 type Words = Readonly<Record<SubscriptionKind, string>>;

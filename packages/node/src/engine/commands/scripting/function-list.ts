@@ -1,8 +1,8 @@
+import { Glob, GLOB_BYTES_MAX, PATTERN_TOO_LONG } from "@ferrite/acl";
 import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
 import type { Argv } from "../../resp/argv.ts";
 import type { Reply } from "../../resp/reply.ts";
 import type { EdgeCommand, EdgeContext } from "../command.ts";
-import { Glob, GLOB_BYTES_MAX, PATTERN_TOO_LONG } from "../algorithms/glob.ts";
 import { quotedArgument } from "../registry/refusal.ts";
 import { SCRIPT_FLAGS } from "./script-flags.ts";
 import type { Library, ScriptFunction } from "../views/scripts-view.ts";

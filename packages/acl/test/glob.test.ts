@@ -1,6 +1,6 @@
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { Glob, GLOB_BYTES_MAX } from "../../../src/engine/commands/algorithms/glob.ts";
+import { Glob, GLOB_BYTES_MAX } from "../src/glob.ts";
 
 function matches(pattern: string, text: string, ignoreCase = false): boolean {
   const bytes = Buffer.from(`<${text}>`, "latin1");
@@ -61,12 +61,27 @@ describe("A glob pattern", () => {
     expect(() => new Glob(Buffer.alloc(GLOB_BYTES_MAX + 1, "a"))).toThrow(RangeError);
   });
 
+  test.each([
+    ["app:*", "app:12", 6],
+    ["app:*", "app:", 5],
+    ["app:*", "ap", 2],
+    ["app:*", "apx:1", 3],
+    ["app", "apple", 4],
+    ["*ab", "xxab", 6],
+    ["a[bc]", "ac", 4],
+  ])("%s on %s costs a script %i looks, as in every version", (pattern, text, looks) => {
+    const glob = new Glob(Buffer.from(pattern));
+    glob.matches(Buffer.from(text), 0, text.length);
+    expect(glob.looks).toBe(looks);
+  });
+
   test("S11: takes steps in proportion to pattern times text, however many stars it has", () => {
     let steps = 0;
     const counted = new Proxy(Buffer.from("a*".repeat(200) + "b"), {
       get: (target, name) => {
         if (typeof name === "string" && /^\d+$/.test(name)) steps++;
-        return Reflect.get(target, name, target) as unknown;
+        const value: unknown = Reflect.get(target, name, target);
+        return typeof value === "function" ? (value.bind(target) as unknown) : value;
       },
     });
     const text = Buffer.alloc(2000, "a");

@@ -21,19 +21,38 @@ export const GLOB_BYTES_MAX: number = 4096;
 
 export const PATTERN_TOO_LONG: string = `ERR pattern is too long (at most ${GLOB_BYTES_MAX} bytes)`;
 
+export interface GlobOptions {
+  readonly ignoreCase?: boolean;
+  /** Replaces GLOB_BYTES_MAX where the caller has a limit of its own. */
+  readonly bytesMax?: number;
+  /** False if the caller does not read `looks`: plain bytes after the last star are then compared with the end of the text only. */
+  readonly countsLooks?: boolean;
+}
+
 export class Glob {
-  /** Bytes of the pattern that the last match has looked at. */
+  /** Bytes of the pattern that the last match has looked at. Scripts are charged for them, so the count must not change between versions. */
   looks = 0;
   readonly #pattern: Uint8Array;
   readonly #ignoreCase: boolean;
+  /** The number of bytes at the start of the pattern that stand for themselves. */
+  readonly #headBytes: number;
+  /** The offset from which all bytes of the pattern stand for themselves; -1 if looks are counted or case is ignored. */
+  readonly #tailStart: number;
   /** Where the pattern goes on after the element just matched. */
   #next = 0;
 
   /** The bytes must not change while the glob is in use. Throws RangeError beyond GLOB_BYTES_MAX. */
-  constructor(pattern: Uint8Array, options: { readonly ignoreCase?: boolean } = {}) {
-    if (pattern.length > GLOB_BYTES_MAX) throw new RangeError(PATTERN_TOO_LONG);
+  constructor(pattern: Uint8Array, options: GlobOptions = {}) {
+    if (pattern.length > (options.bytesMax ?? GLOB_BYTES_MAX))
+      throw new RangeError(PATTERN_TOO_LONG);
     this.#pattern = pattern;
     this.#ignoreCase = options.ignoreCase ?? false;
+    const special = this.#ignoreCase ? 0 : pattern.findIndex(isSpecial);
+    this.#headBytes = special < 0 ? pattern.length : special;
+    this.#tailStart =
+      options.countsLooks === false && !this.#ignoreCase
+        ? pattern.findLastIndex(isSpecial) + 1
+        : -1;
   }
 
   /** True for a lone `*`, which needs no matching. */
@@ -46,18 +65,30 @@ export class Glob {
     const pattern = this.#pattern;
     this.looks = 0;
     if (start === end) return pattern.length === 0;
-    let at = 0;
+    // Most patterns begin with a plain prefix.
+    const headBytes = Math.min(this.#headBytes, end - start);
+    const equal = equalBytes(pattern, 0, text, start, headBytes);
+    this.looks = equal < headBytes ? equal + 1 : equal;
+    return equal === headBytes && this.#matchesRest(headBytes, text, start + headBytes, end);
+  }
+
+  /** Matches the pattern from `first` on against `text[start, end)`. */
+  #matchesRest(first: number, text: Uint8Array, start: number, end: number): boolean {
+    const pattern = this.#pattern;
+    const { length } = pattern;
+    let at = first;
     let position = start;
     let retryAt = -1;
     let retryPosition = 0;
     while (position < end) {
       this.looks++;
-      if (at < pattern.length && pattern[at] === STAR) {
+      if (at < length && pattern[at] === STAR) {
         at = this.#behindStars(at);
-        if (at === pattern.length) return true;
+        if (at === length) return true;
+        if (at === this.#tailStart) return this.#hasTail(text, position, end);
         retryAt = at;
         retryPosition = position;
-      } else if (at < pattern.length && this.#matchesOne(at, text[position])) {
+      } else if (at < length && this.#matchesOne(at, text[position])) {
         at = this.#next;
         position++;
       } else {
@@ -66,7 +97,15 @@ export class Glob {
         position = ++retryPosition;
       }
     }
-    return this.#behindStars(at) === pattern.length;
+    return this.#behindStars(at) === length;
+  }
+
+  #hasTail(text: Uint8Array, start: number, end: number): boolean {
+    const count = this.#pattern.length - this.#tailStart;
+    return (
+      count <= end - start &&
+      equalBytes(this.#pattern, this.#tailStart, text, end - count, count) === count
+    );
   }
 
   #behindStars(first: number): number {
@@ -81,14 +120,12 @@ export class Glob {
   #matchesOne(at: number, byte: number): boolean {
     const pattern = this.#pattern;
     const element = pattern[at];
-    if (element === QUESTION) {
-      this.#next = at + 1;
-      return true;
-    }
+    this.#next = at + 1;
+    if (element === QUESTION) return true;
     if (element === OPEN) return this.#matchesSet(at + 1, byte);
-    const isEscape = element === BACKSLASH && at + 1 < pattern.length;
-    this.#next = isEscape ? at + 2 : at + 1;
-    return this.#fold(isEscape ? pattern[at + 1] : element) === this.#fold(byte);
+    const plain =
+      element === BACKSLASH && at + 1 < pattern.length ? pattern[this.#next++] : element;
+    return plain === byte || (this.#ignoreCase && this.#fold(plain) === this.#fold(byte));
   }
 
   /** Matches one byte against the set whose first byte after the bracket is at `first`. */
@@ -129,6 +166,23 @@ export class Glob {
   #fold(byte: number): number {
     return this.#ignoreCase && byte >= 0x41 && byte <= 0x5a ? byte | 0x20 : byte;
   }
+}
+
+/** How many of `count` bytes are equal before the first difference. */
+function equalBytes(
+  a: Uint8Array,
+  aStart: number,
+  b: Uint8Array,
+  bStart: number,
+  count: number,
+): number {
+  let equal = 0;
+  while (equal < count && a[aStart + equal] === b[bStart + equal]) equal++;
+  return equal;
+}
+
+function isSpecial(byte: number): boolean {
+  return byte === STAR || byte === QUESTION || byte === OPEN || byte === BACKSLASH;
 }
 
 function toSigned(byte: number): number {
