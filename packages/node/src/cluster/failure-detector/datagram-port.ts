@@ -6,7 +6,7 @@ import { createSocket, type Socket } from "node:dgram";
 import { isIPv6 } from "node:net";
 import type { HostPort } from "../../config/host-port.ts";
 import { DATAGRAMS_PER_SECOND_MAX, REOPEN_MS } from "./limits.ts";
-import { PerSecond } from "./per-second.ts";
+import { FixedWindowCounter } from "../../platform/os/fixed-window-counter.ts";
 
 /** Tried first where no number is set: the one that is usual for gossip. */
 const USUAL_PORT = 7946;
@@ -25,7 +25,7 @@ export interface DatagramPortEvents {
 export class DatagramPort {
   readonly #host: string;
   readonly #events: DatagramPortEvents;
-  readonly #flood: PerSecond;
+  readonly #flood = new FixedWindowCounter();
   #port: number | "usual";
   #socket: Socket | null = null;
   #isOpening = false;
@@ -37,7 +37,6 @@ export class DatagramPort {
     this.#host = host;
     this.#port = port;
     this.#events = events;
-    this.#flood = new PerSecond(DATAGRAMS_PER_SECOND_MAX);
   }
 
   /** To be called again and again: opens it when it is to be open and is not. Once open it keeps its number. */
@@ -99,11 +98,11 @@ export class DatagramPort {
 
   #received(bytes: Buffer): void {
     const nowMs = performance.now();
-    if (this.#flood.take(nowMs)) {
+    if (this.#flood.take(DATAGRAMS_PER_SECOND_MAX, nowMs)) {
       this.#events.onDatagram(bytes);
       return;
     }
-    this.#openAtMs = this.#flood.nextSecondMs;
+    this.#openAtMs = this.#flood.windowEndMs;
     this.#drop();
     this.#events.onFlood();
   }

@@ -18,7 +18,7 @@ import { KeyRing } from "./key-ring.ts";
 import { MEMBER_DATAGRAMS_PER_SECOND_MAX, TURN_MS } from "./limits.ts";
 import { LookTimes } from "./look-times.ts";
 import type { ProbeMessage } from "./message.ts";
-import { PerSecond } from "./per-second.ts";
+import { FixedWindowCounter } from "../../platform/os/fixed-window-counter.ts";
 import { Prober, type FollowedLeader, type ProberOptions } from "./prober.ts";
 import { Opener, Sealer } from "./sealed-datagram.ts";
 
@@ -70,7 +70,7 @@ export class ProbeService implements LivenessView {
   readonly #blocked: BlockedMembers;
   /** What members have said of themselves last: a link that breaks does not take it away. */
   readonly #contacts = new Map<NodeId, ProbeContact>();
-  readonly #rates = new Map<NodeId, PerSecond>();
+  readonly #rates = new FixedWindowCounter();
   #names: ReadonlyMap<NodeId, string> = new Map();
   #nextTurnMs = 0;
   readonly #looks: LookTimes;
@@ -187,7 +187,6 @@ export class ProbeService implements LivenessView {
     const ids = new Set(this.#names.keys());
     this.#opener.keepOnly(ids);
     for (const id of this.#contacts.keys()) if (!ids.has(id)) this.#contacts.delete(id);
-    for (const id of this.#rates.keys()) if (!ids.has(id)) this.#rates.delete(id);
     this.#addresses.keepOnly(ids);
   }
 
@@ -226,21 +225,12 @@ export class ProbeService implements LivenessView {
       this.counters.dropped[opened.dropped]++;
       return;
     }
-    if (!this.#rateOf(opened.from).take(nowMs)) {
+    if (!this.#rates.take(MEMBER_DATAGRAMS_PER_SECOND_MAX, nowMs, opened.from)) {
       this.counters.dropped.tooMany++;
       return;
     }
     this.#prober.receive(opened.from, opened.message, nowMs);
     this.#looks.received();
-  }
-
-  #rateOf(id: NodeId): PerSecond {
-    let rate = this.#rates.get(id);
-    if (rate === undefined) {
-      rate = new PerSecond(MEMBER_DATAGRAMS_PER_SECOND_MAX);
-      this.#rates.set(id, rate);
-    }
-    return rate;
   }
 
   #opened(port: number): void {

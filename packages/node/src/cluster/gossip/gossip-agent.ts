@@ -8,7 +8,7 @@
 import type { NodeId } from "@ferrite/raft";
 import type { MemberFacts } from "../../engine/commands/views/gossip-view.ts";
 import type { IntroducedMember } from "../../engine/membership/gossip-ports.ts";
-import { Allowance } from "./allowance.ts";
+import { TokenBucket } from "../../platform/os/token-bucket.ts";
 import { AUTHOR_MESSAGES, PAYLOAD_BYTES_MAX } from "./limits.ts";
 import { neighboursOf, type Speaker } from "./neighbours.ts";
 import type { GossipMessage, GossipNetwork, GossipTopic, NetworkEvents } from "./network.ts";
@@ -39,7 +39,7 @@ export interface HeardMember {
 
 interface Author {
   readonly name: string;
-  readonly allowance: Allowance;
+  readonly allowance: TokenBucket;
   /** The newest message of each topic. */
   readonly stamps: Map<GossipTopic, Stamp>;
   heard: HeardMember;
@@ -189,7 +189,7 @@ export class GossipAgent implements NetworkEvents {
     return {
       name,
       // Another key does not give another allowance.
-      allowance: before?.allowance ?? new Allowance(AUTHOR_MESSAGES, this.#ports.clock.nowMs()),
+      allowance: before?.allowance ?? new TokenBucket(AUTHOR_MESSAGES, this.#ports.clock.nowMs()),
       stamps: new Map(),
       heard: {
         id,

@@ -1,10 +1,5 @@
 /** Every limit of gossip, with its unit. */
-
-/** So much at once, and so much a second over time. */
-export interface Rate {
-  readonly burst: number;
-  readonly perSecond: number;
-}
+import type { Rate } from "../../platform/os/token-bucket.ts";
 
 /** Neighbours along whom others' messages are passed on: so many copies of each come in, or fewer. */
 export const MESH_DEGREE = 4;

@@ -9,6 +9,7 @@
  */
 import type { ClientOrigin } from "../../engine/commands/views/client-view.ts";
 import { isLocalOrigin } from "./client-origin.ts";
+import { FixedWindowCounter } from "../../platform/os/fixed-window-counter.ts";
 
 /** One that is taken. */
 interface Place {
@@ -21,15 +22,12 @@ interface Place {
 /** By the client's id; who has been there longest is first. */
 type Places = Map<number, Place>;
 
-const SECOND_MS = 1000;
-
 export class ReservedPlaces {
   readonly #placesMax: () => number;
   readonly #fromHere: Places = new Map();
   readonly #fromElsewhere: Places = new Map();
   /** Handshakes of clients from elsewhere in this second. */
-  #handshakes = 0;
-  #second = 0;
+  readonly #handshakes = new FixedWindowCounter();
 
   /** `placesMax` is asked every time, so that a changed setting holds at once. */
   constructor(placesMax: () => number) {
@@ -55,12 +53,7 @@ export class ReservedPlaces {
   mayShakeHands(origin: ClientOrigin, nowMs: number): boolean {
     if (!this.hasRoom(origin)) return false;
     if (isLocalOrigin(origin)) return true;
-    const second = Math.floor(nowMs / SECOND_MS);
-    if (second !== this.#second) {
-      this.#second = second;
-      this.#handshakes = 0;
-    }
-    return this.#handshakes++ < this.#placesMax();
+    return this.#handshakes.take(this.#placesMax(), nowMs);
   }
 
   /** Gives `id` a place. Only where there is room; returns who has to go for it, or null. */

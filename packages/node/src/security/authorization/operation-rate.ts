@@ -3,20 +3,16 @@
  * connections. It protects the others from one user's burst; it is no accounting.
  */
 import type { User } from "@ferrite/acl";
-
-interface Bucket {
-  tokens: number;
-  filledAtMs: number;
-}
+import { TokenBucket } from "../../platform/os/token-bucket.ts";
 
 /** A bucket that nobody has used for so long is full, as a new one is: only such are forgotten. */
 const FILLING_MS = 1000;
 
 export class OperationRate {
   /** Used since `#turnedAtMs`. */
-  #buckets = new Map<number, Bucket>();
+  #buckets = new Map<number, TokenBucket>();
   /** Used in the turn before. */
-  #older = new Map<number, Bucket>();
+  #older = new Map<number, TokenBucket>();
   #turnedAtMs = -Infinity;
 
   /** Whether one more command of `user` is within its limit at `nowMs` (any clock that only goes forward). */
@@ -30,14 +26,10 @@ export class OperationRate {
     }
     let bucket = this.#buckets.get(user.id);
     if (bucket === undefined) {
-      bucket = this.#older.get(user.id) ?? { tokens: rate, filledAtMs: nowMs };
+      bucket = this.#older.get(user.id) ?? new TokenBucket({ burst: rate, perSecond: rate }, nowMs);
       this.#buckets.set(user.id, bucket);
     }
-    const elapsedMs = Math.max(0, nowMs - bucket.filledAtMs);
-    bucket.tokens = Math.min(rate, bucket.tokens + (elapsedMs * rate) / FILLING_MS);
-    bucket.filledAtMs = nowMs;
-    if (bucket.tokens < 1) return false;
-    bucket.tokens -= 1;
-    return true;
+    if (bucket.rate.perSecond !== rate) bucket.rate = { burst: rate, perSecond: rate };
+    return bucket.take(1, nowMs);
   }
 }

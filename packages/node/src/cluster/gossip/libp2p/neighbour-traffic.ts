@@ -1,6 +1,6 @@
 /** Counts what each neighbour sends, and tells of who sends more than it may. */
 import type { PeerId } from "@libp2p/interface";
-import { Allowance } from "../allowance.ts";
+import { TokenBucket } from "../../../platform/os/token-bucket.ts";
 import { NEIGHBOUR_BYTES, NEIGHBOUR_MESSAGES } from "../limits.ts";
 import { keyOf } from "./peer-keys.ts";
 import type { RpcSize } from "./rpc-size.ts";
@@ -12,7 +12,7 @@ export class NeighbourTraffic {
   onFlood: (key: string) => void = () => undefined;
   readonly #allowances = new Map<
     string,
-    { readonly messages: Allowance; readonly bytes: Allowance }
+    { readonly messages: TokenBucket; readonly bytes: TokenBucket }
   >();
 
   follow(speakers: ReadonlySet<string>): void {
@@ -27,8 +27,8 @@ export class NeighbourTraffic {
     if (key === null) return false;
     const nowMs = performance.now();
     const allowance = this.#allowances.get(key) ?? {
-      messages: new Allowance(NEIGHBOUR_MESSAGES, nowMs),
-      bytes: new Allowance(NEIGHBOUR_BYTES, nowMs),
+      messages: new TokenBucket(NEIGHBOUR_MESSAGES, nowMs),
+      bytes: new TokenBucket(NEIGHBOUR_BYTES, nowMs),
     };
     this.#allowances.set(key, allowance);
     this.messagesReceived += messages;

@@ -26,7 +26,7 @@ import type { SessionBook } from "../console/session-book.ts";
 import { isMeantForThisMachine, isOfForeignPage, isOfOwnPage } from "./browser-checks.ts";
 import type { Caller } from "./caller.ts";
 import { HttpError } from "../http-error.ts";
-import { RequestRate } from "./request-rate.ts";
+import { FixedWindowCounter } from "../../../platform/os/fixed-window-counter.ts";
 import type { RouteRights } from "./route.ts";
 import { TokenGuesses, type GuessesOptions } from "./token-guesses.ts";
 
@@ -47,14 +47,13 @@ const UNAUTHORIZED = "unauthorized";
 
 export class Gate {
   readonly #options: GateOptions;
-  readonly #rate: RequestRate;
+  readonly #rate = new FixedWindowCounter();
   readonly #guesses: TokenGuesses;
   /** Of connections that are kept. */
   readonly #ends = new WeakMap<Socket, ClientEnds & { readonly of: string | undefined }>();
 
   constructor(options: GateOptions) {
     this.#options = options;
-    this.#rate = new RequestRate(options.requestsPerSecondMax);
     this.#guesses = new TokenGuesses(options);
   }
 
@@ -91,7 +90,13 @@ export class Gate {
     if (caller.rights !== null) keepConnection(response);
     if (route !== null && caller.rights !== null) this.#checkRights(caller.rights, route, caller);
     if (route?.runsCommands === true) return caller;
-    if (!this.#rate.take(rateKey(caller), this.#options.monotonicNowMs())) {
+    if (
+      !this.#rate.take(
+        this.#options.requestsPerSecondMax,
+        this.#options.monotonicNowMs(),
+        rateKey(caller),
+      )
+    ) {
       this.#options.refusals.rate++;
       const text = `more than ${this.#options.requestsPerSecondMax} requests in this second`;
       throw new HttpError(429, text, { "retry-after": "1" });

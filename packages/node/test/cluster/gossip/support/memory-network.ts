@@ -3,7 +3,7 @@
  * (libp2p/gossipsub-options.ts), message by message: own messages to all neighbours, others' along a mesh, a heartbeat a second that mends the
  * mesh and tells some of the others which messages there are. So its counts stand for those of real nodes; a test compares.
  */
-import { Allowance } from "../../../../src/cluster/gossip/allowance.ts";
+import { TokenBucket } from "../../../../src/platform/os/token-bucket.ts";
 import {
   GOSSIPSUB_OPTIONS,
   nameOf,
@@ -212,8 +212,8 @@ export class MemoryNetwork implements GossipNetwork {
   #connect(key: string): void {
     this.#links.set(key, {
       isHearing: false,
-      messages: new Allowance(NEIGHBOUR_MESSAGES, this.#hub.clock.nowMs()),
-      bytes: new Allowance(NEIGHBOUR_BYTES, this.#hub.clock.nowMs()),
+      messages: new TokenBucket(NEIGHBOUR_MESSAGES, this.#hub.clock.nowMs()),
+      bytes: new TokenBucket(NEIGHBOUR_BYTES, this.#hub.clock.nowMs()),
     });
     this.#send(key, { kind: "subscribe", topics: GOSSIP_TOPICS });
   }
@@ -358,8 +358,8 @@ export class MemoryNetwork implements GossipNetwork {
 
 interface Link {
   isHearing: boolean;
-  readonly messages: Allowance;
-  readonly bytes: Allowance;
+  readonly messages: TokenBucket;
+  readonly bytes: TokenBucket;
 }
 
 function bytesOf(packet: Packet): number {
