@@ -13,6 +13,7 @@ import { CollectedBytes, finish } from "../../packages/storage/test/keyspace/sna
 import { ALL_KEYS, HeardNews } from "../compat/key-news.ts";
 import { encodeWords } from "../compat/requests.ts";
 import { KEYS } from "./described-requests.ts";
+import { sha1 } from "../../packages/node/src/platform/os/sha1.ts";
 
 export interface LawfulRequest {
   readonly command: RunnableCommand;
@@ -104,7 +105,9 @@ export class CommandLaws {
     const { keyspace } = this.node;
     return KEYS.map((key) => {
       const ref = keyspace.find(Buffer.from(key), 0, key.length, nowMs);
-      return ref === 0 ? "" : `${valueDigest(keyspace, ref, nowMs)} ${keyspace.expireAtMs(ref)}`;
+      return ref === 0
+        ? ""
+        : `${valueDigest(keyspace, ref, nowMs, sha1)} ${keyspace.expireAtMs(ref)}`;
     });
   }
 

@@ -5,7 +5,6 @@
  */
 import { EntryKind, type Entry } from "@ferrite/raft";
 import { createCommandTable } from "../src/engine/commands/all-commands.ts";
-import { sha1Hex } from "../src/engine/commands/algorithms/sha1.ts";
 import { FEATURE_LEVEL_MAX } from "../src/engine/feature-level.ts";
 import { accessPorts } from "../src/app/startup/boot/access-ports.ts";
 import type { ApplyListener } from "../src/engine/state-machine/apply-listener.ts";
@@ -19,6 +18,7 @@ import {
 } from "../src/engine/state-machine/batch.ts";
 import { encodeInternalWrite, InternalWrite } from "../src/engine/state-machine/internal-writes.ts";
 import { StateMachine } from "../src/engine/state-machine/state-machine.ts";
+import { sha1 } from "../src/platform/os/sha1.ts";
 
 /** As many as 50 clients have on their way at once, about. */
 const BATCH_COMMANDS = 25;
@@ -73,7 +73,7 @@ const LOADS: Readonly<Record<string, Load>> = {
     prepare: ["XGROUP", "CREATE", "stream", "group", "0", "MKSTREAM"],
   },
   evalsha: {
-    words: ["EVALSHA", sha1Hex(Buffer.from(SCRIPT)), "1", "key:{n}", VALUE],
+    words: ["EVALSHA", sha1(Buffer.from(SCRIPT)).toString("hex"), "1", "key:{n}", VALUE],
     below: 100_000,
     prepare: ["SCRIPT", "LOAD", SCRIPT],
   },
@@ -141,6 +141,7 @@ function raisingEntry(): Entry {
 class Applied {
   readonly #machine = new StateMachine({
     commands: table,
+    sha1,
     hashSeed: 1,
     configuration: { voters: ["a"], votersOutgoing: [], learners: [], learnersNext: [] },
     members: [],

@@ -40,6 +40,7 @@ export type {
   Asker,
 } from "./server/http/semantic-cache/semantic-cache-backend.ts";
 export { HttpError } from "./server/http/http-error.ts";
+export { sha1 } from "./platform/os/sha1.ts";
 export { ContinuousClock } from "./platform/os/continuous-clock.ts";
 export type { EventLoop, PlannedCall } from "./platform/os/event-loop.ts";
 export { APPLICATIONS_LEVEL, DATABASES_LEVEL, FEATURE_LEVEL_MAX } from "./engine/feature-level.ts";

@@ -7,6 +7,7 @@ import {
   FEATURE_LEVEL_MAX,
   MembershipService,
   initialConfiguration,
+  sha1,
   type Member,
   type MemberRecord,
   type Replica,
@@ -430,6 +431,7 @@ export class SimNode {
   #newMachine(life: number): ObservedMachine {
     const machine = new ObservedMachine({
       commands: this.#options.table,
+      sha1,
       hashSeed: this.#options.hashSeed ?? 7,
       configuration: initialConfiguration(this.#options.genesis),
       members: this.#options.genesis.members,

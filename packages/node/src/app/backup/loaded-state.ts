@@ -10,6 +10,7 @@ import { keyspaceSeed } from "../startup/identity/keyspace-seed.ts";
 import type { ApplyListener } from "../../engine/state-machine/apply-listener.ts";
 import { SnapshotReader } from "../../engine/state-machine/snapshot-format.ts";
 import { StateMachine } from "../../engine/state-machine/state-machine.ts";
+import { sha1 } from "../../platform/os/sha1.ts";
 
 /** An error may quote what a client has written. */
 const UNPRINTABLE = /\p{Cc}/gu;
@@ -46,6 +47,7 @@ export function emptyState(
   const table = createCommandTable();
   return new StateMachine({
     commands: table,
+    sha1,
     hashSeed: keyspaceSeed(clusterId),
     configuration,
     members: founders,

@@ -43,6 +43,7 @@ import type { WriteClient, WriteLookup } from "./write-client.ts";
 import { ApplyContext } from "./apply-context.ts";
 import type { ApplyListener } from "./apply-listener.ts";
 import type { ApplyPace } from "./apply-pace.ts";
+import type { Sha1 } from "../commands/views/sha1.ts";
 
 export interface StateMachineOptions {
   readonly commands: WriteLookup;
@@ -56,6 +57,7 @@ export interface StateMachineOptions {
   /** Of the genesis. */
   readonly members: readonly Member[];
   readonly access: AccessPorts;
+  readonly sha1: Sha1;
   /** The highest feature level that this node supports; what this version knows when it is left out. */
   readonly supportedLevel?: number;
   /** See KeyspaceOptions. */
@@ -133,6 +135,7 @@ export class StateMachine {
       commands: new CommandsOfLevel(options.commands, level),
       level,
       check,
+      sha1: options.sha1,
       changes: this.changes,
       computations: this.computations,
       settings: this.settings,

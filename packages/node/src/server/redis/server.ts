@@ -68,6 +68,8 @@ import type { FlushedClient } from "./output/flush-round.ts";
 import { ClientTurns } from "./client/client-turns.ts";
 import { QueuedWork } from "./queued-work.ts";
 import type { RespServerOptions } from "./server-options.ts";
+import { sha1 } from "../../platform/os/sha1.ts";
+import type { Sha1 } from "../../engine/commands/views/sha1.ts";
 
 /** Idle clients, closing clients and rates are looked at this often. */
 const HOUSEKEEPING_INTERVAL_MS = 250;
@@ -122,6 +124,7 @@ export class RespServer implements ServerView, ConnectionHost {
   readonly #acceptor: Acceptor;
   readonly #flushRound: FlushRound;
   readonly #readiness: Pick<Readiness, "refusal">;
+  readonly sha1: Sha1 = sha1;
   readonly #randomBytes: (count: number) => Buffer;
   #config: NodeConfig;
   readonly #moduleLogLimiter = new LogLimiter(MODULE_LOG_INTERVAL_MS);

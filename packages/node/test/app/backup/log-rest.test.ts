@@ -24,6 +24,7 @@ import {
   writeTransactionHeader,
 } from "../../../src/engine/state-machine/transaction-record.ts";
 import { request } from "../../server/redis/support/raw-client.ts";
+import { sha1 } from "../../../src/platform/os/sha1.ts";
 
 const CLUSTER = "0f8fad5b-d9cb-469f-a165-70867728950e";
 const NODE = uuidBytes("00112233-4455-4677-8899-aabbccddeeff");
@@ -147,6 +148,7 @@ describe("A command that takes too long", () => {
     const access = accessPorts(table);
     return new StateMachine({
       commands,
+      sha1,
       hashSeed: 1,
       configuration: CONFIGURATION,
       members: [],

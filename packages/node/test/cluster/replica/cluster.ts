@@ -19,6 +19,7 @@ import type { PeerPayload, TransportEvents } from "../../../src/cluster/replica/
 import { RespReply } from "../../../src/engine/resp/encoder.ts";
 import { accessPorts } from "../../../src/app/startup/boot/access-ports.ts";
 import { MemoryDisk } from "./memory-disk.ts";
+import { sha1 } from "../../../src/platform/os/sha1.ts";
 
 const TABLE = createCommandTable();
 const ACCESS = accessPorts(TABLE);
@@ -247,6 +248,7 @@ export class TestCluster {
   newMachine(supportedLevel: number): StateMachine {
     return new StateMachine({
       commands: TABLE,
+      sha1,
       hashSeed: 1,
       configuration: initialConfiguration(this.genesis),
       members: this.genesis.members,

@@ -6,6 +6,7 @@ import { encodeHeader } from "../../../src/engine/state-machine/snapshot-format.
 import { SnapshotInstaller } from "../../../src/cluster/replica/snapshots/snapshot-installer.ts";
 import { StateMachine } from "../../../src/engine/state-machine/state-machine.ts";
 import { accessPorts } from "../../../src/app/startup/boot/access-ports.ts";
+import { sha1 } from "../../../src/platform/os/sha1.ts";
 
 const TABLE = createCommandTable();
 const ACCESS = accessPorts(TABLE);
@@ -14,6 +15,7 @@ const CONFIGURATION = { voters: [], votersOutgoing: [], learners: [], learnersNe
 function newMachine(): StateMachine {
   return new StateMachine({
     commands: TABLE,
+    sha1,
     hashSeed: 1,
     configuration: CONFIGURATION,
     members: [],

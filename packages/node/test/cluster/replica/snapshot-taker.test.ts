@@ -8,6 +8,7 @@ import {
 } from "../../../src/cluster/replica/snapshots/snapshot-taker.ts";
 import { accessPorts } from "../../../src/app/startup/boot/access-ports.ts";
 import { StateMachine } from "../../../src/engine/state-machine/state-machine.ts";
+import { sha1 } from "../../../src/platform/os/sha1.ts";
 
 const TABLE = createCommandTable();
 const KEY_COUNT = 3000;
@@ -16,6 +17,7 @@ const VALUE_BYTES = 1000;
 function filledMachine(keyCount = KEY_COUNT): StateMachine {
   const machine = new StateMachine({
     commands: TABLE,
+    sha1,
     hashSeed: 1,
     configuration: { voters: [], votersOutgoing: [], learners: [], learnersNext: [] },
     members: [],

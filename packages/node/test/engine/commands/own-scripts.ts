@@ -12,6 +12,7 @@ import { KeyChanges } from "../../../src/engine/state-machine/key-changes.ts";
 import { Scripts } from "../../../src/engine/state-machine/scripts/scripts.ts";
 import { FEATURE_LEVEL_MAX } from "../../../src/engine/feature-level.ts";
 import { WriteCheck } from "../../../src/engine/state-machine/write-check.ts";
+import { sha1 } from "../../../src/platform/os/sha1.ts";
 
 interface OwnScriptsParts {
   readonly changes?: KeyChanges;
@@ -30,6 +31,7 @@ export function scriptsOver(
   return new Scripts({
     keyspace,
     commands,
+    sha1,
     check: new WriteCheck(users ?? access.newUsers(), access),
     changes,
     computations: new Computations(),

@@ -12,6 +12,7 @@ import {
 } from "../../../src/engine/state-machine/batch.ts";
 import { StateMachine } from "../../../src/engine/state-machine/state-machine.ts";
 import { request } from "../../server/redis/support/raw-client.ts";
+import { sha1 } from "../../../src/platform/os/sha1.ts";
 
 const NODE = uuidBytes("00112233-4455-4677-8899-aabbccddeeff");
 const CONFIGURATION = { voters: ["a"], votersOutgoing: [], learners: [], learnersNext: [] };
@@ -33,6 +34,7 @@ const NOBODY: ApplyListener = {
 function machine(): StateMachine {
   return new StateMachine({
     commands: TABLE,
+    sha1,
     hashSeed: 1,
     configuration: CONFIGURATION,
     members: [],

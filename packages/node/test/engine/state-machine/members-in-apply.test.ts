@@ -28,6 +28,7 @@ import { encodeHeader, SnapshotReader } from "../../../src/engine/state-machine/
 import { StateMachine } from "../../../src/engine/state-machine/state-machine.ts";
 import type { ApplyListener } from "../../../src/engine/state-machine/apply-listener.ts";
 import { accessPorts } from "../../../src/app/startup/boot/access-ports.ts";
+import { sha1 } from "../../../src/platform/os/sha1.ts";
 
 const TABLE = createCommandTable();
 const ACCESS = accessPorts(TABLE);
@@ -52,6 +53,7 @@ function uuid(number: number): string {
 function newMachine(supportedLevel = 1): StateMachine {
   return new StateMachine({
     commands: TABLE,
+    sha1,
     hashSeed: 1,
     configuration: THREE,
     members: FOUNDERS,

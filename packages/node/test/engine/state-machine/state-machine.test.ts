@@ -18,6 +18,7 @@ import { encodeGiveBack } from "../../../src/engine/state-machine/waiting-writes
 import type { WriteClient } from "../../../src/engine/state-machine/write-client.ts";
 import { RespReply } from "../../../src/engine/resp/encoder.ts";
 import { accessPorts } from "../../../src/app/startup/boot/access-ports.ts";
+import { sha1 } from "../../../src/platform/os/sha1.ts";
 
 const NODE = uuidBytes("00112233-4455-4677-8899-aabbccddeeff");
 const CONFIGURATION = { voters: ["a"], votersOutgoing: [], learners: [], learnersNext: [] };
@@ -37,6 +38,7 @@ const NOBODY: ApplyListener = {
 function machine(): StateMachine {
   return new StateMachine({
     commands: TABLE,
+    sha1,
     hashSeed: 1,
     configuration: CONFIGURATION,
     members: [],

@@ -21,6 +21,7 @@ import {
   writeWatchedKey,
 } from "../../../src/engine/state-machine/transaction-record.ts";
 import type { WriteClient } from "../../../src/engine/state-machine/write-client.ts";
+import { sha1 } from "../../../src/platform/os/sha1.ts";
 
 const NODE = uuidBytes("00112233-4455-4677-8899-aabbccddeeff");
 const CONFIGURATION = { voters: ["a"], votersOutgoing: [], learners: [], learnersNext: [] };
@@ -41,6 +42,7 @@ const NOBODY: ApplyListener = {
 function newMachine(level = 3): StateMachine {
   const machine = new StateMachine({
     commands: TABLE,
+    sha1,
     hashSeed: 1,
     configuration: CONFIGURATION,
     members: [],

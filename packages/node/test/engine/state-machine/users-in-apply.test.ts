@@ -21,6 +21,7 @@ import { encodeUsersWrite } from "../../../src/engine/state-machine/users-writes
 import type { UsersProposal } from "../../../src/engine/commands/views/access-state.ts";
 import { RespReply } from "../../../src/engine/resp/encoder.ts";
 import { accessPorts } from "../../../src/app/startup/boot/access-ports.ts";
+import { sha1 } from "../../../src/platform/os/sha1.ts";
 
 const NODES = ["00000000-0000-4000-8000-000000000001", "00000000-0000-4000-8000-000000000002"];
 const CONFIGURATION = { voters: NODES, votersOutgoing: [], learners: [], learnersNext: [] };
@@ -44,6 +45,7 @@ let denials: string[];
 function newMachine(): StateMachine {
   return new StateMachine({
     commands: TABLE,
+    sha1,
     hashSeed: 1,
     configuration: CONFIGURATION,
     members: [],

@@ -17,6 +17,7 @@ import type { Waiter } from "../../../src/engine/state-machine/waiter.ts";
 import { SERVED_AT_ONCE_MIN } from "../../../src/engine/state-machine/apply-pace.ts";
 import { encodeCancel, encodeClaim } from "../../../src/engine/state-machine/waiting-writes.ts";
 import { mixedNumber } from "../../../src/engine/vectors/mixed-number.ts";
+import { sha1 } from "../../../src/platform/os/sha1.ts";
 
 const commands = createCommandTable();
 const NODES = ["a", "b", "c"].map((name) => name.repeat(16));
@@ -25,6 +26,7 @@ const CREATE = "XGROUP CREATE s g $ MKSTREAM";
 class Lines {
   readonly machine: StateMachine = new StateMachine({
     commands,
+    sha1,
     access: accessPorts(commands),
     hashSeed: 1,
     configuration: { voters: ["a"], votersOutgoing: [], learners: [], learnersNext: [] },

@@ -34,6 +34,7 @@ import type { DelayListener } from "./delays.ts";
 import { ReplicaSignals } from "./replica-signals.ts";
 import { processorMsOfProcess, Standstills } from "./standstills.ts";
 import type { StartProgress } from "./start-progress.ts";
+import { sha1 } from "../../../platform/os/sha1.ts";
 
 export interface OpenReplicaOptions {
   readonly config: NodeConfig;
@@ -190,6 +191,7 @@ function createMachine(
   return new StateMachine({
     ...shared,
     commands: options.table,
+    sha1,
     hashSeed: keyspaceSeed(options.genesis.clusterId),
     configuration: initialConfiguration(options.genesis),
     members: options.genesis.members,

@@ -5,7 +5,7 @@
 import { DATABASES, StreamId, ValueType, type EntryRef, type KeyspaceApi } from "@ferrite/storage";
 import { formatDouble } from "../../resp/double.ts";
 import { withDatabase } from "../arguments/database.ts";
-import { sha1 } from "../algorithms/sha1.ts";
+import type { Sha1 } from "../views/sha1.ts";
 
 const DIGEST_BYTES = 20;
 /** Redis' numbers of the types. */
@@ -21,23 +21,33 @@ const MODULE = 5;
 
 class Digest {
   readonly bytes: Buffer = Buffer.alloc(DIGEST_BYTES);
+  readonly #sha1: Sha1;
+
+  constructor(sha1: Sha1) {
+    this.#sha1 = sha1;
+  }
+
+  /** An empty digest, for a part that is added to this one as a whole. */
+  part(): Digest {
+    return new Digest(this.#sha1);
+  }
 
   /** In any order. */
   add(part: Uint8Array): void {
-    const hash = sha1(part);
+    const hash = this.#sha1(part);
     for (let index = 0; index < DIGEST_BYTES; index++) this.bytes[index] ^= hash[index];
   }
 
   /** In this order. */
   append(part: Uint8Array | string): void {
     this.add(typeof part === "string" ? Buffer.from(part) : part);
-    this.bytes.set(sha1(this.bytes));
+    this.bytes.set(this.#sha1(this.bytes));
   }
 }
 
 /** Of all keys. */
-export function keyspaceDigest(keyspace: KeyspaceApi, nowMs: number): string {
-  const all = new Digest();
+export function keyspaceDigest(keyspace: KeyspaceApi, nowMs: number, sha1: Sha1): string {
+  const all = new Digest(sha1);
   for (let database = 0; database < DATABASES; database++) {
     withDatabase(keyspace, database, () => addDatabase(all, keyspace, nowMs));
   }
@@ -49,7 +59,7 @@ function addDatabase(all: Digest, keyspace: KeyspaceApi, nowMs: number): void {
   keyspace.forEach(nowMs, (ref) => {
     if (isEmpty) all.append(numberBytes(keyspace.database));
     isEmpty = false;
-    const one = new Digest();
+    const one = all.part();
     const start = keyspace.keyStart(ref);
     one.append(keyspace.keyBuffer(ref).subarray(start, start + keyspace.keyLength(ref)));
     addEntry(one, keyspace, ref, nowMs);
@@ -58,8 +68,13 @@ function addDatabase(all: Digest, keyspace: KeyspaceApi, nowMs: number): void {
 }
 
 /** Of one value; `ref` 0: there is none. */
-export function valueDigest(keyspace: KeyspaceApi, ref: EntryRef, nowMs: number): string {
-  const digest = new Digest();
+export function valueDigest(
+  keyspace: KeyspaceApi,
+  ref: EntryRef,
+  nowMs: number,
+  sha1: Sha1,
+): string {
+  const digest = new Digest(sha1);
   if (ref !== 0) addEntry(digest, keyspace, ref, nowMs);
   return digest.bytes.toString("hex");
 }
@@ -93,7 +108,7 @@ function addEntry(digest: Digest, keyspace: KeyspaceApi, ref: EntryRef, nowMs: n
 function addSortedSet(digest: Digest, { sortedSets }: KeyspaceApi, ref: EntryRef): void {
   const members = sortedSets.walk(ref, 0, sortedSets.length(ref), false);
   while (members.next()) {
-    const pair = new Digest();
+    const pair = digest.part();
     pair.append(members.buffer.subarray(members.start, members.end));
     pair.append(formatDouble(members.score));
     digest.add(pair.bytes);
@@ -104,7 +119,7 @@ function addHash(digest: Digest, { hashes }: KeyspaceApi, ref: EntryRef, nowMs: 
   hashes.open(ref, nowMs);
   hashes.begin();
   while (hashes.next()) {
-    const pair = new Digest();
+    const pair = digest.part();
     pair.append(hashes.buffer.subarray(hashes.fieldStart, hashes.fieldEnd));
     pair.append(hashes.buffer.subarray(hashes.valueStart, hashes.valueEnd));
     digest.add(pair.bytes);
@@ -130,8 +145,8 @@ function addStream(digest: Digest, { streams }: KeyspaceApi, ref: EntryRef): voi
 
 function addVectorSet(digest: Digest, { vectorSets }: KeyspaceApi, ref: EntryRef): void {
   vectorSets.open(ref);
-  const all = new Digest();
-  const facts = new Digest();
+  const all = digest.part();
+  const facts = digest.part();
   facts.append(String(vectorSets.count));
   facts.append(String(vectorSets.dimensions));
   all.add(facts.bytes);
@@ -139,7 +154,7 @@ function addVectorSet(digest: Digest, { vectorSets }: KeyspaceApi, ref: EntryRef
   while (vectorSets.next()) {
     const { buffer, vectorStart, vectorEnd, nameStart, nameEnd } = vectorSets;
     const { attributeStart, attributeEnd } = vectorSets;
-    const one = new Digest();
+    const one = digest.part();
     one.append(buffer.subarray(vectorStart, vectorEnd));
     one.append(buffer.subarray(nameStart, nameEnd));
     if (attributeStart < attributeEnd) one.append(buffer.subarray(attributeStart, attributeEnd));

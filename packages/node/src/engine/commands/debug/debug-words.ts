@@ -64,18 +64,18 @@ export const DEBUG_WORDS: readonly DebugWord[] = [
   { name: "SLEEP", argumentCounts: [1, 1], run: runSleep },
 ];
 
-function runDigest({ reply, server: { replica } }: LaterContext): void {
-  reply.simple(keyspaceDigest(replica.keyspace, replica.logicalNowMs()));
+function runDigest({ reply, server: { replica, sha1 } }: LaterContext): void {
+  reply.simple(keyspaceDigest(replica.keyspace, replica.logicalNowMs(), sha1));
 }
 
-function runDigestValue({ argv, client, reply, server: { replica } }: LaterContext): void {
+function runDigestValue({ argv, client, reply, server: { replica, sha1 } }: LaterContext): void {
   const { keyspace } = replica;
   const nowMs = replica.logicalNowMs();
   reply.array(argv.count - 2);
   withDatabase(keyspace, client.database, () => {
     for (let index = 2; index < argv.count; index++) {
       const ref = keyspace.find(argv.buffer, argv.starts[index], argv.ends[index], nowMs);
-      reply.simple(valueDigest(keyspace, ref, nowMs));
+      reply.simple(valueDigest(keyspace, ref, nowMs, sha1));
     }
   });
 }

@@ -17,6 +17,7 @@ import type {
   LatencyView,
   SlowLogView,
 } from "./watching-view.ts";
+import type { Sha1 } from "./sha1.ts";
 
 /** A running number of everything INFO counts. */
 export interface ServerCounters {
@@ -137,6 +138,7 @@ export interface ServerView {
   standStill(milliseconds: number): void;
   /** From the system's generator, for what must not be guessed. */
   randomBytes(count: number): Buffer;
+  readonly sha1: Sha1;
   nowMs(): number;
   /** Microseconds since the Unix epoch, for TIME. */
   nowMicroseconds(): number;

@@ -8,7 +8,6 @@ import type {
 import { readLibrary } from "./first-line.ts";
 import { LibraryCode, type LibraryEngine } from "./library-code.ts";
 import { isName, WRONG_NAME, type FunctionFacts } from "./registration.ts";
-import { sha1Hex } from "../../commands/algorithms/sha1.ts";
 
 /** Bytes of the code of all libraries. */
 export const LIBRARY_BYTES_MAX: number = 8 * 1024 * 1024;
@@ -113,7 +112,9 @@ export class Libraries implements LibrariesView {
 
   /** All that makes two of them the same. */
   hashes(): readonly string[] {
-    return this.all.map(({ code }) => sha1Hex(Buffer.from(code, "latin1")));
+    return this.all.map(({ code }) =>
+      this.#engine.sha1(Buffer.from(code, "latin1")).toString("hex"),
+    );
   }
 
   #loadInto(shelf: Shelf, text: string, mayReplace: boolean): Library | string {

@@ -14,6 +14,7 @@ import {
 import type { FunctionFacts, Registered } from "./registration.ts";
 import { argumentList, messageOf, type Runner } from "./runner.ts";
 import type { Runtimes } from "./runtimes.ts";
+import type { Sha1 } from "../../commands/views/sha1.ts";
 
 const CHUNK_NAME = "@user_function";
 /** Arguments of FCALL before the keys. */
@@ -25,6 +26,7 @@ const KEPT_PLACES_PER_BYTE = 2;
 export interface LibraryEngine {
   readonly runner: Runner;
   readonly runtimes: Runtimes;
+  readonly sha1: Sha1;
   /** What the library that is being loaded has registered. */
   readonly registered: Map<string, Registered>;
 }

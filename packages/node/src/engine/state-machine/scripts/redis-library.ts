@@ -16,7 +16,7 @@ import { LuaTable } from "../../lua/values/table.ts";
 import type { LuaValue } from "../../lua/values/value.ts";
 import { errorTable } from "./command-answer.ts";
 import type { ScriptCommands } from "./script-commands.ts";
-import { sha1Hex } from "../../commands/algorithms/sha1.ts";
+import type { Sha1 } from "../../commands/views/sha1.ts";
 
 /** Of `redis.log`; the last one is the most important. */
 const LOG_LEVELS = ["debug", "verbose", "notice", "warning"] as const;
@@ -33,14 +33,14 @@ const REPLICATION_FLAGS: Readonly<Record<string, number>> = {
 type Field = readonly [name: string, value: LuaValue | NativeFunction];
 
 /** For scripts and functions that run. `forTexts`: scripts have a few functions more than functions do. */
-export function redisLibrary(commands: ScriptCommands, forTexts: boolean): LuaTable {
+export function redisLibrary(commands: ScriptCommands, sha1: Sha1, forTexts: boolean): LuaTable {
   return tableOf([
     ["call", (call) => runCommand(commands, call, true)],
     ["pcall", (call) => runCommand(commands, call, false)],
     ...logFields(commands),
     ...versionFields(),
     ["setresp", (call) => setProtocol(commands, call)],
-    ["sha1hex", hashText],
+    ["sha1hex", (call) => hashText(sha1, call)],
     ["error_reply", errorReply],
     ["status_reply", statusReply],
     ["set_repl", setReplication],
@@ -133,11 +133,11 @@ function setProtocol(commands: ScriptCommands, call: LuaCall): readonly LuaValue
 /** What a hash costs beside a step for each byte. */
 const HASH_STEPS = 100;
 
-function hashText(call: LuaCall): LuaValue {
+function hashText(sha1: Sha1, call: LuaCall): LuaValue {
   if (call.count !== 1) fail(call, "wrong number of arguments");
   const text = asText(call.get(1)) ?? "";
   spendSteps(HASH_STEPS + text.length);
-  return sha1Hex(Buffer.from(text, "latin1"));
+  return sha1(Buffer.from(text, "latin1")).toString("hex");
 }
 
 const WRONG_REPLY = "ERR wrong number or type of arguments";

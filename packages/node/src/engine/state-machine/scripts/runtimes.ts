@@ -8,6 +8,7 @@ import { SCRIPT_MEMORY_LEVEL, SCRIPT_WORK_LEVEL } from "../../feature-level.ts";
 import { loadingLibrary, redisLibrary } from "./redis-library.ts";
 import type { ScriptCommands } from "./script-commands.ts";
 import { entriesOf } from "./table-entries.ts";
+import type { Sha1 } from "../../commands/views/sha1.ts";
 
 /** `lua-memory-limit`: what one script may make, forgotten or not. V8 holds a multiple of it at worst. */
 const SCRIPT_BYTES_MAX = 128 * 1024 * 1024;
@@ -18,6 +19,7 @@ const LOADING_FIRST: Partial<LuaLimits> = { bytesMax: SCRIPT_BYTES_MAX, countsCl
 export interface RuntimesParts {
   readonly settings: { readonly current: AgreedSettings };
   readonly commands: ScriptCommands;
+  readonly sha1: Sha1;
   /** That the cluster has reached. */
   readonly level: () => number;
   /** What `redis.register_function` does. */
@@ -73,10 +75,10 @@ export class Runtimes {
   }
 
   #made(forTexts: boolean): LuaRuntime {
-    const { commands } = this.#parts;
+    const { commands, sha1 } = this.#parts;
     const runtime = new LuaRuntime({ bytesMax: SCRIPT_BYTES_MAX });
     runtime.drawSeed = () => commands.drawSeed();
-    runtime.globals.set("redis", redisLibrary(commands, forTexts));
+    runtime.globals.set("redis", redisLibrary(commands, sha1, forTexts));
     runtime.protect();
     return runtime;
   }

@@ -5,7 +5,6 @@
 import type { CachedScript, ScriptCacheView } from "../../commands/views/scripts-view.ts";
 import { readScript } from "./first-line.ts";
 import { ScriptText, type ScriptEngine } from "./script-text.ts";
-import { sha1Hex } from "../../commands/algorithms/sha1.ts";
 
 /** Bytes of one script: all nodes stand still while it is compiled. */
 export const SCRIPT_BYTES_MAX: number = 1024 * 1024;
@@ -92,7 +91,8 @@ export class ScriptCache implements ScriptCacheView {
         const text = Buffer.from(bytes).toString("latin1");
         const facts = readScript(text);
         if (typeof facts === "string") throw new RangeError(facts);
-        this.#keep(new ScriptText({ text, hash: sha1Hex(bytes) }, facts, this.#engine), shelf);
+        const hash = this.#engine.sha1(bytes).toString("hex");
+        this.#keep(new ScriptText({ text, hash }, facts, this.#engine), shelf);
       }
     }
   }
@@ -106,7 +106,7 @@ export class ScriptCache implements ScriptCacheView {
     if (text.length > SCRIPT_BYTES_MAX) return TOO_LONG;
     const facts = readScript(text);
     if (typeof facts === "string") return `ERR ${facts}`;
-    const hash = sha1Hex(Buffer.from(text, "latin1"));
+    const hash = this.#engine.sha1(Buffer.from(text, "latin1")).toString("hex");
     const script = new ScriptText({ text, hash }, facts, this.#engine);
     const error = script.compile();
     if (error !== null) return error;

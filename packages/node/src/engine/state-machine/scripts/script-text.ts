@@ -3,6 +3,7 @@ import { chunkFunction, compile, LuaError, type LuaFunction } from "../../lua/in
 import { hashString } from "../../lua/values/string-hash.ts";
 import { argumentList, messageOf, type Runner } from "./runner.ts";
 import type { Runtimes } from "./runtimes.ts";
+import type { Sha1 } from "../../commands/views/sha1.ts";
 
 const CHUNK_NAME = "@user_script";
 /** Arguments of EVAL before the keys. */
@@ -13,6 +14,7 @@ const ARGV_HASH = hashString("ARGV");
 export interface ScriptEngine {
   readonly runner: Runner;
   readonly runtimes: Runtimes;
+  readonly sha1: Sha1;
 }
 
 /** A script as it came by EVAL or SCRIPT LOAD. It is compiled when it first runs on this node. */

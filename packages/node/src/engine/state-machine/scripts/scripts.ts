@@ -13,12 +13,13 @@ import { Runner } from "./runner.ts";
 import { Runtimes } from "./runtimes.ts";
 import { ScriptCache, type ScriptCacheRecord } from "./script-cache.ts";
 import { ScriptCommands } from "./script-commands.ts";
-import { sha1Hex } from "../../commands/algorithms/sha1.ts";
+import type { Sha1 } from "../../commands/views/sha1.ts";
 
 export interface ScriptsParts {
   readonly keyspace: Keyspace;
   readonly commands: WriteLookup;
   readonly check: WriteCheck;
+  readonly sha1: Sha1;
   readonly changes: KeyChanges;
   readonly computations: Computations;
   readonly settings: { readonly current: AgreedSettings };
@@ -35,12 +36,16 @@ export interface ScriptsRecord {
 export class Scripts implements ScriptsView {
   readonly cache: ScriptCache;
   readonly libraries: Libraries;
+  readonly #sha1: Sha1;
 
   constructor(parts: ScriptsParts) {
+    const { sha1 } = parts;
+    this.#sha1 = sha1;
     const commands = new ScriptCommands({ ...parts, scripts: this });
     const registered = new Map<string, Registered>();
     const runtimes = new Runtimes({
       commands,
+      sha1,
       settings: parts.settings,
       level: parts.level,
       register: (call) =>
@@ -49,8 +54,8 @@ export class Scripts implements ScriptsView {
           : registerFunction(call, registered),
     });
     const runner = new Runner(commands);
-    this.cache = new ScriptCache({ runner, runtimes });
-    this.libraries = new Libraries({ runner, runtimes, registered });
+    this.cache = new ScriptCache({ runner, runtimes, sha1 });
+    this.libraries = new Libraries({ runner, runtimes, sha1, registered });
   }
 
   /** Null when there are none: versions that know of none then have the same state. */
@@ -69,7 +74,7 @@ export class Scripts implements ScriptsView {
   digest(): string | null {
     if (this.#isEmpty) return null;
     const hashes = [...this.cache.hashes(), this.libraries.hashes()];
-    return sha1Hex(Buffer.from(hashes.map(String).join(";")));
+    return this.#sha1(Buffer.from(hashes.map(String).join(";"))).toString("hex");
   }
 
   get #isEmpty(): boolean {

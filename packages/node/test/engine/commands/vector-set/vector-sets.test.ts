@@ -4,6 +4,7 @@ import { valueDigest } from "../../../../src/engine/commands/debug/content-diges
 import { VECTOR_SETS_LEVEL } from "../../../../src/engine/feature-level.ts";
 import { footerOf, REDIS_7_0 } from "../../../../src/engine/rdb/payload.ts";
 import { Asked } from "../asked.ts";
+import { sha1 } from "../../../../src/platform/os/sha1.ts";
 
 const NO_VECTOR = "-ERR invalid vector specification";
 const DAMAGED = "-ERR Bad data format";
@@ -19,7 +20,7 @@ function dumped(asked: Asked, key: string): Buffer {
 
 /** As DEBUG DIGEST-VALUE answers. */
 function digestOf({ evaluator: { keyspace } }: Asked, key: string): string {
-  return valueDigest(keyspace, keyspace.find(Buffer.from(key), 0, key.length, 0), 0);
+  return valueDigest(keyspace, keyspace.find(Buffer.from(key), 0, key.length, 0), 0, sha1);
 }
 
 /** Type and value with a checksum that is right. */

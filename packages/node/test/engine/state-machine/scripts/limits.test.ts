@@ -8,7 +8,7 @@ import {
   LOADED_SCRIPTS_MAX,
   SCRIPT_BYTES_MAX,
 } from "../../../../src/engine/state-machine/scripts/script-cache.ts";
-import { sha1Hex } from "../../../../src/engine/commands/algorithms/sha1.ts";
+import { sha1 } from "../../../../src/platform/os/sha1.ts";
 import {
   SCRIPT_ARGUMENTS_LEVEL,
   SCRIPT_MEMORY_LEVEL,
@@ -28,7 +28,7 @@ function long(length: number, name: string): string {
   return script + "-".repeat(length - script.length);
 }
 
-const hashOf = (script: string): string => sha1Hex(Buffer.from(script));
+const hashOf = (script: string): string => sha1(Buffer.from(script)).toString("hex");
 
 describe("A script that does not end", () => {
   it("is ended by its steps, and what it has written stays", () => {
