@@ -265,9 +265,10 @@ done`]: { notRun: NO_KUBERNETES },
               cp certs/ca.pem certs/node$n
               shown '# ferrite.conf' | sed "/^peers/!s/node1/node$n/; /^tls-bind/s/1$/$n/;
                 s|/etc/ferrite|$PWD/certs/node$n|; s|/var/lib/ferrite|data$n|" > node$n.conf
-              ferrite start node$n.conf --port 6\${n}79 --http-port 8\${n}80 > node$n.log 2>&1 &
+              ferrite start node$n.conf --port 6\${n}79 --http-port 8\${n}80 \\
+                --set password-hash-iterations=1000 > node$n.log 2>&1 &
             done
-            for n in 1 2 3; do until grep -q '${NODE_IS_UP}' node$n.log; do sleep 0.1; done; done
+            for n in 1 2 3; do timeout 60 grep -qF '${NODE_IS_UP}' <(timeout 60 tail -Fn +1 node$n.log); done
             ferrite user set --port 6179 admin on '~*' '&*' +@all
             ferrite user passwd --port 6179 admin --generate > admin.secret`,
         },

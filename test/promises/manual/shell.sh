@@ -16,9 +16,10 @@ begin() {
   done
 }
 
-# shown LINE: prints the block of the page that begins with this line.
+# shown LINE: prints the block of the page that begins with this line, without indentation.
 shown() {
-  awk -v first="$1" '/^```/ { inside = 0 } inside || ($0 == first && fence) { inside = 1; print } { fence = /^```/ }' "$PAGE"
+  sed 's/^ *//' "$PAGE" |
+    awk -v first="$1" '/^```/ { inside = 0 } inside || ($0 == first && fence) { inside = 1; print } { fence = /^```/ }'
 }
 
 answers=$(mktemp -d)
