@@ -29,7 +29,8 @@ if (version[0] < MAJOR_MIN || (version[0] === MAJOR_MIN && version[1] < MINOR_MI
   ]);
 } else if (!existsSync(program)) {
   refuse([
-    "this copy was never compiled: it was installed from a git address with scripts turned off.",
+    "this copy was never compiled: it was installed from a git URL with install scripts " +
+      "disabled.",
     "Allow them for this package and install it again: with npm `--ignore-scripts=false`, with pnpm",
     "`--allow-build=...`, as its own message says.",
   ]);

@@ -44,11 +44,11 @@ export function runQuietly(command, args, options) {
     const startedMs = Date.now();
     const heartbeat = setInterval(() => {
       const seconds = Math.round((Date.now() - startedMs) / 1000);
-      progress(`${options.what}: still at it after ${seconds} s`);
+      progress(`${options.what}: still running after ${seconds} s`);
     }, HEARTBEAT_MS);
     child.on("error", (error) => {
       clearInterval(heartbeat);
-      reject(new SetupError(`${options.what}: can not run ${command}: ${error.message}`));
+      reject(new SetupError(`${options.what}: cannot run ${command}: ${error.message}`));
     });
     child.on("close", (code, signal) => {
       clearInterval(heartbeat);
@@ -80,7 +80,7 @@ export function runInForeground(command, args, options) {
     const stopForwarding = forwardSignals(child);
     child.on("error", (error) => {
       stopForwarding();
-      reject(new SetupError(`can not run ${command}: ${error.message}`));
+      reject(new SetupError(`cannot run ${command}: ${error.message}`));
     });
     child.on("close", (code, signal) => {
       stopForwarding();
@@ -133,8 +133,9 @@ function describeFailure(what, output, code, signal) {
     output,
   );
   const advice = offline
-    ? "\nThe npm registry can not be reached. The first run needs it once; " +
-      "when all is installed, no network is needed any more."
+    ? "\n" +
+      "The npm registry cannot be reached. Only the first run needs it; after the " +
+      "installation, no network is required."
     : "";
   const tail = output.split("\n").slice(-OUTPUT_LINES_MAX).join("\n");
   return `${what}:\n${tail}\n${what} failed (${ended}).${advice}`;

@@ -42,7 +42,7 @@ export async function prepare() {
   const toolchain = await bringToolchain();
   await installPackages(toolchain);
   if (!isProgramNew(root)) {
-    const what = "putting the program together";
+    const what = "building the program";
     const args = [join(root, "scripts/setup/make-program.mjs")];
     await runQuietly(toolchain.node, args, { cwd: root, env: toolchain.env, what });
   }
@@ -73,7 +73,7 @@ async function bringToolchain() {
     found = find();
   }
   if (found.node === null || found.pnpm === null) {
-    throw new SetupError("npm ci ended well but toolchain/node_modules is not complete.");
+    throw new SetupError("npm ci succeeded, but toolchain/node_modules is incomplete.");
   }
   const path = `${dirname(found.node)}${delimiter}${process.env["PATH"] ?? ""}`;
   return { node: found.node, pnpm: found.pnpm, env: { ...process.env, PATH: path } };
@@ -87,8 +87,8 @@ async function bringToolchain() {
  */
 async function installToolchain(ownNodeServes, nodeVersion, pnpmVersion) {
   const what = ownNodeServes
-    ? `bringing pnpm ${pnpmVersion}`
-    : `bringing Node.js ${nodeVersion} and pnpm ${pnpmVersion}`;
+    ? `installing pnpm ${pnpmVersion}`
+    : `installing Node.js ${nodeVersion} and pnpm ${pnpmVersion}`;
   progress(`${what} (once, from the npm registry)`);
   const args = ["ci", "--ignore-scripts", "--no-audit", "--no-fund", "--loglevel=error"];
   if (ownNodeServes) {
@@ -125,7 +125,7 @@ async function installPackages(toolchain) {
   if (existsSync(stampFile) && readFileSync(stampFile, "utf8") === wanted) {
     return;
   }
-  const what = "installing packages as locked";
+  const what = "installing packages from the lockfile";
   progress(what);
   // Without a terminal pnpm asks nothing only when it believes to be in CI.
   const env = { ...toolchain.env, ...RETRY_SETTINGS, CI: "true" };

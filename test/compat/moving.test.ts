@@ -110,7 +110,7 @@ describe.skipIf(missing !== null)("ferrite import --from a redis-server", () => 
     const world = new FakeWorld();
     const copied = bring(world, "--follow");
     for (let round = 0; round < ROUNDS; round++) await change(random);
-    await expect.poll(() => world.errors, { timeout: 100_000 }).toContain("all keys are here");
+    await expect.poll(() => world.errors, { timeout: 100_000 }).toContain("all keys are copied");
     for (let round = 0; round < ROUNDS; round++) await change(random);
     // Keys that become something else.
     await theirs.ask([
@@ -138,7 +138,7 @@ describe.skipIf(missing !== null)("ferrite import --from a redis-server", () => 
     }
     const world = new FakeWorld();
     const copied = bring(world, "--follow");
-    await expect.poll(() => world.errors, { timeout: 100_000 }).toContain("all keys are here");
+    await expect.poll(() => world.errors, { timeout: 100_000 }).toContain("all keys are copied");
     await theirs.ask([
       ["XGROUP", "CREATE", "new", "group", "0", "MKSTREAM"],
       ["XGROUP", "CREATE", "made", "second", "0"],
@@ -150,7 +150,7 @@ describe.skipIf(missing !== null)("ferrite import --from a redis-server", () => 
     ]);
     world.fakeProcess.emit("SIGINT");
     expect(await copied, world.errors).toBe(0);
-    expect(world.errors).not.toContain("still changing");
+    expect(world.errors).not.toContain("still being written to");
     const groups = ["new", ...keys].map((key) => ["XINFO", "GROUPS", key]);
     expect(await ours.ask(groups)).toEqual(await theirs.ask(groups));
   });
@@ -173,7 +173,9 @@ describe.skipIf(missing !== null)("ferrite import --from a redis-server", () => 
       const world = new FakeWorld();
       const copied = bring(world, ...options);
       if (options.length > 0) {
-        await expect.poll(() => world.errors, { timeout: 100_000 }).toContain("all keys are here");
+        await expect
+          .poll(() => world.errors, { timeout: 100_000 })
+          .toContain("all keys are copied");
         before = state.count;
         world.fakeProcess.emit("SIGINT");
       }
@@ -186,7 +188,7 @@ describe.skipIf(missing !== null)("ferrite import --from a redis-server", () => 
     await theirs.askOne("MSET", "x", "1", "y", "2");
     const world = new FakeWorld();
     const copied = bring(world, "--follow");
-    await expect.poll(() => world.errors, { timeout: 100_000 }).toContain("all keys are here");
+    await expect.poll(() => world.errors, { timeout: 100_000 }).toContain("all keys are copied");
     await theirs.ask([["DEL", ...Array.from({ length: 2 ** 20 }, () => "x")]]);
     world.fakeProcess.emit("SIGINT");
     expect(await copied, world.errors).toBe(0);
@@ -225,17 +227,15 @@ describe.skipIf(missing !== null)("ferrite import --from a redis-server", () => 
     await theirs.askOne("SADD", "set", "1");
     const world = new FakeWorld();
     const copied = bringWithout("-command|getkeys", world, "--follow");
-    await expect.poll(() => world.errors, { timeout: 100_000 }).toContain("all keys are here");
+    await expect.poll(() => world.errors, { timeout: 100_000 }).toContain("all keys are copied");
     await theirs.askOne("SORT", "set", "STORE", "sorted");
     expect(await copied).toBe(1);
-    expect(world.errors).toContain(
-      'does not say which keys its command "SORT" has changed: NOPERM',
-    );
+    expect(world.errors).toContain('does not report which keys its command "SORT" changed: NOPERM');
   });
 
   test("says where its address belongs", async () => {
     const { errors } = await node.run(["import", "redis://user:secret@old-server"]);
-    expect(errors).toBe("ferrite: that is no file: a running Redis is named behind --from");
+    expect(errors).toBe("ferrite: that is not a file: use --from for a running Redis");
   });
 
   test("brings what it has at the moment, also key by key", async () => {
@@ -298,7 +298,7 @@ describe.skipIf(missing !== null)("ferrite import --from a redis-server", () => 
       await load("twice", 1);
       const world = new FakeWorld();
       const copied = bring(world, "--follow");
-      await expect.poll(() => world.errors, { timeout: 100_000 }).toContain("all keys are here");
+      await expect.poll(() => world.errors, { timeout: 100_000 }).toContain("all keys are copied");
       expect(await ours.askOne("FCALL", "deleted", "0")).toBe(1);
       await load("changed", 2);
       await theirs.askOne("FUNCTION", "DELETE", "deleted");
@@ -311,7 +311,7 @@ describe.skipIf(missing !== null)("ferrite import --from a redis-server", () => 
       await ours.askOne("FUNCTION", "FLUSH");
       const scanned = new FakeWorld();
       expect(await bring(scanned, "--scan"), scanned.errors).toBe(0);
-      expect(scanned.printed).toEqual(["0 keys written", "Libraries of functions written: 1"]);
+      expect(scanned.printed).toEqual(["0 keys written", "Function libraries written: 1"]);
       expect(await list(ours)).toBe(await list(theirs));
     } finally {
       await Promise.all([theirs, ours].map((session) => session.askOne("FUNCTION", "FLUSH")));
@@ -329,12 +329,12 @@ describe.skipIf(missing !== null)("ferrite import --from a redis-server", () => 
       await load(ours, "own");
       const world = new FakeWorld();
       const copied = bring(world, "--follow");
-      await expect.poll(() => world.errors, { timeout: 100_000 }).toContain("all keys are here");
+      await expect.poll(() => world.errors, { timeout: 100_000 }).toContain("all keys are copied");
       await theirs.askOne("FUNCTION", "FLUSH");
       await load(theirs, "later");
       world.fakeProcess.emit("SIGINT");
       await copied;
-      expect(world.printed.join()).toContain("Left out: functions: the source has ended all");
+      expect(world.printed.join()).toContain("Left out: functions: the source deleted all");
       expect(await ours.askOne("FCALL", "own", "0")).toBe(1);
       expect(await ours.askOne("FCALL", "later", "0")).toBe(1);
     } finally {
@@ -348,7 +348,7 @@ describe.skipIf(missing !== null)("ferrite import --from a redis-server", () => 
     const refused = new FakeWorld();
     expect(await bring(refused)).toBe(1);
     expect(refused.errors).toContain(
-      "the cluster has a key: empty it, or have those of the source replace",
+      "the cluster has a key: empty it, or let the source's keys overwrite",
     );
     expect(await ours.askOne("GET", "a")).toBe("ours");
     expect(await bring(new FakeWorld(), "--on-conflict", "replace")).toBe(0);
@@ -366,7 +366,7 @@ describe.skipIf(missing !== null)("ferrite import --from a redis-server", () => 
       const inUrl = new FakeWorld();
       const url = `redis://:secret@127.0.0.1:${redisPort}`;
       expect(await run(["import", "--from", url, "--port", node.port], inUrl)).toBe(1);
-      expect(inUrl.errors).toContain("give it in FERRITE_FROM_PASSWORD");
+      expect(inUrl.errors).toContain("supply it in FERRITE_FROM_PASSWORD");
       expect(inUrl.errors).not.toContain("secret");
     } finally {
       await theirs.askOne("CONFIG", "SET", "requirepass", "");
@@ -377,7 +377,7 @@ describe.skipIf(missing !== null)("ferrite import --from a redis-server", () => 
     await theirs.askOne("SET", "a", "1");
     const world = new FakeWorld();
     const copied = bring(world, "--follow");
-    await expect.poll(() => world.errors, { timeout: 100_000 }).toContain("all keys are here");
+    await expect.poll(() => world.errors, { timeout: 100_000 }).toContain("all keys are copied");
     await theirs.ask([
       ["CLIENT", "KILL", "TYPE", "replica"],
       ["CLIENT", "KILL", "TYPE", "normal"],
@@ -405,16 +405,16 @@ describe.skipIf(missing !== null)("ferrite import --from a redis-server", () => 
     await theirs.askOne("SET", "a", "1");
     const world = new FakeWorld();
     const copied = bring(world, "--follow");
-    await expect.poll(() => world.errors, { timeout: 100_000 }).toContain("all keys are here");
+    await expect.poll(() => world.errors, { timeout: 100_000 }).toContain("all keys are copied");
     await theirs.askOne("FLUSHALL");
     expect(await copied).toBe(1);
-    expect(world.errors).toContain("the source has run FLUSHALL");
+    expect(world.errors).toContain("the source ran FLUSHALL");
   });
 
   test("says what to do about a server that takes no replicas", async () => {
     const world = new FakeWorld();
     const from = `redis://127.0.0.1:${node.port}`;
     expect(await run(["import", "--from", from, "--port", node.port], world)).toBe(1);
-    expect(world.errors).toMatch(/takes no replicas \(unknown command 'REPLCONF'.*--scan/);
+    expect(world.errors).toMatch(/does not accept replicas \(unknown command 'REPLCONF'.*--scan/);
   });
 });

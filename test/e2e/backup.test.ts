@@ -249,7 +249,9 @@ it(
     const answers = Promise.allSettled([client.call(...words), client.call("SET", "behind", "1")]);
     await until("the node is held", async () => {
       const doctor = [FERRITE, "doctor", "--timeout", "3000", ...to(leader)];
-      return (await runProgram(process.execPath, doctor)).output.includes("held by one command");
+      return (await runProgram(process.execPath, doctor)).output.includes(
+        "stuck in a long-running command",
+      );
     });
     await cluster.endAll();
     expect((await answers).map(({ status }) => status)).toEqual(["rejected", "rejected"]);
@@ -257,7 +259,7 @@ it(
     const recover = ["recover", "--from-survivor", ...cluster.flags(leader)];
     const found = await ferrite(...recover, "--find-slower-than-ms", "5000");
     const [, place] = /^too slow +(\S+): BITOP of user "default", /m.exec(found)!;
-    expect(found).toContain(`nothing was changed; --before ${place} goes on without these`);
+    expect(found).toContain(`nothing was changed; --before ${place} recovers without these writes`);
     const told = await ferrite(
       ...recover,
       "--before",
@@ -265,7 +267,7 @@ it(
       "--yes-i-give-up-the-other-members",
       old,
     );
-    expect(told).toContain(`left out      ${place}: BITOP`);
+    expect(told).toContain(`discarded     ${place}: BITOP`);
     cluster.spawn(leader);
     await cluster.ready(leader);
     expect(await digest(cluster, leader)).toEqual(held);

@@ -31,14 +31,14 @@ describe.skipIf(!existsSync(FULL_DISK))("On a full disk", () => {
     "%s fails",
     (line) => {
       expect(ferrite(...line.split(" "))).toMatch(
-        /^1 .*standard output can not be written: ENOSPC/s,
+        /^1 .*standard output cannot be written: ENOSPC/s,
       );
     },
   );
 
   it("backups that have ended so leave their places to the next", () => {
     for (let count = 0; count <= BACKUPS_MAX; count++) {
-      expect(ferrite("backup", "-")).toMatch(/^1 .*standard output can not be written: ENOSPC/s);
+      expect(ferrite("backup", "-")).toMatch(/^1 .*standard output cannot be written: ENOSPC/s);
     }
   });
 });

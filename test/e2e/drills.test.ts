@@ -87,5 +87,7 @@ it("breaks nothing, and does not pass, where nothing can be written", async () =
     client.close();
   });
   await client.call("ACL", "SETUSER", "default", "-set");
-  await expect(drill("kill-leader")).rejects.toThrow(/nothing can be written through .*NOPERM/);
+  await expect(drill("kill-leader")).rejects.toThrow(
+    /writes through .* fail, so no failure was injected: .*NOPERM/,
+  );
 });

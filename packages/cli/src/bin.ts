@@ -6,7 +6,7 @@ import { useCompiledCode } from "./start/compiled-code.ts";
 
 const problem = releaseProblem(process.versions.node);
 if (problem !== null) {
-  process.stderr.write(`ferrite: ${problem}. "npm start" brings its own.\n`);
+  process.stderr.write(`ferrite: ${problem}. "npm start" installs a suitable version.\n`);
   process.exit(1);
 }
 

@@ -93,7 +93,7 @@ process.stderr.on("error", () => undefined);
 watchThreads();
 
 function endWithoutOutput(error: Error): never {
-  world.complain(`ferrite: standard output can not be written: ${error.message}`);
+  world.complain(`ferrite: standard output cannot be written: ${error.message}`);
   process.exit(1);
 }
 

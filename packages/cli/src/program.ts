@@ -25,20 +25,20 @@ import { SIGNAL_EXIT_CODES, type World } from "./world.ts";
 const EXAMPLES = `
 Examples:
   $ ferrite dev                        three nodes on this machine
-  $ ferrite start                      one node, complete in itself
+  $ ferrite start                      a single node
   $ ferrite status --port 6479         the whole cluster, seen from one node
-  $ ferrite doctor                     what is wrong, and what to type
-  $ ferrite drill kill-leader          what clients notice of a failure, on a development cluster
-  $ ferrite member list                who belongs to the cluster
-  $ ferrite user list                  who may do what
-  $ ferrite import dump.rdb            the keys of a Redis; \`ferrite export\` writes them
+  $ ferrite doctor                     diagnose problems and suggest fixes
+  $ ferrite drill kill-leader          simulate a failure on a development cluster
+  $ ferrite member list                the members of the cluster
+  $ ferrite user list                  the users and their permissions
+  $ ferrite import dump.rdb            import Redis data; \`ferrite export\` does the reverse
   $ ferrite backup                     all keys and users in one file
-  $ ferrite certs init                 an authority for the certificates of a cluster
+  $ ferrite certs init                 create a CA for the cluster's certificates
 
-\`ferrite <command> --help\` tells more.`;
+Run \`ferrite <command> --help\` for details.`;
 
 const NODE_ADVICE =
-  "`ferrite dev` starts a cluster in this folder; --port and --host name a node elsewhere";
+  "`ferrite dev` starts a cluster in this folder; --port and --host select another node";
 
 /** What `ferrite doctor` ends with when it could not look: 1 says that it has found something. */
 const NOT_EXAMINED_EXIT_CODE = 2;
@@ -71,7 +71,9 @@ async function createProgram(
 ): Promise<Command> {
   const program = new Command("ferrite")
     .enablePositionalOptions()
-    .description("A Redis-compatible cluster in which every write is agreed before it counts.")
+    .description(
+      "A Redis-compatible cluster that commits every write with Raft before acknowledging it.",
+    )
     .version(world.version, "-V, --version")
     .addHelpText("after", EXAMPLES);
   const commands = [
@@ -124,12 +126,12 @@ function tellFailure(error: unknown, world: World): number {
   }
   const ofPath = pathProblem(error) ?? fullDisk(error);
   if (ofPath === null) throw error;
-  world.complain(`ferrite: ${ofPath}; name another folder`);
+  world.complain(`ferrite: ${ofPath}; choose another folder`);
   return 1;
 }
 
 /** The system does not say of an open file where it is. */
 function fullDisk(error: unknown): string | null {
   const { code } = error as NodeJS.ErrnoException;
-  return code === "ENOSPC" || code === "EDQUOT" ? "there is no room left on the disk" : null;
+  return code === "ENOSPC" || code === "EDQUOT" ? "there is no space left on the disk" : null;
 }

@@ -130,7 +130,7 @@ describe("an embedded cluster", () => {
   it.each<[object, RegExp]>([
     [{ nodes: 2 }, /nodes must be one of 1, 3, 5; it is 2/],
     [{ requirepass: "x" }, /no option requirepass, only nodes, settings, logger; what a/],
-    [{ settings: { port: 7000 } }, /port can not be set/],
+    [{ settings: { port: 7000 } }, /port cannot be set/],
     [{ settings: { maxclient: 7 } }, /unknown setting "maxclient"/],
     [{ settings: { "tls-cert-file": "/nowhere/node.crt" } }, /tls-key-file|\/nowhere\/node\.crt/],
   ])("that can not start with %j says why and leaves nothing", async (options, reason) => {

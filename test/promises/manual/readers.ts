@@ -140,7 +140,9 @@ done`]: {
       redis-cli -h old-server set greeting hello
       ssh() { bash -c "\${*:2}"; }`,
     scenes: {
-      "ferrite import --from redis://old-server --follow": { printsWhenBegun: "all keys are here" },
+      "ferrite import --from redis://old-server --follow": {
+        printsWhenBegun: "all keys are copied",
+      },
       "ssh old-server cat /var/lib/redis/dump.rdb | ferrite import -": {
         before: "cp dump.rdb /var/lib/redis",
       },

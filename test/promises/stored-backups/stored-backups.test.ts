@@ -43,7 +43,9 @@ async function restore(backup: string, directory: string): Promise<void> {
     [FERRITE, "restore", backup, "--dir", directory, "--node-name", RESTORED_NAME],
     { environment: { FERRITE_BACKUP_KEY: TEST_KEY } },
   );
-  const warning = `ferrite: ${backup} is not encrypted, so anybody could have written it; --require-encryption refuses such files\n`;
+  const warning =
+    `ferrite: ${backup} is not encrypted, so its origin cannot be verified; ` +
+    "--require-encryption refuses such files\n";
   const errorOutput = backup.endsWith("plain.backup") ? warning : "";
   expect(restored).toMatchObject({ exitCode: 0, errorOutput });
 }

@@ -9,7 +9,7 @@ export async function readAnchors(session: NodeSession): Promise<ReadonlyMap<str
   const status = fields(await session.askOne("FERRITE.AUDIT", "STATUS"));
   const list = status.get("anchors");
   if (!Array.isArray(list)) {
-    throw new CliError("unreachable", `${session.where}: tells no anchors`);
+    throw new CliError("unreachable", `${session.where}: the node reports no audit anchors`);
   }
   const anchors = new Map<string, Anchor>();
   for (const entry of list as readonly RespValue[]) {

@@ -15,7 +15,7 @@ Examples:
 /** `finish` takes the exit status. */
 export function auditCommand(world: World, finish: (code: number) => void): Command {
   const command = new Command("audit")
-    .description("read the audit trails of all nodes, and verify their files")
+    .description("read the audit logs of all nodes and verify their files")
     .addHelpText("after", EXAMPLES);
   for (const subcommand of [
     auditTail(world, finish),

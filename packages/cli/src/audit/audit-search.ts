@@ -19,18 +19,23 @@ type Flags = NodeFlags & SearchFlags & { readonly limit: number };
 export function auditSearch(world: World, finish: (code: number) => void): Command {
   const time = moment(() => Date.now());
   const command = withNode(new Command("search"))
-    .description("find records in the audit trails of all nodes")
-    .option("--user <name>", "of this user, or of who tried to be it")
-    .option("--action <action>", "auth.refused; acl.* for all that begin so")
+    .description("search the audit logs of all nodes")
+    .option("--user <name>", "only records of this user, including failed logins")
+    .option("--action <action>", "only this action, such as auth.refused or acl.*")
     .addOption(new Option("--category <category>").choices(AUDIT_CATEGORIES))
     .addOption(new Option("--severity <severity>").choices(["info", "notice", "warning", "alert"]))
     .addOption(new Option("--outcome <outcome>").choices(["success", "failure"]))
-    .option("--command <name>", "of this command, as in config|set")
-    .option("--client <address>", "of clients whose address begins so")
-    .option("--text <text>", "that hold this text anywhere, in any case")
-    .option("--since <time>", "from then on: 2026-01-02T03:04:05Z, 2026-01-02, 2h", time)
-    .option("--until <time>", "before then", time)
-    .option("--limit <count>", "of each node at most", wholeNumber(LIMIT_MAX), LIMIT_DEFAULT);
+    .option("--command <name>", "only this command, such as config|set")
+    .option("--client <address>", "only clients whose address starts with this prefix")
+    .option("--text <text>", "only records that contain this text, ignoring case")
+    .option("--since <time>", "start time: 2026-01-02T03:04:05Z, 2026-01-02, 2h", time)
+    .option("--until <time>", "end time, in the same formats", time)
+    .option(
+      "--limit <count>",
+      "maximum number of records per node",
+      wholeNumber(LIMIT_MAX),
+      LIMIT_DEFAULT,
+    );
   return command.action(async (flags: Flags) => {
     const members = await findMembers(world, connectionFlags(flags));
     const { results, silent } = await askMembers(world, members, (session) =>
@@ -40,9 +45,10 @@ export function auditSearch(world: World, finish: (code: number) => void): Comma
       world.print(flags.json ? record.line : recordText(record, world.style));
     }
     for (const { member, result } of results) {
-      if (result.isCut) world.complain(`ferrite: ${member.name}: there are more than --limit`);
+      if (result.isCut)
+        world.complain(`ferrite: ${member.name}: more records match than --limit allows`);
     }
-    for (const reason of silent) world.complain(`ferrite: not asked: ${reason}`);
+    for (const reason of silent) world.complain(`ferrite: skipped a node: ${reason}`);
     finish(silent.length > 0 ? 1 : 0);
   });
 }

@@ -19,9 +19,9 @@ const LINES_MAX = 1000;
 /** `finish` takes the exit status: 1 when a node could not be asked. */
 export function auditTail(world: World, finish: (code: number) => void): Command {
   return withNode(new Command("tail"))
-    .description("show the newest records of all nodes, by time")
-    .option("-n, --lines <count>", "of each node", wholeNumber(LINES_MAX), 20)
-    .option("-f, --follow", "go on with what comes, until interrupted", false)
+    .description("show the newest audit records of all nodes, in time order")
+    .option("-n, --lines <count>", "number of records per node", wholeNumber(LINES_MAX), 20)
+    .option("-f, --follow", "keep printing new records until interrupted", false)
     .action(async (flags: Flags) => {
       const show = (record: RecordView): void =>
         world.print(flags.json ? record.line : recordText(record, world.style));
@@ -30,7 +30,7 @@ export function auditTail(world: World, finish: (code: number) => void): Command
         readNewest(session, flags.lines),
       );
       for (const record of mergeByTime(results.map(({ result }) => result))) show(record);
-      for (const reason of silent) world.complain(`ferrite: not asked: ${reason}`);
+      for (const reason of silent) world.complain(`ferrite: skipped a node: ${reason}`);
       if (!flags.follow) return finish(silent.length > 0 ? 1 : 0);
       const shown = new Map(results.map(({ member, result }) => [member.name, result]));
       await new FollowedTrails({ world, members, show, stop: stopSignal(world) }).run(shown);

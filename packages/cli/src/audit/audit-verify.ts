@@ -37,27 +37,27 @@ interface Flags extends TlsFlags {
 const ANSWER_TIMEOUT_MS = 15_000;
 
 const NOTES = `
-Without --anchor and --node a trail that was cut at its end, or made anew as a whole, can not be told from a whole one;
-with the key of audit-key-file only a cut one can not.
+Without --anchor or --node, a log that was truncated or completely rewritten cannot be distinguished from an intact one.
+With the key from audit-key-file, a rewrite is detected but a truncation is not.
 
-The exit status is 0 when nothing is wrong; otherwise 1, and the first record that is broken is named.`;
+The exit status is 0 if the log is intact. Otherwise it is 1, and the first invalid record is reported.`;
 
 /** `finish` takes the exit status. */
 export function auditVerify(world: World, finish: (code: number) => void): Command {
   return withTls(new Command("verify"))
     .description("verify the hash chain of audit files")
-    .argument("<paths...>", "directories of audit files, each one trail; or the files of one")
-    .option("--anchor <sequence:hash>", "what the cluster has witnessed of this trail", anchor)
+    .argument("<paths...>", "audit directories (one log each), or the files of one log")
+    .option("--anchor <sequence:hash>", "the anchor that the cluster recorded for this log", anchor)
     .option(
       "--node <host:port>",
-      "ask this node, or the one of a rediss:// URL, what the cluster has witnessed",
+      "fetch the anchors from this node (host:port or a rediss:// URL)",
       nodeAddress,
     )
-    .option("--key-file <file>", "the key that the trail was made with (audit-key-file)")
-    .option("--allow-restarts", "take a chain that was begun anew as a notice", false)
+    .option("--key-file <file>", "the key that the log was written with (audit-key-file)")
+    .option("--allow-restarts", "report a restarted hash chain as a notice, not an error", false)
     .option("--login <name>", "log in to --node as this user")
-    .option("--login-password-file <file>", "with that user's password; - is standard input")
-    .option("--json", "for programs", false)
+    .option("--login-password-file <file>", "file with the login password; - is standard input")
+    .option("--json", "print JSON", false)
     .addHelpText("after", NOTES)
     .action(async (paths: readonly string[], flags: Flags) => {
       const reports = await translated(() => verifyAll(world, paths, flags));
@@ -87,7 +87,10 @@ async function verifyAll(
 ): Promise<VerificationReport[]> {
   const trails = await groupTrails(paths.map((path) => resolve(world.workingDirectory, path)));
   if (flags.anchor !== undefined && trails.length > 1) {
-    throw new CliError("badArgument", "--anchor is of one trail; verify them one by one");
+    throw new CliError(
+      "badArgument",
+      "--anchor applies to one audit log; verify the logs one at a time",
+    );
   }
   const key = flags.keyFile === undefined ? null : await readChainKey(flags.keyFile);
   const anchors = flags.node === undefined ? null : await askAnchors(world, flags, flags.node);
@@ -150,7 +153,8 @@ async function anchorOf(
   if (found !== undefined) return found;
   throw new CliError(
     "notFound",
-    `${files[0] ?? ""}: the cluster has witnessed nothing of node ${printable(nodeId ?? "unknown")}`,
+    `${files[0] ?? ""}: the cluster has recorded no anchor for node ` +
+      `${printable(nodeId ?? "unknown")}`,
   );
 }
 
@@ -163,7 +167,7 @@ function reportLines(report: VerificationReport): string[] {
     return [...lines, `BROKEN ${printable(`${place}${which}${problem.text}`)}`];
   }
   const against =
-    report.anchor === null ? "no anchor given" : `anchor ${report.anchor.sequence} holds`;
+    report.anchor === null ? "no anchor given" : `anchor ${report.anchor.sequence} matches`;
   const node = printable(report.nodeId ?? "no node");
   const end = last === null ? "empty" : `${report.firstSequence} to ${last.sequence}`;
   return [...lines, `ok ${node}: ${records} records (${end}) in ${report.files} files, ${against}`];

@@ -117,7 +117,7 @@ export class FollowedTrails {
     const isOtherChain = after !== BEGINNING && newest.chain !== after.chain;
     if (!isOtherChain || (await hasRecord(session, after))) return after;
     this.#following.world.complain(
-      `ferrite: ${name} has a new trail, which is shown from its beginning`,
+      `ferrite: ${name} has started a new audit log; showing it from the beginning`,
     );
     return BEGINNING;
   }
@@ -126,7 +126,8 @@ export class FollowedTrails {
     const missed = record.sequence - after.sequence - 1;
     if (missed > 0 && record.chain === after.chain) {
       this.#following.world.complain(
-        `ferrite: ${name}: ${missed} records before ${record.sequence} were gone before they were read (audit-keep-files)`,
+        `ferrite: ${name}: ${missed} records before ${record.sequence} were deleted before they ` +
+          "could be read (audit-keep-files)",
       );
     }
     this.#following.show(record);

@@ -12,17 +12,20 @@ export interface NodeFlags extends Omit<ConnectionFlags, "user"> {
 }
 
 const LOGIN = `
-The password of --login (without it: of the default user) comes from --login-password-file, else from
-FERRITE_PASSWORD or REDISCLI_AUTH, else it is asked for at a terminal. It is used on every node.`;
+The password for --login (or for the default user) is read from --login-password-file, then from FERRITE_PASSWORD or
+REDISCLI_AUTH. If none is set, the command prompts for it. The same password is used on every node.`;
 
 export function withNode(command: Command): Command {
   return withTls(
     withTimeout(
       withAddress(command)
-        .option("--unixsocket <path>", "its Unix socket, instead of host and port")
+        .option("--unixsocket <path>", "the node's Unix socket, instead of host and port")
         .option("--login <name>", "log in as this user")
-        .option("--login-password-file <file>", "with that user's password; - is standard input"),
-    ).option("--json", "records as they stand in the files, one a line", false),
+        .option(
+          "--login-password-file <file>",
+          "file with the login password; - is standard input",
+        ),
+    ).option("--json", "print the records as stored, one JSON object per line", false),
   ).addHelpText("after", LOGIN);
 }
 

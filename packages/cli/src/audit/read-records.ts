@@ -108,6 +108,6 @@ function toRecords(reply: RespValue, where: string): RecordView[] {
 function notUnderstood(where: string): CliError {
   return new CliError(
     "unreachable",
-    `${where}: answers FERRITE.AUDIT in a form this version does not know`,
+    `${where}: the FERRITE.AUDIT reply has a format that this version does not support`,
   );
 }

@@ -56,7 +56,7 @@ export function moment(nowMs: () => number): (text: string) => string {
     // Beyond what a date can be.
     if (!(Math.abs(time) <= 8.64e15)) {
       throw new InvalidArgumentError(
-        "It must be a time like 2026-01-02T03:04:05Z, a day like 2026-01-02, or a time ago like 2h.",
+        "It must be a time like 2026-01-02T03:04:05Z, a date like 2026-01-02, or an age like 2h.",
       );
     }
     // As many digits as records have: they are compared as text.

@@ -110,7 +110,7 @@ async function beginToFollow(session: NodeSession): Promise<Followed> {
   if (fields === null || !name || !clusterId || !node) {
     throw new CliError(
       "unreachable",
-      `${session.where}: answers in a form this version does not know`,
+      `${session.where}: the reply has a format that this version does not support`,
     );
   }
   return { session, name, clusterId, node, index: number(fields, "index") };
@@ -128,12 +128,12 @@ async function findStart(
   const after = (await firstRemembered(followed, ends)) ?? followed.index;
   const lacking = after === null ? 0 : contents.lackingBackup(after);
   const problem = lacking === null ? await keyProblem(archive, contents.newest) : null;
-  if (problem !== null) world.complain(`ferrite: ${problem}: a new backup is taken`);
+  if (problem !== null) world.complain(`ferrite: ${problem}: taking a new backup`);
   backups.need(problem === null ? lacking : after);
   if (ends.length > 0 && after !== ends[0]) {
     const next =
-      lacking === null ? `it goes on from the backup of index ${after}` : "a new backup is taken";
-    world.complain(`ferrite: the node has no log behind index ${ends[0]} any more: ${next}`);
+      lacking === null ? `continuing from the backup at index ${after}` : "taking a new backup";
+    world.complain(`ferrite: the node no longer has the log after index ${ends[0]}: ${next}`);
   }
   return after;
 }

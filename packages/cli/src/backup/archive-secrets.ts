@@ -41,7 +41,7 @@ export class ArchiveSecrets {
   }
 
   #notePlain(name: string): void {
-    const text = `${name} is not encrypted, so anybody could have written it`;
+    const text = `${name} is not encrypted, so its origin cannot be verified`;
     if (this.#requiresEncryption) throw new CliError("refused", text);
     if (!this.#expectsEncryption) return;
     this.#expectsEncryption = false;

@@ -21,17 +21,17 @@ const KEEP_MAX = 100_000;
 const ARCHIVE_INTERVAL_MS = 60_000;
 
 const NOTES = `
-Users, their rules and their hashed passwords are in every backup: keep it as you keep the cluster. It is encrypted when
-there is a passphrase or key, which comes from --key-file, from ${KEY_VARIABLE}, or with --encrypt from the terminal.
+Every backup contains the users, their ACL rules and their password hashes, so protect it like the cluster itself. It is
+encrypted if you supply a passphrase or key with --key-file, in ${KEY_VARIABLE}, or at the --encrypt prompt.
 
 Examples:
-  $ ferrite backup                                     a file in this folder
-  $ ferrite backup /backups/ --keep 28                 one more in that folder, of which the newest 28 stay
-  $ ferrite backup /backups/ --keep 28 --every 6h      the same again and again
-  $ ferrite backup /backups/ --keep 7 --every 1d --archive   any moment since the oldest of them
-  $ ferrite backup s3://bucket/prefix/                 in S3, with the settings of the tools of AWS
+  $ ferrite backup                                     write a file in the current directory
+  $ ferrite backup /backups/ --keep 28                 add a backup and keep the newest 28
+  $ ferrite backup /backups/ --keep 28 --every 6h      repeat that every six hours
+  $ ferrite backup /backups/ --keep 7 --every 1d --archive   allow point-in-time recovery
+  $ ferrite backup s3://bucket/prefix/                 write to S3, using the standard AWS settings
   $ ferrite backup - | ssh store 'cat > ferrite.backup'
-  $ ferrite backup verify ferrite.backup               is it whole?`;
+  $ ferrite backup verify ferrite.backup               check that a backup can be restored`;
 
 interface BackupFlags extends ConnectionFlags, KeyFlags {
   readonly encrypt: boolean;
@@ -47,22 +47,26 @@ export function backupCommand(world: World, finish: (code: number) => void): Com
     new Command("backup")
       .enablePositionalOptions()
       .argument("[target]", "a file, a folder, s3://bucket/prefix/, or - for standard output", ".")
-      .option("--key-file <file>", "encrypt it with the passphrase or key in this file")
-      .option("--encrypt", "ask for a passphrase", false)
+      .option("--key-file <file>", "encrypt the backup with the passphrase or key in this file")
+      .option("--encrypt", "prompt for a passphrase and encrypt the backup", false)
       .option(
         "--keep <number>",
-        "remove older backups of this cluster there",
+        "keep this many backups of the cluster and delete older ones",
         wholeNumber(KEEP_MAX),
       )
-      .option("--every <time>", "take one now and then each 30m, 6h, 1d", readInterval)
+      .option(
+        "--every <time>",
+        "take a backup now and then at this interval: 30m, 6h, 1d",
+        readInterval,
+      )
       .option(
         "--archive [time]",
-        "keep the log there too, stored each time (default: 1m), to restore any moment",
+        "also archive the log at this interval (default: 1m), for point-in-time recovery",
         readInterval,
       )
       .option(
         "--stale",
-        "take what the asked node has, also when the cluster has no majority",
+        "back up the node's local state, even if the cluster has no quorum",
         false,
       ),
   )
@@ -119,7 +123,8 @@ async function folderFor(world: World, target: string): Promise<BackupStore> {
   if (place.kind === "store" && place.name === null) return place.store;
   throw new CliError(
     "badArgument",
-    `--keep, --every and --archive need a folder, and ${target} is none (a new one ends with a slash)`,
+    `--keep, --every and --archive need a folder, and ${target} is not one (end the path with a ` +
+      "slash to create it)",
   );
 }
 
@@ -129,7 +134,7 @@ async function backUp(world: World, target: string, flags: Request): Promise<Tak
   if (place.kind === "stream" && world.isTerminal) {
     throw new CliError(
       "badArgument",
-      "a backup is no text for a terminal: send it to a file or program",
+      "a backup is binary and cannot be written to a terminal: redirect it to a file or program",
     );
   }
   const { takeBackup } = await import("./take-backup.ts");

@@ -9,7 +9,7 @@ import { KEY_VARIABLE } from "./backup-secret.ts";
 function inOurWords(error: unknown): unknown {
   if (!(error instanceof BackupError)) return error;
   const { code, message } = error;
-  const how = `give the passphrase or key in --key-file or ${KEY_VARIABLE}`;
+  const how = `supply the passphrase or key with --key-file or in ${KEY_VARIABLE}`;
   const text = code === "KEY_NEEDED" || code === "WRONG_KEY" ? `${message}; ${how}` : message;
   return new CliError("refused", text, { cause: error });
 }

@@ -17,7 +17,7 @@ export function readInterval(text: string): number {
   const match = /^(\d{1,9})([smhd])$/.exec(text);
   const intervalMs = Number(match?.[1]) * (UNITS[match?.[2] ?? ""] ?? Number.NaN);
   if (intervalMs >= INTERVAL_MS_MIN && intervalMs <= INTERVAL_MS_MAX) return intervalMs;
-  throw new InvalidArgumentError("It must be a time like 30m, 6h or 1d, and 24d at most.");
+  throw new InvalidArgumentError("It must be a duration like 30m, 6h or 1d, and at most 24d.");
 }
 
 /** Waits so long. True: the program was told to stop. */
@@ -68,7 +68,7 @@ export async function succeeds(world: World, run: () => Promise<unknown>): Promi
         ? error.code !== "badArgument"
         : (error as NodeJS.ErrnoException).syscall !== undefined;
     if (!isExpected) throw error;
-    world.complain(`ferrite: ${(error as Error).message}; it is tried again`);
+    world.complain(`ferrite: ${(error as Error).message}; will retry`);
     return false;
   }
 }

@@ -24,13 +24,14 @@ export async function secretForWriting(
   if (!world.input.isTerminal) {
     throw new CliError(
       "badArgument",
-      `there is no terminal to ask for a passphrase: give it with --key-file or in ${KEY_VARIABLE}`,
+      "there is no terminal to prompt for a passphrase: supply it with --key-file or in " +
+        `${KEY_VARIABLE}`,
     );
   }
   const typed = await world.input.readHidden("Passphrase for the backup: ");
   if (typed === "") throw new CliError("badArgument", "the passphrase is empty");
-  if ((await world.input.readHidden("Once more: ")) === typed) return typed;
-  throw new CliError("badArgument", "the two are not the same");
+  if ((await world.input.readHidden("Type it again: ")) === typed) return typed;
+  throw new CliError("badArgument", "the passphrases do not match");
 }
 
 /** Those of the files; without files that of the environment. */

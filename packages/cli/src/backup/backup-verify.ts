@@ -19,22 +19,22 @@ interface Verified {
 }
 
 const NOTES = `
-The whole backup is read and loaded as a restore would do it, in memory, so that needs as much of it as a node. With
---header-only no more than its first lines are looked at: no key is needed for that.
+The backup is read completely and loaded into memory, as in a restore, so this needs as much memory as a node.
+With --header-only, only the header is read, which needs no key.
 
-Of a folder the newest backup is read, and the archived log behind it.
+For a folder, the newest backup and the archived log after it are verified.
 
-The exit status is 0 for one that can be restored.`;
+The exit status is 0 if the backup can be restored.`;
 
 export function backupVerify(world: World, finish: (code: number) => void): Command {
   return withSourceOptions(new Command("verify"))
     .addOption(
-      new Option("--header-only", "show what it says of itself")
+      new Option("--header-only", "only show the backup's header")
         .default(false)
         .conflicts(["requireEncryption", "fromCluster"]),
     )
-    .option("--json", "for programs", false)
-    .description("read a backup and say whether it can be restored")
+    .option("--json", "print JSON", false)
+    .description("check that a backup can be restored")
     .addHelpText("after", NOTES)
     .action(async (path: string, flags: VerifyFlags) => {
       const { telling } = await import("./backup-problem.ts");
@@ -46,8 +46,8 @@ export function backupVerify(world: World, finish: (code: number) => void): Comm
         world.print(JSON.stringify({ ...headerFields(header), ...ofLog }, null, 2));
       } else {
         for (const line of headerLines(header)) world.print(line);
-        if (end !== null) world.print(`leads up to index ${end.index}, ${end.time}`);
-        if (!flags.headerOnly) world.print("whole: it can be restored");
+        if (end !== null) world.print(`reaches index ${end.index}, ${end.time}`);
+        if (!flags.headerOnly) world.print("intact: the backup can be restored");
       }
       finish(0);
     });
@@ -69,7 +69,7 @@ async function verify(world: World, path: string, flags: SourceFlags): Promise<V
   if (!hasGoneOn && (index !== header.index || keyspace.size !== header.keys)) {
     throw new CliError(
       "refused",
-      `${path} holds ${keyspace.size} keys, and its header says ${header.keys}`,
+      `${path} contains ${keyspace.size} keys, but its header says ${header.keys}`,
     );
   }
   return { header, end: isOfArchive ? { index, time: new Date(timeMs).toISOString() } : null };
@@ -97,7 +97,7 @@ export function headerLines(header: BackupHeader): readonly string[] {
   const { keys, users, clusterId, node, version, index, timeMs, createdMs, encryption } = header;
   return [
     `cluster     ${clusterId}, read from ${printable(node)}, version ${printable(version)}`,
-    `holds       ${keys} keys and ${users} users, at index ${index}`,
+    `contains    ${keys} keys and ${users} users, at index ${index}`,
     `last write  ${new Date(timeMs).toISOString()}`,
     `taken       ${new Date(createdMs).toISOString()}`,
     `encrypted   ${encryption === null ? "no" : "yes"}`,

@@ -19,7 +19,7 @@ export function backupsOfCluster(
   { path, cluster }: { readonly path: string; readonly cluster: string | null },
 ): readonly NamedBackup[] {
   const newest = new Map(backups.map((backup) => [backup.cluster, backup.timeMs]));
-  if (newest.size === 0) throw new CliError("notFound", `${path} holds no backup`);
+  if (newest.size === 0) throw new CliError("notFound", `${path} contains no backup`);
   if (cluster === null && newest.size === 1) return backups;
   const meant = backups.filter((backup) => backup.cluster === cluster);
   if (meant.length > 0) return meant;
@@ -30,6 +30,6 @@ export function backupsOfCluster(
     cluster === null ? `backups of ${newest.size} clusters` : `no backup of cluster ${cluster}`;
   throw new CliError(
     "badArgument",
-    `${path} holds ${what}: choose by --from-cluster ${choices.join(" or ")}`,
+    `${path} contains ${what}: choose one with --from-cluster ${choices.join(" or ")}`,
   );
 }

@@ -90,9 +90,9 @@ export class FolderStore implements BackupStore {
       yield* createReadStream(path, { highWaterMark: 1024 * 1024 }) as AsyncIterable<Buffer>;
     } catch (error) {
       const { code, message } = error as NodeJS.ErrnoException;
-      if (code === "ENOENT") throw new CliError("notFound", `there is no ${path}`);
-      if (code === "EISDIR") throw new CliError("notFound", `${path} is a folder, and no backup`);
-      throw new CliError("refused", pathProblem(error) ?? `${path} can not be read: ${message}`, {
+      if (code === "ENOENT") throw new CliError("notFound", `${path} does not exist`);
+      if (code === "EISDIR") throw new CliError("notFound", `${path} is a folder, not a backup`);
+      throw new CliError("refused", pathProblem(error) ?? `${path} cannot be read: ${message}`, {
         cause: error,
       });
     }
@@ -110,8 +110,8 @@ export class FolderStore implements BackupStore {
     // It fails for what is no link.
     const target = await readlink(path).catch(() => "");
     if (facts.isFile() && !DESCRIPTOR.test(target)) return;
-    const fix = "name a file, or - and send standard output there";
-    throw new CliError("badArgument", `${path} is no ordinary file: ${fix}`);
+    const fix = "name a file, or use - and redirect standard output";
+    throw new CliError("badArgument", `${path} is not a regular file: ${fix}`);
   }
 
   /** What is left of programs that were killed. */
@@ -146,8 +146,9 @@ export class FolderStore implements BackupStore {
 function writeProblem(error: unknown, path: string): unknown {
   const { code } = error as NodeJS.ErrnoException;
   if (code === "ENOENT") {
-    const why = "a link on the way leads nowhere, or there can be no files";
-    return new CliError("refused", `${path} can not be made: ${why}; name another folder`, {
+    const why =
+      "the path contains a broken symbolic link, or its file system does not allow new files";
+    return new CliError("refused", `${path} cannot be created: ${why}; choose another folder`, {
       cause: error,
     });
   }

@@ -47,7 +47,7 @@ async function holdBackup(session: NodeSession, isStale: boolean): Promise<HeldB
   if (fields === null || !name || !clusterId || !configuration) {
     throw new CliError(
       "unreachable",
-      `${session.where}: answers in a form this version does not know`,
+      `${session.where}: the reply has a format that this version does not support`,
     );
   }
   return {
@@ -72,7 +72,7 @@ export async function* readHeldBackup(
   for (let at = 0; next !== null;) {
     const part = await next;
     if (part.length === 0)
-      throw new CliError("unreachable", `${session.where}: the backup ends early`);
+      throw new CliError("unreachable", `${session.where}: the backup is truncated`);
     at += part.length;
     next = ask(at);
     // Told by the next await, or not at all when nobody reads on.
@@ -92,6 +92,6 @@ async function readPart(session: NodeSession, name: string, at: number): Promise
   if (typeof reply === "string") return Buffer.from(reply, "latin1");
   throw new CliError(
     "unreachable",
-    `${session.where}: answers in a form this version does not know`,
+    `${session.where}: the reply has a format that this version does not support`,
   );
 }

@@ -19,15 +19,16 @@ interface RecoverFlags extends Readonly<Record<string, unknown>> {
 }
 
 const NOTES = `
-For a cluster whose majority does not come back. As long as it may, start those nodes instead: nothing is lost then.
+Use this for disaster recovery after permanent quorum loss. If the failed nodes can still be started, start them
+instead: that loses no data.
 
-Run it on the stopped node that is furthest, with the settings that it starts with. It shows what that disk holds, and
-asks for the id of the cluster. The node then goes on as a new cluster of one; the old members are refused from then on, and
-join with empty data directories. What the lost majority had agreed on and this node never heard is lost. The files of
-before stay in the data directory, in before-recovery-1.
+Run it on the stopped node with the most recent log, using that node's normal settings. The command shows what the disk
+contains and asks you to confirm the cluster ID. The node then becomes a new single-node cluster. The old members are
+rejected until they rejoin with empty data directories. Committed writes that never reached this node are lost. The
+previous files are kept in the data directory, under before-recovery-1.
 
-Also for a cluster whose nodes are all held by a command that does not end, again at each start: --find-slower-than-ms says
-which it is, and --before goes on without it.
+It also recovers a cluster whose nodes all hang on the same command at every start: --find-slower-than-ms identifies
+the command, and --before discards it and everything after it.
 
 Examples:
   $ ferrite recover --from-survivor --config /etc/ferrite/ferrite.conf
@@ -37,19 +38,26 @@ Examples:
 
 export function recoverCommand(world: World): Command {
   const command = new Command("recover")
-    .description("go on from one disk when the majority is lost for good")
-    .requiredOption("--from-survivor", "from the data directory of this stopped node")
-    .option("--config <file>", "the settings of the node, in redis.conf syntax")
-    .option("--yes-i-give-up-the-other-members <cluster-id>", "for scripts: do not ask")
+    .description("recover from one surviving node after permanent quorum loss")
+    .requiredOption("--from-survivor", "recover from the data directory of this stopped node")
+    .option("--config <file>", "the node's configuration file, in redis.conf syntax")
+    .option(
+      "--yes-i-give-up-the-other-members <cluster-id>",
+      "confirm without a prompt, for scripts",
+    )
     .addOption(
       new Option(
         "--find-slower-than-ms <ms>",
-        "only name the first command of the log that takes longer",
+        "only report the first command in the log that takes longer than this",
       )
         .argParser(wholeNumber(COMMAND_MS_MAX))
         .conflicts(["before", "yesIGiveUpTheOtherMembers"]),
     )
-    .option("--before <place>", "leave out that command of the log, and all behind it", readPlace);
+    .option(
+      "--before <place>",
+      "discard the command at this log position and all later ones",
+      readPlace,
+    );
   addSettingOptions(command);
   return command
     .addHelpText("after", NOTES)
@@ -67,15 +75,15 @@ async function recover(world: World, options: RecoverFlags): Promise<void> {
       const { findSlowerThanMs, before = null } = options;
       if (recovery.isHalfDone) {
         if (findSlowerThanMs !== undefined) {
-          const how = "without --find-slower-than-ms it is finished";
+          const how = "run the command without --find-slower-than-ms to finish it";
           throw new CliError(
             "dataDirectory",
-            `a recovery of this directory was broken off: ${how}`,
+            `a recovery of this directory was interrupted: ${how}`,
           );
         }
         const { asideDirectory } = recovery.finish();
         world.print(
-          `finished the recovery that was broken off; the old files are in ${asideDirectory}`,
+          `finished the recovery that was interrupted; the old files are in ${asideDirectory}`,
         );
         return;
       }
@@ -92,7 +100,8 @@ async function recover(world: World, options: RecoverFlags): Promise<void> {
         `${survivor.identity.name} is the new cluster ${clusterId}; the old files are in ${asideDirectory}`,
       );
       world.print(
-        "start it, then let the others join with empty data directories: ferrite member add NAME",
+        "start this node, then add the others with empty data directories: ferrite member add " +
+          "NAME",
       );
     } finally {
       recovery.close();
@@ -113,18 +122,21 @@ export function survivorLines(survivor: Survivor): readonly string[] {
   return [
     `cluster       ${genesis.clusterId}`,
     `this node     ${identity.name}`,
-    `given up      ${others.join(", ") || "nobody"}`,
-    `holds         ${machine.keyspace.size} keys, up to term ${machine.appliedTerm}, index ${machine.appliedIndex}`,
+    `abandoned     ${others.join(", ") || "nobody"}`,
+    `contains      ${machine.keyspace.size} keys, up to term ${machine.appliedTerm}, index ` +
+      `${machine.appliedIndex}`,
     `last write    ${new Date(machine.timeMs).toISOString()}`,
-    ...(leftOut === null ? [] : restLines("left out", leftOut)),
+    ...(leftOut === null ? [] : restLines("discarded", leftOut)),
     ...(uncertain > 0
       ? [
-          `not certain   the last ${uncertain} entries: this node never heard that they were agreed. They are kept`,
+          `unconfirmed   the last ${uncertain} entries: this node never learned whether they ` +
+            "were committed. They are kept",
         ]
       : []),
     ...(lacksEntries
       ? [
-          "incomplete    this disk was damaged and has not got back all it had: rather take another survivor",
+          "incomplete    this disk was corrupt and has not been fully repaired: prefer another " +
+            "survivor",
         ]
       : []),
   ];
@@ -134,12 +146,12 @@ async function confirm(world: World, clusterId: string, given: string | undefine
   if (given === undefined && !world.input.isTerminal) {
     throw new CliError(
       "badArgument",
-      `nothing was changed: there is no terminal to ask. Say --yes-i-give-up-the-other-members ${clusterId}`,
+      "nothing was changed: there is no terminal to prompt for confirmation. Pass " +
+        `--yes-i-give-up-the-other-members ${clusterId}`,
     );
   }
   const typed =
-    given ??
-    (await world.input.readHidden("To give up the other members type the id of the cluster: "));
+    given ?? (await world.input.readHidden("To abandon the other members, type the cluster ID: "));
   if (typed.trim() === clusterId) return;
-  throw new CliError("badArgument", "nothing was changed: that is not the id of this cluster");
+  throw new CliError("badArgument", "nothing was changed: that is not the ID of this cluster");
 }

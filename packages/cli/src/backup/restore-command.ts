@@ -9,9 +9,9 @@ import type { World } from "../world.ts";
 import { withSourceOptions, type SourceFlags } from "./source-options.ts";
 
 const NOTES = `
-It takes the settings of \`ferrite start\`, from the same places, and writes the data directory that a node with them
-starts on. That node is a new cluster of one, with an id of its own, which no member of the old one can join or disturb.
-Others join it with empty data directories: \`ferrite member add\`.
+This command reads the same settings as \`ferrite start\` and writes the data directory for that node. The node starts as
+a new single-node cluster with a new ID, so members of the old cluster cannot join or disturb it. Add further nodes,
+with empty data directories, using \`ferrite member add\`.
 
 Examples:
   $ ferrite restore ferrite.backup --dir /var/lib/ferrite --node-name n1
@@ -26,12 +26,16 @@ interface RestoreFlags extends SourceFlags, Readonly<Record<string, unknown>> {
 
 export function restoreCommand(world: World): Command {
   const command = withSourceOptions(new Command("restore"))
-    .description("make the data directory of a new cluster from a backup")
-    .option("--config <file>", "the settings of the node, in redis.conf syntax")
-    .option("--to-time <time>", "go on by the archived log, up to 2026-03-01T06:30:00Z", readTime)
+    .description("create the data directory of a new cluster from a backup")
+    .option("--config <file>", "the node's configuration file, in redis.conf syntax")
+    .option(
+      "--to-time <time>",
+      "replay the archived log up to this time, such as 2026-03-01T06:30:00Z",
+      readTime,
+    )
     .option(
       "--to-index <index>",
-      "the same, up to that entry",
+      "replay the archived log up to this index",
       wholeNumber(Number.MAX_SAFE_INTEGER),
     );
   addSettingOptions(command);
@@ -45,7 +49,7 @@ async function restore(world: World, path: string, options: RestoreFlags): Promi
   for (const warning of warnings) world.complain(`ferrite: ${warning}`);
   const { toIndex: index = null, toTime: timeMs = null } = options;
   if (index !== null && timeMs !== null) {
-    throw new CliError("badArgument", "--to-time and --to-index exclude each other");
+    throw new CliError("badArgument", "--to-time and --to-index cannot be used together");
   }
   const to = index === null && timeMs === null ? null : { index, timeMs };
   const { checkEmpty, createCluster } = await import("@ferrite/node/backup");
@@ -63,7 +67,10 @@ async function restore(world: World, path: string, options: RestoreFlags): Promi
       `${directory}: ${machine.keyspace.size} keys and ${users} users as of ${new Date(machine.timeMs).toISOString()}, ` +
         `index ${machine.appliedIndex}, as the new cluster ${clusterId}`,
     );
-    world.print(`start ${config.nodeName} on it, then let others join: ferrite member add NAME`);
+    world.print(
+      `start ${config.nodeName} on this directory, then add the other nodes: ferrite member ` +
+        "add NAME",
+    );
   } catch (error) {
     throw asAtStart(error, config);
   }

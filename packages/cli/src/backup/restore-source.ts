@@ -41,7 +41,10 @@ export async function loadRestored(world: World, source: RestoreSource): Promise
   const place = await backupPlace(world, source.path);
   const isFolder = place.kind === "store" && place.name === null;
   if (!isFolder && source.flags.fromCluster !== undefined) {
-    throw new CliError("badArgument", `--from-cluster needs a folder, and ${source.path} is none`);
+    throw new CliError(
+      "badArgument",
+      `--from-cluster needs a folder, and ${source.path} is not one`,
+    );
   }
   const secrets = new ArchiveSecrets(world, source.flags);
   if (place.kind === "stream" || (!isFolder && source.to === null)) {
@@ -62,8 +65,8 @@ export async function loadRestored(world: World, source: RestoreSource): Promise
     name === null ? await chooseBackup(store, source, to) : await openEarlyEnough(store, name, to);
   if (backup === null) {
     const what = isFolder
-      ? "holds no backup from before that"
-      : "was taken after that: name an older backup, or their folder";
+      ? "contains no backup from before that point"
+      : "was taken after that point: name an older backup, or the folder of backups";
     throw new CliError("notFound", `${source.path} ${what}`);
   }
   const machine = await loadBackup(backup, await secrets.of(backup));
@@ -125,8 +128,9 @@ async function replayArchive(
   if (isThere) return;
   throw new BackupError(
     "NOT_REACHED",
-    `the archive ends before that, at index ${machine.appliedIndex}, ${new Date(machine.timeMs).toISOString()}, ` +
-      `which --to-index ${machine.appliedIndex} restores`,
+    `the archive ends before that point, at index ${machine.appliedIndex}, ` +
+      `${new Date(machine.timeMs).toISOString()}; use --to-index ${machine.appliedIndex} to ` +
+      "restore up to there",
   );
 }
 

@@ -15,17 +15,21 @@ export function withSourceOptions(command: Command): Command {
   return withReadingKeys(command)
     .argument(
       "<backup>",
-      "the file, a folder for the newest in it, either also in S3, or - for standard input",
+      "a backup file, a folder (uses its newest backup), an s3:// URL, or - for standard input",
     )
-    .option("--from-cluster <id>", "which one, where a folder has backups of several", readCluster);
+    .option(
+      "--from-cluster <id>",
+      "the cluster to use if the folder has backups of several",
+      readCluster,
+    );
 }
 
 export function withReadingKeys(command: Command): Command {
   return command
     .option(
       "--key-file <file>",
-      "the passphrase or key of an encrypted backup (repeatable)",
+      "file with the passphrase or key of an encrypted backup (repeatable)",
       (file, before?: readonly string[]) => [...(before ?? []), file],
     )
-    .option("--require-encryption", "refuse files that were written without a key", false);
+    .option("--require-encryption", "reject files that are not encrypted", false);
 }

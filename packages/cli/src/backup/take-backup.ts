@@ -119,7 +119,7 @@ async function withFacts(
   let state: StateFacts | null = null;
   while (state === null) {
     const next = await pieces.next();
-    if (next.done === true) throw new CliError("unreachable", "the node sent no whole backup");
+    if (next.done === true) throw new CliError("unreachable", "the node sent an incomplete backup");
     head = Buffer.concat([head, next.value]);
     state = readStateFacts(head);
   }

@@ -90,11 +90,9 @@ export async function openAuthority(pair: CertificatePair): Promise<SigningAutho
     certificate = new x509.X509Certificate(pair.certificatePem);
     key = createPrivateKey(pair.privateKeyPem);
   } catch (cause) {
-    throw new CertificateError(
-      "badAuthority",
-      "The authority's certificate or key is not readable PEM.",
-      { cause },
-    );
+    throw new CertificateError("badAuthority", "The CA certificate or key is not valid PEM.", {
+      cause,
+    });
   }
   if (certificate.getExtension(x509.BasicConstraintsExtension)?.ca !== true) {
     throw new CertificateError(

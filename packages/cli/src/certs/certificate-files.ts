@@ -78,7 +78,7 @@ export async function exchangePair(paths: CertificatePaths, pair: CertificatePai
   } catch (cause) {
     for (const temporary of staged) await rm(temporary, { force: true });
     if (cause instanceof CertificateError) throw cause;
-    throw fileSystemError(`${certFile} can not be replaced`, cause);
+    throw fileSystemError(`${certFile} cannot be replaced`, cause);
   }
 }
 
@@ -97,7 +97,7 @@ export async function exchangeCertificate(certFile: string, pem: string): Promis
     await syncDirectory(dirname(certFile));
   } catch (cause) {
     await rm(staged, { force: true });
-    throw fileSystemError(`${certFile} can not be replaced`, cause);
+    throw fileSystemError(`${certFile} cannot be replaced`, cause);
   }
 }
 
@@ -121,7 +121,7 @@ export async function setAside(path: string): Promise<void> {
     await rename(path, oldFile(path));
   } catch (cause) {
     if ((cause as NodeJS.ErrnoException).code !== "ENOENT") {
-      throw fileSystemError(`${path} can not be set aside`, cause);
+      throw fileSystemError(`${path} cannot be moved aside`, cause);
     }
   }
 }
@@ -133,7 +133,7 @@ export async function makeDirectory(directory: string): Promise<void> {
       await chmod(directory, DIRECTORY_MODE);
     }
   } catch (cause) {
-    throw fileSystemError(`The directory ${directory} can not be made`, cause);
+    throw fileSystemError(`The directory ${directory} cannot be created`, cause);
   }
 }
 
@@ -204,7 +204,7 @@ async function throughTemporary(
   } catch (cause) {
     await rm(temporary, { force: true });
     if (cause instanceof CertificateError) throw cause;
-    throw fileSystemError(`${path} can not be written`, cause);
+    throw fileSystemError(`${path} cannot be written`, cause);
   }
 }
 
@@ -223,7 +223,7 @@ async function stage(path: string, text: string, mode: number): Promise<string> 
     return temporary;
   } catch (cause) {
     await rm(temporary, { force: true });
-    throw fileSystemError(`${path} can not be written`, cause);
+    throw fileSystemError(`${path} cannot be written`, cause);
   }
 }
 
@@ -245,7 +245,7 @@ export async function exists(path: string): Promise<boolean> {
     if ((cause as NodeJS.ErrnoException).code === "ENOENT") {
       return false;
     }
-    throw fileSystemError(`${path} can not be looked at`, cause);
+    throw fileSystemError(`${path} cannot be accessed`, cause);
   }
 }
 

@@ -44,14 +44,15 @@ export async function readIndex(file: string, authority: string): Promise<Certif
   if (index === null) {
     throw new CertificateError(
       "badIndex",
-      `${file} is damaged, and what was revoked may be lost with it. Restore it from a copy, or move it away: ` +
-        "revocations are then taken from the revocation list beside it.",
+      `${file} is corrupt, so revocations may have been lost. Restore it from a copy, or move ` +
+        "it away: revocations are then read from the revocation list in the same directory.",
     );
   }
   if (index.authority !== authority) {
     throw new CertificateError(
       "badIndex",
-      `${file} belongs to another authority than the one beside it. Move it away, or put that authority back.`,
+      `${file} belongs to a different CA than the one in its directory. Move it away, or ` +
+        "restore that CA.",
     );
   }
   return index;

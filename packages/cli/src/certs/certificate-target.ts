@@ -30,13 +30,15 @@ export function certificateFile(world: World, layout: DirectoryLayout, target: s
     const [one, other] = [node, client].map((file) => shown(world, file));
     throw new CertificateError(
       "notFound",
-      `There is no certificate of "${target}": neither ${one} nor ${other}. Name its file, or the directory with --out.`,
+      `There is no certificate for "${target}": neither ${one} nor ${other} exists. Name its ` +
+        "file, or set the directory with --out.",
     );
   }
   if (second === undefined) return first;
   throw new CertificateError(
     "badArgument",
-    `"${target}" is a node and a client here: name the file, ${shown(world, first)} or ${shown(world, second)}.`,
+    `"${target}" is both a node and a client: name the file, ${shown(world, first)} or ` +
+      `${shown(world, second)}.`,
   );
 }
 
@@ -46,7 +48,8 @@ export function keyFileFor(world: World, certFile: string, given: string | undef
   if (file !== null) return file;
   throw new CertificateError(
     "badArgument",
-    `Which file has the key of ${shown(world, certFile)} can not be told from its name: give it with --key.`,
+    `The key file for ${shown(world, certFile)} cannot be derived from its name: specify it ` +
+      "with --key.",
   );
 }
 
@@ -64,7 +67,7 @@ export async function readCertificate(
   } catch (cause) {
     throw new CertificateError(
       "badCertificate",
-      `${shown(world, certFile)} does not hold a certificate.`,
+      `${shown(world, certFile)} does not contain a certificate.`,
       { cause },
     );
   }

@@ -13,19 +13,19 @@ import { showCommand } from "./show-command.ts";
 
 const EXAMPLES = `
 Examples:
-  $ ferrite certs gen node1 node2 node3     an authority and three nodes at once
-  $ ferrite certs init                      or one by one: the authority,
+  $ ferrite certs gen node1 node2 node3     create a CA and three node certificates
+  $ ferrite certs init                      or step by step: the CA,
   $ ferrite certs node node-1               a node,
   $ ferrite certs client app                a client
-  $ ferrite certs renew node-1              before it expires; the running node takes it up
-  $ ferrite certs revoke client-app         when a key is in the wrong hands
-  $ ferrite certs show certs                what there is, and how long it lasts
+  $ ferrite certs renew node-1              renew; the running node reloads it
+  $ ferrite certs revoke client-app         revoke after a key compromise
+  $ ferrite certs show certs                list certificates and their expiry dates
   $ ferrite certs check --cert certs/node-1.crt --key certs/node-1.key --ca certs/ca.crt`;
 
 /** The `certs` command, to be added to the program. `finish` takes the exit status. */
 export function certsCommand(world: World, finish: (code: number) => void): Command {
   const command = new Command("certs")
-    .description("make, renew, revoke, look at and check the certificates of nodes and clients")
+    .description("create, renew, revoke, inspect and check node and client certificates")
     .addHelpText("after", EXAMPLES);
   const subcommands = [
     initCommand(world),

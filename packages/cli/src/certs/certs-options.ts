@@ -26,25 +26,29 @@ export interface IssueFlags extends SigningFlags {
 }
 
 export function withDirectory(command: Command): Command {
-  return command.option("--out <directory>", "where the files are", CERTIFICATE_DIRECTORY_DEFAULT);
+  return command.option(
+    "--out <directory>",
+    "the certificate directory",
+    CERTIFICATE_DIRECTORY_DEFAULT,
+  );
 }
 
 /** For what an authority signs. */
 export function withSigning(command: Command): Command {
   return withDirectory(command)
-    .option("--ca-dir <directory>", "where the authority is kept, when not in --out")
+    .option("--ca-dir <directory>", "the CA's directory, if different from --out")
     .option(
       "--ca-passphrase-file <file>",
-      "the passphrase of the authority's key; - is standard input",
+      "file with the passphrase of the CA key; - is standard input",
     );
 }
 
 /** For what makes a new pair. */
 export function withIssuing(command: Command, daysDefault: number): Command {
   return withAlgorithm(withSigning(command))
-    .option("--days <days>", "how long the certificate is valid", parseDays, daysDefault)
-    .option("--key-passphrase-file <file>", "encrypt the new key with this passphrase")
-    .option("--force", "overwrite what is there", false);
+    .option("--days <days>", "validity of the certificate, in days", parseDays, daysDefault)
+    .option("--key-passphrase-file <file>", "encrypt the new key with the passphrase in this file")
+    .option("--force", "overwrite existing files", false);
 }
 
 export function withAlgorithm(command: Command): Command {
@@ -52,7 +56,7 @@ export function withAlgorithm(command: Command): Command {
 }
 
 export function algorithmOption(): Option {
-  return new Option("--algorithm <kind>", "the kind of key").choices(KEY_ALGORITHMS);
+  return new Option("--algorithm <kind>", "the key algorithm").choices(KEY_ALGORITHMS);
 }
 
 /** The directory of the authority, absolute. */

@@ -40,13 +40,13 @@ interface Flags {
 }
 
 const NOTES = `
-A node looks at its files in the same way before it uses them: do they parse, fit, chain, are they in their time, made
-for this, and does a handshake with them work? --as says what they are for: server is what clients are shown, peer what
-nodes show each other, client what a program shows to a node. Without it, that is what the certificate itself says.
-With --ca it is asked too what somebody who trusts that authority says, and with --crl whether it is revoked; a list
-past its time counts as a reason to refuse.
+This runs the checks that a node runs before it uses its files: format, matching key, chain, validity period, key usage
+and a test handshake. --as selects the role: server (presented to clients), peer (presented to other nodes) or client
+(presented to a node). By default, the roles are taken from the certificate.
+--ca also verifies the certificate against that CA, and --crl checks whether it is revoked. An expired revocation list
+counts as a failure.
 
-The exit status is 1 when there is any problem; all of them are told.
+The exit status is 1 if there is any problem. All problems are reported.
 
 Examples:
   $ ferrite certs check --cert certs/node-1.crt --key certs/node-1.key --ca certs/ca.crt --node-name node-1
@@ -55,25 +55,31 @@ Examples:
 
 export function checkCommand(world: World, finish: (code: number) => void): Command {
   return new Command("check")
-    .description("explain what others would say to a certificate and its key")
-    .requiredOption("--cert <file>", "the certificate")
-    .requiredOption("--key <file>", "its key")
-    .option("--key-passphrase-file <file>", "the passphrase of the key")
-    .option("--ca <file>", "the authorities that the other side trusts")
-    .option("--crl <file>", "their revocation lists")
-    .addOption(new Option("--as <role>", "what it is for").choices(ROLES))
-    .option("--node-name <name>", "as a peer: the node's name, which it has to cover")
-    .option("--allowed-san <pattern>", "as a peer: peer-allowed-san (repeatable)", collect, [])
+    .description("check whether a certificate and its key would be accepted")
+    .requiredOption("--cert <file>", "the certificate file")
+    .requiredOption("--key <file>", "the private key file")
+    .option("--key-passphrase-file <file>", "file with the passphrase of the key")
+    .option("--ca <file>", "the CA certificates that the other side trusts")
+    .option("--crl <file>", "the revocation lists of those CAs")
+    .addOption(new Option("--as <role>", "the role to check the certificate for").choices(ROLES))
+    .option("--node-name <name>", "for a peer: the node name that the certificate must cover")
+    .option(
+      "--allowed-san <pattern>",
+      "for a peer: a peer-allowed-san pattern (repeatable)",
+      collect,
+      [],
+    )
     .option(
       "--connect <host:port>",
-      "shake hands with this one, and tell what it shows and says",
+      "perform a TLS handshake with this server and report the result",
       address,
     )
-    .option("--sni <name>", "the name that its certificate has to cover instead of the host")
+    .option(
+      "--sni <name>",
+      "the name that the server's certificate must cover, instead of the host",
+    )
     .addOption(
-      new Option("-o, --output <form>", "for people or programs")
-        .choices(["text", "json"])
-        .default("text"),
+      new Option("-o, --output <form>", "output format").choices(["text", "json"]).default("text"),
     )
     .addHelpText("after", NOTES)
     .action(async (flags: Flags) => {
@@ -113,7 +119,7 @@ function namesOf(flags: Flags): { nodeName?: string; allowedSans: readonly strin
   if (allowedSan.length > 0 && nodeName === undefined) {
     throw new CertificateError(
       "badArgument",
-      "--allowed-san needs --node-name: patterns can stand for it.",
+      "--allowed-san needs --node-name, because patterns can refer to the node name.",
     );
   }
   return { allowedSans: allowedSan, ...(nodeName === undefined ? {} : { nodeName }) };
@@ -134,7 +140,7 @@ async function keyWarnings(world: World, keyFile: string): Promise<string[]> {
   const info = await stat(keyFile).catch(() => null);
   if (info === null || (info.mode & 0o077) === 0) return [];
   const file = shown(world, keyFile);
-  return [`Others on this machine can reach ${file}: chmod 600 ${file}`];
+  return [`Other users of this machine can access ${file}: chmod 600 ${file}`];
 }
 
 async function handshakeOf(
@@ -158,7 +164,7 @@ async function handshakeOf(
     const serverName = flags.sni ?? null;
     return await shakeHands({ host, port, serverName, context, ping: flags.as !== "peer" });
   } catch (error) {
-    const problem = `There was no handshake: ${(error as Error).message}.`;
+    const problem = `The handshake failed: ${(error as Error).message}.`;
     return { protocol: null, cipher: null, shown: null, problems: [problem] };
   }
 }
@@ -220,7 +226,9 @@ function shownLines({ shown: pem }: HandshakeReport): string[] {
   if (pem === null) return [];
   const { subject, issuer, names, validUntil } = describeCertificate(pem, "", Date.now());
   return [
-    printable(`it shows ${subject}, signed by ${issuer}, until ${validUntil.slice(0, 10)}`),
+    printable(
+      `the server presents ${subject}, signed by ${issuer}, until ${validUntil.slice(0, 10)}`,
+    ),
     printable(`names ${names.join(", ") || "none"}`),
   ];
 }

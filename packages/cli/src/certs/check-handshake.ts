@@ -38,20 +38,22 @@ export async function shakeHands(options: HandshakeOptions): Promise<HandshakeRe
   try {
     socket = open(options);
   } catch (error) {
-    return failed(`Our files can not be used: ${connectionProblem(error)}.`);
+    return failed(`The local files cannot be used: ${connectionProblem(error)}.`);
   }
   const events = new SocketEvents(socket);
   try {
     const begun = await events.next("secureConnect", options.timeoutMs ?? HANDSHAKE_TIMEOUT_MS);
     if (begun !== "secureConnect") {
-      return failed(`There was no handshake: ${wordsOf(begun, "no answer in time")}.`);
+      return failed(`The handshake failed: ${wordsOf(begun, "timed out")}.`);
     }
     const problems = problemsOf(socket, options);
     const { protocol, cipher, shown } = facts(socket);
     if (options.ping) socket.write("PING\r\n");
     const after = await events.next("data", options.refusalWaitMs ?? REFUSAL_WAIT_MS);
-    if (after instanceof Error) problems.push(`It refused us: ${connectionProblem(after, true)}.`);
-    if (after === "close") problems.push("It refused us: it closed the connection at once.");
+    if (after instanceof Error)
+      problems.push(`The server rejected the connection: ${connectionProblem(after, true)}.`);
+    if (after === "close")
+      problems.push("The server rejected the connection: it closed it immediately.");
     return { protocol, cipher, shown, problems };
   } finally {
     socket.destroy();
@@ -86,12 +88,14 @@ function problemsOf(socket: TLSSocket, { host, serverName, context }: HandshakeO
   const { authorizationError } = socket as { readonly authorizationError?: unknown };
   const code = codeOf(authorizationError);
   if (code !== null && code !== "ERR_TLS_CERT_ALTNAME_INVALID" && context.ca !== undefined) {
-    problems.push(`We would refuse it: ${connectionProblem({ code, message: code })}.`);
+    problems.push(
+      `A client would reject the server: ${connectionProblem({ code, message: code })}.`,
+    );
   }
   const name = serverName ?? host;
   const wrongName = checkServerIdentity(name, socket.getPeerCertificate());
   if (wrongName !== undefined) {
-    problems.push(`We would refuse it: its certificate does not cover "${name}".`);
+    problems.push(`A client would reject the server: its certificate does not cover "${name}".`);
   }
   return problems;
 }

@@ -66,7 +66,7 @@ export async function checkRole(
   const problems = inspection.problems.map(({ text }) => text);
   const verdict = inspection.verdicts?.[usage] ?? null;
   if (verdict !== null && !isSaid(inspection, verdict.reason)) {
-    problems.push(`${other} that knows --ca refuses it: ${verdict.text}.`);
+    problems.push(`${other} that trusts --ca rejects it: ${verdict.text}.`);
   }
   // That something is wrong between it and the authorities has been said: they were given to be asked.
   const warnings = inspection.warnings.filter((text) => verdict === null || !text.includes("--ca"));

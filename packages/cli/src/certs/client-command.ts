@@ -13,9 +13,9 @@ interface Flags extends IssueFlags {
 }
 
 const NOTES = `
-The certificate is good as a client only: it can not open the port of the nodes. Which of its names is the user is said
-by tls-auth-clients-user: CN is <name>; SAN-DNS, SAN-URI and SAN-EMAIL need exactly one name of that kind. Without
---dns, --uri and --email the name is a DNS name too.
+The certificate is valid for client authentication only; the peer port rejects it. tls-auth-clients-user selects the
+field that names the user: CN is <name>; SAN-DNS, SAN-URI and SAN-EMAIL need exactly one name of that type. Without
+--dns, --uri or --email, <name> is also added as a DNS name.
 
 Examples:
   $ ferrite certs client app
@@ -24,11 +24,14 @@ Examples:
 
 export function clientCommand(world: World): Command {
   const command = withIssuing(new Command("client"), CLIENT_DAYS_DEFAULT)
-    .description("make a certificate for a client program")
-    .argument("<name>", "the client's name: its user, where certificates are mapped by CN")
-    .option("--dns <name>", "a DNS name it shall have (repeatable)", collect, [])
-    .option("--uri <uri>", "a URI it shall have (repeatable)", collect, [])
-    .option("--email <address>", "an e-mail address it shall have (repeatable)", collect, [])
+    .description("create a client certificate")
+    .argument(
+      "<name>",
+      "the client's name, which is its user name if certificates are mapped by CN",
+    )
+    .option("--dns <name>", "a DNS name to include (repeatable)", collect, [])
+    .option("--uri <uri>", "a URI to include (repeatable)", collect, [])
+    .option("--email <address>", "an e-mail address to include (repeatable)", collect, [])
     .addHelpText("after", NOTES);
   return command.action(async (given: string, flags: Flags) => {
     const name = withoutClientPrefix(given);

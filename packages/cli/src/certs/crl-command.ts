@@ -11,8 +11,8 @@ interface Flags extends SigningFlags {
 }
 
 const NOTES = `
-A list says by when the next one is due. When it is late, nodes go on with what they have and raise an alarm, or with
-tls-crl-stale refuse they refuse the certificates of that authority: sign a new one in time.
+Each revocation list (CRL) states when the next one is due, so sign a new one before then. When a list is overdue, nodes
+keep using it and raise an alarm. With tls-crl-stale refuse, they reject all certificates of that CA instead.
 
 Examples:
   $ ferrite certs crl
@@ -20,8 +20,13 @@ Examples:
 
 export function crlCommand(world: World): Command {
   return withSigning(new Command("crl"))
-    .description("sign the revocation list anew, with what was revoked so far")
-    .option("--days <days>", "when the next list is due", parseListDays, CRL_DAYS_DEFAULT)
+    .description("sign a new revocation list with all revocations so far")
+    .option(
+      "--days <days>",
+      "days until the next revocation list is due",
+      parseListDays,
+      CRL_DAYS_DEFAULT,
+    )
     .addHelpText("after", NOTES)
     .action(async (flags: Flags) => {
       const directory = authorityDirectory(world, flags);
@@ -41,7 +46,7 @@ export function printList(world: World, list: PublishedList): void {
   world.print(
     `List:    ${shown(world, file)} (number ${number}, ${count}, the next one is due ${nextUpdate.toISOString().slice(0, 10)})`,
   );
-  world.print("Copy it to the nodes, where tls-crl-file and peer-tls-crl-file name it.");
+  world.print("Copy it to the tls-crl-file and peer-tls-crl-file paths on every node.");
 }
 
 /** @throws InvalidArgumentError */

@@ -66,7 +66,7 @@ const USES: Readonly<Record<string, string>> = {
   "1.3.6.1.5.5.7.3.2": "client",
   "1.3.6.1.5.5.7.3.3": "code signing",
   "1.3.6.1.5.5.7.3.4": "e-mail",
-  "1.3.6.1.5.5.7.3.8": "time stamps",
+  "1.3.6.1.5.5.7.3.8": "timestamping",
   "1.3.6.1.5.5.7.3.9": "OCSP",
   "2.5.29.37.0": "anything",
 };
@@ -117,7 +117,7 @@ export function describeCertificate(
     parsed = new x509.X509Certificate(new Uint8Array(certificate.raw));
     selfSigned = isSelfIssued(certificate) && certificate.verify(certificate.publicKey);
   } catch (cause) {
-    throw new CertificateError("badCertificate", `${file} holds a certificate that is damaged.`, {
+    throw new CertificateError("badCertificate", `${file} contains a corrupt certificate.`, {
       cause,
     });
   }
@@ -157,7 +157,7 @@ function describeKey(pem: string, file: string): KeyDescription {
       publicKeyFingerprint: publicKeyFingerprint(createPublicKey(key)),
     };
   } catch (cause) {
-    throw new CertificateError("badKey", `${file} holds a private key that is damaged.`, { cause });
+    throw new CertificateError("badKey", `${file} contains a corrupt private key.`, { cause });
   }
 }
 

@@ -77,7 +77,8 @@ export function refuseReservedName(name: string): void {
   if (name !== "ca" && !name.startsWith(CLIENT_PREFIX)) return;
   throw new CertificateError(
     "badArgument",
-    `A node can not be named "${name}": "ca" and "client-..." are names of other files in the directory.`,
+    `A node cannot be named "${name}": "ca" and "client-..." are reserved for other files in ` +
+      "the directory.",
   );
 }
 

@@ -43,7 +43,7 @@ async function take(lockFile: string): Promise<boolean> {
   } catch (cause) {
     const { code, message } = cause as NodeJS.ErrnoException;
     if (code === "EEXIST") return false;
-    throw new CertificateError("fileSystem", `${lockFile} can not be written: ${message}`, {
+    throw new CertificateError("fileSystem", `${lockFile} cannot be written: ${message}`, {
       cause,
     });
   }
@@ -70,7 +70,9 @@ function isAlive(pid: number): boolean {
 
 function busy(lockFile: string, holder: number | null, isGone: boolean): CertificateError {
   const who = holder === null ? "Another program" : `Process ${holder}`;
-  const state = isGone ? "left its lock behind and no longer runs" : "works in this directory";
-  const cure = isGone ? "Remove" : "Wait for it, or when it does not run on any machine remove";
+  const state = isGone ? "left a stale lock and is no longer running" : "is using this directory";
+  const cure = isGone
+    ? "Remove"
+    : "Wait for it to finish or, if it is not running on any machine, remove";
   return new CertificateError("busy", `${who} ${state}. ${cure} ${lockFile}.`);
 }

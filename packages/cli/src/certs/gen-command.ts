@@ -50,9 +50,9 @@ interface Flags {
 export const NODES_MAX = 100;
 
 const NOTES = `
-Makes ca.pem, and for each node <node>/cert.pem and <node>/key.pem. A node is given as its name, or as its name with the
-hosts it is reached by: node1=10.0.0.1,cache-1.example.org. With --discard-ca-key the authority's key is in no file at
-any time; nothing can be renewed or revoked then, only made anew as a whole.
+Creates ca.pem, and <node>/cert.pem and <node>/key.pem for each node. Specify a node by name, optionally with the hosts
+it is reached at: node1=10.0.0.1,cache-1.example.org. With --discard-ca-key, the CA key is never written to disk.
+Certificates then cannot be renewed or revoked; you can only replace the CA and all certificates together.
 
 Examples:
   $ ferrite certs gen node1 node2 node3 --out ./certs
@@ -61,16 +61,29 @@ Examples:
 
 export function genCommand(world: World): Command {
   return withAlgorithm(new Command("gen"))
-    .description("make an authority and the certificates of all nodes at once")
-    .argument("<nodes...>", "names of nodes; name=host,host for those reached by other names")
-    .option("--out <directory>", "where the files go", CERTIFICATE_DIRECTORY_DEFAULT)
-    .option("--client <name>", "a client program's certificate too (repeatable)", collect, [])
-    .option("--days <days>", "how long the certificates are valid", parseDays, NODE_DAYS_DEFAULT)
-    .option("--ca-days <days>", "how long the authority is", parseDays, AUTHORITY_DAYS_DEFAULT)
-    .option("--discard-ca-key", "throw the authority's key away when all is signed", false)
-    .option("--ca-passphrase-file <file>", "encrypt the authority's key; - is standard input")
-    .option("--force", "overwrite what is there", false)
-    .option("--if-missing", "do nothing when all of them are there: for scripts", false)
+    .description("create a CA and the certificates of all nodes in one step")
+    .argument("<nodes...>", "node names; use name=host,host to add host names or addresses")
+    .option("--out <directory>", "the output directory", CERTIFICATE_DIRECTORY_DEFAULT)
+    .option(
+      "--client <name>",
+      "also create a certificate for this client (repeatable)",
+      collect,
+      [],
+    )
+    .option("--days <days>", "validity of the certificates, in days", parseDays, NODE_DAYS_DEFAULT)
+    .option(
+      "--ca-days <days>",
+      "validity of the CA certificate, in days",
+      parseDays,
+      AUTHORITY_DAYS_DEFAULT,
+    )
+    .option("--discard-ca-key", "discard the CA key after signing", false)
+    .option(
+      "--ca-passphrase-file <file>",
+      "encrypt the CA key with the passphrase in this file; - is standard input",
+    )
+    .option("--force", "overwrite existing files", false)
+    .option("--if-missing", "do nothing if all files already exist, for scripts", false)
     .addHelpText("after", NOTES)
     .action(async (nodes: readonly string[], flags: Flags) => generate(world, nodes, flags));
 }
@@ -85,7 +98,7 @@ async function generate(world: World, words: readonly string[], flags: Flags): P
   const layout = newLayout(resolve(world.workingDirectory, flags.out), "folders");
   const nodes = parseNodes(words);
   if (flags.ifMissing && (await areAllThere(layout, nodes, flags))) {
-    world.print(`All of them are there: ${shown(world, layout.directory)}`);
+    world.print(`All certificates already exist: ${shown(world, layout.directory)}`);
     return;
   }
   if (!flags.force) await refuseAnyExisting(layout, nodes, flags);
@@ -123,7 +136,10 @@ function parseNodes(words: readonly string[]): readonly NodeRequest[] {
     return { name, hosts };
   });
   if (nodes.length > NODES_MAX) {
-    throw new CertificateError("badArgument", `${nodes.length} nodes are more than ${NODES_MAX}.`);
+    throw new CertificateError(
+      "badArgument",
+      `${nodes.length} nodes exceed the maximum of ${NODES_MAX}.`,
+    );
   }
   const names = nodes.map((node) => node.name.toLowerCase());
   const twice = names.find((name, at) => names.indexOf(name) !== at);
@@ -212,11 +228,11 @@ function tell(
   made: { readonly issued: readonly IssuedPair[]; readonly flags: Flags },
 ): void {
   const { certFile, keyFile } = layout.authority;
-  world.print(`Authority: ${shown(world, certFile)} (give it to every node and client)`);
+  world.print(`CA:        ${shown(world, certFile)} (distribute it to every node and client)`);
   if (made.flags.discardCaKey) {
-    world.print("Its key:   thrown away; no further certificate can be signed");
+    world.print("CA key:    discarded; no further certificates can be signed");
   } else {
-    world.print(`Its key:   ${shown(world, keyFile)} (keep it secret, and away from the nodes)`);
+    world.print(`CA key:    ${shown(world, keyFile)} (keep it secret, and off the nodes)`);
   }
   for (const { use, name } of made.issued) {
     const paths = use === "node" ? layout.node(name) : layout.client(name);
@@ -225,5 +241,5 @@ function tell(
       `${use === "node" ? "Node" : "Client"} ${name}: ${folder}/cert.pem, ${folder}/key.pem`,
     );
   }
-  world.print("Give each node the authority's certificate and its own folder, and no other.");
+  world.print("Give each node the CA certificate and only its own folder.");
 }

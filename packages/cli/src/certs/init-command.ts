@@ -25,24 +25,29 @@ interface Flags extends DirectoryFlags {
 }
 
 const NOTES = `
-Whoever has the authority's key can make a certificate for any node and any user. Keep it away from the nodes: on
-another machine, encrypted, or both.
+Anyone with the CA key can issue a certificate for any node or user. Keep the key off the nodes: store it on another
+machine, encrypt it, or both.
 
 Examples:
   $ ferrite certs init
   $ ferrite certs init --out /secure/ca --ca-passphrase-file ca.pass
-  $ ferrite certs init --algorithm rsa-3072 --days 1825 --name "Cache authority 2027"`;
+  $ ferrite certs init --algorithm rsa-3072 --days 1825 --name "Cache CA 2027"`;
 
 export function initCommand(world: World): Command {
   const command = withAlgorithm(withDirectory(new Command("init")))
-    .description("make a certificate authority for a cluster")
-    .option("--days <days>", "how long it is valid", parseDays, AUTHORITY_DAYS_DEFAULT)
-    .option("--name <name>", "its name, which should be no other authority's")
+    .description("create a certificate authority (CA) for a cluster")
+    .option(
+      "--days <days>",
+      "validity of the CA certificate, in days",
+      parseDays,
+      AUTHORITY_DAYS_DEFAULT,
+    )
+    .option("--name <name>", "the CA's name, which should be unique")
     .option(
       "--ca-passphrase-file <file>",
-      "encrypt its key with this passphrase; - is standard input",
+      "encrypt the CA key with the passphrase in this file; - is standard input",
     )
-    .option("--force", "overwrite what is there; all certificates of the old authority end", false)
+    .option("--force", "overwrite an existing CA, which invalidates its certificates", false)
     .addHelpText("after", NOTES);
   return command.action(async (flags: Flags) => {
     const layout = layoutOf(resolve(world.workingDirectory, flags.out));
@@ -59,9 +64,10 @@ export function initCommand(world: World): Command {
     const privateKeyPem = encryptKey(pair.privateKeyPem, passphrase);
     await writePair(layout.authority, { ...pair, privateKeyPem }, { force: flags.force });
     const { certFile, keyFile } = layout.authority;
-    const secrecy = passphrase === null ? "keep it secret" : "encrypted; keep its passphrase apart";
-    world.print(`Authority: ${shown(world, certFile)} (give it to every node and client)`);
-    world.print(`Its key:   ${shown(world, keyFile)} (${secrecy}, and away from the nodes)`);
+    const secrecy =
+      passphrase === null ? "keep it secret" : "encrypted; store its passphrase separately";
+    world.print(`CA:        ${shown(world, certFile)} (distribute it to every node and client)`);
+    world.print(`CA key:    ${shown(world, keyFile)} (${secrecy}, and keep it off the nodes)`);
     world.print(`Next:      ferrite certs node NAME --host ADDRESS --out ${flags.out}`);
   });
 }

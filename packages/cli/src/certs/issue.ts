@@ -123,7 +123,7 @@ function checkCount(count: number, what: string): void {
   if (count <= HOSTS_MAX) return;
   throw new CertificateError(
     "badArgument",
-    `${count} ${what} are more than the ${HOSTS_MAX} one certificate may have.`,
+    `${count} ${what} exceed the limit of ${HOSTS_MAX} per certificate.`,
   );
 }
 
@@ -217,13 +217,13 @@ function endOfValidity(
   if (daysLeft < 1) {
     throw new CertificateError(
       "badAuthority",
-      `The authority ends on ${authority.notAfter.toISOString()}: make a new one first.`,
+      `The CA expires on ${authority.notAfter.toISOString()}: create a new one first.`,
     );
   }
   throw new CertificateError(
     "badArgument",
-    `${request.days} days is longer than the authority lives ` +
-      `(until ${authority.notAfter.toISOString()}): ask for ${daysLeft} days or less.`,
+    `A validity of ${request.days} days would outlast the CA (valid until ` +
+      `${authority.notAfter.toISOString()}): request ${daysLeft} days or less.`,
   );
 }
 

@@ -85,7 +85,8 @@ function importParameters(key: KeyObject): { name: string; namedCurve?: string; 
   }
   throw new CertificateError(
     "badAuthority",
-    `The authority's key is ${keyName(key)}; it has to be ECDSA P-256 or P-384, RSA of 2048 to 8192 bits, or Ed25519.`,
+    `The CA key is ${keyName(key)}; it must be ECDSA P-256 or P-384, RSA of 2048 to 8192 bits, ` +
+      "or Ed25519.",
   );
 }
 

@@ -14,8 +14,8 @@ interface Flags extends IssueFlags {
 }
 
 const NOTES = `
-The certificate is good as a server (for clients, HTTP and other nodes) and as a client of other nodes. It covers the
-node's name, which is who it is to the other nodes, every --host, and localhost.
+The certificate is valid as a server (for clients, HTTP and other nodes) and as a client of other nodes. It covers the
+node name, which identifies the node to its peers, as well as every --host and localhost.
 
 Examples:
   $ ferrite certs node node-1 --host 10.0.0.1 --host cache.example.org
@@ -24,11 +24,11 @@ Examples:
 
 export function nodeCommand(world: World): Command {
   const command = withIssuing(new Command("node"), NODE_DAYS_DEFAULT)
-    .description("make a certificate for a node")
+    .description("create a node certificate")
     .argument("<name>", "the node's name in the cluster (node-name)")
-    .option("--host <host>", "a DNS name or address it is reached by (repeatable)", collect, [])
-    .option("--uri <uri>", "a URI it is known by, as SPIFFE has them (repeatable)", collect, [])
-    .option("--no-loopback", "leave out localhost, 127.0.0.1 and ::1")
+    .option("--host <host>", "a DNS name or IP address of the node (repeatable)", collect, [])
+    .option("--uri <uri>", "a URI of the node, such as a SPIFFE ID (repeatable)", collect, [])
+    .option("--no-loopback", "omit localhost, 127.0.0.1 and ::1")
     .addHelpText("after", NOTES);
   return command.action(async (name: string, flags: Flags) => {
     refuseReservedName(name);
@@ -49,7 +49,7 @@ export function nodeCommand(world: World): Command {
     });
     const { certFile, keyFile, caFile } = issued;
     world.print(`Node ${name}: ${shown(world, certFile)}, key ${shown(world, keyFile)}`);
-    world.print("Its configuration, for clients and for the other nodes:");
+    world.print("Settings for both client and peer connections:");
     world.print(`  tls-cert-file ${certFile}`);
     world.print(`  tls-key-file ${keyFile}`);
     if (issued.isEncrypted) {
@@ -58,7 +58,8 @@ export function nodeCommand(world: World): Command {
     }
     world.print(`  tls-ca-cert-file ${caFile}`);
     world.print(
-      "To give the other nodes another one: peer-tls-cert-file, peer-tls-key-file, peer-tls-ca-cert-file.",
+      "To use a separate certificate for peers, set peer-tls-cert-file, peer-tls-key-file and " +
+        "peer-tls-ca-cert-file.",
     );
   });
 }

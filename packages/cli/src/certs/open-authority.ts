@@ -46,8 +46,9 @@ async function readAuthorityFile(world: World, path: string, directory: string):
   const [file, folder] = [path, directory].map((each) => shortPath(world.workingDirectory, each));
   throw new CertificateError(
     "badAuthority",
-    `There is no ${file}. Make the authority first: ferrite certs init --out ${folder}. ` +
-      "Where it is kept elsewhere, name its directory with --ca-dir; with a key that was thrown away nothing can be signed.",
+    `There is no ${file}. Create the CA first: ferrite certs init --out ${folder}. If the CA is ` +
+      "stored elsewhere, specify its directory with --ca-dir. If its key was discarded, nothing " +
+      "can be signed.",
   );
 }
 
@@ -69,6 +70,7 @@ async function passphraseOf(
   if (world.input.isTerminal) return world.input.readHidden(`Passphrase of ${keyFile}: `);
   throw new CertificateError(
     "badPassphrase",
-    `${keyFile} is encrypted, and there is no terminal to ask for its passphrase: give it with --ca-passphrase-file.`,
+    `${keyFile} is encrypted, and there is no terminal to prompt for its passphrase: supply it ` +
+      "with --ca-passphrase-file.",
   );
 }

@@ -74,7 +74,8 @@ async function readPublished({ layout, signer }: OpenedAuthority): Promise<Revoc
   if (await isSignedBy(pem, signer.certificate, layout.crlFile)) return list;
   throw new CertificateError(
     "badCertificate",
-    `${layout.crlFile} is a list of another authority (${list.issuer}). Move it away first.`,
+    `${layout.crlFile} is the revocation list of another CA (${list.issuer}). Move it away ` +
+      "first.",
   );
 }
 
@@ -113,7 +114,7 @@ function nextNumber(last: number, published: RevocationList | null): bigint {
   if (before >= DER_INTEGER_MAX) {
     throw new CertificateError(
       "badIndex",
-      `The number of the last revocation list (${before}) can not be counted up.`,
+      `The number of the last revocation list (${before}) cannot be incremented.`,
     );
   }
   return before + 1n;

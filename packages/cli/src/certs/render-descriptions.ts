@@ -27,7 +27,7 @@ export function descriptionLines(description: FileDescription, style: Style): st
 function titleOf(description: FileDescription): string {
   if (description.kind === "revocationList") return "a revocation list";
   if (description.kind === "certificate") {
-    return description.authority ? "an authority" : "a certificate";
+    return description.authority ? "a CA" : "a certificate";
   }
   return description.encrypted ? "a private key, encrypted" : "a private key";
 }
@@ -46,7 +46,7 @@ function certificateRows(certificate: CertificateDescription, style: Style): Row
     ["issuer", certificate.selfSigned ? "itself" : printable(issuer)],
     ["serial", certificate.serial],
     ["names", names.length === 0 ? "none" : printable(names.join(", "))],
-    ["good as", certificate.authority ? "an authority" : usesText(uses)],
+    ["usage", certificate.authority ? "a CA" : usesText(uses)],
     ["valid", `${day(certificate.validFrom)} to ${day(certificate.validUntil)}`],
     ["left", leftText(certificate.daysLeft, style)],
     ["key", printable(`${certificate.key}, signed with ${certificate.signature}`)],
@@ -55,11 +55,11 @@ function certificateRows(certificate: CertificateDescription, style: Style): Row
 }
 
 function usesText(uses: readonly string[]): string {
-  return uses.length === 0 ? "anything (it does not say)" : printable(uses.join(" and "));
+  return uses.length === 0 ? "any (not restricted)" : printable(uses.join(" and "));
 }
 
 function keyRows(key: KeyDescription): Row[] {
-  if (key.encrypted) return [["key", "its kind is not known without its passphrase"]];
+  if (key.encrypted) return [["key", "the algorithm cannot be read without the passphrase"]];
   return [
     ["key", printable(key.key ?? "unknown")],
     ["public", key.publicKeyFingerprint ?? ""],
@@ -71,7 +71,7 @@ function listRows(list: ListDescription, style: Style): Row[] {
     .toSorted((a, b) => b.revokedAt.localeCompare(a.revokedAt))
     .slice(0, REVOKED_SHOWN_MAX);
   const more = list.revoked.length - newest.length;
-  const due = list.nextUpdate === null ? "not said" : day(list.nextUpdate);
+  const due = list.nextUpdate === null ? "not specified" : day(list.nextUpdate);
   return [
     ["issuer", printable(list.issuer)],
     ["number", list.number ?? "none"],
@@ -89,8 +89,8 @@ function listRows(list: ListDescription, style: Style): Row[] {
 /** "12 days", painted when somebody has to act. */
 export function leftText(daysLeft: number, style: Style): string {
   // Days are rounded down: minus one is the day that has just ended.
-  if (daysLeft === -1) return style.bad("ended less than a day ago");
-  if (daysLeft < 0) return style.bad(`ended ${daysText(-daysLeft - 1)} ago`);
+  if (daysLeft === -1) return style.bad("expired less than a day ago");
+  if (daysLeft < 0) return style.bad(`expired ${daysText(-daysLeft - 1)} ago`);
   const text = daysLeft === 0 ? "less than a day" : daysText(daysLeft);
   return daysLeft < SOON_DAYS ? style.bad(text) : text;
 }

@@ -34,26 +34,33 @@ interface Flags extends SigningFlags {
 }
 
 const NOTES = `
-Subject, names and uses stay; dates, serial number and (without --keep-key) the key are new. The files are exchanged
-in place, and a running node takes them up by itself. The old ones stay beside them as .old; what they hold is good
-until it expires or is revoked.
+The new certificate keeps the subject, names and usages. It gets new dates, a new serial number and, without --keep-key,
+a new key. The files are replaced in place, and a running node reloads them automatically. The old files are kept with
+the suffix .old, and the old certificate remains valid until it expires or is revoked.
 
 Examples:
   $ ferrite certs renew node-1
   $ ferrite certs renew client-app --days 30
   $ ferrite certs renew certs/node-1.crt --keep-key
-  $ ferrite certs renew node-1 --ca-dir new-ca --new-authority     changing over to another authority`;
+  $ ferrite certs renew node-1 --ca-dir new-ca --new-authority     switch to another CA`;
 
 export function renewCommand(world: World): Command {
   return withSigning(new Command("renew"))
-    .description("make a new certificate in the place of an old one")
-    .argument("<name|file>", "a node, a client, or the file of a certificate")
-    .option("--days <days>", "how long it is valid; as long as the old one", parseDays)
+    .description("replace a certificate with a new one")
+    .argument("<name|file>", "a node name, a client name or a certificate file")
+    .option(
+      "--days <days>",
+      "validity in days (default: the same as the old certificate)",
+      parseDays,
+    )
     .addOption(algorithmOption())
-    .option("--key <file>", "the key's file, when its name does not say whose it is")
-    .option("--keep-key", "only the certificate is new", false)
-    .option("--key-passphrase-file <file>", "encrypt the new key with this passphrase")
-    .option("--new-authority", "the old one was signed by another authority", false)
+    .option(
+      "--key <file>",
+      "the key file, if it cannot be derived from the certificate's file name",
+    )
+    .option("--keep-key", "reuse the existing key", false)
+    .option("--key-passphrase-file <file>", "encrypt the new key with the passphrase in this file")
+    .option("--new-authority", "allow the old certificate to be from a different CA", false)
     .addHelpText("after", NOTES)
     .action(async (target: string, flags: Flags) => renew(world, target, flags));
 }
@@ -86,7 +93,7 @@ async function renew(world: World, target: string, flags: Flags): Promise<void> 
   }
   const files = [certFile, ...(keyFile === null ? [] : [keyFile])];
   world.print(`Renewed: ${files.map((file) => shown(world, file)).join(", key ")}`);
-  world.print(`The old: ${files.map((file) => shown(world, oldFile(file))).join(", ")}`);
+  world.print(`Old:     ${files.map((file) => shown(world, oldFile(file))).join(", ")}`);
 }
 
 /** A key that was encrypted is not followed by one that everybody can read because an option was forgotten. */
@@ -96,14 +103,15 @@ async function checkEncryption(world: World, keyFile: string | null, flags: Flag
     if (unused === undefined) return;
     throw new CertificateError(
       "badArgument",
-      "--keep-key keeps the key as it is: leave out what is for a new one.",
+      "--keep-key reuses the existing key: omit the options for a new key.",
     );
   }
   const pem = (await readPemIfThere(keyFile)) ?? "";
   if (!isEncrypted(pem) || flags.keyPassphraseFile !== undefined) return;
   throw new CertificateError(
     "badPassphrase",
-    `${shown(world, keyFile)} is encrypted: say with --key-passphrase-file how the new key shall be, or --keep-key.`,
+    `${shown(world, keyFile)} is encrypted: supply a passphrase for the new key with ` +
+      "--key-passphrase-file, or use --keep-key.",
   );
 }
 
@@ -117,8 +125,9 @@ async function requireSigned(
   if (isOurs) return;
   throw new CertificateError(
     "badAuthority",
-    `${file} was signed by "${old.issuer}", not by "${signer.subject}" of ${authority.layout.directory}. ` +
-      "Name that authority's directory with --ca-dir, or change over to this one with --new-authority.",
+    `${file} was signed by "${old.issuer}", not by "${signer.subject}" of ` +
+      `${authority.layout.directory}. Specify that CA's directory with --ca-dir, or switch to ` +
+      "this CA with --new-authority.",
   );
 }
 
@@ -135,8 +144,8 @@ function refuseRevoked(entry: IndexEntry | undefined, file: string): void {
   if (entry === undefined || entry.revokedAt === null) return;
   throw new CertificateError(
     "badCertificate",
-    `${file} was revoked on ${entry.revokedAt} (${entry.reason ?? "unspecified"}). Who shall have one again gets a new ` +
-      "one with `ferrite certs node` or `ferrite certs client`, and --force.",
+    `${file} was revoked on ${entry.revokedAt} (${entry.reason ?? "unspecified"}). To issue a ` +
+      "new certificate, run `ferrite certs node` or `ferrite certs client` with --force.",
   );
 }
 

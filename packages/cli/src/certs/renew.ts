@@ -51,14 +51,16 @@ function renewedExtensions(old: x509.X509Certificate): x509.Extension[] {
   if (old.getExtension(x509.BasicConstraintsExtension)?.ca === true) {
     throw new CertificateError(
       "badCertificate",
-      `"${subject}" is an authority. A new one is made with \`ferrite certs init\`; docs/operating/certificates.md says how to change over.`,
+      `"${subject}" is a CA. Create a new one with \`ferrite certs init\`; ` +
+        "docs/operating/certificates.md describes CA rotation.",
     );
   }
   const usages = old.getExtension(x509.ExtendedKeyUsageExtension);
   if (usages === null) {
     throw new CertificateError(
       "badCertificate",
-      `"${subject}" does not say what it is for (extended key usage): make a new one with \`ferrite certs node\` or \`client\`.`,
+      `"${subject}" has no extended key usage: create a new certificate with \`ferrite certs ` +
+        "node` or `client`.",
     );
   }
   const names = old.getExtension(x509.SubjectAlternativeNameExtension);
@@ -70,7 +72,8 @@ function likeKeyOf(old: x509.X509Certificate): KeyAlgorithm {
   if (algorithm !== null) return algorithm;
   throw new CertificateError(
     "badArgument",
-    `"${old.subject}" has a kind of key that is not made here: say which with --algorithm, or --keep-key.`,
+    `"${old.subject}" uses a key algorithm that Ferrite cannot generate: choose one with ` +
+      "--algorithm, or use --keep-key.",
   );
 }
 

@@ -99,7 +99,7 @@ function decodeEntry(der: Buffer): Revocation {
 
 function decodeTime(text: string): number {
   const [, year = "", ...others] = TIME.exec(text) ?? [];
-  if (year === "") throw new Error("an entry has a date that is none");
+  if (year === "") throw new Error("an entry has an invalid date");
   const [month, day, hours, minutes, seconds] = others.map(Number);
   const century = year.length === 4 ? 0 : Number(year) < LONG_YEARS_FROM % 100 ? 2000 : 1900;
   return Date.UTC(century + Number(year), month - 1, day, hours, minutes, seconds);

@@ -18,11 +18,11 @@ interface Flags extends SigningFlags {
 }
 
 const NOTES = `
-By name every certificate is revoked that the node or client has and that has not expired, also those that were renewed
-since. To revoke one of them, name its file (node-1.crt.old) or its serial number.
+A name revokes every unexpired certificate of that node or client, including those replaced by a renewal. To revoke a
+single certificate, specify its file (node-1.crt.old) or its serial number.
 
-The new revocation list counts when the nodes have it: copy ca.crl to where tls-crl-file and peer-tls-crl-file name it.
-They see it by themselves, and connections of what was revoked end within a second.
+The revocation takes effect once the nodes have the new list: copy ca.crl to the tls-crl-file and peer-tls-crl-file
+paths. Nodes reload it automatically and close connections that use a revoked certificate within a second.
 
 Examples:
   $ ferrite certs revoke client-app --reason keyCompromise
@@ -34,15 +34,20 @@ const SERIAL = /^(0x)?[0-9a-f:]{16,64}$/i;
 
 export function revokeCommand(world: World): Command {
   return withSigning(new Command("revoke"))
-    .description("revoke certificates, and sign the list that says so")
+    .description("revoke certificates and sign a new revocation list")
     .argument(
       "<names|files|serials...>",
-      "nodes, clients, files of certificates, or serial numbers",
+      "node names, client names, certificate files or serial numbers",
     )
     .addOption(
       new Option("--reason <reason>", "why").choices(REVOCATION_REASONS).default("unspecified"),
     )
-    .option("--days <days>", "when the next list is due", parseListDays, CRL_DAYS_DEFAULT)
+    .option(
+      "--days <days>",
+      "days until the next revocation list is due",
+      parseListDays,
+      CRL_DAYS_DEFAULT,
+    )
     .addHelpText("after", NOTES)
     .action(async (targets: readonly string[], flags: Flags) => revoke(world, targets, flags));
 }
@@ -95,14 +100,15 @@ async function fileChooser(
   if (!isOurs) {
     throw new CertificateError(
       "badAuthority",
-      `${shown(world, file)} was signed by "${certificate.issuer}": only that authority can revoke it.`,
+      `${shown(world, file)} was signed by "${certificate.issuer}": only that CA can revoke it.`,
     );
   }
   const serial = normalSerial(certificate.serialNumber);
   if (serial === normalSerial(signer.certificate.serialNumber)) {
     throw new CertificateError(
       "badArgument",
-      `${shown(world, file)} is the authority itself. Take it out of the bundles of nodes and clients instead.`,
+      `${shown(world, file)} is the CA itself. Remove it from the CA bundles of nodes and ` +
+        "clients instead.",
     );
   }
   const { subject, notAfter } = certificate;
@@ -119,7 +125,7 @@ function bySerial(
   if (known !== undefined && known.revokedAt !== null) {
     throw new CertificateError(
       "badArgument",
-      `${serial} is revoked already, since ${known.revokedAt}.`,
+      `${serial} was already revoked on ${known.revokedAt}.`,
     );
   }
   const { subject = "", notAfter = null } = facts;
@@ -137,7 +143,8 @@ function byName(index: CertificateIndex, target: string, nowMs: number): readonl
   if (new Set(named.map((entry) => entry.use)).size > 1) {
     throw new CertificateError(
       "badArgument",
-      `"${target}" is a node and a client here: name the file${isClient ? "" : ` or client-${name}`}, or the serial number.`,
+      `"${target}" is both a node and a client: name the ` +
+        `file${isClient ? "" : ` or client-${name}`}, or the serial number.`,
     );
   }
   const good = named.filter(
@@ -145,7 +152,7 @@ function byName(index: CertificateIndex, target: string, nowMs: number): readonl
       entry.revokedAt === null && (entry.notAfter === null || Date.parse(entry.notAfter) > nowMs),
   );
   if (good.length > 0) return good;
-  const why = named.length === 0 ? "was issued here" : "is still good";
+  const why = named.length === 0 ? "was issued here" : "is still valid";
   throw new CertificateError(
     "notFound",
     `No certificate of "${target}" ${why}. Name the file of the certificate, or its serial number.`,

@@ -14,8 +14,8 @@ interface Flags {
 }
 
 const NOTES = `
-Of a directory everything is shown that is a certificate, a key or a revocation list by its name. What is secret in a
-key is never shown.
+For a directory, this shows every file whose name indicates a certificate, key or revocation list. Private key material
+is never printed.
 
 Examples:
   $ ferrite certs show certs/node-1.crt
@@ -27,12 +27,10 @@ const FILES_MAX = 1000;
 
 export function showCommand(world: World, finish: (code: number) => void): Command {
   return new Command("show")
-    .description("show what is in certificates, keys and revocation lists")
-    .argument("<files...>", "files, or directories of them")
+    .description("show the contents of certificates, keys and revocation lists")
+    .argument("<files...>", "files or directories")
     .addOption(
-      new Option("-o, --output <form>", "for people or programs")
-        .choices(["text", "json"])
-        .default("text"),
+      new Option("-o, --output <form>", "output format").choices(["text", "json"]).default("text"),
     )
     .addHelpText("after", NOTES)
     .action(async (paths: readonly string[], flags: Flags) => {
@@ -79,24 +77,20 @@ async function expand(path: string): Promise<readonly string[]> {
   if (files.length === 0) {
     throw new CertificateError(
       "notFound",
-      `${path} holds no certificates, keys or revocation lists.`,
+      `${path} contains no certificates, keys or revocation lists.`,
     );
   }
   if (files.length > FILES_MAX) {
     throw new CertificateError(
       "badArgument",
-      `${path} holds more than ${FILES_MAX} files: name those to be shown.`,
+      `${path} contains more than ${FILES_MAX} files: specify the files to show.`,
     );
   }
   return files.toSorted().map((name) => join(path, name));
 }
 
 function fileSystemError(path: string, cause: unknown): CertificateError {
-  return new CertificateError(
-    "fileSystem",
-    `${path} can not be read: ${(cause as Error).message}`,
-    {
-      cause,
-    },
-  );
+  return new CertificateError("fileSystem", `${path} cannot be read: ${(cause as Error).message}`, {
+    cause,
+  });
 }

@@ -32,7 +32,8 @@ export function checkNodeName(name: string): void {
   if (name.length > SUBJECT_NAME_LENGTH_MAX) {
     throw new CertificateError(
       "badArgument",
-      `The node name "${name}" has ${name.length} characters; the most is ${SUBJECT_NAME_LENGTH_MAX}.`,
+      `The node name "${name}" has ${name.length} characters; the maximum is ` +
+        `${SUBJECT_NAME_LENGTH_MAX}.`,
     );
   }
   if (isIP(name) !== 0) {
@@ -44,7 +45,7 @@ export function checkNodeName(name: string): void {
   if (!DNS_NAME.test(name)) {
     throw new CertificateError(
       "badArgument",
-      `The node name "${name}" can not be used: letters, digits, "-" and ".", like a host name.`,
+      `The node name "${name}" is invalid: use letters, digits, "-" and ".", as in a host name.`,
     );
   }
 }
@@ -57,13 +58,14 @@ export function checkClientName(name: string): void {
   if (name.length > SUBJECT_NAME_LENGTH_MAX) {
     throw new CertificateError(
       "badArgument",
-      `The client name "${name}" has ${name.length} characters; the most is ${SUBJECT_NAME_LENGTH_MAX}.`,
+      `The client name "${name}" has ${name.length} characters; the maximum is ` +
+        `${SUBJECT_NAME_LENGTH_MAX}.`,
     );
   }
   if (!CLIENT_NAME.test(name)) {
     throw new CertificateError(
       "badArgument",
-      `The client name "${name}" can not be used: letters, digits, "-", "_", ".", "@" and "+".`,
+      `The client name "${name}" is invalid: use letters, digits, "-", "_", ".", "@" and "+".`,
     );
   }
 }

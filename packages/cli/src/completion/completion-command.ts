@@ -10,19 +10,19 @@ const SCRIPTS = { bash: bashScript, zsh: zshScript, fish: fishScript } as const;
 type Shell = keyof typeof SCRIPTS;
 
 const NOTES = `
-For every shell that starts from now on:
+To enable completion in new shells:
   $ echo 'source <(ferrite completion bash)' >> ~/.bashrc
-  $ echo 'source <(ferrite completion zsh)' >> ~/.zshrc           behind compinit
+  $ echo 'source <(ferrite completion zsh)' >> ~/.zshrc           after compinit
   $ ferrite completion fish > ~/.config/fish/completions/ferrite.fish
 
-It is made of the commands of this version: what is kept in a file has to be written again after an upgrade.`;
+The script lists the commands of this version. If you save it to a file, regenerate it after an upgrade.`;
 
 /** `program` is the whole that is completed. */
 export function completionCommand(world: World, program: Command): Command {
   const shells = Object.keys(SCRIPTS);
   return new Command("completion")
-    .addArgument(new Argument("<shell>", "whose script it is to be").choices(shells))
-    .description("print a script by which a shell completes command lines")
+    .addArgument(new Argument("<shell>", "the shell to generate the script for").choices(shells))
+    .description("print a shell completion script")
     .addHelpText("after", NOTES)
     .action((shell: Shell) => {
       const script: (root: CommandFacts) => string = SCRIPTS[shell];

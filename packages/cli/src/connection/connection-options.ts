@@ -25,21 +25,26 @@ export const TIMEOUT_MS_DEFAULT = 15_000;
 const TIMEOUT_MS_MAX = 600_000;
 
 const LOGIN = `
-The password of --user (without it: of the default user) comes from --login-password-file, else from
-FERRITE_PASSWORD or REDISCLI_AUTH, else it is asked for at a terminal.`;
+The password for --user (or for the default user) is read from --login-password-file, then from FERRITE_PASSWORD or
+REDISCLI_AUTH. If none is set, the command prompts for it.`;
 
-const WHICH_NODE = `
-Without --host and --port a node of the cluster that \`ferrite dev\` runs in this folder is asked, whatever its port.`;
+const WHICH_NODE =
+  "\n" +
+  "Without --host and --port, the command connects to the `ferrite dev` cluster of the current " +
+  "directory, if one is running.";
 
 /** Adds the options that all commands about users share. */
 export function withConnection(command: Command): Command {
   return withTls(
     withTimeout(
       withAddress(command)
-        .option("--unixsocket <path>", "its Unix socket, instead of host and port")
+        .option("--unixsocket <path>", "the node's Unix socket, instead of host and port")
         .option("--user <name>", "log in as this user")
-        .option("--login-password-file <file>", "with that user's password; - is standard input"),
-    ).option("--json", "for programs", false),
+        .option(
+          "--login-password-file <file>",
+          "file with the login password; - is standard input",
+        ),
+    ).option("--json", "print JSON", false),
   ).addHelpText("after", LOGIN);
 }
 
@@ -48,7 +53,7 @@ export function withAddress(command: Command): Command {
     .option("--host <host>", "any node of the cluster, or its rediss:// URL", host, "127.0.0.1")
     .option(
       "--port <port>",
-      `its port for Redis clients (default: ${PORT_DEFAULT}, with TLS ${TLS_PORT_DEFAULT})`,
+      `the node's Redis port (default: ${PORT_DEFAULT}, with TLS ${TLS_PORT_DEFAULT})`,
       wholeNumber(65_535),
     )
     .addHelpText("after", WHICH_NODE);
@@ -57,7 +62,7 @@ export function withAddress(command: Command): Command {
 export function withTimeout(command: Command, timeoutMs: number = TIMEOUT_MS_DEFAULT): Command {
   return command.option(
     "--timeout <ms>",
-    "how long an answer may take",
+    "how long to wait for a reply",
     wholeNumber(TIMEOUT_MS_MAX),
     timeoutMs,
   );
@@ -77,7 +82,7 @@ export function resolveFlags<Flags extends ConnectionFlags>(flags: Flags): Resol
     throw new CliError("badArgument", `--port ${flags.port} is not the port of ${flags.host}`);
   }
   if (tls && flags.unixsocket !== undefined) {
-    throw new CliError("badArgument", "a Unix socket does not speak TLS");
+    throw new CliError("badArgument", "TLS is not available on a Unix socket");
   }
   const port = location.port ?? flags.port ?? (tls ? TLS_PORT_DEFAULT : PORT_DEFAULT);
   const user = flags.user ?? location.user;

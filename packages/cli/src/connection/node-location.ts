@@ -24,7 +24,8 @@ export function parseLocation(text: string): NodeLocation {
   if (hasPassword(text)) {
     throw new CliError(
       "badArgument",
-      "a password in a URL is seen by everybody on this machine: give it in FERRITE_PASSWORD, REDISCLI_AUTH or a file",
+      "a password in a URL is visible to all users of this machine: supply it in " +
+        "FERRITE_PASSWORD, REDISCLI_AUTH or a file",
     );
   }
   if (!text.includes("://")) {
@@ -49,7 +50,7 @@ export function parseLocation(text: string): NodeLocation {
     url.hash !== ""
   ) {
     throw new InvalidArgumentError(
-      "It must be redis[s]://[user@]host[:port]; no database is chosen there.",
+      "It must be redis[s]://[user@]host[:port]; the URL cannot select a database.",
     );
   }
   return {

@@ -59,7 +59,7 @@ export abstract class Requester {
     const reply = await this.askOne(...request);
     if (typeof reply === "string") return reply;
     const [name] = request;
-    const what = `the answer to ${typeof name === "string" ? name : "it"} is no text`;
+    const what = `the reply to ${typeof name === "string" ? name : "it"} is not a string`;
     throw new CliError("unreachable", `${this.where}: ${what}`);
   }
 }
@@ -100,14 +100,14 @@ export class NodeSession extends Requester {
     this.#socket.on("data", this.#take);
     this.#socket.once("error", (error: NodeJS.ErrnoException) => {
       const isCut = this.#hasAnswered && error.code === "ECONNRESET";
-      this.#end(isCut ? new Error("the connection was cut", { cause: error }) : error);
+      this.#end(isCut ? new Error("the connection was reset", { cause: error }) : error);
     });
     this.#socket.once("close", () => {
       const hint = this.#isTls
-        ? " (does the node take our certificate? its log says why not)"
-        : " (does the port speak TLS? then give --tls)";
+        ? " (does the node accept the client certificate? check its log)"
+        : " (if the port uses TLS, add --tls)";
       this.#end(
-        new Error(`the connection was closed without an answer${this.#hasAnswered ? "" : hint}`),
+        new Error(`the connection was closed without a reply${this.#hasAnswered ? "" : hint}`),
       );
     });
   }
@@ -122,7 +122,7 @@ export class NodeSession extends Requester {
     if (requests.length === 0) return [];
     const timeoutMs = this.#timeoutMs;
     const timer = setTimeout(() => {
-      const text = `no answer within ${timeoutMs} ms`;
+      const text = `no reply within ${timeoutMs} ms`;
       this.#end(this.#socket.connecting ? new Error(text) : new Silence(text));
     }, timeoutMs);
     try {
@@ -161,7 +161,7 @@ export class NodeSession extends Requester {
   readonly #take = (bytes: Buffer): void => {
     this.#received.append(bytes);
     if (this.#received.length > this.#answerBytesMax) {
-      this.#end(new Error("the answer is too large"));
+      this.#end(new Error("the reply is too large"));
       return;
     }
     try {

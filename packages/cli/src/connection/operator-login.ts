@@ -110,7 +110,7 @@ async function logIn(session: NodeSession, world: World, login: Login): Promise<
   if (password === null) {
     if (!world.input.isTerminal) {
       const { variables, option } = login.credentials;
-      const advice = `a password is needed: give it in ${variables[0]} or with ${option}`;
+      const advice = `a password is needed: supply it in ${variables[0]} or with ${option}`;
       throw new CliError("refused", `${session.where}: ${advice}`);
     }
     const prompt = `Password of ${who} on ${session.where}: `;
@@ -132,11 +132,11 @@ async function logIn(session: NodeSession, world: World, login: Login): Promise<
 
 function explain(errorText: string, who: string, { doubt }: Secret): string {
   if (errorText.startsWith("WRONGPASS")) {
-    const hint = doubt === null ? "" : ` (what was given ${doubt.reason}: ${doubt.fix})`;
+    const hint = doubt === null ? "" : ` (the supplied password ${doubt.reason}: ${doubt.fix})`;
     return `the password of ${who} is wrong, or there is no such user, or it is disabled${hint}`;
   }
   if (errorText.includes("without any password configured")) {
-    return "the default user has no password there; leave the password out, or name a --user";
+    return "the default user has no password on this node; omit the password, or specify --user";
   }
   return errorText.replace(/^ERR /, "");
 }

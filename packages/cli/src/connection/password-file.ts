@@ -63,6 +63,7 @@ async function inputBytes(world: World): Promise<Buffer> {
   if (bytes.length <= PASSWORD_BYTES_MAX) return bytes;
   throw new CliError(
     "badArgument",
-    `standard input holds more than ${PASSWORD_BYTES_MAX} bytes: that is no password`,
+    `standard input contains more than ${PASSWORD_BYTES_MAX} bytes, which is too long for a ` +
+      "password",
   );
 }

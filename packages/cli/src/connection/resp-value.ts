@@ -55,7 +55,7 @@ function parse(bytes: Buffer, start: number, form: Form): ParsedReply | null {
     case "*":
       return parseArray(bytes, next, { count: parseInteger(line), ...form });
     default:
-      throw new Error("the answer is not in the Redis protocol");
+      throw new Error("the reply is not in the Redis protocol");
   }
 }
 
@@ -79,7 +79,7 @@ function parseArray(
 ): ParsedReply | null {
   if (shape.count < 0) return { value: null, end: start };
   if (shape.count > ELEMENTS_MAX || shape.depth >= DEPTH_MAX) {
-    throw new Error("the answer is larger than it can be");
+    throw new Error("the reply exceeds the size limit");
   }
   const values: RespValue[] = [];
   let at = start;
@@ -93,7 +93,7 @@ function parseArray(
 }
 
 function parseInteger(text: string): number {
-  if (!/^-?\d{1,16}$/.test(text)) throw new Error("the answer is not in the Redis protocol");
+  if (!/^-?\d{1,16}$/.test(text)) throw new Error("the reply is not in the Redis protocol");
   return Number(text);
 }
 

@@ -83,7 +83,7 @@ async function passphraseOf(
   }
   throw new CliError(
     "badArgument",
-    `--key ${key} is encrypted: give its passphrase with --key-passphrase-file`,
+    `--key ${key} is encrypted: supply its passphrase with --key-passphrase-file`,
   );
 }
 

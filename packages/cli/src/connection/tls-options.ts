@@ -24,18 +24,21 @@ export interface TlsSettings {
 }
 
 const NOTES = `
-Any of the options for TLS implies --tls. The node's certificate has to be signed by --cacert (without it: by a public
-authority) and to cover the host, or the name of --sni. A certificate of ours is shown with --cert and --key; where the
-node takes it for a user, no password is asked for.`;
+Any TLS option implies --tls. The node's certificate must be signed by --cacert (by default, a public CA) and must cover
+the host or the --sni name. Use --cert and --key to present a client certificate. If the node maps that certificate to
+a user, no password is needed.`;
 
 export function withTls(command: Command): Command {
   return command
-    .option("--tls", "speak TLS; --port is then the node's tls-port")
-    .option("--cacert <file>", "the authority that signed the certificates of the nodes")
-    .option("--cert <file>", "our own certificate")
-    .option("--key <file>", "its key")
-    .option("--key-passphrase-file <file>", "the passphrase of that key; - is standard input")
-    .option("--sni <name>", "the node's name in its certificate, when it is not --host")
+    .option("--tls", "connect with TLS; --port is then the node's tls-port")
+    .option("--cacert <file>", "the CA certificate that signed the node certificates")
+    .option("--cert <file>", "the client certificate")
+    .option("--key <file>", "the private key of the client certificate")
+    .option(
+      "--key-passphrase-file <file>",
+      "file with the passphrase of that key; - is standard input",
+    )
+    .option("--sni <name>", "the name in the node's certificate, if different from --host")
     .option("--insecure", "do not check the node's certificate")
     .addHelpText("after", NOTES);
 }
@@ -59,13 +62,16 @@ export async function readTls(world: World, flags: TlsFlags): Promise<TlsSetting
   if (!wantsTls(flags)) return null;
   const { cacert, cert, key, keyPassphraseFile, insecure = false, sni } = flags;
   if ((cert === undefined) !== (key === undefined)) {
-    throw new CliError("badArgument", "--cert and --key belong together");
+    throw new CliError("badArgument", "--cert and --key must be used together");
   }
   if (keyPassphraseFile !== undefined && key === undefined) {
     throw new CliError("badArgument", "--key-passphrase-file needs --key");
   }
   if (insecure && cacert !== undefined) {
-    throw new CliError("badArgument", "--insecure checks nothing: leave it out, or --cacert");
+    throw new CliError(
+      "badArgument",
+      "--insecure disables verification and cannot be combined with --cacert",
+    );
   }
   if (insecure) warnInsecure(world);
   const { readContext } = await import("./tls-context.ts");
@@ -83,6 +89,7 @@ function warnInsecure(world: World): void {
   if (warned.has(world.environment)) return;
   warned.add(world.environment);
   world.complain(
-    "ferrite: WARNING: --insecure: nobody knows who answers; whoever it is gets the password and sees everything",
+    "ferrite: WARNING: --insecure: the server is not verified; an impostor could read the " +
+      "password and all data",
   );
 }

@@ -55,15 +55,17 @@ export function announcementLines(
   );
   return [
     "",
-    `${style.bold(`Ferrite ${world.version}`)}: ${count}, ${style.bold(leader.plan.name)} leads (term ${term})`,
+    `${style.bold(`Ferrite ${world.version}`)}: ${count}, ${style.bold(leader.plan.name)} is ` +
+      `the leader (term ${term})`,
     "",
     ...rows.map((row) => `${INDENT}${row}`),
     "",
-    nodes.length === 1 ? "Try it:" : "Try it; every node takes reads and writes:",
+    nodes.length === 1 ? "Try it:" : "Try it; every node accepts reads and writes:",
     ...tryLines(nodes, context).map((line) => `  ${line}`),
     ...tlsLines(nodes, context).map((line) => `  ${line}`),
     "",
-    `Data and logs stay in ${shortPath(world.workingDirectory, dataDirectory)}. Ctrl-C stops ${nodes.length === 1 ? "it" : "all nodes"}.`,
+    `Data and logs are kept in ${shortPath(world.workingDirectory, dataDirectory)}. Ctrl-C ` +
+      `stops ${nodes.length === 1 ? "it" : "all nodes"}.`,
     "",
   ];
 }

@@ -71,7 +71,7 @@ export class DevCluster {
     if (!this.hasMajority) {
       throw new CliError(
         "startFailed",
-        `only ${this.running.length} of ${this.nodes.length} nodes run`,
+        `only ${this.running.length} of ${this.nodes.length} nodes are running`,
       );
     }
     throw new CliError("startFailed", `no leader within ${START_TIMEOUT_MS / 1000} s`);

@@ -60,12 +60,13 @@ export class ControlSocket {
 
   async #answer(socket: Socket, line: string): Promise<ControlAnswer> {
     const request = parse(line);
-    if (request === null) return { ok: false, problem: "this is no request of this version" };
+    if (request === null)
+      return { ok: false, problem: "this version does not support the request" };
     if (request.do !== "describe") {
       // Nobody would be there to mend it for.
       if (socket.destroyed) return { ok: false, problem: "the drill has ended" };
       if (this.#drill !== null && this.#drill !== socket) {
-        return { ok: false, problem: "another drill is under way" };
+        return { ok: false, problem: "another drill is in progress" };
       }
       this.#drill = socket;
       const problem = await this.#drills.carryOut(request.do, request.node);

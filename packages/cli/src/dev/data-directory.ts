@@ -72,8 +72,8 @@ async function refuseOtherSize(directory: string, nodes: readonly PlannedNode[])
   if (present === 0 || present === nodes.length || size === nodes.length) return;
   throw new CliError(
     "dataDirectory",
-    `${directory} holds a cluster of ${size} node${size === 1 ? "" : "s"}. ` +
-      `Start it with --nodes ${size}, or give the new one another --data-dir.`,
+    `${directory} contains a cluster of ${size} node${size === 1 ? "" : "s"}. Start it with ` +
+      `--nodes ${size}, or give the new one another --data-dir.`,
   );
 }
 

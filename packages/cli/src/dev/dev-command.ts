@@ -8,16 +8,16 @@ import { BASE_PORT_DEFAULT, DATA_DIRECTORY_DEFAULT, NODE_COUNTS, NODES_DEFAULT }
 import { runCluster } from "./run-cluster.ts";
 
 const EXAMPLES = `
-Node 1 serves Redis clients on the base port, node 2 on 100 more, and so on. TLS is at one more, peers are at 10000
-more, HTTP at 8080 for a base port of 6379 and shifted with it. Certificates are made at the first start and renewed
-before they expire; certs/client-dev.crt in the data directory is one for clients.
+Node 1 serves Redis clients on the base port, node 2 on the base port + 100, and so on. A node's TLS port is its Redis
+port + 1, and its peer port is its Redis port + 10000. HTTP is on 8080 for port 6379 and shifts with it. Certificates are
+created at the first start and renewed before they expire. Clients can use certs/client-dev.crt in the data directory.
 
 Examples:
   $ ferrite dev                                  three nodes on 6379, 6479 and 6579
   $ ferrite dev --nodes 1                        one node
   $ ferrite dev --base-port 7379 --data-dir two  a second cluster beside the first
   $ ferrite dev --set maxmemory=1gb              with a setting for every node
-  $ ferrite dev --set answers-port=3000          node 2 gets 3100, and so on`;
+  $ ferrite dev --set semantic-cache-port=3000   node 2 gets 3100, and so on`;
 
 interface DevFlags {
   readonly nodes: string;
@@ -30,19 +30,19 @@ interface DevFlags {
 /** `finish` takes the exit status. */
 export function devCommand(world: World, finish: (code: number) => void): Command {
   return new Command("dev")
-    .description("start a cluster on this machine, for development")
+    .description("start a local cluster for development")
     .addOption(
-      new Option("--nodes <count>", "how many nodes")
+      new Option("--nodes <count>", "number of nodes")
         .choices(NODE_COUNTS.map(String))
         .default(String(NODES_DEFAULT)),
     )
-    .option("--base-port <port>", "the first node's port for clients", parsePort, BASE_PORT_DEFAULT)
+    .option("--base-port <port>", "the Redis port of the first node", parsePort, BASE_PORT_DEFAULT)
     .option(
       "--data-dir <path>",
-      "where data, certificates and logs are kept",
+      "directory for data, certificates and logs",
       DATA_DIRECTORY_DEFAULT,
     )
-    .option("--no-tls", "no TLS for clients, and no port for it")
+    .option("--no-tls", "disable the TLS port for clients")
     .option("--set <name=value>", "a setting for every node (repeatable)", collectSet, [])
     .addHelpText("after", EXAMPLES)
     .action(async (flags: DevFlags) => {

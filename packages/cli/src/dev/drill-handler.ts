@@ -28,10 +28,10 @@ export class DrillHandler {
     const node = this.#cluster.nodes.find(({ plan }) => plan.name === name);
     if (node === undefined) return `there is no ${name} in this cluster`;
     if ((act === "start" || act === "wipe") === node.isRunning) {
-      return node.isRunning ? `${name} runs` : `${name} does not run`;
+      return node.isRunning ? `${name} is running` : `${name} is not running`;
     }
     if (act === "wipe" && !node.isEndedByDrill) {
-      return `${name} was not ended by a drill: its data stay`;
+      return `${name} was not killed by a drill, so its data is kept`;
     }
     await this.#do(act, node);
     return null;
@@ -44,18 +44,18 @@ export class DrillHandler {
         node.isEndedByDrill = true;
         node.kill();
         await node.exited;
-        return this.#tell(`Drill: ${name} was ended`);
+        return this.#tell(`Drill: ${name} was killed`);
       case "pause":
         this.#paused.add(name);
         node.pause();
-        return this.#tell(`Drill: ${name} stands still`);
+        return this.#tell(`Drill: ${name} is paused`);
       case "resume":
         this.#paused.delete(name);
         node.resume();
-        return this.#tell(`Drill: ${name} goes on`);
+        return this.#tell(`Drill: ${name} is resumed`);
       case "wipe":
         await rm(directory, { recursive: true, force: true });
-        return this.#tell(`Drill: the data of ${name} were deleted`);
+        return this.#tell(`Drill: the data of ${name} was deleted`);
       case "start":
         return this.#start(node);
     }
@@ -71,6 +71,6 @@ export class DrillHandler {
 
   #start(ended: ChildNode): void {
     this.#cluster.startAgain(ended);
-    this.#tell(`Drill: ${ended.plan.name} is started again`);
+    this.#tell(`Drill: ${ended.plan.name} is restarted`);
   }
 }

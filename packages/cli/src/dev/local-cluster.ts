@@ -30,7 +30,9 @@ export async function useLocalCluster(command: Command, world: World): Promise<v
     command.setOptionValueWithSource("port", port, "config");
     if (port === usual) return;
     const cluster = `${node.name} of the cluster in ${DATA_DIRECTORY_DEFAULT}`;
-    return world.complain(`ferrite: asking 127.0.0.1:${port}, ${cluster} (--port asks another)`);
+    return world.complain(
+      `ferrite: connecting to 127.0.0.1:${port}, ${cluster} (use --port for another node)`,
+    );
   }
 }
 

@@ -52,7 +52,7 @@ export async function lastLogLines(path: string, count: number): Promise<string[
   try {
     file = await open(path, "r");
   } catch (error) {
-    return [`(${path} can not be read: ${(error as Error).message})`];
+    return [`(${path} cannot be read: ${(error as Error).message})`];
   }
   try {
     const { size } = await file.stat();

@@ -25,8 +25,9 @@ export async function requireRoom(
   const basePort = await freeBasePort(options);
   const offer =
     basePort === null
-      ? "stop what listens there"
-      : `this starts it on free ports: ${typedCommand(world, devWords({ ...options, basePort }, world))}`;
+      ? "stop the process that listens there"
+      : "to start on free ports: " +
+        `${typedCommand(world, devWords({ ...options, basePort }, world))}`;
   throw new CliError("portTaken", `${takenText(taken)}\n${offer}`);
 }
 
@@ -39,13 +40,15 @@ async function requireIdleFolder(options: DevOptions, world: World): Promise<voi
   const names = running.map(({ name, pid }) => `${name} (process ${pid})`).join(", ");
   const basePort = await freeBasePort(options);
   const beside = { ...options, dataDirectory: `${options.dataDirectory}-${basePort}` };
-  const lines = [`the cluster in ${folder} runs already: ${names}`];
+  const lines = [`the cluster in ${folder} is already running: ${names}`];
   if (first.port !== null) {
-    lines.push(`to see it: ${typedCommand(world, ["status", "--port", String(first.port)])}`);
+    lines.push(
+      `to see its status: ${typedCommand(world, ["status", "--port", String(first.port)])}`,
+    );
   }
   if (basePort !== null) {
     const words = devWords({ ...beside, basePort }, world);
-    lines.push(`for a second one beside it: ${typedCommand(world, words)}`);
+    lines.push(`to start a second cluster: ${typedCommand(world, words)}`);
   }
   throw new CliError("dataDirectory", lines.join("\n"));
 }
@@ -57,7 +60,7 @@ function takenText(taken: readonly TakenPort[]): string {
     .map((holder) => {
       const ports = taken.filter((each) => each.holder === holder).map(({ port }) => port);
       const [subject, verb] = ports.length === 1 ? ["port", "is"] : ["ports", "are"];
-      return `${subject} ${ports.join(", ")} ${verb} taken by ${holder}`;
+      return `${subject} ${ports.join(", ")} ${verb} in use by ${holder}`;
     })
     .join("\n");
 }

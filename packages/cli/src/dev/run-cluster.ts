@@ -70,7 +70,7 @@ async function run(cluster: DevCluster, running: Running): Promise<number> {
     clearInterval(watch);
     control?.close();
     if (end === "allGone") {
-      world.complain("All nodes have ended.");
+      world.complain("All nodes have exited.");
       return 1;
     }
   }
@@ -93,7 +93,7 @@ async function openControl(
   try {
     return await ControlSocket.open(path, new DrillHandler(cluster, (line) => world.print(line)));
   } catch (error) {
-    world.complain(`No drills here: ${path} can not be listened on: ${(error as Error).message}`);
+    world.complain(`Drills are unavailable: cannot listen on ${path}: ${(error as Error).message}`);
     return null;
   }
 }
@@ -136,7 +136,8 @@ function watchLeader(
     if (leadership === null || leadership.leader === watch.current) return;
     watch.current = leadership.leader;
     world.print(
-      `${world.style.bold(leadership.leader.plan.name)} leads now (term ${leadership.term})`,
+      `${world.style.bold(leadership.leader.plan.name)} is now the leader (term ` +
+        `${leadership.term})`,
     );
   };
   return setInterval(() => void look(), WATCH_INTERVAL_MS);
@@ -175,7 +176,7 @@ class Reporter implements ChildNodeEvents {
   async reportUnready(nodes: readonly ChildNode[]): Promise<void> {
     for (const node of nodes) {
       const lines = await lastLogLines(node.plan.logFile, LAST_LINES);
-      this.#world.complain(this.#prefixed(node, "runs; the last lines of its log:"));
+      this.#world.complain(this.#prefixed(node, "is running; the last lines of its log:"));
       for (const line of lines) this.#world.complain(this.#prefixed(node, `  ${line}`));
     }
   }
@@ -186,13 +187,13 @@ class Reporter implements ChildNodeEvents {
     const { logFile, configFile } = node.plan;
     const lines = await lastLogLines(logFile, LAST_LINES);
     complain(
-      this.#prefixed(node, style.bad(`has ended with ${node.ending}; the last lines of its log:`)),
+      this.#prefixed(node, style.bad(`exited with ${node.ending}; the last lines of its log:`)),
     );
     for (const line of lines) complain(this.#prefixed(node, `  ${line}`));
     if (this.stopping || node.isRemoved) return;
     const config = shortPath(this.#world.workingDirectory, configFile);
     const again = typedCommand(this.#world, ["start", "--config", config]);
-    complain(this.#prefixed(node, `start it again with: ${again}`));
+    complain(this.#prefixed(node, `restart it with: ${again}`));
   }
 
   #prefixed(node: ChildNode, text: string): string {

@@ -12,7 +12,8 @@ export function clockChecks(answering: readonly AnsweringMember[]): readonly Che
     clock === null ? [] : [{ name, ...clock }],
   );
   if (answering.length < 2) return [];
-  if (clocks.length < 2) return [unknown(check, "this user may not ask for the TIME of the nodes")];
+  if (clocks.length < 2)
+    return [unknown(check, "this user is not allowed to run TIME on the nodes")];
   const sorted = clocks.toSorted((a, b) => a.offsetMs - b.offsetMs);
   const [first, last] = [sorted[0], sorted.at(-1)!];
   const apartMs = last.offsetMs - first.offsetMs;
@@ -24,7 +25,8 @@ export function clockChecks(answering: readonly AnsweringMember[]): readonly Che
   const found = {
     symptom: `the clock of ${last.name} is ${timeText(apartMs)} ahead of that of ${first.name}`,
     cause:
-      "keys and users expire by the clock of who leads unless it is far from the others, and certificates count by that of who looks at them",
+      "keys and users expire by the leader's clock unless it is far from the others, and each " +
+      "node checks certificates against its own clock",
     command: `timedatectl set-ntp true && timedatectl   # on ${first.name} and ${last.name}`,
   };
   return [apartMs >= OFFSET_MS_ERROR ? error(check, found) : warning(check, found)];

@@ -31,14 +31,17 @@ function silenceChecks(
   return members.flatMap((member): CheckResult[] => {
     const { name, answer, startCommand } = member;
     if (typeof answer !== "string") return [];
-    const symptom = `${name} does not answer: ${answer}`;
+    const symptom = `${name} does not respond: ${answer}`;
     if (!isReachedByOthers(member, answering)) {
-      const cause = "it does not run, hangs, or the way to it is cut";
+      const cause = "the node is down, hung or unreachable";
       return [error(check, { symptom, cause, command: startCommand })];
     }
     const cause =
-      "the other nodes reach it: the address that it tells clients does not lead there from here";
-    const command = `redis-cli config get client-announce   # on ${name}; clients of it need one that they can reach`;
+      "the other nodes can reach it, but the address that it announces to clients is " +
+      "unreachable from here";
+    const command =
+      `redis-cli config get client-announce   # on ${name}; clients must be able to reach this ` +
+      "address";
     return [warning(check, { symptom, cause, command })];
   });
 }
@@ -59,17 +62,17 @@ function quorumCheck(
   const command = silent?.startCommand ?? "ferrite member list";
   if (spare < 0) {
     const cause =
-      "without a majority nothing can be agreed: writes are refused, and reads soon after";
+      "without a quorum nothing can be committed: writes are rejected, and soon reads are too";
     return error(check, { symptom: seen, cause, command });
   }
-  if (voters.length === 1) return good(check, "one node, and nobody to take its place");
+  if (voters.length === 1) return good(check, "single node, no failover");
   if (spare > 0)
     return good(check, `${seen}: ${spare === 1 ? "one more" : `${spare} more`} may fail`);
-  const cause = "with the next one that fails writes stop";
+  const cause = "if one more voter fails, the cluster stops accepting writes";
   if (silent !== undefined) return warning(check, { symptom: seen, cause, command });
   return warning(check, {
     symptom: `${seen}: with ${voters.length} voters none may fail`,
-    cause: "an even number of voters survives no more failures than one less",
+    cause: "an even number of voters tolerates no more failures than one voter fewer",
     command: oneMoreVoter(members),
   });
 }
@@ -97,28 +100,28 @@ function leaderChecks(answering: readonly AnsweringMember[]): readonly CheckResu
   const found = answering.flatMap(({ name, answer: { status } }): CheckResult[] => {
     const lag = furthest - status.appliedIndex;
     if (status.leaderId === null || status.writeRefusal !== null) {
-      const reason = status.writeRefusal ?? "it knows no leader";
+      const reason = status.writeRefusal ?? "it has no leader";
       return [
         error(check, {
-          symptom: `writes through ${name} are refused: ${reason}`,
+          symptom: `writes through ${name} are rejected: ${reason}`,
           cause:
             status.leaderId === null
-              ? "it is cut off from a majority, or there is an election"
-              : "the error says which",
+              ? "the node is partitioned from the quorum, or an election is in progress"
+              : "the error message gives the reason",
           command: "ferrite status",
         }),
       ];
     }
     if (lag <= LAG_ENTRIES_MAX) return [];
     const symptom = `${name} is ${lag} entries behind`;
-    const cause = "it was away, or its disk or processor does not keep up";
+    const cause = "the node was offline, or its disk or CPU cannot keep up";
     return [
-      warning(check, { symptom, cause, command: "ferrite status   # again: LAG has to shrink" }),
+      warning(check, { symptom, cause, command: "ferrite status   # repeat: LAG should decrease" }),
     ];
   });
   if (found.length > 0) return found;
   const leader = answering.find(({ answer }) => answer.status.role === "leader");
-  return [good(check, `${leader?.name ?? "a node"} leads, and all take writes`)];
+  return [good(check, `${leader?.name ?? "a node"} is the leader, and all nodes accept writes`)];
 }
 
 function versionCheck(answering: readonly AnsweringMember[]): CheckResult {
@@ -129,14 +132,16 @@ function versionCheck(answering: readonly AnsweringMember[]): CheckResult {
   const levels = members.flatMap(({ featureLevel }) => featureLevel ?? []);
   const level = membership?.featureLevel ?? null;
   if (versions.length > 1) {
-    const symptom = `${versions.join(" and ")} run side by side`;
-    const cause = "an upgrade is not finished; what the newer one adds waits for the last node";
-    const command = "ferrite member list   # VERSION: exchange the older ones, the leader last";
+    const symptom = `the cluster runs mixed versions: ${versions.join(" and ")}`;
+    const cause =
+      "a rolling upgrade is unfinished; new features stay disabled until the last node is " +
+      "upgraded";
+    const command = "ferrite member list   # VERSION: upgrade the older nodes, the leader last";
     return warning(check, { symptom, cause, command });
   }
   if (level !== null && levels.length > 0 && Math.min(...levels) > level) {
-    const symptom = `the cluster works at feature level ${level}, its nodes know ${Math.min(...levels)}`;
-    const cause = "it is raised by itself once all members are connected";
+    const symptom = `the cluster is at feature level ${level}, but its nodes support ${Math.min(...levels)}`;
+    const cause = "the level is raised automatically once all members are connected";
     return warning(check, { symptom, cause, command: "ferrite member list" });
   }
   return good(
@@ -158,13 +163,15 @@ function settingChecks(answering: readonly AnsweringMember[]): readonly CheckRes
     return [
       warning(check, {
         symptom: `${name} differs (${list.join(", ")})`,
-        cause: "what clients meet depends on the node they ask, or on who leads",
+        cause:
+          "clients see different behavior depending on which node they use or which node is " +
+          "the leader",
         command: alikeCommand(name, values, said),
       }),
     ];
   });
   if (found.length > 0 || said.length < 2) return found;
-  return [good(check, "what should be set alike is")];
+  return [good(check, "settings that should match are the same on all nodes")];
 }
 
 /**
@@ -182,8 +189,9 @@ function alikeCommand(
   const value = wanted === "" ? "''" : shellWord(wanted);
   const isLive = Object.values(SETTINGS).some((each) => each.name === name && each.live === true);
   return isLive
-    ? `redis-cli config set ${name} ${value}   # on ${where}, and in the settings there`
-    : `echo ${shellWord(`${name} ${wanted}`)} >> /etc/ferrite/ferrite.conf   # on ${where}: then restart one after the other`;
+    ? `redis-cli config set ${name} ${value}   # on ${where}, and in its configuration file`
+    : `echo ${shellWord(`${name} ${wanted}`)} >> /etc/ferrite/ferrite.conf   # on ${where}: ` +
+        "then restart one node at a time";
 }
 
 /** The cluster remembers what it has found wrong with its members. */
@@ -193,8 +201,8 @@ function alarmChecks(answering: readonly AnsweringMember[]): readonly CheckResul
     const name = membership?.members.find(({ id }) => id === nodeId)?.name ?? "the cluster";
     return error("alarms", {
       symptom: `${name}: ${kind}: ${text}`,
-      cause: "the members have agreed on that",
-      command: "redis-cli ferrite.state check   # compares the data of all members anew",
+      cause: "the alarm is recorded in the cluster's replicated state",
+      command: "redis-cli ferrite.state check   # compares the data of all members again",
     });
   });
 }

@@ -5,17 +5,16 @@ import type { World } from "../world.ts";
 import { diagnosis } from "./diagnosis.ts";
 
 const EXAMPLES = `
-All members are asked what they find on their machines, and their answers are held against each other. With --config the
-settings of a node that does not run are looked at, with this machine, its ports and the other nodes, as \`ferrite start\`
-would find them. Nothing is changed.
+Every member checks its own machine, and the results are compared. With --config, the command checks a stopped node
+instead: its settings, this machine, its ports and its peers, as \`ferrite start\` would find them. Nothing is changed.
 
-The exit status is that of a linter: 0 when there is no error (with --strict: no warning either), 1 when there is one, 2 when
-nothing could be looked at.
+The exit status is 0 if there are no errors (with --strict, no warnings either), 1 if there are any, and 2 if nothing
+could be checked.
 
 Examples:
   $ ferrite doctor
   $ ferrite doctor --config /etc/ferrite/ferrite.conf      a node that does not start
-  $ ferrite doctor --security                              the checklist for production
+  $ ferrite doctor --security                              the production security checklist
   $ ferrite doctor --json | jq '.results[] | select(.state == "error")'`;
 
 interface DoctorFlags extends ConnectionFlags {
@@ -28,11 +27,11 @@ interface DoctorFlags extends ConnectionFlags {
 /** `finish` takes the exit status. */
 export function doctorCommand(world: World, finish: (code: number) => void): Command {
   return withConnection(new Command("doctor"))
-    .description("find out what is wrong with a cluster or a node, and what to do about it")
-    .option("--config <file>", "look at a node that does not run, by its settings")
-    .option("--security", "hold the nodes against the checklist for production", false)
+    .description("diagnose a cluster or a node and suggest fixes")
+    .option("--config <file>", "check a stopped node, using its configuration file")
+    .option("--security", "check the nodes against the production security checklist", false)
     .option("--strict", "warnings count as errors in the exit status", false)
-    .option("--verbose", "also what is good", false)
+    .option("--verbose", "also show the checks that passed", false)
     .addHelpText("after", EXAMPLES)
     .action(async (flags: DoctorFlags) => {
       const scope = flags.security ? "security" : "health";

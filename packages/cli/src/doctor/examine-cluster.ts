@@ -75,7 +75,8 @@ function startCommand(world: World, name: string): string {
   const file = join(DATA_DIRECTORY_DEFAULT, `${name}.conf`);
   return isThere(join(world.workingDirectory, file))
     ? `ferrite start --config ${shellWord(file)}`
-    : `systemctl start ferrite   # on the machine of ${name}; ferrite doctor --config FILE says there what keeps it`;
+    : `systemctl start ferrite   # on the host of ${name}; if it fails, run ferrite doctor ` +
+        "--config FILE there";
 }
 
 function unreachable(world: World, flags: ConnectionFlags, failure: CliError): Finding {
@@ -93,10 +94,10 @@ function unreachable(world: World, flags: ConnectionFlags, failure: CliError): F
     node: null,
     ...error("answer", {
       symptom: failure.message,
-      cause: `no node serves clients at ${where}, or something on the way keeps them apart`,
+      cause: `no node is listening at ${where}, or the network blocks the connection`,
       command: isOwnCluster
         ? "ferrite dev   # starts the cluster of this folder"
-        : "ferrite doctor --config FILE   # with the settings of the node, on its machine",
+        : "ferrite doctor --config FILE   # on the node's host, with its configuration file",
     }),
   };
 }
@@ -107,9 +108,9 @@ function silent(where: string, failure: CliError): Finding {
     ...error("answer", {
       symptom: failure.message,
       cause:
-        `connections are taken at ${where}, and nothing more happens: the node is halted, or held by one command ` +
-        "(docs/operating/disaster-recovery.md)",
-      command: "top   # on its machine: a node that is held takes a whole core",
+        `${where} accepts connections but does not reply: the process is paused, or stuck in a ` +
+        "long-running command (see docs/operating/disaster-recovery.md)",
+      command: "top   # on the node's host: a stuck node uses a full CPU core",
     }),
   };
 }
@@ -120,10 +121,11 @@ function notServing(failure: CliError): Finding {
     ...error("answer", {
       symptom: failure.message,
       cause:
-        "the node takes no password until it has read its data and is in step with a majority; " +
-        "/readyz on its HTTP port says what it lacks",
+        "the node cannot authenticate clients until it has loaded its data and caught up with a " +
+        "quorum; /readyz on its HTTP port shows what is missing",
       command:
-        "ferrite doctor --host OTHER   # another member, with the same options; where none serves, start those that are down",
+        "ferrite doctor --host OTHER   # another member, with the same options; if none " +
+        "responds, start the nodes that are down",
     }),
   };
 }

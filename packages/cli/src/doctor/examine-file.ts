@@ -29,7 +29,7 @@ export async function examineFile(
   const results: CheckResult[] = warnings.map((text) =>
     warning("settings", {
       symptom: text,
-      cause: "it is allowed, and probably not meant",
+      cause: "this is valid, but probably unintended",
       command: `$EDITOR ${shellWord(file)}`,
     }),
   );
@@ -44,7 +44,10 @@ export async function examineFile(
 function parse(world: World, file: string): ParsedConfig | readonly CheckResult[] {
   const { environment } = world;
   if (!isThere(resolve(world.workingDirectory, file))) {
-    throw new CliError("notFound", `there is no file ${file}: name the settings of the node`);
+    throw new CliError(
+      "notFound",
+      `there is no file ${file}: specify the node's configuration file`,
+    );
   }
   const host = hostFacts(world);
   try {
@@ -54,7 +57,7 @@ function parse(world: World, file: string): ParsedConfig | readonly CheckResult[
     return failure.problems.map(({ source, text }) =>
       error("settings", {
         symptom: `${source}: ${text}`,
-        cause: "the node does not start with that",
+        cause: "the node cannot start with this configuration",
         command: `$EDITOR ${shellWord(file)}`,
       }),
     );
@@ -67,7 +70,12 @@ async function portChecks(world: World, config: NodeConfig): Promise<readonly Ch
   if (owner !== null) {
     const port = config.port === null ? "" : ` --port ${config.port}`;
     const asked = typedLine(world, `ferrite doctor${port}`);
-    return [unknown(check, `this node runs, as process ${owner}, and has them; ${asked} asks it`)];
+    return [
+      unknown(
+        check,
+        `this node is running as process ${owner} and holds its ports; check it with ${asked}`,
+      ),
+    ];
   }
   // The whole server comes with it.
   const { checkListening } = await import("@ferrite/node");
@@ -80,10 +88,10 @@ async function portChecks(world: World, config: NodeConfig): Promise<readonly Ch
     return obstacles.map(({ setting, text, freePort }) =>
       error(check, {
         symptom: text,
-        cause: "the node does not start without it",
+        cause: "the node cannot start without this port",
         command:
           freePort === null
-            ? "ss -ltnp   # who listens; stop that, or change the address"
+            ? "ss -ltnp   # find the listening process; stop it, or change the address"
             : `ferrite start --config ${shellWord(config.origin?.file ?? "FILE")} --${setting} ${freePort}`,
       }),
     );

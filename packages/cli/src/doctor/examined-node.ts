@@ -40,7 +40,7 @@ export function answerOf(
 ): ExaminedNode | string {
   const { nodeId, clusterId } = answer.status;
   if (nodeId === member.id && clusterId === member.clusterId) return answer;
-  return "another node answers at its address";
+  return "a different node responds at its address";
 }
 
 /**
@@ -86,7 +86,10 @@ export async function examineNode(
 ): Promise<ExaminedNode> {
   const status = decodeStatus(await session.askOne("FERRITE.STATUS"));
   if (status === null) {
-    throw new CliError("unreachable", `${session.where}: this is no Ferrite node of this version`);
+    throw new CliError(
+      "unreachable",
+      `${session.where}: this is not a Ferrite node of a compatible version`,
+    );
   }
   const clock = await compareClocks(session);
   const doctor = ["FERRITE.DOCTOR", ...(scope === "security" ? ["SECURITY"] : [])];
@@ -125,10 +128,11 @@ const STATES: ReadonlySet<string> = new Set(["good", "warning", "error", "manual
 
 function decodeCheckup(value: RespValue): readonly CheckResult[] | string {
   if (value instanceof RespError) {
-    if (/^ERR unknown command/i.test(value.text)) return "its version does not know FERRITE.DOCTOR";
+    if (/^ERR unknown command/i.test(value.text))
+      return "its version does not support FERRITE.DOCTOR";
     return value.text;
   }
-  if (!Array.isArray(value)) return "it answers in a form this version does not know";
+  if (!Array.isArray(value)) return "the reply has a format that this version does not support";
   return (value as readonly RespValue[]).flatMap((entry) => {
     const fields = readFields(entry);
     const check = fields === null ? null : text(fields, "check");

@@ -13,10 +13,13 @@ export function linkChecks(answering: readonly AnsweringMember[]): readonly Chec
   const results: CheckResult[] = cut.map(({ from, to, seen }) => {
     const { host, port } = parseHostPort(seen?.peerAddress ?? "") ?? { host: "HOST", port: "PORT" };
     return error(check, {
-      symptom: `${from.name} has no connection to ${to.name}, though both answer here`,
+      symptom: `${from.name} has no connection to ${to.name}, although both are reachable from here`,
       cause:
-        "its peer port is closed on the way, its address has changed, or one does not take the other's certificate",
-      command: `nc -vz ${host} ${port}   # on ${from.name}; its log says why a certificate was refused`,
+        "a firewall blocks its peer port, its address has changed, or one node rejects the " +
+        "other's certificate",
+      command:
+        `nc -vz ${host} ${port}   # on ${from.name}; its log says why a certificate was ` +
+        "rejected",
     });
   });
   const silent = pairs.filter(
@@ -26,14 +29,15 @@ export function linkChecks(answering: readonly AnsweringMember[]): readonly Chec
   for (const { from, to } of silent) {
     results.push(
       warning(check, {
-        symptom: `${to.name} does not answer the pings of ${from.name}`,
+        symptom: `${to.name} does not respond to pings from ${from.name}`,
         cause:
-          "a firewall drops UDP between them, or it hangs now and then; a leader that hangs is replaced later",
-        command: `redis-cli config get gossip-port   # on ${to.name}: let that through, UDP and TCP`,
+          "a firewall drops UDP between them, or the node stalls at times; failover from a hung " +
+          "leader will take longer",
+        command: `redis-cli config get gossip-port   # on ${to.name}: allow this port for UDP and TCP`,
       }),
     );
   }
-  return results.length > 0 ? results : [good(check, "all nodes that answer reach each other")];
+  return results.length > 0 ? results : [good(check, "all responding nodes can reach each other")];
 }
 
 function seenFrom(

@@ -9,7 +9,7 @@ import type { World } from "../world.ts";
 
 const CHECK = "peers";
 const WRONG_NAME = /does not cover/;
-const NOBODY = /nobody listens there|no answer in time/;
+const NOBODY = /connection refused|timed out/;
 
 export async function peerChecks(
   world: World,
@@ -63,11 +63,12 @@ async function meet(place: Place, context: TlsContext, config: NodeConfig): Prom
   const met = await shakeHands({ host, port, serverName: name, context, ping: false });
   const [problem] = met.problems.filter((text) => name !== null || !WRONG_NAME.test(text));
   if (problem === undefined)
-    return good(CHECK, `${who} and this node take each other's certificate`);
+    return good(CHECK, `${who} and this node accept each other's certificate`);
   const symptom = `${who}: ${problem}`;
   if (NOBODY.test(problem)) {
     const cause =
-      "it does not run yet, listens on another interface (peer-bind), or a firewall is between";
+      "the peer is not running yet, listens on another interface (peer-bind), or is blocked by " +
+      "a firewall";
     return warning(CHECK, { symptom, cause, command: `nc -vz ${shellWord(host)} ${port}` });
   }
   const { certFile = "", keyFile = "", caFile } = peerTlsFiles(config) ?? {};
@@ -78,7 +79,8 @@ async function meet(place: Place, context: TlsContext, config: NodeConfig): Prom
     ...(name === null ? [] : ["--sni", name]),
   ];
   const cause =
-    "nodes talk to each other only when each trusts the authority of the other and finds its name";
+    "two nodes connect only if each trusts the other's CA and finds the other's name in its " +
+    "certificate";
   return error(CHECK, {
     symptom,
     cause,

@@ -7,7 +7,7 @@ import type { Diagnosis, Finding } from "./diagnosis.ts";
 const TITLES = {
   error: "error",
   warning: "warning",
-  manual: "by hand",
+  manual: "manual",
   unknown: "unknown",
   good: "good",
 };
@@ -31,8 +31,8 @@ export function diagnosisLines(
   const sum = [
     plural(counts.error, "error"),
     plural(counts.warning, "warning"),
-    `${counts.good} checks are good`,
-    ...(counts.manual > 0 ? [`${counts.manual} are for you`] : []),
+    `${counts.good} checks passed`,
+    ...(counts.manual > 0 ? [`${counts.manual} to check manually`] : []),
   ].join(", ");
   const { style } = world;
   const painted = counts.error > 0 ? style.bad(sum) : style.good(sum);
@@ -40,7 +40,7 @@ export function diagnosisLines(
   return [
     ...lines,
     ...gap,
-    ...(missing.length > 0 ? ["Not looked at:", ...missing, ""] : []),
+    ...(missing.length > 0 ? ["Not checked:", ...missing, ""] : []),
     painted + (isVerbose || counts.good === 0 ? "" : style.dim(" (--verbose shows all)")),
   ];
 }
@@ -74,7 +74,7 @@ function findingLines(
   const lines = [
     `${title} ${style.bold(printable(check))}  ${printable(`${who}${symptom}`)}`,
     ...(cause === null ? [] : [`  why:  ${printable(cause)}`]),
-    ...commands.map((each) => `  type: ${style.bold(printable(typedLine(world, each)))}`),
+    ...commands.map((each) => `  run:  ${style.bold(printable(typedLine(world, each)))}`),
   ];
   return lines.length === 1 ? lines : [...lines, ""];
 }

@@ -14,7 +14,9 @@ import { CliError } from "../errors.ts";
 import { shortPath } from "../terminal/short-path.ts";
 import type { World } from "../world.ts";
 
-const WHY = "A drill ends processes and deletes data, and touches only what `ferrite dev` runs.";
+const WHY =
+  "A drill kills processes and deletes data, so it only works on a cluster run by `ferrite " +
+  "dev`.";
 
 export class DevControl {
   readonly #socket: Socket;
@@ -61,7 +63,7 @@ export class DevControl {
     // A process that was killed before it had read the request ends the socket with an error.
     const next = await this.#answers.next().catch(() => null);
     if (next === null || next.done === true)
-      throw new CliError("unreachable", "`ferrite dev` has ended");
+      throw new CliError("unreachable", "`ferrite dev` has exited");
     const answer = JSON.parse(next.value) as ControlAnswer;
     if (answer.ok) return answer.nodes;
     throw new CliError("refused", answer.problem);
@@ -72,10 +74,10 @@ export class DevControl {
 async function whatItIs(folder: string, dataDirectory: string): Promise<string> {
   if (!isThere(dataDirectory)) return `there is no development cluster in ${folder}`;
   if (isThere(`${dataDirectory}/identity.json`)) {
-    return `${folder} holds the data of a node that is not one of a development cluster`;
+    return `${folder} contains the data of a node that does not belong to a development cluster`;
   }
   const running = await runningNodes(dataDirectory);
-  if (running.length === 0) return `no development cluster runs in ${folder}`;
+  if (running.length === 0) return `no development cluster is running in ${folder}`;
   const names = running.map(({ name }) => name).join(", ");
-  return `${names} of ${folder} run, and no \`ferrite dev\` of this version looks after them`;
+  return `${names} of ${folder} are running, but not under a \`ferrite dev\` of this version`;
 }

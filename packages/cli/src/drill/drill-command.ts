@@ -7,16 +7,16 @@ import type { World } from "../world.ts";
 import { DRILLS, type Drill } from "./drills.ts";
 
 const EXAMPLES = `
-A drill writes through every node, breaks something, mends it, and tells how long clients had to wait and whether all that was
-acknowledged is still there. It touches only a cluster that \`ferrite dev\` (or npm start) runs on this machine, which ends and
-starts its own processes for it, and mends everything when the drill is broken off.
+A drill writes through every node, injects a failure and repairs it. It reports how long clients waited and whether
+every acknowledged write survived. It only works on a local cluster run by \`ferrite dev\` (or npm start), which kills and
+restarts its own processes for the drill and repairs the cluster if the drill is interrupted.
 
-The exit status is 0 when nothing is lost and all nodes have the same data.
+The exit status is 0 if no write was lost and all nodes have the same data.
 
 Examples:
   $ ferrite drill kill-leader
   $ ferrite drill partition --seconds 10
-  $ ferrite drill wipe-node --data-dir two       of the cluster in another folder`;
+  $ ferrite drill wipe-node --data-dir two       use the cluster in another folder`;
 
 const SECONDS_DEFAULT = 3;
 const SECONDS_MAX = 600;
@@ -34,7 +34,7 @@ interface DrillFlags {
 /** `finish` takes the exit status. */
 export function drillCommand(world: World, finish: (code: number) => void): Command {
   const command = new Command("drill")
-    .description("practise a failure on a development cluster, and see what clients notice")
+    .description("simulate a failure on a development cluster and measure its effect on clients")
     .enablePositionalOptions()
     .addHelpText("after", EXAMPLES);
   for (const drill of DRILLS) command.addCommand(oneDrill(world, drill, finish));
@@ -47,13 +47,13 @@ function oneDrill(world: World, drill: Drill, finish: (code: number) => void): C
     .option("--data-dir <path>", "the folder of the development cluster", DATA_DIRECTORY_DEFAULT)
     .option(
       "--seconds <seconds>",
-      "how long it stays broken",
+      "how long the failure lasts",
       wholeNumber(SECONDS_MAX),
       SECONDS_DEFAULT,
     )
     .option("--user <name>", "log in as this user")
-    .option("--login-password-file <file>", "with that user's password; - is standard input")
-    .option("--json", "for programs", false)
+    .option("--login-password-file <file>", "file with the login password; - is standard input")
+    .option("--json", "print JSON", false)
     .action(async (given: DrillFlags) => {
       const { dataDir, seconds, user, loginPasswordFile, json } = given;
       const flags: ConnectionFlags = {

@@ -25,68 +25,69 @@ export interface Drill {
 export const DRILLS: readonly Drill[] = [
   {
     name: "kill-leader",
-    about: "end the process of the leader at once, as a power cut does",
+    about: "kill the leader's process without warning",
     nodesMin: 3,
     async run({ cluster, seconds, tell }) {
       const leader = await cluster.leader();
-      tell(`${leader} leads, and is ended (SIGKILL)`);
+      tell(`${leader} is the leader; killing it (SIGKILL)`);
       await cluster.control.act("kill", leader);
-      tell(`${await cluster.leader(leader)} leads now`);
+      tell(`${await cluster.leader(leader)} is now the leader`);
       await pause(seconds * 1000);
-      tell(`${leader} is started again`);
+      tell(`restarting ${leader}`);
       await cluster.control.act("start", leader);
       return [leader];
     },
   },
   {
     name: "partition",
-    about: "have the leader hear nobody and nobody hear it, by halting its process (SIGSTOP)",
+    about: "isolate the leader by pausing its process (SIGSTOP)",
     nodesMin: 3,
     async run({ cluster, seconds, tell }) {
       const leader = await cluster.leader();
       tell(
-        `${leader} leads, and is halted (SIGSTOP): like behind a cut it hears nobody, and nobody hears it`,
+        `${leader} is the leader; pausing it (SIGSTOP), which looks like a network partition to ` +
+          "the other nodes",
       );
       await cluster.control.act("pause", leader);
-      tell(`${await cluster.leader(leader)} leads now`);
+      tell(`${await cluster.leader(leader)} is now the leader`);
       await pause(seconds * 1000);
-      tell(`${leader} goes on, and takes itself for the leader until it hears the others`);
+      tell(`resuming ${leader}, which considers itself the leader until it hears from the others`);
       await cluster.control.act("resume", leader);
       return [leader];
     },
   },
   {
     name: "wipe-node",
-    about: "end a follower, delete its data, and start it with an empty disk",
+    about: "kill a follower, delete its data and restart it with an empty disk",
     nodesMin: 3,
     async run({ cluster, seconds, tell }) {
       const leader = await cluster.leader();
       const follower = cluster.nodes.find(({ name }) => name !== leader)?.name ?? leader;
-      tell(`${follower} follows; it is ended, and its data are deleted`);
+      tell(`${follower} is a follower; killing it and deleting its data`);
       await cluster.control.act("kill", follower);
       await cluster.control.act("wipe", follower);
       await pause(seconds * 1000);
-      tell(`${follower} is started with an empty disk`);
+      tell(`restarting ${follower} with an empty disk`);
       await cluster.control.act("start", follower);
       return [follower];
     },
   },
   {
     name: "rotate-certs",
-    about: "make new certificates for all nodes, which take them up while they serve",
+    about: "renew the certificates of all nodes while they serve clients",
     nodesMin: 1,
     run: rotateCertificates,
   },
   {
     name: "stop-all",
-    about: "end all nodes at the same moment, and start them again",
+    about: "kill all nodes at the same time and restart them",
     nodesMin: 1,
     async run({ cluster, seconds, tell }) {
       const names = cluster.nodes.map(({ name }) => name);
-      tell(`${names.join(", ")} are ended at once (SIGKILL)`);
+      tell(`killing ${names.join(", ")} at the same time (SIGKILL)`);
       for (const name of names) await cluster.control.act("kill", name);
       await pause(seconds * 1000);
-      tell("all are started again");
+      tell("restarting all nodes");
       for (const name of names) await cluster.control.act("start", name);
       return names;
     },
@@ -107,17 +108,19 @@ async function rotateCertificates(scene: DrillScene): Promise<readonly string[]>
     const words = [name, "--out", join(dataDirectory, "certs")];
     await renewCommand(silent).parseAsync(words, { from: "user" });
   }
-  tell(`${[...before.keys()].join(", ")} have new certificates in their files`);
+  tell(`wrote new certificate files for ${[...before.keys()].join(", ")}`);
   const endMs = Date.now() + TAKEN_UP_TIMEOUT_MS;
   for (const [name, old] of before) {
     while ((await serialsOf(cluster, name)) === old) {
       if (Date.now() > endMs) {
-        const text = `${name} still shows its old certificate after ${TAKEN_UP_TIMEOUT_MS / 1000} s: its log says why`;
+        const text =
+          `${name} still presents its old certificate after ${TAKEN_UP_TIMEOUT_MS / 1000} s: ` +
+          "check its log";
         throw new CliError("unreachable", text);
       }
       await pause(POLL_MS);
     }
-    tell(`${name} shows its new one`);
+    tell(`${name} presents its new certificate`);
   }
   return [];
 }

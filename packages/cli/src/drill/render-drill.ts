@@ -26,18 +26,18 @@ export function drillLines(report: DrillReport, style: Style): string[] {
   const { acknowledged, lost, data } = report;
   const found =
     lost.length === 0
-      ? style.good(`All ${acknowledged} acknowledged writes are there, read through every node.`)
-      : style.bad(`LOST: ${lost.length} reads did not find what was acknowledged.`);
+      ? style.good(`All ${acknowledged} acknowledged writes were read back through every node.`)
+      : style.bad(`LOST: ${lost.length} reads did not find an acknowledged write.`);
   const named = lost.slice(0, NAMED_MAX).map(({ node, key }) => `  ${key}, through ${node}`);
   const same =
     data === "equal"
       ? style.good("All nodes have the same data.")
-      : style.bad(`The data of the nodes: ${data}.`);
+      : style.bad(`Data comparison between nodes: ${data}.`);
   return [
     "",
     ...table,
     "",
-    `All nodes were well ${seconds(report.wholeAfterMs)} after the end of it.`,
+    `All nodes were healthy ${seconds(report.wholeAfterMs)} after the failure ended.`,
     found,
     ...named,
     same,

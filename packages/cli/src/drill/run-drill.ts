@@ -55,10 +55,12 @@ export async function runDrill(
     const nodes = await control.describe();
     const down = nodes.find(({ isRunning }) => !isRunning);
     if (down !== undefined) {
-      throw new CliError("refused", `${down.name} is down: a drill begins with all nodes up`);
+      throw new CliError("refused", `${down.name} is down: a drill needs all nodes to be up`);
     }
     if (nodes.length < drill.nodesMin) {
-      const text = `${drill.name} needs a cluster of ${drill.nodesMin}, and this is one of ${nodes.length}`;
+      const text =
+        `${drill.name} needs a cluster of ${drill.nodesMin} nodes, but this one has ` +
+        `${nodes.length}`;
       throw new CliError("refused", text);
     }
     const cluster = new WatchedCluster(world, options.flags, { control, nodes });
@@ -132,7 +134,7 @@ async function untilAllWrite(clients: readonly DrillClient[]): Promise<void> {
     if (idle === undefined) return;
     // One that is only slow ends by the time limit of its request.
     if (calms < CALMS_MAX || idle.problem === null) continue;
-    const text = `nothing can be written through ${idle.node}, so nothing was broken: ${idle.problem}`;
+    const text = `writes through ${idle.node} fail, so no failure was injected: ${idle.problem}`;
     throw new CliError("refused", text);
   }
 }

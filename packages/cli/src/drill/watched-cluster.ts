@@ -61,13 +61,13 @@ export class WatchedCluster {
 
   /** Waits until every node serves, votes, and is connected to all others. */
   async untilWhole(): Promise<void> {
-    await this.#until("the cluster is not whole again", async () => {
+    await this.#until("the cluster has not recovered", async () => {
       const reports = await Promise.all(this.nodes.map(({ name }) => this.statusOf(name)));
       const isWhole = reports.every((report) => report !== null && this.#isWell(report));
       if (isWhole) return true;
       for (const { name, isRunning, logFile } of await this.control.describe()) {
         if (isRunning) continue;
-        throw new CliError("startFailed", `${name} does not run any more: see ${logFile}`);
+        throw new CliError("startFailed", `${name} is no longer running: see ${logFile}`);
       }
       return null;
     });

@@ -9,11 +9,12 @@ import { EmbeddingError } from "./errors.ts";
  */
 export function checkCall(options: object, known: readonly string[]): void {
   const problem = releaseProblem(process.versions.node);
-  if (problem !== null) throw new EmbeddingError("oldNode", `Ferrite can not run: ${problem}`);
+  if (problem !== null) throw new EmbeddingError("oldNode", `Ferrite cannot run: ${problem}`);
   const unknown = Object.keys(options).find((name) => !known.includes(name));
   if (unknown === undefined) return;
   throw new EmbeddingError(
     "badArgument",
-    `there is no option ${unknown}, only ${known.join(", ")}; what a configuration file says goes into settings`,
+    `there is no option ${unknown}, only ${known.join(", ")}; configuration file settings ` +
+      "belong in settings",
   );
 }

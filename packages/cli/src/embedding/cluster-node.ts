@@ -79,7 +79,7 @@ export class EmbeddedClusterNode implements ClusterNode {
     for (;;) {
       if (handle === null || this.#handle !== handle) {
         const cause = (await handle?.stopped) ?? undefined;
-        throw new EmbeddingError("notServing", `${this.name} has ended`, { cause });
+        throw new EmbeddingError("notServing", `${this.name} has stopped`, { cause });
       }
       const problem = problemOf(handle);
       if (problem === null) return;

@@ -28,7 +28,7 @@ export interface PlannedNode {
 export function checkClusterSettings(settings: EmbeddedSettings): void {
   const chosen = CHOSEN_SETTINGS.find((name) => name in settings);
   if (chosen === undefined) return;
-  throw new EmbeddingError("badArgument", `${chosen} can not be set: startCluster chooses it`);
+  throw new EmbeddingError("badArgument", `${chosen} cannot be set: startCluster chooses it`);
 }
 
 /** `ports` has two for each of the nodes in `certificates`. @throws ConfigError */

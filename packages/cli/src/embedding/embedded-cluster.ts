@@ -85,6 +85,8 @@ export class EmbeddedCluster implements Cluster {
 }
 
 function notJoined(timeoutMs: number, cause: unknown): EmbeddingError {
-  const text = `not all nodes have come into the cluster within ${timeoutMs} ms: dir may hold one of another size`;
+  const text =
+    `not all nodes joined the cluster within ${timeoutMs} ms: dir may contain a cluster of a ` +
+    "different size";
   return new EmbeddingError("notServing", text, { cause });
 }

@@ -13,19 +13,19 @@ import { redisVersion, WIDESPREAD_REDIS, type RedisVersion } from "./redis-versi
 const FILE_DEFAULT = "dump.rdb";
 
 const NOTES = `
-The file holds all keys as they were at one moment, with every write that was answered before. The cluster goes on serving.
-Who exports has to be allowed FERRITE.BACKUP, and to read all keys. Stop the Redis that is to load the file, put it where
-\`dir\` and \`dbfilename\` say, give it to the server's user, and start. With \`appendonly yes\` it would be ignored.
+The file is a consistent snapshot of all keys and includes every write acknowledged before the export. The cluster keeps
+serving. The user needs permission to run FERRITE.BACKUP and to read all keys. To load the file, stop Redis, copy the
+file to \`dir\`/\`dbfilename\`, make the Redis user its owner, and start Redis. Redis ignores it if \`appendonly yes\` is set.
 
-Which Redis loads it depends on what is in it: any from 5 on, with streams 7.0, with fields of hashes that expire 7.4, with
-vector sets 8.0. The last line says so. An older one needs --for, which leaves out and counts what that does not know.
-Probabilistic structures (BF, CF, CMS, TOPK, TDIGEST) are always left out and counted.
+The file needs Redis 5 or later: 7.0 if it contains streams, 7.4 for expiring hash fields, 8.0 for vector sets. The last
+line of output gives the version. For an older Redis, --for skips and counts the keys that it does not support.
+Probabilistic structures (BF, CF, CMS, TOPK, TDIGEST) are always skipped and counted.
 
 Examples:
   $ ferrite export dump.rdb
   $ ferrite export - | ssh new-server 'cat > /var/lib/redis/dump.rdb'
   $ ferrite export dump.rdb --for 7.0                      for an older Redis
-  $ ferrite export dump.rdb --backup monday.backup         without a cluster`;
+  $ ferrite export dump.rdb --backup monday.backup         from a backup, without a cluster`;
 
 interface ExportFlags extends ConnectionFlags, ReadingKeyFlags {
   readonly backup?: string;
@@ -38,11 +38,15 @@ export function exportCommand(world: World, finish: (code: number) => void): Com
     withReadingKeys(
       new Command("export")
         .argument("[file]", "the RDB file to write, or - for standard output", FILE_DEFAULT)
-        .option("--for <version>", "the Redis that has to load it, such as 7.0", redisVersion)
-        .option("--backup <file>", "the keys of this backup, not of a running cluster"),
+        .option(
+          "--for <version>",
+          "the Redis version that must load the file, such as 7.0",
+          redisVersion,
+        )
+        .option("--backup <file>", "export this backup instead of a running cluster"),
     ),
   )
-    .description("write the keys of the cluster to an RDB file of Redis")
+    .description("export the cluster's keys to a Redis RDB file")
     .addHelpText("after", NOTES)
     .action(async (target: string, flags: ExportFlags) => {
       if (flags.requireEncryption && flags.backup === undefined) {
@@ -53,8 +57,11 @@ export function exportCommand(world: World, finish: (code: number) => void): Com
       }
       const place = await backupPlace(world, target);
       if (place.kind === "stream" && world.isTerminal) {
-        const fix = "send it to a file or program";
-        throw new CliError("badArgument", `an RDB file is no text for a terminal: ${fix}`);
+        const fix = "redirect it to a file or program";
+        throw new CliError(
+          "badArgument",
+          `an RDB file is binary and cannot be written to a terminal: ${fix}`,
+        );
       }
       // Slow to load, so that commands which have no use for it do without.
       const { exportBackup, exportCluster } = await import("./export-keys.ts");

@@ -2,7 +2,7 @@
 
 /** By what TYPE answers: one, and several. */
 const NAMES: Readonly<Record<string, readonly [string, string]>> = {
-  hash: ["hash with fields that expire", "hashes with fields that expire"],
+  hash: ["hash with expiring fields", "hashes with expiring fields"],
   stream: ["stream", "streams"],
   "MBbloom--": ["Bloom filter", "Bloom filters"],
   MBbloomCF: ["cuckoo filter", "cuckoo filters"],

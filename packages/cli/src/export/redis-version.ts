@@ -29,7 +29,7 @@ export function redisVersion(text: string): RedisVersion {
   const [, major, minor = "0"] = /^(\d{1,2})(?:\.(\d{1,2}))?(?:\.\d+)?$/u.exec(text) ?? [];
   const version = Number(major) * 100 + Number(minor);
   if (version >= OLDEST_REDIS) return version;
-  throw new InvalidArgumentError("It must be a version of Redis from 5.0 on, such as 7.2.");
+  throw new InvalidArgumentError("It must be a Redis version of 5.0 or later, such as 7.2.");
 }
 
 export function versionText(version: RedisVersion): string {

@@ -64,7 +64,9 @@ export async function copyFile(
 function brokenOff(error: unknown, { written }: ImportReport): unknown {
   if (!(error instanceof CliError)) return error;
   const until = written === 1 ? "1 key was written" : `${written} keys were written`;
-  return new CliError(error.code, `${error.message}; ${until} until then`, { cause: error.cause });
+  return new CliError(error.code, `${error.message}; ${until} before the error`, {
+    cause: error.cause,
+  });
 }
 
 interface Reading {

@@ -30,15 +30,15 @@ const NAMES_DEFAULT = 10;
 const NAMES_MAX = 1_000_000;
 
 const NOTES = `
-A file is read twice: what is cut or damaged is refused before anything is written. Standard input (-) can be read only
-once, and what was written before the damage is told.
+A file is read twice, so a truncated or corrupt file is rejected before anything is written. Standard input (-) can be
+read only once; if it is corrupt, the command reports how many keys were already written.
 
-A running Redis (--from) is copied as a replica would do it: a snapshot, and then what is written meanwhile. With --follow
-that goes on until Ctrl-C: stop who writes there, press it, and let clients go on here. Services that are rented often
-take no replicas: --scan copies their keys one by one, and may miss what is written meanwhile.
+A running Redis (--from) is copied by replication: first a snapshot, then the writes made since. With --follow,
+replication continues until Ctrl-C. To cut over, stop the writers, press Ctrl-C and point the clients at Ferrite. Managed
+services often do not allow replicas: --scan copies their keys one by one, and may miss concurrent writes.
 
-The exit status is 0 when everything that lives is in the cluster now, 2 when keys had to stay behind (they are counted
-and named), and 1 when it broke off. An import can be made again: keys that have their value already are no conflict.
+The exit status is 0 if all unexpired keys were imported, 2 if some were left out (they are counted and listed), and 1
+if the import failed. An import can be repeated: a key that already has the same value is not a conflict.
 
 Examples:
   $ ferrite import dump.rdb --dry-run
@@ -49,23 +49,30 @@ Examples:
 /** `finish` takes the exit status. */
 export function importCommand(world: World, finish: (code: number) => void): Command {
   const command = new Command("import")
-    .argument("[file]", "an RDB file of Redis; - is standard input")
+    .argument("[file]", "a Redis RDB file; - is standard input")
     .addOption(
-      new Option("--on-conflict <what>", "with keys that have another value in the cluster")
+      new Option(
+        "--on-conflict <what>",
+        "what to do with keys that have a different value in the cluster",
+      )
         .choices(["skip", "replace"])
         .default("skip"),
     )
-    .option("--dry-run", "read the file, say what would happen, and write nothing", false)
-    .option("--follow", "with --from: go on with what is written there, until Ctrl-C", false)
-    .option("--scan", "with --from: key by key, for a Redis that takes no replicas", false)
+    .option("--dry-run", "read the file and report what would happen, without writing", false)
+    .option("--follow", "with --from: keep replicating writes until Ctrl-C", false)
+    .option(
+      "--scan",
+      "with --from: copy key by key, for a Redis that does not allow replicas",
+      false,
+    )
     .option(
       "--names <count>",
-      "of the keys that are left out, for each reason",
+      "how many left-out keys to list for each reason",
       wholeNumber(NAMES_MAX, 0),
       NAMES_DEFAULT,
     );
   return withConnection(withSource(command))
-    .description("bring the keys of a Redis into the cluster")
+    .description("import keys from an RDB file or a running Redis")
     .addHelpText("after", NOTES)
     .action(async (path: string | undefined, flags: ImportFlags) => {
       const report = await bring(world, path, flags);
@@ -82,24 +89,24 @@ function bring(world: World, path: string | undefined, flags: ImportFlags): Prom
   }
   if (from === undefined) {
     if (/^rediss?:\/\//.test(path ?? "")) {
-      throw new CliError("badArgument", "that is no file: a running Redis is named behind --from");
+      throw new CliError("badArgument", "that is not a file: use --from for a running Redis");
     }
     if (follow || scan) {
-      throw new CliError("badArgument", "--follow and --scan go with --from, and not with a file");
+      throw new CliError(
+        "badArgument",
+        "--follow and --scan need --from and cannot be used with a file",
+      );
     }
     return bringFile(world, path ?? "", flags);
   }
   if (dryRun) {
     throw new CliError(
       "badArgument",
-      "--dry-run goes with a file: `redis-cli --rdb FILE` brings one",
+      "--dry-run needs a file: `redis-cli --rdb FILE` downloads one",
     );
   }
   if (follow && scan) {
-    throw new CliError(
-      "badArgument",
-      "--scan does not hear of what is written: leave out --follow",
-    );
+    throw new CliError("badArgument", "--scan cannot follow new writes: omit --follow");
   }
   return copyRedis(world, {
     source: sourceConnection(from, flags),

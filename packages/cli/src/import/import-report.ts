@@ -3,13 +3,13 @@ import { keyText } from "../terminal/key-text.ts";
 
 /** In the order in which they are told. The detail is the type, or the database. */
 const REASONS = {
-  type: (type: string) => `of type ${type}, which Ferrite does not hold`,
-  changed: (type: string) => `that changed meanwhile, of type ${type}`,
+  type: (type: string) => `of type ${type}, which Ferrite does not support`,
+  changed: (type: string) => `that changed during the import, of type ${type}`,
   changedElsewhere: (database: string) =>
-    `that changed meanwhile in database ${database}; Ferrite has 0 to 15`,
+    `that changed during the import in database ${database}; Ferrite has 0 to 15`,
   database: (database: string) => `in database ${database}; Ferrite has 0 to 15`,
   tooLong: () => "with a value of more than 512 MiB",
-  conflict: () => "with another value in the cluster (`--on-conflict replace` overwrites it)",
+  conflict: () => "with a different value in the cluster (`--on-conflict replace` overwrites it)",
   expired: () => "that had expired",
 } as const;
 
@@ -58,8 +58,7 @@ export class ImportReport {
 
   /** Without a name: all of the source. */
   leaveOutLibrary(name: string | null, refusal: string): void {
-    const which =
-      name === null ? "functions" : `library of functions ${keyText(Buffer.from(name))}`;
+    const which = name === null ? "functions" : `function library ${keyText(Buffer.from(name))}`;
     this.#leftOutLibraries.push(`${which}: ${refusal}`);
   }
 
@@ -79,11 +78,11 @@ export class ImportReport {
 
   lines(isDryRun = false): string[] {
     const verb = isDryRun ? "would be written" : "written";
-    const same = this.unchanged === 0 ? "" : `, ${counted(this.unchanged)} there already`;
+    const same = this.unchanged === 0 ? "" : `, ${counted(this.unchanged)} already present`;
     const changed = this.changed === 0 ? "" : `, ${this.changed} changes since then`;
     return [
       `${counted(this.written)} ${verb}${same}${changed}`,
-      ...(this.libraries === 0 ? [] : [`Libraries of functions ${verb}: ${this.libraries}`]),
+      ...(this.libraries === 0 ? [] : [`Function libraries ${verb}: ${this.libraries}`]),
       ...this.#sorted().map(groupLine),
       ...this.#leftOutLibraries.map((text) => `Left out: ${text}`),
     ];

@@ -5,7 +5,8 @@ import type { ImportReport } from "./import-report.ts";
 import type { OnConflict } from "./key-request.ts";
 
 const ENDS_ALL =
-  "the source has ended all of its own; those that came from it are kept, as others would go with them";
+  "the source deleted all of its libraries; the imported ones are kept, because a flush would " +
+  "also delete unrelated libraries";
 const NO_LIBRARY = "ERR Library not found";
 const NAME = /^#!\S.*?\sname=(\S+)/i;
 

@@ -24,7 +24,7 @@ export interface RdbFile {
 export async function findRdbFile(world: World, path: string): Promise<RdbFile> {
   if (path === STANDARD_INPUT) {
     if (world.input.isTerminal) {
-      throw new CliError("badArgument", "- is standard input, and nothing is sent there");
+      throw new CliError("badArgument", "- means standard input, but nothing is piped to it");
     }
     return {
       name: "standard input",

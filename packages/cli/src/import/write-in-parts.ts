@@ -42,7 +42,7 @@ function* requestsOf(key: Writable, replaces: boolean): Generator<readonly Word[
     yield* partRequests(key, replaces);
   } catch (error) {
     if (!(error instanceof RdbValueError)) throw error;
-    const text = `the value of ${keyText(key.name)} is damaged: ${error.message}`;
+    const text = `the value of ${keyText(key.name)} is corrupt: ${error.message}`;
     throw new CliError("damaged", text, { cause: error });
   }
 }

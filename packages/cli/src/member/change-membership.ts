@@ -30,16 +30,16 @@ const SILENCE_MS_MAX = 15_000;
 const BEHIND_MS_MAX = 5000;
 
 const WAITING = `
-The command waits until the change is over and shows how far it is. Breaking off ends the waiting only, not the
-change: \`ferrite member list\` shows it, \`ferrite member cancel\` ends it.`;
+The command shows progress and waits until the change is complete. Interrupting the command does not stop the change:
+\`ferrite member list\` shows it, and \`ferrite member cancel\` cancels it.`;
 
 /** Adds the options that all changes share. */
 export function withChange(command: Command): Command {
   return withConnection(command)
-    .option("--no-wait", "return as soon as the cluster has taken the change")
+    .option("--no-wait", "return as soon as the cluster has accepted the change")
     .option(
       "--wait-timeout <seconds>",
-      "give up waiting after so long; the change goes on",
+      "stop waiting after this time; the change continues",
       wholeNumber(WAIT_SECONDS_MAX),
       WAIT_SECONDS_DEFAULT,
     )
@@ -59,7 +59,7 @@ export async function changeMembership(
   const taken = await withSession(world, flags, (session) => askChange(session, words));
   const over = flags.wait ? await follow({ world, flags, members }, taken) : taken;
   if (flags.json) world.print(JSON.stringify(over, null, 2));
-  else if (!isOver(over)) world.print(`${describeChange(over)}: taken`);
+  else if (!isOver(over)) world.print(`${describeChange(over)}: accepted`);
   else if (over.phase === "done") world.print(`${describeChange(over)}: done`);
   if (isOver(over) && over.phase !== "done") {
     throw new CliError("refused", `${describeChange(over)}: ${over.reason ?? over.phase}`);
@@ -89,7 +89,8 @@ async function follow(following: Following, taken: ChangeReport): Promise<Change
     if (Date.now() > endMs) {
       throw new CliError(
         "unreachable",
-        `${describeChange(change)} is not over after ${flags.waitTimeout} s; it goes on: \`ferrite member list\` shows it`,
+        `${describeChange(change)} is not complete after ${flags.waitTimeout} s and continues: ` +
+          "`ferrite member list` shows its progress",
       );
     }
     await pause(POLL_MS);

@@ -2,7 +2,7 @@
 import type { ChangeReport, MemberReport } from "./member-report.ts";
 
 const NOT_DONE =
-  "another change has taken its place, and the members are not as this one wanted them";
+  "another change superseded this one, and the membership differs from what was requested";
 
 export function outcomeByMembers(
   change: ChangeReport,

@@ -19,10 +19,10 @@ Examples:
   $ ferrite member remove node1
   $ ferrite member shrink 3                  then scale the StatefulSet to 3
   $ ferrite member replace node2 --by node5
-  $ ferrite member demote node3              it keeps the data and has no vote
+  $ ferrite member demote node3              it keeps its data but no longer votes
 
-One change is made at a time. A node that comes back under its old name with an empty disk takes the place of its old
-self without any of these.`;
+Only one change runs at a time. A node that restarts under its old name with an empty disk replaces its old membership
+automatically, without any of these commands.`;
 
 const PRIORITY_MAX = 100;
 /** More than a cluster has. */
@@ -30,7 +30,7 @@ const COUNT_MAX = 100;
 
 export function memberCommand(world: World): Command {
   const command = new Command("member")
-    .description("show and change who belongs to a cluster")
+    .description("show and change the cluster's membership")
     .enablePositionalOptions()
     .addHelpText("after", EXAMPLES);
   const subcommands = [
@@ -39,8 +39,12 @@ export function memberCommand(world: World): Command {
     memberRemove(world),
     memberShrink(world),
     memberReplace(world),
-    simpleChange(world, "promote", "make a learner a voter"),
-    simpleChange(world, "demote", "make a voter a learner: it keeps the data and has no vote"),
+    simpleChange(world, "promote", "promote a learner to a voter"),
+    simpleChange(
+      world,
+      "demote",
+      "demote a voter to a learner, which keeps its data but does not vote",
+    ),
     memberCancel(world),
     memberPriority(world),
   ];
@@ -50,7 +54,7 @@ export function memberCommand(world: World): Command {
 
 function memberList(world: World): Command {
   return withConnection(new Command("list").alias("ls"))
-    .description("list the members, and the change that is under way")
+    .description("list the members and any change in progress")
     .action(async (flags: ConnectionFlags) => {
       const report = await withSession(world, flags, readMembership);
       if (flags.json) world.print(JSON.stringify(report, null, 2));
@@ -66,11 +70,15 @@ interface AddFlags extends ChangeFlags {
 function memberAdd(world: World): Command {
   return withChange(
     new Command("add")
-      .argument("<name>", "node-name of the node that is to join; its certificate must cover it")
-      .option("--address <host:port>", "take it only when it announces this peer address")
-      .option("--learner", "it gets the data and no vote", false),
+      .argument("<name>", "the node-name of the new node; its certificate must cover it")
+      .option("--address <host:port>", "accept the node only if it announces this peer address")
+      .option(
+        "--learner",
+        "add the node as a learner, which replicates data but does not vote",
+        false,
+      ),
   )
-    .description("invite a node, and make it a voter once it has the data")
+    .description("add a node, and promote it to a voter once it has caught up")
     .action(async (name: string, flags: AddFlags) => {
       const address = flags.address === undefined ? [] : ["ADDRESS", flags.address];
       const learner = flags.learner ? ["LEARNER"] : [];
@@ -79,8 +87,8 @@ function memberAdd(world: World): Command {
 }
 
 function memberRemove(world: World): Command {
-  return withChange(new Command("remove").alias("rm").argument("<name>", "of the member"))
-    .description("take a member out of the cluster; its node stops")
+  return withChange(new Command("remove").alias("rm").argument("<name>", "the member's name"))
+    .description("remove a member from the cluster; its node shuts down")
     .action((name: string, flags: ChangeFlags) => changeMembership(world, flags, ["REMOVE", name]));
 }
 
@@ -88,11 +96,11 @@ function memberShrink(world: World): Command {
   return withChange(
     new Command("shrink").argument(
       "<count>",
-      "how many pods stay: 3 keeps ferrite-0, ferrite-1 and ferrite-2",
+      "number of pods to keep: 3 keeps ferrite-0, ferrite-1 and ferrite-2",
       wholeNumber(COUNT_MAX),
     ),
   )
-    .description("remove the members that a smaller StatefulSet does not have, before it is scaled")
+    .description("remove the surplus members before scaling down a StatefulSet")
     .action((count: number, flags: ChangeFlags) => shrinkMembers(world, flags, count));
 }
 
@@ -103,10 +111,10 @@ interface ReplaceFlags extends ChangeFlags {
 function memberReplace(world: World): Command {
   return withChange(
     new Command("replace")
-      .argument("<name>", "of the member that goes")
-      .option("--by <name>", "of the node that comes; without it: a new disk under the same name"),
+      .argument("<name>", "the name of the member to replace")
+      .option("--by <name>", "the name of the new node (default: the same name, with a new disk)"),
   )
-    .description("have a new node take the place of a member, in one step")
+    .description("replace a member with a new node in one step")
     .action((name: string, flags: ReplaceFlags) => {
       const by = flags.by === undefined ? [] : ["BY", flags.by];
       return changeMembership(world, flags, ["REPLACE", name, ...by]);
@@ -114,7 +122,7 @@ function memberReplace(world: World): Command {
 }
 
 function simpleChange(world: World, kind: "promote" | "demote", description: string): Command {
-  return withChange(new Command(kind).argument("<name>", "of the member"))
+  return withChange(new Command(kind).argument("<name>", "the member's name"))
     .description(description)
     .action((name: string, flags: ChangeFlags) =>
       changeMembership(world, flags, [kind.toUpperCase(), name]),
@@ -123,7 +131,7 @@ function simpleChange(world: World, kind: "promote" | "demote", description: str
 
 function memberCancel(world: World): Command {
   return withConnection(new Command("cancel"))
-    .description("end the change that is under way, as long as nothing of it has happened")
+    .description("cancel the change in progress, if it has not taken effect yet")
     .action(async (flags: ConnectionFlags) => {
       await withSession(world, flags, (session) => session.askOne("FERRITE.MEMBER", "CANCEL"));
       world.print(flags.json ? JSON.stringify({ cancelled: true }) : "cancelled");
@@ -133,12 +141,14 @@ function memberCancel(world: World): Command {
 function memberPriority(world: World): Command {
   return withConnection(
     new Command("priority")
-      .argument("<name>", "of the member")
-      .argument("<priority>", "higher leads rather; 0: only when nobody else can", (text: string) =>
-        wholeNumber(PRIORITY_MAX, 0)(text),
+      .argument("<name>", "the member's name")
+      .argument(
+        "<priority>",
+        "a higher priority is preferred as leader; 0 leads only if no other member can",
+        (text: string) => wholeNumber(PRIORITY_MAX, 0)(text),
       ),
   )
-    .description("say how much a member is wanted as the leader")
+    .description("set a member's leader priority")
     .action(async (name: string, priority: number, flags: ConnectionFlags) => {
       await withSession(world, flags, (session) =>
         session.askOne("FERRITE.MEMBER", "PRIORITY", name, String(priority)),

@@ -63,7 +63,10 @@ export async function askChange(
 ): Promise<ChangeReport> {
   const reply = await session.askOne("FERRITE.MEMBER", ...words);
   if (reply === null)
-    throw new CliError("unreachable", `${session.where}: took the change and does not know it`);
+    throw new CliError(
+      "unreachable",
+      `${session.where}: the node accepted the change but does not report it`,
+    );
   return understood(session, decodeOne(reply, decodeChange));
 }
 
@@ -71,7 +74,7 @@ function understood<Report>(session: NodeSession, report: Report | null): Report
   if (report !== null) return report;
   throw new CliError(
     "unreachable",
-    `${session.where}: answers in a form this version does not know`,
+    `${session.where}: the reply has a format that this version does not support`,
   );
 }
 

@@ -37,13 +37,13 @@ function progress(report: MembershipReport, change: ChangeReport): string {
   const because = change.reason === null ? "" : ` (${change.reason})`;
   switch (change.phase) {
     case "asked":
-      return `waits for the leader${because}`;
+      return `waiting for the leader${because}`;
     case "waiting":
-      return `waits for ${change.newcomer ?? change.name} to come${because}`;
+      return `waiting for ${change.newcomer ?? change.name} to connect${because}`;
     case "catchingUp":
-      return `${change.newcomer ?? change.name} receives the log${share(report, change)}${because}`;
+      return `${change.newcomer ?? change.name} is catching up${share(report, change)}${because}`;
     case "changing":
-      return `the cluster agrees on the new members${because}`;
+      return `committing the new membership${because}`;
     default:
       return `${change.phase}${because}`;
   }

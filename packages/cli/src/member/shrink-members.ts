@@ -39,7 +39,8 @@ export function surplus(names: readonly string[], count: number): readonly strin
     if (number !== undefined) return { name, number: Number(number) };
     throw new CliError(
       "badArgument",
-      `${name} is not named as the pods of a StatefulSet are (ferrite-0, ferrite-1, ...); take members out one by one: \`ferrite member remove ${name}\``,
+      `${name} is not named like a StatefulSet pod (ferrite-0, ferrite-1, ...); remove members ` +
+        `one at a time: \`ferrite member remove ${name}\``,
     );
   });
   return numbered

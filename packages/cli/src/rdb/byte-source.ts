@@ -98,7 +98,7 @@ export class ByteSource {
     while (held < count) {
       const next = await this.#pieces.next();
       if (next.done === true) {
-        throw new RdbError(this.offset + held, "it ends here, in the middle");
+        throw new RdbError(this.offset + held, "the file is truncated here");
       }
       parts.push(asBuffer(next.value));
       held += next.value.length;

@@ -17,11 +17,8 @@ export interface FileKind {
 /** Of files that are taken for RDB files. */
 const OTHERS: readonly (readonly [RegExp, string])[] = [
   [/^\*\d+\r\n\$/, "this is an append-only file; `redis-cli bgsave` writes an RDB file"],
-  [
-    /^FERRITEB/,
-    "it is a backup of Ferrite: `ferrite export dump.rdb --backup FILE` makes one of it",
-  ],
-  [/^file /, "this lists the parts of an append-only file; `redis-cli bgsave` writes an RDB file"],
+  [/^FERRITEB/, "it is a Ferrite backup: `ferrite export dump.rdb --backup FILE` converts it"],
+  [/^file /, "this is the manifest of an append-only file; `redis-cli bgsave` writes an RDB file"],
   // oxlint-disable-next-line no-control-regex -- that is how such files begin
   [/^\x1f\x8b/, "it is compressed by gzip: `gunzip -c FILE | ferrite import -` reads it"],
   [/^\x28\xb5\x2f\xfd/, "it is compressed by zstd: `zstd -dc FILE | ferrite import -` reads it"],
@@ -33,7 +30,7 @@ export function checkMagic(bytes: Buffer): FileKind {
   const [, name, digits] = /^(REDIS|VALKEY)(\d{3,4})$/.exec(text) ?? [];
   if (name === undefined) {
     const other = OTHERS.find(([pattern]) => pattern.test(text))?.[1];
-    throw new RdbError(0, `this is no RDB file${other === undefined ? "" : `: ${other}`}`);
+    throw new RdbError(0, `this is not an RDB file${other === undefined ? "" : `: ${other}`}`);
   }
   const version = Number(digits);
   const isValkey = name === "VALKEY";
@@ -41,6 +38,7 @@ export function checkMagic(bytes: Buffer): FileKind {
     ? [VALKEY_VERSION, VALKEY_VERSION]
     : [RDB_VERSION_MIN, RDB_VERSION_MAX];
   if (version >= min && version <= max) return { version, isValkey };
-  const range = min === max ? `version ${min} is read` : `versions ${min} to ${max} are read`;
-  throw new RdbError(name.length, `it is of version ${version} of the format; ${range}`);
+  const range =
+    min === max ? `version ${min} is supported` : `versions ${min} to ${max} are supported`;
+  throw new RdbError(name.length, `the file has RDB version ${version}; ${range}`);
 }

@@ -156,10 +156,6 @@ export async function skipModuleParts(input: RdbInput): Promise<void> {
     else if (mark === MODULE_FLOAT) await input.source.skip(4);
     else if (mark === MODULE_DOUBLE) await input.source.skip(8);
     else if (mark === MODULE_STRING) await input.skipString();
-    else
-      throw new RdbError(
-        offset,
-        `what a module has written has a part of the unknown kind ${mark}`,
-      );
+    else throw new RdbError(offset, `module data contains the unknown opcode ${mark}`);
   }
 }

@@ -33,7 +33,7 @@ export class RdbInput {
     const { offset } = this.source;
     const first = await this.source.takeByte();
     if (first >>> 6 === IN_PLACE_OF_STRING) {
-      throw new RdbError(offset, `a length was expected, and not 0x${first.toString(16)}`);
+      throw new RdbError(offset, `expected a length, but found 0x${first.toString(16)}`);
     }
     return this.#lengthAfter(first, offset);
   }
@@ -54,7 +54,7 @@ export class RdbInput {
     const stored = await source.take(storedLength);
     if (head.kind === "plain") return stored;
     const text = undoLzf(stored, head.length);
-    if (text === null) throw new RdbError(offset, "a compressed string is damaged");
+    if (text === null) throw new RdbError(offset, "a compressed string is corrupt");
     return text;
   }
 

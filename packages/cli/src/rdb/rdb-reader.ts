@@ -79,7 +79,7 @@ export class RdbReader {
     const input = this.#input;
     const { offset } = input.source;
     const name = await input.string(this.#valueBytesMax);
-    if (name === null) throw new RdbError(offset, "a key is longer than any can be");
+    if (name === null) throw new RdbError(offset, "a key exceeds the maximum length");
     let value: Buffer | null = null;
     let encoded: Buffer | null = null;
     if (part === STRING_TYPE) value = await input.string(this.#valueBytesMax);
@@ -125,16 +125,16 @@ export class RdbReader {
       case Part.EarlyFunction:
         throw new RdbError(
           offset,
-          "it has functions as only test releases of Redis 7.0 wrote them",
+          "the file contains functions in the format of Redis 7.0 release candidates",
         );
       default:
-        throw new RdbError(offset, `a part of the unknown kind ${part} begins here`);
+        throw new RdbError(offset, `unknown opcode ${part}`);
     }
   }
 
   async #takeLibrary(offset: number): Promise<void> {
     const code = await this.#input.string(this.#valueBytesMax);
-    if (code === null) throw new RdbError(offset, "a library is longer than any can be");
+    if (code === null) throw new RdbError(offset, "a function library exceeds the maximum length");
     // What was taken is a part of something larger, which would be kept with it.
     this.libraries.push(Buffer.from(code));
   }
@@ -152,7 +152,7 @@ export class RdbReader {
     const written = await source.take(CHECKSUM_BYTES);
     // Zeros: `rdbchecksum no` was set.
     if (written.equals(computed) || written.equals(Buffer.alloc(CHECKSUM_BYTES))) return;
-    throw new RdbError(offset, "the checksum does not fit: some byte before it was changed");
+    throw new RdbError(offset, "checksum mismatch: the file is corrupt");
   }
 }
 

@@ -9,7 +9,7 @@ export function bannerLines(node: NodeHandle, config: NodeConfig, world: World):
   const rows: (readonly [string, string])[] = [
     ["clients", clientsText(node, world)],
     ["tls", tlsText(node, config)],
-    ["peers", node.addresses.peer ?? "none: a cluster of one"],
+    ["peers", node.addresses.peer ?? "none (single-node cluster)"],
     ["http", node.addresses.http === null ? "off" : `http://${node.addresses.http}/readyz?verbose`],
     ["data", config.dataDir],
   ];
@@ -23,7 +23,7 @@ export function bannerLines(node: NodeHandle, config: NodeConfig, world: World):
 /** Where plain clients come in, and how to be one. */
 function clientsText({ addresses }: NodeHandle, { style }: World): string {
   const [first] = addresses.resp;
-  if (first === undefined) return "no port without TLS";
+  if (first === undefined) return "no plaintext port";
   const port = first.slice(first.lastIndexOf(":") + 1);
   return `${addresses.resp.join(", ")}   ${style.dim(`redis-cli -p ${port}`)}`;
 }
@@ -34,9 +34,9 @@ function tlsText(node: NodeHandle, config: NodeConfig): string {
   if (tls.length === 0) return "off";
   const asks = config.tlsCaCertFile !== null || config.tlsCaCertDirectory !== null;
   const asked: Readonly<Record<NodeConfig["tlsAuthClients"], string>> = {
-    yes: "clients need a certificate",
-    optional: "clients may have a certificate",
-    no: "clients need no certificate",
+    yes: "client certificate required",
+    optional: "client certificate optional",
+    no: "client certificate not required",
   };
   return `${tls.join(", ")}   ${asked[asks ? config.tlsAuthClients : "no"]}`;
 }

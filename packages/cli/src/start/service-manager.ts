@@ -77,7 +77,11 @@ export class ServiceManager {
     this.#every(watchdogMs / 2, () => {
       void node.livenessProblem().then((problem) => {
         if (problem === null) this.#tell({ WATCHDOG: "1" });
-        else this.#ports.logger.error({ problem }, "the watchdog is not told that the node lives");
+        else
+          this.#ports.logger.error(
+            { problem },
+            "not sending keep-alive notifications to the systemd watchdog",
+          );
       });
     });
   }
@@ -152,7 +156,7 @@ export class ServiceManager {
       try {
         await this.#ports.notify(assignments);
       } catch (error) {
-        this.#ports.logger.warn({ err: error, assignments }, "systemd could not be told");
+        this.#ports.logger.warn({ err: error, assignments }, "could not notify systemd");
       }
     }
   }

@@ -19,14 +19,17 @@ export function describeStartFailure(error: unknown, config: NodeConfig): string
   const where = address === undefined ? `port ${port}` : `${address}:${port}`;
   switch (code) {
     case "EADDRINUSE":
-      return `${where} is already in use; stop what listens there or set another ${portSetting(config, port)}`;
+      return (
+        `${where} is already in use; stop the process that listens there or set another ` +
+        `${portSetting(config, port)}`
+      );
     case "EADDRNOTAVAIL":
       return `this machine has no address ${address}; check bind, tls-bind, peer-bind and http-bind`;
     case "EACCES":
     case "EPERM":
       return `this user may not listen on ${where}; set a port above 1023`;
     case "ENOSPC":
-      return `there is no room on the disk of ${config.dataDir}`;
+      return `there is no space left on the disk of ${config.dataDir}`;
     default:
       return error.message;
   }

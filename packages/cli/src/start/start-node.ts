@@ -89,7 +89,7 @@ async function start(
     logger.debug({ error }, "could not start");
     if (supervised) tellIfRemoved(world.process, error);
     const line = lineWithFreePorts(error, given, world);
-    const offer = line === null ? "" : `\nthis starts it on free ports: ${line}`;
+    const offer = line === null ? "" : `\nto start on free ports: ${line}`;
     const message = `${describeStartFailure(error, config)}${offer}`;
     throw new CliError("startFailed", message, { cause: error });
   }
@@ -97,11 +97,11 @@ async function start(
 
 /** SIGHUP. What the files are worth is told by the node itself. */
 async function readCertificatesAgain(node: NodeHandle, logger: Logger): Promise<void> {
-  logger.info("SIGHUP: the files of certificates are read again");
+  logger.info("SIGHUP: reloading the certificate files");
   try {
     await node.reloadCertificates();
   } catch (error) {
-    logger.error({ err: error }, "the files of certificates could not be read again");
+    logger.error({ err: error }, "could not reload the certificate files");
   }
 }
 
@@ -148,7 +148,7 @@ async function stop(node: NodeHandle, timeoutMs: number, logger: Logger): Promis
 
 function reportEnd(error: Error | null, logger: Logger): number {
   if (error === null) return 0;
-  logger.fatal({ err: error }, "the node has ended because of an error");
+  logger.fatal({ err: error }, "the node stopped because of an error");
   return 1;
 }
 

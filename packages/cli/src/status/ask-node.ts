@@ -38,7 +38,8 @@ export async function askNode(address: NodeAddress, options: AskOptions): Promis
     if (report !== null) return report;
     throw new CliError(
       "unreachable",
-      `${session.where}: answers FERRITE.STATUS in a form this version does not know`,
+      `${session.where}: the FERRITE.STATUS reply has a format that this version does not ` +
+        "support",
     );
   } finally {
     session.close();
@@ -47,8 +48,8 @@ export async function askNode(address: NodeAddress, options: AskOptions): Promis
 
 function explain(errorText: string): string {
   if (errorText.startsWith("NOAUTH"))
-    return "a password is needed: give it in FERRITE_PASSWORD or with --login-password-file";
+    return "a password is needed: supply it in FERRITE_PASSWORD or with --login-password-file";
   if (errorText.startsWith("WRONGPASS")) return "the password is wrong";
-  if (/^ERR unknown command/i.test(errorText)) return "this is no Ferrite node";
+  if (/^ERR unknown command/i.test(errorText)) return "this is not a Ferrite node";
   return errorText;
 }

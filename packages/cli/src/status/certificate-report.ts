@@ -67,7 +67,7 @@ export function certificateWarnings(certificates: readonly CertificateReport[]):
     const authorityLeft = authorityDaysLeft(certificate);
     return [
       ...(endsSoon ? leftText(`its certificate for ${use} (${subject})`, daysLeft) : []),
-      ...(isSoon(authorityLeft) ? leftText(`its authority for ${use}`, authorityLeft) : []),
+      ...(isSoon(authorityLeft) ? leftText(`its CA for ${use}`, authorityLeft) : []),
       ...certificate.warnings.map((warning) => `${use}: ${warning}`),
     ];
   });

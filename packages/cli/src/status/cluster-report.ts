@@ -60,7 +60,7 @@ export function clusterReport(
   );
   const leader = findLeader(ownReports);
   const problems = [
-    ...(leader === null ? ["no leader: writes are refused"] : []),
+    ...(leader === null ? ["no leader: writes are rejected"] : []),
     ...members.flatMap((member) =>
       member.problem === null ? [] : [`${member.name}: ${member.problem}`],
     ),
@@ -88,7 +88,7 @@ function silenceWarnings(members: readonly MemberLine[], reports: readonly NodeR
       return health === "suspected" || health === "failed";
     });
     if (!reachable || missing.length === 0) return [];
-    return [`${name}: does not answer ${missing.map(({ nodeName }) => nodeName).join(", ")}`];
+    return [`${name}: does not respond to ${missing.map(({ nodeName }) => nodeName).join(", ")}`];
   });
 }
 
@@ -97,7 +97,7 @@ function atRestWarnings(members: readonly MemberLine[]): string[] {
   const plain = members.filter((member) => member.atRest === "plain");
   const others = members.some((member) => member.atRest !== null && member.atRest !== "plain");
   if (!others) return [];
-  return plain.map(({ name }) => `${name}: keeps its data in the clear, unlike others`);
+  return plain.map(({ name }) => `${name}: stores its data unencrypted, unlike other nodes`);
 }
 
 /** During a change two nodes can believe that they lead: the one with the higher term is right. */
@@ -126,12 +126,12 @@ function memberLine(
     warnings: [],
   };
   if (answer === undefined || answer.kind === "silent") {
-    const reason = answer?.reason ?? "was not asked";
+    const reason = answer?.reason ?? "was not queried";
     return { ...base, ...silent, problem: [reason, ...heardOf(member)].join("; ") };
   }
   const { report } = answer;
   if (report.clusterId !== cluster.clusterId || report.nodeId !== member.id) {
-    return { ...base, ...silent, problem: "another node answers at its address" };
+    return { ...base, ...silent, problem: "a different node responds at its address" };
   }
   const lagEntries = Math.max(0, cluster.furthest - report.appliedIndex);
   return {
@@ -146,20 +146,20 @@ function memberLine(
     problem: problemOf(report, lagEntries),
     warnings: [
       ...certificateWarnings(report.certificates),
-      ...(report.gossipProblem === null ? [] : [`without gossip: ${report.gossipProblem}`]),
+      ...(report.gossipProblem === null ? [] : [`gossip is not running: ${report.gossipProblem}`]),
     ],
   };
 }
 
 /** What the others say of a member that does not answer here. */
 function heardOf({ hasLeft, suspectedBy }: MemberReport): readonly string[] {
-  if (hasLeft) return ["it said that it stops"];
-  return suspectedBy.length === 0 ? [] : [`does not answer ${suspectedBy.join(", ")} either`];
+  if (hasLeft) return ["it announced that it is shutting down"];
+  return suspectedBy.length === 0 ? [] : [`does not respond to ${suspectedBy.join(", ")} either`];
 }
 
 function problemOf(report: NodeReport, lagEntries: number): string | null {
-  if (report.leaderId === null) return "knows no leader";
-  if (report.writeRefusal !== null) return `refuses writes: ${report.writeRefusal}`;
+  if (report.leaderId === null) return "has no leader";
+  if (report.writeRefusal !== null) return `rejects writes: ${report.writeRefusal}`;
   if (lagEntries > LAG_ENTRIES_MAX) return `${lagEntries} entries behind`;
   return certificateProblem(report.certificates);
 }

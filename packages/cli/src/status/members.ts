@@ -44,7 +44,10 @@ export function membersOf(seen: NodeReport, flags: ConnectionFlags): Member[] {
 export async function readStatus(session: NodeSession): Promise<NodeReport> {
   const report = decodeStatus(await session.askOne("FERRITE.STATUS"));
   if (report !== null) return report;
-  throw new CliError("unreachable", `${session.where}: this is no Ferrite node of this version`);
+  throw new CliError(
+    "unreachable",
+    `${session.where}: this is not a Ferrite node of a compatible version`,
+  );
 }
 
 function memberFlags(

@@ -35,7 +35,7 @@ export function statusLines(
   ];
   const marked = columns.map((column) => markingChanges(column, previous, style));
   const table = renderTable(marked, report.members, style);
-  const noLeader = report.leader === null ? ["", style.bad("No leader: writes are refused.")] : [];
+  const noLeader = report.leader === null ? ["", style.bad("No leader: writes are rejected.")] : [];
   return [
     `Cluster ${report.clusterId}: ${state}, ${leader}`,
     "",
@@ -46,7 +46,7 @@ export function statusLines(
 }
 
 function leaderText({ leader, term }: ClusterReport): string {
-  return `${leader === null ? "no leader" : `${leader} leads`} (term ${term})`;
+  return `${leader === null ? "no leader" : `leader ${leader}`} (term ${term})`;
 }
 
 function markingChanges(

@@ -22,14 +22,14 @@ const WATCH_SECONDS_DEFAULT = 2;
 const WATCH_SECONDS_MAX = 3600;
 
 const EXAMPLES = `
-The exit status is 0 when every member answers, knows the leader, keeps up, and uses the certificates that are in its
-files; otherwise 1. Certificates that end within ${WARNING_DAYS} days are told and are no failure.
+The exit status is 0 if every member responds, knows the leader, is caught up and has loaded its current certificate
+files; otherwise it is 1. Certificates that expire within ${WARNING_DAYS} days only cause a warning.
 
 Examples:
   $ ferrite status
   $ ferrite status --host 10.0.0.2 --port 6379
   $ ferrite status --host rediss://10.0.0.2 --cacert ca.crt --cert client-ops.crt --key client-ops.key
-  $ ferrite status --watch                 every ${WATCH_SECONDS_DEFAULT} seconds; --watch 10 takes its time
+  $ ferrite status --watch                 every ${WATCH_SECONDS_DEFAULT} seconds; --watch 10 refreshes every 10
   $ ferrite status --json | jq .problems`;
 
 interface StatusFlags extends ConnectionFlags {
@@ -41,16 +41,16 @@ interface StatusFlags extends ConnectionFlags {
 /** `finish` takes the exit status. */
 export function statusCommand(world: World, finish: (code: number) => void): Command {
   const command = withAddress(new Command("status"))
-    .description("show the members of a cluster and whether they are well")
+    .description("show the members of a cluster and their health")
     .option("--user <name>", "log in as this user")
-    .option("--login-password-file <file>", "with that user's password; - is standard input")
-    .option("--password <password>", "the same; other users of this machine can see it")
+    .option("--login-password-file <file>", "file with the login password; - is standard input")
+    .option("--password <password>", "the login password; visible to other users of this machine")
     .option(
       "-w, --watch [seconds]",
-      "again and again, until Ctrl-C, with what changed marked",
+      "refresh until Ctrl-C and highlight changes",
       wholeNumber(WATCH_SECONDS_MAX),
     )
-    .option("--json", "for programs", false);
+    .option("--json", "print JSON", false);
   return withTls(withTimeout(command, TIMEOUT_MS_DEFAULT))
     .addHelpText("after", EXAMPLES)
     .action(async (given: StatusFlags) => {
@@ -58,7 +58,7 @@ export function statusCommand(world: World, finish: (code: number) => void): Com
       const { host, port } = flags;
       const password = flags.password ?? (await givenPassword(world, flags))?.text ?? null;
       if (flags.user !== undefined && password === null && !world.input.isTerminal) {
-        throw new CliError("badArgument", "--user needs a password: give it in FERRITE_PASSWORD");
+        throw new CliError("badArgument", "--user needs a password: supply it in FERRITE_PASSWORD");
       }
       const login: AskOptions = {
         user: flags.user ?? null,

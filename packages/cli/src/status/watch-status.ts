@@ -95,10 +95,10 @@ function viewLines(
   options: WatchOptions,
 ): string[] {
   const seconds = options.intervalMs / 1000;
-  const head = style.dim(`${now()}, every ${seconds} s; Ctrl-C ends it`);
+  const head = style.dim(`${now()}, every ${seconds} s; press Ctrl-C to quit`);
   const lines = report === null ? [] : statusLines(report, style, previous);
   if (problem === null) return [head, "", ...lines];
-  return [head, style.bad(`Nobody answers any more (${problem}). Last seen:`), ...lines];
+  return [head, style.bad(`No node responds any more (${problem}). Last known state:`), ...lines];
 }
 
 function jsonOf({ report, problem }: View): object {

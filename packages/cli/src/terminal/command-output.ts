@@ -11,7 +11,7 @@ export function configureOutput(command: Command, world: World, parents = ""): v
   const { columns } = world.style;
   command
     .exitOverride()
-    .showHelpAfterError(`\`${path} --help\` shows what there is.`)
+    .showHelpAfterError(`Run \`${path} --help\` for usage.`)
     .configureOutput({
       writeOut: (text) => {
         world.print(wrapProse(text, columns === Infinity ? HELP_COLUMNS : columns).trimEnd());
@@ -26,7 +26,7 @@ export function configureOutput(command: Command, world: World, parents = ""): v
 function placeOfOption(command: Command, path: string, errorText: string): string {
   const flag = /unknown option '(--[^'=]+)/.exec(errorText)?.[1];
   const owner = flag === undefined ? null : ownerBelow(command, path, flag, command.args);
-  return owner === null ? "" : `It goes behind the command: \`${owner} ${flag} ...\`\n`;
+  return owner === null ? "" : `Put the option after the command: \`${owner} ${flag} ...\`\n`;
 }
 
 /** Of the commands that the person has named, if there are any: several have options of one name. */

@@ -5,15 +5,15 @@ export function pathProblem(error: unknown): string | null {
   switch (code) {
     case "EACCES":
     case "EPERM":
-      return `this user may not use ${path}`;
+      return `this user has no permission to access ${path}`;
     case "EROFS":
-      return `${path} is on a disk that can only be read`;
+      return `${path} is on a read-only file system`;
     case "ENOSPC":
     case "EDQUOT":
-      return `there is no room on the disk of ${path}`;
+      return `there is no space left on the disk of ${path}`;
     case "ENOTDIR":
     case "EEXIST":
-      return `${path} can not be used: a file is where a folder has to be`;
+      return `${path} cannot be used: part of the path is a file, not a folder`;
     default:
       return null;
   }

@@ -22,10 +22,13 @@ export function checkSource({
   loginPasswordFile,
 }: PasswordSource): void {
   if ([passwordFile !== undefined, stdin, generate].filter(Boolean).length > 1) {
-    throw new CliError("badArgument", "--password-file, --stdin and --generate exclude each other");
+    throw new CliError(
+      "badArgument",
+      "--password-file, --stdin and --generate cannot be used together",
+    );
   }
   if ((stdin || passwordFile === "-") && loginPasswordFile === "-") {
-    throw new CliError("badArgument", "standard input can hold one password, not both");
+    throw new CliError("badArgument", "standard input can supply only one of the two passwords");
   }
 }
 
@@ -46,11 +49,12 @@ async function askTwice(world: World, name: string): Promise<string> {
   if (!world.input.isTerminal) {
     throw new CliError(
       "badArgument",
-      "there is no terminal to ask for the new password: give it with --password-file or --stdin, or --generate one",
+      "there is no terminal to prompt for the new password: supply it with --password-file or " +
+        "--stdin, or --generate one",
     );
   }
   const password = await world.input.readHidden(`New password of ${name}: `);
   if (password === "") throw new CliError("badArgument", "the password is empty");
-  if ((await world.input.readHidden("Once more: ")) === password) return password;
-  throw new CliError("badArgument", "the two are not the same");
+  if ((await world.input.readHidden("Type it again: ")) === password) return password;
+  throw new CliError("badArgument", "the passwords do not match");
 }

@@ -69,7 +69,7 @@ function toUser(session: NodeSession, name: string, reply: RespValue): UserRepor
 function unknownForm(session: NodeSession): CliError {
   return new CliError(
     "unreachable",
-    `${session.where}: answers in a form this version does not know`,
+    `${session.where}: the reply has a format that this version does not support`,
   );
 }
 
@@ -81,5 +81,8 @@ export async function existingUser(session: NodeSession, name: string): Promise<
 }
 
 export function noSuchUser(name: string): CliError {
-  return new CliError("notFound", `there is no user "${name}"; \`ferrite user list\` shows all`);
+  return new CliError(
+    "notFound",
+    `there is no user "${name}"; \`ferrite user list\` lists the users`,
+  );
 }

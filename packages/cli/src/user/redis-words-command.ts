@@ -2,8 +2,10 @@
 import { closestName } from "@ferrite/node/config";
 import { Command, type Option, type ParseOptionsResult } from "commander";
 
-const RULE = `
-Options may stand anywhere. A word that begins with - and is no option goes to Redis, and so does every word behind --.`;
+const RULE =
+  "\n" +
+  "Options can appear anywhere. Arguments that start with - but are not options, and all " +
+  "arguments after --, go to the server.";
 
 export class RedisWordsCommand extends Command {
   constructor(name: string) {
@@ -45,7 +47,7 @@ export class RedisWordsCommand extends Command {
     const names = this.options.flatMap(({ long }) => (long === undefined ? [] : [long.slice(2)]));
     const name = closestName(flag.slice(2), names);
     if (name === null) return;
-    const rule = "Write -- before a word for Redis that looks like an option.";
+    const rule = "Put -- before a server argument that looks like an option.";
     this.error(`error: unknown option '${flag}' (did you mean --${name}?)\n${rule}`);
   }
 }

@@ -37,29 +37,29 @@ export function userTable(users: readonly UserReport[], style: Style): string[] 
 export function userLines(user: UserReport, style: Style): string[] {
   const facts: [string, string][] = [
     ["Name", printable(user.name)],
-    ["State", user.enabled ? style.good("on") : style.bad("off: it can not log in")],
+    ["State", user.enabled ? style.good("on") : style.bad("off: this user cannot log in")],
     ["Password", passwordFact(user)],
     ...selectorFacts(user),
   ];
   if (user.expiresAt !== null) facts.push(["Expires", user.expiresAt]);
   if (user.maxClients !== null) {
-    facts.push(["Connections", `at most ${user.maxClients} at once on one node`]);
+    facts.push(["Connections", `at most ${user.maxClients} at a time per node`]);
   }
   if (user.opsPerSec !== null) {
-    facts.push(["Rate", `at most ${user.opsPerSec} commands per second on one node`]);
+    facts.push(["Rate", `at most ${user.opsPerSec} commands per second per node`]);
   }
   const lines = factLines(facts);
   for (const [index, selector] of user.selectors.entries()) {
-    lines.push("", `Selector ${index + 1}, which allows more:`);
+    lines.push("", `Selector ${index + 1} (additional permissions):`);
     for (const line of factLines(selectorFacts(selector))) lines.push(`  ${line}`);
   }
   return lines;
 }
 
 function passwordFact(user: UserReport): string {
-  if (user.needsNoPassword) return "not needed: anybody may log in as this user";
-  if (user.passwordCount === 0) return "none: nobody can log in as this user by password";
-  return user.passwordCount === 1 ? "1" : `${user.passwordCount}, any of which will do`;
+  if (user.needsNoPassword) return "not needed: any client can log in as this user";
+  if (user.passwordCount === 0) return "none: password login is not possible";
+  return user.passwordCount === 1 ? "1" : `${user.passwordCount}, any of which is accepted`;
 }
 
 function selectorFacts({ commands, keys, channels }: SelectorReport): [string, string][] {

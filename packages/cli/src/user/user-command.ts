@@ -16,12 +16,12 @@ Examples:
   $ ferrite user explain reader set app:1 x
   $ ferrite user delete reader
 
-A change that is reported as done holds on every node that is in contact.`;
+Once a change is reported as done, it is in effect on every reachable node.`;
 
 /** `finish` takes the exit status. */
 export function userCommand(world: World, finish: (code: number) => void): Command {
   const command = new Command("user")
-    .description("show and change the users of a cluster, and what they may do")
+    .description("show and change users and their permissions")
     .enablePositionalOptions()
     .addHelpText("after", EXAMPLES);
   const subcommands = [

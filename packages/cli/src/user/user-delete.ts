@@ -12,15 +12,15 @@ interface DeleteFlags extends ConnectionFlags {
 }
 
 const EXAMPLES = `
-Their connections are closed on all nodes. The exit status is 1 when one of them did not exist; the others are
-deleted all the same.`;
+The users' connections are closed on all nodes. If one of the users does not exist, the others are still deleted and
+the exit status is 1.`;
 
 export function userDelete(world: World, finish: (code: number) => void): Command {
   return withConnection(
     new Command("delete")
       .alias("rm")
-      .argument("<names...>", "of the users")
-      .option("--ignore-not-found", "a user that does not exist is no failure", false),
+      .argument("<names...>", "the user names")
+      .option("--ignore-not-found", "do not fail if a user does not exist", false),
   )
     .description("delete users")
     .addHelpText("after", EXAMPLES)
@@ -60,7 +60,8 @@ function refuseAlike(found: readonly UserName[]): void {
     if (users.length === 1) continue;
     throw new CliError(
       "badArgument",
-      `${users.length} users are shown as "${text}", so nobody was deleted; in redis-cli ACL USERS tells them apart and ACL DELUSER deletes one`,
+      `${users.length} users are displayed as "${text}", so none was deleted; in redis-cli, use ` +
+        "ACL USERS to distinguish them and ACL DELUSER to delete one",
     );
   }
 }

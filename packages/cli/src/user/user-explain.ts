@@ -26,7 +26,7 @@ interface Explanation {
 }
 
 const EXAMPLES = `
-Nothing is run. The exit status is 0 when it is allowed, else 1.
+The command is not executed. The exit status is 0 if it is allowed and 1 otherwise.
 
 Examples:
   $ ferrite user explain reader get app:1
@@ -36,17 +36,17 @@ Examples:
 export function userExplain(world: World, finish: (code: number) => void): Command {
   return withConnection(
     new RedisWordsCommand("explain")
-      .argument("<name>", "of the user")
-      .argument("<command...>", "with its arguments"),
+      .argument("<name>", "the user name")
+      .argument("<command...>", "the command and its arguments"),
   )
-    .description("say whether a user may run a command, and which rules decide")
+    .description("explain whether a user may run a command, and which rules apply")
     .addHelpText("after", EXAMPLES)
     .action(async (name: string, words: readonly string[], flags: ConnectionFlags) => {
       const explanation = await withSession(world, flags, async (session) => {
         const reply = await session.askOne("ACL", "EXPLAIN", name, ...words);
         const decoded = decodeExplanation(reply);
         if (decoded !== null) return decoded;
-        const problem = "answers in a form this version does not know";
+        const problem = "the reply has a format that this version does not support";
         throw new CliError("unreachable", `${session.where}: ${problem}`);
       });
       if (flags.json) world.print(JSON.stringify(explanation, null, 2));

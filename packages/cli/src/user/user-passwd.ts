@@ -13,24 +13,24 @@ interface PasswdFlags extends ConnectionFlags, PasswordSource {
 }
 
 const EXAMPLES = `
-Without an option the new password is asked for at the terminal. A generated one is printed once, alone on standard
-output, and can not be shown again.
+By default, the command prompts for the new password. A generated password is printed once, as the only text on
+standard output, and cannot be shown again.
 
 Examples:
   $ ferrite user passwd reader
   $ ferrite user passwd reader --generate > reader.secret
-  $ ferrite user passwd reader --password-file new.secret --add    the old one stays good meanwhile`;
+  $ ferrite user passwd reader --password-file new.secret --add    the old password remains valid`;
 
 export function userPasswd(world: World): Command {
   return withConnection(
     new Command("passwd")
-      .argument("<name>", "of the user")
-      .option("--password-file <file>", "the new password; - is standard input")
-      .option("--stdin", "the new password is what standard input holds", false)
-      .option("--generate", "make one of 256 random bits, and print it", false)
-      .option("--add", "keep the passwords that the user has", false),
+      .argument("<name>", "the user name")
+      .option("--password-file <file>", "file with the new password; - is standard input")
+      .option("--stdin", "read the new password from standard input", false)
+      .option("--generate", "generate a random 256-bit password and print it", false)
+      .option("--add", "keep the user's existing passwords", false),
   )
-    .description("give a user a password, in place of those it has")
+    .description("set a user's password, replacing the existing ones")
     .addHelpText("after", EXAMPLES)
     .action(async (name: string, flags: PasswdFlags) => {
       checkSource(flags);
@@ -72,8 +72,8 @@ function tell(world: World, { name, password, flags, outcome }: Told): void {
     return;
   }
   if (flags.generate) {
-    const doubt = outcome === "unknown" ? ", if the cluster has taken it" : "";
-    world.complain(`The new password of "${name}"${doubt}, shown this once:`);
+    const doubt = outcome === "unknown" ? ", if the cluster accepted it" : "";
+    world.complain(`The new password of "${name}"${doubt}, shown only once:`);
     world.print(password);
   } else {
     world.print(`password of "${name}" changed`);

@@ -12,25 +12,25 @@ interface SetFlags extends ConnectionFlags {
 }
 
 const EXAMPLES = `
-Rules are Redis' ACL rules, applied from left to right on top of those the user has; a new user may do nothing.
+Rules are Redis' ACL rules, applied from left to right on top of those the user has; a new user has no permissions.
 
 Examples:
   $ ferrite user set reader on '~app:*' +@read
-  $ ferrite user set reader reset            back to nothing
+  $ ferrite user set reader reset            remove all permissions
   $ ferrite user set batch on '%R~in:*' '%W~out:*' +get +set expire-in=86400 --port 6479`;
 
 export function userSet(world: World): Command {
   return withConnection(
     new RedisWordsCommand("set")
-      .argument("<name>", "of the user; it is made when there is none")
+      .argument("<name>", "the user name; the user is created if it does not exist")
       .argument("[rules...]", "on, off, +get, -@dangerous, ~pattern and so on")
       .option(
         "--allow-password-arguments",
-        "let rules be passwords (>secret), for other users of this machine to see",
+        "allow passwords (>secret) as rules, although other users of this machine can see them",
         false,
       ),
   )
-    .description("make a user, or change what it may do")
+    .description("create a user or change its permissions")
     .addHelpText("after", EXAMPLES)
     .action(async (name: string, rules: readonly string[], flags: SetFlags) => {
       checkRules(rules, flags);
@@ -56,7 +56,8 @@ function checkRules(rules: readonly string[], flags: SetFlags): void {
   if (flags.allowPasswordArguments || !rules.some((rule) => /^[<>]/.test(rule))) return;
   throw new CliError(
     "badArgument",
-    "a password on the command line is seen by everybody on this machine and stays in the shell's history; " +
-      "use `ferrite user passwd`, or insist with --allow-password-arguments",
+    "a password on the command line is visible to all users of this machine and stays in the " +
+      "shell's history; use `ferrite user passwd`, or override this with " +
+      "--allow-password-arguments",
   );
 }

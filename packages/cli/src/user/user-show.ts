@@ -7,8 +7,8 @@ import { existingUser } from "./read-users.ts";
 import { userLines } from "./render-users.ts";
 
 export function userShow(world: World): Command {
-  return withConnection(new Command("show").argument("<name>", "of the user"))
-    .description("show what one user may do")
+  return withConnection(new Command("show").argument("<name>", "the user name"))
+    .description("show a user's permissions")
     .action(async (name: string, flags: ConnectionFlags) => {
       const user = await withSession(world, flags, (session) => existingUser(session, name));
       if (flags.json) world.print(JSON.stringify(user, null, 2));

@@ -68,7 +68,7 @@ describe("ferrite audit tail", () => {
     const { code, world, records } = await audit(nodes, "tail");
     expect(code).toBe(1);
     expect(records).toHaveLength(5);
-    expect(world.errors).toMatch(/not asked: n2: .*nobody listens there/);
+    expect(world.errors).toMatch(/skipped a node: n2: .*connection refused/);
   });
 
   it("--follow goes on with what comes on any node, until it is interrupted", async () => {
@@ -108,8 +108,8 @@ describe("ferrite audit tail", () => {
     world.fakeProcess.emit("SIGINT");
     expect(await ended).toBe(0);
     expect(world.printed.slice(8).map((line) => readRecord(line)?.sequence)).toEqual(sequences);
-    expect(world.errors.includes("n2 has a new trail")).toBe(sequences[0] === 1);
-    expect(world.errors).not.toContain("were gone");
+    expect(world.errors.includes("n2 has started a new audit log")).toBe(sequences[0] === 1);
+    expect(world.errors).not.toContain("were deleted");
   });
 
   it.each([
@@ -159,7 +159,7 @@ describe("ferrite audit tail", () => {
     await expect.poll(() => world.printed.length).toBe(10);
     world.fakeProcess.emit("SIGINT");
     expect(await ended).toBe(0);
-    expect(world.errors).toContain("n2: 2 records before 6 were gone before they were read");
+    expect(world.errors).toContain("n2: 2 records before 6 were deleted before they could be read");
   });
 
   it("logs in on every node with the password it was given once", async () => {
@@ -224,7 +224,7 @@ describe("ferrite audit search", () => {
     const nodes = await FakeNodes.start(TRAILS);
     const { world, records } = await audit(nodes, "search", "--limit", "3");
     expect(records).toHaveLength(6);
-    expect(world.errors).toContain("n1: there are more than --limit");
+    expect(world.errors).toContain("n1: more records match than --limit allows");
   });
 
   it.each([
@@ -330,8 +330,8 @@ describe("ferrite audit verify", () => {
     expect([good.code, good.world.printed]).toEqual([
       0,
       [
-        "ok id-n1: 5 records (1 to 5) in 1 files, anchor 5 holds",
-        "ok id-n2: 3 records (1 to 3) in 1 files, anchor 3 holds",
+        "ok id-n1: 5 records (1 to 5) in 1 files, anchor 5 matches",
+        "ok id-n2: 3 records (1 to 3) in 1 files, anchor 3 matches",
       ],
     ]);
     const forged = trailDirectory(
@@ -344,7 +344,7 @@ describe("ferrite audit verify", () => {
     const stranger = await verify(trailDirectory("x", trailLines("n9", TRAILS.n2)), ...node);
     expect([stranger.code, stranger.world.errors]).toEqual([
       1,
-      expect.stringContaining("has witnessed nothing of node id-n9"),
+      expect.stringContaining("has recorded no anchor for node id-n9"),
     ]);
   });
 
@@ -363,6 +363,8 @@ describe("ferrite audit verify", () => {
     const lines = trailLines("n1", TRAILS.n1);
     const anchor = `5:${hashOf(lines[4])}`;
     const both = [trailDirectory("a", lines), trailDirectory("b", lines)];
-    expect((await verify(...both, "--anchor", anchor)).world.errors).toContain("is of one trail");
+    expect((await verify(...both, "--anchor", anchor)).world.errors).toContain(
+      "applies to one audit log",
+    );
   });
 });

@@ -130,9 +130,9 @@ it("restores the newest state, a moment and an index", async () => {
 
 it("says where the archive ends, and where something is missing", async () => {
   const late = await restored("late", "--to-time", "2999-01-01T00:00:00Z");
-  expect(late.errors).toContain("the archive ends before that, at index");
+  expect(late.errors).toContain("the archive ends before that point, at index");
   const early = await restored("early", "--to-time", "2001-01-01T00:00:00Z");
-  expect(early.errors).toContain("holds no backup from before that");
+  expect(early.errors).toContain("contains no backup from before that point");
   // Not just the first: that may hold only what a slow backup has too.
   const name = parts().find((part) => lastIndexOf(part) >= momentIndex) ?? "";
   renameSync(join(target, name), join(folder, name));
@@ -153,7 +153,7 @@ it("goes on from a backup that is named, and not back", async () => {
     expect(existsSync(join(folder, "named"))).toBe(false);
   }
   const late = await restoredFrom(path, "named", "--to-time", "2999-01-01T00:00:00Z");
-  const [, index = ""] = /which --to-index (\d+) restores/.exec(late.errors) ?? [];
+  const [, index = ""] = /use --to-index (\d+) to restore/.exec(late.errors) ?? [];
   expect((await restoredFrom(path, "named", "--to-index", index)).errors).toBe("");
   expect(await valueIn("named")).toBe("4");
 });
@@ -168,7 +168,8 @@ it("restores all of one cluster from a folder that has those before it too", asy
   for (const path of older) writeFileSync(path, "");
   expect((await restored("chosen")).errors).toMatch(
     new RegExp(
-      `3 clusters: choose by --from-cluster ${cluster} .* or ffffffff .last backup 2002-01-01T.* or 00000000`,
+      `3 clusters: choose one with --from-cluster ${cluster} .* or ffffffff .last backup ` +
+        "2002-01-01T.* or 00000000",
     ),
   );
   const from = async (id: string, path = target): Promise<string> =>
@@ -189,7 +190,7 @@ it("takes a new backup where the node has forgotten the log", async () => {
   await askNode(node.port, ["SET", "a", "5"]);
   const third = archive();
   await vi.waitFor(() => expect(third.world.output).toContain("keys and 1 users"), SOON);
-  expect(third.world.errors).toContain("the node has no log behind index");
+  expect(third.world.errors).toContain("the node no longer has the log after index");
   expect(await third.stop()).toBe(0);
   expect((await restored("after")).errors).toBe("");
   expect(await valueIn("after")).toBe("5");
@@ -313,7 +314,7 @@ describe("an archive whose key changes", () => {
   it("takes a new backup when it can not read the last", async () => {
     writeFileSync(join(target, backups().toSorted().at(-1) ?? ""), "");
     await archiveWith("new");
-    expect(complaints.at(-1)).toContain("is no backup of Ferrite: a new backup is taken");
+    expect(complaints.at(-1)).toContain("is no backup of Ferrite: taking a new backup");
     expect((await restored("unread", ...keyFile("new"))).errors).toBe("");
   });
 });

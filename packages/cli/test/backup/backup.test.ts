@@ -58,7 +58,7 @@ describe("backup and restore", () => {
     expect(statSync(join(folder, "whole.backup")).mode & 0o777).toBe(0o600);
 
     const verified = await command(["backup", "verify", "whole.backup"]);
-    expect(verified.printed.at(-1)).toBe("whole: it can be restored");
+    expect(verified.printed.at(-1)).toBe("intact: the backup can be restored");
 
     const restored = await command([
       "restore",
@@ -190,7 +190,7 @@ describe("what is no whole backup is refused by name", () => {
     const missing = await command(["backup", "verify", "missing.backup"], {});
     expect([missing.code, missing.errors]).toEqual([
       1,
-      expect.stringMatching(/there is no .*missing\.backup/),
+      expect.stringMatching(/missing\.backup does not exist/),
     ]);
   });
 

@@ -57,7 +57,10 @@ async function makePlain(path: string): Promise<void> {
 }
 
 function warningOf(path: string): string {
-  return `ferrite: ${path} is not encrypted, so anybody could have written it; --require-encryption refuses such files`;
+  return (
+    `ferrite: ${path} is not encrypted, so its origin cannot be verified; --require-encryption ` +
+    "refuses such files"
+  );
 }
 
 beforeAll(async () => {
@@ -89,7 +92,7 @@ afterAll(() => rmSync(root, { recursive: true, force: true }));
 it("verifies a folder up to the end of its log", async () => {
   const { output, ...rest } = await ferrite([...VERIFY, "--require-encryption"]);
   expect(rest).toEqual({ status: 0, errors: "" });
-  expect(output).toContain(`leads up to index ${lastIndex()}, 2`);
+  expect(output).toContain(`reaches index ${lastIndex()}, 2`);
   const json = await ferrite([...VERIFY, "--json"]);
   expect(JSON.parse(json.output)).toMatchObject({ keys: 0, last_index: lastIndex() });
 });

@@ -64,7 +64,7 @@ test("takes the place of a file or a link to one, and not of a pipe or a descrip
   symlinkSync(`/dev/fd/${file.fd}`, store.pathOf("stdout"));
   symlinkSync("file", store.pathOf("link"));
   for (const name of ["pipe", "stdout"]) {
-    await expect(write(name)).rejects.toThrow(`${name} is no ordinary file`);
+    await expect(write(name)).rejects.toThrow(`${name} is not a regular file`);
   }
   expect([await write("link"), await write("file")]).toEqual([3, 3]);
 });

@@ -71,20 +71,17 @@ it("changes nothing without the id of the cluster", async () => {
   const before = readdirSync(join(folder, "old"));
   expect((await recover("old")).errors).toContain(`--yes-i-give-up-the-other-members ${clusterId}`);
   const wrong = await recover("old", "--yes-i-give-up-the-other-members", "no");
-  expect(wrong.errors).toContain("nothing was changed: that is not the id of this cluster");
+  expect(wrong.errors).toContain("nothing was changed: that is not the ID of this cluster");
   expect(readdirSync(join(folder, "old"))).toEqual(before);
 });
 
 it.each([
-  [
-    ["--find-slower-than-ms", "60000"],
-    "no command in the log of this disk takes more than 60000 ms",
-  ],
+  [["--find-slower-than-ms", "60000"], "no command in this node's log takes more than 60000 ms"],
   [["--find-slower-than-ms", "0"], "It must be a whole number from 1 to 86400000"],
   [["--find-slower-than-ms", "86400001"], "It must be a whole number from 1 to 86400000"],
   [["--find-slower-than-ms", "1", "--before", "1.1"], "cannot be used with"],
-  [["--before", "48211"], "It must be a place like 48211.1"],
-  [["--before", "3.0"], "It must be a place like 48211.1"],
+  [["--before", "48211"], "It must be a log position like 48211.1"],
+  [["--before", "3.0"], "It must be a log position like 48211.1"],
   [["--before", "48211.1"], "not 48211"],
 ])("changes nothing for %j", async (words, text) => {
   const { output, errors } = await recover("old", ...words);
@@ -96,7 +93,7 @@ it("goes on as a new cluster with everything that was in the log, encrypted as b
   cpSync(join(folder, "old"), join(folder, "left"), { recursive: true });
   const world = await recover("left", "--yes-i-give-up-the-other-members", clusterId);
   expect(world.errors).toBe("");
-  expect(world.output).toContain("holds         1 keys");
+  expect(world.output).toContain("contains      1 keys");
   expect(idOf("left")).not.toBe(clusterId);
   expect(existsSync(join(folder, "left/before-recovery-1/identity.json"))).toBe(true);
   const answers = await withNode("left", [
@@ -120,8 +117,10 @@ it("a recovery that was broken off keeps the node from starting, and is finished
   const fresh = join(folder, "again/recovered");
   cpSync(half, fresh, { recursive: true, filter: (path) => !path.startsWith(aside) });
   await expect(withNode("again", [])).rejects.toThrow("A recovery of");
-  expect((await recover("again", "--find-slower-than-ms", "1")).errors).toContain("was broken off");
-  expect((await recover("again")).output).toContain("finished the recovery that was broken off");
+  expect((await recover("again", "--find-slower-than-ms", "1")).errors).toContain(
+    "was interrupted",
+  );
+  expect((await recover("again")).output).toContain("finished the recovery that was interrupted");
   expect(idOf("again")).toBe(idOf("half"));
   expect(idOf("again")).not.toBe(clusterId);
   expect(await withNode("again", [["GET", "a"]])).toEqual(["42"]);

@@ -78,7 +78,7 @@ it("keeps the newest backups in a bucket, and verifies one from there", async ()
     const { path, removed } = JSON.parse(printed[0] ?? "") as { path: string; removed: string[] };
     expect(removed).toHaveLength(count < 3 ? 0 : 1);
     const verified = await node.run(["backup", "verify", path], { environment });
-    expect(verified.printed).toContain("whole: it can be restored");
+    expect(verified.printed).toContain("intact: the backup can be restored");
   }
 });
 
@@ -159,7 +159,9 @@ it.skipIf(realEndpoint !== undefined)(
     const store = storeWith(SECRET_KEY);
     await store.write("whole", piecesOf(randomBytes(100_000)));
     standIn.breaksOff = true;
-    await expect(read(store, "whole")).rejects.toThrow("/whole: the store broke off");
+    await expect(read(store, "whole")).rejects.toThrow(
+      "whole: the transfer from S3 was interrupted",
+    );
     standIn.breaksOff = false;
   },
 );

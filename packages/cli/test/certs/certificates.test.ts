@@ -81,21 +81,21 @@ describe("certificates", () => {
   it("are refused when they would outlive their authority", async () => {
     const authority = await createAuthority({ days: 10 });
     await expect(issueNodeCertificate(authority, { name: "n", days: 11 })).rejects.toThrow(
-      /ask for 10 days or less|ask for 9 days or less/,
+      /request 10 days or less|request 9 days or less/,
     );
     const ended = await createAuthority({ days: 1, nowMs: Date.now() - 5 * DAY_MS });
     await expect(issueNodeCertificate(ended, { name: "n", days: 1 })).rejects.toThrow(
-      /make a new one first/,
+      /create a new one first/,
     );
   });
 
   it.each([
-    ["", /like a host name/],
-    ["a/../b", /like a host name/],
-    ["*.example.org", /like a host name/],
-    ["a\0b", /like a host name/],
+    ["", /as in a host name/],
+    ["a/../b", /as in a host name/],
+    ["*.example.org", /as in a host name/],
+    ["a\0b", /as in a host name/],
     ["10.0.0.1", /is an address/],
-    ["n".repeat(65), /the most is 64/],
+    ["n".repeat(65), /the maximum is 64/],
   ])("refuse the name %j", async (name, message) => {
     await expect(issueNodeCertificate(await createAuthority(), { name })).rejects.toThrow(message);
   });
@@ -129,7 +129,7 @@ describe("certificates", () => {
     const mixed = { ...authority, privateKeyPem: leaf.privateKeyPem };
     await expect(issueClientCertificate(mixed, { name: "app" })).rejects.toThrow(/does not belong/);
     const broken = { certificatePem: "no", privateKeyPem: "no" };
-    await expect(issueClientCertificate(broken, { name: "app" })).rejects.toThrow(/readable PEM/);
+    await expect(issueClientCertificate(broken, { name: "app" })).rejects.toThrow(/valid PEM/);
   });
 });
 
@@ -162,13 +162,15 @@ describe("ferrite certs", () => {
 
   it("says how to make the authority when there is none", async () => {
     await expect(run("node", "node-1", "--out", directory)).rejects.toThrow(
-      /Make the authority first: ferrite certs init --out/,
+      /Create the CA first: ferrite certs init --out/,
     );
   });
 
   it("refuses names of its own files and bad days", async () => {
     await run("init", "--out", directory);
-    await expect(run("node", "ca", "--out", directory, "--force")).rejects.toThrow(/not be named/);
+    await expect(run("node", "ca", "--out", directory, "--force")).rejects.toThrow(
+      /cannot be named/,
+    );
     await expect(run("client", "app", "--days", "ten")).rejects.toThrow(/whole number of days/);
   });
 
@@ -218,9 +220,9 @@ describe("ferrite certs", () => {
   it("names the path the operating system refuses", async () => {
     writeFileSync(join(directory, "file"), "");
     const out = join(directory, "file", "certs");
-    await expect(run("init", "--out", out)).rejects.toThrow(`${join(out, "ca.key")} can not be`);
+    await expect(run("init", "--out", out)).rejects.toThrow(`${join(out, "ca.key")} cannot be`);
     await expect(run("init", "--out", out, "--force")).rejects.toThrow(
-      `The directory ${out} can not be made`,
+      `The directory ${out} cannot be created`,
     );
   });
 });

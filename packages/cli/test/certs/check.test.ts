@@ -74,7 +74,7 @@ describe("ferrite certs check", () => {
   it("(S35) says that it is revoked, and that a list is past its time", async () => {
     const answer = await check(...pair("client-gone"), "--crl", path("ca.crl"));
     expect(answer.code).toBe(1);
-    expect(answer.text).toMatch(/A node that knows --ca refuses it: .*was revoked/);
+    expect(answer.text).toMatch(/A node that trusts --ca rejects it: .*was revoked/);
     expect((await check(...pair("client-gone"))).code).toBe(0);
     const [certificatePem, privateKeyPem] = ["ca.crt", "ca.key"].map((name) =>
       readFileSync(path(name), "utf8"),
@@ -85,7 +85,7 @@ describe("ferrite certs check", () => {
     writeFileSync(path("stale.crl"), await signRevocationList(signer, list));
     const stale = await check(...pair("client-app"), "--crl", path("stale.crl"));
     expect(stale.code).toBe(1);
-    expect(stale.text).toMatch(/A node that knows --ca refuses it: .*list/);
+    expect(stale.text).toMatch(/A node that trusts --ca rejects it: .*list/);
   });
 
   it("tells everything that is wrong at once, and never what is in a key", async () => {
@@ -121,7 +121,7 @@ describe("ferrite certs check", () => {
     const answer = await check(...args, "--as", "server");
     expect(answer.code).toBe(1);
     expect(answer.text).toMatch(/ended on/);
-    expect(answer.text).toMatch(/ended (9|10) days ago/);
+    expect(answer.text).toMatch(/expired (9|10) days ago/);
   });
 
   it("warns of a key that others can reach, and is for programs with -o json", async () => {
@@ -227,7 +227,9 @@ describe("ferrite certs check --connect", () => {
     expect(answer.code).toBe(0);
     expect(answer.text).toMatch(new RegExp(`with 127.0.0.1:${port}: good`));
     expect(answer.text).toMatch(/TLSv1.3, TLS_/);
-    expect(answer.text).toMatch(/it shows CN=n1, signed by CN=Ferrite cluster authority/);
+    expect(answer.text).toMatch(
+      /the server presents CN=n1, signed by CN=Ferrite cluster authority/,
+    );
     expect(answer.text).toContain("names DNS:n1, DNS:localhost");
   });
 
@@ -237,7 +239,7 @@ describe("ferrite certs check --connect", () => {
       const port = await serve({ requestCert: true, rejectUnauthorized: true, ca, maxVersion });
       const answer = await check(...pair("client-app"), "--connect", `127.0.0.1:${port}`);
       expect(answer.code).toBe(1);
-      expect(answer.text).toMatch(/It refused us|There was no handshake/);
+      expect(answer.text).toMatch(/The server rejected the connection|The handshake failed/);
     }
   });
 
@@ -248,8 +250,12 @@ describe("ferrite certs check --connect", () => {
     });
     const answer = await check(...pair("n1"), "--connect", `127.0.0.1:${port}`, "--sni", "n1");
     expect(answer.code).toBe(1);
-    expect(answer.text).toMatch(/We would refuse it: its certificate is not signed by/);
-    expect(answer.text).toContain('We would refuse it: its certificate does not cover "n1"');
+    expect(answer.text).toMatch(
+      /A client would reject the server: its certificate is not signed by/,
+    );
+    expect(answer.text).toContain(
+      'A client would reject the server: its certificate does not cover "n1"',
+    );
   });
 
   it("tells that nobody is there, that it is no TLS, and that it takes too long", async () => {
@@ -272,18 +278,18 @@ describe("ferrite certs check --connect", () => {
         ping: true,
         timeoutMs,
       });
-    expect((await shake(portOf(silent), 50)).problems[0]).toContain("no answer in time");
-    expect((await shake(portOf(plain))).problems[0]).toMatch(/does not speak TLS|cut|closed/);
+    expect((await shake(portOf(silent), 50)).problems[0]).toContain("timed out");
+    expect((await shake(portOf(plain))).problems[0]).toMatch(/does not use TLS|reset|closed/);
     const free = portOf(silent);
     await new Promise((resolve) => silent.close(resolve));
-    expect((await shake(free)).problems[0]).toContain("nobody listens there");
+    expect((await shake(free)).problems[0]).toContain("connection refused");
   });
 
   it("does not go on without files", async () => {
     const args = ["--cert", path("none.crt"), "--key", path("n1.key")];
     const answer = await check(...args, "--connect", "127.0.0.1:1");
     expect(answer.code).toBe(1);
-    expect(answer.text).toMatch(/There was no handshake: .*none.crt/);
+    expect(answer.text).toMatch(/The handshake failed: .*none.crt/);
     expect((await check(...pair("n1"), "--connect", "nowhere")).text).toContain("host:port");
   });
 });

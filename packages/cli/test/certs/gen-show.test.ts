@@ -112,10 +112,18 @@ describe("ferrite certs gen", () => {
 
   it.each<[string, string[], RegExp]>([
     ["a node twice", ["n1", "N1"], /named twice/],
-    ["a reserved name", ["ca"], /can not be named "ca"/],
+    ["a reserved name", ["ca"], /cannot be named "ca"/],
     ["a bad host", ["n1=a b"], /neither a DNS name nor an IP address/],
-    ["too many", Array.from({ length: NODES_MAX + 1 }, (_, at) => `n${at}`), /more than 100/],
-    ["nodes that outlive the authority", ["n1", "--days", "20", "--ca-days", "10"], /longer than/],
+    [
+      "too many",
+      Array.from({ length: NODES_MAX + 1 }, (_, at) => `n${at}`),
+      /exceed the maximum of 100/,
+    ],
+    [
+      "nodes that outlive the authority",
+      ["n1", "--days", "20", "--ca-days", "10"],
+      /would outlast/,
+    ],
   ])("refuses %s and leaves nothing behind", async (_what, words, message) => {
     await expect(certs("gen", ...words, "--out", path("new"))).rejects.toThrow(message);
     expect(existsSync(path("new"))).toBe(false);
@@ -196,11 +204,11 @@ describe("ferrite certs show", () => {
     expect(text).toMatch(
       /names +DNS:n1, DNS:localhost, IP:127.0.0.1, IP:::1, URI:spiffe:\/\/example.org\/n1/,
     );
-    expect(text).toMatch(/good as +server and client/);
-    expect(text).toMatch(/good as +client/);
+    expect(text).toMatch(/usage +server and client/);
+    expect(text).toMatch(/usage +client/);
     expect(text).toMatch(/left +(19|20) days/);
     expect(text).toMatch(/key +ECDSA P-256, signed with ECDSA SHA-256/);
-    expect(text).toMatch(/ca\.crt: an authority/);
+    expect(text).toMatch(/ca\.crt: a CA/);
     expect(text).toMatch(/ca\.crl: a revocation list/);
     expect(text).toMatch(/keyCompromise/);
   });
@@ -245,9 +253,9 @@ describe("ferrite certs show", () => {
     const world = new FakeWorld();
     const names = ["ca.crt", "cut.crt", "text.crt", "noise.crt", "none.crt"];
     await expect(certsIn(world, "show", ...names.map((name) => path(name)))).rejects.toThrow();
-    expect(world.output).toContain("ca.crt: an authority");
+    expect(world.output).toContain("ca.crt: a CA");
     expect(world.errors).toMatch(/cut.crt is cut off or damaged/);
-    expect(world.errors).toMatch(/text.crt holds a certificate that is damaged/);
+    expect(world.errors).toMatch(/text.crt contains a corrupt certificate/);
     expect(world.errors).toMatch(/noise.crt holds no certificate, key or revocation list/);
     expect(world.errors).toMatch(/There is no file .*none.crt/);
   });
@@ -278,10 +286,10 @@ describe("names of clients and URIs", () => {
   });
 
   it.each<[string[], RegExp]>([
-    [["a b"], /can not be used/],
-    [["a,DNS:x"], /can not be used/],
-    [["../x"], /can not be used/],
-    [["x".repeat(65)], /the most is 64/],
+    [["a b"], /is invalid/],
+    [["a,DNS:x"], /is invalid/],
+    [["../x"], /is invalid/],
+    [["x".repeat(65)], /the maximum is 64/],
     [["a", "--uri", "no-scheme"], /is not a URI/],
     [["a", "--uri", "spiffe://x/a b"], /is not a URI/],
     [["a", "--uri", "spiffe://x/a,DNS:root"], /is not a URI/],

@@ -84,7 +84,7 @@ describe.skipIf(!hasOpenssl)("A revocation list of openssl", () => {
       const value = BigInt(`0x${number}`);
       expect(shown).toMatch(new RegExp(`number +${value}\n`));
       const next = certs("crl", "--out", directory);
-      if (number.startsWith("FF")) await expect(next).rejects.toThrow(/can not be counted up/);
+      if (number.startsWith("FF")) await expect(next).rejects.toThrow(/cannot be incremented/);
       else expect((await next).join("\n")).toContain(`(number ${value + 1n},`);
     },
   );

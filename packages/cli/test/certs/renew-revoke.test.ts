@@ -111,7 +111,7 @@ describe("ferrite certs renew", () => {
     expect(certificate("client-app.crt").publicKey.asymmetricKeyType).toBe("ed25519");
     await expect(
       certs("renew", "app", "--keep-key", "--algorithm", "ed25519", "--out", directory),
-    ).rejects.toThrow("--keep-key keeps the key as it is");
+    ).rejects.toThrow("--keep-key reuses the existing key");
   });
 
   it("(S34) goes over to another authority only when told to", async () => {
@@ -135,7 +135,7 @@ describe("ferrite certs renew", () => {
     await certs("node", "node-1", "--key-passphrase-file", path("pass"), "--out", directory);
     const before = readFileSync(path("node-1.key"), "utf8");
     await expect(certs("renew", "node-1", "--out", directory)).rejects.toThrow(
-      /node-1.key is encrypted: say with --key-passphrase-file/,
+      /node-1.key is encrypted: supply a passphrase for the new key with --key-passphrase-file/,
     );
     expect(readFileSync(path("node-1.key"), "utf8")).toBe(before);
     await certs("renew", "node-1", "--key-passphrase-file", path("pass"), "--out", directory);
@@ -153,7 +153,7 @@ describe("ferrite certs renew", () => {
     const texts = ["node-1.crt", "node-1.key"].map((name) => readFileSync(path(name), "utf8"));
     mkdirSync(path("node-1.crt.old"));
     await expect(certs("renew", "node-1", "--out", directory)).rejects.toThrow(
-      /node-1.crt can not be replaced/,
+      /node-1.crt cannot be replaced/,
     );
     expect(["node-1.crt", "node-1.key"].map((name) => readFileSync(path(name), "utf8"))).toEqual(
       texts,
@@ -167,15 +167,13 @@ describe("ferrite certs renew", () => {
     await certs("client", "app", "--out", directory);
     await certs("revoke", "app", "--out", directory);
     await expect(certs("renew", "app", "--out", directory)).rejects.toThrow(/was revoked on/);
-    await expect(certs("renew", path("ca.crt"), "--out", directory)).rejects.toThrow(
-      /is an authority/,
-    );
+    await expect(certs("renew", path("ca.crt"), "--out", directory)).rejects.toThrow(/is a CA/);
     await expect(certs("renew", "nobody", "--out", directory)).rejects.toThrow(
-      /no certificate of "nobody": neither .*nobody.crt nor .*client-nobody.crt/,
+      /no certificate for "nobody": neither .*nobody.crt nor .*client-nobody.crt/,
     );
     await certs("node", "app", "--out", directory);
     await expect(certs("renew", "app", "--out", directory)).rejects.toThrow(
-      /is a node and a client here/,
+      /is both a node and a client/,
     );
     writeFileSync(path("odd.pem"), readFileSync(path("app.crt")));
     await expect(certs("renew", path("odd.pem"), "--out", directory)).rejects.toThrow(/with --key/);
@@ -222,9 +220,7 @@ describe("ferrite certs revoke", () => {
     const colons = app.toUpperCase().match(/../g)!.join(":");
     await certs("revoke", path("node-1.crt.old"), colons, "--out", directory);
     expect(revokedSerials().toSorted()).toEqual([app, old].toSorted());
-    await expect(certs("revoke", app, "--out", directory)).rejects.toThrow(
-      /revoked already, since/,
-    );
+    await expect(certs("revoke", app, "--out", directory)).rejects.toThrow(/already revoked on/);
   });
 
   it("forgets no revocation when the index is lost, and none that the list alone has", async () => {
@@ -248,8 +244,8 @@ describe("ferrite certs revoke", () => {
     await certs("gen", "n1", "--out", other);
     const asked = (target: string): Promise<string[]> =>
       certs("revoke", "app", target, "--out", directory);
-    await expect(asked(path("ca.crt"))).rejects.toThrow(/is the authority itself/);
-    await expect(asked(join(other, "n1", "cert.pem"))).rejects.toThrow(/only that authority can/);
+    await expect(asked(path("ca.crt"))).rejects.toThrow(/is the CA itself/);
+    await expect(asked(join(other, "n1", "cert.pem"))).rejects.toThrow(/only that CA can/);
     await expect(asked("nobody")).rejects.toThrow(/No certificate of "nobody" was issued here/);
     expect(existsSync(path("ca.crl"))).toBe(false);
     expect(index().certificates.every((entry) => entry.revokedAt === null)).toBe(true);
@@ -260,21 +256,21 @@ describe("ferrite certs revoke", () => {
     await certs("client", "app", "--out", directory);
     const good = readFileSync(path("ca-index.json"), "utf8");
     writeFileSync(path("ca-index.json"), good.slice(0, -20));
-    await expect(certs("revoke", "app", "--out", directory)).rejects.toThrow(/is damaged/);
-    await expect(certs("client", "b", "--out", directory)).rejects.toThrow(/is damaged/);
+    await expect(certs("revoke", "app", "--out", directory)).rejects.toThrow(/is corrupt/);
+    await expect(certs("client", "b", "--out", directory)).rejects.toThrow(/is corrupt/);
     expect(existsSync(path("client-b.crt"))).toBe(false);
     writeFileSync(
       path("ca-index.json"),
       good.replace(/"authority": "[0-9a-f]{8}/, '"authority": "00000000'),
     );
-    await expect(certs("crl", "--out", directory)).rejects.toThrow(/belongs to another authority/);
+    await expect(certs("crl", "--out", directory)).rejects.toThrow(/belongs to a different CA/);
     writeFileSync(path("ca-index.json"), good);
     const other = path("other");
     await certs("init", "--out", other);
     await certs("crl", "--out", other);
     writeFileSync(path("ca.crl"), readFileSync(join(other, "ca.crl")));
     await expect(certs("crl", "--out", directory)).rejects.toThrow(
-      /is a list of another authority/,
+      /is the revocation list of another CA/,
     );
   });
 
@@ -310,12 +306,13 @@ describe("the lock of a directory", () => {
     const lock = path("lock");
     writeFileSync(lock, `${process.pid}\n`);
     await expect(withLock(lock, () => Promise.resolve(), 50)).rejects.toThrow(
-      `Process ${process.pid} works in this directory. Wait for it, or when it does not run on any machine remove ${lock}.`,
+      `Process ${process.pid} is using this directory. Wait for it to finish or, if it is not ` +
+        `running on any machine, remove ${lock}.`,
     );
     // No process has this number: it is beyond what systems give.
     writeFileSync(lock, "2147483646\n");
     await expect(withLock(lock, () => Promise.resolve())).rejects.toThrow(
-      /left its lock behind and no longer runs. Remove/,
+      /left a stale lock and is no longer running. Remove/,
     );
     rmSync(lock);
     expect(await withLock(lock, () => Promise.resolve(7))).toBe(7);

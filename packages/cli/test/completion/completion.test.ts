@@ -73,7 +73,7 @@ printf '%s\\n' "\${COMPREPLY[@]}"`;
 describe("ferrite completion", () => {
   it.each(["zsh", "fish"])("knows commands, options and choices for %s", async (shell) => {
     const script = await print("completion", shell);
-    for (const part of ["passwd", "on-conflict", "skip replace", "make a user, or change"]) {
+    for (const part of ["passwd", "on-conflict", "skip replace", "create a user or change"]) {
       expect(script).toContain(part);
     }
   });

@@ -4,10 +4,10 @@ import { expect, it, onTestFinished } from "vitest";
 import { NodeSession } from "../../src/connection/node-session.ts";
 
 it.each([
-  ["end", 0, /closed without an answer \(does the port speak TLS/],
-  ["end", 1, /closed without an answer$/],
-  ["resetAndDestroy", 0, /was cut \(.*give --tls/],
-  ["resetAndDestroy", 1, /was cut$/],
+  ["end", 0, /closed without a reply \(if the port uses TLS/],
+  ["end", 1, /closed without a reply$/],
+  ["resetAndDestroy", 0, /was reset \(.*add --tls/],
+  ["resetAndDestroy", 1, /was reset$/],
 ] as const)(
   "suspects TLS only of who has never answered: %s after %i",
   async (how, answers, said) => {

@@ -17,7 +17,7 @@ describe.each(["import --from", "status --host", "audit verify trail --node"])(
     ])("refuses %s, and does not repeat it", async (url) => {
       const world = new FakeWorld();
       expect(await run([...command.split(" "), url], world)).toBe(1);
-      expect(world.errors).toContain("a password in a URL is seen by everybody");
+      expect(world.errors).toContain("a password in a URL is visible to all users");
       expect(world.errors).not.toContain("secret");
     });
   },

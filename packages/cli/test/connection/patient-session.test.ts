@@ -80,6 +80,6 @@ describe("A session that is patient", () => {
     const session = await patient(await answering(null));
     const asked = session.ask([["PING"]]);
     session.close();
-    await expect(asked).rejects.toThrow(/closed without an answer/);
+    await expect(asked).rejects.toThrow(/closed without a reply/);
   });
 });

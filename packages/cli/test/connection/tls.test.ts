@@ -121,7 +121,7 @@ describe("commands over TLS", () => {
     expect(await list(...trust(), ...ours("client-locked"), ...pass)).toMatchObject({ code: 0 });
     const without = await list(...trust(), ...ours("client-locked"));
     expect(without.errors).toMatch(
-      /locked.key is encrypted: give its passphrase with --key-passphrase-file/,
+      /locked.key is encrypted: supply its passphrase with --key-passphrase-file/,
     );
     writeFileSync(path("wrong"), "let me out\n");
     const wrong = await list(
@@ -139,7 +139,7 @@ describe("commands over TLS", () => {
     expect(foreign).toMatchObject({ code: 1 });
     expect(foreign.errors).toContain("is not signed by --cacert");
     const named = await list(...trust(), ...ours(), "--sni", "another");
-    expect(named.errors).toMatch(/does not cover the name it was asked by \(it has DNS:box/);
+    expect(named.errors).toMatch(/does not cover the requested name \(it has DNS:box/);
     expect(await list(...trust(), ...ours(), "--sni", "box")).toMatchObject({ code: 0 });
     const unknown = await list("--tls", ...ours());
     expect(unknown.code).toBe(1);
@@ -158,16 +158,20 @@ describe("commands over TLS", () => {
     expect(answer.code).toBe(0);
     expect(answer.errors.match(/WARNING: --insecure/g)).toHaveLength(1);
     const both = await list("--insecure", ...trust());
-    expect(both.errors).toContain("--insecure checks nothing");
+    expect(both.errors).toContain("--insecure disables verification");
   });
 
   it("says what the node wants when it does not take us", async () => {
     const without = await list(...trust());
     expect(without.code).toBe(1);
-    expect(without.errors).toMatch(/wants a certificate of ours|does it take our certificate/);
+    expect(without.errors).toMatch(
+      /requires a client certificate|does the node accept the client certificate/,
+    );
     const foreign = await list(...trust(), ...ours("other/client-ops"));
     expect(foreign.code).toBe(1);
-    expect(foreign.errors).toMatch(/does not know the authority|does not take|does the node take/);
+    expect(foreign.errors).toMatch(
+      /does not trust the CA|rejects the client certificate|does the node accept/,
+    );
     const server = await list(...trust(), ...ours("box"));
     expect(server.code).toBe(0);
   });
@@ -175,10 +179,12 @@ describe("commands over TLS", () => {
   it("tells a plain port and a port with TLS apart", async () => {
     const plain = await node.run(["user", "list", "--port", node.port, ...trust()]);
     expect(plain.code).toBe(1);
-    expect(plain.errors).toMatch(/does not speak TLS|does the port speak TLS/);
+    expect(plain.errors).toMatch(/does not use TLS|does the port use TLS|if the port uses TLS/);
     const tls = await node.run(["user", "list", "--port", node.tlsPort]);
     expect(tls.code).toBe(1);
-    expect(tls.errors).toMatch(/without TLS\? else give --tls|closed without an answer/);
+    expect(tls.errors).toMatch(
+      /plaintext Redis port\? for a TLS port, add --tls|closed without a reply/,
+    );
   });
 
   it("sends nothing before the other side is known", async () => {
@@ -203,16 +209,16 @@ describe("commands over TLS", () => {
   });
 
   it.each<[string[], RegExp]>([
-    [["--cert", "x.crt"], /--cert and --key belong together/],
+    [["--cert", "x.crt"], /--cert and --key must be used together/],
     [["--cacert", "/nowhere/ca.crt"], /\/nowhere\/ca.crt can not be read/],
     [["--cacert", "/dev/null"], /--cacert \/dev\/null holds no certificate/],
     [["--cert", "/nowhere/a.crt", "--key", "/nowhere/a.key"], /--cert \/nowhere\/a.crt can not/],
     [["--key-passphrase-file", "x"], /needs --key/],
-    [["--tls", "--unixsocket", "some.socket"], /does not speak TLS/],
+    [["--tls", "--unixsocket", "some.socket"], /TLS is not available on a Unix socket/],
     [["--host", "rediss://h:1"], /is not the port of/],
     [["--host", "http://h"], /begins with redis/],
-    [["--host", "rediss://u:secret@h"], /seen by everybody/],
-    [["--host", "rediss://h/1"], /no database is chosen/],
+    [["--host", "rediss://u:secret@h"], /visible to all users/],
+    [["--host", "rediss://h/1"], /the URL cannot select a database/],
   ])("refuses %j", async (options, message) => {
     const answer = await list(...options);
     expect(answer.code).toBe(1);
@@ -265,7 +271,7 @@ describe("ferrite audit verify", () => {
     const options = ["--node", `rediss://127.0.0.1:${node.tlsPort}`, ...trust(), ...ours()];
     const answer = await node.run(["audit", "verify", trail, ...options]);
     // Without peers nothing is witnessed yet at once; what counts is that the node was asked.
-    expect(answer.errors).not.toMatch(/certificate|TLS|nobody listens/);
+    expect(answer.errors).not.toMatch(/certificate|TLS|connection refused/);
   });
 });
 
@@ -306,7 +312,7 @@ describe("where a node is", () => {
     const untrusted = Object.assign(new Error("x"), { code: "SELF_SIGNED_CERT_IN_CHAIN" });
     expect(connectionProblem(untrusted, true)).toContain("is not signed by --cacert");
     expect(connectionProblem(untrusted, true, false)).toContain(
-      "name that of the cluster with --cacert",
+      "pass the cluster's CA with --cacert",
     );
     expect(
       connectionProblem(Object.assign(new Error("x"), { code: "CERT_HAS_EXPIRED" })),

@@ -18,14 +18,14 @@ it("ends and starts nodes for one drill at a time, and mends what it has left br
   const [, second] = nodePids(dev.dataDirectory);
   const [drill, other] = [await control(dev), await control(dev)];
   expect((await drill.describe()).map(({ name }) => name)).toEqual(["node1", "node2", "node3"]);
-  await expect(drill.act("start", "node2")).rejects.toThrow("node2 runs");
-  await expect(drill.act("wipe", "node2")).rejects.toThrow("node2 runs");
+  await expect(drill.act("start", "node2")).rejects.toThrow("node2 is running");
+  await expect(drill.act("wipe", "node2")).rejects.toThrow("node2 is running");
   await drill.act("kill", "node2");
   await gone(second);
-  await expect(other.act("kill", "node1")).rejects.toThrow("another drill is under way");
+  await expect(other.act("kill", "node1")).rejects.toThrow("another drill is in progress");
   expect((await other.describe()).map(({ isRunning }) => isRunning)).toEqual([true, false, true]);
   drill.close();
-  await dev.printed("Drill: node2 is started again");
+  await dev.printed("Drill: node2 is restarted");
   // The drill is over: the next one may begin.
   await vi.waitFor(() => other.act("pause", "node3"), { timeout: 60_000 });
   dev.process.kill("SIGINT");
@@ -52,7 +52,7 @@ it("does not take the end of all nodes by a drill for the end of the cluster", a
     });
   });
   expect(said).toMatch(
-    /^\{"ok":false,"problem":"this is no request of this version"\}\n\{"ok":true/,
+    /^\{"ok":false,"problem":"this version does not support the request"\}\n\{"ok":true/,
   );
   dev.process.kill("SIGINT");
   expect(await dev.exited).toBe(0);
@@ -65,9 +65,9 @@ it("outlives a drill that is killed before it has read its answer", async () => 
   // What nobody has read when a socket ends makes an error of its end, on the other side.
   socket.pause();
   socket.write('{"do":"kill","node":"node1"}\n');
-  await dev.printed("Drill: node1 was ended");
+  await dev.printed("Drill: node1 was killed");
   socket.destroy();
-  await dev.printed("Drill: node1 is started again");
+  await dev.printed("Drill: node1 is restarted");
   const next = await control(dev);
   expect((await next.describe()).map(({ isRunning }) => isRunning)).toEqual([true]);
   dev.process.kill("SIGINT");
@@ -81,15 +81,15 @@ it("is told when the cluster's process is killed before it has read a request", 
   dev.process.kill("SIGSTOP");
   const asked = drill.describe();
   dev.process.kill("SIGKILL");
-  await expect(asked).rejects.toThrow("`ferrite dev` has ended");
+  await expect(asked).rejects.toThrow("`ferrite dev` has exited");
 });
 
 it("is refused for what is no development cluster, by name and reason", async () => {
   const world = new FakeWorld();
   expect(await run(["drill", "stop-all", "--data-dir", "/not/there"], world)).toBe(1);
   expect(world.errors).toBe(
-    "ferrite: there is no development cluster in /not/there. A drill ends processes and deletes data, and touches only " +
-      "what `ferrite dev` runs.",
+    "ferrite: there is no development cluster in /not/there. A drill kills processes and " +
+      "deletes data, so it only works on a cluster run by `ferrite dev`.",
   );
   const hosted = new FakeWorld();
   expect(await run(["drill", "stop-all", "--host", "10.0.0.1"], hosted)).toBe(1);

@@ -39,7 +39,8 @@ describe("The cluster of this folder", () => {
     expect([code, world.complaints]).toEqual([
       0,
       [
-        `ferrite: asking 127.0.0.1:${node.port}, node2 of the cluster in .ferrite (--port asks another)`,
+        `ferrite: connecting to 127.0.0.1:${node.port}, node2 of the cluster in .ferrite (use ` +
+          "--port for another node)",
       ],
     ]);
   });
@@ -56,7 +57,7 @@ describe("The cluster of this folder", () => {
 
   it("is asked at its port for TLS when that is wanted", async () => {
     const { world } = await ferrite("status", "--tls");
-    expect(world.complaints[0]).toContain("asking 127.0.0.1:1, node2");
+    expect(world.complaints[0]).toContain("connecting to 127.0.0.1:1, node2");
   });
 
   it("is not started a second time, and a line for one beside it is offered", async () => {
@@ -64,8 +65,8 @@ describe("The cluster of this folder", () => {
     expect([code, world.complaints]).toEqual([
       1,
       [
-        `ferrite: the cluster in .ferrite runs already: node2 (process ${process.pid})`,
-        `ferrite: to see it: ferrite status --port ${node.port}`,
+        `ferrite: the cluster in .ferrite is already running: node2 (process ${process.pid})`,
+        `ferrite: to see its status: ferrite status --port ${node.port}`,
         expect.stringMatching(
           /: ferrite dev --base-port (\d+) --data-dir \.ferrite-\1 --no-tls$/,
         ) as string,
@@ -80,6 +81,6 @@ describe("The cluster of this folder", () => {
     const command = withConnection(new Command("any"));
     await useLocalCluster(command, world);
     expect([command.opts()["port"], world.errors]).toEqual([undefined, ""]);
-    expect((await ferrite("dev")).world.errors).toContain("runs already: node2");
+    expect((await ferrite("dev")).world.errors).toContain("is already running: node2");
   });
 });

@@ -160,7 +160,8 @@ describe("the data directory", () => {
     for (const name of ["node1", "node2", "node3"]) mkdirSync(join(dataDirectory, name));
     const asked = options({ dataDirectory, nodes: 5 });
     await expect(prepareDataDirectory(asked, planCluster(asked))).rejects.toThrow(
-      `${dataDirectory} holds a cluster of 3 nodes. Start it with --nodes 3, or give the new one another --data-dir.`,
+      `${dataDirectory} contains a cluster of 3 nodes. Start it with --nodes 3, or give the new ` +
+        "one another --data-dir.",
     );
   });
 
@@ -255,6 +256,6 @@ describe("log lines on the screen", () => {
     const path = join(temporaryDirectory(), "log");
     writeFileSync(path, Array.from({ length: 5000 }, (_, at) => `line ${at}\n`).join(""));
     expect(await lastLogLines(path, 2)).toEqual(["line 4998", "line 4999"]);
-    expect((await lastLogLines(`${path}.no`, 2))[0]).toContain("can not be read");
+    expect((await lastLogLines(`${path}.no`, 2))[0]).toContain("cannot be read");
   });
 });

@@ -9,7 +9,7 @@ describe("ferrite dev", () => {
   it("brings three nodes up, says who leads and what to paste, and Ctrl-C stops all, the leader last", async () => {
     const dev = await startDev();
     await dev.printed("Ctrl-C stops all nodes.");
-    expect(dev.output()).toContain("3 nodes are up, node1 leads (term 5)");
+    expect(dev.output()).toContain("3 nodes are up, node1 is the leader (term 5)");
     expect(dev.output()).toContain(`redis-cli -p ${dev.basePort + 100} get greeting`);
     expect(dev.output()).toMatch(
       new RegExp(
@@ -44,13 +44,13 @@ describe("ferrite dev", () => {
     await dev.printed("Ctrl-C stops all nodes.");
     const [first, second, third] = nodePids(dev.dataDirectory);
     process.kill(second, "SIGKILL");
-    await dev.printed("start it again with: ");
+    await dev.printed("restart it with: ");
     expect(dev.output()).toContain(
-      "node2 | has ended with signal SIGKILL; the last lines of its log:",
+      "node2 | exited with signal SIGKILL; the last lines of its log:",
     );
     expect(dev.output()).toContain("node2 |   warn this node only pretends");
     expect(dev.output()).toMatch(
-      /start it again with: node \S*fake-ferrite\.ts start --config \S*node2\.conf/,
+      /restart it with: node \S*fake-ferrite\.ts start --config \S*node2\.conf/,
     );
     expect([first, third].map((pid) => isAlive(pid))).toEqual([true, true]);
     dev.process.kill("SIGTERM");
@@ -60,11 +60,11 @@ describe("ferrite dev", () => {
   it("neither misses nodes that the cluster has removed, nor advises to start them again", async () => {
     const dev = await startDev({ FAKE_NODE_REMOVED: "node2,node3" });
     await dev.printed("Ctrl-C stops all nodes.");
-    await dev.printed("node3 | has ended with exit status 1");
+    await dev.printed("node3 | exited with exit status 1");
     dev.process.kill("SIGTERM");
     expect(await dev.exited).toBe(0);
     expect(dev.output()).toContain("removed from the cluster");
-    expect(dev.output()).not.toContain("start it again");
+    expect(dev.output()).not.toContain("restart it");
   });
 
   it("leaves no node behind when it is killed itself", async () => {
@@ -93,7 +93,7 @@ describe("ferrite dev", () => {
   it("goes on with two of three when one can not start, and says why it can not", async () => {
     const dev = await startDev({ FAKE_NODE_FAILS: "node3" });
     await dev.printed("Ctrl-C stops all nodes.");
-    await dev.printed("start it again with: ");
+    await dev.printed("restart it with: ");
     expect(dev.output()).toContain("node3 |   ferrite: segment 7 of node3 is damaged");
     expect(dev.output()).toContain("2 of 3 nodes are up");
     expect(dev.output()).toMatch(/node3\s+down/);
@@ -104,7 +104,7 @@ describe("ferrite dev", () => {
   it("gives up when too few can start, and stops the rest", async () => {
     const dev = await startDev({ FAKE_NODE_FAILS: "node2,node3" });
     expect(await dev.exited).toBe(1);
-    expect(dev.output()).toContain("ferrite: only 1 of 3 nodes run");
+    expect(dev.output()).toContain("ferrite: only 1 of 3 nodes are running");
     expect(nodePids(dev.dataDirectory).filter(isAlive)).toEqual([]);
   });
 
@@ -115,7 +115,7 @@ describe("ferrite dev", () => {
     await new Promise<void>((resolve) => holder.listen(basePort + 100, "127.0.0.1", resolve));
     const dev = await startDev({}, ["--base-port", String(basePort)]);
     expect(await dev.exited).toBe(1);
-    const taken = `port ${basePort + 100} (clients of node2) is taken by process ${process.pid} (`;
+    const taken = `port ${basePort + 100} (clients of node2) is in use by process ${process.pid} (`;
     expect(dev.output()).toContain(`ferrite: ${taken}`);
     const line = new RegExp(`dev --base-port ${basePort + 1000} --data-dir ${dev.dataDirectory}\n`);
     expect(dev.output()).toMatch(line);
@@ -141,7 +141,7 @@ describe("ferrite dev", () => {
   it("one node without TLS is a cluster without certificates", async () => {
     const dev = await startDev({}, ["--nodes", "1", "--no-tls"]);
     await dev.printed("Ctrl-C stops it.");
-    expect(dev.output()).toContain("one node is up, node1 leads");
+    expect(dev.output()).toContain("one node is up, node1 is the leader");
     expect(existsSync(join(dev.dataDirectory, "certs"))).toBe(false);
     dev.process.kill("SIGINT");
     expect(await dev.exited).toBe(0);

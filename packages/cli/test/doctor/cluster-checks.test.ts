@@ -75,7 +75,7 @@ it("finds nothing in a cluster that is well", () => {
 
 it("tells how many more may fail, and which node to start", () => {
   const cut = ["n3"];
-  const one = [up("n1", { cut }), up("n2", { cut }), member("n3", "nobody listens there")];
+  const one = [up("n1", { cut }), up("n2", { cut }), member("n3", "connection refused")];
   expect(wrong(one)).toEqual(["error answer", "warning quorum"]);
   expect(clusterChecks(one).find(({ check }) => check === "quorum")?.command).toBe("start n3");
   const two = [
@@ -87,7 +87,7 @@ it("tells how many more may fail, and which node to start", () => {
 });
 
 it("does not count a node as lost that only we can not reach", () => {
-  expect(wrong([up("n1"), up("n2"), member("n3", "no answer within 15000 ms")])).toEqual([
+  expect(wrong([up("n1"), up("n2"), member("n3", "no reply within 15000 ms")])).toEqual([
     "warning answer",
   ]);
   const suspected = ["n3"];
@@ -104,7 +104,7 @@ it("does not count a node of another cluster that answers at a member's address"
   });
   expect(wrong(found)).toEqual(["error answer", "warning quorum"]);
   const [first] = clusterChecks(found);
-  expect(first?.symptom).toBe("n1 does not answer: another node answers at its address");
+  expect(first?.symptom).toBe("n1 does not respond: a different node responds at its address");
 });
 
 it("sees a way that is cut, pings that are dropped, clocks, versions and settings that differ", () => {
@@ -124,13 +124,14 @@ it("says how a setting becomes alike: at once where that can be done, and never 
     return clusterChecks(members).find(({ check }) => check === "settings-alike")?.command;
   };
   expect(advice("maxmemory", "5", "0", "0")).toBe(
-    "redis-cli config set maxmemory 5   # on n2, n3, and in the settings there",
+    "redis-cli config set maxmemory 5   # on n2, n3, and in its configuration file",
   );
   expect(advice("protected-mode", "no", "yes", "yes")).toBe(
-    "redis-cli config set protected-mode yes   # on n1, and in the settings there",
+    "redis-cli config set protected-mode yes   # on n1, and in its configuration file",
   );
   expect(advice("at-rest-encryption", "no", "yes", "no")).toBe(
-    "echo 'at-rest-encryption yes' >> /etc/ferrite/ferrite.conf   # on n1, n3: then restart one after the other",
+    "echo 'at-rest-encryption yes' >> /etc/ferrite/ferrite.conf   # on n1, n3: then restart one " +
+      "node at a time",
   );
   expect(advice("election-timeout-ms", "900", "1000", "900")).toMatch(/^echo 'election-timeout-ms/);
 });

@@ -48,7 +48,7 @@ async function listening(server: Server): Promise<number> {
 it("finds a node that is well well, and says so in a line", async () => {
   const answer = await node.run(["doctor", "--port", node.port]);
   expect(answer).toMatchObject({ code: 0, errors: "" });
-  expect(answer.printed.join("\n")).toMatch(/^0 errors, \d+ warnings?, \d+ checks are good/m);
+  expect(answer.printed.join("\n")).toMatch(/^0 errors, \d+ warnings?, \d+ checks passed/m);
   const { results } = told(await node.run(["doctor", "--port", node.port, "--json"]));
   const checks = new Set(results.map(({ check }) => check));
   for (const check of ["quorum", "leader", "disk-latency", "disk-room", "memory", "open-files"]) {
@@ -60,7 +60,9 @@ it("tells a node that is held from one that is not there", async () => {
   const port = await listening(createServer((socket) => socket.resume()));
   const held = await node.run(["doctor", "--port", String(port), "--timeout", "500", "--json"]);
   expect([held.code, errorsIn(held)]).toEqual([1, ["answer"]]);
-  expect(held.printed.join("\n")).toContain("the node is halted, or held by one command");
+  expect(held.printed.join("\n")).toContain(
+    "the process is paused, or stuck in a long-running command",
+  );
 });
 
 it.each(["LOADING", "CLUSTERDOWN"])(
@@ -72,7 +74,7 @@ it.each(["LOADING", "CLUSTERDOWN"])(
     const world = new FakeWorld();
     world.environment = { FERRITE_PASSWORD: "sesame" };
     expect(await run(["doctor", "--port", String(port), "--json"], world)).toBe(1);
-    expect(world.output).toContain("takes no password until");
+    expect(world.output).toContain("cannot authenticate clients until");
   },
 );
 
@@ -94,13 +96,13 @@ it("--security has the whole checklist; --strict makes its warnings count", asyn
   const answer = await node.run(words);
   expect(answer.code).toBe(0);
   expect(answer.printed.join("\n")).toMatch(
-    /warning users-default .*without a password\n {2}why: .*\n {2}type: ferrite user set default off/,
+    /warning users-default .*without a password\n {2}why: .*\n {2}run: {2}ferrite user set default off/,
   );
   // Without it the line would be meant for the cluster of this folder, or port 6379.
   expect(answer.printed.join("\n")).toContain(
-    `type: ferrite user set default off --port ${node.port}   # once`,
+    `run:  ferrite user set default off --port ${node.port}   # once`,
   );
-  expect(answer.printed.join("\n")).toContain("by hand firewall");
+  expect(answer.printed.join("\n")).toContain("manual firewall");
   expect((await node.run([...words, "--strict"])).code).toBe(1);
 });
 

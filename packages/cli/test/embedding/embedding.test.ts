@@ -100,7 +100,7 @@ describe("the plan of a cluster", () => {
   });
 
   it("leaves nobody else a say in what the nodes find each other by", () => {
-    expect(() => checkClusterSettings({ port: 6379 })).toThrow(/port can not be set/);
+    expect(() => checkClusterSettings({ port: 6379 })).toThrow(/port cannot be set/);
     expect(() => checkClusterSettings({ maxmemory: "1mb" })).not.toThrow();
   });
 });
@@ -116,7 +116,7 @@ it.each([0, 500])(
     const [alone] = planCluster({ settings: {}, directory, certificates, ports });
     const cluster = new EmbeddedCluster([alone], undefined, () => Promise.resolve());
     await expect(cluster.start(timeoutMs)).rejects.toThrow(
-      `into the cluster within ${timeoutMs} ms`,
+      `joined the cluster within ${timeoutMs} ms`,
     );
     expect(cluster.nodes[0].handle).toBeNull();
     releasePorts(ports);

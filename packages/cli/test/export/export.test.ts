@@ -52,7 +52,7 @@ describe("ferrite export", () => {
     for (const command of ["export", "backup"]) {
       const { code, errors } = await node.run([command, path("disk/a"), "--port", node.port]);
       expect(code).toBe(1);
-      expect(errors).toMatch(/^ferrite: \S+disk\/a can not be made: .*; name another folder$/);
+      expect(errors).toMatch(/^ferrite: \S+disk\/a cannot be created: .*; choose another folder$/);
     }
     const full = async function* (): AsyncGenerator<Buffer> {
       yield Buffer.from("a");
@@ -61,7 +61,7 @@ describe("ferrite export", () => {
     };
     const written = new FolderStore(node.directory).write("full", full());
     const error: unknown = await written.catch((reason: unknown) => reason);
-    expect(pathProblem(error)).toBe(`there is no room on the disk of ${path("full")}`);
+    expect(pathProblem(error)).toBe(`there is no space left on the disk of ${path("full")}`);
   });
 
   it("writes keys of a cluster, or of a backup, to an RDB file, and says what it leaves out", async () => {
@@ -69,7 +69,7 @@ describe("ferrite export", () => {
     const { printed, errors } = await node.run(["export", path("a.rdb"), ...words]);
     expect(errors).toBe("");
     expect(printed.join("\n")).toMatch(
-      /a\.rdb: 3 keys at index \d+, 2\.5 MB, for Redis 5\.0 and later; left out: 1 Bloom filter, 1 hash with fields that expire$/,
+      /a\.rdb: 3 keys at index \d+, 2\.5 MB, for Redis 5\.0 and later; left out: 1 Bloom filter, 1 hash with expiring fields$/,
     );
     const backup = path("a.backup");
     await node.run(["backup", backup, "--port", node.port]);
@@ -91,7 +91,7 @@ describe("ferrite export", () => {
     for (const version of ["4.0", "seven", "7.", "-1"]) {
       const { code, errors } = await node.run(["export", path("d.rdb"), "--for", version]);
       expect(code).toBe(1);
-      expect(errors).toContain("It must be a version of Redis from 5.0 on, such as 7.2.");
+      expect(errors).toContain("It must be a Redis version of 5.0 or later, such as 7.2.");
     }
   });
 

@@ -48,7 +48,7 @@ describe("ferrite import", () => {
     expect(await session.askOne("KEYS", "*")).toEqual(["elsewhere"]);
     await session.askOne("SELECT", "0");
     const newer = await bring(NEWER, "--names", "1", "--on-conflict", "replace");
-    expect(newer.printed.join("\n")).toMatch(/of type array, which Ferrite does not hold: "/);
+    expect(newer.printed.join("\n")).toMatch(/of type array, which Ferrite does not support: "/);
   });
 
   it("brings vector sets of Redis 8 along", async () => {
@@ -63,7 +63,7 @@ describe("ferrite import", () => {
     expect(await session.askOne("VGETATTR", "vectors", "a")).toBe('{"n":1}');
     expect(await session.askOne("VINFO", "reduced")).toContain("projection-input-dim");
     const again = await bring(WITH_VECTORS);
-    expect(again.printed[0]).toMatch(/^0 keys written, \d+ keys there already/);
+    expect(again.printed[0]).toMatch(/^0 keys written, \d+ keys already present/);
   });
 
   it("says at once that the only key has another value", async () => {
@@ -73,13 +73,15 @@ describe("ferrite import", () => {
     await session.askOne("SET", "a", "longer");
     const { code, printed } = await bring(path);
     expect(code).toBe(2);
-    expect(printed).toContainEqual(expect.stringMatching(/^Left out: 1 key with another value/));
+    expect(printed).toContainEqual(
+      expect.stringMatching(/^Left out: 1 key with a different value/),
+    );
   }, 10_000);
 
   it("brings functions along, and names those that would replace others", async () => {
     await session.askOne("FUNCTION", "FLUSH");
     const first = await bring(FIXTURE);
-    expect(first.printed).toContain("Libraries of functions written: 1");
+    expect(first.printed).toContain("Function libraries written: 1");
     const list = await session.askOne("FUNCTION", "LIST", "WITHCODE");
     const [[, name], code] = [(list as string[][])[0], String((list as string[][])[0].at(-1))];
     const again = await bring(FIXTURE);
@@ -88,7 +90,7 @@ describe("ferrite import", () => {
     const kept = await bring(FIXTURE);
     expect(kept).toMatchObject({ code: 2 });
     expect(kept.printed.at(-1)).toBe(
-      `Left out: library of functions "${name}": ERR Library '${name}' already exists`,
+      `Left out: function library "${name}": ERR Library '${name}' already exists`,
     );
     await bring(FIXTURE, "--on-conflict", "replace");
     expect(await session.askOne("FUNCTION", "LIST", "WITHCODE")).toEqual(list);
@@ -99,8 +101,10 @@ describe("ferrite import", () => {
     await session.askOne("SET", "text", "other");
     await session.askOne("SET", "integer", "54321");
     const again = await bring(FIXTURE);
-    expect(again.printed[0]).toBe(`0 keys written, ${KEYS - 2} keys there already`);
-    expect(again.printed.join("\n")).toMatch(/2 keys with another value in the cluster .*"text"/);
+    expect(again.printed[0]).toBe(`0 keys written, ${KEYS - 2} keys already present`);
+    expect(again.printed.join("\n")).toMatch(
+      /2 keys with a different value in the cluster .*"text"/,
+    );
     expect(await session.askOne("GET", "text")).toBe("other");
     const replaced = await bring(FIXTURE, "--on-conflict", "replace");
     expect(replaced.printed[0]).toBe(`${KEYS} keys written`);
@@ -114,7 +118,7 @@ describe("ferrite import", () => {
     const cut = await bring(path);
     expect(cut.code).toBe(1);
     expect(cut.errors).toBe(
-      `ferrite: ${path}, byte ${bytes.length - 9}: it ends here, in the middle`,
+      `ferrite: ${path}, byte ${bytes.length - 9}: the file is truncated here`,
     );
     const tried = await bring(FIXTURE, "--dry-run", "--json");
     expect(JSON.parse(tried.printed.join(""))).toMatchObject({ written: KEYS, libraries: 1 });
@@ -128,7 +132,7 @@ describe("ferrite import", () => {
     const { code, errors } = await node.run(words, { piped: bytes });
     expect(code).toBe(1);
     expect(errors).toMatch(
-      /standard input, byte \d+: the checksum .*; \d keys? w\w+ written until/,
+      /standard input, byte \d+: checksum mismatch.*; \d keys? w\w+ written before the error/,
     );
     const whole = await node.run([...words, "--json"], { piped: readFileSync(FIXTURE) });
     const { written, unchanged, leftOut } = JSON.parse(whole.printed.join("")) as {
@@ -159,7 +163,7 @@ describe("ferrite import", () => {
     ]);
     expect(code).toBe(0);
     expect(await session.askOne("STRLEN", "key:4000")).toBe(700_000);
-    expect((await bring(path)).printed[0]).toBe("0 keys written, 5000 keys there already");
+    expect((await bring(path)).printed[0]).toBe("0 keys written, 5000 keys already present");
   });
 
   it("ends with the words of the cluster when it refuses, and with those of the system", async () => {
@@ -168,7 +172,9 @@ describe("ferrite import", () => {
     const words = ["import", FIXTURE, "--port", node.port, "--user", "reader"];
     const refused = await node.run(words, { environment });
     expect(refused.code).toBe(1);
-    expect(refused.errors).toMatch(/NOPERM.*'(?:set|select)'.*; 0 keys were written until then/);
+    expect(refused.errors).toMatch(
+      /NOPERM.*'(?:set|select)'.*; 0 keys were written before the error/,
+    );
     const missing = await bring(join(node.directory, "nowhere.rdb"));
     expect(missing.errors).toMatch(/nowhere.rdb can not be read: it does not exist/);
   });

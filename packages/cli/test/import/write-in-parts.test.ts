@@ -143,7 +143,7 @@ describe("A collection that is written in parts", () => {
       cluster.asked.ask("SET key old");
       const key = keyOf(kind, dumped(filled(FILLS[kind]!)).subarray(0, -3));
       await expect(writeInParts(cluster, key, { mayBeThere: true })).rejects.toThrow(
-        'the value of "key" is damaged: it ends in the middle',
+        'the value of "key" is corrupt: it ends in the middle',
       );
       expect(cluster.asked.ask("GET key")).toBe("old");
     },

@@ -89,7 +89,8 @@ it.each([
   [
     "a later change, while the member is still there",
     [listed(7, "asked"), listed(8, "asked")],
-    "1 ferrite: remove node1: another change has taken its place, and the members are not as this one wanted them",
+    "1 ferrite: remove node1: another change superseded this one, and the membership differs " +
+      "from what was requested",
   ],
   [
     "a later change, when it is gone",
@@ -99,7 +100,8 @@ it.each([
   [
     "somebody else's change that is done at the first look",
     [["members", [["id", "node1"]], "change", removalOf("node2", 8, "done")]],
-    "1 ferrite: remove node1: another change has taken its place, and the members are not as this one wanted them",
+    "1 ferrite: remove node1: another change superseded this one, and the membership differs " +
+      "from what was requested",
   ],
   ["a node that has lost its leader", [listed(7, "asked")], "0 remove node1: done"],
 ])("is not misled by %s", async (_, lists, outcome) => {
@@ -189,7 +191,7 @@ it("takes out last the member that it asks", async () => {
 
 it("waits for all removals but the last when it is told not to wait", async () => {
   const shrink = await podOfFive("ferrite-0");
-  expect(await shrink("--no-wait")).toBe("remove ferrite-10: done\nremove ferrite-3: taken");
+  expect(await shrink("--no-wait")).toBe("remove ferrite-10: done\nremove ferrite-3: accepted");
 });
 
 it("does not take an answer that it can not read for a change", async () => {
@@ -197,10 +199,12 @@ it("does not take an answer that it can not read for a change", async () => {
   const world = new FakeWorld();
   const words = ["member", "remove", "node1", "--no-wait", "--port", String(portOf(node))];
   expect(await run(words, world)).not.toBe(0);
-  expect(world.errors).toContain("answers in a form this version does not know");
+  expect(world.errors).toContain("the reply has a format that this version does not support");
 });
 
 it("does not guess which members a StatefulSet has where they are named otherwise", () => {
   expect(surplus(["shop-1", "shop-0"], 1)).toEqual(["shop-1"]);
-  expect(() => surplus(["node1", "node2", "node3"], 2)).toThrow("node1 is not named as the pods");
+  expect(() => surplus(["node1", "node2", "node3"], 2)).toThrow(
+    "node1 is not named like a StatefulSet pod",
+  );
 });

@@ -54,7 +54,7 @@ describe("the members as lines", () => {
     expect(lines[1]).toMatch(/^node1 +leader +up +10\.0\.0\.1:6379 /);
     expect(lines[2]).toMatch(/^node2 +voter +down /);
     expect(lines[3]).toMatch(/^node4 +learner +up /);
-    expect(lines.at(-1)).toBe("Change 7: add node4: node4 receives the log, 45 of 90 entries");
+    expect(lines.at(-1)).toBe("Change 7: add node4: node4 is catching up, 45 of 90 entries");
   });
 
   it("says nothing of a change that is over, and shows alarms without control characters", () => {

@@ -141,12 +141,12 @@ describe("What older and other programs have written", () => {
   });
 
   it.each([
-    ["REDIS0015", 5, "it is of version 15 of the format; versions 7 to 14 are read"],
-    ["VALKEY099", 6, "it is of version 99 of the format; version 80 is read"],
-    ["*2\r\n$6\r\nSELECT", 0, "this is no RDB file: this is an append-only file"],
-    ["\u001f\u008b\b\0\0\0\0\0\0\0", 0, "this is no RDB file: it is compressed by gzip"],
-    ["FERRITEB\0\0\0\0", 0, "this is no RDB file: it is a backup of Ferrite"],
-    ["hello, world", 0, "this is no RDB file"],
+    ["REDIS0015", 5, "the file has RDB version 15; versions 7 to 14 are supported"],
+    ["VALKEY099", 6, "the file has RDB version 99; version 80 is supported"],
+    ["*2\r\n$6\r\nSELECT", 0, "this is not an RDB file: this is an append-only file"],
+    ["\u001f\u008b\b\0\0\0\0\0\0\0", 0, "this is not an RDB file: it is compressed by gzip"],
+    ["FERRITEB\0\0\0\0", 0, "this is not an RDB file: it is a Ferrite backup"],
+    ["hello, world", 0, "this is not an RDB file"],
   ])("is refused by name: %j", async (text, offset, message) => {
     const error = (await readAll(Buffer.from(text, "latin1")).catch(
       (caught: unknown) => caught,
@@ -156,13 +156,13 @@ describe("What older and other programs have written", () => {
   });
 
   it.each([
-    ["an unknown part", [200], "a part of the unknown kind 200 begins here"],
-    ["a length that is none", [1, 1, 0x61, 0xc0], "a length was expected"],
+    ["an unknown part", [200], "unknown opcode 200"],
+    ["a length that is none", [1, 1, 0x61, 0xc0], "expected a length"],
     ["a string that is none", [0, 1, 0x61, 0xc9], "a string begins with the unknown byte 0xc9"],
     [
       "a compressed string that claims a gigabyte",
       [0, 1, 0x61, 0xc3, 2, 0x80, 0, 0xf, 0, 0, 0, 0x61],
-      "a compressed string is damaged",
+      "a compressed string is corrupt",
     ],
   ])("is refused with the place: %s", async (_what, part, message) => {
     await expect(readAll(file("0009", part))).rejects.toThrow(message);

@@ -155,17 +155,19 @@ describe("ferrite start: refusals are one clear message each, with status 1 and 
     [
       "a port that is taken",
       { code: "EADDRINUSE", address: "127.0.0.1", port: 6379 },
-      "127.0.0.1:6379 is already in use; stop what listens there or set another port",
+      "127.0.0.1:6379 is already in use; stop the process that listens there or set another port",
     ],
     [
       "an HTTP port that is taken",
       { code: "EADDRINUSE", address: "127.0.0.1", port: 8080 },
-      "127.0.0.1:8080 is already in use; stop what listens there or set another http-port",
+      "127.0.0.1:8080 is already in use; stop the process that listens there or set another " +
+        "http-port",
     ],
     [
       "a TLS port that is taken",
       { code: "EADDRINUSE", address: "127.0.0.1", port: 6380 },
-      "127.0.0.1:6380 is already in use; stop what listens there or set another tls-port",
+      "127.0.0.1:6380 is already in use; stop the process that listens there or set another " +
+        "tls-port",
     ],
     [
       "an address of another machine",
@@ -180,7 +182,7 @@ describe("ferrite start: refusals are one clear message each, with status 1 and 
     [
       "a folder of someone else",
       { code: "EACCES", path: "/srv/x" },
-      "this user may not use /srv/x; set another dir",
+      "this user has no permission to access /srv/x; set another dir",
     ],
     ["anything else", {}, "boom"],
   ])("%s", async (_name, fields, message) => {
@@ -212,8 +214,8 @@ describe("ferrite start: ports that are taken", () => {
     expect(await refused(obstacles, ...args)).toEqual([
       "ferrite: port is taken by process 7 (shop)",
       "ferrite: http-port is taken by process 7 (shop)",
-      "ferrite: this starts it on free ports: ferrite start --dir 'a b' --requirepass ... " +
-        "--loglevel error --port 7002 --http-port 8081",
+      "ferrite: to start on free ports: ferrite start --dir 'a b' --requirepass ... --loglevel " +
+        "error --port 7002 --http-port 8081",
     ]);
   });
 

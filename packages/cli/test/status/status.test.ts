@@ -45,7 +45,7 @@ describe("ferrite status", () => {
     const cluster = await FakeCluster.start(["n1", "n2", "n3"]);
     const { code, world } = await status(cluster, "n3");
     expect(code).toBe(0);
-    expect(world.printed[0]).toBe("Cluster c-1: healthy, n1 leads (term 7)");
+    expect(world.printed[0]).toBe("Cluster c-1: healthy, leader n1 (term 7)");
     const rows = world.printed.slice(2).map((line) => line.split(/ {2,}/));
     expect(rows[0]).toEqual(["NODE", "ROLE", "REDIS", "TERM", "APPLIED", "LAG", "STATE"]);
     expect(rows.map((row) => row[1])).toEqual(["ROLE", "leader", "follower", "follower"]);
@@ -65,7 +65,7 @@ describe("ferrite status", () => {
     expect(report).toMatchObject({
       healthy: false,
       leader: "n1",
-      problems: ["n2: nobody listens there"],
+      problems: ["n2: connection refused"],
     });
   });
 
@@ -75,12 +75,14 @@ describe("ferrite status", () => {
     cluster.state("n2").heard = { gossip: "silent", suspected_by: ["n1", "n3"] };
     await cluster.stop("n2");
     const { world } = await status(cluster, "n1");
-    expect(world.output).toContain("nobody listens there; does not answer n1, n3 either");
+    expect(world.output).toContain("connection refused; does not respond to n1, n3 either");
     expect(world.output).toContain(
-      "Warning: n3: without gossip: no member can be reached at its gossip address",
+      "Warning: n3: gossip is not running: no member can be reached at its gossip address",
     );
     cluster.state("n2").heard = { gossip: "left", suspected_by: [] };
-    expect((await status(cluster, "n1")).world.output).toContain("it said that it stops");
+    expect((await status(cluster, "n1")).world.output).toContain(
+      "it announced that it is shutting down",
+    );
   });
 
   it("no leader is told first", async () => {
@@ -90,8 +92,8 @@ describe("ferrite status", () => {
     const { code, world } = await status(cluster, "n1");
     expect(code).toBe(1);
     expect(world.output).toContain("not healthy, no leader");
-    expect(world.output).toContain("knows no leader");
-    expect(world.printed.at(-1)).toBe("No leader: writes are refused.");
+    expect(world.output).toContain("has no leader");
+    expect(world.printed.at(-1)).toBe("No leader: writes are rejected.");
   });
 
   it("a member that is far behind is not well, and one at the limit is", async () => {
@@ -110,7 +112,7 @@ describe("ferrite status", () => {
     cluster.state("n2").writeRefusal = "CLUSTERDOWN the disk is full";
     const { code, world } = await status(cluster, "n1");
     expect(code).toBe(1);
-    expect(world.output).toContain("refuses writes: CLUSTERDOWN the disk is full");
+    expect(world.output).toContain("rejects writes: CLUSTERDOWN the disk is full");
   });
 
   it("an address that another cluster took over is noticed", async () => {
@@ -118,7 +120,7 @@ describe("ferrite status", () => {
     cluster.state("n2").cluster = "c-2";
     const { code, world } = await status(cluster, "n1");
     expect(code).toBe(1);
-    expect(world.output).toContain("another node answers at its address");
+    expect(world.output).toContain("a different node responds at its address");
   });
 
   it("shows how long certificates last, the soonest of each node", async () => {
@@ -155,7 +157,7 @@ describe("ferrite status", () => {
     };
     cluster.state("n2").certificates = [certificate("clients", authority)];
     expect((await status(cluster, "n1")).world.output).toContain(
-      "its authority for clients has 20 days left",
+      "its CA for clients has 20 days left",
     );
     cluster.state("n2").certificates = [certificate("clients", { days_left: -1 })];
     const ended = await status(cluster, "n1");
@@ -181,7 +183,7 @@ describe("ferrite status", () => {
     expect(code).toBe(0);
     expect(world.output).toContain("AT REST");
     expect(world.output).toContain("rewriting, 4096 bytes left");
-    expect(world.output).toContain("Warning: n1: keeps its data in the clear, unlike others");
+    expect(world.output).toContain("Warning: n1: stores its data unencrypted, unlike other nodes");
   });
 
   it("names a member that answers here and not the others", async () => {
@@ -190,7 +192,7 @@ describe("ferrite status", () => {
     cluster.state("n3").missing = ["n2"];
     const { code, world } = await status(cluster, "n1");
     expect(code).toBe(0);
-    expect(world.output).toContain("Warning: n2: does not answer n1, n3");
+    expect(world.output).toContain("Warning: n2: does not respond to n1, n3");
   });
 
   it("asks a person for the password that a node wants, and uses it for all members", async () => {
@@ -230,19 +232,27 @@ describe("ferrite status", () => {
     await cluster.stop("n1");
     const world = new FakeWorld();
     expect(await run(["status", ...PATIENTLY, "--port", String(port)], world)).toBe(1);
-    expect(world.errors).toBe(`ferrite: 127.0.0.1:${port}: nobody listens there`);
+    expect(world.errors).toBe(`ferrite: 127.0.0.1:${port}: connection refused`);
   });
 
   it.each<[string, string | null, string]>([
-    ["never answers", null, "no answer within 50 ms"],
+    ["never answers", null, "no reply within 50 ms"],
     [
       "speaks something else",
       "HTTP/1.1 400 Bad Request\r\n\r\n",
-      "the answer is not in the Redis protocol",
+      "the reply is not in the Redis protocol",
     ],
-    ["is another server", "-ERR unknown command 'FERRITE.STATUS'\r\n", "this is no Ferrite node"],
-    ["answers without end", `$2000000\r\n${"x".repeat(1_100_000)}`, "the answer is too large"],
-    ["says nothing of use", "*2\r\n$1\r\na\r\n$1\r\nb\r\n", "in a form this version does not know"],
+    [
+      "is another server",
+      "-ERR unknown command 'FERRITE.STATUS'\r\n",
+      "this is not a Ferrite node",
+    ],
+    ["answers without end", `$2000000\r\n${"x".repeat(1_100_000)}`, "the reply is too large"],
+    [
+      "says nothing of use",
+      "*2\r\n$1\r\na\r\n$1\r\nb\r\n",
+      "has a format that this version does not support",
+    ],
   ])("a server that %s is told apart", async (_name, answer, message) => {
     const server = createServer((socket) => {
       socket.on("error", () => undefined);
@@ -292,7 +302,7 @@ describe("reading replies", () => {
   });
 
   it.each(["?\r\n", "*99999999\r\n", ":abc\r\n", "*1\r\n".repeat(20)])("refuses %j", (text) => {
-    expect(() => parseReply(Buffer.from(text))).toThrow(/^the answer is /);
+    expect(() => parseReply(Buffer.from(text))).toThrow(/^the reply (is|exceeds) /);
   });
 
   it("writes commands as arrays of bulk strings", () => {

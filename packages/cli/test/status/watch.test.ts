@@ -33,19 +33,19 @@ describe("ferrite status --watch", () => {
     expect(world.drawn[0]).toContain("\u001b[?1049h");
     expect(world.drawn.at(-1)).toContain("\u001b[?1049l");
     for (const draw of world.drawn.slice(1, -1)) expect(draw.startsWith("\u001b[H")).toBe(true);
-    expect(world.output).toContain("n1 leads (term 7)");
+    expect(world.output).toContain("leader n1 (term 7)");
   });
 
   it("goes on with the others when the node goes away that was asked", async () => {
     const cluster = await FakeCluster.start(["n1", "n2"]);
     const world = new FakeWorld();
     const ended = watch(world, cluster);
-    await expect.poll(() => world.output).toContain("healthy, n1 leads");
+    await expect.poll(() => world.output).toContain("healthy, leader n1");
     await cluster.stop("n1");
-    await expect.poll(() => world.output).toMatch(/^n1 .*nobody listens there/m);
+    await expect.poll(() => world.output).toMatch(/^n1 .*connection refused/m);
     expect(world.output).toMatch(/^n2 .*ok$/m);
     await cluster.stop("n2");
-    await expect.poll(() => world.output).toMatch(/Nobody answers any more \(127\.0\.0\.1/);
+    await expect.poll(() => world.output).toMatch(/No node responds any more \(127\.0\.0\.1/);
     world.fakeProcess.emit("SIGTERM");
     expect(await ended).toBe(1);
   });

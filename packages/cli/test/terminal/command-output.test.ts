@@ -5,9 +5,15 @@ import { FakeWorld } from "../fixtures/fake-world.ts";
 
 describe("A command line that is wrong", () => {
   it.each([
-    [["user", "show"], "`ferrite user show --help` shows what there is."],
-    [["--timeout", "1", "status"], "It goes behind the command: `ferrite status --timeout ...`"],
-    [["user", "--port", "1", "list"], "It goes behind the command: `ferrite user list --port ...`"],
+    [["user", "show"], "Run `ferrite user show --help` for usage."],
+    [
+      ["--timeout", "1", "status"],
+      "Put the option after the command: `ferrite status --timeout ...`",
+    ],
+    [
+      ["user", "--port", "1", "list"],
+      "Put the option after the command: `ferrite user list --port ...`",
+    ],
   ])("%j is answered with the next line to type", async (args, line) => {
     const world = new FakeWorld();
     expect(await run(args, world)).toBe(1);
@@ -17,7 +23,7 @@ describe("A command line that is wrong", () => {
   it("is given no place for an option that no command has", async () => {
     const world = new FakeWorld();
     await run(["user", "--colour", "list"], world);
-    expect(world.errors).not.toContain("It goes behind");
+    expect(world.errors).not.toContain("Put the option after");
   });
 });
 

@@ -19,13 +19,13 @@ describe("Whom ferrite user logs in as", () => {
     expect((await node.run(["user", "list", "--unixsocket", node.socketPath])).code).toBe(0);
     const nowhere = join(node.directory, "nothing");
     expect((await node.run(["user", "list", "--unixsocket", nowhere])).errors).toBe(
-      `ferrite: ${nowhere}: nobody listens there`,
+      `ferrite: ${nowhere}: connection refused`,
     );
   });
 
   it("says where nobody listens", async () => {
     expect((await node.run(["user", "list", "--port", "1"])).errors).toBe(
-      "ferrite: 127.0.0.1:1: nobody listens there",
+      "ferrite: 127.0.0.1:1: connection refused",
     );
   });
 
@@ -40,7 +40,7 @@ describe("Whom ferrite user logs in as", () => {
     expect(await node.user(["list", "--user", "operator"])).toMatchObject({
       code: 1,
       errors: expect.stringContaining(
-        "a password is needed: give it in FERRITE_PASSWORD",
+        "a password is needed: supply it in FERRITE_PASSWORD",
       ) as string,
     });
   });
@@ -80,7 +80,7 @@ describe("Whom ferrite user logs in as", () => {
   it("says when a password is given and the default user has none", async () => {
     const environment = { FERRITE_PASSWORD: "pw" };
     expect((await node.user(["list"], { environment })).errors).toContain(
-      "the default user has no password there",
+      "the default user has no password on this node",
     );
   });
 

@@ -147,15 +147,15 @@ describe("ferrite user show", () => {
     expect(printed).toEqual([
       "Name:        shown",
       "State:       on",
-      "Password:    none: nobody can log in as this user by password",
+      "Password:    none: password login is not possible",
       "Commands:    -@all +get",
       "Keys:        ~a",
       "Channels:    none",
       "Expires:     2096-10-02T07:06:40.000Z",
-      "Connections: at most 3 at once on one node",
-      "Rate:        at most 50 commands per second on one node",
+      "Connections: at most 3 at a time per node",
+      "Rate:        at most 50 commands per second per node",
       "",
-      "Selector 1, which allows more:",
+      "Selector 1 (additional permissions):",
       "  Commands: -@all +set",
       "  Keys:     ~c",
       "  Channels: none",
@@ -165,7 +165,7 @@ describe("ferrite user show", () => {
   it("says when there is no such user", async () => {
     expect(await node.user(["show", "nobody"])).toMatchObject({
       code: 1,
-      errors: 'ferrite: there is no user "nobody"; `ferrite user list` shows all',
+      errors: 'ferrite: there is no user "nobody"; `ferrite user list` lists the users',
     });
   });
 
@@ -191,14 +191,14 @@ describe("ferrite user passwd", () => {
     expect(answer).toMatchObject({
       code: 0,
       printed: ['password of "carol" changed'],
-      prompts: ["New password of carol: ", "Once more: "],
+      prompts: ["New password of carol: ", "Type it again: "],
       errors: "",
     });
     expect(await canLogIn("carol", "öne")).toBe(true);
   });
 
   it.each([
-    [["one", "other"], "ferrite: the two are not the same"],
+    [["one", "other"], "ferrite: the passwords do not match"],
     [[""], "ferrite: the password is empty"],
   ])("changes nothing after %j", async (typed, message) => {
     await node.user(["passwd", "carol", "--stdin"], { piped: "before" });
@@ -224,7 +224,7 @@ describe("ferrite user passwd", () => {
   it("makes one, prints it once, alone on standard output", async () => {
     const { printed, errors } = await node.user(["passwd", "--generate", "carol"]);
     expect(printed).toEqual([expect.stringMatching(/^[0-9a-f]{64}$/)]);
-    expect(errors).toBe('The new password of "carol", shown this once:');
+    expect(errors).toBe('The new password of "carol", shown only once:');
     expect(await canLogIn("carol", printed[0] ?? "")).toBe(true);
     const json = await node.user(["passwd", "--generate", "--json", "carol"]);
     expect(JSON.parse(json.printed.join(""))).toEqual({
@@ -258,7 +258,7 @@ describe("ferrite user passwd", () => {
       port,
     ]);
     expect(code).toBe(1);
-    expect(errors).toContain('The new password of "carol", if the cluster has taken it');
+    expect(errors).toContain('The new password of "carol", if the cluster accepted it');
     expect(await canLogIn("carol", printed[0] ?? "")).toBe(true);
   });
 
@@ -277,15 +277,15 @@ describe("ferrite user passwd", () => {
   });
 
   it.each([
-    [["--stdin", "--generate"], "x", "exclude each other"],
-    [["--stdin", "--login-password-file", "-"], "x", "standard input can hold one password"],
+    [["--stdin", "--generate"], "x", "cannot be used together"],
+    [["--stdin", "--login-password-file", "-"], "x", "standard input can supply only one"],
     [["--stdin"], "", "standard input is empty"],
     [["--stdin"], "a\nb\n", "standard input holds more than one line"],
     [["--stdin"], '"quoted"', "standard input holds a secret in quotes"],
     [["--stdin"], "cmd.exe \r\n", "a blank at one end"],
-    [["--stdin"], "x".repeat(5000), "standard input holds more than 4096 bytes"],
+    [["--stdin"], "x".repeat(5000), "standard input contains more than 4096 bytes"],
     [["--password-file", "/nonexistent"], "", "/nonexistent can not be read"],
-    [[], "", "there is no terminal to ask for the new password"],
+    [[], "", "there is no terminal to prompt for the new password"],
   ])("refuses %j with %j", async (options, piped, message) => {
     const answer = await node.user(["passwd", "carol", ...options], { piped });
     expect([answer.code, answer.errors]).toEqual([1, expect.stringContaining(message)]);
@@ -338,7 +338,7 @@ describe("ferrite user explain", () => {
       const answer = await node.user(["explain", "dave", "get", "app:1", slip]);
       expect([answer.code, answer.printed]).toEqual([1, []]);
       expect(answer.errors).toMatch(/unknown option '--\w+' \(did you mean --(port|host|json)\?\)/);
-      expect(answer.errors).toContain("Write -- before a word for Redis");
+      expect(answer.errors).toContain("Put -- before a server argument");
     },
   );
 
@@ -346,7 +346,7 @@ describe("ferrite user explain", () => {
     const { errors } = await node.run(["user", "explain", "dave", "get", "x", "--port"]);
     expect(errors).toContain("option '--port <port>' argument missing");
     const { code, printed } = await node.run(["user", "explain", "dave", "get", "--help"]);
-    expect([code, printed.join("\n")]).toEqual([0, expect.stringContaining("behind --")]);
+    expect([code, printed.join("\n")]).toEqual([0, expect.stringContaining("after --")]);
   });
 
   it("answers programs", async () => {
@@ -394,7 +394,7 @@ describe("ferrite user delete", () => {
     expect(await node.user(["delete", "gone1", "never", "gone2", "gone1"])).toMatchObject({
       code: 1,
       printed: ['user "gone1" deleted', 'user "gone2" deleted'],
-      errors: 'ferrite: there is no user "never"; `ferrite user list` shows all',
+      errors: 'ferrite: there is no user "never"; `ferrite user list` lists the users',
     });
   });
 
@@ -452,7 +452,7 @@ it("a name that two users are shown by deletes nobody", async () => {
   const names = [Buffer.from("twin\xff", "latin1"), "twin\\xff", "bystander"];
   for (const name of names) await session.askOne("ACL", "SETUSER", name);
   const { code, errors } = await node.user(["delete", "bystander", "twin\\xff"]);
-  expect(errors).toContain('2 users are shown as "twin\\xff", so nobody was deleted');
+  expect(errors).toContain('2 users are displayed as "twin\\xff", so none was deleted');
   expect(code).not.toBe(0);
   expect(await session.askOne("ACL", "DELUSER", ...names)).toBe(3);
 });

@@ -15,7 +15,10 @@ export async function s3Place(
 ): Promise<{ readonly store: BackupStore; readonly name: string | null }> {
   const match = ADDRESS.exec(text);
   if (match === null) {
-    throw new CliError("badArgument", `${text} is no place in S3: it must be s3://bucket/prefix/`);
+    throw new CliError(
+      "badArgument",
+      `${text} is not a valid S3 location: it must be s3://bucket/prefix/`,
+    );
   }
   const [, bucket = "", path = ""] = match;
   const end = path.lastIndexOf("/") + 1;

@@ -76,9 +76,13 @@ export class S3Store implements BackupStore {
       for await (const piece of answer.body ?? []) yield Buffer.from(piece);
     } catch (error) {
       const why = error instanceof Error ? error.message : String(error);
-      throw new CliError("unreachable", `${this.pathOf(name)}: the store broke off: ${why}`, {
-        cause: error,
-      });
+      throw new CliError(
+        "unreachable",
+        `${this.pathOf(name)}: the transfer from S3 was interrupted: ${why}`,
+        {
+          cause: error,
+        },
+      );
     }
   }
 
@@ -149,6 +153,6 @@ class Upload {
     });
     const id = firstText(answer.text, "UploadId");
     if (id !== null) return id;
-    throw new CliError("refused", `${this.#key}: the store begins no upload in parts`);
+    throw new CliError("refused", `${this.#key}: S3 did not start a multipart upload`);
   }
 }

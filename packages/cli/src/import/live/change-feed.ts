@@ -131,8 +131,8 @@ export class ChangeFeed {
       this.libraryCommands.push(words);
     } else if (SWEEPING.has(name)) {
       if (this.#database >= DATABASES && name === "flushdb") return;
-      const what = `the source has run ${name.toUpperCase()}, and has other keys now`;
-      throw new CliError("refused", `${what}: begin again with an empty cluster`);
+      const what = `the source ran ${name.toUpperCase()}, which replaced its keys`;
+      throw new CliError("refused", `${what}: start over with an empty cluster`);
     } else {
       const keys = await this.#options.commandKeys.of(words);
       for (const database of new Set([this.#database, this.#targetOf(name, words)])) {

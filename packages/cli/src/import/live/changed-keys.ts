@@ -60,7 +60,7 @@ export class CommandKeys {
   async #ask(words: readonly Buffer[]): Promise<readonly string[]> {
     const [reply] = await this.#session.ask([["COMMAND", "GETKEYS", ...words]]);
     if (reply instanceof RespError && !NO_KEYS.test(reply.text)) {
-      const what = `does not say which keys its command ${keyText(words[0])} has changed`;
+      const what = `does not report which keys its command ${keyText(words[0])} changed`;
       throw new CliError("refused", `${this.#session.where} ${what}: ${printable(reply.text)}`);
     }
     return Array.isArray(reply) ? (reply as readonly string[]) : [];

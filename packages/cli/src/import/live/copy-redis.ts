@@ -21,9 +21,9 @@ import { SOURCE_CREDENTIALS } from "./source-options.ts";
 
 const KEYS_AT_ONCE = 500;
 const ALL_ARE_HERE =
-  "ferrite: all keys are here; what is written at the source follows, until Ctrl-C";
+  "ferrite: all keys are copied; replicating new writes from the source until Ctrl-C";
 const STILL_WRITTEN =
-  "ferrite: keys of the source are still changing; what came in the last moments is not here";
+  "ferrite: the source is still being written to; its most recent writes were not copied";
 
 export interface CopyRedisOptions extends CopyOptions {
   readonly source: ConnectionFlags;
@@ -133,7 +133,8 @@ async function requireEmpty(cluster: DatabaseSessions): Promise<void> {
   const keys = size === 1 ? "a key" : `${size} keys`;
   throw new CliError(
     "refused",
-    `the cluster has ${keys}: empty it, or have those of the source replace what is there (\`--on-conflict replace\`)`,
+    `the cluster has ${keys}: empty it, or let the source's keys overwrite existing ones ` +
+      "(`--on-conflict replace`)",
   );
 }
 
@@ -178,7 +179,7 @@ async function writtenOffset(control: Requester): Promise<number> {
   const facts = await control.askText("INFO", "replication");
   const offset = /^master_repl_offset:(\d+)/m.exec(facts)?.[1];
   if (offset === undefined) {
-    throw new CliError("refused", `${control.where}: INFO does not say how far its writes are`);
+    throw new CliError("refused", `${control.where}: INFO does not report a replication offset`);
   }
   return Number(offset);
 }

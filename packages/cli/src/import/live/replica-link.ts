@@ -24,7 +24,8 @@ const ACKNOWLEDGE_INTERVAL_MS = 1000;
 const WORDS_MAX: number = 2 ** 31 - 1;
 const WORD_BYTES_MAX: number = 1024 * 1024 * 1024;
 const HUNG_UP =
-  "it ended the replication; its log says why (when too much was written meanwhile: raise its client-output-buffer-limit for replicas)";
+  "the source closed the replication link; check its log (if the write volume was too high, " +
+  "raise its client-output-buffer-limit for replicas)";
 
 /** Up to where the writes of a source are known. */
 export interface ReplicaPlace {
@@ -77,10 +78,10 @@ export class ReplicaLink {
       /^\+(FULLRESYNC|CONTINUE)(?: (\w+))?(?: (\d+))?$/.exec(answer) ?? [];
     if (what === undefined) throw takesNone(this.#where, answer.replace(/^-/, ""));
     if (from !== null && what === "FULLRESYNC") {
-      const fix = "begin again with an empty cluster";
+      const fix = "start over with an empty cluster";
       throw new CliError(
         "refused",
-        `${this.#where} has not kept what was written since the connection broke: ${fix}`,
+        `${this.#where} no longer has the writes made since the connection was lost: ${fix}`,
       );
     }
     this.#id = id ?? from?.id ?? "";
@@ -187,13 +188,13 @@ export class ReplicaLink {
 
 /** Not "unreachable": the same would come over the next connection. */
 function noReplication(where: string): CliError {
-  return new CliError("refused", `${where}: what it sends is no replication`);
+  return new CliError("refused", `${where}: the data received is not a replication stream`);
 }
 
 function takesNone(where: string, answer: string): CliError {
   const text = answer.replace(/^ERR /, "").trim();
-  const fix = "`--scan` copies key by key, without what is written meanwhile";
-  return new CliError("refused", `${where} takes no replicas (${text}): ${fix}`);
+  const fix = "`--scan` copies key by key, but may miss concurrent writes";
+  return new CliError("refused", `${where} does not accept replicas (${text}): ${fix}`);
 }
 
 /** A source has no last write: when its bytes end, something went wrong. */

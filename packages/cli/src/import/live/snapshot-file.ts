@@ -55,8 +55,12 @@ async function receive(world: World, link: ReplicaLink, handle: FileHandle): Pro
 function inWords(error: unknown): unknown {
   const { code } = error as NodeJS.ErrnoException;
   if (code !== "ENOSPC" && code !== "EDQUOT") return error;
-  const fix = "set TMPDIR to a folder with as much room as the source has memory";
-  return new CliError("refused", `there is no room for the snapshot in ${tmpdir()}: ${fix}`, {
-    cause: error,
-  });
+  const fix = "set TMPDIR to a folder with as much free space as the source uses memory";
+  return new CliError(
+    "refused",
+    `there is not enough space for the snapshot in ${tmpdir()}: ${fix}`,
+    {
+      cause: error,
+    },
+  );
 }

@@ -23,10 +23,13 @@ const REDIS_PORT = 6379;
 export function withSource(command: Command): Command {
   return command
     .option("--from <url>", "a running Redis: redis://[user@]host[:port], or rediss:// for TLS")
-    .option("--from-password-file <file>", "its password; else FERRITE_FROM_PASSWORD, or a prompt")
-    .option("--from-cacert <file>", "the authority that signed its certificate")
-    .option("--from-cert <file>", "our certificate for it")
-    .option("--from-key <file>", "the key of that");
+    .option(
+      "--from-password-file <file>",
+      "file with the source's password (default: FERRITE_FROM_PASSWORD, or a prompt)",
+    )
+    .option("--from-cacert <file>", "the CA certificate that signed the source's certificate")
+    .option("--from-cert <file>", "the client certificate for the source")
+    .option("--from-key <file>", "the private key of that certificate");
 }
 
 /** @throws CliError badArgument */
@@ -35,10 +38,10 @@ export function sourceConnection(
   flags: SourceFlags & Pick<ConnectionFlags, "timeout">,
 ): ConnectionFlags {
   if (hasPassword(url)) {
-    const where = "give it in FERRITE_FROM_PASSWORD, or a file with --from-password-file";
+    const where = "supply it in FERRITE_FROM_PASSWORD or with --from-password-file";
     throw new CliError(
       "badArgument",
-      `a password in a URL is seen by everybody on this machine: ${where}`,
+      `a password in a URL is visible to all users of this machine: ${where}`,
     );
   }
   const { host, port, user, tls } = readLocation(url);
