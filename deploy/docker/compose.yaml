@@ -16,7 +16,7 @@ x-node: &node
   <<: *image
   restart: unless-stopped
   depends_on: { certs: { condition: service_completed_successfully } }
-  # 30 s more than shutdown-delay-ms.
+  # shutdown-delay-ms plus 30 s.
   stop_grace_period: 35s
   mem_limit: 1g
   healthcheck:
@@ -35,7 +35,7 @@ x-settings: &settings
   FERRITE_MAXMEMORY: 512mb
 
 services:
-  # An authority and a certificate for each node, made once. On machines of their own each node gets its own folder only.
+  # Creates a CA and the node certificates once. On separate machines, give each node only its own folder.
   certs:
     <<: *image
     command: [certs, gen, node1, node2, node3, --days, "3650", --ca-days, "7300", --if-missing, --out, /data]

@@ -1,4 +1,4 @@
-# What the Prometheus of compose.yaml asks for.
+# Scrape configuration for the Prometheus in compose.yaml.
 global: { scrape_interval: 5s, evaluation_interval: 15s }
 rule_files: [/etc/prometheus/rules/ferrite-alerts.yaml]
 scrape_configs:

@@ -1,16 +1,16 @@
 #!/usr/bin/env bash
-# One directory for each node of the job, on the machine where that node is to run from then on. What is there stays.
+# Creates a host volume for each node of the job, which pins the node to that machine. Existing volumes are kept.
 set -euo pipefail
 
 usage() {
   cat <<'TEXT'
 Usage: create-volumes.sh MACHINE...
 
-The first MACHINE (id of a Nomad client, or the beginning of one: `nomad node status`) gets the volume ferrite-data[0], the
-second one ferrite-data[1], and so on. To grow, name the old machines in the old order and the new ones behind them.
+The first MACHINE (a Nomad client ID or ID prefix, see `nomad node status`) gets the volume ferrite-data[0], the
+second one ferrite-data[1], and so on. To grow the cluster, list the existing machines in their original order, then the new ones.
 
 VOLUME             name of the volumes. Default: ferrite-data
-OWNER              uid and gid of the tasks' user. Default: 65534, nobody, as whom the driver exec runs tasks
+OWNER              uid and gid of the tasks' user. Default: 65534 (nobody), which the exec driver uses
 NOMAD_ADDR, ...    as for the program `nomad`
 TEXT
 }

@@ -1,13 +1,13 @@
-# Three nodes of Ferrite, with certificates and keys from Vault. What it needs and how it is run: docs/operating/nomad.md.
+# Three Ferrite nodes with certificates and keys from Vault. For requirements and usage, see docs/operating/nomad.md.
 
 variable "count" {
-  description = "Nodes that are started. Raise it to grow; docs/operating/nomad.md says how to shrink."
+  description = "Number of nodes. Raise it to grow the cluster; docs/operating/nomad.md describes how to shrink it."
   type        = number
   default     = 3
 }
 
 variable "founders" {
-  description = "Nodes that form the cluster. Leave it as it is once they have: later ones join."
+  description = "Number of founding members. Do not change it once the cluster has formed; later nodes join."
   type        = number
   default     = 3
 }
@@ -18,55 +18,55 @@ variable "datacenters" {
 }
 
 variable "port" {
-  description = "Port for Redis clients, over TLS, on every machine. 0: whichever Nomad finds free, told by the service `ferrite`."
+  description = "TLS port for Redis clients on every machine. 0 lets Nomad pick a free port and publish it in the service `ferrite`."
   type        = number
   default     = 6380
 }
 
 variable "one_node_per_machine" {
-  description = "No two nodes on one machine. Only to try things out are there reasons for false."
+  description = "Place each node on a different machine. Set this to false only for experiments."
   type        = bool
   default     = true
 }
 
 variable "command" {
-  description = "The program, as tasks see it: Nomad shows them /usr of the machine."
+  description = "Path of the program as seen by the task. Nomad makes the host's /usr available to tasks."
   type        = string
   default     = "/usr/local/bin/ferrite"
 }
 
 variable "volume" {
-  description = "Node 0 keeps its data on the volume of this name with [0] behind it, and so on."
+  description = "Base name of the data volumes. Node 0 uses this name followed by [0], and so on."
   type        = string
   default     = "ferrite-data"
 }
 
 variable "vault_address" {
-  description = "Where the nodes themselves reach Vault, for the key of their data. http:// only on the same machine."
+  description = "Address at which the nodes reach Vault for encryption at rest. http:// is allowed only on the same machine."
   type        = string
   default     = "https://vault.service.consul:8200"
 }
 
 variable "vault_ca_file" {
-  description = "The authority of Vault's own certificate, as tasks see it. Empty: one that Node.js knows."
+  description = "CA certificate for verifying Vault, as seen by the task. If empty, the CAs that Node.js trusts are used."
   type        = string
   default     = ""
 }
 
 variable "certificate_ttl" {
-  description = "How long certificates of nodes are good. A new one comes when about a tenth of it is left."
+  description = "Validity of node certificates. They are renewed when about a tenth of it is left."
   type        = string
   default     = "72h"
 }
 
 variable "memory" {
-  description = "MB for each node."
+  description = "Memory for each node, in MB."
   type        = number
   default     = 1024
 }
 
 variable "maxmemory" {
-  description = "For keys and values, such as 512mb: half of `memory` fits. With 0 they grow until Nomad ends the nodes, all at once."
+  description = "Memory limit for keys and values, such as 512mb; use half of `memory`. With 0, data can grow until Nomad kills all nodes at once."
   type        = string
   default     = "0"
 }
@@ -74,7 +74,7 @@ variable "maxmemory" {
 job "ferrite" {
   datacenters = var.datacenters
 
-  # One node after the other, and the next one only when clients are served by it again.
+  # Update one node at a time, and continue only when it serves clients again.
   update {
     max_parallel     = 1
     health_check     = "checks"
@@ -82,11 +82,11 @@ job "ferrite" {
     healthy_deadline = "10m"
     # Longer than healthy_deadline.
     progress_deadline = "20m"
-    # The version before, by the same way. Its data stay readable: docs/operating/upgrading.md.
+    # A failed update is rolled back the same way. The previous version can still read the data: docs/operating/upgrading.md.
     auto_revert = true
   }
 
-  # The same when machines are drained.
+  # Drain machines one node at a time too.
   migrate {
     max_parallel     = 1
     health_check     = "checks"
@@ -101,10 +101,10 @@ job "ferrite" {
       distinct_hosts = var.one_node_per_machine
     }
 
-    # A node that is to stop leaves the services first. Clients have this long to go elsewhere.
+    # A stopping node is deregistered first. Clients have this long to move to another node.
     shutdown_delay = "5s"
 
-    # A node is not given up, its data are on its volume: it is started again, less and less often.
+    # Keep restarting a failed node, with increasing delays, because its data is on its volume.
     restart {
       attempts = 3
       interval = "5m"
@@ -122,8 +122,8 @@ job "ferrite" {
       type      = "host"
       source    = var.volume
       per_alloc = true
-      # Nomad plans a successor while the node before still runs, and refuses it a volume with a single writer. It is started when
-      # the other has ended; a node locks its data besides.
+      # Nomad plans the replacement while the old allocation still runs, and would deny it a single-writer volume. The replacement
+      # starts only after the old one has exited, and a node also locks its data directory.
       access_mode     = "single-node-multi-writer"
       attachment_mode = "file-system"
     }
@@ -153,7 +153,7 @@ job "ferrite" {
       }
     }
 
-    # Where nodes find each other, also before they are ready.
+    # Peer discovery, which includes nodes that are not ready yet.
     service {
       name     = "ferrite-peer"
       provider = "nomad"
@@ -186,7 +186,7 @@ job "ferrite" {
       config {
         command = var.command
         args    = ["start", "${NOMAD_TASK_DIR}/ferrite.conf"]
-        # It needs no right that its user does not have.
+        # The node needs no capabilities.
         cap_drop = ["all"]
       }
 
@@ -195,7 +195,7 @@ job "ferrite" {
         memory = var.memory
       }
 
-      # A stop takes 25 s at most, mostly half of one.
+      # A shutdown takes at most 25 s, and usually half a second.
       kill_timeout = "30s"
 
       volume_mount {
@@ -203,18 +203,18 @@ job "ferrite" {
         destination = "/data"
       }
 
-      # The token for Vault is written to secrets/vault_token and renewed there; the node reads it at each use.
+      # Nomad writes and renews the Vault token in secrets/vault_token; the node reads it at every use.
       vault {
         role        = "ferrite-node"
         env         = false
         change_mode = "noop"
       }
 
-      # Certificate and key from one answer of Vault, in one file. The node sees a new one by itself.
+      # The certificate and key come from one Vault response and share one file. The node reloads it automatically.
       template {
         destination = "${NOMAD_SECRETS_DIR}/node.pem"
         perms       = "0400"
-        # nobody, who the task runs as.
+        # The user nobody, which the task runs as.
         uid         = 65534
         change_mode = "noop"
         data        = <<-EOF
@@ -226,7 +226,7 @@ job "ferrite" {
         EOF
       }
 
-      # Whom nodes and clients are believed by. With a second authority in the chain, both are.
+      # The CAs for verifying nodes and clients. If the chain contains a second CA, both are trusted.
       template {
         destination = "${NOMAD_SECRETS_DIR}/ca.pem"
         change_mode = "noop"
@@ -235,7 +235,7 @@ job "ferrite" {
         EOF
       }
 
-      # What each authority has revoked.
+      # The revocation list of each CA.
       template {
         destination = "${NOMAD_SECRETS_DIR}/crl.pem"
         change_mode = "noop"
@@ -263,7 +263,7 @@ job "ferrite" {
           dir /data
           maxmemory ${var.maxmemory}
 
-          # Clients: over TLS only, known by their certificates.
+          # Clients connect only over TLS and authenticate with certificates.
           port 0
           tls-port {{ env "NOMAD_PORT_redis" }}
           tls-bind {{ env "NOMAD_IP_redis" }}
@@ -273,11 +273,11 @@ job "ferrite" {
           tls-ca-cert-file {{ env "NOMAD_SECRETS_DIR" }}/ca.pem
           tls-crl-file {{ env "NOMAD_SECRETS_DIR" }}/crl.pem
           tls-auth-clients-user CN
-          # The first users of a new cluster. Without a password: nobody is `admin` but by certificate.
+          # The initial users of a new cluster. `admin` has no password and can log in only with a certificate.
           user default off
           user admin on ~* &* +@all
 
-          # The other nodes.
+          # Peer connections.
           peer-bind {{ env "NOMAD_IP_peer" }}
           peer-port {{ env "NOMAD_PORT_peer" }}
           gossip-port {{ env "NOMAD_PORT_gossip" }}

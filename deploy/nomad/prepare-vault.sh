@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Makes Vault ready for ferrite.nomad.hcl: an authority for certificates with a role for nodes and one for each client, the
-# key of data at rest, and what lets the job in. May be run again at any time: what is there stays, and rules are set anew.
+# Prepares Vault for ferrite.nomad.hcl: a CA with one role for nodes and one for each client, the key for encryption at
+# rest, and authentication for the job. It is safe to run again: existing objects are kept and policies are rewritten.
 #
 #   VAULT_ADDR=https://... VAULT_TOKEN=... NOMAD_JWKS_URL=https://nomad.example.org:4646/.well-known/jwks.json \
 #     ./prepare-vault.sh admin shop
@@ -10,14 +10,14 @@ usage() {
   cat <<'TEXT'
 Usage: prepare-vault.sh CLIENT...
 
-For each CLIENT, the name of a user of Ferrite, a role `client-NAME` and a policy `ferrite-client-NAME` that may
+Each CLIENT is a Ferrite user name. The script creates a role `client-NAME` and a policy `ferrite-client-NAME` that can
 issue certificates for that name only.
 
-VAULT_ADDR, VAULT_TOKEN   as for the program `vault`; the token may change mounts, policies and roles
+VAULT_ADDR, VAULT_TOKEN   as for the program `vault`; the token must be allowed to change mounts, policies and roles
 NOMAD_JWKS_URL            where Vault finds Nomad's public keys. Default: $NOMAD_ADDR/.well-known/jwks.json
-NOMAD_JWKS_CA_FILE        the authority of that address, when it is one of your own
-NOMAD_NAMESPACE           where the job is. Default: default
-MAX_TTL                   the longest that a certificate may be good for. Default: 720h
+NOMAD_JWKS_CA_FILE        CA certificate for that URL, if it uses a private CA
+NOMAD_NAMESPACE           the job's namespace. Default: default
+MAX_TTL                   maximum validity of a certificate. Default: 720h
 TEXT
 }
 
@@ -45,7 +45,7 @@ command -v vault >/dev/null || { echo "prepare-vault.sh: the program vault is no
 
 say() { printf '%s\n' "$*"; }
 
-# mount KIND TYPE PATH: a secrets engine or a way to log in, unless it is there.
+# mount KIND TYPE PATH: enables a secrets engine or an auth method unless it exists.
 mount() {
   local kind=$1 type=$2 path=$3 there
   there=$(vault "$kind" list -format=json)
@@ -57,7 +57,7 @@ mount() {
   fi
 }
 
-# is_there list|read PATH. Any other answer than yes or no ends the script: nothing is made anew because Vault did not answer.
+# is_there list|read PATH. Any result other than yes or no aborts the script, so that a Vault outage never recreates anything.
 is_there() {
   local answer
   if answer=$(vault "$1" "$2" 2>&1); then
@@ -81,11 +81,11 @@ else
   say "made      the authority in ferrite-pki, good for ten years; its key never leaves Vault"
 fi
 
-# The list of what was revoked is signed anew in time, also when nothing is. After a revocation: vault read ferrite-pki/crl/rotate
+# Vault re-signs the revocation list before it expires, even if it is empty. After a revocation: vault read ferrite-pki/crl/rotate
 vault write ferrite-pki/config/crl expiry=72h auto_rebuild=true auto_rebuild_grace_period=24h enable_delta=false >/dev/null
 say "set       ferrite-pki/config/crl"
 
-# Nodes are servers and clients of each other. Names of nodes only: the name of a user would let a node be that user.
+# Nodes are both servers and clients of each other. Only node names are allowed, so that a node cannot impersonate a user.
 vault write ferrite-pki/roles/node "allowed_domains=ferrite-*" allow_glob_domains=true allow_bare_domains=true \
   allow_ip_sans=true server_flag=true client_flag=true key_type=ec key_bits=256 max_ttl="$max_ttl" >/dev/null
 say "set       ferrite-pki/roles/node, for ferrite-0, ferrite-1 ..."
@@ -109,7 +109,7 @@ POLICY
 say "set       policy ferrite-node"
 
 for name in "$@"; do
-  # Not good as a server: a client's certificate never opens the port of the nodes.
+  # Client certificates are not valid for servers, so the peer port rejects them.
   vault write "ferrite-pki/roles/client-$name" allowed_domains="$name" allow_bare_domains=true allow_subdomains=false \
     allow_ip_sans=false server_flag=false client_flag=true key_type=ec key_bits=256 max_ttl="$max_ttl" >/dev/null
   vault policy write "ferrite-client-$name" - >/dev/null <<POLICY

@@ -47,14 +47,14 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical, job: kv }
             exp_annotations:
-              summary: No node of kv answers
-              description: All have ended, are held by one command, or are not reached by Prometheus. This is said for a day.
+              summary: No node of kv responds
+              description: All nodes are down, stuck in a long-running command, or unreachable from Prometheus. This alert fires for one day.
 
   - name: the semantic cache turns clients away
     interval: 30s
     input_series:
       - { series: 'ferrite_http_refused_requests_total{job="kv", instance="a", reason="connections"}', values: 0+5x40 }
-      # Once, and never again.
+      # A single occurrence.
       - { series: 'ferrite_http_refused_requests_total{job="kv", instance="b", reason="connections"}', values: 0x10 9x30 }
       - { series: 'ferrite_answers_search_refused{job="kv", instance="a"}', values: 1x40 }
       - { series: 'ferrite_answers_search_refused{job="kv", instance="b"}', values: 0x40 }
@@ -64,15 +64,15 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, job: kv, instance: a, reason: connections }
             exp_annotations:
-              summary: a has more connections over HTTP than it takes
-              description: Requests on further ones get 503. The limit is http-connections-max.
+              summary: a has reached its HTTP connection limit
+              description: Requests on additional connections get 503. The limit is http-connections-max.
       - eval_time: 10m
         alertname: FerriteSearchRefused
         exp_alerts:
           - exp_labels: { severity: warning, job: kv, instance: a }
             exp_annotations:
-              summary: a finds answers by their text alone
-              description: Most often there is no memory for their vectors. Other queries get 503 with the reason.
+              summary: a can only serve exact matches from the semantic cache
+              description: The usual cause is too little memory for the vector index. Similarity queries get 503 with the reason.
 
   - name: no leader, and elections that lead to nothing
     interval: 30s
@@ -81,7 +81,7 @@ tests:
       - { series: 'ferrite_raft_has_leader{job="kv", instance="b"}', values: 1x10 0x30 }
       - { series: 'ferrite_raft_accepts_writes{job="kv", instance="a"}', values: 1x10 0x30 }
       - { series: 'ferrite_raft_term{job="kv", instance="a"}', values: 7x10 8+1x30 }
-      # Has just joined: that its term rises from 0 is no election.
+      # This node has just joined, so its term rising from 0 is not an election.
       - { series: 'ferrite_raft_term{job="young", instance="c"}', values: 9x40 }
       - { series: 'ferrite_raft_term{job="young", instance="d"}', values: _x20 0 9x20 }
     alert_rule_test:
@@ -92,21 +92,21 @@ tests:
           - exp_labels: { severity: critical, job: kv }
             exp_annotations:
               summary: kv has no leader
-              description: No node knows a leader, so that writes are refused. A majority of the members has to run and reach each other.
+              description: Writes are rejected. A quorum of the members must be running and able to reach each other.
       - eval_time: 7m
         alertname: FerriteWritesRefused
         exp_alerts:
           - exp_labels: { severity: critical, job: kv, instance: a }
             exp_annotations:
-              summary: a refuses writes
-              description: The reason is in the answer of /readyz?verbose. Clients of other nodes may not notice.
+              summary: a rejects writes
+              description: /readyz?verbose on the node shows the reason. Clients of other nodes may be unaffected.
       - eval_time: 15m
         alertname: FerriteElectionsOften
         exp_alerts:
           - exp_labels: { severity: warning, job: kv }
             exp_annotations:
-              summary: kv elects a leader again and again
-              description: 20 terms in 15 minutes. Look for slow disks, busy processors and networks that lose packets.
+              summary: kv has frequent leader elections
+              description: 20 terms in 15 minutes. Check for slow disks, CPU saturation and packet loss.
 
   - name: a member is gone, another one lags
     interval: 30s
@@ -125,36 +125,36 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, job: kv, member: b }
             exp_annotations:
-              summary: b of kv is not reached by all others
-              description: It does not run, or the network between the members' peer ports is broken.
+              summary: b of kv is disconnected from at least one other member
+              description: The member is down, or a network partition blocks its peer port.
       - eval_time: 10m
         alertname: FerriteMemberSuspected
         exp_alerts:
           - exp_labels: { severity: warning, job: kv, member: b }
             exp_annotations:
-              summary: b of kv does not answer the others
-              description: It hangs, is gone, or its datagrams are lost. `ferrite status` says what else is known of it.
+              summary: b of kv does not respond to pings
+              description: The member is hung or down, or its UDP traffic is being dropped. Run `ferrite status` for details.
       - eval_time: 10m
         alertname: FerriteFollowerBehind
         exp_alerts:
           - exp_labels: { severity: warning, job: kv, instance: a, member: b }
             exp_annotations:
-              summary: b has not got the last 49900 entries
-              description: It is slow or away. Until it is back, fewer other members may fail.
+              summary: b is missing the last 49900 entries
+              description: The follower is slow or down. Until it catches up, the cluster tolerates fewer failures.
       - eval_time: 10m
         alertname: FerriteLagging
         exp_alerts:
           - exp_labels: { severity: warning, job: kv, instance: c }
             exp_annotations:
               summary: c is 20000 entries behind
-              description: It does not keep up with what is agreed, and gets no clients (/readyz).
+              description: The node cannot apply committed entries fast enough and reports that it is not ready (/readyz).
       - eval_time: 1m
         alertname: FerriteDataDiffers
         exp_alerts:
           - exp_labels: { severity: critical, job: kv }
             exp_annotations:
-              summary: A member of kv has other data than the rest
-              description: It stops serving by itself. `ferrite status` names it.
+              summary: A member of kv has data that differs from the other members
+              description: The divergent member stops serving automatically. `ferrite status` identifies it.
 
   - name: clocks
     interval: 30s
@@ -167,8 +167,8 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, job: kv, instance: a }
             exp_annotations:
-              summary: The clock of a is not the cluster's
-              description: They are 2h 0m 0s apart. `ferrite doctor` says which way.
+              summary: The clock of a differs from the cluster time
+              description: The offset is 2h 0m 0s. `ferrite doctor` shows its direction.
 
   - name: disk and memory
     interval: 30s
@@ -187,35 +187,35 @@ tests:
           - exp_labels: { severity: warning, job: kv, instance: a }
             exp_annotations:
               summary: a has 5% of its disk left
-              description: Without room for the log the node refuses writes.
+              description: Without room for the log the node rejects writes.
       - eval_time: 1m
         alertname: FerriteNoSpace
         exp_alerts:
           - exp_labels: { severity: critical, job: kv, instance: a }
             exp_annotations:
-              summary: "a refuses writes: NOSPACE"
-              description: The log has no room on the disk, or no open file left. The node serves reads, and writes again when it has.
+              summary: "a rejects writes: NOSPACE"
+              description: The Raft log has run out of disk space or file descriptors. The node still serves reads, and accepts writes again once this is fixed.
       - eval_time: 2m
         alertname: FerriteDiskStalled
         exp_alerts:
           - exp_labels: { severity: critical, job: kv, instance: a }
             exp_annotations:
-              summary: The disk of a does not answer
-              description: A write to the log has waited for 2m 0s.
+              summary: The disk of a is stalled
+              description: A write to the Raft log has been pending for 2m 0s.
       - eval_time: 12m
         alertname: FerriteDamaged
         exp_alerts:
           - exp_labels: { severity: warning, job: kv, instance: a }
             exp_annotations:
-              summary: a misses entries that a damaged disk took
-              description: It gets them from the others by itself, unless these are not reached.
+              summary: a is missing log entries after disk corruption
+              description: The node fetches them from the other members automatically. Check that it can reach them.
       - eval_time: 12m
         alertname: FerriteMemoryNearlyFull
         exp_alerts:
           - exp_labels: { severity: warning, job: kv, instance: a }
             exp_annotations:
-              summary: a has 95% of its room for keys in use
-              description: Beyond it, writes that need memory get OOM.
+              summary: a uses 95% of its memory limit for keys
+              description: At the limit, writes that need more memory fail with OOM.
 
   - name: a certificate that ends, files that are not good, a key that is gone
     interval: 30s
@@ -230,22 +230,22 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical, job: kv, instance: b, use: peers, kind: leaf }
             exp_annotations:
-              summary: A certificate of b ends in 1h 0m 0s
-              description: For peers, leaf. Without it the node is not let in by clients or by the other members.
+              summary: A certificate of b expires in 1h 0m 0s
+              description: For peers, leaf. Once it expires, clients or the other members will reject the node.
       - eval_time: 20m
         alertname: FerriteCertificateRefused
         exp_alerts:
           - exp_labels: { severity: warning, job: kv, instance: a, use: clients }
             exp_annotations:
-              summary: a can not use its new certificate files
-              description: Those from before serve until they end. `ferrite certs check` says what is wrong.
+              summary: a cannot use its new certificate files
+              description: The previous certificates stay in use until they expire. `ferrite certs check` shows what is wrong.
       - eval_time: 20m
         alertname: FerriteKeyNotUsable
         exp_alerts:
           - exp_labels: { severity: critical, job: kv, instance: a }
             exp_annotations:
-              summary: a would not start again
-              description: The key that its files are encrypted under can not be used now.
+              summary: a would fail to restart
+              description: The key-encryption key that protects its data files is unavailable.
 
   - name: certificates with less than a week left, of which one is renewed every few hours
     interval: 5m
@@ -264,8 +264,8 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, job: kv, instance: a, use: peers, kind: leaf }
             exp_annotations:
-              summary: A certificate of a ends in 4d 23h 0m 0s
-              description: For peers, leaf. Put the new files in the place of the old ones; no restart is needed.
+              summary: A certificate of a expires in 4d 23h 0m 0s
+              description: For peers, leaf. Replace the certificate files; no restart is needed.
 
   - name: guessed passwords and tokens, denials, a trail with gaps
     interval: 30s
@@ -285,25 +285,25 @@ tests:
           - exp_labels: { severity: warning, job: kv }
             exp_annotations:
               summary: 100 failed logins at kv in 5 minutes
-              description: Somebody guesses, or a program has an old password or token. ACL LOG and the audit trail say from where.
+              description: An attacker is guessing credentials, or a client has an outdated password or token. ACL LOG and the audit log show the source.
       - eval_time: 10m
         alertname: FerriteRequestsDenied
         exp_alerts:
           - exp_labels: { severity: warning, job: kv }
             exp_annotations:
               summary: 200 requests denied at kv in 5 minutes
-              description: A user tries what its rules do not allow. ACL LOG says who and what, ACL EXPLAIN why.
+              description: A user is sending requests that its ACL rules forbid. ACL LOG shows the user and the request; ACL EXPLAIN shows the rule.
       - eval_time: 10m
         alertname: FerriteAuditLoses
         exp_alerts:
           - exp_labels: { severity: critical, job: kv, instance: a }
             exp_annotations:
-              summary: a lost records of the audit trail
-              description: More came than could be written, or where they are sent did not take them for too long.
+              summary: a dropped audit records
+              description: Records arrived faster than they could be written, or a sink was unavailable for too long.
       - eval_time: 10m
         alertname: FerriteAuditStuck
         exp_alerts:
           - exp_labels: { severity: warning, job: kv, instance: a, sink: syslog }
             exp_annotations:
-              summary: The audit trail of a can not be written
-              description: Records wait. With audit-on-failure block, commands that have to be in the trail are refused.
+              summary: The audit log of a cannot be written
+              description: Records are being queued. With audit-on-failure block, commands that must be audited are rejected.

@@ -1,6 +1,6 @@
 apiVersion: v2
 name: ferrite
-description: Redis-compatible key-value cluster, agreed by Raft
+description: Redis-compatible key-value cluster, replicated with Raft
 type: application
 version: 0.1.0
 appVersion: 0.1.0

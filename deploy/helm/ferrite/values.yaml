@@ -1,80 +1,83 @@
-# docs/operating/kubernetes.md tells of each. With these defaults the chart gives what deploy/kubernetes/base does.
+# docs/operating/kubernetes.md describes these values. The defaults produce the same resources as deploy/kubernetes/base.
 
 image:
   repository: ferrite
-  # Empty: the version of the chart.
+  # If empty, the chart's version is used.
   tag: ""
   pullPolicy: IfNotPresent
 imagePullSecrets: []
 
-# Nodes. An odd number: 3 go on when one is lost, 5 when two are.
+# Number of nodes. Use an odd number: 3 tolerate one failure, 5 tolerate two.
 replicas: 3
-# Who forms a new cluster. It stays as it is when `replicas` changes.
+# Number of nodes that form a new cluster. Do not change it when `replicas` changes.
 foundingMembers: 3
 
 auth:
-  # Secret with `password` (of the default user in a new cluster) and `join-token`. Empty: made, and kept.
+  # Secret with `password` (of the default user in a new cluster) and `join-token`. If empty, one is generated and kept.
   existingSecret: ""
-  # Secret with `users.acl`, the first users of a new cluster. They take the place of the password.
+  # Secret with `users.acl`, the initial users of a new cluster. They replace the password.
   aclSecret: ""
-  # Who takes nodes out of the cluster before it gets smaller, with `password`.
+  # The user that removes members before a scale-down. It logs in with `password`.
   user: default
 
 tls:
-  # Secret with tls.crt, tls.key and ca.crt. Empty: cert-manager makes it.
+  # Secret with tls.crt, tls.key and ca.crt. If empty, cert-manager creates it.
   existingSecret: ""
-  # With cert-manager: an issuer that is there already, such as {name: ca, kind: ClusterIssuer}. Empty: an authority of its own.
+  # With cert-manager: an existing issuer, such as {name: ca, kind: ClusterIssuer}. If empty, a dedicated CA is created.
   issuerRef: {}
-  # With cert-manager: as many nodes are named in the certificate.
+  # With cert-manager: the number of node names in the certificate, which limits the cluster's size.
   nodesMax: 5
-  # Whether clients without TLS are refused.
+  # Whether clients without TLS are rejected.
   required: false
 
 atRest:
-  # Secret with `kek`: what is on the volumes is encrypted. There is no way back.
+  # Secret with `kek`, which enables encryption of the volumes' data. It cannot be disabled afterwards.
   existingSecret: ""
 
 http:
-  # Secret with `tokens`, for the routes over HTTP.
+  # Secret with `tokens`, for the HTTP API.
   tokensSecret: ""
 
+semanticCache:
+  # Exposes the semantic cache on port 3000 of the Service. It needs http.tokensSecret.
+  enabled: false
+# The older name of semanticCache. The cache is exposed if either is enabled.
 answers:
-  # The semantic cache for clients, on port 3000 of the Service. It wants http.tokensSecret.
   enabled: false
 
 storage:
   size: 10Gi
-  # Empty: the cluster's default.
+  # If empty, the default storage class is used.
   className: ""
 
 resources:
   requests: { cpu: 500m, memory: 1Gi }
   limits: { memory: 1Gi }
-# Empty: half of the memory limit. For a semantic cache, whose index is not counted, give a third.
+# If empty, half of the memory limit. Use a third for a semantic cache, because its index is not counted.
 maxmemory: ""
 
-# Any other setting of docs/reference/configuration.md by its name, such as loglevel: debug
+# Any other setting from docs/reference/configuration.md, such as loglevel: debug
 settings: {}
 
-# How long clients are served by a node that is told to stop: until nobody sends new ones.
+# How long a stopping node keeps serving, so that Kubernetes can stop sending it new connections.
 shutdownDelaySeconds: 5
-# For as long a node may read its log and its snapshot.
+# How long a starting node may take to load its snapshot and log.
 startupSeconds: 3600
 
 service:
   type: ClusterIP
-  # ClientIP: the connections of one pod go to one node. None: to any. Empty: ClientIP for the type ClusterIP, else None.
+  # ClientIP sends all connections from a pod to one node; None spreads them. If empty: ClientIP for ClusterIP, else None.
   sessionAffinity: ""
   annotations: {}
 
 networkPolicy:
   enabled: true
-  # Besides the pods of this namespace: those of namespaces with these labels.
+  # Allow pods from namespaces with these labels, in addition to this namespace.
   clientNamespaces: { ferrite-clients: allowed }
   metricsNamespaces: { kubernetes.io/metadata.name: monitoring }
 
 monitoring:
-  # ServiceMonitor and PrometheusRule of the Prometheus operator.
+  # Creates a ServiceMonitor and a PrometheusRule for the Prometheus operator.
   enabled: false
   interval: 15s
 

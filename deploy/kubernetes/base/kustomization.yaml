@@ -1,5 +1,5 @@
-# Three nodes and what belongs to them: docs/operating/kubernetes.md. It wants two Secrets: ferrite-auth (password, join-token) and
-# ferrite-tls (tls.crt, tls.key, ca.crt), which the component cert-manager makes.
+# A three-node cluster: docs/operating/kubernetes.md. It needs two Secrets: ferrite-auth (password, join-token) and
+# ferrite-tls (tls.crt, tls.key, ca.crt). The cert-manager component creates the second.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 namespace: ferrite

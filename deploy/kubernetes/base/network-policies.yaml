@@ -1,4 +1,4 @@
-# Clients: pods of this namespace, and of those with the label ferrite-clients=allowed.
+# Clients: pods in this namespace, and in namespaces labelled ferrite-clients=allowed.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata: { name: ferrite-clients }
@@ -12,7 +12,7 @@ spec:
         - namespaceSelector: { matchLabels: { ferrite-clients: allowed } }
       ports: [{ port: redis }, { port: rediss }]
 ---
-# The nodes among themselves.
+# Traffic between the nodes.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata: { name: ferrite-peers }
@@ -26,7 +26,7 @@ spec:
             matchLabels: { app.kubernetes.io/name: ferrite, app.kubernetes.io/instance: ferrite }
       ports: [{ port: peer }, { port: gossip }, { port: pings, protocol: UDP }]
 ---
-# Metrics: pods of the namespace "monitoring". The kubelet's probes come from the pod's own machine, which is let in always.
+# Metrics: pods in the namespace "monitoring". The kubelet's probes come from the pod's own host, which is always allowed.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata: { name: ferrite-metrics }

@@ -1,4 +1,4 @@
-# A node asks nothing of the API server, and so has no token for it.
+# Nodes do not use the Kubernetes API, so no token is mounted.
 apiVersion: v1
 kind: ServiceAccount
 metadata: { name: ferrite }

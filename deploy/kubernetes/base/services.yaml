@@ -1,9 +1,9 @@
-# For clients: nodes that serve. Each takes reads and writes.
+# The Service for clients. It contains the ready nodes, each of which accepts reads and writes.
 apiVersion: v1
 kind: Service
 metadata: { name: ferrite }
 spec:
-  # The connections of one pod go to one node.
+  # All connections from one pod go to the same node.
   sessionAffinity: ClientIP
   sessionAffinityConfig: { clientIP: { timeoutSeconds: 86400 } }
   selector: { app.kubernetes.io/name: ferrite, app.kubernetes.io/instance: ferrite }
@@ -11,7 +11,7 @@ spec:
     - { name: redis, port: 6379, targetPort: redis }
     - { name: rediss, port: 6380, targetPort: rediss }
 ---
-# For the nodes: all of them, as they find each other before any is ready.
+# The Service for peer discovery. It contains all nodes, because they must find each other before any is ready.
 apiVersion: v1
 kind: Service
 metadata:

@@ -4,10 +4,10 @@ metadata: { name: ferrite }
 spec:
   serviceName: ferrite-nodes
   replicas: 3
-  # All at once: the first is not ready before a majority has found each other.
+  # Start all pods in parallel, because none is ready until a quorum has formed.
   podManagementPolicy: Parallel
   updateStrategy: { type: RollingUpdate }
-  # A volume that is given back is data that is gone: that is for people to say.
+  # Keep the volumes: deleting data is the operator's decision.
   persistentVolumeClaimRetentionPolicy: { whenDeleted: Retain, whenScaled: Retain }
   selector:
     matchLabels: { app.kubernetes.io/name: ferrite, app.kubernetes.io/instance: ferrite }
@@ -18,8 +18,8 @@ spec:
       serviceAccountName: ferrite
       automountServiceAccountToken: false
       enableServiceLinks: false
-      # A node that is told to stop serves for shutdown-delay-ms, and ends within 30 s after it. There is nothing for a preStop
-      # hook to do.
+      # After SIGTERM a node keeps serving for shutdown-delay-ms and then exits within 30 s, so no preStop
+      # hook is needed.
       terminationGracePeriodSeconds: 40
       securityContext:
         runAsNonRoot: true
@@ -45,16 +45,16 @@ spec:
             - { name: POD_IP, valueFrom: { fieldRef: { fieldPath: status.podIP } } }
             - { name: FERRITE_NODE_NAME, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
             - { name: FERRITE_SEEDS, value: "ferrite-nodes:16379" }
-            # Who forms the cluster. It stays as it is when the cluster grows.
+            # The number of founding members. Do not change it when the cluster grows.
             - { name: FERRITE_EXPECTED_MEMBERS, value: "3" }
             - { name: FERRITE_CLUSTER_TOKEN, value: ferrite }
-            # Who has it joins without an invitation, so that the cluster grows with the number of replicas.
+            # Nodes with this token join without an invitation, so raising replicas grows the cluster.
             - name: FERRITE_JOIN_TOKEN
               valueFrom: { secretKeyRef: { name: ferrite-auth, key: join-token } }
             # The default user's password in a new cluster.
             - name: FERRITE_REQUIREPASS
               valueFrom: { secretKeyRef: { name: ferrite-auth, key: password } }
-            # For the program in the container: kubectl exec ferrite-0 -- ferrite status
+            # For the CLI in the container: kubectl exec ferrite-0 -- ferrite status
             - name: FERRITE_PASSWORD
               valueFrom: { secretKeyRef: { name: ferrite-auth, key: password } }
             - { name: FERRITE_PEER_BIND, value: $(POD_IP) }
@@ -74,7 +74,7 @@ spec:
             - { name: peer, containerPort: 16379 }
             - { name: gossip, containerPort: 7946 }
             - { name: pings, containerPort: 7946, protocol: UDP }
-          # Reading the log and the snapshot, however long that takes: an hour.
+          # Allow up to an hour for loading the snapshot and the log.
           startupProbe:
             httpGet: { path: /startupz, port: http }
             periodSeconds: 2
@@ -99,7 +99,7 @@ spec:
             capabilities: { drop: [ALL] }
           volumeMounts:
             - { name: data, mountPath: /data }
-            # The folder, not files of it: the kubelet exchanges them when the Secret changes, and the node notices.
+            # Mount the directory rather than single files, so that the kubelet updates it when the Secret changes.
             - { name: tls, mountPath: /etc/ferrite/tls, readOnly: true }
       volumes:
         - name: tls

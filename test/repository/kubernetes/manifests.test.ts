@@ -121,6 +121,19 @@ describe.skipIf(canNotRun)("The manifests for Kubernetes", () => {
     });
   });
 
+  test("semanticCache is an alias of answers, also if the other key is missing", () => {
+    const tokens = "http.tokensSecret=ferrite-http";
+    const wanted = renderChart(...BASE, tokens, "answers.enabled=true");
+    expect(wanted).not.toEqual(renderChart(...BASE, tokens));
+    expect(renderChart(...BASE, tokens, "semanticCache.enabled=true")).toEqual(wanted);
+    expect(renderChart(...BASE, tokens, "semanticCache.enabled=true", "answers=null")).toEqual(
+      wanted,
+    );
+    expect(renderChart(...BASE, tokens, "answers.enabled=true", "semanticCache=null")).toEqual(
+      wanted,
+    );
+  });
+
   test.each([
     { values: [], affinity: "ClientIP" },
     { values: ["service.sessionAffinity=null"], affinity: "ClientIP" },
@@ -134,7 +147,9 @@ describe.skipIf(canNotRun)("The manifests for Kubernetes", () => {
   });
 
   test("the values of a release that knew nothing of the semantic cache give what they gave", () => {
-    expect(renderChart(...BASE, "answers=null")).toEqual(renderChart(...BASE));
+    expect(renderChart(...BASE, "answers=null", "semanticCache=null")).toEqual(
+      renderChart(...BASE),
+    );
   });
 
   test.each([
@@ -152,9 +167,10 @@ describe.skipIf(canNotRun)("The manifests for Kubernetes", () => {
 
   test.each([
     ["answers.enabled=true", "needs http.tokensSecret"],
+    ["semanticCache.enabled=true", "needs http.tokensSecret"],
     ["replica=5", "replica"],
     ["replicas=many", "replicas"],
-    ["resources.limits.memory=plenty", "say it in Gi or Mi"],
+    ["resources.limits.memory=plenty", "specify it in Gi or Mi"],
   ])("values that make no sense are refused by name: %s", (value, name) => {
     expect(() => renderChart(value)).toThrow(name);
   });

@@ -1,4 +1,4 @@
-{{- /* What the chart tells a node. */ -}}
+{{- /* The environment variables that the chart sets. */ -}}
 {{- define "ferrite.ownEnvironment" -}}
 {{- $name := include "ferrite.name" . }}
 - { name: POD_IP, valueFrom: { fieldRef: { fieldPath: status.podIP } } }
@@ -10,7 +10,7 @@
   valueFrom: { secretKeyRef: { name: {{ include "ferrite.authSecret" . }}, key: join-token } }
 - name: FERRITE_REQUIREPASS
   valueFrom: { secretKeyRef: { name: {{ include "ferrite.authSecret" . }}, key: password } }
-# For the program in the container: kubectl exec {{ $name }}-0 -- ferrite status
+# For the CLI in the container: kubectl exec {{ $name }}-0 -- ferrite status
 - name: FERRITE_PASSWORD
   valueFrom: { secretKeyRef: { name: {{ include "ferrite.authSecret" . }}, key: password } }
 - { name: FERRITE_PEER_BIND, value: $(POD_IP) }
@@ -37,7 +37,7 @@
 {{- end }}
 {{- end }}
 
-{{- /* `settings` take the place of these: an API server refuses a variable that stands twice. */ -}}
+{{- /* Entries in `settings` replace the chart's variables, because the API server rejects duplicates. */ -}}
 {{- define "ferrite.environment" -}}
 {{- $given := dict }}
 {{- range $setting, $value := .Values.settings }}

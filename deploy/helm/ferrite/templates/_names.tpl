@@ -26,19 +26,19 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version }}
 {{ .Values.tls.existingSecret | default (printf "%s-tls" (include "ferrite.name" .)) }}
 {{- end }}
 
-{{- /* Half of a memory limit such as 1Gi or 768Mi, in the words of maxmemory. */ -}}
+{{- /* Half of a memory limit such as 1Gi or 768Mi, in maxmemory syntax. */ -}}
 {{- define "ferrite.maxmemory" -}}
 {{- if .Values.maxmemory }}{{ .Values.maxmemory }}
 {{- else }}
 {{- $limit := dig "limits" "memory" "0Mi" (.Values.resources | default dict) | toString }}
 {{- if hasSuffix "Gi" $limit }}{{ printf "%dmb" (mulf (trimSuffix "Gi" $limit | float64) 512 | int64) }}
 {{- else if hasSuffix "Mi" $limit }}{{ printf "%dmb" (divf (trimSuffix "Mi" $limit | float64) 2 | int64) }}
-{{- else }}{{ fail (printf "resources.limits.memory is %s: say it in Gi or Mi, or set maxmemory" $limit) }}
+{{- else }}{{ fail (printf "resources.limits.memory is %s: specify it in Gi or Mi, or set maxmemory" $limit) }}
 {{- end }}
 {{- end }}
 {{- end }}
 
-{{- /* As settings are written: YAML takes yes for true, and Helm every number for a float. */ -}}
+{{- /* Formats a setting: YAML parses yes as true, and Helm parses every number as a float. */ -}}
 {{- define "ferrite.setting" -}}
 {{- if kindIs "bool" . }}{{ ternary "yes" "no" . }}
 {{- else if kindIs "float64" . }}{{ if eq . (floor .) }}{{ int64 . }}{{ else }}{{ . }}{{ end }}
@@ -46,16 +46,16 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version }}
 {{- end }}
 {{- end }}
 
-{{- /* Empty: no. */ -}}
+{{- /* An empty result means false. */ -}}
 {{- define "ferrite.hasHttpTls" -}}
 {{- if dig "http-tls" "no" (.Values.settings | default dict) | toString | regexMatch "^(?i:yes|true|1)$" }}yes{{ end }}
 {{- end }}
 
-{{- /* Empty: no. The values of an earlier release, as --reuse-values takes them, have no `answers`. */ -}}
+{{- /* An empty result means false. `answers` is the older name; with --reuse-values, either key may be missing. */ -}}
 {{- define "ferrite.hasAnswers" -}}
-{{- if (.Values.answers).enabled }}
+{{- if or (.Values.semanticCache).enabled (.Values.answers).enabled }}
 {{- if not (or .Values.http.tokensSecret (hasKey (.Values.settings | default dict) "auth-token")) }}
-{{- fail "answers.enabled needs http.tokensSecret: without a token a node answers no other pod" }}
+{{- fail "semanticCache.enabled (or answers.enabled) needs http.tokensSecret: without a token, nodes reject requests from other pods" }}
 {{- end }}yes
 {{- end }}
 {{- end }}

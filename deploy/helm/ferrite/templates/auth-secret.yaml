@@ -1,7 +1,7 @@
 {{- if not .Values.auth.existingSecret }}
 {{- $name := include "ferrite.authSecret" . }}
 {{- $known := (lookup "v1" "Secret" .Release.Namespace $name).data | default dict }}
-# Made once: an upgrade keeps what is there, and so does an uninstall, as the volumes stay as well.
+# Generated once. The Secret survives upgrades and uninstalls, as the volumes do.
 apiVersion: v1
 kind: Secret
 metadata:

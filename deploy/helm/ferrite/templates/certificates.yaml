@@ -2,7 +2,7 @@
 {{- $name := include "ferrite.name" . }}
 {{- $namespace := .Release.Namespace }}
 {{- if not .Values.tls.issuerRef }}
-# An authority of the cluster's own: whoever it signs for may be a node.
+# A dedicated CA for the cluster, because any certificate that it signs can identify a node.
 apiVersion: cert-manager.io/v1
 kind: Issuer
 metadata:
@@ -44,11 +44,11 @@ spec:
   usages: [digital signature, server auth, client auth]
   issuerRef: {{ .Values.tls.issuerRef | default (dict "name" $name "kind" "Issuer") | toJson }}
   dnsNames:
-    # What nodes know each other by.
+    # The names by which nodes authenticate each other.
     {{- range until (max (int .Values.tls.nodesMax) (int .Values.replicas) | int) }}
     - {{ $name }}-{{ . }}
     {{- end }}
-    # What clients use.
+    # The names that clients connect to.
     - {{ $name }}
     - {{ $name }}.{{ $namespace }}
     - {{ $name }}.{{ $namespace }}.svc

@@ -1,4 +1,4 @@
-# One node at a time, so that a majority is left. One that is not ready is no majority's loss: it may always go.
+# Evict one pod at a time to keep a quorum. A pod that is not ready can always be evicted.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:

@@ -16,12 +16,12 @@ spec:
       scheme: https
       tlsConfig:
         ca: { secret: { name: {{ include "ferrite.tlsSecret" . }}, key: ca.crt } }
-        # Pods are reached by their addresses, which no certificate names.
+        # Pods are scraped by IP address, which their certificates do not cover.
         serverName: {{ include "ferrite.name" . }}
       {{- end }}
       interval: {{ .Values.monitoring.interval }}
       relabelings:
-        # The alerts take a job for a cluster.
+        # The alerts treat each job as one cluster.
         - sourceLabels: [__meta_kubernetes_namespace, __meta_kubernetes_service_name]
           separator: /
           targetLabel: job

@@ -16,7 +16,7 @@ spec:
         {{- end }}
       ports: [{ port: redis }, { port: rediss }{{ if include "ferrite.hasAnswers" . }}, { port: answers }{{ end }}]
 ---
-# The nodes among themselves.
+# Traffic between the nodes.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -31,10 +31,10 @@ spec:
         - podSelector:
             matchLabels: {{- include "ferrite.selector" . | nindent 14 }}
       ports: [{ port: peer }, { port: gossip }, { port: pings, protocol: UDP }]
-{{- /* A selector without labels is one of all namespaces. */}}
+{{- /* An empty selector would match all namespaces. */}}
 {{- if .Values.networkPolicy.metricsNamespaces }}
 ---
-# The kubelet's probes come from the pod's own machine, which is let in always.
+# The kubelet's probes come from the pod's own host, which is always allowed.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:

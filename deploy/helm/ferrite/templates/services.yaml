@@ -1,4 +1,4 @@
-# For clients: nodes that serve. Each takes reads and writes.
+# The Service for clients. It contains the ready nodes, each of which accepts reads and writes.
 apiVersion: v1
 kind: Service
 metadata:
@@ -11,7 +11,7 @@ spec:
   {{- if ne .Values.service.type "ClusterIP" }}
   type: {{ .Values.service.type }}
   {{- end }}
-  {{- /* Some load balancers are not made for a Service with an affinity. */}}
+  {{- /* Some load balancers do not support session affinity. */}}
   {{- $affinity := .Values.service.sessionAffinity | default (ternary "ClientIP" "None" (eq .Values.service.type "ClusterIP")) }}
   sessionAffinity: {{ $affinity }}
   {{- if eq $affinity "ClientIP" }}
@@ -25,7 +25,7 @@ spec:
     - { name: answers, port: 3000, targetPort: answers }
     {{- end }}
 ---
-# For the nodes: all of them, as they find each other before any is ready.
+# The Service for peer discovery. It contains all nodes, because they must find each other before any is ready.
 apiVersion: v1
 kind: Service
 metadata:

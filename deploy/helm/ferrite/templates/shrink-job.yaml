@@ -3,7 +3,7 @@
 {{- $before := dig "spec" "replicas" 0 ($running | default dict) | int }}
 {{- $now := .Values.replicas | int }}
 {{- if and (gt $before $now) (gt $now 0) }}
-# Before pods go, their nodes leave the cluster: one that is only stopped still counts as a voter.
+# Removes members before their pods are deleted, because a stopped node still counts as a voter.
 apiVersion: batch/v1
 kind: Job
 metadata:
@@ -33,9 +33,9 @@ spec:
         seccompProfile: { type: RuntimeDefault }
       containers:
         - name: shrink
-          # The one that runs: a new version may not be there yet.
+          # Use the running image, because the new one may not be available yet.
           image: {{ (first $running.spec.template.spec.containers).image }}
-          # Pods are reached by their addresses, which no certificate names.
+          # Pods are reached by IP address, which their certificates do not cover.
           args:
             - member
             - shrink

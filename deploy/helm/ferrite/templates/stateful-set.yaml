@@ -8,10 +8,10 @@ metadata:
 spec:
   serviceName: {{ $name }}-nodes
   replicas: {{ .Values.replicas }}
-  # All at once: the first is not ready before a majority has found each other.
+  # Start all pods in parallel, because none is ready until a quorum has formed.
   podManagementPolicy: Parallel
   updateStrategy: { type: RollingUpdate }
-  # A volume that is given back is data that is gone: that is for people to say.
+  # Keep the volumes: deleting data is the operator's decision.
   persistentVolumeClaimRetentionPolicy: { whenDeleted: Retain, whenScaled: Retain }
   selector:
     matchLabels: {{- include "ferrite.selector" . | nindent 6 }}
@@ -27,8 +27,8 @@ spec:
       serviceAccountName: {{ $name }}
       automountServiceAccountToken: false
       enableServiceLinks: false
-      # A node that is told to stop serves for shutdown-delay-ms, and ends within 30 s after it. There is nothing for a preStop
-      # hook to do.
+      # After SIGTERM a node keeps serving for shutdown-delay-ms and then exits within 30 s, so no preStop
+      # hook is needed.
       terminationGracePeriodSeconds: {{ add .Values.shutdownDelaySeconds 35 }}
       {{- with .Values.imagePullSecrets }}
       imagePullSecrets: {{- toYaml . | nindent 8 }}
@@ -99,7 +99,7 @@ spec:
             capabilities: { drop: [ALL] }
           volumeMounts:
             - { name: data, mountPath: /data }
-            # Folders, not files of them: the kubelet exchanges them when a Secret changes, and the node notices.
+            # Mount directories rather than single files, so that the kubelet updates them when a Secret changes.
             - { name: tls, mountPath: /etc/ferrite/tls, readOnly: true }
             {{- if .Values.auth.aclSecret }}
             - { name: acl, mountPath: /etc/ferrite/acl, readOnly: true }

@@ -1,4 +1,4 @@
-# The first users of a new cluster, from the Secret ferrite-acl (users.acl): docs/operating/users.md. They take the place of the password.
+# The initial users of a new cluster, from the Secret ferrite-acl (users.acl): docs/operating/users.md. They replace the password.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 patches:

@@ -1,4 +1,4 @@
-# The semantic cache for clients, on port 3000 of the Service: docs/using/semantic-cache.md. It wants the component http-tokens.
+# Exposes the semantic cache on port 3000 of the Service: docs/using/semantic-cache.md. It needs the http-tokens component.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 patches:

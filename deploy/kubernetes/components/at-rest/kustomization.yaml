@@ -1,4 +1,4 @@
-# Encrypts what is on the volumes, with the key in the Secret ferrite-at-rest (kek): docs/operating/encryption-at-rest.md.
+# Encrypts the data on the volumes with the key in the Secret ferrite-at-rest (kek): docs/operating/encryption-at-rest.md.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 patches:

@@ -1,4 +1,4 @@
-# An authority of the cluster's own: whoever it signs for may be a node.
+# A dedicated CA for the cluster, because any certificate that it signs can identify a node.
 apiVersion: cert-manager.io/v1
 kind: Issuer
 metadata: { name: ferrite-self-signed }
@@ -31,13 +31,13 @@ spec:
   usages: [digital signature, server auth, client auth]
   issuerRef: { name: ferrite, kind: Issuer }
   dnsNames:
-    # What nodes know each other by: as many as the cluster may have.
+    # The names by which nodes authenticate each other. List as many as the cluster may grow to.
     - ferrite-0
     - ferrite-1
     - ferrite-2
     - ferrite-3
     - ferrite-4
-    # What clients use.
+    # The names that clients connect to.
     - ferrite
     - ferrite.ferrite
     - ferrite.ferrite.svc

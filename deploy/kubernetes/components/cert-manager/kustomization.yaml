@@ -1,4 +1,4 @@
-# Has cert-manager make the Secret ferrite-tls, and renew it.
+# Uses cert-manager to create and renew the Secret ferrite-tls.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 resources: [certificates.yaml]

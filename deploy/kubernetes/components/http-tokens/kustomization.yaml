@@ -1,4 +1,4 @@
-# Tokens for the routes over HTTP, in the Secret ferrite-http (tokens): docs/reference/http-api.md.
+# Tokens for the HTTP API, from the Secret ferrite-http (tokens): docs/reference/http-api.md.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 patches:

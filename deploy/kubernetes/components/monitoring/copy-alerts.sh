@@ -1,5 +1,5 @@
 #!/bin/sh
-# Wraps the alerts of deploy/prometheus, which kustomize can not do. Run it after a change of them.
+# Wraps the alerts in deploy/prometheus in a PrometheusRule, which kustomize cannot do. Run it after changing them.
 cd "$(dirname "$0")"
 {
   echo "# Written by copy-alerts.sh."

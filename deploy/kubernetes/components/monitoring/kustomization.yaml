@@ -1,4 +1,4 @@
-# For the Prometheus operator: what is scraped, and the alerts of deploy/prometheus.
+# The scrape configuration and the alerts from deploy/prometheus, for the Prometheus operator.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 resources: [service-monitor.yaml, prometheus-rule.yaml]

@@ -12,7 +12,7 @@ spec:
       path: /metrics
       interval: 15s
       relabelings:
-        # The alerts take a job for a cluster.
+        # The alerts treat each job as one cluster.
         - sourceLabels: [__meta_kubernetes_namespace, __meta_kubernetes_service_name]
           separator: /
           targetLabel: job

@@ -1,5 +1,5 @@
-# All that there is: copy it, and leave out what you do not want. Besides ferrite-auth it wants a Secret for each of the last
-# three, which their files name.
+# Enables every component: copy it and remove what you do not need. Besides ferrite-auth, it needs the Secrets that are
+# named in the files of the components.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 namespace: ferrite

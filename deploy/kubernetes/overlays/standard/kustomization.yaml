@@ -1,4 +1,4 @@
-# Three nodes whose certificates cert-manager makes. It wants the Secret ferrite-auth.
+# Three nodes with certificates from cert-manager. It needs the Secret ferrite-auth.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 namespace: ferrite
