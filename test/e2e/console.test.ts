@@ -77,9 +77,11 @@ describe.skipIf(mayBeSkipped)("In a browser", () => {
     await members.waitFor();
     await eventually(async () => {
       for (const { name } of cluster.nodes) {
-        expect(await members.getByRole("row", { name }).textContent()).toMatch(/leads|follows/);
+        expect(await members.getByRole("row", { name }).textContent()).toMatch(/leader|follower/);
       }
-      expect(await page.getByRole("status").textContent()).toMatch(/leads, all 3 members answer/);
+      expect(await page.getByRole("status").textContent()).toMatch(
+        /is the leader; all 3 members respond/,
+      );
     });
     expect(await run("SET greeting 'hello world'")).toBe("OK");
     expect(await run("GET greeting")).toBe('"hello world"');
@@ -104,7 +106,7 @@ describe.skipIf(mayBeSkipped)("In a browser", () => {
     await logIn("guest");
     await page.getByText("guest", { exact: true }).waitFor();
     expect(await run("GET open")).toBe(`"${MARKUP}"`);
-    const hidden = ["Members", "Clients", "Audit trail"];
+    const hidden = ["Members", "Clients", "Audit log"];
     for (const name of hidden) expect(await page.getByRole("heading", { name }).count()).toBe(0);
     const client = await cluster.client(0);
     expect(await client.call("acl", "log")).toEqual([
@@ -124,7 +126,7 @@ describe.skipIf(mayBeSkipped)("In a browser", () => {
     await page.getByLabel("Token").fill(TOKEN);
     await page.keyboard.press("Enter");
     await page.getByRole("table", { name: "Latest audit records" }).waitFor();
-    await page.getByText("so that it runs no commands").waitFor();
+    await page.getByText("so it cannot run commands").waitFor();
     const root = "document.documentElement";
     expect(await page.evaluate(`${root}.scrollWidth - ${root}.clientWidth`)).toBe(0);
   });

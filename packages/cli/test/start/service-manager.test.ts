@@ -85,7 +85,7 @@ it("lets the watchdog know twice in its time that it lives, and not when it hang
   await settle();
   world.notices.length = 0;
   for (let half = 0; half < 4; half++) {
-    if (half === 2) node.livenessProblem = "the log worker has not answered for 10000 ms";
+    if (half === 2) node.livenessProblem = "the log worker has not responded for 10000 ms";
     vi.advanceTimersByTime(WATCHDOG_MS / 2);
     await settle();
   }

@@ -109,7 +109,9 @@ export function endsOf({ remoteAddress, remotePort, localAddress }: Socket): str
 
 /** When all of the body is read: a client that is still sending would get a reset in place of the answer. */
 function refuse(request: IncomingMessage, response: ServerResponse, countMax: number): void {
-  const error = `this port has ${countMax} connections, and takes no more (http-connections-max); nothing was done`;
+  const error =
+    `this port has reached its limit of ${countMax} connections (http-connections-max); the ` +
+    "request was not processed";
   request.resume().once("end", () => {
     response.writeHead(503, { "content-type": "application/json", "retry-after": "1" });
     response.end(JSON.stringify({ error }));

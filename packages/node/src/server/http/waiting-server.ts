@@ -26,7 +26,7 @@ export async function startWaitingServer(options: WaitingServerOptions): Promise
     return sendText(reply, 503, formatChecks("readyz", checks));
   });
   server.get("/metrics", (_request, reply) =>
-    sendText(reply, 503, "There are no metrics before the node has a cluster.\n"),
+    sendText(reply, 503, "Metrics are not available until the node has joined a cluster.\n"),
   );
   server.all("/*", (_request, reply) =>
     reply

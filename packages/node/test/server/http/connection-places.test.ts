@@ -108,7 +108,7 @@ describe.each(["in the clear", "over TLS"])("%s", (way) => {
     const late = await open();
     late.write(post(bytes));
     expect(await untilClosed(late)).toMatch(
-      /^HTTP\/1\.1 503 .*retry-after: 1.*"this port has 2 connections, and takes no more \(http-connections-max\)/s,
+      /^HTTP\/1\.1 503 .*retry-after: 1.*"this port has reached its limit of 2 connections \(http-connections-max\)/s,
     );
     expect(refusals).toBe(1);
   });

@@ -182,7 +182,7 @@ describe("O02 liveness", () => {
 
   it("fails when the log worker does not answer in time, and health does not", async () => {
     node.ping = () => undefined;
-    expect(await get("/livez")).toEqual([503, "the log worker has not answered for 30 ms\n"]);
+    expect(await get("/livez")).toEqual([503, "the log worker has not responded for 30 ms\n"]);
     expect((await get("/health"))[0]).toBe(200);
   });
 

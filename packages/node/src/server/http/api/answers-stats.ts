@@ -24,20 +24,22 @@ const NEVER = {
 const PLACE = z.object({
   entry_count: COUNT,
   dimension: COUNT,
-  oldest_entry_ts: z.null().describe("Not known."),
+  oldest_entry_ts: z.null().describe("Always null: Ferrite does not track this."),
   newest_entry_ts: z.null(),
-  total_accesses: COUNT.describe("Of the answers that this node has given most recently."),
-  evicted_ghost_count: COUNT.describe("Always 0: what is deleted is gone."),
+  total_accesses: COUNT.describe("Hits on the entries that this node served most recently."),
+  evicted_ghost_count: COUNT.describe("Always 0: deleted entries are removed completely."),
 });
 
 const STATS = z.object({
   entry_count: COUNT,
-  wal_path: z.string().describe("Where the log is."),
+  wal_path: z.string().describe("Path of the Raft log."),
   hnsw: z.object({
     max_nb_connection: COUNT,
     ef_construction: COUNT,
     ef_search: COUNT,
-    dimension: COUNT.nullable().describe("Null: there is none, or several."),
+    dimension: COUNT.nullable().describe(
+      "The embedding dimension, or null if there is none or more than one.",
+    ),
   }),
   namespaces: z.record(z.string(), PLACE),
   counters: z
@@ -50,19 +52,20 @@ const STATS = z.object({
       deletions_total: COUNT,
       invalidations_total: COUNT,
       exact_match_hits_total: COUNT,
-      expirations_total: COUNT.describe("Of all keys."),
-      evictions_total: COUNT.describe("Of all keys."),
+      expirations_total: COUNT.describe("Expired keys in the whole keyspace."),
+      evictions_total: COUNT.describe("Evicted keys in the whole keyspace."),
       compactions: COUNT,
       ...Object.fromEntries(Object.keys(NEVER).map((name) => [name, COUNT])),
     })
-    .describe("Since the start."),
+    .describe("Counters since the node started."),
 });
 
 export const answersStatsRoute: HttpRoute = route({
   method: "GET",
   path: FERROCACHE_STATS_PATH,
-  summary: "Which answers this node has, and how often it was asked",
-  description: "As ferrocache has it at /stats. With `answers-port` that is its name there.",
+  summary: "Get semantic cache statistics for this node",
+  description:
+    "Uses the format of ferrocache's /stats. On `semantic-cache-port`, it is served at /stats.",
   scopes: ["read", "admin"],
   command: "info",
   answer: STATS,

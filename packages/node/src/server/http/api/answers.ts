@@ -19,19 +19,25 @@ import type { Caller } from "./caller.ts";
 import { EventBytes, JsonBytes, route, type HttpRoute } from "./route.ts";
 
 const EMBEDDING = z.array(z.number()).describe("1 to 4096 numbers, not all of them 0.");
-const THRESHOLD = z.number().describe("Least cosine similarity, from 0 to 1.");
-const MODEL = z.string().describe(`Up to ${NAME_BYTES_MAX} bytes of any characters.`);
-const SCOPE = z.string().nullish().describe("A tenant, say. Answers of one scope are in no other.");
+const THRESHOLD = z.number().describe("Minimum cosine similarity, from 0 to 1.");
+const MODEL = z.string().describe(`A name of up to ${NAME_BYTES_MAX} bytes, with any characters.`);
+const SCOPE = z
+  .string()
+  .nullish()
+  .describe("An isolation scope, such as a tenant. Entries are visible only within their scope.");
 const CONVERSATION = z.string().nullish();
 const COUNT = z.int().min(0).nullish();
 
 /** Every node has all answers, and nothing has to be repaired. */
-const IGNORED = z.enum(["true", "false"]).optional().describe("Of ferrocache; changes nothing.");
+const IGNORED = z
+  .enum(["true", "false"])
+  .optional()
+  .describe("Accepted for compatibility with ferrocache; has no effect.");
 const QUERY = z.object({ local: IGNORED, repair: IGNORED });
 
 /** Millions of answers take minutes. */
 const INVALIDATION_TIMEOUT_MS = 3_600_000;
-const UNPROCESSABLE = "A field is missing, or of another kind.";
+const UNPROCESSABLE = "A field is missing or has the wrong type.";
 const SHARED = {
   runsCommands: true,
   bodyBytesMax: HTTP_LIMITS.answerBodyBytesMax,
@@ -43,9 +49,10 @@ export const queryRoute: HttpRoute = route({
   method: "POST",
   path: "/query",
   recordsItself: true,
-  summary: "Find the answer to a question that meant the same",
+  summary: "Look up a cached response to a similar question",
   description:
-    "First by the text, then by the embedding; of a conversation first, then of its scope. With `stream` as server-sent events.",
+    "Matches by exact text first and then by embedding, in the conversation first and then in " +
+    "its scope. With `stream`, the response is sent as server-sent events.",
   scopes: ["read"],
   command: "get",
   bodyByHand: {
@@ -66,11 +73,14 @@ export const queryRoute: HttpRoute = route({
     id: z.string().optional(),
     response: z.string().optional(),
     similarity: z.number().optional(),
-    exact_match: z.boolean().optional().describe("It was found by its text."),
-    scope: z.enum(["conversation", "global"]).optional().describe("Where, if one was named."),
+    exact_match: z.boolean().optional().describe("Whether the question's text matched exactly."),
+    scope: z
+      .enum(["conversation", "global"])
+      .optional()
+      .describe("Where the entry was found, if the request named a conversation."),
   }),
   hasEvents: true,
-  refusals: { 422: UNPROCESSABLE, 504: "Nobody knows." },
+  refusals: { 422: UNPROCESSABLE, 504: "The request timed out." },
   run: async ({ node, caller, body }) => {
     const hit = await node.answers.find(askerOf(caller), body);
     const scope = body.places.length > 1 && hit !== null ? { scope: scopeOf(hit) } : {};
@@ -88,8 +98,8 @@ export const insertAnswerRoute: HttpRoute = route({
   method: "POST",
   path: "/insert",
   recordsItself: true,
-  summary: "Keep an answer",
-  description: "Answered when a majority has it.",
+  summary: "Store a response in the semantic cache",
+  description: "Returns once a quorum has stored the entry.",
   scopes: ["write"],
   command: "set",
   bodyByHand: {
@@ -101,9 +111,12 @@ export const insertAnswerRoute: HttpRoute = route({
       cache_scope: SCOPE,
       conversation_id: CONVERSATION,
       ttl_seconds: COUNT,
-      tokens: COUNT.describe("What the model took to make it."),
-      latency_ms: COUNT.describe("And how long."),
-      parts: z.array(z.string()).nullish().describe("The response as it was streamed."),
+      tokens: COUNT.describe("Tokens that the model used to generate the response."),
+      latency_ms: COUNT.describe("Time that the model took to generate the response."),
+      parts: z
+        .array(z.string())
+        .nullish()
+        .describe("The chunks in which the response was streamed."),
     }),
     parse: parseBody,
     read: readNewAnswer,
@@ -111,8 +124,8 @@ export const insertAnswerRoute: HttpRoute = route({
   answer: z.object({ id: z.string(), status: z.literal("ok") }),
   refusals: {
     422: UNPROCESSABLE,
-    504: "Nobody knows whether it was kept.",
-    507: "There is no memory for it.",
+    504: "The request timed out; the entry may or may not have been stored.",
+    507: "There is not enough memory for the entry.",
   },
   run: async ({ node, caller, body }) => {
     const id = await node.answers.insert(askerOf(caller), body);
@@ -125,12 +138,16 @@ export const deleteAnswerRoute: HttpRoute = route({
   method: "DELETE",
   path: "/entry/:uuid",
   recordsItself: true,
-  summary: "Delete an answer",
-  description: "In the whole cluster, through any node.",
+  summary: "Delete a cache entry",
+  description: "Deletes the entry from the whole cluster. Any node accepts the request.",
   scopes: ["write"],
   command: "del",
   answer: z.object({ deleted: z.literal(true) }),
-  refusals: { 400: "No id.", 404: "There is no such answer.", 504: "Nobody knows." },
+  refusals: {
+    400: "The ID is missing.",
+    404: "There is no such entry.",
+    504: "The request timed out; the entry may or may not have been deleted.",
+  },
   run: async ({ node, caller, parameters }) => {
     const { uuid = "" } = parameters;
     if (uuid.trim() === "") throw new HttpError(400, "uuid is required");
@@ -144,8 +161,9 @@ export const invalidateRoute: HttpRoute = route({
   method: "POST",
   // In the trail with its name: one request can delete all there is.
   path: "/admin/invalidate",
-  summary: "Delete all answers to questions of a meaning",
-  description: "In the whole cluster. All are gone when it is answered.",
+  summary: "Invalidate all entries that are similar to an embedding",
+  description:
+    "Deletes the entries from the whole cluster, and returns once all of them are deleted.",
   scopes: ["admin"],
   command: "del",
   bodyByHand: {
@@ -160,7 +178,10 @@ export const invalidateRoute: HttpRoute = route({
     read: readNeighbourhood,
   },
   answer: z.object({ invalidated_count: z.int(), uuids: z.array(z.string()).readonly() }),
-  refusals: { 422: UNPROCESSABLE, 504: "Nobody knows whether they were deleted." },
+  refusals: {
+    422: UNPROCESSABLE,
+    504: "The request timed out; the entries may or may not have been deleted.",
+  },
   answerTimeoutMs: INVALIDATION_TIMEOUT_MS,
   run: async ({ node, caller, body }) => {
     const uuids = await node.answers.invalidate(askerOf(caller), body);
@@ -173,8 +194,8 @@ export const entryStatsRoute: HttpRoute = route({
   query: QUERY,
   method: "GET",
   path: "/admin/entry-stats",
-  summary: "Which answers are given most",
-  description: "By this node, since its start.",
+  summary: "List the most frequently used entries",
+  description: "Counts the hits on this node since it started.",
   scopes: ["admin"],
   command: "get",
   answer: z.object({
@@ -185,7 +206,7 @@ export const entryStatsRoute: HttpRoute = route({
           z.object({
             uuid: z.string(),
             access_count: z.int(),
-            last_accessed_at: z.int().describe("Unix seconds."),
+            last_accessed_at: z.int().describe("Unix time in seconds."),
             query_text_preview: z.string(),
           }),
         ),

@@ -67,7 +67,7 @@ export async function createApi(options: ApiOptions): Promise<HandleRequest> {
   server.addContentTypeParser("application/json", async (request: FastifyRequest) => {
     const { bodyLimit, config } = request.routeOptions;
     const bytes = await readBody(request.raw, bodyLimit);
-    if (bytes === null) throw new HttpError(400, "the body has no end");
+    if (bytes === null) throw new HttpError(400, "the request body is incomplete");
     const byHand = config.route?.bodyByHand;
     if (byHand !== undefined) return parsedBody(byHand.parse, bytes);
     return await new Promise((resolve, reject) => {
@@ -177,7 +177,7 @@ function refuseOtherMethods(server: FastifyInstance, path: string): void {
 function nothingThere(allowed: string | undefined): HttpError {
   return allowed === undefined
     ? new HttpError(404, "there is nothing at this path; see /openapi.json")
-    : new HttpError(405, `this path takes ${allowed}`, { allow: allowed });
+    : new HttpError(405, `this path accepts ${allowed}`, { allow: allowed });
 }
 
 /** `curl -d ''` says that nothing is a form; and where nothing is taken, whatever is sent does not matter. */

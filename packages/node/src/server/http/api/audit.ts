@@ -48,23 +48,28 @@ const QUERY = z.strictObject({
   since: wholeNumber({ min: 0, max: SEQUENCE_MAX })
     .optional()
     .describe(
-      "Only records above this sequence, oldest first. Left out: the newest, newest first.",
+      "Return only records after this sequence number, oldest first. By default, the most " +
+        "recent records are returned, newest first.",
     ),
   count: wholeNumber({ min: 1, max: COUNT_MAX })
     .optional()
-    .describe(`Records at most, default ${COUNT_DEFAULT}. Large ones are fewer.`),
+    .describe(
+      `Maximum number of records, by default ${COUNT_DEFAULT}. Fewer are returned if they are ` +
+        "large.",
+    ),
   wait_ms: wholeNumber({ min: 0, max: WAIT_MS_MAX })
     .optional()
-    .describe("With since: wait so long for a record when there is none yet."),
+    .describe("With since: how long to wait for a record if there is none yet."),
 });
 
 export const auditRoute: HttpRoute = route({
   method: "GET",
   path: "/audit",
-  summary: "Records of this node's audit trail",
+  summary: "Read this node's audit log",
   description:
-    "As FERRITE.AUDIT. To follow the trail ask again with the highest `seq` that came, and `wait_ms`. " +
-    "A record is the line of the file, byte by byte, so that its hash can be checked.",
+    "Equivalent to FERRITE.AUDIT. To follow the log, repeat the request with the highest `seq` " +
+    "received and `wait_ms`. Each record is the exact line from the file, so its hash can be " +
+    "verified.",
   scopes: ["admin"],
   command: "ferrite.audit|since",
   query: QUERY,

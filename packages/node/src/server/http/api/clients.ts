@@ -10,7 +10,7 @@ const CLIENT = z.object({
   id: z.int(),
   address: z.string(),
   name: z.string(),
-  user: z.string().nullable().describe("Null: it has not logged in."),
+  user: z.string().nullable().describe("The client's user, or null if it has not logged in."),
   tls: z.boolean(),
   connected_seconds: z.int(),
   idle_seconds: z.int(),
@@ -21,14 +21,14 @@ const CLIENT = z.object({
 export const clientsRoute: HttpRoute = route({
   method: "GET",
   path: "/clients",
-  summary: "Who is connected to this node",
-  description: "What CLIENT LIST shows, the newest first.",
+  summary: "List the clients connected to this node",
+  description: "Equivalent to CLIENT LIST, with the newest client first.",
   scopes: ["admin"],
   command: "client|list",
   query: z.strictObject({
     count: wholeNumber({ min: 1, max: COUNT_MAX })
       .optional()
-      .describe(`Clients at most, default ${COUNT_DEFAULT}.`),
+      .describe(`Maximum number of clients, by default ${COUNT_DEFAULT}.`),
   }),
   answer: z.object({ total: z.int(), clients: z.array(CLIENT) }),
   run: ({ node: { server }, query }) => {

@@ -7,34 +7,51 @@ import { route, type HttpRoute } from "./route.ts";
 
 const HEALTH = z.object({
   status: z.enum(["alive", "suspected", "dead"]),
-  phi: z.number().describe("How surprising its silence is: 8 is one in 10^8. 0 when it answers."),
+  phi: z
+    .number()
+    .describe(
+      "Suspicion level of the phi accrual failure detector: 8 means a chance of one in 10^8 that " +
+        "a live member is silent this long. 0 while the member responds.",
+    ),
 });
 
 const MEMBER = z.object({
   id: z.string(),
   name: z.string(),
   role: z.enum(["leader", "follower", "learner"]),
-  connected: z.boolean().describe("Whether the node that was asked has a link to it."),
-  match_index: z.int().nullable().describe("How far it has the log; known by the leader only."),
+  connected: z.boolean().describe("Whether this node is connected to the member."),
+  match_index: z
+    .int()
+    .nullable()
+    .describe("Highest log index replicated to the member. Only the leader reports it."),
   peer_address: z.string(),
   client_address: z.string(),
   http_address: z
     .string()
     .nullable()
-    .describe("Null: it has none, was not heard, or is the node that was asked."),
-  clients: z.int().nullable().describe("As the member said last; null: it was not heard."),
-  operations_per_second: z.number().nullable().describe("The same."),
+    .describe("Null if the member has no HTTP address, has not reported one, or is this node."),
+  clients: z
+    .int()
+    .nullable()
+    .describe("Connected clients, as last reported by the member; null if there is no report."),
+  operations_per_second: z
+    .number()
+    .nullable()
+    .describe("Command rate, as last reported by the member; null if there is no report."),
 });
 
 const STATUS = z.object({
   mode: z.enum(["single", "clustered"]),
   self_node_id: z.string(),
-  gossip_addr: z.string().optional().describe("Where members gossip with this one."),
-  nodes: z.array(z.string()).describe("Ids of all members."),
+  gossip_addr: z.string().optional().describe("This node's gossip address."),
+  nodes: z.array(z.string()).describe("IDs of all members."),
   node_count: z.int(),
-  peer_health: z.record(z.string(), HEALTH).optional().describe("By id; not of this node itself."),
+  peer_health: z
+    .record(z.string(), HEALTH)
+    .optional()
+    .describe("Health of the other members, by ID."),
   dead_nodes: z.array(z.string()).optional(),
-  read_repair_enabled: z.boolean().describe("Never: every member has all data."),
+  read_repair_enabled: z.boolean().describe("Always false: every member stores all data."),
   name: z.string(),
   cluster_id: z.string(),
   version: z.string(),
@@ -43,8 +60,8 @@ const STATUS = z.object({
   term: z.int(),
   leader_id: z.string().nullable(),
   leader_name: z.string().nullable(),
-  write_refusal: z.string().nullable().describe("The error that a write would get now."),
-  not_ready: z.string().nullable().describe("Why this node should get no clients now."),
+  write_refusal: z.string().nullable().describe("The error that a write would currently return."),
+  not_ready: z.string().nullable().describe("The reason why this node is not ready for clients."),
   commit_index: z.int(),
   applied_index: z.int(),
   snapshot_index: z.int(),
@@ -54,8 +71,8 @@ const STATUS = z.object({
 export const clusterStatusRoute: HttpRoute = route({
   method: "GET",
   path: "/cluster/status",
-  summary: "This node and the cluster as it sees it",
-  description: "What `ferrite status` and FERRITE.STATUS show, of the node that is asked.",
+  summary: "Get the status of this node and its view of the cluster",
+  description: "The information that `ferrite status` and FERRITE.STATUS show for this node.",
   scopes: ["read", "admin"],
   command: "ferrite.status",
   answer: STATUS,

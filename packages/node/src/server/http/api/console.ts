@@ -19,8 +19,11 @@ const BODY_BYTES_MAX = 6 * LINE_CHARACTERS_MAX + 64;
 const ANSWER_TIMEOUT_MS = 35_000;
 
 const SESSION = z.object({
-  user: z.string().nullable().describe("Null: a token with scopes, which stands for no user."),
-  token: z.string().nullable().describe("Its name; null: it was a password, or nothing."),
+  user: z
+    .string()
+    .nullable()
+    .describe("The user name, or null for a token that has scopes instead of a user."),
+  token: z.string().nullable().describe("The token's name, or null if no token was used."),
   node: z.string(),
   may: z
     .object({
@@ -29,16 +32,17 @@ const SESSION = z.object({
       audit: z.boolean(),
       commands: z.boolean(),
     })
-    .describe("What would not be refused now."),
+    .describe("The operations that are currently permitted."),
 });
 
 export const loginRoute: HttpRoute = route({
   method: "POST",
   path: LOGIN_PATH,
-  summary: "Begin a session of the console",
+  summary: "Start a console session",
   description:
-    "By a token, or by `Authorization: Basic` with a user of the cluster, whose name has `%` and `:` written as in URLs. " +
-    "The session is in a cookie that is good below /console only, and counts in CLIENT LIST when it is a user's.",
+    "Authenticate with a token, or with `Authorization: Basic` and a cluster user; " +
+    "percent-encode `%` and `:` in the user name. The session cookie is valid only under " +
+    "/console. A user's session appears in CLIENT LIST.",
   scopes: [],
   command: null,
   answer: SESSION,
@@ -57,8 +61,8 @@ export const loginRoute: HttpRoute = route({
 export const sessionRoute: HttpRoute = route({
   method: "GET",
   path: "/console/session",
-  summary: "Who asks, and what he may see",
-  description: "Of a session of the console, or of the token.",
+  summary: "Get the caller's identity and permissions",
+  description: "Describes the console session or the token that made the request.",
   scopes: [],
   command: null,
   answer: SESSION,
@@ -74,7 +78,8 @@ export const commandRoute: HttpRoute = route({
   path: "/console/command",
   summary: "Run a command as the session's user",
   description:
-    "By the rules of that user, as if it was sent by redis-cli. In the trail as commands are.",
+    "The command is subject to the user's ACL rules and is audited, as if it had been sent with " +
+    "redis-cli.",
   scopes: [],
   command: null,
   body: z.strictObject({
@@ -82,30 +87,30 @@ export const commandRoute: HttpRoute = route({
       .string()
       .min(1)
       .max(LINE_CHARACTERS_MAX)
-      .describe("As typed, with quotes as in redis-cli."),
+      .describe("The command line, quoted as in redis-cli."),
   }),
   bodyBytesMax: BODY_BYTES_MAX,
   recordsItself: true,
   answer: z.object({
-    reply: z.string().describe("As redis-cli shows it. Of long ones the beginning."),
+    reply: z.string().describe("The reply, formatted as in redis-cli. Long replies are truncated."),
     is_error: z.boolean(),
   }),
   refusals: {
-    409: "The command before has no answer yet.",
-    504: "There was no answer in time.",
+    409: "The previous command is still running.",
+    504: "The command timed out.",
   },
   answerTimeoutMs: ANSWER_TIMEOUT_MS,
   run: async ({ caller, body: { line } }) => {
     const client = caller.session?.client ?? null;
     if (client === null) {
-      throw new HttpError(403, "commands are run by users: log in at the console as one");
+      throw new HttpError(403, "commands need a user: log in to the console as one");
     }
     const read = readWords(line.trim());
     if (!read.ok) throw new HttpError(400, read.problem);
     const words = read.words.map(({ text }) => Buffer.from(text, "utf8"));
     if (words.length === 0) throw new HttpError(400, "there is no command");
     if (isSilent(read.words.map(({ text }) => text))) {
-      throw new HttpError(400, "the console shows every reply: CLIENT REPLY is not for it");
+      throw new HttpError(400, "the console shows every reply and does not support CLIENT REPLY");
     }
     const reply = await client.inner.ask(words);
     return { reply: replyText(reply, line), is_error: reply.kind === "error" };
@@ -115,8 +120,8 @@ export const commandRoute: HttpRoute = route({
 export const logoutRoute: HttpRoute = route({
   method: "POST",
   path: "/console/logout",
-  summary: "End a session of the console",
-  description: "Its connection is closed, with what it waits for.",
+  summary: "End a console session",
+  description: "Closes the session's connection and cancels any blocking command.",
   scopes: [],
   command: null,
   answer: z.object({ status: z.literal("ok") }),

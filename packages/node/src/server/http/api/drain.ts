@@ -5,15 +5,16 @@ import { route, type HttpRoute } from "./route.ts";
 export const drainRoute: HttpRoute = route({
   method: "POST",
   path: "/admin/drain",
-  summary: "Take a node out of service, or back",
+  summary: "Drain a node, or return it to service",
   description:
-    "/readyz says no and another node leads when this is answered; clients that are connected go on being served. " +
-    "For a load balancer, before the node is stopped. A start ends it.",
+    "When this returns, /readyz reports that the node is not ready and another node is the " +
+    "leader. Connected clients are still served. Use it to remove the node from a load balancer " +
+    "before stopping it. A restart clears the state.",
   scopes: ["admin"],
   command: "shutdown",
   body: z
     .strictObject({
-      enabled: z.boolean().optional().describe("false takes it back. Default: true."),
+      enabled: z.boolean().optional().describe("false returns the node to service. Default: true."),
     })
     .default({}),
   answer: z.object({
@@ -21,7 +22,7 @@ export const drainRoute: HttpRoute = route({
     draining: z.boolean(),
     leader_id: z.string().nullable(),
   }),
-  refusals: { 409: "The node is being stopped: there is no way back." },
+  refusals: { 409: "The node is shutting down and cannot return to service." },
   run: async ({ node, body }) => {
     if (body.enabled === false) {
       if (!node.drain.end()) throw new HttpError(409, "the node is being stopped");

@@ -65,7 +65,7 @@ export class Gate {
   ): Promise<Caller> {
     const { headers, socket } = incoming;
     const ends = this.#endsOf(socket);
-    if (ends === null) throw new HttpError(400, "the client has gone");
+    if (ends === null) throw new HttpError(400, "the client has disconnected");
     const tls = socket instanceof TLSSocket ? { certificate: null } : null;
     const stranger: Caller = {
       client: auditEnds(ends, tls),
@@ -80,7 +80,7 @@ export class Gate {
       session: null,
     };
     if (isOfForeignPage(headers)) {
-      throw this.#denied("foreignPage", stranger, "pages of other origins may not ask here");
+      throw this.#denied("foreignPage", stranger, "cross-origin requests are not allowed");
     }
     const isLogin = route?.path === LOGIN_PATH;
     const caller =
@@ -191,7 +191,8 @@ export class Gate {
   #checkLocal({ headers }: IncomingMessage, { origin }: ClientEnds, stranger: Caller): void {
     if (!isLocalOrigin(origin) || !isMeantForThisMachine(headers)) {
       const text =
-        "no token is set, so that only clients on this machine are answered, under the name localhost; set auth-token or auth-token-file";
+        "no token is set, so only local clients that use the host name localhost are served; " +
+        "set auth-token or auth-token-file";
       throw this.#denied("token", stranger, text);
     }
     // Protected mode off opens the port of Redis' protocol, which was asked for, and not this one.
@@ -215,7 +216,7 @@ export class Gate {
     if (refusal === null) return;
     const { kind, errorText } = refusal;
     if (kind === "denied") throw this.#denied("rights", caller, errorText);
-    if (kind === "nobody") throw this.#unauthorized(caller, "the token's user can not be used");
+    if (kind === "nobody") throw this.#unauthorized(caller, "the token's user cannot be used");
     this.#options.refusals[kind === "tooFast" ? "rate" : "unavailable"]++;
     throw kind === "tooFast"
       ? new HttpError(429, errorText, { "retry-after": "1" })

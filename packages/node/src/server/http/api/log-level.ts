@@ -9,7 +9,7 @@ const LEVEL = z.object({ level: z.enum(["trace", "debug", "info", "warn", "error
 export const logLevelRoute: HttpRoute = route({
   method: "GET",
   path: "/admin/log-level",
-  summary: "How much this node logs",
+  summary: "Get this node's log level",
   description: "The setting `loglevel`.",
   scopes: ["admin"],
   command: "config|get",
@@ -20,8 +20,10 @@ export const logLevelRoute: HttpRoute = route({
 export const setLogLevelRoute: HttpRoute = route({
   method: "POST",
   path: "/admin/log-level",
-  summary: "Change how much this node logs",
-  description: "As CONFIG SET loglevel: until it is set again, or the node starts anew.",
+  summary: "Set this node's log level",
+  description:
+    "Equivalent to CONFIG SET loglevel. The level applies until it is changed again or the " +
+    "node restarts.",
   scopes: ["admin"],
   command: "config|set",
   body: z.strictObject(LEVEL.shape),

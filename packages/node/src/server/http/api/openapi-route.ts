@@ -9,8 +9,8 @@ export function openApiRoute(routes: readonly HttpRoute[]): HttpRoute {
   const own: HttpRoute = route({
     method: "GET",
     path: "/openapi.json",
-    summary: "This document",
-    description: "In OpenAPI 3.1.",
+    summary: "Get this API description",
+    description: "The document uses OpenAPI 3.1.",
     scopes: [],
     command: "ping",
     answer: z.record(z.string(), z.unknown()),

@@ -12,9 +12,9 @@ const ERROR = { $ref: "#/components/responses/Error" };
 const PATH_PARAMETER = /:(\w+)/g;
 const EVENTS = { "text/event-stream": { schema: { type: "string" } } } as const;
 
-const ABOUT = `What a node can be asked and told over HTTP. Answers are of the node that is asked. An error is \`{"error": "..."}\`.
+const ABOUT = `The HTTP API of a Ferrite node. Each response describes the node that receives the request. Errors have the form \`{"error": "..."}\`.
 
-A request shows a token, \`Authorization: Bearer ...\`. Without any token in the settings, clients on the node's own machine are answered as its default user. At most ${HTTP_LIMITS.requestsPerSecondMax} requests a second are answered for a token.`;
+Requests authenticate with \`Authorization: Bearer ...\`. If no token is configured, local clients are served as the default user. Each token is limited to ${HTTP_LIMITS.requestsPerSecondMax} requests per second.`;
 
 export function openApiDocument(routes: readonly HttpRoute[], version: string): Json {
   const paths: Record<string, Record<string, Json>> = {};
@@ -31,7 +31,7 @@ export function openApiDocument(routes: readonly HttpRoute[], version: string): 
       securitySchemes: { token: { type: "http", scheme: "bearer" } },
       responses: {
         Error: {
-          description: "It was not done.",
+          description: "The request failed.",
           content: jsonContent(z.object({ error: z.string() })),
         },
       },
@@ -77,7 +77,10 @@ function operation(route: HttpRoute): Json {
     ...(parameters.length === 0 ? {} : { parameters }),
     ...(body === undefined ? {} : { requestBody: requestBodyOf(body) }),
     responses: {
-      200: { description: "It was done.", content: { ...jsonContent(answer), ...events } },
+      200: {
+        description: "The request succeeded.",
+        content: { ...jsonContent(answer), ...events },
+      },
       ...Object.fromEntries(codes.map((code) => [code, ERROR])),
       ...Object.fromEntries(special),
     },

@@ -12,37 +12,40 @@ export const PROBES: readonly ProbeDocument[] = [
   {
     method: "GET",
     path: "/health",
-    summary: "Does the process serve?",
-    answers: { 200: "It does." },
+    summary: "Check that the process serves HTTP",
+    answers: { 200: "The process is running." },
   },
   {
     method: "GET",
     path: "/startupz",
-    summary: "Is the start of this node over, as far as that is in its own hands?",
-    answers: { 200: "Yes.", 503: "No, and how far it is." },
-  },
-  {
-    method: "GET",
-    path: "/startupz",
-    summary: "Is its start over?",
-    answers: { 200: "It is.", 503: "Not yet, and how far it is." },
+    summary: "Check that this node has finished its own part of startup",
+    answers: {
+      200: "Startup is complete.",
+      503: "Startup is in progress; the body shows its stage.",
+    },
   },
   {
     method: "GET",
     path: "/livez",
-    summary: "Should it be started again?",
-    answers: { 200: "No.", 503: "Yes: event loop or log do not answer." },
+    summary: "Check that the node is alive",
+    answers: {
+      200: "The node is alive.",
+      503: "The event loop or the log worker does not respond; restart the node.",
+    },
   },
   {
     method: "GET",
     path: "/readyz",
-    summary: "Should it get clients? With ?verbose the checks are listed in any case.",
-    answers: { 200: "Yes.", 503: "No, and why." },
+    summary: "Check that the node is ready for clients; ?verbose lists every check",
+    answers: {
+      200: "The node is ready.",
+      503: "The node is not ready; the body gives the reason.",
+    },
   },
   {
     method: "GET",
     path: "/metrics",
-    summary: "What does it do? For Prometheus.",
-    answers: { 200: "Numbers." },
+    summary: "Get Prometheus metrics",
+    answers: { 200: "Metrics in the Prometheus text format." },
   },
 ];

@@ -5,9 +5,10 @@ import { route, type HttpRoute } from "./route.ts";
 export const reloadCertificatesRoute: HttpRoute = route({
   method: "POST",
   path: "/admin/reload-certificates",
-  summary: "Read certificates, keys and tokens again",
+  summary: "Reload certificates, keys and tokens",
   description:
-    "As SIGHUP does. They are looked at by themselves, too; this answers when it is done, and says whether they are good.",
+    "Equivalent to SIGHUP. The node also reloads changed files automatically; this request " +
+    "waits for the reload and reports whether the files are valid.",
   scopes: ["admin"],
   command: "config|set",
   answer: z.object({
@@ -18,11 +19,11 @@ export const reloadCertificatesRoute: HttpRoute = route({
         changed: z.boolean(),
         subject: z.string(),
         serial: z.string(),
-        valid_until_ms: z.int().describe("Unix time."),
+        valid_until_ms: z.int().describe("Expiry as Unix time in milliseconds."),
       }),
     ),
   }),
-  refusals: { 409: "Files are not good; those from before serve." },
+  refusals: { 409: "The files are invalid; the previous ones remain in use." },
   run: async ({ node }) => {
     const reloaded = await node.reloadFiles();
     if (reloaded.refusals.length > 0) throw new HttpError(409, reloaded.refusals.join("; "));

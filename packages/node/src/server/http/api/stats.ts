@@ -24,8 +24,8 @@ const NO_INDEX = { max_nb_connection: 0, ef_construction: 0, ef_search: 0, dimen
 const COUNT = z.int().min(0);
 
 const STATS = z.object({
-  entry_count: COUNT.describe("Keys."),
-  wal_path: z.string().describe("Where the log is."),
+  entry_count: COUNT.describe("Number of keys."),
+  wal_path: z.string().describe("Path of the Raft log."),
   hnsw: z
     .object({
       max_nb_connection: COUNT,
@@ -33,26 +33,26 @@ const STATS = z.object({
       ef_search: COUNT,
       dimension: COUNT.nullable(),
     })
-    .describe("Of the index of vectors; zeros and null: there is none."),
-  namespaces: z.record(z.string(), z.unknown()).describe("Of the index of vectors."),
+    .describe("Parameters of the vector index; zeros and null if there is none."),
+  namespaces: z.record(z.string(), z.unknown()).describe("Namespaces of the vector index."),
   counters: z
     .object({
-      queries_total: COUNT.describe("Keys that reads looked for."),
+      queries_total: COUNT.describe("Key lookups by read commands."),
       queries_hit: COUNT,
       queries_miss: COUNT,
       hit_rate: z.number().min(0).max(1),
-      inserts_total: COUNT.describe("SET, MSET and their kin."),
-      deletions_total: COUNT.describe("DEL, UNLINK and GETDEL."),
+      inserts_total: COUNT.describe("Calls of SET, MSET and related commands."),
+      deletions_total: COUNT.describe("Calls of DEL, UNLINK and GETDEL."),
       expirations_total: COUNT,
       evictions_total: COUNT,
-      exact_match_hits_total: COUNT.describe("All hits are exact."),
-      compactions: COUNT.describe("Snapshots, behind which the log was cut."),
+      exact_match_hits_total: COUNT.describe("Keyspace hits, all of which are exact matches."),
+      compactions: COUNT.describe("Snapshots after which the log was compacted."),
       ...Object.fromEntries(Object.keys(NEVER).map((name) => [name, COUNT])),
     })
-    .describe("Since the start, or CONFIG RESETSTAT."),
+    .describe("Counters since the node started, or since CONFIG RESETSTAT."),
   keys_with_expiry: COUNT,
   keyspace_bytes: COUNT,
-  log_bytes: COUNT.describe("Entries of the log that are kept in memory."),
+  log_bytes: COUNT.describe("Size of the log entries that are cached in memory."),
   clients: COUNT,
   commands_processed: COUNT,
   uptime_seconds: COUNT,
@@ -61,8 +61,8 @@ const STATS = z.object({
 export const statsRoute: HttpRoute = route({
   method: "GET",
   path: "/stats",
-  summary: "What this node holds and has done",
-  description: "Numbers of the node that is asked. For graphs and alarms use /metrics.",
+  summary: "Get this node's statistics",
+  description: "A summary for this node. Use /metrics for dashboards and alerts.",
   scopes: ["read", "admin"],
   command: "info",
   answer: STATS,

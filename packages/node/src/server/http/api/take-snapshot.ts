@@ -9,8 +9,9 @@ import { route, type HttpRoute } from "./route.ts";
 const ANSWER_TIMEOUT_MS = 3_600_000;
 
 const DESCRIPTION =
-  "Answered when it is durable; what was written before the request is in it, and the log up to it is gone from the disk. " +
-  "When nothing was written since the last one, that is the answer. Only on the node that is asked.";
+  "Returns once the snapshot is durable. It includes every write made before the request, and " +
+  "the log up to that point is deleted from disk. If nothing was written since the last " +
+  "snapshot, that snapshot is returned. Affects only this node.";
 
 export const snapshotRoute: HttpRoute = route({
   method: "POST",
@@ -21,12 +22,12 @@ export const snapshotRoute: HttpRoute = route({
   command: "bgsave",
   answer: z.object({
     status: z.literal("ok"),
-    index: z.int().describe("Position of the log whose state it holds."),
+    index: z.int().describe("Log index of the state in the snapshot."),
     term: z.int(),
     size_bytes: z.int(),
     keys: z.int(),
   }),
-  refusals: { 500: "It could not be written." },
+  refusals: { 500: "The snapshot could not be written." },
   answerTimeoutMs: ANSWER_TIMEOUT_MS,
   run: async ({ node }) => {
     const { meta, keys } = await takeSnapshot(node, (reason) => reason);
@@ -38,16 +39,16 @@ export const snapshotRoute: HttpRoute = route({
 export const compactRoute: HttpRoute = route({
   method: "POST",
   path: "/admin/compact",
-  summary: "Replace the log by a snapshot",
+  summary: "Compact the log into a snapshot",
   description: DESCRIPTION,
   scopes: ["admin"],
   command: "bgrewriteaof",
   answer: z.object({
     status: z.literal("ok"),
     entries_snapshotted: z.int().describe("Keys in the snapshot."),
-    wal_sequence: z.int().describe("Position up to which the log was replaced."),
+    wal_sequence: z.int().describe("Log index up to which the log was compacted."),
   }),
-  refusals: { 500: "It could not be written." },
+  refusals: { 500: "The snapshot could not be written." },
   answerTimeoutMs: ANSWER_TIMEOUT_MS,
   run: async ({ node }) => {
     const { meta, keys } = await takeSnapshot(node, () => "compaction failed");

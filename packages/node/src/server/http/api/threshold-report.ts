@@ -15,46 +15,54 @@ const SIMILARITY = z.number().min(0).max(1);
 const NAME = z.string().max(NAME_BYTES_MAX).optional();
 /** Strict: a name that is misspelt would give the sum of all places. */
 const QUERY = z.strictObject({
-  model_id: NAME.describe("Left out: the sum of all places."),
+  model_id: NAME.describe("If omitted, the report covers all namespaces."),
   cache_scope: NAME,
   conversation_id: NAME,
 });
 
 const DISTRIBUTION = z.object({
-  count: COUNT.describe("Also of those whose similarity is not known."),
+  count: COUNT.describe("Includes samples whose similarity is unknown."),
   by_similarity: z
     .array(z.object({ from: SIMILARITY, count: COUNT }))
     .readonly()
-    .describe("In steps of 0.01."),
+    .describe("Similarity buckets, in steps of 0.01."),
 });
 
 /** Counted with the routes that steer: it takes hundreds of searches. */
 export const thresholdReportRoute: HttpRoute = route({
   method: "GET",
   path: "/admin/threshold-report",
-  summary: "Which threshold the data speak for",
-  description: `From what this node was asked since its start, at the ${HTTP_LIMITS.askedPlacesMax} places that were asked last, and a sample of stored answers.`,
+  summary: "Suggest a similarity threshold",
+  description:
+    "Based on the queries that this node has received since it started, in the " +
+    `${HTTP_LIMITS.askedPlacesMax} most recently queried namespaces, and on a sample of stored ` +
+    "entries.",
   scopes: ["admin"],
   command: "get",
   query: QUERY,
   answer: z.object({
     suggestion: z.object({
       threshold: SIMILARITY.nullable().describe(
-        `Null with less than ${SUGGESTED_FROM.queries} queries or ${SUGGESTED_FROM.answers} answers.`,
+        `Null with fewer than ${SUGGESTED_FROM.queries} queries or ${SUGGESTED_FROM.answers} ` +
+          "entries.",
       ),
       reason: z.string(),
     }),
     queries: COUNT,
-    hits: DISTRIBUTION.describe("By their embedding."),
-    misses: DISTRIBUTION.describe("By the similarity of the nearest answer."),
-    same_text: DISTRIBUTION.describe("Hits by their text, by what the embeddings say."),
-    stored_answers: DISTRIBUTION.describe("A sample, by the nearest answer that is different."),
+    hits: DISTRIBUTION.describe("Similarity of the hits by embedding."),
+    misses: DISTRIBUTION.describe("Similarity of each miss to its nearest entry."),
+    same_text: DISTRIBUTION.describe("Embedding similarity of the hits by exact text."),
+    stored_answers: DISTRIBUTION.describe(
+      "Similarity of sampled entries to their nearest different entry.",
+    ),
     thresholds: z
       .array(
         z.object({
           threshold: SIMILARITY,
-          hits: COUNT.describe("Queries that would have been hits with it."),
-          near_answers: COUNT.describe("Of the sample: those with a different one so near."),
+          hits: COUNT.describe("Queries that would have been hits at this threshold."),
+          near_answers: COUNT.describe(
+            "Sampled entries that have a different entry within this threshold.",
+          ),
         }),
       )
       .readonly(),
@@ -69,7 +77,7 @@ export const thresholdReportRoute: HttpRoute = route({
         }),
       )
       .readonly()
-      .describe(`The ${HTTP_LIMITS.shownAskedPlacesMax} that were asked most.`),
+      .describe(`The ${HTTP_LIMITS.shownAskedPlacesMax} most frequently queried namespaces.`),
   }),
   run: ({ node, caller, query }) => thresholdReport(node.answers, askerOf(caller), placeIn(query)),
 });

@@ -7,20 +7,21 @@ import { route, type HttpRoute } from "./route.ts";
 const TIMEOUT_MS = 10_000;
 
 const REFUSALS: Readonly<Record<Exclude<LeadershipOutcome, "accepted">, [number, string]>> = {
-  notLeader: [503, "no leader answered; leadership stays where it is"],
-  timeout: [503, "no leader answered; leadership stays where it is"],
-  nobody: [409, "no voter can take over: none, or not this one, is in contact with the leader"],
-  underWay: [409, "leadership is being handed over already"],
-  nothing: [409, "nobody hands leadership over"],
-  stays: [409, "the other node did not take over in time; the leader is the same as before"],
+  notLeader: [503, "no leader responded; leadership is unchanged"],
+  timeout: [503, "no leader responded; leadership is unchanged"],
+  nobody: [409, "no voter can take over: no eligible target is connected to the leader"],
+  underWay: [409, "a leadership transfer is already in progress"],
+  nothing: [409, "no leadership transfer is in progress"],
+  stays: [409, "the other node did not take over in time; the leader is unchanged"],
 };
 
 export const transferLeadershipRoute: HttpRoute = route({
   method: "POST",
   path: "/admin/transfer-leadership",
-  summary: "Hand leadership to another member",
+  summary: "Transfer leadership to another member",
   description:
-    "Answered when it leads. Writes are held meanwhile, not failed. Any node can be asked.",
+    "Returns once the target is the leader. Writes are delayed during the transfer but do not " +
+    "fail. Any node accepts the request.",
   scopes: ["admin"],
   command: "ferrite.leader|transfer",
   body: z
@@ -28,7 +29,7 @@ export const transferLeadershipRoute: HttpRoute = route({
       target: z
         .string()
         .optional()
-        .describe("Name of a member. Default: the voter that is furthest."),
+        .describe("Name of the target member. Default: the most up-to-date voter."),
     })
     .default({}),
   answer: z.object({
@@ -38,7 +39,7 @@ export const transferLeadershipRoute: HttpRoute = route({
   }),
   refusals: {
     404: "No member has this name.",
-    409: "The leader refuses, or is the same as before.",
+    409: "The leader rejected the transfer, or it did not complete.",
   },
   run: async ({ node, body }) => {
     const { replica } = node.server;

@@ -46,15 +46,13 @@ export class InnerClient {
   async ask(words: readonly Buffer[]): Promise<ReplyValue> {
     if (this.isGone) throw new HttpError(401, GONE);
     if (this.#request !== null) {
-      throw new HttpError(409, "the command before has no answer yet; to give it up, log out");
+      throw new HttpError(409, "the previous command is still running; log out to abandon it");
     }
     const { promise, resolve, reject } = Promise.withResolvers<ReplyValue>();
     this.#request = { resolve, reject };
     const timer = setTimeout(() => {
       const seconds = COMMAND_TIMEOUT_MS / 1000;
-      reject(
-        new HttpError(504, `no answer within ${seconds} s; the command may still be carried out`),
-      );
+      reject(new HttpError(504, `no reply within ${seconds} s; the command may still be executed`));
     }, COMMAND_TIMEOUT_MS);
     const request = encodeRequest(words);
     try {

@@ -130,7 +130,7 @@ function checkThreshold(threshold: number): void {
 /** Many streams begin with an empty part; it says nothing. */
 function partEndsOf(parts: readonly string[], answer: string): readonly number[] {
   if (parts.length === 0) return [];
-  if (parts.join("") !== answer) throw new HttpError(400, "parts do not make up the response");
+  if (parts.join("") !== answer) throw new HttpError(400, "parts do not add up to the response");
   let end = 0;
   return parts.filter((part) => part !== "").map((part) => (end += Buffer.byteLength(part)));
 }

@@ -187,7 +187,9 @@ export class AnswerService {
       this.counts.invalidations += await this.#delete(asker, keys);
     } catch (error) {
       if (before === 0 || !(error instanceof HttpError)) throw error;
-      const text = `${before} answers are deleted, ask again for the others: ${error.message}`;
+      const text =
+        `${before} entries were deleted; repeat the request to delete the rest: ` +
+        `${error.message}`;
       throw new HttpError(error.statusCode, text, error.headers);
     }
   }
@@ -353,7 +355,7 @@ export class AnswerService {
     if (problem !== null) throw new HttpError(503, problem);
     await this.#view.ready();
     if (this.#backend.isCatchingUp())
-      throw new HttpError(503, "LOADING this node reads a snapshot");
+      throw new HttpError(503, "LOADING this node is loading a snapshot");
   }
 }
 

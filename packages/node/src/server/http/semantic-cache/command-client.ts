@@ -14,14 +14,11 @@ import { HttpError } from "../http-error.ts";
 
 /** Of one reply. The largest answer that is taken has less; who writes a larger one by hand gets it by hand. */
 const REPLY_BYTES_MAX = 4 * 1024 * 1024;
-const CLOSED = "the node has closed this connection; ask again";
+const CLOSED = "the node has closed this connection; retry the request";
 /** Of a read nothing is lost; a write may be done. */
 const LOST: Readonly<Record<Use, readonly [status: number, text: string]>> = {
-  reads: [503, "the node has closed this connection before it has answered; ask again"],
-  writes: [
-    504,
-    "the node has closed this connection before it has answered; the write may be done",
-  ],
+  reads: [503, "the node closed this connection before replying; retry the request"],
+  writes: [504, "the node closed this connection before replying; the write may have been applied"],
 };
 
 /** What its commands do. */

@@ -70,7 +70,7 @@ export class DimensionAgreement {
     }
     throw new HttpError(
       503,
-      "answers of this place come and go too quickly; try again in a moment",
+      "entries in this namespace are changing too quickly; try again in a moment",
     );
   }
 }

@@ -24,7 +24,7 @@ export function textField(fields: Fields, name: string): string {
 function textOf(value: unknown, name: string): string {
   if (typeof value !== "string") throw wrong(name, "has to be a string");
   // Half a surrogate pair is no character: it could not be stored and given back.
-  if (!value.isWellFormed()) throw new HttpError(400, `${name}: has half of a surrogate pair`);
+  if (!value.isWellFormed()) throw new HttpError(400, `${name}: contains an unpaired surrogate`);
   return value;
 }
 

@@ -25,15 +25,17 @@ const WRONG_SHARE_MAX = 0.02;
 export function suggestion(asked: AskedPlace, near: SimilarityCounts): Suggestion {
   const queries = asked.hits.atLeast(0) + asked.misses.atLeast(0);
   if (queries < SUGGESTED_FROM.queries || near.total < SUGGESTED_FROM.answers) {
-    const known = `${queries} queries since the start and ${near.total} stored answers could be compared`;
-    const wanted = `at least ${SUGGESTED_FROM.queries} queries and ${SUGGESTED_FROM.answers} answers`;
+    const known = `${queries} queries since startup and ${near.total} stored entries could be compared`;
+    const wanted = `at least ${SUGGESTED_FROM.queries} queries and ${SUGGESTED_FROM.answers} entries`;
     return { threshold: null, reason: `There is too little data: ${known}, ${wanted} are needed.` };
   }
   const threshold = THRESHOLDS.find((at) => near.atLeast(at) <= near.total * WRONG_SHARE_MAX);
   if (threshold === undefined) {
     const at = THRESHOLDS.at(-1)!;
-    const crowded = `${near.atLeast(at)} of ${near.total} stored answers have a different one that is at least ${at} similar`;
-    return { threshold: null, reason: `${crowded}: these embeddings do not tell them apart.` };
+    const crowded =
+      `${near.atLeast(at)} of ${near.total} stored entries have a different entry with a ` +
+      `similarity of at least ${at}`;
+    return { threshold: null, reason: `${crowded}: these embeddings cannot distinguish them.` };
   }
   return { threshold, reason: reasonFor(threshold, asked, near) };
 }
@@ -42,13 +44,16 @@ function reasonFor(threshold: number, asked: AskedPlace, near: SimilarityCounts)
   const { hits, misses, leastThreshold } = asked;
   const wouldBe = hits.atLeast(threshold) + misses.atLeast(threshold);
   const sentences = [
-    `${near.atLeast(threshold)} of ${near.total} stored answers have a different one that is at least ${threshold} similar: about as many new questions would get a wrong answer.`,
+    `${near.atLeast(threshold)} of ${near.total} stored entries have a different entry with a ` +
+      `similarity of at least ${threshold}: about the same share of new questions would get a ` +
+      "wrong response.",
     `${wouldBe} queries would have been hits by their embedding; ${hits.total} were.`,
   ];
   // What is nearer than that was answered and not stored, so that nobody knows whether it was another question.
   if (threshold >= leastThreshold) {
     sentences.push(
-      `Queries asked with ${leastThreshold} were given what is nearer, right or wrong: look at some of those hits.`,
+      `Queries with a threshold of ${leastThreshold} were served any closer entry, right or ` +
+        "wrong: review some of those hits.",
     );
   }
   return sentences.join(" ");

@@ -122,7 +122,7 @@ export class TokenBook {
     if (file.isOpenToOthers && this.#file?.isOpenToOthers !== true) {
       this.#options.logger.warn(
         { file: path },
-        "every user of this machine may read the tokens for HTTP: chmod 600",
+        "every user of this machine can read the HTTP tokens: chmod 600",
       );
     }
     this.#file = file;
@@ -134,7 +134,7 @@ export class TokenBook {
     const before = this.#ofFile;
     this.#adopt(tokens);
     if (!wasRefused && isSame(before, tokens)) return;
-    this.#options.logger.info({ tokens: tokens.length }, "the tokens for HTTP were read anew");
+    this.#options.logger.info({ tokens: tokens.length }, "reloaded the HTTP tokens");
     const event = { before: describeTokens(before), after: describeTokens(tokens) };
     this.#options.audit.record(tokensChanged(event));
   }
@@ -149,7 +149,10 @@ export class TokenBook {
   #refuse(reason: string): void {
     if (this.#refusal === reason) return;
     this.#refusal = reason;
-    this.#options.logger.error({ reason }, "the tokens for HTTP stay as they were");
+    this.#options.logger.error(
+      { reason },
+      "could not reload the HTTP tokens; the previous ones remain in use",
+    );
     const before = describeTokens(this.#ofFile);
     this.#options.audit.record(tokensChanged({ before, after: before, refusal: reason }));
   }

@@ -52,7 +52,7 @@ export async function readTokenFile(
   const name = `auth-token-file ${path}`;
   const check = ({ mode }: Stats): void => {
     if ((mode & GROUP_OR_OTHERS_WRITE) === 0) return;
-    throw new TokenFileError(`${name} can be written by others than its owner; chmod 600 it`);
+    throw new TokenFileError(`${name} is writable by users other than its owner; chmod 600 it`);
   };
   const { bytesMax } = TOKEN_FILE_LIMITS;
   const { bytes, mode } = await readFileBytes(path, { bytesMax, name, check });
@@ -91,7 +91,7 @@ export function parseTokens(text: string, name: string): readonly Token[] {
       typeof token === "string"
         ? token
         : tokens.has(hexOf(token))
-          ? "the same token stands in an earlier line"
+          ? "the same token appears on an earlier line"
           : tokens.size >= TOKEN_FILE_LIMITS.tokensMax
             ? `there are more than ${TOKEN_FILE_LIMITS.tokensMax} tokens`
             : null;
@@ -109,16 +109,16 @@ function hexOf({ digest }: Token): string {
 function parseLine(words: readonly string[]): Token | string {
   const [name, rightsText, secret] = words;
   if (words.length !== 3) {
-    return "it has to be a name, what the token may do, and the token: `deploy read,admin sha256:...`";
+    return "each line needs a name, permissions and the token: `deploy read,admin sha256:...`";
   }
   if (!NAME.test(name)) return "the name has to be letters, digits, '.', '_' and '-', at most 64";
   if (name === SETTING_TOKEN_NAME)
-    return `"${name}" is the token of the setting; take another name`;
+    return `"${name}" is reserved for the auth-token setting; choose another name`;
   const rights = parseRights(rightsText);
   if (typeof rights === "string") return rights;
   const digest = DIGEST.exec(secret)?.[1];
   if (digest !== undefined) return { name, rights, digest: Buffer.from(digest, "hex") };
-  if (/^sha256:/i.test(secret)) return "behind sha256: there have to be 64 hexadecimal digits";
+  if (/^sha256:/i.test(secret)) return "sha256: must be followed by 64 hexadecimal digits";
   const { doubt } = secretOf(secret, "");
   if (doubt !== null) return `it ${doubt.reason}; ${doubt.fix}`;
   const parsed = bearerToken.parse(secret);
@@ -137,7 +137,8 @@ function parseRights(text: string): TokenRights | string {
   );
   return scopes.length === words.length
     ? { kind: "scopes", scopes: new Set(scopes) }
-    : `what a token may do is ${TOKEN_SCOPES.join(", ")} (several with commas), or user=<name>`;
+    : `a token's permissions are ${TOKEN_SCOPES.join(", ")} (separated by commas), or ` +
+        "user=<name>";
 }
 
 /** For the trail: who may do what, without the tokens. */

@@ -196,7 +196,7 @@ it("reading files again says which is not good, and what is wrong there", async 
     409,
     {
       error: expect.stringMatching(
-        /^auth-token-file .*, line 1: what a token may do is/,
+        /^auth-token-file .*, line 1: a token's permissions are/,
       ) as unknown,
     },
   ]);

@@ -194,7 +194,7 @@ describe("a web page of another origin", () => {
       const options = { method: "POST", headers: { origin }, token: TOKEN } as const;
       expect(await room.ask("/admin/drain", options)).toEqual([
         403,
-        { error: "pages of other origins may not ask here" },
+        { error: "cross-origin requests are not allowed" },
       ]);
     }
     expect(room.refusals.foreignPage).toBe(3);

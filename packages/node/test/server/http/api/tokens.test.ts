@@ -171,19 +171,19 @@ describe("a file of tokens", () => {
 });
 
 it.each([
-  ["a read", "a name, what the token may do, and the token"],
-  ["a read x y", "a name, what the token may do, and the token"],
+  ["a read", "a name, permissions and the token"],
+  ["a read x y", "a name, permissions and the token"],
   ["ä read x", "the name has to be letters"],
-  ["auth-token read x", "take another name"],
-  ["a reed x", "what a token may do is read, write, admin"],
-  ["a read, x", "what a token may do is"],
+  ["auth-token read x", "choose another name"],
+  ["a reed x", "a token's permissions are read, write, admin"],
+  ["a read, x", "a token's permissions are"],
   ["a read sha256:ab", "64 hexadecimal digits"],
   ["a read schlüssel", "the token must be visible ASCII"],
   ['a read "token"', "take the quotes away"],
   ["a read \u201ctoken\u201d", "take the quotes away"],
   ["a read token\u200b", "an invisible character"],
   [`a read ${"x".repeat(1025)}`, "at most 1024 characters"],
-  ["a read x\nb read x", "line 2: the same token stands in an earlier line"],
+  ["a read x\nb read x", "line 2: the same token appears on an earlier line"],
 ])("a line that is wrong is told by its number and never by its token: %s", (text, problem) => {
   const read = (): unknown => parseTokens(text, "tokens");
   expect(read).toThrow(problem);

@@ -391,7 +391,8 @@ describe("an invalidation of more answers than one command deletes", () => {
       replica.refusal = "CLUSTERDOWN no leader";
     };
     expect(await client.send("POST /admin/invalidate", request)).toBe(
-      `503 {"error":"${DELETED_AT_ONCE_MAX} answers are deleted, ask again for the others: CLUSTERDOWN no leader"}`,
+      `503 {"error":"${DELETED_AT_ONCE_MAX} entries were deleted; repeat the request to delete ` +
+        'the rest: CLUSTERDOWN no leader"}',
     );
     expect(room.answers.count).toBe(1);
     replica.onSubmit = () => undefined;

@@ -30,27 +30,32 @@ it("a threshold is the least at which 2 in 100 answers have a different one so n
   expect(suggestion(asked(0.92), near)).toEqual({
     threshold: 0.88,
     reason:
-      "2 of 100 stored answers have a different one that is at least 0.88 similar: about as many new questions would get a wrong answer. " +
-      "75 queries would have been hits by their embedding; 40 were.",
+      "2 of 100 stored entries have a different entry with a similarity of at least 0.88: about " +
+      "the same share of new questions would get a wrong response. 75 queries would have been " +
+      "hits by their embedding; 40 were.",
   });
 });
 
 it("what was asked with a lower threshold says nothing above it", () => {
   const { threshold, reason } = suggestion(asked(0.7), counts([100, 0.4]));
   expect(threshold).toBe(0.8);
-  expect(reason).toMatch(/Queries asked with 0.7 were given what is nearer, right or wrong/);
+  expect(reason).toMatch(
+    /Queries with a threshold of 0.7 were served any closer entry, right or wrong/,
+  );
 });
 
 it("none is named where answers are not told apart, or little is known", () => {
   expect(suggestion(asked(0.9), counts([3, 0.995], [97, 0.4]))).toEqual({
     threshold: null,
     reason:
-      "3 of 100 stored answers have a different one that is at least 0.99 similar: these embeddings do not tell them apart.",
+      "3 of 100 stored entries have a different entry with a similarity of at least 0.99: these " +
+      "embeddings cannot distinguish them.",
   });
   const few = {
     threshold: null,
     reason:
-      "There is too little data: 100 queries since the start and 99 stored answers could be compared, at least 100 queries and 100 answers are needed.",
+      "There is too little data: 100 queries since startup and 99 stored entries could be " +
+      "compared, at least 100 queries and 100 answers are needed.",
   };
   expect(suggestion(asked(0.9), counts([99, 0.4]))).toEqual(few);
   const unasked = suggestion(new AskedPlace(PLACE), counts([100, 0.4]));

@@ -2,7 +2,7 @@ import { element, table } from "./elements.js";
 
 /** @typedef {{ seq: number, ts: string, severity: string, action: string, outcome: string, user: string | null, client: { addr?: string, name?: string } | null, command: string | null, keys: readonly string[] | null, reason: string | null, count: number }} AuditRecord */
 
-const COLUMNS = [{ title: "Time" }, { title: "What" }, { title: "Who" }, { title: "Outcome" }];
+const COLUMNS = [{ title: "Time" }, { title: "Action" }, { title: "User" }, { title: "Outcome" }];
 const time = new Intl.DateTimeFormat(undefined, { dateStyle: "short", timeStyle: "medium" });
 
 /**
@@ -20,7 +20,7 @@ export function auditView({ records }) {
     label: "Latest audit records",
     columns: COLUMNS,
     rows,
-    empty: "Nothing is recorded.",
+    empty: "There are no audit records.",
   });
 }
 

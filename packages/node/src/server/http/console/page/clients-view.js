@@ -27,7 +27,7 @@ export function clientsView({ total, clients }) {
   const view = element(
     "div",
     {},
-    table({ label: "Clients", columns: COLUMNS, rows, empty: "Nobody is connected." }),
+    table({ label: "Clients", columns: COLUMNS, rows, empty: "No clients are connected." }),
   );
   if (total > clients.length) {
     view.append(element("p", { class: "note" }, `The newest ${clients.length} of ${total}.`));

@@ -52,7 +52,7 @@ export function showLogin(place, { message, mayStayNobody, done }) {
     const without = element(
       "button",
       { type: "button", class: "quiet" },
-      "Go on without a password",
+      "Continue without a password",
     );
     without.addEventListener("click", () => void enter());
     form.append(without);

@@ -96,7 +96,8 @@ function showCommands(mayRun) {
   const place = byId("prompt");
   if (!mayRun) {
     place.textContent =
-      "This token stands for no user, so that it runs no commands. Log out, and in as a user, to run some.";
+      "This token is not tied to a user, so it cannot run commands. Log in as a user to run " +
+      "commands.";
     return;
   }
   // After AUTH what was answered before stays.
@@ -144,7 +145,7 @@ function every(pauseMs, signal, work) {
         if (status === 401) void leave("You have been logged out.");
         // The rules of the user have changed: look anew at what is left.
         else if (status === 403) void begin();
-        else notice(status === 0 ? `${message} What you see is from before.` : message);
+        else notice(status === 0 ? `${message} The data shown may be out of date.` : message);
       }
     }
     setTimeout(() => void turn(), pauseMs);

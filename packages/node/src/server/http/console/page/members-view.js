@@ -29,13 +29,12 @@ import { element, table } from "./elements.js";
 
 /** Entries; as many as a node may lag and still get clients. */
 const SLOW_ENTRIES = 10_000;
-const ROLES = { leader: "leads", follower: "follows", learner: "learns" };
 const number = new Intl.NumberFormat("en");
 
 const COLUMNS = [
   { title: "Member" },
   { title: "State" },
-  { title: "Behind", isNumber: true },
+  { title: "Lag", isNumber: true },
   { title: "Clients", isNumber: true },
   { title: "Commands/s", isNumber: true },
   { title: "Address" },
@@ -60,7 +59,7 @@ export function membersView(status) {
     table({ label: "Members", columns: COLUMNS, rows, empty: "There are no members." }),
   );
   if (status.leader_id !== null && status.leader_id !== status.self_node_id) {
-    const note = `How far the others are behind is known to the leader, ${status.leader_name}.`;
+    const note = `Replication lag of the other members is shown on the leader, ${status.leader_name}.`;
     view.append(element("p", { class: "note" }, note));
   }
   return view;
@@ -72,16 +71,16 @@ export function membersView(status) {
  * @returns {string}
  */
 export function summaryOf({ leader_name: leader, write_refusal: refusal, members, ...status }) {
-  if (leader === null) return "No leader: writes wait or are refused.";
-  if (refusal !== null) return `Writes are refused here: ${refusal}`;
+  if (leader === null) return "No leader: writes are delayed or rejected.";
+  if (refusal !== null) return `This node rejects writes: ${refusal}`;
   if (status.not_ready !== null) return `Not ready for clients: ${status.not_ready}`;
   const gone = members.filter((member) => healthOf(member, status) !== "alive");
   if (gone.length > 0) {
-    return `${leader} leads; ${gone.map(({ name }) => name).join(", ")} does not answer.`;
+    return `${leader} is the leader; no response from ${gone.map(({ name }) => name).join(", ")}.`;
   }
   return members.length === 1
-    ? `${leader} leads and is the only member.`
-    : `${leader} leads, all ${members.length} members answer.`;
+    ? `${leader} is the leader and the only member.`
+    : `${leader} is the leader; all ${members.length} members respond.`;
 }
 
 /**
@@ -120,10 +119,10 @@ function stateOf(member, status) {
   const health = healthOf(member, status);
   const [sign, kind, word] =
     health === "dead"
-      ? ["✕", "bad", "does not answer"]
+      ? ["✕", "bad", "not responding"]
       : health === "suspected"
-        ? ["!", "doubtful", "silent"]
-        : [member.role === "leader" ? "★" : "●", "good", ROLES[member.role]];
+        ? ["!", "doubtful", "suspected"]
+        : [member.role === "leader" ? "★" : "●", "good", member.role];
   return element(
     "span",
     { class: `state ${kind}` },

@@ -31,11 +31,14 @@ async function ask(path, options = {}) {
   const url = new URL(path, import.meta.url);
   const signal = AbortSignal.timeout(TIMEOUT_MS);
   const answer = await fetch(url, { ...options, signal, cache: "no-store" }).catch(() => {
-    throw new NodeError(0, "The node does not answer.");
+    throw new NodeError(0, "The node does not respond.");
   });
   if (answer.ok) return answer;
   const said = await answer.json().catch(() => ({}));
-  throw new NodeError(answer.status, said.error ?? `The node answered with ${answer.status}.`);
+  throw new NodeError(
+    answer.status,
+    said.error ?? `The node responded with status ${answer.status}.`,
+  );
 }
 
 /**

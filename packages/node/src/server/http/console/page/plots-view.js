@@ -24,25 +24,25 @@ const precise = new Intl.NumberFormat("en", { maximumSignificantDigits: 2 });
 /** @type {readonly { title: string, format: (value: number) => string, lines: readonly Line[] }[]} */
 const PLOTS = [
   {
-    title: "Commands a second",
+    title: "Commands per second",
     format: (value) => whole.format(value),
     lines: [{ name: "", read: (step) => rate(step, "ferrite_commands_processed_total") }],
   },
   {
-    title: "Writes take",
+    title: "Write latency",
     format: duration,
     lines: [
-      { name: "half", read: (step) => latency(step, "ferrite_write_duration_seconds", 0.5) },
-      { name: "99 %", read: (step) => latency(step, "ferrite_write_duration_seconds", 0.99) },
+      { name: "p50", read: (step) => latency(step, "ferrite_write_duration_seconds", 0.5) },
+      { name: "p99", read: (step) => latency(step, "ferrite_write_duration_seconds", 0.99) },
     ],
   },
   {
-    title: "Errors a second",
+    title: "Errors per second",
     format: (value) => precise.format(value),
     lines: [{ name: "", read: (step) => rate(step, "ferrite_error_replies_total") }],
   },
   {
-    title: "Memory for keys",
+    title: "Keyspace memory",
     format: bytes,
     lines: [{ name: "", read: ({ now }) => now.get("ferrite_keyspace_used_bytes") ?? null }],
   },
