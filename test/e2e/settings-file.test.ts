@@ -45,9 +45,11 @@ describe("a file of settings", () => {
     client.close();
     const rewritten = readFileSync(path, "utf8");
     expect(rewritten).toBe(content.replaceAll("\r\n", "\n").replace("500", "600"));
-    await cluster.says(0, "daemonize stays no: run it under systemd");
-    await cluster.says(0, "settings of Redis that mean nothing here: hz");
-    expect(cluster.log(0).match(/settings of Redis that mean nothing here: hz/g)).toHaveLength(1);
+    await cluster.says(0, "daemonize stays no: run Ferrite under systemd");
+    await cluster.says(0, "ignoring Redis settings that have no effect in Ferrite: hz");
+    expect(
+      cluster.log(0).match(/ignoring Redis settings that have no effect in Ferrite: hz/g),
+    ).toHaveLength(1);
     expect(await cluster.end(0, "SIGTERM")).toBe(0);
 
     cluster.spawnWith(0, [path], cluster.directory);

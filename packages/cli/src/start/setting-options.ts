@@ -1,5 +1,6 @@
 /** The flags of `ferrite start`: one per setting, from the table of settings. */
 import {
+  listedNames,
   REDIS_DIRECTIVES,
   SETTING_FIELDS,
   SETTINGS,
@@ -28,6 +29,9 @@ export function addSettingOptions(command: Command): void {
     const flags = second === undefined ? flag : `${second}, ${flag}`;
     const option = new Option(`${flags} <${placeholder(setting.kind.label)}>`, help(field));
     command.addOption(setting.common ? option : option.hideHelp());
+    if (setting.preferredName !== undefined) {
+      command.addOption(new Option(`--${setting.preferredName} <value>`, help(field)).hideHelp());
+    }
   }
   // As in the start lines of Redis: what they mean here is said as for those of a file.
   for (const name of REDIS_DIRECTIVES) {
@@ -57,8 +61,8 @@ function placeholder(label: string): string {
 export function givenFlags(options: Readonly<Record<string, unknown>>): FlagValue[] {
   const sets = (options["set"] as readonly FlagValue[] | undefined) ?? [];
   const flags: FlagValue[] = [...sets];
-  for (const field of SETTING_FIELDS) {
-    const { name } = SETTINGS[field];
+  // The preferred name comes last, so it wins if both names of a setting are given.
+  for (const name of SETTING_FIELDS.flatMap((field) => listedNames(field).toReversed())) {
     const value = options[new Option(`--${name} <value>`).attributeName()];
     if (typeof value === "string") flags.push({ name, value, flag: `--${name}` });
   }

@@ -103,10 +103,10 @@ describe("the plan of a development cluster", () => {
     });
   });
 
-  it("gives each node a port of its own where a setting has one", () => {
+  it.each(["semantic-cache-port", "answers-port"])("gives each node its own %s", (name) => {
     const plan = planCluster(options());
     const settings = [
-      { name: "answers-port", value: "3000", flag: "--set answers-port" },
+      { name, value: "3000", flag: `--set ${name}` },
       { name: "gossip-port", value: "auto", flag: "--set gossip-port" },
     ];
     const ports = plan.map((node) => {

@@ -48,6 +48,13 @@ describe("ferrite start: settings", () => {
     expect(await code).toBe(0);
   });
 
+  it.each(["--semantic-cache-port", "--answers-port"])("accepts %s", async (flag) => {
+    const { node, code } = await started([flag, "3000"]);
+    expect(node.config.answersPort).toBe(3000);
+    node.end(null);
+    expect(await code).toBe(0);
+  });
+
   it("finds its file by FERRITE_CONFIG", async () => {
     const world = new FakeWorld();
     world.environment = { FERRITE_CONFIG: fileWith("port 7001") };
@@ -80,7 +87,7 @@ describe("ferrite start: settings", () => {
     expect(await code).toBe(0);
     const world = new FakeWorld();
     expect(await run(["start", "--save", "60", "1", file], world)).toBe(1);
-    expect(world.errors).toContain("--save: save: takes seconds and changes, two numbers each");
+    expect(world.errors).toContain("--save: save: takes pairs of numbers (seconds and changes)");
   });
 
   it("knows --dir as --data-dir too", async () => {

@@ -33,7 +33,8 @@ export function crossCheck(
   if (config.protoMaxBulkBytes > bulkMax) {
     report(
       "protoMaxBulkBytes",
-      `must be at most peer-frame-bytes-max less ${formatBytes(PEER_FRAME_OVERHEAD_BYTES)}, that is ${bulkMax}`,
+      `must be at most peer-frame-bytes-max minus ${formatBytes(PEER_FRAME_OVERHEAD_BYTES)}, ` +
+        `that is ${bulkMax}`,
     );
   }
   if (config.clientQueryBufferBytesMax < config.protoMaxBulkBytes) {
@@ -45,7 +46,7 @@ export function crossCheck(
   if (config.aclFile !== null && (config.firstUsers ?? []).length > 0) {
     report(
       "aclFile",
-      "says who the users are, and the lines that begin with user do so too; take one of the two away",
+      "cannot be combined with user lines, because both define the users; remove one of them",
     );
   }
   if (seeksOthers(config)) checkPeers(config, report);
@@ -61,7 +62,7 @@ function checkTls(config: NodeConfig, report: Report): void {
   const files = clientTlsFiles(config);
   if (files === null && (config.tlsCertFile !== null || config.tlsKeyFile !== null)) {
     const missing: SettingField = config.tlsCertFile === null ? "tlsCertFile" : "tlsKeyFile";
-    report(missing, "is missing: a certificate and its key belong together");
+    report(missing, "is missing: a certificate and its key must be set together");
   }
   if (files === null) {
     const forgotten = config.tlsCertFile === null && config.tlsKeyFile === null;
@@ -73,7 +74,7 @@ function checkTls(config: NodeConfig, report: Report): void {
   if (config.requireTls && (files === null || config.tlsPort === null)) {
     report(
       "requireTls",
-      "needs a tls-port with tls-cert-file and tls-key-file, or nobody could get in",
+      "needs a tls-port with tls-cert-file and tls-key-file, or no client could connect",
     );
   }
   const hasAuthorities = config.tlsCaCertFile !== null || config.tlsCaCertDirectory !== null;
@@ -81,18 +82,18 @@ function checkTls(config: NodeConfig, report: Report): void {
   if (config.tlsAuthClientsUser !== "off" && !asked) {
     report(
       "tlsAuthClientsUser",
-      "needs certificates of clients: set tls-ca-cert-file, and tls-auth-clients yes or optional",
+      "needs client certificates: set tls-ca-cert-file, and tls-auth-clients yes or optional",
     );
   }
   if ((config.auditSyslogCertFile === null) !== (config.auditSyslogKeyFile === null)) {
     const isCertMissing = config.auditSyslogCertFile === null;
     report(
       isCertMissing ? "auditSyslogCertFile" : "auditSyslogKeyFile",
-      "is missing: a certificate and its key belong together",
+      "is missing: a certificate and its key must be set together",
     );
   }
   if (config.tlsCrlFile !== null && !hasAuthorities) {
-    report("tlsCrlFile", "needs tls-ca-cert-file: revocation lists are signed by the authorities");
+    report("tlsCrlFile", "needs tls-ca-cert-file: revocation lists are signed by a CA");
   }
 }
 
@@ -111,13 +112,13 @@ function checkPeerTls(config: NodeConfig, report: Report): void {
   ].flatMap(([field, value]) => (value === null ? [field as SettingField] : []));
   if (!seeksOthers(config)) {
     const names = missing.map((field) => SETTINGS[field].name).join(", ");
-    report("peerTlsCertFile", `is set, so that other nodes may join; missing: ${names}`);
+    report("peerTlsCertFile", `is set, which allows other nodes to join; missing: ${names}`);
     return;
   }
   report(
     settingOfOthers(config),
-    "are set, and nodes talk to each other over mutual TLS only; missing: " +
-      `${missing.map((field) => SETTINGS[field].name).join(", ")}. Make certificates with ` +
+    "are set, and nodes connect to each other only over mutual TLS; missing: " +
+      `${missing.map((field) => SETTINGS[field].name).join(", ")}. Create certificates with ` +
       `\`ferrite certs init\` and \`ferrite certs node ${config.nodeName}\`, then set them`,
   );
 }
@@ -137,7 +138,7 @@ function checkPorts(config: NodeConfig, report: Report): void {
     ["peerPort", hasPeerPort(config) ? config.peerPort : null],
   ];
   if (config.answersPort !== null && config.httpPort === null) {
-    report("answersPort", "needs http-port, which answers the same requests");
+    report("answersPort", "needs http-port, which serves the same requests");
   }
   const taken = new Map<number, SettingField>();
   for (const [field, port] of ports) {
@@ -150,7 +151,7 @@ function checkPorts(config: NodeConfig, report: Report): void {
 
 function checkPeers(config: NodeConfig, report: Report): void {
   if (config.peerPort === null) {
-    report("peerPort", "is no, and the other nodes need one to reach this one");
+    report("peerPort", "is no, but the other nodes need a port to reach this node");
   }
   for (const peer of config.peers) {
     if (parseHostPort(peer.address)?.port === 0) {
@@ -165,13 +166,13 @@ function checkPeers(config: NodeConfig, report: Report): void {
 function checkExpectedMembers(config: NodeConfig, report: Report): void {
   const { expectedMembers, nodeName } = config;
   if (!seeksOthers(config)) {
-    report("expectedMembers", "needs seeds or peers: where the others are found");
+    report("expectedMembers", "needs seeds or peers to find the other nodes");
   }
   if (typeof expectedMembers === "number" && numberedNames(nodeName, expectedMembers) === null) {
     report(
       "expectedMembers",
-      `says how many, and "${nodeName}" does not end in a number by which they could be told apart: write the names of those ` +
-        "that form the cluster instead",
+      `is a number, but the node name "${nodeName}" does not end in an ordinal: list the names ` +
+        "of the founding members instead",
     );
   }
 }

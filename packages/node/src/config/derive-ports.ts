@@ -64,7 +64,9 @@ function derivePeerPort(
     problems.push({
       setting: "peer-port",
       source: DEFAULT_SOURCE,
-      text: `peer-port: would be port + ${PEER_PORT_OFFSET} = ${port}, which is no port; set peer-port`,
+      text:
+        `peer-port: would be port + ${PEER_PORT_OFFSET} = ${port}, which is not a valid port; ` +
+        "set peer-port",
     });
   }
   return 0;

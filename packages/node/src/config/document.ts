@@ -3,100 +3,102 @@ import { FIXED_SETTINGS, shownFixed } from "./redis/fixed-settings.ts";
 import { IDLE_DIRECTIVES } from "./redis/idle-directives.ts";
 import {
   environmentName,
+  listedNames,
   SETTING_FIELDS,
   SETTINGS,
   type Setting,
+  type SettingField,
   type SettingGroup,
 } from "./schema.ts";
 
 const GROUP_TITLES: Readonly<Record<SettingGroup, string>> = {
-  node: "The node",
+  node: "Node",
   clients: "Clients",
   agreed: "Collections and eviction",
   tls: "TLS",
-  security: "Who is let in",
-  audit: "The audit trail",
+  security: "Security",
+  audit: "Audit log",
   cluster: "Cluster",
   "reads and writes": "Reads and writes",
   storage: "Storage",
   observability: "Health, metrics and logs",
 };
 
-const AGREED_INTRODUCTION = `These are the same on all members: the cluster agrees on them. A new cluster begins with what the configuration of the node
-says that starts first. From then on \`CONFIG SET\` through any node changes them for all, and \`CONFIG GET\` shows what is
-agreed; a node whose configuration says otherwise says so in its log when it starts, and goes by the cluster.
+const AGREED_INTRODUCTION = `These settings are cluster-wide: they are replicated and have the same value on all members. A new cluster takes them from
+the configuration of the first node to start. After that, \`CONFIG SET\` on any node changes them everywhere, and \`CONFIG GET\`
+shows the cluster's value. A node whose configuration differs logs this at startup and uses the cluster's value.
 `;
 
 function introduction(): string {
   return `# Configuration
 
-A node needs no settings at all: \`ferrite start\` is a complete cluster of one. Settings have the names of
-\`redis.conf\` where Redis has them, and are taken from, strongest first:
+A node needs no configuration: \`ferrite start\` runs a complete single-node cluster. Settings that also exist in Redis have
+their \`redis.conf\` names. They are read from these sources, in order of precedence:
 
 1. flags of \`ferrite start\`: \`--port 7000\`, or \`--set port=7000\` for any setting;
 2. environment variables: \`port\` is \`FERRITE_PORT\`;
-3. a file in the syntax of \`redis.conf\`, given as \`ferrite start my.conf\`, by \`--config\` or by \`FERRITE_CONFIG\`;
+3. a file in \`redis.conf\` syntax, specified as \`ferrite start my.conf\`, with \`--config\` or in \`FERRITE_CONFIG\`;
 4. the defaults below.
 
-A wrong value, an unknown name and settings that do not fit together are refused before anything is started, all at
-once, each with the place it came from. Units of bytes are \`kb\`, \`mb\`, \`gb\` (powers of 1024) and \`k\`, \`m\`, \`g\`
-(powers of 1000).
+Invalid values, unknown names and conflicting settings prevent the start. They are all reported together, each with its
+source. Byte units are \`kb\`, \`mb\`, \`gb\` (powers of 1024) and \`k\`, \`m\`, \`g\` (powers of 1000).
 
-This page is written from the table of settings by \`pnpm pages\`.
+\`pnpm pages\` generates this page from the table of settings.
 
-## The file
+## The configuration file
 
 \`\`\`
-# A comment has a line of its own, or stands behind a value.
-include /etc/ferrite.d/*.conf         # read in this place; the last line for a setting counts
+# A comment takes a whole line, or follows a value.
+include /etc/ferrite.d/*.conf         # inserted here; the last line for a setting wins
 dir /var/lib/ferrite
 aclfile users.acl                     # /var/lib/ferrite/users.acl
-requirepass "with blanks and a #"     # "\\xc3\\xa4" is an ä, as in Redis
+requirepass "with spaces and a #"     # "\\xc3\\xa4" is an ä, as in Redis
 tls-auth-clients-user-map "Ada King=ada" build-*=ci
 \`\`\`
 
-- It is text in UTF-8 or UTF-16, with the line ends of any system. Other encodings are refused.
-- Lines of \`client-output-buffer-limit\` add up, one for each class of clients.
-- \`include\` takes a path or a pattern. It is looked for where \`dir\` has led by then, where the node was started, and beside
-  the file. A pattern may find nothing, a path may not. Files may include others, 16 deep.
+- The file must be UTF-8 or UTF-16 text, with any style of line ending.
+- \`client-output-buffer-limit\` lines are cumulative, one for each client class.
+- \`include\` takes a path or a glob pattern. It is resolved against the current value of \`dir\`, the working directory and
+  the directory of the including file. A pattern may match nothing, but a path must exist. Includes nest up to 16 levels.
 
 ### Paths
 
-A relative path in a file counts from \`dir\`, as in Redis; one of a flag or a variable counts from the directory in which
-the node was started. Where nothing is there, the other place is tried. \`~\` is the home directory. A file that is named
-and not there stops the start.
+A relative path in a file is resolved against \`dir\`, as in Redis. A relative path in a flag or variable is resolved against
+the working directory. If the file does not exist there, the other location is tried. \`~\` is the home directory. The node
+does not start if a configured file is missing.
 
-### Variables
+### Environment variables
 
-An empty variable is as good as none: the file or the default holds. Quotes and line ends that env files leave around a
-value are no part of it; a password in quotes is refused, as nobody can tell whether they belong to it.
+An empty variable counts as unset, so the file or the default applies. Quotes and line endings that env files leave around
+a value are removed. A password in quotes is rejected, because the quotes could be part of it.
 
-### Changes while a node runs
+### Changing settings at runtime
 
-\`CONFIG SET\` changes settings marked *live*, on this node alone but for [those of the cluster](#collections-and-eviction). \`CONFIG REWRITE\` then puts into the file what the node is
-set to, also by flags and variables, so that the next start finds it there: values change, lines that are missing are added at
-the end, comments and order stay. Included files are not touched, and secrets are never written. \`CONFIG GET\` shows
-\`(redacted)\` for a secret that is set.
+\`CONFIG SET\` changes the settings marked *live*. The change applies only to the node that receives it, except for
+[cluster-wide settings](#collections-and-eviction). \`CONFIG REWRITE\` saves the node's current settings to its configuration
+file, including those from flags and variables. It updates existing values, appends missing lines, and preserves comments
+and order. It never modifies included files and never writes secrets. \`CONFIG GET\` shows \`(redacted)\` for a secret that is set.
 
 ## A file written for Redis
 
-A \`redis.conf\` of Redis 7 loads as it is, that of Debian too, and is used in what it says about this page's settings. Besides:
+A Redis 7 \`redis.conf\`, including Debian's, loads unchanged, and the settings listed on this page take effect. These
+directives are handled specially:
 
-| | |
+| Directive | Behavior |
 |---|---|
-| \`user <name> <rules>\` | the first users of a new cluster, as in an [ACL file](../operating/users.md#the-acl-file); passwords may be plain text. Later changes are made by \`ACL SETUSER\` |
-| \`rename-command FLUSHALL ""\` | clients of this node call the command by another name, or not at all: say it on every node. [Rules for users](../operating/users.md#rules) hold everywhere |
-| \`min-replicas-to-write\` | refused with too few \`peers\`: a write is on a majority before it is answered |
-| \`replicaof\`, \`cluster-enabled yes\`, \`loadmodule\`, \`tls-key-file-pass\` | refused, with what to do instead |
+| \`user <name> <rules>\` | Defines the initial users of a new cluster, as in an [ACL file](../operating/users.md#the-acl-file). Passwords may be plain text. Make later changes with \`ACL SETUSER\`. |
+| \`rename-command FLUSHALL ""\` | Renames or disables the command on this node only, so set it on every node. [ACL rules](../operating/users.md#rules) apply cluster-wide. |
+| \`min-replicas-to-write\` | Rejected if a quorum of \`peers\` has too few replicas to satisfy it. Every write is stored on a quorum before it is acknowledged. |
+| \`replicaof\`, \`cluster-enabled yes\`, \`loadmodule\`, \`tls-key-file-pass\` | Rejected, with a message that names the alternative. |
 
-The settings of Redis that mean nothing here are named once at the start, whatever they say. For some there is another:
+Redis settings that have no effect in Ferrite are ignored and listed once in the log at startup. Some have an equivalent:
 
 ${insteadTable()}
 
-### Settings of Redis that never change here
+### Redis settings with fixed values
 
-When a file says otherwise it is told at the start, and the last three are refused. \`CONFIG GET\` answers this value and
-\`CONFIG SET\` refuses another.
+If a file sets a different value, the node logs a warning at startup; for the last three settings it refuses to start.
+\`CONFIG GET\` returns the fixed value, and \`CONFIG SET\` rejects any other.
 
 ${fixedTable()}
 `;
@@ -109,24 +111,28 @@ export function configurationMarkdown(): string {
 }
 
 function groupSection(group: SettingGroup): string {
-  const settings = SETTING_FIELDS.map((field) => SETTINGS[field] as Setting<unknown>);
-  const entries = settings.filter((setting) => setting.group === group).map(settingEntry);
+  const entries = SETTING_FIELDS.filter((field) => SETTINGS[field].group === group).map(
+    settingEntry,
+  );
   const words = group === "agreed" ? [AGREED_INTRODUCTION] : [];
   return [`## ${GROUP_TITLES[group]}\n`, ...words, ...entries].join("\n");
 }
 
-function settingEntry(setting: Setting<unknown>): string {
-  const { name, kind, defaultText, defaultMeaning } = setting;
+function settingEntry(field: SettingField): string {
+  const setting = SETTINGS[field] as Setting<unknown>;
+  const names = listedNames(field);
+  const { kind, defaultText, defaultMeaning } = setting;
   const byDefault = defaultMeaning ?? (defaultText === "" ? "empty" : `\`${defaultText}\``);
-  const variables = [environmentName(name), ...(setting.environmentAliases ?? [])];
+  const variables = [...names.map(environmentName), ...(setting.environmentAliases ?? [])];
   const facts = [
     `Value: ${kind.label}${kind.range === "" ? "" : `, ${kind.range}`}.`,
     `Default: ${byDefault}.`,
     `Environment: ${variables.map((variable) => `\`${variable}\``).join(", ")}.`,
+    ...names.slice(1).map((name) => `Also named \`${name}\`.`),
     ...(setting.live ? ["*Live.*"] : []),
     ...(setting.secret ? ["*Secret.*"] : []),
   ];
-  return [`### ${name}\n`, `${setting.about}\n`, `${facts.join(" ")}\n`].join("\n");
+  return [`### ${names[0]}\n`, `${setting.about}\n`, `${facts.join(" ")}\n`].join("\n");
 }
 
 function fixedTable(): string {
@@ -144,5 +150,5 @@ function insteadTable(): string {
   const rows = [...byInstead].map(
     ([instead, names]) => `| ${names.map((name) => `\`${name}\``).join(", ")} | \`${instead}\` |`,
   );
-  return ["| in Redis | here |", "|---|---|", ...rows].join("\n");
+  return ["| Redis | Ferrite |", "|---|---|", ...rows].join("\n");
 }

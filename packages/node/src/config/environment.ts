@@ -5,7 +5,13 @@
 import { secretOf, TextFileError } from "../platform/files/index.ts";
 import { didYouMean } from "./did-you-mean.ts";
 import type { Given } from "./given.ts";
-import { environmentName, SETTING_FIELDS, SETTINGS, type Setting } from "./schema.ts";
+import {
+  acceptedNames,
+  environmentName,
+  SETTING_FIELDS,
+  SETTINGS,
+  type Setting,
+} from "./schema.ts";
 import type { SettingField } from "./schema.ts";
 
 type Environment = Readonly<Record<string, string | undefined>>;
@@ -21,7 +27,7 @@ export function readEnvironment(environment: Environment, given: Given): void {
   const known = new Set<string>(RESERVED_VARIABLES);
   for (const field of SETTING_FIELDS) {
     const setting: Setting<unknown> = SETTINGS[field];
-    const own = [setting.name, ...(setting.alsoNamed ?? [])].map(environmentName);
+    const own = acceptedNames(field).map(environmentName);
     for (const variable of own) known.add(variable);
     // The last one that is set counts: our own name is stronger than that of others.
     const variables = [...(setting.environmentAliases ?? []).toReversed(), ...own.toReversed()];
@@ -106,7 +112,7 @@ function refuseUnknown(variable: string, known: ReadonlySet<string>, given: Give
     .toUpperCase()
     .replaceAll(/[.-]/g, "_");
   if (meant !== variable && known.has(meant)) {
-    given.refuse(meant, "is written in another way in the environment, and not read so");
+    given.refuse(meant, "is spelled differently in the environment, so it would be ignored");
   } else if (variable.startsWith("FERRITE_")) {
     given.refuse(variable, `unknown setting${didYouMean(variable, known)}`);
   }

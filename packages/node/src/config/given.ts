@@ -46,12 +46,14 @@ export class Given {
     const setting = SETTINGS[field] as Setting<unknown>;
     const before = this.#values.get(field);
     if (before !== undefined && isTakenAway(setting, before, value)) {
-      const text = `${setting.name}: is empty and would take away that of ${before.source}; take one of the two out`;
+      const text =
+        `${setting.name}: is empty and would erase the value from ${before.source}; remove one ` +
+        "of them";
       this.problems.push({ setting: setting.name, source: value.source, text });
       return;
     }
     if (setting.secret === true && UNREPLACED.test(value.text)) {
-      const text = `${setting.name}: is the name of a variable that nobody has replaced by its value`;
+      const text = `${setting.name}: is a variable reference that was not expanded`;
       this.problems.push({ setting: setting.name, source: value.source, text });
       return;
     }
@@ -74,7 +76,7 @@ export class Given {
     const [known = ""] = NAME.exec(name) ?? [];
     const rest = name.slice(known.length);
     if (rest !== "") {
-      this.refuse(source, `${noun} "${known}" is followed by ${nameOfSign(rest)}, not by a blank`);
+      this.refuse(source, `${noun} "${known}" is followed by ${nameOfSign(rest)}, not by a space`);
       return;
     }
     const names = [...settingNames(), ...this.redis.names()];

@@ -12,7 +12,13 @@ export type { HostFacts } from "./host-facts.ts";
 export { parseConfig, type ParsedConfig } from "./parse-config.ts";
 export { readConfigFile } from "./file/read-config-file.ts";
 export { REDIS_DIRECTIVES } from "./redis/leftovers.ts";
-export { SETTING_FIELDS, SETTINGS, type Setting, type SettingField } from "./schema.ts";
+export {
+  listedNames,
+  SETTING_FIELDS,
+  SETTINGS,
+  type Setting,
+  type SettingField,
+} from "./schema.ts";
 export { changedSettings } from "./show.ts";
 export type { ConfigSources, FlagValue } from "./sources.ts";
 export { peerTlsFiles } from "./tls-files.ts";

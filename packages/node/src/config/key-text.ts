@@ -51,7 +51,7 @@ function unquoted(text: string): string {
 export function rawKey(bytes: Uint8Array): ParsedKey {
   if (bytes.length !== KEY_BYTES) return refuse(`a raw key has ${KEY_BYTES} bytes`);
   if (bytes.every((byte) => (byte >= 0x20 && byte < 0x7f) || byte === 0x0a || byte === 0x0d)) {
-    return refuse(`it holds a text and not ${KEY_BYTES} random bytes`);
+    return refuse(`it contains text instead of ${KEY_BYTES} random bytes`);
   }
   return keyOf(bytes, null);
 }

@@ -69,7 +69,7 @@ export function readSettings(
 function withComment(problem: ConfigProblem, { hasComment }: CollectedSettings): ConfigProblem {
   const field = fieldOfName(problem.setting ?? "");
   if (field === undefined || !hasComment(field)) return problem;
-  return { ...problem, text: `${problem.text} (what follows # is taken for a comment)` };
+  return { ...problem, text: `${problem.text} (what follows # is treated as a comment)` };
 }
 
 interface Building {
@@ -145,8 +145,8 @@ function checkReplicas(
   const others = Math.floor(founders.length / 2);
   if (replicasToWrite.count <= others) return [];
   const text =
-    `min-replicas-to-write: a write is on a majority before it is answered, which is ${others} other ` +
-    `${others === 1 ? "node" : "nodes"} with these peers; set more peers, or take it away`;
+    `min-replicas-to-write: a write is acknowledged once a quorum has it, which is ${others} ` +
+    `other ${others === 1 ? "node" : "nodes"} with these peers; add peers, or remove the setting`;
   return [{ setting: null, source: replicasToWrite.source, text }];
 }
 
@@ -155,7 +155,8 @@ function exposureWarnings(config: NodeConfig): string[] {
   // In protected mode nobody is let in from elsewhere without a password.
   if (open.length === 0 || config.requirepass !== "" || config.protectedMode) return [];
   return [
-    `protected-mode is off: clients reach this node on ${open.join(", ")} without a password, unless users were given one`,
+    `protected-mode is off: clients can reach this node on ${open.join(", ")} without a ` +
+      "password, unless the users have one",
   ];
 }
 
@@ -164,7 +165,9 @@ const REDIS_DATA = ["dump.rdb", "appendonlydir"];
 
 function redisDataWarnings({ dataDir }: NodeConfig, { exists }: HostFacts): string[] {
   return REDIS_DATA.filter((name) => exists?.(join(dataDir, name)) === true).map(
-    (name) => `${join(dataDir, name)} is of Redis and is not read: its data have to be copied over`,
+    (name) =>
+      `${join(dataDir, name)} is a Redis data file and is not loaded: copy its data with ` +
+      "`ferrite import`",
   );
 }
 

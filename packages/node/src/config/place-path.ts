@@ -24,11 +24,11 @@ function placeAtHome(
 ): PlacedPath {
   const [name = ""] = text.split("/", 1);
   if (name !== "~") {
-    const problem = `"${name}" is not replaced here: write the path out, or ./${name} for a name like that`;
+    const problem = `"${name}" is not expanded: write the full path, or ./${name} for a file with that name`;
     return { ok: false, problem };
   }
   if (homeDirectory === "") {
-    return { ok: false, problem: 'there is no home directory for "~": write the path out' };
+    return { ok: false, problem: 'there is no home directory for "~": write the full path' };
   }
   return { ok: true, path: resolve(homeDirectory, `.${text.slice(1)}`) };
 }

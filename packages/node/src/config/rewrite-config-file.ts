@@ -16,7 +16,13 @@ import { ConfigError } from "./config-error.ts";
 import type { HostFacts } from "./host-facts.ts";
 import type { NodeConfig } from "./node-config.ts";
 import { readSettings } from "./parse-config.ts";
-import { SETTING_FIELDS, SETTINGS, type Setting, type SettingField } from "./schema.ts";
+import {
+  acceptedNames,
+  SETTING_FIELDS,
+  SETTINGS,
+  type Setting,
+  type SettingField,
+} from "./schema.ts";
 import { settingValue } from "./show.ts";
 import { ConfigText } from "./file/config-text.ts";
 import { CONFIG_FILE_BYTES_MAX, readConfigFile } from "./file/read-config-file.ts";
@@ -58,9 +64,9 @@ export function rewritten(file: ConfigFile, config: NodeConfig, host: HostFacts)
   for (const field of SETTING_FIELDS) {
     const setting = SETTINGS[field] as Setting<unknown>;
     if (setting.secret === true || isSame(field, said, config)) continue;
-    const { name, alsoNamed = [], kind } = setting;
+    const { name, kind } = setting;
     const values = fileValues(field, config);
-    text.replace({ names: [name, ...alsoNamed], manyWords: kind.manyWords, values });
+    text.replace({ names: [name, ...acceptedNames(field)], manyWords: kind.manyWords, values });
     said = read();
     if (isSame(field, said, config)) continue;
     // A file that is included further below says something else.

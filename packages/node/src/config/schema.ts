@@ -48,11 +48,19 @@ export const SETTINGS: { readonly [Field in SettingField]: Setting<SettingValues
 /** All fields, in the order of the table. */
 export const SETTING_FIELDS: readonly SettingField[] = Object.keys(SETTINGS) as SettingField[];
 
+/** The names that flags, CONFIG GET and the manual list for a setting, the preferred one first. */
+export function listedNames(field: SettingField): string[] {
+  const { name, preferredName } = SETTINGS[field];
+  return preferredName === undefined ? [name] : [preferredName, name];
+}
+
+/** Every name by which a setting is accepted, the preferred one first. */
+export function acceptedNames(field: SettingField): string[] {
+  return [...listedNames(field), ...(SETTINGS[field].alsoNamed ?? [])];
+}
+
 const FIELD_BY_NAME: ReadonlyMap<string, SettingField> = new Map(
-  SETTING_FIELDS.flatMap((field) => {
-    const setting: Setting<never> = SETTINGS[field] as unknown as Setting<never>;
-    return [setting.name, ...(setting.alsoNamed ?? [])].map((name) => [name, field] as const);
-  }),
+  SETTING_FIELDS.flatMap((field) => acceptedNames(field).map((name) => [name, field] as const)),
 );
 
 /** The field of a setting's outside name (any case), or undefined when there is no such setting. */
@@ -70,7 +78,7 @@ export function defaultOf<Field extends SettingField>(field: Field): SettingValu
 
 /** All outside names, in the order of the table. */
 export function settingNames(): string[] {
-  return SETTING_FIELDS.map((field) => SETTINGS[field].name);
+  return SETTING_FIELDS.flatMap(listedNames);
 }
 
 /** The environment variable of a setting: `peer-port` is read from `FERRITE_PEER_PORT`. */

@@ -12,13 +12,7 @@ import { outputBufferFields, outputBufferLimitsOf } from "./output-buffers.ts";
 import { placePath, type PlacedPath } from "./place-path.ts";
 import { placesFor } from "./place-paths.ts";
 import { FIXED_SETTINGS, fixedSetting } from "./redis/fixed-settings.ts";
-import {
-  fieldOfName,
-  SETTING_FIELDS,
-  SETTINGS,
-  type Setting,
-  type SettingField,
-} from "./schema.ts";
+import { fieldOfName, settingNames, SETTINGS, type Setting, type SettingField } from "./schema.ts";
 import { shownValue } from "./show.ts";
 
 /** Called after a change, with the new configuration and the fields in which it differs from the one before. */
@@ -249,10 +243,7 @@ export class Settings implements SettingsView {
 }
 
 function allNames(): string[] {
-  return [
-    ...SETTING_FIELDS.map((field: SettingField) => SETTINGS[field].name),
-    ...FIXED_SETTINGS.map((setting) => setting.name),
-  ];
+  return [...settingNames(), ...FIXED_SETTINGS.map((setting) => setting.name)];
 }
 
 /** What Redis checks before it looks at any value: the name is known, may be changed, and is given once. */

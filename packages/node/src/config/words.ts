@@ -144,7 +144,7 @@ class WordReader {
   #joinBytes(): string | null {
     if (this.#bytes.length === 0) return null;
     const bytes = Buffer.concat([...this.#bytes, Buffer.from(this.text, "utf8")]);
-    if (!isUtf8(bytes)) return "escapes that are no UTF-8: \\xc3\\xa4 is an ä";
+    if (!isUtf8(bytes)) return "the escapes are not valid UTF-8 (for example, \\xc3\\xa4 is an ä)";
     this.text = bytes.toString("utf8");
     return null;
   }

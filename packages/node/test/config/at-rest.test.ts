@@ -60,7 +60,7 @@ describe("the settings of encryption at rest", () => {
     expect(plain("http://127.0.0.1.example.org:8200")).toMatch(/must begin with https:/);
     expect(plain("http://127.0.0.1:8100")).toBe("");
     expect(plain("http://[::1]:8100")).toBe("");
-    expect(plain("https://user:secret@vault:8200")).toMatch(/no user/);
+    expect(plain("https://user:secret@vault:8200")).toMatch(/not contain a user/);
     expect(plain("ftp://vault")).toMatch(/must be an address/);
   });
 

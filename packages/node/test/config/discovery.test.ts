@@ -51,7 +51,7 @@ describe("seeds", () => {
     "a..b",
   ])("are refused by name when they are neither: %s", (seed) => {
     expect(refusalOf({ seeds: `a:1,${seed}` })).toContain(
-      `"${seed}" is neither host:port nor a name of SRV records`,
+      `"${seed}" is neither host:port nor an SRV record name`,
     );
   });
 
@@ -67,7 +67,7 @@ describe("seeds", () => {
 
   it("need certificates, as peers do", () => {
     expect(refusalOf({ seeds: "a:1", "peer-tls-cert-file": "" })).toMatch(
-      /^--seeds: seeds: are set, and nodes talk to each other over mutual TLS only/,
+      /^--seeds: seeds: are set, and nodes connect to each other only over mutual TLS/,
     );
   });
 });
@@ -104,7 +104,7 @@ describe("who forms the cluster", () => {
 
   it("is refused where it could not be the same on all nodes, or they could not meet", () => {
     expect(refusalOf({ "node-name": "oslo", seeds, "expected-members": "3" })).toMatch(
-      /"oslo" does not end in a number .* write the names/,
+      /"oslo" does not end in an ordinal: list the names/,
     );
     expect(refusalOf({ "expected-members": "3" })).toContain("needs seeds or peers");
     // One node with an empty disk would be a second cluster at once.
@@ -112,7 +112,9 @@ describe("who forms the cluster", () => {
     expect(refusalOf({ seeds, "expected-members": "17" })).toContain("between 2 and 16");
     expect(refusalOf({ seeds, "expected-members": "a" })).toContain("2 to 16 names");
     expect(refusalOf({ seeds, "expected-members": "a,b,a" })).toContain('"a" is named twice');
-    expect(refusalOf({ seeds, "expected-members": "a,b=c" })).toContain('"b=c" is not the name');
+    expect(refusalOf({ seeds, "expected-members": "a,b=c" })).toContain(
+      '"b=c" is not a valid node name',
+    );
   });
 });
 

@@ -1,7 +1,7 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { describe, expect, it } from "vitest";
 import { configurationMarkdown } from "../../src/config/document.ts";
-import { settingNames } from "../../src/config/schema.ts";
+import { listedNames, SETTING_FIELDS } from "../../src/config/schema.ts";
 
 const PAGE = new URL("../../../../docs/reference/configuration.md", import.meta.url);
 
@@ -14,6 +14,9 @@ describe("docs/reference/configuration.md", () => {
 
   it("names every setting", () => {
     const page = configurationMarkdown();
-    for (const name of settingNames()) expect(page).toContain(`### ${name}\n`);
+    for (const [name, ...older] of SETTING_FIELDS.map(listedNames)) {
+      expect(page).toContain(`### ${name}\n`);
+      for (const each of older) expect(page).toContain(`Also named \`${each}\`.`);
+    }
   });
 });

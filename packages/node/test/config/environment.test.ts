@@ -22,7 +22,7 @@ describe("a variable that is set and says nothing", () => {
     const given = file(`requirepass x\n${TLS}aclfile users.acl`);
     for (const name of ["requirepass", "tls-cert-file", "tls-ca-cert-file", "aclfile"]) {
       expect(refusalOf({ file: given, flags: flags({ [name]: "" }) })).toContain(
-        `--${name}: ${name}: is empty and would take away that of ferrite.conf:`,
+        `--${name}: ${name}: is empty and would erase the value from ferrite.conf:`,
       );
     }
     expect(configOf({ flags: flags({ requirepass: "" }) }).requirepass).toBe("");
@@ -71,7 +71,7 @@ describe("a variable that is nearly one of ours", () => {
     "%j stops the start: whoever set it wants a password",
     (variable) => {
       expect(refusalOf({ environment: { [variable]: "x" } })).toBe(
-        "FERRITE_REQUIREPASS: is written in another way in the environment, and not read so",
+        "FERRITE_REQUIREPASS: is spelled differently in the environment, so it would be ignored",
       );
     },
   );

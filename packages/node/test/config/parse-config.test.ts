@@ -159,7 +159,8 @@ describe("refused settings name their source and what to do", () => {
     [
       "an unknown directive like no other",
       { file: file("loadmodule /x.so") },
-      `ferrite.conf:1: loadmodule: modules can not be loaded here; take the line away if nothing depends on it`,
+      "ferrite.conf:1: loadmodule: Ferrite cannot load modules; remove the line if nothing " +
+        "depends on it",
     ],
     [
       "an unknown variable",
@@ -181,7 +182,8 @@ describe("refused settings name their source and what to do", () => {
     [
       "a Redis setting that is always the same",
       { file: file("cluster-enabled yes") },
-      `ferrite.conf:1: cluster-enabled is always no: every node serves every key, there are no slots to move`,
+      "ferrite.conf:1: cluster-enabled is always no: every node serves every key, so there are " +
+        "no slots to move",
     ],
     [
       "a peer without a name",
@@ -239,9 +241,9 @@ describe("settings that must fit together", () => {
 
   it("peers without certificates are refused with what is missing and how to make it", () => {
     expect(errorOf({ flags: flags({ "node-name": "n1", peers: "n2=h:1" }) })).toBe(
-      "--peers: peers: are set, and nodes talk to each other over mutual TLS only; missing: peer-tls-cert-file, " +
-        "peer-tls-key-file, peer-tls-ca-cert-file. Make certificates with `ferrite certs init` and " +
-        "`ferrite certs node n1`, then set them",
+      "--peers: peers: are set, and nodes connect to each other only over mutual TLS; missing: " +
+        "peer-tls-cert-file, peer-tls-key-file, peer-tls-ca-cert-file. Create certificates with " +
+        "`ferrite certs init` and `ferrite certs node n1`, then set them",
     );
   });
 
@@ -279,7 +281,7 @@ describe("settings that must fit together", () => {
 
   it("a certificate for clients without its key is refused", () => {
     expect(errorOf({ environment: { TLS_CERT_FILE: "/c" } })).toBe(
-      "default: tls-key-file: is missing: a certificate and its key belong together",
+      "default: tls-key-file: is missing: a certificate and its key must be set together",
     );
   });
 
@@ -301,7 +303,7 @@ describe("settings that must fit together", () => {
     };
     expect(errorOf({ flags: flags(off) })).toContain("require-tls: needs a tls-port");
     const users = { "tls-cert-file": "/c", "tls-key-file": "/k", "tls-auth-clients-user": "CN" };
-    expect(errorOf({ flags: flags(users) })).toContain("needs certificates of clients");
+    expect(errorOf({ flags: flags(users) })).toContain("needs client certificates");
   });
 
   it("the peer port follows the port, also when a free one is asked for", () => {
@@ -346,7 +348,8 @@ describe("settings that must fit together", () => {
     [
       "an argument larger than a frame",
       { "proto-max-bulk-len": "80mb", "peer-frame-bytes-max": "80mb" },
-      "--proto-max-bulk-len: proto-max-bulk-len: must be at most peer-frame-bytes-max less 1mb, that is 82837504",
+      "--proto-max-bulk-len: proto-max-bulk-len: must be at most peer-frame-bytes-max minus " +
+        "1mb, that is 82837504",
     ],
     [
       "a query buffer smaller than an argument",

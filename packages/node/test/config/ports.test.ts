@@ -43,7 +43,7 @@ describe("a port", () => {
     expect(peerTlsFiles(alone)).toBeNull();
     const given = { "peer-port": "no", peers: "b=h:1", ...PEER_TLS };
     expect(refusalOf({ flags: flags(given) })).toBe(
-      "--peer-port: peer-port: is no, and the other nodes need one to reach this one",
+      "--peer-port: peer-port: is no, but the other nodes need a port to reach this node",
     );
   });
 

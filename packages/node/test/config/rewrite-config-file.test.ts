@@ -161,7 +161,7 @@ describe("CONFIG SET of a path", () => {
     expect(settings.get("tls-cert-file")).toBe("/srv/node/data/new.crt");
     expect(settings.set([["tls-cert-file", "~/new.crt"]])).toBeNull();
     expect(settings.get("tls-cert-file")).toBe("/users/ada/new.crt");
-    expect(settings.set([["tls-cert-file", "~bob/new.crt"]])).toContain('"~bob" is not replaced');
+    expect(settings.set([["tls-cert-file", "~bob/new.crt"]])).toContain('"~bob" is not expanded');
   });
 
   it("writes whatever text a setting takes so that it is that text again, and no other line", async () => {

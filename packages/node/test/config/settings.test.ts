@@ -175,7 +175,7 @@ describe("CONFIG SET answers as Redis 7.0 does", () => {
     ).toBe(
       failure(
         "proto-max-bulk-len",
-        "must be at most peer-frame-bytes-max less 1mb, that is 82837504",
+        "must be at most peer-frame-bytes-max minus 1mb, that is 82837504",
       ),
     );
   });
@@ -192,7 +192,8 @@ describe("CONFIG SET answers as Redis 7.0 does", () => {
     expect(settings.set([["appendonly", "no"]])).toBe(
       failure(
         "appendonly",
-        "it is always 'yes' here: every write is in the log on a majority before it is answered",
+        "it is always 'yes' here: every write is in the log of a quorum before it is " +
+          "acknowledged",
       ),
     );
   });

@@ -15,12 +15,12 @@ describe("tls-ciphers", () => {
   );
 
   it.each([
-    ["NO-SUCH-CIPHER", "knows no cipher"],
-    ["aNULL", "not safe"],
-    ["ECDHE+AESGCM:RC4-SHA", "not safe"],
-    ["DES-CBC3-SHA", "not safe"],
-    ["ALL:COMPLEMENTOFALL", "not safe"],
-    ["HIGH@SECLEVEL=0", "not safe"],
+    ["NO-SUCH-CIPHER", "matches no OpenSSL cipher"],
+    ["aNULL", "is insecure"],
+    ["ECDHE+AESGCM:RC4-SHA", "is insecure"],
+    ["DES-CBC3-SHA", "is insecure"],
+    ["ALL:COMPLEMENTOFALL", "is insecure"],
+    ["HIGH@SECLEVEL=0", "is insecure"],
     ["TLS_AES_128_GCM_SHA256", "tls-ciphersuites"],
   ])("refuses %j (S36)", (text, words) => {
     const parsed = cipherList.parse(text);
@@ -60,7 +60,7 @@ describe("tls-auth-clients-user-map", () => {
     ["reader", "not name=user"],
     ["=reader", "not name=user"],
     ["name=", "not name=user"],
-    ["a*b=reader", "only understood at the end"],
+    ["a*b=reader", "only allowed at the end"],
     ["*=reader", "every certificate"],
     [Array.from({ length: 65 }, (_, i) => `n${i}=u`).join(" "), "at most 64"],
   ])("refuses %j", (text, words) => {

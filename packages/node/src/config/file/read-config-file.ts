@@ -118,7 +118,7 @@ class IncludeReader {
   #refusal(path: string, chain: readonly string[]): string | null {
     if (++this.#count > INCLUDED_FILES_MAX) return `more than ${INCLUDED_FILES_MAX} files`;
     if (chain.length > INCLUDE_DEPTH_MAX) {
-      return `files include each other more than ${INCLUDE_DEPTH_MAX} deep`;
+      return `includes are nested more than ${INCLUDE_DEPTH_MAX} levels deep`;
     }
     const isWithinItself = chain.includes(realPath(path));
     return isWithinItself ? `${path} would include itself` : null;

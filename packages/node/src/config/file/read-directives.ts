@@ -20,7 +20,7 @@ export type Included =
 
 export function readFile(file: ConfigFile, given: Given): void {
   if (file.content.trim() === "") {
-    given.warnings.push(`${file.path}: the file is empty, and says nothing about the node`);
+    given.warnings.push(`${file.path}: the configuration file is empty`);
   }
   for (const line of readLines(file.content)) {
     if ("problem" in line) given.refuse(`${file.path}:${line.line}`, line.problem);
@@ -80,14 +80,14 @@ class DirectiveReader {
     for (const { text, isQuoted } of words) {
       if (isQuoted) continue;
       if (TYPOGRAPHIC_QUOTE.test(text)) {
-        this.#refuse("the quotation marks are typographic ones; only \" and ' are read as such");
+        this.#refuse("the line uses typographic quotation marks; only \" and ' are recognized");
         return false;
       }
       const [hidden] = INVISIBLE.exec(text) ?? [];
       if (hidden === undefined) continue;
       const code = hidden.charCodeAt(0).toString(16).toUpperCase().padStart(4, "0");
-      const fix = "type the line anew, or put it in quotes";
-      this.#refuse(`holds an invisible character (U+${code}); ${fix}`);
+      const fix = "retype the line, or put the value in quotes";
+      this.#refuse(`contains an invisible character (U+${code}); ${fix}`);
       return false;
     }
     return true;
@@ -98,8 +98,8 @@ class DirectiveReader {
     const { manyWords } = kind;
     const words = withoutComment(written, { manyWords, isSecret: secret === true });
     if (words === null) {
-      const fix = "give the comment a line of its own, or put the secret in quotes";
-      this.#refuse(`${name}: a # may be a part of the secret here; ${fix}`, name);
+      const fix = "move the comment to its own line, or put the secret in quotes";
+      this.#refuse(`${name}: the # could be part of the secret; ${fix}`, name);
       return;
     }
     if (words.length === 0 || (words.length > 1 && !manyWords)) {
@@ -123,14 +123,18 @@ class DirectiveReader {
     }
     if (before.source.slice(0, before.source.lastIndexOf(":")) !== this.#file.path) return;
     const { warnings } = this.#given;
-    warnings.push(`${this.#source}: ${name} takes the place of ${before.source}, not adds to it`);
+    warnings.push(
+      `${this.#source}: ${name} replaces the value from ${before.source} instead of adding to ` +
+        "it",
+    );
   }
 
   #include(): void {
     const { line, words } = this.#directive;
     if (words.length !== 1) return this.#refuse(`include: takes one path, got ${words.length}`);
     const included = this.#file.included?.get(line);
-    if (included === undefined) return this.#refuse("include: only a file can include others");
+    if (included === undefined)
+      return this.#refuse("include: can only be used in a configuration file");
     if (!included.ok) return this.#refuse(`include: ${included.problem}`);
     for (const file of included.files) readFile(file, this.#given);
   }

@@ -4,7 +4,7 @@ import { accept, refuse, type ValueKind } from "./value-kinds.ts";
 
 /** A key-encryption key. What was given is in no refusal. Empty for none. */
 export const keyText: ValueKind<string> = {
-  label: "32 bytes in base64, `id:` before them if wanted",
+  label: "32 bytes in base64, optionally prefixed with `id:`",
   range: "",
   manyWords: false,
   parse(text) {
@@ -12,7 +12,7 @@ export const keyText: ValueKind<string> = {
     const parsed = parseKeyText(text);
     return parsed.ok
       ? accept(text)
-      : refuse(`${parsed.problem}; make one: openssl rand -base64 32`);
+      : refuse(`${parsed.problem}; generate one: openssl rand -base64 32`);
   },
   print: (value) => value,
 };
@@ -31,11 +31,12 @@ export const vaultAddress: ValueKind<string | null> = {
       return refuse("argument must be an address such as https://vault.example.org:8200");
     }
     if (url.username !== "" || url.password !== "" || url.search !== "" || url.hash !== "") {
-      return refuse("argument must hold no user, query or fragment");
+      return refuse("argument must not contain a user, query or fragment");
     }
     if (url.protocol === "http:" && !isLoopback(url.hostname)) {
       return refuse(
-        "argument must begin with https:// (http:// is for a Vault or its agent on this machine)",
+        "argument must begin with https:// (http:// is allowed only for a Vault or its agent on " +
+          "this machine)",
       );
     }
     return accept(url.href.replace(/(?<!\/)\/+$/, ""));
@@ -63,7 +64,9 @@ export const vaultName: ValueKind<string> = {
       !name.includes("//");
     return isLegal
       ? accept(name)
-      : refuse("argument must be letters, digits, dots, dashes and underscores, parted by slashes");
+      : refuse(
+          "argument must be letters, digits, dots, dashes and underscores, separated by slashes",
+        );
   },
   print: (value) => value,
 };

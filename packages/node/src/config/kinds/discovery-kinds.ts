@@ -15,14 +15,14 @@ const JOIN_TOKEN_LENGTH_MIN = 16;
 
 /** Addresses without names, and names of SRV records. */
 export const seedList: ValueKind<readonly Seed[]> = {
-  label: "`host:port,...` or names of SRV records",
+  label: "`host:port,...` or SRV record names",
   range: `at most ${SEEDS_MAX}`,
   manyWords: true,
   parse(value) {
     const seeds: Seed[] = [];
     for (const word of splitList(value)) {
       const seed = parseSeed(word);
-      if (seed === null) return refuse(`"${word}" is neither host:port nor a name of SRV records`);
+      if (seed === null) return refuse(`"${word}" is neither host:port nor an SRV record name`);
       seeds.push(seed);
     }
     return seeds.length > SEEDS_MAX ? refuse(`at most ${SEEDS_MAX} seeds`) : accept(seeds);
@@ -58,7 +58,7 @@ export const expectedMembers: ValueKind<number | readonly string[] | null> = {
     const count = integer({ min: EXPECTED_MEMBERS_MIN, max: EXPECTED_MEMBERS_MAX });
     if (words.length === 1 && /^-?\d+$/.test(words[0])) return count.parse(words[0]);
     const wrong = words.find((word) => !isNodeName(word));
-    if (wrong !== undefined) return refuse(`"${wrong}" is not the name of a node`);
+    if (wrong !== undefined) return refuse(`"${wrong}" is not a valid node name`);
     const twice = words.find((word, index) => words.indexOf(word) !== index);
     if (twice !== undefined) return refuse(`"${twice}" is named twice`);
     return words.length < EXPECTED_MEMBERS_MIN || words.length > EXPECTED_MEMBERS_MAX
@@ -78,7 +78,8 @@ export const joinToken: ValueKind<string> = {
     value === "" || value.length >= JOIN_TOKEN_LENGTH_MIN
       ? accept(value)
       : refuse(
-          `argument must have at least ${JOIN_TOKEN_LENGTH_MIN} characters, as \`openssl rand -hex 32\` makes them`,
+          `argument must have at least ${JOIN_TOKEN_LENGTH_MIN} characters, such as the output ` +
+            "of `openssl rand -hex 32`",
         ),
   print: (value) => value,
 };

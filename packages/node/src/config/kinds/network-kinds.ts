@@ -49,7 +49,7 @@ export function webUrl(protocols: readonly string[]): ValueKind<string | null> {
         return refuse(`argument must be ${forms}`);
       }
       if (url.username !== "" || url.password !== "") {
-        return refuse("argument must not hold a user or a password");
+        return refuse("argument must not contain a user or a password");
       }
       return accept(value);
     },
@@ -159,7 +159,7 @@ function addressProblem(value: string): string | null {
   if (value === "*" || isIP(value) !== 0) return null;
   const withPort = parseHostPort(value);
   if (withPort !== null) {
-    return `"${value}" holds a port, which has a setting of its own: the address is ${withPort.host}`;
+    return `"${value}" includes a port, which is a separate setting: the address is ${withPort.host}`;
   }
   // What ends in a number is taken for an address by the system, and `bind 0` would be all of them.
   const isName = HOST_NAME.test(value) && !/(?:^|\.)(?:\d+|0x[\da-f]*)\.?$/i.test(value);
@@ -191,7 +191,7 @@ export const peerList: ValueKind<readonly PeerAddress[]> = {
       }
       if (peers.some((peer) => peer.name === name)) return refuse(`"${name}" is named twice`);
       if (peers.some((peer) => peer.address === address)) {
-        return refuse(`${address} is given to two peers`);
+        return refuse(`${address} is assigned to two peers`);
       }
       peers.push({ name, address });
     }

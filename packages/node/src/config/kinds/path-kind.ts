@@ -14,13 +14,14 @@ export const path: ValueKind<string | null> = {
   isPath: true,
   parse(value) {
     if (value === "") return accept(null);
-    if (value.includes("\u0000")) return refuse("argument must not hold a zero byte");
-    if (CONTROL.test(value)) return refuse("argument must not hold a control character");
-    if (IN_QUOTES.test(value)) return refuse("argument must not be in quotes of its own");
+    if (value.includes("\u0000")) return refuse("argument must not contain a zero byte");
+    if (CONTROL.test(value)) return refuse("argument must not contain a control character");
+    if (IN_QUOTES.test(value))
+      return refuse("argument must not contain its own surrounding quotes");
     const [variable] = VARIABLE.exec(value) ?? [];
     return variable === undefined
       ? accept(value)
-      : refuse(`"${variable.replace("/", "")}" is not replaced here: write the path out`);
+      : refuse(`"${variable.replace("/", "")}" is not expanded: write the full path`);
   },
   print: (value) => value ?? "",
 };

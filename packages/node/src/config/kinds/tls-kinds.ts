@@ -21,7 +21,7 @@ export const tlsProtocols: ValueKind<readonly TlsProtocol[]> = {
     const asked = words(value).map((word) => word.toLowerCase());
     const unknown = asked.find((word) => !PROTOCOLS.some((each) => each.toLowerCase() === word));
     if (unknown !== undefined) {
-      return refuse(`"${unknown}" is not spoken here, only ${PROTOCOLS.join(" and ")}`);
+      return refuse(`"${unknown}" is not supported, only ${PROTOCOLS.join(" and ")}`);
     }
     // As in Redis, an empty text stands for all that are safe.
     return accept(
@@ -47,11 +47,12 @@ export const cipherList: ValueKind<string> = {
     if (value.trim() === "") return accept("");
     const given = value.split(/[:,\s]+/).filter((word) => word !== "");
     const suite = given.find((word) => word.startsWith("TLS_"));
-    if (suite !== undefined) return refuse(`"${suite}" is of TLS 1.3: see tls-ciphersuites`);
+    if (suite !== undefined)
+      return refuse(`"${suite}" is a TLS 1.3 cipher suite: see tls-ciphersuites`);
     const unsafe = given.find((word) => UNSAFE_CIPHER.test(word) || LOW_SECURITY_LEVEL.test(word));
-    if (unsafe !== undefined) return refuse(`"${unsafe}" is not safe and not offered here`);
+    if (unsafe !== undefined) return refuse(`"${unsafe}" is insecure and not supported`);
     const list = given.join(":");
-    return isCipherList(list) ? accept(list) : refuse(`OpenSSL knows no cipher in "${list}"`);
+    return isCipherList(list) ? accept(list) : refuse(`"${list}" matches no OpenSSL cipher`);
   },
   print: (value) => value,
 };
@@ -83,7 +84,7 @@ export const ciphersuiteList: ValueKind<string> = {
     const unknown = given.find((word) => !CIPHERSUITES.includes(word));
     return unknown === undefined
       ? accept(given.join(":"))
-      : refuse(`"${unknown}" is none of ${CIPHERSUITES.join(", ")}`);
+      : refuse(`"${unknown}" is not one of ${CIPHERSUITES.join(", ")}`);
   },
   print: (value) => value,
 };
@@ -125,12 +126,12 @@ export const certificateUserMap: ValueKind<readonly CertificateUserRule[]> = {
       const user = word.slice(at + 1);
       const star = pattern.indexOf("*");
       if (pattern === "" || user === "") return refuse(`"${word}" is not name=user`);
-      if (/\s/.test(user)) return refuse(`"${user}" can be no user: their names hold no blanks`);
+      if (/\s/.test(user)) return refuse(`"${user}" is not a valid user name: it contains a space`);
       if (star >= 0 && star < pattern.length - 1) {
-        return refuse(`"${word}": * is only understood at the end of the name`);
+        return refuse(`"${word}": * is only allowed at the end of the name`);
       }
       // Every certificate of the authority would be that user.
-      if (pattern === "*") return refuse(`"${word}" would let every certificate be ${user}`);
+      if (pattern === "*") return refuse(`"${word}" would map every certificate to ${user}`);
       const name = star < 0 ? pattern : pattern.slice(0, -1);
       rules.push({ name, isPrefix: star >= 0, user });
     }
@@ -179,7 +180,7 @@ export const sanPatterns: ValueKind<readonly string[]> = {
     if (open !== undefined) return refuse(`"${open}" would allow every certificate`);
     const partial = patterns.find(hasPartialStar);
     if (partial !== undefined) {
-      return refuse(`"${partial}": a star stands for one whole label or path segment`);
+      return refuse(`"${partial}": * must match one whole label or path segment`);
     }
     return accept(patterns);
   },

@@ -18,7 +18,8 @@ export const bearerToken: ValueKind<string> = {
     return isLegal
       ? accept(text)
       : refuse(
-          `argument must be visible ASCII, at most ${TOKEN_CHARACTERS_MAX} characters; make one: openssl rand -hex 32`,
+          `argument must be visible ASCII, at most ${TOKEN_CHARACTERS_MAX} characters; generate ` +
+            "one: openssl rand -hex 32",
         );
   },
   print: (value) => value,

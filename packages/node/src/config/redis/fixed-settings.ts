@@ -15,26 +15,26 @@ export interface FixedSetting {
 }
 
 export const FIXED_SETTINGS: readonly FixedSetting[] = [
-  fixed("save", "", "snapshots are taken by snapshot-log-bytes, not by time"),
-  fixed("appendonly", "yes", "every write is in the log on a majority before it is answered"),
-  fixed("appendfsync", "always", "every write is on disk on a majority before it is answered"),
-  fixed("no-appendfsync-on-rewrite", "no", "every write is on disk before it is answered"),
+  fixed("save", "", "snapshots are triggered by snapshot-log-bytes, not by time"),
+  fixed("appendonly", "yes", "every write is in the log of a quorum before it is acknowledged"),
+  fixed("appendfsync", "always", "every write is on disk on a quorum before it is acknowledged"),
+  fixed("no-appendfsync-on-rewrite", "no", "every write is on disk before it is acknowledged"),
   fixed(
     "stop-writes-on-bgsave-error",
     "yes",
-    "a node that can not write to its disk takes no writes",
+    "a node that cannot write to its disk rejects writes",
   ),
-  immutable("databases", "16", "there are always 16"),
-  immutable("daemonize", "no", "run it under systemd, a container or `ferrite dev`"),
+  immutable("databases", "16", "there are always 16 databases"),
+  immutable("daemonize", "no", "run Ferrite under systemd, in a container or with `ferrite dev`"),
   immutable(
     "supervised",
     "no",
-    "it runs in the foreground, and notifies systemd wherever a unit has Type=notify",
+    "Ferrite runs in the foreground, and notifies systemd if the unit has Type=notify",
   ),
   immutable("logfile", "", "logs go to standard output"),
-  required("cluster-enabled", "no", "every node serves every key, there are no slots to move"),
-  required("replicaof", "", "the members of a cluster are given by peers"),
-  required("slaveof", "", "the members of a cluster are given by peers"),
+  required("cluster-enabled", "no", "every node serves every key, so there are no slots to move"),
+  required("replicaof", "", "cluster members are configured with peers"),
+  required("slaveof", "", "cluster members are configured with peers"),
 ];
 
 const BY_NAME: ReadonlyMap<string, FixedSetting> = new Map(

@@ -16,15 +16,12 @@ type Refusal = { readonly refusal: string; readonly name: string | null };
 
 /** Why these can not be passed over, and what to do. */
 const REFUSED_DIRECTIVES: ReadonlyMap<string, string> = new Map([
-  ["loadmodule", "modules can not be loaded here; take the line away if nothing depends on it"],
-  ["sentinel", "this is a file of Redis Sentinel; a cluster here needs none, see peers"],
-  [
-    "tls-key-file-pass",
-    "a passphrase is read from a file of its own; name that by tls-key-passphrase-file",
-  ],
+  ["loadmodule", "Ferrite cannot load modules; remove the line if nothing depends on it"],
+  ["sentinel", "this is a Redis Sentinel file; Ferrite has built-in failover, see peers"],
+  ["tls-key-file-pass", "a passphrase is read from a separate file; set tls-key-passphrase-file"],
   [
     "tls-client-key-file-pass",
-    "a passphrase is read from a file of its own; name that by peer-tls-key-passphrase-file",
+    "a passphrase is read from a separate file; set peer-tls-key-passphrase-file",
   ],
 ]);
 
@@ -72,7 +69,10 @@ export class RedisLeftovers {
       const instead = IDLE_DIRECTIVES.get(name) ?? null;
       return instead === null ? name : `${name} (see ${instead})`;
     });
-    return [...otherwise, `settings of Redis that mean nothing here: ${idle.join(", ")}`];
+    return [
+      ...otherwise,
+      `ignoring Redis settings that have no effect in Ferrite: ${idle.join(", ")}`,
+    ];
   }
 
   #takeFixed(fixed: FixedSetting, { words, source }: RedisDirective): "taken" | Refusal {
@@ -80,7 +80,7 @@ export class RedisLeftovers {
     if (value === fixed.value) return "taken";
     // The only one of several words: a flag could have taken the name of a file behind them for one more.
     if (fixed.name === "save" && !/^\d+(?: \d+)+$/.test(value)) {
-      return { refusal: "save: takes seconds and changes, two numbers each", name: null };
+      return { refusal: "save: takes pairs of numbers (seconds and changes)", name: null };
     }
     if (fixed.isRequired) {
       const refusal = `${fixed.name} is always ${shownFixed(fixed)}: ${fixed.reason}`;

@@ -22,54 +22,64 @@ export const AGREED_SETTINGS: {
 } = {
   hashPackedEntriesMax: agreed("hashPackedEntriesMax", {
     kind: count,
-    about: "Fields up to which a hash is kept packed, in little memory.",
+    about: "Maximum number of fields in a hash that uses the compact encoding.",
   }),
   hashPackedValueBytesMax: agreed("hashPackedValueBytesMax", {
     kind: anyBytes,
-    about: "Longest field or value of a packed hash.",
+    about: "Maximum length of a field or value in a hash that uses the compact encoding.",
   }),
   setIntegersMax: agreed("setIntegersMax", {
     kind: count,
-    about: "Members up to which a set of integers is kept as a sorted array of them.",
+    about: "Maximum number of members in a set of integers that is stored as a sorted array.",
   }),
   sortedSetPackedEntriesMax: agreed("sortedSetPackedEntriesMax", {
     kind: count,
-    about: "Members up to which a sorted set is kept packed.",
+    about: "Maximum number of members in a sorted set that uses the compact encoding.",
   }),
   sortedSetPackedValueBytesMax: agreed("sortedSetPackedValueBytesMax", {
     kind: anyBytes,
-    about: "Longest member of a packed sorted set.",
+    about: "Maximum length of a member in a sorted set that uses the compact encoding.",
   }),
   listPackedSize: agreed("listPackedSize", {
     kind: integer({ min: -INT_MAX - 1, max: INT_MAX }),
     about:
-      "Length of the pages of a large list: -1 to -5 mean about 1, 2, 4, 8 and 16 KiB. Numbers of elements are taken, as Redis does, and mean 2 KiB.",
+      "Page size of a large list: -1 to -5 mean about 1, 2, 4, 8 and 16 KiB. Element counts are " +
+      "accepted, as in Redis, and mean 2 KiB.",
   }),
   listCompressDepth: agreed("listCompressDepth", {
     kind: integer({ min: 0, max: INT_MAX }),
-    about: "Kept for tools that ask for it. Lists are not compressed.",
+    about: "Accepted for compatibility with Redis tools. Lists are not compressed.",
   }),
   streamNodeBytesMax: agreed("streamNodeBytesMax", {
     kind: anyBytes,
-    about: "Bytes in each part of a stream. 0 means no limit.",
+    about: "Maximum size of each node of a stream, in bytes. 0 means no limit.",
   }),
   streamNodeEntriesMax: agreed("streamNodeEntriesMax", {
     kind: count,
-    about: "Entries in each part of a stream. 0 means no limit.",
+    about: "Maximum number of entries in each node of a stream. 0 means no limit.",
   }),
   hllSparseBytesMax: agreed("hllSparseBytesMax", {
     kind: anyBytes,
-    about: "Bytes up to which a HyperLogLog is kept in its sparse form.",
+    about: "Maximum size of a HyperLogLog that uses the sparse encoding, in bytes.",
   }),
   maxMemoryPolicy: agreed("maxMemoryPolicy", {
     kind: choice(EVICTION_POLICIES),
     about:
-      "What becomes of keys when `maxmemory` is reached. noeviction: nothing, and writes that need memory get OOM. allkeys: any key may be evicted; volatile: only those that expire. Of these lru takes what was not used for longest, lfu what is used least, ttl what expires first, random any. All members evict the same keys.",
+      "Which keys are evicted when `maxmemory` is reached. With noeviction, none are, and " +
+      "writes that need memory fail with OOM. The allkeys policies can evict any key; the " +
+      "volatile policies evict only keys with an expiry. Among those, lru picks the least " +
+      "recently used, lfu the least frequently used, ttl the one that expires first, and random " +
+      "any key. All members evict the same keys.",
   }),
   scriptStepsMax: agreed("scriptStepsMax", {
     kind: integer({ min: SCRIPT_STEPS_MIN, max: Number.MAX_SAFE_INTEGER }),
     about:
-      "Steps after which a Lua script or function is ended with an error; what it has written stays. Scripts run on every node while nothing else does, so this bounds how long one holds up the cluster: keep it well below `election-timeout-ms`. Counted, not timed, so that all nodes end it at the same place. What steps do not show, such as long values that are copied, may take 32 times as long.",
+      "Number of steps after which a Lua script or function is aborted with an error; its " +
+      "earlier writes are kept. Scripts run on every node and block all other commands, so this " +
+      "limits how long one can stall the cluster: keep that time well below " +
+      "`election-timeout-ms`. The limit counts steps rather than time, so all nodes abort at " +
+      "the same point. Work that steps do not reflect, such as copying long values, may take 32 " +
+      "times as long.",
   }),
 };
 

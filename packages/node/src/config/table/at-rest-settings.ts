@@ -16,7 +16,9 @@ export const AT_REST_SETTINGS: {
     kind: yesNo,
     defaultText: "no",
     about:
-      "Whether the log, snapshots and the ACL file are encrypted. Needs a key-encryption key: at-rest-key-file, at-rest-key or at-rest-vault-address. A node that has data is rewritten in the background. There is no way back on the same data directory.",
+      "Whether the Raft log, snapshots and the ACL file are encrypted. Needs a key-encryption " +
+      "key: at-rest-key-file, at-rest-key or at-rest-vault-address. Existing data is rewritten " +
+      "in the background. Encryption cannot be turned off again for the same data directory.",
     common: true,
   },
   atRestKeyFile: {
@@ -25,7 +27,9 @@ export const AT_REST_SETTINGS: {
     kind: path,
     defaultText: "",
     about:
-      "A file with the key-encryption key: 32 bytes raw, in hexadecimal or in base64, or lines of `id:base64`. The first key counts; the others still open what was wrapped with them. A changed file is noticed by FERRITE.ATREST REWRAP and at SIGHUP.",
+      "File with the key-encryption key: 32 bytes as raw data, hexadecimal or base64, or lines " +
+      "of `id:base64`. The first key is the active one; the others can still unwrap what was " +
+      "wrapped with them. The file is reloaded by FERRITE.ATREST REWRAP and on SIGHUP.",
     live: true,
     common: true,
   },
@@ -35,7 +39,8 @@ export const AT_REST_SETTINGS: {
     kind: keyText,
     defaultText: "",
     about:
-      "The key-encryption key itself. Meant for the environment (FERRITE_AT_REST_KEY): other users of the machine can see flags.",
+      "The key-encryption key itself. Set it in the environment (FERRITE_AT_REST_KEY), because " +
+      "other users of the machine can see flags.",
     secret: true,
   },
   atRestVaultAddress: {
@@ -44,7 +49,8 @@ export const AT_REST_SETTINGS: {
     kind: vaultAddress,
     defaultText: "",
     about:
-      "A HashiCorp Vault (or OpenBao) whose transit engine holds the key-encryption key: it never leaves there.",
+      "Address of a HashiCorp Vault (or OpenBao) whose transit engine holds the key-encryption " +
+      "key. The key never leaves Vault.",
     live: true,
     common: true,
   },
@@ -53,7 +59,7 @@ export const AT_REST_SETTINGS: {
     group: "storage",
     kind: vaultName,
     defaultText: "",
-    about: "The name of the key in Vault's transit engine. Its type has to be aes256-gcm96.",
+    about: "The name of the key in Vault's transit engine. Its type must be aes256-gcm96.",
     live: true,
     common: true,
   },
@@ -62,7 +68,7 @@ export const AT_REST_SETTINGS: {
     group: "storage",
     kind: vaultName,
     defaultText: "transit",
-    about: "Where the transit engine is mounted in Vault.",
+    about: "Mount path of the transit engine in Vault.",
     live: true,
   },
   atRestVaultTokenFile: {
@@ -71,7 +77,8 @@ export const AT_REST_SETTINGS: {
     kind: path,
     defaultText: "",
     about:
-      "A file with the token for Vault, read anew at each use: an agent may replace it at any time.",
+      "File with the Vault token. It is read at every use, so an agent can replace it at any " +
+      "time.",
     live: true,
     common: true,
   },
@@ -81,7 +88,7 @@ export const AT_REST_SETTINGS: {
     kind: vaultName,
     defaultText: "",
     defaultMeaning: "none",
-    about: "The namespace in Vault.",
+    about: "The Vault namespace.",
     live: true,
   },
   atRestVaultCaCertFile: {
@@ -89,8 +96,8 @@ export const AT_REST_SETTINGS: {
     group: "storage",
     kind: path,
     defaultText: "",
-    defaultMeaning: "the authorities that Node.js brings along",
-    about: "The authorities that may have signed the certificate of Vault (PEM).",
+    defaultMeaning: "the CAs that Node.js trusts",
+    about: "CA certificates for verifying Vault's certificate (PEM).",
     live: true,
   },
   atRestVaultTimeoutMs: {
@@ -98,7 +105,7 @@ export const AT_REST_SETTINGS: {
     group: "storage",
     kind: integer({ min: 100, max: HOUR_MS }),
     defaultText: "5000",
-    about: "A request that Vault has not answered by then has failed.",
+    about: "Timeout of each request to Vault.",
     live: true,
   },
   atRestVaultWaitMs: {
@@ -107,7 +114,8 @@ export const AT_REST_SETTINGS: {
     kind: integer({ min: 0, max: 24 * HOUR_MS }),
     defaultText: "30000",
     about:
-      "How long a starting node asks again while Vault is sealed, busy or can not be reached. Then the start fails. 0 asks once.",
+      "How long a starting node retries while Vault is sealed, busy or unreachable, before the " +
+      "start fails. 0 means a single attempt.",
   },
 };
 

@@ -18,7 +18,9 @@ export const AUDIT_SETTINGS: {
     kind: yesNo,
     defaultText: "yes",
     about:
-      "Whether logins, denials, changes of users and settings, dangerous commands and refused connections are recorded in files below `dir`, in `audit`. See docs/operating/audit-log.md.",
+      "Whether logins, denials, changes to users and settings, dangerous commands and rejected " +
+      "connections are recorded in the `audit` directory under `dir`. See " +
+      "docs/operating/audit-log.md.",
     common: true,
   },
   auditKeys: {
@@ -27,7 +29,8 @@ export const AUDIT_SETTINGS: {
     kind: choice(["none", "hash", "names"]),
     defaultText: "hash",
     about:
-      "How records name the keys of a command. hash: equal names look equal, and can not be read. names: as they are. none: not at all. Values are never recorded.",
+      "How key names appear in audit records. hash: hashed, so equal names can be matched but " +
+      "not read. names: in plain text. none: omitted. Values are never recorded.",
     live: true,
   },
   auditKeyFile: {
@@ -37,7 +40,9 @@ export const AUDIT_SETTINGS: {
     defaultText: "",
     defaultMeaning: "none",
     about:
-      "A file with a secret of at least 16 bytes. With it the hash chain can only be made and verified by who has the secret, and hashed names of keys can not be guessed. All nodes should have the same.",
+      "File with a secret of at least 16 bytes. With it, only holders of the secret can create " +
+      "or verify the hash chain, and hashed key names cannot be guessed. Use the same secret on " +
+      "all nodes.",
   },
   auditOnFailure: {
     name: "audit-on-failure",
@@ -45,7 +50,9 @@ export const AUDIT_SETTINGS: {
     kind: choice(["drop", "block"]),
     defaultText: "drop",
     about:
-      "When records can not be written (the disk is full) or a receiver does not keep up. drop: commands run, and what is not recorded is counted. block: commands that have to be in the trail are refused with AUDITFAIL.",
+      "What happens when audit records cannot be written (the disk is full) or a sink cannot " +
+      "keep up. drop: commands run, and the lost records are counted. block: commands that must " +
+      "be audited are rejected with AUDITFAIL.",
     live: true,
     common: true,
   },
@@ -55,21 +62,22 @@ export const AUDIT_SETTINGS: {
     kind: choice(["always", "interval", "no"]),
     defaultText: "interval",
     about:
-      "When records are forced to the disk. always: after every write. interval: every second. no: when the system does it, and before an anchor.",
+      "When audit records are flushed to disk. always: after every write. interval: every " +
+      "second. no: when the operating system decides, and before each anchor.",
   },
   auditFileBytes: {
     name: "audit-file-bytes",
     group: "audit",
     kind: bytes({ min: 256 * 1024, max: 16 * GIBIBYTE }),
     defaultText: "64mb",
-    about: "Size of one audit file; then the next one is begun.",
+    about: "Size at which an audit file is rotated.",
   },
   auditKeepFiles: {
     name: "audit-keep-files",
     group: "audit",
     kind: integer({ min: 2, max: 100_000 }),
     defaultText: "16",
-    about: "Audit files that are kept; the oldest is removed when there are more.",
+    about: "Number of audit files to keep. The oldest file is deleted first.",
   },
   auditAnchorIntervalMs: {
     name: "audit-anchor-interval-ms",
@@ -77,7 +85,8 @@ export const AUDIT_SETTINGS: {
     kind: integer({ min: 1000, max: 24 * HOUR_MS }),
     defaultText: "10000",
     about:
-      "How often the newest record is witnessed by the cluster, when there are new ones. What was recorded since the last time can be cut off unnoticed.",
+      "How often the hash of the newest audit record is anchored in the cluster, if there are " +
+      "new records. Records written since the last anchor can be truncated without detection.",
   },
   auditRingEntries: {
     name: "audit-ring-entries",
@@ -85,7 +94,8 @@ export const AUDIT_SETTINGS: {
     kind: integer({ min: 16, max: 1_000_000 }),
     defaultText: "4096",
     about:
-      "Newest records that are held in memory for FERRITE.AUDIT; older ones are read from the files.",
+      "Number of recent audit records kept in memory for FERRITE.AUDIT. Older records are read " +
+      "from the files.",
   },
   auditQueueBytesMax: {
     name: "audit-queue-bytes",
@@ -93,7 +103,8 @@ export const AUDIT_SETTINGS: {
     kind: bytes({ min: MEBIBYTE, max: 4 * GIBIBYTE }),
     defaultText: "16mb",
     about:
-      "Bytes of records that may wait for the disk, and as many again for each receiver. Beyond it audit-on-failure decides.",
+      "Maximum bytes of audit records queued for the disk, and separately for each sink. When a " +
+      "queue is full, audit-on-failure applies.",
   },
   auditRepeatLimit: {
     name: "audit-repeat-limit",
@@ -101,14 +112,15 @@ export const AUDIT_SETTINGS: {
     kind: integer({ min: 0, max: 1_000_000 }),
     defaultText: "10",
     about:
-      "Equal failures of one address within ten seconds that are recorded one by one; the others are counted in one record. 0 records each.",
+      "Number of identical failures from one address that are recorded individually within ten " +
+      "seconds. Further ones are summarized in one record. 0 records every failure.",
   },
   auditStdout: {
     name: "audit-stdout",
     group: "audit",
     kind: yesNo,
     defaultText: "no",
-    about: "Whether records are printed to standard output as well, between the lines of the log.",
+    about: "Whether audit records are also printed to standard output, interleaved with the log.",
   },
   auditSyslog: {
     name: "audit-syslog",
@@ -117,32 +129,33 @@ export const AUDIT_SETTINGS: {
     defaultText: "",
     defaultMeaning: "off",
     about:
-      "A syslog server that gets every record (RFC 5424): `tls://host:6514`, or `tcp://host:601` within a network that is trusted.",
+      "Syslog server that receives every audit record (RFC 5424): `tls://host:6514`, or " +
+      "`tcp://host:601` on a trusted network.",
   },
   auditSyslogCaCertFile: {
     name: "audit-syslog-ca-cert-file",
     group: "audit",
     kind: path,
     defaultText: "",
-    defaultMeaning: "the authorities that Node.js trusts",
-    about:
-      "The authority that has signed the certificate of the syslog server (PEM). Read again when it changes.",
+    defaultMeaning: "the CAs that Node.js trusts",
+    about: "CA certificate for verifying the syslog server (PEM). It is reloaded when it changes.",
   },
   auditSyslogCertFile: {
     name: "audit-syslog-cert-file",
     group: "audit",
     kind: path,
     defaultText: "",
-    defaultMeaning: "none is shown",
+    defaultMeaning: "no client certificate",
     about:
-      "The certificate that the syslog server is shown (PEM), where it asks for one. Read again when it changes.",
+      "Client certificate to present if the syslog server requests one (PEM). It is reloaded " +
+      "when it changes.",
   },
   auditSyslogKeyFile: {
     name: "audit-syslog-key-file",
     group: "audit",
     kind: path,
     defaultText: "",
-    about: "The key of audit-syslog-cert-file (PEM, not encrypted).",
+    about: "Private key for audit-syslog-cert-file (PEM, not encrypted).",
   },
   auditOtlpUrl: {
     name: "audit-otlp-url",
@@ -151,7 +164,8 @@ export const AUDIT_SETTINGS: {
     defaultText: "",
     defaultMeaning: "off",
     about:
-      "An OpenTelemetry collector that gets every record (OTLP over HTTP, JSON): `https://host:4318/v1/logs`.",
+      "OpenTelemetry collector that receives every audit record (OTLP over HTTP, JSON): " +
+      "`https://host:4318/v1/logs`.",
   },
   auditOtlpAuthorization: {
     name: "audit-otlp-authorization",
@@ -167,7 +181,7 @@ export const AUDIT_SETTINGS: {
     kind: webUrl(["https:", "http:"]),
     defaultText: "",
     defaultMeaning: "off",
-    about: 'An address that every record is posted to, many at a time: `{"records":[...]}`.',
+    about: 'URL to which all audit records are posted in batches: `{"records":[...]}`.',
   },
   auditWebhookAuthorization: {
     name: "audit-webhook-authorization",

@@ -41,7 +41,8 @@ export const CLIENT_SETTINGS: {
     kind: bindAddresses,
     defaultText: "127.0.0.1 -::1",
     about:
-      "Interfaces that Redis clients connect to. `*` is every IPv4 address; a leading `-` marks one that may be missing.",
+      "Addresses to listen on for Redis clients. `*` means all IPv4 addresses; a leading `-` " +
+      "marks an address as optional.",
     common: true,
   },
   port: {
@@ -50,7 +51,8 @@ export const CLIENT_SETTINGS: {
     kind: listenPort("none", "0"),
     defaultText: "6379",
     about:
-      "TCP port for Redis clients. 0 opens none, as in Redis: clients come over `tls-port` or `unixsocket`. Where there is neither, 0 is a free one, like `auto`.",
+      "TCP port for Redis clients. 0 disables it, as in Redis, so that clients use `tls-port` " +
+      "or `unixsocket`. If neither is set, 0 picks a free port, like `auto`.",
     common: true,
   },
   clientAnnounce: {
@@ -59,7 +61,7 @@ export const CLIENT_SETTINGS: {
     kind: hostPort,
     defaultText: "",
     defaultMeaning: "the first bind address and port",
-    about: "Address that clients are told to reach this node at, in CLUSTER NODES and INFO.",
+    about: "Address of this node that is announced to clients in CLUSTER NODES and INFO.",
   },
   requirepass: {
     name: "requirepass",
@@ -68,7 +70,8 @@ export const CLIENT_SETTINGS: {
     defaultText: "",
     defaultMeaning: "no password",
     about:
-      "Password of the default user. Best given by FERRITE_REQUIREPASS or the file: other users of the machine can see flags.",
+      "Password of the default user. Set it in FERRITE_REQUIREPASS or the configuration file, " +
+      "because other users of the machine can see flags.",
     live: true,
     secret: true,
     common: true,
@@ -79,7 +82,8 @@ export const CLIENT_SETTINGS: {
     kind: integer({ min: 1, max: 4294967295 }),
     defaultText: "10000",
     about:
-      "Clients connected at the same time; further ones are refused with an error. There are never more than open files allow (ulimit -n), of which 128 are kept for the node itself.",
+      "Maximum number of connected clients; further connections are rejected with an error. The " +
+      "open file limit (ulimit -n), minus 128 reserved for the node, also caps this number.",
     live: true,
     common: true,
   },
@@ -89,7 +93,11 @@ export const CLIENT_SETTINGS: {
     kind: integer({ min: 0, max: 1000 }),
     defaultText: "5",
     about:
-      "Clients let in beyond maxclients to administer the node: so many from this machine, and as many from elsewhere. They can run commands about the server (CLIENT, CONFIG, ACL, INFO ...); one that reads or writes keys is told that maxclients are there and closed. When all places are taken, a client that has not run an administrator's command yet makes room for the next.",
+      "Number of connections beyond maxclients that are reserved for administration, counted " +
+      "separately for local and remote clients. They can run server commands (CLIENT, CONFIG, " +
+      "ACL, INFO ...); a connection that accesses keys gets the maxclients error and is closed. " +
+      "When all slots are in use, a new connection replaces one that has not yet run an " +
+      "administrative command.",
     live: true,
   },
   idleTimeoutSeconds: {
@@ -98,7 +106,8 @@ export const CLIENT_SETTINGS: {
     kind: integer({ min: 0, max: SECONDS_MAX }),
     defaultText: "0",
     about:
-      "Seconds after which a client that has neither sent nor taken anything is disconnected. Subscribers, monitors and clients that wait (BLPOP) stay. 0 means never.",
+      "Seconds after which a client that has neither sent nor read anything is disconnected. " +
+      "Subscribers, monitors and blocked clients (BLPOP) are exempt. 0 means never.",
     live: true,
   },
   cutOffClientTimeoutMs: {
@@ -107,7 +116,11 @@ export const CLIENT_SETTINGS: {
     kind: integer({ min: 0, max: INT_MAX }),
     defaultText: "0",
     about:
-      "When a node has served nobody for this long, as it has had no contact with a majority for acl-max-staleness-ms, it closes the connections of its clients, and again each time that it has passed: they connect anew, behind a balancer to a node that serves. To be longer than the balancer needs to see that the node is not ready. 0 means never; the container image sets 10000.",
+      "How long a partitioned node waits before it closes its client connections. The time " +
+      "starts when the node begins to reject requests, after acl-max-staleness-ms without " +
+      "contact with a quorum, and the node repeats this at the same interval. Clients behind a " +
+      "load balancer then reconnect to a healthy node. Set it longer than the balancer takes to " +
+      "notice that the node is not ready. 0 means never; the container image sets 10000.",
     live: true,
   },
   tcpKeepaliveSeconds: {
@@ -115,14 +128,15 @@ export const CLIENT_SETTINGS: {
     group: "clients",
     kind: integer({ min: 0, max: SECONDS_MAX }),
     defaultText: "300",
-    about: "Seconds after which a silent connection is probed. 0 turns probing off.",
+    about: "Seconds of inactivity after which TCP keepalive probes are sent. 0 disables them.",
   },
   protoMaxBulkBytes: {
     name: "proto-max-bulk-len",
     group: "clients",
     kind: bytes({ min: MEBIBYTE, max: 512 * MEBIBYTE }),
     defaultText: "64mb",
-    about: "Largest single argument of a command. One write has to fit in one frame between nodes.",
+    about:
+      "Maximum size of a single command argument. A write must fit in one frame between nodes.",
     live: true,
   },
   clientQueryBufferBytesMax: {
@@ -132,7 +146,8 @@ export const CLIENT_SETTINGS: {
     defaultText: "256mb",
     defaultMeaning: "`256mb`, or what `proto-max-bulk-len` needs",
     about:
-      "Bytes of one unfinished command that a client may have sent; beyond it the client is closed.",
+      "Maximum bytes buffered for one incomplete command. A client that exceeds it is " +
+      "disconnected.",
     live: true,
   },
   clientOutputBufferLimits: {
@@ -141,7 +156,11 @@ export const CLIENT_SETTINGS: {
     kind: outputBufferLimits,
     defaultText: "normal 256mb 0 0 pubsub 32mb 8mb 60",
     about:
-      "Bytes of replies that may wait for a client that does not read; beyond them the client is closed, and beyond the soft limit after the seconds behind it. 0 means no limit. Subscribers are the class `pubsub`. As in Redis each line of a file sets one class of clients or several; that of `replica` is shown and has no clients here.",
+      "Limits on the replies buffered for a client that does not read them. The client is " +
+      "disconnected when it exceeds the hard limit, or stays above the soft limit for the given " +
+      "seconds. 0 means no limit. Subscribers use the class `pubsub`. As in Redis, each line of " +
+      "a file sets one or more client classes; the `replica` class is accepted but has no " +
+      "effect.",
     live: true,
   },
   maxMemoryBytes: {
@@ -150,7 +169,9 @@ export const CLIENT_SETTINGS: {
     kind: bytes({ min: 0, max: Number.MAX_SAFE_INTEGER }),
     defaultText: "0",
     about:
-      "Memory for keys and values. When it is reached, keys are evicted as `maxmemory-policy` says, or writes that need more are refused with OOM. 0 means no limit. Evictions go by the lowest limit of all members, as all hold the same keys.",
+      "Memory limit for keys and values. At the limit, keys are evicted according to " +
+      "`maxmemory-policy`, or writes that need more memory fail with OOM. 0 means no limit. All " +
+      "members store the same keys, so eviction uses the lowest limit of any member.",
     live: true,
   },
   maxMemorySamples: {
@@ -159,7 +180,8 @@ export const CLIENT_SETTINGS: {
     kind: integer({ min: 1, max: SAMPLES_MAX }),
     defaultText: "5",
     about:
-      "Keys that are looked at for each that is evicted: more make a better choice and more work.",
+      "Number of keys sampled for each eviction. More samples give a better choice and cost " +
+      "more CPU time.",
     live: true,
   },
   lfuLogFactor: {
@@ -168,7 +190,8 @@ export const CLIENT_SETTINGS: {
     kind: integer({ min: 0, max: INT_MAX }),
     defaultText: "10",
     about:
-      "How slowly the counter of a key's uses grows under an lfu policy (OBJECT FREQ): with 10, a million uses bring it to its end of 255.",
+      "How slowly a key's access counter grows under an lfu policy (OBJECT FREQ). With 10, the " +
+      "counter reaches its maximum of 255 after a million accesses.",
     live: true,
   },
   lfuDecayMinutes: {
@@ -176,7 +199,9 @@ export const CLIENT_SETTINGS: {
     group: "clients",
     kind: integer({ min: 0, max: INT_MAX }),
     defaultText: "1",
-    about: "Minutes without a use after which that counter falls by one. 0 means never.",
+    about:
+      "Minutes without an access after which a key's lfu counter decreases by one. 0 means " +
+      "never.",
     live: true,
   },
   announcedRedisVersion: {
@@ -185,7 +210,9 @@ export const CLIENT_SETTINGS: {
     kind: choice(ANNOUNCED_VERSIONS, { "7.0": REDIS_VERSION, "7.4": "7.4.0" }),
     defaultText: REDIS_VERSION,
     about:
-      "The version of Redis that INFO and HELLO name. Some clients keep what Ferrite has for servers of 7.4 or later, as redis-py and Jedis do their caches. Commands and replies stay as they are.",
+      "The Redis version that INFO and HELLO report. Some clients enable features only for " +
+      "Redis 7.4 or later, such as client-side caching in redis-py and Jedis. This setting does " +
+      "not change any command or reply.",
     live: true,
   },
 };

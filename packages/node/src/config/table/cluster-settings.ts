@@ -36,7 +36,9 @@ export const CLUSTER_SETTINGS: {
     defaultText: "",
     defaultMeaning:
       "the host of peer-announce or of the node's own entry in peers, if that is an address of this machine; else 127.0.0.1",
-    about: "Interface that the other nodes connect to. All interfaces only when it says `0.0.0.0`.",
+    about:
+      "Address to listen on for other nodes. Set `0.0.0.0` explicitly to listen on all " +
+      "interfaces.",
     common: true,
   },
   peerPort: {
@@ -46,7 +48,8 @@ export const CLUSTER_SETTINGS: {
     defaultText: "",
     defaultMeaning: "port + 10000",
     about:
-      "TCP port for the other nodes. A cluster of one opens it only with `peer-tls-cert-file`: then nodes may join it.",
+      "TCP port for other nodes. A single-node cluster opens it only if `peer-tls-cert-file` is " +
+      "set, which allows nodes to join.",
     common: true,
   },
   peerAnnounce: {
@@ -55,7 +58,7 @@ export const CLUSTER_SETTINGS: {
     kind: hostPort,
     defaultText: "",
     defaultMeaning: "the node's own entry in peers; else peer-bind and peer-port",
-    about: "Address that the other nodes dial to reach this one.",
+    about: "Address that other nodes use to connect to this node.",
     common: true,
   },
   peers: {
@@ -63,9 +66,10 @@ export const CLUSTER_SETTINGS: {
     group: "cluster",
     kind: peerList,
     defaultText: "",
-    defaultMeaning: "none: a cluster of one",
+    defaultMeaning: "none (single-node cluster)",
     about:
-      "The members of the cluster to form. The node's own name in it is skipped, so that all nodes can have the same list.",
+      "The initial members of the cluster. A node skips its own entry, so all nodes can use the " +
+      "same list.",
     common: true,
   },
   clusterToken: {
@@ -73,7 +77,7 @@ export const CLUSTER_SETTINGS: {
     group: "cluster",
     kind: password,
     defaultText: "",
-    about: "A cluster is formed only by nodes that have the same token.",
+    about: "Nodes form a cluster only with nodes that have the same token.",
     secret: true,
   },
   heartbeatIntervalMs: {
@@ -82,7 +86,8 @@ export const CLUSTER_SETTINGS: {
     kind: integer({ min: 5, max: 60_000 }),
     defaultText: "50",
     about:
-      "How often the leader tells the others that it leads. While nothing happens less often, but four times within an election timeout.",
+      "Interval between the leader's heartbeats. An idle leader sends them less often, but at " +
+      "least four times per election timeout.",
   },
   electionTimeoutMs: {
     name: "election-timeout-ms",
@@ -90,7 +95,9 @@ export const CLUSTER_SETTINGS: {
     kind: integer({ min: 20, max: 600_000 }),
     defaultText: "500",
     about:
-      "Silence of the leader after which an election is begun; each wait is drawn between this and twice as much. At least three heartbeats.",
+      "Time without contact from the leader after which a follower starts an election. Each " +
+      "timeout is randomized between this value and twice this value. It must be at least three " +
+      "heartbeat intervals.",
   },
   diskStallTimeoutMs: {
     name: "disk-stall-timeout-ms",
@@ -98,7 +105,8 @@ export const CLUSTER_SETTINGS: {
     kind: integer({ min: 0, max: 600_000 }),
     defaultText: "0",
     about:
-      "A leader whose disk does not finish a write within this, and 50 ms more for each MB of it, hands leadership to another node. 0: election-timeout-ms.",
+      "A leader transfers leadership if a disk write takes longer than this, plus 50 ms per MB " +
+      "written. 0 uses election-timeout-ms.",
   },
   memberJoin: {
     name: "member-join",
@@ -106,7 +114,9 @@ export const CLUSTER_SETTINGS: {
     kind: choice(["invited", "auto"]),
     defaultText: "invited",
     about:
-      "Which new nodes that know the cluster token and have a certificate of the peer authority may become members: `invited` by FERRITE.MEMBER ADD, or all of them (`auto`). A member's name comes back on an empty disk either way.",
+      "Which new nodes may join, provided that they have the cluster token and a certificate " +
+      "from the peer CA: only those `invited` with FERRITE.MEMBER ADD, or all (`auto`). An " +
+      "existing member can always rejoin with an empty disk.",
     live: true,
   },
   memberPriority: {
@@ -115,7 +125,9 @@ export const CLUSTER_SETTINGS: {
     kind: integer({ min: 0, max: PRIORITY_MAX }),
     defaultText: String(PRIORITY_DEFAULT),
     about:
-      "How readily this node leads, against the others; 0 never does as long as another can. FERRITE.MEMBER PRIORITY changes it until this setting changes.",
+      "This node's priority for becoming the leader; a higher value is preferred. With 0, it " +
+      "leads only if no other member can. FERRITE.MEMBER PRIORITY overrides the value until " +
+      "this setting changes.",
   },
   stateCheckIntervalMs: {
     name: "state-check-interval-ms",
@@ -123,7 +135,9 @@ export const CLUSTER_SETTINGS: {
     kind: integer({ min: 0, max: 7 * 24 * HOUR_MS }),
     defaultText: "600000",
     about:
-      "How often the leader has all members compare the hash of their data at one log position. A node that differs from the majority stops, and takes its data from the others when it is started again. 0: never by itself (FERRITE.STATE CHECK does it once).",
+      "How often the leader has all members compare a hash of their data at the same log index. " +
+      "A node that differs from the majority stops, and copies the data from the others when it " +
+      "is restarted. 0 disables the periodic check; FERRITE.STATE CHECK runs it once.",
   },
   peerFrameBytesMax: {
     name: "peer-frame-bytes-max",
@@ -131,6 +145,7 @@ export const CLUSTER_SETTINGS: {
     kind: bytes({ min: 2 * MEBIBYTE, max: GIBIBYTE }),
     defaultText: "80mb",
     defaultMeaning: "`80mb`, or what `proto-max-bulk-len` needs",
-    about: "Largest frame between nodes. At least proto-max-bulk-len and 1mb more.",
+    about:
+      "Maximum size of a frame between nodes. It must be at least proto-max-bulk-len plus 1mb.",
   },
 };

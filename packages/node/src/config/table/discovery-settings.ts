@@ -16,7 +16,11 @@ export const DISCOVERY_SETTINGS: {
     defaultText: "",
     defaultMeaning: "none",
     about:
-      "Where members of the cluster are found, without saying who is there: addresses, names with any number of addresses (`ferrite.example.org:16379`), and names of SRV records (`_peer._tcp.ferrite.example.org`), which are written without a port. Names are looked up anew at every try. A node with seeds and neither `expected-members` nor `peers` joins a cluster and forms none.",
+      "Addresses at which to discover cluster members, without naming them. A seed is an IP " +
+      "address and port, a host name with any number of addresses " +
+      "(`ferrite.example.org:16379`), or an SRV record name without a port " +
+      "(`_peer._tcp.ferrite.example.org`). Names are resolved again on every attempt. A node " +
+      "that has seeds but neither `expected-members` nor `peers` only joins an existing cluster.",
     common: true,
   },
   seedsFile: {
@@ -26,16 +30,16 @@ export const DISCOVERY_SETTINGS: {
     defaultText: "",
     defaultMeaning: "none",
     about:
-      "File with more seeds, one or several on a line; what follows `#` is a comment. It may change, or come, while the node runs.",
+      "File with additional seeds, one or more per line; `#` starts a comment. It can be " +
+      "created or changed while the node runs.",
   },
   seedsDnsServers: {
     name: "seeds-dns-servers",
     group: "cluster",
     kind: dnsServers,
     defaultText: "",
-    defaultMeaning: "those of the system",
-    about:
-      "DNS servers that are asked for the names among the seeds, such as `127.0.0.1:8600` for Consul.",
+    defaultMeaning: "the system's DNS servers",
+    about: "DNS servers for resolving seed names, such as `127.0.0.1:8600` for Consul.",
   },
   expectedMembers: {
     name: "expected-members",
@@ -44,7 +48,10 @@ export const DISCOVERY_SETTINGS: {
     defaultText: "",
     defaultMeaning: "the node itself and its peers",
     about:
-      "Who forms the cluster, once they have all found each other; every other node joins it. With a number, those whose names end in 0 and the numbers behind it: 3 are `ferrite-0`, `ferrite-1` and `ferrite-2`. Other names are listed: `oslo,bergen,tromso`. The same on all nodes.",
+      "The founding members, which form the cluster once they have all discovered each other; " +
+      "all other nodes join it. A number selects names by ordinal: 3 means `ferrite-0`, " +
+      "`ferrite-1` and `ferrite-2`. Otherwise, list the names: `oslo,bergen,tromso`. Use the " +
+      "same value on all nodes.",
     common: true,
   },
   joinToken: {
@@ -54,7 +61,8 @@ export const DISCOVERY_SETTINGS: {
     defaultText: "",
     defaultMeaning: "none",
     about:
-      "A new node that has the same token as the members is let in without an invitation. It needs a certificate of the peer authority and the cluster token all the same.",
+      "A new node that has the same join token as the members can join without an invitation. " +
+      "It still needs a certificate from the peer CA and the cluster token.",
     live: true,
     secret: true,
   },

@@ -13,16 +13,18 @@ export const GOSSIP_SETTINGS: {
     group: "cluster",
     kind: derivedPort,
     defaultText: "",
-    defaultMeaning: "7946, or a free one where that is taken",
+    defaultMeaning: "7946, or a free port if that is in use",
     about:
-      "Port for gossip (TCP) and for pings between members (UDP), on the interface of the peer port. `no`: neither; a member that is gone is then noticed by its links alone. A cluster of one without `peer-tls-cert-file` opens none.",
+      "Port for gossip (TCP) and failure detection (UDP), on the same interface as the peer " +
+      "port. `no` disables both; a failed member is then detected only through its peer " +
+      "connections. A single-node cluster without `peer-tls-cert-file` does not open it.",
   },
   gossipAnnounce: {
     name: "gossip-announce",
     group: "cluster",
     kind: hostPort,
     defaultText: "",
-    defaultMeaning: "the host of peer-announce, and the port that is listened on",
-    about: "Address at which the other members reach the gossip port, for both protocols.",
+    defaultMeaning: "the host of peer-announce, and the port in use",
+    about: "Address at which other members reach this node's gossip port, for both TCP and UDP.",
   },
 };

@@ -19,7 +19,11 @@ export const HTTP_SETTINGS: {
     defaultText: "",
     defaultMeaning: "none",
     about:
-      "A token that may ask for and do everything over HTTP. Meant for the environment (FERRITE_AUTH_TOKEN): other users of the machine can see flags. Without this and auth-token-file only clients on this machine are answered, with the rights of the default user while that needs no password; probes and metrics are open to all.",
+      "Bearer token with full access to the HTTP API. Set it in the environment " +
+      "(FERRITE_AUTH_TOKEN), because other users of the machine can see flags. Without this " +
+      "setting or auth-token-file, only local clients are served, with the permissions of the " +
+      "default user as long as that user needs no password. Health probes and metrics are " +
+      "always open.",
     live: true,
     secret: true,
     common: true,
@@ -31,7 +35,8 @@ export const HTTP_SETTINGS: {
     defaultText: "",
     defaultMeaning: "none",
     about:
-      "A file with named tokens for HTTP and what each may do, a line each (docs/reference/http-api.md). A change counts within a second, without a restart.",
+      "File with named HTTP tokens and their permissions, one per line (see " +
+      "docs/reference/http-api.md). Changes take effect within a second, without a restart.",
     live: true,
     common: true,
   },
@@ -41,6 +46,7 @@ export const HTTP_SETTINGS: {
 export function tokenWarnings({ authToken }: Pick<NodeConfig, HttpField>): string[] {
   if (authToken === "" || authToken.length >= TOKEN_CHARACTERS_MIN) return [];
   return [
-    `auth-token has less than ${TOKEN_CHARACTERS_MIN} characters, and can be guessed; make one: openssl rand -hex 32`,
+    `auth-token has less than ${TOKEN_CHARACTERS_MIN} characters, and can be guessed; generate ` +
+      "one: openssl rand -hex 32",
   ];
 }

@@ -16,7 +16,9 @@ export const LISTENING_SETTINGS: {
     defaultText: "",
     defaultMeaning: "none",
     about:
-      "Which events of keys are published to the clients of this node, in `__keyspace@0__:<key>` (K) and `__keyevent@0__:<event>` (E): the letters are Redis'. A node tells its own clients of all writes, through whatever node they come.",
+      "Which keyspace events are published to this node's clients, on `__keyspace@0__:<key>` " +
+      "(K) and `__keyevent@0__:<event>` (E). The letters are the same as in Redis. A node " +
+      "notifies its clients of all writes, whichever node received them.",
     live: true,
   },
   trackingKeysMax: {
@@ -25,7 +27,9 @@ export const LISTENING_SETTINGS: {
     kind: count,
     defaultText: "1000000",
     about:
-      "Keys that this node remembers for clients that cache them (CLIENT TRACKING). Beyond it the oldest are forgotten, and the clients told that they have changed. 0 means no limit.",
+      "Maximum number of keys that this node tracks for client-side caching (CLIENT TRACKING). " +
+      "Beyond it, the oldest keys are dropped and clients receive invalidations for them. 0 " +
+      "means no limit.",
     live: true,
   },
 };

@@ -24,7 +24,8 @@ export const NODE_SETTINGS: {
     group: "node",
     kind: path,
     defaultText: "ferrite-data",
-    about: "Where the node keeps its log, snapshots and identity. No two nodes may share it.",
+    about:
+      "Data directory for the node's Raft log, snapshots and identity. Each node needs its own.",
     common: true,
   },
   shutdownDelayMs: {
@@ -33,6 +34,7 @@ export const NODE_SETTINGS: {
     kind: integer({ min: 0, max: 600_000 }),
     defaultText: "0",
     about:
-      "How long a node that is asked to stop goes on serving while `/readyz` says no: the time that load balancers and Kubernetes need to send clients elsewhere.",
+      "How long a node keeps serving after a shutdown request while `/readyz` reports that it " +
+      "is not ready. This gives load balancers and Kubernetes time to send clients elsewhere.",
   },
 };

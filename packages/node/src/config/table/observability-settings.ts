@@ -22,7 +22,7 @@ export const OBSERVABILITY_SETTINGS: {
     group: "observability",
     kind: listenAddress,
     defaultText: "127.0.0.1",
-    about: "Interface for health checks and metrics.",
+    about: "Address to listen on for HTTP (health checks, metrics, API and console).",
     common: true,
   },
   httpPort: {
@@ -30,16 +30,18 @@ export const OBSERVABILITY_SETTINGS: {
     group: "observability",
     kind: ownPort,
     defaultText: "8080",
-    about: "TCP port for health checks and metrics.",
+    about: "TCP port for HTTP (health checks, metrics, API and console).",
     common: true,
   },
   answersPort: {
     name: "answers-port",
+    preferredName: "semantic-cache-port",
     group: "observability",
     kind: ownPort,
     defaultText: "no",
     about:
-      "TCP port of http-bind for programs that were made for the cache of answers ferrocache, which expect 3000. Needs http-port.",
+      "Additional port on http-bind that serves the semantic cache to clients written for " +
+      "ferrocache, which expect port 3000. Needs http-port.",
   },
   httpConnectionsMax: {
     name: "http-connections-max",
@@ -47,7 +49,10 @@ export const OBSERVABILITY_SETTINGS: {
     kind: integer({ min: 1, max: 1_000_000 }),
     defaultText: "2000",
     about:
-      "Connections that http-port keeps, and answers-port as many. On a further one a GET, such as a probe, is answered and all else gets 503; then it is closed. More than 256 need open files (ulimit -n) beyond those for maxclients.",
+      "Maximum number of connections on http-port, and separately on semantic-cache-port. On an " +
+      "excess connection, one GET request (such as a health probe) is served, any other request " +
+      "gets 503, and the connection is closed. Values above 256 need open files (ulimit -n) in " +
+      "addition to those for maxclients.",
     live: true,
   },
   logLevel: {
@@ -55,7 +60,7 @@ export const OBSERVABILITY_SETTINGS: {
     group: "observability",
     kind: choice(["trace", "debug", "info", "warn", "error"], LOG_LEVEL_ALIASES),
     defaultText: "info",
-    about: "How much is logged. Redis' words verbose, notice and warning are understood.",
+    about: "Log level. The Redis levels verbose, notice and warning are also accepted.",
     live: true,
     common: true,
   },
@@ -64,6 +69,6 @@ export const OBSERVABILITY_SETTINGS: {
     group: "observability",
     kind: choice(["auto", "pretty", "json"]),
     defaultText: "auto",
-    about: "Log lines for people or for programs; auto is pretty on a terminal.",
+    about: "Log format, human-readable or JSON; auto is pretty on a terminal.",
   },
 };

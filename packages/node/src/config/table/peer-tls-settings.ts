@@ -23,7 +23,8 @@ export const PEER_TLS_SETTINGS: {
     defaultText: "",
     defaultMeaning: "tls-cert-file",
     about:
-      "This node's certificate (PEM). Required with peers: nodes talk to each other over mutual TLS only.",
+      "This node's certificate for peer connections (PEM). Required with peers, because nodes " +
+      "connect only over mutual TLS.",
     live: true,
     common: true,
   },
@@ -33,7 +34,7 @@ export const PEER_TLS_SETTINGS: {
     kind: path,
     defaultText: "",
     defaultMeaning: "tls-key-file",
-    about: "The key of this node's certificate (PEM).",
+    about: "Private key for peer-tls-cert-file (PEM).",
     live: true,
     common: true,
   },
@@ -42,7 +43,7 @@ export const PEER_TLS_SETTINGS: {
     group: "cluster",
     kind: path,
     defaultText: "",
-    defaultMeaning: "that of tls-key-file, when that is the key",
+    defaultMeaning: "the passphrase of tls-key-file, if peers use that key",
     about: "A file whose first line is the passphrase of peer-tls-key-file.",
     live: true,
   },
@@ -52,7 +53,7 @@ export const PEER_TLS_SETTINGS: {
     kind: path,
     defaultText: "",
     defaultMeaning: "tls-ca-cert-file",
-    about: "The authorities that may have signed the certificates of the nodes (PEM).",
+    about: "CA certificates for verifying other nodes (PEM).",
     live: true,
     common: true,
   },
@@ -61,9 +62,10 @@ export const PEER_TLS_SETTINGS: {
     group: "cluster",
     kind: path,
     defaultText: "",
-    defaultMeaning: "that of tls-ca-cert-dir, when peers have no authorities of their own",
+    defaultMeaning: "tls-ca-cert-dir, if no separate peer CA is set",
     about:
-      "A directory of authorities for peers: its .pem, .crt and .cer files. What else is in them is passed over, with a warning.",
+      "Directory of CA certificates for peers; its .pem, .crt and .cer files are read. Other " +
+      "content in those files is ignored with a warning.",
     live: true,
   },
   peerTlsCrlFile: {
@@ -71,8 +73,8 @@ export const PEER_TLS_SETTINGS: {
     group: "cluster",
     kind: path,
     defaultText: "",
-    defaultMeaning: "tls-crl-file, when peers have no authorities of their own",
-    about: "Certificate revocation lists for the certificates of nodes (PEM or DER).",
+    defaultMeaning: "tls-crl-file, if no separate peer CA is set",
+    about: "Certificate revocation lists for node certificates (PEM or DER).",
     live: true,
   },
   peerAllowedSan: {
@@ -80,9 +82,12 @@ export const PEER_TLS_SETTINGS: {
     group: "cluster",
     kind: sanPatterns,
     defaultText: "",
-    defaultMeaning: "certificates have to cover the node's name",
+    defaultMeaning: "certificates must cover the node's name",
     about:
-      "Patterns of a DNS or URI name of which a node's certificate has to have one, such as `*.ferrite.svc.cluster.local` or `spiffe://example.org/ferrite/*`, for certificates that do not hold the node's name. `*` stands for one label or path segment. `{name}` stands for the node's name.",
+      "Patterns for node certificates that do not contain the node's name, such as " +
+      "`*.ferrite.svc.cluster.local` or `spiffe://example.org/ferrite/*`. A peer's certificate " +
+      "must have a DNS or URI name that matches one of them. `*` matches one label or path " +
+      "segment, and `{name}` stands for the node's name.",
     live: true,
   },
 };

@@ -30,7 +30,12 @@ export const READ_WRITE_SETTINGS: {
     kind: choice(CONSISTENCY_LEVELS),
     defaultText: "session",
     about:
-      "What reads promise unless a connection asks for something else. session: your own writes, and never backwards on one connection. linearizable: nothing older than the moment of the call. lease: the same, and without asking the other nodes where the leader holds a lease (lease-reads). bounded: nothing older than read-bound-ms. local: whatever this node has, as long as it knows who may ask (acl-max-staleness-ms).",
+      "Default read consistency, which each connection can override. session: a connection sees " +
+      "its own writes and never goes back in time. linearizable: a read sees every write " +
+      "acknowledged before it began. lease: the same, but a leader that holds a lease does not " +
+      "contact the other nodes (lease-reads). bounded: data is at most read-bound-ms old. " +
+      "local: whatever this node has, as long as its ACL state is not stale " +
+      "(acl-max-staleness-ms).",
     live: true,
     common: true,
   },
@@ -40,7 +45,8 @@ export const READ_WRITE_SETTINGS: {
     kind: integer({ min: READ_BOUND_MS_MIN, max: READ_BOUND_MS_MAX }),
     defaultText: "1000",
     about:
-      "How old a read of level bounded may be, in ms: a node that knows its data to be newer answers at once, another asks the leader first.",
+      "Maximum staleness of a bounded read, in milliseconds. A node that knows its data is " +
+      "fresh enough replies immediately; otherwise it checks with the leader first.",
     live: true,
   },
   leaseReads: {
@@ -49,7 +55,12 @@ export const READ_WRITE_SETTINGS: {
     kind: yesNo,
     defaultText: "no",
     about:
-      "Whether nodes promise a leader to elect nobody else for an election timeout, so that it may answer reads of level lease without asking them. Relies on clocks: they may differ in speed by a tenth, and jump by a tenth of the election timeout. While such reads are made, a leader that dies is replaced after the election timeout, not before. The same on all nodes, election-timeout-ms too; without it such reads ask the leader.",
+      "Whether followers grant the leader a lease for one election timeout, so that it can " +
+      "serve lease reads without contacting them. This relies on clocks: their rates may differ " +
+      "by at most a tenth, and they may jump by at most a tenth of the election timeout. While " +
+      "lease reads are in use, failover takes at least the full election timeout. Use the same " +
+      "value, and the same election-timeout-ms, on all nodes. When this is off, lease reads are " +
+      "confirmed through the leader.",
   },
   replicaServeStaleData: {
     name: "replica-serve-stale-data",
@@ -58,7 +69,8 @@ export const READ_WRITE_SETTINGS: {
     kind: yesNo,
     defaultText: "yes",
     about:
-      "Whether a node that has lost its leader goes on answering reads, until acl-max-staleness-ms is over: then it honours nobody.",
+      "Whether a node keeps serving reads after it loses contact with the leader. After " +
+      "acl-max-staleness-ms it rejects them regardless of this setting.",
   },
   replicaMaxStalenessMs: {
     name: "replica-max-staleness-ms",
@@ -66,14 +78,14 @@ export const READ_WRITE_SETTINGS: {
     kind: integer({ min: 0, max: 24 * HOUR_MS }),
     defaultText: "10000",
     about:
-      "Without a leader for longer than this, reads are refused when replica-serve-stale-data is no.",
+      "Time without a leader after which reads are rejected, if replica-serve-stale-data is no.",
   },
   proposalTimeoutMs: {
     name: "proposal-timeout-ms",
     group: "reads and writes",
     kind: integer({ min: 100, max: HOUR_MS }),
     defaultText: "10000",
-    about: "A write without an outcome by then is answered with an error.",
+    about: "Time after which a write whose outcome is still unknown returns an error.",
   },
   proposalQueueBytesMax: {
     name: "proposal-queue-bytes",
@@ -81,6 +93,8 @@ export const READ_WRITE_SETTINGS: {
     kind: bytes({ min: MEBIBYTE, max: 16 * GIBIBYTE }),
     defaultText: "64mb",
     about:
-      "Writes of this node that are on their way; beyond it new ones are refused. Pipelines are slowed down at half of it, and keep one write or 64 KiB each: make it twice what all clients of a node send in one write each.",
+      "Maximum bytes of writes in flight through this node; further writes are rejected. " +
+      "Pipelines are throttled at half of this limit, but each may keep one write or 64 KiB in " +
+      "flight. Set it to twice the total size of one write from every client of the node.",
   },
 };

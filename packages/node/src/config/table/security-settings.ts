@@ -35,7 +35,10 @@ export const SECURITY_SETTINGS: {
     kind: yesNo,
     defaultText: "yes",
     about:
-      "While no user has a password, only clients on this machine (loopback, Unix socket) are served. Once one has, others may connect and have to log in: a default user without a password stays a matter of this machine. `no` lets everybody in as that user, as Redis does.",
+      "While no user has a password, only local clients (loopback or Unix socket) are served. " +
+      "Once a user has one, remote clients can connect and must authenticate; a default user " +
+      "without a password remains available only locally. `no` lets any client connect as that " +
+      "user, as in Redis.",
     live: true,
     common: true,
   },
@@ -46,7 +49,8 @@ export const SECURITY_SETTINGS: {
     defaultText: "",
     defaultMeaning: "none",
     about:
-      "Path of a Unix socket for clients on this machine, besides the TCP port. A socket that nobody listens on any more is replaced; any other file there is an error.",
+      "Path of a Unix socket for local clients, in addition to the TCP port. A stale socket is " +
+      "replaced; any other file at that path is an error.",
   },
   unixSocketPermissions: {
     name: "unixsocketperm",
@@ -54,7 +58,7 @@ export const SECURITY_SETTINGS: {
     kind: permissions,
     defaultText: "700",
     about:
-      "Permissions of the Unix socket, in octal: who may connect to it. They are set before anybody can.",
+      "Permissions of the Unix socket, in octal. They are applied before any client can connect.",
   },
   unauthenticatedClientsMax: {
     name: "unauthenticated-clients-max",
@@ -62,7 +66,8 @@ export const SECURITY_SETTINGS: {
     kind: integer({ min: 1, max: 4294967295 }),
     defaultText: "1000",
     about:
-      "Clients connected at the same time that have to log in and have not; further ones are refused. Clients on this machine do not count.",
+      "Maximum number of connections that have not yet authenticated; further ones are " +
+      "rejected. Local clients are not counted.",
     live: true,
   },
   unauthenticatedClientsPerAddressMax: {
@@ -71,7 +76,9 @@ export const SECURITY_SETTINGS: {
     kind: integer({ min: 1, max: 4294967295 }),
     defaultText: "500",
     about:
-      "The same for one address; an IPv6 network of 64 bits counts as one. Less than unauthenticated-clients-max, so that one address can not take all places.",
+      "Maximum number of unauthenticated connections from one address; an IPv6 /64 network " +
+      "counts as one address. Keep it below unauthenticated-clients-max, so that one address " +
+      "cannot use all slots.",
     live: true,
   },
   authTimeoutMs: {
@@ -80,7 +87,8 @@ export const SECURITY_SETTINGS: {
     kind: integer({ min: 0, max: HOUR_MS }),
     defaultText: "10000",
     about:
-      "A client that has to log in and has not by then is disconnected; the time that the node takes to check a password does not count. 0 means never.",
+      "Time within which a client must authenticate before it is disconnected, not counting the " +
+      "time the node takes to check a password. 0 means no limit.",
     live: true,
   },
   authThrottle: {
@@ -89,7 +97,9 @@ export const SECURITY_SETTINGS: {
     kind: yesNo,
     defaultText: "yes",
     about:
-      "Whether wrong passwords slow down further attempts for the same user from the same address (after 3, from 100 ms doubling) and from the same address for any user (after 20). Clients on this machine are never slowed down, nor are those that are logged in.",
+      "Whether failed logins delay further attempts: for one user from one address after 3 " +
+      "failures, starting at 100 ms and doubling, and for all users from one address after 20. " +
+      "Local clients and authenticated clients are never delayed.",
     live: true,
   },
   authThrottleMaxDelayMs: {
@@ -98,7 +108,8 @@ export const SECURITY_SETTINGS: {
     kind: integer({ min: 100, max: 10 * MINUTE_MS }),
     defaultText: "10000",
     about:
-      "The longest time between two attempts for one user from one address; over all users of an address it is a tenth of it.",
+      "Maximum delay between login attempts for one user from one address. The maximum delay " +
+      "across all users of an address is a tenth of this.",
     live: true,
   },
   authQueueMax: {
@@ -107,7 +118,9 @@ export const SECURITY_SETTINGS: {
     kind: integer({ min: 1, max: 65_536 }),
     defaultText: "256",
     about:
-      "Passwords that may wait to be hashed, some tenths of a second each; beyond it logins are told to try again. Logins from this machine and changes of users have queues of their own of this size.",
+      "Maximum number of passwords waiting to be hashed, which takes a few tenths of a second " +
+      "each. Further logins get an error that asks them to retry. Local logins and user changes " +
+      "have separate queues of the same size.",
   },
   authCacheEntriesMax: {
     name: "auth-cache-entries",
@@ -115,7 +128,8 @@ export const SECURITY_SETTINGS: {
     kind: integer({ min: 0, max: 1_000_000 }),
     defaultText: "10000",
     about:
-      "Logins that are remembered as right, so that clients that come again are not hashed again. Each is forgotten with its password. 0 remembers none.",
+      "Number of successful logins that are cached, so that reconnecting clients skip password " +
+      "hashing. An entry is dropped when its password is removed. 0 disables the cache.",
   },
   passwordHashIterations: {
     name: "password-hash-iterations",
@@ -123,7 +137,9 @@ export const SECURITY_SETTINGS: {
     kind: integer({ min: 1_000, max: 10_000_000 }),
     defaultText: String(DEFAULT_ITERATIONS),
     about:
-      "Iterations of PBKDF2-SHA256 in new password hashes. Hashes with fewer are replaced in the whole cluster when their user logs in. Less than the default is for tests, and for random passwords such as those of ACL GENPASS, which nobody guesses.",
+      "PBKDF2-SHA256 iterations for new password hashes. A hash with fewer iterations is " +
+      "upgraded cluster-wide when its user logs in. Use less than the default only for tests or " +
+      "for random passwords, such as those from ACL GENPASS.",
     live: true,
   },
   aclFile: {
@@ -133,7 +149,8 @@ export const SECURITY_SETTINGS: {
     defaultText: "",
     defaultMeaning: "`acl.conf` in `dir`",
     about:
-      "File with users, written by ACL SAVE and read by ACL LOAD. It seeds a cluster whose users nobody has changed yet and never overrules a living one.",
+      "File of users that ACL SAVE writes and ACL LOAD reads. At startup it only seeds a " +
+      "cluster whose users have never been changed; it never overrides existing users.",
   },
   aclNewCommands: {
     name: "acl-new-commands",
@@ -141,7 +158,10 @@ export const SECURITY_SETTINGS: {
     kind: choice(["allow", "deny"]),
     defaultText: "allow",
     about:
-      "What users with `+@all` or a category get of commands that a later version adds: all, or none until an administrator sets this anew. It holds for the whole cluster: CONFIG SET changes it everywhere, the value of a file only counts until somebody has.",
+      "Whether users with `+@all` or a category automatically get the commands that a later " +
+      "version adds: all, or none until an administrator sets this again. The setting is " +
+      "cluster-wide: CONFIG SET changes it everywhere, and the value in a file applies only " +
+      "until then.",
     live: true,
   },
   aclAutoSave: {
@@ -150,7 +170,8 @@ export const SECURITY_SETTINGS: {
     kind: yesNo,
     defaultText: "no",
     about:
-      "Whether this node writes its ACL file by itself after every change of users. The users of the cluster need no file; this keeps a copy for people and other clusters up to date.",
+      "Whether this node rewrites its ACL file after every change to users. The cluster does " +
+      "not need the file; this keeps an up-to-date copy for operators and other clusters.",
     live: true,
   },
   aclLogEntriesMax: {
@@ -158,7 +179,7 @@ export const SECURITY_SETTINGS: {
     group: "security",
     kind: integer({ min: 0, max: 100_000 }),
     defaultText: "128",
-    about: "Lines of ACL LOG.",
+    about: "Maximum number of entries in ACL LOG.",
     live: true,
   },
   aclMaxStalenessMs: {
@@ -167,6 +188,8 @@ export const SECURITY_SETTINGS: {
     kind: integer({ min: 1_000, max: HOUR_MS }),
     defaultText: "10000",
     about:
-      "A node without contact to a majority for longer than this honours no credentials any more: rules may have been changed elsewhere. Changes reach every node in contact before they are confirmed, and all others cease to serve by this time.",
+      "Time without contact with a quorum after which a node rejects all credentials, because " +
+      "its ACL rules may be stale. An ACL change reaches every reachable node before it is " +
+      "acknowledged, and unreachable nodes stop serving within this time.",
   },
 };

@@ -29,6 +29,8 @@ export interface Setting<T> {
   readonly secret?: true;
   /** Listed by `ferrite start --help`; the others are reached by their flag all the same. */
   readonly common?: true;
+  /** A newer name that works wherever `name` does, and that the manual shows. `name` stays for existing programs. */
+  readonly preferredName?: string;
   /** Other spellings of the name, in files, flags and CONFIG. */
   readonly alsoNamed?: readonly string[];
   /** Other environment variables it is read from, after its own. */

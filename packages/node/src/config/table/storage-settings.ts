@@ -22,7 +22,8 @@ export const STORAGE_SETTINGS: {
     kind: bytes({ min: MEBIBYTE, max: GIBIBYTE }),
     defaultText: "64mb",
     about:
-      "Size of one log file. Space for it is reserved when it is begun. The first one has at most 4 MiB, and each is at most twice as large as the one before.",
+      "Size of one Raft log segment. Its space is preallocated. The first segment is at most 4 " +
+      "MiB, and each later one is at most twice as large as the previous one.",
   },
   repairDamagedDisk: {
     name: "repair-damaged-disk",
@@ -30,7 +31,9 @@ export const STORAGE_SETTINGS: {
     kind: yesNo,
     defaultText: "yes",
     about:
-      "Whether a node that finds its log or its snapshots damaged takes the damaged files out of use and has the others send what is missing. No: it does not start. A node alone never starts without all that it has acknowledged.",
+      "Whether a node that finds corruption in its log or snapshots quarantines the corrupt " +
+      "files and fetches the missing data from other nodes. With no, it refuses to start. A " +
+      "single node never starts if acknowledged writes are missing.",
   },
   snapshotLogBytes: {
     name: "snapshot-log-bytes",
@@ -38,7 +41,8 @@ export const STORAGE_SETTINGS: {
     kind: bytes({ min: 64 * 1024, max: TEBIBYTE }),
     defaultText: "64mb",
     about:
-      "Bytes of log after which the next snapshot is begun at the latest, or as many as the last snapshot has if that is more. The members of a cluster take theirs in turn, so that the first may come earlier.",
+      "Bytes of Raft log after which a snapshot is taken, or the size of the last snapshot if " +
+      "that is larger. Members stagger their snapshots, so the first one may come earlier.",
   },
   logCacheBytesMax: {
     name: "log-cache-bytes",
@@ -46,6 +50,7 @@ export const STORAGE_SETTINGS: {
     kind: bytes({ min: MEBIBYTE, max: 64 * GIBIBYTE }),
     defaultText: "64mb",
     about:
-      "Log entries kept in memory. A node that lags further is sent them from the leader's disk.",
+      "Amount of the Raft log cached in memory. A follower that lags further behind is served " +
+      "from the leader's disk.",
   },
 };

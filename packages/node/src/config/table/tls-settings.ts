@@ -57,8 +57,8 @@ export const TLS_SETTINGS: {
     group: "tls",
     kind: optionalBindAddresses,
     defaultText: "",
-    defaultMeaning: "those of bind",
-    about: "Interfaces that Redis clients connect to over TLS.",
+    defaultMeaning: "the same as bind",
+    about: "Addresses to listen on for Redis clients over TLS.",
   },
   tlsCertFile: {
     name: "tls-cert-file",
@@ -66,7 +66,8 @@ export const TLS_SETTINGS: {
     kind: path,
     defaultText: "",
     about:
-      "The certificate that clients are shown (PEM), with the certificates between it and its authority. The peer and HTTP ports use it too unless they have their own.",
+      "Server certificate presented to clients (PEM), followed by any intermediate " +
+      "certificates. The peer and HTTP ports also use it unless they have their own.",
     live: true,
     common: true,
     environmentAliases: ["TLS_CERT_FILE"],
@@ -76,7 +77,7 @@ export const TLS_SETTINGS: {
     group: "tls",
     kind: path,
     defaultText: "",
-    about: "The key of tls-cert-file (PEM).",
+    about: "Private key for tls-cert-file (PEM).",
     live: true,
     common: true,
     environmentAliases: ["TLS_KEY_FILE"],
@@ -86,7 +87,7 @@ export const TLS_SETTINGS: {
     group: "tls",
     kind: path,
     defaultText: "",
-    defaultMeaning: "the key has none",
+    defaultMeaning: "the key is not encrypted",
     about: "A file whose first line is the passphrase of tls-key-file.",
     live: true,
   },
@@ -96,7 +97,8 @@ export const TLS_SETTINGS: {
     kind: path,
     defaultText: "",
     about:
-      "The authorities that may have signed the certificates of clients (PEM). With it clients have to show one, unless tls-auth-clients says otherwise.",
+      "CA certificates for verifying clients (PEM). If this is set, clients must present a " +
+      "certificate, unless tls-auth-clients says otherwise.",
     live: true,
     common: true,
     environmentAliases: ["TLS_CA_FILE"],
@@ -107,7 +109,8 @@ export const TLS_SETTINGS: {
     kind: path,
     defaultText: "",
     about:
-      "A directory of authorities besides tls-ca-cert-file: its .pem, .crt and .cer files. What else is in them is passed over, with a warning.",
+      "Directory of CA certificates in addition to tls-ca-cert-file; its .pem, .crt and .cer " +
+      "files are read. Other content in those files is ignored with a warning.",
     live: true,
   },
   tlsAuthClients: {
@@ -116,7 +119,9 @@ export const TLS_SETTINGS: {
     kind: choice(["yes", "no", "optional"]),
     defaultText: "yes",
     about:
-      "Whether clients have to show a certificate of the authorities: yes, no (they are not asked), or optional (one that is shown has to be good). Without authorities nobody is asked.",
+      "Whether clients must present a certificate signed by a configured CA: yes, no (none is " +
+      "requested), or optional (a certificate that is presented must be valid). If no CA is " +
+      "configured, none is requested.",
     live: true,
     common: true,
   },
@@ -131,7 +136,8 @@ export const TLS_SETTINGS: {
     }),
     defaultText: "off",
     about:
-      "The name in a client's certificate that is its user. There has to be exactly one, of a user who exists; else the client is refused.",
+      "The field of a client certificate that names its user. The certificate must have exactly " +
+      "one such name, and the user must exist; otherwise the client is rejected.",
     live: true,
     common: true,
   },
@@ -140,9 +146,11 @@ export const TLS_SETTINGS: {
     group: "tls",
     kind: certificateUserMap,
     defaultText: "",
-    defaultMeaning: "the name in the certificate is the user's",
+    defaultMeaning: "the name in the certificate is the user name",
     about:
-      "Which user a name in a certificate stands for: `name=user`, or `prefix*=user` for all names that begin so. The first rule that fits counts; a name that none fits is the user's own name.",
+      "Rules that map certificate names to users: `name=user`, or `prefix*=user` for all names " +
+      "with that prefix. The first matching rule applies. A name that matches no rule is used " +
+      "as the user name.",
     live: true,
   },
   tlsProtocols: {
@@ -151,7 +159,8 @@ export const TLS_SETTINGS: {
     kind: tlsProtocols,
     defaultText: "TLSv1.2 TLSv1.3",
     about:
-      "Versions of TLS for clients and HTTP. Older ones than 1.2 do not exist here. Peers use 1.3 only.",
+      "TLS versions for clients and HTTP. Versions before 1.2 are not supported. Peers use only " +
+      "1.3.",
     live: true,
   },
   tlsCiphers: {
@@ -159,8 +168,8 @@ export const TLS_SETTINGS: {
     group: "tls",
     kind: cipherList,
     defaultText: "",
-    defaultMeaning: "those with forward secrecy and authenticated encryption",
-    about: "Ciphers of TLS 1.2, in OpenSSL's words.",
+    defaultMeaning: "ciphers with forward secrecy and authenticated encryption",
+    about: "TLS 1.2 ciphers, in OpenSSL syntax.",
     live: true,
   },
   tlsCiphersuites: {
@@ -168,8 +177,8 @@ export const TLS_SETTINGS: {
     group: "tls",
     kind: ciphersuiteList,
     defaultText: "",
-    defaultMeaning: "all three of TLS 1.3 that there are",
-    about: "Cipher suites of TLS 1.3, in OpenSSL's words.",
+    defaultMeaning: "all three supported TLS 1.3 suites",
+    about: "TLS 1.3 cipher suites, in OpenSSL syntax.",
     live: true,
   },
   tlsPreferServerCiphers: {
@@ -177,7 +186,7 @@ export const TLS_SETTINGS: {
     group: "tls",
     kind: yesNo,
     defaultText: "no",
-    about: "Whether the order of the server counts when a cipher is chosen, or the client's.",
+    about: "Whether the server's cipher order takes precedence over the client's.",
     live: true,
   },
   tlsSessionCaching: {
@@ -186,7 +195,8 @@ export const TLS_SETTINGS: {
     kind: yesNo,
     defaultText: "yes",
     about:
-      "Whether clients that come again may resume their session. Certificates are looked at each time, and a change of authorities or revocations ends all sessions.",
+      "Whether clients can resume TLS sessions. Certificates are checked on every resumption, " +
+      "and a change to the CAs or revocation lists invalidates all sessions.",
     live: true,
   },
   tlsSessionCacheTimeoutSeconds: {
@@ -202,7 +212,7 @@ export const TLS_SETTINGS: {
     group: "tls",
     kind: integer({ min: 100, max: 10 * MINUTE_MS }),
     defaultText: "10000",
-    about: "A client that has not finished the handshake by then is disconnected.",
+    about: "Time within which a client must complete the TLS handshake before it is disconnected.",
     live: true,
   },
   requireTls: {
@@ -211,7 +221,8 @@ export const TLS_SETTINGS: {
     kind: yesNo,
     defaultText: "no",
     about:
-      "Whether the plain port refuses every command but PING, HELLO without AUTH, and QUIT: it stays for health checks. The Unix socket is not concerned.",
+      "Whether the plaintext port rejects every command except PING, HELLO without AUTH, and " +
+      "QUIT, which remain for health checks. The Unix socket is not affected.",
     live: true,
     common: true,
     alsoNamed: ["require_tls"],
@@ -223,7 +234,8 @@ export const TLS_SETTINGS: {
     defaultText: "",
     defaultMeaning: "nothing is revoked",
     about:
-      "Certificate revocation lists of the authorities (PEM or DER). Connections of certificates that come onto a list are closed within a second.",
+      "Certificate revocation lists of the CAs (PEM or DER). Connections that use a newly " +
+      "revoked certificate are closed within a second.",
     live: true,
   },
   tlsCrlStale: {
@@ -232,7 +244,10 @@ export const TLS_SETTINGS: {
     kind: choice(["accept", "refuse"]),
     defaultText: "accept",
     about:
-      "What happens when a revocation list is past its next update, or one of several authorities has none. accept: the list counts as it is, and an alarm is raised. refuse: certificates of that authority are refused until there is a fresh one. The same for peers.",
+      "What happens when a revocation list is past its next update, or one of several CAs has " +
+      "no list. accept: the existing list stays in use and an alarm is raised. refuse: " +
+      "certificates from that CA are rejected until there is a current list. This also applies " +
+      "to peers.",
     live: true,
   },
   tlsCloseExpired: {
@@ -241,7 +256,7 @@ export const TLS_SETTINGS: {
     kind: yesNo,
     defaultText: "yes",
     about:
-      "Whether a connection ends when the certificate expires that it was made with. The same for peers.",
+      "Whether a connection is closed when its certificate expires. This also applies to peers.",
     live: true,
   },
   tlsReloadIntervalSeconds: {
@@ -250,7 +265,8 @@ export const TLS_SETTINGS: {
     kind: integer({ min: 0, max: DAY_SECONDS }),
     defaultText: "60",
     about:
-      "Seconds after which the files of certificates are looked at even when no change was noticed. 0 leaves it at noticing, SIGHUP and CONFIG SET.",
+      "Seconds between checks of the certificate files, in case a change was not detected. With " +
+      "0, they are reloaded only on a detected change, SIGHUP or CONFIG SET.",
     live: true,
   },
   tlsExpiryWarningDays: {
@@ -259,7 +275,9 @@ export const TLS_SETTINGS: {
     kind: dayList,
     defaultText: "30 7 1",
     about:
-      "Days before the end of a certificate at which a warning is given. Where they are more than a tenth of its life, as programs renew it, the warning comes when a twentieth is left.",
+      "Days before a certificate expires at which a warning is logged. For short-lived, " +
+      "automatically renewed certificates, where a value exceeds a tenth of the lifetime, the " +
+      "warning comes when a twentieth is left.",
     live: true,
   },
   httpTls: {
@@ -268,6 +286,7 @@ export const TLS_SETTINGS: {
     kind: yesNo,
     defaultText: "no",
     about:
-      "Whether the HTTP port speaks TLS, with tls-cert-file. Certificates of clients are not asked for there.",
+      "Whether the HTTP port uses TLS, with tls-cert-file. It does not request client " +
+      "certificates.",
   },
 };

@@ -21,7 +21,9 @@ export const WATCHING_SETTINGS: {
     kind: countOrOff,
     defaultText: "10000",
     about:
-      "Microseconds from which on a command is in SLOWLOG; -1 means none. Of short commands such as GET and SET one call in 64 is timed; below 1000 all are, which costs some speed.",
+      "Minimum duration, in microseconds, for a command to be recorded in SLOWLOG; -1 disables " +
+      "it. For fast commands such as GET and SET, only one call in 64 is timed. Below 1000, " +
+      "every call is timed, which reduces throughput.",
     live: true,
   },
   slowLogLengthMax: {
@@ -29,7 +31,7 @@ export const WATCHING_SETTINGS: {
     group: "observability",
     kind: count,
     defaultText: "128",
-    about: "Commands that SLOWLOG keeps.",
+    about: "Maximum number of entries in SLOWLOG.",
     live: true,
   },
   latencyThresholdMs: {
@@ -37,7 +39,7 @@ export const WATCHING_SETTINGS: {
     group: "observability",
     kind: count,
     defaultText: "0",
-    about: "Milliseconds from which on a delay is in LATENCY. 0 means none.",
+    about: "Minimum delay, in milliseconds, that LATENCY records. 0 disables it.",
     live: true,
   },
   latencyTracking: {
@@ -45,8 +47,7 @@ export const WATCHING_SETTINGS: {
     group: "observability",
     kind: yesNo,
     defaultText: "yes",
-    about:
-      "Whether it is counted how long the calls of each command take, for LATENCY HISTOGRAM and INFO latencystats.",
+    about: "Whether per-command latency is tracked, for LATENCY HISTOGRAM and INFO latencystats.",
     live: true,
   },
   latencyPercentiles: {
@@ -63,6 +64,7 @@ export const WATCHING_SETTINGS: {
     kind: choice(["no", "yes", "local"]),
     defaultText: "no",
     about:
-      "Who may use DEBUG, besides what rules of users say: nobody, everybody, or clients on this machine. It is for tests of client libraries.",
+      "Which clients may use DEBUG, in addition to their ACL rules: none, all, or only local " +
+      "clients. The command exists for the test suites of client libraries.",
   },
 };

@@ -32,7 +32,10 @@ function nameOf(use: CredentialUse): string {
 }
 
 function renewal(certFile: string): string {
-  return `ferrite certs renew ${shellWord(certFile)}   # or put the files of your authority there; a running node takes them by itself`;
+  return (
+    `ferrite certs renew ${shellWord(certFile)}   # or install files from your own CA; a ` +
+    "running node reloads them"
+  );
 }
 
 function healthChecks(health: CredentialHealth, nowMs: number): readonly CheckResult[] {
@@ -43,7 +46,7 @@ function healthChecks(health: CredentialHealth, nowMs: number): readonly CheckRe
     results.push(
       error(check, {
         symptom: `new files for ${use} are not used: ${refused.text}`,
-        cause: "what was served before goes on being served, until it ends",
+        cause: "the node keeps using the previous certificate until it expires",
         command: `ferrite certs show ${shellWord(certFile)}`,
       }),
     );
@@ -51,7 +54,11 @@ function healthChecks(health: CredentialHealth, nowMs: number): readonly CheckRe
   const command = `ferrite certs show ${shellWord(certFile)}`;
   for (const text of warnings) {
     results.push(
-      warning(check, { symptom: text, cause: `it concerns what is shown to ${use}`, command }),
+      warning(check, {
+        symptom: text,
+        cause: `this affects the certificate presented to ${use}`,
+        command,
+      }),
     );
   }
   results.push(ageCheck(check, { subject, certFile, validFromMs, validUntilMs, nowMs }));
@@ -60,7 +67,7 @@ function healthChecks(health: CredentialHealth, nowMs: number): readonly CheckRe
     authorityUntilMs !== undefined &&
     certificateDaysLeft(authorityUntilMs, nowMs) < NOTICE_DAYS
   ) {
-    const subject = `an authority for ${use}`;
+    const subject = `a CA for ${use}`;
     // They live long.
     const validity = { validFromMs: 0, validUntilMs: authorityUntilMs };
     results.push(ageCheck(check, { subject, certFile, ...validity, nowMs }));
@@ -80,12 +87,16 @@ function ageCheck(
   const days = certificateDaysLeft(what.validUntilMs, nowMs);
   const command = renewal(certFile);
   if (days < 0) {
-    const cause = "whoever looks at it refuses the connection";
+    const cause = "clients and peers that verify it reject the connection";
     return error(check, { symptom: `${subject} has expired`, cause, command });
   }
-  const seen = `${subject} is good for ${days === 1 ? "1 day" : `${days} days`}`;
+  const seen = `${subject} expires in ${days === 1 ? "1 day" : `${days} days`}`;
   if (!endsSoon(what, NOTICE_DAYS, nowMs)) return good(check, seen);
-  return warning(check, { symptom: seen, cause: "after that it is refused by everybody", command });
+  return warning(check, {
+    symptom: seen,
+    cause: "after that, clients and peers will reject it",
+    command,
+  });
 }
 
 /** As the start of the node will look at them, and as others will when they meet it. */
@@ -104,16 +115,16 @@ async function fileChecks(
   const asPeer = use === "peers" ? ` --as peer --node-name ${shellWord(config.nodeName)}` : "";
   const command = `ferrite certs check --cert ${shellWord(certFile)} --key ${shellWord(keyFile)}${asPeer}`;
   const results = found.problems.map(({ text }) =>
-    error(check, { symptom: text, cause: "the node does not start with them", command }),
+    error(check, { symptom: text, cause: "the node cannot start with these files", command }),
   );
   const verdict = use === "peers" ? (found.verdicts?.both ?? null) : null;
   if (results.length === 0 && verdict !== null) {
-    const symptom = `other nodes will refuse ${certFile}: ${verdict.text}`;
-    const cause = "they trust the same authorities as this one";
+    const symptom = `other nodes will reject ${certFile}: ${verdict.text}`;
+    const cause = "they trust the same CAs as this node";
     results.push(error(check, { symptom, cause, command }));
   }
   for (const text of found.warnings) {
-    results.push(warning(check, { symptom: text, cause: `it concerns ${use}`, command }));
+    results.push(warning(check, { symptom: text, cause: `this affects ${use}`, command }));
   }
   const [own] = found.chain;
   if (own !== undefined) {

@@ -45,7 +45,7 @@ export function toSet(node: CheckedNode, field: SettingField, value: string): st
   const file = origin?.file ?? null;
   return file === null
     ? `ferrite start --${name} ${shellWord(value)}`
-    : `echo ${shellWord(`${name} ${value}`)} >> ${shellWord(file)}   # then start the node again`;
+    : `echo ${shellWord(`${name} ${value}`)} >> ${shellWord(file)}   # then restart the node`;
 }
 
 /** As far as it is known from here: who needs a password or TLS adds what belongs to it. */

@@ -41,14 +41,14 @@ export async function checkNode(
     try {
       return await Promise.race([check(node), tooLate(name)]);
     } catch (error) {
-      return [unknown(name, `could not be looked at: ${(error as Error).message}`)];
+      return [unknown(name, `could not be checked: ${(error as Error).message}`)];
     }
   });
   return (await Promise.all(results)).flat();
 }
 
 function tooLate(name: string): Promise<readonly CheckResult[]> {
-  const text = `there was no answer within ${GROUP_TIMEOUT_MS / 1000} s`;
+  const text = `the check timed out after ${GROUP_TIMEOUT_MS / 1000} s`;
   return new Promise((resolve) => {
     setTimeout(() => resolve([unknown(name, text)]), GROUP_TIMEOUT_MS).unref();
   });

@@ -31,41 +31,51 @@ function existingPart(directory: string): string {
 async function latencyCheck(node: CheckedNode, directory: string): Promise<CheckResult> {
   const { electionTimeoutMs, diskStallTimeoutMs } = node.config;
   const stallMs = diskStallTimeoutMs > 0 ? diskStallTimeoutMs : electionTimeoutMs;
-  const who = "iostat -x 1 5   # what else the disk does; dmesg: what it reports";
+  const who = "iostat -x 1 5   # shows other load on the disk; dmesg shows disk errors";
   const stalledMs = node.live?.disk.stalledMs ?? null;
   // One more write would only wait behind the others.
   const trial = stalledMs === null ? await tryDisk(directory) : null;
   if (trial === "ENOSPC" || trial === "EDQUOT") {
-    return unknown(LATENCY, `there is no room on the disk of ${directory} to try it`);
+    return unknown(
+      LATENCY,
+      `there is not enough space on the disk of ${directory} for a test write`,
+    );
   }
   if (typeof trial === "string") {
-    const command = `ls -ld ${shellWord(directory)}   # who may write there`;
+    const command = `ls -ld ${shellWord(directory)}   # check the owner and permissions`;
     return error(LATENCY, {
       symptom: `nothing can be written to ${directory}`,
-      cause: `the system refuses it (${trial})`,
+      cause: `the operating system rejected the write (${trial})`,
       command,
     });
   }
   if (trial === null) {
     const since = stalledMs === null ? "" : ` for ${timeText(stalledMs)}`;
-    const cause = "the device or the way to it hangs; the node leads nobody until it answers";
+    const cause =
+      "the device or its connection is hung; the node cannot be the leader until the disk " +
+      "responds";
     return error(LATENCY, {
-      symptom: `the disk of ${directory} does not answer${since}`,
+      symptom: `the disk of ${directory} does not respond${since}`,
       cause,
       command: who,
     });
   }
   const { medianMs, slowestMs } = trial;
-  const seen = `a write is on the disk after ${timeText(medianMs)}, the slowest of ${trial.syncs} after ${timeText(slowestMs)}`;
+  const seen =
+    `a synced write takes ${timeText(medianMs)} (median); the slowest of ${trial.syncs} took ` +
+    `${timeText(slowestMs)}`;
   if (slowestMs >= stallMs) {
-    const cause = `a leader whose disk takes ${timeText(stallMs)} hands over, and clients wait meanwhile`;
+    const cause =
+      `a leader transfers leadership when a disk write takes ${timeText(stallMs)}, and clients ` +
+      "wait during the transfer";
     // One of them can be bad luck.
     const found = { symptom: seen, cause, command: who };
     return medianMs >= stallMs ? error(LATENCY, found) : warning(LATENCY, found);
   }
   if (medianMs < SYNC_MS_MAX) return good(LATENCY, seen);
   const cause =
-    "every write of a client waits for that on a majority of the nodes: the disk is slow, or busy with others";
+    "every client write waits for a disk sync on a quorum; this disk is slow or shared with " +
+    "other load";
   return warning(LATENCY, { symptom: seen, cause, command: who });
 }
 
@@ -84,25 +94,29 @@ async function roomCheck(node: CheckedNode, directory: string): Promise<CheckRes
   const { logSegmentBytes, snapshotLogBytes, dataDir } = node.config;
   const { freeBytes, sizeBytes, lacksFiles } = await diskSpace(directory);
   const seen = `${sizeText(freeBytes)} of ${sizeText(sizeBytes)} are free on the disk of ${directory}`;
-  const command = `du -xh ${shellWord(dataDir)} | sort -h | tail   # then make room, or move dir to a larger disk`;
+  const command =
+    `du -xh ${shellWord(dataDir)} | sort -h | tail   # then free some space, or move dir to a ` +
+    "larger disk";
   if (sizeBytes === 0)
-    return unknown(ROOM, `the file system of ${directory} does not say how full it is`);
+    return unknown(ROOM, `the file system of ${directory} does not report its usage`);
   if (lacksFiles) {
-    const cause = "the file system has no room for the name of another file (df -i)";
+    const cause = "the file system has run out of inodes (df -i)";
     return error(ROOM, {
-      symptom: `no file can be made on the disk of ${directory}`,
+      symptom: `no file can be created on the disk of ${directory}`,
       cause,
       command,
     });
   }
   if (freeBytes < 2 * logSegmentBytes) {
-    const cause = `without room for its next log segments (${sizeText(logSegmentBytes)} each) a node answers writes with NOSPACE`;
+    const cause =
+      `without space for its next log segments (${sizeText(logSegmentBytes)} each), a node ` +
+      "rejects writes with NOSPACE";
     return error(ROOM, { symptom: seen, cause, command });
   }
   // The next snapshot is written beside the one before.
   const neededBytes = (node.live?.usedBytes ?? 0) + snapshotLogBytes + 4 * logSegmentBytes;
   if (freeBytes >= neededBytes) return good(ROOM, seen);
-  const cause = `the next snapshot and the log beside it can take ${sizeText(neededBytes)}`;
+  const cause = `the next snapshot and the log can need ${sizeText(neededBytes)}`;
   return warning(ROOM, { symptom: seen, cause, command });
 }
 
@@ -111,26 +125,24 @@ function damageChecks({ live, config }: CheckedNode): readonly CheckResult[] {
   const { damages, missingUpTo, stalls } = live.disk;
   const results: CheckResult[] = [];
   if (missingUpTo !== null) {
-    const symptom = "entries of the log are missing that damage to the disk has taken";
-    const cause = "the other nodes send them; until then this one leads nobody";
+    const symptom = "log entries are missing because of disk corruption";
+    const cause = "the other nodes will send them; until then this node cannot be the leader";
     results.push(
       error(DAMAGE, {
         symptom,
         cause,
-        command: "ferrite status   # bring back the nodes that are down",
+        command: "ferrite status   # restart the nodes that are down",
       }),
     );
   } else if (damages > 0) {
-    const symptom = `the last start has found ${damages} damaged places, which were repaired`;
+    const symptom = `the last start found and repaired ${damages} corrupt regions`;
     const command = `dmesg | grep -i error; ls ${shellWord(config.dataDir)}/*.damaged-*`;
-    results.push(
-      warning(DAMAGE, { symptom, cause: "damage to a disk seldom comes alone", command }),
-    );
+    results.push(warning(DAMAGE, { symptom, cause: "disk corruption often recurs", command }));
   }
   if (stalls > 0 && live.disk.stalledMs === null) {
-    const symptom = `the disk has stopped answering ${stalls} times since the start`;
-    const cause = "each time that this node led, leadership moved and clients waited";
+    const symptom = `the disk has stalled ${stalls} times since the node started`;
+    const cause = "whenever this node was the leader, leadership moved and clients had to wait";
     results.push(warning(DAMAGE, { symptom, cause, command: "dmesg | tail -50" }));
   }
-  return results.length > 0 ? results : [good(DAMAGE, "no damage was found")];
+  return results.length > 0 ? results : [good(DAMAGE, "no corruption was found")];
 }

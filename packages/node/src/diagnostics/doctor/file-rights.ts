@@ -28,15 +28,15 @@ export async function fileRightChecks(node: CheckedNode): Promise<readonly Check
   for (const path of secretFiles(node.config)) if (await isReachable(path)) reachable.push(path);
   const results = reachable.map((path) =>
     error(check, {
-      symptom: `others on this machine can reach ${path}`,
-      cause: "it holds keys, passwords or data",
+      symptom: `other users of this machine can access ${path}`,
+      cause: "it contains keys, passwords or data",
       command: `chmod go= ${shellWord(path)}`,
     }),
   );
   return [
     ...(results.length > 0
       ? results
-      : [good(check, "keys, settings and data are for the node's user only")]),
+      : [good(check, "keys, settings and data are accessible only to the node's user")]),
     ...userCheck(node),
   ];
 }
@@ -67,7 +67,7 @@ function userCheck({ live }: CheckedNode): readonly CheckResult[] {
   return [
     warning(check, {
       symptom: "the node runs as root",
-      cause: "a hole in it would be one in the whole machine",
+      cause: "a vulnerability in the node would compromise the whole machine",
       command: "systemctl edit ferrite   # User=ferrite; in a container: USER, runAsNonRoot",
     }),
   ];

@@ -36,37 +36,46 @@ export function memoryCheck(
   const name = "memory";
   const { maxMemoryBytes, logCacheBytesMax, proposalQueueBytesMax } = node.config;
   const usedBytes = node.live?.usedBytes ?? 0;
-  const whose = limit.isOfGroup ? "this process and its group" : "this machine";
+  const whose = limit.isOfGroup ? "this process's cgroup" : "this machine";
   const seen = `${sizeText(limit.bytes)} of memory for ${whose}, maxmemory ${maxMemoryBytes === 0 ? "without a limit" : sizeText(maxMemoryBytes)}`;
   const besidesBytes = PROCESS_BYTES + logCacheBytesMax + proposalQueueBytesMax;
   const fittingBytes = Math.max(limit.bytes - besidesBytes, limit.bytes / 4);
   const advisedBytes = Math.max(limit.bytes * ADVISED_SHARE - besidesBytes, limit.bytes / 4);
   const command = toSet(node, "maxMemoryBytes", `${Math.floor(advisedBytes / MEBIBYTE)}mb`);
   if (node.live !== null && limit.isOfGroup && heapBytesMax > limit.bytes) {
-    const cause = `Node.js was allowed a heap of ${sizeText(heapBytesMax)}: the kernel would end the node before it cleans up`;
+    const cause =
+      `the Node.js heap limit is ${sizeText(heapBytesMax)}: the kernel would kill the node ` +
+      "before garbage collection frees memory";
     const heapMiB = Math.floor(limit.bytes / 4 / MEBIBYTE);
     return warning(name, {
       symptom: seen,
       cause,
-      command: `export NODE_OPTIONS=--max-old-space-size=${heapMiB}   # then start the node again`,
+      command: `export NODE_OPTIONS=--max-old-space-size=${heapMiB}   # then restart the node`,
     });
   }
   if (maxMemoryBytes > limit.bytes - besidesBytes && maxMemoryBytes > fittingBytes) {
-    const cause = `a node takes up to ${sizeText(besidesBytes)} beside its keys and values: the kernel ends it before maxmemory refuses a write`;
+    const cause =
+      `a node needs up to ${sizeText(besidesBytes)} in addition to its keys and values: the ` +
+      "kernel would kill it before maxmemory rejects a write";
     return error(name, { symptom: seen, cause, command });
   }
   const residentBytes = node.live?.residentBytes ?? 0;
   if (residentBytes > limit.bytes * NEARLY_ALL_SHARE) {
     const lessBytes = maxMemoryBytes === 0 ? advisedBytes : maxMemoryBytes * (3 / 4);
     return warning(name, {
-      symptom: `${seen}; the node takes ${sizeText(residentBytes)}`,
-      cause: `the kernel ends it when it needs a little more. maxmemory counts keys and values, ${sizeText(usedBytes)} now, and neither what clients have on their way nor the index of a semantic cache`,
+      symptom: `${seen}; the node uses ${sizeText(residentBytes)}`,
+      cause:
+        "the kernel will kill the node if it needs slightly more. maxmemory counts keys and " +
+        `values (now ${sizeText(usedBytes)}), but not client buffers or the semantic cache ` +
+        "index",
       command: toSet(node, "maxMemoryBytes", `${Math.ceil(lessBytes / MEBIBYTE)}mb`),
     });
   }
   if (maxMemoryBytes > 0) return good(name, seen);
   if (!limit.isOfGroup && usedBytes < limit.bytes * LARGE_SHARE) return good(name, seen);
-  const cause = `keys and values, ${sizeText(usedBytes)} now, may grow until the kernel ends the node; with maxmemory writes get an error before that`;
+  const cause =
+    `keys and values (now ${sizeText(usedBytes)}) can grow until the kernel kills the node; ` +
+    "with maxmemory, writes get an error first";
   return warning(name, { symptom: seen, cause, command });
 }
 
@@ -76,40 +85,46 @@ export function openFilesCheck(
   { max, count }: { readonly max: number | null; readonly count: number | null },
 ): CheckResult {
   const name = "open-files";
-  if (max === null)
-    return unknown(name, "this system does not say how many files a process may open");
+  if (max === null) return unknown(name, "this system does not report an open file limit");
   if (node.live === null) {
-    const text = `this shell allows ${max} open files; what the node gets is said by whoever starts it (LimitNOFILE of systemd)`;
+    const text =
+      `this shell allows ${max} open files; the node's limit depends on what starts it ` +
+      "(LimitNOFILE in systemd)";
     return unknown(name, text, "ulimit -n");
   }
   const seen = `${count ?? "all"} of ${max} files are open`;
   const command =
-    "systemctl edit ferrite   # LimitNOFILE=65536; in a shell: ulimit -n 65536. Then start the node again";
+    "systemctl edit ferrite   # LimitNOFILE=65536; in a shell: ulimit -n 65536. Then restart " +
+    "the node";
   if (count === null || count > max - OPEN_FILES_RESERVED / 2) {
     const cause =
-      "connections are files too; without one for its log the node answers writes with NOSPACE";
+      "connections count as open files; if the node cannot open a log file, it rejects writes " +
+      "with NOSPACE";
     return error(name, { symptom: seen, cause, command });
   }
   const { maxClients, maxClientsReserved } = node.config;
   const neededFiles = maxClients + 2 * maxClientsReserved + OPEN_FILES_RESERVED;
   // The start has lowered maxclients to what there is room for.
   if (max > neededFiles) return good(name, seen);
-  const cause = `there is room for ${maxClients} clients and no more, whatever maxclients was set to`;
+  const cause = `the open file limit allows only ${maxClients} clients, regardless of maxclients`;
   return warning(name, { symptom: seen, cause, command });
 }
 
 function clockCheck({ live, config }: CheckedNode): CheckResult {
   const name = "clock-steps";
-  if (live === null) return unknown(name, "whether the clock jumps is seen by a node that runs");
+  if (live === null) return unknown(name, "clock jumps can only be detected on a running node");
   const { clockStepMs } = live;
   const stepMs = Math.abs(clockStepMs);
-  if (stepMs < CLOCK_STEP_MS_MAX) return good(name, "the clock was not set since the start");
+  if (stepMs < CLOCK_STEP_MS_MAX)
+    return good(name, "the clock has not jumped since the node started");
   const way = clockStepMs > 0 ? "ahead" : "back";
   return warning(name, {
-    symptom: `the clock was set ${way} by ${timeText(stepMs)} since the start`,
+    symptom: `the clock jumped ${way} by ${timeText(stepMs)} since the node started`,
     cause: config.leaseReads
-      ? "nobody keeps it on time, or the machine was copied or paused; it counts for when keys expire, and lease-reads relies on it"
-      : "nobody keeps it on time, or the machine was copied or paused; it counts for when keys expire",
+      ? "the clock is not synchronized, or the machine was cloned or paused; key expiry and " +
+        "lease-reads depend on the clock"
+      : "the clock is not synchronized, or the machine was cloned or paused; key expiry " +
+        "depends on the clock",
     command: `timedatectl set-ntp true && timedatectl; ${redisCli(config)} time`,
   });
 }
@@ -123,8 +138,10 @@ function clusterTimeChecks({ live }: CheckedNode): readonly CheckResult[] {
     error("cluster-time", {
       symptom: `the cluster's time is ${timeText(Math.abs(offsetMs))} ${isAhead ? "ahead of" : "behind"} this node's clock`,
       cause: isAhead
-        ? "this clock is behind, or most of the cluster's were once ahead: its time does not run back, and takes ten times as long to be right again. What is to expire at a given moment ends early"
-        : "this clock is ahead of those of the others, which keys expire by",
+        ? "this clock is behind, or most clocks in the cluster were once ahead. Cluster time " +
+          "never runs backwards and takes ten times the offset to converge, so keys with an " +
+          "absolute expiry time expire early"
+        : "this clock is ahead of the other nodes' clocks, which determine key expiry",
       command: "timedatectl set-ntp true && timedatectl",
     }),
   ];

@@ -19,7 +19,8 @@ interface NamedPlace {
 
 export async function nameChecks({ config }: CheckedNode): Promise<readonly CheckResult[]> {
   const places = namesIn(config);
-  if (places.length === 0) return [good(NAME, "the settings hold addresses only, no names")];
+  if (places.length === 0)
+    return [good(NAME, "the settings contain only IP addresses, no host names")];
   const own = systemResolver(config.seedsDnsServers);
   const system = config.seedsDnsServers.length === 0 ? own : systemResolver([]);
   const results = await Promise.all(
@@ -30,7 +31,7 @@ export async function nameChecks({ config }: CheckedNode): Promise<readonly Chec
   const lost = results.filter((result) => result !== null);
   return lost.length > 0
     ? lost
-    : [good(NAME, `${places.length} names in the settings lead somewhere`)];
+    : [good(NAME, `${places.length} host names in the settings resolve`)];
 }
 
 function namesIn(config: NodeConfig): readonly NamedPlace[] {
@@ -72,14 +73,14 @@ async function lookUp(
   const problem = await Promise.race([
     asked.then(() => null, wordsOf),
     new Promise<string>((resolve) => {
-      setTimeout(() => resolve("no name server answers"), ANSWER_TIMEOUT_MS).unref();
+      setTimeout(() => resolve("no DNS server responds"), ANSWER_TIMEOUT_MS).unref();
     }),
   ]);
   if (problem === null) return null;
   const word = shellWord(name);
   return error(NAME, {
-    symptom: `${setting} names ${name}, which leads nowhere`,
-    cause: `${problem}; this machine's name servers and hosts file decide`,
+    symptom: `${setting} names ${name}, which does not resolve`,
+    cause: `${problem}; check this machine's DNS servers and hosts file`,
     command:
       kind === "host" ? `getent hosts ${word}; cat /etc/resolv.conf` : `dig +short SRV ${word}`,
   });
@@ -88,7 +89,7 @@ async function lookUp(
 function wordsOf(error: unknown): string {
   const { code = "" } = error as NodeJS.ErrnoException;
   if (code === "ENOTFOUND" || code === "ENODATA") return "there is no such name";
-  return `the name servers give no answer (${code})`;
+  return `the DNS servers do not respond (${code})`;
 }
 
 function withoutScheme(address: string | null): string | null {

@@ -37,25 +37,26 @@ export async function securityChecks(node: CheckedNode): Promise<readonly CheckR
 const MANUAL: readonly CheckResult[] = [
   manual(
     "firewall",
-    "peer-port and gossip-port let in the nodes of the cluster only, http-port whoever watches it",
+    "peer-port and gossip-port are reachable only from cluster nodes, and http-port only from " +
+      "systems that need it",
   ),
   manual(
     "secrets",
-    "passwords, keys and tokens come from a secret manager, and are changed when somebody leaves",
+    "passwords, keys and tokens come from a secret manager, and are rotated when staff leave",
   ),
   manual(
     "backups",
-    "backups are taken, can be restored, and are kept apart from their keys",
+    "backups are taken, can be restored, and are stored separately from their keys",
     "ferrite backup verify FILE",
   ),
   manual(
     "drills",
-    "a certificate was rotated and a user deleted under load, before it was needed",
+    "certificate rotation and user deletion have been rehearsed under load",
     "ferrite drill rotate-certs",
   ),
   manual(
     "alarms",
-    "somebody is told of failed logins, refused certificates and records that were dropped",
+    "alerts are set up for failed logins, rejected certificates and dropped audit records",
   ),
 ];
 
@@ -73,14 +74,15 @@ function clientTlsCheck(node: CheckedNode): CheckResult {
   const check = "client-tls";
   const { config } = node;
   const address = plainAddress(config);
-  if (address === undefined) return good(check, "other machines reach no port without TLS");
-  if (config.requireTls) return good(check, "without TLS only health checks are answered");
+  if (address === undefined)
+    return good(check, "no plaintext port is reachable from other machines");
+  if (config.requireTls) return good(check, "the plaintext port serves only health checks");
   const hasTls = config.tlsPort !== null && config.tlsCertFile !== null;
   return error(check, {
-    symptom: `on ${address} passwords and data travel as they are`,
+    symptom: `passwords and data are sent unencrypted on ${address}`,
     cause: hasTls
-      ? "the port without TLS is open beside the one with it"
-      : "there is no certificate for clients",
+      ? "the plaintext port is open in addition to the TLS port"
+      : "no certificate is configured for client connections",
     command: hasTls
       ? toSet(node, "requireTls", "yes")
       : `ferrite certs init && ferrite certs node ${config.nodeName}   # then tls-cert-file, tls-key-file and require-tls yes`,
@@ -92,10 +94,10 @@ function clientCertificateCheck(node: CheckedNode): CheckResult | null {
   const check = "client-certificates";
   if (tlsPort === null || tlsCertFile === null || !isOpen(node.config)) return null;
   const isAsked = tlsCaCertFile !== null || tlsCaCertDirectory !== null;
-  if (isAsked && tlsAuthClients === "yes") return good(check, "clients have to show a certificate");
+  if (isAsked && tlsAuthClients === "yes") return good(check, "clients must present a certificate");
   return warning(check, {
     symptom: "clients need no certificate",
-    cause: "whoever has a password gets in from everywhere",
+    cause: "a password alone is enough to connect from anywhere",
     command: isAsked
       ? toSet(node, "tlsAuthClients", "yes")
       : toSet(node, "tlsCaCertFile", "ca.crt"),
@@ -108,11 +110,11 @@ function peerAuthorityCheck(node: CheckedNode): CheckResult | null {
   if (files === null) return null;
   const check = "peer-authority";
   const isShared = files.caFile !== null && files.caFile === config.tlsCaCertFile;
-  if (!isShared)
-    return good(check, "nodes prove to each other who they are, by an authority of their own");
+  if (!isShared) return good(check, "nodes authenticate each other with a dedicated CA");
   return warning(check, {
-    symptom: "the authority that signs certificates of nodes is also that of clients",
-    cause: "who can have a certificate for a client made may have one made for a node",
+    symptom: "node and client certificates are signed by the same CA",
+    cause:
+      "anyone who can obtain a client certificate may also be able to obtain a node certificate",
     command:
       "ferrite certs init --out peer-certs   # then peer-tls-cert-file, peer-tls-key-file, peer-tls-ca-cert-file",
   });
@@ -123,10 +125,10 @@ function peerInterfaceCheck(node: CheckedNode): CheckResult | null {
   if (peerTlsFiles(node.config) === null) return null;
   const check = "peer-interface";
   if (peerBind !== "0.0.0.0" && peerBind !== "::")
-    return good(check, "the port for nodes is on one interface");
+    return good(check, "the peer port listens on one interface");
   return warning(check, {
-    symptom: `the port for nodes listens on every interface (${peerBind})`,
-    cause: "strangers can not get in, and can take its time",
+    symptom: `the peer port listens on every interface (${peerBind})`,
+    cause: "unauthenticated clients cannot get in, but they can consume CPU time",
     command: toSet(node, "peerBind", "ADDRESS"),
   });
 }
@@ -136,10 +138,9 @@ function tokenCheck(node: CheckedNode): CheckResult | null {
   if (peerTlsFiles(node.config) === null) return null;
   const check = "joining";
   if (memberJoin === "auto") {
-    const cause =
-      "a certificate of the peer authority is all that a stranger's node needs to get all data";
+    const cause = "any node with a certificate from the peer CA can join and receive all data";
     const command = toSet(node, "memberJoin", "invited");
-    return warning(check, { symptom: "every node may join (member-join auto)", cause, command });
+    return warning(check, { symptom: "any node may join (member-join auto)", cause, command });
   }
   if (clusterToken !== "") {
     return good(
@@ -150,7 +151,8 @@ function tokenCheck(node: CheckedNode): CheckResult | null {
   return warning(check, {
     symptom: "cluster-token is not set",
     cause:
-      "a node of another cluster with the same authority is not told apart before both have data",
+      "a node of another cluster with the same CA cannot be distinguished until both clusters " +
+      "have data",
     command: toSet(node, "clusterToken", "NAME"),
   });
 }
@@ -159,22 +161,23 @@ function httpCheck(node: CheckedNode): CheckResult | null {
   const { httpPort, httpBind, httpTls, authToken, authTokenFile } = node.config;
   const check = "http";
   if (httpPort === null) return null;
-  if (isThisMachine(httpBind)) return good(check, "HTTP is for this machine only");
+  if (isThisMachine(httpBind)) return good(check, "HTTP is reachable only from this machine");
   const hasToken = authToken !== "" || authTokenFile !== null;
-  if (httpTls) return good(check, "HTTP is over TLS");
+  if (httpTls) return good(check, "HTTP uses TLS");
   if (!hasToken && node.config.requireTls) {
-    return good(check, "from other machines HTTP answers for health and metrics only");
+    return good(check, "other machines can only access health checks and metrics over HTTP");
   }
   if (!hasToken) {
     return warning(check, {
-      symptom: `passwords that are typed into the console travel as they are to ${httpBind}:${httpPort}`,
-      cause: "users can log in there also when no token is set; require-tls yes refuses that",
+      symptom: `passwords entered in the console are sent unencrypted to ${httpBind}:${httpPort}`,
+      cause:
+        "users can log in to the console even if no token is set; require-tls yes prevents that",
       command: toSet(node, "httpTls", "yes"),
     });
   }
   return error(check, {
-    symptom: `tokens travel as they are to ${httpBind}:${httpPort}`,
-    cause: "who reads one on the way may do what it allows",
+    symptom: `tokens are sent unencrypted to ${httpBind}:${httpPort}`,
+    cause: "anyone who intercepts a token gets its permissions",
     command: toSet(node, "httpTls", "yes"),
   });
 }
@@ -186,7 +189,8 @@ function brakesCheck(node: CheckedNode): CheckResult {
   const field = protectedMode ? "authThrottle" : "protectedMode";
   const cause = protectedMode
     ? "passwords can be guessed as fast as the node hashes them"
-    : "whoever reaches the port is the default user, as long as that has no password";
+    : "any client that reaches the port is the default user, as long as that user has no " +
+      "password";
   const symptom = `${protectedMode ? "auth-throttle" : "protected-mode"} is off`;
   return warning(check, { symptom, cause, command: toSet(node, field, "yes") });
 }
@@ -199,7 +203,7 @@ function revocationCheck(node: CheckedNode): CheckResult | null {
     return good(check, "certificates can be revoked");
   return warning(check, {
     symptom: "there is no revocation list",
-    cause: "when a key gets into wrong hands, only a new authority would keep it out",
+    cause: "if a key is compromised, only replacing the CA would lock it out",
     command: `ferrite certs crl   # then ${toSet(node, "peerTlsCrlFile", "ca.crl")}`,
   });
 }
@@ -208,8 +212,8 @@ function atRestCheck(node: CheckedNode): CheckResult {
   const check = "at-rest";
   if (node.config.atRestEncryption) return good(check, "log and snapshots are encrypted on disk");
   return warning(check, {
-    symptom: "log and snapshots lie on the disk as they are",
-    cause: "who gets the disk, or a copy of it, has the data",
+    symptom: "log and snapshots are stored unencrypted",
+    cause: "anyone with the disk, or a copy of it, can read the data",
     command: toSet(node, "atRestEncryption", "yes"),
   });
 }
@@ -218,16 +222,16 @@ function trailCheck(node: CheckedNode): CheckResult {
   const { auditEnabled, auditSyslog, auditOtlpUrl, auditWebhookUrl, auditStdout } = node.config;
   const check = "audit";
   if (!auditEnabled) {
-    const cause = "nobody can tell afterwards who did what";
+    const cause = "actions cannot be traced to a user afterwards";
     const command = toSet(node, "auditEnabled", "yes");
-    return error(check, { symptom: "there is no audit trail", cause, command });
+    return error(check, { symptom: "the audit log is disabled", cause, command });
   }
   const isSent =
     auditStdout || [auditSyslog, auditOtlpUrl, auditWebhookUrl].some((url) => url !== null);
-  if (isSent) return good(check, "the audit trail is sent elsewhere as well");
+  if (isSent) return good(check, "the audit log is also sent to a remote sink");
   return warning(check, {
-    symptom: "the audit trail is on this machine only",
-    cause: "who takes over the machine can take it away",
+    symptom: "the audit log is stored only on this machine",
+    cause: "an attacker who controls the machine can delete it",
     command: toSet(node, "auditSyslog", "tls://HOST:6514"),
   });
 }
@@ -237,8 +241,8 @@ function newCommandsCheck(node: CheckedNode): CheckResult {
   const policy = node.live?.users.knownCommands?.policy ?? node.config.aclNewCommands;
   if (policy === "deny") return good(check, "an upgrade grants no new commands");
   return warning(check, {
-    symptom: "commands that a later version brings count for whoever has their category",
-    cause: "an upgrade can allow users more than somebody has decided",
+    symptom: "commands added by a later version are granted to every user who has their category",
+    cause: "an upgrade can widen users' permissions without review",
     command: toSet(node, "aclNewCommands", "deny"),
   });
 }

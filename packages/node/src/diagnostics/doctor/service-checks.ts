@@ -13,9 +13,10 @@ function answerChecks({ config, live }: CheckedNode): readonly CheckResult[] {
   if (refusal === null) return [];
   return [
     error("answers", {
-      symptom: `answers of language models are found by their text alone: ${refusal}`,
+      symptom: `the semantic cache can only match exact text: ${refusal}`,
       cause:
-        "most often there is no memory for their vectors, which take about a quarter of the answers'",
+        "the usual cause is too little memory for the vector index, which needs about a quarter " +
+        "as much as the entries",
       command: `${redisCli(config)} info memory`,
     }),
   ];
@@ -25,14 +26,14 @@ function keyChecks({ config, live }: CheckedNode): readonly CheckResult[] {
   const check = "at-rest-key";
   if (!config.atRestEncryption) return [];
   if (live === null)
-    return [unknown(check, "whether the key for the disk fits is seen at a start")];
+    return [unknown(check, "the key-encryption key is checked when the node starts")];
   const { failure, keyFailure } = live.atRest.status();
   const problem = keyFailure ?? failure;
-  if (problem === null) return [good(check, "the key for the disk can be had")];
+  if (problem === null) return [good(check, "the key-encryption key is available")];
   return [
     error(check, {
-      symptom: `the key for the disk can not be used: ${problem}`,
-      cause: "the node runs on with the one it has, and would not start again",
+      symptom: `the key-encryption key cannot be used: ${problem}`,
+      cause: "the node keeps running with the keys it has loaded, but could not restart",
       command: `${redisCli(config)} ferrite.atrest status`,
     }),
   ];
@@ -43,20 +44,22 @@ function trailChecks({ config, live }: CheckedNode): readonly CheckResult[] {
   if (!config.auditEnabled) return [];
   const status = live?.audit.log?.status();
   if (status === undefined)
-    return [unknown(check, "whether the audit trail is written is seen while the node runs")];
+    return [unknown(check, "the audit log can only be checked on a running node")];
   const failing = status.sinks.filter(({ failure }) => failure !== null);
   const command = `${redisCli(config)} ferrite.audit status`;
   const results = failing.map(({ name, failure, queuedRecords }) =>
     error(check, {
-      symptom: `records do not reach ${name}: ${failure ?? ""}`,
-      cause: `${queuedRecords} wait; what does not fit into the queue is lost, or refused (audit-on-failure)`,
+      symptom: `audit records do not reach ${name}: ${failure ?? ""}`,
+      cause:
+        `${queuedRecords} records are queued; when the queue is full, records are dropped or ` +
+        "commands rejected (audit-on-failure)",
       command,
     }),
   );
   if (results.length === 0 && status.dropped > 0) {
-    const symptom = `${status.dropped} events are missing in the audit trail since the start`;
+    const symptom = `${status.dropped} events were dropped from the audit log since the node started`;
     return [
-      error(check, { symptom, cause: "they came faster than they could be written", command }),
+      error(check, { symptom, cause: "they arrived faster than they could be written", command }),
     ];
   }
   return results.length > 0

@@ -10,7 +10,7 @@ export function settingChecks(node: CheckedNode): readonly CheckResult[] {
   const found = [waitCheck(node), stalenessCheck(node), announceCheck(node), protectedCheck(node)];
   const conflicts = found.filter((each) => each !== null);
   if (conflicts.length > 0) return conflicts.map((each) => warning(SETTINGS_CHECK, each));
-  return [good(SETTINGS_CHECK, "no settings work against each other")];
+  return [good(SETTINGS_CHECK, "no settings conflict")];
 }
 
 /** The longest that an election takes when nothing is in its way: a wait is drawn from [t, 2t). */
@@ -25,7 +25,8 @@ function waitCheck(node: CheckedNode): Found | null {
   return {
     symptom: `proposal-timeout-ms is ${proposalTimeoutMs}, election-timeout-ms ${electionTimeoutMs}`,
     cause:
-      "writes are given up before there can be another leader: each change of the leader is an error for clients",
+      "writes time out before a new leader can be elected, so clients see errors at every " +
+      "failover",
     command: toSet(node, "proposalTimeoutMs", String(Math.max(neededMs, 10_000))),
   };
 }
@@ -37,7 +38,8 @@ function stalenessCheck(node: CheckedNode): Found | null {
   return {
     symptom: `acl-max-staleness-ms is ${aclMaxStalenessMs}, election-timeout-ms ${electionTimeoutMs}`,
     cause:
-      "a node that hears no leader for that long serves nobody: each change of the leader ends reads as well",
+      "a node rejects all requests after that long without a leader, so every failover also " +
+      "interrupts reads",
     command: toSet(node, "aclMaxStalenessMs", String(neededMs)),
   };
 }
@@ -48,9 +50,10 @@ function announceCheck(node: CheckedNode): Found | null {
   const host = parseHostPort(clientAnnounce)?.host ?? "";
   if (open === undefined || !isThisMachine(host)) return null;
   return {
-    symptom: `clients reach this node on ${open}, and are told that it is at ${clientAnnounce}`,
+    symptom: `clients reach this node on ${open}, but it announces ${clientAnnounce}`,
     cause:
-      "whoever asks for the members from another machine (`CLUSTER NODES`, `ferrite status`) is sent to its own",
+      "a remote client that asks for the members (`CLUSTER NODES`, `ferrite status`) is " +
+      "directed to its own machine",
     command: toSet(node, "clientAnnounce", `HOST:${parseHostPort(clientAnnounce)?.port ?? 6379}`),
   };
 }
@@ -63,8 +66,10 @@ function protectedCheck({ config, live }: CheckedNode): Found | null {
   const hasPassword = live.users.all().some((user) => user.isEnabled && user.passwords.length > 0);
   if (hasPassword || live.users.get("default")?.hasNoPassword !== true) return null;
   return {
-    symptom: `the port is open on ${open}, and clients from other machines are refused (DENIED)`,
-    cause: "no user has a password, and protected-mode serves this machine only until somebody has",
-    command: `ferrite user passwd default --generate   # ${redisCli(config)} then wants it too`,
+    symptom: `the port is open on ${open}, and clients from other machines are rejected (DENIED)`,
+    cause: "no user has a password, and protected-mode serves only local clients until one does",
+    command:
+      `ferrite user passwd default --generate   # ${redisCli(config)} will then need the ` +
+      "password too",
   };
 }

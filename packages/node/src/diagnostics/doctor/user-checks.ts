@@ -11,8 +11,7 @@ const NAMES_MAX = 10;
 export function userChecks(node: CheckedNode, isOpen: boolean): readonly CheckResult[] {
   const { live } = node;
   if (live === null) {
-    const text =
-      "users are in the data of the cluster, and not in the settings: ask a node that runs";
+    const text = "users are stored in the cluster, not in the settings: check a running node";
     return [unknown("users", text, "ferrite doctor --security")];
   }
   const users = live.users.all().filter((user) => user.isEnabled);
@@ -34,8 +33,8 @@ function defaultUserCheck(
   if (user === undefined) return good(check, "the default user is off");
   if (!user.hasNoPassword) return good(check, "the default user has a password");
   const found = {
-    symptom: "whoever connects from this machine is the default user, without a password",
-    cause: "any program and any proxy here may do all that it may",
+    symptom: "any local client is the default user, without a password",
+    cause: "any local program or proxy has all of that user's permissions",
     command:
       "ferrite user set default off   # once an administrator has a password: ferrite user passwd admin --generate",
   };
@@ -43,7 +42,7 @@ function defaultUserCheck(
   const cause = "protected-mode is off, and the port is open to other machines";
   return error(check, {
     ...found,
-    symptom: "whoever connects is the default user, without a password",
+    symptom: "any client is the default user, without a password",
     cause,
   });
 }
@@ -52,15 +51,15 @@ function administratorsCheck(users: readonly User[]): CheckResult {
   const check = "users-administrators";
   const administrators = users.filter((user) => user.isUnrestricted && user.passwords.length > 0);
   if (administrators.length >= 2) {
-    return good(check, `${administrators.length} users with a password may do everything`);
+    return good(check, `${administrators.length} users with a password have full permissions`);
   }
   const [one] = administrators;
   return warning(check, {
     symptom:
       one === undefined
-        ? "nobody with a password may do everything"
-        : `only ${nameOf(one)} may do everything`,
-    cause: "there is no way back in when nobody knows the password of a user that may change users",
+        ? "no user with a password has full permissions"
+        : `only ${nameOf(one)} has full permissions`,
+    cause: "you are locked out if the passwords of all users who can manage users are lost",
     command:
       "ferrite user set rescue on '~*' '&*' +@all && ferrite user passwd rescue --generate   # keep it in a safe place",
   });
@@ -71,8 +70,8 @@ function openUsersCheck(users: readonly User[]): readonly CheckResult[] {
   if (open.length === 0) return [];
   return [
     error("users-open", {
-      symptom: `${namesOf(open)} can be entered with any password`,
-      cause: "`nopass` counts from wherever a connection is let in",
+      symptom: `any password is accepted for ${namesOf(open)}`,
+      cause: "`nopass` applies to every client that can connect",
       command: `ferrite user passwd ${shellWord(nameOf(open[0]))} --generate`,
     }),
   ];
@@ -82,8 +81,9 @@ function wideUsersCheck({ config }: CheckedNode, users: readonly User[]): CheckR
   const check = "users-applications";
   const others = users.filter(({ name }) => name !== "default");
   const wide = others.filter((user) => user.isUnrestricted || user.selectors().some(isWide));
-  if (wide.length === 0) return good(check, `${others.length} users, each with keys of its own`);
-  const text = `${namesOf(wide)} may reach every key: that is for people who administer, not for applications`;
+  if (wide.length === 0)
+    return good(check, `${others.length} users, each restricted to specific keys`);
+  const text = `${namesOf(wide)} can access every key, which suits administrators but not applications`;
   return manual(check, text, `${redisCli(config)} acl list`);
 }
 

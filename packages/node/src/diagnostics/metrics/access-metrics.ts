@@ -10,14 +10,10 @@ export interface AccessMetricsSource {
 }
 
 const DENIALS: readonly (readonly [keyof DenialCounters, string, string])[] = [
-  ["deniedCommands", "commands", "Requests denied because of their command."],
-  ["deniedKeys", "keys", "Requests denied because of a key."],
-  ["deniedChannels", "channels", "Requests denied because of a channel."],
-  [
-    "deniedCertificates",
-    "certificates",
-    "Clients whose certificate named no user that may be used.",
-  ],
+  ["deniedCommands", "commands", "Requests denied because the user may not run the command."],
+  ["deniedKeys", "keys", "Requests denied because the user may not access a key."],
+  ["deniedChannels", "channels", "Requests denied because the user may not access a channel."],
+  ["deniedCertificates", "certificates", "Clients whose certificate did not map to a usable user."],
 ];
 
 export function registerAccessMetrics(registry: Registry, source: AccessMetricsSource): void {
@@ -29,13 +25,15 @@ export function registerAccessMetrics(registry: Registry, source: AccessMetricsS
     registry,
     {
       name: "ferrite_acl_revision",
-      help: "Changes of users applied by this node; differs between nodes only while one lags.",
+      help:
+        "User changes applied by this node. The value differs between nodes only while one " +
+        "lags.",
     },
     () => source.users().revision,
   );
   followGauge(
     registry,
-    { name: "ferrite_acl_users", help: "Users there are." },
+    { name: "ferrite_acl_users", help: "Number of ACL users." },
     () => source.users().size,
   );
 }

@@ -6,7 +6,7 @@ import { followCounter, followLabelledCounter } from "./running-counter.ts";
 export function registerAnswerQueriesMetrics(registry: Registry, counts: AnswerCounts): void {
   followLabelledCounter(registry, {
     name: "ferrite_answers_queries_total",
-    help: "Queries for answers of language models, by whether there was one.",
+    help: "Semantic cache queries, by result.",
     label: "result",
     read: () => [
       ["hit", counts.hits],
@@ -15,11 +15,11 @@ export function registerAnswerQueriesMetrics(registry: Registry, counts: AnswerC
   });
   const tokens = {
     name: "ferrite_answers_saved_tokens_total",
-    help: "Tokens that language models did not make again, as far as inserts have said what an answer took.",
+    help: "Language model tokens saved by cache hits, based on the counts reported at insert.",
   };
   const seconds = {
     name: "ferrite_answers_saved_seconds_total",
-    help: "Time that nobody waited for a language model, by the same.",
+    help: "Language model time saved by cache hits, based on the durations reported at insert.",
   };
   followCounter(registry, tokens, () => counts.savedTokens);
   followCounter(registry, seconds, () => counts.savedMilliseconds / 1000);

@@ -9,31 +9,37 @@ export type AnswersMetricsSource = AnswersFacts;
 export function registerAnswersMetrics(registry: Registry, source: AnswersMetricsSource): void {
   const answers = {
     name: "ferrite_answers_indexed",
-    help: "Answers that can be found at this node. 0 until somebody has asked, or a start has met many.",
+    help:
+      "Semantic cache entries indexed on this node. 0 until the first query, unless the node " +
+      "started with many entries.",
   };
   const places = {
     name: "ferrite_answers_places",
-    help: "Places that these answers belong to: models, scopes and conversations.",
+    help: "Semantic cache namespaces: combinations of model, scope and conversation.",
   };
   const bytes = {
     name: "ferrite_answers_vector_bytes",
-    help: "Memory that their vectors take beside the keyspace.",
+    help: "Memory used by the semantic cache's vectors, in addition to the keyspace.",
   };
   const table = {
     name: "ferrite_answers_table_bytes",
-    help: "Memory beside the keyspace by which they are found by id and question.",
+    help:
+      "Memory used by the semantic cache's ID and question lookup tables, in addition to the " +
+      "keyspace.",
   };
   const searches = {
     name: "ferrite_answers_search_duration_seconds",
-    help: "How long searches by meaning took.",
+    help: "Latency of similarity searches in the semantic cache.",
   };
   const refused = {
     name: "ferrite_answers_search_refused",
-    help: "1 while answers are found by their text alone: the thread with their vectors is lost again and again.",
+    help:
+      "1 while the semantic cache matches only exact text because its vector thread keeps " +
+      "failing.",
   };
   const losses = {
     name: "ferrite_answers_vector_losses_total",
-    help: "Threads with vectors that were lost. All vectors are sent to the next.",
+    help: "Failures of the vector thread. Its replacement reloads all vectors.",
   };
   followGauge(registry, refused, () => source.searchRefusal !== null);
   followCounter(registry, losses, () => source.vectorLosses);

@@ -15,23 +15,29 @@ export function registerAtRestMetrics(registry: Registry, source: AtRestMetricsS
   gauge("encryption", "1 when log, snapshots and the ACL file are encrypted.", (status) =>
     Number(status.enabled),
   );
-  gauge("rewriting", "1 while files are brought under the newest node key.", (status) =>
+  gauge("rewriting", "1 while files are being re-encrypted with the newest node key.", (status) =>
     Number(status.isRewriting),
   );
-  gauge("rewriting_failing", "1 while files can not be rewritten.", (status) =>
+  gauge("rewriting_failing", "1 while re-encryption of files is failing.", (status) =>
     Number(status.failure !== null),
   );
-  gauge("key_usable", "1 when the key-encryption key could be used the last time.", (status) =>
+  gauge("key_usable", "1 if the last use of the key-encryption key succeeded.", (status) =>
     Number(status.enabled && status.keyFailure === null),
   );
-  gauge("node_keys", "Node keys that files may still need.", (status) => status.nodeKeyIds.length);
+  gauge(
+    "node_keys",
+    "Node keys that may still be needed to decrypt files.",
+    (status) => status.nodeKeyIds.length,
+  );
   for (const [field, what] of [
     ["files", "Files"],
     ["bytes", "Bytes of files"],
   ] as const) {
     followLabelledGauge(registry, {
       name: `ferrite_at_rest_${field}`,
-      help: `${what} with users' data: encrypted with the newest node key, with an outdated one, or plain. As last looked at.`,
+      help:
+        `${what} with user data, by state at the last scan: encrypted with the newest node ` +
+        "key, with an older key, or unencrypted.",
       label: "state",
       read: () => STATES.map((state) => [state, source.status()[state][field]] as const),
     });
@@ -41,10 +47,14 @@ export function registerAtRestMetrics(registry: Registry, source: AtRestMetricsS
       read(source.status()),
     );
   };
-  counter("rewraps", "Wraps of the keyring with a key-encryption key.", (status) => status.rewraps);
+  counter(
+    "rewraps",
+    "Times the keyring was wrapped with a key-encryption key.",
+    (status) => status.rewraps,
+  );
   counter(
     "rewrap_failures",
-    "Wraps of the keyring that failed.",
+    "Failed attempts to wrap the keyring.",
     (status) => status.rewrapFailures,
   );
 }

@@ -15,13 +15,13 @@ type SinkNumber = "delivered" | "failures" | "dropped";
 
 const SINK_COUNTERS: readonly (readonly [SinkNumber, string, string])[] = [
   ["delivered", "records_delivered", "Audit records written to a sink."],
-  ["failures", "delivery_failures", "Writes to an audit sink that failed; they are tried again."],
-  ["dropped", "records_dropped", "Audit records that a sink will never get."],
+  ["failures", "delivery_failures", "Failed writes to an audit sink. They are retried."],
+  ["dropped", "records_dropped", "Audit records that were dropped for a sink."],
 ];
 
 const SINK_GAUGES: readonly (readonly [string, string, (sink: SinkStatus) => number])[] = [
-  ["queue_records", "Audit records that wait for a sink.", (sink) => sink.queuedRecords],
-  ["queue_bytes", "Bytes of audit records that wait for a sink.", (sink) => sink.queuedBytes],
+  ["queue_records", "Audit records queued for a sink.", (sink) => sink.queuedRecords],
+  ["queue_bytes", "Bytes of audit records queued for a sink.", (sink) => sink.queuedBytes],
   [
     "up",
     "1 when the last write to an audit sink succeeded.",
@@ -32,23 +32,29 @@ const SINK_GAUGES: readonly (readonly [string, string, (sink: SinkStatus) => num
 export function registerAuditMetrics(registry: Registry, source: AuditMetricsSource): void {
   const counter = (name: string, help: string, read: () => number): void =>
     followCounter(registry, { name: `ferrite_audit_${name}_total`, help }, read);
-  counter("records", "Audit records made.", () => source.status().records);
-  counter("repeated_events", "Equal failures that were counted, not recorded one by one.", () => {
-    return source.status().repeated;
-  });
-  counter("dropped_events", "Events that were not recorded: the queue was full.", () => {
+  counter("records", "Audit records created.", () => source.status().records);
+  counter(
+    "repeated_events",
+    "Repeated identical failures that were summarized instead of recorded individually.",
+    () => {
+      return source.status().repeated;
+    },
+  );
+  counter("dropped_events", "Audit events dropped because the queue was full.", () => {
     return source.status().dropped;
   });
   followGauge(
     registry,
-    { name: "ferrite_audit_sequence", help: "Sequence of the newest audit record." },
+    { name: "ferrite_audit_sequence", help: "Sequence number of the newest audit record." },
     () => source.status().head.sequence,
   );
   followGauge(
     registry,
     {
       name: "ferrite_audit_anchored_sequence",
-      help: "Newest audit record that the cluster has witnessed; 0 before the first.",
+      help:
+        "Sequence number of the newest audit record anchored in the cluster; 0 before the " +
+        "first anchor.",
     },
     () => source.status().anchored?.sequence ?? 0,
   );
@@ -56,7 +62,7 @@ export function registerAuditMetrics(registry: Registry, source: AuditMetricsSou
     registry,
     {
       name: "ferrite_audit_refusing",
-      help: "1 while commands that have to be in the audit trail are refused.",
+      help: "1 while commands that must be audited are rejected.",
     },
     () => source.status().refusal !== null,
   );

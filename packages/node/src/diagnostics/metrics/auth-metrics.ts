@@ -20,13 +20,13 @@ export interface AuthMetricsSource {
 }
 
 const COUNTERS: readonly (readonly [keyof AuthenticationCounters, string, string])[] = [
-  ["accepted", "auth_accepted", "Logins that were accepted."],
-  ["refused", "auth_failures", "Logins that were refused: wrong name or password."],
-  ["throttled", "auth_throttled", "Logins delayed or refused because of earlier failures."],
-  ["busy", "auth_busy", "Logins turned away because too many passwords waited to be hashed."],
+  ["accepted", "auth_accepted", "Successful logins."],
+  ["refused", "auth_failures", "Logins rejected because of a wrong user name or password."],
+  ["throttled", "auth_throttled", "Logins delayed or rejected because of earlier failures."],
+  ["busy", "auth_busy", "Logins rejected because the password hashing queue was full."],
   ["failed", "auth_errors", "Logins whose password could not be checked."],
-  ["fromCache", "auth_cached", "Logins accepted without hashing."],
-  ["rehashed", "auth_rehashed", "Password hashes replaced by more expensive ones at login."],
+  ["fromCache", "auth_cached", "Logins accepted from the cache, without hashing."],
+  ["rehashed", "auth_rehashed", "Password hashes upgraded to more iterations at login."],
 ];
 
 export function registerAuthMetrics(registry: Registry, source: AuthMetricsSource): void {
@@ -37,21 +37,25 @@ export function registerAuthMetrics(registry: Registry, source: AuthMetricsSourc
     registry,
     {
       name: "ferrite_auth_hashing_restarts_total",
-      help: "Times the hashing thread was lost and started anew.",
+      help: "Restarts of the password hashing thread after a failure.",
     },
     () => source.hashingRestarts(),
   );
   const gauges: readonly (readonly [string, string, () => number])[] = [
-    ["auth_hashing_queue", "Passwords that wait to be hashed.", () => source.hashingQueue()],
+    ["auth_hashing_queue", "Passwords waiting to be hashed.", () => source.hashingQueue()],
     [
       "auth_delayed_users",
-      "Pairs of user and address that are slowed down.",
+      "Pairs of user and address whose logins are throttled.",
       () => source.delayedUsers(),
     ],
-    ["auth_delayed_addresses", "Addresses that are slowed down.", () => source.delayedAddresses()],
+    [
+      "auth_delayed_addresses",
+      "Addresses whose logins are throttled.",
+      () => source.delayedAddresses(),
+    ],
     [
       "auth_unauthenticated_clients",
-      "Clients that have to log in and have not.",
+      "Connected clients that still have to authenticate.",
       () => source.unauthenticatedClients(),
     ],
   ];

@@ -12,7 +12,7 @@ export function registerCertificateMetrics(registry: Registry, source: Certifica
   registry.registerMetric(
     new Gauge({
       name: "ferrite_certificate_refused",
-      help: "1 while the files are not good and those from before serve.",
+      help: "1 while the certificate files are invalid and the previous ones remain in use.",
       labelNames: ["use"],
       registers: [],
       collect() {
@@ -26,7 +26,9 @@ export function registerCertificateMetrics(registry: Registry, source: Certifica
 function expiryGauge(source: CertificatesView): Gauge {
   return new Gauge({
     name: "ferrite_certificate_expiry_timestamp_seconds",
-    help: "When the next certificate of a kind ends, or the next revocation list is due.",
+    help:
+      "Unix time at which the next certificate of each kind expires, or the next revocation " +
+      "list is due.",
     labelNames: ["use", "kind"],
     registers: [],
     collect() {
@@ -55,7 +57,9 @@ function endsOf(health: CredentialHealth): readonly (readonly [kind: string, unt
 function lifetimeGauge(source: CertificatesView): Gauge {
   return new Gauge({
     name: "ferrite_certificate_lifetime_seconds",
-    help: "For how long the node's certificate was issued, and the revocation list that is due next.",
+    help:
+      "Total validity period of the node's certificate, and of the revocation list that is due " +
+      "next.",
     labelNames: ["use", "kind"],
     registers: [],
     collect() {
@@ -73,7 +77,7 @@ function lifetimeGauge(source: CertificatesView): Gauge {
 function reloadCounter(source: CertificatesView): Counter {
   return new Counter({
     name: "ferrite_certificate_reloads_total",
-    help: "How often the files of certificates were read again, by what came of it.",
+    help: "Reloads of the certificate files, by result.",
     labelNames: ["use", "result"],
     registers: [],
     collect() {

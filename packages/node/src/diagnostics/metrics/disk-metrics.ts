@@ -20,8 +20,8 @@ const LOOK_MS_MAX = 250;
 export function registerDiskMetrics(registry: Registry, disk: DiskMetricsSource): void {
   const look = new SpaceLook(() => disk.space());
   const gauges: readonly (readonly [string, string, (space: DiskSpace) => number])[] = [
-    ["free", "Room left for this node on the volume of its data.", (space) => space.freeBytes],
-    ["size", "Size of the volume that the data of this node is on.", (space) => space.sizeBytes],
+    ["free", "Free space available to this node on its data volume.", (space) => space.freeBytes],
+    ["size", "Size of this node's data volume.", (space) => space.sizeBytes],
   ];
   for (const [what, help, read] of gauges) {
     const gauge = new Gauge({
@@ -41,7 +41,9 @@ export function registerDiskMetrics(registry: Registry, disk: DiskMetricsSource)
     registry,
     {
       name: "ferrite_disk_short",
-      help: "1 while writes are refused (NOSPACE) because the log has no room or no open file left.",
+      help:
+        "1 while writes are rejected (NOSPACE) because the log has run out of disk space or " +
+        "file descriptors.",
     },
     () => disk.isShort(),
   );

@@ -16,15 +16,17 @@ export function registerElementIndexMetrics(
 ): void {
   const sets = {
     name: "ferrite_vector_index_sets",
-    help: "Large vector sets that have an index at this node, as somebody has searched them here.",
+    help: "Large vector sets that are indexed on this node. The index is built at the first search.",
   };
   const bytes = {
     name: "ferrite_vector_index_bytes",
-    help: "Memory that it takes beside the keyspace.",
+    help: "Memory used by vector set indexes, in addition to the keyspace.",
   };
   const searches = {
     name: "ferrite_vector_index_search_duration_seconds",
-    help: "How long searches of large vector sets took that had to wait for candidates.",
+    help:
+      "Latency of searches in large vector sets that had to wait for the index to return " +
+      "candidates.",
   };
   followGauge(registry, sets, () => source.setCount);
   followGauge(registry, bytes, () => source.vectorBytes);

@@ -35,23 +35,36 @@ export function createFerrocacheRegistry(source: FerrocacheMetricsSource): Regis
     followGauge(registry, { name: `ferrocache_${name}`, help }, read);
   const queries = (): number => counts.hits + counts.misses;
   count("queries", "Queries.", queries);
-  count("queries_hit", "Queries with an answer.", () => counts.hits);
-  count("queries_miss", "Queries without one.", () => counts.misses);
-  count("exact_match_hits", "Hits by the text of the question.", () => counts.exactHits);
-  count("inserts", "Answers that were kept.", () => counts.inserts);
-  count("deletions", "Answers that were deleted by id.", () => counts.deletions);
-  count("invalidations", "Answers that were deleted by meaning.", () => counts.invalidations);
-  count("compactions", "Snapshots, behind which the log was cut.", source.compactions);
-  for (const name of NEVER) count(name, "Always 0: there is nothing of the kind.", () => 0);
-  show("hit_rate", "Part of the queries with an answer.", () => counts.hits / (queries() || 1));
-  show("index_entries", "Answers that this node has.", source.entryCount);
-  show("cluster_nodes", "Members of the cluster.", () => source.members().length);
-  show("ring_members", "The same.", () => source.members().length);
+  count("queries_hit", "Semantic cache hits.", () => counts.hits);
+  count("queries_miss", "Semantic cache misses.", () => counts.misses);
+  count(
+    "exact_match_hits",
+    "Semantic cache hits by exact match of the question text.",
+    () => counts.exactHits,
+  );
+  count("inserts", "Semantic cache entries inserted.", () => counts.inserts);
+  count("deletions", "Semantic cache entries deleted by ID.", () => counts.deletions);
+  count(
+    "invalidations",
+    "Semantic cache entries invalidated by similarity.",
+    () => counts.invalidations,
+  );
+  count("compactions", "Snapshots after which the log was compacted.", source.compactions);
+  for (const name of NEVER)
+    count(name, "Always 0. Exists for compatibility with ferrocache.", () => 0);
+  show(
+    "hit_rate",
+    "Fraction of semantic cache queries that were hits.",
+    () => counts.hits / (queries() || 1),
+  );
+  show("index_entries", "Semantic cache entries on this node.", source.entryCount);
+  show("cluster_nodes", "Number of cluster members.", () => source.members().length);
+  show("ring_members", "Number of cluster members.", () => source.members().length);
   const silent = (): number => source.members().filter(({ connected }) => !connected).length;
-  show("peers_dead", "Members without a link to this node.", silent);
+  show("peers_dead", "Members that are not connected to this node.", silent);
   const durations = [
-    ["query", "How long queries took.", counts.queryDurations],
-    ["insert", "How long inserts took.", counts.insertDurations],
+    ["query", "Latency of semantic cache queries.", counts.queryDurations],
+    ["insert", "Latency of semantic cache inserts.", counts.insertDurations],
   ] as const;
   for (const [name, help, taken] of durations) {
     const text = { name: `ferrocache_${name}_duration_seconds`, help };

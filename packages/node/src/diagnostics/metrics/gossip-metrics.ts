@@ -20,7 +20,9 @@ export function registerGossipMetrics(registry: Registry, source: GossipMetricsS
     registry,
     {
       name: "ferrite_gossip_received_messages_total",
-      help: "Gossip messages that came in, copies too. Begins anew when the gossip thread does.",
+      help:
+        "Gossip messages received, including duplicates. Resets when the gossip thread " +
+        "restarts.",
     },
     () => source.report?.counters.messagesReceived ?? 0,
   );
@@ -28,19 +30,21 @@ export function registerGossipMetrics(registry: Registry, source: GossipMetricsS
     registry,
     {
       name: "ferrite_gossip_received_bytes_total",
-      help: "Bytes of gossip that came in, without encryption and TCP.",
+      help: "Bytes of gossip received, excluding encryption and TCP overhead.",
     },
     () => source.report?.counters.bytesReceived ?? 0,
   );
   followLabelledCounter(registry, {
     name: "ferrite_gossip_dropped_messages_total",
-    help: "Messages of members that were not believed, by reason.",
+    help: "Gossip messages from members that were rejected, by reason.",
     label: "reason",
     read: () => Object.entries(source.report?.dropped ?? {}),
   });
   followLabelledCounter(registry, {
     name: "ferrite_gossip_ended_connections_total",
-    help: "Gossip connections refused to strangers, or ended as a member sent too much or heard nothing.",
+    help:
+      "Gossip connections rejected from non-members, or closed because a member sent too much " +
+      "or was not receiving.",
     label: "reason",
     read: () => {
       const counters = source.report?.counters;
@@ -58,18 +62,23 @@ function registerState(registry: Registry, source: GossipMetricsSource): void {
     registry,
     {
       name: "ferrite_gossip_up",
-      help: "1 while this node gossips, 0 while its port is not open or nobody hears it.",
+      help:
+        "1 while gossip is working; 0 while its port is closed or no member receives this " +
+        "node's messages.",
     },
     () => source.address !== null && source.problem === null,
   );
   followGauge(
     registry,
-    { name: "ferrite_gossip_neighbours", help: "Members that hear this node directly." },
+    {
+      name: "ferrite_gossip_neighbours",
+      help: "Members that receive gossip directly from this node.",
+    },
     () => source.neighbours,
   );
   followLabelledGauge(registry, {
     name: "ferrite_gossip_member_suspicions",
-    help: "How many members say that a member does not answer them.",
+    help: "Number of members that report a member as unresponsive.",
     label: "member",
     read: () => source.rows().map(({ name, suspectedBy }) => [name, suspectedBy.length] as const),
   });

@@ -22,7 +22,7 @@ const REASONS: Readonly<Record<keyof HttpRefusals, string>> = {
 export function registerHttpMetrics(registry: Registry, source: HttpMetricsSource): void {
   followLabelledCounter(registry, {
     name: "ferrite_http_refused_requests_total",
-    help: "HTTP requests that were refused before they reached a route, by reason. Not probes.",
+    help: "HTTP requests rejected before they reached a route, by reason. Excludes health probes.",
     label: "reason",
     read: () =>
       Object.entries(REASONS).map(
@@ -33,7 +33,7 @@ export function registerHttpMetrics(registry: Registry, source: HttpMetricsSourc
     registry,
     {
       name: "ferrite_http_token_file_refused",
-      help: "1: the file of tokens is not good or gone, and those from before count.",
+      help: "1 while the token file is invalid or missing and the previous tokens remain in use.",
     },
     () => source.tokenFileRefusal() !== null,
   );

@@ -31,19 +31,19 @@ export function registerKeyspaceMetrics(registry: Registry, source: KeyspaceMetr
   );
   followGauge(
     registry,
-    { name: "ferrite_keyspace_used_bytes", help: "Memory held for keys, values and their index." },
+    { name: "ferrite_keyspace_used_bytes", help: "Memory used for keys, values and their index." },
     () => source.keyspace().usedBytes,
   );
   followGauge(
     registry,
-    { name: "ferrite_keyspace_limit_bytes", help: "maxmemory; 0 means no limit." },
+    { name: "ferrite_keyspace_limit_bytes", help: "The maxmemory setting; 0 means no limit." },
     () => source.memoryLimitBytes(),
   );
   followGauge(
     registry,
     {
       name: "ferrite_keyspace_evicts",
-      help: "1 when keys can be evicted at the limit, 0 when writes get OOM there.",
+      help: "1 if keys can be evicted at the memory limit; 0 if writes fail with OOM instead.",
     },
     () => (source.hasEvictable() ? 1 : 0),
   );
@@ -51,7 +51,9 @@ export function registerKeyspaceMetrics(registry: Registry, source: KeyspaceMetr
     registry,
     {
       name: "ferrite_keyspace_filled_ratio",
-      help: "Part of what can be addressed that keys and values of up to 16 KiB take; writes get OOM above 15/16.",
+      help:
+        "Fraction of the addressable space used by keys and values of up to 16 KiB. Writes " +
+        "fail with OOM above 15/16.",
     },
     () => {
       const { blockBytes, blockBytesMax } = source.keyspace();

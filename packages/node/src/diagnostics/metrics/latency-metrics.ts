@@ -13,11 +13,15 @@ export interface LatencyMetricsSource {
 export function registerLatencyMetrics(registry: Registry, source: LatencyMetricsSource): void {
   const writes = {
     name: "ferrite_write_duration_seconds",
-    help: "How long writes through this node waited until a majority had them and they were carried out. Those that were agreed together count as the first of them.",
+    help:
+      "Latency of writes through this node, until they are committed and applied. Writes " +
+      "committed in one batch all count with the latency of the first.",
   };
   const commands = {
     name: "ferrite_command_duration_seconds",
-    help: "How long reads and other commands that need no agreement kept this node busy; one call in 64 is measured.",
+    help:
+      "Execution time of reads and other commands that are not replicated. One call in 64 is " +
+      "sampled.",
   };
   registry.registerMetric(new DurationHistogram(writes, () => source.writes));
   registry.registerMetric(new DurationHistogram(commands, () => source.commands));

@@ -14,25 +14,49 @@ const COUNTERS: readonly (readonly [PlainCounter, string, string])[] = [
   ["bytesReceived", "received_bytes", "Bytes of frames received from other nodes."],
   ["framesSent", "sent_frames", "Frames sent to other nodes."],
   ["framesReceived", "received_frames", "Frames received from other nodes."],
-  ["fragmentsSent", "sent_fragments", "Pieces of large frames sent to other nodes."],
-  ["fragmentsReceived", "received_fragments", "Pieces of large frames received from other nodes."],
-  ["dials", "dials", "Attempts to reach another node."],
-  ["linksOpened", "links_opened", "Links that this node dialed and that opened."],
-  ["linksRenewed", "links_renewed", "Links that were replaced as a certificate was renewed."],
-  ["linksLost", "links_lost", "Links that this node dialed and that broke."],
-  ["linksAccepted", "links_accepted", "Links that other nodes dialed and that opened."],
-  ["linksStalled", "links_stalled", "Links ended as the other node took nothing."],
-  ["handshakesFailed", "failed_handshakes", "Connections that did not become a link."],
+  ["fragmentsSent", "sent_fragments", "Fragments of large frames sent to other nodes."],
+  [
+    "fragmentsReceived",
+    "received_fragments",
+    "Fragments of large frames received from other nodes.",
+  ],
+  ["dials", "dials", "Attempts to connect to another node."],
+  ["linksOpened", "links_opened", "Outgoing peer connections established."],
+  ["linksRenewed", "links_renewed", "Peer connections replaced because a certificate was renewed."],
+  ["linksLost", "links_lost", "Outgoing peer connections lost."],
+  ["linksAccepted", "links_accepted", "Incoming peer connections established."],
+  [
+    "linksStalled",
+    "links_stalled",
+    "Peer connections closed because the other node stopped reading.",
+  ],
+  [
+    "handshakesFailed",
+    "failed_handshakes",
+    "Peer connections that failed before the handshake completed.",
+  ],
   [
     "handshakesRefused",
     "rejected_connections",
-    "Connections closed before their hello: too many at once.",
+    "Peer connections closed before the handshake because too many were pending.",
   ],
-  ["protocolErrors", "protocol_errors", "Links that broke the rules of the frames."],
-  ["droppedNoLink", "unlinked_messages", "Messages not sent as there was no link."],
-  ["droppedQueueFull", "overflowed_messages", "Messages not sent as the link's queue was full."],
-  ["droppedRepeated", "repeated_messages", "Messages not sent as the same one still waited."],
-  ["droppedTooLarge", "oversized_messages", "Messages not sent as no frame may be that large."],
+  ["protocolErrors", "protocol_errors", "Peer connections closed because of a framing error."],
+  ["droppedNoLink", "unlinked_messages", "Peer messages dropped because there was no connection."],
+  [
+    "droppedQueueFull",
+    "overflowed_messages",
+    "Peer messages dropped because the connection's queue was full.",
+  ],
+  [
+    "droppedRepeated",
+    "repeated_messages",
+    "Peer messages dropped because an identical message was already queued.",
+  ],
+  [
+    "droppedTooLarge",
+    "oversized_messages",
+    "Peer messages dropped because they exceeded the maximum frame size.",
+  ],
 ];
 
 export function registerPeerMetrics(registry: Registry, source: PeerMetricsSource): void {
@@ -43,19 +67,19 @@ export function registerPeerMetrics(registry: Registry, source: PeerMetricsSourc
   }
   followLabelledCounter(registry, {
     name: "ferrite_peer_refusals_total",
-    help: "Connections between nodes that this node refused or ended, by reason.",
+    help: "Peer connections that this node rejected or closed, by reason.",
     label: "reason",
     read: () => Object.entries(source.refusals),
   });
   followLabelledCounter(registry, {
     name: "ferrite_peer_refusals_received_total",
-    help: "Links that another node refused to this one, by reason.",
+    help: "Peer connections from this node that another node rejected, by reason.",
     label: "reason",
     read: () => Object.entries(source.counters.refusalsReceived),
   });
   followLabelledGauge(registry, {
     name: "ferrite_peer_certificate_expiry_timestamp_seconds",
-    help: "When the certificate ends that another node showed last, by its name.",
+    help: "Unix time at which the certificate last presented by each peer expires.",
     label: "peer",
     read: () =>
       source

@@ -10,12 +10,24 @@ export type ProbeMetricsSource = Pick<ProbeService, "counters" | "watched">;
 type PlainCounter = Exclude<keyof ProbeMetricsSource["counters"], "dropped">;
 
 const COUNTERS: readonly (readonly [PlainCounter, string, string])[] = [
-  ["sent", "sent_datagrams", "Datagrams sent to other members."],
-  ["received", "received_datagrams", "Datagrams received, from whomever."],
-  ["sendFailures", "failed_sends", "Datagrams that the machine did not send."],
-  ["floods", "floods", "Times that the port was closed for the rest of a second: too much came."],
-  ["suspicions", "suspicions", "Times that a member did not answer any more."],
-  ["leaderSuspicions", "leader_suspicions", "Elections tried before the election timeout."],
+  ["sent", "sent_datagrams", "Failure detector datagrams sent to other members."],
+  ["received", "received_datagrams", "Failure detector datagrams received from any source."],
+  [
+    "sendFailures",
+    "failed_sends",
+    "Failure detector datagrams that the operating system failed to send.",
+  ],
+  [
+    "floods",
+    "floods",
+    "Times the UDP port was closed for the rest of a second because of excessive traffic.",
+  ],
+  ["suspicions", "suspicions", "Times a member stopped responding to pings."],
+  [
+    "leaderSuspicions",
+    "leader_suspicions",
+    "Elections started early, before the election timeout.",
+  ],
 ];
 
 export function registerProbeMetrics(registry: Registry, source: ProbeMetricsSource): void {
@@ -26,13 +38,13 @@ export function registerProbeMetrics(registry: Registry, source: ProbeMetricsSou
   }
   followLabelledCounter(registry, {
     name: "ferrite_probe_dropped_datagrams_total",
-    help: "Datagrams received that changed nothing, by reason.",
+    help: "Failure detector datagrams that were ignored, by reason.",
     label: "reason",
     read: () => Object.entries(source.counters.dropped),
   });
   followLabelledGauge(registry, {
     name: "ferrite_probe_member_suspected",
-    help: "1 for a member that does not answer this node's pings.",
+    help: "1 for a member that does not respond to this node's pings.",
     label: "member",
     read: () => {
       return source.watched().map(({ name, health }) => {
@@ -42,7 +54,7 @@ export function registerProbeMetrics(registry: Registry, source: ProbeMetricsSou
   });
   followLabelledGauge(registry, {
     name: "ferrite_probe_response_seconds",
-    help: "How long a member's last answers took on average.",
+    help: "Average round-trip time of recent pings to a member.",
     label: "member",
     read: () => {
       return source.watched().flatMap(({ name, responseMs }) => {

@@ -20,7 +20,7 @@ export function registerProcessMetrics(
   for (const metric of processMetrics()) registry.registerMetric(metric);
   new Gauge({
     name: "ferrite_build_info",
-    help: "Always 1; the label says which version runs.",
+    help: "Always 1. The label gives the running version.",
     labelNames: ["version"],
     registers: [registry],
   }).set({ version: build.version }, 1);
@@ -35,7 +35,7 @@ function processMetrics(): readonly Metric[] {
       eventLoopMonitoringPrecision: NEVER_MS,
     });
     registerEventLoopMetrics(processRegistry);
-    const help = "Lines of the log that could not be written: no room, or nobody who reads them.";
+    const help = "Log lines dropped because the disk was full or the output was not being read.";
     followCounter(processRegistry, { name: "ferrite_log_lost_lines_total", help }, lostLogLines);
   }
   // The types promise descriptions; these are the metrics themselves.

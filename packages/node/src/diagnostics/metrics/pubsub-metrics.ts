@@ -10,33 +10,36 @@ export interface PubSubMetricsSource {
 }
 
 const COUNTERS: readonly (readonly [keyof PubSubCounters, string, string])[] = [
-  ["published", "published_messages", "Messages that clients of this node have published."],
+  ["published", "published_messages", "Messages published by clients of this node."],
   [
     "delivered",
     "delivered_messages",
-    "Messages given to clients of this node, each receiver counted; events of keys too.",
+    "Messages delivered to clients of this node, counted per receiver. Includes keyspace " +
+      "notifications.",
   ],
   [
     "unconfirmed",
     "unconfirmed_messages",
-    "Messages published here that subscribers elsewhere may have missed, counted for each member that was out of contact or stood still.",
+    "Messages published on this node that subscribers elsewhere may have missed, counted per " +
+      "unreachable or stalled member.",
   ],
   [
     "withheld",
     "withheld_messages",
-    "Messages that subscribers of this node missed while it started or was cut off, each receiver counted.",
+    "Messages that subscribers on this node missed while it was starting or partitioned, " +
+      "counted per receiver.",
   ],
   [
     "droppedClients",
     "dropped_clients",
-    "Subscribers closed because they did not take their messages (client-output-buffer-limit).",
+    "Subscribers disconnected for exceeding client-output-buffer-limit.",
   ],
 ];
 
 const KINDS: readonly (readonly [SubscriptionKind, string, string])[] = [
-  ["channel", "channels", "Channels that clients of this node listen to."],
-  ["pattern", "patterns", "Patterns that clients of this node listen by."],
-  ["shard", "shard_channels", "Shard channels that clients of this node listen to."],
+  ["channel", "channels", "Channels with subscribers on this node."],
+  ["pattern", "patterns", "Patterns with subscribers on this node."],
+  ["shard", "shard_channels", "Shard channels with subscribers on this node."],
 ];
 
 export function registerPubSubMetrics(registry: Registry, pubsub: PubSubMetricsSource): void {

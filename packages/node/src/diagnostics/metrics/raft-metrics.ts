@@ -41,17 +41,19 @@ export function registerRaftMetrics(registry: Registry, replica: RaftMetricsSour
     registry,
     {
       name: "ferrite_clock_offset_seconds",
-      help: "The cluster's time, by which keys expire, less this node's clock.",
+      help: "Cluster time, which determines key expiry, minus this node's clock.",
     },
     () => replica.clockOffsetMs() / 1000,
   );
 }
 
 function registerLeadership(registry: Registry, replica: RaftMetricsSource): void {
-  followGauge(registry, { name: "ferrite_raft_term", help: "Current term." }, () => replica.term());
+  followGauge(registry, { name: "ferrite_raft_term", help: "Current Raft term." }, () =>
+    replica.term(),
+  );
   followLabelledGauge(registry, {
     name: "ferrite_raft_role",
-    help: "1 for the role this node has, 0 for the others.",
+    help: "1 for this node's current Raft role, 0 for the other roles.",
     label: "role",
     read: () => {
       const current = replica.role();
@@ -60,14 +62,14 @@ function registerLeadership(registry: Registry, replica: RaftMetricsSource): voi
   });
   followGauge(
     registry,
-    { name: "ferrite_raft_has_leader", help: "1 when this node knows a leader." },
+    { name: "ferrite_raft_has_leader", help: "1 if this node has a leader." },
     () => replica.leaderId() !== null,
   );
   followGauge(
     registry,
     {
       name: "ferrite_raft_accepts_writes",
-      help: "1 when a write through this node would be taken now.",
+      help: "1 if this node currently accepts writes.",
     },
     () => replica.writeRefusal() === null,
   );
@@ -75,7 +77,9 @@ function registerLeadership(registry: Registry, replica: RaftMetricsSource): voi
     registry,
     {
       name: "ferrite_raft_leader_silence_seconds",
-      help: "Time since this node last heard its leader; 0 on the leader, +Inf when it never did.",
+      help:
+        "Time since the last contact with the leader; 0 on the leader, +Inf if there has been " +
+        "none.",
     },
     () => replica.leaderSilenceMs() / 1000,
   );
@@ -83,11 +87,15 @@ function registerLeadership(registry: Registry, replica: RaftMetricsSource): voi
 
 function registerLog(registry: Registry, replica: RaftMetricsSource): void {
   const indexes: readonly (readonly [string, string, () => number])[] = [
-    ["commit", "Highest log position known to be agreed.", () => replica.commitIndex()],
-    ["applied", "Highest log position carried out on this node.", () => replica.appliedIndex()],
-    ["last", "Last log position on this node.", () => replica.lastIndex()],
-    ["first", "First log position that is not only in a snapshot.", () => replica.firstIndex()],
-    ["snapshot", "Log position of the newest snapshot.", () => replica.snapshotIndex()],
+    ["commit", "Highest log index known to be committed.", () => replica.commitIndex()],
+    ["applied", "Highest log index applied on this node.", () => replica.appliedIndex()],
+    ["last", "Last log index on this node.", () => replica.lastIndex()],
+    [
+      "first",
+      "First log index that has not been compacted into a snapshot.",
+      () => replica.firstIndex(),
+    ],
+    ["snapshot", "Log index of the newest snapshot.", () => replica.snapshotIndex()],
   ];
   for (const [name, help, read] of indexes) {
     followGauge(registry, { name: `ferrite_raft_${name}_index`, help }, read);
@@ -96,12 +104,14 @@ function registerLog(registry: Registry, replica: RaftMetricsSource): void {
     registry,
     {
       name: "ferrite_raft_apply_lag_entries",
-      help: "Entries agreed and not yet carried out on this node.",
+      help: "Entries committed but not yet applied on this node.",
     },
     () => Math.max(0, replica.commitIndex() - replica.appliedIndex()),
   );
-  followGauge(registry, { name: "ferrite_raft_log_bytes", help: "Size of the log on disk." }, () =>
-    replica.logBytes(),
+  followGauge(
+    registry,
+    { name: "ferrite_raft_log_bytes", help: "Size of the Raft log on disk." },
+    () => replica.logBytes(),
   );
   followGauge(
     registry,
@@ -112,7 +122,7 @@ function registerLog(registry: Registry, replica: RaftMetricsSource): void {
     registry,
     {
       name: "ferrite_raft_snapshot_sent_bytes_total",
-      help: "Bytes of snapshots that other nodes got from this one.",
+      help: "Bytes of snapshots sent to other nodes.",
     },
     () => replica.snapshotBytesSent(),
   );
@@ -120,7 +130,7 @@ function registerLog(registry: Registry, replica: RaftMetricsSource): void {
     registry,
     {
       name: "ferrite_raft_log_read_bytes_total",
-      help: "Bytes of entries that were read from the disk for followers that lag.",
+      help: "Bytes of log entries read from disk for lagging followers.",
     },
     () => replica.logBytesRead(),
   );
@@ -132,20 +142,22 @@ function registerDisk(registry: Registry, replica: RaftMetricsSource): void {
     registry,
     {
       name: "ferrite_disk_stalled_seconds",
-      help: "How long the log's disk has not answered, once that counts as a stall; else 0.",
+      help: "Duration of the current stall of the log's disk; 0 if it is not stalled.",
     },
     () => (replica.disk().stalledMs ?? 0) / 1000,
   );
   followCounter(
     registry,
-    { name: "ferrite_disk_stalls_total", help: "Times that the log's disk stopped answering." },
+    { name: "ferrite_disk_stalls_total", help: "Times the log's disk stalled." },
     () => replica.disk().stalls,
   );
   followGauge(
     registry,
     {
       name: "ferrite_damage_places",
-      help: "Places of damage to log and snapshots that the last start has found, or that are not made good yet.",
+      help:
+        "Corrupt regions of the log and snapshots that were found at the last start or are not " +
+        "yet repaired.",
     },
     () => replica.disk().damages,
   );
@@ -153,7 +165,9 @@ function registerDisk(registry: Registry, replica: RaftMetricsSource): void {
     registry,
     {
       name: "ferrite_damage_open",
-      help: "1 while entries that damage took are missing: the node does not lead.",
+      help:
+        "1 while log entries lost to corruption are still missing. The node cannot be the " +
+        "leader during that time.",
     },
     () => replica.disk().missingUpTo !== null,
   );
@@ -163,7 +177,9 @@ function registerDisk(registry: Registry, replica: RaftMetricsSource): void {
 function registerChecks(registry: Registry, replica: RaftMetricsSource): void {
   followLabelledGauge(registry, {
     name: "ferrite_state_check_members",
-    help: "Members by what the newest comparison of their data says of them; unknown: no answer, or no majority.",
+    help:
+      "Members by result of the latest data comparison; unknown means no response or no " +
+      "majority.",
     label: "state",
     read: () => {
       const members = replica.checks.verdict?.members ?? [];
@@ -176,7 +192,7 @@ function registerChecks(registry: Registry, replica: RaftMetricsSource): void {
     registry,
     {
       name: "ferrite_state_check_index",
-      help: "Log position of the newest comparison of the members' data; 0 before the first.",
+      help: "Log index of the latest data comparison between members; 0 before the first.",
     },
     () => replica.checks.verdict?.index ?? 0,
   );
@@ -192,7 +208,9 @@ function registerMembers(registry: Registry, replica: RaftMetricsSource): void {
     registry,
     {
       name: "ferrite_raft_feature_level",
-      help: "What the members may write into the log: the level that all of them support.",
+      help:
+        "The cluster's feature level, which all members support and which determines what may " +
+        "be written to the log.",
     },
     () => replica.membership.featureLevel(),
   );
@@ -200,19 +218,19 @@ function registerMembers(registry: Registry, replica: RaftMetricsSource): void {
     registry,
     {
       name: "ferrite_raft_member_change_in_progress",
-      help: "1 while a change of the membership is under way.",
+      help: "1 while a membership change is in progress.",
     },
     () => underWay(replica.membership.change()) !== null,
   );
   followLabelledGauge(registry, {
     name: "ferrite_raft_member_connected",
-    help: "1 when the link to the member is up.",
+    help: "1 if the connection to the member is up.",
     label: "member",
     read: () => replica.members().map((member) => [member.name, Number(member.connected)] as const),
   });
   followLabelledGauge(registry, {
     name: "ferrite_raft_member_match_index",
-    help: "Log position the member is known to have; only on the leader.",
+    help: "Highest log index known to be replicated to the member. Reported only by the leader.",
     label: "member",
     read: () =>
       replica

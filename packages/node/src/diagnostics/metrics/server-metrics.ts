@@ -12,12 +12,12 @@ const TLS_COUNTERS: readonly (readonly [
   string,
   string,
 ])[] = [
-  ["handshakes", "tls_handshakes", "TLS handshakes of clients that were done."],
-  ["plaintextRefusals", "tls_required_refusals", "Requests refused because TLS is required."],
+  ["handshakes", "tls_handshakes", "Completed TLS handshakes with clients."],
+  ["plaintextRefusals", "tls_required_refusals", "Requests rejected because TLS is required."],
   [
     "certificatesClosed",
     "tls_certificates_closed",
-    "Connections closed because their certificate was not good any more.",
+    "Connections closed because their certificate was no longer valid.",
   ],
 ];
 
@@ -36,15 +36,15 @@ export type ServerMetricsSource = Pick<
 
 const COUNTERS: readonly (readonly [keyof ServerCounters, string, string])[] = [
   ["connectionsReceived", "connections_received", "Connections accepted from clients."],
-  ["rejectedConnections", "connections_rejected", "Connections refused because of maxclients."],
-  ["commandsProcessed", "commands_processed", "Commands carried out."],
+  ["rejectedConnections", "connections_rejected", "Connections rejected because of maxclients."],
+  ["commandsProcessed", "commands_processed", "Commands processed."],
   ["netInputBytes", "network_input_bytes", "Bytes received from clients."],
   ["netOutputBytes", "network_output_bytes", "Bytes sent to clients."],
   ["keyspaceHits", "keyspace_hits", "Reads that found their key."],
   ["keyspaceMisses", "keyspace_misses", "Reads that did not find their key."],
-  ["expiredKeys", "keyspace_expired_keys", "Keys removed because their time was over."],
-  ["evictedKeys", "keyspace_evicted_keys", "Keys removed because memory was short (maxmemory)."],
-  ["errorReplies", "error_replies", "Replies that were errors."],
+  ["expiredKeys", "keyspace_expired_keys", "Keys removed because they expired."],
+  ["evictedKeys", "keyspace_evicted_keys", "Keys evicted because of maxmemory."],
+  ["errorReplies", "error_replies", "Error replies sent."],
   ["protocolErrors", "protocol_errors", "Connections closed because of malformed input."],
 ];
 
@@ -54,32 +54,32 @@ export function registerServerMetrics(registry: Registry, server: ServerMetricsS
   }
   followGauge(
     registry,
-    { name: "ferrite_connected_clients", help: "Clients connected now." },
+    { name: "ferrite_connected_clients", help: "Currently connected clients." },
     () => server.clientCount,
   );
   followGauge(
     registry,
     {
       name: "ferrite_reserved_clients",
-      help: "Clients connected beyond maxclients, on places kept for administrators.",
+      help: "Clients connected beyond maxclients, in slots reserved for administrators.",
     },
     () => server.reservedClientCount,
   );
   followGauge(
     registry,
-    { name: "ferrite_start_time_seconds", help: "When the server was started, Unix time." },
+    { name: "ferrite_start_time_seconds", help: "Unix time at which the server started." },
     () => server.startedAtMs / 1000,
   );
   followLabelledCounter(registry, {
     name: "ferrite_command_calls_total",
-    help: "Calls by command. Commands are those of the command table.",
+    help: "Calls by command. Only known commands are counted.",
     label: "command",
     read: () =>
       server.statistics.commands().map((command) => [command.name, command.calls] as const),
   });
   followLabelledCounter(registry, {
     name: "ferrite_command_failures_total",
-    help: "Calls answered with an error, refused ones included, by command.",
+    help: "Calls that returned an error, including rejected calls, by command.",
     label: "command",
     read: () =>
       server.statistics
@@ -88,7 +88,9 @@ export function registerServerMetrics(registry: Registry, server: ServerMetricsS
   });
   followLabelledCounter(registry, {
     name: "ferrite_command_run_seconds_total",
-    help: "How long calls kept this node busy, by command. Writes count at the node that has their client.",
+    help:
+      "Execution time by command. Writes are counted on the node that the client is connected " +
+      "to.",
     label: "command",
     read: () =>
       server.statistics
@@ -99,14 +101,14 @@ export function registerServerMetrics(registry: Registry, server: ServerMetricsS
     registry,
     {
       name: "ferrite_slow_commands_total",
-      help: "Commands that took as long as slowlog-log-slower-than, or longer.",
+      help: "Commands that took at least slowlog-log-slower-than.",
     },
     () => server.slowLog.total,
   );
   registerTlsMetrics(registry, server.tls);
   followLabelledCounter(registry, {
     name: "ferrite_errors_total",
-    help: "Error replies by code word.",
+    help: "Error replies by error code.",
     label: "code",
     read: () => server.statistics.errors(),
   });
@@ -118,12 +120,12 @@ function registerTlsMetrics(registry: Registry, tls: TlsView): void {
   }
   followGauge(
     registry,
-    { name: "ferrite_tls_connected_clients", help: "Clients connected over TLS now." },
+    { name: "ferrite_tls_connected_clients", help: "Clients currently connected over TLS." },
     () => tls.connectedClients,
   );
   followLabelledCounter(registry, {
     name: "ferrite_tls_handshake_failures_total",
-    help: "TLS handshakes of clients that came to nothing, by reason.",
+    help: "Failed TLS handshakes with clients, by reason.",
     label: "reason",
     read: () => tls.failuresByReason(),
   });

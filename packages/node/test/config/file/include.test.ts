@@ -112,7 +112,7 @@ describe("include", () => {
     write(chain(17));
     expect(read().port).toBe(7);
     write(chain(18));
-    expect(refused()).toContain("more than 16 deep");
+    expect(refused()).toContain("more than 16 levels deep");
   });
 });
 

@@ -21,14 +21,15 @@ describe("a comment behind a value", () => {
 
   it("is asked about where it could be a part of a secret", () => {
     const refusal = refusalOf({ file: file("requirepass hush # mine") });
-    expect(refusal).toContain("requirepass: a # may be a part of the secret here");
+    expect(refusal).toContain("requirepass: the # could be part of the secret");
     expect(refusal).not.toContain("hush");
   });
 
   it("is told of when the value in front of it is refused", () => {
     expect(refusalOf({ file: file("timeout # 5 s\nport x # 5") })).toBe(
       "ferrite.conf:1: timeout: takes one value, got 3\n" +
-        `ferrite.conf:2: port: argument couldn't be parsed into an integer (got "x") (what follows # is taken for a comment)`,
+        'ferrite.conf:2: port: argument couldn\'t be parsed into an integer (got "x") (what ' +
+        "follows # is treated as a comment)",
     );
   });
 });
@@ -51,20 +52,20 @@ describe("a directive on several lines", () => {
 
   it("is the last one elsewhere, and a list that was parted is told of", () => {
     expect(warningsOf({ file: file("bind 127.0.0.1\nport 1\nport 2\nbind ::1") })).toBe(
-      "ferrite.conf:4: bind takes the place of ferrite.conf:1, not adds to it",
+      "ferrite.conf:4: bind replaces the value from ferrite.conf:1 instead of adding to it",
     );
   });
 });
 
 describe("what a word processor or a web page has made of a line", () => {
   it.each([
-    ["requirepass=hush", 'directive "requirepass" is followed by "=", not by a blank'],
-    ["requirepass: hush", 'directive "requirepass" is followed by ":", not by a blank'],
-    ["requirepass\u00a0hush", "followed by the character U+00A0, not by a blank"],
-    ["requirepass \u201chush\u201d", "the quotation marks are typographic ones"],
-    ["requirepass \u2018hush\u2019", "the quotation marks are typographic ones"],
-    ["requirepass hush\u200b", "holds an invisible character (U+200B)"],
-    ["requirepass hush\u00a0", "holds an invisible character (U+00A0)"],
+    ["requirepass=hush", 'directive "requirepass" is followed by "=", not by a space'],
+    ["requirepass: hush", 'directive "requirepass" is followed by ":", not by a space'],
+    ["requirepass\u00a0hush", "followed by the character U+00A0, not by a space"],
+    ["requirepass \u201chush\u201d", "the line uses typographic quotation marks"],
+    ["requirepass \u2018hush\u2019", "the line uses typographic quotation marks"],
+    ["requirepass hush\u200b", "contains an invisible character (U+200B)"],
+    ["requirepass hush\u00a0", "contains an invisible character (U+00A0)"],
   ])("%j is refused, and not repeated", (content, words) => {
     const refusal = refusalOf({ file: file(content) });
     expect(refusal).toContain(words);
@@ -80,8 +81,7 @@ describe("a secret that is the name of a variable", () => {
   it.each(["${REDIS_PASSWORD}", "$(PASSWORD)", "$REDIS_PASSWORD", "{{ .Values.password }}"])(
     "%s is refused: everybody could know it",
     (text) => {
-      const refusal =
-        "requirepass: is the name of a variable that nobody has replaced by its value";
+      const refusal = "requirepass: is a variable reference that was not expanded";
       expect(refusalOf({ file: file(`requirepass "${text}"`) })).toBe(`ferrite.conf:1: ${refusal}`);
       expect(refusalOf({ environment: { FERRITE_REQUIREPASS: text } })).toContain(refusal);
     },
@@ -94,7 +94,9 @@ describe("a secret that is the name of a variable", () => {
 
 describe("a file that says nothing", () => {
   it("is told of, as its password may be missing", () => {
-    expect(warningsOf({ file: file("\n\n") })).toContain("ferrite.conf: the file is empty");
+    expect(warningsOf({ file: file("\n\n") })).toContain(
+      "ferrite.conf: the configuration file is empty",
+    );
   });
 });
 
@@ -102,7 +104,7 @@ describe("bytes of a password", () => {
   it("are those that Redis reads: two escapes make one character of UTF-8", () => {
     const content = String.raw`requirepass "\xc3\xa4-pass"`;
     expect(configOf({ file: file(content) }).requirepass).toBe("ä-pass");
-    expect(refusalOf({ file: file(String.raw`requirepass "\xe4"`) })).toContain("no UTF-8");
+    expect(refusalOf({ file: file(String.raw`requirepass "\xe4"`) })).toContain("not valid UTF-8");
   });
 });
 
@@ -146,7 +148,7 @@ describe("an address to listen on", () => {
       ["localhost:6379", "localhost"],
     ]) {
       expect(refusalOf({ file: file(`${name} ${text}`) })).toContain(
-        `${name}: "${text}" holds a port, which has a setting of its own: the address is ${host}`,
+        `${name}: "${text}" includes a port, which is a separate setting: the address is ${host}`,
       );
     }
   });

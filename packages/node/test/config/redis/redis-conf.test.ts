@@ -196,17 +196,17 @@ unixsocketperm 0770`;
   });
 
   it.each([
-    ["replicaof 10.0.0.1 6379", "the members of a cluster are given by peers"],
+    ["replicaof 10.0.0.1 6379", "cluster members are configured with peers"],
     ["cluster-enabled yes", "there are no slots to move"],
-    ["loadmodule /x.so", "modules can not be loaded"],
-    ["sentinel monitor m h 1 2", "of Redis Sentinel"],
-    ["tls-key-file-pass hush", "name that by tls-key-passphrase-file"],
-    ["min-replicas-to-write 1", "set more peers, or take it away"],
+    ["loadmodule /x.so", "cannot load modules"],
+    ["sentinel monitor m h 1 2", "a Redis Sentinel file"],
+    ["tls-key-file-pass hush", "set tls-key-passphrase-file"],
+    ["min-replicas-to-write 1", "add peers, or remove the setting"],
     ["min-replicas-to-write hush", "takes one number"],
-    ["tls-protocols TLSv1.1", "is not spoken here"],
+    ["tls-protocols TLSv1.1", "is not supported"],
     ["rename-command FLUSHALL", "rename-command: takes a command and its new name"],
     ["user", "user: takes a name and its rules"],
-    ["user a on\naclfile /u", "take one of the two away"],
+    ["user a on\naclfile /u", "remove one of them"],
   ])("is refused where passing over would make the node another one: %s", (line, words) => {
     const refusal = refusalOf({ file: file(SHIPPED + line) });
     expect(refusal).toContain(words);
@@ -216,7 +216,7 @@ unixsocketperm 0770`;
   it("tells of data of Redis that are where the node's will be", () => {
     const host = { ...HOST, exists: (path: string) => path === "/var/lib/redis/dump.rdb" };
     const warnings = warningsOf({ file: file(SHIPPED + DEBIAN) }, host);
-    expect(warnings).toContain("/var/lib/redis/dump.rdb is of Redis and is not read");
+    expect(warnings).toContain("/var/lib/redis/dump.rdb is a Redis data file and is not loaded");
   });
 
   it("finds its replicas to write in the majority", () => {

@@ -52,7 +52,7 @@ describe("memory", () => {
     expect(taking(3.5).state).toBe("good");
     expect(taking(3.7)).toMatchObject({
       state: "warning",
-      symptom: expect.stringContaining("the node takes 3.7 GiB"),
+      symptom: expect.stringContaining("the node uses 3.7 GiB"),
       command: "redis-cli -p 6379 config set maxmemory 1536mb",
     });
   });
@@ -80,8 +80,8 @@ it("settings that work against each other are named with the line that ends it",
   ]);
   const open = { bind: "127.0.0.1 10.0.0.5" };
   expect(settingChecks(running(open)).map(({ symptom }) => symptom)).toEqual([
-    "clients reach this node on 10.0.0.5, and are told that it is at 127.0.0.1:6379",
-    "the port is open on 10.0.0.5, and clients from other machines are refused (DENIED)",
+    "clients reach this node on 10.0.0.5, but it announces 127.0.0.1:6379",
+    "the port is open on 10.0.0.5, and clients from other machines are rejected (DENIED)",
   ]);
 });
 
@@ -100,15 +100,15 @@ it("a name that leads nowhere, a disk that hangs and a clock that was set are fo
   const results = await checkNode(running(settings, { disk, clockStepMs: -90_000 }), "health");
   expect(found(results, "names")).toMatchObject({
     state: "error",
-    symptom: "seeds names ferrite.example.org, which leads nowhere",
+    symptom: "seeds names ferrite.example.org, which does not resolve",
     command: "getent hosts ferrite.example.org; cat /etc/resolv.conf",
   });
   expect(found(results, "disk-latency")).toMatchObject({
     state: "error",
-    symptom: `the disk of ${tmpdir()} does not answer for 7.2 s`,
+    symptom: `the disk of ${tmpdir()} does not respond for 7.2 s`,
   });
   expect(found(results, "clock-steps").symptom).toBe(
-    "the clock was set back by 90.0 s since the start",
+    "the clock jumped back by 90.0 s since the node started",
   );
 });
 

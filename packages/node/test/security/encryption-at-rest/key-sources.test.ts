@@ -73,7 +73,7 @@ describe("a file of key-encryption keys", () => {
     ["only a comment", "# no key\n", /it holds no key/],
     ["too few bytes", randomBytes(31).toString("base64"), /line 1: a key is 32 bytes/],
     ["a password", "correct horse battery staple", /line 1: a key is 32 bytes/],
-    ["a text of 32 characters", "0123456789abcdefghijklmnopqrstuv", /holds a text/],
+    ["a text of 32 characters", "0123456789abcdefghijklmnopqrstuv", /contains text/],
     ["zeros", Buffer.alloc(32).toString("base64"), /not random/],
     ["a second line that is no key", `${newKey()}\nold:???\n`, /line 2/],
     ["a bad name", `my key:${newKey()}`, /the id before the colon/],

@@ -1,0 +1,106 @@
+/** Generates docs/reference/metrics.md from the registries, so that the page cannot be out of date. */
+import { readFileSync, writeFileSync } from "node:fs";
+import type { Registry } from "prom-client";
+import { expect, it } from "vitest";
+import { createFerrocacheRegistry } from "../../../src/diagnostics/metrics/ferrocache-metrics.ts";
+import {
+  createMetricsRegistry,
+  type MetricsSources,
+} from "../../../src/diagnostics/metrics/registry.ts";
+import { FakeNode } from "../../server/http/fakes.ts";
+
+const PAGE = new URL("../../../../../docs/reference/metrics.md", import.meta.url);
+
+/** The standard metrics of prom-client. Which of them exist depends on the operating system. */
+const STANDARD = /^ferrite_(process|nodejs)_/;
+
+/** A metric belongs to the first section whose pattern matches its name after `ferrite_`. */
+const SECTIONS: readonly (readonly [title: string, pattern: RegExp])[] = [
+  ["Raft and membership", /^(raft|state|clock)_/],
+  ["Disk", /^(disk|damage)_/],
+  ["Peer connections", /^peer_/],
+  ["Failure detection and gossip", /^(probe|gossip)_/],
+  ["Keyspace and memory", /^(keyspace|memory|keys)(_|$)/],
+  ["Pub/sub", /^pubsub_/],
+  ["Authentication and ACL", /^(auth|acl)_/],
+  ["TLS and certificates", /^(tls|certificate)_/],
+  ["Audit log", /^audit_/],
+  ["Encryption at rest", /^at_rest_/],
+  ["Semantic cache", /^answers_/],
+  ["Vector sets", /^vector_/],
+  ["Clients, commands and the node", /./],
+];
+
+const INTRODUCTION = `# Metrics
+
+Every node serves these Prometheus metrics at \`/metrics\` on \`http-port\`. [Monitoring](../operating/monitoring.md) describes
+scraping, the alerts and the dashboard. Metrics about peers, gossip and failure detection exist only on a node that has opened
+the corresponding port.
+
+A node also exports the standard process and Node.js metrics of prom-client as \`ferrite_process_*\` and \`ferrite_nodejs_*\`.
+They cover CPU time, memory, open files, garbage collection and event loop delay.
+
+\`pnpm pages\` generates this page from the metric definitions.
+`;
+
+const FERROCACHE = `## ferrocache compatibility
+
+\`/metrics\` on [\`semantic-cache-port\`](configuration.md#semantic-cache-port) serves these metrics for dashboards that were built
+for ferrocache.
+`;
+
+interface Described {
+  readonly name: string;
+  readonly type: string;
+  readonly help: string;
+  readonly labelNames: readonly string[];
+}
+
+function described(registry: Registry): Described[] {
+  // prom-client's types omit `labelNames` and declare `type` as a number.
+  return registry.getMetricsAsArray() as unknown as Described[];
+}
+
+function table(metrics: readonly Described[]): string {
+  const rows = metrics.map(({ name, type, labelNames, help }) => {
+    const labels = labelNames.map((label) => `\`${label}\``).join(", ");
+    return `| \`${name}\` | ${type} | ${labels} | ${help} |\n`;
+  });
+  return `| Metric | Type | Labels | Description |\n|---|---|---|---|\n${rows.join("")}`;
+}
+
+function metricsMarkdown(): string {
+  // A source is read only during a scrape, and this page does not scrape.
+  const unread = {} as never;
+  const optional = {
+    elements: unread,
+    atRest: unread,
+    peers: unread,
+    gossip: unread,
+    probes: unread,
+  };
+  const sources: Required<MetricsSources> = { ...new FakeNode().sources(), ...optional };
+  const own = described(createMetricsRegistry(sources)).filter(({ name }) => !STANDARD.test(name));
+  const bySection = Map.groupBy(own, ({ name }) =>
+    SECTIONS.find(([, pattern]) => pattern.test(name.replace("ferrite_", ""))),
+  );
+  const sections = SECTIONS.map((section) => {
+    const metrics = bySection.get(section);
+    if (metrics === undefined) throw new Error(`the section "${section[0]}" has no metrics`);
+    return `## ${section[0]}\n\n${table(metrics)}`;
+  });
+  const source = {
+    counts: sources.answerCounts,
+    entryCount: () => 0,
+    compactions: () => 0,
+    members: () => [],
+  };
+  const ferrocache = table(described(createFerrocacheRegistry(source)));
+  return [INTRODUCTION, ...sections, FERROCACHE, ferrocache].join("\n");
+}
+
+it("docs/reference/metrics.md matches the metric definitions (`pnpm pages` regenerates it)", () => {
+  const wanted = metricsMarkdown();
+  if (process.env["REWRITE"] === "1") writeFileSync(PAGE, wanted);
+  expect(readFileSync(PAGE, "utf8")).toBe(wanted);
+});
