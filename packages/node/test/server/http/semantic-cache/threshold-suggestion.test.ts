@@ -55,7 +55,7 @@ it("none is named where answers are not told apart, or little is known", () => {
     threshold: null,
     reason:
       "There is too little data: 100 queries since startup and 99 stored entries could be " +
-      "compared, at least 100 queries and 100 answers are needed.",
+      "compared, at least 100 queries and 100 entries are needed.",
   };
   expect(suggestion(asked(0.9), counts([99, 0.4]))).toEqual(few);
   const unasked = suggestion(new AskedPlace(PLACE), counts([100, 0.4]));
