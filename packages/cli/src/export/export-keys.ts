@@ -10,7 +10,7 @@ import { HOLD_TIMEOUT_MS } from "../backup/take-backup.ts";
 import type { ConnectionFlags } from "../connection/connection-options.ts";
 import { withSession } from "../connection/operator-login.ts";
 import { KeyChoice } from "./key-choice.ts";
-import { VECTOR_SET, versionText, type RedisVersion } from "./redis-version.ts";
+import { versionText, type RedisVersion } from "./redis-version.ts";
 import { rdbPieces, type WrittenKey } from "../rdb/rdb-writer.ts";
 import { ProgressLine } from "../terminal/progress-line.ts";
 import type { World } from "../world.ts";
@@ -93,8 +93,8 @@ async function exportState(
   const line = new ProgressLine(world.screens.notices);
   let doneBytes = 0;
   const choice = new KeyChoice(redis);
-  const show = (linked = ""): void =>
-    line.show(() => ({ doneBytes, totalBytes, note: `${choice.keys} keys${linked}` }));
+  const show = (progress = ""): void =>
+    line.show(() => ({ doneBytes, totalBytes, note: `${choice.keys} keys${progress}` }));
   const read = async function* (): AsyncGenerator<Buffer> {
     for await (const piece of pieces) {
       doneBytes += piece.length;
@@ -102,12 +102,12 @@ async function exportState(
       yield piece;
     }
   };
-  const vectorSets = {
-    isWanted: choice.wants(VECTOR_SET),
-    onLinked: (elements: number) => show(`, ${elements} elements of a vector set`),
+  const reading = {
+    redisMax: redis ?? Infinity,
+    onProgress: (elements: number, noun: string) => show(`, ${elements} elements of a ${noun}`),
   };
   const choose = async function* (): AsyncGenerator<WrittenKey> {
-    for await (const key of readStateKeys(read(), vectorSets)) if (choice.takes(key)) yield key;
+    for await (const key of readStateKeys(read(), reading)) if (choice.takes(key)) yield key;
   };
   const seconds = Math.floor(Date.now() / 1000);
   const facts = new Map([

@@ -1,6 +1,6 @@
 /** Which keys come into the file, and what has to be said of it then. */
-import type { StateKey } from "@ferrite/node/backup";
-import { OLDEST_REDIS, readableSince, type RedisVersion } from "./redis-version.ts";
+import { OLDEST_REDIS, type StateKey } from "@ferrite/node/backup";
+import type { RedisVersion } from "./redis-version.ts";
 
 export class KeyChoice {
   keys = 0;
@@ -14,18 +14,12 @@ export class KeyChoice {
     this.#redisMax = redisMax ?? Infinity;
   }
 
-  /** Whether values that begin with this byte are wanted. */
-  wants(type: number): boolean {
-    return readableSince(type) <= this.#redisMax;
-  }
-
-  takes({ type, value, encoded }: StateKey): boolean {
-    const isReadable = value !== null || (encoded !== null && this.wants(encoded[0]));
-    if (!isReadable) {
+  takes({ type, redisSince }: StateKey): boolean {
+    if (redisSince === null || redisSince > this.#redisMax) {
       this.leftOut[type] = (this.leftOut[type] ?? 0) + 1;
       return false;
     }
-    if (encoded !== null) this.since = Math.max(this.since, readableSince(encoded[0]));
+    this.since = Math.max(this.since, redisSince);
     this.keys++;
     return true;
   }

@@ -1,28 +1,12 @@
 /** Which Redis reads what stands in an RDB file. */
+import { OLDEST_REDIS } from "@ferrite/node/backup";
 import { InvalidArgumentError } from "commander";
 
 /** 704 is 7.4. */
 export type RedisVersion = number;
 
-/** Reads the file, and all that is not listed. */
-export const OLDEST_REDIS: RedisVersion = 500;
-
 /** What needs a newer one is worth a hint. */
 export const WIDESPREAD_REDIS: RedisVersion = 700;
-
-/** By the byte before a value. */
-export const VECTOR_SET = 7;
-const STREAM = 19;
-const EXPIRING_HASH = 24;
-const SINCE: Readonly<Record<number, RedisVersion>> = {
-  [STREAM]: 700,
-  [EXPIRING_HASH]: 704,
-  [VECTOR_SET]: 800,
-};
-
-export function readableSince(type: number): RedisVersion {
-  return SINCE[type] ?? OLDEST_REDIS;
-}
 
 /** For commander. */
 export function redisVersion(text: string): RedisVersion {

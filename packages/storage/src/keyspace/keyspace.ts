@@ -2,13 +2,13 @@
  * The keyspace as commands and snapshots use it: reads and walks are here, changes go to the rooms that know how. See the
  * "Keyspace" section of DESIGN.md.
  */
-import {
+import type {
+  ByteRange,
+  EntryRef,
+  KeyspaceApi,
+  KeyspaceOptions,
+  KeyspaceSnapshot,
   ValueType,
-  type ByteRange,
-  type EntryRef,
-  type KeyspaceApi,
-  type KeyspaceOptions,
-  type KeyspaceSnapshot,
 } from "./api.ts";
 import type { BroughtUse } from "./entries/access-clock.ts";
 import { agreedBytes, heldBytes } from "./entries/entry-measure.ts";
@@ -38,6 +38,9 @@ import { PagedSnapshot } from "./paged-snapshot.ts";
 import { checkBooks } from "./pages/books-check.ts";
 import { Pages } from "./pages/pages.ts";
 import { CHANGED_STRING_TYPE_BYTE, Strings } from "./values/strings.ts";
+import type { PagedValue } from "./values/paged-value.ts";
+import { pagedValueOf } from "./values/stored-types.ts";
+import { VALUE_TYPE_MAX } from "./values/value-type.ts";
 import type { VectorSets } from "./values/vector-set/vector-sets.ts";
 
 const TYPE_MASK = 0x0f;
@@ -72,7 +75,7 @@ export class Keyspace implements KeyspaceApi {
     const collections = new Collections(
       new CollectionEntries(this.#live, this.#pages, this.limits),
     );
-    this.#live.onPagesGone = (ref) => collections.pagedOf(ref).release(ref);
+    this.#live.onPagesGone = (ref) => this.#pagedOf(ref).release(ref);
     this.#collections = collections;
     this.lists = collections.lists;
     this.sets = collections.sets;
@@ -178,7 +181,7 @@ export class Keyspace implements KeyspaceApi {
 
   type(ref: EntryRef): ValueType {
     const type = this.#live.store.entries.typeByte(ref) & TYPE_MASK;
-    assertInvariant(type <= ValueType.VectorSet, "an entry has an unknown type");
+    assertInvariant(type <= VALUE_TYPE_MAX, "an entry has an unknown type");
     return type as ValueType;
   }
 
@@ -264,7 +267,7 @@ export class Keyspace implements KeyspaceApi {
     const { store } = this.#live;
     const measure = isAgreed ? agreedBytes : heldBytes;
     const hasPages = (store.entries.typeByte(ref) & HAS_PAGES) !== 0;
-    const pages = hasPages ? this.#collections.pagedOf(ref).bytes(ref, measure) : 0;
+    const pages = hasPages ? this.#pagedOf(ref).bytes(ref, measure) : 0;
     return Math.round(measure(store, ref)) + pages;
   }
 
@@ -323,14 +326,14 @@ export class Keyspace implements KeyspaceApi {
   copyTo(ref: EntryRef, to: ByteRange, nowMs: number): EntryRef {
     const copied = this.#live.copyTo(ref, to, nowMs);
     if (copied !== ref && (this.#live.store.entries.typeByte(copied) & HAS_PAGES) !== 0) {
-      this.#collections.pagedOf(copied).separate(copied);
+      this.#pagedOf(copied).separate(copied);
     }
     return copied;
   }
 
   moveTo(ref: EntryRef, to: ByteRange, nowMs: number): EntryRef {
     const hasPages = (this.#live.store.entries.typeByte(ref) & HAS_PAGES) !== 0;
-    const paged = hasPages ? this.#collections.pagedOf(ref) : null;
+    const paged = hasPages ? this.#pagedOf(ref) : null;
     paged?.leaveKey?.(ref);
     const moved = this.#live.moveTo(ref, to, nowMs);
     paged?.takeKey?.(moved);
@@ -450,6 +453,10 @@ export class Keyspace implements KeyspaceApi {
     this.#checkPages();
   }
 
+  #pagedOf(ref: EntryRef): PagedValue {
+    return pagedValueOf(this.#collections, this.#live.store.entries.typeByte(ref));
+  }
+
   #requireEmpty(): void {
     if (this.size > 0 || this.#pages.count > 0 || this.isWalked) {
       throw new KeyspaceError("RESTORE_NOT_EMPTY", "only an empty keyspace can be restored");
@@ -473,7 +480,7 @@ export class Keyspace implements KeyspaceApi {
     let pages = checkBooks(this.#pages) + this.hashes.paged.calendar.checkPages();
     index.walk(0, Infinity, (ref) => {
       if ((entries.typeByte(ref) & HAS_PAGES) !== 0) {
-        pages += this.#collections.pagedOf(ref).check(ref);
+        pages += this.#pagedOf(ref).check(ref);
       }
       return true;
     });

@@ -3,13 +3,8 @@ import { KeyspaceError } from "./entries/errors.ts";
 import type { LiveEntries } from "./entries/live-entries.ts";
 import { PAGE_TYPE_BYTE } from "./pages/pages.ts";
 import { SnapshotReader, type SnapshotRecord } from "./snapshot-reader.ts";
-import { ENCODING_PACKED, ENCODING_PAGED } from "./values/collection-entries.ts";
-import { EXPIRING_HASH } from "./values/hash/hash-pages.ts";
-import { isWellPacked } from "./values/packed-check.ts";
-import { widthOfEncoding } from "./values/set/set-layout.ts";
-import { isSketch } from "./values/sketches.ts";
+import { isKnownType, isWellPacked } from "./values/stored-types.ts";
 import { CHANGED_STRING_TYPE_BYTE, STRING_TYPE_BYTE } from "./values/strings.ts";
-import { ValueType } from "./values/value-type.ts";
 
 /** Gets the string of a key instead of the keyspace. What it is given is valid during the call. */
 export type TakeString = (record: Readonly<SnapshotRecord>) => void;
@@ -105,16 +100,4 @@ function put(live: LiveEntries, record: SnapshotRecord): boolean {
 
 function isString(typeByte: number): boolean {
   return typeByte === STRING_TYPE_BYTE || typeByte === CHANGED_STRING_TYPE_BYTE;
-}
-
-function isKnownType(typeByte: number): boolean {
-  if (isString(typeByte) || isSketch(typeByte)) return true;
-  if (typeByte === EXPIRING_HASH) return true;
-  const type = typeByte & 0x0f;
-  const encoding = typeByte >>> 4;
-  const isAlwaysPaged = type === ValueType.Stream || type === ValueType.VectorSet;
-  if (encoding === ENCODING_PAGED && isAlwaysPaged) return true;
-  if (type < ValueType.List || type > ValueType.Hash) return false;
-  const isOfIntegers = type === ValueType.Set && widthOfEncoding(encoding) > 0;
-  return encoding === ENCODING_PACKED || encoding === ENCODING_PAGED || isOfIntegers;
 }

@@ -1,10 +1,12 @@
 /** The keys in a state that comes in pieces, such as the one that a node holds for a backup. */
 import { setImmediate } from "node:timers/promises";
 import { Keyspace, ValueType, type EntryRef } from "@ferrite/storage";
-import { isDumpable, writeDumpedValue } from "../../engine/commands/dump/dumped-value.ts";
-import { writeVectorSet } from "../../engine/commands/dump/dumped-vector-set.ts";
-import { VectorSetLinker } from "../../engine/commands/dump/linked-vector-set.ts";
-import { typeName } from "../../engine/commands/value-types.ts";
+import {
+  OLDEST_REDIS,
+  type Exporter,
+  type ValueTypeSpec,
+} from "../../engine/commands/value-type-spec.ts";
+import { typeName, VALUE_TYPES } from "../../engine/commands/value-types.ts";
 import { ValueOutput } from "../../engine/rdb/value-output.ts";
 import type { StateHeader } from "../../engine/state-machine/state-header.ts";
 import { BackupError } from "./errors.ts";
@@ -20,15 +22,23 @@ export interface StateKey {
   readonly value: Buffer | null;
   /** Of everything else: type and value as Redis writes them. */
   readonly encoded: Buffer | null;
+  /** The oldest Redis that reads `value` or `encoded`; 704 is 7.4. Null if the key has neither. */
+  readonly redisSince: number | null;
   /** Unix ms; keys that have expired since may be among them. */
   readonly expireAtMs: number | null;
 }
 
-export interface VectorSetReading {
-  /** False: they come without `encoded`, as only Redis 8 reads them. */
-  readonly isWanted: boolean;
-  /** Redis needs a graph with them. That takes about a second for 2,000 elements, and is told now and then. */
-  readonly onLinked?: (elements: number) => void;
+export interface KeyReading {
+  /** Keys of a type that this version of Redis cannot read in any form come without `encoded`. Default: no limit. */
+  readonly redisMax?: number;
+  /** Called now and then while a value takes long to encode, with its finished elements and the noun for its type. */
+  readonly onProgress?: (elements: number, noun: string) => void;
+}
+
+/** What to call `count` keys of the type with this name, when an export skips them. */
+export function skippedKeysNoun(name: string, count: number): string {
+  const type = Object.values(VALUE_TYPES).find((one) => one.name === name);
+  return type?.nouns[count === 1 ? 0 : 1] ?? name;
 }
 
 /**
@@ -37,7 +47,7 @@ export interface VectorSetReading {
  */
 export async function* readStateKeys(
   pieces: AsyncIterable<Buffer>,
-  vectorSets: VectorSetReading = { isWanted: true },
+  reading: KeyReading = {},
 ): AsyncGenerator<StateKey> {
   let strings: StateKey[] = [];
   const keyspace = new Keyspace({ hashSeed: 0 });
@@ -50,6 +60,7 @@ export async function* readStateKeys(
       type: typeName(ValueType.String),
       value: Buffer.from(buffer.subarray(keyEnd, valueEnd)),
       encoded: null,
+      redisSince: OLDEST_REDIS,
       expireAtMs: expireAtMs === 0 ? null : expireAtMs,
     });
   });
@@ -62,14 +73,11 @@ export async function* readStateKeys(
     strings = [];
   }
   reader.end();
-  yield* collectionsOf(keyspace, vectorSets);
+  yield* collectionsOf(keyspace, reading);
 }
 
-async function* collectionsOf(
-  keyspace: Keyspace,
-  vectorSets: VectorSetReading,
-): AsyncGenerator<StateKey> {
-  let linker: VectorSetLinker | null = null;
+async function* collectionsOf(keyspace: Keyspace, reading: KeyReading): AsyncGenerator<StateKey> {
+  const encoder = new ValueEncoder(keyspace, reading);
   let cursor = 0n;
   do {
     const refs: EntryRef[] = [];
@@ -77,48 +85,50 @@ async function* collectionsOf(
     for (const ref of refs) {
       const start = keyspace.keyStart(ref);
       const expireAtMs = keyspace.expireAtMs(ref);
-      const type = keyspace.type(ref);
+      const type = VALUE_TYPES[keyspace.type(ref)];
+      const encoded = await encoder.encode(type, ref);
       yield {
         database: keyspace.databaseOf(ref),
         name: Buffer.from(keyspace.keyBuffer(ref).subarray(start, start + keyspace.keyLength(ref))),
-        type: typeName(type),
+        type: type.name,
         value: null,
-        encoded:
-          type === ValueType.VectorSet
-            ? await encodeVectorSet(keyspace, ref, (linker ??= new VectorSetLinker()), vectorSets)
-            : encode(keyspace, ref),
+        encoded,
+        redisSince: encoded === null ? null : type.rdb!.forms[encoded[0]],
         expireAtMs: expireAtMs === 0 ? null : expireAtMs,
       };
     }
   } while (cursor !== 0n);
 }
 
-function encode(keyspace: Keyspace, ref: EntryRef): Buffer | null {
-  if (!isDumpable(keyspace.type(ref))) return null;
-  const output = new ValueOutput();
-  // At no time: fields that have expired since come along, as keys do.
-  writeDumpedValue(keyspace, ref, 0, output);
-  return output.bytes;
-}
+class ValueEncoder {
+  readonly #keyspace: Keyspace;
+  readonly #reading: KeyReading;
+  readonly #exporters = new Map<ValueTypeSpec, Exporter>();
 
-async function encodeVectorSet(
-  { vectorSets }: Keyspace,
-  ref: EntryRef,
-  linker: VectorSetLinker,
-  { isWanted, onLinked }: VectorSetReading,
-): Promise<Buffer | null> {
-  if (!isWanted) return null;
-  vectorSets.open(ref);
-  const linking = linker.link(vectorSets);
-  let step = linking.next();
-  for (; step.done !== true; step = linking.next()) {
-    onLinked?.(step.value);
-    // Who breaks off is heard.
-    await setImmediate();
+  constructor(keyspace: Keyspace, reading: KeyReading) {
+    this.#keyspace = keyspace;
+    this.#reading = reading;
   }
-  const output = new ValueOutput();
-  writeVectorSet(vectorSets, output, step.value);
-  return output.bytes;
+
+  async encode(type: ValueTypeSpec, ref: EntryRef): Promise<Buffer | null> {
+    const { rdb, nouns } = type;
+    const { redisMax = Infinity, onProgress } = this.#reading;
+    if (rdb === null || Object.values(rdb.forms).every((since) => since > redisMax)) return null;
+    const output = new ValueOutput();
+    if (rdb.newExporter === null) {
+      // At time 0, so that fields that have expired since are included, as keys are.
+      rdb.dump(this.#keyspace, ref, output, 0);
+      return output.bytes;
+    }
+    const exporter = this.#exporters.get(type) ?? rdb.newExporter();
+    this.#exporters.set(type, exporter);
+    for (const elements of exporter(this.#keyspace, ref, output)) {
+      onProgress?.(elements, nouns[0]);
+      // Lets the process handle an interrupt.
+      await setImmediate();
+    }
+    return output.bytes;
+  }
 }
 
 /** Behind it stands the keyspace alone. */

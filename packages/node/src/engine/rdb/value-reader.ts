@@ -3,11 +3,18 @@
  * those of `rdbLoadObject` in Redis 3.2 to 8.
  */
 import { RdbValueError } from "./errors.ts";
+import {
+  MODULE_VALUE,
+  moduleOf,
+  UNKNOWN_MODULE,
+  VERSION_BITS,
+  type ReadModuleValue,
+} from "./module-value.ts";
 import { integerSet, listpack, ziplist, zipmap, type PackedRow } from "./packed-rows.ts";
 import { readStream, STREAM_VERSIONS } from "./stream-reader.ts";
 import type { ValueInput } from "./value-input.ts";
 import type { ValueVisitor } from "./value-visitor.ts";
-import { isVectorSet, MODULE_VALUE, readVectorSet } from "./vector-set-reader.ts";
+import { readVectorSet, VECTOR_SET_MODULE } from "./vector-set-reader.ts";
 
 type ReadValue = (input: ValueInput, visitor: ValueVisitor) => void;
 
@@ -20,6 +27,11 @@ const TEXT_MINUS_INFINITY = 255;
 const NODE_PLAIN = 1;
 const NODE_PACKED = 2;
 
+/** By the ID of the module type, without its version. */
+const MODULE_READERS: ReadonlyMap<bigint | null, ReadModuleValue> = new Map([
+  [VECTOR_SET_MODULE, readVectorSet],
+]);
+
 const READERS: Readonly<Record<number, ReadValue>> = {
   0: (input, visitor) => visitor.string(input.string()),
   1: readList,
@@ -27,7 +39,7 @@ const READERS: Readonly<Record<number, ReadValue>> = {
   3: (input, visitor) => readSortedSet(input, visitor, textScore),
   4: readHash,
   5: (input, visitor) => readSortedSet(input, visitor, (scores) => scores.take(8).readDoubleLE(0)),
-  [MODULE_VALUE]: readVectorSet,
+  [MODULE_VALUE]: readModuleValue,
   9: packedHash(zipmap),
   10: packedList(ziplist),
   11: packedSet(integerSet),
@@ -52,7 +64,7 @@ export function isKnownValueType(type: number): boolean {
 export function isKnownValue(encoded: Buffer): boolean {
   return (
     isKnownValueType(encoded[0]) &&
-    (encoded[0] !== MODULE_VALUE || isVectorSet(encoded.subarray(1)))
+    (encoded[0] !== MODULE_VALUE || MODULE_READERS.has(moduleOf(encoded)))
   );
 }
 
@@ -61,6 +73,13 @@ export function readValue(type: number, input: ValueInput, visitor: ValueVisitor
   const read = READERS[type];
   if (read === undefined) throw new RdbValueError(`values of type ${type} are not known`);
   read(input, visitor);
+}
+
+function readModuleValue(input: ValueInput, visitor: ValueVisitor): void {
+  const id = input.wideLength();
+  const read = MODULE_READERS.get(id & ~VERSION_BITS);
+  if (read === undefined) throw new RdbValueError(UNKNOWN_MODULE);
+  read(input, visitor, id & VERSION_BITS);
 }
 
 function readList(input: ValueInput, visitor: ValueVisitor): void {

@@ -11,14 +11,11 @@
  */
 import { RdbValueError } from "./errors.ts";
 import { BYTES } from "./kept-vector.ts";
+import { moduleOf, UNKNOWN_MODULE } from "./module-value.ts";
 import { ValueInput } from "./value-input.ts";
 import type { ValueVisitor } from "./value-visitor.ts";
 
-/** The type before it: the value of a module. */
-export const MODULE_VALUE = 7;
-/** Nine letters of six bits each, and ten bits for the version. */
 export const VECTOR_SET_MODULE = 0xbde72da2bb1eb400n;
-const VERSION_BITS = 0x3ffn;
 export const OWN_VERSION = 1n;
 
 export const NUMBER_MARK = 2;
@@ -27,30 +24,17 @@ export const END_MARK = 0;
 export const FLAG_REDUCED = 1;
 export const FLAG_ATTRIBUTES = 2;
 
-/** Whether a value of type 7 is a vector set; `bytes` begin behind the type. */
-export function isVectorSet(bytes: Buffer): boolean {
-  return bytes.length > 9 && isModule(bytes.readBigUInt64BE(1));
-}
-
-function isModule(id: bigint): boolean {
-  return (id & ~VERSION_BITS) === VECTOR_SET_MODULE;
-}
-
 /** Whether a value, type and all, has vectors that no client could send as they are kept: they were reduced before. */
 export function hasReducedVectors(encoded: Buffer): boolean {
-  if (encoded[0] !== MODULE_VALUE || !isVectorSet(encoded.subarray(1))) return false;
+  if (moduleOf(encoded) !== VECTOR_SET_MODULE) return false;
   const input = new ValueInput(encoded.subarray(1), 0);
   input.wideLength();
   for (let before = 3; before > 0; before -= 1) numberOf(input);
   return (numberOf(input) & FLAG_REDUCED) !== 0;
 }
 
-export function readVectorSet(input: ValueInput, visitor: ValueVisitor): void {
-  const id = input.wideLength();
-  const version = id & VERSION_BITS;
-  if (!isModule(id) || version > OWN_VERSION) {
-    throw new RdbValueError("the values of this module are not known");
-  }
+export function readVectorSet(input: ValueInput, visitor: ValueVisitor, version: bigint): void {
+  if (version > OWN_VERSION) throw new RdbValueError(UNKNOWN_MODULE);
   const dimensions = numberOf(input);
   const count = numberOf(input);
   const config = numberOf(input);

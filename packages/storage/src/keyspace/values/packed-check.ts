@@ -1,41 +1,37 @@
-/** Whether the value of a small collection is what its type says: for bytes from elsewhere. */
+/** Checks of the value of a small collection, for bytes that come from a snapshot. */
 import { compareBytes } from "../pages/byte-order.ts";
 import { countStrings, endAt, startAt } from "../pages/prefixed.ts";
-import { ENCODING_PACKED, ENCODING_PAGED } from "./collection-entries.ts";
+import { ENCODING_PACKED } from "./collection-entries.ts";
 import { Int64 } from "./set/int64.ts";
 import { areIntegersInOrder } from "./set/integer-row.ts";
 import { PACKED_HEAD_BYTES } from "./list/list-elements.ts";
 import { SCORE_BYTES } from "./sorted-set/score-bytes.ts";
 import { widthOfEncoding } from "./set/set-layout.ts";
-import { ValueType } from "./value-type.ts";
 
-const TYPE_MASK = 0x0f;
 const integer = new Int64();
 const before = new Int64();
 
-/** Of a type and encoding that there are; true for what is no small collection. */
-export function isWellPacked(
-  typeByte: number,
+export function isPackedHash(buffer: Uint8Array, start: number, end: number): boolean {
+  const strings = countStrings(buffer, start, end);
+  return strings > 0 && strings % 2 === 0;
+}
+
+export function isPackedList(buffer: Uint8Array, start: number, end: number): boolean {
+  const elements = start + PACKED_HEAD_BYTES;
+  const count = elements < end ? countStrings(buffer, elements, end, true) : 0;
+  return count > 0 && count === (buffer[start] | (buffer[start + 1] << 8));
+}
+
+export function isPackedSortedSet(buffer: Uint8Array, start: number, end: number): boolean {
+  return countStrings(buffer, start, end) > 0 && areScoredInOrder(buffer, start, end);
+}
+
+export function isPackedSet(
   buffer: Uint8Array,
   start: number,
   end: number,
+  encoding: number,
 ): boolean {
-  const type = typeByte & TYPE_MASK;
-  const encoding = typeByte >>> 4;
-  if (encoding >= ENCODING_PAGED) return true;
-  if (type === ValueType.Hash) {
-    const strings = countStrings(buffer, start, end);
-    return strings > 0 && strings % 2 === 0;
-  }
-  if (type === ValueType.List) {
-    const elements = start + PACKED_HEAD_BYTES;
-    const count = elements < end ? countStrings(buffer, elements, end, true) : 0;
-    return count > 0 && count === (buffer[start] | (buffer[start + 1] << 8));
-  }
-  if (type === ValueType.SortedSet) {
-    return countStrings(buffer, start, end) > 0 && areScoredInOrder(buffer, start, end);
-  }
-  if (type !== ValueType.Set) return true;
   if (encoding === ENCODING_PACKED) return countStrings(buffer, start, end) > 0;
   const width = widthOfEncoding(encoding);
   return (

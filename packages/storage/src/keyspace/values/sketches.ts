@@ -4,7 +4,7 @@
  */
 import type { ByteRange, EntryRef } from "../entries/ports.ts";
 import type { CollectionEntries } from "./collection-entries.ts";
-import { ValueType } from "./value-type.ts";
+import type { ValueType } from "./value-type.ts";
 
 export type SketchType = Extract<ValueType, 6 | 7 | 8 | 9 | 10>;
 
@@ -39,9 +39,4 @@ export class Sketches {
     const start = entries.valueStart(ref);
     entries.valueBuffer(ref).fill(0, start + from, start + to);
   }
-}
-
-/** Whether a type byte is that of one: the high half, which says how others are laid out, is 0. */
-export function isSketch(typeByte: number): boolean {
-  return typeByte >= ValueType.Bloom && typeByte <= ValueType.TDigest;
 }

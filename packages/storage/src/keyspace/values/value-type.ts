@@ -1,4 +1,4 @@
-/** What a key holds: the low half of an entry's type byte. The numbers stand in snapshots. */
+/** What a key holds: the low half of an entry's type byte. The numbers are stored in snapshots and have no gaps. */
 export const ValueType = {
   String: 0,
   List: 1,
@@ -14,3 +14,5 @@ export const ValueType = {
   VectorSet: 11,
 } as const;
 export type ValueType = (typeof ValueType)[keyof typeof ValueType];
+
+export const VALUE_TYPE_MAX: number = Math.max(...Object.values(ValueType));

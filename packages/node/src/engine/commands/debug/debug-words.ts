@@ -3,10 +3,9 @@ import { ValueOutput } from "../../rdb/value-output.ts";
 import { answerLater } from "../acl/answer-later.ts";
 import type { LaterContext } from "../command.ts";
 import { withDatabase } from "../arguments/database.ts";
-import { isDumpable, writeDumpedValue } from "../dump/dumped-value.ts";
 import { NO_SUCH_KEY } from "../error-texts.ts";
-import { encodingName } from "../generic/object-encoding.ts";
 import { replyHelp } from "../registry/help.ts";
+import { VALUE_TYPES } from "../value-types.ts";
 import { keyspaceDigest, valueDigest } from "./content-digest.ts";
 import { replySample } from "./protocol-samples.ts";
 
@@ -88,12 +87,13 @@ function runObject({ argv, client, reply, server: { replica } }: LaterContext): 
   });
   if (ref === 0) return reply.error(NO_SUCH_KEY);
   const packed = new ValueOutput();
-  if (isDumpable(keyspace.type(ref))) writeDumpedValue(keyspace, ref, nowMs, packed);
+  const type = VALUE_TYPES[keyspace.type(ref)];
+  type.rdb?.dump(keyspace, ref, packed, nowMs);
   const idle = Math.floor(keyspace.idleSeconds(ref, nowMs));
   const facts = [
     `Value at:0x${ref.toString(16)}`,
     "refcount:1",
-    `encoding:${encodingName(keyspace, ref)}`,
+    `encoding:${type.encoding(keyspace, ref)}`,
     // Without its type, as in Redis.
     `serializedlength:${Math.max(0, packed.bytes.length - 1)}`,
     `lru:${(Math.floor(nowMs / 1000) - idle) & LRU_CLOCK_MASK}`,

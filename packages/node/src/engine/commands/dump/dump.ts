@@ -8,8 +8,7 @@ import { payloadFooter } from "../../rdb/payload.ts";
 import { ValueOutput } from "../../rdb/value-output.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { findKeyToRead } from "../lookup.ts";
-import { typeName } from "../value-types.ts";
-import { isDumpable, writeDumpedValue } from "./dumped-value.ts";
+import { VALUE_TYPES } from "../value-types.ts";
 
 /** DUMP key */
 export const dump: ReadCommand = {
@@ -42,13 +41,13 @@ function runDump(context: KeyContext): void {
     reply.nullBulk();
     return;
   }
-  const type = keyspace.type(ref);
-  if (!isDumpable(type)) {
-    reply.error(`ERR DUMP can not pack a value of the type ${typeName(type)}`);
+  const { name, rdb } = VALUE_TYPES[keyspace.type(ref)];
+  if (rdb === null) {
+    reply.error(`ERR DUMP can not pack a value of the type ${name}`);
     return;
   }
   const output = new ValueOutput();
-  writeDumpedValue(keyspace, ref, nowMs, output);
+  rdb.dump(keyspace, ref, output, nowMs);
   output.raw(payloadFooter(output.bytes));
   reply.bulk(output.bytes);
 }

@@ -13,7 +13,7 @@ import type {
 import { CORRECTIONS_LEVEL, STREAM_STEMS_LEVEL, VECTOR_SETS_LEVEL } from "../../feature-level.ts";
 import type { WriteContext } from "../command.ts";
 import { RestoredStream } from "./restored-stream.ts";
-import { RestoredVectorSet } from "./restored-vector-set.ts";
+import { RestoredVectorSet } from "../vector-set/restored-vector-set.ts";
 
 /** Fields expire before. */
 const DEADLINE_END_MS = 2 ** 48;

@@ -1,7 +1,7 @@
-import { ValueType, type EntryRef, type KeyspaceApi } from "@ferrite/storage";
 import { BASE_LEVEL } from "../../feature-level.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { findKeyUntouched } from "../lookup.ts";
+import { VALUE_TYPES } from "../value-types.ts";
 
 /** OBJECT ENCODING key */
 export const objectEncoding: ReadCommand = {
@@ -28,25 +28,9 @@ export const objectEncoding: ReadCommand = {
   run: runEncoding,
 };
 
-/** Bytes up to which Redis keeps a string in one piece with its header. */
-const EMBEDDED_BYTES_MAX = 44;
-
-/** By what a string is, and whether it was last changed in place; so a restored replica says the same. */
 function runEncoding(context: KeyContext): void {
   const { keyspace, reply } = context;
   const ref = findKeyUntouched(context, 2);
   if (ref === 0) reply.nullBulk();
-  else reply.bulkText(encodingName(keyspace, ref));
-}
-
-export function encodingName(keyspace: KeyspaceApi, ref: EntryRef): string {
-  const type = keyspace.type(ref);
-  if (type === ValueType.Hash) return keyspace.hashes.encodingName(ref);
-  if (type === ValueType.Set) return keyspace.sets.encodingName(ref);
-  if (type === ValueType.SortedSet) return keyspace.sortedSets.encodingName(ref);
-  if (type === ValueType.List) return "quicklist";
-  if (type === ValueType.Stream) return "stream";
-  if (type !== ValueType.String || keyspace.isChangedString(ref)) return "raw";
-  if (keyspace.isInteger(ref)) return "int";
-  return keyspace.valueLength(ref) <= EMBEDDED_BYTES_MAX ? "embstr" : "raw";
+  else reply.bulkText(VALUE_TYPES[keyspace.type(ref)].encoding(keyspace, ref));
 }

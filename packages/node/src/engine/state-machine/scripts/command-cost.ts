@@ -2,10 +2,12 @@
  * What commands do that their answers do not show, in steps of the engine: some 15 ns each. Equal keys cost the same on every node, however
  * they are stored there.
  */
-import { ValueType, vectorBytes, type EntryRef, type KeyspaceApi } from "@ferrite/storage";
+import { ValueType, type EntryRef, type KeyspaceApi } from "@ferrite/storage";
 import type { CommandSpec, KeyContext } from "../../commands/command.ts";
 import { extractKeys } from "../../commands/registry/key-extraction.ts";
 import { parseScanOptions } from "../../commands/arguments/scan-options.ts";
+import { BYTES_PER_ELEMENT } from "../../commands/value-type-spec.ts";
+import { VALUE_TYPES } from "../../commands/value-types.ts";
 import { CORRECTIONS_LEVEL } from "../../feature-level.ts";
 
 /** Walks along a list. */
@@ -16,8 +18,6 @@ const COMPARED = 64;
 const STORED = 256;
 /** Marks all keys as changed. */
 const EXCHANGED = 2048;
-/** Bytes of a string that are looked at in one step. */
-const BYTES_PER_STEP = 16;
 /** Pairs of bytes that LCS compares in one step. */
 const PAIRS_PER_STEP = 8;
 
@@ -66,7 +66,7 @@ export function costOf(command: CommandSpec, context: PaidContext): number {
   if (command.name !== "lcs") return 0;
   return sizes(command, context).reduce(
     (pairs, size) => pairs * size,
-    BYTES_PER_STEP ** 2 / PAIRS_PER_STEP,
+    BYTES_PER_ELEMENT ** 2 / PAIRS_PER_STEP,
   );
 }
 
@@ -99,24 +99,5 @@ function sizes(command: CommandSpec, { argv, keyspace, nowMs }: KeyContext): rea
 }
 
 function sizeOf(keyspace: KeyspaceApi, ref: EntryRef): number {
-  switch (keyspace.type(ref)) {
-    case ValueType.String:
-      return keyspace.valueLength(ref) / BYTES_PER_STEP;
-    case ValueType.List:
-      return keyspace.lists.length(ref);
-    case ValueType.Set:
-      return keyspace.sets.open(ref).length;
-    case ValueType.SortedSet:
-      return keyspace.sortedSets.length(ref);
-    case ValueType.Hash:
-    case ValueType.Stream:
-      return 0;
-    case ValueType.VectorSet: {
-      const { vectorSets } = keyspace;
-      vectorSets.open(ref);
-      return vectorSets.count * (1 + vectorBytes(vectorSets) / BYTES_PER_STEP);
-    }
-    default:
-      return keyspace.valueLength(ref) / BYTES_PER_STEP;
-  }
+  return VALUE_TYPES[keyspace.type(ref)].sizeInScripts(keyspace, ref);
 }

@@ -26,6 +26,7 @@ export const PACKED_MEMBER_BYTES_MAX = 64;
 
 /** Encodings of integers, by the bytes that each takes. */
 const ENCODING_BY_WIDTH: Readonly<Record<number, number>> = { 2: 2, 4: 3, 8: 4 };
+export const INTEGER_ENCODINGS: readonly number[] = Object.values(ENCODING_BY_WIDTH);
 const WIDTHS = [0, 0, 2, 4, 8];
 
 export const PACKED_SET: number = (ENCODING_PACKED << 4) | ValueType.Set;

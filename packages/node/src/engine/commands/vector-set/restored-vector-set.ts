@@ -14,8 +14,8 @@ import {
   LINKS_DEFAULT,
   LINKS_MAX,
   NAME_BYTES_MAX,
-} from "../vector-set/limits.ts";
-import { isProjection } from "../vector-set/projection.ts";
+} from "./limits.ts";
+import { isProjection } from "./projection.ts";
 
 export class RestoredVectorSet {
   readonly #sets: VectorSets;

@@ -5,12 +5,12 @@
  *   id | its top layer | for each layer: links, room for links, ids of the others | length and range, as two floats
  */
 import type { VectorSets } from "@ferrite/storage";
+import { MODULE_VALUE } from "../../rdb/module-value.ts";
 import type { ValueOutput } from "../../rdb/value-output.ts";
 import {
   END_MARK,
   FLAG_ATTRIBUTES,
   FLAG_REDUCED,
-  MODULE_VALUE,
   NUMBER_MARK,
   OWN_VERSION,
   STRING_MARK,
@@ -18,7 +18,7 @@ import {
 } from "../../rdb/vector-set-reader.ts";
 import type { LayeredGraph } from "../../vectors/layered-graph.ts";
 import { topLayerOf, type LayeredLinks } from "../../vectors/layered-links.ts";
-import { projectionRow } from "../vector-set/projection.ts";
+import { projectionRow } from "./projection.ts";
 
 const FLOATS = Buffer.alloc(8);
 

@@ -2,7 +2,7 @@
 import { Quantization, type VectorSets } from "@ferrite/storage";
 import { KeptProducts } from "../../vectors/kept-products.ts";
 import { LayeredGraph, type Distances } from "../../vectors/layered-graph.ts";
-import { differingBits } from "../vector-set/vector-distance.ts";
+import { differingBits } from "./vector-distance.ts";
 
 /** More links for each element take memory, and find nothing more. */
 const LINKS_MAX = 64;

@@ -8,14 +8,14 @@ import type { ValueOutput } from "../../rdb/value-output.ts";
 
 const FIRST_ID = new StreamId();
 
-const STREAM = 19;
+export const RDB_STREAM = 19;
 const ENTRIES_MAX = 100;
 const HAS_OWN_FIELDS = 0;
 
 export function writeStream({ streams }: KeyspaceApi, ref: EntryRef, output: ValueOutput): void {
   streams.open(ref);
   const { head } = streams;
-  output.byte(STREAM);
+  output.byte(RDB_STREAM);
   output.length(Math.ceil(head.length / ENTRIES_MAX));
   streams.range.openForwards(new StreamId());
   for (let written = 0; written < head.length; written += ENTRIES_MAX) {

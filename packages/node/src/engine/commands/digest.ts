@@ -1,0 +1,30 @@
+/** The digest of DEBUG DIGEST, computed as in Redis. */
+import type { Sha1 } from "./views/sha1.ts";
+
+const DIGEST_BYTES = 20;
+
+export class Digest {
+  readonly bytes: Buffer = Buffer.alloc(DIGEST_BYTES);
+  readonly #sha1: Sha1;
+
+  constructor(sha1: Sha1) {
+    this.#sha1 = sha1;
+  }
+
+  /** An empty digest, for a part that is added to this one as a whole. */
+  part(): Digest {
+    return new Digest(this.#sha1);
+  }
+
+  /** In any order. */
+  add(part: Uint8Array): void {
+    const hash = this.#sha1(part);
+    for (let index = 0; index < DIGEST_BYTES; index++) this.bytes[index] ^= hash[index];
+  }
+
+  /** In this order. */
+  append(part: Uint8Array | string): void {
+    this.add(typeof part === "string" ? Buffer.from(part) : part);
+    this.bytes.set(this.#sha1(this.bytes));
+  }
+}

@@ -1,0 +1,70 @@
+import type { EntryRef, KeyspaceApi } from "@ferrite/storage";
+import type { ValueOutput } from "../../rdb/value-output.ts";
+import type { Digest } from "../digest.ts";
+import { OLDEST_REDIS, type ValueTypeSpec } from "../value-type-spec.ts";
+
+const RDB_HASH = 4;
+const RDB_EXPIRING_HASH = 24;
+
+export const hashType: ValueTypeSpec = {
+  name: "hash",
+  redisType: 4,
+  encoding: ({ hashes }, ref) => hashes.encodingName(ref),
+  sizeInScripts: () => 0,
+  digest: digestHash,
+  rdb: {
+    forms: { [RDB_HASH]: OLDEST_REDIS, [RDB_EXPIRING_HASH]: 704 },
+    dump: writeHash,
+    newExporter: null,
+  },
+  nouns: ["hash with expiring fields", "hashes with expiring fields"],
+};
+
+function digestHash({ hashes }: KeyspaceApi, ref: EntryRef, digest: Digest, nowMs: number): void {
+  hashes.open(ref, nowMs);
+  hashes.begin();
+  while (hashes.next()) {
+    const pair = digest.part();
+    pair.append(hashes.buffer.subarray(hashes.fieldStart, hashes.fieldEnd));
+    pair.append(hashes.buffer.subarray(hashes.valueStart, hashes.valueEnd));
+    digest.add(pair.bytes);
+  }
+}
+
+function writeHash(
+  { hashes }: KeyspaceApi,
+  ref: EntryRef,
+  output: ValueOutput,
+  nowMs: number,
+): void {
+  hashes.open(ref, nowMs);
+  const deadlines = hashes.haveDeadlines ? deadlinesOf(hashes) : [];
+  const earliestMs = deadlines.reduce(
+    (least, at) => (at > 0 ? Math.min(least, at) : least),
+    Infinity,
+  );
+  const isExpiring = earliestMs < Infinity;
+  output.byte(isExpiring ? RDB_EXPIRING_HASH : RDB_HASH);
+  if (isExpiring) {
+    const time = Buffer.alloc(8);
+    time.writeBigInt64LE(BigInt(earliestMs));
+    output.raw(time);
+  }
+  output.length(hashes.length);
+  hashes.begin();
+  for (let rank = 0; hashes.next(); rank += 1) {
+    // How much later than the first one, plus 1; 0 for never.
+    if (isExpiring) output.length(deadlines[rank] === 0 ? 0 : deadlines[rank] - earliestMs + 1);
+    output.string(hashes.buffer, hashes.fieldStart, hashes.fieldEnd);
+    output.string(hashes.buffer, hashes.valueStart, hashes.valueEnd);
+  }
+}
+
+/** By the order of the fields. */
+function deadlinesOf(hashes: KeyspaceApi["hashes"]): number[] {
+  const names: Buffer[] = [];
+  while (hashes.next()) {
+    names.push(Buffer.from(hashes.buffer.subarray(hashes.fieldStart, hashes.fieldEnd)));
+  }
+  return names.map((name) => (hashes.find(name, 0, name.length) ? hashes.deadlineMs : 0));
+}

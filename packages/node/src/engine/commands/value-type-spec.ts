@@ -1,0 +1,57 @@
+/** What a value type declares for the commands and tools that handle keys of every type. `value-types.ts` lists the declarations. */
+import type { EntryRef, KeyspaceApi } from "@ferrite/storage";
+import type { ValueOutput } from "../rdb/value-output.ts";
+import type { Digest } from "./digest.ts";
+
+/** Redis' type number for the values of all modules. */
+export const REDIS_MODULE_TYPE = 5;
+
+/** Redis 5.0, the oldest version that reads an exported file. */
+export const OLDEST_REDIS = 500;
+
+/** The number of bytes that count as one element in `sizeInScripts`. */
+export const BYTES_PER_ELEMENT = 16;
+
+/** Every field is required, so that the compiler reports an omission. */
+export interface ValueTypeSpec {
+  /** The reply of TYPE, which the TYPE option of SCAN also compares. */
+  readonly name: string;
+  /** Redis' `OBJ_*` number, which DEBUG DIGEST includes. */
+  readonly redisType: number;
+  /** The reply of OBJECT ENCODING. */
+  readonly encoding: (keyspace: KeyspaceApi, ref: EntryRef) => string;
+  /** The number of elements that a script pays for when a command walks the value. It must not change between versions. */
+  readonly sizeInScripts: (keyspace: KeyspaceApi, ref: EntryRef) => number;
+  /** Adds the contents to the digest of DEBUG DIGEST. */
+  readonly digest: (keyspace: KeyspaceApi, ref: EntryRef, digest: Digest, nowMs: number) => void;
+  /** Null: DUMP refuses the type, and `ferrite export` skips it. */
+  readonly rdb: RdbSpec | null;
+  /** What `ferrite export` calls one and several keys of the type that it skips. */
+  readonly nouns: readonly [one: string, several: string];
+}
+
+/** How the type is written in Redis' RDB format. */
+export interface RdbSpec {
+  /** For each RDB type byte that is written, the oldest Redis that reads it; 704 is 7.4. `rdb/value-reader.ts` must read each. */
+  readonly forms: Readonly<Record<number, number>>;
+  /** Writes the type byte and the value, as DUMP replies them. */
+  readonly dump: (keyspace: KeyspaceApi, ref: EntryRef, output: ValueOutput, nowMs: number) => void;
+  /** Creates the writer for one export. Null: an export contains what `dump` writes. */
+  readonly newExporter: (() => Exporter) | null;
+}
+
+/** Writes the type byte and the value. It yields the number of finished elements now and then; the keyspace must not change meanwhile. */
+export type Exporter = (
+  keyspace: KeyspaceApi,
+  ref: EntryRef,
+  output: ValueOutput,
+) => Iterable<number>;
+
+/** The parts of a declaration that are the same for all types whose value is one run of bytes. */
+export const PLAIN_BYTES: Pick<ValueTypeSpec, "sizeInScripts" | "digest"> = {
+  sizeInScripts: (keyspace, ref) => keyspace.valueLength(ref) / BYTES_PER_ELEMENT,
+  digest: (keyspace, ref, digest) => {
+    const start = keyspace.valueStart(ref);
+    digest.append(keyspace.valueBuffer(ref).subarray(start, start + keyspace.valueLength(ref)));
+  },
+};

@@ -1,0 +1,65 @@
+/** What every value type has to support. A new type does not compile until it has a sample here. */
+import { ValueType } from "@ferrite/storage";
+import { describe, expect, it } from "vitest";
+import { valueDigest } from "../../../src/engine/commands/debug/content-digest.ts";
+import { VALUE_TYPES } from "../../../src/engine/commands/value-types.ts";
+import { isKnownValueType } from "../../../src/engine/rdb/value-reader.ts";
+import { sha1 } from "../../../src/platform/os/sha1.ts";
+import { Asked } from "./asked.ts";
+
+/** Enough words for a collection to have pages. */
+const MANY = Array.from({ length: 3000 }, (_, index) => `${index} m${index}`).join(" ");
+
+const SAMPLES: Readonly<Record<ValueType, string>> = {
+  [ValueType.String]: "SET k v",
+  [ValueType.List]: `RPUSH k ${MANY}`,
+  [ValueType.Set]: `SADD k ${MANY}`,
+  [ValueType.SortedSet]: `ZADD k ${MANY}`,
+  [ValueType.Hash]: `HSET k ${MANY}`,
+  [ValueType.Stream]: "XADD k 1-1 f v",
+  [ValueType.Bloom]: "BF.ADD k a",
+  [ValueType.Cuckoo]: "CF.ADD k a",
+  [ValueType.CountMin]: "CMS.INITBYDIM k 10 2",
+  [ValueType.TopK]: "TOPK.RESERVE k 3",
+  [ValueType.TDigest]: "TDIGEST.CREATE k",
+  [ValueType.VectorSet]: "VADD k VALUES 2 1 2 a",
+};
+
+function digestOf({ evaluator: { keyspace } }: Asked, key: string): string {
+  return valueDigest(keyspace, keyspace.find(Buffer.from(key), 0, key.length, 0), 0, sha1);
+}
+
+describe.each(Object.entries(ValueType))("the value type %s", (_name, type) => {
+  const { name } = VALUE_TYPES[type];
+
+  it("has a copy that outlives the original, and leaves no page behind", () => {
+    const asked = new Asked();
+    const { keyspace } = asked.evaluator;
+    asked.ask(SAMPLES[type]);
+    expect(String(asked.ask("TYPE k"))).toContain(name);
+    const digest = digestOf(asked, "k");
+    asked.ask("COPY k copy");
+    asked.ask("DEL k");
+    keyspace.makeRoom();
+    keyspace.checkInvariants();
+    expect(digestOf(asked, "copy")).toBe(digest);
+    asked.ask("DEL copy");
+    keyspace.makeRoom();
+    expect(keyspace.size).toBe(0);
+    // Throws if a page belongs to no collection.
+    keyspace.checkInvariants();
+  });
+});
+
+const DUMPABLE = Object.entries(ValueType).filter(([, type]) => VALUE_TYPES[type].rdb !== null);
+
+it.each(DUMPABLE)("%s is dumped in a declared form that RESTORE reads", (_name, type) => {
+  const asked = new Asked();
+  asked.ask(SAMPLES[type]);
+  const payload = Buffer.from(asked.ask("DUMP k") as string, "latin1");
+  const forms = Object.keys(VALUE_TYPES[type].rdb!.forms).map(Number);
+  expect(forms).toContain(payload[0]);
+  expect(forms.filter((form) => !isKnownValueType(form))).toEqual([]);
+  asked.send(["RESTORE", "restored", "0", payload]);
+  expect(digestOf(asked, "restored")).toBe(digestOf(asked, "k"));
+});
