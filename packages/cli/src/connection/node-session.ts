@@ -1,14 +1,14 @@
 /** One connection to a node: requests in order, each with its reply. RESP2 over TCP, TLS or a Unix socket. */
 import type { Socket } from "node:net";
 import { formatHostPort } from "@ferrite/node/config";
+import type { ReplyReader } from "@ferrite/node/reply-reader";
 import { CliError } from "../errors.ts";
 import { connectionProblem } from "./connection-problem.ts";
 import { openSocket, type NodeAddress } from "./node-socket.ts";
-import { ReceivedBytes } from "./received-bytes.ts";
 import {
   encodeCommands,
-  parseReply,
   RespError,
+  respReader,
   type BulkEncoding,
   type RespValue,
   type Word,
@@ -69,12 +69,15 @@ export class NodeSession extends Requester {
   readonly #socket: Socket;
   readonly #timeoutMs: number;
   readonly #answerBytesMax: number;
-  readonly #encoding: BulkEncoding;
+  readonly #reader: ReplyReader;
   readonly #isTls: boolean;
   readonly #hasAuthority: boolean;
   /** Requests are sent when the other side is known: nobody else shall read them. */
   readonly #ready: Promise<void>;
-  readonly #received = new ReceivedBytes();
+  /** Replies that no request was waiting for. They count as the replies to the next requests; a node sends none. */
+  readonly #unclaimed: RespValue[] = [];
+  /** The bytes received, and how many of them were received before the last piece or belong to claimed replies. */
+  readonly #bytes = { received: 0, beforePiece: 0, claimed: 0 };
   /** What is not answered, oldest first. */
   #exchanges: Exchange[] = [];
   #ended: Error | null = null;
@@ -91,7 +94,9 @@ export class NodeSession extends Requester {
     this.where = "path" in address ? address.path : formatHostPort(address);
     this.#timeoutMs = options.timeoutMs;
     this.#answerBytesMax = options.answerBytesMax ?? ANSWER_BYTES_MAX;
-    this.#encoding = options.encoding ?? "utf8";
+    this.#reader = respReader(options.encoding ?? "utf8", (value, end) =>
+      this.#takeReply(value, end),
+    );
     this.#isTls = tls !== null;
     this.#hasAuthority = tls?.context.ca !== undefined;
     const { socket, ready } = open(address, tls);
@@ -159,37 +164,32 @@ export class NodeSession extends Requester {
   }
 
   readonly #take = (bytes: Buffer): void => {
-    this.#received.append(bytes);
-    if (this.#received.length > this.#answerBytesMax) {
+    const count = this.#bytes;
+    count.beforePiece = count.received;
+    count.received += bytes.length;
+    if (count.received - count.claimed > this.#answerBytesMax) {
       this.#end(new Error("the reply is too large"));
       return;
     }
     try {
-      this.#takeReplies();
+      for (const value of this.#unclaimed.splice(0)) this.#takeReply(value, 0);
+      this.#reader.feed(bytes);
     } catch (error) {
       this.#end(error as Error);
     }
   };
 
-  /** Bytes that nobody asked for are kept until the next request, whose place they then take: no node sends any. */
-  #takeReplies(): void {
-    const received = this.#received.bytes;
-    let at = 0;
-    for (;;) {
-      const exchange = this.#exchanges[0];
-      if (exchange === undefined) break;
-      while (exchange.replies.length < exchange.count) {
-        const parsed = parseReply(received, at, this.#encoding);
-        if (parsed === null) break;
-        exchange.replies.push(parsed.value);
-        this.#hasAnswered = true;
-        at = parsed.end;
-      }
-      if (exchange.replies.length < exchange.count) break;
-      this.#exchanges.shift();
-      exchange.resolve(exchange.replies);
+  #takeReply(value: RespValue, end: number): void {
+    const exchange = this.#exchanges[0];
+    if (exchange === undefined) {
+      this.#unclaimed.push(value);
+      return;
     }
-    this.#received.drop(at);
+    this.#bytes.claimed = this.#bytes.beforePiece + end;
+    this.#hasAnswered = true;
+    if (exchange.replies.push(value) < exchange.count) return;
+    this.#exchanges.shift();
+    exchange.resolve(exchange.replies);
   }
 
   #end(error: Error): void {

@@ -1,4 +1,6 @@
 /** Reads one RESP2 reply: what the commands that ask a node need of the protocol and no more. */
+import { ReplyReader, type ReplyValue } from "@ferrite/node/reply-reader";
+
 export type RespValue = string | number | null | RespError | readonly RespValue[];
 
 /** An error reply: an answer like any other, so it is returned and not thrown. */
@@ -14,87 +16,35 @@ export class RespError {
 const DEPTH_MAX = 8;
 const ELEMENTS_MAX = 65_536;
 
-export interface ParsedReply {
-  readonly value: RespValue;
-  /** Where the next reply begins. */
-  readonly end: number;
-}
-
 /** What bulk strings become: text, or with latin1 a character for each byte, so that nothing is lost. */
 export type BulkEncoding = "utf8" | "latin1";
 
-interface Form {
-  readonly encoding: BulkEncoding;
-  readonly depth: number;
-}
-
-/** The reply that begins at `start`, or null when it is not complete yet. Throws on what is not RESP2. */
-export function parseReply(
-  bytes: Buffer,
-  start = 0,
-  encoding: BulkEncoding = "utf8",
-): ParsedReply | null {
-  return parse(bytes, start, { encoding, depth: 0 });
-}
-
-function parse(bytes: Buffer, start: number, form: Form): ParsedReply | null {
-  const lineEnd = bytes.indexOf("\r\n", start, "latin1");
-  if (lineEnd < 0) return null;
-  const kind = String.fromCharCode(bytes[start] ?? 0);
-  const line = bytes.toString("utf8", start + 1, lineEnd);
-  const next = lineEnd + 2;
-  switch (kind) {
-    case "+":
-      return { value: line, end: next };
-    case "-":
-      return { value: new RespError(line), end: next };
-    case ":":
-      return { value: parseInteger(line), end: next };
-    case "$":
-      return parseBulk(bytes, next, parseInteger(line), form.encoding);
-    case "*":
-      return parseArray(bytes, next, { count: parseInteger(line), ...form });
-    default:
-      throw new Error("the reply is not in the Redis protocol");
-  }
-}
-
-function parseBulk(
-  bytes: Buffer,
-  start: number,
-  length: number,
+/** Its `feed` throws on bytes that are not RESP2. `end` is the offset behind the reply in the bytes that are being fed. */
+export function respReader(
   encoding: BulkEncoding,
-): ParsedReply | null {
-  if (length < 0) return { value: null, end: start };
-  const end = start + length;
-  return bytes.length < end + 2
-    ? null
-    : { value: bytes.toString(encoding, start, end), end: end + 2 };
+  onReply: (value: RespValue, end: number) => void,
+): ReplyReader {
+  return new ReplyReader(Infinity, (reply, end) => onReply(valueOf(reply, encoding), end), check);
 }
 
-function parseArray(
-  bytes: Buffer,
-  start: number,
-  shape: Form & { readonly count: number },
-): ParsedReply | null {
-  if (shape.count < 0) return { value: null, end: start };
-  if (shape.count > ELEMENTS_MAX || shape.depth >= DEPTH_MAX) {
+function check(sign: string, text: string, depth: number): void {
+  if (sign === "+" || sign === "-") return;
+  if (!/^[:$*]-?\d{1,16}$/.test(sign + text)) {
+    throw new Error("the reply is not in the Redis protocol");
+  }
+  const count = Number(text);
+  if (sign === "*" && count >= 0 && (count > ELEMENTS_MAX || depth >= DEPTH_MAX)) {
     throw new Error("the reply exceeds the size limit");
   }
-  const values: RespValue[] = [];
-  let at = start;
-  for (let index = 0; index < shape.count; index++) {
-    const element = parse(bytes, at, { encoding: shape.encoding, depth: shape.depth + 1 });
-    if (element === null) return null;
-    values.push(element.value);
-    at = element.end;
-  }
-  return { value: values, end: at };
 }
 
-function parseInteger(text: string): number {
-  if (!/^-?\d{1,16}$/.test(text)) throw new Error("the reply is not in the Redis protocol");
-  return Number(text);
+function valueOf(reply: ReplyValue, encoding: BulkEncoding): RespValue {
+  if (reply.kind === "nil") return null;
+  if ("items" in reply) return reply.items.map((item) => valueOf(item, encoding));
+  if (reply.kind === "integer") return Number(reply.text);
+  if (reply.kind === "string" && encoding === "latin1") return reply.text;
+  const text = Buffer.from(reply.text, "latin1").toString("utf8");
+  return reply.kind === "error" ? new RespError(text) : text;
 }
 
 /** A part of a request: text, or bytes as they are. */

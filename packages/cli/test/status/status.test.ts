@@ -4,7 +4,7 @@ import { describe, expect, it, onTestFinished } from "vitest";
 import { run } from "../../src/program.ts";
 import { LAG_ENTRIES_MAX } from "../../src/status/cluster-report.ts";
 import { decodeStatus } from "../../src/status/node-report.ts";
-import { encodeCommands, parseReply, type RespValue } from "../../src/connection/resp-value.ts";
+import { encodeCommands, respReader, type RespValue } from "../../src/connection/resp-value.ts";
 import { FakeWorld } from "../fixtures/fake-world.ts";
 import { encode, FakeCluster, map, PATIENTLY } from "./fake-cluster.ts";
 
@@ -294,15 +294,22 @@ describe("reading replies", () => {
     fc.assert(
       fc.property(value(3), (sent) => {
         const bytes = Buffer.from(encode(sent));
-        expect(parseReply(bytes)).toEqual({ value: sent, end: bytes.length });
-        for (let end = 0; end < bytes.length; end++)
-          expect(parseReply(bytes.subarray(0, end))).toBeNull();
+        for (let cut = 0; cut < bytes.length; cut++) {
+          const replies: unknown[] = [];
+          const reader = respReader("utf8", (reply, end) => replies.push([reply, cut + end]));
+          reader.feed(bytes.subarray(0, cut));
+          expect(replies).toEqual([]);
+          reader.feed(bytes.subarray(cut));
+          expect(replies).toEqual([[sent, bytes.length]]);
+        }
       }),
     );
   });
 
   it.each(["?\r\n", "*99999999\r\n", ":abc\r\n", "*1\r\n".repeat(20)])("refuses %j", (text) => {
-    expect(() => parseReply(Buffer.from(text))).toThrow(/^the reply (is|exceeds) /);
+    expect(() => respReader("utf8", () => undefined).feed(Buffer.from(text))).toThrow(
+      /^the reply (is|exceeds) /,
+    );
   });
 
   it("writes commands as arrays of bulk strings", () => {

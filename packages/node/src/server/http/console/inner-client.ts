@@ -5,7 +5,7 @@
 import { encodeRequest } from "../../../engine/resp/multibulk.ts";
 import { HttpError } from "../http-error.ts";
 import { InnerStream } from "./inner-stream.ts";
-import { ReplyReader, type ReplyValue } from "./reply-reader.ts";
+import { ReplyReader, type ReplyValue } from "../../../engine/resp/reply-reader.ts";
 
 /** Of one reply. */
 export const SHOWN_BYTES_MAX: number = 256 * 1024;

@@ -1,6 +1,6 @@
 /** Replies as redis-cli shows them to people. What others have stored can not look like anything but text. */
 import { Buffer, isUtf8 } from "node:buffer";
-import type { ReplyValue } from "./reply-reader.ts";
+import type { ReplyValue } from "../../../engine/resp/reply-reader.ts";
 
 /** Replies that are a page of text in one string. */
 const PAGES = /^(info|lolwut|client (list|info)|cluster (nodes|info)|acl list)\b/i;

@@ -25,7 +25,7 @@ import type {
 import { AnswersError } from "../../../search/semantic-cache/errors.ts";
 import { cosine } from "../../../search/semantic-cache/similarity.ts";
 import { eventLoop, type EventLoop } from "../../../platform/os/event-loop.ts";
-import type { ReplyValue } from "../console/reply-reader.ts";
+import type { ReplyValue } from "../../../engine/resp/reply-reader.ts";
 import type { WriteCondition } from "../../../engine/state-machine/conditional-write.ts";
 import { HttpError } from "../http-error.ts";
 import type { AnswerCounts } from "./answer-counts.ts";

@@ -9,7 +9,7 @@ import type {
 } from "../../../engine/state-machine/conditional-write.ts";
 import { ReleasingMap } from "../../../engine/state-machine/releasing-map.ts";
 import { InnerStream } from "../console/inner-stream.ts";
-import { ReplyReader, type ReplyValue } from "../console/reply-reader.ts";
+import { ReplyReader, type ReplyValue } from "../../../engine/resp/reply-reader.ts";
 import { HttpError } from "../http-error.ts";
 
 /** Of one reply. The largest answer that is taken has less; who writes a larger one by hand gets it by hand. */

@@ -1,5 +1,5 @@
 /** Errors of commands, as they are told over HTTP. */
-import type { ReplyValue } from "../console/reply-reader.ts";
+import type { ReplyValue } from "../../../engine/resp/reply-reader.ts";
 import { HttpError } from "../http-error.ts";
 
 const STATUS: Readonly<Record<string, number>> = {

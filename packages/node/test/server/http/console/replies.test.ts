@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { ReplyReader, type ReplyValue } from "../../../../src/server/http/console/reply-reader.ts";
+import { ReplyReader, type ReplyValue } from "../../../../src/engine/resp/reply-reader.ts";
 import { replyText } from "../../../../src/server/http/console/reply-text.ts";
 
 function read(text: string, keptBytesMax = 1000, pieceBytes = Infinity): readonly ReplyValue[] {

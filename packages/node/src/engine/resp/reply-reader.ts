@@ -1,6 +1,6 @@
 /**
- * Reads what the server answers to a client that sits in the same process, as it comes: RESP2, and RESP3 after HELLO 3. Of a
- * reply that is longer than anybody wants to see the rest is passed over, so that the next one is found.
+ * Reads RESP2 and RESP3 replies from a stream of bytes, for the clients inside the server and for the CLI. The part of a reply beyond a
+ * limit is skipped, so that the next reply is still found.
  */
 
 export type ReplyValue =
@@ -31,8 +31,7 @@ interface Bulk {
   readonly kind: "string" | "verbatim" | "error";
   /** With the line end behind it. */
   left: number;
-  readonly parts: Buffer[];
-  keptBytes: number;
+  text: string;
   readonly sizeBytes: number;
 }
 
@@ -56,12 +55,21 @@ const FRAME_KINDS: Readonly<Record<string, readonly [kind: Frame["kind"], elemen
   ">": ["list", 1],
   "%": ["map", 2],
 };
+const LINE_FEED = 0x0a;
 const LINE_END_BYTES = 2;
 /** What an element takes at least of what may be kept. */
 const ELEMENT_BYTES = 8;
 
+/** `end` is the offset behind the reply in the bytes that are being fed. */
+export type OnReply = (reply: ReplyValue, end: number) => void;
+
+/** Sees the first line of each value, split behind its type byte, and the number of enclosing values. It throws to reject the value. */
+export type CheckLine = (sign: string, text: string, depth: number) => void;
+
 export class ReplyReader {
-  readonly #onReply: (reply: ReplyValue) => void;
+  readonly #onReply: OnReply;
+  readonly #check: CheckLine | undefined;
+  #complete: ReplyValue | null = null;
   readonly #keptBytesMax: number;
   #keptBytes = 0;
   /** A line whose end has not come yet. */
@@ -69,8 +77,9 @@ export class ReplyReader {
   #bulk: Bulk | null = null;
   readonly #frames: Frame[] = [];
 
-  /** `keptBytesMax`: of one reply. */
-  constructor(keptBytesMax: number, onReply: (reply: ReplyValue) => void) {
+  /** `keptBytesMax` applies to each reply. Bytes from another process need a `check`. */
+  constructor(keptBytesMax: number, onReply: OnReply, check?: CheckLine) {
+    this.#check = check;
     this.#keptBytesMax = keptBytesMax;
     this.#onReply = onReply;
   }
@@ -80,20 +89,30 @@ export class ReplyReader {
     let at = 0;
     while (at < bytes.length) {
       at = this.#bulk === null ? this.#readLine(bytes, at) : this.#readBulk(this.#bulk, bytes, at);
+      const reply = this.#complete;
+      this.#complete = null;
+      if (reply !== null) this.#onReply(reply, at);
     }
   }
 
   #readLine(bytes: Buffer, from: number): number {
-    const end = bytes.indexOf("\n", from, "latin1");
-    this.#line += bytes.toString("latin1", from, end < 0 ? bytes.length : end);
-    if (end < 0) return bytes.length;
-    const line = this.#line.slice(0, -1);
+    // The CR may have been the last byte of the previous piece.
+    const isSplit = bytes[from] === LINE_FEED && this.#line.endsWith("\r");
+    const end = isSplit ? from - 1 : bytes.indexOf("\r\n", from, "latin1");
+    if (end < 0 && !isSplit) {
+      this.#line += bytes.toString("latin1", from);
+      return bytes.length;
+    }
+    const line = isSplit
+      ? this.#line.slice(0, -1)
+      : this.#line + bytes.toString("latin1", from, end);
     this.#line = "";
     this.#begin(line.slice(0, 1), line.slice(1));
-    return end + 1;
+    return end + LINE_END_BYTES;
   }
 
   #begin(sign: string, text: string): void {
+    this.#check?.(sign, text, this.#frames.length);
     const lineKind = LINE_KINDS[sign];
     if (lineKind !== undefined) return this.#add({ kind: lineKind, text, cutBytes: 0 });
     const size = Number(text);
@@ -101,7 +120,7 @@ export class ReplyReader {
     const bulkKind = BULK_KINDS[sign];
     if (bulkKind !== undefined) {
       const left = size + LINE_END_BYTES;
-      this.#bulk = { kind: bulkKind, left, parts: [], keptBytes: 0, sizeBytes: size };
+      this.#bulk = { kind: bulkKind, left, text: "", sizeBytes: size };
       return;
     }
     const [kind, elements] = FRAME_KINDS[sign] ?? [];
@@ -115,15 +134,13 @@ export class ReplyReader {
     const textLeft = bulk.left - LINE_END_BYTES;
     const room = this.#keptBytesMax - this.#keptBytes;
     const kept = Math.max(0, Math.min(end - from, textLeft, room));
-    if (kept > 0) bulk.parts.push(Buffer.from(bytes.subarray(from, from + kept)));
-    bulk.keptBytes += kept;
+    if (kept > 0) bulk.text += bytes.toString("latin1", from, from + kept);
     this.#keptBytes += kept;
     bulk.left -= end - from;
     if (bulk.left > 0) return end;
     this.#bulk = null;
-    const { kind, parts, sizeBytes, keptBytes } = bulk;
-    const text = Buffer.concat(parts).toString("latin1");
-    this.#add({ kind, text, cutBytes: sizeBytes - keptBytes });
+    const { kind, text, sizeBytes } = bulk;
+    this.#add({ kind, text, cutBytes: sizeBytes - text.length });
     return end;
   }
 
@@ -131,7 +148,7 @@ export class ReplyReader {
     const frame = this.#frames.at(-1);
     if (frame === undefined) {
       this.#keptBytes = 0;
-      this.#onReply(value);
+      this.#complete = value;
       return;
     }
     this.#keptBytes += ELEMENT_BYTES;
