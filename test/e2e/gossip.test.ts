@@ -1,4 +1,5 @@
 /** What members tell each other besides the log: three processes on libp2p. */
+import { FERRITE_VERSION } from "@ferrite/node/version";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { report, TestCluster, until } from "./harness/cluster.ts";
 import { RespError, type RespValue } from "./harness/resp-client.ts";
@@ -66,7 +67,7 @@ describe("gossip of three nodes", () => {
         name,
         state: "alive",
         suspected_by: [],
-        version: "0.1.0",
+        version: FERRITE_VERSION,
         client_address: `127.0.0.1:${port}`,
         peer_address: `127.0.0.1:${peerPort}`,
         http_address: `127.0.0.1:${httpPort}`,
