@@ -30,7 +30,7 @@ const missing = ["redis-cli", "curl"].filter((name) => findProgram(name) === nul
 const canRun = missing.length === 0 || process.env["CI"] === "true";
 
 it("knows what released versions offered", () => {
-  expect(RELEASES.toSorted()).toEqual(["7575496", "9a2ab65", "e527d27"]);
+  expect(RELEASES.toSorted()).toEqual(["3a89860", "7575496", "9a2ab65", "e527d27"]);
 });
 
 let offers: Surface;

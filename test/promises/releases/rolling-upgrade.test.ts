@@ -3,14 +3,17 @@
  * was not raised. Each version leads the other on the way (O13).
  */
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { FEATURE_LEVEL_MAX } from "../../../packages/node/src/engine/feature-level.ts";
+import { atDepth } from "../../depth.ts";
 import { FERRITE, report, TestCluster, until } from "../../e2e/harness/cluster.ts";
-import type { RespValue } from "../../e2e/harness/resp-client.ts";
+import { RespError, type RespValue } from "../../e2e/harness/resp-client.ts";
 import { Load } from "../../e2e/load/load.ts";
 import { post } from "../stored-data/answers-life.ts";
 import { releasedProgram } from "./released-program.ts";
 
 interface Release {
   readonly commit: string;
+  readonly featureLevel: number;
   /** Settings that the harness gives and that it has no name for. */
   readonly lacksSettings: readonly string[];
   /** What it does not know, so that nobody may do it beside it. */
@@ -18,11 +21,14 @@ interface Release {
   readonly hasCollections?: true;
   /** It has the semantic cache. */
   readonly hasAnswers?: true;
+  /** Further writes that both versions must apply with the same result. */
+  readonly writes?: readonly (readonly string[])[];
 }
 
 const RELEASES: readonly Release[] = [
   {
     commit: "9a2ab65",
+    featureLevel: 1,
     lacksSettings: ["gossip-port"],
     lacks: [
       ["HSET", "hash", "field", "value"],
@@ -33,12 +39,14 @@ const RELEASES: readonly Release[] = [
   },
   {
     commit: "e527d27",
+    featureLevel: 2,
     hasCollections: true,
     lacksSettings: [],
     lacks: [["MULTI"], ["WATCH", "key"]],
   },
   {
     commit: "7575496",
+    featureLevel: 3,
     hasCollections: true,
     hasAnswers: true,
     lacksSettings: [],
@@ -47,14 +55,41 @@ const RELEASES: readonly Release[] = [
       ["VSIM", "vectors", "ELE", "a"],
     ],
   },
+  {
+    commit: "3a89860",
+    featureLevel: 9,
+    hasCollections: true,
+    hasAnswers: true,
+    lacksSettings: [],
+    lacks: [],
+    writes: [
+      ["HSETEX", "expiring", "EX", "100000", "FIELDS", "1", "field", "value"],
+      ["RPUSH", "list", "a", "b"],
+      ["XADD", "stream", "*", "field", "value"],
+      ["SPOP", "stored set", "3"],
+      ["PFADD", "visitors", "a", "b"],
+      ["BF.ADD", "bloom", "a"],
+      ["CF.ADD", "cuckoo", "a"],
+      ["VADD", "vectors", "VALUES", "2", "1", "2", "a"],
+      ["COPY", "vectors", "copied", "DB", "1", "REPLACE"],
+      ["EVAL", "return redis.call('APPEND', KEYS[1], redis.sha1hex(math.random()))", "1", "sums"],
+      [
+        "EVAL",
+        "return redis.call('SET', KEYS[1], redis.call('DUMP', KEYS[2]))",
+        "2",
+        "dump",
+        "list",
+      ],
+    ],
+  },
 ];
 /** Acknowledged writes that every connection must see in each state of the cluster. */
 const WRITES = 64;
 
 type Version = "released" | "today's";
 
-describe.each(RELEASES)("A cluster of $commit", (release) => {
-  const { commit, lacksSettings, lacks, hasCollections, hasAnswers } = release;
+describe.each(atDepth(RELEASES.slice(-1), RELEASES))("A cluster of $commit", (release) => {
+  const { commit, featureLevel, lacksSettings, lacks, hasCollections, hasAnswers } = release;
   /** So far: each has keys of its own. */
   let exchanges = 0;
   const runs: Version[] = ["released", "released", "released"];
@@ -116,6 +151,11 @@ describe.each(RELEASES)("A cluster of $commit", (release) => {
     }
     if (hasCollections) await storeLarge();
     if (hasAnswers) await useAnswers();
+    for (const { index } of cluster.nodes) {
+      for (const words of release.writes ?? []) {
+        expect(await cluster.call(index, ...words), words[0]).not.toBeInstanceOf(RespError);
+      }
+    }
     await haveEqualStates();
   }
 
@@ -170,26 +210,29 @@ describe.each(RELEASES)("A cluster of $commit", (release) => {
     });
   }
 
-  it("is upgraded node by node under load, goes back before the last one, and is upgraded for good (O13)", async () => {
+  it("survives a rolling upgrade, a rollback and a second upgrade under load (O13)", async () => {
     const levels = async (): Promise<unknown[]> =>
       Promise.all(
         cluster.nodes.map(async ({ index }) => (await cluster.status(index)).get("feature_level")),
       );
-    const [level] = await levels();
+    const reach = (level: number): Promise<void> =>
+      until(`all nodes are at feature level ${level}`, async () =>
+        (await levels()).every((reached) => reached === level),
+      );
+    await reach(featureLevel);
     for (const index of [0, 1]) {
       await exchange(index, "today's");
       await useMixed();
     }
-    // While this holds there is a way back.
-    expect(await levels()).toEqual([level, level, level]);
+    // A rollback is possible until the feature level rises.
+    expect(await levels()).toEqual([featureLevel, featureLevel, featureLevel]);
     await takeSnapshot(1);
     await exchange(1, "released");
     await useMixed();
-    await exchange(1, "today's");
-    await exchange(2, "today's");
-    await until("all reach the next level", async () =>
-      (await levels()).every((reached) => Number(reached) > Number(level)),
-    );
+    await exchange(0, "released");
+    await haveEqualStates();
+    for (const index of [0, 1, 2]) await exchange(index, "today's");
+    await reach(FEATURE_LEVEL_MAX);
     for (const { index, name } of cluster.nodes) {
       expect(await cluster.call(index, "HSET", "hash", name, "value")).toBe(1);
       expect(await cluster.call(index, "SETBIT", `changed:1:${name}`, "7", "0")).toBe(1);

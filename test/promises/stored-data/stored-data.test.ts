@@ -7,6 +7,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Redis } from "ioredis";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { atDepth } from "../../depth.ts";
 import { FERRITE } from "../../e2e/harness/cluster.ts";
 import { runProgram } from "../../e2e/harness/program.ts";
 import { askAgain } from "./answers-life.ts";
@@ -60,7 +61,9 @@ it.each(KINDS)("has packed answers in the newest format, $name", ({ name }) => {
   expect(new Set(formats)).toContain(2);
 });
 
-const cases = FORMATS.flatMap((format) => KINDS.map((kind) => ({ format, kind, of: kind.name })));
+/** The formats of the releases 9a2ab65 and 0.1.0 (3a89860); the long tier opens all. */
+const opened = atDepth(["9a2ab65", "dbcab7a"], FORMATS);
+const cases = opened.flatMap((format) => KINDS.map((kind) => ({ format, kind, of: kind.name })));
 describe.each(cases)("The data of $format, $of", ({ format, kind }) => {
   const source = join(import.meta.dirname, format, kind.name);
   const text = readFileSync(`${source}.json`, "utf8");
