@@ -2,12 +2,14 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { defineConfig } from "vitest/config";
 
+import { testFiles, type SuiteName } from "./test/tiers.ts";
+
 /**
  * The test suites. Each project is run by name (`vitest run --project unit`), so that a
  * quick answer does not wait for real processes.
  *
  * Our own packages are read from source through the condition `@ferrite/source`; a test run needs
- * no build. Only `e2e`, `security`, `compat` and `fuzz` start the built `ferrite` as a process.
+ * no build. Tests with real processes start the bundled `ferrite` program.
  */
 const root = fileURLToPath(new URL(".", import.meta.url));
 const sourceCondition = "@ferrite/source";
@@ -26,28 +28,29 @@ const shared = {
  */
 const SHARING: ReadonlySet<string> = new Set(["unit", "sim"]);
 
+const tier = process.env["TEST_TIER"];
+
 /**
- * `timeoutMs` bounds one test and one hook: a test that hangs is a failure, not a wait. It leaves room for a machine of which other
- * suites take most.
+ * `timeoutMs` bounds one test and one hook: a test that hangs is a failure, not a wait. It is generous, because suites run
+ * side by side.
  */
-function project(name: string, include: string[], timeoutMs: number, fileParallelism: boolean) {
+function project(name: SuiteName, timeoutMs: number) {
   return {
     ...shared,
     test: {
       name,
-      include,
-      setupFiles: ["test/same-seeds.ts", "test/stalls.ts"].map((file) => join(root, file)),
+      include: testFiles(name, tier),
+      setupFiles: ["test/property-defaults.ts", "test/stalls.ts"].map((file) => join(root, file)),
       pool: "forks" as const,
       // Worker threads started by the code under test inherit this and so find sources too.
       execArgv: [`--conditions=${sourceCondition}`, "--disable-warning=ExperimentalWarning"],
       testTimeout: timeoutMs,
       hookTimeout: timeoutMs,
       teardownTimeout: 10_000,
-      fileParallelism,
       isolate: !SHARING.has(name),
       experimental: { viteModuleRunner: !SHARING.has(name) },
       restoreMocks: true,
-      // A second is the default, which a busy machine may stand still for.
+      // The default is one second, which a busy machine can stall for.
       expect: { poll: { timeout: 60_000, interval: 20 } },
     },
   };
@@ -55,23 +58,23 @@ function project(name: string, include: string[], timeoutMs: number, fileParalle
 
 export default defineConfig({
   test: {
-    // Two workers are the size of the machine that the numbers of this project are stated for.
+    // The durations in CONTRIBUTING.md are for two cores. The runner gives suites that mostly wait more workers.
     maxWorkers: 2,
     allowOnly: false,
     reporters: ["default"],
     projects: [
-      project("unit", ["packages/*/test/**/*.test.ts"], 300_000, true),
-      project("repository", ["test/repository/**/*.test.ts"], 300_000, true),
-      // These start real servers: one file at a time, or they measure each other.
-      project("e2e", ["test/e2e/**/*.test.ts"], 400_000, false),
-      project("package", ["test/package/**/*.test.ts"], 600_000, false),
-      project("stored", ["test/promises/stored-*/**/*.test.ts"], 600_000, false),
-      project("promises", ["test/promises/**/*.test.ts", "!**/stored-*/**"], 600_000, false),
-      project("security", ["test/security/**/*.test.ts"], 600_000, false),
-      project("compat", ["test/compat/**/*.test.ts"], 400_000, false),
-      project("sim", ["test/sim/**/*.test.ts", "test/checkers/**/*.test.ts"], 600_000, true),
-      project("fuzz", ["test/fuzz/**/*.test.ts"], 900_000, true),
-      project("chaos", ["test/chaos/**/*.test.ts"], 900_000, false),
+      project("unit", 300_000),
+      project("repository", 300_000),
+      project("sim", 600_000),
+      project("smoke", 300_000),
+      project("compat", 400_000),
+      project("e2e", 400_000),
+      project("security", 600_000),
+      project("upgrade", 600_000),
+      project("manual", 600_000),
+      project("package", 600_000),
+      project("fuzz", 900_000),
+      project("chaos", 900_000),
     ],
   },
 });

@@ -1,11 +1,10 @@
 /**
- * Runs the suites and prints one sum over all of them as the last line.
+ * Runs test suites and prints the sum over all of them as the last line.
  *
- *     main.ts                 what fits in 25 minutes on two cores
- *     main.ts --long          the longer ones; adds to the sum of the run before
- *     main.ts --verify        the gates and their canaries only
- *     main.ts unit "sim"      the named ones
- *     main.ts --with NAME     one more than it would be; `--without NAME`: one less
+ *     main.ts                  the quick tier
+ *     main.ts --tier ci        another tier; `ci` adds its results to those of the previous run
+ *     main.ts --verify         only the static checks and their tests
+ *     main.ts unit smoke       only the named suites of the tier
  */
 import { dirname } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -13,34 +12,25 @@ import { parseArgs } from "node:util";
 
 import { describeResults, ResultFile } from "./results.ts";
 import { runStep } from "./run-step.ts";
-import { isPresent, steps, type Step } from "./steps.ts";
+import { tiers, verification, type Lane, type Plan } from "./steps.ts";
 
 const root = dirname(dirname(dirname(fileURLToPath(import.meta.url))));
 const { values, positionals } = parseArgs({
-  options: {
-    long: { type: "boolean" },
-    verify: { type: "boolean" },
-    with: { type: "string", multiple: true, default: [] },
-    without: { type: "string", multiple: true, default: [] },
-  },
+  options: { tier: { type: "string", default: "quick" }, verify: { type: "boolean" } },
   allowPositionals: true,
 });
 
-function choose(): readonly Step[] {
-  const named = [...positionals, ...values.with, ...values.without];
-  const unknown = named.filter((name) => !steps.some((step) => step.name === name));
-  if (unknown.length > 0) {
-    const known = steps.map((step) => `"${step.name}"`).join(", ");
-    throw new RangeError(`no suite is called ${unknown.join(", ")}; there are ${known}`);
+function choosePlan(): Plan {
+  const plan = values.verify === true ? verification : tiers.get(values.tier);
+  if (plan === undefined) {
+    throw new RangeError(`unknown tier "${values.tier}"; use ${[...tiers.keys()].join(", ")}`);
   }
-  return steps
-    .filter((step) => isAskedFor(step) || values.with.includes(step.name))
-    .filter((step) => !values.without.includes(step.name));
-}
-
-function isAskedFor(step: Step): boolean {
-  if (positionals.length > 0) return positionals.includes(step.name);
-  return values.verify === true ? step.verify : step.long === (values.long ?? false);
+  const known = plan.flat(2).map(({ name }) => name);
+  const unknown = positionals.filter((name) => !known.includes(name));
+  if (unknown.length > 0) {
+    throw new RangeError(`unknown suite ${unknown.join(", ")}; this tier has ${known.join(", ")}`);
+  }
+  return plan;
 }
 
 const abort = new AbortController();
@@ -48,40 +38,28 @@ for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) {
   process.on(signal, () => abort.abort());
 }
 
-const results = new ResultFile(root, values.long ?? false);
+const plan = choosePlan();
+const results = new ResultFile(root, values.tier === "ci");
+const startedMs = Date.now();
 
-/** One after the other. */
-async function run(chosen: readonly Step[], output: "inherit" | "atItsEnd"): Promise<void> {
-  for (const step of chosen) {
-    if (abort.signal.aborted) {
-      return;
-    }
-    if (!isPresent(root, step)) {
-      console.log(`\n== ${step.name}: absent, ${step.needs} is not in this tree`);
-      continue;
-    }
-    console.log(`\n== ${step.name}${output === "inherit" ? "" : ", beside the others"}`);
-    results.add(await runStep(root, step, results, { abort: abort.signal, output }));
+function elapsed(): string {
+  const seconds = Math.round((Date.now() - startedMs) / 1000);
+  return `${Math.floor(seconds / 60)}:${String(seconds % 60).padStart(2, "0")}`;
+}
+
+async function runLane(lane: Lane): Promise<void> {
+  for (const step of lane) {
+    if (abort.signal.aborted) return;
+    if (positionals.length > 0 && !positionals.includes(step.name)) continue;
+    const print = (line: string): void => console.log(`${elapsed()} [${step.name}] ${line}`);
+    print("started");
+    const result = await runStep(root, step, results, { abort: abort.signal, print });
+    print(result.failed > 0 ? "FAILED" : "passed");
+    results.add(result);
   }
 }
 
-const chosen = choose();
-const quick = chosen.filter(({ verify }) => verify);
-const besides = chosen.filter(({ niceness }) => niceness > 0);
-const rest = chosen.filter((step) => !quick.includes(step) && !besides.includes(step));
-await run(quick, "inherit");
-if (rest.length === 0) {
-  await run(besides, "inherit");
-} else {
-  // A program that is not beside others measures: it comes last, and alone.
-  const measuring = rest.filter(({ kind }) => kind === "program");
-  const waiting = rest.filter((step) => !measuring.includes(step));
-  // Tests have timeouts, so they are not to starve each other; programs take whatever is left.
-  const programs = besides.filter(({ kind }) => kind === "program");
-  const tests = besides.filter((step) => !programs.includes(step));
-  await Promise.all([run(programs, "atItsEnd"), run(tests, "atItsEnd"), run(waiting, "inherit")]);
-  await run(measuring, "inherit");
-}
+for (const stage of plan) await Promise.all(stage.map(runLane));
 
 const all = results.all();
 console.log(`\n${describeResults(all)}`);

@@ -1,119 +1,118 @@
-import { existsSync } from "node:fs";
-import { join } from "node:path";
+/** What each test tier runs, and what runs side by side. `test/tiers.ts` assigns the test files. */
+import type { SuiteName, Tier } from "../../test/tiers.ts";
 
-/**
- * What `npm test` consists of, in order: what answers quickly comes first.
- *
- * - `gate`: a program that checks the tree and counts as one test.
- * - `vitest`: a project of vitest.config.ts; its tests are counted one by one.
- * - `program`: a suite with a program of its own that counts as one test.
- */
 export interface Step {
   readonly name: string;
-  readonly kind: "gate" | "vitest" | "program";
-  /** Arguments for Node.js, below the root; for `vitest` derived from the name. */
+  /** The tests of a vitest project are counted one by one; a program counts as one test. */
+  readonly kind: "vitest" | "program";
+  /** Arguments for Node.js, relative to the root. */
   readonly args: readonly string[];
-  /** The step needs this file or folder; while it is not in the tree, the step is reported absent. */
-  readonly needs: string;
-  /** Part of `pnpm verify`. */
-  readonly verify: boolean;
-  /** Runs only with `--long`. */
-  readonly long: boolean;
-  /**
-   * Above 0 it runs beside the suites that wait for real processes most of the time, and takes what they leave: by so much it lets them go
-   * first, as `nice` counts.
-   */
+  readonly env?: Readonly<Record<string, string>>;
+  /** Added to the process's nice value, so that it uses only the CPU time that other lanes leave. */
   readonly niceness: number;
-  /** Several times what it takes when the machine has nothing else to do: only one that hangs is ended. */
+  /** Several times its usual duration: only a step that hangs is stopped. */
   readonly timeoutMs: number;
 }
 
-const MINUTE_MS = 60_000;
+/** The steps of a lane run one after another. */
+export type Lane = readonly Step[];
+/** Stages run one after another, and the lanes of a stage run side by side. */
+export type Plan = readonly (readonly Lane[])[];
 
-function gate(name: string, ...args: string[]): Step {
-  return {
-    name,
-    kind: "gate",
-    args,
-    needs: args[0],
-    verify: true,
-    long: false,
-    niceness: 0,
-    timeoutMs: 5 * MINUTE_MS,
+const MINUTE_MS = 60_000;
+/** For work that never reads a clock: beside a busy process it can stall for seconds. */
+const BACKGROUND = 19;
+/** For tests that have real sockets and timeouts but mostly compute. */
+const LOW = 5;
+
+function program(name: string, minutes: number, ...args: string[]): Step {
+  return { name, kind: "program", args, niceness: 0, timeoutMs: minutes * MINUTE_MS };
+}
+
+function simulator(name: string, minutes: number, ...args: string[]): Step {
+  const flags = ["--conditions=@ferrite/source", "--disable-warning=ExperimentalWarning"];
+  return program(name, minutes, ...flags, ...args);
+}
+
+/** Makes the steps that run vitest projects in one tier. */
+function suitesOf(tier: Tier, minutes: number): (name: SuiteName, workers?: number) => Step {
+  return (name, workers = 1) => {
+    const args = ["run", "--project", name, "--maxWorkers", String(workers)];
+    const step = program(name, minutes, "node_modules/vitest/vitest.mjs", ...args);
+    return { ...step, kind: "vitest", env: { TEST_TIER: tier } };
   };
 }
 
-function vitest(name: string, needs: string, minutes: number, long: boolean): Step {
-  const args = ["node_modules/vitest/vitest.mjs", "run", "--project", name];
-  const timeoutMs = minutes * MINUTE_MS;
-  const verify = name === "repository";
-  return { name, kind: "vitest", args, needs, verify, long, niceness: 0, timeoutMs };
+function nice(niceness: number, lane: Lane): Lane {
+  return lane.map((step) => ({ ...step, niceness }));
 }
 
-function program(name: string, args: readonly string[], minutes: number, long: boolean): Step {
-  const needs = args.find((arg) => arg.endsWith(".ts"))!;
-  const timeoutMs = minutes * MINUTE_MS;
-  return { name, kind: "program", args, needs, verify: false, long, niceness: 0, timeoutMs };
-}
+const quick = suitesOf("quick", 30);
+const ci = suitesOf("ci", 50);
+const long = suitesOf("long", 120);
 
-/** For what looks at no clock: beside one busy process it gets a seventieth of a core, and stands still for seconds. */
-const COMPUTING = 19;
-/** For what has real sockets, threads and timeouts too: a quarter of a core. */
-const TIMED = 5;
-
-function beside(niceness: number, step: Step): Step {
-  return { ...step, niceness };
-}
-
-const SIM = ["--conditions=@ferrite/source", "--disable-warning=ExperimentalWarning"];
+const LINT = ["--type-aware", "--report-unused-disable-directives"];
+const checks: Lane = [
+  program("format", 10, "node_modules/oxfmt/bin/oxfmt", "--check"),
+  program("boundaries", 10, "scripts/boundaries.ts"),
+  program("tidy", 10, "scripts/tidy.ts"),
+  program("types", 10, "node_modules/typescript/bin/tsc", "-b"),
+  program("lint", 10, "node_modules/oxlint/bin/oxlint", ...LINT),
+  program("knip", 10, "node_modules/knip/bin/knip.js"),
+];
 
 /** One row of each kind. */
 const SMOKE_ROWS =
   "set-50,set-follower,set-50-p16,set-etcd-50,get,get-p16,lpush,zpopmin,xadd,lrange-100,sinter,acl-get-restricted," +
   "bare-set-follower,bare-get,bare-blpop-p50,acl-denied,auth-flood,tls-get,at-rest-set,gap-hash,memory,memory-zset";
 
-export const steps: readonly Step[] = [
-  gate("format", "node_modules/oxfmt/bin/oxfmt", "--check"),
-  gate(
-    "lint",
-    "node_modules/oxlint/bin/oxlint",
-    "--type-aware",
-    "--report-unused-disable-directives",
-  ),
-  gate("types", "node_modules/typescript/bin/tsc", "-b"),
-  gate("boundaries", "scripts/boundaries.ts"),
-  gate("tidy", "scripts/tidy.ts"),
-  gate("knip", "node_modules/knip/bin/knip.js"),
-  vitest("repository", "test/repository", 20, false),
-  beside(TIMED, vitest("unit", "packages", 60, false)),
-  beside(COMPUTING, vitest("sim", "test/sim", 40, false)),
-  vitest("compat", "test/compat", 30, false),
-  vitest("e2e", "test/e2e", 50, false),
+const SEEDS = "test/sim/main.ts";
+const fewSeeds = simulator("sim seeds", 30, SEEDS, "--seeds", "3");
+const keptSeeds = simulator("kept seeds", 50, SEEDS, "--kept", "--seeds", "1");
+const manySeeds = simulator("sim seeds", 120, SEEDS, "--seeds", "500", "--jobs", "2");
+const mutations = simulator("mutations", 120, "test/sim/mutations/main.ts", "--jobs", "2");
+const bench = program("bench smoke", 20, "test/bench/main.ts", "--quick", "--rows", SMOKE_ROWS);
 
-  beside(
-    COMPUTING,
-    program(
-      "sim seeds",
-      [...SIM, "test/sim/main.ts", "--kept", "--seeds", "500", "--jobs", "2"],
-      60,
-      true,
-    ),
-  ),
-  beside(
-    COMPUTING,
-    program("mutations", [...SIM, "test/sim/mutations/main.ts", "--jobs", "2"], 60, true),
-  ),
-  beside(TIMED, vitest("stored", "test/promises/stored-data", 40, true)),
-  vitest("package", "test/package", 20, true),
-  vitest("promises", "test/promises", 40, true),
-  vitest("security", "test/security", 40, true),
-  // It also looks for input that takes long.
-  vitest("fuzz", "test/fuzz", 30, true),
-  vitest("chaos", "test/chaos", 30, true),
-  program("bench smoke", ["test/bench/main.ts", "--quick", "--rows", SMOKE_ROWS], 20, true),
-];
+export const verification: Plan = [[[...checks, quick("repository", 2)]]];
 
-/** Is what the step works on in the tree at all? */
-export function isPresent(root: string, step: Step): boolean {
-  return existsSync(join(root, step.needs));
-}
+export const tiers: ReadonlyMap<string, Plan> = new Map<Tier, Plan>([
+  [
+    "quick",
+    [
+      [
+        [...checks, quick("repository"), quick("smoke"), quick("sim"), fewSeeds],
+        [quick("unit", 2)],
+      ],
+    ],
+  ],
+  [
+    "ci",
+    [
+      [
+        [ci("e2e", 2)],
+        [ci("security"), ci("upgrade")],
+        [ci("compat"), ci("unit"), ci("repository")],
+        nice(BACKGROUND, [keptSeeds, ci("sim")]),
+      ],
+    ],
+  ],
+  [
+    "long",
+    [
+      [
+        [
+          long("e2e"),
+          long("security"),
+          long("package"),
+          long("manual"),
+          long("fuzz"),
+          long("chaos"),
+        ],
+        nice(LOW, [long("unit"), long("compat"), long("upgrade")]),
+        nice(BACKGROUND, [mutations, manySeeds, long("sim")]),
+      ],
+      // The benchmark runs alone, because other suites would distort its figures.
+      [[bench]],
+    ],
+  ],
+]);

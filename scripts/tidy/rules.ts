@@ -87,7 +87,7 @@ const testsAreFound: TidyRule = (file) => {
     return [];
   }
   const found =
-    /^(packages\/[^/]+\/test|test\/(repository|e2e|package|promises|security|compat|sim|checkers|chaos|fuzz))\/.*\.test\.ts$/;
+    /^(packages\/[^/]+\/test|test\/(repository|smoke|e2e|package|promises|security|compat|sim|checkers|chaos|fuzz))\/.*\.test\.ts$/;
   return found.test(file.path) ? [] : ["no suite runs a test that lies here"];
 };
 

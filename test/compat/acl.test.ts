@@ -5,6 +5,7 @@
  */
 import * as fc from "fast-check";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { scaled } from "../depth.ts";
 import { report, TestCluster } from "../e2e/harness/cluster.ts";
 import { freePorts } from "../e2e/harness/free-ports.ts";
 import { makePasswordRule, makeRule } from "./acl-rule-generator.ts";
@@ -20,7 +21,7 @@ import { SocketTarget } from "./socket-target.ts";
 import type { Session, Target } from "./target.ts";
 
 const missing = missingRedis();
-const RUNS = Number(process.env["COMPAT_ACL_RUNS"] ?? 120);
+const RUNS = Number(process.env["COMPAT_ACL_RUNS"] ?? scaled(120));
 const firstSeed = Number(process.env["COMPAT_FIRST_SEED"] ?? 1);
 const RUNS_TIMEOUT_MS = 1_000_000;
 /** Besides those who log in: names that are refused, and such as Redis takes. */

@@ -4,6 +4,7 @@
  */
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { createCommandTable, FORESEEN_COMMANDS } from "@ferrite/node/simulation";
+import { scaled } from "../depth.ts";
 import { readReply } from "../../packages/node/test/engine/commands/reply-tree.ts";
 import { report, TestCluster } from "../e2e/harness/cluster.ts";
 import { freePorts } from "../e2e/harness/free-ports.ts";
@@ -30,7 +31,7 @@ import { SocketTarget } from "./socket-target.ts";
 import type { Session } from "./target.ts";
 
 const missing = missingRedis();
-const seeds = Number(process.env["COMPAT_SEEDS"] ?? 4);
+const seeds = Number(process.env["COMPAT_SEEDS"] ?? scaled(4));
 const firstSeed = Number(process.env["COMPAT_FIRST_SEED"] ?? 1);
 const REQUESTS_PER_SEED = 150;
 const REQUESTS_PER_NODE = 10;

@@ -3,6 +3,7 @@
  * COMPAT_SEEDS=n runs more, COMPAT_FIRST_SEED=n starts elsewhere.
  */
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { scaled } from "../depth.ts";
 import { compareSessions } from "./differential.ts";
 import type { RedisServer } from "./redis-server.ts";
 import { missingRedis, startRedis } from "./redis-server.ts";
@@ -54,7 +55,7 @@ describe.skipIf(missing !== null)("redis-server and Ferrite", () => {
   ] as const)(
     "give the same replies to made-up requests (%s, RESP%d)",
     async (profile, protocol) => {
-      const seeds = Number(seedsWanted ?? (STRING_PROFILES.test(profile) ? 150 : 50));
+      const seeds = Number(seedsWanted ?? scaled(STRING_PROFILES.test(profile) ? 150 : 50));
       const theirs = await redis.target.open(protocol);
       const ours = await new TableTarget().open(protocol);
       // The other protocol gets other requests.

@@ -3,6 +3,7 @@
  * what made-up requests leave behind, and collections above the limits of packing.
  */
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { scaled } from "../depth.ts";
 import {
   printReply,
   readReply,
@@ -16,7 +17,7 @@ import { TableTarget } from "./table-target.ts";
 import type { Session } from "./target.ts";
 
 const SEED = Number(process.env["COMPAT_FIRST_SEED"] ?? 20_261_223);
-const ROUNDS = Number(process.env["COMPAT_SEEDS"] ?? 20);
+const ROUNDS = Number(process.env["COMPAT_SEEDS"] ?? scaled(20));
 const REQUESTS = 60;
 const PROFILES: readonly Profile[] = ["sets", "sortedSets", "hashes", "streams", "mixed"];
 

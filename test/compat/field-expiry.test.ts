@@ -3,6 +3,7 @@
  * 7.0 that everything else is compared with does not know them, and 8 words errors otherwise.
  */
 import { describe, expect, test } from "vitest";
+import { scaled } from "../depth.ts";
 import { compareSessions } from "./differential.ts";
 import { binaryOf, startRedis } from "./redis-server.ts";
 import { TableTarget } from "./table-target.ts";
@@ -10,7 +11,7 @@ import { TableTarget } from "./table-target.ts";
 const binary = binaryOf("7.4.7");
 if (binary === null)
   process.stderr.write("skipped: REDIS_7_4_SERVER names no redis-server 7.4.7\n");
-const seeds = Number(process.env["COMPAT_SEEDS"] ?? 150);
+const seeds = Number(process.env["COMPAT_SEEDS"] ?? scaled(150));
 
 describe.skipIf(binary === null)("redis-server 7.4 and Ferrite", () => {
   test.each([2, 3] as const)("let the same fields expire (RESP%d)", async (protocol) => {

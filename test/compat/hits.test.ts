@@ -1,12 +1,13 @@
 /** Made-up requests to redis-server and to our command table count the same `keyspace_hits` and `keyspace_misses`. */
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { scaled } from "../depth.ts";
 import { Evaluator } from "../../packages/node/test/engine/commands/evaluator.ts";
 import { CommandGenerator, type Profile } from "./command-generator.ts";
 import { Prng } from "./prng.ts";
 import { installedVersion, missingRedis, startRedis, type RedisServer } from "./redis-server.ts";
 import { encodeWords } from "./requests.ts";
 
-const seeds = Number(process.env["COMPAT_SEEDS"] ?? 5);
+const seeds = Number(process.env["COMPAT_SEEDS"] ?? scaled(5));
 const REQUESTS_PER_SEED = 100;
 /** On average. With fewer, replies differ so early that the test looks at next to nothing. */
 const COMPARED_PER_SEED_MIN = 5;

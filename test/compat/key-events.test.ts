@@ -3,6 +3,7 @@
  * as changed. COMPAT_SEEDS=n runs more, COMPAT_FIRST_SEED=n starts elsewhere.
  */
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { scaled } from "../depth.ts";
 import { Evaluator } from "../../packages/node/test/engine/commands/evaluator.ts";
 import { readReply } from "../../packages/node/test/engine/commands/reply-tree.ts";
 import { CommandGenerator, type Profile } from "./command-generator.ts";
@@ -14,7 +15,7 @@ import { installedVersion, missingRedis, startRedis, type RedisServer } from "./
 import { encodeWords } from "./requests.ts";
 
 const knowsFieldExpiry = /^(7\.[4-9]|[89])\./.test(installedVersion());
-const seeds = Number(process.env["COMPAT_SEEDS"] ?? 10);
+const seeds = Number(process.env["COMPAT_SEEDS"] ?? scaled(10));
 const firstSeed = Number(process.env["COMPAT_FIRST_SEED"] ?? 1);
 const REQUESTS_PER_SEED = 100;
 /** Of `notify-keyspace-events`; every other seed asks for some of them alone, which tells the classes apart. */

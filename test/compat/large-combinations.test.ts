@@ -1,5 +1,6 @@
 /** Unions, intersections and differences of sets and sorted sets of very different sizes, which made-up requests seldom reach. */
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { scaled } from "../depth.ts";
 import { OWN_READERS_MAX } from "../../packages/node/src/engine/commands/set-readers.ts";
 import { compareSequences } from "./differential.ts";
 import { explainDifference } from "./explained.ts";
@@ -8,7 +9,7 @@ import { missingRedis, startRedis, type RedisServer } from "./redis-server.ts";
 import { TableTarget } from "./table-target.ts";
 
 const FIRST_SEED = Number(process.env["COMPAT_FIRST_SEED"] ?? 1);
-const SEEDS = Number(process.env["COMPAT_SEEDS"] ?? 12);
+const SEEDS = Number(process.env["COMPAT_SEEDS"] ?? scaled(12));
 const SIZES = [3, 100, 140, 600, 2500];
 const SETS = ["s1", "s2", "s3"];
 const SORTED_SETS = ["z1", "z2", "z3"];

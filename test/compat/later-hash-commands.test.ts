@@ -3,6 +3,7 @@
  * table. COMPAT_SEEDS=n makes up more.
  */
 import { expect, test } from "vitest";
+import { scaled } from "../depth.ts";
 import { Evaluator } from "../../packages/node/test/engine/commands/evaluator.ts";
 import { HeardNews } from "./key-news.ts";
 import { Prng } from "./prng.ts";
@@ -12,7 +13,7 @@ import { encodeWords } from "./requests.ts";
 import { TableTarget } from "./table-target.ts";
 
 const missing = missingRedis8("commands on fields of hashes, compared with Redis 8");
-const SEEDS = Number(process.env["COMPAT_SEEDS"] ?? 150);
+const SEEDS = Number(process.env["COMPAT_SEEDS"] ?? scaled(150));
 const REQUESTS = 100;
 const FIELDS = ["a", "b", "c", "EX", "FIELDS"];
 /** Of times only those count that have passed, or are far away: the two have clocks of their own. */

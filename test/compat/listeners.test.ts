@@ -3,6 +3,7 @@
  * where that must make no difference. COMPAT_SEEDS=n tells more of them.
  */
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { scaled } from "../depth.ts";
 import { TestCluster } from "../e2e/harness/cluster.ts";
 import { freePorts } from "../e2e/harness/free-ports.ts";
 import { Conversation, type Line } from "./conversation.ts";
@@ -10,7 +11,7 @@ import { Prng } from "./prng.ts";
 import { missingRedis, startRedis, type RedisServer } from "./redis-server.ts";
 
 const missing = missingRedis();
-const seeds = Number(process.env["COMPAT_SEEDS"] ?? 4);
+const seeds = Number(process.env["COMPAT_SEEDS"] ?? scaled(4));
 const firstSeed = Number(process.env["COMPAT_FIRST_SEED"] ?? 1);
 const LINES_PER_SEED = 60;
 

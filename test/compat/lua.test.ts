@@ -4,6 +4,7 @@
  */
 import { writeFileSync } from "node:fs";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { scaled } from "../depth.ts";
 import {
   comparable,
   readRecording,
@@ -17,7 +18,7 @@ import { missingRedis, startRedis, type RedisServer } from "./redis-server.ts";
 import { encodeWords } from "./requests.ts";
 import type { Session } from "./target.ts";
 
-const SEEDS = Number(process.env["COMPAT_SEEDS"] ?? 300);
+const SEEDS = Number(process.env["COMPAT_SEEDS"] ?? scaled(300));
 const FIRST_SEED = Number(process.env["COMPAT_FIRST_SEED"] ?? 1);
 const SEEDS_AT_ONCE = 50;
 

@@ -3,6 +3,7 @@
  * out again. COMPAT_SEEDS=n runs more, COMPAT_FIRST_SEED=n starts elsewhere; differences name their seed.
  */
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { scaled } from "../depth.ts";
 import { CommandGenerator, type Profile } from "./command-generator.ts";
 import { compareSequences, type Explain, type Sequence } from "./differential.ts";
 import { explainDifference } from "./explained.ts";
@@ -10,7 +11,7 @@ import { Prng } from "./prng.ts";
 import { missingRedis, startRedis, type RedisServer } from "./redis-server.ts";
 import { TableTarget } from "./table-target.ts";
 
-const SEEDS = Number(process.env["COMPAT_SEEDS"] ?? 20);
+const SEEDS = Number(process.env["COMPAT_SEEDS"] ?? scaled(20));
 const FIRST_SEED = Number(process.env["COMPAT_FIRST_SEED"] ?? 1);
 const REQUESTS_PER_SEED = 100;
 const SCRIPTS = [

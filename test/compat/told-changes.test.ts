@@ -4,6 +4,7 @@
  * COMPAT_FIRST_SEED=n starts elsewhere.
  */
 import { expect, test } from "vitest";
+import { scaled } from "../depth.ts";
 import { Evaluator } from "../../packages/node/test/engine/commands/evaluator.ts";
 import { CommandGenerator, type Profile } from "./command-generator.ts";
 import { ALL_KEYS, HeardNews, type KeyEvents } from "./key-news.ts";
@@ -12,7 +13,7 @@ import { encodeWords } from "./requests.ts";
 
 const NOW_MS = 1_800_000_000_000;
 const REQUESTS_PER_SEED = 100;
-const seeds = Number(process.env["COMPAT_SEEDS"] ?? 20);
+const seeds = Number(process.env["COMPAT_SEEDS"] ?? scaled(20));
 const firstSeed = Number(process.env["COMPAT_FIRST_SEED"] ?? 1);
 
 const PROFILES: readonly Profile[] = [

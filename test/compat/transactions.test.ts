@@ -4,6 +4,7 @@
  */
 import { setTimeout as pause } from "node:timers/promises";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { scaled } from "../depth.ts";
 import { escapeBytes } from "../../packages/node/test/engine/commands/transcript.ts";
 import { TestCluster } from "../e2e/harness/cluster.ts";
 import { compareSequences } from "./differential.ts";
@@ -16,7 +17,7 @@ import { CONVERSATIONS } from "./transaction-conversations.ts";
 import { nextRequest } from "./transaction-generator.ts";
 
 const missing = missingRedis();
-const seeds = Number(process.env["COMPAT_SEEDS"] ?? 4);
+const seeds = Number(process.env["COMPAT_SEEDS"] ?? scaled(4));
 const firstSeed = Number(process.env["COMPAT_FIRST_SEED"] ?? 1);
 const REQUESTS_PER_SEED = 120;
 /** At nodes in turn: the last is where the first one is. */

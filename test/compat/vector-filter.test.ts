@@ -4,6 +4,7 @@
  */
 import { writeFileSync } from "node:fs";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { scaled } from "../depth.ts";
 import {
   answerOf,
   asSent,
@@ -19,7 +20,7 @@ import { encodeWords } from "./requests.ts";
 import type { Session } from "./target.ts";
 
 const missing = missingRedis8("expressions of VSIM's FILTER, compared with Redis");
-const SEEDS = Number(process.env["COMPAT_SEEDS"] ?? 2000);
+const SEEDS = Number(process.env["COMPAT_SEEDS"] ?? scaled(2000));
 const FIRST_SEED = Number(process.env["COMPAT_FIRST_SEED"] ?? 1);
 const RECORDED = 600;
 const AT_ONCE = 500;

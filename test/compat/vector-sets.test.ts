@@ -3,6 +3,7 @@
  * commands. Every reply is compared: texts byte for byte, numbers up to what floats differ by. COMPAT_SEEDS=n makes up more.
  */
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { scaled } from "../depth.ts";
 import { readReply, type ReplyNode } from "../../packages/node/test/engine/commands/reply-tree.ts";
 import { Prng } from "./prng.ts";
 import { missingRedis8, startRedis8, type RedisServer } from "./redis-server.ts";
@@ -11,7 +12,7 @@ import { TableTarget } from "./table-target.ts";
 import { ELEMENTS, FORMS, VectorSetRequests } from "./vector-set-requests.ts";
 
 const missing = missingRedis8("vector sets, compared with Redis");
-const SEEDS = Number(process.env["COMPAT_SEEDS"] ?? 100);
+const SEEDS = Number(process.env["COMPAT_SEEDS"] ?? scaled(100));
 const FIRST_SEED = Number(process.env["COMPAT_FIRST_SEED"] ?? 1);
 const REQUESTS = 100;
 /** Sums of floats differ by the order in which a processor adds, and the last of 17 digits by how they are found. */

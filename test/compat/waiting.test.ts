@@ -3,6 +3,7 @@
  * every byte of it. COMPAT_SEEDS=n runs more, COMPAT_FIRST_SEED=n starts elsewhere.
  */
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { scaled } from "../depth.ts";
 import { TestCluster } from "../e2e/harness/cluster.ts";
 import { Prng } from "./prng.ts";
 import { binaryOf, missingRedis, startRedis, type RedisServer } from "./redis-server.ts";
@@ -10,7 +11,7 @@ import { SocketTarget } from "./socket-target.ts";
 import { Conversation, type Answers, type Step } from "./waiting-conversation.ts";
 import { WaitingSteps } from "./waiting-steps.ts";
 
-const seeds = Number(process.env["COMPAT_SEEDS"] ?? 8);
+const seeds = Number(process.env["COMPAT_SEEDS"] ?? scaled(8));
 const firstSeed = Number(process.env["COMPAT_FIRST_SEED"] ?? 1);
 const CLIENTS = 6;
 const STEPS = 40;

@@ -1,12 +1,16 @@
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { connect } from "node:net";
+import { constants, getPriority } from "node:os";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 
 import { countVitest, describeResults, ResultFile } from "../../scripts/suites/results.ts";
 import { runStep } from "../../scripts/suites/run-step.ts";
 import type { Step } from "../../scripts/suites/steps.ts";
-import { PlantedTree } from "./planted-tree.ts";
+import { PlantedTree, repository } from "./planted-tree.ts";
 
-const quiet = { abort: new AbortController().signal, output: "ignore" } as const;
+const quiet = { abort: new AbortController().signal, print: () => undefined };
 
 /** Runs test files in a planted tree the way `npm test` runs a suite. */
 async function runSuite(files: Readonly<Record<string, string>>) {
@@ -20,9 +24,6 @@ async function runSuite(files: Readonly<Record<string, string>>) {
     name: "planted",
     kind: "vitest",
     args: ["node_modules/vitest/vitest.mjs", "run"],
-    needs: "test",
-    verify: false,
-    long: false,
     niceness: 0,
     timeoutMs: 250_000,
   };
@@ -30,9 +31,7 @@ async function runSuite(files: Readonly<Record<string, string>>) {
 }
 
 function programStep(args: readonly string[], timeoutMs: number): Step {
-  const kind = "program" as const;
-  const place = { verify: false, long: false, niceness: 0 };
-  return { name: "planted", kind, args, needs: ".", ...place, timeoutMs };
+  return { name: "planted", kind: "program", args, niceness: 0, timeoutMs };
 }
 
 describe("A vitest suite", () => {
@@ -116,13 +115,12 @@ test("A step beside others is as nice as it says, and the same counts", async ()
   // It begins before its priority is set, and is told by a file when that is done.
   const waiting = `const look = setInterval(() => { if (!require('node:fs').existsSync('begun')) return; clearInterval(look); ${compare} }, 5)`;
   const step = { ...programStep(["--eval", waiting], 30_000), niceness: 3 };
-  const beside = { ...quiet, output: "atItsEnd" } as const;
-  const running = runStep(root, step, new ResultFile(root, false), beside);
+  const running = runStep(root, step, new ResultFile(root, false), quiet);
   tree.write("begun", "");
   expect(await running).toMatchObject({ passed: 1 });
-  expect(await runStep(root, step, new ResultFile(root, false), quiet)).toMatchObject({
-    failed: 1,
-  });
+  const normal = { ...step, niceness: 0 };
+  const { failed } = await runStep(root, normal, new ResultFile(root, false), quiet);
+  expect(failed).toBe(getPriority() === constants.priority.PRIORITY_LOW ? 0 : 1);
 });
 
 test("The last line is the sum, and a second run adds to the first", () => {
@@ -133,4 +131,38 @@ test("The last line is the sum, and a second run adds to the first", () => {
   second.add({ name: "b", passed: 3, failed: 1, ...counts });
   expect(describeResults(second.all()).split("\n").at(-1)).toBe("5 passed, 1 failed");
   expect(new ResultFile(root, false).all()).toEqual([]);
+});
+
+describe("A test run leaves no server behind", () => {
+  /** It pauses itself, so it reacts to nothing but SIGKILL. */
+  const SERVER = `const server = require("node:net").createServer().listen(0, "127.0.0.1", () => {
+    console.log(server.address().port);
+    process.kill(process.pid, "SIGSTOP");
+  });`;
+  const SUITE = `require("node:child_process").spawn(process.execPath, ["-e", ${JSON.stringify(SERVER)}], { stdio: "inherit" });`;
+  const RUNNER = `import(${JSON.stringify(join(repository, "scripts/suites/process-group.mjs"))})
+    .then(({ runInProcessGroup }) => runInProcessGroup(process.execPath, ["-e", ${JSON.stringify(SUITE)}], { cwd: "." }));`;
+  const NPM = `require("node:child_process").spawn(process.execPath, ["-e", ${JSON.stringify(RUNNER)}], { stdio: "inherit" });`;
+
+  async function isListening(port: number): Promise<boolean> {
+    const socket = connect(port, "127.0.0.1");
+    const connected = await once(socket, "connect").then(
+      () => true,
+      () => false,
+    );
+    socket.destroy();
+    return connected;
+  }
+
+  test.each([
+    ["the runner", "SIGKILL", RUNNER],
+    ["the runner", "SIGINT", RUNNER],
+    ["npm", "SIGKILL", NPM],
+  ] as const)("when %s gets %s", async (_, signal, program) => {
+    const run = spawn(process.execPath, ["-e", program], { stdio: ["ignore", "pipe", "inherit"] });
+    const port = Number(String(await once(run.stdout, "data")));
+    expect(await isListening(port)).toBe(true);
+    run.kill(signal);
+    await expect.poll(() => isListening(port), { interval: 200 }).toBe(false);
+  });
 });

@@ -4,6 +4,7 @@
  */
 import * as fc from "fast-check";
 import { afterAll, beforeAll, expect, test } from "vitest";
+import { scaled } from "../depth.ts";
 import { makeRule } from "../compat/acl-rule-generator.ts";
 import type { AclVocabulary } from "../compat/acl-rule-generator.ts";
 import { commonVocabulary } from "../compat/acl-vocabulary.ts";
@@ -14,7 +15,7 @@ import { SocketTarget } from "../compat/socket-target.ts";
 import type { Session } from "../compat/target.ts";
 import { report, TestCluster } from "../e2e/harness/cluster.ts";
 
-const RUNS = Number(process.env["SECURITY_RUNS"] ?? 40);
+const RUNS = Number(process.env["SECURITY_RUNS"] ?? scaled(40));
 const SEED = Number(process.env["SECURITY_SEED"] ?? 1);
 const TIMEOUT_MS = 1_000_000;
 const USER = "alice";

@@ -1,5 +1,6 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
+import { scaled } from "../../../test/depth.ts";
 import { KeyAccess, Verdict } from "../src/access-request.ts";
 import type { User } from "../src/api.ts";
 import { explainAccess } from "../src/explain.ts";
@@ -107,7 +108,7 @@ describe("an explanation", () => {
         expect(isAllowed).toBe(verdict === Verdict.Allowed);
       },
     );
-    fc.assert(property, { numRuns: 1_500 });
+    fc.assert(property, { numRuns: scaled(1_500) });
   });
 
   it("is only given of users of this package", () => {

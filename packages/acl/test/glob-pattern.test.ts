@@ -1,5 +1,6 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
+import { scaled } from "../../../test/depth.ts";
 import { ruleGlob } from "../src/compiled-selector.ts";
 import { redisGlob } from "./support/redis-glob.ts";
 
@@ -80,7 +81,7 @@ describe("the glob pattern of an ACL rule", () => {
     const property = fc.property(letters("aab*?[]^-\\"), letters("aaab]-"), (pattern, text) => {
       expect(matches(pattern, text)).toBe(redisGlob(pattern, text));
     });
-    fc.assert(property, { numRuns: 20_000 });
+    fc.assert(property, { numRuns: scaled(20_000) });
   });
 
   it("costs at most its longest run for each byte of the key, whatever the pattern (S11)", () => {

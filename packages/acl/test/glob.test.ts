@@ -1,5 +1,6 @@
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
+import { scaled } from "../../../test/depth.ts";
 import { Glob, GLOB_BYTES_MAX } from "../src/glob.ts";
 
 function matches(pattern: string, text: string, ignoreCase = false): boolean {
@@ -114,6 +115,6 @@ test("A glob pattern of stars, marks and letters matches what the slow matcher m
     fc.property(pattern, text, (one, other) => {
       expect(matches(one, other)).toBe(matchesSlowly(one, other));
     }),
-    { numRuns: 3000 },
+    { numRuns: scaled(3000) },
   );
 });

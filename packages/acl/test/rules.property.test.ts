@@ -1,5 +1,6 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
+import { scaled } from "../../../test/depth.ts";
 import { createUserTable } from "../src/user-table.ts";
 import type { UserTable } from "../src/api.ts";
 import { parseAclFile } from "../src/acl-file.ts";
@@ -52,7 +53,7 @@ describe("for any rules", () => {
       expect(asFile.replaceAll(lines, 0).ok).toBe(true);
       expect(line(asFile)).toBe(printed);
     });
-    fc.assert(property, { numRuns: 1_000 });
+    fc.assert(property, { numRuns: scaled(1_000) });
   });
 
   it("the decision is that of Redis' rules read one by one, also after printing, restoring and reading back", () => {
@@ -76,7 +77,7 @@ describe("for any rules", () => {
         expect(restored.stateHash()).toBe(table.stateHash());
       },
     );
-    fc.assert(property, { numRuns: 1_500 });
+    fc.assert(property, { numRuns: scaled(1_500) });
   });
 
   it("what is allowed may run, and who is unrestricted may do everything", () => {
@@ -89,7 +90,7 @@ describe("for any rules", () => {
       if (isAllowed) expect(user.mayRun(asked.commandId)).toBe(true);
       if (user?.isUnrestricted === true) expect(isAllowed).toBe(true);
     });
-    fc.assert(property, { numRuns: 1_000 });
+    fc.assert(property, { numRuns: scaled(1_000) });
   });
 
   it("two tables that were told the same agree, whatever was refused on the way", () => {
@@ -101,7 +102,7 @@ describe("for any rules", () => {
       }
       expect(tables[0].stateHash()).toBe(tables[1].stateHash());
     });
-    fc.assert(property, { numRuns: 500 });
+    fc.assert(property, { numRuns: scaled(500) });
   });
 });
 
@@ -117,6 +118,6 @@ describe("garbage", () => {
         expect(table.stateHash()).toBe(before);
       }
     });
-    fc.assert(property, { numRuns: 1_500 });
+    fc.assert(property, { numRuns: scaled(1_500) });
   });
 });

@@ -22,7 +22,9 @@ const ENDS_WITH_PARENT = [
 /** Also on a machine that has ten times as much to do. */
 const READY_TIMEOUT_MS = 120_000;
 const SHOWN_LOG_LINES = 6;
-const POLL_MS = 20;
+const POLL_MS = { min: 20, max: 250 };
+/** A wait is prolonged by at most this share, beyond the shortest interval. */
+const POLL_SHARE = 0.1;
 
 export interface TestNode {
   readonly index: number;
@@ -194,15 +196,15 @@ export class TestCluster {
   /** Waits until the node says that it is ready; rejects with its log when it does not, or ended. */
   async ready(index: number): Promise<void> {
     const node = this.nodes[index];
-    const deadlineMs = Date.now() + READY_TIMEOUT_MS;
+    const startedMs = Date.now();
     let said = "nothing";
-    while (Date.now() < deadlineMs) {
+    while (Date.now() < startedMs + READY_TIMEOUT_MS) {
       if (this.#children[index] === null)
         throw new Error(`${node.name} ended:\n${this.#endOfLog(index)}`);
       const answer = await fetch(`http://${node.host}:${node.httpPort}/readyz`).catch(() => null);
       if (answer !== null && answer.status === 200) return;
       said = (await answer?.text().catch(() => null)) ?? said;
-      await pause(POLL_MS);
+      await backOff(startedMs);
     }
     const failed = said.split("\n").filter((line) => !line.startsWith("[+]"));
     throw new Error(
@@ -260,21 +262,21 @@ export class TestCluster {
 
   /** Index of the node that leads, as it says itself; waits for one. */
   async leader(): Promise<number> {
-    const deadlineMs = Date.now() + READY_TIMEOUT_MS;
-    while (Date.now() < deadlineMs) {
+    const startedMs = Date.now();
+    while (Date.now() < startedMs + READY_TIMEOUT_MS) {
       for (const node of this.nodes) {
         if (this.#children[node.index] === null) continue;
         const info = await this.call(node.index, "INFO", "replication").catch(() => null);
         if (typeof info === "string" && info.includes("role:master")) return node.index;
       }
-      await pause(POLL_MS);
+      await backOff(startedMs);
     }
     throw new Error("no node leads");
   }
 
   /** Until every node knows all commands. Those of a new cluster are ready without when a founder is a second late. */
   async newestLevel(): Promise<void> {
-    for (const { index, name } of this.nodes) {
+    for (const { index, name } of this.nodes.slice(0, this.#options.founders)) {
       await until(`${name} is at the newest feature level`, async () => {
         return (await this.status(index)).get("feature_level") === FEATURE_LEVEL_MAX;
       });
@@ -396,11 +398,18 @@ export async function until(
   condition: () => boolean | Promise<boolean>,
   timeoutMs: number = READY_TIMEOUT_MS,
 ): Promise<void> {
-  const deadlineMs = Date.now() + timeoutMs;
+  const startedMs = Date.now();
   while (!(await condition())) {
-    if (Date.now() > deadlineMs) throw new Error(`waited ${timeoutMs} ms in vain: ${what}`);
-    await pause(POLL_MS);
+    if (Date.now() > startedMs + timeoutMs)
+      throw new Error(`waited ${timeoutMs} ms in vain: ${what}`);
+    await backOff(startedMs);
   }
+}
+
+/** Polls less often the longer a wait lasts. Otherwise, on a busy machine, polling takes the CPU from what it waits for. */
+function backOff(startedMs: number): Promise<void> {
+  const shareMs = (Date.now() - startedMs) * POLL_SHARE;
+  return pause(Math.min(POLL_MS.max, Math.max(POLL_MS.min, shareMs)));
 }
 
 /** A line about what a test has measured. */

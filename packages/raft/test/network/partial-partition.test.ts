@@ -3,6 +3,7 @@
  * 2^20 of five) in which some majority can still talk both ways, the cluster must settle on one leader and keep it.
  */
 import { describe, expect, test } from "vitest";
+import { scaled } from "../../../../test/depth.ts";
 import type { Message } from "../../src/index.ts";
 import { optionsOf } from "../harness/options.ts";
 import { TestPrng } from "../harness/prng.ts";
@@ -125,14 +126,14 @@ describe("R34: one-way link failures", () => {
   });
 
   test(
-    "5,000 of the cut sets of five nodes with a connected majority lead to a stable leader",
+    "a sample of the cut sets of five nodes with a connected majority lead to a stable leader",
     { timeout: 300_000 },
     () => {
       const names = ["a", "b", "c", "d", "e"];
       const links = directedLinks(names);
       const prng = new TestPrng(34);
       const tried = new Set<string>();
-      while (tried.size < 5000) {
+      while (tried.size < scaled(5000)) {
         // Half of them drawn evenly from all that there are, half with fewer cuts, which those hardly show.
         const percent = tried.size % 2 === 0 ? 50 : 5 + prng.below(40);
         const cut = new Set(

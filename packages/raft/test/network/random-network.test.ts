@@ -1,4 +1,5 @@
 import { describe, expect, test } from "vitest";
+import { scaled } from "../../../../test/depth.ts";
 import { InvariantError } from "../../src/index.ts";
 import { breakCommitRule } from "../../src/testing.ts";
 import type { Canary } from "../harness/test-node.ts";
@@ -7,7 +8,7 @@ import type { NetworkSetup, Outcome } from "./network-setup.ts";
 import { RandomNetwork } from "./random-network.ts";
 
 /** Runs per kind of network; `RAFT_SEEDS=5000` looks harder. */
-const SEEDS = Number(process.env["RAFT_SEEDS"] ?? 150);
+const SEEDS = Number(process.env["RAFT_SEEDS"] ?? scaled(150));
 
 /** Faults, then calm: safety is checked at every step, and in the end all members must have the same state. */
 function run(setup: NetworkSetup): Outcome {

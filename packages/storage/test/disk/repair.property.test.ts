@@ -17,10 +17,11 @@ import {
   type History,
   type Start,
 } from "./repair-fixtures.ts";
+import { scaled } from "../../../../test/depth.ts";
 import { SeededRandom } from "./seeded-random.ts";
 
-const rounds = Number(process.env["FERRITE_REPAIR_ROUNDS"] ?? 60);
-const crashRounds = 12;
+const rounds = Number(process.env["FERRITE_REPAIR_ROUNDS"] ?? scaled(60));
+const crashRounds = scaled(12);
 
 type Damager = (disk: FaultFileSystem, random: SeededRandom) => string;
 

@@ -1,6 +1,7 @@
 /** Keys that begin alike are found at their place, whatever stands behind them in their page. */
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
+import { scaled } from "../../../../test/depth.ts";
 import { CHUNK_BYTES } from "../../src/keyspace/entries/chunk-supply.ts";
 import { AlikeKeys } from "../../src/keyspace/pages/alike-keys.ts";
 import { PageTree } from "../../src/keyspace/pages/page-tree.ts";
@@ -46,7 +47,7 @@ describe("Keys that begin alike", () => {
           .map((key) => [there.includes(key), there.filter((other) => other < key).length]);
         expect(found).toEqual(expected);
       }),
-      { numRuns: 30 },
+      { numRuns: scaled(30) },
     );
   });
 

@@ -1,5 +1,6 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
+import { scaled } from "../../../../test/depth.ts";
 import { Keyspace } from "../../src/keyspace/keyspace.ts";
 import { setText } from "./twin.ts";
 
@@ -58,7 +59,7 @@ describe("the integer encoding", () => {
       fc.property(numbers, (number) => {
         expect(isInteger(number.toString())).toBe(number >= MIN && number <= MAX);
       }),
-      { numRuns: 500 },
+      { numRuns: scaled(500) },
     );
   });
 });

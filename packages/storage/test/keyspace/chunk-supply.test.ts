@@ -1,5 +1,6 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
+import { scaled } from "../../../../test/depth.ts";
 import {
   CHUNK_BYTES,
   ChunkSupply,
@@ -111,7 +112,7 @@ describe("the supply of chunks", () => {
       thread.work();
       expect(supply.readyBytes).toBeLessThanOrEqual(KEPT_CHUNKS_MAX * CHUNK_BYTES);
     });
-    expect(() => fc.assert(property, { numRuns: 40 })).not.toThrow();
+    expect(() => fc.assert(property, { numRuns: scaled(40) })).not.toThrow();
   });
 });
 

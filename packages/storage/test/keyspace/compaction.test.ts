@@ -1,5 +1,6 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
+import { scaled } from "../../../../test/depth.ts";
 import {
   CHUNK_BYTES,
   KEPT_CHUNKS_MAX,
@@ -193,6 +194,6 @@ it("up to blockBytesMax everything fits, whatever came and went before", () => {
       }
       keyspace.checkInvariants();
     }),
-    { numRuns: 5 },
+    { numRuns: scaled(5) },
   );
 });

@@ -1,5 +1,6 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
+import { scaled } from "../../../../test/depth.ts";
 import { EntryStore } from "../../src/keyspace/entries/entry-store.ts";
 import { HashIndex } from "../../src/keyspace/entries/hash-index.ts";
 import { HASH_END, KeyHasher } from "../../src/keyspace/entries/hash.ts";
@@ -148,7 +149,7 @@ describe("the index", () => {
         }
         expect(met).toEqual(hashes.toSorted((left, right) => left - right));
       }),
-      { numRuns: 60 },
+      { numRuns: scaled(60) },
     );
   });
 

@@ -1,6 +1,7 @@
 /** Hashes against Maps: the same is done to both, with small limits, so that many become large. */
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
+import { scaled } from "../../../../test/depth.ts";
 import { Keyspace } from "../../src/keyspace/keyspace.ts";
 import { restored, snapshotOf } from "./snapshot-taking.ts";
 import { findText, keyOf, range, removeText, setText, textRange } from "./twin.ts";
@@ -232,7 +233,7 @@ describe("Hashes", () => {
         });
         pair.expectSame();
       }),
-      { numRuns: 25 },
+      { numRuns: scaled(25) },
     );
   });
 

@@ -1,5 +1,6 @@
 import * as fc from "fast-check";
 import { describe, expect, it, vi } from "vitest";
+import { scaled } from "../../../../test/depth.ts";
 import { HashIndex } from "../../src/keyspace/entries/hash-index.ts";
 import { Keyspace } from "../../src/keyspace/keyspace.ts";
 import { apply, operations, type Operation } from "./operations.ts";
@@ -24,7 +25,7 @@ const sequences = fc.array(operations, { maxLength: 150, size: "max" });
 describe("the keyspace", () => {
   it("answers and holds what a Map would, whatever is done to it", () => {
     const property = fc.property(sequences, (steps) => run(steps, new Keyspace({ hashSeed: 7 })));
-    expect(() => fc.assert(property, { numRuns: 60 })).not.toThrow();
+    expect(() => fc.assert(property, { numRuns: scaled(60) })).not.toThrow();
   });
 
   it("does so when keys collide all the time", () => {
@@ -34,7 +35,7 @@ describe("the keyspace", () => {
       { maxLength: 150, size: "max" },
     );
     const property = fc.property(few, (steps) => run(steps, new Keyspace({ hashSeed: 7 }, hasher)));
-    expect(() => fc.assert(property, { numRuns: 40 })).not.toThrow();
+    expect(() => fc.assert(property, { numRuns: scaled(40) })).not.toThrow();
   });
 
   it("would be caught if it forgot to remove (canary)", () => {

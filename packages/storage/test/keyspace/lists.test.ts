@@ -1,6 +1,7 @@
 /** Lists against arrays: the same is done to both, and they are compared; now and then the keyspace is restored from its own snapshot. */
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
+import { scaled } from "../../../../test/depth.ts";
 import { KeyHasher } from "../../src/keyspace/entries/hash.ts";
 import { LiveEntries } from "../../src/keyspace/entries/live-entries.ts";
 import { Keyspace } from "../../src/keyspace/keyspace.ts";
@@ -205,7 +206,7 @@ describe("A list", () => {
           pair.restore();
         },
       ),
-      { numRuns: 25 },
+      { numRuns: scaled(25) },
     );
   });
 

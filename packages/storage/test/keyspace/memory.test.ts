@@ -1,5 +1,6 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
+import { scaled } from "../../../../test/depth.ts";
 import { checkArena } from "../../src/keyspace/entries/arena-check.ts";
 import { Arena } from "../../src/keyspace/entries/arena.ts";
 import { CHUNK_BYTES } from "../../src/keyspace/entries/chunk-supply.ts";
@@ -68,7 +69,7 @@ describe("the arena", () => {
         expect(arena.usedBytes).toBe(0);
         expect(arena.reservedBytes).toBeLessThan(2 * CHUNK_BYTES);
       }),
-      { numRuns: 40 },
+      { numRuns: scaled(40) },
     );
   });
 

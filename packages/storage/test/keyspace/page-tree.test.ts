@@ -1,6 +1,7 @@
 /** Trees of pages against arrays: the same is done to both, and they are compared. */
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
+import { scaled } from "../../../../test/depth.ts";
 import { heldBytes } from "../../src/keyspace/entries/entry-measure.ts";
 import { Pages } from "../../src/keyspace/pages/pages.ts";
 import { PageTree } from "../../src/keyspace/pages/page-tree.ts";
@@ -212,7 +213,7 @@ function run(element: TreeShape["element"], steps: fc.Arbitrary<Step>): void {
       pair.pages.digest(Infinity);
       expect(pair.pages.count).toBeLessThanOrEqual(1);
     }),
-    { numRuns: 15 },
+    { numRuns: scaled(15) },
   );
 }
 

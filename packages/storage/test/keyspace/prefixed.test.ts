@@ -1,6 +1,7 @@
 /** Strings that lie one behind the other are passed by their number, however many of them are equally long. */
 import * as fc from "fast-check";
 import { expect, it } from "vitest";
+import { scaled } from "../../../../test/depth.ts";
 import {
   DIGITS_MARK_MIN,
   DIGITS_MARKED_BYTES,
@@ -36,6 +37,6 @@ it("finds where each string of a row begins, and where the last one ends", () =>
         expect(behind.map((_, count) => passStrings(row, start, count))).toEqual(behind);
       }
     }),
-    { numRuns: 300 },
+    { numRuns: scaled(300) },
   );
 });

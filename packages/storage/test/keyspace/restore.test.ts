@@ -1,5 +1,6 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
+import { scaled } from "../../../../test/depth.ts";
 import { KEY_BYTES_MAX, VALUE_BYTES_MAX } from "../../src/keyspace/entries/entry-layout.ts";
 import { KeyspaceError } from "../../src/keyspace/entries/errors.ts";
 import { Keyspace } from "../../src/keyspace/keyspace.ts";
@@ -77,7 +78,7 @@ describe("restore", () => {
         expect(copy.stateHash()).toBe(keyspace.stateHash());
         copy.checkInvariants();
       }),
-      { numRuns: 30 },
+      { numRuns: scaled(30) },
     );
     expect(restored(bytes, [1]).stateHash()).toBe(keyspace.stateHash());
   });
@@ -241,7 +242,7 @@ describe("the state hash", () => {
         expect(other.stateHash()).toBe(one.stateHash());
         expect(one.stateHash()).toMatch(/^[0-9a-f]{32}$/u);
       }),
-      { numRuns: 50 },
+      { numRuns: scaled(50) },
     );
   });
 

@@ -1,5 +1,6 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
+import { scaled } from "../../../../test/depth.ts";
 import { HASH_END } from "../../src/keyspace/entries/hash.ts";
 import { Keyspace } from "../../src/keyspace/keyspace.ts";
 import { restored, snapshotOf } from "./snapshot-taking.ts";
@@ -82,7 +83,7 @@ describe("SCAN", () => {
         expect(stableMet.filter(([, times]) => times !== 1)).toEqual([]);
         keyspace.checkInvariants();
       }),
-      { numRuns: 25 },
+      { numRuns: scaled(25) },
     );
   });
 

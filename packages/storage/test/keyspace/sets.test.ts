@@ -1,6 +1,7 @@
 /** Sets against those of JavaScript: the same is done to both, with members that make them change how they are kept. */
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
+import { scaled } from "../../../../test/depth.ts";
 import type { SetReader } from "../../src/keyspace/api.ts";
 import { Keyspace } from "../../src/keyspace/keyspace.ts";
 import { restored, snapshotOf } from "./snapshot-taking.ts";
@@ -237,7 +238,7 @@ describe("Sets", () => {
         expect(shared).toHaveLength(left.filter((member) => theirs.has(member)).length);
         expect(shared!.every((member) => theirs.has(Number(member)))).toBe(true);
       }),
-      { numRuns: 12 },
+      { numRuns: scaled(12) },
     );
   });
 });

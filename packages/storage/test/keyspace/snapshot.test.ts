@@ -1,5 +1,6 @@
 import * as fc from "fast-check";
 import { describe, expect, it, vi } from "vitest";
+import { scaled } from "../../../../test/depth.ts";
 import { KeyspaceError } from "../../src/keyspace/entries/errors.ts";
 import { Keyspace } from "../../src/keyspace/keyspace.ts";
 import { SnapshotWriter } from "../../src/keyspace/entries/snapshot-writer.ts";
@@ -63,7 +64,7 @@ function filled(count: number): Keyspace {
 
 describe("a snapshot", () => {
   it("holds the state of its beginning, byte for byte, whatever is written meanwhile", () => {
-    expect(() => fc.assert(fc.property(scripts, run), { numRuns: 50 })).not.toThrow();
+    expect(() => fc.assert(fc.property(scripts, run), { numRuns: scaled(50) })).not.toThrow();
   });
 
   it("would be caught if a write did not save the old image (canary)", () => {

@@ -1,6 +1,7 @@
 /** Sorted sets against plain arrays: the same is done to both, and they are compared. */
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
+import { scaled } from "../../../../test/depth.ts";
 import { Keyspace } from "../../src/keyspace/keyspace.ts";
 import { readScore, writeScore } from "../../src/keyspace/values/sorted-set/score-bytes.ts";
 import { restored, snapshotOf } from "./snapshot-taking.ts";
@@ -190,7 +191,7 @@ describe("A sorted set", () => {
         });
         pair.expectSame();
       }),
-      { numRuns: 40 },
+      { numRuns: scaled(40) },
     );
   });
 

@@ -1,5 +1,6 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
+import { scaled } from "../../../../test/depth.ts";
 import { NARROW_CONTENT_BYTES_MAX } from "../../src/keyspace/entries/entry-layout.ts";
 import type { LiveEntries } from "../../src/keyspace/entries/live-entries.ts";
 import { PAGE_ID_BYTES } from "../../src/keyspace/pages/page-id.ts";
@@ -60,7 +61,7 @@ describe("A value in which bytes are exchanged for more or fewer", () => {
           ids.filter((id, page) => !valueOf(live, pages.find(id)).equals(values[page])),
         ).toEqual([]);
       }),
-      { numRuns: 40 },
+      { numRuns: scaled(40) },
     );
   });
 });

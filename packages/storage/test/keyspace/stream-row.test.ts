@@ -1,6 +1,7 @@
 /** Entries that a reader passes without reading them, against reading each. */
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
+import { scaled } from "../../../../test/depth.ts";
 import { RowWriter } from "../../src/keyspace/values/stream/row-writer.ts";
 import { STREAM_ID_BYTES, StreamId } from "../../src/keyspace/values/stream/stream-id.ts";
 import { RowReader } from "../../src/keyspace/values/stream/stream-row.ts";
@@ -67,7 +68,7 @@ describe("The reader of a row", () => {
       reader.passBefore(id);
       expect(rest(reader)).toEqual(from(entries, (entry) => entry.id.compare(id) >= 0));
     });
-    fc.assert(property, { numRuns: 2000 });
+    fc.assert(property, { numRuns: scaled(2000) });
   });
 
   it("passes the deleted entries at its start, and no other", () => {

@@ -1,6 +1,7 @@
 /** Streams against arrays: the same is done to both, with short rows, so that few entries fill many. */
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
+import { scaled } from "../../../../test/depth.ts";
 import type { KeyspaceSnapshot } from "../../src/keyspace/api.ts";
 import { KeyspaceError } from "../../src/keyspace/entries/errors.ts";
 import { Keyspace } from "../../src/keyspace/keyspace.ts";
@@ -329,7 +330,7 @@ describe("Streams", () => {
         });
         pair.expectSame();
       }),
-      { numRuns: 15 },
+      { numRuns: scaled(15) },
     );
   });
 

@@ -1,5 +1,6 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
+import { scaled } from "../../../../test/depth.ts";
 import type { ByteRange, EntryRef } from "../../src/keyspace/api.ts";
 import { Keyspace } from "../../src/keyspace/keyspace.ts";
 import { Quantization, vectorBytes } from "../../src/keyspace/values/vector-set/vector-set-head.ts";
@@ -132,7 +133,7 @@ describe("A vector set", () => {
       pair.keyspace.checkInvariants();
       expect(contentsOf(pair.keyspace)).toEqual([...pair.twin]);
     };
-    expect(() => fc.assert(fc.property(scripts, run), { numRuns: 60 })).not.toThrow();
+    expect(() => fc.assert(fc.property(scripts, run), { numRuns: scaled(60) })).not.toThrow();
   });
 
   function filled(): Pair {

@@ -1,6 +1,7 @@
 /** Clients of one node wait, leave and are sent away in any order, while its links and its disk fail. */
 import * as fc from "fast-check";
 import { expect, it } from "vitest";
+import { scaled } from "../../../../../test/depth.ts";
 import { APPLICATIONS_LEVEL } from "../../../src/engine/feature-level.ts";
 import { TestCluster, type TestNode } from "./cluster.ts";
 import { waitAt, type WaitingClient } from "./waiting-client.ts";
@@ -124,6 +125,6 @@ it("each is answered once and truly, no job is doubled, and nothing stays behind
       }
       expect(new Set(jobs).size).toBe(jobs.length);
     }),
-    { numRuns: 150 },
+    { numRuns: scaled(150) },
   );
 });

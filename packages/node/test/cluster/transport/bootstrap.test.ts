@@ -1,4 +1,5 @@
 import { describe, expect, it } from "vitest";
+import { scaled } from "../../../../../test/depth.ts";
 import { BootstrapState } from "../../../src/cluster/transport/bootstrap/bootstrap.ts";
 import { genesisOf } from "../../../src/cluster/transport/bootstrap/genesis.ts";
 import { BootstrapWorld } from "./bootstrap-world.ts";
@@ -107,7 +108,7 @@ describe("O06: forming a cluster", () => {
 
 const STEPS = 1500;
 /** BOOTSTRAP_SEEDS=10000 looks harder. */
-const SEEDS = Number(process.env["BOOTSTRAP_SEEDS"] ?? 1000);
+const SEEDS = Number(process.env["BOOTSTRAP_SEEDS"] ?? scaled(1000));
 
 /** Runs a world to its end and says how often what it is here for happened. */
 function run(seed: number, options: WorldOptions): BootstrapWorld["counts"] {
@@ -138,7 +139,7 @@ function runAll(options: WorldOptions): Record<string, number> {
 }
 
 describe("O06: under every order, partition, crash and wiped disk", () => {
-  it("1000 bootstraps with late joiners give exactly one cluster id, and in the end all nodes are members (O07)", () => {
+  it("bootstraps with late joiners give exactly one cluster id, and in the end all nodes are members (O07)", () => {
     const sums = runAll({ wild: false });
     // The seeds must have gone through what they are here for.
     for (const [what, count] of Object.entries(sums)) {
@@ -146,7 +147,7 @@ describe("O06: under every order, partition, crash and wiped disk", () => {
     }
   });
 
-  it("1000 bootstraps in which any disk may be lost never give two clusters for the disks there are", () => {
+  it("bootstraps in which any disk may be lost never give two clusters for the disks there are", () => {
     const { promoted, ...sums } = runAll({ wild: true });
     expect(promoted).toBeGreaterThan(0);
     for (const [what, count] of Object.entries(sums)) {
@@ -154,7 +155,7 @@ describe("O06: under every order, partition, crash and wiped disk", () => {
     }
   });
 
-  it("1000 bootstraps of six nodes, of which each finds another half, give one cluster of the three that are named for it", () => {
+  it("bootstraps of six nodes, of which each finds another half, give one cluster of the three that are named for it", () => {
     const sums = runAll({ wild: false, founders: "byName" });
     for (const [what, count] of Object.entries(sums)) {
       expect({ what, often: count > 100 }).toEqual({ what, often: true });

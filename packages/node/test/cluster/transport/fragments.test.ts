@@ -1,6 +1,7 @@
 import { randomBytes } from "node:crypto";
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
+import { scaled } from "../../../../../test/depth.ts";
 import { PeerError } from "../../../src/cluster/transport/errors.ts";
 import { CutFrame, FRAGMENT_HEAD_BYTES } from "../../../src/cluster/transport/codec/fragment.ts";
 import {
@@ -115,7 +116,7 @@ describe("a frame that is too long to go whole", () => {
           expect(decoded[3].body.equals(batch)).toBe(true);
         },
       ),
-      { numRuns: 60 },
+      { numRuns: scaled(60) },
     );
   });
 
@@ -249,7 +250,7 @@ describe("pieces that do not fit together are refused:", () => {
           expect(problemOf(damaged)).toMatch(/^(none|outOfOrder|frame\w+)/);
         },
       ),
-      { numRuns: 150 },
+      { numRuns: scaled(150) },
     );
   });
 });

@@ -1,5 +1,6 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
+import { scaled } from "../../../../../test/depth.ts";
 import type { LinkPayload } from "../../../src/cluster/transport/codec/link-payload.ts";
 import { PeerError } from "../../../src/cluster/transport/errors.ts";
 import { FrameKind, GROUP_ID, HEADER_BYTES } from "../../../src/cluster/transport/codec/frame.ts";
@@ -100,12 +101,12 @@ describe("frames", () => {
           );
         },
       ),
-      { numRuns: 300 },
+      { numRuns: scaled(300) },
     );
   });
 
   it("come out when every byte arrives alone", () => {
-    const payloads = fc.sample(anyPayload, { numRuns: 20, seed: 1 });
+    const payloads = fc.sample(anyPayload, { numRuns: scaled(20), seed: 1 });
     const bytes = encode(payloads);
     const cuts = Array.from({ length: bytes.length - 1 }, (_, i) => i + 1);
     expect(decode(bytes, cuts).map((each) => each.payload)).toEqual(payloads);
@@ -154,7 +155,7 @@ describe("frames", () => {
         const code = codeOf(() => decode(Buffer.from(array)));
         expect(code).toMatch(ANY_OUTCOME);
       }),
-      { numRuns: 500 },
+      { numRuns: scaled(500) },
     );
   });
 
@@ -179,7 +180,7 @@ describe("frames", () => {
           expect(codeOf(() => decode(cut))).toMatch(ANY_OUTCOME);
         },
       ),
-      { numRuns: 500 },
+      { numRuns: scaled(500) },
     );
   });
 });

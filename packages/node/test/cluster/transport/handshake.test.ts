@@ -1,5 +1,6 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
+import { scaled } from "../../../../../test/depth.ts";
 import { PeerError } from "../../../src/cluster/transport/errors.ts";
 import { FrameReader } from "../../../src/cluster/transport/codec/frame-reader.ts";
 import {
@@ -222,7 +223,7 @@ describe("a hello", () => {
       fc.property(any, (tail) => {
         expect(() => readHello(readerOf(Buffer.concat([head, tail])))).toThrow(PeerError);
       }),
-      { numRuns: 300 },
+      { numRuns: scaled(300) },
     );
   });
 });

@@ -2,6 +2,7 @@ import { randomBytes } from "node:crypto";
 import * as fc from "fast-check";
 import { beforeEach, describe, expect, it } from "vitest";
 import type { Message } from "@ferrite/raft";
+import { scaled } from "../../../../../test/depth.ts";
 import { createPeerCounters } from "../../../src/cluster/transport/counters.ts";
 import type { PeerCounters } from "../../../src/cluster/transport/counters.ts";
 import {
@@ -482,7 +483,7 @@ describe("what is received", () => {
           expect(queue.queuedBytes).toBe(0);
         },
       ),
-      { numRuns: 60 },
+      { numRuns: scaled(60) },
     );
   });
 });

@@ -1,6 +1,7 @@
 /** BF commands. Replies and sizes that are no error were taken from the documentation and the tests of RedisBloom. */
 import { array, assert, constantFrom, integer, property, string } from "fast-check";
 import { describe, expect, it } from "vitest";
+import { scaled } from "../../../../../test/depth.ts";
 import { Asked, type Answer } from "./asked.ts";
 
 const WRONG_TYPE = "-WRONGTYPE Operation against a key holding the wrong kind of value";
@@ -177,7 +178,7 @@ describe("A Bloom filter", () => {
           expect(asked.send(["BF.MEXISTS", "k", ...items])).toEqual(items.map(() => 1));
         },
       ),
-      { numRuns: 50 },
+      { numRuns: scaled(50) },
     );
   });
 

@@ -1,6 +1,7 @@
 /** Large collections that a command stores: built a page at a time, or below that feature level member by member. */
 import * as fc from "fast-check";
 import { describe, expect, it, onTestFinished } from "vitest";
+import { scaled } from "../../../../../test/depth.ts";
 import { BUILT_COLLECTIONS_LEVEL } from "../../../src/engine/feature-level.ts";
 import { checkedContent, payloadFooter, REDIS_8_6 } from "../../../src/engine/rdb/payload.ts";
 import { Asked, type Answer } from "./asked.ts";
@@ -124,7 +125,7 @@ describe.each([
         const forged = Buffer.from(built.content).fill(byte, at, at + 1);
         expect(built.restore(forged)).toEqual(added.restore(forged));
       }),
-      { numRuns: 40 },
+      { numRuns: scaled(40) },
     );
   });
 });

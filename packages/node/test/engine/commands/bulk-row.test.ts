@@ -1,5 +1,6 @@
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
+import { scaled } from "../../../../../test/depth.ts";
 import { BulkRow } from "../../../src/engine/commands/bulk-row.ts";
 import { RespReply } from "../../../src/engine/resp/encoder.ts";
 
@@ -25,7 +26,7 @@ test("answers as single strings do, whatever their lengths and wherever they lie
       row.end();
       expect(together.takePending().equals(single.takePending())).toBe(true);
     }),
-    { numRuns: 200 },
+    { numRuns: scaled(200) },
   );
 });
 

@@ -1,6 +1,7 @@
 /** CMS commands. Replies that are no error were taken from the documentation and the tests of RedisBloom. */
 import { array, assert, integer, property, tuple } from "fast-check";
 import { describe, expect, it } from "vitest";
+import { scaled } from "../../../../../test/depth.ts";
 import { Asked, type Answer } from "./asked.ts";
 
 const WRONG_TYPE = "-WRONGTYPE Operation against a key holding the wrong kind of value";
@@ -93,6 +94,6 @@ it("A count-min sketch never counts too little, and right where there is room", 
         expect(asked.ask(`CMS.QUERY wide ${item}`)).toEqual([count]);
       }
     }),
-    { numRuns: 50 },
+    { numRuns: scaled(50) },
   );
 });

@@ -1,6 +1,7 @@
 /** CF commands. Replies and sizes that are no error were taken from the documentation and the tests of RedisBloom. */
 import { array, assert, boolean, constantFrom, integer, property, tuple } from "fast-check";
 import { describe, expect, it } from "vitest";
+import { scaled } from "../../../../../test/depth.ts";
 import { Asked, type Answer } from "./asked.ts";
 
 const WRONG_TYPE = "-WRONGTYPE Operation against a key holding the wrong kind of value";
@@ -182,7 +183,7 @@ describe("A cuckoo filter", () => {
           expect(factOf(asked, "k", "Number of items inserted")).toBe(all);
         },
       ),
-      { numRuns: 50 },
+      { numRuns: scaled(50) },
     );
   });
 

@@ -1,6 +1,7 @@
 /** Answers that are written a row at a time (storage's `string-rows.ts`), against what was put in. */
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
+import { scaled } from "../../../../../test/depth.ts";
 import { Argv } from "../../../src/engine/resp/argv.ts";
 import { Decoder } from "../../../src/engine/resp/decoder.ts";
 import { RespReply } from "../../../src/engine/resp/encoder.ts";
@@ -24,7 +25,7 @@ const elements = stems.chain((stem) =>
     { minLength: 1, maxLength: 400, size: "max" },
   ),
 );
-const RUNS = { numRuns: 60 };
+const RUNS = { numRuns: scaled(60) };
 
 test("LRANGE has the elements of any range", () => {
   fc.assert(

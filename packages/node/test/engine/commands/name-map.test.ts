@@ -1,5 +1,6 @@
 import * as fc from "fast-check";
 import { expect, it, vi } from "vitest";
+import { scaled } from "../../../../../test/depth.ts";
 import {
   HASHED_LENGTH_MAX,
   NameMap,
@@ -30,7 +31,7 @@ it("does what a Map and a Set do, in their order", () => {
       for (const keys of [map.keys(), set]) expect([...keys]).toEqual([...model.keys()]);
       expect([map.size, set.size]).toEqual([model.size, model.size]);
     }),
-    { numRuns: 50 },
+    { numRuns: scaled(50) },
   );
 });
 

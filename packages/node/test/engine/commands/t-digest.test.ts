@@ -1,6 +1,7 @@
 /** TDIGEST commands. Replies that are no error were taken from the documentation and the tests of RedisBloom. */
 import { assert, constantFrom, integer, property } from "fast-check";
 import { describe, expect, it } from "vitest";
+import { scaled } from "../../../../../test/depth.ts";
 import { Asked, type Answer } from "./asked.ts";
 
 const WRONG_TYPE = "-WRONGTYPE Operation against a key holding the wrong kind of value";
@@ -194,7 +195,7 @@ describe("A t-digest", () => {
         expect(below).toBeGreaterThanOrEqual(less / sorted.length - room);
         expect(below).toBeLessThanOrEqual(less / sorted.length + room);
       }),
-      { numRuns: 30 },
+      { numRuns: scaled(30) },
     );
   });
 });

@@ -1,5 +1,6 @@
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
+import { scaled } from "../../../../../test/depth.ts";
 import { createCommandTable } from "../../../src/engine/commands/all-commands.ts";
 import type { CommandSpec, ReadCommand } from "../../../src/engine/commands/command.ts";
 import { extractKeys } from "../../../src/engine/commands/registry/key-extraction.ts";
@@ -73,7 +74,7 @@ describe("The table", () => {
         fc.pre(table.commands.every((command) => command.name !== changed.toLowerCase()));
         expect(table.lookup(toArgv(changed, "a", "b"))).toBeNull();
       }),
-      { numRuns: 2000 },
+      { numRuns: scaled(2000) },
     );
   });
 

@@ -1,6 +1,7 @@
 /** TOPK commands. Replies that are no error were taken from the documentation and the tests of RedisBloom. */
 import { array, assert, integer, property } from "fast-check";
 import { describe, expect, it } from "vitest";
+import { scaled } from "../../../../../test/depth.ts";
 import { Asked, type Answer } from "./asked.ts";
 
 const WRONG_TYPE = "-WRONGTYPE Operation against a key holding the wrong kind of value";
@@ -105,7 +106,7 @@ it("With counters for all, those that were seen most are listed with their numbe
         expect(counts.get(String(listed[index]))).toBe(listed[index + 1]);
       }
     }),
-    { numRuns: 50 },
+    { numRuns: scaled(50) },
   );
 });
 

@@ -1,5 +1,6 @@
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
+import { scaled } from "../../../../../test/depth.ts";
 import { Argv } from "../../../src/engine/resp/argv.ts";
 import { Decoder } from "../../../src/engine/resp/decoder.ts";
 import { encodeMultibulk, encodeRequest } from "../../../src/engine/resp/multibulk.ts";
@@ -51,7 +52,7 @@ test("S21: any bytes in any pieces give what the same bytes give at once, and ne
       expect(pieces.requests).toEqual(whole.requests);
       expect(pieces.error).toBe(whole.error);
     }),
-    { numRuns: 2000 },
+    { numRuns: scaled(2000) },
   );
 });
 
@@ -68,7 +69,7 @@ test("An argument is never outside of the bytes known", () => {
         expect(argv.ends[index]).toBeLessThanOrEqual(argv.buffer.length);
       }
     }),
-    { numRuns: 2000 },
+    { numRuns: scaled(2000) },
   );
 });
 

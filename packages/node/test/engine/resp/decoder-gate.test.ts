@@ -1,5 +1,6 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
+import { scaled } from "../../../../../test/depth.ts";
 import { Argv } from "../../../src/engine/resp/argv.ts";
 import { Decoder, NEED_MORE, PROTOCOL_ERROR } from "../../../src/engine/resp/decoder.ts";
 import { DEFAULT_LIMITS } from "../../../src/engine/resp/limits.ts";
@@ -171,6 +172,6 @@ it("Any stream, cut anywhere, gives the same answers as whole, refusals aside", 
       );
       expect(decoder.isSkipping).toBe(false);
     }),
-    { numRuns: 2_000 },
+    { numRuns: scaled(2_000) },
   );
 });

@@ -1,5 +1,6 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
+import { scaled } from "../../../../../test/depth.ts";
 import { encodeRequest } from "../../../src/engine/resp/multibulk.ts";
 import {
   BatchBuilder,
@@ -99,7 +100,7 @@ describe("guessing the keys of what runs next", () => {
           noted.ranges.filter(([from, to]) => from < recordStart || to < from || to > recordEnd),
         ).toEqual([]);
       }),
-      { numRuns: 1000 },
+      { numRuns: scaled(1000) },
     );
   });
 
@@ -144,7 +145,7 @@ describe("guessing the keys of what runs next", () => {
         expect(end).toBeLessThanOrEqual(last + 1);
         expect(noted.ranges.filter(([from, to]) => from < 0 || to < from || to > last)).toEqual([]);
       }),
-      { numRuns: 1000 },
+      { numRuns: scaled(1000) },
     );
   });
 });

@@ -1,5 +1,6 @@
 import { assert, constantFrom, integer, property } from "fast-check";
 import { expect, it } from "vitest";
+import { scaled } from "../../../../../test/depth.ts";
 import { KeptProducts } from "../../../src/engine/vectors/kept-products.ts";
 
 const compiled = new KeptProducts();
@@ -38,7 +39,7 @@ it("Products by WebAssembly and without it are the same, to the last bit", () =>
       expect(found[0]).toEqual(found[1]);
     },
   );
-  expect(() => assert(check, { numRuns: 150 })).not.toThrow();
+  expect(() => assert(check, { numRuns: scaled(150) })).not.toThrow();
 });
 
 it("Products are those that one finds by hand", () => {

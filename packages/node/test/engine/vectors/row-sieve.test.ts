@@ -1,5 +1,6 @@
 import { describe, expect, test } from "vitest";
 
+import { scaled } from "../../../../../test/depth.ts";
 import { RowSieve } from "../../../src/engine/vectors/row-sieve.ts";
 import { similarityKernel } from "../../../src/engine/vectors/similarity-kernel.ts";
 import { VectorMemory } from "../../../src/engine/vectors/vector-memory.ts";
@@ -7,7 +8,7 @@ import { Workbench } from "../../../src/engine/vectors/workbench.ts";
 import { cosine } from "./exact-space.ts";
 import { RandomVectors } from "./random-vectors.ts";
 
-const PAIRS = 300;
+const PAIRS = scaled(300);
 
 type Shape = (number: number, place: number, all: Float32Array) => number;
 const SHAPES: Readonly<Record<string, Shape>> = {

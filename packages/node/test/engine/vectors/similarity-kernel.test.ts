@@ -1,6 +1,7 @@
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
 
+import { scaled } from "../../../../../test/depth.ts";
 import { CompactQuery } from "../../../src/engine/vectors/compact-query.ts";
 import { CompactVector } from "../../../src/engine/vectors/compact-vector.ts";
 import { RowForm } from "../../../src/engine/vectors/row-form.ts";
@@ -83,7 +84,7 @@ test("WebAssembly and the plain loop agree to the last bit", () => {
         allScores(plainKernel(), form, words, query),
       );
     }),
-    { numRuns: 30 },
+    { numRuns: scaled(30) },
   );
 });
 

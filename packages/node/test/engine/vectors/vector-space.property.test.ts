@@ -1,6 +1,7 @@
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
 
+import { scaled } from "../../../../../test/depth.ts";
 import { VectorSpace } from "../../../src/engine/vectors/vector-space.ts";
 import { ExactSpace } from "./exact-space.ts";
 import { RandomVectors } from "./random-vectors.ts";
@@ -42,7 +43,7 @@ test("whatever comes and goes, the nearest are found and all that are near enoug
       }
       compare(space, exact, random.next(), 10);
     }),
-    { numRuns: 30 },
+    { numRuns: scaled(30) },
   );
 });
 

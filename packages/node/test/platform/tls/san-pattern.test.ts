@@ -1,5 +1,6 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
+import { scaled } from "../../../../../test/depth.ts";
 import {
   canonicalName,
   isAnonymous,
@@ -66,7 +67,7 @@ describe("a pattern of peer-allowed-san", () => {
           expect(matches("*.ferrite.local", dns(`${text}${bad}x.ferrite.local`))).toBe(false);
         },
       ),
-      { numRuns: 300 },
+      { numRuns: scaled(300) },
     );
   });
 

@@ -1,6 +1,7 @@
 /** Whatever happens to keys, the index says what a look through the whole keyspace would. */
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
+import { scaled } from "../../../../../test/depth.ts";
 import {
   answerKey,
   readAnswerKey,
@@ -150,6 +151,6 @@ test("an index that follows its keyspace finds what is there, and nothing else",
       await until(() => vectors.spaces.usedBytes === 0 && book.index.vectorBytes === 0);
       await book.index.close();
     }),
-    { numRuns: 100 },
+    { numRuns: scaled(100) },
   );
 });

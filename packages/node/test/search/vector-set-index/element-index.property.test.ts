@@ -1,6 +1,7 @@
 /** Whatever happens to vector sets, a search with the index finds what a look at every element does. */
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
+import { scaled } from "../../../../../test/depth.ts";
 import { SearchedSets } from "./searched-sets.ts";
 
 const key = fc.constantFrom("a", "b");
@@ -65,6 +66,6 @@ test("a search with the index finds what a look at every element does", async ()
         await sets.index.close();
       }
     }),
-    { numRuns: 100 },
+    { numRuns: scaled(100) },
   );
 });

@@ -1,5 +1,6 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
+import { scaled } from "../../../../../test/depth.ts";
 import type { AuditEvent } from "../../../src/security/audit/audit-trail.ts";
 import {
   authenticationAccepted,
@@ -65,7 +66,7 @@ describe("Secrets", () => {
         const event = usersChanged({ action: "setuser", client: CLIENT, before, after, refusal });
         expect(JSON.stringify(event)).not.toContain("CANARY");
       }),
-      { numRuns: 1000 },
+      { numRuns: scaled(1000) },
     );
   });
 

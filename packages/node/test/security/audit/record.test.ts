@@ -1,5 +1,6 @@
 import * as fc from "fast-check";
 import { describe, expect, it, vi } from "vitest";
+import { scaled } from "../../../../../test/depth.ts";
 import type { AuditEvent } from "../../../src/security/audit/audit-trail.ts";
 import { deriveChainKey } from "../../../src/security/audit/chain-key.ts";
 import { SystemAuditClock, timestampText } from "../../../src/security/audit/clock.ts";
@@ -85,7 +86,7 @@ describe("A record", () => {
         expect(readChainFields(line.subarray(0, -1))?.sequence).toBe(read["seq"]);
         expect(sequenceOfLine(line)).toBe(read["seq"]);
       }),
-      { numRuns: 500 },
+      { numRuns: scaled(500) },
     );
   });
 
@@ -223,7 +224,7 @@ describe("Names in a record", () => {
         fc.pre(left.join("") !== right.join(""));
         expect(readableText(left.join(""), 100)).not.toBe(readableText(right.join(""), 100));
       }),
-      { numRuns: 5000 },
+      { numRuns: scaled(5000) },
     );
   });
 

@@ -2,6 +2,7 @@ import { createHash } from "node:crypto";
 import { readFileSync, truncateSync, writeFileSync } from "node:fs";
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
+import { scaled } from "../../../../../test/depth.ts";
 import { deriveChainKey } from "../../../src/security/audit/chain-key.ts";
 import {
   findTrailFiles,
@@ -125,7 +126,7 @@ describe("Verifying a trail", () => {
           expect(problem?.line).toBe(lineOf(at));
         },
       ),
-      { numRuns: 150 },
+      { numRuns: scaled(150) },
     );
   });
 

@@ -7,6 +7,7 @@ import { KeyAccess } from "@ferrite/acl";
 import { Keyspace, type ByteRange, type EntryRef, type KeyspaceApi } from "@ferrite/storage";
 import { array, assert, constantFrom, property } from "fast-check";
 import { describe, expect, it } from "vitest";
+import { scaled } from "../../../../../test/depth.ts";
 import {
   newAccessRequest,
   AccessRequestFiller,
@@ -257,7 +258,7 @@ describe("keys touched are keys checked", () => {
           ran++;
           expect(violations(command, argv)).toEqual([]);
         }),
-        { numRuns: 300, seed: 42 },
+        { numRuns: scaled(300), seed: 42 },
       );
       expect(ran).toBeGreaterThan(0);
     });

@@ -2,6 +2,7 @@
 import * as fc from "fast-check";
 import { expect, it, vi } from "vitest";
 import { Glob } from "@ferrite/acl";
+import { scaled } from "../../../../../test/depth.ts";
 import type { Publication } from "../../../src/engine/commands/views/pubsub-view.ts";
 import { postOfNobody } from "../../../src/server/pubsub/post.ts";
 import { PUSHED_STEP_BYTES } from "../../../src/server/redis/limits.ts";
@@ -110,7 +111,7 @@ it("everybody hears what he listens to, whole and in its order, however messages
         for (const client of test.clients) client.destroy();
       },
     ),
-    { numRuns: 40 },
+    { numRuns: scaled(40) },
   );
 });
 

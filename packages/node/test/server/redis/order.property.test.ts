@@ -1,5 +1,6 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
+import { scaled } from "../../../../../test/depth.ts";
 import { request } from "./support/raw-client.ts";
 import { startTestServer } from "./support/test-server.ts";
 
@@ -107,7 +108,7 @@ describe("any pipeline", () => {
       fc.asyncProperty(plan, async (chosen) => {
         expect(await runAsPipeline(chosen)).toBe(await runOneByOne(chosen));
       }),
-      { numRuns: 40 },
+      { numRuns: scaled(40) },
     );
   }, 180_000);
 });

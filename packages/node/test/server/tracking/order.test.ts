@@ -2,6 +2,7 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { array, assert, asyncProperty, constantFrom, nat, tuple } from "fast-check";
 import { describe, expect, it } from "vitest";
+import { scaled } from "../../../../../test/depth.ts";
 import { InnerStream } from "../../../src/server/http/console/inner-stream.ts";
 import { LINE_PLACES_MAX } from "../../../src/server/redis/limits.ts";
 import { EARLY_MESSAGES_MAX } from "../../../src/server/tracking/tracking.ts";
@@ -256,6 +257,6 @@ it.each([Infinity, 0])(
       await sockets.pongs(streams.length);
       expect(shownBesideOthers(sockets)).toEqual([]);
     });
-    await assert(isCoherent, { numRuns: 30 });
+    await assert(isCoherent, { numRuns: scaled(30) });
   },
 );

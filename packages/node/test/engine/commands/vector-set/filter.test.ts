@@ -1,5 +1,6 @@
 import { assert, constantFrom, double, integer, property, string } from "fast-check";
 import { describe, expect, test } from "vitest";
+import { scaled } from "../../../../../../test/depth.ts";
 import { compileFilter } from "../../../../src/engine/commands/vector-set/filter.ts";
 import {
   EXPRESSION_BYTES_MAX,
@@ -95,7 +96,7 @@ test("Powers are the nearest double, or the one beside it", () => {
       if (isNormal) expect(Math.abs(power(x, y) / exact - 1)).toBeLessThanOrEqual(2 ** -52);
       else expect(power(x, y)).toBeCloseTo(exact, 300);
     }),
-    { numRuns: 2000 },
+    { numRuns: scaled(2000) },
   );
   const special: readonly (readonly [number, number, number])[] = [
     [-2, 65, -(2 ** 65)],

@@ -1,6 +1,7 @@
 /** Numbers of embeddings, however programs print them, by WebAssembly and without. */
 import { array, assert, constantFrom, double, integer, property, tuple } from "fast-check";
 import { describe, expect, it } from "vitest";
+import { scaled } from "../../../../../../test/depth.ts";
 import { DIMENSIONS_MAX } from "../../../../src/search/semantic-cache/answer-record.ts";
 import { NumberList } from "../../../../src/server/http/semantic-cache/number-list.ts";
 
@@ -42,7 +43,7 @@ describe.each([
           expect(Math.abs(found![at] - wanted), texts[at]).toBeLessThanOrEqual(allowed);
         }
       }),
-      { numRuns: 500 },
+      { numRuns: scaled(500) },
     );
   });
 

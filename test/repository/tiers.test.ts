@@ -1,0 +1,34 @@
+import { globSync } from "node:fs";
+import { matchesGlob } from "node:path";
+import { expect, test } from "vitest";
+
+import { tiers } from "../../scripts/suites/steps.ts";
+import { MOVED, testFiles, type SuiteName } from "../tiers.ts";
+import { repository } from "./planted-tree.ts";
+
+const all = globSync(["packages/*/test/**/*.test.ts", "test/!(node_modules)/**/*.test.ts"], {
+  cwd: repository,
+});
+
+function filesOfTier(tier: string): string[] {
+  const steps = tiers.get(tier)!.flat(2);
+  return steps
+    .filter(({ kind }) => kind === "vitest")
+    .flatMap(({ name }) => testFiles(name as SuiteName, tier));
+}
+
+test("Every test file runs in some tier, and .ci/run runs none twice", () => {
+  const [quick, ci, long] = ["quick", "ci", "long"].map(filesOfTier);
+  expect([...new Set([...quick, ...ci, ...long])].toSorted()).toEqual(all.toSorted());
+  expect(quick.filter((file) => ci.includes(file))).toEqual([]);
+});
+
+test("A property runs in the quick tier, and again in the long tier", () => {
+  const property = "packages/acl/test/rules.property.test.ts";
+  expect(filesOfTier("quick")).toContain(property);
+  expect(filesOfTier("long")).toContain(property);
+});
+
+test.each([...MOVED.ci, ...MOVED.long])("%s matches a test file", (glob) => {
+  expect(all.some((file) => matchesGlob(file, `${glob}.test.ts`))).toBe(true);
+});

@@ -1,0 +1,91 @@
+/**
+ * Which test file runs in which tier: `npm test` (quick), `npm run test:ci` (ci) or
+ * `npm run test:long` (long). The test runner sets `TEST_TIER`; without it a suite runs all its files.
+ */
+import { globSync, readFileSync } from "node:fs";
+import { join, matchesGlob } from "node:path";
+
+export type Tier = "quick" | "ci" | "long";
+
+export interface Suite {
+  readonly include: readonly string[];
+  /** The tier of its files, unless `MOVED` names another. */
+  readonly tier: Tier;
+}
+
+/** The projects of vitest.config.ts. */
+export const SUITES = {
+  unit: { include: ["packages/*/test/**"], tier: "quick" },
+  repository: { include: ["test/repository/**"], tier: "quick" },
+  sim: { include: ["test/sim/**", "test/checkers/**"], tier: "quick" },
+  smoke: { include: ["test/smoke/**"], tier: "quick" },
+  compat: { include: ["test/compat/**"], tier: "ci" },
+  e2e: { include: ["test/e2e/**"], tier: "ci" },
+  security: { include: ["test/security/**"], tier: "ci" },
+  upgrade: { include: ["test/promises/{stored-*,programs,releases}/**"], tier: "ci" },
+  manual: { include: ["test/promises/manual/**"], tier: "long" },
+  package: { include: ["test/package/**"], tier: "long" },
+  fuzz: { include: ["test/fuzz/**"], tier: "long" },
+  chaos: { include: ["test/chaos/**"], tier: "long" },
+} as const satisfies Record<string, Suite>;
+
+export type SuiteName = keyof typeof SUITES;
+
+/** Files that run in a later tier than their suite, as globs without `.test.ts`. */
+export const MOVED: Readonly<Record<"ci" | "long", readonly string[]>> = {
+  ci: [
+    // These start processes or wait for real timeouts.
+    "packages/cli/test/{dev/run-cluster,dev/drill-control,backup/archive,late-loading}",
+    "packages/cli/test/{audit/audit,export/export,import/write-in-parts,member/change-membership}",
+    "packages/node/test/{app/startup/node-access,platform/tls/presented-chain}",
+    "packages/node/test/server/{http/request-pace,redis/reply-uptake}",
+    "packages/node/test/engine/{lua/javascript-stack,state-machine/errors}",
+    "packages/storage/test/disk/worker-log-writer",
+    "test/repository/{container,suites}",
+    "packages/node/test/cluster/gossip/{gossip-service,libp2p-network,hostile-member}",
+    // These compute for ten seconds or more.
+    "packages/node/test/engine/state-machine/scripts/{limits,work}",
+    "test/sim/{mutations/mutations,restored-state}",
+    // It counts objects on the heap, which takes minutes in a process that has run many other files.
+    "packages/cli/test/backup/backup-schedule",
+    // These need promtool, Helm, Kubernetes, Nomad or Redis.
+    "test/repository/{alerts,nomad-job,kubernetes/*}",
+  ],
+  long: [
+    // These cross limits of hundreds of megabytes or of 100,000 keys.
+    "packages/node/test/search/worker/near-vectors",
+    "packages/node/test/engine/commands/{many-keys,sort-copies,built-collections}",
+    // These have large fixed workloads.
+    "packages/node/test/search/worker/vector-spaces",
+    "packages/node/test/engine/{vectors/vector-graph,state-machine/waiting-service}",
+    "packages/storage/test/keyspace/compaction",
+    "test/sim/{simulator,canaries}",
+    // These restart many processes.
+    "test/e2e/{damage,disk-full,disk-stall}",
+  ],
+};
+
+const ROOT = join(import.meta.dirname, "..");
+const USES_DEPTH = /from "(?:fast-check|[./]+\/depth\.ts)"/;
+
+/** The files of a suite that run in a tier, or all of them. Paths are relative to the root. */
+export function testFiles(name: SuiteName, tier?: string): string[] {
+  const suite: Suite = SUITES[name];
+  const files = globSync(
+    suite.include.map((folder) => `${folder}/*.test.ts`),
+    { cwd: ROOT },
+  );
+  return files.filter(
+    (file) =>
+      tier === undefined ||
+      tier === tierOf(file, suite) ||
+      (tier === "long" && USES_DEPTH.test(readFileSync(join(ROOT, file), "utf8"))),
+  );
+}
+
+function tierOf(file: string, suite: Suite): Tier {
+  const isIn = (globs: readonly string[]): boolean =>
+    globs.some((glob) => matchesGlob(file, `${glob}.test.ts`));
+  if (isIn(MOVED.long)) return "long";
+  return isIn(MOVED.ci) ? "ci" : suite.tier;
+}
