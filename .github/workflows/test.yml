@@ -1,0 +1,46 @@
+name: Tests
+
+on:
+  push:
+    branches: [main]
+  pull_request:
+  schedule:
+    - cron: "17 2 * * *"
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+concurrency:
+  group: ${{ github.event_name }}-${{ github.ref }}
+  cancel-in-progress: true
+
+jobs:
+  test:
+    runs-on: ubuntu-24.04
+    # Debian 12 has the redis-server 7.0 that replies are compared with. Some tests create network
+    # and mount namespaces, which needs a privileged container.
+    container:
+      image: node:20-bookworm
+      options: --privileged --init
+    timeout-minutes: 120
+    steps:
+      - uses: actions/checkout@v4.2.2
+        with:
+          # The upgrade tests build earlier releases from the history.
+          fetch-depth: 0
+          persist-credentials: false
+      - name: Install micromamba
+        run: |
+          curl -fsSL https://conda.anaconda.org/conda-forge/linux-64/micromamba-2.9.0-0.tar.bz2 |
+            tar -xj -C /usr/local bin/micromamba
+          git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - name: Run the quick and CI tiers
+        run: .ci/run
+      - name: Run the long tier
+        if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
+        shell: bash
+        # Without CI, property tests and fuzzers use fresh seeds.
+        run: |
+          source .ci/tools
+          env -u CI npm run test:long
