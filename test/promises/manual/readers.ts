@@ -265,7 +265,7 @@ done`]: { notRun: NO_KUBERNETES },
           // All three servers are this machine, so each node needs its own files and loopback ports.
           before: `for n in 1 2 3; do
               cp certs/ca.pem certs/node$n
-              shown '# ferrite.conf' | sed "/^peers/!s/node1/node$n/; /^tls-bind/s/1$/$n/;
+              shown '# ferrite.conf' | sed "/^peers/!s/node1/node$n/; /^peers/!s/10.0.0.1/10.0.0.$n/;
                 s|/etc/ferrite|$PWD/certs/node$n|; s|/var/lib/ferrite|data$n|" > node$n.conf
               ferrite start node$n.conf --port 6\${n}79 --http-port 8\${n}80 \\
                 --set password-hash-iterations=1000 > node$n.log 2>&1 &
