@@ -72,13 +72,13 @@ is_there() {
 mount secrets pki ferrite-pki
 vault secrets tune -max-lease-ttl=87600h ferrite-pki >/dev/null
 if is_there list ferrite-pki/issuers; then
-  say "there     the authority in ferrite-pki"
+  say "there     the CA in ferrite-pki"
 else
   vault write ferrite-pki/config/urls issuing_certificates="$VAULT_ADDR/v1/ferrite-pki/ca" \
     crl_distribution_points="$VAULT_ADDR/v1/ferrite-pki/crl" >/dev/null
   vault write ferrite-pki/root/generate/internal common_name=ferrite issuer_name=ferrite-1 \
     key_type=ec key_bits=256 ttl=87600h >/dev/null
-  say "made      the authority in ferrite-pki, good for ten years; its key never leaves Vault"
+  say "made      the CA in ferrite-pki, valid for ten years; its key never leaves Vault"
 fi
 
 # Vault re-signs the revocation list before it expires, even if it is empty. After a revocation: vault read ferrite-pki/crl/rotate
@@ -95,7 +95,7 @@ if is_there read transit/keys/ferrite; then
   say "there     transit/keys/ferrite"
 else
   vault write transit/keys/ferrite type=aes256-gcm96 >/dev/null
-  say "made      transit/keys/ferrite, the key of data at rest: without it nobody can read them"
+  say "made      transit/keys/ferrite, the key for encryption at rest: the data cannot be read without it"
 fi
 
 vault policy write ferrite-node - >/dev/null <<'POLICY'

@@ -122,7 +122,7 @@ export function survivorLines(survivor: Survivor): readonly string[] {
   return [
     `cluster       ${genesis.clusterId}`,
     `this node     ${identity.name}`,
-    `abandoned     ${others.join(", ") || "nobody"}`,
+    `abandoned     ${others.join(", ") || "none"}`,
     `contains      ${machine.keyspace.size} keys, up to term ${machine.appliedTerm}, index ` +
       `${machine.appliedIndex}`,
     `last write    ${new Date(machine.timeMs).toISOString()}`,

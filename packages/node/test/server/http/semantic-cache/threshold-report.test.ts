@@ -86,7 +86,7 @@ it("is about one place, or about all; a conversation's misses count in its scope
 
 it("suggests nothing while it knows little, and says how much it wants", async () => {
   const { queries, answers } = SUGGESTED_FROM;
-  const wanted = `at least ${queries} queries and ${answers} answers`;
+  const wanted = `at least ${queries} queries and ${answers} entries`;
   expect((await report()).suggestion).toEqual({
     threshold: null,
     reason: expect.stringContaining(wanted) as unknown,
