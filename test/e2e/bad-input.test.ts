@@ -202,7 +202,7 @@ describe("unusual clients", () => {
     const get = encodeCommand(["GET", "reply"]);
     const requests = Buffer.concat(Array.from({ length: 1000 }, () => get));
     const closed = until("the client is closed", () =>
-      cluster.log(0).includes("closing client that does not take its replies"),
+      cluster.log(0).includes("closing client that does not read its replies"),
     );
     client.push(requests);
     await closed;
@@ -213,7 +213,7 @@ describe("unusual clients", () => {
   });
 
   it("one that never reads the replies of its writes is closed as well, and its writes are whole", async () => {
-    const before = cluster.log(0).split("closing client that does not take its replies").length;
+    const before = cluster.log(0).split("closing client that does not read its replies").length;
     const client = await raw();
     client.stopReading();
     await cluster.call(0, "SET", "echoed", "x".repeat(100_000));
@@ -221,7 +221,7 @@ describe("unusual clients", () => {
     const write = encodeCommand(["GETSET", "echoed", "y".repeat(100_000)]);
     for (let sent = 0; sent < 300; sent++) client.push(write);
     await until("the client is closed", () => {
-      return cluster.log(0).split("closing client that does not take its replies").length > before;
+      return cluster.log(0).split("closing client that does not read its replies").length > before;
     });
     expect(await cluster.call(0, "GET", "echoed")).toBe("y".repeat(100_000));
   });

@@ -154,7 +154,7 @@ describe("one damaged disk of three", () => {
     target.spawn(node);
     await target.ready(node);
     await whole(target, node);
-    await target.says(node, "the disk is damaged");
+    await target.says(node, "data on disk is corrupt");
     expect(await missing(target, node, WRITES)).toEqual([]);
   });
 
@@ -172,11 +172,13 @@ describe("one damaged disk of three", () => {
       damageLog(target, node, 150);
       target.spawn(node);
       await target.ready(node);
-      await target.says(node, "the disk is damaged");
+      await target.says(node, "data on disk is corrupt");
       const place = /"file":"[^"]+\.log","offsetBytes":\d+/;
       await until("it says where", () => place.test(target.log(node)));
       await whole(target, node);
-      await until("it says so", () => target.log(node).includes("the damaged disk is whole again"));
+      await until("it says so", () =>
+        target.log(node).includes("the repair of the corrupt log is complete"),
+      );
       expect(await missing(target, node, WRITES + 20)).toEqual([]);
       expect(filesOf(target, node).some((name) => name.endsWith(".log.damaged-1"))).toBe(true);
       expect(filesOf(target, node)).not.toContain("repair");
@@ -246,7 +248,7 @@ describe("one damaged disk of three", () => {
       await target.ready(node);
       const after = (await target.status(node)).get("id");
       expect(after).not.toBe(before);
-      await target.says(node, "goes on under a new id");
+      await target.says(node, "rejoins its cluster with a new node ID");
       await until("it is a voter in its old place", async () => {
         const members = JSON.stringify(await target.call(leader, "FERRITE.MEMBER", "LIST"));
         return members.includes(`"id","${String(after)}","role","voter"`);
@@ -305,6 +307,6 @@ describe("a damaged disk of a cluster of one", () => {
     target.spawn(0);
     await target.ready(0);
     expect(await missing(target, 0, WRITES)).toEqual([]);
-    await target.says(0, "nothing that this node has acknowledged is missing");
+    await target.says(0, "nothing that this node acknowledged is missing");
   });
 });

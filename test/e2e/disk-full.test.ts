@@ -98,7 +98,7 @@ describe.skipIf(!canMount)("a full disk", () => {
     const ready = await fetch(`http://127.0.0.1:${cluster.nodes[0].httpPort}/readyz`);
     expect(ready.status).toBe(503);
     expect(await ready.text()).toContain("[-]disk failed");
-    await cluster.says(0, "no room on the disk");
+    await cluster.says(0, "the disk is full");
     await staysAlive(cluster, disk);
 
     disk.relieve();
@@ -171,7 +171,7 @@ describe.skipIf(!canMount)("a full disk", () => {
       expect(await client.call("SET", `w:${written}`, VALUE)).toBe("OK");
     }
     await until("the follower says that its disk is full", () =>
-      cluster.log(0).includes("no room on the disk"),
+      cluster.log(0).includes("the disk is full"),
     );
     const full = await cluster.client(0);
     expect(textOf(await full.call("SET", "through-the-full", "1"))).toMatch(/^NOSPACE /);
@@ -207,7 +207,7 @@ describe.skipIf(!canMount)("a full disk", () => {
     const gapMs = load.longestGapMs();
     await load.stop();
     client.close();
-    await cluster.says(0, "no room on the disk");
+    await cluster.says(0, "the disk is full");
     report(
       `the leader's disk ran full: longest pause of a client on another node ${Math.round(gapMs)} ms`,
     );

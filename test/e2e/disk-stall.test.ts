@@ -64,9 +64,7 @@ async function hangInKernel(nodes: TestCluster, index: number, disk: string): Pr
   diskOf(disk).hangInKernel();
   // Nobody hears how that ends.
   client.call("SET", "never", "acknowledged").catch(() => undefined);
-  await until("the disk hangs", () =>
-    nodes.log(index).slice(from).includes("the disk does not answer"),
-  );
+  await until("the disk hangs", () => nodes.log(index).slice(from).includes("the disk is stalled"));
 }
 
 /** What a node has logged since `fromMs`. */
@@ -114,7 +112,7 @@ describe("a leader whose log worker hangs", () => {
       diskOf(cluster.nodes[old].name).hang();
       try {
         const stallAtMs = await loggedAtMs(old, hungAtMs, ({ msg }) =>
-          msg.startsWith("the disk does not answer"),
+          msg.startsWith("the disk is stalled"),
         );
         let heir = -1;
         await until("another node leads", () => {
@@ -139,7 +137,7 @@ describe("a leader whose log worker hangs", () => {
         const ready = await fetch(`http://127.0.0.1:${cluster.nodes[old].httpPort}/readyz`);
         expect(ready.status).toBe(503);
         expect(await ready.text()).toMatch(
-          /\[-\]disk failed: the disk has not answered for \d+ ms/,
+          /\[-\]disk failed: the disk has been stalled for \d+ ms/,
         );
         const metrics = await fetch(`http://127.0.0.1:${cluster.nodes[old].httpPort}/metrics`);
         expect(await metrics.text()).toMatch(/^ferrite_disk_stalled_seconds [1-9]/m);
@@ -147,7 +145,7 @@ describe("a leader whose log worker hangs", () => {
         diskOf(cluster.nodes[old].name).mend();
       }
       await cluster.ready(old);
-      await loggedAtMs(old, hungAtMs, ({ msg }) => msg === "the disk answers again");
+      await loggedAtMs(old, hungAtMs, ({ msg }) => msg === "the disk responds again");
       load.mark();
       await load.acknowledged(WARM_WRITES);
       await load.stop();

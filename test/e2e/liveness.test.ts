@@ -45,7 +45,9 @@ async function metricsOf(node: number): Promise<string> {
 
 /** Where a node takes datagrams, as it says itself. */
 function datagramPort(node: number): number {
-  const ports = [...cluster.log(node).matchAll(/"port":(\d+),"msg":"Members ping this node here/g)];
+  const ports = [
+    ...cluster.log(node).matchAll(/"port":(\d+),"msg":"The failure detector is listening/g),
+  ];
   return Number(ports.at(-1)![1]);
 }
 
@@ -132,11 +134,13 @@ it("Where datagrams do not get through the node works on, and the others say so 
   await cluster.end(member, "SIGTERM");
   // Those that stood still in the tests before may have been warned of.
   const before = new Map(others.map((node) => [node, cluster.log(node).length]));
-  const warning = "Members do not answer pings";
+  const warning = "Members do not respond to UDP pings";
   /** That they do not answer, and that they do again, in turn. */
   const told = (node: number): readonly string[] => {
     const log = cluster.log(node).slice(before.get(node));
-    return log.match(/Members do not answer pings|All members answer pings again/g) ?? [];
+    return (
+      log.match(/Members do not respond to UDP pings|All members respond to pings again/g) ?? []
+    );
   };
   const [nobody] = await freePorts(1);
   cluster.spawn(member, { "gossip-announce": `127.0.0.1:${nobody}` });

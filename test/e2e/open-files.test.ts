@@ -24,7 +24,7 @@ it("holds maxclients against its open files, as Redis does", async () => {
   const places = Number(text);
   expect(places).toBeGreaterThan(50);
   expect(places).toBeLessThan(OPEN_FILES_MAX / 2);
-  await cluster.says(0, `maxclients is ${places} here: there are no open files for more`);
+  await cluster.says(0, `maxclients is reduced to ${places} because of the open file limit`);
   expect(await cluster.call(0, "CONFIG", "SET", "maxclients", String(places + 1))).toMatchObject({
     text: expect.stringContaining(
       `The operating system is not able to handle the specified number of clients, try with ${places}`,

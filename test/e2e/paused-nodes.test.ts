@@ -66,7 +66,7 @@ it("a node says that it has stood still, and that it was not at work", async () 
   pauseNode(0);
   await pause(2000);
   resume(0);
-  const said = /"lateMs":\d{3,},.*has stood still as the machine did not run it/;
+  const said = /"lateMs":\d{3,},.*stalled because the operating system did not run the process/;
   await expect.poll(() => cluster.log(0)).toMatch(said);
   await cluster.caughtUp();
 });
@@ -150,7 +150,7 @@ describe.skipIf(machine === null)("a machine", () => {
     };
     await until("the clock has jumped", async () => {
       await look();
-      return cluster.log(SLEEPER).slice(logged).includes("the wall clock was set");
+      return cluster.log(SLEEPER).slice(logged).includes("the wall clock jumped");
     });
     const endMs = Date.now() + RENEWAL_MS_MAX + 200;
     while (Date.now() < endMs) {

@@ -112,7 +112,7 @@ describe("a node with wrong certificates", () => {
     });
     const { caFile } = foreign.get("node1")!;
     const result = await start(cluster, 0, { "peer-tls-ca-cert-file": caFile });
-    expectRefusal(result, /node1\.crt/, /leads to no authority/, /peer-tls-ca-cert-file/);
+    expectRefusal(result, /node1\.crt/, /does not chain to a trusted CA/, /peer-tls-ca-cert-file/);
   });
 
   it("refuses the certificate of another name, and names both", async () => {
@@ -148,7 +148,7 @@ describe("a node whose ports are taken", () => {
       expect(result.exitCode).toBe(1);
       const [sentence, line] = result.errorOutput.trim().split("\n");
       expect(sentence).toMatch(
-        new RegExp(`^ferrite: ${setting} ${taken} is taken by process ${process.pid}\\b`),
+        new RegExp(`^ferrite: ${setting} ${taken} is in use by process ${process.pid}\\b`),
       );
       // The other nodes know the peer port, so no other one is offered.
       if (setting !== "peer-port") expect(line).toMatch(new RegExp(`--${setting} \\d+$`));
@@ -269,7 +269,7 @@ describe("a node with a damaged log", () => {
     writeFileSync(path, bytes);
     cluster.spawn(0);
     await cluster.ready(0);
-    await cluster.says(0, "cut an unfinished last write off the log");
+    await cluster.says(0, "truncated an incomplete last write from the log");
     expect(await cluster.call(0, "GET", "k18")).toBe("value-18-value");
     expect(await cluster.call(0, "GET", "k19")).toBeNull();
   });

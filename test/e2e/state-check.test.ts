@@ -63,17 +63,17 @@ describe("members that compare their data", () => {
       expect(states[target.nodes[wrong].name]).toBe("different");
       expect(states[target.nodes[one].name]).toBe("equal");
       await until("it has stopped by itself", () => !target.isRunning(wrong));
-      await target.says(wrong, "is not that of the majority");
+      await target.says(wrong, "diverged from the majority");
       await until("the alarm is agreed on", async () => {
         return JSON.stringify(await target.call(other, "FERRITE.MEMBER", "LIST")).includes(
-          "not that of the majority",
+          "diverged from the majority",
         );
       });
       expect(await target.call(other, "SET", "meanwhile", "1")).toBe("OK");
 
       target.spawn(wrong);
       await target.ready(wrong);
-      await target.says(wrong, "it was put aside, and comes from the other nodes");
+      await target.says(wrong, "it was quarantined and will be fetched from the other nodes");
       await until("it is whole again", async () => {
         return (await target.status(wrong)).get("disk_missing_up_to") === null;
       });
@@ -83,7 +83,7 @@ describe("members that compare their data", () => {
       expect((await check(target, wrong)).outcome).toBe("equal");
       await until("the alarm is over", async () => {
         return !JSON.stringify(await target.call(other, "FERRITE.MEMBER", "LIST")).includes(
-          "not that of the majority",
+          "diverged from the majority",
         );
       });
     },

@@ -102,8 +102,8 @@ class FileReader {
     if (!this.#users.has(DEFAULT_USER_NAME)) {
       return failure([
         wholeFile(
-          "there is no line for the default user: add 'user default off' to lock it, " +
-            "or 'user default on nopass ~* &* +@all' to let everybody in",
+          "there is no line for the default user: add 'user default off' to lock it, or 'user " +
+            "default on nopass ~* &* +@all' to allow all clients",
         ),
       ]);
     }

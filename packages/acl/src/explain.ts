@@ -91,7 +91,7 @@ function explainCommand(
     return found(true, rule, `'${rule}'`);
   }
   if (selector.isRoot && isNoAuth && !commands.allows(id) && !commands.deniesByName(id)) {
-    return found(true, null, "being open to everybody who is not denied it by name");
+    return found(true, null, "being allowed for every user who is not denied it by name");
   }
   const deciding = commands.decidingRule(id);
   if (deciding === undefined && index.withheld.has(id)) {
@@ -102,7 +102,7 @@ function explainCommand(
     return found(commands.allows(id), rule, `'${rule}'`);
   }
   const base = commands.allowsByDefault ? "+@all" : "-@all";
-  return found(commands.allowsByDefault, base, `'${base}', as no rule behind it names it`);
+  return found(commands.allowsByDefault, base, `'${base}', as no rule after it names it`);
 }
 
 function explainKeys(

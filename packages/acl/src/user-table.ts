@@ -301,7 +301,7 @@ class Users implements UserTable {
       if (refusal !== null) return refusal;
     }
     if (!users.has(DEFAULT_USER_NAME)) {
-      return new Refusal("ERR The 'default' user is missing: say what it may do, or switch it off");
+      return new Refusal("ERR The 'default' user is missing: give it rules, or disable it");
     }
     return users;
   }
@@ -370,7 +370,7 @@ function restoreUser(id: number, line: string, options: DefinitionOptions): Comp
     const name = JSON.stringify(line.split(" ")[1] ?? "");
     throw new AclError(
       "MALFORMED_USERS",
-      `stored user ${name} can not be read by this version: ${error.message}`,
+      `stored user ${name} cannot be read by this version: ${error.message}`,
     );
   }
 }

@@ -30,12 +30,8 @@ describe("an explanation", () => {
     [["+@read", "-get"], "get", "own rules: no: 'get' is denied by '-get'"],
     [["+@all", "-@dangerous"], "keys", "own rules: no: 'keys' is denied by '-@dangerous'"],
     [["+@all", "-@dangerous", "+keys"], "keys", "own rules: yes: 'keys' is allowed by '+keys'"],
-    [["+get"], "set", "own rules: no: 'set' is denied by '-@all', as no rule behind it names it"],
-    [
-      ["+@all"],
-      "set",
-      "own rules: yes: 'set' is allowed by '+@all', as no rule behind it names it",
-    ],
+    [["+get"], "set", "own rules: no: 'set' is denied by '-@all', as no rule after it names it"],
+    [["+@all"], "set", "own rules: yes: 'set' is allowed by '+@all', as no rule after it names it"],
     [
       ["+client", "-client|kill"],
       "client|kill",
@@ -45,7 +41,8 @@ describe("an explanation", () => {
     [
       [],
       "auth",
-      "own rules: yes: 'auth' is allowed by being open to everybody who is not denied it by name",
+      "own rules: yes: 'auth' is allowed by being allowed for every user who is not denied it " +
+        "by name",
     ],
     [["-auth"], "auth", "own rules: no: 'auth' is denied by '-auth'"],
   ])("with %j names the rule that decides about %s", (list, command, expected) => {
@@ -72,7 +69,7 @@ describe("an explanation", () => {
     };
     expect(lines(list, words)).toEqual([
       "denied: a channel",
-      "own rules: yes: 'get' is allowed by '+@all', as no rule behind it names it",
+      "own rules: yes: 'get' is allowed by '+@all', as no rule after it names it",
       "own rules: yes: to read key 1, 'abc', is allowed by '%R~a*'",
       "own rules: no: to touch key 2, 'b\\xff', is allowed by no key pattern",
       "own rules: no: to read and write key 3, 'c', is allowed by no key pattern",

@@ -251,7 +251,7 @@ describe("a record", () => {
   it("of a version that knows more commands is refused with the user's name: fail closed (S08)", () => {
     const older = createUserTable(testCatalogue(["debug"]));
     older.setUser("keep", ["on"], 0);
-    expect(() => older.restore(full().record())).toThrow(/stored user "alice" can not be read/);
+    expect(() => older.restore(full().record())).toThrow(/stored user "alice" cannot be read/);
     expect(older.get("keep")).toBeDefined();
   });
 

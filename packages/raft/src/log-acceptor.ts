@@ -4,8 +4,8 @@ import type { RaftState } from "./state.ts";
 import type { AppendRequest, AppendResponse, Heartbeat, Index, NodeId } from "./types.ts";
 
 const ENTRIES_LOST =
-  "the leader counts on entries that this node does not have any more: its disk has lost them, or an older copy of it " +
-  "was put back. Start it with an empty data directory";
+  "the leader relies on entries that this node does not have any more: its disk has lost them, " +
+  "or an older copy of it was put back. Start it with an empty data directory";
 
 /** Takes, or refuses, what the leader of the current term sent, and answers unless it is mere news. True when it was taken. */
 export function acceptAppend(state: RaftState, request: AppendRequest): boolean {

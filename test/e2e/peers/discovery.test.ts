@@ -159,7 +159,7 @@ describe("A node whose disk is empty", () => {
     const second = await cluster.start(1, elsewhere, "another-disk");
     await expect
       .poll(() => second.log(), PATIENCE)
-      .toMatch(/is connected with another disk .* Stop one of them/);
+      .toMatch(/is connected with another node ID .* Stop one of them/);
     await nodes[1].stop();
     const after = await cluster.expectOne([nodes[0], nodes[2], second]);
     expect(after[2].clusterId).toBe(before[0].clusterId);

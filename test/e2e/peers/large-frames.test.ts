@@ -171,7 +171,7 @@ describe("a peer that breaks the rules of pieces", () => {
     const short = Buffer.concat([head, data]).subarray(0, 1000);
     short.writeUInt32LE(short.length - 4, 0);
     peer.write(short);
-    await isRefused(peer, /came where none may come/);
+    await isRefused(peer, /fragment arrived unexpectedly/);
   });
 
   it("with a piece that does not follow", async () => {

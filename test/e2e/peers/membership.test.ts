@@ -83,7 +83,7 @@ describe("a new node", () => {
     const joiner = await newcomer("node-4", { "node-1": addresses["node-1"] });
     await joiner.network.start();
     const forming = joiner.network.form();
-    await joiner.logged(/"node-1" does not let this node in: .*ferrite member add node-4/);
+    await joiner.logged(/"node-1" refuses this node: .*ferrite member add node-4/);
     expect(joiner.network.formationProblem).toMatch(/member-join auto/);
     expect(await a.refused("unknownMember")).toMatchObject({ peer: "node-4" });
     expect(joiner.persisted).toEqual([]);
@@ -223,7 +223,8 @@ describe("a new node", () => {
       peer.socket.end();
       await peer.closed;
       await seen(
-        () => a.logText.split("A peer link ended").length > ["node-4", "node-5"].indexOf(name) + 1,
+        () =>
+          a.logText.split("A peer link was closed").length > ["node-4", "node-5"].indexOf(name) + 1,
       );
     }
   });

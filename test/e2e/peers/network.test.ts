@@ -254,7 +254,7 @@ describe("a peer that does not read", () => {
     await first.changed(`disconnected ${second.identity.id}`);
     // A process that stood still for so long may have given up an earlier link as well.
     expect(first.network.counters.linksStalled).toBeGreaterThan(0);
-    expect(first.logText).toMatch(/took nothing for 100 ms/);
+    expect(first.logText).toMatch(/read nothing for 100 ms/);
   });
 });
 

@@ -42,7 +42,7 @@ describe("a node does not start", () => {
     ] as const) {
       const missing = { ...files, [key]: `${files[key]}.gone` };
       await expect(startWith(missing)).rejects.toThrow(
-        `${setting} ${files[key]}.gone can not be read: it does not exist`,
+        `${setting} ${files[key]}.gone cannot be read: it does not exist`,
       );
     }
   });
@@ -78,7 +78,7 @@ describe("a node does not start", () => {
       nowMs: Date.now() - 40 * DAY_MS,
     });
     await expect(startWith(await room.files("old", old, authority))).rejects.toThrow(
-      /crt ended on/,
+      /crt expired on/,
     );
     const early = await issueNodeCertificate(authority, {
       name: "node-1",
@@ -86,7 +86,7 @@ describe("a node does not start", () => {
       nowMs: Date.now() + 2 * DAY_MS,
     });
     await expect(startWith(await room.files("early", early, authority))).rejects.toThrow(
-      /begins on .* is this machine's clock right/,
+      /is not valid before .* is this machine's clock right/,
     );
   });
 
@@ -106,7 +106,7 @@ describe("a node does not start", () => {
   it("with a certificate of another authority than the one it trusts", async () => {
     const pair = await issueNodeCertificate(await createAuthority(), { name: "node-1" });
     await expect(startWith(await room.files("foreign", pair))).rejects.toThrow(
-      /does not lead to an authority of peer-tls-ca-cert-file/,
+      /does not chain to a CA in peer-tls-ca-cert-file/,
     );
   });
 
@@ -117,7 +117,7 @@ describe("a node does not start", () => {
     const same = { ...addresses, "node-1": addresses["node-2"], "node-2": "127.0.0.1:1" };
     const second = await room.node("node-1", await room.nodeFiles("node-1"), same);
     await expect(second.network.start()).rejects.toThrow(
-      `The peer port ${addresses["node-2"]} is taken by another program`,
+      `The peer port ${addresses["node-2"]} is in use by another program`,
     );
   });
 });
@@ -255,7 +255,7 @@ describe("a node that is dialed", () => {
     );
     await Promise.all([dialer.network.start(), foreign.network.start()]);
     expect(await dialer.refused("untrusted")).toMatchObject({ side: "dialed", peer: "node-2" });
-    await dialer.logged(/A peer can not be reached/);
+    await dialer.logged(/A peer cannot be reached/);
     expect(dialer.network.counters.linksOpened + dialer.network.counters.linksAccepted).toBe(0);
   });
 

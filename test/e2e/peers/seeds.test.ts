@@ -88,7 +88,7 @@ it("A seed that is the node itself, nobody, or a node of another token is no har
   for (const name of FOUNDERS) nodes.push(await start(name, look));
   const [stranger, ...founders] = nodes;
   expect(new Set(await form(founders)).size).toBe(1);
-  await stranger.logged(/cluster tokens of .* differ: set cluster-token alike/);
+  await stranger.logged(/cluster tokens of .* differ: set the same cluster-token on both/);
   expect(stranger.network.genesis).toBeNull();
 });
 
@@ -210,6 +210,6 @@ it("A removed disk that still answers at the seeds is not taken for a peer again
   await someLooks();
   const missed = stays.logs
     .slice(logged)
-    .filter(({ message }) => message === "A peer can not be reached");
+    .filter(({ message }) => message === "A peer cannot be reached");
   expect(missed.map(({ fields }) => fields["peer"])).not.toContain("node-2");
 });

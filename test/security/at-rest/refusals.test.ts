@@ -50,14 +50,14 @@ describe("an encrypted data directory", () => {
     const other = join(world.cluster.directory, "other-kek");
     writeFileSync(other, newKeyText(), { mode: 0o600 });
     expect(await refusal(encrypted(other))).toMatch(
-      /at-rest\.json can not be opened: the keyring was wrapped with key [0-9a-f]{16}, and at-rest-key-file .*other-kek holds [0-9a-f]{16}/,
+      /at-rest\.json cannot be opened: the keyring was wrapped with key [0-9a-f]{16}, and at-rest-key-file .*other-kek holds [0-9a-f]{16}/,
     );
   });
 
   it("does not open without one (S40)", async () => {
     const missing = join(world.cluster.directory, "no-kek");
     expect(await refusal(encrypted(missing))).toMatch(
-      /at-rest-key-file .*no-kek can not be read: it does not exist/,
+      /at-rest-key-file .*no-kek cannot be read: it does not exist/,
     );
     expect(await refusal({ "at-rest-encryption": "yes" })).toMatch(/needs a key-encryption key/);
   });
@@ -87,7 +87,7 @@ describe("an encrypted data directory", () => {
         keyring,
         whole.replace(/"sealed": "(.)/, (text) => `${text.slice(0, -1)}~`),
       );
-      expect(await refusal(encrypted(world.keyFile))).toMatch(/at-rest\.json can not be used/);
+      expect(await refusal(encrypted(world.keyFile))).toMatch(/at-rest\.json cannot be used/);
       writeFileSync(keyring, whole.replace(/("clusterId": ")./, "$1-"));
       expect(await refusal(encrypted(world.keyFile))).toMatch(/at-rest\.json/);
     } finally {

@@ -215,7 +215,7 @@ describe("a key-encryption key in Vault", () => {
     await world.stop();
     const late = { ...settings, "at-rest-vault-wait-ms": "300" };
     const { said } = await failedStart(world, 0, late);
-    expect(said).toMatch(/Vault is sealed.*start it again when Vault answers/);
+    expect(said).toMatch(/Vault is sealed.*start it again when Vault responds/);
     vault.isSealed = false;
     await world.start(settings);
 

@@ -103,7 +103,7 @@ describe("a node does not start (F85, S33)", () => {
     for (const setting of ["tls-ca-cert-file", "peer-tls-ca-cert-file"]) {
       const told = await failedStart(1, { [setting]: path });
       expect(told).toContain(path);
-      expect(told).toMatch(/is not an authority/);
+      expect(told).toMatch(/is not a CA/);
       expect(digestOf(cluster.base.nodes[1].dataDir)).toBe(digests[1]);
     }
   });

@@ -70,7 +70,7 @@ async function isTold(node: number, use: Use, file: string, says: RegExp): Promi
   expect(Number(await info(node, use, "refused_since"))).toBeGreaterThan(1_700_000_000);
   const ready = await cluster.http(node, "/readyz?verbose");
   expect(ready.status).toBe(200);
-  expect(ready.text).toContain(`the files for ${name} are not good`);
+  expect(ready.text).toContain(`the certificate files for ${name} are invalid`);
   expect(ready.text).not.toContain(file);
   await until("the log tells", () =>
     cluster.log(node).some(({ level, use: told, reason }) => {
@@ -144,7 +144,7 @@ async function goesOnWithTheOldPair(node: number, use: Use, bad: BadFiles): Prom
   expect(await info(node, use, "last_reload_error")).toBe("");
   expect(await info(node, use, "refused_since")).toBe("-1");
   expect((await cluster.http(node, "/readyz?verbose")).text).not.toContain(
-    `the files for ${NAMES[use]} are not good`,
+    `the certificate files for ${NAMES[use]} are invalid`,
   );
 }
 

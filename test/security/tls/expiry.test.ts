@@ -118,7 +118,7 @@ describe("a node's certificate for clients that ends (F79)", () => {
     await eventually(async () => {
       const ready = await cluster.http(0, "/readyz?verbose");
       expect(ready.status).toBe(200);
-      expect(ready.text).toContain("the certificate for clients has ended");
+      expect(ready.text).toContain("the certificate for clients has expired");
     });
     cluster.writeCertificate(0, "tls");
     await until("a new one serves", async () => {

@@ -308,7 +308,8 @@ describe("ferrite audit verify", () => {
     const { code, world } = await verify(directory);
     expect([code, world.output]).toEqual([
       1,
-      `BROKEN ${directory}/audit-0000000000000001.jsonl:3: record 3: the record was changed: it does not have its hash`,
+      `BROKEN ${directory}/audit-0000000000000001.jsonl:3: record 3: the record was changed: it ` +
+        "does not match its hash",
     ]);
   });
 
@@ -340,7 +341,7 @@ describe("ferrite audit verify", () => {
     );
     const bad = await verify(forged, ...node);
     expect(bad.code).toBe(1);
-    expect(bad.world.output).toContain("the trail was rewritten");
+    expect(bad.world.output).toContain("the audit log was rewritten");
     const stranger = await verify(trailDirectory("x", trailLines("n9", TRAILS.n2)), ...node);
     expect([stranger.code, stranger.world.errors]).toEqual([
       1,

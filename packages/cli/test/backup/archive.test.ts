@@ -137,7 +137,7 @@ it("says where the archive ends, and where something is missing", async () => {
   const name = parts().find((part) => lastIndexOf(part) >= momentIndex) ?? "";
   renameSync(join(target, name), join(folder, name));
   const gap = await restored("gap");
-  expect(gap.errors).toMatch(/the archive lacks entries \d+ to \d+: it leads up to index/);
+  expect(gap.errors).toMatch(/the archive lacks entries \d+ to \d+: it reaches index/);
   const [, index = ""] = /which --to-index (\d+) restores/.exec(gap.errors) ?? [];
   expect((await restored("gap", "--to-index", index)).errors).toBe("");
   renameSync(join(folder, name), join(target, name));
@@ -314,7 +314,7 @@ describe("an archive whose key changes", () => {
   it("takes a new backup when it can not read the last", async () => {
     writeFileSync(join(target, backups().toSorted().at(-1) ?? ""), "");
     await archiveWith("new");
-    expect(complaints.at(-1)).toContain("is no backup of Ferrite: taking a new backup");
+    expect(complaints.at(-1)).toContain("is not a Ferrite backup: taking a new backup");
     expect((await restored("unread", ...keyFile("new"))).errors).toBe("");
   });
 });

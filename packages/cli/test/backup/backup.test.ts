@@ -179,10 +179,10 @@ describe("what is no whole backup is refused by name", () => {
     for (const at of [30, whole.length - 1, Math.floor(whole.length / 2)]) {
       const bytes = Buffer.from(whole);
       bytes[at] = (bytes[at] ?? 0) ^ 1;
-      expect((await verify(bytes)).errors).toContain("changed.backup is damaged");
+      expect((await verify(bytes)).errors).toContain("changed.backup is corrupt");
     }
     expect((await verify(Buffer.concat([whole, whole]))).errors).toContain(
-      "there is more behind its end",
+      "there is data after its end",
     );
   });
 
@@ -195,9 +195,9 @@ describe("what is no whole backup is refused by name", () => {
   });
 
   it("foreign, of a later format, and with the wrong key or none", async () => {
-    expect((await verify(Buffer.from("REDIS0011"))).errors).toContain("is no backup of Ferrite");
+    expect((await verify(Buffer.from("REDIS0011"))).errors).toContain("is not a Ferrite backup");
     expect((await verify(Buffer.from("REDIS0011 and more of it"))).errors).toContain(
-      "is no backup of Ferrite but an RDB file",
+      "is not a Ferrite backup; it is an RDB file",
     );
     const newer = Buffer.from(
       backup().toString("latin1").replace('"format":1', '"format":9'),
@@ -212,9 +212,7 @@ describe("what is no whole backup is refused by name", () => {
     const answer = await command(["restore", "sealed.backup", "--dir", "."], {
       environment: { FERRITE_BACKUP_KEY: "one key" },
     });
-    expect(answer.errors).toContain(
-      "is not empty: a backup is restored into a directory of its own",
-    );
+    expect(answer.errors).toContain("is not empty: restore a backup into an empty directory");
     expect(readdirSync(folder)).toContain("sealed.backup");
   });
 });

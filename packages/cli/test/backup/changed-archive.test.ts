@@ -99,7 +99,7 @@ it("verifies a folder up to the end of its log", async () => {
 
 it.each([
   ["the archive lacks entries", (path: string) => rmSync(path)],
-  ["before its end", (path: string) => truncateSync(path, readFileSync(path).length - 1)],
+  ["is truncated at byte", (path: string) => truncateSync(path, readFileSync(path).length - 1)],
 ])("finds what would stop a restore: %s", async (text, harm) => {
   harm(files(".part").at(-2)!);
   expect(await ferrite(VERIFY)).toEqual({

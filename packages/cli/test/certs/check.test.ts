@@ -93,7 +93,7 @@ describe("ferrite certs check", () => {
     const answer = await check(...args, "--ca", path("foreign/ca.pem"));
     expect(answer.code).toBe(1);
     expect(answer.text).toMatch(/--key .*n1.key does not belong to --cert .*client-app.crt/);
-    expect(answer.text).toMatch(/leads to no authority/);
+    expect(answer.text).toMatch(/does not chain to a trusted CA/);
     expect(answer.text).not.toContain(readFileSync(path("n1.key"), "utf8").split("\n")[1]);
   });
 
@@ -120,7 +120,7 @@ describe("ferrite certs check", () => {
     const args = ["--cert", path("old.crt"), "--key", path("old.key"), "--ca", path("old-ca.crt")];
     const answer = await check(...args, "--as", "server");
     expect(answer.code).toBe(1);
-    expect(answer.text).toMatch(/ended on/);
+    expect(answer.text).toMatch(/expired on/);
     expect(answer.text).toMatch(/expired (9|10) days ago/);
   });
 

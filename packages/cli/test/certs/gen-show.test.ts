@@ -254,7 +254,7 @@ describe("ferrite certs show", () => {
     const names = ["ca.crt", "cut.crt", "text.crt", "noise.crt", "none.crt"];
     await expect(certsIn(world, "show", ...names.map((name) => path(name)))).rejects.toThrow();
     expect(world.output).toContain("ca.crt: a CA");
-    expect(world.errors).toMatch(/cut.crt is cut off or damaged/);
+    expect(world.errors).toMatch(/cut.crt is truncated or corrupt/);
     expect(world.errors).toMatch(/text.crt contains a corrupt certificate/);
     expect(world.errors).toMatch(/noise.crt holds no certificate, key or revocation list/);
     expect(world.errors).toMatch(/There is no file .*none.crt/);

@@ -130,7 +130,7 @@ describe("commands over TLS", () => {
       "--key-passphrase-file",
       path("wrong"),
     );
-    expect(wrong.errors).toMatch(/--key .*locked.key can not be opened with the passphrase in/);
+    expect(wrong.errors).toMatch(/--key .*locked.key cannot be opened with the passphrase in/);
     expect(wrong.errors).not.toContain("let me out");
   });
 
@@ -210,9 +210,9 @@ describe("commands over TLS", () => {
 
   it.each<[string[], RegExp]>([
     [["--cert", "x.crt"], /--cert and --key must be used together/],
-    [["--cacert", "/nowhere/ca.crt"], /\/nowhere\/ca.crt can not be read/],
+    [["--cacert", "/nowhere/ca.crt"], /\/nowhere\/ca.crt cannot be read/],
     [["--cacert", "/dev/null"], /--cacert \/dev\/null holds no certificate/],
-    [["--cert", "/nowhere/a.crt", "--key", "/nowhere/a.key"], /--cert \/nowhere\/a.crt can not/],
+    [["--cert", "/nowhere/a.crt", "--key", "/nowhere/a.key"], /--cert \/nowhere\/a.crt cannot/],
     [["--key-passphrase-file", "x"], /needs --key/],
     [["--tls", "--unixsocket", "some.socket"], /TLS is not available on a Unix socket/],
     [["--host", "rediss://h:1"], /is not the port of/],

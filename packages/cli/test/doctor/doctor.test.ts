@@ -175,7 +175,7 @@ it("--config finds who has a port, and other nodes that trust somebody else", as
   expect(errorsIn(answer)).toEqual(["ports", "peers"]);
   const { results } = told(answer);
   expect(results.find(({ check }) => check === "ports")).toMatchObject({
-    symptom: expect.stringContaining(`port ${taken} is taken by process ${process.pid}`),
+    symptom: expect.stringContaining(`port ${taken} is in use by process ${process.pid}`),
     command: expect.stringContaining("--port "),
   });
   const met = results.filter(({ check }) => check === "peers");

@@ -104,7 +104,7 @@ describe("ferrite export", () => {
     expect(refused.errors).toContain("the command reads all, and this user may not");
     writeFileSync(path("foreign.backup"), "something else, which is no backup of anything");
     const words = ["export", path("kept.rdb"), "--backup", path("foreign.backup")];
-    expect((await node.run(words)).errors).toContain("is no backup of Ferrite");
+    expect((await node.run(words)).errors).toContain("is not a Ferrite backup");
     expect(readFileSync(path("kept.rdb"), "utf8")).toBe("before");
   });
 });

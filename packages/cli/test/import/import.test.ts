@@ -176,6 +176,6 @@ describe("ferrite import", () => {
       /NOPERM.*'(?:set|select)'.*; 0 keys were written before the error/,
     );
     const missing = await bring(join(node.directory, "nowhere.rdb"));
-    expect(missing.errors).toMatch(/nowhere.rdb can not be read: it does not exist/);
+    expect(missing.errors).toMatch(/nowhere.rdb cannot be read: it does not exist/);
   });
 });

@@ -45,7 +45,7 @@ it("tells how far its start is, that it is ready, what it does, and that it stop
 
 it("is started when clients are served, and not when the node has only done its own part", async () => {
   world.startSteps = [null];
-  world.notReady = "LOADING what was agreed before the start is not all applied yet";
+  world.notReady = "LOADING the entries committed before the start are not all applied yet";
   const code = start();
   const node = await world.node;
   await settle();

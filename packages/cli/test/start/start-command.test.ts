@@ -273,7 +273,7 @@ describe("ferrite start: the end", () => {
 
   it("a stop that leaves something open is a failure", async () => {
     const { world, node, code } = await started([]);
-    node.stopError = new Error("not closed when their time was up: log");
+    node.stopError = new Error("these components did not close in time: log");
     world.fakeProcess.emit("SIGTERM");
     expect(await code).toBe(1);
   });
@@ -317,7 +317,7 @@ describe("ferrite start under a parent", () => {
       kind: "status",
       status: { nodeId: "id-1", role: "leader", term: 3, leaderId: "id-1", notReady: null },
     });
-    node.notReady = "LOADING what was agreed before the start is not all applied yet";
+    node.notReady = "LOADING the entries committed before the start are not all applied yet";
     port.emit("message", { kind: "askStatus" });
     expect(port.sent.at(-1)).toMatchObject({ status: { notReady: node.notReady } });
     port.emit("message", "nonsense");

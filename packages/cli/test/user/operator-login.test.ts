@@ -74,7 +74,7 @@ describe("Whom ferrite user logs in as", () => {
   it("tells of quotes that may not belong to a wrong password", async () => {
     const environment = { FERRITE_PASSWORD: '"pw"' };
     const { errors } = await node.user(["list", "--user", "operator"], { environment });
-    expect(errors).toMatch(/is wrong, .*in quotes.*: take the quotes away/);
+    expect(errors).toMatch(/is wrong, .*in quotes.*: remove the quotes/);
   });
 
   it("says when a password is given and the default user has none", async () => {

@@ -282,9 +282,9 @@ describe("ferrite user passwd", () => {
     [["--stdin"], "", "standard input is empty"],
     [["--stdin"], "a\nb\n", "standard input holds more than one line"],
     [["--stdin"], '"quoted"', "standard input holds a secret in quotes"],
-    [["--stdin"], "cmd.exe \r\n", "a blank at one end"],
+    [["--stdin"], "cmd.exe \r\n", "a space at one end"],
     [["--stdin"], "x".repeat(5000), "standard input contains more than 4096 bytes"],
-    [["--password-file", "/nonexistent"], "", "/nonexistent can not be read"],
+    [["--password-file", "/nonexistent"], "", "/nonexistent cannot be read"],
     [[], "", "there is no terminal to prompt for the new password"],
   ])("refuses %j with %j", async (options, piped, message) => {
     const answer = await node.user(["passwd", "carol", ...options], { piped });

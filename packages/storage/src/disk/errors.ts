@@ -80,8 +80,9 @@ export function damaged(what: string, place: StorageErrorPlace): StorageError {
 export function notEncrypted(place: StorageErrorPlace): StorageError {
   return new StorageError(
     "notEncrypted",
-    "This file is not encrypted, and this node takes encrypted files only. Put back the file it wrote itself; a " +
-      "data directory from before encryption at rest needs it to be switched on anew. Nothing was changed",
+    "This file is not encrypted, and this node takes encrypted files only. Put back the file it " +
+      "wrote itself; a data directory from before encryption at rest needs it to be switched on " +
+      "again. Nothing was changed",
     { place },
   );
 }
@@ -92,7 +93,8 @@ export function notEncrypted(place: StorageErrorPlace): StorageError {
  */
 export function notAuthentic(what: string, place: StorageErrorPlace): StorageError {
   return damaged(
-    `${what} does not open with the key of its file, though its checksum fits: somebody changed it or put it there`,
+    `${what} does not open with the key of its file, though its checksum fits: it was tampered ` +
+      "with or replaced",
     place,
   );
 }
@@ -144,7 +146,7 @@ export function shortError(shortage: Shortage, where: string, cause: unknown): S
   return shortage === "room"
     ? new StorageError(
         "noSpace",
-        `There is no room on the disk for ${where}. Writes wait until there is; free some space`,
+        `There is no disk space for ${where}. Writes wait until space is freed`,
         { cause },
       )
     : new StorageError(
@@ -159,7 +161,8 @@ export function finalError(what: string, cause: unknown): StorageError {
   const reason = cause instanceof Error ? cause.message : String(cause);
   return new StorageError(
     "deviceFailed",
-    `${what} can not be written any more (${reason}). The node must stop; check the disk, then start it again`,
+    `${what} cannot be written any more (${reason}). The node must stop; check the disk, then ` +
+      "start it again",
     { cause },
   );
 }

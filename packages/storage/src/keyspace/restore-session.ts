@@ -37,7 +37,7 @@ export class RestoreSession {
       onRecord: (record) => {
         const { typeByte, buffer, keyEnd, valueEnd } = record;
         if (!record.isPage && !isWellPacked(typeByte, buffer, keyEnd, valueEnd)) {
-          throw new KeyspaceError("RESTORE_MALFORMED", "a small collection can not be read");
+          throw new KeyspaceError("RESTORE_MALFORMED", "a small collection cannot be read");
         }
         if (targets.takeString === null || record.isPage || !isString(typeByte)) {
           return add(record.isPage ? pages : keys, record);

@@ -253,5 +253,5 @@ export class SnapshotReader {
 }
 
 function malformed(reason: string): KeyspaceError {
-  return new KeyspaceError("RESTORE_MALFORMED", `the keyspace snapshot can not be read: ${reason}`);
+  return new KeyspaceError("RESTORE_MALFORMED", `the keyspace snapshot cannot be read: ${reason}`);
 }

@@ -91,7 +91,7 @@ describe("an encrypted log that somebody changed", () => {
         restampRecord(segment, first);
       });
       expect(error).toMatchObject({ code: "damaged", offsetBytes: first });
-      expect(error.message).toContain("somebody changed it or put it there");
+      expect(error.message).toContain("it was tampered with or replaced");
     }
   });
 

@@ -64,7 +64,7 @@ function rewriteAfterCrash(seed: number, randomBytes: (count: number) => Uint8Ar
   // It is written and never synced; the machine loses some of it.
   disk.stepsLeft = 1;
   log.append({ hardState: hardState(2), entries: entries(2, 1, 1, 1500) });
-  expect(() => log.sync()).toThrow("can not be written any more");
+  expect(() => log.sync()).toThrow("cannot be written any more");
   disk.crash(new SeededRandom(seed));
   const again = open(watch, options);
   again.log.append({ hardState: hardState(9), entries: entries(2, 1, 9, 1500) });

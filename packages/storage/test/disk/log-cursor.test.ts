@@ -129,7 +129,7 @@ describe.each(modes)("a cursor in a log, $mode", ({ encryption }) => {
     const bytes = new Uint8Array(40).fill(0xff);
     log.appendEncoded(null, { firstIndex: 1, count: 1, lastTerm: 1, bytes });
     log.sync();
-    expect(() => next(cursorAt(1, () => 1))).toThrow(/can not be told apart/);
+    expect(() => next(cursorAt(1, () => 1))).toThrow(/cannot be told apart/);
   });
 
   it("passes a broken seal, as recovery does", () => {

@@ -112,7 +112,7 @@ describe.each(modes)("a damaged $mode log", ({ encryption }) => {
     const error = storageErrorOf(() => open(disk));
     expect(error.code).toBe("damaged");
     expect(error.offsetBytes).toBe(at);
-    expect(error.message).toContain("a later record is whole");
+    expect(error.message).toContain("a later record is intact");
   });
 
   it("takes a last record with a missing sector for a write that a crash cut off", () => {

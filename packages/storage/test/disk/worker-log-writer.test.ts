@@ -165,7 +165,7 @@ describe("the log's worker thread", () => {
         });
       }
       await failed.promise;
-      expect(events.told).toEqual(["The log's worker thread ended unexpectedly"]);
+      expect(events.told).toEqual(["The log's worker thread exited unexpectedly"]);
       const { log, recovered } = SegmentedLog.open(new NodeFileSystem(), optionsIn(home));
       log.close();
       expect(recovered.entries.length).toBeGreaterThanOrEqual(acknowledged);

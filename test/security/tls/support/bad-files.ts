@@ -94,13 +94,13 @@ export const BAD_FILES: readonly BadFiles[] = [
   {
     what: "a certificate that is cut off",
     file: "certFile",
-    says: /cut off/,
+    says: /truncated/,
     spoil: content("certFile", ({ pem }) => pem.slice(0, pem.length / 2)),
   },
   {
     what: "a key that is cut off",
     file: "keyFile",
-    says: /cut off/,
+    says: /truncated/,
     spoil: content("keyFile", ({ keyPem }) => keyPem.slice(0, keyPem.length / 2)),
   },
   {
@@ -152,7 +152,7 @@ export const BAD_FILES: readonly BadFiles[] = [
   {
     what: "an expired certificate",
     file: "certFile",
-    says: /ended on .*Make a new one/,
+    says: /expired on .*Make a new one/,
     spoil: certificate({ untilMs: Date.now() - 1000 }),
   },
   {
@@ -184,7 +184,7 @@ export const BAD_FILES: readonly BadFiles[] = [
   {
     what: "a certificate of another authority",
     file: "certFile",
-    says: /does not lead to an authority/,
+    says: /does not chain to a CA/,
     uses: ["peer"],
     spoil: certificate({ issuer: makeAuthority("Another authority") }),
   },
@@ -197,7 +197,7 @@ export const BAD_FILES: readonly BadFiles[] = [
   {
     what: "a wrong passphrase",
     file: "keyFile",
-    says: /can not be opened with the passphrase/,
+    says: /cannot be opened with the passphrase/,
     hasPassphrase: true,
     spoil: (place) => void putEncryptedPair(place, "wrong"),
   },
@@ -210,7 +210,7 @@ function unreadable(): readonly BadFiles[] {
     {
       what: "a key that may not be read",
       file: "keyFile",
-      says: /this user may not/,
+      says: /permission denied/,
       spoil: (place) => {
         const { pem, keyPem } = place.room.node(place.name);
         removePair(place);

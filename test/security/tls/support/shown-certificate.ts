@@ -9,7 +9,7 @@ export function shownBy(port: number): Promise<string> {
     socket.once("secureConnect", () => {
       const shown = socket.getPeerX509Certificate();
       socket.destroy();
-      if (shown === undefined) reject(new Error("no certificate was shown"));
+      if (shown === undefined) reject(new Error("no certificate was presented"));
       else resolve(shown.fingerprint256);
     });
     socket.on("error", reject);

@@ -56,7 +56,7 @@ export async function openBackup(name: string, pieces: AsyncIterable<Buffer>): P
   const prefix = await source.read(PREFIX_BYTES).catch((error: unknown) => {
     // A file that is not there, or a store that is not reached, says so itself.
     if (!(error instanceof BackupError)) throw error;
-    throw new BackupError("FOREIGN", `${name} is no backup of Ferrite`, { cause: error });
+    throw new BackupError("FOREIGN", `${name} is not a Ferrite backup`, { cause: error });
   });
   const rest = await source.read(headerLength(prefix, name));
   const { header, digest } = decodeBackupHeader(Buffer.concat([prefix, rest]), name);
@@ -89,6 +89,7 @@ async function* readBody(
   if (sizeBytes === header.sizeBytes) return;
   throw new BackupError(
     "DAMAGED",
-    `${source.name} is damaged: it holds ${sizeBytes > header.sizeBytes ? "more" : sizeBytes} bytes, and its header says ${header.sizeBytes}`,
+    `${source.name} is corrupt: it holds ${sizeBytes > header.sizeBytes ? "more" : sizeBytes} ` +
+      `bytes, and its header says ${header.sizeBytes}`,
   );
 }

@@ -115,12 +115,12 @@ export const PREFIX_BYTES: number = BACKUP_MAGIC.length + 4;
 export function headerLength(prefix: Buffer, name: string): number {
   if (!prefix.subarray(0, BACKUP_MAGIC.length).equals(BACKUP_MAGIC)) {
     const isRdb = /^(REDIS|VALKEY)\d/.test(prefix.toString("latin1"));
-    const other = isRdb ? " but an RDB file, whose keys `ferrite import` brings" : "";
-    throw new BackupError("FOREIGN", `${name} is no backup of Ferrite${other}`);
+    const other = isRdb ? "; it is an RDB file, which `ferrite import` can import" : "";
+    throw new BackupError("FOREIGN", `${name} is not a Ferrite backup${other}`);
   }
   const length = prefix.readUInt32LE(BACKUP_MAGIC.length);
   if (length <= HEADER_BYTES_MAX) return length;
-  throw new BackupError("DAMAGED", `${name} is damaged: its header claims ${length} bytes`);
+  throw new BackupError("DAMAGED", `${name} is corrupt: its header claims ${length} bytes`);
 }
 
 /** @param bytes prefix and header @throws BackupError NEWER, DAMAGED */
@@ -132,7 +132,7 @@ export function decodeBackupHeader(
   try {
     value = JSON.parse(bytes.toString("utf8", PREFIX_BYTES));
   } catch (error) {
-    throw new BackupError("DAMAGED", `${name} is damaged: its header is not readable`, {
+    throw new BackupError("DAMAGED", `${name} is corrupt: its header is not readable`, {
       cause: error,
     });
   }
@@ -148,7 +148,7 @@ export function decodeBackupHeader(
     const [issue] = parsed.error.issues;
     throw new BackupError(
       "DAMAGED",
-      `${name} is damaged: ${issue.path.join(".") || "header"}: ${issue.message}`,
+      `${name} is corrupt: ${issue.path.join(".") || "header"}: ${issue.message}`,
     );
   }
   return { header: parsed.data, digest: digestOf(bytes) };

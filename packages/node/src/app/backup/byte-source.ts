@@ -27,7 +27,8 @@ export class ByteSource {
       if (next.done === true) {
         throw new BackupError(
           "CUT",
-          `${this.name} ends at byte ${this.#offset + heldBytes}, before its end: it was not written or copied completely`,
+          `${this.name} is truncated at byte ${this.#offset + heldBytes}: it was not written or ` +
+            "copied completely",
         );
       }
       pieces.push(next.value);

@@ -59,10 +59,10 @@ export async function* openFrames(
     if (length > FRAME_BYTES_MAX) throw damaged(source, `a part claims ${length} bytes`);
     const bytes = await source.read(length);
     const opened = open({ head, bytes }, { binding, number, isLast });
-    if (opened === null) throw damaged(source, "what is there is not what was written");
+    if (opened === null) throw damaged(source, "the checksum does not match");
     if (opened.length > 0) yield opened;
     if (!isLast) continue;
-    if (await source.hasMore()) throw damaged(source, "there is more behind its end");
+    if (await source.hasMore()) throw damaged(source, "there is data after its end");
     return;
   }
 }
@@ -131,6 +131,6 @@ function digest(associated: Buffer, bytes: Buffer): Buffer {
 function damaged(source: ByteSource, why: string): BackupError {
   return new BackupError(
     "DAMAGED",
-    `${source.name} is damaged before byte ${source.offset}: ${why}`,
+    `${source.name} is corrupt before byte ${source.offset}: ${why}`,
   );
 }

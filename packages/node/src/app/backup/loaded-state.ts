@@ -24,7 +24,8 @@ export function replayListener({ index }: Entry, warn: Warn): ApplyListener {
     batch: () => null,
     commandThrew: (name, error) =>
       warn(
-        `${name} at index ${index} threw, and may be done in part (${String(error).replaceAll(UNPRINTABLE, "?")}): this is a defect, please report it`,
+        `${name} at index ${index} threw an exception and may be partly applied ` +
+          `(${String(error).replaceAll(UNPRINTABLE, "?")}): this is a defect, please report it`,
       ),
     expired: () => undefined,
     usersChanged: () => undefined,

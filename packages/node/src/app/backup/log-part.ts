@@ -26,7 +26,7 @@ export function logPartFacts(bytes: Buffer, firstIndex: Index): LogPartFacts {
 export function entriesOf(bytes: Buffer, firstIndex: Index, name: string): readonly Entry[] {
   const entries = decodeEntries(bytes, firstIndex);
   if (entries !== null) return entries;
-  throw new BackupError("DAMAGED", `${name} is damaged: it does not hold whole entries of a log`);
+  throw new BackupError("DAMAGED", `${name} is corrupt: it does not hold whole entries of a log`);
 }
 
 const reader = new BatchReader();

@@ -78,7 +78,10 @@ function entryAt(entries: readonly Entry[], { index, command }: LogPlace): Entry
       entries.length === 0
         ? "no entries"
         : `entries ${entries[0].index} to ${entries.at(-1)!.index}`;
-    throw new BackupError("NO_PLACE", `behind its snapshot this disk has ${held}, not ${index}`);
+    throw new BackupError(
+      "NO_PLACE",
+      `after its snapshot, this data directory has ${held}, not ${index}`,
+    );
   }
   const reader = new BatchReader();
   const count = openCommands(reader, entry) ? reader.count : 0;

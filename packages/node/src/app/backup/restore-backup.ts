@@ -25,10 +25,7 @@ export interface RestoreTarget {
 export async function loadBackup(backup: OpenBackup, secret: string | null): Promise<StateMachine> {
   const { header, name } = backup;
   if (header.kind !== "state") {
-    throw new BackupError(
-      "FOREIGN",
-      `${name} is a part of an archived log, and no backup of a state`,
-    );
+    throw new BackupError("FOREIGN", `${name} is a part of an archived log, not a full backup`);
   }
   const machine = emptyState(header.clusterId, header.configuration);
   await loadState(machine, header, backup.body(secret));
@@ -43,7 +40,7 @@ export function checkEmpty(dataDirectory: string): void {
   if (found.length === 0) return;
   throw new BackupError(
     "DIRECTORY",
-    `${dataDirectory} is not empty: a backup is restored into a directory of its own (dir)`,
+    `${dataDirectory} is not empty: restore a backup into an empty directory (dir)`,
   );
 }
 

@@ -35,14 +35,14 @@ export async function replayPart(
 ): Promise<boolean> {
   const { header, name } = part;
   if (header.kind !== "log" || header.clusterId !== clusterId) {
-    throw new BackupError("FOREIGN", `${name} is no part of the log of cluster ${clusterId}`);
+    throw new BackupError("FOREIGN", `${name} is not a part of the log of cluster ${clusterId}`);
   }
   if (header.firstIndex > machine.appliedIndex + 1) {
     throw new BackupError(
       "NOT_REACHED",
-      `the archive lacks entries ${machine.appliedIndex + 1} to ${header.firstIndex - 1}: it leads up to index ` +
-        `${machine.appliedIndex}, ${new Date(machine.timeMs).toISOString()}, ` +
-        `which --to-index ${machine.appliedIndex} restores`,
+      `the archive lacks entries ${machine.appliedIndex + 1} to ${header.firstIndex - 1}: it ` +
+        `reaches index ${machine.appliedIndex}, ${new Date(machine.timeMs).toISOString()}, which ` +
+        `--to-index ${machine.appliedIndex} restores`,
     );
   }
   const pieces: Buffer[] = [];

@@ -22,7 +22,7 @@ export function keyspaceStart(bytes: Buffer): number | null {
   if (bytes.length < 4) return null;
   const length = bytes.readUInt32LE(0);
   if (length <= SNAPSHOT_HEADER_BYTES_MAX) return 4 + length;
-  throw new BackupError("FOREIGN", "the node sent something else than its state");
+  throw new BackupError("FOREIGN", "the node did not send a snapshot of its state");
 }
 
 /** What stands before the keyspace. */

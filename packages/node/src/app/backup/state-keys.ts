@@ -149,5 +149,6 @@ async function* withoutHeader(
     yield head.subarray(start);
     head = null;
   }
-  if (head !== null) throw new BackupError("DAMAGED", "the state ends inside of its header");
+  if (head !== null)
+    throw new BackupError("DAMAGED", "the snapshot is truncated inside its header");
 }

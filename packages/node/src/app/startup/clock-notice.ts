@@ -5,8 +5,10 @@ import { CLOCK_OFFSET_MS_MAX } from "../../cluster/replica/majority-clock.ts";
 export const CLOCK_NOTICE_INTERVAL_MS = 5000;
 
 const AHEAD =
-  "the cluster's time is ahead of this node's clock: that is behind, or the cluster's was once set too far and does not run back";
-const BEHIND = "this node's clock is ahead of the cluster's time, and keys do not expire by it";
+  "the cluster's time is ahead of this node's clock: either this clock is slow, or the " +
+  "cluster's time was once set too far ahead and never goes back";
+const BEHIND =
+  "this node's clock is ahead of the cluster's time; keys expire by the cluster's time";
 
 export class ClockNotice {
   readonly #logger: Pick<Logger, "warn" | "info">;

@@ -56,7 +56,7 @@ export class UnclosedError extends Error {
   readonly code = "UNCLOSED";
 
   constructor(parts: readonly string[]) {
-    super(`not closed when their time was up: ${parts.join(", ")}`);
+    super(`these components did not close in time: ${parts.join(", ")}`);
     this.name = "UnclosedError";
   }
 }

@@ -47,7 +47,7 @@ async function begin(parts: FirstSettingsParts): Promise<void> {
   while (settings.isOpen && !signal.aborted) {
     const reason = await new Promise<string | null>((done) => settings.begin(changes, done));
     if (reason === null) break;
-    logger.info({ reason }, "the first settings wait for the cluster");
+    logger.info({ reason }, "waiting for the cluster to commit the initial settings");
     await sleep(RETRY_DELAY_MS);
   }
   if (!signal.aborted) reportDifferences(parts);
@@ -61,7 +61,8 @@ function reportDifferences({ settings, configured, logger }: FirstSettingsParts)
     if (configured[field] === agreed || configured[field] === defaults[field]) continue;
     logger.warn(
       { setting: agreedName(field), configured: configured[field], agreed },
-      "the cluster has agreed on another value than this node's configuration says, and goes by it; CONFIG SET changes it for all",
+      "a cluster-wide setting differs from this node's configuration; the cluster's value " +
+        "applies, and CONFIG SET changes it on all nodes",
     );
   }
 }

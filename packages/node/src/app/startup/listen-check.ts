@@ -50,7 +50,7 @@ function describe(
 ): string {
   switch (code) {
     case "EADDRINUSE":
-      return `${what} is taken by ${describeHolder(portHolder(host, port))}`;
+      return `${what} is in use by ${describeHolder(portHolder(host, port))}`;
     case "EACCES":
       return `${what}: this user may not listen there`;
     case "EADDRNOTAVAIL":

@@ -41,7 +41,7 @@ export function namesForClients(
     const own = from.toLowerCase();
     const shown = Buffer.from(to, "utf8").toString("latin1").toLowerCase();
     if (own.includes("|"))
-      throw refuse("only a whole command can have another name; see ACL rules");
+      throw refuse("only a top-level command can be renamed; use ACL rules for subcommands");
     // One that Redis has and this version does not can not be called by any name.
     if (!names.has(own) && foreseen.has(own)) continue;
     if (!names.delete(own)) throw refuse(`there is no such command${didYouMean(own, names)}`);

@@ -104,7 +104,7 @@ export async function serveNode(core: NodeCore, parts: Parts): Promise<ServedNod
     const aclFile = access.file.path;
     const { fileSystem } = core;
     attachAtRest(atRest, { settings, fileSystem, running, audit, aclFile, logger });
-    parts.add("keys at rest", () => atRest.close());
+    parts.add("encryption keys", () => atRest.close());
   }
   // What is wrong stops the start before anybody is served.
   await access.check();
@@ -122,7 +122,7 @@ export async function serveNode(core: NodeCore, parts: Parts): Promise<ServedNod
     certificateWarnings: () => certificates.warnings(),
   });
   const elements = new ElementIndex({ state: view, logger });
-  parts.add("index of elements", () => elements.close());
+  parts.add("vector set index", () => elements.close());
   running.replica.findElementsWith(elements);
   const server: RespServer = new RespServer({
     config,
@@ -161,11 +161,12 @@ export async function serveNode(core: NodeCore, parts: Parts): Promise<ServedNod
   running.onDelay((cause, tookMs) => server.watch.delayed(cause, tookMs));
   followSettings(core, { server, access });
   const answers: AnswerIndex = new AnswerIndex({ state: view, news: server.keyEvents, logger });
-  parts.add("index of answers", () => answers.close());
-  parts.add("elements that go back", async () => {
+  parts.add("semantic cache index", () => answers.close());
+  parts.add("return of popped elements", async () => {
     if (await elementsGoBack(running.replica)) return;
     logger.warn(
-      "stopping without word of blocking writes: if they popped something, nobody got it",
+      "shutting down before blocking pops were confirmed; elements popped for disconnected " +
+        "clients may be lost",
     );
   });
   let { httpPort } = config;
@@ -206,7 +207,7 @@ export async function serveNode(core: NodeCore, parts: Parts): Promise<ServedNod
   running.start();
   const clockNotice = new ClockNotice(logger);
   const lookAtClock = (): void => clockNotice.look(view.clockOffsetMs());
-  parts.add("notice of the clock", everyInterval(CLOCK_NOTICE_INTERVAL_MS, lookAtClock));
+  parts.add("clock monitor", everyInterval(CLOCK_NOTICE_INTERVAL_MS, lookAtClock));
   const booting = new AbortController();
   parts.add("first users", () => booting.abort());
   const clusterReady = async (signal: AbortSignal): Promise<void> => {

@@ -67,7 +67,11 @@ export async function startNode(options: StartNodeOptions): Promise<NodeHandle> 
     return await startOnce(starting);
   } catch (error) {
     if (!(error instanceof RepairError) || error.code !== "PAST_UNKNOWN") throw error;
-    logger.error({ err: error }, "the past of this disk is given up");
+    logger.error(
+      { err: error },
+      "the Raft log and vote record are corrupt; quarantining the files and rejoining the " +
+        "cluster with a new node ID",
+    );
     beginRenewal(new NodeFileSystem(), config.dataDir, error.message);
     return await startOnce(starting);
   }
@@ -205,7 +209,7 @@ async function assemble(starting: Starting, parts: Parts): Promise<NodeHandle> {
     restoredFrom: isRestored && isFirstStart ? (formerIds.at(-1) ?? "a backup") : null,
     logger,
   });
-  parts.add("audit trail", () => audit.close());
+  parts.add("audit log", () => audit.close());
   certificates.attachAudit(audit);
   refusals.attach(audit);
   parts.add("last audit record", () => audit.record(nodeStopped(ending.cause)));
@@ -247,9 +251,10 @@ async function assemble(starting: Starting, parts: Parts): Promise<NodeHandle> {
   if (starting.ownsProcess) {
     const endCollecting = collectWhenIdle(
       () => view.keyspace.usedBytes,
-      (err) => logger.warn({ err }, "garbage is not collected at rest: memory goes back later"),
+      (err) =>
+        logger.warn({ err }, "idle garbage collection is unavailable, so memory is returned later"),
     );
-    parts.add("collection at rest", endCollecting);
+    parts.add("idle garbage collection", endCollecting);
   }
   parts.add("start progress", followReplay(running.replica, progress));
   const refusal = (): string | null => readiness.refusal();

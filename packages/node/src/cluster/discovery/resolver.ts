@@ -45,7 +45,7 @@ async function askBothFamilies(dns: Resolver, host: string): Promise<readonly st
   const [four, six] = await Promise.allSettled([dns.resolve4(host), dns.resolve6(host)]);
   const found = [four, six].flatMap((each) => (each.status === "fulfilled" ? each.value : []));
   if (found.length > 0) return found;
-  throw four.status === "rejected" ? four.reason : new Error("the answer holds no address");
+  throw four.status === "rejected" ? four.reason : new Error("the DNS response has no address");
 }
 
 /**

@@ -69,7 +69,9 @@ export class SeedFinder {
     const places = [...new Set(found.flatMap((each) => each.places))];
     const problems = [inFile.problem, ...found.map((each) => each.problem)];
     if (places.length > PLACES_MAX) {
-      problems.push(`The seeds give more than ${PLACES_MAX} addresses: the others are left out.`);
+      problems.push(
+        `The seeds resolve to more than ${PLACES_MAX} addresses; the rest are ignored.`,
+      );
     }
     this.#tell(problems.filter((problem) => problem !== null));
     return places.slice(0, PLACES_MAX);
@@ -85,7 +87,7 @@ export class SeedFinder {
     const timeoutMs = this.#lookupTimeoutMs;
     const giveUp = new AbortController();
     const late = pause(timeoutMs, null, { signal: giveUp.signal, ref: false }).then(() => {
-      throw new Error(`no answer within ${timeoutMs} ms`);
+      throw new Error(`no response within ${timeoutMs} ms`);
     });
     // It loses the race, or ends it.
     late.catch(() => undefined);
@@ -117,10 +119,11 @@ export class SeedFinder {
   /** Each problem once, when it begins and when it is over. */
   #tell(problems: readonly string[]): void {
     for (const problem of problems) {
-      if (!this.#problems.includes(problem)) this.#logger.warn({ problem }, "a seed leads nowhere");
+      if (!this.#problems.includes(problem))
+        this.#logger.warn({ problem }, "a seed does not resolve to any address");
     }
     if (problems.length === 0 && this.#problems.length > 0) {
-      this.#logger.info({}, "all seeds lead somewhere again");
+      this.#logger.info({}, "all seeds resolve again");
     }
     this.#problems = problems;
   }
@@ -130,7 +133,7 @@ function problemOf(seed: Seed, error: unknown): string {
   const reason = error instanceof Error ? error.message : String(error);
   const hint =
     seed.kind === "service"
-      ? " (SRV records are looked up by their full name; a name of addresses is written with a port)"
+      ? " (give the full name of an SRV record, or add a port to a host name)"
       : "";
-  return `The seed ${formatSeed(seed)} can not be looked up: ${reason}${hint}.`;
+  return `The seed ${formatSeed(seed)} cannot be looked up: ${reason}${hint}.`;
 }

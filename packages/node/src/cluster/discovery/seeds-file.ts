@@ -77,7 +77,7 @@ function seedsIn(text: string, name: string): ReadSeeds {
     } else if (seeds.length < FILE_SEEDS_MAX) {
       seeds.push(seed);
     } else {
-      problem ??= `${name} holds more than ${FILE_SEEDS_MAX} seeds: those behind line ${line} are left out.`;
+      problem ??= `${name} holds more than ${FILE_SEEDS_MAX} seeds: those after line ${line} are ignored.`;
     }
   }
   return { seeds, problem };

@@ -95,7 +95,7 @@ export class RepairState {
     endRepair(fileSystem, places);
     logger.warn(
       { damages: this.damages.length },
-      "the damaged disk is whole again: the log is as far as it was before",
+      "the repair of the corrupt log is complete: the log has reached its former length",
     );
   }
 }
@@ -148,12 +148,12 @@ function stateOf(options: GroupDiskOptions, recovered: RecoveredLog): RepairStat
 function dropDistrustedState(options: GroupDiskOptions): void {
   const { fileSystem, places, logger, dataDirectory, hasPeers } = options;
   if (!isStateDistrusted(fileSystem, dataDirectory)) return;
-  const reason = "the state of this node was not that of the majority";
+  const reason = "the state of this node diverged from the majority";
   const damage = { file: places.snapshots.directory, offsetBytes: 0, reason };
   if (!hasPeers) {
     throw new StorageError(
       "damaged",
-      `${reason}, and there is no other node that has it: nothing was changed`,
+      `${reason}, and no other node has a copy: nothing was changed`,
       { place: damage },
     );
   }
@@ -163,7 +163,8 @@ function dropDistrustedState(options: GroupDiskOptions): void {
   endDistrust(fileSystem, dataDirectory);
   logger.error(
     { floor: plan.floor },
-    "the state of this node was not that of the majority: it was put aside, and comes from the other nodes",
+    "the state of this node diverged from the majority: it was quarantined and will be fetched " +
+      "from the other nodes",
   );
 }
 
@@ -171,8 +172,8 @@ function pastUnknown({ damages }: RepairPlan, cause: StorageError | null): Repai
   const [first] = damages;
   return new RepairError(
     "PAST_UNKNOWN",
-    `Nobody can say what this node has voted for: its log and its votes are damaged (${first?.file}, byte offset ` +
-      `${first?.offsetBytes}: ${first?.reason})`,
+    `This node's vote is unknown because its log and vote record are corrupt (${first?.file}, ` +
+      `byte offset ${first?.offsetBytes}: ${first?.reason})`,
     { cause },
   );
 }
@@ -182,14 +183,15 @@ function repair(options: GroupDiskOptions, cause: StorageError): void {
   const plan = planRepair(fileSystem, places, cause);
   const { kept, floor } = plan;
   if (!hasPeers && (kept === null || floor !== null)) throw cause;
-  for (const damage of plan.damages) logger.error(damage, "the disk is damaged");
+  for (const damage of plan.damages) logger.error(damage, "data on disk is corrupt");
   if (kept === null) throw pastUnknown(plan, cause);
   carryOutRepair(fileSystem, places, { ...plan, kept });
   logger.error(
     { keptEntries: kept.entries.length, snapshotIndex: kept.after.index, floor },
     floor === null
-      ? "the damaged disk was repaired: nothing that this node has acknowledged is missing. The damaged files were renamed"
-      : "the damaged disk was repaired: what is missing comes from the other nodes, and until then this node leads nobody. " +
-          "The damaged files were renamed",
+      ? "corrupt data on disk was repaired, and nothing that this node acknowledged is " +
+          "missing. The corrupt files were renamed"
+      : "corrupt data on disk was repaired: the missing entries will be fetched from the other " +
+          "nodes, and until then this node cannot be the leader. The corrupt files were renamed",
   );
 }

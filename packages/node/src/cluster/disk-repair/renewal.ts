@@ -59,8 +59,8 @@ export function finishRenewal(
   fileSystem.syncDirectory(dataDirectory);
   node.logger.error(
     { id: renewed.identity.id, formerId: renewed.formerIds.at(-1) },
-    "this node goes on under a new id and joins its cluster again: what it had voted for could not be read any more. " +
-      "The damaged files were renamed",
+    "this node rejoins its cluster with a new node ID because its vote record is unreadable. " +
+      "The corrupt files were renamed",
   );
   return renewed;
 }

@@ -5,7 +5,8 @@ import { BLOCKED_AFTER_MS } from "./limits.ts";
 import type { WatchedMember } from "./watched-member.ts";
 
 const BLOCKED =
-  "Members do not answer pings on their gossip ports: is UDP let through to them? Without, a member that hangs is noticed later";
+  "Members do not respond to UDP pings on their gossip ports; check the firewall. Without " +
+  "pings, a hung member is detected later";
 
 export class BlockedMembers {
   readonly #logger: ServerLogger;
@@ -29,6 +30,6 @@ export class BlockedMembers {
     this.#isTold = !this.#isTold;
     if (this.#isTold)
       this.#logger.warn({ members: blocked.map(({ id }) => ports.nameOf(id)) }, BLOCKED);
-    else this.#logger.info({}, "All members answer pings again");
+    else this.#logger.info({}, "All members respond to pings again");
   }
 }

@@ -239,7 +239,10 @@ export class ProbeService implements LivenessView {
     if (this.address !== null) return;
     const { announce, announceHost } = this.#options;
     this.address = announce ?? formatHostPort({ host: announceHost, port });
-    this.#ports.logger.info({ address: this.address, port }, "Members ping this node here (UDP)");
+    this.#ports.logger.info(
+      { address: this.address, port },
+      "The failure detector is listening (UDP)",
+    );
     this.#ports.links.announceProbes({ address: this.address, session: this.#session });
   }
 
@@ -247,18 +250,19 @@ export class ProbeService implements LivenessView {
     if (this.#openProblem !== null) return;
     this.#openProblem = message;
     const text =
-      "The UDP port for pings (gossip-port) can not be opened; it is tried again. Without, a member that hangs is noticed later";
+      "The UDP port for pings (gossip-port) cannot be opened and will be retried. Without " +
+      "pings, a hung member is detected later";
     this.#ports.logger.warn({ error: message }, text);
   }
 
   #changed(id: NodeId, health: MemberHealth, before: MemberHealth): void {
     const fields = { member: this.#names.get(id), before, health };
     if (health === "alive") {
-      if (before !== "unknown") this.#ports.logger.info(fields, "A member answers again");
+      if (before !== "unknown") this.#ports.logger.info(fields, "A member responds to pings again");
       return;
     }
     if (before !== "suspected") this.counters.suspicions++;
-    this.#ports.logger.warn(fields, "A member does not answer");
+    this.#ports.logger.warn(fields, "A member does not respond to pings");
   }
 
   #leaderSuspected(leader: NodeId): void {
@@ -267,7 +271,7 @@ export class ProbeService implements LivenessView {
     const fields = { leader: this.#names.get(leader), silenceMs };
     this.#ports.logger.warn(
       fields,
-      "The leader reaches neither this node nor others: an election is tried early",
+      "Neither this node nor the others can reach the leader: starting an election early",
     );
     this.#ports.replica.suspectLeader(leader);
   }

@@ -148,7 +148,7 @@ export class GossipService implements GossipView {
       if (worker === this.#worker) this.#onMessage(message);
     });
     worker.on("error", (error) => this.#onLost(worker, error.message));
-    worker.on("exit", () => this.#onLost(worker, "it ended unexpectedly"));
+    worker.on("exit", () => this.#onLost(worker, "it exited unexpectedly"));
     this.#toldSuspicions = "[]";
     this.#tell({ kind: "members", members: this.#introduced });
   }
@@ -172,7 +172,7 @@ export class GossipService implements GossipView {
         this.#onOpen(message);
         return;
       case "blocked":
-        this.#warn(`the gossip port can not be opened: ${message.problem}`);
+        this.#warn(`the gossip port cannot be opened: ${message.problem}`);
         return;
       case "wantFacts":
         this.#sayFacts();
@@ -202,7 +202,7 @@ export class GossipService implements GossipView {
     this.#ports.introductions.introduce(null);
     const delayMs = this.#restartMs;
     this.#restartMs = Math.min(delayMs * 2, RESTART_MS_MAX);
-    this.#ports.logger.error({ reason, delayMs }, "the gossip thread was lost; starting it anew");
+    this.#ports.logger.error({ reason, delayMs }, "the gossip thread exited; restarting it");
     this.#restart = setTimeout(() => this.#start(), delayMs);
     this.#restart.unref();
   }
@@ -247,7 +247,7 @@ export class GossipService implements GossipView {
   #warn(problem: string): void {
     if (problem === this.problem) return;
     this.problem = problem;
-    this.#ports.logger.warn({ problem }, "the node goes on without gossip");
+    this.#ports.logger.warn({ problem }, "the node continues without gossip");
   }
 }
 

@@ -25,7 +25,7 @@ export class ReplicatedAnchors implements AuditAnchors {
 
   /** @throws RangeError for what is no anchor: a sequence that is no whole number, a head that is no digest */
   propose(anchor: Anchor, done: (applied: boolean) => void): void {
-    if (!isAnchor(anchor)) throw new RangeError("this is no anchor of an audit trail");
+    if (!isAnchor(anchor)) throw new RangeError("this is not an audit log anchor");
     const client = new InternalClient((outcome) => done(outcome.ok));
     if (this.#ports.submit(encodeAnchor(anchor), NODE_ACTOR_ID, client) !== null) done(false);
   }

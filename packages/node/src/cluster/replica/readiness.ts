@@ -9,7 +9,7 @@ import type { ReplicaView } from "../../engine/commands/views/replica-view.ts";
 export const READY_APPLY_LAG_ENTRIES_MAX = 10_000;
 
 const SHORTAGE_FAILURES: Readonly<Record<Shortage, string>> = {
-  room: "no room for the next log segment",
+  room: "no disk space for the next log segment",
   openFiles: "no open file is left for the next log segment (ulimit -n)",
 };
 
@@ -98,9 +98,9 @@ export class Readiness {
   }
 
   #loadFailure(): string | null {
-    if (this.#source.lacksKeys?.() === true) return "a snapshot of the leader is being read";
+    if (this.#source.lacksKeys?.() === true) return "a snapshot from the leader is being loaded";
     if (this.#source.replica.isCatchingUp())
-      return "what was agreed before the start is not all applied yet";
+      return "the entries committed before the start are not all applied yet";
     return this.#source.isForming?.() === true ? "the members are forming a cluster" : null;
   }
 
@@ -114,14 +114,15 @@ export class Readiness {
     const { missingUpTo } = this.#source.replica.disk();
     if (failure !== null || missingUpTo === null) return [{ name: "disk", failure }];
     return warningCheck("disk", [
-      "the log was damaged: what is missing comes from the other nodes, and this node does not lead until it is there",
+      "the log was corrupt: the missing entries are being fetched from the other nodes, and " +
+        "this node cannot be the leader until it has them",
     ]);
   }
 
   #stallFailure(): string | null {
     const { stalledMs } = this.#source.replica.disk();
     if (stalledMs === null) return null;
-    return `the disk has not answered for ${Math.round(stalledMs)} ms`;
+    return `the disk has been stalled for ${Math.round(stalledMs)} ms`;
   }
 
   #roomFailure(): string | null {

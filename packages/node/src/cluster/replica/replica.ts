@@ -46,7 +46,8 @@ import { ANY_READER, type BlockedRequest, type Reader, type WritePath } from "./
 const COMMAND_START = 0x2a;
 const NOT_A_COMMAND = "ERR Protocol error: this is not a command";
 const TIME_UNCONFIRMED =
-  "CLUSTERDOWN what the read names has just expired, and this node can not write to the log to have that confirmed";
+  "CLUSTERDOWN a key of this read has just expired, and this node cannot write to the log to " +
+  "confirm the expiry";
 
 export class Replica implements WritePath, TransportEvents {
   readonly nodeId: NodeId;

@@ -8,7 +8,7 @@ import type { AuditEvent } from "../../security/audit/audit-trail.ts";
  */
 export function peerRefused(refusal: PeerRefusal): AuditEvent {
   const { reason, text, side, remote, peer, certificate, suppressed } = refusal;
-  const repeated = suppressed === 0 ? "" : ` ${suppressed} like it were not recorded.`;
+  const repeated = suppressed === 0 ? "" : ` ${suppressed} similar events were not recorded.`;
   return {
     category: "connection",
     action: `peer.refused.${reason}`,

@@ -88,14 +88,14 @@ export function fingerprintOf(certificate: X509Certificate): string {
 export function refusalOfTlsError(error: NodeJS.ErrnoException): ConnectionRefusal | null {
   const code = error.code ?? "";
   if (code === "ERR_TLS_HANDSHAKE_TIMEOUT") {
-    return { reason: "handshakeTimeout", text: "The TLS handshake was not done in time." };
+    return { reason: "handshakeTimeout", text: "The TLS handshake timed out." };
   }
   if (!code.startsWith("ERR_SSL_") || code.includes("_ALERT_")) return null;
   if (/UNSUPPORTED_PROTOCOL|PROTOCOL_VERSION|NO_SHARED_CIPHER|INAPPROPRIATE_FALLBACK/.test(code)) {
     return { reason: "tlsVersion", text: `Peers speak TLS 1.3 only (${code}).` };
   }
   if (/HTTP_REQUEST|HTTPS_PROXY|WRONG_VERSION_NUMBER|RECORD|PACKET|UNEXPECTED_MESSAGE/.test(code)) {
-    return { reason: "notTls", text: `What came is not TLS (${code}).` };
+    return { reason: "notTls", text: `The connection does not use TLS (${code}).` };
   }
   return { reason: "malformed", text: `The TLS handshake failed (${code}).` };
 }

@@ -91,7 +91,10 @@ function isRemote(others: readonly string[]): boolean {
 
 function loopbackWarning(host: string): string | null {
   if (host !== "localhost" && !isLoopback(host)) return null;
-  return `The peer port listens on ${host} only: nodes on other machines can not reach it. Set peer-bind.`;
+  return (
+    `The peer port listens on ${host} only: nodes on other machines cannot reach it. Set ` +
+    "peer-bind."
+  );
 }
 
 function isLoopback(address: string): boolean {

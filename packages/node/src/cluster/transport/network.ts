@@ -143,7 +143,7 @@ export class PeerNetwork implements Transport, MemberLinks, GossipIntroductions,
       },
       forgetLinks: () => {
         this.#links.endAll(
-          new Error("begins anew, as a member's disk changed while the cluster was forming"),
+          new Error("restarting cluster bootstrap because a member's data directory changed"),
         );
       },
     });
@@ -297,7 +297,7 @@ export class PeerNetwork implements Transport, MemberLinks, GossipIntroductions,
    */
   activate(): void {
     if (this.#formation.genesis === null) {
-      throw new PeerError("outOfOrder", "A node can not be active before its cluster is formed.");
+      throw new PeerError("outOfOrder", "A node cannot be active before its cluster is formed.");
     }
     this.#active = true;
     this.#links.announceHello();

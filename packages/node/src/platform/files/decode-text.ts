@@ -26,7 +26,7 @@ export function decodeText(bytes: Uint8Array, file: string): string {
   if (kind !== null) {
     throw new TextFileError(file, {
       code: "notText",
-      reason: `is ${kind.name}, not a text`,
+      reason: `is ${kind.name}, not a text file`,
       fix: kind.id === "richText" ? "save it as plain text" : "name the text file itself",
     });
   }
@@ -71,7 +71,9 @@ function decodeUtf16(bytes: Buffer, file: string, encoding: TextEncoding): strin
   } catch {
     throw new TextFileError(file, {
       code: "encoding",
-      reason: `begins as ${name} and does not go on as such: it is cut off, or another text was added to it`,
+      reason:
+        `begins as ${name} but does not continue as such: it is truncated, or text in another ` +
+        "encoding was appended",
       fix: SAVE_AS_UTF8,
     });
   }
@@ -88,7 +90,7 @@ function zeroProblem(bytes: Buffer, zeroAt: number): TextFileProblem {
   const line = lineAt(bytes, zeroAt);
   return {
     code: "notText",
-    reason: `holds a null byte in line ${line}: it is no text, or a part of it is UTF-16`,
+    reason: `holds a null byte in line ${line}: it is not a text file, or a part of it is UTF-16`,
     fix: SAVE_AS_UTF8,
     line,
   };
@@ -108,7 +110,7 @@ function foreignProblem(bytes: Buffer): TextFileProblem {
       }
     : {
         code: "notText",
-        reason: `is no text: line ${line} holds other bytes`,
+        reason: `is not a text file: line ${line} holds binary data`,
         fix: "name the text file itself",
         line,
       };

@@ -87,7 +87,7 @@ export async function readDirectory(path: string, name: string = path): Promise<
     throw isFile
       ? new TextFileError(name, {
           code: "notAFile",
-          reason: "can not be read: it, or a part of its path, is no directory",
+          reason: "cannot be read: it, or a part of its path, is not a directory",
           fix: "name a directory",
         })
       : refusal(path, name, error);
@@ -144,7 +144,7 @@ class Target {
   }
 
   #tooLarge(): TextFileError {
-    const reason = `can not be read: it has more than ${this.#options.bytesMax} bytes`;
+    const reason = `cannot be read: it has more than ${this.#options.bytesMax} bytes`;
     return this.#refuse({ code: "tooLarge", reason, fix: "check that it is the right one" });
   }
 

@@ -8,12 +8,12 @@ const FILE_MODE = 0o600;
 const IS_LINK =
   "it is a symbolic link; change what it leads to (in Kubernetes, the Secret or ConfigMap that is mounted there)";
 const SYSTEM_REASONS: Readonly<Record<string, string>> = {
-  EROFS: "the disk can only be read",
-  ENOSPC: "there is no room on the disk",
-  EDQUOT: "this user's share of the disk is used up",
+  EROFS: "the file system is read-only",
+  ENOSPC: "the disk is full",
+  EDQUOT: "this user's disk quota is exceeded",
   EACCES: "this user may not write there",
   EPERM: "this user may not write there",
-  ENOTDIR: "a part of its path is no directory",
+  ENOTDIR: "a part of its path is not a directory",
   EISDIR: "it is a directory",
 };
 

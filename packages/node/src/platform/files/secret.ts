@@ -24,14 +24,14 @@ const INVISIBLE = /[\u00ad\u200b\u200e\u200f\u202a-\u202e\u2060\u2066-\u2069\ufe
 
 /** In the order in which they are told. */
 const DOUBTS: readonly (readonly [RegExp, string, string])[] = [
-  [QUOTES, "holds a secret in quotes, which would be part of it", "take the quotes away"],
+  [QUOTES, "holds a secret in quotes, which would be part of it", "remove the quotes"],
   [
     BLANK_AT_AN_END,
-    "holds a secret with a blank at one end, as `echo secret > file` of Windows leaves one",
-    "take the blank away",
+    "holds a secret with a space at one end, as `echo secret > file` of Windows leaves one",
+    "remove the space",
   ],
-  [CONTROL, "holds a secret with a control character or a tab in it", "write the secret anew"],
-  [INVISIBLE, "holds a secret with an invisible character in it", "type the secret anew"],
+  [CONTROL, "holds a secret with a control character or a tab in it", "write the secret again"],
+  [INVISIBLE, "holds a secret with an invisible character in it", "type the secret again"],
 ];
 
 /**
@@ -61,7 +61,7 @@ export function secretOf(given: string, source: string): Secret {
   if (text.trim() === "") {
     throw new TextFileError(source, {
       code: "empty",
-      reason: text === "" ? "is empty" : "holds nothing but blanks",
+      reason: text === "" ? "is empty" : "holds only whitespace",
       fix: "write the secret into it, on one line",
     });
   }
@@ -69,7 +69,7 @@ export function secretOf(given: string, source: string): Secret {
     throw new TextFileError(source, {
       code: "severalLines",
       reason: "holds more than one line",
-      fix: "leave the line with the secret, and nothing behind it",
+      fix: "keep only the line with the secret",
     });
   }
   const found = DOUBTS.find(([sign]) => sign.test(text));

@@ -4,12 +4,12 @@ import type { TextFileProblem } from "./errors.ts";
 
 export const IS_DIRECTORY: TextFileProblem = {
   code: "notAFile",
-  reason: "can not be read: it is a directory",
+  reason: "cannot be read: it is a directory",
   fix: "name a file in it",
 };
 export const IS_NO_FILE: TextFileProblem = {
   code: "notAFile",
-  reason: "can not be read: it is no regular file",
+  reason: "cannot be read: it is not a regular file",
   fix: "name one",
 };
 
@@ -22,27 +22,27 @@ export function systemProblem(
     case "ENOENT":
       return {
         code: "missing",
-        reason: "can not be read: it does not exist",
+        reason: "cannot be read: it does not exist",
         fix: elsewhere(path),
       };
     case "ENOTDIR":
       return {
         code: "notAFile",
-        reason: "can not be read: a part of its path is no directory",
+        reason: "cannot be read: a part of its path is not a directory",
         fix: "correct the path",
       };
     case "EACCES":
     case "EPERM":
       return {
         code: "unreadable",
-        reason: `can not be read: this user may not (${code})`,
+        reason: `cannot be read: permission denied (${code})`,
         fix: "change its owner or its permissions, or those of the directories above it",
       };
     case "ELOOP":
     case "EMLINK":
       return {
         code: "notAFile",
-        reason: "can not be read: it is a symbolic link",
+        reason: "cannot be read: it is a symbolic link",
         fix: "put the file itself there",
       };
     case "EISDIR":
@@ -50,7 +50,7 @@ export function systemProblem(
     case "ENXIO":
       return IS_NO_FILE;
     default:
-      return { code: "unreadable", reason: `can not be read: ${message}`, fix: "look at its disk" };
+      return { code: "unreadable", reason: `cannot be read: ${message}`, fix: "check the disk" };
   }
 }
 

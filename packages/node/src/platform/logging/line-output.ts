@@ -94,7 +94,7 @@ export class LineOutput {
 
   #add(bytes: Buffer, done: Chunk["done"]): void {
     if (this.#queuedBytes + bytes.length > LINE_QUEUE_BYTES_MAX && this.#queue.length > 0) {
-      return done(new Error(`nothing is taken, and ${this.#queuedBytes} bytes wait`));
+      return done(new Error(`the output is blocked, and ${this.#queuedBytes} bytes are queued`));
     }
     this.#queue.push({ bytes, at: 0, done });
     this.#queuedBytes += bytes.length;

@@ -24,7 +24,7 @@ export async function socketPlace(path: string): Promise<SocketPlace> {
     const { code, message } = error as NodeJS.ErrnoException;
     return code === "ENOENT" ? "free" : { problem: message };
   }
-  if (!there.isSocket()) return { problem: "a file that is no socket has that name" };
+  if (!there.isSocket()) return { problem: "a file that is not a socket has that name" };
   const code = await connectionProblem(path);
   if (code === null)
     return { problem: `${describeHolder(socketHolder(path))} listens there already` };
@@ -32,7 +32,7 @@ export async function socketPlace(path: string): Promise<SocketPlace> {
   // Anything but a refusal leaves open whether somebody listens.
   return code === "ECONNREFUSED"
     ? "left"
-    : { problem: `it can not be told who listens there (${code})` };
+    : { problem: `the listener on it cannot be identified (${code})` };
 }
 
 /** Null when somebody listens there, else the error's code. */

@@ -35,7 +35,9 @@ export async function readAuthorities(
       } else if (file.isFromDirectory === true) {
         others.push(`${file.path} ("${subjectText(certificate)}")`);
       } else {
-        const text = `${nameOf(file)} holds "${subjectText(certificate)}", which is not an authority: only authorities belong there.`;
+        const text =
+          `${nameOf(file)} holds "${subjectText(certificate)}", which is not a CA certificate: ` +
+          "only CA certificates belong there.";
         throw certificateError("badAuthority", text);
       }
       // A system's whole trust store must not keep clients waiting.
@@ -44,15 +46,17 @@ export async function readAuthorities(
   }
   const [first] = files;
   if (found.size > CERTIFICATES_MAX) {
-    const text = `${nameOf(first)} and the directory beside it hold more than ${CERTIFICATES_MAX} authorities.`;
+    const text =
+      `${nameOf(first)} and the directory beside it hold more than ${CERTIFICATES_MAX} CA ` +
+      "certificates.";
     throw certificateError("tooLarge", text);
   }
   if (others.length > 0) {
     const [directory] = files.filter(({ isFromDirectory }) => isFromDirectory === true);
-    const text = `${directory.setting} holds what is not an authority: ${listed(others)}.`;
+    const text = `${directory.setting} holds files that are not CA certificates: ${listed(others)}.`;
     // Without any, nobody would be asked for a certificate.
     if (found.size === 0) throw certificateError("badAuthority", `${text} There is no other one.`);
-    remarks.push(`${text} That was passed over.`);
+    remarks.push(`${text} They were skipped.`);
   }
   return { certificates: [...found.values()], remarks };
 }
@@ -79,7 +83,9 @@ export function anchorProblems(
   const [first] = current;
   const text =
     first === undefined
-      ? `${nameOf(file)} holds only authorities that have ended (on ${authorities[0].validTo}).`
-      : `${nameOf(file)} holds "${subjectText(first)}" with the authority above it, which has ended: renew that one, or leave it out.`;
+      ? `${nameOf(file)} holds only CA certificates that have expired (on ` +
+        `${authorities[0].validTo}).`
+      : `${nameOf(file)} holds "${subjectText(first)}" together with its issuing CA, which has ` +
+        "expired: renew that CA, or leave it out.";
   return [{ code: "badAuthority", text }];
 }

@@ -56,11 +56,15 @@ function parse(file: RawFile, { label, der }: PemBlock, index: number): X509Cert
     return new X509Certificate(label === TRUSTED ? withoutTrust(der) : der);
   } catch (cause) {
     if (cause instanceof TrustSettings) {
-      const text = `Certificate ${index + 1} in ${nameOf(file)} is a ${TRUSTED} with uses that OpenSSL is to trust or reject it for, which are not kept to here. If it may be trusted for everything, write it without them: openssl x509 -in ${file.path} -out ca.pem (one certificate at a time).`;
+      const text =
+        `Certificate ${index + 1} in ${nameOf(file)} is a ${TRUSTED} with OpenSSL trust ` +
+        "settings, which Ferrite does not enforce. If it may be trusted for everything, write " +
+        `it without them: openssl x509 -in ${file.path} -out ca.pem (one certificate at a ` +
+        "time).";
       throw certificateError("badAuthority", text);
     }
     const reason = cause instanceof Error ? cause.message : String(cause);
-    const text = `Certificate ${index + 1} in ${nameOf(file)} is damaged (${reason}).`;
+    const text = `Certificate ${index + 1} in ${nameOf(file)} is corrupt (${reason}).`;
     throw certificateError("malformedCertificate", text);
   }
 }

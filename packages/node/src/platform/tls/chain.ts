@@ -86,7 +86,7 @@ export function verifyChain(
   nowMs: number,
 ): CertificateRefusal | null {
   const [leaf] = chain;
-  if (leaf === undefined) return { reason: "missing", text: "no certificate was shown" };
+  if (leaf === undefined) return { reason: "missing", text: "no certificate was presented" };
   const contents = anchors.memory.contents(leaf);
   if (contents === null) return malformed(leaf);
   const own = checkDates(leaf, nowMs) ?? checkUsage(contents, leaf, usage);
@@ -94,7 +94,12 @@ export function verifyChain(
   const search = new PathSearch(anchors, chain.slice(1, PRESENTED_MAX), usage, nowMs);
   const path = search.from([leaf]);
   if (path === null) {
-    return search.refusal ?? { reason: "untrusted", text: `${shown(leaf)} leads to no authority` };
+    return (
+      search.refusal ?? {
+        reason: "untrusted",
+        text: `${shown(leaf)} does not chain to a trusted CA`,
+      }
+    );
   }
   for (const each of path.slice(1, -1)) anchors.memory.rememberIntermediate(each);
   return anchors.lists.checkPath(path, nowMs);
@@ -102,11 +107,11 @@ export function verifyChain(
 
 function checkDates(certificate: X509Certificate, nowMs: number): CertificateRefusal | null {
   if (certificate.validToDate.getTime() <= nowMs) {
-    const text = `${shown(certificate)} ended on ${certificate.validToDate.toISOString()}`;
+    const text = `${shown(certificate)} expired on ${certificate.validToDate.toISOString()}`;
     return { reason: "expired", text };
   }
   if (certificate.validFromDate.getTime() > nowMs) {
-    const text = `${shown(certificate)} begins on ${certificate.validFromDate.toISOString()}`;
+    const text = `${shown(certificate)} is not valid before ${certificate.validFromDate.toISOString()}`;
     return { reason: "notYetValid", text };
   }
   return null;
@@ -177,10 +182,10 @@ class PathSearch {
     const contents = this.#anchors.memory.contents(issuer);
     if (contents === null) return malformed(issuer);
     if (!contents.isAuthority || contents.mayIssueCertificates === false) {
-      return { reason: "untrusted", text: `${shown(issuer)} is not an authority` };
+      return { reason: "untrusted", text: `${shown(issuer)} is not a CA` };
     }
     if (contents.pathLength !== null && contents.pathLength < below) {
-      const text = `${shown(issuer)} may have ${contents.pathLength} authorities below it, not ${below}`;
+      const text = `${shown(issuer)} may have ${contents.pathLength} CAs below it, not ${below}`;
       return { reason: "untrusted", text };
     }
     const { extendedUsages } = contents;
@@ -188,7 +193,7 @@ class PathSearch {
       extendedUsages !== null &&
       !REQUIRED_USAGES[this.#usage].every((each) => extendedUsages.includes(each))
     ) {
-      const text = `the authority ${shown(issuer)} is not for ${USAGE_TEXT[this.#usage]}`;
+      const text = `the CA ${shown(issuer)} is not for ${USAGE_TEXT[this.#usage]}`;
       return { reason: "wrongUse", text };
     }
     return checkDates(issuer, this.#nowMs);
@@ -237,5 +242,5 @@ export function shown(certificate: X509Certificate): string {
 /** The subject on one line, for people. Never to be compared or taken apart. */
 export function subjectText(certificate: X509Certificate): string {
   const text = subjectOf(certificate).replaceAll("\n", ", ");
-  return text === "" ? `number ${certificate.serialNumber}` : text;
+  return text === "" ? `serial number ${certificate.serialNumber}` : text;
 }

@@ -16,13 +16,11 @@ export function lastingWarnings(
   const missing = use === "peers" ? null : missingIssuer(own.chain, anchors);
   if (missing === null) return [];
   const other =
-    anchors.authorities.length === 0
-      ? ""
-      : `another authority than those in ${settings.authorities}, `;
+    anchors.authorities.length === 0 ? "" : `a CA that is not in ${settings.authorities}, `;
   return [
-    `${nameOf(own.certFile)} was signed by ${other}"${missing}", whose certificate it does not bring along. ` +
-      "That is fine when clients know that one. Those that know only an authority above it refuse this node: " +
-      "add the missing certificate behind the own one.",
+    `${nameOf(own.certFile)} was signed by ${other}"${missing}", whose certificate it does not ` +
+      "include. Clients that trust that CA accept it. Clients that trust only a CA above it " +
+      "refuse this node: append the missing intermediate certificate to the file.",
   ];
 }
 
@@ -39,20 +37,23 @@ export function passingWarnings(
     const problem = chainProblem(own.chain, anchors, nowMs);
     if (problem !== null && missingIssuer(own.chain, anchors) === null) {
       warnings.push(
-        `${nameOf(own.certFile)} was signed by another authority than those in ${source.settings.authorities}. That is fine when clients know it.`,
+        `${nameOf(own.certFile)} was signed by a CA that is not in ` +
+          `${source.settings.authorities}. That is fine when clients trust that CA.`,
       );
     }
   }
   for (const authority of authorities) {
     if (authority.validToDate.getTime() <= nowMs) {
-      warnings.push(`The authority "${subjectText(authority)}" ended on ${authority.validTo}.`);
+      warnings.push(`The CA "${subjectText(authority)}" expired on ${authority.validTo}.`);
     }
   }
   for (const list of lists.lists) {
     if (isStale(list, nowMs)) warnings.push(staleText(list, source));
     if (anchors.authoritiesNamed(list.issuerName).length === 0) {
       warnings.push(
-        `${source.settings.revocations} has a list of an authority that is not in ${source.settings.authorities}; it counts where others send that authority's certificate.`,
+        `${source.settings.revocations} has a revocation list from a CA that is not in ` +
+          `${source.settings.authorities}; it applies when the other side sends that CA's ` +
+          "certificate.",
       );
     }
   }
@@ -62,18 +63,21 @@ export function passingWarnings(
 
 function staleText(list: RevocationList, { settings, staleLists }: CredentialSource): string {
   const end = list.nextUpdateMs === null ? "" : ` (next update ${isoDate(list.nextUpdateMs)})`;
-  const meaning = staleLists === "accept" ? "it counts as it is" : "its certificates are refused";
+  const meaning = staleLists === "accept" ? "it is still used" : "its certificates are refused";
   return `A list in ${settings.revocations} is out of date${end}; ${meaning} (tls-crl-stale).`;
 }
 
 function unlisted({ authorities, lists }: TrustAnchors, source: CredentialSource): string[] {
   const meaning =
-    source.staleLists === "accept" ? "none of its is revoked" : "its certificates are refused";
+    source.staleLists === "accept"
+      ? "none of its certificates counts as revoked"
+      : "its certificates are refused";
   return authorities
     .filter((each) => lists.newestOf(each) === null)
     .map(
       (each) =>
-        `${source.settings.revocations} has no list of the authority "${subjectText(each)}"; ${meaning} (tls-crl-stale).`,
+        `${source.settings.revocations} has no list of the CA "${subjectText(each)}"; ` +
+        `${meaning} (tls-crl-stale).`,
     );
 }
 

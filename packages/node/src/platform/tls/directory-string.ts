@@ -98,6 +98,6 @@ function checkLength(content: Buffer): void {
 }
 
 function checkText(text: string): string {
-  if (UNSEEN.test(text)) throw new DerError("a name has a character that can not be seen");
+  if (UNSEEN.test(text)) throw new DerError("a name has an invisible character");
   return text;
 }

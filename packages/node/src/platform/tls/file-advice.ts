@@ -34,7 +34,8 @@ export function fileAdvice(
   const noun = NOUNS[wanted];
   if (found === null) {
     return file.bytes.includes(PEM_IN_BASE64)
-      ? `${name} is PEM in base64 once more, as kubectl shows a secret: base64 -d ${shellWord(file.path)} > node.pem`
+      ? `${name} is base64-encoded PEM, as kubectl shows a secret: base64 -d ` +
+          `${shellWord(file.path)} > node.pem`
       : `${name} holds no ${noun} in PEM form.`;
   }
   if (typeof found === "string") {
@@ -49,7 +50,7 @@ export function fileAdvice(
     case "javaKeyStore":
       return `${name} is ${found.name}: take the PEM out of it: keytool -importkeystore -srckeystore ${shellWord(file.path)} -destkeystore node.p12 -deststoretype pkcs12, then openssl pkcs12 -in node.p12 ${PKCS12_PARTS[wanted]} -out node.pem.`;
     case "der":
-      return `${name} is in DER form and cut off or damaged: copy it anew, as a binary file.`;
+      return `${name} is in DER form and truncated or corrupt: copy it again, as a binary file.`;
     default:
       return `${name} is ${found.name}, not PEM: name the file with the ${noun} itself.`;
   }
@@ -67,13 +68,13 @@ function adviceOn(label: string, { path, bytes }: RawFile, wanted: WantedContent
     case "PKCS #7 SIGNED DATA":
     case "CMS":
       return wanted === "key"
-        ? "the key is in the file that was made before the certificate was asked for"
+        ? "the key is in the file that was created before the certificate was requested"
         : `take the certificates out of it with openssl pkcs7 ${form}-in ${shellWord(path)} -print_certs -out node.pem`;
     case "CERTIFICATE REQUEST":
     case "NEW CERTIFICATE REQUEST":
       return wanted === "key"
         ? "the key was made together with it, in another file"
-        : "that is what an authority is asked with; give the certificate that it made of it";
+        : "that is a certificate signing request; use the certificate that the CA issued for it";
     case "CERTIFICATE":
     case "PUBLIC KEY":
       return wanted === "key" ? "are certificate and key swapped?" : "";

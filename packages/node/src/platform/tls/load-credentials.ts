@@ -60,7 +60,7 @@ export async function loadCredentials(
   const [first, ...others] = problems;
   if (first !== undefined) throw new CertificateError([first, ...others]);
   if (own === null || own.key === null) {
-    throw certificateError("malformedCertificate", `${nameOf(raw.cert)} can not be used.`);
+    throw certificateError("malformedCertificate", `${nameOf(raw.cert)} cannot be used.`);
   }
   const { authorities, lists } = anchors;
   const options = contextOptions(own.chain, own.key, anchors);
@@ -178,7 +178,7 @@ function listProblems(anchors: TrustAnchors, file: string): readonly Certificate
   });
   return foreign.map(() => ({
     code: "badRevocationList",
-    text: `${file} holds a revocation list that was not signed by the authority that it names.`,
+    text: `${file} holds a revocation list that was not signed by the CA that it names.`,
   }));
 }
 

@@ -53,10 +53,10 @@ export async function proveByHandshake(proof: Proof): Promise<string | null> {
     sockets.push(serverSide);
     serverSide.on("error", () => undefined);
     const objection = isMutual ? tlsObjection(serverSide) : null;
-    if (objection !== null) return `its certificate is not taken (${objection})`;
+    if (objection !== null) return `its certificate is rejected (${objection})`;
     const shown = presentedCertificate(client);
     if (shown?.raw.equals(certificate.raw) === true) return null;
-    return "another certificate than the one in the file was shown";
+    return "another certificate than the one in the file was presented";
   } catch (error) {
     return error instanceof Error ? error.message : String(error);
   } finally {

@@ -65,8 +65,8 @@ export function identityOf(question: IdentityQuestion): MemberIdentity {
   }
   if (anonymous.length > 1) {
     return none(
-      `The certificate has ${anonymous.length} names that peer-allowed-san allows (${anonymous.join(", ")}): ` +
-        "which of them is the node can not be told; make the patterns narrower.",
+      `The certificate has ${anonymous.length} names that peer-allowed-san allows ` +
+        `(${anonymous.join(", ")}): the node's name is ambiguous; make the patterns narrower.`,
     );
   }
   return { kind: "bound", san };

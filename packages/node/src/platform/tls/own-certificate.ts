@@ -56,10 +56,10 @@ export function ownCertificateProblems(
   }
   const make = FIXES[source.use];
   if (certificate.validToDate.getTime() <= nowMs) {
-    add("expired", `${name} ended on ${certificate.validTo}. Make a new one: ${make}`);
+    add("expired", `${name} expired on ${certificate.validTo}. Make a new one: ${make}`);
   }
   if (certificate.validFromDate.getTime() > nowMs) {
-    const when = `begins on ${certificate.validFrom}, which is in the future`;
+    const when = `is not valid before ${certificate.validFrom}, which is in the future`;
     add("notYetValid", `${name} ${when}: is this machine's clock right?`);
   }
   const { extendedUsages } = contents;
@@ -81,13 +81,13 @@ export function ownCertificateProblems(
   if (source.use === "peers" && !dates) {
     const chain = chainProblem(own.chain, anchors, nowMs);
     if (chain !== null) {
-      const same = "all nodes of a cluster need certificates of the same authorities";
+      const same = "all nodes of a cluster need certificates from the same CAs";
       const missing = missingIssuer(own.chain, anchors);
       const why =
         missing === null
           ? chain.text
           : `${chain.text}, and the certificate of "${missing}", which signed it, is in neither file`;
-      const text = `${name} does not lead to an authority of ${source.settings.authorities}: ${why}; ${same}.`;
+      const text = `${name} does not chain to a CA in ${source.settings.authorities}: ${why}; ${same}.`;
       problems.push({ code: "untrusted", text });
     }
   }
@@ -112,7 +112,10 @@ export function chainProblem(
 function mismatchText({ chain, certFile, key, keyFile }: OwnCertificate, open: KeyObject): string {
   const later = chain.findIndex((each) => each.checkPrivateKey(open));
   if (later > 0) {
-    return `${nameOf(certFile)} has the certificate of the key at place ${later + 1}: it must come first.`;
+    return (
+      `${nameOf(certFile)} has the certificate of the key at position ${later + 1}: it must ` +
+      "come first."
+    );
   }
   const kinds = [open.asymmetricKeyType, chain[0].publicKey.asymmetricKeyType];
   const differ = kinds[0] === kinds[1] || key === null ? "" : ` (${kinds[0]} and ${kinds[1]})`;

@@ -10,7 +10,7 @@ export function peerNameProblem(
   allowedSan: readonly string[],
 ): string | null {
   const names = certificateNames(certificate);
-  if ("malformed" in names) return `has a name that can not be read: ${names.reason}.`;
+  if ("malformed" in names) return `has a name that cannot be read: ${names.reason}.`;
   const alternativeNames = [
     ...names.dnsNames.map((value) => ({ kind: "dns" as const, value })),
     ...names.uris.map((value) => ({ kind: "uri" as const, value })),

@@ -56,7 +56,7 @@ function pemBlocks(file: RawFile, wanted: WantedContents): readonly PemBlock[] {
   const text = asciiOf(file, wanted);
   const blocks = [...text.matchAll(BLOCK)].map(([, label, body]) => blockOf(label, body));
   if ((text.match(BEGINNING)?.length ?? 0) === blocks.length) return blocks;
-  const problem = "is cut off or damaged: a block begins in it that does not end as it should";
+  const problem = "is truncated or corrupt: a PEM block has no matching END line";
   throw certificateError(MALFORMED[wanted], `${nameOf(file)} ${problem}.`);
 }
 

@@ -69,7 +69,7 @@ function parse(file: RawFile, block: PemBlock): KeyObject {
     const text =
       block.label === "OPENSSH PRIVATE KEY"
         ? `${nameOf(file)} is a key of OpenSSH; write a copy of it in PEM: ssh-keygen -p -m PKCS8 -f ${file.path}`
-        : `${nameOf(file)} is damaged, or a kind of key that is not known here`;
+        : `${nameOf(file)} is corrupt, or a kind of key that is not known here`;
     throw certificateError("malformedKey", `${text}.`);
   }
 }
@@ -87,7 +87,7 @@ function decrypt(file: RawFile, block: PemBlock, passphrase: Passphrase | null):
   } catch {
     const { doubt } = secret;
     const hint = doubt === null ? "" : `, which ${doubt.reason}: ${doubt.fix}`;
-    const text = `${nameOf(file)} can not be opened with ${name}${hint}.`;
+    const text = `${nameOf(file)} cannot be opened with ${name}${hint}.`;
     throw certificateError("passphraseWrong", text);
   }
 }

@@ -38,7 +38,7 @@ function parse(file: RawFile, der: Buffer, index: number): RevocationListContent
     return parseRevocationList(der);
   } catch (cause) {
     const reason = cause instanceof Error ? cause.message : String(cause);
-    const text = `Revocation list ${index + 1} in ${nameOf(file)} can not be used: ${reason}.`;
+    const text = `Revocation list ${index + 1} in ${nameOf(file)} cannot be used: ${reason}.`;
     throw certificateError("badRevocationList", text);
   }
 }
@@ -60,7 +60,7 @@ async function readByThread(file: RawFile): Promise<readonly RevocationListConte
     worker.once("message", resolve);
     worker.once("error", reject);
     worker.once("exit", (code) => {
-      reject(new Error(`the thread that reads revocation lists ended unexpectedly (${code})`));
+      reject(new Error(`the thread that reads revocation lists exited unexpectedly (${code})`));
     });
   });
   if ("problems" in answer) throw new CertificateError(answer.problems);

@@ -44,14 +44,18 @@ export class RevocationLists {
     const list = this.newestOf(issuer);
     const serial = this.#memory.contents(certificate)?.serial ?? "";
     if (list?.names(serial) === true) {
-      const text = `the certificate with the number ${certificate.serialNumber} was revoked by its authority`;
+      const text =
+        `the certificate with the serial number ${certificate.serialNumber} was revoked by its ` +
+        "CA";
       return { reason: "revoked", text };
     }
     if (this.#policy === "accept" || (list !== null && !isStale(list, nowMs))) return null;
     const text =
       list === null
-        ? `there is no revocation list of its authority ${oneLine(issuer)}, and tls-crl-stale is refuse`
-        : `the revocation list of its authority ${oneLine(issuer)} is out of date, and tls-crl-stale is refuse`;
+        ? `there is no revocation list of its CA ${oneLine(issuer)}, and tls-crl-stale is ` +
+          "refuse"
+        : `the revocation list of its CA ${oneLine(issuer)} is out of date, and tls-crl-stale ` +
+          "is refuse";
     return { reason: "staleRevocationList", text };
   }
 

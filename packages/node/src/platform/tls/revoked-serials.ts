@@ -38,7 +38,7 @@ export function readRevokedSerials(entries: Buffer): RevokedSerials {
     entry.step(TAG.integer);
     const start = entry.contentStart;
     if (entry.contentEnd - start > SERIAL_BYTES_MAX) {
-      throw new DerError(`a certificate's number is longer than ${SERIAL_BYTES_MAX} bytes`);
+      throw new DerError(`a certificate's serial number is longer than ${SERIAL_BYTES_MAX} bytes`);
     }
     entry.step(entry.nextTag === TAG.utcTime ? TAG.utcTime : TAG.generalizedTime);
     if (!entry.isDone) {
@@ -92,7 +92,7 @@ function isTakenOff(entries: Buffer, extensions: DerReader, extension: DerReader
     }
     if (id === CERTIFICATE_ISSUER) {
       throw new DerError(
-        "it is an indirect list, with certificates of other authorities: only those of its own authority are read",
+        "it is an indirect list, with certificates of other CAs: only direct lists are supported",
       );
     }
     if (isCritical && id !== REASON_CODE) {
@@ -111,7 +111,7 @@ function isTakenOff(entries: Buffer, extensions: DerReader, extension: DerReader
 function reasonIn(entries: Buffer, extension: DerReader): number {
   const at = extension.contentStart;
   const isOne = extension.contentEnd - at === 3 && entries[at] === TAG.enumerated;
-  if (!isOne || entries[at + 1] !== 1) throw new DerError("an entry has a reason that is none");
+  if (!isOne || entries[at + 1] !== 1) throw new DerError("an entry has an invalid reason code");
   return entries[at + 2];
 }
 

@@ -25,7 +25,7 @@ export function systemCertificatePorts(logger: ServerLogger): CertificatePorts {
     // Those that are not are left to the interval.
     watch: (paths, onChange) =>
       watchPaths(paths, onChange, (directory, error) => {
-        logger.debug({ directory, error }, "can not watch a directory of certificates");
+        logger.debug({ directory, error }, "cannot watch a directory of certificates");
       }),
   };
   return { logger, clock: systemCertificateClock, files };

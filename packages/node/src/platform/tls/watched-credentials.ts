@@ -273,7 +273,7 @@ class WatchedCredentials implements ManagedCredentials {
   #mended(): void {
     if (this.#refused === null) return;
     this.#refused = null;
-    this.#environment.ports.logger.info({ use: this.use }, "the certificates are good again");
+    this.#environment.ports.logger.info({ use: this.use }, "the certificate files are valid again");
   }
 
   #pause(ms: number): Promise<void> {
@@ -340,7 +340,7 @@ class WatchedCredentials implements ManagedCredentials {
     const { logger } = this.#environment.ports;
     const { use } = this;
     for (const warning of lastingWarnings) {
-      logger.warn({ use, warning }, "the certificates serve, and may not be as they were meant");
+      logger.warn({ use, warning }, "the certificates are in use, but may be misconfigured");
     }
     if (!keyIsReadableByOthers) return;
     const file = this.#options.source.files.keyFile;
@@ -379,9 +379,9 @@ function changeBetween(
 /** For the audit trail: enough to tell two generations apart, and nothing secret. */
 function describe({ certificate, authorities, lists }: LoadedFiles): string {
   return (
-    `${subjectText(certificate)}; serial ${certificate.serialNumber}; ` +
-    `until ${certificate.validToDate.toISOString()}; ` +
-    `authorities ${authorities.length}; revocation lists ${lists.length}`
+    `${subjectText(certificate)}; serial ${certificate.serialNumber}; until ` +
+    `${certificate.validToDate.toISOString()}; CAs ${authorities.length}; revocation lists ` +
+    `${lists.length}`
   );
 }
 
@@ -418,23 +418,23 @@ function logEvent(logger: CertificatePorts["logger"], event: CredentialEvent): v
     case "reloaded":
       logger.info(
         { use, cause: event.cause, change: event.change, certificate: event.after },
-        "took new certificates",
+        "loaded new certificates",
       );
       break;
     case "refused":
       logger.error(
         { use, cause: event.cause, reason: event.text },
-        "refused the files of certificates; those from before stay in use",
+        "the new certificate files are invalid; the previous ones stay in use",
       );
       break;
     case "expiring":
       logger.warn(
         { use, kind: event.ending.kind, name: event.ending.name, daysLeft: event.daysLeft },
-        "will end soon",
+        "will expire soon",
       );
       break;
     case "expired":
-      logger.error({ use, kind: event.ending.kind, name: event.ending.name }, "has ended");
+      logger.error({ use, kind: event.ending.kind, name: event.ending.name }, "has expired");
       break;
   }
 }

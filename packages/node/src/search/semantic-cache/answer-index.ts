@@ -260,7 +260,7 @@ export class AnswerIndex implements AnswersView, AnswersFacts {
     if (this.#toldOfLimit) return;
     this.#toldOfLimit = true;
     const { answersMax, spacesMax } = this.#limits;
-    const text = "more answers are stored than can be found at this node";
+    const text = "the semantic cache has more entries than this node can index";
     this.#logger.warn({ answersMax, spacesMax }, text);
   }
 }

@@ -235,11 +235,15 @@ export class AnswerSearch {
   #lateError(): AnswersError {
     const { follower, feeder, limits } = this.#ports;
     if (!follower.isBehind && !feeder.isBehind) {
-      const text = `answers could not be searched within ${limits.searchMsMax} ms; try again in a moment`;
+      const text =
+        `the semantic cache search did not finish within ${limits.searchMsMax} ms; try again ` +
+        "in a moment";
       return new AnswersError("TOO_SLOW", text);
     }
     const { count } = this.#ports.table();
-    const text = `this node is still reading its answers, ${count} up to now; try again in a moment`;
+    const text =
+      `this node is still indexing its semantic cache, ${count} entries so far; try again in a ` +
+      "moment";
     return new AnswersError("STILL_READING", text);
   }
 }

@@ -186,5 +186,8 @@ export class KeyFollower implements KeyListener {
 }
 
 function closedError(): AnswersError {
-  return new AnswersError("CLOSED", "this node is stopping and does not look for answers any more");
+  return new AnswersError(
+    "CLOSED",
+    "this node is stopping and no longer searches the semantic cache",
+  );
 }

@@ -34,7 +34,8 @@ export class NearestOthers {
   /** See AnswersView. One at a time: it takes hundreds of searches, for which those of others would have to wait. */
   async find(places: readonly AnswerPlace[]): Promise<readonly number[]> {
     if (this.#isAtWork) {
-      const text = "answers are being compared for another request; try again in a moment";
+      const text =
+        "semantic cache entries are being compared for another request; try again in a moment";
       throw new AnswersError("BUSY", text);
     }
     this.#isAtWork = true;

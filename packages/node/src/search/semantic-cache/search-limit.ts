@@ -25,7 +25,9 @@ export class SearchLimit {
   async run<Found>(search: (deadline: Deadline) => Promise<Found>): Promise<Found> {
     const { searchMsMax, searchesMax } = this.#limits;
     if (this.#underWay >= searchesMax) {
-      const text = `${searchesMax} searches for answers are under way at this node; try again in a moment`;
+      const text =
+        `${searchesMax} semantic cache searches are already running on this node; try again in ` +
+        "a moment";
       throw new AnswersError("BUSY", text);
     }
     this.#underWay++;

@@ -93,7 +93,10 @@ export class VectorFeeder {
   #refusal(): AnswersError | null {
     const { refusal } = this.#ports.thread;
     if (refusal === null) return null;
-    return new AnswersError("NO_VECTORS", `answers are found by their text alone now: ${refusal}`);
+    return new AnswersError(
+      "NO_VECTORS",
+      `semantic cache entries now match only by exact text: ${refusal}`,
+    );
   }
 
   close(): void {

@@ -66,7 +66,10 @@ export class VectorsThread {
   /** Why nobody is to wait for it: it is lost again and again, and not started for a while. Else null. */
   get refusal(): string | null {
     if (this.#restart === null || this.#lossesInARow <= RESTARTS.waitedForMax) return null;
-    return `the thread with their vectors was lost ${this.#lossesInARow} times, at last because of this: ${this.#reason}`;
+    return (
+      `the vector index thread exited ${this.#lossesInARow} times, most recently because of ` +
+      `this: ${this.#reason}`
+    );
   }
 
   /** What all vectors take; those of the thread, as it said last. */
@@ -166,7 +169,7 @@ export class VectorsThread {
     worker.unref();
     worker.on("message", (report: VectorReport) => this.#onReport(worker, report));
     worker.on("error", (error) => this.#onLost(worker, error.message));
-    worker.on("exit", () => this.#onLost(worker, "it ended unexpectedly"));
+    worker.on("exit", () => this.#onLost(worker, "it exited unexpectedly"));
     return worker;
   }
 
@@ -214,9 +217,9 @@ export class VectorsThread {
     this.#lossesInARow++;
     const facts = { owners, reason: this.#reason, delayMs };
     if (this.#lossesInARow <= RESTARTS.waitedForMax) {
-      logger.error(facts, "a thread with vectors was lost");
+      logger.error(facts, "the vector index thread exited");
     } else if (this.#lossesInARow === RESTARTS.waitedForMax + 1) {
-      logger.error(facts, "a thread with vectors is lost again and again: searches are refused");
+      logger.error(facts, "the vector index thread keeps exiting: searches are refused");
     }
     return delayMs;
   }

@@ -7,7 +7,7 @@ import type {
 } from "../../engine/commands/views/audit-log-view.ts";
 import type { AuditService } from "./audit-service.ts";
 
-const OFF: AuditPage = { ok: false, errorText: "ERR the audit trail is off (audit no)" };
+const OFF: AuditPage = { ok: false, errorText: "ERR the audit log is off (audit no)" };
 
 export class AuditOff implements AuditService {
   readonly log: AuditLogView = this;

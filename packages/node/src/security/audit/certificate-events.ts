@@ -4,7 +4,7 @@ import type { AuditEvent } from "./audit-trail.ts";
 
 const ENDING_NAMES = {
   leaf: "the certificate",
-  authority: "the authority",
+  authority: "the CA",
   revocation_list: "the",
 } as const;
 
@@ -23,13 +23,13 @@ function factsOf(event: CredentialEvent): Facts {
   const { ending } = event;
   const name = `${event.use}: ${ENDING_NAMES[ending.kind]} ${ending.name}`;
   if (event.kind === "expired") {
-    return failure("certificate.expired", `${name} ended on ${isoDate(ending.untilMs)}`);
+    return failure("certificate.expired", `${name} expired on ${isoDate(ending.untilMs)}`);
   }
   return {
     action: "certificate.expiring",
     severity: "warning",
     outcome: "success",
-    reason: `${name} ends in ${event.daysLeft} days, on ${isoDate(ending.untilMs)}`,
+    reason: `${name} expires in ${event.daysLeft} days, on ${isoDate(ending.untilMs)}`,
   };
 }
 

@@ -113,8 +113,7 @@ export class KeptTrail implements AuditService {
       makeDurable: () => this.#makeDurable(),
       hashAt: (sequence) => this.#hashAt(sequence),
       mismatch: (anchor, found) => this.#anchorMismatch(anchor, found),
-      failed: (error) =>
-        parts.logger.error({ err: error }, "the audit trail could not be anchored"),
+      failed: (error) => parts.logger.error({ err: error }, "the audit log could not be anchored"),
     });
   }
 
@@ -130,7 +129,10 @@ export class KeptTrail implements AuditService {
     this.#chain = new Chain({ identity, key, clock, keyNames, start: startOf(recovered) });
     for (const event of openingEvents(recovered)) this.#admit(event);
     if (recovered.kind === "damaged") {
-      this.#parts.logger.error({ problem: recovered.problem }, "the audit trail was begun anew");
+      this.#parts.logger.error(
+        { problem: recovered.problem },
+        "the audit log started a new hash chain",
+      );
     }
     for (const event of this.#early.splice(0)) this.record(event);
     this.#runMaintenance();
@@ -163,7 +165,8 @@ export class KeptTrail implements AuditService {
     const reason = this.#obstacle();
     return reason === null
       ? null
-      : `AUDITFAIL ${reason}; commands that have to be in the audit trail are refused (audit-on-failure block)`;
+      : `AUDITFAIL ${reason}; commands that have to be in the audit log are refused ` +
+          "(audit-on-failure block)";
   }
 
   status(): AuditStatus {
@@ -282,9 +285,9 @@ export class KeptTrail implements AuditService {
   #obstacle(): string | null {
     const full = this.#parts.settings.auditQueueBytesMax / 2;
     if (this.#files.failure !== null) {
-      return `the audit trail can not be written (${this.#files.failure.message})`;
+      return `the audit log cannot be written (${this.#files.failure.message})`;
     }
-    if (this.#files.queuedBytes > full) return "the disk is too slow for the audit trail";
+    if (this.#files.queuedBytes > full) return "the disk is too slow for the audit log";
     const stuck = this.#parts.sinks.find((sink) => sink.queuedBytes > full);
     return stuck === undefined ? null : `the audit sink ${stuck.name} does not keep up`;
   }
@@ -330,12 +333,16 @@ export class KeptTrail implements AuditService {
     if (chain === null) return;
     this.#parts.logger.error(
       { sequence: anchor.sequence },
-      "the audit trail is not the one that the cluster has witnessed",
+      "the audit log does not match the anchor that the cluster has committed",
     );
     this.#admit(anchorMismatch(anchor, found));
     if (chain.head.sequence > anchor.sequence) return;
     // Sequences that were used once are not used again, or two records would have one name.
-    this.#beginAnew(chain, "records that the cluster witnessed are missing here", anchor.sequence);
+    this.#beginAnew(
+      chain,
+      "records that the cluster has anchored are missing on this node",
+      anchor.sequence,
+    );
   }
 
   #fileTampered(file: string): void {
@@ -344,7 +351,7 @@ export class KeptTrail implements AuditService {
   }
 
   #fileFailed(error: Error): void {
-    this.#parts.logger.error({ err: error }, "the audit trail can not be written");
+    this.#parts.logger.error({ err: error }, "the audit log cannot be written");
     this.#admit(writingFailed(error));
   }
 

@@ -21,7 +21,7 @@ export function chainStarted(reason: string, follows: Partial<ChainHead> | null)
 }
 
 export function tornTailCut(bytes: number, file: string): AuditEvent {
-  const reason = `an unfinished record of ${bytes} bytes at the end of ${file} was cut off`;
+  const reason = `an unfinished record of ${bytes} bytes at the end of ${file} was truncated`;
   return own({ action: "audit.torn", severity: "warning", reason });
 }
 
@@ -44,7 +44,7 @@ export function writingRecovered(): AuditEvent {
 }
 
 export function fileTampered(file: string): AuditEvent {
-  const reason = `${file} was removed, replaced or cut from outside; another file was begun`;
+  const reason = `${file} was removed, replaced or truncated by another process; a new file was started`;
   return own({ action: "audit.file.tampered", severity: "alert", reason });
 }
 
@@ -64,7 +64,8 @@ export function anchorMismatch(anchor: ChainHead, found: string | null): AuditEv
     action: "audit.anchor.mismatch",
     severity: "alert",
     reason:
-      "the cluster witnessed another record than the one in the files, which were changed or cut",
+      "the cluster anchored a different record than the one in the files, which were changed or " +
+      "truncated",
     before: `${anchor.sequence}:${anchor.hash}`,
     after: `${anchor.sequence}:${found ?? "missing"}`,
   });

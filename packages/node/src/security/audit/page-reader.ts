@@ -63,7 +63,7 @@ export class PageReader {
       return { ok: true, lines: lines.length > 0 ? lines : this.#fromRing(after, count) };
     } catch (error) {
       const { message } = error as Error;
-      return { ok: false, errorText: `ERR the audit files can not be read: ${message}` };
+      return { ok: false, errorText: `ERR the audit files cannot be read: ${message}` };
     }
   }
 
@@ -86,7 +86,7 @@ export class PageReader {
       };
     }
     if (this.#followers.size >= FOLLOWERS_MAX) {
-      done({ ok: false, errorText: `ERR ${FOLLOWERS_MAX} clients follow the audit trail already` });
+      done({ ok: false, errorText: `ERR ${FOLLOWERS_MAX} clients follow the audit log already` });
       return () => undefined;
     }
     return this.#wait(query, done);

@@ -18,7 +18,8 @@ export const PROTECTED_MODE_REFUSAL: string = [
   "(loopback or Unix socket). To open it to the network, connect from the machine itself and either",
   "1) give the default user a password: ACL SETUSER default >password (or CONFIG SET requirepass password), or",
   "2) make a user with a password: ACL SETUSER name on >password +@all ~* &*, or",
-  "3) turn protection off, which lets everybody in who can reach the port: CONFIG SET protected-mode no.",
+  "3) turn protection off, which admits every client that can reach the port: CONFIG SET " +
+    "protected-mode no.",
 ].join(" ");
 
 /** How a new connection begins. Costs nothing but in a cluster without any password. */

@@ -107,7 +107,7 @@ export class AclFile implements AclFileView {
       if (error instanceof AccessError) throw error;
       throw new AccessError(
         "ACL_FILE_REFUSED",
-        `${this.path} can not be read: ${messageOf(error)}`,
+        `${this.path} cannot be read: ${messageOf(error)}`,
         {
           cause: error,
         },

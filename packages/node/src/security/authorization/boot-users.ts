@@ -61,7 +61,10 @@ async function seedUsers(
       const why = outcome.errorText.replace(/^\w+ /, "");
       throw new AccessError("USERS_NOT_SEEDED", `${sourceOf(parts, fileUsers)}: ${why}`);
     }
-    parts.logger.info({ reason: outcome.errorText }, "the first users wait for the cluster");
+    parts.logger.info(
+      { reason: outcome.errorText },
+      "waiting for the cluster to commit the initial users",
+    );
     await pause(RETRY_DELAY_MS, parts.signal);
   }
 }
@@ -99,14 +102,11 @@ function checkContradiction(
   if (isOpen?.toLowerCase() === "nopass") {
     throw new AccessError(
       "ACL_FILE_REFUSED",
-      `${file.path}:${defaultUser?.lineNumber}: the default user needs no password here (nopass), but requirepass is set; ` +
-        "take one of the two away",
+      `${file.path}:${defaultUser?.lineNumber}: the default user needs no password here ` +
+        "(nopass), but requirepass is set; remove one of the two",
     );
   }
-  logger.warn(
-    { file: file.path },
-    "requirepass is not used: the ACL file says who the default user is",
-  );
+  logger.warn({ file: file.path }, "requirepass is ignored: the ACL file defines the default user");
 }
 
 function sourceOf(parts: BootUsersParts, fileUsers: readonly AclFileUser[] | null): string {

@@ -50,20 +50,21 @@ export async function reportDifferences(parts: ComparisonParts): Promise<void> {
       await compare(
         parts,
         fileUsers,
-        "the ACL file differs from the users of the cluster, which count: ACL LOAD takes the file over, " +
-          "ACL SAVE writes the file anew",
+        "the ACL file differs from the users of the cluster, which apply: ACL LOAD applies the " +
+          "file, and ACL SAVE overwrites it",
       );
     } else if (userLines.length > 0) {
       await compare(
         parts,
         namedUsers(settings),
-        "the user lines of the settings differ from the users of the cluster, which count: change those by ACL SETUSER",
+        "the user lines of the settings differ from the users of the cluster, which apply: " +
+          "change those with ACL SETUSER",
       );
     }
     if (requirepass !== "" && !(await isPasswordOfDefault(parts))) {
       logger.warn(
         {},
-        "requirepass differs from the default user's password in the cluster, which counts: " +
+        "requirepass differs from the default user's password in the cluster, which applies: " +
           "CONFIG SET requirepass changes it",
       );
     }

@@ -40,8 +40,9 @@ const PLAIN: FileSealing = {
     if (!isSealed(stored)) return stored;
     throw new AccessError(
       "ACL_FILE_REFUSED",
-      `${path} can not be read: it is encrypted, and at-rest-encryption is no. Set it to yes, with the key-encryption key ` +
-        "of the node that wrote the file, or write the users down anew (ACL LIST tells them)",
+      `${path} cannot be read: it is encrypted, and at-rest-encryption is no. Set it to yes, ` +
+        "with the key-encryption key of the node that wrote the file, or write a new file from " +
+        "the output of ACL LIST",
     );
   },
 };

@@ -47,7 +47,7 @@ export function checkUserLines(
     const problem = table.checkRules(byteString(line.name), freshRules(line), nowMs);
     if (problem !== null) throw refused(line, problem.replace(/^ERR /, ""));
     if (line.name === DEFAULT_USER && requirepass !== "" && needsNoPassword(line)) {
-      throw refused(line, "needs no password here (nopass), but requirepass is set; take one away");
+      throw refused(line, "needs no password here (nopass), but requirepass is set; remove one");
     }
   }
 }

@@ -21,12 +21,12 @@ const TURNS_MAX = 5;
 export async function readTrustedFile(path: string, bytesMax: number): Promise<Buffer | null> {
   const check = (stats: Stats): void => {
     const problem = distrust(stats);
-    if (problem !== null) throw refused(`${path} can not be read: ${problem}`);
+    if (problem !== null) throw refused(`${path} cannot be read: ${problem}`);
   };
   for (let turns = 0; ; turns++) {
     const end = await followTrustedLink(path);
     if ("problem" in end)
-      throw refused(`${path} can not be read: it is a symbolic link ${end.problem}`);
+      throw refused(`${path} cannot be read: it is a symbolic link ${end.problem}`);
     try {
       const options = { bytesMax, name: path, followsLinks: false, check };
       return (await readFileBytes(end.path, options)).bytes;
@@ -36,7 +36,7 @@ export async function readTrustedFile(path: string, bytesMax: number): Promise<B
       if (error.code !== "missing") throw refused(error.message, error);
       if (!end.isLink) return null;
       const where = `${end.path}, which does not exist`;
-      throw refused(`${path} can not be read: it is a symbolic link to ${where}`, error);
+      throw refused(`${path} cannot be read: it is a symbolic link to ${where}`, error);
     }
   }
 }
@@ -49,7 +49,7 @@ function distrust(stats: Stats): string | null {
   }
   return (stats.mode & GROUP_OR_OTHERS_WRITE) === 0
     ? null
-    : "its group or others may write it; take that away (chmod go-w)";
+    : "its group or others may write it; remove that permission (chmod go-w)";
 }
 
 function refused(message: string, cause?: unknown): AccessError {

@@ -70,9 +70,9 @@ async function distrust(link: string): Promise<string | null> {
   const [own, above] = found;
   if (!isTrustedOwner(own)) return `that user ${own.uid} has made (${link})`;
   if (await isReadOnly(directory)) return null;
-  if (!isTrustedOwner(above)) return `that user ${above.uid} can turn: ${directory} is theirs`;
+  if (!isTrustedOwner(above)) return `that user ${above.uid} can redirect: ${directory} is theirs`;
   const isOpen = (above.mode & GROUP_OR_OTHERS_WRITE) !== 0 && (above.mode & STICKY) === 0;
-  return isOpen ? `that others can turn: they may write to ${directory}` : null;
+  return isOpen ? `that others can redirect: they may write to ${directory}` : null;
 }
 
 function isTrustedOwner({ uid }: Stats): boolean {

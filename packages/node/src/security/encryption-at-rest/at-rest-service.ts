@@ -74,10 +74,7 @@ export class AtRestService implements AtRestView {
       onSettled: () => this.#settle(),
       onFailed: (error) => {
         if (this.#failure !== error.message) {
-          logger.error(
-            { err: error },
-            "files are not rewritten for encryption at rest; it is tried again",
-          );
+          logger.error({ err: error }, "files could not be re-encrypted and will be retried");
         }
         this.#failure = error.message;
       },
@@ -142,7 +139,7 @@ export class AtRestService implements AtRestView {
         this.#rewraps += 1;
         const after = this.#parts.keyring.wrappingKeyId;
         this.#record({ action: "rewrap", client, before, after });
-        this.#parts.logger.info({ before, after }, "wrapped the keyring anew");
+        this.#parts.logger.info({ before, after }, "rewrapped the keyring");
       } catch (error) {
         this.#rewrapFailures += 1;
         this.#refused("rewrap", error, { client, before });
@@ -207,7 +204,10 @@ export class AtRestService implements AtRestView {
   ): string {
     const refusal = (error as Error).message;
     this.#record({ action, ...facts, refusal });
-    this.#parts.logger.error({ err: error }, `keys at rest: ${action} failed; all is as it was`);
+    this.#parts.logger.error(
+      { err: error },
+      `encryption at rest: ${action} failed; nothing was changed`,
+    );
     return refusal;
   }
 

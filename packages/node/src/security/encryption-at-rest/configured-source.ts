@@ -52,8 +52,9 @@ export async function patiently<T>(
       if (leftMs <= 0) {
         throw new AtRestError(
           "VAULT_UNAVAILABLE",
-          `${error.message}. The node can not start without its key-encryption key: nothing was changed; start it ` +
-            "again when Vault answers, or let it wait longer (at-rest-vault-wait-ms)",
+          `${error.message}. The node cannot start without its key-encryption key: nothing was ` +
+            "changed; start it again when Vault responds, or let it wait longer " +
+            "(at-rest-vault-wait-ms)",
           { cause: error },
         );
       }

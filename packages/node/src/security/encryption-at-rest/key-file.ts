@@ -76,8 +76,9 @@ export class KeyFile implements KeySource {
   #refuse(why: string): AtRestError {
     return new AtRestError(
       "KEY_UNREADABLE",
-      `${this.place} can not be used: ${why}. Data that are encrypted open with the key that they had, and with no ` +
-        "other: never replace it. For a node without data one is made by: openssl rand -base64 32",
+      `${this.place} cannot be used: ${why}. Encrypted data opens only with its original key, ` +
+        "so never replace the key. For a node without data, create one with: openssl rand -base64 " +
+        "32",
     );
   }
 }

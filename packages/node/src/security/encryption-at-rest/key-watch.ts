@@ -65,7 +65,7 @@ export class KeyWatch {
       if (this.#failure !== message) {
         logger.error(
           { err: error },
-          "the key-encryption key can not be used: the node runs on, but would not start again",
+          "the key-encryption key cannot be used: the node keeps running, but could not restart",
         );
       }
       this.#failure = message;

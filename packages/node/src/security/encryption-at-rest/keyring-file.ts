@@ -147,7 +147,7 @@ async function unwrapped(path: string, file: KeyringFile, source: KeySource): Pr
     return await source.unwrap(file.wrapping, file);
   } catch (error) {
     if (!(error instanceof AtRestError)) throw error;
-    throw new AtRestError(error.code, `${path} can not be opened: ${error.message}`, {
+    throw new AtRestError(error.code, `${path} cannot be opened: ${error.message}`, {
       cause: error,
     });
   }
@@ -166,7 +166,7 @@ async function proveOpens(
   if (!Buffer.from(back).equals(wrapped.keyringKey)) {
     throw new AtRestError(
       "WRONG_KEY",
-      `${source.place} does not give back what it wrapped; nothing was changed`,
+      `${source.place} cannot unwrap what it wrapped; nothing was changed`,
     );
   }
 }

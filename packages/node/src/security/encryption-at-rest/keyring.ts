@@ -182,8 +182,8 @@ function associatedData(outside: Omit<KeyringFile, "nonce" | "sealed">): Buffer 
 function damaged(path: string, why: string): AtRestError {
   return new AtRestError(
     "KEYRING_DAMAGED",
-    `${path} can not be used: ${why}. Nothing was changed. Put the file back from a copy of this data directory; ` +
-      "without it what is encrypted can not be read by anybody",
+    `${path} cannot be used: ${why}. Nothing was changed. Put the file back from a copy of this ` +
+      "data directory; without it the encrypted data cannot be read",
   );
 }
 

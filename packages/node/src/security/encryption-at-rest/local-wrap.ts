@@ -49,8 +49,9 @@ export function unwrapLocally(
     const held = keys.map(keyIdOf).join(", ");
     throw new AtRestError(
       "WRONG_KEY",
-      `the keyring was wrapped with ${wrapped.by === "local" ? "key" : "Vault's key"} ${wrapped.keyId}, ` +
-        `and ${from.place} holds ${held}. Give the node that key (it may stand behind the new one in a key file)`,
+      `the keyring was wrapped with ${wrapped.by === "local" ? "key" : "Vault's key"} ` +
+        `${wrapped.keyId}, and ${from.place} holds ${held}. Give the node that key (it may follow ` +
+        "the new one in a key file)",
     );
   }
   const bytes = Buffer.from(wrapped.text, "base64");

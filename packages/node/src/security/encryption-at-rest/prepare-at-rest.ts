@@ -127,8 +127,9 @@ function refuseSwitchedOff(file: string | null): void {
 function keyringMissing(path: string, encrypted: string): AtRestError {
   return new AtRestError(
     "KEYRING_MISSING",
-    `${path} is missing, but ${encrypted} is encrypted: without the keyring nobody can read it. Put the file back ` +
-      "from a copy of this data directory, or start with an empty one as a new node. Nothing was changed",
+    `${path} is missing, but ${encrypted} is encrypted: without the keyring it cannot be read. ` +
+      "Put the file back from a copy of this data directory, or start with an empty one as a new " +
+      "node. Nothing was changed",
   );
 }
 

@@ -16,7 +16,7 @@ export function rewrapFiles(paths: readonly string[], keys: AtRestKeys): Promise
     worker.once("message", () => resolve());
     worker.once("error", reject);
     worker.once("exit", (code) => {
-      reject(new Error(`the thread that wraps keys anew ended unexpectedly (${code})`));
+      reject(new Error(`the thread that rewraps keys exited unexpectedly (${code})`));
     });
   });
 }

@@ -22,7 +22,7 @@ export async function readSmallFile(
   } catch (error) {
     throw unreadable(error);
   }
-  throw new AtRestError("KEY_UNREADABLE", `${name} can not be read: it is empty`);
+  throw new AtRestError("KEY_UNREADABLE", `${name} cannot be read: it is empty`);
 }
 
 /** The text of a small file, whose bytes are wiped. @throws AtRestError `KEY_UNREADABLE` */

@@ -36,7 +36,7 @@ export async function askVault(ask: VaultRequest): Promise<Readonly<Record<strin
     if (typeof data === "object" && data !== null) return data as Record<string, unknown>;
     throw new AtRestError(
       "VAULT_REFUSED",
-      `${ask.url} answers with something that is not Vault's: check at-rest-vault-address`,
+      `${ask.url} does not respond like Vault: check at-rest-vault-address`,
     );
   }
   throw refusal(ask, status, text);
@@ -90,7 +90,7 @@ async function readAnswer(answer: IncomingMessage): Promise<string> {
     const bytes = piece as Buffer;
     sizeBytes += bytes.length;
     if (sizeBytes > ANSWER_BYTES_MAX) {
-      throw new Error(`the answer has more than ${ANSWER_BYTES_MAX} bytes`);
+      throw new Error(`the response has more than ${ANSWER_BYTES_MAX} bytes`);
     }
     pieces.push(bytes);
   }
@@ -110,11 +110,11 @@ function unavailable(ask: VaultRequest, error: Error): AtRestError {
   const { code, name } = error as NodeJS.ErrnoException;
   const timedOut = name === "TimeoutError" || name === "AbortError";
   const why = timedOut
-    ? `no answer within ${ask.timeoutMs} ms (at-rest-vault-timeout-ms)`
+    ? `no response within ${ask.timeoutMs} ms (at-rest-vault-timeout-ms)`
     : (code ?? error.message);
   return new AtRestError(
     "VAULT_UNAVAILABLE",
-    `Vault can not be reached at ${new URL(ask.url).origin}: ${why}`,
+    `Vault cannot be reached at ${new URL(ask.url).origin}: ${why}`,
     { cause: timedOut ? undefined : error },
   );
 }
@@ -144,12 +144,15 @@ function refusal(ask: VaultRequest, status: number, text: string): AtRestError {
     default:
   }
   if (status >= 300 && status < 400) {
-    return refused("it is somewhere else; set at-rest-vault-address to the active node's address");
+    return refused(
+      "this Vault node redirects the request; set at-rest-vault-address to the active node's " +
+        "address",
+    );
   }
   if (status >= 500) {
     return new AtRestError("VAULT_UNAVAILABLE", `Vault fails (status ${status})${said}`);
   }
-  return refused("the request is not as it wants it");
+  return refused("Vault considers the request invalid");
 }
 
 /** What Vault says itself, made fit for a log line; nothing when it repeats what is secret. */

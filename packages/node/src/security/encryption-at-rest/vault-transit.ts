@@ -98,14 +98,14 @@ export class VaultTransit implements KeySource {
     if (/^[\x21-\x7e]+$/.test(token)) return token;
     throw new AtRestError(
       "KEY_UNREADABLE",
-      `${name} can not be used: it does not hold one token on one line`,
+      `${name} cannot be used: it does not hold one token on one line`,
     );
   }
 
   #strange(operation: string): AtRestError {
     return new AtRestError(
       "VAULT_REFUSED",
-      `${this.place} answers ${operation} with something that is not transit's`,
+      `${this.place} returned a response to ${operation} that is not from the transit engine`,
     );
   }
 }

@@ -86,9 +86,9 @@ it.each([
 });
 
 it.each([
-  [LOG, 6, 1, "behind its snapshot this disk has entries 1 to 5, not 6"],
-  [LOG.slice(2), 1, 1, "behind its snapshot this disk has entries 3 to 5, not 1"],
-  [[], 1, 1, "behind its snapshot this disk has no entries, not 1"],
+  [LOG, 6, 1, "after its snapshot, this data directory has entries 1 to 5, not 6"],
+  [LOG.slice(2), 1, 1, "after its snapshot, this data directory has entries 3 to 5, not 1"],
+  [[], 1, 1, "after its snapshot, this data directory has no entries, not 1"],
   [LOG, 3, 4, "entry 3 has no command 4: it has 3"],
   [LOG, 2, 1, "entry 2 has no command 1: it has 0"],
 ])("a place that is not there is refused (%#)", (entries, index, at, message) => {
@@ -104,7 +104,8 @@ it("a command that throws is told with its index, and what is behind it is appli
   const entries = [...LOG, batch(6, [command("INCR", "n"), append("g")])];
   replay(machine, entries, (text) => told.push(text));
   expect(told).toEqual([
-    "incr at index 6 threw, and may be done in part (TypeError: planted??[2J): this is a defect, please report it",
+    "incr at index 6 threw an exception and may be partly applied (TypeError: planted??[2J): " +
+      "this is a defect, please report it",
   ]);
   expect(valueIn(machine)).toBe("abcdefg");
 });

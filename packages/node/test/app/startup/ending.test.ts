@@ -75,7 +75,7 @@ describe("a node that is asked to stop", () => {
     expect(closed).toEqual(["disk"]);
     expect(await node.ended).toMatchObject({
       code: "UNCLOSED",
-      message: "not closed when their time was up: patient, clients",
+      message: "these components did not close in time: patient, clients",
     });
     expect(logged.filter((line) => line.includes("did not close in time"))).toHaveLength(2);
     expect(logged.filter((line) => line.includes("did not close cleanly"))).toHaveLength(1);

@@ -47,7 +47,7 @@ async function start(...lines: readonly string[]): Promise<void> {
 
 /** That a busy machine has let the node stand still is none of them either. */
 function aboutSettings(): readonly string[] {
-  return warnings.filter((text) => !text.startsWith("this node has stood still"));
+  return warnings.filter((text) => !text.startsWith("the event loop stalled"));
 }
 
 async function setting(name: string): Promise<string> {
@@ -79,7 +79,7 @@ it("are those of the configuration in a new cluster, and then what was agreed, w
   expect(await setting("stream-node-max-bytes")).toBe("1024");
   expect(await setting("maxmemory-policy")).toBe("volatile-ttl");
   expect(await client.ask("INFO", "memory")).toContain("maxmemory_policy:volatile-ttl");
-  expect(warnings.join()).toContain("the cluster has agreed on another value");
+  expect(warnings.join()).toContain("a cluster-wide setting differs");
   // The file gets what holds, not what it said.
   expect(await client.ask("CONFIG", "REWRITE")).toBe("+OK\r\n");
   await start();

@@ -130,7 +130,7 @@ describe("identity.json", () => {
     put("identity.json", `\ufeff${text.replaceAll("\n", "\r\n")}`);
     expect(load().identity).toEqual(first.identity);
     put("identity.json", `${text.slice(0, 10)}\0`);
-    expect(refusalOf(load).message).toMatch(/identity\.json can not be read: it holds a null byte/);
+    expect(refusalOf(load).message).toMatch(/identity\.json cannot be read: it holds a null byte/);
   });
 
   it("other files in the directories are no log and no snapshot", () => {

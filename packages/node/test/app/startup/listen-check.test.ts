@@ -34,7 +34,7 @@ function config(settings: Record<string, string | number>): NodeConfig {
   return parseConfig({ flags }, host).config;
 }
 
-const me = `is taken by process ${process.pid} (`;
+const me = `is in use by process ${process.pid} (`;
 const PEER_TLS = {
   "peer-tls-cert-file": "c",
   "peer-tls-key-file": "k",

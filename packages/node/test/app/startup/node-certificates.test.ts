@@ -106,9 +106,9 @@ describe("The certificates of a node", () => {
     const world = new NodeWorld();
     const bare = { "tls-cert-file": "", "tls-key-file": "", "tls-ca-cert-file": "" };
     const without = await world.certificates(world.config(bare));
-    expect(await without.prepare(world.config())).toMatch(/can not be given to a node that runs/);
+    expect(await without.prepare(world.config())).toMatch(/cannot be added to a running node/);
     const certificates = await world.certificates(world.config());
-    expect(await certificates.prepare(world.config(bare))).toMatch(/can not be taken away/);
+    expect(await certificates.prepare(world.config(bare))).toMatch(/cannot be removed from/);
   });
 
   it("are all or none with CONFIG SET: what one use refuses does not serve the other", async () => {
@@ -159,10 +159,11 @@ describe("The certificates of a node", () => {
     await certificates.reload("signal");
     world.clock.advance(85 * DAY_MS);
     expect(certificates.warnings()).toEqual([
-      "the files for clients are not good, those from before serve (see the log)",
-      "the certificate for clients ends within a week",
+      "the certificate files for clients are invalid, so the previous ones stay in use (see the " +
+        "log)",
+      "the certificate for clients expires within a week",
     ]);
     world.clock.advance(6 * DAY_MS);
-    expect(certificates.warnings()).toContain("the certificate for clients has ended");
+    expect(certificates.warnings()).toContain("the certificate for clients has expired");
   });
 });

@@ -101,7 +101,7 @@ describe("rename-command", () => {
   it.each([
     ["rename-command FLUSHAL x", 'no such command (did you mean "flushall"?)'],
     ["rename-command GET set", "another command has its new name"],
-    ["rename-command CONFIG|GET x", "only a whole command can have another name"],
+    ["rename-command CONFIG|GET x", "only a top-level command can be renamed"],
   ])("that is mistyped stops the start: %s", async (line, message) => {
     await expect(start(line)).rejects.toThrow(message);
   });

@@ -27,7 +27,7 @@ describe("a node that stands still", () => {
     expect(node.lines).toEqual([]);
     node.ring(250, 240);
     expect(node.lines).toMatchObject([{ facts: { lateMs: 250, processorMs: 240, suppressed: 0 } }]);
-    expect(JSON.stringify(node.lines)).toContain("over its own work");
+    expect(JSON.stringify(node.lines)).toContain("on this node's own work");
   });
 
   it("blames the machine when it has not worked meanwhile, however busy it was before", () => {
@@ -35,7 +35,7 @@ describe("a node that stands still", () => {
     for (let tick = 0; tick < 100; tick++) node.ring(0, 10);
     node.ring(400, 10);
     expect(node.lines).toMatchObject([{ facts: { lateMs: 400, processorMs: 10 } }]);
-    expect(JSON.stringify(node.lines)).toContain("the machine did not run it");
+    expect(JSON.stringify(node.lines)).toContain("the operating system did not run the process");
   });
 
   it("tells each cause once in ten seconds, and then how often it has not", () => {

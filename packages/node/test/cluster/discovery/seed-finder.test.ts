@@ -66,7 +66,7 @@ describe("Seeds in the settings", () => {
       expect(await look.look()).toEqual(["127.0.0.2:1"]);
     }
     expect(told).toHaveLength(1);
-    expect(told[0]).toMatch(/_peer\._tcp\.gone\.test can not be looked up: .*ENOTFOUND.*full name/);
+    expect(told[0]).toMatch(/_peer\._tcp\.gone\.test cannot be looked up: .*ENOTFOUND.*full name/);
     expect(finder.problem).toContain("_peer._tcp.gone.test");
     expect(dns.asked.filter((question) => question === "SRV _peer._tcp.gone.test")).toHaveLength(2);
 
@@ -74,14 +74,14 @@ describe("Seeds in the settings", () => {
     dns.addresses.set("there.test", ["127.0.0.7"]);
     expect(await look.look()).toEqual(["127.0.0.7:1", "127.0.0.7:2"]);
     expect(finder.problem).toBeNull();
-    expect(told[1]).toMatch(/lead somewhere again/);
+    expect(told[1]).toMatch(/all seeds resolve again/);
   });
 
   it("are given up when no server answers, without holding up those that do", async () => {
     dns.silent.add("silent.test");
     const look = find(["silent.test:1", "127.0.0.2:1"]);
     expect(await look.look()).toEqual(["127.0.0.2:1"]);
-    expect(finder.problem).toMatch(/silent\.test:1 can not be looked up: .*(ETIMEOUT|no answer)/);
+    expect(finder.problem).toMatch(/silent\.test:1 cannot be looked up: .*(ETIMEOUT|no response)/);
   });
 
   it("are given up in time, whatever a resolver does, and others count", async () => {
@@ -96,7 +96,7 @@ describe("Seeds in the settings", () => {
     const silent = { info: () => undefined, warn: () => undefined };
     finder = new SeedFinder(settings, silent, resolver, 20);
     expect(await finder.look()).toEqual(["127.0.0.2:1"]);
-    expect(finder.problem).toContain("never.test:1 can not be looked up: no answer within 20 ms");
+    expect(finder.problem).toContain("never.test:1 cannot be looked up: no response within 20 ms");
   });
 
   it("give a bounded number of places, and say that there were more", async () => {

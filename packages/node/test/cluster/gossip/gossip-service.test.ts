@@ -164,7 +164,7 @@ describe("the gossip of a node", () => {
     for (const { service } of [blocked, other]) service.begin();
     await until(() => blocked.warnings.length > 0 && other.service.address !== null);
     await pause(1500);
-    expect(blocked.warnings).toEqual([expect.stringContaining("can not be opened")]);
+    expect(blocked.warnings).toEqual([expect.stringContaining("cannot be opened")]);
     expect(blocked.service).toMatchObject({ address: null, neighbours: 0 });
     expect(blocked.service.problem).toContain(String(port));
     expect(other.warnings).toEqual([]);

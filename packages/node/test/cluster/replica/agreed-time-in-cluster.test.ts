@@ -30,9 +30,7 @@ it("is not confirmed to a node that is cut off, which speaks of no write", () =>
   cluster.isolate(alone);
   // The first is given up after a while, the second is not taken.
   for (let time = 0; time < 2; time++) {
-    expect(confirmTime(cluster, alone)).toMatch(
-      /^CLUSTERDOWN what the read names has just expired/,
-    );
+    expect(confirmTime(cluster, alone)).toMatch(/^CLUSTERDOWN a key of this read has just expired/);
   }
 });
 

@@ -106,7 +106,7 @@ it("does the same with those who follow the log", () => {
   for (let count = 0; count < FOLLOWERS_MAX; count++) {
     expect(backups.follow(`f${count}`, readerOf(""))).toBe(null);
   }
-  expect(backups.follow("another", readerOf(""))).toMatch(/^ERR 16 programs follow/);
+  expect(backups.follow("another", readerOf(""))).toMatch(/^ERR 16 clients already follow/);
 });
 
 it("without a majority there is only a stale one", () => {

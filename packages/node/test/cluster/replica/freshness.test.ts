@@ -68,7 +68,8 @@ describe("the freshness of the users", () => {
     expect(refusal()).toBeNull();
     nowMs += 1;
     expect(refusal()).toBe(
-      "CLUSTERDOWN this node has had no contact with a majority of the cluster for 10000 ms, so that it can not know who may do what (acl-max-staleness-ms)",
+      "CLUSTERDOWN this node has had no contact with a majority of the cluster for 10000 ms, so " +
+        "its ACL state may be stale (acl-max-staleness-ms)",
     );
   });
 
@@ -78,7 +79,8 @@ describe("the freshness of the users", () => {
     nowMs += 12_345;
     hearsLeader = true;
     expect(refusal()).toBe(
-      "CLUSTERDOWN this node hears the leader, but was not known to be up to date for 12345 ms, so that it can not know who may do what (acl-max-staleness-ms)",
+      "CLUSTERDOWN this node hears the leader, but has not been confirmed up to date for 12345 " +
+        "ms, so its ACL state may be stale (acl-max-staleness-ms)",
     );
     expect(freshness.stalenessMs).toBe(12_345);
   });

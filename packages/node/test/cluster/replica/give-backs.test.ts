@@ -104,6 +104,6 @@ it("what can not go back is told of, and the rest goes back", () => {
   write("RPUSH", "q", "b");
   abandon("BLMPOP 0 1 q LEFT COUNT 3");
   allBack();
-  expect(node.failedGiveBacks).toEqual([expect.stringContaining("a write may have")]);
+  expect(node.failedGiveBacks).toEqual([expect.stringContaining("the limit for a write")]);
   expect(write("LPOP", "q", "100")).toBe(listOf(["a", "b"]));
 });

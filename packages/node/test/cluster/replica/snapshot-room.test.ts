@@ -93,7 +93,7 @@ describe("while a received snapshot is read", () => {
     const { cluster, follower } = scene;
     follower.disk.readsSnapshots = false;
     expect(() => cluster.run(5000)).toThrow(
-      /can not be read .* the keys in memory have made room for it/,
+      /cannot be read .* the keys in memory were already discarded for it/,
     );
     expect(follower.replica.service.isStopped).toBe(true);
     cluster.failures.length = 0;

@@ -75,7 +75,7 @@ describe("a check of the members' states (R32)", () => {
       const right = cluster.nodes.filter((node) => node !== wrong);
       flip(wrong, "k42");
       right[0].replica.checks.check(() => undefined);
-      expect(() => cluster.run(10_000)).toThrow("is not that of the majority");
+      expect(() => cluster.run(10_000)).toThrow("diverged from the majority");
       expect(cluster.failures).toHaveLength(1);
       cluster.failures.length = 0;
       expect(wrong.replica.service.isStopped).toBe(true);
@@ -120,7 +120,7 @@ describe("a check of the members' states (R32)", () => {
     const wrong = cluster.followers()[0];
     flip(wrong, "k42");
     cluster.leader().replica.checks.check(() => undefined);
-    expect(() => cluster.run(10_000)).toThrow("is not that of the majority");
+    expect(() => cluster.run(10_000)).toThrow("diverged from the majority");
     cluster.failures.length = 0;
     wrong.kill();
     cluster.run(2000);
@@ -215,7 +215,7 @@ describe("a write that throws", () => {
     cluster.leader().write(0, "SET", "new", "value");
     expect(() => cluster.run(100)).toThrow("out of range");
     cluster.failures.length = 0;
-    expect(() => cluster.run(2000)).toThrow("is not that of the majority");
+    expect(() => cluster.run(2000)).toThrow("diverged from the majority");
     expect(cluster.failures).toHaveLength(1);
     const { members } = wrong.replica.checks.verdict!;
     expect(members.filter(({ state }) => state === "different")).toMatchObject([{ id: wrong.id }]);

@@ -368,7 +368,9 @@ describe("credentials", () => {
       ended(leader.write(0, "INCR", "n"));
     }
     cluster.run(2 * BOUND_MS);
-    expect(credentials()).toMatch(/^CLUSTERDOWN this node hears the leader, but was not known/);
+    expect(credentials()).toMatch(
+      /^CLUSTERDOWN this node hears the leader, but has not been confirmed/,
+    );
   });
 
   it("are honoured through elections that take less than the bound", () => {

@@ -68,7 +68,7 @@ describe("peer-bind", () => {
   it("on loopback with nodes on other machines is said to be a mistake", async () => {
     const found = await peerListenAddress("127.0.0.1", "10.0.0.5:1", REMOTE, machine);
     expect(found.host).toBe("127.0.0.1");
-    expect(found.warning).toMatch(/nodes on other machines can not reach it/);
+    expect(found.warning).toMatch(/nodes on other machines cannot reach it/);
   });
 });
 

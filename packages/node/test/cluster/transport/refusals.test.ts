@@ -98,7 +98,7 @@ describe("refusals of peers", () => {
 describe("refusals of peers in the audit trail", () => {
   const refusal = (port: number, suppressed = 0): PeerRefusal => ({
     reason: "untrusted",
-    text: "It leads to no authority.",
+    text: "It does not chain to a trusted CA.",
     side: "accepted",
     remote: `10.0.0.1:${port}`,
     peer: null,
@@ -111,7 +111,7 @@ describe("refusals of peers in the audit trail", () => {
       category: "connection",
       action: "peer.refused.untrusted",
       outcome: "failure",
-      reason: "Dialed: It leads to no authority. 3 like it were not recorded.",
+      reason: "Dialed: It does not chain to a trusted CA. 3 similar events were not recorded.",
       client: {
         address: "10.0.0.1:7",
         name: "node-2",
@@ -129,7 +129,7 @@ describe("refusals of peers in the audit trail", () => {
     held.attach({ record: (event) => records.push(event) });
     expect(records).toHaveLength(256);
     expect(records[0].client?.address).toBe("10.0.0.1:45");
-    expect(records[0].reason).toContain("44 like it were not recorded");
+    expect(records[0].reason).toContain("44 similar events were not recorded");
     held.take(refusal(301));
     expect(records.at(-1)?.client?.address).toBe("10.0.0.1:301");
   });

@@ -77,10 +77,10 @@ describe("include", () => {
     [
       "is not there",
       { "main.conf": "include a.conf" },
-      "main.conf:1: include: a.conf can not be read: it does not exist",
+      "main.conf:1: include: a.conf cannot be read: it does not exist",
     ],
     [
-      "is no text",
+      "is not a text file",
       { "main.conf": "include a.conf", "a.conf": Buffer.from("dir /sch\u00f6n", "latin1") },
       "is not UTF-8",
     ],

@@ -63,7 +63,7 @@ describe("What is no text, or in an encoding that would be guessed at, is refuse
     [
       "UTF-16 that is cut off",
       Buffer.from(`\ufeff${TEXT}`, "utf16le").subarray(0, -1),
-      "cut off",
+      "truncated",
       null,
     ],
     ["a gzip archive", gzipSync(TEXT), "gzip", null],

@@ -61,7 +61,7 @@ describe("What can not be read is told with its name, the reason and what to do"
   test("a file that is not there", async () => {
     const path = join(directory, "users.acl");
     expect(await refusal(path)).toContain(
-      `${path} can not be read: it does not exist; correct the path`,
+      `${path} cannot be read: it does not exist; correct the path`,
     );
   });
 
@@ -76,20 +76,20 @@ describe("What can not be read is told with its name, the reason and what to do"
 
   test("more bytes than the limit", async () => {
     expect(await refusal(file("c", "x".repeat(101)))).toContain(
-      "can not be read: it has more than 100 bytes",
+      "cannot be read: it has more than 100 bytes",
     );
   });
 
   test("a pipe, which is taken only where it is asked for", async () => {
     const pipe = join(directory, "pipe");
     execFileSync("mkfifo", [pipe]);
-    expect(await refusal(pipe)).toContain("it is no regular file");
+    expect(await refusal(pipe)).toContain("it is not a regular file");
   });
 
   test("the name is the one that the caller has for it", async () => {
     const path = join(directory, "none");
     const name = `tls-cert-file ${path}`;
-    expect(await refusal(path, { ...OPTIONS, name })).toContain(`${name} can not be read`);
+    expect(await refusal(path, { ...OPTIONS, name })).toContain(`${name} cannot be read`);
   });
 });
 
@@ -111,6 +111,6 @@ test("A pipe is read to its end, and no further than the limit", async () => {
   };
   expect(run(200_000, 200_000)).toBe("200000");
   expect(run(200_001, 200_000)).toBe(
-    "/dev/stdin can not be read: it has more than 200000 bytes; check that it is the right one",
+    "/dev/stdin cannot be read: it has more than 200000 bytes; check that it is the right one",
   );
 });

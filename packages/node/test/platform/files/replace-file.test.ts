@@ -108,7 +108,7 @@ describe("Replacing a file", () => {
       await replaceFile(${JSON.stringify(path)}, Buffer.from("x")).catch((error) => console.log(error.message));`;
     const printed = withReadOnlyDisk(directory, script);
     if (printed === null) return skip("namespaces are not allowed here");
-    expect(printed).toBe(`${path} is not written: the disk can only be read\n`);
+    expect(printed).toBe(`${path} is not written: the file system is read-only\n`);
     return undefined;
   });
 
@@ -118,7 +118,7 @@ describe("Replacing a file", () => {
       message: expect.stringContaining("/proc/ferrite/acl.conf is not written: "),
     });
     await expect(replaceFile("/dev/full/acl.conf", Buffer.from("x"))).rejects.toThrow(
-      "a part of its path is no directory",
+      "a part of its path is not a directory",
     );
   });
 });

@@ -31,7 +31,7 @@ describe("A file that holds no secret is refused", () => {
     ["an empty one", "", "is empty"],
     ["a line end only", "\r\n", "is empty"],
     ["an empty first line", `\n${SECRET}\n`, "more than one line"],
-    ["blanks", " \t \n", "nothing but blanks"],
+    ["blanks", " \t \n", "only whitespace"],
     ["two lines", `${SECRET}\nmore\n`, "more than one line"],
   ])("%s", (_form, text, reason) => {
     const bytes = Buffer.from(text);

@@ -96,7 +96,7 @@ describe("lines of a log", () => {
     await vi.waitFor(() => {
       text += readAll();
       expect(text).toMatch(
-        new RegExp(`x\\n${lost} lines could not be written here: nothing is taken, .*\\n$`),
+        new RegExp(`x\\n${lost} lines could not be written here: the output is blocked, .*\\n$`),
       );
     }, SOON);
   });

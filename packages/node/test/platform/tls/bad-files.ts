@@ -66,7 +66,7 @@ export const BAD_FILES: readonly BadFiles[] = [
   {
     what: "a certificate that is not the first of its file",
     code: "keyMismatch",
-    says: /at place 2: it must come first/,
+    says: /at position 2: it must come first/,
     spoil(world) {
       const made = makeNode(NODE_NAME, world.authority);
       world.writePair(made);
@@ -76,7 +76,7 @@ export const BAD_FILES: readonly BadFiles[] = [
   {
     what: "a certificate that is cut off",
     code: "malformedCertificate",
-    says: /cut off/,
+    says: /truncated/,
     spoil(world) {
       const made = makeNode(NODE_NAME, world.authority);
       world.writePair(made);
@@ -86,14 +86,14 @@ export const BAD_FILES: readonly BadFiles[] = [
   {
     what: "a certificate that is damaged inside",
     code: "malformedCertificate",
-    says: /damaged/,
+    says: /corrupt/,
     spoil: (world) =>
       world.write("node.crt", "-----BEGIN CERTIFICATE-----\nMIIB\n-----END CERTIFICATE-----\n"),
   },
   {
     what: "a key that is cut off",
     code: "malformedKey",
-    says: /cut off/,
+    says: /truncated/,
     spoil(world) {
       const { keyPem } = makeNode(NODE_NAME, world.authority);
       world.write("node.key", keyPem.slice(0, keyPem.length / 2));
@@ -147,7 +147,7 @@ export const BAD_FILES: readonly BadFiles[] = [
   {
     what: "a file where a directory is on the way",
     code: "wrongKind",
-    says: /is no directory/,
+    says: /is not a directory/,
     spoil: () => undefined,
     files: (world) => ({ ...world.files, certFile: `${world.path("node.crt")}/inside.crt` }),
   },
@@ -160,7 +160,7 @@ export const BAD_FILES: readonly BadFiles[] = [
   {
     what: "an expired certificate",
     code: "expired",
-    says: /ended on/,
+    says: /expired on/,
     spoil: certificate({ untilMs: Date.now() - 1000 }),
   },
   {
@@ -190,13 +190,13 @@ export const BAD_FILES: readonly BadFiles[] = [
   {
     what: "a certificate of another authority",
     code: "untrusted",
-    says: /does not lead to an authority of/,
+    says: /does not chain to a CA in/,
     spoil: (world) => world.writePair(makeNode(NODE_NAME, makeAuthority("Another"))),
   },
   {
     what: "a certificate of another authority of the same name",
     code: "untrusted",
-    says: /does not lead to an authority of/,
+    says: /does not chain to a CA in/,
     spoil: (world) => world.writePair(makeNode(NODE_NAME, makeAuthority("Test authority"))),
   },
   {
@@ -218,13 +218,13 @@ export const BAD_FILES: readonly BadFiles[] = [
   {
     what: "an authority that is none",
     code: "badAuthority",
-    says: /is not an authority/,
+    says: /is not a CA/,
     spoil: (world) => world.write("ca.crt", makeCertificate().pem),
   },
   {
     what: "authorities below one that has ended",
     code: "badAuthority",
-    says: /"CN=Below" with the authority above it, which has ended: renew that one, or leave it out/,
+    says: /"CN=Below" together with its issuing CA, which has expired: renew that CA, or leave it out/,
     spoil: (world) => {
       const ended = makeAuthority("Ended", { untilMs: world.clock.nowMs() - 1000 });
       world.write("ca.crt", makeAuthority("Below", { issuer: ended }).pem + ended.pem);
@@ -233,14 +233,14 @@ export const BAD_FILES: readonly BadFiles[] = [
   {
     what: "authorities that have all ended",
     code: "badAuthority",
-    says: /only authorities that have ended/,
+    says: /only CA certificates that have expired/,
     spoil: (world) =>
       world.write("ca.crt", makeAuthority("Old", { untilMs: world.clock.nowMs() - 1000 }).pem),
   },
   {
     what: "authorities that are cut off",
     code: "malformedCertificate",
-    says: /cut off/,
+    says: /truncated/,
     spoil: (world) => world.write("ca.crt", world.authority.pem.slice(0, -40)),
   },
   {
@@ -252,7 +252,7 @@ export const BAD_FILES: readonly BadFiles[] = [
   {
     what: "a wrong passphrase",
     code: "passphraseWrong",
-    says: /can not be opened with the passphrase/,
+    says: /cannot be opened with the passphrase/,
     files: withPassphraseFile,
     spoil(world) {
       encryptedKey(world);
@@ -272,6 +272,6 @@ export const BAD_FILES: readonly BadFiles[] = [
 export const UNREADABLE: BadFiles = {
   what: "a key that may not be read",
   code: "unreadable",
-  says: /this user may not/,
+  says: /permission denied/,
   spoil: (world) => chmodSync(world.path("node.key"), 0),
 };

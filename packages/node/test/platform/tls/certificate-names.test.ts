@@ -98,7 +98,7 @@ describe("The names of a certificate (S30)", () => {
     ["a zero character in a BMPString", der(0x1e, utf16("admin\0"))],
     ["a line end", utf8("admin\nCN=other")],
     ["a character that turns text around", utf8("nimda‮")],
-    ["a character that can not be seen", utf8("ad​min")],
+    ["an invisible character", utf8("ad​min")],
     ["a TeletexString, whose bytes mean different things", der(0x14, Buffer.from("admin"))],
     ["characters that a PrintableString can not have", printable("ad_min*")],
     ["bytes that are no UTF-8", der(0x0c, Buffer.from([0x61, 0xe9, 0x62]))],

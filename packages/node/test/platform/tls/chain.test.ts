@@ -103,7 +103,7 @@ describe("A chain", () => {
     expect(verify([client(narrow)], [narrow])).toBeNull();
     expect(verify([client(middle), middle], [narrow])).toMatchObject({
       reason: "untrusted",
-      text: expect.stringContaining("may have 0 authorities below it") as string,
+      text: expect.stringContaining("may have 0 CAs below it") as string,
     });
   });
 

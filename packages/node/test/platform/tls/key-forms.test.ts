@@ -107,8 +107,9 @@ describe("Authorities", () => {
     const credentials = await world.open("clients", { files });
     expect(credentials.health()).toMatchObject({ authoritiesUntilMs: { length: 1 } });
     expect(credentials.health().warnings).toEqual([
-      `tls-ca-cert-dir holds what is not an authority: ${world.path("authorities/key.pem")}, ` +
-        `${world.path("authorities/snakeoil.pem")} ("CN=somebody"). That was passed over.`,
+      "tls-ca-cert-dir holds files that are not CA certificates: " +
+        `${world.path("authorities/key.pem")}, ${world.path("authorities/snakeoil.pem")} ` +
+        '("CN=somebody"). They were skipped.',
     ]);
   });
 

@@ -135,7 +135,7 @@ describe("A certificate that has to prove itself (S33)", () => {
   it("fails when another one is shown, when it is not trusted, and when no context can be made", async () => {
     const certificate = x509(makeNode("n1", root));
     expect(await proveByHandshake({ contextOptions, certificate, isMutual: false })).toBe(
-      "another certificate than the one in the file was shown",
+      "another certificate than the one in the file was presented",
     );
     const ca = makeAuthority("Other").pem;
     const untrusted = { contextOptions: { ...contextOptions, ca }, certificate: x509(node) };

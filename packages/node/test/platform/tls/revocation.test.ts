@@ -181,7 +181,7 @@ describe("A revocation list (S35)", () => {
     );
     const issuer = extension("2.5.29.29", sequence(), true);
     const indirect = makeList(root, { revoked: [{ serial: 1n, extensions: issuer }] });
-    expect(refusalOf(indirect)).toMatch(/an indirect list, with certificates of other authorities/);
+    expect(refusalOf(indirect)).toMatch(/an indirect list, with certificates of other CAs/);
   });
 
   it("with a signature that can be forged is refused", () => {
@@ -192,7 +192,7 @@ describe("A revocation list (S35)", () => {
   it("that is cut off, changed or none is refused", () => {
     const list = makeList(root, { revoked: [1n] });
     const whole = makeListDer(root, { revoked: [1n] });
-    expect(refusalOf(list.slice(0, -30))).toMatch(/^badRevocationList: .*cut off/);
+    expect(refusalOf(list.slice(0, -30))).toMatch(/^badRevocationList: .*truncated/);
     expect(refusalOf(whole.subarray(0, -3))).toMatch(/^badRevocationList/);
     expect(refusalOf(Buffer.concat([whole, Buffer.from([0])]))).toMatch(/^badRevocationList/);
     expect(refusalOf(root.pem)).toMatch(/holds no revocation list/);
@@ -240,7 +240,7 @@ describe("The revocation lists of a node (S35)", () => {
     world.write("list.crl", makeList(world.authority, { thisUpdateMs, nextUpdateMs }));
     const credentials = await world.open("peers", { files: withList(world) });
     expect(credentials.health().warnings).toEqual([
-      expect.stringContaining('has no list of the authority "CN=Other"'),
+      expect.stringContaining('has no list of the CA "CN=Other"'),
     ]);
     expect(credentials.health().listsUntilMs).toEqual([Math.floor(nextUpdateMs / 1000) * 1000]);
     expect(credentials.health().listFromMs).toBe(Math.floor(thisUpdateMs / 1000) * 1000);

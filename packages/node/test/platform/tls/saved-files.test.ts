@@ -132,8 +132,8 @@ describe("Another kind of file is called what it is, with the command that helps
     ["PKCS#7", "node.crt", block("PKCS7", pkcs7), /pkcs7\): .*openssl pkcs7 -in .* -print_certs/],
     ["PKCS#7 in DER", "node.crt", pkcs7, /pkcs7\): .*openssl pkcs7 -inform der -in/],
     ["a Java key store", "node.crt", jks, /Java key store .*keytool -importkeystore/],
-    ["a request", "node.crt", block("CERTIFICATE REQUEST", request), /request\): .* an authority/],
-    ["a request in DER", "node.crt", request, /certificate request\): .* an authority/],
+    ["a request", "node.crt", block("CERTIFICATE REQUEST", request), /request\): .* the CA issued/],
+    ["a request in DER", "node.crt", request, /certificate request\): .* the CA issued/],
     ["a zip archive", "ca.crt", Buffer.from("504b030400", "hex"), /is a zip archive/],
     ["a web page", "ca.crt", "<!DOCTYPE html><title>Sign in</title>", /is a web page/],
     [
@@ -143,12 +143,12 @@ describe("Another kind of file is called what it is, with the command that helps
       /in base64 .*base64 -d/,
     ],
     ["text", "node.crt", "see the wiki\n", /holds no certificate in PEM form/],
-    ["DER that is cut off", "node.crt", Buffer.from("3082012030820100a003", "hex"), /cut off/],
+    ["DER that is cut off", "node.crt", Buffer.from("3082012030820100a003", "hex"), /truncated/],
     [
       "dashes of a word processor",
       "node.crt",
       makeAuthority("x").pem.replaceAll("--", "\u2013"),
-      /cut off or damaged/,
+      /truncated or corrupt/,
     ],
   ])("%s", async (_what, name, content, says) => {
     const world = new CredentialWorld();
@@ -194,7 +194,7 @@ describe("A passphrase", () => {
     const keyPassphraseFile = world.write("passphrase", `"${passphrase}"\r\n`);
     const files = { ...world.files, keyPassphraseFile };
     const error: unknown = await world.open("peers", { files }).catch((reason: unknown) => reason);
-    expect(String(error)).toMatch(/passphrase in .*in quotes.*: take the quotes away/);
+    expect(String(error)).toMatch(/passphrase in .*in quotes.*: remove the quotes/);
     expect(String(error)).not.toContain(passphrase);
     world.write("passphrase", utf16(`${passphrase}\r\n`));
     await expect(world.open("peers", { files })).resolves.toBeDefined();

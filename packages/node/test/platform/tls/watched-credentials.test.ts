@@ -328,7 +328,7 @@ describe("The certificate for clients", () => {
     world.writePair(makeNode(NODE_NAME, makeAuthority("Public authority")));
     const credentials = await world.open("clients");
     expect(credentials.health().warnings).toEqual([
-      expect.stringContaining("signed by another authority"),
+      expect.stringContaining("signed by a CA that is not in"),
     ]);
     expect(credentials.current().hasAuthorities).toBe(true);
   });

@@ -202,7 +202,7 @@ describe("The index of answers", () => {
     threads[0].emit("exit", 1);
     expect((await search).map((found) => found.key)).toEqual([key]);
     expect(threads).toHaveLength(2);
-    expect(book.warnings).toEqual(["a thread with vectors was lost"]);
+    expect(book.warnings).toEqual(["the vector index thread exited"]);
   });
 
   it("finds texts while its thread is lost again and again, and says why it finds no meaning", async () => {
@@ -221,7 +221,8 @@ describe("The index of answers", () => {
       });
       threads[loss - 1].emit("error", new Error("Array buffer allocation failed"));
     }
-    const refusal = /^answers are found by their text alone now: .* 3 times, .*: Array buffer/;
+    const refusal =
+      /^semantic cache entries now match only by exact text: .* 3 times, .*: Array buffer/;
     const refused = { code: "NO_VECTORS", message: expect.stringMatching(refusal) };
     await expect(book.index.nearest(SHOP, RIGHT, 1)).rejects.toMatchObject(refused);
     expect(book.index.toQuestion(SHOP, "where?")).toBe(key);
@@ -297,7 +298,7 @@ describe("The limits of the index of answers", () => {
       await book.index.ready();
     }
     expect(book.index.count).toBe(2);
-    expect(book.warnings).toEqual(["more answers are stored than can be found at this node"]);
+    expect(book.warnings).toEqual(["the semantic cache has more entries than this node can index"]);
   });
 
   it("walks through all keys when more have changed than may wait", async () => {

@@ -158,7 +158,7 @@ describe("Anchors in the Raft log (S51)", () => {
       { seq: 7, action: "audit.chain.started", reason: expect.stringContaining("missing") },
     ]);
     expect(world.complaints).toEqual([
-      "the audit trail is not the one that the cluster has witnessed",
+      "the audit log does not match the anchor that the cluster has committed",
     ]);
   });
 

@@ -147,7 +147,7 @@ describe("FERRITE.AUDIT", () => {
     const off = await startWorld({ settings: { auditEnabled: false } });
     Object.assign(test.access.audit, { log: off.trail });
     expect(await client.ask("FERRITE.AUDIT", "RECENT", "1")).toBe(
-      "-ERR the audit trail is off (audit no)\r\n",
+      "-ERR the audit log is off (audit no)\r\n",
     );
     expect(await client.ask("FERRITE.AUDIT", "STATUS")).toContain("$7\r\nenabled\r\n:0\r\n");
   });

@@ -91,7 +91,7 @@ describe("A full disk", () => {
     trail.record(note("x"));
     await until(() => trail.refusal() !== null, "the refusal");
     expect(trail.refusal()).toMatch(
-      /^AUDITFAIL the audit trail can not be written \(ENOSPC: no room\)/,
+      /^AUDITFAIL the audit log cannot be written \(ENOSPC: no room\)/,
     );
     expect(trail.status().refusal).toBe(trail.refusal());
     trail.applySettings({ auditKeys: "hash", auditOnFailure: "drop" });

@@ -166,7 +166,7 @@ describe("Syslog (RFC 5424, S51)", () => {
     const port = await listening(silent);
     const options = { caCertFile: null, processId: 1, timeoutMs: 100 };
     const sink = new SyslogSink({ url: `tls://127.0.0.1:${port}`, ...options });
-    await expect(sink.deliver(sealed(1))).rejects.toThrow("does not answer");
+    await expect(sink.deliver(sealed(1))).rejects.toThrow("does not respond");
     silent.close();
     const nobody = new SyslogSink({ url: "tcp://127.0.0.1:1", ...options });
     await expect(nobody.deliver(sealed(1))).rejects.toThrow("ECONNREFUSED");

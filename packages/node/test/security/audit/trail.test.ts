@@ -93,7 +93,7 @@ describe("The trail on disk", () => {
     trail.record(note("unheard"));
     expect(trail.refusal()).toBeNull();
     expect(trail.status()).toMatchObject({ enabled: false, records: 0 });
-    await expect(newest(trail, 1)).rejects.toThrow("the audit trail is off");
+    await expect(newest(trail, 1)).rejects.toThrow("the audit log is off");
     await trail.close();
     expect(() => auditFiles(dataDirectory)).toThrow("ENOENT");
   });
@@ -178,10 +178,10 @@ describe("What is found at a start", () => {
       action: "audit.chain.started",
       severity: "alert",
       prev: NO_HASH,
-      reason: expect.stringContaining("does not have its hash"),
+      reason: expect.stringContaining("does not match its hash"),
     });
     expect(started["before"]).toMatch(/^4:[0-9a-f]{64}$/);
-    expect(complaints).toEqual(["the audit trail was begun anew"]);
+    expect(complaints).toEqual(["the audit log started a new hash chain"]);
   });
 
   it("a key that is new begins a new chain", async () => {
@@ -202,7 +202,7 @@ describe("What is found at a start", () => {
   });
 
   it.each([
-    ["is missing", null, 0o600, "can not be read: it does not exist"],
+    ["is missing", null, 0o600, "cannot be read: it does not exist"],
     ["is too short", "short", 0o600, "holds less than 16 bytes"],
     ["is open to all", "0123456789abcdef", 0o644, "is open to every user"],
     ["is no key", "x".repeat(5000), 0o600, "has more than 4096 bytes"],
@@ -230,7 +230,7 @@ describe("What is found at a start", () => {
       join(elsewhere, "target"),
       join(auditDirectory(other), "audit-0000000000000001.jsonl"),
     );
-    await expect(createWorld({ dataDirectory: other }).trail.start()).rejects.toThrow("is a link");
+    await expect(createWorld({ dataDirectory: other }).trail.start()).rejects.toThrow("is a symbolic link");
   });
 
   it("a directory and files that others may read are closed to them", async () => {

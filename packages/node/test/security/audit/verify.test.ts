@@ -93,7 +93,7 @@ describe("Verifying a trail", () => {
     expect((await verify(dataDirectory)).problem).toMatchObject({
       kind: "malformed",
       line: 1,
-      text: expect.stringContaining("an editor, or a copy in text mode") as string,
+      text: expect.stringContaining("an editor or a text-mode copy") as string,
     });
   });
 
@@ -200,7 +200,7 @@ describe("Verifying a trail", () => {
     expect((await verify(dataDirectory, { anchor: head })).problem).toMatchObject({
       kind: "cut",
       sequence: 7,
-      text: "the trail ends at record 7, but the cluster has witnessed record 10",
+      text: "the audit log ends at record 7, but the cluster has anchored record 10",
     });
   });
 
@@ -239,7 +239,7 @@ describe("Verifying a trail", () => {
     expect((await verify(dataDirectory)).problem).toMatchObject({ kind: "restart", sequence: 11 });
     const allowed = await verify(dataDirectory, { allowRestarts: true });
     expect(allowed).toMatchObject({ problem: null, records: 11 });
-    expect(allowed.notices[0]).toContain("the chain was begun anew after record 9");
+    expect(allowed.notices[0]).toContain("a new chain was started after record 9");
   });
 
   it("a line that is being written is a notice; one that no record can be is malformed", async () => {

@@ -155,7 +155,7 @@ describe("ACL LOAD", () => {
   test("(F53) a file without the default user is refused, and the error says how to lock it", async () => {
     expect(await read("user bob on\n")).toBe(
       "ERR FILE: there is no line for the default user: add 'user default off' to lock it, or " +
-        "'user default on nopass ~* &* +@all' to let everybody in. The users were not changed",
+        "'user default on nopass ~* &* +@all' to allow all clients. The users were not changed",
     );
   });
 
@@ -232,7 +232,9 @@ describe("ACL LOAD", () => {
 
   test("(F59) garbage is refused", async () => {
     const garbage = Buffer.from(Array.from({ length: 4096 }, (_, index) => (index * 197) & 0xff));
-    expect(await read(garbage)).toMatch(/^ERR FILE holds a null byte in line 1: it is no text/);
+    expect(await read(garbage)).toMatch(
+      /^ERR FILE holds a null byte in line 1: it is not a text file/,
+    );
   });
 
   test.each<[string, (text: string) => Buffer]>([
@@ -277,7 +279,8 @@ describe("ACL LOAD", () => {
   test("(F59) a file longer than the limit is not read", async () => {
     const text = Buffer.alloc(ACL_FILE_BYTES_MAX + 1, "#\n");
     expect(await read(text)).toBe(
-      `ERR FILE can not be read: it has more than ${ACL_FILE_BYTES_MAX} bytes; check that it is the right one. The users were not changed`,
+      `ERR FILE cannot be read: it has more than ${ACL_FILE_BYTES_MAX} bytes; check that it is ` +
+        "the right one. The users were not changed",
     );
   });
 

@@ -104,7 +104,7 @@ describe("A new cluster", () => {
     boot.requirepass = "pw";
     await boot.run();
     expect(boot.logger.messages("warn")).toEqual([
-      "requirepass is not used: the ACL file says who the default user is",
+      "requirepass is ignored: the ACL file defines the default user",
     ]);
   });
 
@@ -114,8 +114,8 @@ describe("A new cluster", () => {
     await expect(boot.run()).rejects.toMatchObject({
       code: "ACL_FILE_REFUSED",
       message:
-        `${boot.path}:2: the default user needs no password here (nopass), but requirepass is set; ` +
-        "take one of the two away",
+        `${boot.path}:2: the default user needs no password here (nopass), but requirepass is ` +
+        "set; remove one of the two",
     });
     expect(boot.state.proposals).toEqual([]);
   });
@@ -216,7 +216,7 @@ describe("A living cluster", () => {
       {
         level: "warn",
         fields: { different: ["bob"], onlyInFile: [], onlyInCluster: [] },
-        message: expect.stringContaining("ACL LOAD takes the file over"),
+        message: expect.stringContaining("ACL LOAD applies the file"),
       },
     ]);
   });

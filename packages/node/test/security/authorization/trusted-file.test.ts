@@ -27,7 +27,7 @@ describe("A file that decides who may do what", () => {
 
   test.each([0o620, 0o602, 0o666])("is not read when others may write it (%o)", async (mode) => {
     await expect(readTrustedFile(fileWith("x", mode), 100)).rejects.toThrow(
-      "its group or others may write it; take that away (chmod go-w)",
+      "its group or others may write it; remove that permission (chmod go-w)",
     );
   });
 
@@ -49,8 +49,8 @@ describe("A file that decides who may do what", () => {
     await expect(readTrustedFile(directory, 100)).rejects.toThrow("it is a directory");
     const pipe = join(temporaryDirectory(), "pipe");
     execFileSync("mkfifo", [pipe]);
-    await expect(readTrustedFile(pipe, 100)).rejects.toThrow("it is no regular file");
-    await expect(readTrustedFile("/dev/zero", 100)).rejects.toThrow("it is no regular file");
+    await expect(readTrustedFile(pipe, 100)).rejects.toThrow("it is not a regular file");
+    await expect(readTrustedFile("/dev/zero", 100)).rejects.toThrow("it is not a regular file");
   });
 
   test("(F59) is not read beyond the limit", async () => {
@@ -62,7 +62,7 @@ describe("A file that decides who may do what", () => {
 
   test("a path through a file is refused, and not taken for a missing file", async () => {
     await expect(readTrustedFile(join(fileWith("x"), "acl.conf"), 100)).rejects.toThrow(
-      "a part of its path is no directory",
+      "a part of its path is not a directory",
     );
   });
 });

@@ -65,7 +65,9 @@ describe("A file that decides who may do what, behind symbolic links", () => {
     chmodSync(folder, 0o777);
     await expect(read(file)).rejects.toMatchObject({
       code: "ACL_FILE_REFUSED",
-      message: `${file} can not be read: it is a symbolic link that others can turn: they may write to ${folder}`,
+      message:
+        `${file} cannot be read: it is a symbolic link that others can redirect: they may ` +
+        `write to ${folder}`,
     });
     // A sticky folder: what is there can be exchanged by its owner only.
     chmodSync(folder, 0o1777);

@@ -57,7 +57,7 @@ describe("switching encryption on for a node that has data", () => {
       failure: "the disk is gone",
       isRewriting: true,
     });
-    const told = world.logged.filter((message) => message.includes("not rewritten"));
+    const told = world.logged.filter((message) => message.includes("could not be re-encrypted"));
     expect(told).toHaveLength(1);
     world.disk.failure = null;
     await vi.advanceTimersByTimeAsync(LONG_MS);
@@ -169,7 +169,7 @@ describe("the key-encryption key of a running node", () => {
     world.source = brokenSource("it does not exist");
     await vi.advanceTimersByTimeAsync(3 * KEY_WATCH_MS);
     expect(world.service.status().keyFailure).toBe("it does not exist");
-    expect(world.logged.filter((message) => /would not start again/.test(message))).toHaveLength(1);
+    expect(world.logged.filter((message) => /could not restart/.test(message))).toHaveLength(1);
     world.source = source;
     await vi.advanceTimersByTimeAsync(KEY_WATCH_MS);
     expect(world.service.status()).toMatchObject({ keyFailure: null, rewraps: 0 });

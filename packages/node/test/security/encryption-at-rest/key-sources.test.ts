@@ -88,14 +88,14 @@ describe("a file of key-encryption keys", () => {
 
   it("is never said to need a new key without a word about the data", async () => {
     const refusal = await refusalOf(keyFile("???").file.wrap(SECRET, CONTEXT));
-    expect(refusal.message).toMatch(/never replace it/);
+    expect(refusal.message).toMatch(/never replace the key/);
   });
 
   it("is refused when it is not there or no file, with its setting and path", async () => {
     const directory = temporaryDirectory();
     const missing = new KeyFile(join(directory, "kek"), () => undefined);
     expect((await refusalOf(missing.wrap(SECRET, CONTEXT))).message).toContain(
-      `at-rest-key-file ${directory}/kek can not be read: it does not exist`,
+      `at-rest-key-file ${directory}/kek cannot be read: it does not exist`,
     );
     const folder = new KeyFile(directory, () => undefined);
     expect((await refusalOf(folder.wrap(SECRET, CONTEXT))).message).toMatch(/is a directory/);

@@ -200,7 +200,7 @@ describe("wrapping anew", () => {
       wrap: (secret, context) => next.wrap(secret, context),
       unwrap: () => Promise.resolve(randomBytes(32)),
     };
-    expect((await refusalOf(keyring.rewrap(oneWay))).message).toMatch(/does not give back/);
+    expect((await refusalOf(keyring.rewrap(oneWay))).message).toMatch(/cannot unwrap/);
     expect((await refusalOf(probeSource(oneWay))).code).toBe("WRONG_KEY");
     expect(readFileSync(path)).toEqual(before);
     await probeSource(next);

@@ -178,10 +178,10 @@ describe("what Vault refuses is told apart", () => {
     const hasty = new VaultTransit({ ...options, timeoutMs: 200 });
     const slow = await refusalOf(hasty.wrap(SECRET, CONTEXT));
     expect(slow.code).toBe("VAULT_UNAVAILABLE");
-    expect(slow.message).toMatch(/no answer within 200 ms \(at-rest-vault-timeout-ms\)/);
+    expect(slow.message).toMatch(/no response within 200 ms \(at-rest-vault-timeout-ms\)/);
     await vault.close();
     const gone = await refusalOf(new VaultTransit(options).wrap(SECRET, CONTEXT));
-    expect(gone.message).toMatch(/can not be reached at http:\/\/127\.0\.0\.1:\d+: ECONNREFUSED/);
+    expect(gone.message).toMatch(/cannot be reached at http:\/\/127\.0\.0\.1:\d+: ECONNREFUSED/);
   });
 
   it("without ever telling token or secret, also when the other side repeats them", async () => {
@@ -211,7 +211,9 @@ describe("what Vault refuses is told apart", () => {
   it("something that is not Vault", async () => {
     const { source, vault } = await world();
     vault.failsWith = { status: 200, errors: [] };
-    expect((await refusalOf(source.wrap(SECRET, CONTEXT))).message).toMatch(/not Vault's/);
+    expect((await refusalOf(source.wrap(SECRET, CONTEXT))).message).toMatch(
+      /does not respond like Vault/,
+    );
   });
 
   it("a keyring of another key", async () => {
@@ -256,7 +258,7 @@ describe("a node that starts while Vault is not there yet", () => {
     });
     const refusal = await refusalOf(attempt);
     expect(refusal.message).toMatch(
-      /sealed.*nothing was changed; start it again when Vault answers/,
+      /sealed.*nothing was changed; start it again when Vault responds/,
     );
     expect(vault.requests).toBe(2);
   });

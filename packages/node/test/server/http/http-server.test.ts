@@ -105,14 +105,14 @@ describe("O03 readiness", () => {
     [
       "it has not caught up since its start",
       (it) => (it.catchingUp = true),
-      "[-]loaded failed: what was agreed before the start is not all applied yet",
-      "LOADING what was agreed before the start is not all applied yet",
+      "[-]loaded failed: the entries committed before the start are not all applied yet",
+      "LOADING the entries committed before the start are not all applied yet",
     ],
     [
       "its keys have made room for a snapshot",
       (it) => Object.assign(it, { catchingUp: true, lacksKeys: true }),
-      "[-]loaded failed: a snapshot of the leader is being read",
-      "LOADING a snapshot of the leader is being read",
+      "[-]loaded failed: a snapshot from the leader is being loaded",
+      "LOADING a snapshot from the leader is being loaded",
     ],
     [
       "the members of a new cluster have not agreed on what they know",
@@ -129,14 +129,14 @@ describe("O03 readiness", () => {
     [
       "the disk is full",
       (it) => (it.diskFull = true),
-      "[-]disk failed: no room for the next log segment",
-      "NOSPACE no room for the next log segment",
+      "[-]disk failed: no disk space for the next log segment",
+      "NOSPACE no disk space for the next log segment",
     ],
     [
       "the disk hangs (R50)",
       (it) => (it.disk = { ...it.disk, stalledMs: 1234.4, stalls: 1 }),
-      "[-]disk failed: the disk has not answered for 1234 ms",
-      "CLUSTERDOWN the disk has not answered for 1234 ms",
+      "[-]disk failed: the disk has been stalled for 1234 ms",
+      "CLUSTERDOWN the disk has been stalled for 1234 ms",
     ],
     [
       "it honours nobody, as its users may have changed elsewhere",
@@ -202,7 +202,7 @@ describe("Certificates that are not good any more", () => {
     const [status, text] = await get("/readyz");
     expect(status).toBe(200);
     expect(text).toContain(
-      "[+]certificates ok, with a warning: the certificate for clients has ended\n",
+      "[+]certificates ok, with a warning: the certificate for clients has expired\n",
     );
     expect(text).toContain("readyz check passed");
   });

@@ -162,7 +162,7 @@ it("a burst beyond the limit closes a listener before it is sent, and costs the 
   publish(test, "b", "y");
   expect(await greedy.rest()).toBe("");
   expect(await other.reply()).toContain("y");
-  expect(test.warnings).toEqual(["closing client that does not take its replies"]);
+  expect(test.warnings).toEqual(["closing client that does not read its replies"]);
 });
 
 it("a listener that stood still hears all of it when it reads again, while others publish on", async () => {

@@ -80,7 +80,7 @@ it("a subscriber that does not read is closed at its limit, and costs nobody els
   }
   expect(receivers).toBe(":1\r\n");
   expect(test.server.pubsub.counters.droppedClients).toBe(1);
-  expect(test.warnings).toEqual(["closing client that does not take its replies"]);
+  expect(test.warnings).toEqual(["closing client that does not read its replies"]);
 });
 
 it("and at its soft limit after the seconds behind it", async () => {

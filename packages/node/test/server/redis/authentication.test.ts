@@ -366,7 +366,7 @@ describe("the audit trail", () => {
   it("that is set to block stops logins and changes while it can not be written (S52)", async () => {
     const test = await startTestServer();
     const client = await test.connect();
-    test.access.audit.refusalText = "ERR the audit trail can not be written";
+    test.access.audit.refusalText = "ERR the audit log cannot be written";
     for (const words of [
       ["AUTH", "default", "x"],
       ["ACL", "SETUSER", "alice", "on"],
@@ -374,7 +374,7 @@ describe("the audit trail", () => {
       ["CONFIG", "SET", "maxclients", "5"],
       ["FLUSHALL"],
     ]) {
-      expect(await client.ask(...words)).toBe("-ERR the audit trail can not be written\r\n");
+      expect(await client.ask(...words)).toBe("-ERR the audit log cannot be written\r\n");
     }
     expect(await client.ask("GET", "a")).toBe("$-1\r\n");
     expect(await client.ask("CONFIG", "SET", "audit-on-failure", "drop")).toBe(OK);

@@ -45,9 +45,9 @@ describe("An intermediate authority that is named as trusted", () => {
     expect(await answer(test, here, makeNode("client", here.middle))).toBe("+PONG\r\n+OK\r\n");
     const above = makeNode("client", here.world.authority);
     expect(await answer(test, here, above)).toMatch(
-      /certificate refused: .* leads to no authority/,
+      /certificate refused: .* does not chain to a trusted CA/,
     );
-    expect(await answer(test, here, null)).toMatch(/the client has shown no certificate/);
+    expect(await answer(test, here, null)).toMatch(/the client presented no certificate/);
   });
 
   it("has revocation lists as any other", async () => {
@@ -60,7 +60,7 @@ describe("An intermediate authority that is named as trusted", () => {
     expect(await answer(test, here, client)).toBe("+PONG\r\n+OK\r\n");
     here.world.write("ca.crl", makeList(here.middle, { revoked: [client.serial] }));
     await credentials.reload("file");
-    expect(await answer(test, here, client)).toMatch(/was revoked by its authority/);
+    expect(await answer(test, here, client)).toMatch(/was revoked by its CA/);
   });
 
   it("is enough for nodes among themselves", async () => {

@@ -108,7 +108,7 @@ describe("a client that has not authenticated", () => {
       client.write(flood);
       await new Promise((resolve) => setImmediate(resolve));
     }
-    expect(test.warnings).toContain("closing client that does not take its replies");
+    expect(test.warnings).toContain("closing client that does not read its replies");
   });
 });
 
@@ -131,7 +131,7 @@ describe("a client that never reads", () => {
     client.socket.pause();
     client.write(request("GET", "k").repeat(1000));
     await until(() => test.server.clientCount === 0);
-    expect(test.warnings).toEqual(["closing client that does not take its replies"]);
+    expect(test.warnings).toEqual(["closing client that does not read its replies"]);
   });
 
   it("is closed when it has left more than the soft limit waiting for longer than it may", async () => {
@@ -150,7 +150,7 @@ describe("a client that never reads", () => {
     test.clock.time += 1;
     test.server.runMaintenance();
     expect(test.server.clientCount).toBe(0);
-    expect(test.warnings).toEqual(["closing client that does not take its replies"]);
+    expect(test.warnings).toEqual(["closing client that does not read its replies"]);
   });
 
   it("is closed in the middle of a read event, before one event can fill memory", async () => {
@@ -193,7 +193,7 @@ describe("a client that never reads", () => {
     expect(await client.rest()).toBe("");
     expect(waitingBytesMax).toBeGreaterThan(3 * MEBIBYTE);
     expect(waitingBytesMax).toBeLessThanOrEqual(4 * MEBIBYTE);
-    expect(test.warnings).toEqual(["closing client that does not take its replies"]);
+    expect(test.warnings).toEqual(["closing client that does not read its replies"]);
   });
 
   it("but comes back in time gets everything in order", async () => {

@@ -34,7 +34,7 @@ it("a client that does not take its messages is closed at client-output-buffer-l
   expect(connection.outputBufferBytes()).toBe(10_000);
   connection.push(line);
   await client.closed;
-  expect(test.warnings).toEqual(["closing client that does not take its replies"]);
+  expect(test.warnings).toEqual(["closing client that does not read its replies"]);
 });
 
 async function connected(test: TestServer) {

@@ -15,7 +15,7 @@ const GETS = request("GET", "k").repeat(COUNT);
 const ONE_LARGE = request("MGET", ...Array.from({ length: COUNT }, () => "k"));
 const limits = { unreadBytesMax: MEBIBYTE, unreadInputBytesMax: 2 * MEBIBYTE };
 const TIGHT = { clientOutputBufferBytesMax: 4 * MEBIBYTE };
-const CLOSED = ["closing client that does not take its replies"];
+const CLOSED = ["closing client that does not read its replies"];
 
 /** Reads about so much more, and then nothing. */
 async function take(client: RawClient, sizeBytes: number): Promise<void> {

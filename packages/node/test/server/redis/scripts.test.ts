@@ -111,7 +111,7 @@ describe("A script", () => {
     const test = await startTestServer();
     const client = await test.connect();
     await client.ask("EVAL", "redis.log(redis.LOG_WARNING, 'low', 'stock')", "0");
-    expect(test.warnings.join("\n")).toContain("a script says something");
+    expect(test.warnings.join("\n")).toContain("a script logged a message");
   });
 
   it("can not fill the list of errors with codes of its own", async () => {

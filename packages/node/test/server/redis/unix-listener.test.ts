@@ -115,7 +115,7 @@ describe("a Unix socket", () => {
     writeFileSync(path, "precious");
     const expected = {
       code: "LISTEN_FAILED",
-      message: expect.stringContaining("a file that is no socket has that name"),
+      message: expect.stringContaining("a file that is not a socket has that name"),
     };
     await expect(makeListener().listener.start()).rejects.toMatchObject(expected);
     expect(statSync(path).size).toBe(8);

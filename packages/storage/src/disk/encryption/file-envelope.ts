@@ -169,8 +169,8 @@ export function openKeySlot(
   if (known.length === 0) {
     throw new StorageError(
       "missingKey",
-      `This file is encrypted with node key ${ids}, which this node does not have (it has ${idsOf(keys)}). Put the ` +
-        `key ring back that has it; nothing was changed`,
+      `This file is encrypted with node key ${ids}, which this node does not have (it has ` +
+        `${idsOf(keys)}). Put the keyring back that has it; nothing was changed`,
       { place },
     );
   }
@@ -180,8 +180,9 @@ export function openKeySlot(
   if (right.length === 0) {
     throw new StorageError(
       "wrongKey",
-      `This file is encrypted with node key ${ids}, and the key this node has under that number is another one. Put ` +
-        `back the key ring that belongs to this data directory; nothing was changed`,
+      `This file is encrypted with node key ${ids}, and the key this node has under that number ` +
+        "is another one. Put back the keyring that belongs to this data directory; nothing was " +
+        "changed",
       { place },
     );
   }

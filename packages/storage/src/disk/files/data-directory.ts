@@ -78,8 +78,8 @@ function refuseLiving(path: string, owner: string | null, waitMsMax: number): vo
   const advice =
     state === "running"
       ? "Stop that process or use another data directory"
-      : `It is ending, but after ${waitMsMax} ms the system still holds one of its threads, as it does when a disk does ` +
-        `not answer. Start again when it is gone`;
+      : `It is ending, but after ${waitMsMax} ms the system still holds one of its threads, as ` +
+        "it does when a disk is stalled. Start again when it is gone";
   throw new StorageError(
     "directoryLocked",
     `The data directory is used by process ${owner.split(" ")[0]} (lock file ${path}). ${advice}`,
@@ -103,7 +103,7 @@ function takeLock(path: string, temporaryPath: string, waitMsMax: number): void 
       moveStaleLock(path, { owner, aside: `${path}.${process.pid}.stale` });
     }
   }
-  throw new StorageError("directoryLocked", `The lock file ${path} keeps changing hands`);
+  throw new StorageError("directoryLocked", `The lock file ${path} keeps changing its owner`);
 }
 
 /** Two processes may find the same stale lock: what was moved away is looked at again, and put back if it is new. */

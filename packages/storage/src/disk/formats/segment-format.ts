@@ -252,7 +252,7 @@ export function decodeSegmentHeader(
   const key = keyOfSegment(bytes, expected);
   const hardState = decodeHardState(hardStateBytesOf(bytes, key, place));
   if (hardState === undefined) {
-    throw damaged("The hard state in the header of this log segment can not be read", place);
+    throw damaged("The hard state in the header of this log segment cannot be read", place);
   }
   return {
     number,

@@ -239,7 +239,7 @@ export function decodeSnapshotStart(
   }
   const meta = decodeSnapshotMeta(plain);
   if (meta === null) {
-    throw damaged("The description of this snapshot can not be read", {
+    throw damaged("The description of this snapshot cannot be read", {
       file: expected.file,
       offsetBytes: metaAt,
     });

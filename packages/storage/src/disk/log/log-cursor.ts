@@ -180,7 +180,7 @@ export class FileLogCursor implements LogCursor {
         ? []
         : entriesOf(header, openBody(rest, { header, opener, place, at: 0 }));
       if (entries === null) {
-        throw damaged("The entries of a log record can not be told apart", place);
+        throw damaged("The entries of a log record cannot be told apart", place);
       }
       found.push(entries);
       this.#offsetBytes += extentBytes;

@@ -178,7 +178,7 @@ function overwriteWithZeros(
     if (shortageOf(error) !== null) {
       throw error;
     }
-    throw new StorageError("deviceFailed", `Can not make ${path} durable`, { cause: error });
+    throw new StorageError("deviceFailed", `Can not sync ${path}`, { cause: error });
   } finally {
     handle.close();
   }

@@ -113,8 +113,8 @@ function checkNewLog(options: LogOptions, spare: Recovery["spare"]): void {
   if (spare !== null && spare.number !== 1) {
     throw new StorageError(
       "segmentMissing",
-      `Log segment ${segmentFileName(spare.number - 1)} is missing in ${options.directory}, the one reserved behind ` +
-        `it is there. Put the file back; nothing was changed`,
+      `Log segment ${segmentFileName(spare.number - 1)} is missing in ${options.directory}, the ` +
+        "one reserved after it is there. Put the file back; nothing was changed",
     );
   }
   const after = options.after?.index ?? 0;
@@ -313,13 +313,13 @@ class LogReader {
     const entriesEnd = body.length - record.hardStateBytes;
     const hardState = entriesEnd < 0 ? undefined : decodeHardState(body.subarray(entriesEnd));
     if (hardState === undefined) {
-      throw damaged("The hard state of a log record can not be read", place);
+      throw damaged("The hard state of a log record cannot be read", place);
     }
     this.#hardState = hardState ?? this.#hardState;
     const entries = body.subarray(0, entriesEnd);
     const lastTerm = lastTermOf(entries, record.entryCount);
     if (lastTerm === -1 && entries.length + record.entryCount > 0) {
-      throw damaged("The entries of a log record can not be told apart", place);
+      throw damaged("The entries of a log record cannot be told apart", place);
     }
     if (record.entryCount === 0) {
       return;

@@ -213,7 +213,8 @@ function judgeUnreadable(
   const later = findRecord(bytes, extentEnd, context);
   if (later !== -1) {
     throw damaged(
-      `Log record ${sequence + 1} does not match its checksum, but a later record is whole (at offset ${later})`,
+      `Log record ${sequence + 1} does not match its checksum, but a later record is intact (at ` +
+        `offset ${later})`,
       placeOf(context, at),
     );
   }
@@ -225,7 +226,8 @@ function judgeUnreadable(
   }
   if (!isCutOff(bytes, { at, end, extentEnd, headerFits: header !== null })) {
     throw damaged(
-      `Log record ${sequence + 1} does not match its checksum and is not a write that a crash cut off`,
+      `Log record ${sequence + 1} does not match its checksum and is not a write that a crash ` +
+        "interrupted",
       placeOf(context, at),
     );
   }

@@ -293,7 +293,7 @@ export class SegmentedLog {
     if (index < 1 || index > this.#lastIndex + 1) {
       throw new StorageError(
         "logGap",
-        `An entry with index ${index} can not follow index ${this.#lastIndex}`,
+        `An entry with index ${index} cannot follow index ${this.#lastIndex}`,
       );
     }
     if (sizeBytes > entryBytesMax) {

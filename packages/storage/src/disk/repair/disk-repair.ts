@@ -95,7 +95,7 @@ export function openRepair(fileSystem: FileSystem, places: RepairPlaces): OpenRe
  */
 export function renewNote(fileSystem: FileSystem, places: RepairPlaces, term: Term): LogPosition {
   const floor = { index: endlessIndex, term };
-  const damage = { file: places.notePath, offsetBytes: 0, reason: "the note can not be read" };
+  const damage = { file: places.notePath, offsetBytes: 0, reason: "the note cannot be read" };
   const number = nextQuarantine(fileSystem, directoriesOf(places));
   writeRepairNote(fileSystem, places.notePath, {
     floor,

@@ -141,7 +141,7 @@ class Surveyor {
     const isReadable =
       hardState !== undefined && (lastTerm !== -1 || entries.length + header.entryCount === 0);
     if (!isReadable) {
-      this.#gap({ ...place, reason: "a log record can not be read" }, header);
+      this.#gap({ ...place, reason: "a log record cannot be read" }, header);
       return;
     }
     if (header.entryCount > 0) {

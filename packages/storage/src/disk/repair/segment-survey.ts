@@ -108,7 +108,7 @@ function openFile(fileSystem: FileSystem, options: LogOptions, number: number): 
     if (!(error instanceof StorageError) || !damageCodes.includes(error.code)) {
       throw error;
     }
-    const damage = { file: path, offsetBytes: 0, reason: "the segment's header can not be read" };
+    const damage = { file: path, offsetBytes: 0, reason: "the segment's header cannot be read" };
     return { path, number, bytes, header: null, damage };
   }
 }

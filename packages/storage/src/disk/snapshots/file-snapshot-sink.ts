@@ -127,7 +127,7 @@ export class FileSnapshotSink implements SnapshotSink {
   abort(): void {
     if (!this.#ended) {
       this.#ended = true;
-      this.#error ??= new StorageError("closed", "The snapshot was given up");
+      this.#error ??= new StorageError("closed", "The snapshot was aborted");
       this.#add(
         (_, done) => done(null),
         () => this.#discard(() => undefined),

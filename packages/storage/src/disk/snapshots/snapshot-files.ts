@@ -238,7 +238,7 @@ export class SnapshotFiles implements SnapshotStore {
       file.read(request.into, request.position, (readError, count) => {
         const short =
           readError === null && count < request.into.length
-            ? damaged("This snapshot ends early", {
+            ? damaged("This snapshot is truncated", {
                 file: snapshot.path,
                 offsetBytes: request.position + count,
               })

@@ -137,7 +137,7 @@ export class WorkerLogWriter implements KeyedLogWriter {
     });
     this.#worker.on("message", (message: LogWorkerMessage) => this.#onMessage(message));
     this.#worker.on("error", (error) => this.#fail(`The log's worker thread failed`, error));
-    this.#worker.on("exit", () => this.#fail("The log's worker thread ended unexpectedly", null));
+    this.#worker.on("exit", () => this.#fail("The log's worker thread exited unexpectedly", null));
   }
 
   submit(write: LogWrite, onDurable: () => void): void {

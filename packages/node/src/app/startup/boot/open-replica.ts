@@ -121,7 +121,10 @@ export async function openReplica(options: OpenReplicaOptions): Promise<RunningR
     throw error;
   }
   if (recovered.tornTailBytes > 0) {
-    logger.info({ bytes: recovered.tornTailBytes }, "cut an unfinished last write off the log");
+    logger.info(
+      { bytes: recovered.tornTailBytes },
+      "truncated an incomplete last write from the log",
+    );
   }
   const snapshotIndex = snapshot?.index ?? 0;
   logger.info(

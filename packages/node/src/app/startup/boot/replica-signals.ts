@@ -15,9 +15,10 @@ import { Delays } from "./delays.ts";
 export const GIVE_BACK_LOG_INTERVAL_MS = 10_000;
 
 const SHORTAGES: Readonly<Record<Shortage, string>> = {
-  room: "no room on the disk: writes are refused until there is",
+  room: "the disk is full: writes are refused until space is freed",
   openFiles:
-    "no open file is left for the log: writes are refused until one is closed. Allow the node more open files (ulimit -n)",
+    "the open file limit is reached, so the log cannot grow: writes are refused until a file is " +
+    "closed. Raise the limit (ulimit -n)",
 };
 
 export interface ReplicaSignalsOptions {
@@ -55,7 +56,10 @@ export class ReplicaSignals implements ReplicaEvents {
       try {
         keepSpareRoom(options.fileSystem, options.dataDirectory);
       } catch (error) {
-        this.#logger.error({ err: error }, "no room is kept for a start on a full disk");
+        this.#logger.error(
+          { err: error },
+          "could not reserve the disk space that the node needs to start on a full disk",
+        );
       }
     };
     this.#onDiverged = ({ message }) => {
@@ -80,7 +84,7 @@ export class ReplicaSignals implements ReplicaEvents {
     if (passed === null) return;
     this.#logger.warn(
       { error: errorText, ...passed },
-      "what was popped for a client that had left may be lost",
+      "elements popped for a disconnected client may be lost",
     );
   }
 
@@ -93,13 +97,13 @@ export class ReplicaSignals implements ReplicaEvents {
   }
 
   snapshotFailed(error: Error): void {
-    this.#logger.error({ err: error }, "a snapshot failed; it is tried again");
+    this.#logger.error({ err: error }, "a snapshot failed and will be retried");
   }
 
   logUnreadable(error: Error): void {
     this.#logger.error(
       { err: error },
-      "the log could not be read for a follower; it gets a snapshot",
+      "the log could not be read for a follower; sending it a snapshot instead",
     );
   }
 
@@ -123,26 +127,30 @@ export class ReplicaSignals implements ReplicaEvents {
       this.#logger.error({}, SHORTAGES[lacks]);
       return;
     }
-    this.#logger.warn({}, "there is room on the disk again");
+    this.#logger.warn({}, "the disk has free space again; writes are accepted");
     this.#keepSpareRoom();
   }
 
   diskStalled(stalled: boolean): void {
     const disk = this.#replica?.disk;
     if (stalled)
-      this.#logger.error(disk, "the disk does not answer: this node does not lead until it does");
-    else this.#logger.warn(disk, "the disk answers again");
+      this.#logger.error(
+        disk,
+        "the disk is stalled: this node will not be the leader until the disk responds",
+      );
+    else this.#logger.warn(disk, "the disk responds again");
   }
 
   clockJumped(jumpMs: number): void {
     const text =
-      "the wall clock was set, or all clocks stood still: what this node was told before is asked for anew";
+      "the wall clock jumped or the process was paused; confirming leases and ACL freshness " +
+      "with the leader again";
     this.#logger.warn({ jumpMs: Math.round(jumpMs) }, text);
   }
 
   suspended(suspendedMs: number): void {
     const text =
-      "the machine was suspended: what this node was told before is as much older as that took";
+      "the machine was suspended; that time counts toward the age of leases and of the ACL state";
     this.#logger.warn({ suspendedMs: Math.round(suspendedMs) }, text);
   }
 
@@ -151,7 +159,11 @@ export class ReplicaSignals implements ReplicaEvents {
     // That a member is away says nothing against its state.
     const level = outcome === "incomplete" ? "warn" : "error";
     if (outcome === "equal") this.#logger.info({ index }, "the members' states are equal");
-    else this.#logger[level](facts, "the members' states could not be shown to be equal");
+    else
+      this.#logger[level](
+        facts,
+        "the state check could not confirm that the members' states are equal",
+      );
   }
 
   failed(error: Error): void {

@@ -5,9 +5,11 @@ import { LogLimiter } from "../../../platform/logging/log-limiter.ts";
 const LOG_INTERVAL_MS = 10_000;
 
 const BY_WORK =
-  "this node has stood still over its own work: look for a long command in SLOWLOG GET, at every node";
+  "the event loop stalled on this node's own work: check SLOWLOG GET on every node for a slow " +
+  "command";
 const BY_MACHINE =
-  "this node has stood still as the machine did not run it: look for a limit of processor time, swapping or a pause";
+  "the event loop stalled because the operating system did not run the process: check for CPU " +
+  "throttling, swapping or a paused VM";
 
 export interface StandstillsOptions {
   readonly logger: Pick<Logger, "warn">;

@@ -16,6 +16,7 @@ export function refuseHalfRecovered(fileSystem: FileSystem, dataDirectory: strin
   if (!isHalfRecovered(fileSystem, dataDirectory)) return;
   throw new StartError(
     "MISSING_FILE",
-    `A recovery of ${dataDirectory} was broken off. Run \`ferrite recover --from-survivor\` again: it goes on where it was`,
+    `A recovery of ${dataDirectory} was interrupted. Run \`ferrite recover --from-survivor\` ` +
+      "again to resume it",
   );
 }

@@ -164,8 +164,9 @@ function newIdentity(
   if (hasGenesis || hasLog || hasSnapshot) {
     throw new StartError(
       "MISSING_FILE",
-      `${at.path} is missing, but ${at.dataDirectory} holds the data of a node. Put the file back, or move the data ` +
-        "directory away: with an empty one this node joins its cluster again as a new disk under the same name",
+      `${at.path} is missing, but ${at.dataDirectory} holds the data of a node. Put the file ` +
+        "back, or move the data directory away: with an empty one this node rejoins its cluster " +
+        "under the same name with a new node ID",
     );
   }
   const id = randomUUID();
@@ -176,9 +177,10 @@ function newIdentity(
 function logLost(dataDirectory: string): StartError {
   return new StartError(
     "MISSING_FILE",
-    `There is no log in ${dataDirectory}/log, but this node had one: its votes and entries are lost. Restore the whole ` +
-      "data directory from a copy that is not older than the loss, or move it away: with an empty one this node joins its " +
-      "cluster again as a new disk under the same name, and takes its own old place",
+    `There is no log in ${dataDirectory}/log, but this node had one: its votes and entries are ` +
+      "lost. Restore the whole data directory from a copy that is not older than the loss, or " +
+      "move it away: with an empty one this node rejoins its cluster under the same name with a " +
+      "new node ID, and replaces its old membership",
   );
 }
 

@@ -52,6 +52,7 @@ function parse<T>(path: string, text: string, schema: z.ZodType<T>): T {
 function damaged(path: string, why: string): StartError {
   return new StartError(
     "DAMAGED_FILE",
-    `${path} can not be read: ${why}. Restore it from a copy, or move the data directory away to start as a new node`,
+    `${path} cannot be read: ${why}. Restore it from a copy, or move the data directory away to ` +
+      "start as a new node",
   );
 }

@@ -52,7 +52,7 @@ export class NodeEnding {
 
   /** The node can not go on. */
   fail(error: Error): void {
-    this.#parts.logger.error({ err: error }, "the node stops");
+    this.#parts.logger.error({ err: error }, "the node is shutting down");
     this.#cause ??= error;
     this.#hurried.resolve();
     this.#parts.draining.begin();
@@ -67,7 +67,10 @@ export class NodeEnding {
   }
 
   async #serveOn(delayMs: number): Promise<void> {
-    this.#parts.logger.info({ delayMs }, "no longer ready, and serving for a while");
+    this.#parts.logger.info(
+      { delayMs },
+      "the node reports not ready and keeps serving until the shutdown delay ends",
+    );
     let timer: NodeJS.Timeout | undefined;
     const over = new Promise<void>((resolve) => {
       timer = setTimeout(resolve, delayMs);

@@ -27,7 +27,7 @@ export class Parts {
     for (let part = this.#parts.pop(); part !== undefined; part = this.#parts.pop()) {
       const { name, timeoutMs } = part;
       if (await closes(part, logger)) continue;
-      logger.error({ part: name, timeoutMs }, "a part of the node did not close in time");
+      logger.error({ part: name, timeoutMs }, "a component did not close in time");
       late.push(name);
     }
     return late;
@@ -40,7 +40,7 @@ async function closes({ name, close, timeoutMs }: Part, logger: Logger): Promise
     try {
       await close();
     } catch (error) {
-      logger.error({ err: error, part: name }, "a part of the node did not close cleanly");
+      logger.error({ err: error, part: name }, "a component did not close cleanly");
     }
     return true;
   })();

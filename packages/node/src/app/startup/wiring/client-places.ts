@@ -37,7 +37,8 @@ export function withinOpenFiles(
   }
   logger.warn(
     { maxclients: config.maxClients, openFilesMax, clients: places },
-    `maxclients is ${places} here: there are no open files for more. Allow the node more open files (ulimit -n) for more clients`,
+    `maxclients is reduced to ${places} because of the open file limit. Raise the limit (ulimit ` +
+      "-n) to allow more clients",
   );
   return { ...config, maxClients: places };
 }

@@ -17,7 +17,7 @@ export function consoleBackend(server: RespServer): ConsoleBackend {
     logIn(client, name) {
       const users = server.guard.users();
       const user = users.get(name);
-      if (user?.isEnabled !== true) return "the token's user can not be used";
+      if (user?.isEnabled !== true) return "the token's user cannot be used";
       const full = clientsMaxRefusal(user, client, (wanted) => {
         return [...server.clients()].filter((other) => other.user === wanted).length;
       });

@@ -186,12 +186,13 @@ export class NodeAccess {
     const users = replica.access.users();
     const isOpen = users.knownCommands === null && config().aclNewCommands === "deny";
     const reason = isOpen ? await this.access.view.setNewCommandsPolicy("deny", null) : null;
-    if (reason !== null) logger.warn({ reason }, "acl-new-commands deny is not agreed yet");
+    if (reason !== null) logger.warn({ reason }, "acl-new-commands deny is not committed yet");
     const commands = users.newCommands();
     if (commands.length > 0) {
       logger.warn(
         { commands },
-        "this version has commands that users do not get by category (acl-new-commands deny); look at them, then CONFIG SET acl-new-commands again",
+        "this version has new commands that users do not get through categories " +
+          "(acl-new-commands deny); review them, then run CONFIG SET acl-new-commands again",
       );
     }
   }
@@ -253,7 +254,7 @@ export class NodeAccess {
     return new Promise((resolve) => {
       replica.access.propose({ kind: "set", name, rules }, null, (outcome) => {
         if (!outcome.ok)
-          logger.info({ reason: outcome.errorText }, "a password was not hashed anew");
+          logger.info({ reason: outcome.errorText }, "a password could not be rehashed");
         resolve();
       });
     });

@@ -70,7 +70,7 @@ export function attachAtRest(
         takeSnapshot: () => replica.snapshots.takeNow(),
       },
       onFailed: (error) => {
-        logger.error({ err: error }, "a snapshot was not rewritten; it is tried again");
+        logger.error({ err: error }, "a snapshot could not be re-encrypted and will be retried");
       },
     }),
   });

@@ -110,8 +110,8 @@ export class NodeCertificates {
       const current = this.#credentials.get(use);
       if (source === null && current === undefined) continue;
       if (source === null || current === undefined) {
-        const what = source === null ? "taken away from" : "given to";
-        return `certificates for ${use} can not be ${what} a node that runs: restart it with them`;
+        const what = source === null ? "removed from" : "added to";
+        return `certificates for ${use} cannot be ${what} a running node: restart it with them`;
       }
       const problem = await current.prepare(source);
       if (problem !== null) return problem;
@@ -159,11 +159,14 @@ function warningsOf(health: CredentialHealth, nowMs: number): readonly string[] 
   const { use, refused, validUntilMs, listsUntilMs } = health;
   const warnings: string[] = [];
   if (refused !== null) {
-    warnings.push(`the files for ${use} are not good, those from before serve (see the log)`);
+    warnings.push(
+      `the certificate files for ${use} are invalid, so the previous ones stay in use (see the ` +
+        "log)",
+    );
   }
-  if (validUntilMs <= nowMs) warnings.push(`the certificate for ${use} has ended`);
+  if (validUntilMs <= nowMs) warnings.push(`the certificate for ${use} has expired`);
   else if (endsSoon(health, SOON_DAYS, nowMs)) {
-    warnings.push(`the certificate for ${use} ends within a week`);
+    warnings.push(`the certificate for ${use} expires within a week`);
   }
   if (listsUntilMs.some((untilMs) => untilMs !== null && untilMs <= nowMs)) {
     warnings.push(`a revocation list for ${use} is out of date`);

@@ -68,7 +68,10 @@ export async function answeringMeanwhile<T>(
   const timer = setTimeout(() => {
     // It will be needed in a moment, and then the start says what is wrong.
     room = ports.open().catch((error: unknown) => {
-      ports.logger.warn({ err: error }, "nobody answers probes while the disk is read");
+      ports.logger.warn(
+        { err: error },
+        "health probes are not served while the node reads its data from disk",
+      );
       return null;
     });
   }, PROBES_AFTER_MS);

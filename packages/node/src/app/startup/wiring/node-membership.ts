@@ -52,7 +52,7 @@ export function runMembership(parts: NodeMembershipParts): () => void {
     leads: () => replica.role() === "leader",
     isCaughtUp: () => replica.service.isCaughtUp,
     changeEnded: (change) => {
-      logger.info({ change }, "a change of the membership is over");
+      logger.info({ change }, "a membership change has finished");
       audit.record(membershipChanged(auditFacts(change)));
     },
     removed: (text) => parts.removed(new StartError("REMOVED", text)),

@@ -30,7 +30,7 @@ export function semanticCacheBackend(server: RespServer): SemanticCacheBackend {
         hasNamedItself: true,
         isOverHttp: true,
       });
-      if (client === null) return new HttpError(503, "the node takes no more clients");
+      if (client === null) return new HttpError(503, "the node accepts no more clients");
       client.name = name === "" ? "answers" : name;
       client.conditions = conditions;
       if (rights.kind === "scopes") {

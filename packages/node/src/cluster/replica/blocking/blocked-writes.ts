@@ -43,7 +43,8 @@ const REVIEW_MS = 1000;
 
 const STOPPING = "CLUSTERDOWN this node is stopping; the client was not served";
 const MAY_BE_SERVED =
-  "UNKNOWNOUTCOME this node is stopping while something is on its way to the client; it may be taken";
+  "UNKNOWNOUTCOME this node is stopping while the client is being served; an element may have " +
+  "been popped";
 
 export class BlockedWrites implements WaitingListener, BlockedWriteOwner {
   readonly giveBacks: GiveBacks;
@@ -261,7 +262,10 @@ export class BlockedWrites implements WaitingListener, BlockedWriteOwner {
     const goesBack = waiter !== undefined && this.giveBacks.undoes(waiter.request);
     const [code] = errorText.split(" ", 1);
     if (goesBack || code === "UNKNOWNOUTCOME") return errorText;
-    return `UNKNOWNOUTCOME the client could not be taken out of line (${code}); something may be taken for it`;
+    return (
+      `UNKNOWNOUTCOME the client could not be removed from the wait queue (${code}); an ` +
+      "element may be popped for it"
+    );
   }
 
   #write(bytes: Buffer, done: (outcome: InternalOutcome) => void): void {

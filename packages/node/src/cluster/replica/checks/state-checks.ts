@@ -182,7 +182,11 @@ export class StateChecks implements StateChecksView {
     if (!this.#ports.isCaughtUp()) {
       // What was applied before the start comes up again: its checks are over, and what this node reported then was the
       // state of another process.
-      this.#refused(id, "LOADING this node has not applied all that was agreed before its start");
+      this.#refused(
+        id,
+        "LOADING this node has not yet applied all entries that were committed before it " +
+          "started",
+      );
       return;
     }
     const endsAtMs = nowMs + STATE_REPORT_TIMEOUT_MS;
@@ -216,7 +220,7 @@ export class StateChecks implements StateChecksView {
 
   #noteAlarm(id: NodeId, state: string, index: Index): void {
     if (state === "different") {
-      this.#alarms.set(id, `its state at log position ${index} is not that of the majority`);
+      this.#alarms.set(id, `its state at log position ${index} diverged from the majority`);
     } else if (state === "equal") {
       this.#alarms.set(id, null);
     }
@@ -253,8 +257,9 @@ export class StateChecks implements StateChecksView {
     if (this.#hasDiverged) return;
     this.#hasDiverged = true;
     this.#ports.diverged(
-      `the state of this node at log position ${index} is not that of the majority of the voters. It serves nobody any ` +
-        "more; at the next start it takes the state from the other nodes",
+      `the state of this node at log position ${index} diverged from the majority of the ` +
+        "voters. The node stops serving clients; at the next start it fetches the state from the " +
+        "other nodes",
     );
   }
 }

@@ -52,8 +52,9 @@ export class ReplicatedSettings implements ClusterSettingsView {
     const needed = Math.max(COLLECTIONS_LEVEL, ...changes.map(([field]) => levelOfField(field)));
     if (level < needed) {
       return done(
-        `REFUSED the cluster is at feature level ${level}, and agrees on this from ${needed} on: it is reached ` +
-          "when every member runs a version that supports it and is connected to the leader",
+        `REFUSED the cluster is at feature level ${level}, and this setting needs level ` +
+          `${needed}: the level rises when every member runs a version that supports it and is ` +
+          "connected to the leader",
       );
     }
     this.#write(InternalWrite.ChangeSettings, changes, actorId, done);

@@ -93,7 +93,7 @@ export class Backups implements BackupsView {
     if (held === undefined) return done(GONE);
     held.lastReadMs = this.#ports.monotonicMs();
     this.#ports.store.read(held.meta, range, (error, bytes) => {
-      done(error === null ? bytes : `ERR the snapshot can not be read: ${error.message}`);
+      done(error === null ? bytes : `ERR the snapshot cannot be read: ${error.message}`);
     });
   }
 
@@ -106,7 +106,7 @@ export class Backups implements BackupsView {
   follow(name: string, reader: BackupReader): string | null {
     this.tick();
     if (this.#followers.size >= FOLLOWERS_MAX && !this.#displace(this.#followers)) {
-      return `ERR ${FOLLOWERS_MAX} programs follow the log of this node already`;
+      return `ERR ${FOLLOWERS_MAX} clients already follow the log of this node`;
     }
     this.#followers.set(name, { reader, lastReadMs: this.#ports.monotonicMs() });
     return null;

@@ -410,8 +410,8 @@ export class SnapshotKeeper {
 function nothingToServe(cause: Error): ReplicaError {
   return new ReplicaError(
     "BAD_SNAPSHOT",
-    `a received snapshot can not be read (${cause.message}), and the keys in memory have made room for it. ` +
-      "Start the node again: nothing was removed from its disk",
+    `a received snapshot cannot be read (${cause.message}), and the keys in memory were already ` +
+      "discarded for it. Start the node again: nothing was removed from its disk",
     { cause },
   );
 }

@@ -139,7 +139,7 @@ function refusalText(stalenessMs: number, hearsLeader: boolean): string {
     ? `for ${Math.floor(stalenessMs)} ms`
     : "since it was started";
   const what = hearsLeader
-    ? `hears the leader, but was not known to be up to date ${since}`
+    ? `hears the leader, but has not been confirmed up to date ${since}`
     : `has had no contact with a majority of the cluster ${since}`;
-  return `CLUSTERDOWN this node ${what}, so that it can not know who may do what (acl-max-staleness-ms)`;
+  return `CLUSTERDOWN this node ${what}, so its ACL state may be stale (acl-max-staleness-ms)`;
 }

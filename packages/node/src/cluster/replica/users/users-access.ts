@@ -220,7 +220,8 @@ export class UsersAccess implements AccessState {
         done({
           ok: false,
           errorText:
-            "UNKNOWNOUTCOME the change was applied, but this node stops before it is known that all others have it",
+            "UNKNOWNOUTCOME the change was applied, but this node is stopping before all others " +
+            "have confirmed it",
         }),
     });
   }

@@ -111,7 +111,10 @@ export class Proposals {
   submit(buffer: Buffer, start: number, end: number, from: ProposalSource): string | null {
     const sizeBytes = end - start;
     if (sizeBytes > this.#limits.commandBytesMax) {
-      return `ERR the command is ${sizeBytes} bytes long, a write may have ${this.#limits.commandBytesMax}`;
+      return (
+        `ERR the command is ${sizeBytes} bytes long; the limit for a write is ` +
+        `${this.#limits.commandBytesMax}`
+      );
     }
     // Not what it would become: a write as large as the queue has to get through it, too.
     if (this.queuedBytes >= this.#limits.queueBytesMax) {

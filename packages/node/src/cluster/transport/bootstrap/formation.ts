@@ -113,7 +113,7 @@ export class Formation {
     if (this.#genesis !== null || this.#state === null || this.#isAsking) return;
     const isOutsider = refusal.reason === "unknownMember" || refusal.reason === "replacedDisk";
     if (isOutsider || refusal.reason === "removed") {
-      this.#report(`"${peer}" does not let this node in: ${refusal.text}`, "warn");
+      this.#report(`"${peer}" refuses this node: ${refusal.text}`, "warn");
     }
   }
 
@@ -188,8 +188,8 @@ export class Formation {
           `Asking to join cluster ${decision.clusterId}, which ` +
             (decision.registeredId === null
               ? `does not know "${this.#options.identity.name}": ${this.#welcomeText()}`
-              : `knows "${this.#options.identity.name}" with another disk (${decision.registeredId}): this one is to ` +
-                "replace it.") +
+              : `knows "${this.#options.identity.name}" with another node ID ` +
+                `(${decision.registeredId}): this node will replace it.`) +
             majorityText(decision),
           "info",
         );
@@ -203,7 +203,7 @@ export class Formation {
         return;
       case "reset":
         this.#report(
-          `"${decision.changedName}" came with a new disk: forming begins anew.`,
+          `"${decision.changedName}" has a new data directory: cluster bootstrap restarts.`,
           "warn",
         );
         state.reset();
@@ -216,8 +216,8 @@ export class Formation {
     const names = this.expectedNames.join(", ");
     return names === ""
       ? "Looking for a cluster to join at the seeds."
-      : `Looking for the cluster to join: ${names} form it, and "${this.#options.identity.name}" is none of them ` +
-          "(expected-members).";
+      : `Looking for the cluster to join: ${names} form it, and ` +
+          `"${this.#options.identity.name}" is not one of them (expected-members).`;
   }
 
   /** How a node comes in whose name the cluster does not know. */
@@ -225,7 +225,7 @@ export class Formation {
     const hasToken = (this.#options.discovery?.joinToken() ?? "") !== "";
     const way = hasToken ? "if they have its join-token" : "with member-join auto";
     const { name } = this.#options.identity;
-    return `its members take it in after \`ferrite member add ${name}\`, or ${way}.`;
+    return `its members accept it after \`ferrite member add ${name}\`, or ${way}.`;
   }
 
   #persist(genesis: Genesis, how: "form" | "adopt"): void {
@@ -241,7 +241,7 @@ export class Formation {
           { clusterId: genesis.clusterId, members: genesis.members.map((member) => member.name) },
           how === "form"
             ? "The cluster is formed"
-            : "This node has a place in the cluster that the peers have formed",
+            : "This node is a member of the cluster that the peers have formed",
         );
         this.#effects.formed(genesis);
         this.#effects.announce();
@@ -267,5 +267,8 @@ export class Formation {
 function majorityText({ members, heard }: Pick<AskDecision, "members" | "heard">): string {
   if (heard.length > members.length / 2) return "";
   const names = heard.toSorted().join(", ");
-  return ` Only ${names} of its members ${members.join(", ")} answered yet, and a majority has to agree.`;
+  return (
+    ` Only ${names} of its members ${members.join(", ")} have responded, and a majority has to ` +
+    "agree."
+  );
 }

@@ -83,7 +83,7 @@ export class FragmentGatherer {
 
   #check({ group, totalBytes, offsetBytes, pieceBytes }: FragmentHead): void {
     if (this.#totalBytesMax === 0) {
-      throw new PeerError("outOfOrder", "A piece of a frame came where none may come.");
+      throw new PeerError("outOfOrder", "A frame fragment arrived unexpectedly.");
     }
     if (totalBytes > this.#totalBytesMax) {
       throw new PeerError(

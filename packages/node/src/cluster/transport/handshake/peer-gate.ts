@@ -100,7 +100,9 @@ export class PeerGate {
     if (certificate.validToDate.getTime() > this.#clock.nowMs()) return null;
     return {
       reason: "ownExpired",
-      text: `This node's certificate ended on ${certificate.validToDate.toISOString()}: no peer can be dialed until there is a new one.`,
+      text:
+        `This node's certificate expired on ${certificate.validToDate.toISOString()}: no peer ` +
+        "can be dialed until there is a new one.",
     };
   }
 
@@ -113,7 +115,7 @@ export class PeerGate {
     const peer = chain[0] ?? null;
     const own = socket.getX509Certificate();
     if (peer === null || own === undefined) {
-      return refused(peer, "missing", "The other side showed no certificate.");
+      return refused(peer, "missing", "The other side presented no certificate.");
     }
     if (socket.getProtocol() !== "TLSv1.3") {
       return refused(peer, "tlsVersion", "Peers speak TLS 1.3 only.");
@@ -121,7 +123,7 @@ export class PeerGate {
     if (refusal !== null) return refused(peer, refusal.reason, refusal.text);
     const objection = tlsObjection(socket);
     if (objection !== null) {
-      return refused(peer, "untrusted", `TLS does not take the certificate (${objection}).`);
+      return refused(peer, "untrusted", `TLS rejects the certificate (${objection}).`);
     }
     return { certificates: certificatesOf(chain, peer, own), refusal: null };
   }
@@ -142,11 +144,15 @@ export class PeerGate {
     if (!this.closesExpired) return null;
     const nowMs = this.#clock.nowMs();
     if (certificates.peerValidUntilMs <= nowMs) {
-      const text = `The certificate that the link was made with ended on ${dateText(certificates.peerValidUntilMs)}.`;
+      const text =
+        "The certificate that the link was made with expired on " +
+        `${dateText(certificates.peerValidUntilMs)}.`;
       return { reason: "expired", text };
     }
     if (certificates.ownValidUntilMs <= nowMs) {
-      const text = `This node's certificate that the link was made with ended on ${dateText(certificates.ownValidUntilMs)}.`;
+      const text =
+        "This node's certificate that the link was made with expired on " +
+        `${dateText(certificates.ownValidUntilMs)}.`;
       return { reason: "ownExpired", text };
     }
     return null;
@@ -185,7 +191,7 @@ export class PeerGate {
     if ("malformed" in names) {
       return {
         kind: "none",
-        text: `The certificate has names that can not be read: ${names.reason}.`,
+        text: `The certificate has names that cannot be read: ${names.reason}.`,
       };
     }
     const alternativeNames = (): AlternativeName[] => [

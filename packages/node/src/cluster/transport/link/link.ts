@@ -225,7 +225,7 @@ export class PeerLink implements FrameSink {
     const { counters, limits } = this.#services;
     if (this.#outbound.isStalled(nowMs)) {
       counters.linksStalled++;
-      this.destroy(new Error(`the peer took nothing for ${limits.stallTimeoutMs} ms`));
+      this.destroy(new Error(`the peer read nothing for ${limits.stallTimeoutMs} ms`));
     }
   }
 

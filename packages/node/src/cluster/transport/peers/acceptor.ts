@@ -194,12 +194,12 @@ function listenMessage(host: string, port: number, error: NodeJS.ErrnoException)
   const address = formatHostPort({ host, port });
   switch (error.code) {
     case "EADDRINUSE":
-      return `The peer port ${address} is taken by another program: free it or set peer-port.`;
+      return `The peer port ${address} is in use by another program: free it or set peer-port.`;
     case "EADDRNOTAVAIL":
       return `The peer address ${address} is not one of this machine: set peer-bind.`;
     case "EACCES":
       return `This user may not open the peer port ${address}: choose one above 1023.`;
     default:
-      return `The peer port ${address} can not be opened: ${error.message}.`;
+      return `The peer port ${address} cannot be opened: ${error.message}.`;
   }
 }

@@ -242,7 +242,7 @@ export class Admission {
     const { askingNodesMax } = this.#owner.services.limits;
     const before = this.#asking.get(hello.name);
     if (link.side === "accepted" && before === undefined && this.#asking.size >= askingNodesMax) {
-      const text = `${askingNodesMax} nodes ask to join already: try again when they have.`;
+      const text = `${askingNodesMax} nodes are already waiting to join: try again when they have joined.`;
       this.refuse(link, hello.name, { reason: "tooManyAsking", text });
       return;
     }

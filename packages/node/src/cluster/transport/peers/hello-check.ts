@@ -82,7 +82,9 @@ export function refusalOfIdentity(hello: Hello, context: HelloContext): Refusal 
   if (hello.tokenHash !== context.tokenHash) {
     return {
       reason: "wrongToken",
-      text: `The cluster tokens of "${context.selfName}" and "${hello.name}" differ: set cluster-token alike.`,
+      text:
+        `The cluster tokens of "${context.selfName}" and "${hello.name}" differ: set the same ` +
+        "cluster-token on both.",
     };
   }
   return null;
@@ -105,7 +107,8 @@ function judgeUnformed(hello: Hello, context: HelloContext): HelloVerdict {
   if (context.expectedNames.length === 0) {
     return refused(
       "expectedMembers",
-      `"${context.selfName}" joins a cluster and forms none, and "${hello.name}" has none yet.`,
+      `"${context.selfName}" is configured to join a cluster, not to form one, and ` +
+        `"${hello.name}" has no cluster yet.`,
     );
   }
   return refused(
@@ -126,8 +129,9 @@ function judgeInCluster(hello: Hello, context: HelloContext, clusterId: string):
   if (table.isRemoved(hello.nodeId)) {
     return refused(
       "removed",
-      `This disk of "${hello.name}" (${hello.nodeId}) was removed from cluster ${clusterId} or replaced by another: ` +
-        "it can not come back. Start with an empty data directory to join as a new disk.",
+      `This data directory of "${hello.name}" (${hello.nodeId}) was removed from cluster ` +
+        `${clusterId} or replaced by another: it cannot rejoin. Start with an empty data ` +
+        "directory to join with a new node ID.",
     );
   }
   if (hello.featureLevel < table.featureLevel) {
@@ -148,7 +152,8 @@ function judgeMember(hello: Hello, context: HelloContext, clusterId: string): He
       ? MEMBER
       : refused(
           "unknownMember",
-          `Cluster ${clusterId} knows the disk ${hello.nodeId} as "${known.name}", not as "${hello.name}".`,
+          `Cluster ${clusterId} knows the node ID ${hello.nodeId} as "${known.name}", not as ` +
+            `"${hello.name}".`,
         );
   }
   // Two nodes of one name: the one that is there stays. It may be the older disk, on which the cluster still counts.
@@ -156,8 +161,9 @@ function judgeMember(hello: Hello, context: HelloContext, clusterId: string): He
   if (registered !== undefined && context.isLive(registered.id)) {
     return refused(
       "replacedDisk",
-      `"${hello.name}" is connected with another disk (${registered.id}, this one is ${hello.nodeId}): two nodes have one ` +
-        "name. Stop one of them, or give it a node-name of its own.",
+      `"${hello.name}" is connected with another node ID (${registered.id}, this one is ` +
+        `${hello.nodeId}): two nodes have one name. Stop one of them, or give it a node-name of ` +
+        "its own.",
     );
   }
   // Of several changes this node may not have heard yet: a member says so, under a name that it proves and this node trusts.
@@ -169,15 +175,16 @@ function judgeMember(hello: Hello, context: HelloContext, clusterId: string): He
   const about = hello.joinProof === null ? "" : ", and its join-token is not that of this node";
   return refused(
     "unknownMember",
-    `"${hello.name}" is not a member of cluster ${clusterId}${about}: let it in with \`ferrite member add ${hello.name}\`, ` +
-      "or set member-join auto, or give it the join-token of the members.",
+    `"${hello.name}" is not a member of cluster ${clusterId}${about}: add it with \`ferrite ` +
+      `member add ${hello.name}\`, or set member-join auto, or give it the join-token of the ` +
+      "members.",
   );
 }
 
 function strangerText(hello: Hello): string {
   return (
-    `"${hello.name}" says that it is a member of this cluster, and nobody whom this node knows has said so: ` +
-    "if it is one, name it in peers."
+    `"${hello.name}" claims to be a member of this cluster, but no known member has confirmed ` +
+    "that: if it is one, name it in peers."
   );
 }
 

@@ -87,7 +87,11 @@ export class PeerLinks {
       ...this.#linkHandlers(),
       onHandshakeFailed: (remote, error) => {
         const fields = { remote, error: error.message };
-        this.#complain("handshake", fields, "A connection to the peer port came to nothing");
+        this.#complain(
+          "handshake",
+          fields,
+          "A connection to the peer port failed before the link was established",
+        );
       },
       onConnectionRefused: (remote, refusal, certificate) => {
         this.refusals.tell(refusal, { side: "accepted", remote, peer: null, certificate });
@@ -295,13 +299,9 @@ export class PeerLinks {
     }
     const fields = { peer: name, remote: link.remote, error: error?.message ?? null };
     if (error instanceof PeerError && error.code !== "outOfOrder") {
-      this.#complain(
-        `broken ${name ?? "?"} ${error.code}`,
-        fields,
-        "A peer broke the rules of the link",
-      );
+      this.#complain(`broken ${name ?? "?"} ${error.code}`, fields, "A peer violated the protocol");
     } else {
-      this.#complain(`ended ${name ?? "?"}`, fields, "A peer link ended");
+      this.#complain(`ended ${name ?? "?"}`, fields, "A peer link was closed");
     }
     if (peer !== undefined) {
       this.#tell(peer);
@@ -317,7 +317,7 @@ export class PeerLinks {
     }
     // That it is no member was told once. While one is missing, the table may be old and this the way to a newer one.
     if (!this.#toldStrangers.has(name) || this.#peers.isSomebodyMissing) {
-      this.#complain(`dial ${name}`, fields, "A peer can not be reached");
+      this.#complain(`dial ${name}`, fields, "A peer cannot be reached");
     }
     if (
       peer !== undefined &&

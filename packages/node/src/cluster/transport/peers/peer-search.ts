@@ -186,7 +186,7 @@ export class PeerSearch {
   #failed({ address, error, refusal, certificate }: DialFailure): void {
     if (refusal === null) {
       const fields = { address, error: error.message };
-      this.#complain(`failed ${address}`, fields, "Nobody answers at an address of the seeds");
+      this.#complain(`failed ${address}`, fields, "No node responds at a seed address");
     } else {
       const about = { side: "dialed", remote: address, peer: null, certificate } as const;
       this.#parts.refusals.tell(refusal, about);

@@ -63,9 +63,13 @@ export class DiskAuditFileSystem implements AuditFileSystem {
       handle = await open(path, OPEN_FLAGS[mode] | constants.O_NOFOLLOW, FILE_MODE);
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== "ELOOP") throw error;
-      throw new AuditError("unsafePath", `${path} is a link; the trail follows none`, {
-        cause: error,
-      });
+      throw new AuditError(
+        "unsafePath",
+        `${path} is a symbolic link, which the audit log does not follow`,
+        {
+          cause: error,
+        },
+      );
     }
     try {
       const stats = await handle.stat();

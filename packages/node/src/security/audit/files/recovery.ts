@@ -105,12 +105,12 @@ function judge(last: LastLine, key: ChainKey | null): Recovered {
     sequence: Math.max(floor, (line === null ? null : sequenceOfLine(line)) ?? 0),
     lastHash: split?.hash ?? null,
   });
-  if (split === null || fields === null) return damaged("the last line is no record");
+  if (split === null || fields === null) return damaged("the last line is not a record");
   if (fields.algorithm !== algorithmOf(key)) {
-    return damaged("audit-key-file was set or taken away since the last record");
+    return damaged("audit-key-file was set or removed since the last record");
   }
   if (hashBody(split.body, key) !== split.hash) {
-    return damaged("the last record does not have its hash, or audit-key-file is another one");
+    return damaged("the last record does not match its hash, or audit-key-file has changed");
   }
   return {
     kind: "resumed",

@@ -51,13 +51,15 @@ export async function postJson(target: HttpTarget, body: string | Buffer): Promi
     text = await beginningOf(answer);
   } catch (error) {
     const isLate = signal.aborted;
-    const reason = isLate ? "no answer before the timeout" : (error as Error).message;
+    const reason = isLate ? "no response before the timeout" : (error as Error).message;
     throw new AuditError("delivery", reason, { cause: error });
   }
   if (status >= 200 && status < 300) return text;
   // It could carry records and credentials to another host.
   const isRedirect = status >= 300 && status < 400;
-  const what = `the receiver answers ${status}${isRedirect ? ", a redirect, which is not followed" : ""}`;
+  const what =
+    "the receiver responds with " +
+    `${status}${isRedirect ? ", a redirect, which is not followed" : ""}`;
   if (REFUSALS.has(status)) throw new BatchRefused(what);
   throw new AuditError("delivery", what);
 }

@@ -130,7 +130,7 @@ export class SyslogSink implements Receiver {
         reject(error);
       };
       const timer = setTimeout(
-        () => fail(new AuditError("delivery", "the syslog server does not answer")),
+        () => fail(new AuditError("delivery", "the syslog server does not respond")),
         this.#options.timeoutMs,
       );
       socket.once("error", fail);
@@ -171,7 +171,7 @@ export class SyslogSink implements Receiver {
       };
       const onClose = (): void => settle(closedByServer());
       const timer = setTimeout(
-        () => settle(new AuditError("delivery", "the syslog server takes nothing")),
+        () => settle(new AuditError("delivery", "the syslog server accepts no data")),
         this.#options.timeoutMs,
       );
       socket.once("close", onClose);
@@ -185,5 +185,5 @@ function closedByServer(): AuditError {
 }
 
 function noEnd(): AuditError {
-  return new AuditError("delivery", "the syslog server does not end the connection");
+  return new AuditError("delivery", "the syslog server does not close the connection");
 }

@@ -51,7 +51,9 @@ function named(kind: "authorities" | "cert" | "key", path: string): NamedFile {
 
 function openKey(file: NamedFile): Promise<string> {
   return readKeyFile(file, () => {
-    const text = `${file.setting} ${file.path} is encrypted, and there is no setting for its passphrase: write it open with openssl pkey`;
+    const text =
+      `${file.setting} ${file.path} is encrypted, and there is no setting for its passphrase: ` +
+      "decrypt it with openssl pkey";
     return Promise.reject(new AuditError("keyFile", text));
   });
 }

@@ -63,8 +63,9 @@ export class ChainCheck {
     const end = this.#last?.sequence ?? 0;
     const text =
       end < anchor.sequence
-        ? `the trail ends at record ${end}, but the cluster has witnessed record ${anchor.sequence}`
-        : `record ${anchor.sequence}, which the cluster has witnessed, is not in these files`;
+        ? `the audit log ends at record ${end}, but the cluster has anchored record ` +
+          `${anchor.sequence}`
+        : `record ${anchor.sequence}, which the cluster has anchored, is not in these files`;
     return { kind: "cut", file: null, line: null, sequence: end, text };
   }
 
@@ -86,7 +87,7 @@ export class ChainCheck {
     const isFirstOfKey = key !== null && this.records === 0;
     return isFirstOfKey
       ? problem("key", line, fields, "the record was changed, or the key is another one")
-      : problem("changed", line, fields, "the record was changed: it does not have its hash");
+      : problem("changed", line, fields, "the record was changed: it does not match its hash");
   }
 
   #checkPlace(line: SourceLine, fields: ChainFields): Problem | null {
@@ -97,7 +98,7 @@ export class ChainCheck {
     if (last === null) return this.#checkFirst(line, fields);
     const expected = last.sequence + 1;
     if (fields.sequence < expected) {
-      const text = `record ${fields.sequence} stands behind record ${last.sequence}`;
+      const text = `record ${fields.sequence} follows record ${last.sequence}`;
       return problem("order", line, fields, text);
     }
     if (fields.chain !== last.chain) return this.#checkRestart(line, fields, last);
@@ -139,7 +140,7 @@ export class ChainCheck {
   }
 
   #restarted(line: SourceLine, fields: ChainFields, after: string): Problem | null {
-    const text = `the chain was begun anew after ${after}; the record says why`;
+    const text = `a new chain was started after ${after}; the record says why`;
     if (!this.#options.allowRestarts) return problem("restart", line, fields, text);
     this.notices.push(`${line.file}:${line.number}: ${text}`);
     return null;
@@ -150,7 +151,8 @@ export class ChainCheck {
     if (anchor === null || anchor.sequence !== sequence) return null;
     this.#anchorSeen = true;
     if (anchor.hash === hash) return null;
-    const text = "the cluster has witnessed another record at this place: the trail was rewritten";
+    const text =
+      "the cluster anchored a different record at this position: the audit log was rewritten";
     return problem("anchor", line, { sequence }, text);
   }
 }
@@ -161,8 +163,9 @@ const CARRIAGE_RETURN = 0x0d;
 function malformedText(bytes: Buffer | null): string {
   const isSaved = bytes?.at(-1) === CARRIAGE_RETURN || /^(?:efbbbf|fffe|feff)/.test(startOf(bytes));
   return isSaved
-    ? "the line is no audit record as a node writes it: an editor, or a copy in text mode, has saved the file in another form; verify the file from before"
-    : "the line is no audit record";
+    ? "the line is not an audit record as a node writes it: an editor or a text-mode copy has " +
+        "changed the file's encoding; verify the original file"
+    : "the line is not an audit record";
 }
 
 function startOf(bytes: Buffer | null): string {

@@ -105,7 +105,7 @@ export class HashingService implements Hashing {
     worker.unref();
     worker.on("message", (report: HashingReport) => this.#onReport(worker, report));
     worker.on("error", (error) => this.#onLost(worker, error.message));
-    worker.on("exit", () => this.#onLost(worker, "it ended unexpectedly"));
+    worker.on("exit", () => this.#onLost(worker, "it exited unexpectedly"));
   }
 
   run(job: HashingJob, order: HashingOrder): Promise<HashingOutcome> {
@@ -231,7 +231,7 @@ export class HashingService implements Hashing {
     this.#restarts++;
     this.#options.logger.error(
       { reason, delayMs, jobs: this.waiting },
-      "the password hashing thread was lost; starting it anew",
+      "the password hashing thread exited; restarting it",
     );
     this.#restart = setTimeout(() => {
       this.#restart = null;

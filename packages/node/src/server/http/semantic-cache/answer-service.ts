@@ -187,9 +187,7 @@ export class AnswerService {
       this.counts.invalidations += await this.#delete(asker, keys);
     } catch (error) {
       if (before === 0 || !(error instanceof HttpError)) throw error;
-      const text =
-        `${before} entries were deleted; repeat the request to delete the rest: ` +
-        `${error.message}`;
+      const text = `${before} entries were deleted; repeat the request to delete the rest: ${error.message}`;
       throw new HttpError(error.statusCode, text, error.headers);
     }
   }

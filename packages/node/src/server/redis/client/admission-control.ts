@@ -67,7 +67,7 @@ interface Refusal {
 const MAX_CLIENTS: Refusal = {
   kind: "max-clients",
   text: "ERR max number of clients reached",
-  reason: "maxclients are connected",
+  reason: "the maxclients limit is reached",
 };
 const PROTECTED_MODE: Refusal = {
   kind: "protected-mode",

@@ -304,7 +304,7 @@ export abstract class ClientStream extends ClientState implements Guest, ToldCli
     if (this.output.reply.isBrokenOff) return this.close(false);
     this.host.logger.warn(
       { client: this.id, address: this.address, bytes: this.output.waitingBytes },
-      "closing client that does not take its replies",
+      "closing client that does not read its replies",
     );
     this.host.view.pubsub.dropped(this);
     this.close(false);

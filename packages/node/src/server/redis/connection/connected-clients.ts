@@ -80,7 +80,7 @@ export class ConnectedClients {
         connection.close(false);
       } else if (this.#softOutputLimit.isExceeded(connection, this.#host.config(), nowMs)) {
         const fields = { client: connection.id, bytes: connection.outputBufferBytes() };
-        this.#host.logger.warn(fields, "closing client that does not take its replies");
+        this.#host.logger.warn(fields, "closing client that does not read its replies");
         this.#host.view.pubsub.dropped(connection);
         connection.close(false);
       } else if (idleMs > 0 && connection.isIdleSince(nowMs - idleMs)) {
@@ -96,7 +96,8 @@ export class ConnectedClients {
     if (leaving.length === 0) return;
     this.#host.logger.warn(
       { clients: leaving.length },
-      "closing clients, so that they go elsewhere: this node is cut off (cut-off-client-timeout-ms)",
+      "closing clients so that they fail over: this node is partitioned from the quorum " +
+        "(cut-off-client-timeout-ms)",
     );
     for (const connection of leaving) {
       // There is no majority that could withdraw it.
@@ -148,12 +149,12 @@ function whyClosed(connection: Connection): string | null {
   const { user } = access;
   if (user === null) {
     return connection.isSentUnasked
-      ? "it listens or waits without a login, which is needed now"
+      ? "it is subscribed or blocked without a login, which is now required"
       : null;
   }
   const denied = standingCommandsOf(connection).find((name) => !host.guard.allows(user, name));
   if (denied !== undefined) return `its user may not run ${denied} any more`;
   return subscriptions === null || mayKeepSubscriptions(user, subscriptions)
     ? null
-    : "its user may not listen to what it has subscribed to any more";
+    : "its user may no longer access a channel that it has subscribed to";
 }

@@ -109,7 +109,7 @@ export class ScriptOutput implements ScriptAsker, ScriptOutlet {
   logged(level: ScriptLogLevel, text: string): void {
     const { host, id } = this.#client;
     const said = text.slice(0, LOGGED_TEXT_MAX);
-    host.logger[LEVELS[level]]({ client: id, said }, "a script says something");
+    host.logger[LEVELS[level]]({ client: id, said }, "a script logged a message");
   }
 
   published(publication: Publication): void {
@@ -117,7 +117,10 @@ export class ScriptOutput implements ScriptAsker, ScriptOutlet {
     const { pubsub } = view;
     const bytes = publication.channel.length + publication.message.length;
     if (bytes > pubsub.publicationBytesMax) {
-      logger.warn({ bytes }, "a message of a script is too large for other nodes: nobody gets it");
+      logger.warn(
+        { bytes },
+        "a script published a message that is too large to replicate: no subscriber receives it",
+      );
       return;
     }
     pubsub.deliver(publication);

@@ -146,5 +146,5 @@ function describe(error: unknown, port: number): ServerError {
     code === "EADDRINUSE"
       ? "another program listens there already; stop it or set another port"
       : message;
-  return new ServerError("LISTEN_FAILED", `can not listen on ${where}: ${why}`, { cause: error });
+  return new ServerError("LISTEN_FAILED", `cannot listen on ${where}: ${why}`, { cause: error });
 }

@@ -169,7 +169,7 @@ export class TlsListener<T extends TlsConnection> {
     if (!asksForCertificates(config, credentials)) return null;
     if (chain.length > 0) return credentials.verify(chain, "client", this.#parts.nowMs());
     if (config.tlsAuthClients === "optional") return null;
-    return { reason: "missing", text: "the client has shown no certificate" };
+    return { reason: "missing", text: "the client presented no certificate" };
   }
 }
 

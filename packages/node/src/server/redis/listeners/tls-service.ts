@@ -124,7 +124,7 @@ export class TlsService {
     audit.record(connectionRefused(auditEnds(ends, tls ?? { certificate: null }), told));
     const pass = this.#logLimiter.pass(reason, nowMs());
     if (pass === null) return;
-    const hint = reason === "notTls" ? "TLS is spoken on this port: redis-cli --tls" : undefined;
+    const hint = reason === "notTls" ? "this port requires TLS: use redis-cli --tls" : undefined;
     logger.warn(
       { address: ends.address, reason, text, suppressed: pass.suppressed, hint },
       "a TLS handshake failed",
@@ -138,7 +138,7 @@ export class TlsService {
     audit.record(connectionRevoked(auditClient(connection), `its certificate: ${text}`));
     logger.warn(
       { client: connection.id, address: connection.address, reason: text },
-      "closing a client whose certificate is not good any more",
+      "closing a client whose certificate is no longer valid",
     );
     connection.close(false);
   }

@@ -61,7 +61,7 @@ export class UnixListener {
     if (place === "free") return;
     if (place !== "left") throw failed(path, place.problem);
     unlinkSync(path);
-    this.#logger.info({ path }, "removed a Unix socket that nobody listened on");
+    this.#logger.info({ path }, "removed a stale Unix socket");
   }
 
   #listen(): Promise<Server> {
@@ -96,7 +96,7 @@ export class UnixListener {
 }
 
 function failed(path: string, why: string, cause?: unknown): ServerError {
-  return new ServerError("LISTEN_FAILED", `can not listen on the Unix socket ${path}: ${why}`, {
+  return new ServerError("LISTEN_FAILED", `cannot listen on the Unix socket ${path}: ${why}`, {
     cause,
   });
 }

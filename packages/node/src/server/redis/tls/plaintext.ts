@@ -16,7 +16,7 @@ export function isAnsweredInPlaintext(command: RunnableCommand, argv: Argv): boo
 /** Of a handshake record: content type 22, major version 3. */
 const HANDSHAKE = 0x16;
 const VERSION_MAJOR = 0x03;
-export const NOT_TLS_HERE = "ERR Protocol error: TLS is not spoken on this port";
+export const NOT_TLS_HERE = "ERR Protocol error: this port does not use TLS";
 
 /** Whether bytes that are no request begin as a ClientHello does (S38). */
 export function looksLikeTls(buffer: Buffer, at: number, end: number): boolean {

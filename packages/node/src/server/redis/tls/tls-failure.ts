@@ -61,21 +61,25 @@ const BY_CODE: readonly (readonly [RegExp, HandshakeFailureReason, string])[] = 
   [
     /PEER_DID_NOT_RETURN_A_CERTIFICATE|CERTIFICATE_REQUIRED/,
     "missing",
-    "the client has shown no certificate",
+    "the client presented no certificate",
   ],
   [
     /UNSUPPORTED_PROTOCOL|VERSION_TOO_LOW|INAPPROPRIATE_FALLBACK/,
     "protocolVersion",
-    "the client speaks no version of TLS that is allowed here",
+    "the client supports no TLS version that is allowed here",
   ],
-  [/NO_SHARED_CIPHER|NO_SHARED_GROUP|NO_SUITABLE/, "cipher", "no cipher that both sides have"],
+  [
+    /NO_SHARED_CIPHER|NO_SHARED_GROUP|NO_SUITABLE/,
+    "cipher",
+    "the client and the node share no cipher",
+  ],
   [
     /WRONG_VERSION_NUMBER|HTTP_REQUEST|HTTPS_PROXY_REQUEST|UNKNOWN_PROTOCOL|RECORD_TOO_SMALL|PACKET_LENGTH/,
     "notTls",
     "the client does not speak TLS",
   ],
-  [/ALERT/, "client", "the client ended the handshake"],
-  [/ECONNRESET|EPIPE|ECONNABORTED/, "client", "the client left"],
+  [/ALERT/, "client", "the client aborted the handshake"],
+  [/ECONNRESET|EPIPE|ECONNABORTED/, "client", "the client disconnected"],
 ];
 
 /** What went wrong, of an error of a TLS socket whose handshake is not done. Texts of Node hold no secrets. */
@@ -85,7 +89,7 @@ export function handshakeFailure(
 ): HandshakeFailure {
   if (typeof authorizationError === "string" && authorizationError !== "") {
     const reason = VERIFICATION.get(authorizationError) ?? "untrusted";
-    return { reason, text: `the client's certificate is not good: ${authorizationError}` };
+    return { reason, text: `the client's certificate is invalid: ${authorizationError}` };
   }
   const code = error.code ?? "";
   for (const [pattern, reason, text] of BY_CODE) {

@@ -74,7 +74,7 @@ export class TlsHandshakes {
   begin(socket: Socket, ends: ClientEnds, turn: Promise<void> | null = null): void {
     if (this.#server === null || this.#registry.refusal(placeOf(ends)) !== null) {
       socket.destroy();
-      const text = "more handshakes are in progress than a node takes part in";
+      const text = "too many handshakes are in progress";
       this.#parts.onFailed({ reason: "tooMany", text }, ends);
       return;
     }
@@ -87,7 +87,7 @@ export class TlsHandshakes {
       this.#closing = handshake;
       process.nextTick(() => {
         if (this.#closing === handshake) this.#closing = null;
-        this.#fail(handshake, { reason: "client", text: "the client left" });
+        this.#fail(handshake, { reason: "client", text: "the client disconnected" });
       });
     });
     // Half a connection makes no handshake.
@@ -105,7 +105,7 @@ export class TlsHandshakes {
       const handshake = this.#ids.get(id);
       if (handshake === undefined) continue;
       const { timeoutMs } = this.#parts.limits();
-      const text = `not done within ${timeoutMs} ms (tls-handshake-timeout-ms)`;
+      const text = `not finished within ${timeoutMs} ms (tls-handshake-timeout-ms)`;
       this.#fail(handshake, { reason: "timeout", text });
       handshake.socket.destroy();
     }

@@ -239,7 +239,7 @@ describe("ACL EXPLAIN", () => {
       true,
     );
     expect(reply).toContain(
-      bulk("'acl|whoami' is allowed by '+@all', as no rule behind it names it"),
+      bulk("'acl|whoami' is allowed by '+@all', as no rule after it names it"),
     );
   });
 

@@ -198,8 +198,8 @@ describe("ACL SAVE and LOAD", () => {
   test("SAVE answers when the file is written, or with the error", async () => {
     const world = new AclWorld();
     expect(await world.ask(["ACL", "SAVE"])).toBe(OK);
-    world.saveError = "ERR the disk can only be read";
-    expect(await world.ask(["ACL", "SAVE"])).toBe("-ERR the disk can only be read\r\n");
+    world.saveError = "ERR the file system is read-only";
+    expect(await world.ask(["ACL", "SAVE"])).toBe("-ERR the file system is read-only\r\n");
     expect(world.saves).toBe(2);
   });
 

@@ -130,7 +130,7 @@ describe("The hashing thread", () => {
       "failed",
       "failed",
     ]);
-    expect(messages).toEqual(["the password hashing thread was lost; starting it anew"]);
+    expect(messages).toEqual(["the password hashing thread exited; restarting it"]);
     expect((await service.run(job(4), REMOTE)).kind).toBe("derived");
     expect(service.restarts).toBe(1);
   });
