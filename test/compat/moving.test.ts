@@ -391,7 +391,7 @@ describe.skipIf(missing !== null)("ferrite import --from a redis-server", () => 
       ["COPY", "elsewhere", "copied", "DB", "15"],
       ["SELECT", "0"],
     ]);
-    await expect.poll(() => world.errors, { timeout: 100_000 }).toMatch(/ended .*; trying again/);
+    await expect.poll(() => world.errors, { timeout: 100_000 }).toMatch(/closed .*; trying again/);
     await ours.askOne("CLIENT", "KILL", "TYPE", "normal");
     await theirs.askOne("SET", "c", "3");
     await expect.poll(() => ours.askOne("GET", "c"), { timeout: 100_000 }).toBe("3");

@@ -125,7 +125,7 @@ describe("a node's certificate for clients that ends (F79)", () => {
       return (await cluster.attempt(0, alice.options)) === "+PONG";
     });
     await until("it says so no more", async () => {
-      return !(await cluster.http(0, "/readyz?verbose")).text.includes("has ended");
+      return !(await cluster.http(0, "/readyz?verbose")).text.includes("has expired");
     });
   });
 });

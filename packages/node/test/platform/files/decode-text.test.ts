@@ -74,7 +74,7 @@ describe("What is no text, or in an encoding that would be guessed at, is refuse
     ["a web page", Buffer.from("\n<!DOCTYPE html><html>"), "web page", null],
     ["a PKCS#12 file", Buffer.from("308209a1020103308209", "hex"), "PKCS#12", null],
     ["a certificate in DER", Buffer.from("308203a1308202", "hex"), "DER", null],
-    ["random bytes", Buffer.from("0a91c3f00511ff", "hex"), "no text", 2],
+    ["random bytes", Buffer.from("0a91c3f00511ff", "hex"), "not a text file", 2],
   ])("%s", (_form, bytes, reason, line) => {
     const problem = problemOf(() => decodeText(bytes, FILE));
     expect(problem.message).toMatch(/^\/etc\/ferrite\.conf (?:is|holds|begins) .+; (?:save|name) /);

@@ -45,7 +45,7 @@ describe("What was most likely not meant is refused in a new secret and told of 
   test.each([
     ["quotes", `"${SECRET}"`, "quotes"],
     ["quotes of a word processor", `\u201c${SECRET}\u201d`, "quotes"],
-    ["the blank of `echo secret > file`", `${SECRET} `, "blank"],
+    ["the blank of `echo secret > file`", `${SECRET} `, "space"],
     ["a tab of a spreadsheet", `bob\t${SECRET}`, "tab"],
     ["an escape of a terminal", `\x1b[200~${SECRET}`, "control character"],
     ["a zero-width space of a web page", `s3cret\u200bwörd`, "invisible"],

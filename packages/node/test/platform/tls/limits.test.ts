@@ -63,7 +63,7 @@ describe("The limits of what is read", () => {
       /more than 10000/,
     );
     expect(() => readCertificates(file(CERTIFICATES_MAX), "authority")).toThrow(
-      /Certificate 1 .* is damaged/,
+      /Certificate 1 .* is corrupt/,
     );
   });
 

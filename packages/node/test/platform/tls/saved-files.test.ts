@@ -140,7 +140,7 @@ describe("Another kind of file is called what it is, with the command that helps
       "PEM in base64, as kubectl shows it",
       "node.crt",
       Buffer.from(makeAuthority("x").pem).toString("base64"),
-      /in base64 .*base64 -d/,
+      /base64-encoded .*base64 -d/,
     ],
     ["text", "node.crt", "see the wiki\n", /holds no certificate in PEM form/],
     ["DER that is cut off", "node.crt", Buffer.from("3082012030820100a003", "hex"), /truncated/],

@@ -148,7 +148,7 @@ describe("What is found at a start", () => {
       action: "audit.torn",
       prev: records.at(-2)!.hash,
       reason:
-        "an unfinished record of 100 bytes at the end of audit-0000000000000001.jsonl was cut off",
+        "an unfinished record of 100 bytes at the end of audit-0000000000000001.jsonl was truncated",
     });
   });
 
