@@ -17,26 +17,21 @@ export type Stage = (typeof STAGES)[number];
 
 /** The first that fits counts. What stands below `dist/` of a package. */
 const places: readonly (readonly [RegExp, Stage])[] = [
-  [/^node\/(resp|lua)\/.*(reply|encoder|writer)/, "reply"],
+  [/^node\/engine\/(resp|lua)\/.*(reply|encoder|writer)/, "reply"],
+  [/^node\/server\/redis\/(output\/|dispatch\/blocked-answer|sockets\/direct-socket)/, "reply"],
+  [/^node\/engine\/resp\//, "read and parse"],
   [
-    /^node\/server\/(output|flush|answer|blocked-answer|counting-reply|soft-output|direct-socket|pushed-messages)/,
-    "reply",
-  ],
-  [/^node\/resp\//, "read and parse"],
-  [
-    /^node\/server\/(client-reader|client-stream|input-buffer|connection|static-read|tls)/,
+    /^node\/server\/redis\/(sockets\/|tls\/|listeners\/tls|connection\/connection|client\/(client-stream|connection))/,
     "read and parse",
   ],
-  [/^(acl|node\/access)\//, "check"],
-  [/^node\/server\//, "check"],
-  [/^node\/state\/(batch|command-record)/, "batch"],
-  [/^node\/replica\/writes\/(applied-side|apply-queue)/, "apply"],
-  [/^node\/replica\/writes\//, "batch"],
-  [/^raft\//, "agree"],
-  [/^node\/replica\//, "agree"],
-  [/^node\/peers\//, "links to peers"],
-  [/^(storage\/disk|node\/at-rest)\//, "log"],
-  [/^(storage\/keyspace|node\/state|node\/commands|node\/lua|node\/tracking)\//, "apply"],
+  [/^(acl|node\/security\/authorization|node\/server\/redis)\//, "check"],
+  [/^node\/engine\/state-machine\/(batch|command-record)/, "batch"],
+  [/^node\/cluster\/replica\/writes\/(applied-side|apply-queue)/, "apply"],
+  [/^node\/cluster\/replica\/writes\//, "batch"],
+  [/^(raft|node\/cluster\/replica)\//, "agree"],
+  [/^node\/cluster\/transport\//, "links to peers"],
+  [/^(storage\/disk|node\/security\/encryption-at-rest)\//, "log"],
+  [/^(storage\/keyspace|node\/engine|node\/server\/tracking)\//, "apply"],
 ];
 
 /** `url` as a profile names a file; null when it is none of ours. */

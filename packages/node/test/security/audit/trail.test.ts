@@ -230,7 +230,9 @@ describe("What is found at a start", () => {
       join(elsewhere, "target"),
       join(auditDirectory(other), "audit-0000000000000001.jsonl"),
     );
-    await expect(createWorld({ dataDirectory: other }).trail.start()).rejects.toThrow("is a symbolic link");
+    await expect(createWorld({ dataDirectory: other }).trail.start()).rejects.toThrow(
+      "is a symbolic link",
+    );
   });
 
   it("a directory and files that others may read are closed to them", async () => {

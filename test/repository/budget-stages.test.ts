@@ -1,0 +1,14 @@
+import { expect, test } from "vitest";
+
+import { listFiles } from "../../scripts/source-files.ts";
+import { STAGES, stageOf } from "../bench/budget/stages.ts";
+import { repository } from "./planted-tree.ts";
+
+test("Every stage of `pnpm budget` has source files, also after folders have moved", () => {
+  const compiled = listFiles(repository, "packages", [".ts"])
+    .filter((file) => file.startsWith("packages/node/src/"))
+    .map((file) => file.replace("/src/", "/dist/"));
+  const found = new Set(compiled.map(stageOf));
+  const withoutFiles = STAGES.filter((stage) => !found.has(stage));
+  expect(withoutFiles).toEqual(["collector", "Node.js and the kernel"]);
+});
