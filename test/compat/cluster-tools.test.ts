@@ -59,8 +59,8 @@ describe.skipIf(skipTools)("redis-cli", () => {
       ["--no-raw"],
       "help get\nhelp @string\nhello 3\nget nosuch\nselect 0\nquit\n",
     );
-    expect(output).toContain("Reads a string");
-    expect(output).toContain("Adds bytes at the end of a string");
+    expect(output).toContain("Returns the string value of a key");
+    expect(output).toContain("Appends bytes to a string");
     expect(output).toContain("proto");
     expect(output).toContain("(nil)");
   });

@@ -39,7 +39,7 @@ describe("reads", () => {
     expect(await other.call("FERRITE.CONSISTENCY")).toBe("session");
     other.close();
     expect(errorText(await client.call("FERRITE.CONSISTENCY", "eventual"))).toMatch(
-      /^ERR consistency is one of/,
+      /^ERR consistency must be one of/,
     );
     expect(await client.call("FERRITE.CONSISTENCY", "session")).toBe("OK");
   });

@@ -19,8 +19,9 @@ import type { AnnounceWrite, JoinWrite } from "./member-writes.ts";
 const ANNOUNCE_RETRY_MS = 1000;
 
 const REMOVED_TEXT =
-  "This node's disk was removed from its cluster, or replaced by another. To come back it needs an empty data directory " +
-  "(dir), and an invitation (FERRITE.MEMBER ADD) unless its name is that of a member still";
+  "This node's disk was removed from the cluster or replaced. To rejoin, the node needs an " +
+  "empty data directory (dir) and, unless its name still belongs to a member, an invitation " +
+  "(FERRITE.MEMBER ADD)";
 
 /** The members as the cluster has agreed on them, and the way to write what this node has to say of them. */
 export interface AgreedMembers {

@@ -51,13 +51,14 @@ export function ownMemoryError(command: string, error: unknown): ReplicaError | 
   const reason = (error as Error).message;
   return new ReplicaError(
     "OWN_MEMORY",
-    `${command} can not run in the memory of this node: ${reason}; it stops, as it would differ from the others. Start it ` +
-      "again: its memory is then laid out anew; if it stops again, give it more",
+    `${command} cannot run in the memory of this node: ${reason}; the node is stopping to avoid ` +
+      "diverging from the other replicas. Restart it to rebuild its memory; if it stops again, " +
+      "give it more memory",
     { cause: error },
   );
 }
 
 /** An entry of a newer version, or damage that no checksum saw. */
 export function unreadableEntry(index: number, what: string): ReplicaError {
-  return new ReplicaError("UNKNOWN_ENTRY", `entry ${index} holds ${what} that can not be read`);
+  return new ReplicaError("UNKNOWN_ENTRY", `entry ${index} contains ${what} that cannot be read`);
 }

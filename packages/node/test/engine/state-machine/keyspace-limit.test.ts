@@ -101,6 +101,6 @@ describe("a member that has no memory for what the others apply", () => {
       for (let next = 0; next < 10_000; next++) apply([target], "SET", `${next}`, "n".repeat(4000));
     };
     expect(overfill).toThrow(expect.objectContaining({ code: "OWN_MEMORY" }));
-    expect(overfill).toThrow(/^set can not run in the memory of this node: .*Start it again/);
+    expect(overfill).toThrow(/^set cannot run in the memory of this node: .*Restart it/);
   });
 });

@@ -142,7 +142,7 @@ describe("FERRITE.AUDIT", () => {
     const test = await startTestServer();
     const client = await test.connect();
     expect(await client.ask("FERRITE.AUDIT", "RECENT", "1")).toBe(
-      "-ERR this node keeps no audit trail\r\n",
+      "-ERR the audit log is disabled on this node\r\n",
     );
     const off = await startWorld({ settings: { auditEnabled: false } });
     Object.assign(test.access.audit, { log: off.trail });

@@ -96,7 +96,7 @@ describe("with requirepass", () => {
       ["SETNAME", `n${at}`],
     ]).flat(2);
     expect(await client.ask("HELLO", "3", ...options, "AUTH", "default", "secret")).toBe(
-      "-ERR HELLO takes AUTH 10000 times at most\r\n",
+      "-ERR HELLO accepts AUTH at most 10000 times\r\n",
     );
     expect(await client.ask("CLIENT", "GETNAME")).toBe("$-1\r\n");
     expect(await client.ask("HELLO", "3", ...options)).toMatch(/^%7\r\n/);

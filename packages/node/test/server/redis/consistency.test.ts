@@ -172,7 +172,7 @@ describe("FERRITE.CONSISTENCY", () => {
     const test = await startTestServer();
     const client = await test.connect();
     const error =
-      "-ERR consistency is one of: session, linearizable, lease, bounded <ms>, local\r\n";
+      "-ERR consistency must be one of: session, linearizable, lease, bounded <ms>, local\r\n";
     expect(await client.ask("FERRITE.CONSISTENCY", "eventual")).toBe(error);
     expect(await client.ask("FERRITE.CONSISTENCY", "local", "x")).toBe(error);
     expect(await client.ask("FERRITE.CONSISTENCY", "bounded", "5", "x")).toBe(error);
@@ -186,7 +186,9 @@ describe("FERRITE.CONSISTENCY", () => {
     expect(await client.ask("FERRITE.CONSISTENCY", "BOUNDED")).toBe("+OK\r\n");
     expect(await client.ask("FERRITE.CONSISTENCY")).toBe("$11\r\nbounded 750\r\n");
     for (const bound of ["0", "-1", "x", "86400001"]) {
-      expect(await client.ask("FERRITE.CONSISTENCY", "bounded", bound)).toMatch(/^-ERR a bound/);
+      expect(await client.ask("FERRITE.CONSISTENCY", "bounded", bound)).toMatch(
+        /^-ERR the staleness bound/,
+      );
     }
     expect(await client.ask("FERRITE.CONSISTENCY")).toBe("$11\r\nbounded 750\r\n");
   });

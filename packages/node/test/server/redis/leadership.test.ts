@@ -63,7 +63,7 @@ describe("FAILOVER", () => {
     [["FORCE"], "ERR FAILOVER with force option requires both a timeout and target HOST and IP."],
     [
       ["TO", "10.0.0.2", "6379", "FORCE", "TIMEOUT", "5"],
-      "ERR FAILOVER FORCE is not supported: a node that lacks acknowledged writes can not lead. Without FORCE it is brought up to date first",
+      "ERR FAILOVER FORCE is not supported: a node that lacks acknowledged writes cannot become leader. Without FORCE, the target catches up first",
     ],
   ])("refuses %j", async (words, error) => {
     const { ask, server } = await started();
@@ -74,7 +74,7 @@ describe("FAILOVER", () => {
   it.each<[LeadershipOutcome, string]>([
     ["underWay", "-ERR FAILOVER already in progress.\r\n"],
     ["nobody", "-ERR FAILOVER requires connected replicas.\r\n"],
-    ["timeout", "-CLUSTERDOWN no leader answered; leadership stays where it is\r\n"],
+    ["timeout", "-CLUSTERDOWN no leader responded; leadership is unchanged\r\n"],
   ])("tells %s", async (outcome, reply) => {
     const { ask, server } = await started();
     server.replica.leadership.outcome = outcome;
@@ -127,9 +127,9 @@ describe("FERRITE.LEADER", () => {
 
   it.each<[LeadershipOutcome, RegExp]>([
     ["nobody", /^-REFUSED no voter can take over/],
-    ["underWay", /^-REFUSED leadership is being handed over already/],
-    ["stays", /^-REFUSED the other node did not take over in time/],
-    ["notLeader", /^-CLUSTERDOWN no leader answered/],
+    ["underWay", /^-REFUSED a leadership transfer is already in progress/],
+    ["stays", /^-REFUSED the target node did not take over in time/],
+    ["notLeader", /^-CLUSTERDOWN no leader responded/],
   ])("tells %s", async (outcome, reply) => {
     const { ask, server } = await started();
     server.replica.leadership.outcome = outcome;

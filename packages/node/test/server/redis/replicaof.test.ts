@@ -12,7 +12,7 @@ describe.each(["REPLICAOF", "SLAVEOF"])("%s", (name) => {
     const server = await startTestServer();
     server.replica.roleNow = "follower";
     const client = await server.connect();
-    expect(await client.ask(name, "NO", "ONE")).toMatch(/^-ERR this node follows the leader/);
+    expect(await client.ask(name, "NO", "ONE")).toMatch(/^-ERR this node is a follower/);
     expect(server.replica.leadership.asked).toEqual([]);
   });
 

@@ -11,7 +11,9 @@ export const aclDeluser: EdgeCommand = {
   answersLater: true,
   name: "acl|deluser",
   summary: "Removes users",
-  differs: "holds in the whole cluster, and closes the user's connections, before it is answered",
+  differs:
+    "the change applies cluster-wide, and the user's connections are closed, before the reply " +
+    "is sent",
   complexity: "O(1) for each user",
   since: "6.0.0",
   group: "server",

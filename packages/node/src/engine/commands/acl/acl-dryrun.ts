@@ -10,7 +10,7 @@ import { commandName, requestWords } from "./request-words.ts";
 export const aclDryrun: EdgeCommand = {
   kind: "edge",
   name: "acl|dryrun",
-  summary: "Tells whether a user may run a request, and does not run it",
+  summary: "Checks whether a user may run a command, without running it",
   complexity: "O(1)",
   since: "7.0.0",
   group: "server",

@@ -15,8 +15,8 @@ import { commandName, requestWords } from "./request-words.ts";
 export const aclExplain: EdgeCommand = {
   kind: "edge",
   name: "acl|explain",
-  summary: "Tells which rule decides whether a user may run a request",
-  complexity: "O(N) in the rules of the user",
+  summary: "Returns the ACL rule that allows or denies a command for a user",
+  complexity: "O(N) where N is the number of rules of the user",
   since: "0.1.0",
   group: "ferrite",
   arity: -4,

@@ -15,7 +15,7 @@ const OUT_OF_RANGE =
 export const aclGenpass: EdgeCommand = {
   kind: "edge",
   name: "acl|genpass",
-  summary: "Makes a random password",
+  summary: "Generates a random password",
   complexity: "O(1)",
   since: "6.0.0",
   group: "server",

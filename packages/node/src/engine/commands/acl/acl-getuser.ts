@@ -11,10 +11,11 @@ import { replyByteStrings, replyBytes } from "./byte-string.ts";
 export const aclGetuser: EdgeCommand = {
   kind: "edge",
   name: "acl|getuser",
-  summary: "Describes the rules of a user",
+  summary: "Returns information about the rules of a user",
   differs:
-    "command rules as they were given, password hashes that are slow to guess from, and limits that Redis does not have",
-  complexity: "O(N) in the rules and passwords of the user",
+    "returns command rules as they were entered, slow password hashes, and limits that Redis " +
+    "does not have",
+  complexity: "O(N) where N is the number of rules and passwords of the user",
   since: "6.0.0",
   group: "server",
   arity: 3,
@@ -24,8 +25,8 @@ export const aclGetuser: EdgeCommand = {
   keySpecs: [],
   arguments: [{ name: "username", type: "string" }],
   history: [
-    ["6.2.0", "Channel patterns."],
-    ["7.0.0", "Selectors; patterns are answered as the rules that set them."],
+    ["6.2.0", "Added channel patterns."],
+    ["7.0.0", "Added selectors; patterns are returned in rule syntax."],
   ],
   run: runGetuser,
 };

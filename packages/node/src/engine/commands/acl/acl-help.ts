@@ -37,7 +37,7 @@ const LINES: readonly string[] = [
 export const aclHelp: EdgeCommand = {
   kind: "edge",
   name: "acl|help",
-  summary: "Explains the sub-commands",
+  summary: "Returns help text for the subcommands",
   complexity: "O(1)",
   since: "6.0.0",
   group: "server",

@@ -6,9 +6,9 @@ import { replyByteStrings } from "./byte-string.ts";
 export const aclList: EdgeCommand = {
   kind: "edge",
   name: "acl|list",
-  summary: "Lists all users as an ACL file would",
-  differs: "command rules as they were given, and password hashes that are slow to guess from",
-  complexity: "O(N) in the users",
+  summary: "Lists all users in ACL file format",
+  differs: "returns command rules as they were entered, and slow password hashes",
+  complexity: "O(N) where N is the number of users",
   since: "6.0.0",
   group: "server",
   arity: 2,

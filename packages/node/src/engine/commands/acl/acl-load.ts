@@ -11,10 +11,10 @@ export const aclLoad: EdgeCommand = {
   kind: "edge",
   answersLater: true,
   name: "acl|load",
-  summary: "Replaces all users by those of the ACL file",
+  summary: "Reloads all users from the ACL file",
   differs:
     "replaces the users of the whole cluster; without `aclfile` it reads `acl.conf` in the data directory",
-  complexity: "O(N) in the users",
+  complexity: "O(N) where N is the number of users",
   since: "6.0.0",
   group: "server",
   arity: 2,

@@ -13,8 +13,8 @@ const COUNT_DEFAULT = 10;
 export const aclLog: EdgeCommand = {
   kind: "edge",
   name: "acl|log",
-  summary: "Lists requests that were denied lately, or forgets them",
-  complexity: "O(N) in the entries answered",
+  summary: "Lists recently denied requests, or clears the list",
+  complexity: "O(N) where N is the number of entries returned",
   since: "6.0.0",
   group: "server",
   arity: -2,

@@ -9,7 +9,7 @@ export const aclSave: EdgeCommand = {
   name: "acl|save",
   summary: "Writes all users to the ACL file",
   differs: "without `aclfile` it writes `acl.conf` in the data directory",
-  complexity: "O(N) in the users",
+  complexity: "O(N) where N is the number of users",
   since: "6.0.0",
   group: "server",
   arity: 2,

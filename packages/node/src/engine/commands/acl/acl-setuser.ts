@@ -16,10 +16,12 @@ export const aclSetuser: EdgeCommand = {
   kind: "edge",
   answersLater: true,
   name: "acl|setuser",
-  summary: "Makes a user, or changes its rules",
+  summary: "Creates a user or modifies its rules",
   differs:
-    "holds in the whole cluster before it is answered; takes more rules ([users.md](../operating/users.md#rules)) and refuses some that Redis reads in a way nobody means",
-  complexity: "O(N) in the rules given",
+    "the change applies cluster-wide before the reply is sent; accepts additional rules " +
+    "([users.md](../operating/users.md#rules)) and rejects some that Redis interprets in an " +
+    "unintended way",
+  complexity: "O(N) where N is the number of rules given",
   since: "6.0.0",
   group: "server",
   arity: -3,
@@ -32,8 +34,8 @@ export const aclSetuser: EdgeCommand = {
     { name: "rule", type: "string", flags: ["optional", "multiple"] },
   ],
   history: [
-    ["6.2.0", "Channel patterns."],
-    ["7.0.0", "Selectors, and reading told from writing."],
+    ["6.2.0", "Added channel patterns."],
+    ["7.0.0", "Added selectors and separate read and write permissions."],
   ],
   secretsOf: secretsFrom(2),
   run: runSetuser,

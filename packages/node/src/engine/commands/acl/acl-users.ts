@@ -7,7 +7,7 @@ export const aclUsers: EdgeCommand = {
   kind: "edge",
   name: "acl|users",
   summary: "Lists the names of all users",
-  complexity: "O(N) in the users",
+  complexity: "O(N) where N is the number of users",
   since: "6.0.0",
   group: "server",
   arity: 2,

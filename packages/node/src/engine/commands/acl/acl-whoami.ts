@@ -6,7 +6,7 @@ import { replyBytes } from "./byte-string.ts";
 export const aclWhoami: EdgeCommand = {
   kind: "edge",
   name: "acl|whoami",
-  summary: "Tells who is logged in on this connection",
+  summary: "Returns the username of the connection",
   complexity: "O(1)",
   since: "6.0.0",
   group: "server",

@@ -19,8 +19,8 @@ import { aclWhoami } from "./acl-whoami.ts";
 export const acl: ContainerCommand = {
   kind: "container",
   name: "acl",
-  summary: "Commands that manage users and their rules",
-  complexity: "Depends on the sub-command",
+  summary: "A container for commands that manage users and their rules",
+  complexity: "Depends on the subcommand",
   since: "6.0.0",
   group: "server",
   arity: -2,

@@ -20,8 +20,8 @@ export function newCommandRefusal(
       const needed = (catalogue.find(name) ?? catalogue.find(first))?.needsLevel ?? 0;
       if (needed > 0 && needed > level()) {
         return (
-          `REFUSED rules may name ${first.toUpperCase()} when all members run a version that knows it: the cluster is at feature ` +
-          `level ${level()}, it needs ${needed}`
+          `REFUSED ACL rules cannot name ${first.toUpperCase()} until all members run a version ` +
+          `that supports it: the cluster is at feature level ${level()}, it needs ${needed}`
         );
       }
     }

@@ -10,8 +10,8 @@ import { countOnes, onesOf } from "./ones.ts";
 export const bitcount: ReadCommand = {
   kind: "read",
   name: "bitcount",
-  summary: "Counts the bits that are 1 in a string or in a part of it",
-  complexity: "O(N) in the bytes looked at",
+  summary: "Returns the number of bits that are 1 in a string or in a part of it",
+  complexity: "O(N) where N is the number of bytes scanned",
   since: "2.6.0",
   group: "bitmap",
   arity: -2,
@@ -47,7 +47,7 @@ export const bitcount: ReadCommand = {
       ],
     },
   ],
-  history: [["7.0.0", "The range can count bits: `BIT`, beside `BYTE`."]],
+  history: [["7.0.0", "Added the `BIT` and `BYTE` range units."]],
   run: runBitcount,
 };
 

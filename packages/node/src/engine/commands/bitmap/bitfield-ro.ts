@@ -8,7 +8,7 @@ import { readFieldOperations } from "./field-operations.ts";
 export const bitfieldRo: ReadCommand = {
   kind: "read",
   name: "bitfield_ro",
-  summary: "Reads integers of any width inside a string",
+  summary: "Returns integers of any width inside a string",
   complexity: "O(1) for each operation",
   since: "6.0.0",
   group: "bitmap",

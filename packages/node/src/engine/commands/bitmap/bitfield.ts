@@ -19,7 +19,8 @@ export const bitfield: WriteCommand = {
   name: "bitfield",
   summary: "Reads, sets and increments integers of any width inside a string",
   differs:
-    "takes strings up to 512 MiB, whatever `proto-max-bulk-len` is, also for a field that begins in the last byte",
+    "accepts strings up to 512 MiB regardless of `proto-max-bulk-len`, even for a field that " +
+    "starts in the last byte",
   complexity: "O(1) for each operation",
   since: "3.2.0",
   group: "bitmap",

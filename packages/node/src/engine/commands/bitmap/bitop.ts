@@ -12,7 +12,7 @@ export const bitop: WriteCommand = {
   kind: "write",
   name: "bitop",
   summary: "Combines strings bit by bit with AND, OR, XOR or NOT and stores the result",
-  complexity: "O(N) in the bytes of the longest string",
+  complexity: "O(N) where N is the number of bytes in the longest string",
   since: "2.6.0",
   group: "bitmap",
   arity: -4,

@@ -11,7 +11,7 @@ export const bitpos: ReadCommand = {
   kind: "read",
   name: "bitpos",
   summary: "Finds the first bit that is 0 or 1",
-  complexity: "O(N) in the bytes looked at",
+  complexity: "O(N) where N is the number of bytes scanned",
   since: "2.8.7",
   group: "bitmap",
   arity: -3,
@@ -55,7 +55,7 @@ export const bitpos: ReadCommand = {
       ],
     },
   ],
-  history: [["7.0.0", "The range can count bits: `BIT`, beside `BYTE`."]],
+  history: [["7.0.0", "Added the `BIT` and `BYTE` range units."]],
   run: runBitpos,
 };
 

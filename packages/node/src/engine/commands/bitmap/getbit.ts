@@ -7,7 +7,7 @@ import { NO_OFFSET, readBitOffset } from "./bit-offset.ts";
 export const getbit: ReadCommand = {
   kind: "read",
   name: "getbit",
-  summary: "Reads one bit of a string",
+  summary: "Returns one bit of a string",
   complexity: "O(1)",
   since: "2.2.0",
   group: "bitmap",

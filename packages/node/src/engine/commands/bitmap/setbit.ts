@@ -9,9 +9,10 @@ import { NO_OFFSET, readBitOffset } from "./bit-offset.ts";
 export const setbit: WriteCommand = {
   kind: "write",
   name: "setbit",
-  summary: "Sets one bit of a string and answers what it was",
+  summary: "Sets one bit of a string and returns its previous value",
   differs:
-    "takes strings up to 512 MiB, whatever `proto-max-bulk-len` is: a write comes out the same on every node",
+    "accepts strings up to 512 MiB regardless of `proto-max-bulk-len`, so that a write has the " +
+    "same result on every node",
   complexity: "O(1)",
   since: "2.2.0",
   group: "bitmap",

@@ -9,8 +9,8 @@ import { DEFAULTS, filterToFill } from "./found-filter.ts";
 export const bfAdd: WriteCommand = {
   kind: "write",
   name: "bf.add",
-  summary: "Adds an item to a Bloom filter, which is made when there is none",
-  complexity: "O(K): K hashes",
+  summary: "Adds an item to a Bloom filter, creating the filter if needed",
+  complexity: "O(K) for K hashes",
   since: "1.0.0",
   group: "probabilistic",
   arity: 3,

@@ -9,7 +9,7 @@ import { BloomFilter } from "./bloom-filter.ts";
 export const bfCard: ReadCommand = {
   kind: "read",
   name: "bf.card",
-  summary: "Tells how many items were added to a Bloom filter that were new to it",
+  summary: "Returns the number of unique items added to a Bloom filter",
   complexity: "O(1)",
   since: "2.4.4",
   group: "probabilistic",

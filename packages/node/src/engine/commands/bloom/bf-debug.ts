@@ -9,8 +9,8 @@ import { requireFilter } from "./found-filter.ts";
 export const bfDebug: ReadCommand = {
   kind: "read",
   name: "bf.debug",
-  summary: "Describes each part of a Bloom filter",
-  complexity: "O(N) in the parts",
+  summary: "Returns information about each part of a Bloom filter",
+  complexity: "O(N) where N is the number of parts",
   since: "1.0.0",
   group: "probabilistic",
   arity: 2,

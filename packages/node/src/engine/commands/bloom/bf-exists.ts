@@ -7,8 +7,8 @@ import { findFilter } from "./found-filter.ts";
 export const bfExists: ReadCommand = {
   kind: "read",
   name: "bf.exists",
-  summary: "Tells whether an item may have been added to a Bloom filter",
-  complexity: "O(K): K hashes",
+  summary: "Checks whether an item may have been added to a Bloom filter",
+  complexity: "O(K) for K hashes",
   since: "1.0.0",
   group: "probabilistic",
   arity: 3,

@@ -10,7 +10,7 @@ import { requireFilter } from "./found-filter.ts";
 export const bfInfo: ReadCommand = {
   kind: "read",
   name: "bf.info",
-  summary: "Describes a Bloom filter",
+  summary: "Returns information about a Bloom filter",
   complexity: "O(1)",
   since: "1.0.0",
   group: "probabilistic",

@@ -12,8 +12,8 @@ import { DEFAULTS, EXPANSION_MAX, filterToFill } from "./found-filter.ts";
 export const bfInsert: WriteCommand = {
   kind: "write",
   name: "bf.insert",
-  summary: "Adds items to a Bloom filter, and says what it shall be like when there is none",
-  complexity: "O(K*N): K hashes, N items",
+  summary: "Adds items to a Bloom filter, creating it with the given options if needed",
+  complexity: "O(K*N) for K hashes, N items",
   since: "1.0.0",
   group: "probabilistic",
   arity: -4,

@@ -13,8 +13,8 @@ import { NOT_FOUND } from "./found-filter.ts";
 export const bfLoadchunk: WriteCommand = {
   kind: "write",
   name: "bf.loadchunk",
-  summary: "Takes a piece of a Bloom filter that BF.SCANDUMP has given",
-  complexity: "O(N): N bytes of the piece",
+  summary: "Restores a Bloom filter chunk returned by BF.SCANDUMP",
+  complexity: "O(N) for N bytes in the chunk",
   since: "1.0.0",
   group: "probabilistic",
   arity: 4,

@@ -8,8 +8,8 @@ import { DEFAULTS, filterToFill } from "./found-filter.ts";
 export const bfMadd: WriteCommand = {
   kind: "write",
   name: "bf.madd",
-  summary: "Adds items to a Bloom filter, which is made when there is none",
-  complexity: "O(K*N): K hashes, N items",
+  summary: "Adds items to a Bloom filter, creating the filter if needed",
+  complexity: "O(K*N) for K hashes, N items",
   since: "1.0.0",
   group: "probabilistic",
   arity: -3,

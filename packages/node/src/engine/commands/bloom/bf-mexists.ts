@@ -7,8 +7,8 @@ import { findFilter } from "./found-filter.ts";
 export const bfMexists: ReadCommand = {
   kind: "read",
   name: "bf.mexists",
-  summary: "Tells of each item whether it may have been added to a Bloom filter",
-  complexity: "O(K*N): K hashes, N items",
+  summary: "Checks whether each item may have been added to a Bloom filter",
+  complexity: "O(K*N) for K hashes, N items",
   since: "1.0.0",
   group: "probabilistic",
   arity: -3,

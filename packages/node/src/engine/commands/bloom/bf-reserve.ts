@@ -17,8 +17,8 @@ const OPTIONS_AT = 4;
 export const bfReserve: WriteCommand = {
   kind: "write",
   name: "bf.reserve",
-  summary: "Makes an empty Bloom filter",
-  differs: "a filter takes 64 MiB at most",
+  summary: "Creates an empty Bloom filter",
+  differs: "a filter is limited to 64 MiB",
   complexity: "O(1)",
   since: "1.0.0",
   group: "probabilistic",

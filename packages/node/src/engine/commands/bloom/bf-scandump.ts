@@ -9,8 +9,8 @@ import { requireFilter } from "./found-filter.ts";
 export const bfScandump: ReadCommand = {
   kind: "read",
   name: "bf.scandump",
-  summary: "Gives a Bloom filter away piece by piece, for BF.LOADCHUNK",
-  complexity: "O(N): N bytes of the piece",
+  summary: "Serializes a Bloom filter in chunks for BF.LOADCHUNK",
+  complexity: "O(N) for N bytes in the chunk",
   since: "1.0.0",
   group: "probabilistic",
   arity: 3,

@@ -5,8 +5,8 @@ import type { EdgeCommand } from "../command.ts";
 export const asking: EdgeCommand = {
   kind: "edge",
   name: "asking",
-  summary: "Comes before a request that another node has sent here",
-  differs: "is not needed, and always answered with `OK`: every node serves every key",
+  summary: "Signals that the next command follows an ASK redirect",
+  differs: "has no effect and always returns `OK`, because every node serves every key",
   complexity: "O(1)",
   since: "3.0.0",
   group: "cluster",

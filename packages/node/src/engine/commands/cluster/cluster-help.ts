@@ -25,7 +25,7 @@ const LINES: readonly string[] = [
 export const clusterHelp: EdgeCommand = {
   kind: "edge",
   name: "cluster|help",
-  summary: "Explains the sub-commands",
+  summary: "Returns help text for the subcommands",
   complexity: "O(1)",
   since: "5.0.0",
   group: "cluster",

@@ -7,9 +7,10 @@ import { SLOT_COUNT } from "./slots.ts";
 export const clusterInfo: EdgeCommand = {
   kind: "edge",
   name: "cluster|info",
-  summary: "Describes the state of the cluster",
+  summary: "Returns information about the state of the cluster",
   differs:
-    "describes all nodes as one shard that has every slot, for tools that show nodes; clients need none of it",
+    "reports all nodes as one shard that owns every slot, for tools that display nodes; clients " +
+    "do not need it",
   complexity: "O(1)",
   since: "3.0.0",
   group: "cluster",

@@ -6,8 +6,8 @@ import { slotOfKey } from "./key-slot.ts";
 export const clusterKeyslot: EdgeCommand = {
   kind: "edge",
   name: "cluster|keyslot",
-  summary: "Tells the slot of a key",
-  complexity: "O(N) in the bytes of the key",
+  summary: "Returns the slot of a key",
+  complexity: "O(N) where N is the number of bytes in the key",
   since: "3.0.0",
   group: "cluster",
   arity: 3,

@@ -6,7 +6,7 @@ import { toolNodeId } from "./tool-node-id.ts";
 export const clusterMyid: EdgeCommand = {
   kind: "edge",
   name: "cluster|myid",
-  summary: "Tells the ID of this node",
+  summary: "Returns the ID of this node",
   complexity: "O(1)",
   since: "3.0.0",
   group: "cluster",

@@ -6,9 +6,9 @@ import { nodeLine } from "./node-line.ts";
 export const clusterNodes: EdgeCommand = {
   kind: "edge",
   name: "cluster|nodes",
-  summary: "Describes all nodes, a line each",
+  summary: "Returns the cluster configuration, one line per node",
   differs: "the leader is the master of every slot, the others are its replicas",
-  complexity: "O(N) in the nodes",
+  complexity: "O(N) where N is the number of nodes",
   since: "3.0.0",
   group: "cluster",
   arity: 2,

@@ -10,9 +10,9 @@ import { toolNodeId } from "./tool-node-id.ts";
 export const clusterShards: EdgeCommand = {
   kind: "edge",
   name: "cluster|shards",
-  summary: "Tells which nodes serve which slots, by shard",
-  differs: "one shard of all nodes",
-  complexity: "O(N) in the nodes",
+  summary: "Returns the mapping of hash slots to shards",
+  differs: "returns one shard that contains all nodes",
+  complexity: "O(N) where N is the number of nodes",
   since: "7.0.0",
   group: "cluster",
   arity: 2,

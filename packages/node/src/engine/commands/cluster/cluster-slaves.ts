@@ -6,9 +6,9 @@ import { replyReplicas } from "./reply-replicas.ts";
 export const clusterSlaves: EdgeCommand = {
   kind: "edge",
   name: "cluster|slaves",
-  summary: "Describes the replicas of a node",
-  differs: "the leader has all others",
-  complexity: "O(N) in the nodes",
+  summary: "Returns information about the replicas of a node",
+  differs: "all other nodes are replicas of the leader",
+  complexity: "O(N) where N is the number of nodes",
   since: "3.0.0",
   group: "cluster",
   arity: 3,

@@ -10,9 +10,9 @@ import { toolNodeId } from "./tool-node-id.ts";
 export const clusterSlots: EdgeCommand = {
   kind: "edge",
   name: "cluster|slots",
-  summary: "Tells which nodes serve which slots, by range",
-  differs: "one range, the leader first",
-  complexity: "O(N) in the nodes",
+  summary: "Returns the mapping of hash slot ranges to nodes",
+  differs: "returns one range, with the leader first",
+  complexity: "O(N) where N is the number of nodes",
   since: "3.0.0",
   group: "cluster",
   arity: 2,
@@ -22,8 +22,8 @@ export const clusterSlots: EdgeCommand = {
   keySpecs: [],
   arguments: [],
   history: [
-    ["4.0.0", "The IDs of the nodes."],
-    ["7.0.0", "More ways to reach a node."],
+    ["4.0.0", "Added node IDs."],
+    ["7.0.0", "Added networking metadata."],
   ],
   tips: ["nondeterministic_output"],
   docFlags: ["deprecated"],

@@ -14,8 +14,8 @@ import { clusterSlots } from "./cluster-slots.ts";
 export const cluster: ContainerCommand = {
   kind: "container",
   name: "cluster",
-  summary: "Commands that describe the cluster",
-  complexity: "Depends on the sub-command",
+  summary: "A container for commands that describe the cluster",
+  complexity: "Depends on the subcommand",
   since: "3.0.0",
   group: "cluster",
   arity: -2,

@@ -6,7 +6,7 @@ export const readonly: EdgeCommand = {
   kind: "edge",
   name: "readonly",
   summary: "Allows reads from a replica",
-  differs: "is not needed, and always answered with `OK`: every node serves every key",
+  differs: "has no effect and always returns `OK`, because every node serves every key",
   complexity: "O(1)",
   since: "3.0.0",
   group: "cluster",

@@ -5,8 +5,8 @@ import type { EdgeCommand } from "../command.ts";
 export const readwrite: EdgeCommand = {
   kind: "edge",
   name: "readwrite",
-  summary: "Takes that back",
-  differs: "is not needed, and always answered with `OK`: every node serves every key",
+  summary: "Reverts READONLY for the connection",
+  differs: "has no effect and always returns `OK`, because every node serves every key",
   complexity: "O(1)",
   since: "3.0.0",
   group: "cluster",

@@ -9,9 +9,9 @@ export const auth: EdgeCommand = {
   kind: "edge",
   answersLater: true,
   name: "auth",
-  summary: "Logs a user in",
-  differs: "guesses are slowed down ([security.md](../operating/security.md#before-login))",
-  complexity: "O(N) in the passwords of the user",
+  summary: "Authenticates the connection",
+  differs: "failed attempts are throttled ([security.md](../operating/security.md#before-login))",
+  complexity: "O(N) where N is the number of passwords of the user",
   since: "1.0.0",
   group: "connection",
   arity: -2,
@@ -24,7 +24,7 @@ export const auth: EdgeCommand = {
     { name: "password", type: "string" },
   ],
   secretsOf: secretsFrom(1),
-  history: [["6.0.0", "Takes a user's name in front of the password."]],
+  history: [["6.0.0", "Added the username argument."]],
   run: runAuth,
 };
 

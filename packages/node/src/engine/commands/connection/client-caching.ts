@@ -9,7 +9,7 @@ const NOT_TRACKING =
 export const clientCaching: EdgeCommand = {
   kind: "edge",
   name: "client|caching",
-  summary: "Says whether keys that the next command reads are tracked",
+  summary: "Sets whether the keys that the next command reads are tracked",
   complexity: "O(1)",
   since: "6.0.0",
   group: "connection",

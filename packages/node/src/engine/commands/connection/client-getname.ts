@@ -5,7 +5,7 @@ import type { EdgeCommand } from "../command.ts";
 export const clientGetname: EdgeCommand = {
   kind: "edge",
   name: "client|getname",
-  summary: "Tells the name of this connection",
+  summary: "Returns the name of this connection",
   complexity: "O(1)",
   since: "2.6.9",
   group: "connection",

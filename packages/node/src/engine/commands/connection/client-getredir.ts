@@ -5,7 +5,7 @@ import type { EdgeCommand } from "../command.ts";
 export const clientGetredir: EdgeCommand = {
   kind: "edge",
   name: "client|getredir",
-  summary: "Names the client that is told in place of this one when tracked keys change",
+  summary: "Returns the ID of the client that receives this connection's invalidation messages",
   complexity: "O(1)",
   since: "6.0.0",
   group: "connection",

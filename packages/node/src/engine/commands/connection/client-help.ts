@@ -53,7 +53,7 @@ const LINES: readonly string[] = [
 export const clientHelp: EdgeCommand = {
   kind: "edge",
   name: "client|help",
-  summary: "Explains the sub-commands",
+  summary: "Returns help text for the subcommands",
   complexity: "O(1)",
   since: "5.0.0",
   group: "connection",

@@ -5,7 +5,7 @@ import type { EdgeCommand } from "../command.ts";
 export const clientId: EdgeCommand = {
   kind: "edge",
   name: "client|id",
-  summary: "Tells the number of this connection",
+  summary: "Returns the ID of the connection",
   complexity: "O(1)",
   since: "5.0.0",
   group: "connection",

@@ -6,8 +6,8 @@ import { clientLine } from "./client-line.ts";
 export const clientInfo: EdgeCommand = {
   kind: "edge",
   name: "client|info",
-  summary: "Describes this connection",
-  differs: "has `lib-name` and `lib-ver` too, as Redis 7.2",
+  summary: "Returns information about this connection",
+  differs: "also returns `lib-name` and `lib-ver`, as Redis 7.2 does",
   complexity: "O(1)",
   since: "6.2.0",
   group: "connection",

@@ -6,8 +6,10 @@ import { SYNTAX_ERROR } from "../error-texts.ts";
 export const clientNoEvict: EdgeCommand = {
   kind: "edge",
   name: "client|no-evict",
-  summary: "Keeps this connection open when clients take too much memory",
-  differs: "is kept and shown; no connection is closed for the memory of all",
+  summary: "Exempts the connection from client eviction",
+  differs:
+    "the flag is stored and reported, but Ferrite does not evict clients based on their total " +
+    "memory",
   complexity: "O(1)",
   since: "7.0.0",
   group: "connection",

@@ -6,8 +6,8 @@ import { SYNTAX_ERROR } from "../error-texts.ts";
 export const clientNoTouch: EdgeCommand = {
   kind: "edge",
   name: "client|no-touch",
-  summary: "Lets this connection read keys without counting as a use of them",
-  differs: "holds for reads; what a connection writes counts as used",
+  summary: "Controls whether the connection's commands update the LRU and LFU data of keys",
+  differs: "applies only to reads; writes still count as key accesses",
   complexity: "O(1)",
   since: "7.2.0",
   group: "connection",

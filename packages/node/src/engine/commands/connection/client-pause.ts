@@ -7,8 +7,8 @@ import { subcommandSyntaxText } from "../registry/subcommand-syntax.ts";
 export const clientPause: EdgeCommand = {
   kind: "edge",
   name: "client|pause",
-  summary: "Holds up the requests of clients for some time",
-  differs: "holds up the clients of this node; `CLIENT UNPAUSE` is served meanwhile",
+  summary: "Suspends command processing for a given time",
+  differs: "pauses only the clients of this node; `CLIENT UNPAUSE` is served during the pause",
   complexity: "O(1)",
   since: "2.9.50",
   group: "connection",
@@ -30,7 +30,7 @@ export const clientPause: EdgeCommand = {
       ],
     },
   ],
-  history: [["6.2.0", "Can hold up writes only."]],
+  history: [["6.2.0", "Added the `WRITE` mode."]],
   run: runPause,
 };
 

@@ -6,7 +6,7 @@ import { SYNTAX_ERROR } from "../error-texts.ts";
 export const clientReply: EdgeCommand = {
   kind: "edge",
   name: "client|reply",
-  summary: "Switches the answers to this connection off and on",
+  summary: "Turns replies to the connection on or off",
   complexity: "O(1)",
   since: "3.2.0",
   group: "connection",

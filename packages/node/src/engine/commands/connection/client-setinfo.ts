@@ -7,7 +7,7 @@ import { isPrintable } from "./client-name.ts";
 export const clientSetinfo: EdgeCommand = {
   kind: "edge",
   name: "client|setinfo",
-  summary: "Tells the server which library the client uses",
+  summary: "Sets the name or version of the client library",
   complexity: "O(1)",
   since: "7.2.0",
   group: "connection",

@@ -6,7 +6,7 @@ import { INVALID_CLIENT_NAME, isPrintable } from "./client-name.ts";
 export const clientSetname: EdgeCommand = {
   kind: "edge",
   name: "client|setname",
-  summary: "Names this connection",
+  summary: "Sets the name of the connection",
   complexity: "O(1)",
   since: "2.6.9",
   group: "connection",

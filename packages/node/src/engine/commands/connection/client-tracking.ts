@@ -11,8 +11,10 @@ import type { TrackingMode } from "../views/client-tracking.ts";
 export const clientTracking: EdgeCommand = {
   kind: "edge",
   name: "client|tracking",
-  summary: "Tells the client when keys that it has read change, so that it can cache them",
-  differs: "refuses all prefixes that overlap; Redis 7.0 takes some of them behind its error",
+  summary: "Controls invalidation messages for client-side caching",
+  differs:
+    "rejects all overlapping prefixes; Redis 7.0 registers some of them despite returning an " +
+    "error",
   complexity: "O(1), and O(N) in the prefixes",
   since: "6.0.0",
   group: "connection",

@@ -6,7 +6,7 @@ import type { ClientTracking } from "../views/client-tracking.ts";
 export const clientTrackinginfo: EdgeCommand = {
   kind: "edge",
   name: "client|trackinginfo",
-  summary: "Describes how this connection is told of keys that it has read",
+  summary: "Returns the client-side caching settings of the connection",
   complexity: "O(1)",
   since: "6.2.0",
   group: "connection",

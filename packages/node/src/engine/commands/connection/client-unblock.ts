@@ -9,7 +9,7 @@ export const clientUnblock: EdgeCommand = {
   kind: "edge",
   answersLater: false,
   name: "client|unblock",
-  summary: "Ends the waiting of another connection",
+  summary: "Unblocks a client that is waiting in a blocking command",
   complexity: "O(1)",
   since: "5.0.0",
   group: "connection",

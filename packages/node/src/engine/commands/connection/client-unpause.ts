@@ -5,9 +5,9 @@ import type { EdgeCommand } from "../command.ts";
 export const clientUnpause: EdgeCommand = {
   kind: "edge",
   name: "client|unpause",
-  summary: "Ends a pause: requests that wait are served",
-  differs: "ends the pause of this node",
-  complexity: "O(N) in the connections that wait",
+  summary: "Resumes command processing for paused clients",
+  differs: "resumes only the clients of this node",
+  complexity: "O(N) where N is the number of paused connections",
   since: "6.2.0",
   group: "connection",
   arity: 2,

@@ -23,8 +23,8 @@ import { clientUnpause } from "./client-unpause.ts";
 export const client: ContainerCommand = {
   kind: "container",
   name: "client",
-  summary: "Commands about connections",
-  complexity: "Depends on the sub-command",
+  summary: "A container for commands about connections",
+  complexity: "Depends on the subcommand",
   since: "2.4.0",
   group: "connection",
   arity: -2,

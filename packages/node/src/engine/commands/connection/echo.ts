@@ -5,7 +5,7 @@ import type { EdgeCommand, KeyContext } from "../command.ts";
 export const echo: EdgeCommand = {
   kind: "edge",
   name: "echo",
-  summary: "Answers what it is given",
+  summary: "Returns the given string",
   complexity: "O(1)",
   since: "1.0.0",
   group: "connection",

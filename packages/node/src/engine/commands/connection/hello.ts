@@ -25,9 +25,10 @@ export const hello: EdgeCommand = {
   // AUTH and its two words, behind the version.
   answersLater: (argv) => argv.count > 4,
   name: "hello",
-  summary: "Begins a conversation: chooses RESP2 or RESP3, can log in and name the connection",
+  summary: "Selects RESP2 or RESP3, and optionally authenticates and names the connection",
   differs:
-    "guesses after `AUTH` are slowed down, as with `AUTH`, which it takes 10,000 times at most",
+    "failed `AUTH` attempts are throttled, as with the `AUTH` command; the option may appear at " +
+    "most 10,000 times",
   complexity: "O(1)",
   since: "6.0.0",
   group: "connection",
@@ -58,7 +59,7 @@ export const hello: EdgeCommand = {
     },
   ],
   secretsOf: secretsBehindAuth,
-  history: [["6.2.0", "Without a version it describes the connection."]],
+  history: [["6.2.0", "The protocol version became optional."]],
   run: runHello,
 };
 
@@ -79,7 +80,7 @@ function runHello(context: LaterContext): void {
   }
   const steps = readSteps(argv).toReversed();
   if (steps.filter(({ kind }) => kind === "auth").length > HELLO_LOGINS_MAX) {
-    return reply.error(`ERR HELLO takes AUTH ${HELLO_LOGINS_MAX} times at most`);
+    return reply.error(`ERR HELLO accepts AUTH at most ${HELLO_LOGINS_MAX} times`);
   }
   takeSteps(context, reply, { steps, version });
 }

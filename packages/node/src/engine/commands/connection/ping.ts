@@ -6,8 +6,8 @@ import { wrongArityText } from "../registry/refusal.ts";
 export const ping: EdgeCommand = {
   kind: "edge",
   name: "ping",
-  summary: "Answers PONG, or what it is given",
-  differs: "answers with an error while the node can not serve, as `/readyz` does",
+  summary: "Returns PONG, or the given message",
+  differs: "returns an error while the node cannot serve requests, as `/readyz` does",
   complexity: "O(1)",
   since: "1.0.0",
   group: "connection",

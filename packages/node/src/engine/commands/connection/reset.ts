@@ -5,7 +5,7 @@ import type { EdgeCommand, EdgeContext } from "../command.ts";
 export const reset: EdgeCommand = {
   kind: "edge",
   name: "reset",
-  summary: "Puts the connection back to where it began",
+  summary: "Resets the connection to its initial state",
   complexity: "O(1)",
   since: "6.2.0",
   group: "connection",

@@ -8,7 +8,7 @@ import { isLoading } from "../server/loading.ts";
 export const select: EdgeCommand = {
   kind: "edge",
   name: "select",
-  summary: "Chooses a database",
+  summary: "Selects a database",
   complexity: "O(1)",
   since: "1.0.0",
   group: "connection",
@@ -36,8 +36,8 @@ function runSelect({ argv, client, server, reply }: EdgeContext): void {
       return;
     }
     reply.error(
-      `REFUSED databases other than 0 have to wait until all members know them: the cluster is at feature level ${featureLevel}, ` +
-        `they need ${DATABASES_LEVEL}`,
+      "REFUSED databases other than 0 are unavailable until all members support them: the " +
+        `cluster is at feature level ${featureLevel}, they need ${DATABASES_LEVEL}`,
     );
   } else reply.error(database);
 }

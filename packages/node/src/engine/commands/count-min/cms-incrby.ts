@@ -12,8 +12,8 @@ import { requireSketchToChange } from "./found-sketch.ts";
 export const cmsIncrby: WriteCommand = {
   kind: "write",
   name: "cms.incrby",
-  summary: "Counts items so many times more",
-  complexity: "O(N*D): N items, D rows",
+  summary: "Increments the counts of items",
+  complexity: "O(N*D) for N items, D rows",
   since: "2.0.0",
   group: "probabilistic",
   arity: -4,

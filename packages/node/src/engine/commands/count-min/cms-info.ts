@@ -7,7 +7,7 @@ import { requireSketch } from "./found-sketch.ts";
 export const cmsInfo: ReadCommand = {
   kind: "read",
   name: "cms.info",
-  summary: "Describes a count-min sketch",
+  summary: "Returns information about a count-min sketch",
   complexity: "O(1)",
   since: "2.0.0",
   group: "probabilistic",

@@ -8,8 +8,8 @@ import { makeCountMinSketch } from "./make-sketch.ts";
 export const cmsInitbydim: WriteCommand = {
   kind: "write",
   name: "cms.initbydim",
-  summary: "Makes an empty count-min sketch of so many columns and rows",
-  differs: "a sketch takes 64 MiB at most",
+  summary: "Creates a count-min sketch with the given width and depth",
+  differs: "a sketch is limited to 64 MiB",
   complexity: "O(1)",
   since: "2.0.0",
   group: "probabilistic",

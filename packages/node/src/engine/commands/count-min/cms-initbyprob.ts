@@ -9,8 +9,8 @@ import { makeCountMinSketch } from "./make-sketch.ts";
 export const cmsInitbyprob: WriteCommand = {
   kind: "write",
   name: "cms.initbyprob",
-  summary: "Makes an empty count-min sketch for a wanted precision",
-  differs: "a sketch takes 64 MiB at most",
+  summary: "Creates a count-min sketch for the given error tolerance",
+  differs: "a sketch is limited to 64 MiB",
   complexity: "O(1)",
   since: "2.0.0",
   group: "probabilistic",

@@ -11,8 +11,8 @@ import { requireSketch, requireSketchToChange } from "./found-sketch.ts";
 export const cmsMerge: WriteCommand = {
   kind: "write",
   name: "cms.merge",
-  summary: "Makes a count-min sketch the weighted sum of others of its size",
-  complexity: "O(N*M): N sketches of M cells",
+  summary: "Merges count-min sketches of equal dimensions into a weighted sum",
+  complexity: "O(N*M) for N sketches of M cells",
   since: "2.0.0",
   group: "probabilistic",
   arity: -4,

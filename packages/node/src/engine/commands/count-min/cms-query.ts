@@ -7,8 +7,8 @@ import { requireSketch } from "./found-sketch.ts";
 export const cmsQuery: ReadCommand = {
   kind: "read",
   name: "cms.query",
-  summary: "Tells how often items may have been counted: never less than they were",
-  complexity: "O(N*D): N items, D rows",
+  summary: "Returns the estimated counts of items, which are never below the true counts",
+  complexity: "O(N*D) for N items, D rows",
   since: "2.0.0",
   group: "probabilistic",
   arity: -3,

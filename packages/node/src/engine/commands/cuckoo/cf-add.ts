@@ -8,8 +8,8 @@ import { DEFAULT_CAPACITY, filterToFill } from "./filter-to-fill.ts";
 export const cfAdd: WriteCommand = {
   kind: "write",
   name: "cf.add",
-  summary: "Adds an item to a cuckoo filter, which is made when there is none",
-  complexity: "O(K+I): K parts of the filter, I iterations at most",
+  summary: "Adds an item to a cuckoo filter, creating the filter if needed",
+  complexity: "O(K+I) for K sub-filters, I iterations at most",
   since: "1.0.0",
   group: "probabilistic",
   arity: 3,

@@ -8,8 +8,8 @@ import { DEFAULT_CAPACITY, filterToFill } from "./filter-to-fill.ts";
 export const cfAddnx: WriteCommand = {
   kind: "write",
   name: "cf.addnx",
-  summary: "Adds an item to a cuckoo filter unless it seems to be there",
-  complexity: "O(K+I): K parts of the filter, I iterations at most",
+  summary: "Adds an item to a cuckoo filter unless it appears to exist",
+  complexity: "O(K+I) for K sub-filters, I iterations at most",
   since: "1.0.0",
   group: "probabilistic",
   arity: 3,

@@ -7,8 +7,8 @@ import { findFilter } from "./found-filter.ts";
 export const cfCount: ReadCommand = {
   kind: "read",
   name: "cf.count",
-  summary: "Tells how often an item may be in a cuckoo filter",
-  complexity: "O(K): K parts of the filter",
+  summary: "Returns the estimated count of an item in a cuckoo filter",
+  complexity: "O(K) for K sub-filters",
   since: "1.0.0",
   group: "probabilistic",
   arity: 3,

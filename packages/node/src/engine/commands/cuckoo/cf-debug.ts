@@ -7,7 +7,7 @@ import { requireFilter } from "./found-filter.ts";
 export const cfDebug: ReadCommand = {
   kind: "read",
   name: "cf.debug",
-  summary: "Describes a cuckoo filter in one line",
+  summary: "Returns information about a cuckoo filter in one line",
   complexity: "O(1)",
   since: "1.0.0",
   group: "probabilistic",

@@ -10,8 +10,8 @@ import { CuckooFilter } from "./cuckoo-filter.ts";
 export const cfDel: WriteCommand = {
   kind: "write",
   name: "cf.del",
-  summary: "Takes an item out of a cuckoo filter once",
-  complexity: "O(K): K parts of the filter",
+  summary: "Deletes one occurrence of an item from a cuckoo filter",
+  complexity: "O(K) for K sub-filters",
   since: "1.0.0",
   group: "probabilistic",
   arity: 3,

@@ -7,8 +7,8 @@ import { findFilter } from "./found-filter.ts";
 export const cfExists: ReadCommand = {
   kind: "read",
   name: "cf.exists",
-  summary: "Tells whether an item may be in a cuckoo filter",
-  complexity: "O(K): K parts of the filter",
+  summary: "Checks whether an item may be in a cuckoo filter",
+  complexity: "O(K) for K sub-filters",
   since: "1.0.0",
   group: "probabilistic",
   arity: 3,

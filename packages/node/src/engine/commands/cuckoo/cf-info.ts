@@ -7,7 +7,7 @@ import { requireFilter } from "./found-filter.ts";
 export const cfInfo: ReadCommand = {
   kind: "read",
   name: "cf.info",
-  summary: "Describes a cuckoo filter",
+  summary: "Returns information about a cuckoo filter",
   complexity: "O(1)",
   since: "1.0.0",
   group: "probabilistic",

@@ -7,9 +7,9 @@ import { INSERT_ARGUMENTS, insertItems } from "./insert-items.ts";
 export const cfInsertnx: WriteCommand = {
   kind: "write",
   name: "cf.insertnx",
-  summary: "Adds items to a cuckoo filter unless they seem to be there",
-  differs: "a filter has no more than 32 parts, also within one request",
-  complexity: "O(N*(K+I)): N items, K parts of the filter, I iterations at most",
+  summary: "Adds items to a cuckoo filter unless they appear to exist",
+  differs: "a filter is limited to 32 sub-filters, even within one request",
+  complexity: "O(N*(K+I)) for N items, K sub-filters, I iterations at most",
   since: "1.0.0",
   group: "probabilistic",
   arity: -4,

@@ -13,8 +13,8 @@ import { NOT_FOUND } from "./found-filter.ts";
 export const cfLoadchunk: WriteCommand = {
   kind: "write",
   name: "cf.loadchunk",
-  summary: "Takes a piece of a cuckoo filter that CF.SCANDUMP has given",
-  complexity: "O(N): N bytes of the piece",
+  summary: "Restores a cuckoo filter chunk returned by CF.SCANDUMP",
+  complexity: "O(N) for N bytes in the chunk",
   since: "1.0.0",
   group: "probabilistic",
   arity: 4,

@@ -7,8 +7,8 @@ import { findFilter } from "./found-filter.ts";
 export const cfMexists: ReadCommand = {
   kind: "read",
   name: "cf.mexists",
-  summary: "Tells of each item whether it may be in a cuckoo filter",
-  complexity: "O(K*N): K parts of the filter, N items",
+  summary: "Checks whether each item may be in a cuckoo filter",
+  complexity: "O(K*N) for K sub-filters, N items",
   since: "1.0.0",
   group: "probabilistic",
   arity: -3,

@@ -15,8 +15,8 @@ import { DEFAULTS, settingsFor } from "./filter-to-fill.ts";
 export const cfReserve: WriteCommand = {
   kind: "write",
   name: "cf.reserve",
-  summary: "Makes an empty cuckoo filter",
-  differs: "a filter takes 64 MiB at most",
+  summary: "Creates an empty cuckoo filter",
+  differs: "a filter is limited to 64 MiB",
   complexity: "O(1)",
   since: "1.0.0",
   group: "probabilistic",

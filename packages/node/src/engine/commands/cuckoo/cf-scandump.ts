@@ -9,8 +9,8 @@ import { requireFilter } from "./found-filter.ts";
 export const cfScandump: ReadCommand = {
   kind: "read",
   name: "cf.scandump",
-  summary: "Gives a cuckoo filter away piece by piece, for CF.LOADCHUNK",
-  complexity: "O(N): N bytes of the piece",
+  summary: "Serializes a cuckoo filter in chunks for CF.LOADCHUNK",
+  complexity: "O(N) for N bytes in the chunk",
   since: "1.0.0",
   group: "probabilistic",
   arity: 3,

@@ -12,10 +12,10 @@ export const debug: EdgeCommand = {
   kind: "edge",
   answersLater: (argv) => argv.isWord(1, "RELOAD") || argv.isWord(1, "LOADAOF"),
   name: "debug",
-  summary: "Helps to test clients",
+  summary: "Provides debugging subcommands for testing clients",
   differs:
     "has `DIGEST`, `DIGEST-VALUE`, `ERROR`, `LOADAOF`, `OBJECT`, `PROTOCOL`, `QUICKLIST-PACKED-THRESHOLD`, `RELOAD`, `SET-ACTIVE-EXPIRE` and `SLEEP`, the last one for up to 10 seconds",
-  complexity: "Depends on the sub-command",
+  complexity: "Depends on the subcommand",
   since: "1.0.0",
   group: "server",
   arity: -2,

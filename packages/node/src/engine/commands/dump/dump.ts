@@ -14,7 +14,7 @@ import { VALUE_TYPES } from "../value-types.ts";
 export const dump: ReadCommand = {
   kind: "read",
   name: "dump",
-  summary: "Packs the value of a key into bytes that RESTORE reads",
+  summary: "Serializes the value of a key for RESTORE",
   complexity: "O(1) to find the key and O(N*M) to pack it: N elements of M bytes on average",
   since: "2.6.0",
   group: "generic",

@@ -21,7 +21,7 @@ import { RestoredValue } from "./restored-value.ts";
 export const restore: WriteCommand = {
   kind: "write",
   name: "restore",
-  summary: "Makes a key from the bytes that DUMP answered",
+  summary: "Creates a key from a value serialized by DUMP",
   complexity:
     "O(1) to make the key and O(N*M) to unpack N elements of M bytes on average; O(N*M*log(N)) for a sorted set",
   since: "2.6.0",
@@ -47,9 +47,9 @@ export const restore: WriteCommand = {
     { name: "frequency", type: "integer", token: "FREQ", since: "5.0.0", flags: ["optional"] },
   ],
   history: [
-    ["3.0.0", "`REPLACE` overwrites a key that is there."],
-    ["5.0.0", "`ABSTTL` takes the expiry as a point in time."],
-    ["5.0.0", "`IDLETIME` and `FREQ` say how the key was used."],
+    ["3.0.0", "Added the `REPLACE` option."],
+    ["5.0.0", "Added the `ABSTTL` option."],
+    ["5.0.0", "Added the `IDLETIME` and `FREQ` options."],
   ],
   grows: { lengthOf: restoredBytes },
   run: runRestore,

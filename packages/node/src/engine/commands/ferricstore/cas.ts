@@ -11,7 +11,9 @@ const KEEP_EXPIRY = -1;
 export const cas: WriteCommand = {
   kind: "write",
   name: "cas",
-  summary: "Sets a string if it still is what is expected: 1, otherwise 0, or nil without the key",
+  summary:
+    "Sets a string if it has the expected value. Returns 1 if set, 0 if not, or nil if the key " +
+    "does not exist",
   complexity: "O(N) in its bytes",
   since: "1.0.0",
   group: "ferrite",

@@ -10,7 +10,7 @@ const NOT_HELD = "DISTLOCK lock does not exist or has expired";
 export const extend: WriteCommand = {
   kind: "write",
   name: "extend",
-  summary: "Holds a lock that one has for so long from now on",
+  summary: "Sets a new time to live on a lock that the caller holds",
   complexity: "O(1)",
   since: "1.0.0",
   group: "ferrite",

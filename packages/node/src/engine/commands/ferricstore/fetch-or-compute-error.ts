@@ -11,8 +11,8 @@ export const ERROR_BYTES_MAX = 1024;
 export const fetchOrComputeError: WriteCommand = {
   kind: "write",
   name: "fetch_or_compute_error",
-  summary: "Tells all who wait for a value why it could not be computed",
-  complexity: "O(N) in the clients that wait",
+  summary: "Reports a failed computation to all clients waiting for the value",
+  complexity: "O(N) where N is the number of blocked clients",
   since: "1.0.0",
   group: "ferrite",
   arity: 3,

@@ -11,8 +11,9 @@ export const fetchOrComputeResult: WriteCommand = {
   kind: "write",
   name: "fetch_or_compute_result",
   summary:
-    "Sets what was computed, for so many ms or (0) for good, and answers all who wait for it",
-  complexity: "O(N) in the clients that wait",
+    "Stores a computed value with a TTL in milliseconds (0 for none) and unblocks the waiting " +
+    "clients",
+  complexity: "O(N) where N is the number of blocked clients",
   since: "1.0.0",
   group: "ferrite",
   arity: 4,

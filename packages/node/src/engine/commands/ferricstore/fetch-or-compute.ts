@@ -18,7 +18,8 @@ export const fetchOrCompute: WriteCommand = {
   kind: "write",
   name: "fetch_or_compute",
   summary:
-    "Answers `hit` and the value; or `compute` and the hint to one client in the cluster, for which all others wait",
+    "Returns `hit` and the value. On a miss, returns `compute` and the hint to one client in " +
+    "the cluster and blocks the others",
   complexity: "O(1)",
   since: "1.0.0",
   group: "ferrite",

@@ -11,7 +11,7 @@ function keyInfoCalled(name: string): ReadCommand {
   return {
     kind: "read",
     name,
-    summary: "Tells the type of a key, the bytes of its value, and how long it lives, in ms",
+    summary: "Returns the type, value size in bytes and TTL in milliseconds of a key",
     complexity: "O(1)",
     since: "1.0.0",
     group: "ferrite",

@@ -11,7 +11,7 @@ export const lock: WriteCommand = {
   kind: "write",
   name: "lock",
   summary:
-    "Takes a lock for a while, or holds it longer. With `FENCING` it answers a number that is higher each time",
+    "Acquires or extends a lock with a TTL. With `FENCING`, returns an increasing fencing token",
   complexity: "O(1)",
   since: "1.0.0",
   group: "ferrite",

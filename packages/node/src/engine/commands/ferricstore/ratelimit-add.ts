@@ -24,7 +24,8 @@ export const ratelimitAdd: WriteCommand = {
   kind: "write",
   name: "ratelimit.add",
   summary:
-    "Lets so many through in a sliding window: `allowed` or `denied`, how many count, how many are left, ms until the next window",
+    "Applies a sliding-window rate limit. Returns `allowed` or `denied`, the current count, the " +
+    "remaining count and the milliseconds until the next window",
   complexity: "O(1)",
   since: "1.0.0",
   group: "ferrite",

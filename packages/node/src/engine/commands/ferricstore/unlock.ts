@@ -8,7 +8,9 @@ import { firstKey } from "./own-key.ts";
 export const unlock: WriteCommand = {
   kind: "write",
   name: "unlock",
-  summary: "Gives a lock back: 1, also when nobody holds it; an error when another one does",
+  summary:
+    "Releases a lock. Returns 1, even if the lock is not held, or an error if another owner " +
+    "holds it",
   complexity: "O(1)",
   since: "1.0.0",
   group: "ferrite",

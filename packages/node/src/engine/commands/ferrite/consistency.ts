@@ -8,14 +8,16 @@ import {
 import type { EdgeContext, EdgeCommand } from "../command.ts";
 import { parseSmallInteger } from "../arguments/integer.ts";
 
-const SYNTAX = "ERR consistency is one of: session, linearizable, lease, bounded <ms>, local";
-const BOUND = `ERR a bound is a number of milliseconds from ${READ_BOUND_MS_MIN} to ${READ_BOUND_MS_MAX}`;
+const SYNTAX = "ERR consistency must be one of: session, linearizable, lease, bounded <ms>, local";
+const BOUND =
+  `ERR the staleness bound must be from ${READ_BOUND_MS_MIN} to ${READ_BOUND_MS_MAX} ` +
+  "milliseconds";
 
 /** FERRITE.CONSISTENCY [session | linearizable | lease | bounded [ms] | local]: of this connection's reads. */
 export const ferriteConsistency: EdgeCommand = {
   kind: "edge",
   name: "ferrite.consistency",
-  summary: "Sets or tells how fresh the reads of this connection are",
+  summary: "Sets or returns the read consistency level of the connection",
   complexity: "O(1)",
   since: "0.1.0",
   group: "ferrite",

@@ -8,8 +8,8 @@ import { replyFacts, type Fact } from "./facts-reply.ts";
 export const ferriteGossip: EdgeCommand = {
   kind: "edge",
   name: "ferrite.gossip",
-  summary: "Tells what members say of themselves and of each other",
-  complexity: "O(N) in the members",
+  summary: "Returns the gossip state of each member, including its view of the others",
+  complexity: "O(N) where N is the number of members",
   since: "0.1.0",
   group: "ferrite",
   arity: 1,

@@ -12,8 +12,8 @@ import { certificateDaysLeft } from "../certificate-days.ts";
 export const ferriteStatus: EdgeCommand = {
   kind: "edge",
   name: "ferrite.status",
-  summary: "Describes this node and the members of its cluster",
-  complexity: "O(N) in the members",
+  summary: "Returns information about this node and the members of its cluster",
+  complexity: "O(N) where N is the number of members",
   since: "0.1.0",
   group: "ferrite",
   arity: 1,

@@ -7,7 +7,7 @@ export const del: WriteCommand = {
   kind: "write",
   name: "del",
   summary: "Deletes keys",
-  complexity: "O(N) in the keys, and O(M) more for each collection of M elements",
+  complexity: "O(N) where N is the number of keys, and O(M) more for each collection of M elements",
   since: "1.0.0",
   group: "generic",
   arity: -2,

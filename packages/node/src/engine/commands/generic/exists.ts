@@ -6,8 +6,8 @@ import { findKeyUntouched } from "../lookup.ts";
 export const exists: ReadCommand = {
   kind: "read",
   name: "exists",
-  summary: "Counts how many of the keys there are",
-  complexity: "O(N) in the keys named",
+  summary: "Returns how many of the given keys exist",
+  complexity: "O(N) where N is the number of keys given",
   since: "1.0.0",
   group: "generic",
   arity: -2,
@@ -22,7 +22,7 @@ export const exists: ReadCommand = {
     },
   ],
   arguments: [{ name: "key", type: "key", keySpecIndex: 0, flags: ["multiple"] }],
-  history: [["3.0.3", "Takes several keys."]],
+  history: [["3.0.3", "Accepts multiple keys."]],
   tips: ["request_policy:multi_shard", "response_policy:agg_sum"],
   run: runExists,
 };

@@ -6,7 +6,7 @@ import { setExpiry } from "./set-expiry.ts";
 export const expire: WriteCommand = {
   kind: "write",
   name: "expire",
-  summary: "Lets a key expire after some seconds",
+  summary: "Sets the time to live of a key in seconds",
   complexity: "O(1)",
   since: "1.0.0",
   group: "generic",
@@ -37,7 +37,7 @@ export const expire: WriteCommand = {
       ],
     },
   ],
-  history: [["7.0.0", "The options `NX`, `XX`, `GT` and `LT`."]],
+  history: [["7.0.0", "Added the `NX`, `XX`, `GT` and `LT` options."]],
   run: runExpire,
 };
 

@@ -6,7 +6,7 @@ import { setExpiry } from "./set-expiry.ts";
 export const expireat: WriteCommand = {
   kind: "write",
   name: "expireat",
-  summary: "Lets a key expire at a Unix time in seconds",
+  summary: "Sets the expiration time of a key to a Unix time in seconds",
   complexity: "O(1)",
   since: "1.2.0",
   group: "generic",
@@ -37,7 +37,7 @@ export const expireat: WriteCommand = {
       ],
     },
   ],
-  history: [["7.0.0", "The options `NX`, `XX`, `GT` and `LT`."]],
+  history: [["7.0.0", "Added the `NX`, `XX`, `GT` and `LT` options."]],
   run: runExpireAt,
 };
 

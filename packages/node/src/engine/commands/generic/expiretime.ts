@@ -6,7 +6,7 @@ import { replyExpiry } from "./reply-expiry.ts";
 export const expiretime: ReadCommand = {
   kind: "read",
   name: "expiretime",
-  summary: "Tells when a key expires, as a Unix time in seconds",
+  summary: "Returns the expiration time of a key as a Unix time in seconds",
   complexity: "O(1)",
   since: "7.0.0",
   group: "generic",

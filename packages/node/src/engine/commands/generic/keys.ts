@@ -10,8 +10,11 @@ export const keys: ReadCommand = {
   name: "keys",
   summary: "Lists the keys that match a pattern",
   differs:
-    "a pattern of more than 4,096 bytes is refused: it costs its length times that of every name",
-  complexity: "O(N) in the keys of the database, for names and patterns of bounded length",
+    "patterns longer than 4,096 bytes are rejected, because matching time grows with pattern " +
+    "length",
+  complexity:
+    "O(N) where N is the number of keys of the database, for names and patterns of bounded " +
+    "length",
   since: "1.0.0",
   group: "generic",
   arity: 2,

@@ -7,8 +7,10 @@ import { VALUE_TYPES } from "../value-types.ts";
 export const objectEncoding: ReadCommand = {
   kind: "read",
   name: "object|encoding",
-  summary: "Tells how a value is laid out in memory",
-  differs: "a value made by `INCRBYFLOAT`, `BITOP` or `PFMERGE` counts as one that `SET` has made",
+  summary: "Returns the internal encoding of a value",
+  differs:
+    "a value created by `INCRBYFLOAT`, `BITOP` or `PFMERGE` is reported as if `SET` had " +
+    "created it",
   complexity: "O(1)",
   since: "2.2.3",
   group: "generic",

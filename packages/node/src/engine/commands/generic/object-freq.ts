@@ -7,8 +7,10 @@ import { AFTER_A_CHANGE } from "./object-idletime.ts";
 export const objectFreq: ReadCommand = {
   kind: "read",
   name: "object|freq",
-  summary: "Tells how often a key is used, as a logarithm",
-  differs: "each node counts the uses that it has seen, so scripts can not ask for it",
+  summary: "Returns the logarithmic access frequency counter of a key",
+  differs:
+    "each node counts only the accesses that it has seen, so the command is not allowed in " +
+    "scripts",
   complexity: "O(1)",
   since: "4.0.0",
   group: "generic",

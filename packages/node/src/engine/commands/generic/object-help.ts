@@ -6,7 +6,7 @@ import { replyHelp } from "../registry/help.ts";
 export const objectHelp: ReadCommand = {
   kind: "read",
   name: "object|help",
-  summary: "Explains the sub-commands",
+  summary: "Returns help text for the subcommands",
   complexity: "O(1)",
   since: "6.2.0",
   group: "generic",

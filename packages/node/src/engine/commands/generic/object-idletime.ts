@@ -10,8 +10,10 @@ export const AFTER_A_CHANGE: string =
 export const objectIdletime: ReadCommand = {
   kind: "read",
   name: "object|idletime",
-  summary: "Tells how many seconds ago a key was used",
-  differs: "each node counts the uses that it has seen, so scripts can not ask for it",
+  summary: "Returns the number of seconds since a key was last accessed",
+  differs:
+    "each node counts only the accesses that it has seen, so the command is not allowed in " +
+    "scripts",
   complexity: "O(1)",
   since: "2.2.3",
   group: "generic",

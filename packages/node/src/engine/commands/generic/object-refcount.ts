@@ -7,8 +7,10 @@ import { findKeyUntouched } from "../lookup.ts";
 export const objectRefcount: ReadCommand = {
   kind: "read",
   name: "object|refcount",
-  summary: "Tells how many keys share a value",
-  differs: "a value made by `INCRBYFLOAT`, `BITOP` or `PFMERGE` counts as one that `SET` has made",
+  summary: "Returns the reference count of a value",
+  differs:
+    "a value created by `INCRBYFLOAT`, `BITOP` or `PFMERGE` is reported as if `SET` had " +
+    "created it",
   complexity: "O(1)",
   since: "2.2.3",
   group: "generic",

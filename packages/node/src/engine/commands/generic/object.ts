@@ -10,8 +10,8 @@ import { objectRefcount } from "./object-refcount.ts";
 export const object: ContainerCommand = {
   kind: "container",
   name: "object",
-  summary: "Commands that look at how a value is kept",
-  complexity: "Depends on the sub-command",
+  summary: "A container for object introspection commands",
+  complexity: "Depends on the subcommand",
   since: "2.2.3",
   group: "generic",
   arity: -2,

@@ -7,7 +7,7 @@ import { findKey } from "../lookup.ts";
 export const persist: WriteCommand = {
   kind: "write",
   name: "persist",
-  summary: "Takes the expiry off a key",
+  summary: "Removes the expiration time of a key",
   complexity: "O(1)",
   since: "2.2.0",
   group: "generic",

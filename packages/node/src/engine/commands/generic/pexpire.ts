@@ -6,7 +6,7 @@ import { setExpiry } from "./set-expiry.ts";
 export const pexpire: WriteCommand = {
   kind: "write",
   name: "pexpire",
-  summary: "Lets a key expire after some milliseconds",
+  summary: "Sets the time to live of a key in milliseconds",
   complexity: "O(1)",
   since: "2.6.0",
   group: "generic",
@@ -37,7 +37,7 @@ export const pexpire: WriteCommand = {
       ],
     },
   ],
-  history: [["7.0.0", "The options `NX`, `XX`, `GT` and `LT`."]],
+  history: [["7.0.0", "Added the `NX`, `XX`, `GT` and `LT` options."]],
   run: runPExpire,
 };
 

@@ -6,7 +6,7 @@ import { setExpiry } from "./set-expiry.ts";
 export const pexpireat: WriteCommand = {
   kind: "write",
   name: "pexpireat",
-  summary: "Lets a key expire at a Unix time in milliseconds",
+  summary: "Sets the expiration time of a key to a Unix time in milliseconds",
   complexity: "O(1)",
   since: "2.6.0",
   group: "generic",
@@ -37,7 +37,7 @@ export const pexpireat: WriteCommand = {
       ],
     },
   ],
-  history: [["7.0.0", "The options `NX`, `XX`, `GT` and `LT`."]],
+  history: [["7.0.0", "Added the `NX`, `XX`, `GT` and `LT` options."]],
   run: runPExpireAt,
 };
 

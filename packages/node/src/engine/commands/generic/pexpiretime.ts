@@ -6,7 +6,7 @@ import { replyExpiry } from "./reply-expiry.ts";
 export const pexpiretime: ReadCommand = {
   kind: "read",
   name: "pexpiretime",
-  summary: "Tells when a key expires, as a Unix time in milliseconds",
+  summary: "Returns the expiration time of a key as a Unix time in milliseconds",
   complexity: "O(1)",
   since: "7.0.0",
   group: "generic",

@@ -6,7 +6,7 @@ import { replyExpiry } from "./reply-expiry.ts";
 export const pttl: ReadCommand = {
   kind: "read",
   name: "pttl",
-  summary: "Tells how many milliseconds a key has left",
+  summary: "Returns the time to live of a key in milliseconds",
   complexity: "O(1)",
   since: "2.6.0",
   group: "generic",
@@ -22,7 +22,7 @@ export const pttl: ReadCommand = {
     },
   ],
   arguments: [{ name: "key", type: "key", keySpecIndex: 0 }],
-  history: [["2.8.0", "-2 for a key that is not there."]],
+  history: [["2.8.0", "Returns -2 if the key does not exist."]],
   tips: ["nondeterministic_output"],
   run: runPTtl,
 };

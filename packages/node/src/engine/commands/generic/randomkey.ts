@@ -6,7 +6,7 @@ import { replyKey } from "./key-list.ts";
 export const randomkey: ReadCommand = {
   kind: "read",
   name: "randomkey",
-  summary: "Picks a key at random",
+  summary: "Returns a random key",
   complexity: "O(1)",
   since: "1.0.0",
   group: "generic",

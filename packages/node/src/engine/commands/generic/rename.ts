@@ -6,7 +6,7 @@ import { moveKey } from "./move-key.ts";
 export const rename: WriteCommand = {
   kind: "write",
   name: "rename",
-  summary: "Gives a key another name, over whatever had it",
+  summary: "Renames a key, overwriting the destination",
   complexity: "O(1)",
   since: "1.0.0",
   group: "generic",

@@ -6,7 +6,7 @@ import { moveKey } from "./move-key.ts";
 export const renamenx: WriteCommand = {
   kind: "write",
   name: "renamenx",
-  summary: "Gives a key another name if that is free",
+  summary: "Renames a key if the new name does not exist",
   complexity: "O(1)",
   since: "1.0.0",
   group: "generic",
@@ -30,7 +30,7 @@ export const renamenx: WriteCommand = {
     { name: "key", type: "key", keySpecIndex: 0 },
     { name: "newkey", type: "key", keySpecIndex: 1 },
   ],
-  history: [["3.2.0", "A key's own name is no error."]],
+  history: [["3.2.0", "Renaming a key to its own name is no longer an error."]],
   run: runRenameNx,
 };
 

@@ -9,10 +9,11 @@ import { entryMatches, replyKeys } from "./key-list.ts";
 export const scan: ReadCommand = {
   kind: "read",
   name: "scan",
-  summary: "Walks through the keys with a cursor, some at each call",
+  summary: "Iterates over keys with a cursor",
   differs:
-    "a pattern of more than 4,096 bytes is refused: it costs its length times that of every name",
-  complexity: "O(1) a call, O(N) for all keys",
+    "patterns longer than 4,096 bytes are rejected, because matching time grows with pattern " +
+    "length",
+  complexity: "O(1) per call, O(N) for all keys",
   since: "2.8.0",
   group: "generic",
   arity: -2,
@@ -26,7 +27,7 @@ export const scan: ReadCommand = {
     { name: "count", type: "integer", token: "COUNT", flags: ["optional"] },
     { name: "type", type: "string", token: "TYPE", since: "6.0.0", flags: ["optional"] },
   ],
-  history: [["6.0.0", "The option `TYPE`."]],
+  history: [["6.0.0", "Added the `TYPE` option."]],
   tips: ["nondeterministic_output", "request_policy:special"],
   run: runScan,
 };

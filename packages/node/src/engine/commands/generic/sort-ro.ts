@@ -7,9 +7,11 @@ import { unnamedSortKeys } from "./sort-words.ts";
 export const sortRo: ReadCommand = {
   kind: "read",
   name: "sort_ro",
-  summary: "Sorts the elements of a list, set or sorted set and changes nothing",
-  differs: "the values that BY with ALPHA names may take 256 MiB together, with 8 bytes for each",
-  complexity: "O(N+M*log(M)) for N elements of which M are answered; O(N) without sorting",
+  summary: "Returns the sorted elements of a list, set or sorted set",
+  differs:
+    "the values that BY references with ALPHA are limited to 256 MiB in total, including 8 " +
+    "bytes per value",
+  complexity: "O(N+M*log(M)) for N elements of which M are returned; O(N) without sorting",
   since: "7.0.0",
   group: "generic",
   arity: -2,

@@ -9,8 +9,9 @@ export const sort: WriteCommand = {
   name: "sort",
   summary: "Sorts the elements of a list, set or sorted set, and can store the result",
   differs:
-    "the values that BY with ALPHA names, or GET with STORE, may take 256 MiB together, with 8 bytes for each",
-  complexity: "O(N+M*log(M)) for N elements of which M are answered; O(N) without sorting",
+    "the values that BY references with ALPHA, or GET with STORE, are limited to 256 MiB in " +
+    "total, including 8 bytes per value",
+  complexity: "O(N+M*log(M)) for N elements of which M are returned; O(N) without sorting",
   since: "1.0.0",
   group: "generic",
   arity: -2,

@@ -6,8 +6,8 @@ import { findKeyUntouched } from "../lookup.ts";
 export const touch: ReadCommand = {
   kind: "read",
   name: "touch",
-  summary: "Counts as a use of keys, and answers how many there are",
-  complexity: "O(N) in the keys named",
+  summary: "Updates the last access time of keys and returns how many exist",
+  complexity: "O(N) where N is the number of keys given",
   since: "3.2.1",
   group: "generic",
   arity: -2,

@@ -7,7 +7,7 @@ import { typeName } from "../value-types.ts";
 export const type: ReadCommand = {
   kind: "read",
   name: "type",
-  summary: "Tells which type of value a key has",
+  summary: "Returns the type of the value stored at a key",
   complexity: "O(1)",
   since: "1.0.0",
   group: "generic",

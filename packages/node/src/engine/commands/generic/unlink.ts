@@ -6,8 +6,8 @@ import { removeKeys } from "./remove-keys.ts";
 export const unlink: WriteCommand = {
   kind: "write",
   name: "unlink",
-  summary: "Deletes keys and gives their memory back bit by bit",
-  complexity: "O(1) for each key; its memory comes back in O(N)",
+  summary: "Deletes keys and reclaims their memory incrementally",
+  complexity: "O(1) for each key, plus O(N) to reclaim its memory",
   since: "4.0.0",
   group: "generic",
   arity: -2,

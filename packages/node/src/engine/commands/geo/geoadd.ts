@@ -9,8 +9,8 @@ import { readPosition } from "./position-arguments.ts";
 export const geoadd: WriteCommand = {
   kind: "write",
   name: "geoadd",
-  summary: "Adds places, or moves those that are there, by longitude and latitude",
-  complexity: "O(log(N)) for each place in an index of N",
+  summary: "Adds or updates members of a geospatial index",
+  complexity: "O(log(N)) for each member in an index of N",
   since: "3.2.0",
   group: "geo",
   arity: -5,
@@ -48,7 +48,7 @@ export const geoadd: WriteCommand = {
       ],
     },
   ],
-  history: [["6.2.0", "`NX`, `XX` and `CH`, as ZADD has them."]],
+  history: [["6.2.0", "Added the `NX`, `XX` and `CH` options."]],
   run: runGeoadd,
 };
 

@@ -12,7 +12,7 @@ import { metersIn, UNKNOWN_UNIT } from "./units.ts";
 export const geodist: ReadCommand = {
   kind: "read",
   name: "geodist",
-  summary: "Tells how far two places are from each other",
+  summary: "Returns the distance between two members",
   complexity: "O(log(N))",
   since: "3.2.0",
   group: "geo",

@@ -7,8 +7,8 @@ import { forEachPosition } from "./member-positions.ts";
 export const geohash: ReadCommand = {
   kind: "read",
   name: "geohash",
-  summary: "Names places by their standard geohash strings",
-  complexity: "O(log(N)) for each place",
+  summary: "Returns the geohash strings of members",
+  complexity: "O(log(N)) for each member",
   since: "3.2.0",
   group: "geo",
   arity: -2,

@@ -7,8 +7,8 @@ import { replyPosition } from "./position-reply.ts";
 export const geopos: ReadCommand = {
   kind: "read",
   name: "geopos",
-  summary: "Tells longitude and latitude of places",
-  complexity: "O(N) in the places asked for",
+  summary: "Returns the longitude and latitude of members",
+  complexity: "O(N) where N is the number of members given",
   since: "3.2.0",
   group: "geo",
   arity: -2,

@@ -6,8 +6,8 @@ import { searchPlaces } from "./search.ts";
 export const georadius: WriteCommand = {
   kind: "write",
   name: "georadius",
-  summary: "Finds places within a distance from a point, and can store them",
-  complexity: "O(N+log(M)) for N places in the square around the circle and M in the index",
+  summary: "Finds members within a distance from a point, and can store them",
+  complexity: "O(N+log(M)) for N members in the square around the circle and M in the index",
   since: "3.2.0",
   group: "geo",
   arity: -6,
@@ -71,7 +71,7 @@ export const georadius: WriteCommand = {
     { name: "key", type: "key", keySpecIndex: 2, token: "STOREDIST", flags: ["optional"] },
   ],
   history: [
-    ["6.2.0", "`ANY` after `COUNT` takes the first matches found."],
+    ["6.2.0", "Added the `ANY` option for `COUNT`."],
     ["7.0.0", "Units can be in upper case."],
   ],
   docFlags: ["deprecated"],

@@ -6,8 +6,8 @@ import { searchPlaces } from "./search.ts";
 export const georadiusbymemberRo: ReadCommand = {
   kind: "read",
   name: "georadiusbymember_ro",
-  summary: "Finds places within a distance from another place",
-  complexity: "O(N+log(M)) for N places in the square around the circle and M in the index",
+  summary: "Finds members within a distance from another member",
+  complexity: "O(N+log(M)) for N members in the square around the circle and M in the index",
   since: "3.2.10",
   group: "geo",
   arity: -5,

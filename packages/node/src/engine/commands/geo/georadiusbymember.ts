@@ -6,8 +6,8 @@ import { searchPlaces } from "./search.ts";
 export const georadiusbymember: WriteCommand = {
   kind: "write",
   name: "georadiusbymember",
-  summary: "Finds places within a distance from another place, and can store them",
-  complexity: "O(N+log(M)) for N places in the square around the circle and M in the index",
+  summary: "Finds members within a distance from another member, and can store them",
+  complexity: "O(N+log(M)) for N members in the square around the circle and M in the index",
   since: "3.2.0",
   group: "geo",
   arity: -5,

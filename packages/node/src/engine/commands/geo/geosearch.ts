@@ -6,8 +6,8 @@ import { searchPlaces } from "./search.ts";
 export const geosearch: ReadCommand = {
   kind: "read",
   name: "geosearch",
-  summary: "Finds places inside a circle or a box",
-  complexity: "O(N+log(M)) for N places in the grid cells around the shape and M inside it",
+  summary: "Finds members inside a circle or a box",
+  complexity: "O(N+log(M)) for N members in the grid cells around the shape and M inside it",
   since: "6.2.0",
   group: "geo",
   arity: -7,

@@ -6,9 +6,9 @@ import { searchPlaces } from "./search.ts";
 export const geosearchstore: WriteCommand = {
   kind: "write",
   name: "geosearchstore",
-  summary: "Stores the places inside a circle or a box",
-  differs: "one distance in a thousand is stored with another last digit of 17",
-  complexity: "O(N+log(M)) for N places in the grid cells around the shape and M inside it",
+  summary: "Stores the members inside a circle or a box",
+  differs: "about one stored distance in a thousand differs in the last of its 17 digits",
+  complexity: "O(N+log(M)) for N members in the grid cells around the shape and M inside it",
   since: "6.2.0",
   group: "geo",
   arity: -8,

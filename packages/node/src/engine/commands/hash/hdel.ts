@@ -9,7 +9,7 @@ export const hdel: WriteCommand = {
   kind: "write",
   name: "hdel",
   summary: "Removes fields from a hash",
-  complexity: "O(N) in the fields named",
+  complexity: "O(N) where N is the number of fields given",
   since: "2.0.0",
   group: "hash",
   arity: -3,
@@ -27,7 +27,7 @@ export const hdel: WriteCommand = {
     { name: "key", type: "key", keySpecIndex: 0 },
     { name: "field", type: "string", flags: ["multiple"] },
   ],
-  history: [["2.4.0", "Takes several fields."]],
+  history: [["2.4.0", "Accepts multiple fields."]],
   run: runHdel,
 };
 

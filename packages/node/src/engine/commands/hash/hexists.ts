@@ -6,7 +6,7 @@ import { openHashToRead } from "./open-hash.ts";
 export const hexists: ReadCommand = {
   kind: "read",
   name: "hexists",
-  summary: "Tells whether a hash has a field",
+  summary: "Checks whether a hash has a field",
   complexity: "O(1)",
   since: "2.0.0",
   group: "hash",

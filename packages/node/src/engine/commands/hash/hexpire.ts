@@ -6,8 +6,8 @@ import { expireFields } from "./expire-fields.ts";
 export const hexpire: WriteCommand = {
   kind: "write",
   name: "hexpire",
-  summary: "Lets fields of a hash expire after some seconds",
-  complexity: "O(N) in the fields named",
+  summary: "Sets the time to live of fields of a hash in seconds",
+  complexity: "O(N) where N is the number of fields given",
   since: "7.4.0",
   group: "hash",
   arity: -6,

@@ -6,8 +6,8 @@ import { replyFieldExpiry } from "./reply-field-expiry.ts";
 export const hexpiretime: ReadCommand = {
   kind: "read",
   name: "hexpiretime",
-  summary: "Tells when fields of a hash expire, as a Unix time in seconds",
-  complexity: "O(N) in the fields named",
+  summary: "Returns the expiration times of hash fields as Unix times in seconds",
+  complexity: "O(N) where N is the number of fields given",
   since: "7.4.0",
   group: "hash",
   arity: -5,

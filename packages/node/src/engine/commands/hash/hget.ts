@@ -6,7 +6,7 @@ import { openHashToRead, replyValueOf } from "./open-hash.ts";
 export const hget: ReadCommand = {
   kind: "read",
   name: "hget",
-  summary: "Reads a field of a hash",
+  summary: "Returns a field of a hash",
   complexity: "O(1)",
   since: "2.0.0",
   group: "hash",

@@ -7,8 +7,8 @@ import { openHashToRead } from "./open-hash.ts";
 export const hgetall: ReadCommand = {
   kind: "read",
   name: "hgetall",
-  summary: "Reads all fields of a hash with their values",
-  complexity: "O(N) in the size of the hash",
+  summary: "Returns all fields of a hash with their values",
+  complexity: "O(N) where N is the size of the hash",
   since: "2.0.0",
   group: "hash",
   arity: 2,

@@ -9,8 +9,8 @@ import { openHashToWrite, replyValueOf } from "./open-hash.ts";
 export const hgetdel: WriteCommand = {
   kind: "write",
   name: "hgetdel",
-  summary: "Reads fields of a hash and removes them",
-  complexity: "O(N) in the fields named",
+  summary: "Returns and deletes fields of a hash",
+  complexity: "O(N) where N is the number of fields given",
   since: "8.0.0",
   group: "hash",
   arity: -5,

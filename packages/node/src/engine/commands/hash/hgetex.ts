@@ -10,8 +10,8 @@ import { openHashToWrite, replyValueOf } from "./open-hash.ts";
 export const hgetex: WriteCommand = {
   kind: "write",
   name: "hgetex",
-  summary: "Reads fields of a hash, and says when they expire",
-  complexity: "O(N) in the fields named",
+  summary: "Returns fields of a hash and optionally sets their expiration time",
+  complexity: "O(N) where N is the number of fields given",
   since: "8.0.0",
   group: "hash",
   arity: -5,

@@ -10,7 +10,7 @@ import { openHashToWrite } from "./open-hash.ts";
 export const hincrby: WriteCommand = {
   kind: "write",
   name: "hincrby",
-  summary: "Adds an integer to a field of a hash",
+  summary: "Increments a hash field by a given integer",
   complexity: "O(1)",
   since: "2.0.0",
   group: "hash",

@@ -11,7 +11,7 @@ import { openHashToWrite } from "./open-hash.ts";
 export const hincrbyfloat: WriteCommand = {
   kind: "write",
   name: "hincrbyfloat",
-  summary: "Adds a decimal number to a field of a hash",
+  summary: "Increments a hash field by a given decimal number",
   complexity: "O(1)",
   since: "2.6.0",
   group: "hash",

@@ -8,7 +8,7 @@ export const hkeys: ReadCommand = {
   kind: "read",
   name: "hkeys",
   summary: "Lists the fields of a hash",
-  complexity: "O(N) in the size of the hash",
+  complexity: "O(N) where N is the size of the hash",
   since: "2.0.0",
   group: "hash",
   arity: 2,

@@ -6,7 +6,7 @@ import { openHashToRead } from "./open-hash.ts";
 export const hlen: ReadCommand = {
   kind: "read",
   name: "hlen",
-  summary: "Counts the fields of a hash",
+  summary: "Returns the number of fields of a hash",
   complexity: "O(1)",
   since: "2.0.0",
   group: "hash",

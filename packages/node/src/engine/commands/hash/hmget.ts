@@ -6,8 +6,8 @@ import { openHashToRead, replyValueOf } from "./open-hash.ts";
 export const hmget: ReadCommand = {
   kind: "read",
   name: "hmget",
-  summary: "Reads several fields of a hash",
-  complexity: "O(N) in the fields named",
+  summary: "Returns several fields of a hash",
+  complexity: "O(N) where N is the number of fields given",
   since: "2.0.0",
   group: "hash",
   arity: -3,

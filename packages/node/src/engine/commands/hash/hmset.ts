@@ -6,8 +6,8 @@ import { setFields } from "./set-fields.ts";
 export const hmset: WriteCommand = {
   kind: "write",
   name: "hmset",
-  summary: "Sets several fields of a hash and answers OK",
-  complexity: "O(N) in the fields given",
+  summary: "Sets several fields of a hash and returns OK",
+  complexity: "O(N) where N is the number of fields given",
   since: "2.0.0",
   group: "hash",
   arity: -4,

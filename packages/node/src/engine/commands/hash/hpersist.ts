@@ -9,8 +9,8 @@ import { openHashToWrite } from "./open-hash.ts";
 export const hpersist: WriteCommand = {
   kind: "write",
   name: "hpersist",
-  summary: "Takes the expiry off fields of a hash",
-  complexity: "O(N) in the fields named",
+  summary: "Removes the expiration time of hash fields",
+  complexity: "O(N) where N is the number of fields given",
   since: "7.4.0",
   group: "hash",
   arity: -5,

@@ -6,8 +6,8 @@ import { expireFields } from "./expire-fields.ts";
 export const hpexpire: WriteCommand = {
   kind: "write",
   name: "hpexpire",
-  summary: "Lets fields of a hash expire after some milliseconds",
-  complexity: "O(N) in the fields named",
+  summary: "Sets the time to live of fields of a hash in milliseconds",
+  complexity: "O(N) where N is the number of fields given",
   since: "7.4.0",
   group: "hash",
   arity: -6,

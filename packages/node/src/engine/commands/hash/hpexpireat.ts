@@ -6,8 +6,8 @@ import { expireFields } from "./expire-fields.ts";
 export const hpexpireat: WriteCommand = {
   kind: "write",
   name: "hpexpireat",
-  summary: "Lets fields of a hash expire at a Unix time in milliseconds",
-  complexity: "O(N) in the fields named",
+  summary: "Sets the expiration time of fields of a hash to a Unix time in milliseconds",
+  complexity: "O(N) where N is the number of fields given",
   since: "7.4.0",
   group: "hash",
   arity: -6,

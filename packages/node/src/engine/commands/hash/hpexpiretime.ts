@@ -6,8 +6,8 @@ import { replyFieldExpiry } from "./reply-field-expiry.ts";
 export const hpexpiretime: ReadCommand = {
   kind: "read",
   name: "hpexpiretime",
-  summary: "Tells when fields of a hash expire, as a Unix time in milliseconds",
-  complexity: "O(N) in the fields named",
+  summary: "Returns the expiration times of hash fields as Unix times in milliseconds",
+  complexity: "O(N) where N is the number of fields given",
   since: "7.4.0",
   group: "hash",
   arity: -5,

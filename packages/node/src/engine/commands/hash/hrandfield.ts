@@ -12,9 +12,9 @@ const PAIRS_MAX = INT64_MAX / 2n;
 export const hrandfield: ReadCommand = {
   kind: "read",
   name: "hrandfield",
-  summary: "Picks fields of a hash at random",
-  differs: "a count below -1,048,576 is refused: such an answer has no other end",
-  complexity: "O(N) in the fields answered",
+  summary: "Returns random fields of a hash",
+  differs: "a count below -1,048,576 is rejected to limit the size of the reply",
+  complexity: "O(N) where N is the number of fields returned",
   since: "6.2.0",
   group: "hash",
   arity: -2,

@@ -7,10 +7,11 @@ import { scanCollection } from "../collection-scan.ts";
 export const hscan: ReadCommand = {
   kind: "read",
   name: "hscan",
-  summary: "Walks through the fields of a hash with a cursor, some at each call",
+  summary: "Iterates over the fields of a hash with a cursor",
   differs:
-    "a pattern of more than 4,096 bytes is refused: it costs its length times that of every field",
-  complexity: "O(1) a call, O(N) for the whole hash",
+    "patterns longer than 4,096 bytes are rejected, because matching time grows with pattern " +
+    "length",
+  complexity: "O(1) per call, O(N) for the whole hash",
   since: "2.8.0",
   group: "hash",
   arity: -3,

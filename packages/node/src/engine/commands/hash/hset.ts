@@ -6,7 +6,7 @@ import { setFields } from "./set-fields.ts";
 export const hset: WriteCommand = {
   kind: "write",
   name: "hset",
-  summary: "Sets fields of a hash and answers how many are new",
+  summary: "Sets fields of a hash and returns how many are new",
   complexity: "O(1) for each field",
   since: "2.0.0",
   group: "hash",
@@ -33,7 +33,7 @@ export const hset: WriteCommand = {
       ],
     },
   ],
-  history: [["4.0.0", "Takes several fields with their values."]],
+  history: [["4.0.0", "Accepts multiple fields with their values."]],
   run: runHset,
 };
 

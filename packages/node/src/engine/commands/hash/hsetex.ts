@@ -10,8 +10,8 @@ import { openHashToWrite } from "./open-hash.ts";
 export const hsetex: WriteCommand = {
   kind: "write",
   name: "hsetex",
-  summary: "Sets fields of a hash, and says when they expire",
-  complexity: "O(N) in the fields named",
+  summary: "Sets fields of a hash and optionally their expiration time",
+  complexity: "O(N) where N is the number of fields given",
   since: "8.0.0",
   group: "hash",
   arity: -6,

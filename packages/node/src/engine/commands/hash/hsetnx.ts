@@ -8,7 +8,7 @@ import { openHashToWrite } from "./open-hash.ts";
 export const hsetnx: WriteCommand = {
   kind: "write",
   name: "hsetnx",
-  summary: "Sets a field of a hash unless it is there",
+  summary: "Sets a field of a hash unless it exists",
   complexity: "O(1)",
   since: "2.0.0",
   group: "hash",

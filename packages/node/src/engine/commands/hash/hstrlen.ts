@@ -6,7 +6,7 @@ import { openHashToRead } from "./open-hash.ts";
 export const hstrlen: ReadCommand = {
   kind: "read",
   name: "hstrlen",
-  summary: "Measures the value of a field in bytes",
+  summary: "Returns the length of a field's value in bytes",
   complexity: "O(1)",
   since: "3.2.0",
   group: "hash",

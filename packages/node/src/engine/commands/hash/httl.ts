@@ -6,8 +6,8 @@ import { replyFieldExpiry } from "./reply-field-expiry.ts";
 export const httl: ReadCommand = {
   kind: "read",
   name: "httl",
-  summary: "Tells how many seconds fields of a hash have left",
-  complexity: "O(N) in the fields named",
+  summary: "Returns the time to live of hash fields in seconds",
+  complexity: "O(N) where N is the number of fields given",
   since: "7.4.0",
   group: "hash",
   arity: -5,

@@ -8,7 +8,7 @@ export const hvals: ReadCommand = {
   kind: "read",
   name: "hvals",
   summary: "Lists the values of a hash",
-  complexity: "O(N) in the size of the hash",
+  complexity: "O(N) where N is the size of the hash",
   since: "2.0.0",
   group: "hash",
   arity: 2,

@@ -18,8 +18,8 @@ const REGISTER_VALUES = 64;
 export const pfcount: ReadCommand = {
   kind: "read",
   name: "pfcount",
-  summary: "Estimates how many different elements HyperLogLogs have seen together",
-  differs: "does not write the estimate into the value: a read changes nothing",
+  summary: "Returns the estimated cardinality of the union of HyperLogLogs",
+  differs: "does not cache the estimate in the value, because reads never modify data",
   complexity: "O(1) for one key; O(N) for N keys, with a much larger constant",
   since: "2.8.9",
   group: "hyperloglog",

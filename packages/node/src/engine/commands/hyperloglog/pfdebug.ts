@@ -12,7 +12,7 @@ import { isDense, NOT_A_HYPERLOGLOG, requireHyperLogLog } from "./value.ts";
 export const pfdebug: WriteCommand = {
   kind: "write",
   name: "pfdebug",
-  summary: "Looks inside a HyperLogLog",
+  summary: "Inspects the internals of a HyperLogLog",
   complexity: "N/A",
   since: "2.8.9",
   group: "hyperloglog",

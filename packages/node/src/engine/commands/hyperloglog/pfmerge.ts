@@ -11,7 +11,7 @@ export const pfmerge: WriteCommand = {
   kind: "write",
   name: "pfmerge",
   summary: "Merges HyperLogLogs into one",
-  complexity: "O(N) in the keys merged, with a large constant",
+  complexity: "O(N) where N is the number of keys merged, with a large constant",
   since: "2.8.9",
   group: "hyperloglog",
   arity: -2,

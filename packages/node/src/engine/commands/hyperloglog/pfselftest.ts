@@ -10,8 +10,8 @@ import { estimateFrom } from "./estimate.ts";
 export const pfselftest: EdgeCommand = {
   kind: "edge",
   name: "pfselftest",
-  summary: "Checks the HyperLogLog code against itself",
-  differs: "looks at less, so that nobody has to wait meanwhile",
+  summary: "Runs the HyperLogLog self-test",
+  differs: "runs a shorter test to avoid blocking other clients",
   complexity: "N/A",
   since: "2.8.9",
   group: "hyperloglog",

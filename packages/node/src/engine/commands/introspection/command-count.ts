@@ -7,7 +7,7 @@ export function commandCount(table: TableView): EdgeCommand {
   return {
     kind: "edge",
     name: "command|count",
-    summary: "Counts the commands",
+    summary: "Returns the number of commands",
     complexity: "O(1)",
     since: "2.8.13",
     group: "server",

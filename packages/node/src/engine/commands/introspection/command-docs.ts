@@ -8,9 +8,9 @@ export function commandDocs(table: TableView): EdgeCommand {
   return {
     kind: "edge",
     name: "command|docs",
-    summary: "Documents commands",
-    differs: "summaries, notes and histories are in Ferrite's words",
-    complexity: "O(N) in the commands named",
+    summary: "Returns the documentation of commands",
+    differs: "summaries, notes and histories use Ferrite's own wording",
+    complexity: "O(N) where N is the number of commands given",
     since: "7.0.0",
     group: "server",
     arity: -2,

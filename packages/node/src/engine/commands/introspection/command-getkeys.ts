@@ -10,7 +10,7 @@ export function commandGetkeys(table: TableView): EdgeCommand {
     kind: "edge",
     name: "command|getkeys",
     summary: "Finds the keys of a request",
-    complexity: "O(N) in the words of the request",
+    complexity: "O(N) where N is the number of words of the request",
     since: "2.8.13",
     group: "server",
     arity: -4,

@@ -9,8 +9,8 @@ export function commandGetkeysandflags(table: TableView): EdgeCommand {
   return {
     kind: "edge",
     name: "command|getkeysandflags",
-    summary: "Finds the keys of a request, and what it does to them",
-    complexity: "O(N) in the words of the request",
+    summary: "Returns the keys of a request and their access flags",
+    complexity: "O(N) where N is the number of words of the request",
     since: "7.0.0",
     group: "server",
     arity: -4,

@@ -6,7 +6,7 @@ import { replyHelp } from "../registry/help.ts";
 export const commandHelp: EdgeCommand = {
   kind: "edge",
   name: "command|help",
-  summary: "Explains the sub-commands",
+  summary: "Returns help text for the subcommands",
   complexity: "O(1)",
   since: "5.0.0",
   group: "server",

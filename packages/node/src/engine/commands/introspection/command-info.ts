@@ -8,8 +8,8 @@ export function commandInfo(table: TableView): EdgeCommand {
   return {
     kind: "edge",
     name: "command|info",
-    summary: "Describes commands",
-    complexity: "O(N) in the commands named",
+    summary: "Returns information about commands",
+    complexity: "O(N) where N is the number of commands given",
     since: "2.8.13",
     group: "server",
     arity: -2,
@@ -18,7 +18,7 @@ export function commandInfo(table: TableView): EdgeCommand {
     categories: ["slow", "connection"],
     keySpecs: [],
     arguments: [{ name: "command-name", type: "string", flags: ["optional", "multiple"] }],
-    history: [["7.0.0", "Without a name it describes all of them."]],
+    history: [["7.0.0", "Describes all commands if no name is given."]],
     tips: ["nondeterministic_output_order"],
     run: (context) => runInfo(context, table),
   };

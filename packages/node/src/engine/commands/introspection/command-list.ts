@@ -11,8 +11,9 @@ export function commandList(table: TableView): EdgeCommand {
     name: "command|list",
     summary: "Lists the names of commands",
     differs:
-      "a pattern of more than 4,096 bytes is refused: it costs its length times that of every name",
-    complexity: "O(N) in the commands",
+      "patterns longer than 4,096 bytes are rejected, because matching time grows with pattern " +
+      "length",
+    complexity: "O(N) where N is the number of commands",
     since: "7.0.0",
     group: "server",
     arity: -2,

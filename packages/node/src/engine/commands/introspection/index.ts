@@ -13,8 +13,8 @@ import type { TableView } from "./table-view.ts";
 
 const COMMAND_FACTS: CommandFacts = {
   name: "command",
-  summary: "Describes all commands",
-  complexity: "O(N) in the commands",
+  summary: "Returns information about all commands",
+  complexity: "O(N) where N is the number of commands",
   since: "2.8.13",
   group: "server",
   arity: -1,

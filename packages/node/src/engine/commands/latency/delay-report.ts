@@ -4,14 +4,17 @@ import type { LatencyEvent } from "../views/watching-view.ts";
 /** What helps against the delays of an event. */
 const ADVICE: Readonly<Record<string, string>> = {
   command:
-    "SLOWLOG GET has the commands that took long. What reads whole collections (KEYS, HGETALL, SMEMBERS, LRANGE 0 -1) can be done in parts with SCAN and its kin.",
+    "SLOWLOG GET lists the slow commands. Replace commands that read entire collections (KEYS, " +
+    "HGETALL, SMEMBERS, LRANGE 0 -1) with incremental ones such as SCAN.",
   "fast-command":
-    "These commands do little. What holds them up is the machine: too few processors, memory that is swapped out, or large values. FERRITE.DOCTOR looks at it.",
+    "These commands are normally fast. Check for CPU shortage, swapping or large values. " +
+    "FERRITE.DOCTOR checks the host.",
   "expire-cycle":
-    "Many keys, or large ones, expire at once. Times to live that differ a little spread the work.",
-  "eviction-cycle": "maxmemory is reached all the time: more memory, or fewer and smaller keys.",
-  "log-sync":
-    "The disk takes long to confirm writes, and writes wait for it. FERRITE.DOCTOR measures the disk.",
+    "Many keys, or large keys, expire at the same time. Add jitter to their TTLs to spread the " +
+    "work.",
+  "eviction-cycle":
+    "The node keeps reaching maxmemory. Add memory, or store fewer or smaller keys.",
+  "log-sync": "Disk syncs are slow and delay writes. FERRITE.DOCTOR measures the disk.",
 };
 
 export function delayReport(

@@ -6,8 +6,8 @@ import { delayReport } from "./delay-report.ts";
 export const latencyDoctor: EdgeCommand = {
   kind: "edge",
   name: "latency|doctor",
-  summary: "Says what the delays that were noted mean",
-  differs: "in words of its own",
+  summary: "Returns a human-readable latency analysis report",
+  differs: "the report uses Ferrite's own wording",
   complexity: "O(1)",
   since: "2.8.13",
   group: "server",

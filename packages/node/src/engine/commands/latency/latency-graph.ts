@@ -7,7 +7,7 @@ import { delayGraph } from "./delay-graph.ts";
 export const latencyGraph: EdgeCommand = {
   kind: "edge",
   name: "latency|graph",
-  summary: "Draws the delays of one kind",
+  summary: "Returns a latency graph for an event",
   complexity: "O(1)",
   since: "2.8.13",
   group: "server",

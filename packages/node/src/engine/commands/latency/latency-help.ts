@@ -23,7 +23,7 @@ const LINES: readonly string[] = [
 export const latencyHelp: EdgeCommand = {
   kind: "edge",
   name: "latency|help",
-  summary: "Explains the sub-commands",
+  summary: "Returns help text for the subcommands",
   complexity: "O(1)",
   since: "2.8.13",
   group: "server",

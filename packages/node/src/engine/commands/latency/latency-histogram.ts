@@ -6,10 +6,11 @@ import type { CommandStatistic } from "../views/server-view.ts";
 export const latencyHistogram: EdgeCommand = {
   kind: "edge",
   name: "latency|histogram",
-  summary: "Shows how the durations of calls are spread, by command",
+  summary: "Returns the latency distribution of commands",
   differs:
-    "`calls` are all; how they are spread is taken from those that were timed (see `SLOWLOG GET`)",
-  complexity: "O(N) in the commands shown",
+    "`calls` counts all calls, but the distribution is based on the sampled calls (see `SLOWLOG " +
+    "GET`)",
+  complexity: "O(N) where N is the number of commands shown",
   since: "7.0.0",
   group: "server",
   arity: -2,

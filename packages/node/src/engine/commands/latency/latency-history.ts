@@ -5,7 +5,7 @@ import type { EdgeCommand, EdgeContext } from "../command.ts";
 export const latencyHistory: EdgeCommand = {
   kind: "edge",
   name: "latency|history",
-  summary: "Shows when there were delays of one kind, and how long they were",
+  summary: "Returns the latency samples of an event",
   complexity: "O(1)",
   since: "2.8.13",
   group: "server",

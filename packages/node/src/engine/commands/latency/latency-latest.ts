@@ -5,7 +5,7 @@ import type { EdgeCommand, EdgeContext } from "../command.ts";
 export const latencyLatest: EdgeCommand = {
   kind: "edge",
   name: "latency|latest",
-  summary: "Shows the last delay of each kind",
+  summary: "Returns the latest latency sample of each event",
   complexity: "O(1)",
   since: "2.8.13",
   group: "server",

@@ -5,7 +5,7 @@ import type { EdgeCommand, EdgeContext } from "../command.ts";
 export const latencyReset: EdgeCommand = {
   kind: "edge",
   name: "latency|reset",
-  summary: "Forgets the delays that were noted",
+  summary: "Resets the recorded latency samples",
   complexity: "O(1)",
   since: "2.8.13",
   group: "server",

@@ -12,8 +12,8 @@ import { latencyReset } from "./latency-reset.ts";
 export const latency: ContainerCommand = {
   kind: "container",
   name: "latency",
-  summary: "Commands about delays",
-  complexity: "Depends on the sub-command",
+  summary: "A container for latency diagnostics commands",
+  complexity: "Depends on the subcommand",
   since: "2.8.13",
   group: "server",
   arity: -2,

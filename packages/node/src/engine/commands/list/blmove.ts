@@ -10,7 +10,9 @@ import { waitsForElements } from "./waits-for-elements.ts";
 export const blmove: WriteCommand = {
   kind: "write",
   name: "blmove",
-  summary: "Moves an element from an end of one list to an end of another, or waits for one",
+  summary:
+    "Moves an element from an end of one list to an end of another, blocking until one is " +
+    "available",
   complexity: "O(1)",
   since: "6.2.0",
   group: "list",

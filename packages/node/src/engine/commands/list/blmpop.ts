@@ -12,8 +12,10 @@ import { waitsForElements } from "./waits-for-elements.ts";
 export const blmpop: WriteCommand = {
   kind: "write",
   name: "blmpop",
-  summary: "Takes elements from the first list that has any, or waits for some",
-  complexity: "O(N+M) for N keys and M elements taken",
+  summary:
+    "Removes and returns elements from the first non-empty list, blocking until one is " +
+    "available",
+  complexity: "O(N+M) for N keys and M elements popped",
   since: "7.0.0",
   group: "list",
   arity: -5,

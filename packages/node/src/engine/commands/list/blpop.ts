@@ -6,8 +6,10 @@ import { popPairOrWait, waitsForPair } from "./pop-pair.ts";
 export const blpop: WriteCommand = {
   kind: "write",
   name: "blpop",
-  summary: "Takes the first element of the first list that has any, or waits for one",
-  complexity: "O(N) in the keys",
+  summary:
+    "Removes and returns the first element of the first non-empty list, blocking until one is " +
+    "available",
+  complexity: "O(N) where N is the number of keys",
   since: "2.0.0",
   group: "list",
   arity: -3,
@@ -24,7 +26,7 @@ export const blpop: WriteCommand = {
     { name: "key", type: "key", keySpecIndex: 0, flags: ["multiple"] },
     { name: "timeout", type: "double" },
   ],
-  history: [["6.0.0", "The timeout may have a fraction."]],
+  history: [["6.0.0", "The timeout can be fractional."]],
   needsLevel: APPLICATIONS_LEVEL,
   run: (context) => popPairOrWait(context, "start"),
   waits: waitsForPair("start"),

@@ -8,7 +8,8 @@ import { waitsForElements } from "./waits-for-elements.ts";
 export const brpoplpush: WriteCommand = {
   kind: "write",
   name: "brpoplpush",
-  summary: "Moves the last element of a list to the head of another, or waits for one",
+  summary:
+    "Moves the last element of a list to the head of another, blocking until one is available",
   complexity: "O(1)",
   since: "2.2.0",
   group: "list",
@@ -32,7 +33,7 @@ export const brpoplpush: WriteCommand = {
     { name: "destination", type: "key", keySpecIndex: 1 },
     { name: "timeout", type: "double" },
   ],
-  history: [["6.0.0", "The timeout may have a fraction."]],
+  history: [["6.0.0", "The timeout can be fractional."]],
   docFlags: ["deprecated"],
   deprecatedSince: "6.2.0",
   replacedBy: "`BLMOVE` with the `RIGHT` and `LEFT` arguments",

@@ -9,8 +9,9 @@ import { integerArgument, rankOf } from "./ranks.ts";
 export const lindex: ReadCommand = {
   kind: "read",
   name: "lindex",
-  summary: "Reads the element at an index of a list",
-  complexity: "O(N) in the elements between it and the nearer end; O(1) at both ends",
+  summary: "Returns the element at an index of a list",
+  complexity:
+    "O(N) where N is the number of elements between it and the nearer end; O(1) at both ends",
   since: "1.0.0",
   group: "list",
   arity: 3,

@@ -9,8 +9,8 @@ import { findOfType, OTHER_TYPE } from "../lookup.ts";
 export const linsert: WriteCommand = {
   kind: "write",
   name: "linsert",
-  summary: "Puts an element before or after another one in a list",
-  complexity: "O(N) in the elements that stand before the one looked for",
+  summary: "Inserts an element before or after another element of a list",
+  complexity: "O(N) where N is the number of elements before the pivot",
   since: "2.2.0",
   group: "list",
   arity: 5,

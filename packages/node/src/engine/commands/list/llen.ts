@@ -7,7 +7,7 @@ import { findOfTypeToRead, OTHER_TYPE } from "../lookup.ts";
 export const llen: ReadCommand = {
   kind: "read",
   name: "llen",
-  summary: "Counts the elements of a list",
+  summary: "Returns the number of elements of a list",
   complexity: "O(1)",
   since: "1.0.0",
   group: "list",

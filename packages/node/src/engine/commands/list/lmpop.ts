@@ -9,8 +9,8 @@ import { popSeveral } from "./pop-several.ts";
 export const lmpop: WriteCommand = {
   kind: "write",
   name: "lmpop",
-  summary: "Takes elements from the first list that has any",
-  complexity: "O(N+M) for N keys and M elements taken",
+  summary: "Removes and returns elements from the first non-empty list",
+  complexity: "O(N+M) for N keys and M elements popped",
   since: "7.0.0",
   group: "list",
   arity: -4,

@@ -12,7 +12,7 @@ export const lpos: ReadCommand = {
   kind: "read",
   name: "lpos",
   summary: "Finds the indexes of equal elements in a list",
-  complexity: "O(N) in the elements compared, which `MAXLEN` limits",
+  complexity: "O(N) where N is the number of elements compared, which `MAXLEN` limits",
   since: "6.0.6",
   group: "list",
   arity: -3,

@@ -25,6 +25,6 @@ export const lpush: WriteCommand = {
     { name: "key", type: "key", keySpecIndex: 0 },
     { name: "element", type: "string", flags: ["multiple"] },
   ],
-  history: [["2.4.0", "Takes several elements."]],
+  history: [["2.4.0", "Accepts multiple elements."]],
   run: (context) => pushElements(context, "start", true),
 };

@@ -6,7 +6,7 @@ import { pushElements } from "./push-elements.ts";
 export const lpushx: WriteCommand = {
   kind: "write",
   name: "lpushx",
-  summary: "Adds elements at the head of a list that is there",
+  summary: "Adds elements at the head of a list only if it exists",
   complexity: "O(1) for each element",
   since: "2.2.0",
   group: "list",
@@ -25,6 +25,6 @@ export const lpushx: WriteCommand = {
     { name: "key", type: "key", keySpecIndex: 0 },
     { name: "element", type: "string", flags: ["multiple"] },
   ],
-  history: [["4.0.0", "Takes several elements."]],
+  history: [["4.0.0", "Accepts multiple elements."]],
   run: (context) => pushElements(context, "start", false),
 };

@@ -9,7 +9,7 @@ import { integerArgument, spanOf } from "./ranks.ts";
 export const lrange: ReadCommand = {
   kind: "read",
   name: "lrange",
-  summary: "Reads the elements between two indexes of a list",
+  summary: "Returns the elements between two indexes of a list",
   complexity: "O(S+N) for N elements that begin S away from the nearer end",
   since: "1.0.0",
   group: "list",

@@ -11,7 +11,7 @@ export const lset: WriteCommand = {
   kind: "write",
   name: "lset",
   summary: "Replaces the element at an index of a list",
-  complexity: "O(N) in the length of the list; O(1) at both ends",
+  complexity: "O(N) where N is the length of the list; O(1) at both ends",
   since: "1.0.0",
   group: "list",
   arity: 4,

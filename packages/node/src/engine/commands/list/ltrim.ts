@@ -12,7 +12,7 @@ export const ltrim: WriteCommand = {
   kind: "write",
   name: "ltrim",
   summary: "Keeps the elements between two indexes of a list and removes the rest",
-  complexity: "O(N) in the elements removed",
+  complexity: "O(N) where N is the number of elements removed",
   since: "1.0.0",
   group: "list",
   arity: 4,

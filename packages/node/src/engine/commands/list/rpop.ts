@@ -6,8 +6,8 @@ import { popElements } from "./pop-elements.ts";
 export const rpop: WriteCommand = {
   kind: "write",
   name: "rpop",
-  summary: "Takes elements from the tail of a list",
-  complexity: "O(N) in the elements taken",
+  summary: "Removes and returns elements from the tail of a list",
+  complexity: "O(N) where N is the number of elements popped",
   since: "1.0.0",
   group: "list",
   arity: -2,
@@ -25,6 +25,6 @@ export const rpop: WriteCommand = {
     { name: "key", type: "key", keySpecIndex: 0 },
     { name: "count", type: "integer", since: "6.2.0", flags: ["optional"] },
   ],
-  history: [["6.2.0", "`count` takes several at once."]],
+  history: [["6.2.0", "Added the `count` argument."]],
   run: (context) => popElements(context, "end"),
 };

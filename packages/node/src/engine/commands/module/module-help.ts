@@ -8,7 +8,7 @@ const LINES: readonly string[] = ["LIST", "    Return a list of loaded modules."
 export const moduleHelp: EdgeCommand = {
   kind: "edge",
   name: "module|help",
-  summary: "Explains the sub-commands",
+  summary: "Returns help text for the subcommands",
   complexity: "O(1)",
   since: "5.0.0",
   group: "server",

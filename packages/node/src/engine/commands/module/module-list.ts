@@ -5,8 +5,8 @@ import type { EdgeCommand } from "../command.ts";
 export const moduleList: EdgeCommand = {
   kind: "edge",
   name: "module|list",
-  summary: "Names the modules that are loaded",
-  differs: "there are none",
+  summary: "Lists the loaded modules",
+  differs: "the list is always empty",
   complexity: "O(1)",
   since: "4.0.0",
   group: "server",

@@ -7,7 +7,7 @@ export const moduleLoad: EdgeCommand = {
   kind: "edge",
   name: "module|load",
   summary: "Loads a module",
-  differs: "is refused: nothing is loaded into a running node",
+  differs: "always returns an error, because Ferrite does not load modules",
   complexity: "O(1)",
   since: "4.0.0",
   group: "server",

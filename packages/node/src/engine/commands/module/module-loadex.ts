@@ -7,7 +7,7 @@ export const moduleLoadex: EdgeCommand = {
   kind: "edge",
   name: "module|loadex",
   summary: "Loads a module with its settings",
-  differs: "is refused: nothing is loaded into a running node",
+  differs: "always returns an error, because Ferrite does not load modules",
   complexity: "O(1)",
   since: "7.0.0",
   group: "server",

@@ -5,8 +5,8 @@ import type { EdgeCommand } from "../command.ts";
 export const moduleUnload: EdgeCommand = {
   kind: "edge",
   name: "module|unload",
-  summary: "Takes a module out",
-  differs: "finds none: nothing is loaded into a running node",
+  summary: "Unloads a module",
+  differs: "always returns an error, because Ferrite does not load modules",
   complexity: "O(1)",
   since: "4.0.0",
   group: "server",

@@ -10,8 +10,8 @@ import { moduleUnload } from "./module-unload.ts";
 export const module: ContainerCommand = {
   kind: "container",
   name: "module",
-  summary: "Commands about modules",
-  complexity: "Depends on the sub-command",
+  summary: "A container for commands about modules",
+  complexity: "Depends on the subcommand",
   since: "4.0.0",
   group: "server",
   arity: -2,

@@ -7,9 +7,9 @@ import { runSubscribe } from "./subscriptions.ts";
 export const psubscribe: EdgeCommand = {
   kind: "edge",
   name: "psubscribe",
-  summary: "Listens to all channels that match patterns",
+  summary: "Subscribes to all channels that match patterns",
   differs: `patterns have at most ${GLOB_BYTES_MAX} bytes`,
-  complexity: "O(N) in the patterns",
+  complexity: "O(N) where N is the number of patterns",
   since: "2.0.0",
   group: "pubsub",
   arity: -2,

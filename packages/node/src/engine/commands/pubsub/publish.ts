@@ -6,8 +6,8 @@ import { publishInScript, runPublish } from "./run-publish.ts";
 export const publish: EdgeCommand = {
   kind: "edge",
   name: "publish",
-  summary: "Sends a message to all who listen to a channel, at whatever node they are",
-  complexity: "O(N+M) in the receivers and in the patterns that anybody listens by",
+  summary: "Publishes a message to the subscribers of a channel on all nodes",
+  complexity: "O(N+M) for N subscribers and M subscribed patterns",
   since: "2.0.0",
   group: "pubsub",
   arity: 3,

@@ -9,8 +9,8 @@ import { wrongCountText } from "./wrong-count.ts";
 export const pubsubChannels: EdgeCommand = {
   kind: "edge",
   name: "pubsub|channels",
-  summary: "Lists the channels that somebody listens to, at whatever node",
-  complexity: "O(N) in the channels",
+  summary: "Lists the active channels on all nodes",
+  complexity: "O(N) where N is the number of channels",
   since: "2.8.0",
   group: "pubsub",
   arity: -2,

@@ -20,7 +20,7 @@ const LINES: readonly string[] = [
 export const pubsubHelp: EdgeCommand = {
   kind: "edge",
   name: "pubsub|help",
-  summary: "Explains the sub-commands",
+  summary: "Returns help text for the subcommands",
   complexity: "O(1)",
   since: "6.2.0",
   group: "pubsub",

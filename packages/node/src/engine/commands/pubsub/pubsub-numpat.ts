@@ -5,8 +5,8 @@ import type { EdgeCommand } from "../command.ts";
 export const pubsubNumpat: EdgeCommand = {
   kind: "edge",
   name: "pubsub|numpat",
-  summary: "Counts the patterns that somebody listens by, at whatever node",
-  complexity: "O(N) in the patterns",
+  summary: "Returns the number of subscribed patterns on all nodes",
+  complexity: "O(N) where N is the number of patterns",
   since: "2.8.0",
   group: "pubsub",
   arity: 2,

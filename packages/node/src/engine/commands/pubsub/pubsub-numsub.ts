@@ -8,8 +8,9 @@ export const pubsubNumsub: EdgeCommand = {
   kind: "edge",
   name: "pubsub|numsub",
   summary:
-    "Counts who listens to each of these channels, at whatever node; not those who do by a pattern",
-  complexity: "O(N) in the channels",
+    "Returns the number of subscribers of each channel on all nodes, excluding pattern " +
+    "subscribers",
+  complexity: "O(N) where N is the number of channels",
   since: "2.8.0",
   group: "pubsub",
   arity: -2,

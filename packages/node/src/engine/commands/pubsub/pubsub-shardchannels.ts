@@ -6,8 +6,8 @@ import { runChannels } from "./pubsub-channels.ts";
 export const pubsubShardchannels: EdgeCommand = {
   kind: "edge",
   name: "pubsub|shardchannels",
-  summary: "Lists the shard channels that somebody listens to, at whatever node",
-  complexity: "O(N) in the channels",
+  summary: "Lists the active shard channels on all nodes",
+  complexity: "O(N) where N is the number of channels",
   since: "7.0.0",
   group: "pubsub",
   arity: -2,

@@ -6,8 +6,8 @@ import { runNumsub } from "./pubsub-numsub.ts";
 export const pubsubShardnumsub: EdgeCommand = {
   kind: "edge",
   name: "pubsub|shardnumsub",
-  summary: "Counts who listens to each of these shard channels, at whatever node",
-  complexity: "O(N) in the channels",
+  summary: "Returns the number of subscribers of each shard channel on all nodes",
+  complexity: "O(N) where N is the number of channels",
   since: "7.0.0",
   group: "pubsub",
   arity: -2,

@@ -11,8 +11,8 @@ import { pubsubShardnumsub } from "./pubsub-shardnumsub.ts";
 export const pubsub: ContainerCommand = {
   kind: "container",
   name: "pubsub",
-  summary: "Commands that tell who listens to what",
-  complexity: "Depends on the sub-command",
+  summary: "A container for Pub/Sub introspection commands",
+  complexity: "Depends on the subcommand",
   since: "2.8.0",
   group: "pubsub",
   arity: -2,

@@ -6,8 +6,8 @@ import { runUnsubscribe } from "./subscriptions.ts";
 export const punsubscribe: EdgeCommand = {
   kind: "edge",
   name: "punsubscribe",
-  summary: "Listens no longer by these patterns, or by none",
-  complexity: "O(N) in the patterns",
+  summary: "Unsubscribes from the given patterns, or from all patterns",
+  complexity: "O(N) where N is the number of patterns",
   since: "2.0.0",
   group: "pubsub",
   arity: -1,

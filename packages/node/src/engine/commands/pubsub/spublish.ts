@@ -7,8 +7,8 @@ import { ONE_SHARD_CHANNEL } from "./shard-channels.ts";
 export const spublish: EdgeCommand = {
   kind: "edge",
   name: "spublish",
-  summary: "Sends a message to all who listen to a shard channel",
-  complexity: "O(N) in the receivers",
+  summary: "Publishes a message to a shard channel",
+  complexity: "O(N) where N is the number of receivers",
   since: "7.0.0",
   group: "pubsub",
   arity: 3,

@@ -7,8 +7,8 @@ import { runSubscribe } from "./subscriptions.ts";
 export const ssubscribe: EdgeCommand = {
   kind: "edge",
   name: "ssubscribe",
-  summary: "Listens to shard channels",
-  complexity: "O(N) in the channels",
+  summary: "Subscribes to shard channels",
+  complexity: "O(N) where N is the number of channels",
   since: "7.0.0",
   group: "pubsub",
   arity: -2,

@@ -6,8 +6,8 @@ import { runSubscribe } from "./subscriptions.ts";
 export const subscribe: EdgeCommand = {
   kind: "edge",
   name: "subscribe",
-  summary: "Listens to channels",
-  complexity: "O(N) in the channels",
+  summary: "Subscribes to channels",
+  complexity: "O(N) where N is the number of channels",
   since: "2.0.0",
   group: "pubsub",
   arity: -2,

@@ -7,8 +7,8 @@ import { runUnsubscribe } from "./subscriptions.ts";
 export const sunsubscribe: EdgeCommand = {
   kind: "edge",
   name: "sunsubscribe",
-  summary: "Listens no longer to these shard channels, or to none",
-  complexity: "O(N) in the channels",
+  summary: "Unsubscribes from the given shard channels, or from all of them",
+  complexity: "O(N) where N is the number of channels",
   since: "7.0.0",
   group: "pubsub",
   arity: -1,

@@ -6,8 +6,8 @@ import { runUnsubscribe } from "./subscriptions.ts";
 export const unsubscribe: EdgeCommand = {
   kind: "edge",
   name: "unsubscribe",
-  summary: "Listens no longer to these channels, or to none",
-  complexity: "O(N) in the channels",
+  summary: "Unsubscribes from the given channels, or from all channels",
+  complexity: "O(N) where N is the number of channels",
   since: "2.0.0",
   group: "pubsub",
   arity: -1,

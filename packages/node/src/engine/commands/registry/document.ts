@@ -20,26 +20,26 @@ const GROUP_TITLES: Readonly<Record<CommandGroup, string>> = {
   pubsub: "Publish and subscribe",
   scripting: "Scripts and functions",
   connection: "Connections",
-  server: "The server",
-  cluster: "The cluster",
-  ferrite: "Ferrite's own",
+  server: "Server",
+  cluster: "Cluster",
+  ferrite: "Ferrite commands",
 };
 
 const INTRODUCTION = `# Commands
 
-Every command of Redis 7.0 beside what Ferrite makes of it, and Ferrite's own.
+This page lists every Redis 7.0 command with its status in Ferrite, followed by Ferrite's own commands.
 
-| | |
+| Status | Meaning |
 |---|---|
-| same | requests, replies and errors are those of Redis 7.0, byte for byte; of a later version where one is named, and of RedisBloom 2.6 for probabilistic structures, which Redis has from Redis Stack |
-| **differs** | in what is said, and in nothing else |
-| **refused** | will not come, for the reason that is given. It is an unknown command, and the error says the reason |
+| same | Requests, replies and errors match Redis 7.0 byte for byte, or the later version that is named. Probabilistic structures match RedisBloom 2.6, which is part of Redis Stack. |
+| **differs** | The command differs from Redis only as described. |
+| **refused** | The command is not supported, and support is not planned. It returns an unknown command error that gives the reason. |
 
-What holds for all of them is in [clients.md](../using/clients.md) and [migrating-from-redis.md](../getting-started/migrating-from-redis.md#what-differs).
-\`COMMAND DOCS\` has the arguments, complexity and history of each. Commands with sub-commands have \`HELP\`, which lists
-those that are there.
+For behavior common to all commands, see [clients.md](../using/clients.md) and [migrating-from-redis.md](../getting-started/migrating-from-redis.md#what-differs).
+\`COMMAND DOCS\` returns the arguments, complexity and history of each command. Commands with subcommands list them
+with \`HELP\`.
 
-This page is written from the table of commands by \`pnpm pages\`.
+\`pnpm pages\` generates this page from the command table.
 `;
 
 /** Commands that came with a later version than the one all others are compared with. */
@@ -61,10 +61,14 @@ export function commandsMarkdown(table: CommandTable): string {
   const known = table.commands.flatMap(callable);
   const sections = (Object.keys(GROUP_TITLES) as CommandGroup[]).map((group) => {
     const ofGroup = known.filter((command) => command.group === group);
-    if (group === "ferrite") return section(group, "| command | |", ofGroup.map(ownRow));
+    if (group === "ferrite")
+      return section(group, "| Command | Description |", ofGroup.map(ownRow));
     const absent = (FORESEEN_BY_GROUP[group] ?? []).filter(isWhole).map(absentRow);
     const likeness = LIKENESS[group] ?? "Redis 7.0";
-    return section(group, `| command | | ${likeness} |`, [...ofGroup.map(redisRow), ...absent]);
+    return section(group, `| Command | Description | ${likeness} |`, [
+      ...ofGroup.map(redisRow),
+      ...absent,
+    ]);
   });
   return [INTRODUCTION, ...sections].join("\n");
 }

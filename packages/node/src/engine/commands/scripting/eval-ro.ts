@@ -7,7 +7,7 @@ export const evalRo: WriteCommand = {
   ...callFacts("script", "RO"),
   kind: "write",
   name: "eval_ro",
-  summary: "Runs a Lua script that only reads",
+  summary: "Runs a read-only Lua script",
   complexity: "Depends on the script",
   since: "7.0.0",
   run: (context) => runText(context, true),

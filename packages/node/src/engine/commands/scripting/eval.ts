@@ -9,7 +9,10 @@ export const evalCommand: WriteCommand = {
   name: "eval",
   summary: "Runs a Lua script",
   differs:
-    "runs at its place in the log, on every node: `TIME` is that of the entry, commands that tell of one node or connection are refused, and `lua-step-limit` bounds it instead of a clock. Commands have their own names, whatever `rename-command` says",
+    "runs on every node at its position in the Raft log. `TIME` returns the timestamp of the " +
+    "log entry, node-specific and connection-specific commands are rejected, and " +
+    "`lua-step-limit` replaces the time limit. Scripts use the original command names " +
+    "regardless of `rename-command`",
   complexity: "Depends on the script",
   since: "2.6.0",
   run: (context) => runText(context, false),

@@ -7,7 +7,7 @@ export const evalshaRo: WriteCommand = {
   ...callFacts("sha1", "RO"),
   kind: "write",
   name: "evalsha_ro",
-  summary: "Runs a Lua script that the cluster knows and that only reads, by the SHA-1 of its text",
+  summary: "Runs a cached read-only Lua script by its SHA-1 digest",
   complexity: "Depends on the script",
   since: "7.0.0",
   run: (context) => runHash(context, true),

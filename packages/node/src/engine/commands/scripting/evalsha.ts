@@ -7,7 +7,7 @@ export const evalsha: WriteCommand = {
   ...callFacts("sha1", "RW"),
   kind: "write",
   name: "evalsha",
-  summary: "Runs a Lua script that the cluster knows, by the SHA-1 of its text",
+  summary: "Runs a cached Lua script by its SHA-1 digest",
   complexity: "Depends on the script",
   since: "2.6.0",
   run: (context) => runHash(context, false),

@@ -7,7 +7,7 @@ export const fcallRo: WriteCommand = {
   ...callFacts("function", "RO"),
   kind: "write",
   name: "fcall_ro",
-  summary: "Calls a function of a library that only reads",
+  summary: "Calls a read-only function",
   complexity: "Depends on the function",
   since: "7.0.0",
   run: (context) => runFunction(context, true),

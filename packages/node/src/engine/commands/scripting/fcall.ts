@@ -8,8 +8,7 @@ export const fcall: WriteCommand = {
   kind: "write",
   name: "fcall",
   summary: "Calls a function of a library",
-  differs:
-    "as `EVAL`; what a function keeps in variables outside of itself lasts as long as one call",
+  differs: "as for `EVAL`; changes to variables outside the function last for only one call",
   complexity: "Depends on the function",
   since: "7.0.0",
   run: (context) => runFunction(context, false),

@@ -6,8 +6,8 @@ import { dumpLibraries } from "../../rdb/libraries.ts";
 export const functionDump: EdgeCommand = {
   kind: "edge",
   name: "function|dump",
-  summary: "Packs all libraries into bytes that FUNCTION RESTORE reads",
-  complexity: "O(N) in the length of their code",
+  summary: "Serializes all libraries for FUNCTION RESTORE",
+  complexity: "O(N) where N is the length of their code",
   since: "7.0.0",
   group: "scripting",
   arity: 2,

@@ -7,7 +7,7 @@ export const functionFlush: WriteCommand = {
   kind: "write",
   name: "function|flush",
   summary: "Deletes all libraries",
-  complexity: "O(N) in the functions",
+  complexity: "O(N) where N is the number of functions",
   since: "7.0.0",
   group: "scripting",
   arity: -2,

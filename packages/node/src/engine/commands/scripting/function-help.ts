@@ -6,7 +6,7 @@ import { replyHelp } from "../registry/help.ts";
 export const functionHelp: EdgeCommand = {
   kind: "edge",
   name: "function|help",
-  summary: "Explains the sub-commands",
+  summary: "Returns help text for the subcommands",
   complexity: "O(1)",
   since: "7.0.0",
   group: "scripting",

@@ -5,8 +5,8 @@ import type { EdgeCommand } from "../command.ts";
 export const functionKill: EdgeCommand = {
   kind: "edge",
   name: "function|kill",
-  summary: "Ends the function that runs",
-  differs: "there is never one to end: `lua-step-limit` ends those that run for too long",
+  summary: "Terminates the running function",
+  differs: "never finds anything to terminate; `lua-step-limit` aborts code that runs too long",
   complexity: "O(1)",
   since: "7.0.0",
   group: "scripting",

@@ -12,7 +12,7 @@ export const functionList: EdgeCommand = {
   kind: "edge",
   name: "function|list",
   summary: "Lists the libraries and their functions",
-  complexity: "O(N) in the functions",
+  complexity: "O(N) where N is the number of functions",
   since: "7.0.0",
   group: "scripting",
   arity: -2,

@@ -6,8 +6,8 @@ import { quotedArgument } from "../registry/refusal.ts";
 export const functionLoad: WriteCommand = {
   kind: "write",
   name: "function|load",
-  summary: "Makes a library of functions",
-  complexity: "O(N) in the length of the code",
+  summary: "Loads a function library",
+  complexity: "O(N) where N is the length of the code",
   since: "7.0.0",
   group: "scripting",
   arity: -3,

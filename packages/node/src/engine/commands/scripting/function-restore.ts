@@ -10,8 +10,8 @@ import type { RestorePolicy } from "../views/scripts-view.ts";
 export const functionRestore: WriteCommand = {
   kind: "write",
   name: "function|restore",
-  summary: "Makes libraries of the bytes that FUNCTION DUMP answered",
-  complexity: "O(N) in the length of their code",
+  summary: "Restores libraries serialized by FUNCTION DUMP",
+  complexity: "O(N) where N is the length of their code",
   since: "7.0.0",
   group: "scripting",
   arity: -3,

@@ -5,7 +5,7 @@ import type { EdgeCommand } from "../command.ts";
 export const functionStats: EdgeCommand = {
   kind: "edge",
   name: "function|stats",
-  summary: "Tells which function runs, and how many there are",
+  summary: "Returns the running function and the number of functions",
   complexity: "O(1)",
   since: "7.0.0",
   group: "scripting",

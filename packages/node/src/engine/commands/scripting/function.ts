@@ -14,8 +14,8 @@ import { functionStats } from "./function-stats.ts";
 export const functionCommand: ContainerCommand = {
   kind: "container",
   name: "function",
-  summary: "Commands about libraries of functions",
-  complexity: "Depends on the sub-command",
+  summary: "A container for commands about libraries of functions",
+  complexity: "Depends on the subcommand",
   since: "7.0.0",
   group: "scripting",
   arity: -2,

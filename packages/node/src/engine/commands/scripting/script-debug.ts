@@ -8,8 +8,8 @@ const NO_DEBUGGER =
 export const scriptDebug: EdgeCommand = {
   kind: "edge",
   name: "script|debug",
-  summary: "Turns the debugger of scripts on or off",
-  differs: "there is no debugger: `YES` and `SYNC` are refused",
+  summary: "Sets the script debug mode",
+  differs: "there is no debugger: `YES` and `SYNC` are rejected",
   complexity: "O(1)",
   since: "3.2.0",
   group: "scripting",

@@ -6,8 +6,8 @@ import { hashOf } from "./run-script.ts";
 export const scriptExists: EdgeCommand = {
   kind: "edge",
   name: "script|exists",
-  summary: "Tells which scripts the cluster knows",
-  complexity: "O(N) in the scripts asked for",
+  summary: "Checks whether scripts exist in the script cache",
+  complexity: "O(N) where N is the number of scripts given",
   since: "2.6.0",
   group: "scripting",
   arity: -3,

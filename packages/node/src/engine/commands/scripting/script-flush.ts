@@ -5,8 +5,8 @@ import type { WriteCommand } from "../command.ts";
 export const scriptFlush: WriteCommand = {
   kind: "write",
   name: "script|flush",
-  summary: "Forgets all scripts",
-  complexity: "O(N) in the scripts",
+  summary: "Removes all scripts from the script cache",
+  complexity: "O(N) where N is the number of scripts",
   since: "2.6.0",
   group: "scripting",
   arity: -2,
@@ -25,7 +25,7 @@ export const scriptFlush: WriteCommand = {
       ],
     },
   ],
-  history: [["6.2.0", "The options `ASYNC` and `SYNC`."]],
+  history: [["6.2.0", "Added the `ASYNC` and `SYNC` options."]],
   tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],
   needsLevel: APPLICATIONS_LEVEL,
   run: ({ argv, reply, scripts }) => {

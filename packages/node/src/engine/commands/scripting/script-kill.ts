@@ -5,8 +5,8 @@ import type { EdgeCommand } from "../command.ts";
 export const scriptKill: EdgeCommand = {
   kind: "edge",
   name: "script|kill",
-  summary: "Ends the script that runs",
-  differs: "there is never one to end: `lua-step-limit` ends those that run for too long",
+  summary: "Terminates the running script",
+  differs: "never finds anything to terminate; `lua-step-limit` aborts code that runs too long",
   complexity: "O(1)",
   since: "2.6.0",
   group: "scripting",

@@ -5,8 +5,8 @@ import type { WriteCommand } from "../command.ts";
 export const scriptLoad: WriteCommand = {
   kind: "write",
   name: "script|load",
-  summary: "Makes a script known to the cluster without running it",
-  complexity: "O(N) in the length of the script",
+  summary: "Loads a script into the cluster's script cache without running it",
+  complexity: "O(N) where N is the length of the script",
   since: "2.6.0",
   group: "scripting",
   arity: 3,

@@ -11,8 +11,8 @@ import { scriptLoad } from "./script-load.ts";
 export const script: ContainerCommand = {
   kind: "container",
   name: "script",
-  summary: "Commands about the scripts that the cluster knows",
-  complexity: "Depends on the sub-command",
+  summary: "A container for script cache commands",
+  complexity: "Depends on the subcommand",
   since: "2.6.0",
   group: "scripting",
   arity: -2,

@@ -5,8 +5,8 @@ import type { EdgeCommand } from "../command.ts";
 export const bgrewriteaof: EdgeCommand = {
   kind: "edge",
   name: "bgrewriteaof",
-  summary: "Begins to shorten the log",
-  differs: "writes a snapshot, as `BGSAVE`: the log up to it is not needed any more",
+  summary: "Starts compacting the Raft log",
+  differs: "writes a snapshot, as `BGSAVE` does, so that the log up to that point can be discarded",
   complexity: "O(1)",
   since: "1.0.0",
   group: "server",

@@ -6,7 +6,7 @@ import { SYNTAX_ERROR } from "../error-texts.ts";
 export const bgsave: EdgeCommand = {
   kind: "edge",
   name: "bgsave",
-  summary: "Begins to write a snapshot",
+  summary: "Writes a snapshot in the background",
   complexity: "O(1)",
   since: "1.0.0",
   group: "server",
@@ -24,7 +24,7 @@ export const bgsave: EdgeCommand = {
       flags: ["optional"],
     },
   ],
-  history: [["3.2.2", "Can be told to wait for its turn."]],
+  history: [["3.2.2", "Added the `SCHEDULE` option."]],
   run: runBgsave,
 };
 

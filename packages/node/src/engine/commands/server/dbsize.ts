@@ -5,7 +5,7 @@ import type { ReadCommand } from "../command.ts";
 export const dbsize: ReadCommand = {
   kind: "read",
   name: "dbsize",
-  summary: "Counts the keys of the database",
+  summary: "Returns the number of keys of the database",
   complexity: "O(1)",
   since: "1.0.0",
   group: "server",

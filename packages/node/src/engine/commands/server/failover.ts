@@ -20,7 +20,8 @@ const TOO_LONG = `ERR FAILOVER timeout must not be greater than ${TIMEOUT_MS_MAX
 const FORCE_NEEDS =
   "ERR FAILOVER with force option requires both a timeout and target HOST and IP.";
 const NO_FORCE =
-  "ERR FAILOVER FORCE is not supported: a node that lacks acknowledged writes can not lead. Without FORCE it is brought up to date first";
+  "ERR FAILOVER FORCE is not supported: a node that lacks acknowledged writes cannot become " +
+  "leader. Without FORCE, the target catches up first";
 const NOT_A_REPLICA = "ERR FAILOVER target HOST and PORT is not a replica.";
 
 const REFUSALS: Readonly<Record<LeadershipOutcome, string | null>> = {
@@ -29,17 +30,18 @@ const REFUSALS: Readonly<Record<LeadershipOutcome, string | null>> = {
   underWay: "ERR FAILOVER already in progress.",
   nobody: "ERR FAILOVER requires connected replicas.",
   nothing: NOT_IN_PROGRESS,
-  notLeader: "CLUSTERDOWN no leader answered; leadership stays where it is",
-  timeout: "CLUSTERDOWN no leader answered; leadership stays where it is",
+  notLeader: "CLUSTERDOWN no leader responded; leadership is unchanged",
+  timeout: "CLUSTERDOWN no leader responded; leadership is unchanged",
 };
 
 export const failover: EdgeCommand = {
   kind: "edge",
   answersLater: true,
   name: "failover",
-  summary: "Hands the lead to another node",
+  summary: "Transfers leadership to another node",
   differs:
-    "can be sent to any node; `FORCE` is refused, as nobody can lead who lacks acknowledged writes",
+    "can be sent to any node; `FORCE` is rejected, because a node that lacks acknowledged " +
+    "writes cannot become leader",
   complexity: "O(1)",
   since: "6.2.0",
   group: "server",

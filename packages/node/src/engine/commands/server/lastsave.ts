@@ -6,8 +6,8 @@ import { lastSaveSeconds } from "./last-save.ts";
 export const lastsave: EdgeCommand = {
   kind: "edge",
   name: "lastsave",
-  summary: "Tells when a snapshot was last written",
-  differs: "the start of the node, as long as it has written none since",
+  summary: "Returns the Unix time of the last snapshot",
+  differs: "returns the node's start time until it writes a snapshot",
   complexity: "O(1)",
   since: "1.0.0",
   group: "server",

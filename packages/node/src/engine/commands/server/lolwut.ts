@@ -9,9 +9,10 @@ import { drawFilings, FILINGS_DEFAULTS } from "./iron-filings.ts";
 export const lolwut: EdgeCommand = {
   kind: "edge",
   name: "lolwut",
-  summary: "Draws something, and tells the version",
+  summary: "Displays computer art and the version",
   differs:
-    "a picture of its own: iron filings around a magnet, as wide, as high and with the poles as far apart as asked for",
+    "draws iron filings around a magnet; the arguments set the width, height and distance " +
+    "between the poles",
   complexity: "",
   since: "5.0.0",
   group: "server",

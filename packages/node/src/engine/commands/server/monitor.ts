@@ -5,8 +5,8 @@ import type { EdgeCommand, EdgeContext } from "../command.ts";
 export const monitor: EdgeCommand = {
   kind: "edge",
   name: "monitor",
-  summary: "Shows each request of the clients of this node as it runs",
-  differs: "each node shows what its own clients ask for",
+  summary: "Streams the commands that the clients of this node run",
+  differs: "each node shows only the commands of its own clients",
   complexity: "",
   since: "1.0.0",
   group: "server",

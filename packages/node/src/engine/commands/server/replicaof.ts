@@ -28,13 +28,14 @@ export const REPLICAOF_ARGUMENTS: readonly CommandArgument[] = [
 ];
 
 export const REPLICAOF_DIFFERS =
-  "has only `NO ONE`, for the leader, which it is; leadership is moved by `FAILOVER`, members are changed by `FERRITE.MEMBER`";
+  "accepts only `NO ONE`, and only on the leader; use `FAILOVER` to transfer leadership and " +
+  "`FERRITE.MEMBER` to change membership";
 
 /** REPLICAOF NO ONE, with which tools and tests make sure that they speak to a master. */
 export const replicaof: EdgeCommand = {
   kind: "edge",
   name: "replicaof",
-  summary: "Makes sure that this node follows no other",
+  summary: "Confirms that this node is not a replica",
   differs: REPLICAOF_DIFFERS,
   complexity: "O(1)",
   since: "5.0.0",
@@ -49,9 +50,10 @@ export const replicaof: EdgeCommand = {
 };
 
 const NO_REDIS_TO_FOLLOW =
-  "ERR a node follows the log of its cluster and no other server: `ferrite import --follow` copies a Redis";
+  "ERR a node replicates only from its own cluster: use `ferrite import --follow` to copy from " +
+  "Redis";
 const FOLLOWS =
-  "ERR this node follows the leader of its cluster: FAILOVER and FERRITE.LEADER hand leadership over";
+  "ERR this node is a follower: use FAILOVER or FERRITE.LEADER to transfer leadership";
 
 export function runReplicaof({ argv, reply, server }: EdgeContext): void {
   if (!argv.isWord(1, "NO") || !argv.isWord(2, "ONE")) return reply.error(NO_REDIS_TO_FOLLOW);

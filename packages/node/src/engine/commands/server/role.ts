@@ -6,7 +6,7 @@ import { splitAddress } from "../arguments/host-and-port.ts";
 export const role: EdgeCommand = {
   kind: "edge",
   name: "role",
-  summary: "Tells whether this node leads, and who else there is",
+  summary: "Returns the replication role of this node and its peers",
   differs:
     "the leader is the master, the others are its replicas; offsets are positions in the log",
   complexity: "O(1)",

@@ -8,9 +8,8 @@ export const save: EdgeCommand = {
   answersLater: true,
   name: "save",
   summary: "Writes a snapshot and waits for it",
-  differs:
-    "other clients are served meanwhile; a snapshot that is being written already is no error",
-  complexity: "O(N) in the keys, beside other commands",
+  differs: "does not block other clients, and does not fail if a snapshot is already in progress",
+  complexity: "O(N) where N is the number of keys; other commands run concurrently",
   since: "1.0.0",
   group: "server",
   arity: 1,

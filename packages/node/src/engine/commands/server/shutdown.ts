@@ -13,9 +13,10 @@ export const shutdown: EdgeCommand = {
   kind: "edge",
   answersLater: true,
   name: "shutdown",
-  summary: "Ends this node",
+  summary: "Shuts down this node",
   differs:
-    "another node takes the lead first; without `SAVE` no snapshot is written, as the log has everything. `NOW` passes over `shutdown-delay-ms`, within which `ABORT` can come",
+    "transfers leadership first; writes a snapshot only with `SAVE`, because the log holds all " +
+    "writes. `NOW` skips `shutdown-delay-ms`, during which `ABORT` can cancel the shutdown",
   complexity: "O(1), and O(N) in the keys with `SAVE`",
   since: "1.0.0",
   group: "server",

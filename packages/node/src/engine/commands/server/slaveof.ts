@@ -6,7 +6,7 @@ import { REPLICAOF_ARGUMENTS, REPLICAOF_DIFFERS, runReplicaof } from "./replicao
 export const slaveof: EdgeCommand = {
   kind: "edge",
   name: "slaveof",
-  summary: "Makes sure that this node follows no other",
+  summary: "Confirms that this node is not a replica",
   differs: REPLICAOF_DIFFERS,
   complexity: "O(1)",
   since: "1.0.0",

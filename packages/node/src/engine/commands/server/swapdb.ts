@@ -6,7 +6,7 @@ import { readDatabase, usableDatabase } from "../arguments/database.ts";
 export const swapdb: WriteCommand = {
   kind: "write",
   name: "swapdb",
-  summary: "Exchanges two databases",
+  summary: "Swaps two databases",
   complexity: "O(1)",
   since: "4.0.0",
   group: "server",

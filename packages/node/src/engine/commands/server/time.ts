@@ -8,7 +8,7 @@ const MICROSECONDS_PER_SECOND = 1_000_000;
 export const time: EdgeCommand = {
   kind: "edge",
   name: "time",
-  summary: "Tells the server's time",
+  summary: "Returns the server's time",
   complexity: "O(1)",
   since: "2.6.0",
   group: "server",

@@ -16,9 +16,11 @@ export const wait: EdgeCommand = {
   kind: "edge",
   answersLater: false,
   name: "wait",
-  summary: "Waits until replicas have this connection's writes",
+  summary: "Blocks until replicas have received the connection's writes",
   differs:
-    "counts the other nodes that have the write; a majority has had it when it was answered. Who asks for all of them finds it at any node then, unless one needs more than the time that is left, or a second, to apply it",
+    "counts the other nodes that have the write; a quorum already had it when it was " +
+    "acknowledged. After waiting for all replicas, the write is readable on every node, unless " +
+    "a node needs more than the remaining timeout, or one second, to apply it",
   complexity: "O(1)",
   since: "3.0.0",
   group: "generic",

@@ -10,7 +10,7 @@ export const waitaof: EdgeCommand = {
   kind: "edge",
   answersLater: false,
   name: "waitaof",
-  summary: "Waits until this connection's writes are on disk, here and on replicas",
+  summary: "Blocks until the connection's writes are on disk locally and on replicas",
   differs: "counts nodes that have the write in their log on disk; there is no AOF",
   complexity: "O(1)",
   since: "7.2.0",

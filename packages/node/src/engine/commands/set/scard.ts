@@ -6,7 +6,7 @@ import { openSetToRead } from "./open-set.ts";
 export const scard: ReadCommand = {
   kind: "read",
   name: "scard",
-  summary: "Counts the members of a set",
+  summary: "Returns the number of members of a set",
   complexity: "O(1)",
   since: "1.0.0",
   group: "set",

@@ -7,8 +7,8 @@ import { subtract } from "./set-operations.ts";
 export const sdiff: ReadCommand = {
   kind: "read",
   name: "sdiff",
-  summary: "Lists the members of the first set that no other set has",
-  complexity: "O(N) in the members of all sets",
+  summary: "Returns the difference of sets",
+  complexity: "O(N) where N is the number of members of all sets",
   since: "1.0.0",
   group: "set",
   arity: -2,

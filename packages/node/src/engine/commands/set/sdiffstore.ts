@@ -7,8 +7,8 @@ import { storeMembers } from "./store-members.ts";
 export const sdiffstore: WriteCommand = {
   kind: "write",
   name: "sdiffstore",
-  summary: "Stores the members of the first set that no other set has",
-  complexity: "O(N) in the members of all sets",
+  summary: "Stores the difference of sets",
+  complexity: "O(N) where N is the number of members of all sets",
   since: "1.0.0",
   group: "set",
   arity: -3,

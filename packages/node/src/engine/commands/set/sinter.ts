@@ -7,8 +7,8 @@ import { intersect } from "./set-operations.ts";
 export const sinter: ReadCommand = {
   kind: "read",
   name: "sinter",
-  summary: "Lists the members that all sets have",
-  complexity: "O(N*M) at worst, for M sets of which the smallest has N members",
+  summary: "Returns the intersection of sets",
+  complexity: "O(N*M) in the worst case, for M sets of which the smallest has N members",
   since: "1.0.0",
   group: "set",
   arity: -2,

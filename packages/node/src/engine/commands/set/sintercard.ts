@@ -8,8 +8,8 @@ import { intersect } from "./set-operations.ts";
 export const sintercard: ReadCommand = {
   kind: "read",
   name: "sintercard",
-  summary: "Counts the members that all sets have, up to a limit",
-  complexity: "O(N*M) at worst, for M sets of which the smallest has N members",
+  summary: "Returns the size of the intersection of sets, up to a limit",
+  complexity: "O(N*M) in the worst case, for M sets of which the smallest has N members",
   since: "7.0.0",
   group: "set",
   arity: -3,

@@ -7,8 +7,8 @@ import { storeMembers } from "./store-members.ts";
 export const sinterstore: WriteCommand = {
   kind: "write",
   name: "sinterstore",
-  summary: "Stores the members that all sets have",
-  complexity: "O(N*M) at worst, for M sets of which the smallest has N members",
+  summary: "Stores the intersection of sets",
+  complexity: "O(N*M) in the worst case, for M sets of which the smallest has N members",
   since: "1.0.0",
   group: "set",
   arity: -3,

@@ -6,7 +6,7 @@ import { openSetToRead } from "./open-set.ts";
 export const sismember: ReadCommand = {
   kind: "read",
   name: "sismember",
-  summary: "Tells whether a set has a member",
+  summary: "Checks whether a set has a member",
   complexity: "O(1)",
   since: "1.0.0",
   group: "set",

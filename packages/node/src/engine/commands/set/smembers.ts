@@ -7,7 +7,7 @@ export const smembers: ReadCommand = {
   kind: "read",
   name: "smembers",
   summary: "Lists the members of a set",
-  complexity: "O(N) in the members of the set",
+  complexity: "O(N) where N is the number of members of the set",
   since: "1.0.0",
   group: "set",
   arity: 2,

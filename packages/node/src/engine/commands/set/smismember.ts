@@ -6,8 +6,8 @@ import { openSetToRead } from "./open-set.ts";
 export const smismember: ReadCommand = {
   kind: "read",
   name: "smismember",
-  summary: "Tells of several members whether a set has them",
-  complexity: "O(N) in the members asked for",
+  summary: "Checks whether each of several members belongs to a set",
+  complexity: "O(N) where N is the number of members given",
   since: "6.2.0",
   group: "set",
   arity: -3,

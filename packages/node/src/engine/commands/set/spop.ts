@@ -11,8 +11,8 @@ import { openSetToWrite, replyMembers } from "./open-set.ts";
 export const spop: WriteCommand = {
   kind: "write",
   name: "spop",
-  summary: "Takes members from a set at random",
-  complexity: "O(1) without `count`, O(N) in the members taken with it",
+  summary: "Removes and returns random members of a set",
+  complexity: "O(1) without `count`; otherwise O(N) for N members returned",
   since: "1.0.0",
   group: "set",
   arity: -2,
@@ -30,7 +30,7 @@ export const spop: WriteCommand = {
     { name: "key", type: "key", keySpecIndex: 0 },
     { name: "count", type: "integer", since: "3.2.0", flags: ["optional"] },
   ],
-  history: [["3.2.0", "`count` takes several at once."]],
+  history: [["3.2.0", "Added the `count` argument."]],
   tips: ["nondeterministic_output"],
   run: runSpop,
 };

@@ -8,9 +8,9 @@ import { openSetToRead } from "./open-set.ts";
 export const srandmember: ReadCommand = {
   kind: "read",
   name: "srandmember",
-  summary: "Picks members of a set at random and leaves them there",
-  differs: "a count below -1,048,576 is refused: such an answer has no other end",
-  complexity: "O(1) without `count`, O(N) in the members answered with it",
+  summary: "Returns random members of a set",
+  differs: "a count below -1,048,576 is rejected to limit the size of the reply",
+  complexity: "O(1) without `count`; otherwise O(N) for N members returned",
   since: "1.0.0",
   group: "set",
   arity: -2,
@@ -28,7 +28,7 @@ export const srandmember: ReadCommand = {
     { name: "key", type: "key", keySpecIndex: 0 },
     { name: "count", type: "integer", since: "2.6.0", flags: ["optional"] },
   ],
-  history: [["2.6.0", "`count` picks several at once."]],
+  history: [["2.6.0", "Added the `count` argument."]],
   tips: ["nondeterministic_output"],
   run: runSrandmember,
 };

@@ -9,7 +9,7 @@ export const srem: WriteCommand = {
   kind: "write",
   name: "srem",
   summary: "Removes members from a set",
-  complexity: "O(N) in the members named",
+  complexity: "O(N) where N is the number of members given",
   since: "1.0.0",
   group: "set",
   arity: -3,
@@ -27,7 +27,7 @@ export const srem: WriteCommand = {
     { name: "key", type: "key", keySpecIndex: 0 },
     { name: "member", type: "string", flags: ["multiple"] },
   ],
-  history: [["2.4.0", "Takes several members."]],
+  history: [["2.4.0", "Accepts multiple members."]],
   run: runSrem,
 };
 

@@ -7,10 +7,11 @@ import { scanCollection } from "../collection-scan.ts";
 export const sscan: ReadCommand = {
   kind: "read",
   name: "sscan",
-  summary: "Walks through the members of a set with a cursor, some at each call",
+  summary: "Iterates over the members of a set with a cursor",
   differs:
-    "a pattern of more than 4,096 bytes is refused: it costs its length times that of every member",
-  complexity: "O(1) a call, O(N) for the whole set",
+    "patterns longer than 4,096 bytes are rejected, because matching time grows with pattern " +
+    "length",
+  complexity: "O(1) per call, O(N) for the whole set",
   since: "2.8.0",
   group: "set",
   arity: -3,

@@ -7,8 +7,8 @@ import { unite } from "./set-operations.ts";
 export const sunion: ReadCommand = {
   kind: "read",
   name: "sunion",
-  summary: "Lists the members that any of the sets has",
-  complexity: "O(N) in the members of all sets",
+  summary: "Returns the union of sets",
+  complexity: "O(N) where N is the number of members of all sets",
   since: "1.0.0",
   group: "set",
   arity: -2,

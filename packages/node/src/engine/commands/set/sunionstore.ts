@@ -7,8 +7,8 @@ import { storeMembers } from "./store-members.ts";
 export const sunionstore: WriteCommand = {
   kind: "write",
   name: "sunionstore",
-  summary: "Stores the members that any of the sets has",
-  complexity: "O(N) in the members of all sets",
+  summary: "Stores the union of sets",
+  complexity: "O(N) where N is the number of members of all sets",
   since: "1.0.0",
   group: "set",
   arity: -3,

@@ -9,10 +9,11 @@ const COUNT_DEFAULT = 10;
 export const slowlogGet: EdgeCommand = {
   kind: "edge",
   name: "slowlog|get",
-  summary: "Shows the commands that took longest to run lately",
+  summary: "Returns the entries of the slow log",
   differs:
-    "each node has its own. Short commands such as `GET` and `SET` are looked at in one call of 64, unless `slowlog-log-slower-than` is below 1000",
-  complexity: "O(N) in the commands shown",
+    "each node has its own slow log. Fast commands such as `GET` and `SET` are sampled once in " +
+    "64 calls, unless `slowlog-log-slower-than` is below 1000",
+  complexity: "O(N) where N is the number of commands shown",
   since: "2.2.12",
   group: "server",
   arity: -2,
@@ -21,7 +22,7 @@ export const slowlogGet: EdgeCommand = {
   categories: ["admin", "slow", "dangerous"],
   keySpecs: [],
   arguments: [{ name: "count", type: "integer", flags: ["optional"] }],
-  history: [["4.0.0", "The address and the name of the client."]],
+  history: [["4.0.0", "Added the client address and name."]],
   tips: ["request_policy:all_nodes", "nondeterministic_output"],
   run: runGet,
 };

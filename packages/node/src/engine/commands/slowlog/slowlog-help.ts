@@ -18,7 +18,7 @@ const LINES: readonly string[] = [
 export const slowlogHelp: EdgeCommand = {
   kind: "edge",
   name: "slowlog|help",
-  summary: "Explains the sub-commands",
+  summary: "Returns help text for the subcommands",
   complexity: "O(1)",
   since: "6.2.0",
   group: "server",

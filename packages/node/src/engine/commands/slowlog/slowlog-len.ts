@@ -5,7 +5,7 @@ import type { EdgeCommand } from "../command.ts";
 export const slowlogLen: EdgeCommand = {
   kind: "edge",
   name: "slowlog|len",
-  summary: "Tells how many commands are in the slow log",
+  summary: "Returns the number of entries in the slow log",
   complexity: "O(1)",
   since: "2.2.12",
   group: "server",

@@ -9,8 +9,8 @@ import { slowlogReset } from "./slowlog-reset.ts";
 export const slowlog: ContainerCommand = {
   kind: "container",
   name: "slowlog",
-  summary: "Commands about commands that take long",
-  complexity: "Depends on the sub-command",
+  summary: "A container for slow log commands",
+  complexity: "Depends on the subcommand",
   since: "2.2.12",
   group: "server",
   arity: -2,

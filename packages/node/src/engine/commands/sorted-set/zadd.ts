@@ -6,8 +6,8 @@ import { addMembers } from "./add-members.ts";
 export const zadd: WriteCommand = {
   kind: "write",
   name: "zadd",
-  summary: "Adds members to a sorted set, or gives those that are there a new score",
-  differs: "the score -0 is 0, where Redis keeps the sign in large sorted sets",
+  summary: "Adds members to a sorted set or updates their scores",
+  differs: "stores the score -0 as 0; Redis keeps the sign in large sorted sets",
   complexity: "O(log(N)) for each member, in a sorted set of N",
   since: "1.2.0",
   group: "sorted-set",
@@ -57,9 +57,9 @@ export const zadd: WriteCommand = {
     },
   ],
   history: [
-    ["2.4.0", "Takes several members."],
-    ["3.0.2", "The options `XX`, `NX`, `CH` and `INCR`."],
-    ["6.2.0", "`GT` and `LT`: the score changes in one direction only."],
+    ["2.4.0", "Accepts multiple members."],
+    ["3.0.2", "Added the `XX`, `NX`, `CH` and `INCR` options."],
+    ["6.2.0", "Added the `GT` and `LT` options."],
   ],
   run: (context) => addMembers(context, false),
 };

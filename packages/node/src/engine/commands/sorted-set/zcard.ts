@@ -7,7 +7,7 @@ import { findOfTypeToRead, OTHER_TYPE } from "../lookup.ts";
 export const zcard: ReadCommand = {
   kind: "read",
   name: "zcard",
-  summary: "Counts the members of a sorted set",
+  summary: "Returns the number of members of a sorted set",
   complexity: "O(1)",
   since: "1.2.0",
   group: "sorted-set",

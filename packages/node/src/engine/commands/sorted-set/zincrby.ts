@@ -6,8 +6,8 @@ import { addMembers } from "./add-members.ts";
 export const zincrby: WriteCommand = {
   kind: "write",
   name: "zincrby",
-  summary: "Adds to the score of a member",
-  complexity: "O(log(N)) in the members of the sorted set",
+  summary: "Increments the score of a member",
+  complexity: "O(log(N)) where N is the number of members of the sorted set",
   since: "1.2.0",
   group: "sorted-set",
   arity: 4,

@@ -8,8 +8,8 @@ import { replyScore } from "./score-reply.ts";
 export const zmscore: ReadCommand = {
   kind: "read",
   name: "zmscore",
-  summary: "Reads the scores of several members",
-  complexity: "O(N) in the members asked for",
+  summary: "Returns the scores of several members",
+  complexity: "O(N) where N is the number of members given",
   since: "6.2.0",
   group: "sorted-set",
   arity: -3,

@@ -11,9 +11,9 @@ import { memberForm, replyMember, replyMembers } from "./member-reply.ts";
 export const zrandmember: ReadCommand = {
   kind: "read",
   name: "zrandmember",
-  summary: "Picks members of a sorted set at random",
-  differs: "a count below -1,048,576 is refused: such an answer has no other end",
-  complexity: "O(N) in the members answered",
+  summary: "Returns random members of a sorted set",
+  differs: "a count below -1,048,576 is rejected to limit the size of the reply",
+  complexity: "O(N) where N is the number of members returned",
   since: "6.2.0",
   group: "sorted-set",
   arity: -2,

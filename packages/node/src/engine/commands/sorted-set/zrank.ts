@@ -6,7 +6,7 @@ import { replyRank } from "./member-rank.ts";
 export const zrank: ReadCommand = {
   kind: "read",
   name: "zrank",
-  summary: "Tells a member's place, counted from the lowest score",
+  summary: "Returns the rank of a member, by ascending score",
   complexity: "O(log(N))",
   since: "2.0.0",
   group: "sorted-set",

@@ -28,7 +28,7 @@ export const zrem: WriteCommand = {
     { name: "key", type: "key", keySpecIndex: 0 },
     { name: "member", type: "string", flags: ["multiple"] },
   ],
-  history: [["2.4.0", "Takes several members."]],
+  history: [["2.4.0", "Accepts multiple members."]],
   run: runZrem,
 };
 

@@ -6,7 +6,7 @@ import { replyRank } from "./member-rank.ts";
 export const zrevrank: ReadCommand = {
   kind: "read",
   name: "zrevrank",
-  summary: "Tells a member's place, counted from the highest score",
+  summary: "Returns the rank of a member, by descending score",
   complexity: "O(log(N))",
   since: "2.0.0",
   group: "sorted-set",

@@ -8,10 +8,11 @@ import type { KeyContext, ReadCommand } from "../command.ts";
 export const zscan: ReadCommand = {
   kind: "read",
   name: "zscan",
-  summary: "Walks through the members and scores of a sorted set with a cursor, some at each call",
+  summary: "Iterates over the members and scores of a sorted set with a cursor",
   differs:
-    "a pattern of more than 4,096 bytes is refused: it costs its length times that of every member",
-  complexity: "O(1) a call, O(N) for the whole sorted set",
+    "patterns longer than 4,096 bytes are rejected, because matching time grows with pattern " +
+    "length",
+  complexity: "O(1) per call, O(N) for the whole sorted set",
   since: "2.8.0",
   group: "sorted-set",
   arity: -3,

@@ -8,7 +8,7 @@ import { replyScore } from "./score-reply.ts";
 export const zscore: ReadCommand = {
   kind: "read",
   name: "zscore",
-  summary: "Reads the score of a member",
+  summary: "Returns the score of a member",
   complexity: "O(1)",
   since: "1.2.0",
   group: "sorted-set",

@@ -9,7 +9,7 @@ import { parseId } from "./parse-stream-id.ts";
 export const xack: WriteCommand = {
   kind: "write",
   name: "xack",
-  summary: "Marks entries as dealt with: they are no longer pending in the consumer group",
+  summary: "Acknowledges entries, removing them from the pending list of a consumer group",
   complexity: "O(1) for each ID",
   since: "5.0.0",
   group: "stream",

@@ -16,7 +16,7 @@ import { replyId } from "./stream-id-text.ts";
 export const xautoclaim: WriteCommand = {
   kind: "write",
   name: "xautoclaim",
-  summary: "Gives a consumer the entries that others have left pending for too long",
+  summary: "Transfers idle pending entries to a consumer",
   complexity: "O(1) if COUNT is small",
   since: "6.2.0",
   group: "stream",
@@ -40,7 +40,7 @@ export const xautoclaim: WriteCommand = {
     { name: "count", type: "integer", token: "COUNT", flags: ["optional"] },
     { name: "justid", type: "pure-token", token: "JUSTID", flags: ["optional"] },
   ],
-  history: [["7.0.0", "Answers also the IDs that were pending and are deleted from the stream."]],
+  history: [["7.0.0", "Also returns the pending IDs that were deleted from the stream."]],
   tips: ["nondeterministic_output"],
   run: runXautoclaim,
 };

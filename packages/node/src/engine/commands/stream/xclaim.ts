@@ -15,8 +15,8 @@ import { replyId } from "./stream-id-text.ts";
 export const xclaim: WriteCommand = {
   kind: "write",
   name: "xclaim",
-  summary: "Gives a consumer pending entries of others",
-  complexity: "O(log N) in the pending entries of the group",
+  summary: "Transfers pending entries to a consumer",
+  complexity: "O(log N) where N is the number of pending entries of the group",
   since: "5.0.0",
   group: "stream",
   arity: -6,

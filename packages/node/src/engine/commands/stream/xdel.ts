@@ -10,7 +10,7 @@ import { parseId } from "./parse-stream-id.ts";
 export const xdel: WriteCommand = {
   kind: "write",
   name: "xdel",
-  summary: "Removes entries from a stream by ID and answers how many were there",
+  summary: "Deletes entries from a stream by ID and returns the number deleted",
   complexity: "O(1) for each ID",
   since: "5.0.0",
   group: "stream",

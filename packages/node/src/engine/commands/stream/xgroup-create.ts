@@ -13,7 +13,7 @@ import { subcommandSyntaxText } from "../registry/subcommand-syntax.ts";
 export const xgroupCreate: WriteCommand = {
   kind: "write",
   name: "xgroup|create",
-  summary: "Makes a consumer group",
+  summary: "Creates a consumer group",
   complexity: "O(1)",
   since: "5.0.0",
   group: "stream",
@@ -42,7 +42,7 @@ export const xgroupCreate: WriteCommand = {
     { name: "mkstream", type: "pure-token", token: "MKSTREAM", flags: ["optional"] },
     { name: "entries_read", type: "integer", token: "ENTRIESREAD", flags: ["optional"] },
   ],
-  history: [["7.0.0", "`ENTRIESREAD` says how many entries the group has read."]],
+  history: [["7.0.0", "Added the `ENTRIESREAD` option."]],
   run: runXgroupCreate,
 };
 

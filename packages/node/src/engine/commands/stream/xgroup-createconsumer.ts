@@ -9,7 +9,7 @@ import { seeConsumer } from "./see-consumer.ts";
 export const xgroupCreateconsumer: WriteCommand = {
   kind: "write",
   name: "xgroup|createconsumer",
-  summary: "Makes a consumer in a group",
+  summary: "Creates a consumer in a group",
   complexity: "O(1)",
   since: "6.2.0",
   group: "stream",

@@ -11,7 +11,7 @@ export const xgroupDestroy: WriteCommand = {
   kind: "write",
   name: "xgroup|destroy",
   summary: "Removes a consumer group",
-  complexity: "O(N) in the pending entries of the group",
+  complexity: "O(N) where N is the number of pending entries of the group",
   since: "5.0.0",
   group: "stream",
   arity: 4,

@@ -6,7 +6,7 @@ import { replyHelp } from "../registry/help.ts";
 export const xgroupHelp: ReadCommand = {
   kind: "read",
   name: "xgroup|help",
-  summary: "Explains the sub-commands",
+  summary: "Returns help text for the subcommands",
   complexity: "O(1)",
   since: "5.0.0",
   group: "stream",

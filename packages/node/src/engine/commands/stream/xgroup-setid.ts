@@ -11,7 +11,7 @@ import { subcommandSyntaxText } from "../registry/subcommand-syntax.ts";
 export const xgroupSetid: WriteCommand = {
   kind: "write",
   name: "xgroup|setid",
-  summary: "Sets the ID after which a group reads on",
+  summary: "Sets the last-delivered ID of a consumer group",
   complexity: "O(1)",
   since: "5.0.0",
   group: "stream",
@@ -39,7 +39,7 @@ export const xgroupSetid: WriteCommand = {
     },
     { name: "entries_read", type: "integer", token: "ENTRIESREAD", flags: ["optional"] },
   ],
-  history: [["7.0.0", "`ENTRIESREAD` says how many entries the group has read."]],
+  history: [["7.0.0", "Added the `ENTRIESREAD` option."]],
   run: runXgroupSetid,
 };
 

@@ -11,8 +11,8 @@ import { xgroupSetid } from "./xgroup-setid.ts";
 export const xgroup: ContainerCommand = {
   kind: "container",
   name: "xgroup",
-  summary: "Commands that manage consumer groups",
-  complexity: "Depends on the sub-command",
+  summary: "A container for commands that manage consumer groups",
+  complexity: "Depends on the subcommand",
   since: "5.0.0",
   group: "stream",
   arity: -2,

@@ -7,7 +7,7 @@ import { noGroupOfKey, openGroup } from "./open-stream.ts";
 export const xinfoConsumers: ReadCommand = {
   kind: "read",
   name: "xinfo|consumers",
-  summary: "Describes the consumers of a group",
+  summary: "Returns information about the consumers of a group",
   complexity: "O(1)",
   since: "5.0.0",
   group: "stream",

@@ -9,7 +9,7 @@ import { lagOf } from "./stream-lag.ts";
 export const xinfoGroups: ReadCommand = {
   kind: "read",
   name: "xinfo|groups",
-  summary: "Describes the consumer groups of a stream",
+  summary: "Returns information about the consumer groups of a stream",
   complexity: "O(1)",
   since: "5.0.0",
   group: "stream",
@@ -25,7 +25,7 @@ export const xinfoGroups: ReadCommand = {
     },
   ],
   arguments: [{ name: "key", type: "key", keySpecIndex: 0 }],
-  history: [["7.0.0", "The fields `entries-read` and `lag`."]],
+  history: [["7.0.0", "Added the `entries-read` and `lag` fields."]],
   run: runXinfoGroups,
 };
 

@@ -14,7 +14,7 @@ import { subcommandSyntaxText } from "../registry/subcommand-syntax.ts";
 export const xinfoStream: ReadCommand = {
   kind: "read",
   name: "xinfo|stream",
-  summary: "Describes a stream",
+  summary: "Returns information about a stream",
   complexity: "O(1)",
   since: "5.0.0",
   group: "stream",
@@ -40,10 +40,11 @@ export const xinfoStream: ReadCommand = {
     },
   ],
   history: [
-    ["6.0.0", "`FULL` answers entries, groups and consumers too."],
+    ["6.0.0", "Added the `FULL` option."],
     [
       "7.0.0",
-      "The fields `max-deleted-entry-id`, `entries-added`, `recorded-first-entry-id`, `entries-read` and `lag`.",
+      "Added the `max-deleted-entry-id`, `entries-added`, `recorded-first-entry-id`, " +
+        "`entries-read` and `lag` fields.",
     ],
   ],
   run: runXinfoStream,

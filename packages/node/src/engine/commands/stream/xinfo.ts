@@ -9,8 +9,8 @@ import { xinfoStream } from "./xinfo-stream.ts";
 export const xinfo: ContainerCommand = {
   kind: "container",
   name: "xinfo",
-  summary: "Commands that describe streams",
-  complexity: "Depends on the sub-command",
+  summary: "A container for commands that describe streams",
+  complexity: "Depends on the subcommand",
   since: "5.0.0",
   group: "stream",
   arity: -2,

@@ -7,7 +7,7 @@ import { openStreamToRead } from "./open-stream.ts";
 export const xlen: ReadCommand = {
   kind: "read",
   name: "xlen",
-  summary: "Counts the entries of a stream",
+  summary: "Returns the number of entries of a stream",
   complexity: "O(1)",
   since: "5.0.0",
   group: "stream",

@@ -15,9 +15,10 @@ import { replyId } from "./stream-id-text.ts";
 export const xpending: ReadCommand = {
   kind: "read",
   name: "xpending",
-  summary: "Tells which entries of a consumer group are delivered and not acknowledged",
+  summary: "Returns the pending entries of a consumer group",
   complexity:
-    "O(N) in the entries answered and, for the summary, in the consumers; O(M) in the entries looked at with `IDLE`",
+    "O(N) in the entries returned and, for the summary, the consumers; O(M) for M entries " +
+    "scanned with `IDLE`",
   since: "5.0.0",
   group: "stream",
   arity: -3,
@@ -53,7 +54,7 @@ export const xpending: ReadCommand = {
       ],
     },
   ],
-  history: [["6.2.0", "`IDLE`, and ranges without their ends."]],
+  history: [["6.2.0", "Added the `IDLE` option and exclusive ranges."]],
   tips: ["nondeterministic_output"],
   run: runXpending,
 };

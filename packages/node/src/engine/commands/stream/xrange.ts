@@ -6,8 +6,8 @@ import { runRange } from "./run-range.ts";
 export const xrange: ReadCommand = {
   kind: "read",
   name: "xrange",
-  summary: "Reads the entries between two IDs",
-  complexity: "O(N) in the entries answered",
+  summary: "Returns the entries between two IDs",
+  complexity: "O(N) where N is the number of entries returned",
   since: "5.0.0",
   group: "stream",
   arity: -4,
@@ -27,7 +27,7 @@ export const xrange: ReadCommand = {
     { name: "end", type: "string" },
     { name: "count", type: "integer", token: "COUNT", flags: ["optional"] },
   ],
-  history: [["6.2.0", "A bound can be left out of the range with `(`."]],
+  history: [["6.2.0", "Added exclusive ranges with `(`."]],
   run: runXrange,
 };
 

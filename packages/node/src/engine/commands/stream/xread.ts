@@ -15,9 +15,9 @@ import { replyKeys } from "./reply-streams.ts";
 export const xread: ReadCommand = {
   kind: "read",
   name: "xread",
-  summary: "Reads the entries of streams that come after given IDs, and can wait for them",
-  complexity:
-    "O(N) in the entries answered; an XADD pays O(M) for M clients that wait on its stream",
+  summary:
+    "Returns the stream entries after the given IDs, optionally blocking until there are some",
+  complexity: "O(N) for N entries returned; XADD costs O(M) for M clients blocked on the stream",
   since: "5.0.0",
   group: "stream",
   arity: -4,
@@ -44,7 +44,7 @@ export const xread: ReadCommand = {
       ],
     },
   ],
-  history: [["7.4.0", "`+` reads the last entry; not in scripts."]],
+  history: [["7.4.0", "Added the `+` ID, which reads the last entry (not available in scripts)."]],
   run: runXread,
   waits: {
     timeoutMsOf: (argv) => readTimeoutMsOf(argv, false),

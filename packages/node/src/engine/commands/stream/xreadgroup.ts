@@ -15,10 +15,8 @@ import { newEntriesFor, serveConsumer } from "./waiting-consumer.ts";
 export const xreadgroup: WriteCommand = {
   kind: "write",
   name: "xreadgroup",
-  summary:
-    "Reads new entries for a consumer of a group, or again those pending for it, and can wait",
-  complexity:
-    "O(M) in the entries answered; an XADD pays O(N) for N clients that wait on its stream",
+  summary: "Returns new or pending entries for a consumer in a group, optionally blocking",
+  complexity: "O(M) for M entries returned; XADD costs O(N) for N clients blocked on the stream",
   since: "5.0.0",
   group: "stream",
   arity: -7,

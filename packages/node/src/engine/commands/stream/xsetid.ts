@@ -12,7 +12,7 @@ import { INVALID_ID, parseId, readId } from "./parse-stream-id.ts";
 export const xsetid: WriteCommand = {
   kind: "write",
   name: "xsetid",
-  summary: "Sets the last ID of a stream, as replication needs it",
+  summary: "Sets the last ID of a stream, for replication",
   complexity: "O(1)",
   since: "5.0.0",
   group: "stream",
@@ -45,7 +45,7 @@ export const xsetid: WriteCommand = {
       flags: ["optional"],
     },
   ],
-  history: [["7.0.0", "The options `ENTRIESADDED` and `MAXDELETEDID`."]],
+  history: [["7.0.0", "Added the `ENTRIESADDED` and `MAXDELETEDID` options."]],
   run: runXsetid,
 };
 

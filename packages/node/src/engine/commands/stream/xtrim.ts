@@ -10,7 +10,7 @@ export const xtrim: WriteCommand = {
   kind: "write",
   name: "xtrim",
   summary: "Removes the oldest entries of a stream",
-  complexity: "O(N) in the entries removed, with a small constant",
+  complexity: "O(N) where N is the number of entries removed, with a small constant",
   since: "5.0.0",
   group: "stream",
   arity: -4,
@@ -52,7 +52,7 @@ export const xtrim: WriteCommand = {
       ],
     },
   ],
-  history: [["6.2.0", "Trimming by `MINID`, and `LIMIT`."]],
+  history: [["6.2.0", "Added the `MINID` and `LIMIT` options."]],
   tips: ["nondeterministic_output"],
   run: runXtrim,
 };

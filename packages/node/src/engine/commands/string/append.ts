@@ -8,10 +8,11 @@ import { findString, NOT_A_STRING, resizeValue, storeArgument, STRING_BYTES_MAX 
 export const append: WriteCommand = {
   kind: "write",
   name: "append",
-  summary: "Adds bytes at the end of a string",
+  summary: "Appends bytes to a string",
   differs:
-    "takes strings up to 512 MiB, whatever `proto-max-bulk-len` is: a write comes out the same on every node",
-  complexity: "O(1), amortized, in the length of the string",
+    "accepts strings up to 512 MiB regardless of `proto-max-bulk-len`, so that a write has the " +
+    "same result on every node",
+  complexity: "O(1) amortized",
   since: "2.0.0",
   group: "string",
   arity: 3,

@@ -6,7 +6,7 @@ import { increment } from "./increment.ts";
 export const decr: WriteCommand = {
   kind: "write",
   name: "decr",
-  summary: "Subtracts one from an integer",
+  summary: "Decrements an integer by one",
   complexity: "O(1)",
   since: "1.0.0",
   group: "string",

@@ -8,7 +8,7 @@ import { increment } from "./increment.ts";
 export const decrby: WriteCommand = {
   kind: "write",
   name: "decrby",
-  summary: "Subtracts from an integer",
+  summary: "Decrements an integer by a given amount",
   complexity: "O(1)",
   since: "1.0.0",
   group: "string",

@@ -6,7 +6,7 @@ import { findStringToRead, NOT_A_STRING, replyValue } from "./value.ts";
 export const get: ReadCommand = {
   kind: "read",
   name: "get",
-  summary: "Reads a string",
+  summary: "Returns the string value of a key",
   complexity: "O(1)",
   since: "1.0.0",
   group: "string",

@@ -7,7 +7,7 @@ import { findStringToRead, NOT_A_STRING, replyValue } from "./value.ts";
 export const getdel: WriteCommand = {
   kind: "write",
   name: "getdel",
-  summary: "Reads a string and deletes its key",
+  summary: "Returns a string and deletes its key",
   complexity: "O(1)",
   since: "6.2.0",
   group: "string",

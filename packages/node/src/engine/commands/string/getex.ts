@@ -10,7 +10,7 @@ import { findStringToRead, NOT_A_STRING, replyValue } from "./value.ts";
 export const getex: WriteCommand = {
   kind: "write",
   name: "getex",
-  summary: "Reads a string and can change its expiry",
+  summary: "Returns a string and optionally changes its expiration time",
   complexity: "O(1)",
   since: "6.2.0",
   group: "string",

@@ -6,8 +6,8 @@ import { getRange } from "./range.ts";
 export const getrange: ReadCommand = {
   kind: "read",
   name: "getrange",
-  summary: "Reads a part of a string",
-  complexity: "O(N) in the bytes answered",
+  summary: "Returns a part of a string",
+  complexity: "O(N) where N is the number of bytes returned",
   since: "2.4.0",
   group: "string",
   arity: 4,

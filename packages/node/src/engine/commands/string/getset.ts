@@ -7,7 +7,7 @@ import { findStringToRead, NOT_A_STRING, replyValue, storeArgument } from "./val
 export const getset: WriteCommand = {
   kind: "write",
   name: "getset",
-  summary: "Sets a string and answers what it was",
+  summary: "Sets a string and returns its previous value",
   complexity: "O(1)",
   since: "1.0.0",
   group: "string",

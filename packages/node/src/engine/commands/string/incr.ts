@@ -6,7 +6,7 @@ import { increment } from "./increment.ts";
 export const incr: WriteCommand = {
   kind: "write",
   name: "incr",
-  summary: "Adds one to an integer",
+  summary: "Increments an integer by one",
   complexity: "O(1)",
   since: "1.0.0",
   group: "string",

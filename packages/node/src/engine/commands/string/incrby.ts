@@ -8,7 +8,7 @@ import { increment } from "./increment.ts";
 export const incrby: WriteCommand = {
   kind: "write",
   name: "incrby",
-  summary: "Adds to an integer",
+  summary: "Increments an integer by a given amount",
   complexity: "O(1)",
   since: "1.0.0",
   group: "string",

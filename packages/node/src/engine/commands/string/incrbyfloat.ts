@@ -11,7 +11,7 @@ import { findString, NOT_A_STRING, storeText } from "./value.ts";
 export const incrbyfloat: WriteCommand = {
   kind: "write",
   name: "incrbyfloat",
-  summary: "Adds to a decimal number",
+  summary: "Increments a floating-point number by a given amount",
   complexity: "O(1)",
   since: "2.6.0",
   group: "string",

@@ -8,8 +8,8 @@ import { replyValue } from "./value.ts";
 export const mget: ReadCommand = {
   kind: "read",
   name: "mget",
-  summary: "Reads several strings",
-  complexity: "O(N) in the keys named",
+  summary: "Returns several strings",
+  complexity: "O(N) where N is the number of keys given",
   since: "1.0.0",
   group: "string",
   arity: -2,

@@ -8,7 +8,7 @@ export const mset: WriteCommand = {
   kind: "write",
   name: "mset",
   summary: "Sets several strings",
-  complexity: "O(N) in the keys given",
+  complexity: "O(N) where N is the number of keys given",
   since: "1.0.1",
   group: "string",
   arity: -3,

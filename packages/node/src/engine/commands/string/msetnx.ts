@@ -8,8 +8,8 @@ import { storePairs } from "./pairs.ts";
 export const msetnx: WriteCommand = {
   kind: "write",
   name: "msetnx",
-  summary: "Sets several strings if none of the keys is there",
-  complexity: "O(N) in the keys given",
+  summary: "Sets several strings if none of the keys exists",
+  complexity: "O(N) where N is the number of keys given",
   since: "1.0.1",
   group: "string",
   arity: -3,

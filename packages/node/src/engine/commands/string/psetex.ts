@@ -12,7 +12,7 @@ const FORM: ExpiryForm = { unit: "milliseconds", origin: "now" };
 export const psetex: WriteCommand = {
   kind: "write",
   name: "psetex",
-  summary: "Sets a string that expires after some milliseconds",
+  summary: "Sets a string that expires after a given number of milliseconds",
   complexity: "O(1)",
   since: "2.6.0",
   group: "string",

@@ -17,7 +17,7 @@ const KEY_AND_VALUE = { key: 1, value: 2 } as const;
 export const set: WriteCommand = {
   kind: "write",
   name: "set",
-  summary: "Sets a string, with conditions and an expiry if wanted",
+  summary: "Sets the string value of a key, with optional conditions and expiration",
   complexity: "O(1)",
   since: "1.0.0",
   group: "string",
@@ -61,10 +61,10 @@ export const set: WriteCommand = {
     },
   ],
   history: [
-    ["2.6.12", "The options `EX`, `PX`, `NX` and `XX`."],
-    ["6.0.0", "The option `KEEPTTL`."],
-    ["6.2.0", "The options `GET`, `EXAT` and `PXAT`."],
-    ["7.0.0", "`NX` and `GET` go together."],
+    ["2.6.12", "Added the `EX`, `PX`, `NX` and `XX` options."],
+    ["6.0.0", "Added the `KEEPTTL` option."],
+    ["6.2.0", "Added the `GET`, `EXAT` and `PXAT` options."],
+    ["7.0.0", "Allowed `NX` and `GET` together."],
   ],
   keyFlagsOf: keyFlags,
   run: runSet,

@@ -12,7 +12,7 @@ const FORM: ExpiryForm = { unit: "seconds", origin: "now" };
 export const setex: WriteCommand = {
   kind: "write",
   name: "setex",
-  summary: "Sets a string that expires after some seconds",
+  summary: "Sets a string that expires after a given number of seconds",
   complexity: "O(1)",
   since: "2.0.0",
   group: "string",

@@ -8,7 +8,7 @@ import { storeArgument } from "./value.ts";
 export const setnx: WriteCommand = {
   kind: "write",
   name: "setnx",
-  summary: "Sets a string unless the key is there",
+  summary: "Sets a string unless the key exists",
   complexity: "O(1)",
   since: "1.0.0",
   group: "string",

@@ -11,8 +11,9 @@ export const setrange: WriteCommand = {
   name: "setrange",
   summary: "Overwrites a part of a string",
   differs:
-    "takes strings up to 512 MiB, whatever `proto-max-bulk-len` is: a write comes out the same on every node",
-  complexity: "O(M) in the bytes given",
+    "accepts strings up to 512 MiB regardless of `proto-max-bulk-len`, so that a write has the " +
+    "same result on every node",
+  complexity: "O(M) where M is the number of bytes given",
   since: "2.2.0",
   group: "string",
   arity: 4,

@@ -6,7 +6,7 @@ import { findStringToRead, NOT_A_STRING } from "./value.ts";
 export const strlen: ReadCommand = {
   kind: "read",
   name: "strlen",
-  summary: "Measures a string in bytes",
+  summary: "Returns the length of a string in bytes",
   complexity: "O(1)",
   since: "2.2.0",
   group: "string",

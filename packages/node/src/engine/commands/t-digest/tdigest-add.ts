@@ -10,7 +10,7 @@ export const tdigestAdd: WriteCommand = {
   kind: "write",
   name: "tdigest.add",
   summary: "Adds values to a t-digest",
-  complexity: "O(N): N values",
+  complexity: "O(N) for N values",
   since: "2.4.0",
   group: "probabilistic",
   arity: -3,

@@ -7,8 +7,8 @@ import { replyRanked } from "./ranks.ts";
 export const tdigestByrevrank: ReadCommand = {
   kind: "read",
   name: "tdigest.byrevrank",
-  summary: "Estimates the values that have these ranks, counted from the largest",
-  complexity: "O(N*M): N arguments, M centroids",
+  summary: "Estimates the values at the given ranks, in descending order",
+  complexity: "O(N*M) for N arguments, M centroids",
   since: "2.4.0",
   group: "probabilistic",
   arity: -3,

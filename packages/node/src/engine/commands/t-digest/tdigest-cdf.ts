@@ -9,8 +9,8 @@ import { readArguments, requireDigest } from "./found-digest.ts";
 export const tdigestCdf: ReadCommand = {
   kind: "read",
   name: "tdigest.cdf",
-  summary: "Estimates which share of all values is below others",
-  complexity: "O(N*M): N values, M centroids",
+  summary: "Estimates the fraction of observations below each given value",
+  complexity: "O(N*M) for N values, M centroids",
   since: "2.4.0",
   group: "probabilistic",
   arity: -3,

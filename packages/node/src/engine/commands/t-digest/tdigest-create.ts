@@ -14,8 +14,8 @@ import { readCompression, storeDigest } from "./found-digest.ts";
 export const tdigestCreate: WriteCommand = {
   kind: "write",
   name: "tdigest.create",
-  summary: "Makes an empty t-digest",
-  differs: "a digest takes 64 MiB at most",
+  summary: "Creates an empty t-digest",
+  differs: "a digest is limited to 64 MiB",
   complexity: "O(1)",
   since: "2.4.0",
   group: "probabilistic",

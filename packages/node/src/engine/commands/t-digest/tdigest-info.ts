@@ -7,8 +7,8 @@ import { requireDigest } from "./found-digest.ts";
 export const tdigestInfo: ReadCommand = {
   kind: "read",
   name: "tdigest.info",
-  summary: "Describes a t-digest",
-  differs: "reads do not merge nodes, as they change nothing",
+  summary: "Returns information about a t-digest",
+  differs: "reads do not merge nodes, because reads never modify data",
   complexity: "O(1)",
   since: "2.4.0",
   group: "probabilistic",

@@ -7,7 +7,7 @@ import { requireDigest } from "./found-digest.ts";
 export const tdigestMax: ReadCommand = {
   kind: "read",
   name: "tdigest.max",
-  summary: "Tells the largest value of a t-digest",
+  summary: "Returns the largest value of a t-digest",
   complexity: "O(1)",
   since: "2.4.0",
   group: "probabilistic",

@@ -15,9 +15,9 @@ import { OVERFLOW, readCompression, requireDigest, storeDigest } from "./found-d
 export const tdigestMerge: WriteCommand = {
   kind: "write",
   name: "tdigest.merge",
-  summary: "Adds what t-digests know to another one, or makes one of them",
-  differs: "a digest takes 64 MiB at most",
-  complexity: "O(N*M): N digests of M centroids",
+  summary: "Merges t-digests into a new or existing t-digest",
+  differs: "a digest is limited to 64 MiB",
+  complexity: "O(N*M) for N digests of M centroids",
   since: "2.4.0",
   group: "probabilistic",
   arity: -4,

@@ -7,7 +7,7 @@ import { requireDigest } from "./found-digest.ts";
 export const tdigestMin: ReadCommand = {
   kind: "read",
   name: "tdigest.min",
-  summary: "Tells the least value of a t-digest",
+  summary: "Returns the smallest value of a t-digest",
   complexity: "O(1)",
   since: "2.4.0",
   group: "probabilistic",

@@ -9,8 +9,8 @@ import { readArguments, requireDigest } from "./found-digest.ts";
 export const tdigestQuantile: ReadCommand = {
   kind: "read",
   name: "tdigest.quantile",
-  summary: "Estimates the values below which shares of all values lie",
-  complexity: "O(N*M): N quantiles, M centroids",
+  summary: "Estimates the values at the given quantiles",
+  complexity: "O(N*M) for N quantiles, M centroids",
   since: "2.4.0",
   group: "probabilistic",
   arity: -3,

@@ -7,8 +7,8 @@ import { replyRanks } from "./ranks.ts";
 export const tdigestRevrank: ReadCommand = {
   kind: "read",
   name: "tdigest.revrank",
-  summary: "Estimates how many values are above others",
-  complexity: "O(N*M): N arguments, M centroids",
+  summary: "Estimates the reverse rank of each given value",
+  complexity: "O(N*M) for N arguments, M centroids",
   since: "2.4.0",
   group: "probabilistic",
   arity: -3,

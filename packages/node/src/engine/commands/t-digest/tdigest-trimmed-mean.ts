@@ -10,7 +10,7 @@ export const tdigestTrimmedMean: ReadCommand = {
   kind: "read",
   name: "tdigest.trimmed_mean",
   summary: "Estimates the mean of the values between two quantiles",
-  complexity: "O(N): N centroids",
+  complexity: "O(N) for N centroids",
   since: "2.4.0",
   group: "probabilistic",
   arity: 4,

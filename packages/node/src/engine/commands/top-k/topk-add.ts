@@ -8,8 +8,8 @@ import { countItem, requireTopKToChange } from "./found-top-k.ts";
 export const topkAdd: WriteCommand = {
   kind: "write",
   name: "topk.add",
-  summary: "Counts items, and tells which ones are no longer among those seen most",
-  complexity: "O(N*(D+K)): N items, D rows, K items that are kept",
+  summary: "Adds items to a top-k list and returns the items that were expelled",
+  complexity: "O(N*(D+K)) for N items, D rows, K items that are kept",
   since: "2.0.0",
   group: "probabilistic",
   arity: -3,

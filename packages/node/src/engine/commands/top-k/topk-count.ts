@@ -7,8 +7,8 @@ import { requireTopK } from "./found-top-k.ts";
 export const topkCount: ReadCommand = {
   kind: "read",
   name: "topk.count",
-  summary: "Estimates how often items were seen",
-  complexity: "O(N*(D+K)): N items, D rows, K items that are kept",
+  summary: "Returns the estimated counts of items",
+  complexity: "O(N*(D+K)) for N items, D rows, K items that are kept",
   since: "2.0.0",
   group: "probabilistic",
   arity: -3,

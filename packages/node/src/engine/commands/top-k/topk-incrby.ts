@@ -10,8 +10,8 @@ import { countItem, requireTopKToChange } from "./found-top-k.ts";
 export const topkIncrby: WriteCommand = {
   kind: "write",
   name: "topk.incrby",
-  summary: "Counts items so many times more",
-  complexity: "O(N*(D*I+K)): N items, D rows, increments of I, K items that are kept",
+  summary: "Increments the counts of items in a top-k list",
+  complexity: "O(N*(D*I+K)) for N items, D rows, increments of I, K items that are kept",
   since: "2.0.0",
   group: "probabilistic",
   arity: -4,

@@ -7,7 +7,7 @@ import { requireTopK } from "./found-top-k.ts";
 export const topkInfo: ReadCommand = {
   kind: "read",
   name: "topk.info",
-  summary: "Describes a list of the items that are seen most",
+  summary: "Returns information about a top-k list",
   complexity: "O(1)",
   since: "2.0.0",
   group: "probabilistic",

@@ -8,8 +8,8 @@ import { requireTopK } from "./found-top-k.ts";
 export const topkList: ReadCommand = {
   kind: "read",
   name: "topk.list",
-  summary: "Lists the items that were seen most",
-  complexity: "O(K*log(K)): K items that are kept",
+  summary: "Lists the items in a top-k list",
+  complexity: "O(K*log(K)) for K items that are kept",
   since: "2.0.0",
   group: "probabilistic",
   arity: -2,

@@ -7,8 +7,8 @@ import { requireTopK } from "./found-top-k.ts";
 export const topkQuery: ReadCommand = {
   kind: "read",
   name: "topk.query",
-  summary: "Tells of each item whether it is among those seen most",
-  complexity: "O(N*K): N items, K items that are kept",
+  summary: "Checks whether each item is in a top-k list",
+  complexity: "O(N*K) for N items, K items that are kept",
   since: "2.0.0",
   group: "probabilistic",
   arity: -3,

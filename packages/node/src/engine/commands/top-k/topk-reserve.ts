@@ -13,8 +13,8 @@ import { TopK, type TopKSettings } from "./top-k.ts";
 export const topkReserve: WriteCommand = {
   kind: "write",
   name: "topk.reserve",
-  summary: "Makes an empty list of the items that are seen most",
-  differs: "it takes 64 MiB at most, with all its items",
+  summary: "Creates an empty top-k list",
+  differs: "a top-k list is limited to 64 MiB, including its items",
   complexity: "O(1)",
   since: "2.0.0",
   group: "probabilistic",

@@ -4,8 +4,8 @@ import type { TransactionCommand } from "../command.ts";
 export const discard: TransactionCommand = {
   kind: "transaction",
   name: "discard",
-  summary: "Forgets what was queued, and the watched keys",
-  complexity: "O(N) in the commands that were queued",
+  summary: "Discards the queued commands and unwatches all keys",
+  complexity: "O(N) where N is the number of commands that were queued",
   since: "2.0.0",
   group: "transactions",
   arity: 1,

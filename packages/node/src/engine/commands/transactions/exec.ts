@@ -4,10 +4,11 @@ import type { TransactionCommand } from "../command.ts";
 export const exec: TransactionCommand = {
   kind: "transaction",
   name: "exec",
-  summary: "Runs what was queued, with nothing in between; nothing when a watched key has changed",
+  summary: "Runs the queued commands atomically, unless a watched key has changed",
   differs:
-    "what answers later can not be queued (`AUTH`, `CONFIG SET`, changes of users and members); a transaction may have 64 MiB",
-  complexity: "As its commands",
+    "asynchronous commands cannot be queued (`AUTH`, `CONFIG SET`, user and membership " +
+    "changes); a transaction is limited to 64 MiB",
+  complexity: "Depends on the queued commands",
   since: "1.2.0",
   group: "transactions",
   arity: 1,

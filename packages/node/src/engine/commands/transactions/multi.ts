@@ -4,7 +4,7 @@ import type { TransactionCommand } from "../command.ts";
 export const multi: TransactionCommand = {
   kind: "transaction",
   name: "multi",
-  summary: "Begins a transaction: what follows is queued",
+  summary: "Starts a transaction",
   complexity: "O(1)",
   since: "1.2.0",
   group: "transactions",

@@ -4,7 +4,7 @@ import type { EdgeCommand } from "../command.ts";
 export const unwatch: EdgeCommand = {
   kind: "edge",
   name: "unwatch",
-  summary: "Forgets the watched keys",
+  summary: "Unwatches all keys",
   complexity: "O(1)",
   since: "2.2.0",
   group: "transactions",

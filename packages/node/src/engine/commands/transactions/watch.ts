@@ -4,7 +4,7 @@ import type { EdgeCommand, EdgeContext } from "../command.ts";
 export const watch: EdgeCommand = {
   kind: "edge",
   name: "watch",
-  summary: "Lets the next transaction run only if these keys stay as they are",
+  summary: "Watches keys and aborts the next transaction if any of them changes",
   complexity: "O(1) for each key",
   since: "2.2.0",
   group: "transactions",

@@ -18,9 +18,10 @@ import { VectorCode } from "./vector-code.ts";
 export const vadd: WriteCommand = {
   kind: "write",
   name: "vadd",
-  summary: "Adds an element with its vector to a vector set, or gives it another vector",
+  summary: "Adds an element to a vector set or updates its vector",
   differs:
-    "numbers that are not finite are refused, names above 64 KiB and attributes above 1 MiB as well; an empty attribute is none. `CAS` and `EF` have no effect",
+    "rejects non-finite numbers, names over 64 KiB and attributes over 1 MiB; an empty " +
+    "attribute means no attribute. `CAS` and `EF` have no effect",
   complexity: "O(log(N) + D): N elements of D numbers; O(D*log(D)) with `REDUCE`",
   since: "8.0.0",
   group: "vector-set",

@@ -7,7 +7,7 @@ import { openSetToRead } from "./found-set.ts";
 export const vcard: ReadCommand = {
   kind: "read",
   name: "vcard",
-  summary: "Counts the elements of a vector set",
+  summary: "Returns the number of elements of a vector set",
   complexity: "O(1)",
   since: "8.0.0",
   group: "vector-set",

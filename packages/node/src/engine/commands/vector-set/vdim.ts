@@ -7,7 +7,7 @@ import { openSetToRead } from "./found-set.ts";
 export const vdim: ReadCommand = {
   kind: "read",
   name: "vdim",
-  summary: "Tells how many numbers the vectors of a set have",
+  summary: "Returns the dimension of the vectors in a vector set",
   complexity: "O(1)",
   since: "8.0.0",
   group: "vector-set",

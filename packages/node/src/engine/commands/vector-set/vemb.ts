@@ -11,7 +11,7 @@ import { shortDecimal } from "./short-decimal.ts";
 export const vemb: ReadCommand = {
   kind: "read",
   name: "vemb",
-  summary: "Answers with the vector of an element, as exactly as it is kept",
+  summary: "Returns the vector of an element at its stored precision",
   complexity: "O(log(N) + D): N elements of D numbers",
   since: "8.0.0",
   group: "vector-set",

@@ -8,8 +8,8 @@ import { replyAttribute } from "./reply-attribute.ts";
 export const vgetattr: ReadCommand = {
   kind: "read",
   name: "vgetattr",
-  summary: "Reads the attribute of an element",
-  complexity: "O(log(N)): N elements",
+  summary: "Returns the attribute of an element",
+  complexity: "O(log(N)) for N elements",
   since: "8.0.0",
   group: "vector-set",
   arity: 3,

@@ -8,7 +8,7 @@ import { quantizationName } from "./quantization-name.ts";
 export const vinfo: ReadCommand = {
   kind: "read",
   name: "vinfo",
-  summary: "Tells how a vector set is made",
+  summary: "Returns information about a vector set",
   differs: "`max-level` is 0: the value itself has no graph",
   complexity: "O(1)",
   since: "8.0.0",

@@ -7,8 +7,8 @@ import { findElement, openSetToRead } from "./found-set.ts";
 export const vismember: ReadCommand = {
   kind: "read",
   name: "vismember",
-  summary: "Tells whether an element is in a vector set",
-  complexity: "O(log(N)): N elements",
+  summary: "Checks whether an element is in a vector set",
+  complexity: "O(log(N)) for N elements",
   since: "8.2.0",
   group: "vector-set",
   arity: 3,

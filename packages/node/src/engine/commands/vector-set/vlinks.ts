@@ -17,10 +17,11 @@ const AS_VSIM = { explored: 0, isExact: false } as const;
 export const vlinks: ReadCommand = {
   kind: "read",
   name: "vlinks",
-  summary: "Answers with the neighbours of an element",
+  summary: "Returns the neighbours of an element",
   differs:
-    "the value itself has no graph: there is one layer, with the nearest elements, as many as Redis links to at most",
-  complexity: "O(N*D): N elements of D numbers",
+    "the value stores no graph, so the reply has one layer with the nearest elements, up to the " +
+    "number that Redis would link",
+  complexity: "O(N*D) for N elements of D numbers",
   since: "8.0.0",
   group: "vector-set",
   arity: -3,

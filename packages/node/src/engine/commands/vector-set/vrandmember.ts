@@ -11,9 +11,9 @@ import { openSetToRead } from "./found-set.ts";
 export const vrandmember: ReadCommand = {
   kind: "read",
   name: "vrandmember",
-  summary: "Picks elements of a vector set at random",
-  differs: "a count below -1,048,576 is refused: such an answer has no other end",
-  complexity: "O(log(N)) for each element answered",
+  summary: "Returns random elements of a vector set",
+  differs: "a count below -1,048,576 is rejected to limit the size of the reply",
+  complexity: "O(log(N)) for each element returned",
   since: "8.0.0",
   group: "vector-set",
   arity: -2,

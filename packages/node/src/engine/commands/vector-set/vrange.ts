@@ -11,8 +11,8 @@ import { openSetToRead } from "./found-set.ts";
 export const vrange: ReadCommand = {
   kind: "read",
   name: "vrange",
-  summary: "Answers with elements of a vector set in the order of their names",
-  complexity: "O(log(N) + M): N elements, of which M are answered",
+  summary: "Returns elements of a vector set in lexicographical order",
+  complexity: "O(log(N) + M): N elements, of which M are returned",
   since: "8.4.0",
   group: "vector-set",
   arity: -4,

@@ -10,7 +10,7 @@ export const vrem: WriteCommand = {
   kind: "write",
   name: "vrem",
   summary: "Removes an element from a vector set",
-  complexity: "O(log(N)): N elements",
+  complexity: "O(log(N)) for N elements",
   since: "8.0.0",
   group: "vector-set",
   arity: 3,

@@ -10,9 +10,9 @@ import { attributeProblem } from "./vadd.ts";
 export const vsetattr: WriteCommand = {
   kind: "write",
   name: "vsetattr",
-  summary: "Gives an element another attribute; an empty one takes it away",
-  differs: "an attribute has 1 MiB at most",
-  complexity: "O(log(N)): N elements",
+  summary: "Sets the attribute of an element; an empty string removes it",
+  differs: "an attribute is limited to 1 MiB",
+  complexity: "O(log(N)) for N elements",
   since: "8.0.0",
   group: "vector-set",
   arity: 4,

@@ -25,8 +25,10 @@ export const vsim: ReadCommand = {
   summary:
     "Finds the elements of a vector set that are most similar to a vector, or to one of them",
   differs:
-    "the answer is exact unless a set is large, `FILTER` finds all that match, and so `FILTER-EF` and `NOTHREAD` change nothing; transactions and scripts refuse to search a set of more than some 500,000 elements",
-  complexity: "O(N*D): N elements of D numbers",
+    "results are exact unless the set is large, and `FILTER` finds all matches, so `FILTER-EF` " +
+    "and `NOTHREAD` have no effect; transactions and scripts cannot search a set of more than " +
+    "about 500,000 elements",
+  complexity: "O(N*D) for N elements of D numbers",
   since: "8.0.0",
   group: "vector-set",
   arity: -4,

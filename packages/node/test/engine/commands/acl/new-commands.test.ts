@@ -12,7 +12,9 @@ function refusalAt(level: number, ...rules: readonly string[]): string | null {
 
 it("Rules do not name a command that older members would refuse", () => {
   const before = VECTOR_SETS_LEVEL - 1;
-  const refusal = expect.stringMatching(/^REFUSED rules may name VADD when all members run/);
+  const refusal = expect.stringMatching(
+    /^REFUSED ACL rules cannot name VADD until all members run/,
+  );
   for (const rule of ["+vadd", "-VADD", "+vadd|key", "(~a* +get +vadd)", "(+vadd)"]) {
     expect(refusalAt(before, "on", "~*", rule), rule).toEqual(refusal);
     expect(refusalAt(VECTOR_SETS_LEVEL, "on", "~*", rule), rule).toBeNull();

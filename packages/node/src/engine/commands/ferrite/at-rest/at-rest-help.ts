@@ -4,18 +4,19 @@ import { replyHelp } from "../../registry/help.ts";
 
 const LINES: readonly string[] = [
   "REWRAP",
-  "    Wrap this node's keys with the key-encryption key that is current now. No file but the keyring changes.",
+  "    Rewrap this node's keys with the current key-encryption key. Only the keyring file " +
+    "changes.",
   "ROTATE",
-  "    Make a new node key. Files follow in the background; see STATUS.",
+  "    Generate a new node key. Files are re-encrypted in the background; see STATUS.",
   "STATUS",
-  "    Return which keys are in use, and how many files are encrypted with which.",
+  "    Return the keys in use and the number of files encrypted with each.",
 ];
 
 /** FERRITE.ATREST HELP */
 export const atRestHelp: EdgeCommand = {
   kind: "edge",
   name: "ferrite.atrest|help",
-  summary: "Explains the sub-commands",
+  summary: "Returns help text for the subcommands",
   complexity: "O(1)",
   since: "0.1.0",
   group: "ferrite",

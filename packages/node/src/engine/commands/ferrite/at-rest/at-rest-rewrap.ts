@@ -7,7 +7,7 @@ export const atRestRewrap: EdgeCommand = {
   kind: "edge",
   answersLater: true,
   name: "ferrite.atrest|rewrap",
-  summary: "Wraps this node's keys with the key-encryption key that is current now",
+  summary: "Rewraps this node's keys with the current key-encryption key",
   complexity: "O(1)",
   since: "0.1.0",
   group: "ferrite",

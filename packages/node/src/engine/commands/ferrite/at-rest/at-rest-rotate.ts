@@ -7,7 +7,7 @@ export const atRestRotate: EdgeCommand = {
   kind: "edge",
   answersLater: true,
   name: "ferrite.atrest|rotate",
-  summary: "Makes a new node key; files follow in the background",
+  summary: "Generates a new node key and re-encrypts files in the background",
   complexity: "O(1)",
   since: "0.1.0",
   group: "ferrite",

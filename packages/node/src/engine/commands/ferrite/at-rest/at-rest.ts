@@ -9,8 +9,8 @@ import { atRestStatus } from "./at-rest-status.ts";
 export const ferriteAtRest: ContainerCommand = {
   kind: "container",
   name: "ferrite.atrest",
-  summary: "Commands about encryption at rest on this node",
-  complexity: "Depends on the sub-command",
+  summary: "A container for commands about encryption at rest on this node",
+  complexity: "Depends on the subcommand",
   since: "0.1.0",
   group: "ferrite",
   arity: -2,

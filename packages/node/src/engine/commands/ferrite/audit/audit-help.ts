@@ -8,16 +8,16 @@ const LINES: readonly string[] = [
   "SINCE <sequence> [COUNT <count>]",
   "    Return the records above <sequence>, oldest first, at most 1000.",
   "FOLLOW <sequence> [<timeout-ms>]",
-  "    Like SINCE, but wait until there is a record; an empty reply when the time is over.",
+  "    Like SINCE, but block until there is a record. Return an empty reply on timeout.",
   "STATUS",
-  "    Return the head of the chain, its anchors, and how files and receivers are.",
+  "    Return the head of the hash chain, its anchors, and the status of files and receivers.",
 ];
 
 /** FERRITE.AUDIT HELP */
 export const auditHelp: EdgeCommand = {
   kind: "edge",
   name: "ferrite.audit|help",
-  summary: "Explains the sub-commands",
+  summary: "Returns help text for the subcommands",
   complexity: "O(1)",
   since: "0.1.0",
   group: "ferrite",

@@ -12,7 +12,7 @@ type Ask = (log: AuditLogView, done: (page: AuditPage) => void) => () => void;
 export function replyPage(context: LaterContext, ask: Ask, unblock?: Unblock): void {
   const { client, reply, server } = context;
   const { log } = server.audit;
-  if (log === undefined) return reply.error("ERR this node keeps no audit trail");
+  if (log === undefined) return reply.error("ERR the audit log is disabled on this node");
   log.readBy(client);
   const state = { isAnswered: false };
   let waiting: { resume(): void } | null = null;

@@ -8,8 +8,8 @@ import { replyFacts, type Fact } from "../facts-reply.ts";
 export const auditStatus: EdgeCommand = {
   kind: "edge",
   name: "ferrite.audit|status",
-  summary: "Describes this node's audit trail, and the anchors of all nodes",
-  complexity: "O(N) in the nodes",
+  summary: "Returns the status of this node's audit log and the anchors of all nodes",
+  complexity: "O(N) where N is the number of nodes",
   since: "0.1.0",
   group: "ferrite",
   arity: 2,
@@ -24,7 +24,7 @@ export const auditStatus: EdgeCommand = {
 
 function runStatus({ reply, server }: EdgeContext): void {
   const status = server.audit.log?.status();
-  if (status === undefined) return reply.error("ERR this node keeps no audit trail");
+  if (status === undefined) return reply.error("ERR the audit log is disabled on this node");
   const facts: readonly Fact[] = [
     ["enabled", Number(status.enabled)],
     ["node_id", server.replica.nodeId],

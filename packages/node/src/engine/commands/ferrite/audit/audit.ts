@@ -10,8 +10,8 @@ import { auditStatus } from "./audit-status.ts";
 export const ferriteAudit: ContainerCommand = {
   kind: "container",
   name: "ferrite.audit",
-  summary: "Commands that read the audit trail of this node",
-  complexity: "Depends on the sub-command",
+  summary: "A container for commands that read the audit log of this node",
+  complexity: "Depends on the subcommand",
   since: "0.1.0",
   group: "ferrite",
   arity: -2,

@@ -5,7 +5,7 @@ import type { EdgeCommand } from "../../command.ts";
 export const backupEnd: EdgeCommand = {
   kind: "edge",
   name: "ferrite.backup|end",
-  summary: "Lets go of a snapshot that was read, or of the log that was followed",
+  summary: "Releases a backup snapshot or stops following the log",
   complexity: "O(1)",
   since: "0.1.0",
   group: "ferrite",

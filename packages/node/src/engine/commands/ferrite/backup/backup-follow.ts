@@ -8,7 +8,7 @@ import { replyFacts } from "../facts-reply.ts";
 export const backupFollow: EdgeCommand = {
   kind: "edge",
   name: "ferrite.backup|follow",
-  summary: "Begins to read the log as it grows",
+  summary: "Starts following the Raft log",
   complexity: "O(1)",
   since: "0.1.0",
   group: "ferrite",

@@ -4,23 +4,23 @@ import { replyHelp } from "../../registry/help.ts";
 
 const LINES: readonly string[] = [
   "BEGIN [STALE]",
-  "    Hold a snapshot with all writes that were answered before. The answer names it and says how long it is.",
-  "    STALE: with what this node has, also when nobody leads.",
+  "    Retain a snapshot of all acknowledged writes. Return its name and size.",
+  "    STALE: use this node's local state, even if there is no leader.",
   "READ <backup> <offset> <length>",
-  "    Return bytes of it.",
+  "    Return a byte range of the snapshot.",
   "END <backup>",
-  "    Let it go. One that is not read for ten minutes goes by itself.",
+  "    Release the snapshot. It is released automatically after ten minutes without a read.",
   "FOLLOW",
-  "    Begin to read the log. The answer has a name for LOG, and the index that this node has applied.",
+  "    Start following the log. Return a name for LOG and this node's applied index.",
   "LOG <backup> <index>",
-  "    Return the entries behind that index, or nil when this node has forgotten them.",
+  "    Return the entries after the index, or nil if this node has compacted them.",
 ];
 
 /** FERRITE.BACKUP HELP */
 export const backupHelp: EdgeCommand = {
   kind: "edge",
   name: "ferrite.backup|help",
-  summary: "Explains the sub-commands",
+  summary: "Returns help text for the subcommands",
   complexity: "O(1)",
   since: "0.1.0",
   group: "ferrite",

@@ -10,8 +10,8 @@ export const backupLog: EdgeCommand = {
   kind: "edge",
   answersLater: true,
   name: "ferrite.backup|log",
-  summary: "Reads the log behind an index",
-  complexity: "O(N) in the bytes answered",
+  summary: "Returns the Raft log entries after an index",
+  complexity: "O(N) where N is the number of bytes returned",
   since: "0.1.0",
   group: "ferrite",
   arity: 4,
@@ -28,7 +28,7 @@ export const backupLog: EdgeCommand = {
   run: runLog,
 };
 
-const CUT_OFF = "CLUSTERDOWN this node knows no leader; the log may go on without it";
+const CUT_OFF = "CLUSTERDOWN this node knows no leader; its log may be out of date";
 
 function runLog(context: LaterContext): void {
   const { argv, reply, server } = context;

@@ -11,8 +11,8 @@ import { backupRead } from "./backup-read.ts";
 export const ferriteBackup: ContainerCommand = {
   kind: "container",
   name: "ferrite.backup",
-  summary: "Commands that read all keys and users as they are at one position of the log",
-  complexity: "Depends on the sub-command",
+  summary: "A container for backup commands",
+  complexity: "Depends on the subcommand",
   since: "0.1.0",
   group: "ferrite",
   arity: -2,

@@ -10,7 +10,7 @@ export const leaderCancel: EdgeCommand = {
   kind: "edge",
   answersLater: true,
   name: "ferrite.leader|cancel",
-  summary: "Gives up handing leadership over",
+  summary: "Cancels a leadership transfer",
   complexity: "O(1)",
   since: "0.1.0",
   group: "ferrite",

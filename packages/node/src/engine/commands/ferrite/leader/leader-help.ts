@@ -4,20 +4,21 @@ import { replyHelp } from "../../registry/help.ts";
 
 const LINES: readonly string[] = [
   "(no subcommand)",
-  "    Return who leads, as this node knows it.",
+  "    Return the current leader as known to this node.",
   "CANCEL",
-  "    Give up handing leadership over.",
+  "    Cancel a leadership transfer.",
   "STEPDOWN",
-  "    Have the leader give up its office without waiting for a successor.",
+  "    Make the leader step down without waiting for a successor.",
   "TRANSFER [<name>]",
-  "    Hand leadership to a member, or to the voter that is furthest. Writes are held meanwhile.",
+  "    Transfer leadership to a member, or to the most up-to-date voter. Writes pause during " +
+    "the transfer.",
 ];
 
 /** FERRITE.LEADER HELP */
 export const leaderHelp: EdgeCommand = {
   kind: "edge",
   name: "ferrite.leader|help",
-  summary: "Explains the sub-commands",
+  summary: "Returns help text for the subcommands",
   complexity: "O(1)",
   since: "0.1.0",
   group: "ferrite",

@@ -10,7 +10,7 @@ export const leaderStepdown: EdgeCommand = {
   kind: "edge",
   answersLater: true,
   name: "ferrite.leader|stepdown",
-  summary: "Has the leader give up its office without waiting for a successor",
+  summary: "Makes the leader step down without waiting for a successor",
   complexity: "O(1)",
   since: "0.1.0",
   group: "ferrite",

@@ -8,8 +8,8 @@ import { replyFacts } from "../facts-reply.ts";
 
 const FACTS: CommandFacts = {
   name: "ferrite.leader",
-  summary: "Tells who leads; sub-commands change it",
-  complexity: "Depends on the sub-command",
+  summary: "Returns the current leader; subcommands change the leader",
+  complexity: "Depends on the subcommand",
   since: "0.1.0",
   group: "ferrite",
   arity: -1,

@@ -2,7 +2,7 @@ import { BASE_LEVEL } from "../../../feature-level.ts";
 import type { LaterContext, EdgeCommand } from "../../command.ts";
 import { askChange, readName, readOptions, readWait } from "./member-ask.ts";
 
-const NOT_AN_ADDRESS = "ERR the address is not host:port";
+const NOT_AN_ADDRESS = "ERR the address must be host:port";
 const ADDRESS_LENGTH_MAX = 300;
 
 /** FERRITE.MEMBER ADD name [ADDRESS host:port] [LEARNER] [WAIT ms]: the node joins when it is started, and votes once it has caught up. */
@@ -11,7 +11,7 @@ export const memberAdd: EdgeCommand = {
   answersLater: true,
   name: "ferrite.member|add",
   summary: "Invites a node to join the cluster",
-  complexity: "O(N) in the members",
+  complexity: "O(N) where N is the number of members",
   since: "0.1.0",
   group: "ferrite",
   arity: -3,

@@ -12,7 +12,7 @@ const ACCEPT_WITHIN_MS = 10_000;
 const WAIT_MAX_MS = 86_400_000;
 
 const NAME: RegExp = /^[\x21-\x7e]{1,253}$/;
-export const NOT_A_NAME = "ERR the name is not 1 to 253 printable characters";
+export const NOT_A_NAME = "ERR the name must be 1 to 253 printable characters";
 const USER_GONE = "NOPERM your user was deleted; nothing was changed";
 
 /** Words behind the member's name: each option at most once, with as many words as it has. */
@@ -78,7 +78,7 @@ export function askChange(context: LaterContext, write: OperatorMemberWrite, wai
     membership.follow({ changeId, until, timeoutMs }, (change) => {
       answer((reply) => {
         const isRefused = change?.phase === "refused";
-        if (isRefused) reply.error(`REFUSED ${change.reason ?? "the leader gives no reason"}`);
+        if (isRefused) reply.error(`REFUSED ${change.reason ?? "the leader gave no reason"}`);
         else replyChange(reply, change);
       });
     });

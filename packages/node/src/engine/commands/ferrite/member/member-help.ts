@@ -4,28 +4,29 @@ import { replyHelp } from "../../registry/help.ts";
 
 const LINES: readonly string[] = [
   "ADD <name> [ADDRESS <host:port>] [LEARNER] [WAIT <ms>]",
-  "    Invite a node. It joins when it is started, and votes once it has caught up; a LEARNER never does.",
+  "    Invite a node. It joins when it starts and becomes a voter once it has caught up, unless " +
+    "LEARNER is given.",
   "CANCEL",
-  "    Give up the change that is under way, as long as it has not come to voters.",
+  "    Cancel the membership change in progress, unless it has begun to change the voters.",
   "DEMOTE <name> [WAIT <ms>]",
-  "    Make a learner of a voter.",
+  "    Demote a voter to a learner.",
   "LIST",
-  "    Return the members, the change that is under way or the last one, and alarms.",
+  "    Return the members, the current or last membership change, and alarms.",
   "PRIORITY <name> <0-100>",
-  "    Set how readily a member leads; 0 never does as long as another can.",
+  "    Set a member's leader priority. A member with priority 0 leads only if no other can.",
   "PROMOTE <name> [WAIT <ms>]",
-  "    Make a voter of a learner that has caught up.",
+  "    Promote a learner that has caught up to a voter.",
   "REMOVE <name> [WAIT <ms>]",
-  "    Remove a member. It stops, and comes back only with an empty data directory.",
+  "    Remove a member. It stops and can rejoin only with an empty data directory.",
   "REPLACE <name> [BY <newcomer>] [WAIT <ms>]",
-  "    Replace a member by a new disk of its name, or by another node.",
+  "    Replace a member with a new disk under the same name, or with another node.",
 ];
 
 /** FERRITE.MEMBER HELP */
 export const memberHelp: EdgeCommand = {
   kind: "edge",
   name: "ferrite.member|help",
-  summary: "Explains the sub-commands",
+  summary: "Returns help text for the subcommands",
   complexity: "O(1)",
   since: "0.1.0",
   group: "ferrite",

@@ -7,8 +7,8 @@ import { replyChange, replyMember } from "./member-reply.ts";
 export const memberList: EdgeCommand = {
   kind: "edge",
   name: "ferrite.member|list",
-  summary: "Lists the members of the cluster and the change that is under way",
-  complexity: "O(N) in the members",
+  summary: "Lists the cluster members and the membership change in progress",
+  complexity: "O(N) where N is the number of members",
   since: "0.1.0",
   group: "ferrite",
   arity: 2,

@@ -8,7 +8,7 @@ export const memberRemove: EdgeCommand = {
   answersLater: true,
   name: "ferrite.member|remove",
   summary: "Removes a member from the cluster",
-  complexity: "O(N) in the members",
+  complexity: "O(N) where N is the number of members",
   since: "0.1.0",
   group: "ferrite",
   arity: -3,

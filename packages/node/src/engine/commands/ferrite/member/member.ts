@@ -14,8 +14,8 @@ import { memberReplace } from "./member-replace.ts";
 export const ferriteMember: ContainerCommand = {
   kind: "container",
   name: "ferrite.member",
-  summary: "Commands about the members of the cluster",
-  complexity: "Depends on the sub-command",
+  summary: "A container for commands about the members of the cluster",
+  complexity: "Depends on the subcommand",
   since: "0.1.0",
   group: "ferrite",
   arity: -2,

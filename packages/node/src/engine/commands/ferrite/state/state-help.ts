@@ -4,16 +4,17 @@ import { replyHelp } from "../../registry/help.ts";
 
 const LINES: readonly string[] = [
   "(no subcommand)",
-  "    Return the newest comparison of the members' data, or nil before the first.",
+  "    Return the result of the latest consistency check, or nil if none has run.",
   "CHECK",
-  "    Have all members compare their data at one log position. A member that differs from the majority stops.",
+  "    Compare the data of all members at one log index. A member that differs from the " +
+    "majority stops.",
 ];
 
 /** FERRITE.STATE HELP */
 export const stateHelp: EdgeCommand = {
   kind: "edge",
   name: "ferrite.state|help",
-  summary: "Explains the sub-commands",
+  summary: "Returns help text for the subcommands",
   complexity: "O(1)",
   since: "0.1.0",
   group: "ferrite",

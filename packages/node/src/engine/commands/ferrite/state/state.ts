@@ -6,8 +6,8 @@ import { stateHelp } from "./state-help.ts";
 
 const FACTS: CommandFacts = {
   name: "ferrite.state",
-  summary: "Tells how the newest comparison of the members' data came out",
-  complexity: "Depends on the sub-command",
+  summary: "Returns the result of the latest consistency check between members",
+  complexity: "Depends on the subcommand",
   since: "0.1.0",
   group: "ferrite",
   arity: -1,

@@ -5,9 +5,9 @@ import type { EdgeCommand } from "../../command.ts";
 export const configGet: EdgeCommand = {
   kind: "edge",
   name: "config|get",
-  summary: "Reads settings",
+  summary: "Returns settings",
   differs: "secrets are `(redacted)`",
-  complexity: "O(N) in the names given",
+  complexity: "O(N) where N is the number of names given",
   since: "2.0.0",
   group: "server",
   arity: -3,
@@ -23,7 +23,7 @@ export const configGet: EdgeCommand = {
       arguments: [{ name: "parameter", type: "string" }],
     },
   ],
-  history: [["7.0.0", "Takes several patterns."]],
+  history: [["7.0.0", "Accepts multiple patterns."]],
   run: ({ argv, reply, server }) => {
     const patterns: string[] = [];
     for (let index = 2; index < argv.count; index++) patterns.push(argv.utf8(index));

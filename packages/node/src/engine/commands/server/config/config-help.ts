@@ -17,7 +17,7 @@ const LINES: readonly string[] = [
 export const configHelp: EdgeCommand = {
   kind: "edge",
   name: "config|help",
-  summary: "Explains the sub-commands",
+  summary: "Returns help text for the subcommands",
   complexity: "O(1)",
   since: "5.0.0",
   group: "server",

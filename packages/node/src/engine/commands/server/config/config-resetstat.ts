@@ -5,7 +5,7 @@ import type { EdgeCommand } from "../../command.ts";
 export const configResetstat: EdgeCommand = {
   kind: "edge",
   name: "config|resetstat",
-  summary: "Sets the statistics of INFO to zero",
+  summary: "Resets the statistics reported by INFO",
   complexity: "O(1)",
   since: "2.0.0",
   group: "server",

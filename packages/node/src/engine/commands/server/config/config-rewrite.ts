@@ -7,7 +7,7 @@ export const configRewrite: EdgeCommand = {
   kind: "edge",
   answersLater: true,
   name: "config|rewrite",
-  summary: "Writes the settings that hold now to the settings file",
+  summary: "Writes the current settings to the configuration file",
   differs: "writes no secrets",
   complexity: "O(1)",
   since: "2.8.0",

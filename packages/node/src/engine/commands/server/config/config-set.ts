@@ -17,8 +17,10 @@ export const configSet: EdgeCommand = {
   name: "config|set",
   summary: "Changes settings",
   differs:
-    "what the cluster agrees on changes on all nodes ([configuration.md](configuration.md#collections-and-eviction)); a setting that could do nothing here is refused with the reason",
-  complexity: "O(N) in the settings given",
+    "cluster-wide settings change on all nodes " +
+    "([configuration.md](configuration.md#collections-and-eviction)); a setting that would have " +
+    "no effect in Ferrite is rejected with an explanation",
+  complexity: "O(N) where N is the number of settings given",
   since: "2.0.0",
   group: "server",
   arity: -4,
@@ -38,7 +40,7 @@ export const configSet: EdgeCommand = {
     },
   ],
   secretsOf: secretSettings,
-  history: [["7.0.0", "Takes several settings at once."]],
+  history: [["7.0.0", "Accepts multiple settings at once."]],
   tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],
   run: runConfigSet,
 };

@@ -10,8 +10,8 @@ import { configSet } from "./config-set.ts";
 export const config: ContainerCommand = {
   kind: "container",
   name: "config",
-  summary: "Commands that read and change settings",
-  complexity: "Depends on the sub-command",
+  summary: "A container for commands that read and change settings",
+  complexity: "Depends on the subcommand",
   since: "2.0.0",
   group: "server",
   arity: -2,

@@ -9,9 +9,10 @@ import type { InfoSection } from "./info-sections.ts";
 export const info: EdgeCommand = {
   kind: "edge",
   name: "info",
-  summary: "Describes the server",
+  summary: "Returns server information and statistics",
   differs:
-    "has more about Raft, certificates and users; what tells of forks, replication buffers and defragmentation is 0. A script is told only what is the same on all nodes",
+    "adds fields for Raft, certificates and users; fields for forks, replication buffers and " +
+    "defragmentation are 0. Scripts see only the fields that are identical on all nodes",
   complexity: "O(1)",
   since: "1.0.0",
   group: "server",
@@ -21,7 +22,7 @@ export const info: EdgeCommand = {
   categories: ["slow", "dangerous"],
   keySpecs: [],
   arguments: [{ name: "section", type: "string", flags: ["optional", "multiple"] }],
-  history: [["7.0.0", "Takes several sections."]],
+  history: [["7.0.0", "Accepts multiple sections."]],
   tips: ["nondeterministic_output", "request_policy:all_shards", "response_policy:special"],
   run: (context) => answer(context, INFO_SECTIONS, context.server),
   runInScript: (context) => answer(context, SECTIONS_IN_SCRIPTS, context),

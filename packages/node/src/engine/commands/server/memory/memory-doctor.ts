@@ -6,9 +6,9 @@ import { memoryReport } from "./memory-report.ts";
 export const memoryDoctor: EdgeCommand = {
   kind: "edge",
   name: "memory|doctor",
-  summary: "Says what is remarkable about the memory of this node",
-  differs: "in words of its own; `FERRITE.DOCTOR` looks at all else too",
-  complexity: "O(N) in the connections",
+  summary: "Reports memory problems on this node",
+  differs: "the report uses Ferrite's own wording; `FERRITE.DOCTOR` runs broader checks",
+  complexity: "O(N) where N is the number of connections",
   since: "4.0.0",
   group: "server",
   arity: 2,

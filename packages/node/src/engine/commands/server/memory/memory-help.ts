@@ -20,7 +20,7 @@ const LINES: readonly string[] = [
 export const memoryHelp: EdgeCommand = {
   kind: "edge",
   name: "memory|help",
-  summary: "Explains the sub-commands",
+  summary: "Returns help text for the subcommands",
   complexity: "O(1)",
   since: "4.0.0",
   group: "server",

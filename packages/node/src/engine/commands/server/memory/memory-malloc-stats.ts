@@ -6,9 +6,10 @@ import { memoryFigures } from "./memory-figures.ts";
 export const memoryMallocStats: EdgeCommand = {
   kind: "edge",
   name: "memory|malloc-stats",
-  summary: "Shows where the memory of this process is",
-  differs: "keys lie in blocks of their own, all else in the heap of V8: their sizes",
-  complexity: "O(N) in the connections",
+  summary: "Returns memory allocation statistics",
+  differs:
+    "reports the sizes of the keyspace blocks and of the V8 heap, which holds everything else",
+  complexity: "O(N) where N is the number of connections",
   since: "4.0.0",
   group: "server",
   arity: 2,

@@ -5,9 +5,8 @@ import type { EdgeCommand } from "../../command.ts";
 export const memoryPurge: EdgeCommand = {
   kind: "edge",
   name: "memory|purge",
-  summary: "Gives free memory back to the system",
-  differs:
-    "has nothing to do: a node collects its garbage by itself, two seconds after it has come to rest",
+  summary: "Releases free memory to the operating system",
+  differs: "has no effect; a node runs garbage collection automatically after two idle seconds",
   complexity: "O(1)",
   since: "4.0.0",
   group: "server",

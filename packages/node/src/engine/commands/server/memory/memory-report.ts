@@ -18,24 +18,28 @@ export function memoryReport(server: ServerView): string {
   const found: string[] = [];
   if (limit > 0 && dataBytes > limit * NEARLY_FULL) {
     found.push(
-      `Keys take ${humanBytes(dataBytes)} of maxmemory (${humanBytes(limit)}). Beyond it maxmemory-policy decides what goes, or writes are refused.`,
+      `Keys use ${humanBytes(dataBytes)} of maxmemory (${humanBytes(limit)}). At the limit, the ` +
+        "node evicts keys or rejects writes, depending on maxmemory-policy.",
     );
   }
   if (used > SMALL_BYTES && clients > used * CLIENTS_PART) {
     found.push(
-      `Requests and replies of clients take ${humanBytes(clients)}. CLIENT LIST shows whose (qbuf, omem).`,
+      `Client buffers use ${humanBytes(clients)}. CLIENT LIST shows the usage per client (qbuf, ` +
+        "omem).",
     );
   }
   if (usedBytes > SMALL_BYTES && dataBytes < usedBytes * IDLE_PART) {
     found.push(
-      `Keys take ${humanBytes(dataBytes)} of the ${humanBytes(usedBytes)} that were laid out for them: many were deleted. New keys use that room; a restart gives it back.`,
+      `Keys use ${humanBytes(dataBytes)} of the ${humanBytes(usedBytes)} allocated for them, ` +
+        "because many were deleted. New keys reuse the free space; a restart releases it.",
     );
   }
   if (peak > SMALL_BYTES && peak > used * PEAK_FACTOR) {
     found.push(
-      `It once was ${humanBytes(peak)}, and is ${humanBytes(used)} now: the system may still count the rest as this process'.`,
+      `Memory usage peaked at ${humanBytes(peak)} and is now ${humanBytes(used)}. The operating ` +
+        "system may still attribute the difference to this process.",
     );
   }
-  if (found.length === 0) return "There is nothing remarkable about the memory of this node.\n";
+  if (found.length === 0) return "No memory problems were found on this node.\n";
   return found.map((text) => `- ${text}\n`).join("");
 }

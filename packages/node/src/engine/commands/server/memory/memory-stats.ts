@@ -6,8 +6,8 @@ import { memoryFigures } from "./memory-figures.ts";
 export const memoryStats: EdgeCommand = {
   kind: "edge",
   name: "memory|stats",
-  summary: "Tells what the memory of this server is used for",
-  differs: "has the fields that mean something here; `INFO memory` has more",
+  summary: "Returns a breakdown of memory usage",
+  differs: "returns only the fields that apply to Ferrite; `INFO memory` has more",
   complexity: "O(1)",
   since: "4.0.0",
   group: "server",

@@ -12,9 +12,10 @@ import { keyBytes } from "../../key-bytes.ts";
 export const memoryUsage: ReadCommand = {
   kind: "read",
   name: "memory|usage",
-  summary: "Tells how many bytes a key takes",
+  summary: "Returns the memory usage of a key in bytes",
   differs:
-    "the exact size, in Ferrite's layout; `SAMPLES` has no effect. A script is told a size that is the same on all nodes",
+    "returns the exact size in Ferrite's memory layout; `SAMPLES` has no effect. Scripts get a " +
+    "size that is identical on all nodes",
   complexity: "O(1)",
   since: "4.0.0",
   group: "server",

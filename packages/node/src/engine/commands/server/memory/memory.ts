@@ -11,8 +11,8 @@ import { memoryUsage } from "./memory-usage.ts";
 export const memory: ContainerCommand = {
   kind: "container",
   name: "memory",
-  summary: "Commands about memory",
-  complexity: "Depends on the sub-command",
+  summary: "A container for commands about memory",
+  complexity: "Depends on the subcommand",
   since: "4.0.0",
   group: "server",
   arity: -2,

@@ -7,9 +7,10 @@ import { subtract } from "./combinations.ts";
 export const zdiffstore: WriteCommand = {
   kind: "write",
   name: "zdiffstore",
-  summary: "Stores the members of the first sorted set that no other has",
+  summary: "Stores the difference of sorted sets",
   complexity:
-    "O(L + (N-K)log(N)) at worst: L members in all sorted sets, N in the first, K in the result",
+    "O(L + (N-K)log(N)) in the worst case: L members in all sorted sets, N in the first, K in " +
+    "the result",
   since: "6.2.0",
   group: "sorted-set",
   arity: -4,

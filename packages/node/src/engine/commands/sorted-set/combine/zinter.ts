@@ -7,9 +7,10 @@ import { intersect } from "./combinations.ts";
 export const zinter: ReadCommand = {
   kind: "read",
   name: "zinter",
-  summary: "Lists the members that all sorted sets have, their scores combined",
+  summary: "Returns the intersection of sorted sets",
   complexity:
-    "O(N*K)+O(M*log(M)) at worst: K sorted sets, the smallest with N members, and M in the result",
+    "O(N*K)+O(M*log(M)) in the worst case: K sorted sets, the smallest with N members, and M in " +
+    "the result",
   since: "6.2.0",
   group: "sorted-set",
   arity: -3,

@@ -7,8 +7,8 @@ import { intersect } from "./combinations.ts";
 export const zintercard: ReadCommand = {
   kind: "read",
   name: "zintercard",
-  summary: "Counts the members that all sorted sets have, up to a limit",
-  complexity: "O(N*K) at worst: K sorted sets, the smallest with N members",
+  summary: "Returns the size of the intersection of sorted sets, up to a limit",
+  complexity: "O(N*K) in the worst case: K sorted sets, the smallest with N members",
   since: "7.0.0",
   group: "sorted-set",
   arity: -3,

@@ -7,8 +7,8 @@ import { unite } from "./combinations.ts";
 export const zunion: ReadCommand = {
   kind: "read",
   name: "zunion",
-  summary: "Lists the members that any of the sorted sets has, their scores combined",
-  complexity: "O(N)+O(M*log(M)): N members in all sorted sets, M in the result",
+  summary: "Returns the union of sorted sets",
+  complexity: "O(N)+O(M*log(M)) for N members in all sorted sets, M in the result",
   since: "6.2.0",
   group: "sorted-set",
   arity: -3,

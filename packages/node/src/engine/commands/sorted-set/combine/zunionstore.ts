@@ -7,7 +7,7 @@ import { unite } from "./combinations.ts";
 export const zunionstore: WriteCommand = {
   kind: "write",
   name: "zunionstore",
-  summary: "Stores the members that any of the sorted sets has, their scores combined",
+  summary: "Stores the union of sorted sets",
   complexity: "O(N)+O(M log(M)): N members in all sorted sets, M in the result",
   since: "2.0.0",
   group: "sorted-set",

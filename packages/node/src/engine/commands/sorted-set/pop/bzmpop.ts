@@ -12,8 +12,10 @@ import { waitsForMembers } from "./waits-for-members.ts";
 export const bzmpop: WriteCommand = {
   kind: "write",
   name: "bzmpop",
-  summary: "Takes the lowest or highest members of the first sorted set that has any, or waits",
-  complexity: "O(K) + O(M*log(N)) for K keys and M members taken from a sorted set of N",
+  summary:
+    "Removes and returns the lowest or highest members of the first non-empty sorted set, " +
+    "blocking until one is available",
+  complexity: "O(K) + O(M*log(N)) for K keys and M members popped from a sorted set of N",
   since: "7.0.0",
   group: "sorted-set",
   arity: -5,

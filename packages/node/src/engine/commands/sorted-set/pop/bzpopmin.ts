@@ -7,8 +7,9 @@ export const bzpopmin: WriteCommand = {
   kind: "write",
   name: "bzpopmin",
   summary:
-    "Takes the member with the lowest score of the first sorted set that has any, or waits for one",
-  complexity: "O(log(N)) in the members",
+    "Removes and returns the member with the lowest score of the first non-empty sorted set, " +
+    "blocking until one is available",
+  complexity: "O(log(N)) where N is the number of members",
   since: "5.0.0",
   group: "sorted-set",
   arity: -3,
@@ -25,7 +26,7 @@ export const bzpopmin: WriteCommand = {
     { name: "key", type: "key", keySpecIndex: 0, flags: ["multiple"] },
     { name: "timeout", type: "double" },
   ],
-  history: [["6.0.0", "The timeout may have a fraction."]],
+  history: [["6.0.0", "The timeout can be fractional."]],
   needsLevel: APPLICATIONS_LEVEL,
   run: (context) => popMemberOrWait(context, "lowest"),
   waits: waitsForMember("lowest"),

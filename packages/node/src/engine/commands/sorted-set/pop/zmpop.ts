@@ -9,8 +9,8 @@ import { popMembers } from "./pop-members.ts";
 export const zmpop: WriteCommand = {
   kind: "write",
   name: "zmpop",
-  summary: "Takes the lowest or highest members of the first sorted set that has any",
-  complexity: "O(K) + O(M*log(N)) for K keys and M members taken from a sorted set of N",
+  summary: "Removes and returns the lowest or highest members of the first non-empty sorted set",
+  complexity: "O(K) + O(M*log(N)) for K keys and M members popped from a sorted set of N",
   since: "7.0.0",
   group: "sorted-set",
   arity: -4,

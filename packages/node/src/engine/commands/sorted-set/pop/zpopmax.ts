@@ -6,8 +6,8 @@ import { popFromKey } from "./pop-members.ts";
 export const zpopmax: WriteCommand = {
   kind: "write",
   name: "zpopmax",
-  summary: "Takes the members with the highest scores",
-  complexity: "O(log(N)*M) for M members taken from N",
+  summary: "Removes and returns the members with the highest scores",
+  complexity: "O(log(N)*M) for M members popped from N",
   since: "5.0.0",
   group: "sorted-set",
   arity: -2,

@@ -7,8 +7,8 @@ import { parseScores } from "./range-bounds.ts";
 export const zcount: ReadCommand = {
   kind: "read",
   name: "zcount",
-  summary: "Counts the members whose scores are within a range",
-  complexity: "O(log(N)) in the members of the sorted set",
+  summary: "Returns the number of members whose scores are within a range",
+  complexity: "O(log(N)) where N is the number of members of the sorted set",
   since: "2.0.0",
   group: "sorted-set",
   arity: 4,

@@ -7,8 +7,8 @@ import { parseNames } from "./range-bounds.ts";
 export const zlexcount: ReadCommand = {
   kind: "read",
   name: "zlexcount",
-  summary: "Counts the members of a sorted set that lie between two strings",
-  complexity: "O(log(N)) in the members of the sorted set",
+  summary: "Returns the number of members of a sorted set within a lexicographical range",
+  complexity: "O(log(N)) where N is the number of members of the sorted set",
   since: "2.8.9",
   group: "sorted-set",
   arity: 4,

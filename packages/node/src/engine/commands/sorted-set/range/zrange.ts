@@ -6,7 +6,7 @@ import { readRange } from "./read-range.ts";
 export const zrange: ReadCommand = {
   kind: "read",
   name: "zrange",
-  summary: "Reads a range of a sorted set by index, by score or by the members' order as strings",
+  summary: "Returns a range of a sorted set by index, by score or in lexicographical order",
   complexity: "O(log(N)+M) for M members out of N",
   since: "1.2.0",
   group: "sorted-set",
@@ -49,6 +49,6 @@ export const zrange: ReadCommand = {
     },
     { name: "withscores", type: "pure-token", token: "WITHSCORES", flags: ["optional"] },
   ],
-  history: [["6.2.0", "The options `BYSCORE`, `BYLEX`, `REV` and `LIMIT`."]],
+  history: [["6.2.0", "Added the `BYSCORE`, `BYLEX`, `REV` and `LIMIT` options."]],
   run: (context) => readRange(context, {}),
 };

@@ -6,7 +6,7 @@ import { readRange } from "./read-range.ts";
 export const zrangebylex: ReadCommand = {
   kind: "read",
   name: "zrangebylex",
-  summary: "Reads the members that lie between two strings",
+  summary: "Returns the members within a lexicographical range",
   complexity: "O(log(N)+M) for M members out of N",
   since: "2.8.9",
   group: "sorted-set",

@@ -6,7 +6,7 @@ import { readRange } from "./read-range.ts";
 export const zrangebyscore: ReadCommand = {
   kind: "read",
   name: "zrangebyscore",
-  summary: "Reads the members whose scores are within a range",
+  summary: "Returns the members whose scores are within a range",
   complexity: "O(log(N)+M) for M members out of N",
   since: "1.0.5",
   group: "sorted-set",
@@ -43,7 +43,7 @@ export const zrangebyscore: ReadCommand = {
       ],
     },
   ],
-  history: [["2.0.0", "`WITHSCORES` answers the scores too."]],
+  history: [["2.0.0", "Added the `WITHSCORES` option."]],
   docFlags: ["deprecated"],
   deprecatedSince: "6.2.0",
   replacedBy: "`ZRANGE` with the `BYSCORE` argument",

@@ -7,7 +7,7 @@ import { removeRange } from "./remove-range.ts";
 export const zremrangebylex: WriteCommand = {
   kind: "write",
   name: "zremrangebylex",
-  summary: "Removes the members that lie between two strings",
+  summary: "Removes the members within a lexicographical range",
   complexity: "O(log(N)+M) for M members out of N",
   since: "2.8.9",
   group: "sorted-set",

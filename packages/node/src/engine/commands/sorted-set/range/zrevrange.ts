@@ -6,7 +6,7 @@ import { readRange } from "./read-range.ts";
 export const zrevrange: ReadCommand = {
   kind: "read",
   name: "zrevrange",
-  summary: "Reads a range of a sorted set by index, from the highest score down",
+  summary: "Returns a range of a sorted set by index, from the highest score down",
   complexity: "O(log(N)+M) for M members out of N",
   since: "1.2.0",
   group: "sorted-set",

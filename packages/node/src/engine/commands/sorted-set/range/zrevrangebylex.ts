@@ -6,7 +6,7 @@ import { readRange } from "./read-range.ts";
 export const zrevrangebylex: ReadCommand = {
   kind: "read",
   name: "zrevrangebylex",
-  summary: "Reads the members that lie between two strings, from the last to the first",
+  summary: "Returns the members within a lexicographical range, from the last to the first",
   complexity: "O(log(N)+M) for M members out of N",
   since: "2.8.9",
   group: "sorted-set",

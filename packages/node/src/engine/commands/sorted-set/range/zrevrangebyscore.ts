@@ -6,7 +6,7 @@ import { readRange } from "./read-range.ts";
 export const zrevrangebyscore: ReadCommand = {
   kind: "read",
   name: "zrevrangebyscore",
-  summary: "Reads the members whose scores are within a range, from the highest down",
+  summary: "Returns the members whose scores are within a range, from the highest down",
   complexity: "O(log(N)+M) for M members out of N",
   since: "2.2.0",
   group: "sorted-set",
@@ -37,7 +37,7 @@ export const zrevrangebyscore: ReadCommand = {
       ],
     },
   ],
-  history: [["2.1.6", "A bound can be left out of the range with `(`."]],
+  history: [["2.1.6", "Added exclusive ranges with `(`."]],
   docFlags: ["deprecated"],
   deprecatedSince: "6.2.0",
   replacedBy: "`ZRANGE` with the `REV` and `BYSCORE` arguments",
