@@ -35,33 +35,37 @@ export type SuiteName = keyof typeof SUITES;
 export const MOVED: Readonly<Record<"ci" | "long", readonly string[]>> = {
   ci: [
     // These start processes or wait for real timeouts.
-    "packages/cli/test/{dev/run-cluster,dev/drill-control,backup/archive,late-loading}",
-    "packages/cli/test/{audit/audit,export/export,import/write-in-parts,member/change-membership}",
+    "packages/cli/test/{audit/audit,backup/archive,export/export,import/write-in-parts}",
+    "packages/cli/test/{late-loading,member/change-membership}",
     "packages/node/test/{app/startup/node-access,platform/tls/presented-chain}",
+    "packages/node/test/cluster/gossip/{libp2p-network,hostile-member}",
     "packages/node/test/server/{http/request-pace,redis/reply-uptake}",
     "packages/node/test/engine/{lua/javascript-stack,state-machine/errors}",
     "packages/storage/test/disk/worker-log-writer",
     "test/repository/{container,suites}",
-    "packages/node/test/cluster/gossip/{gossip-service,libp2p-network,hostile-member}",
-    // These compute for ten seconds or more.
-    "packages/node/test/engine/state-machine/scripts/{limits,work}",
-    "test/sim/{mutations/mutations,restored-state}",
+    "test/sim/mutations/mutations",
+    // These need promtool, Helm, Kubernetes or Nomad.
+    "test/repository/{alerts,nomad-job,kubernetes/*}",
     // It counts objects on the heap, which takes minutes in a process that has run many other files.
     "packages/cli/test/backup/backup-schedule",
-    // These need promtool, Helm, Kubernetes, Nomad or Redis.
-    "test/repository/{alerts,nomad-job,kubernetes/*}",
   ],
   long: [
-    // These cross limits of hundreds of megabytes or of 100,000 keys.
-    "packages/node/test/search/worker/near-vectors",
-    "packages/node/test/engine/commands/{many-keys,sort-copies,built-collections}",
     // These have large fixed workloads.
-    "packages/node/test/search/worker/vector-spaces",
-    "packages/node/test/engine/{vectors/vector-graph,state-machine/waiting-service}",
+    "packages/node/test/search/worker/{near-vectors,vector-spaces}",
+    "packages/node/test/engine/commands/{many-keys,sort-copies,built-collections}",
+    "packages/node/test/engine/state-machine/{waiting-service,scripts/limits,scripts/work}",
+    "packages/node/test/engine/vectors/vector-graph",
     "packages/storage/test/keyspace/compaction",
-    "test/sim/{simulator,canaries}",
-    // These restart many processes.
-    "test/e2e/{damage,disk-full,disk-stall}",
+    "test/sim/{simulator,canaries,restored-state}",
+    "test/compat/{leaving,moving}",
+    "test/e2e/{clients,held-memory,large-values,long-log,small-heap}",
+    "test/security/{three-nodes/auth-flood,tls-rotation/rotation}",
+    // These start or restart many processes.
+    "packages/cli/test/dev/{run-cluster,drill-control}",
+    "packages/node/test/cluster/gossip/gossip-service",
+    "test/e2e/{archive-cut-off,backup,damage,disk-full,disk-stall,drills,membership}",
+    "test/e2e/{planned-stop,refusals,embedding/cluster,peers/discovery}",
+    "test/security/{at-rest/rotation,three-nodes/acl-file,three-nodes/canary-passwords}",
   ],
 };
 
