@@ -234,7 +234,7 @@ describe("the files of a node that is stopped", () => {
   it("verify, also against what the cluster has witnessed, after a kill and a stop (S51)", async () => {
     const result = await ferrite("audit", "verify", trailOf(2), ...witness);
     expect(result.errorOutput).toBe("");
-    expect(result.output).toMatch(/^ok .* anchor \d+ holds/);
+    expect(result.output).toMatch(/^ok .* anchor \d+ matches/);
     expect(result.exitCode).toBe(0);
     report(result.output.trim());
   });
