@@ -27,7 +27,7 @@ export const REPLICAOF_ARGUMENTS: readonly CommandArgument[] = [
   },
 ];
 
-export const REPLICAOF_DIFFERS =
+export const REPLICAOF_DIFFERS: string =
   "accepts only `NO ONE`, and only on the leader; use `FAILOVER` to transfer leadership and " +
   "`FERRITE.MEMBER` to change membership";
 
