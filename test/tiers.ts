@@ -3,7 +3,7 @@
  * `npm run test:long` (long). The test runner sets `TEST_TIER`; without it a suite runs all its files.
  */
 import { globSync, readFileSync } from "node:fs";
-import { join, matchesGlob } from "node:path";
+import { join } from "node:path";
 
 export type Tier = "quick" | "ci" | "long";
 
@@ -72,24 +72,27 @@ export const MOVED: Readonly<Record<"ci" | "long", readonly string[]>> = {
 const ROOT = join(import.meta.dirname, "..");
 const USES_DEPTH = /from "(?:fast-check|[./]+\/depth\.ts)"/;
 
-/** The files of a suite that run in a tier, or all of them. Paths are relative to the root. */
-export function testFiles(name: SuiteName, tier?: string): string[] {
-  const suite: Suite = SUITES[name];
-  const files = globSync(
-    suite.include.map((folder) => `${folder}/*.test.ts`),
+/** The test files that match globs without `.test.ts`. Paths are relative to the root. */
+export function findTests(globs: readonly string[]): string[] {
+  return globSync(
+    globs.map((glob) => `${glob}.test.ts`),
     { cwd: ROOT },
-  );
-  return files.filter(
-    (file) =>
-      tier === undefined ||
-      tier === tierOf(file, suite) ||
-      (tier === "long" && USES_DEPTH.test(readFileSync(join(ROOT, file), "utf8"))),
   );
 }
 
-function tierOf(file: string, suite: Suite): Tier {
-  const isIn = (globs: readonly string[]): boolean =>
-    globs.some((glob) => matchesGlob(file, `${glob}.test.ts`));
-  if (isIn(MOVED.long)) return "long";
-  return isIn(MOVED.ci) ? "ci" : suite.tier;
+const movedTo = new Map<string, Tier>(
+  (["ci", "long"] as const).flatMap((tier) =>
+    findTests(MOVED[tier]).map((file) => [file, tier] as const),
+  ),
+);
+
+/** The files of a suite that run in a tier, or all of them. */
+export function testFiles(name: SuiteName, tier?: string): string[] {
+  const suite: Suite = SUITES[name];
+  return findTests(suite.include.map((folder) => `${folder}/*`)).filter(
+    (file) =>
+      tier === undefined ||
+      tier === (movedTo.get(file) ?? suite.tier) ||
+      (tier === "long" && USES_DEPTH.test(readFileSync(join(ROOT, file), "utf8"))),
+  );
 }

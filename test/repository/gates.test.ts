@@ -2,8 +2,10 @@ import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 
-import { isPresent, steps } from "../../scripts/suites/steps.ts";
+import { tiers } from "../../scripts/suites/steps.ts";
 import { PlantedTree, repository } from "./planted-tree.ts";
+
+const steps = [...tiers.values()].flat(3);
 
 /** The arguments by which the gate is really run. */
 function gateArguments(name: string): [string, ...string[]] {
@@ -80,9 +82,8 @@ describe("knip", () => {
   });
 });
 
-test("Every gate and suite of npm test that is in the tree names programs that exist", () => {
+test("Every step of every tier names a program that exists", () => {
   const missing = steps
-    .filter((step) => isPresent(repository, step))
     .map((step) => step.args.find((arg) => /\.(ts|mjs|js)$|\/bin\//.test(arg)) ?? step.name)
     .filter((program) => !existsSync(join(repository, program)));
   expect(missing).toEqual([]);

@@ -1,14 +1,11 @@
-import { globSync } from "node:fs";
-import { matchesGlob } from "node:path";
 import { expect, test } from "vitest";
 
+import { listFiles } from "../../scripts/source-files.ts";
 import { tiers } from "../../scripts/suites/steps.ts";
-import { MOVED, testFiles, type SuiteName } from "../tiers.ts";
+import { findTests, MOVED, testFiles, type SuiteName } from "../tiers.ts";
 import { repository } from "./planted-tree.ts";
 
-const all = globSync(["packages/*/test/**/*.test.ts", "test/!(node_modules)/**/*.test.ts"], {
-  cwd: repository,
-});
+const all = ["packages", "test"].flatMap((folder) => listFiles(repository, folder, [".test.ts"]));
 
 function filesOfTier(tier: string): string[] {
   const steps = tiers.get(tier)!.flat(2);
@@ -30,5 +27,5 @@ test("A property runs in the quick tier, and again in the long tier", () => {
 });
 
 test.each([...MOVED.ci, ...MOVED.long])("%s matches a test file", (glob) => {
-  expect(all.some((file) => matchesGlob(file, `${glob}.test.ts`))).toBe(true);
+  expect(findTests([glob])).not.toEqual([]);
 });

@@ -154,7 +154,7 @@ async function anchorOf(
   throw new CliError(
     "notFound",
     `${files[0] ?? ""}: the cluster has recorded no anchor for node ` +
-      `${printable(nodeId ?? "unknown")}`,
+      printable(nodeId ?? "unknown"),
   );
 }
 

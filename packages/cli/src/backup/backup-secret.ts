@@ -25,7 +25,7 @@ export async function secretForWriting(
     throw new CliError(
       "badArgument",
       "there is no terminal to prompt for a passphrase: supply it with --key-file or in " +
-        `${KEY_VARIABLE}`,
+        KEY_VARIABLE,
     );
   }
   const typed = await world.input.readHidden("Passphrase for the backup: ");

@@ -26,8 +26,7 @@ export async function requireRoom(
   const offer =
     basePort === null
       ? "stop the process that listens there"
-      : "to start on free ports: " +
-        `${typedCommand(world, devWords({ ...options, basePort }, world))}`;
+      : "to start on free ports: " + typedCommand(world, devWords({ ...options, basePort }, world));
   throw new CliError("portTaken", `${takenText(taken)}\n${offer}`);
 }
 

@@ -21,7 +21,7 @@ export function describeStartFailure(error: unknown, config: NodeConfig): string
     case "EADDRINUSE":
       return (
         `${where} is already in use; stop the process that listens there or set another ` +
-        `${portSetting(config, port)}`
+        portSetting(config, port)
       );
     case "EADDRNOTAVAIL":
       return `this machine has no address ${address}; check bind, tls-bind, peer-bind and http-bind`;

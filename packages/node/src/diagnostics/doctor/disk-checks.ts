@@ -63,7 +63,7 @@ async function latencyCheck(node: CheckedNode, directory: string): Promise<Check
   const { medianMs, slowestMs } = trial;
   const seen =
     `a synced write takes ${timeText(medianMs)} (median); the slowest of ${trial.syncs} took ` +
-    `${timeText(slowestMs)}`;
+    timeText(slowestMs);
   if (slowestMs >= stallMs) {
     const cause =
       `a leader transfers leadership when a disk write takes ${timeText(stallMs)}, and clients ` +

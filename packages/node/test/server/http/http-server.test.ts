@@ -198,7 +198,7 @@ describe("O02 liveness", () => {
 
 describe("Certificates that are not good any more", () => {
   it("are told in the detail of readiness, which is given all the same", async () => {
-    node.certificateWarnings = ["the certificate for clients has ended"];
+    node.certificateWarnings = ["the certificate for clients has expired"];
     const [status, text] = await get("/readyz");
     expect(status).toBe(200);
     expect(text).toContain(
