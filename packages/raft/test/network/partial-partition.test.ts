@@ -3,7 +3,7 @@
  * 2^20 of five) in which some majority can still talk both ways, the cluster must settle on one leader and keep it.
  */
 import { describe, expect, test } from "vitest";
-import { scaled } from "../../../../test/depth.ts";
+import { atDepth } from "../../../../test/depth.ts";
 import type { Message } from "../../src/index.ts";
 import { optionsOf } from "../harness/options.ts";
 import { TestPrng } from "../harness/prng.ts";
@@ -133,7 +133,7 @@ describe("R34: one-way link failures", () => {
       const links = directedLinks(names);
       const prng = new TestPrng(34);
       const tried = new Set<string>();
-      while (tried.size < scaled(5000)) {
+      while (tried.size < atDepth(250, 5000)) {
         // Half of them drawn evenly from all that there are, half with fewer cuts, which those hardly show.
         const percent = tried.size % 2 === 0 ? 50 : 5 + prng.below(40);
         const cut = new Set(

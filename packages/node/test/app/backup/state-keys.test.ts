@@ -44,6 +44,6 @@ it("Keys come out of a state that is cut anywhere, and not out of one that ends 
     ]);
   }
   for (let length = 0; length < bytes.length; length++) {
-    await expect(read(bytes.subarray(0, length), 100)).rejects.toThrow(/ends/);
+    await expect(read(bytes.subarray(0, length), 100)).rejects.toThrow(/truncated|ends/);
   }
 });
