@@ -59,7 +59,7 @@ export class TransactionHandler {
     this.#called(command, argv);
     if (command.name === "multi") {
       if (transaction.isOpen) {
-        return this.#answerError(command, "ERR MULTI calls cannot be nested");
+        return this.#answerError(command, "ERR MULTI calls can not be nested");
       }
       transaction.begin();
     } else {
