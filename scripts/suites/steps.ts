@@ -20,8 +20,8 @@ export type Lane = readonly Step[];
 export type Plan = readonly (readonly Lane[])[];
 
 const MINUTE_MS = 60_000;
-/** For work that never reads a clock: beside a busy process it can stall for seconds. */
-const BACKGROUND = 19;
+/** For work that never reads a clock. It still gets a tenth of what a normal process gets. */
+const BACKGROUND = 10;
 /** For tests that have real sockets and timeouts but mostly compute. */
 const LOW = 5;
 
@@ -101,10 +101,10 @@ export const tiers: ReadonlyMap<string, Plan> = new Map<Tier, Plan>([
     [
       [
         [
+          long("manual"),
+          long("package"),
           long("e2e"),
           long("security"),
-          long("package"),
-          long("manual"),
           long("fuzz"),
           long("chaos"),
         ],
