@@ -7,7 +7,6 @@ import { CliError } from "../errors.ts";
 import { bytesText } from "../terminal/progress-line.ts";
 import type { World } from "../world.ts";
 import type { Exported } from "./export-keys.ts";
-import { leftOutText } from "./left-out-text.ts";
 import { redisVersion, WIDESPREAD_REDIS, type RedisVersion } from "./redis-version.ts";
 
 const FILE_DEFAULT = "dump.rdb";
@@ -75,14 +74,22 @@ export function exportCommand(world: World, finish: (code: number) => void): Com
           ? await exportCluster(world, { ...flags, redis }, write)
           : await exportBackup(world, backup, { ...flags, redis }, write);
       const path = place.kind === "stream" ? null : place.store.pathOf(place.name ?? FILE_DEFAULT);
-      const line = flags.json ? JSON.stringify({ path, ...exported }) : text(path, exported, redis);
+      const line = flags.json
+        ? JSON.stringify({ path, ...exported })
+        : await text(path, exported, redis);
       if (place.kind === "stream") world.complain(line);
       else world.print(line);
       finish(0);
     });
 }
 
-function text(path: string | null, exported: Exported, wanted: RedisVersion | null): string {
+async function text(
+  path: string | null,
+  exported: Exported,
+  wanted: RedisVersion | null,
+): Promise<string> {
+  // It loads the value type registry, which other commands must not wait for.
+  const { leftOutText } = await import("./left-out-text.ts");
   const { keys, index, sizeBytes, redis, leftOutTypes } = exported;
   const count = keys === 1 ? "1 key" : `${keys} keys`;
   const missing = leftOutTypes === undefined ? "" : `; left out: ${leftOutText(leftOutTypes)}`;

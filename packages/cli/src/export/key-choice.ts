@@ -1,5 +1,6 @@
 /** Which keys come into the file, and what has to be said of it then. */
-import { OLDEST_REDIS, type StateKey } from "@ferrite/node/backup";
+import type { StateKey } from "@ferrite/node/backup";
+import { OLDEST_REDIS } from "@ferrite/node/rdb";
 import type { RedisVersion } from "./redis-version.ts";
 
 export class KeyChoice {

@@ -1,5 +1,5 @@
 /** Which Redis reads what stands in an RDB file. */
-import { OLDEST_REDIS } from "@ferrite/node/backup";
+import { OLDEST_REDIS } from "@ferrite/node/rdb";
 import { InvalidArgumentError } from "commander";
 
 /** 704 is 7.4. */

@@ -9,6 +9,5 @@ export { replayPart, type RestorePoint } from "./restore-point.ts";
 export { Recovery, type Recovered } from "./recover-survivor.ts";
 export { checkEmpty, createCluster, loadBackup } from "./restore-backup.ts";
 export { readStateFacts, type StateFacts } from "./state-head.ts";
-export { OLDEST_REDIS } from "../../engine/commands/value-type-spec.ts";
 export { readStateKeys, skippedKeysNoun, type StateKey } from "./state-keys.ts";
 export type { Survivor } from "./survivor.ts";

@@ -1,12 +1,9 @@
 /** The keys in a state that comes in pieces, such as the one that a node holds for a backup. */
 import { setImmediate } from "node:timers/promises";
 import { Keyspace, ValueType, type EntryRef } from "@ferrite/storage";
-import {
-  OLDEST_REDIS,
-  type Exporter,
-  type ValueTypeSpec,
-} from "../../engine/commands/value-type-spec.ts";
+import type { Exporter, ValueTypeSpec } from "../../engine/commands/value-type-spec.ts";
 import { typeName, VALUE_TYPES } from "../../engine/commands/value-types.ts";
+import { OLDEST_REDIS } from "../../engine/rdb/payload.ts";
 import { ValueOutput } from "../../engine/rdb/value-output.ts";
 import type { StateHeader } from "../../engine/state-machine/state-header.ts";
 import { BackupError } from "./errors.ts";

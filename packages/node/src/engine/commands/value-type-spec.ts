@@ -6,9 +6,6 @@ import type { Digest } from "./digest.ts";
 /** Redis' type number for the values of all modules. */
 export const REDIS_MODULE_TYPE = 5;
 
-/** Redis 5.0, the oldest version that reads an exported file. */
-export const OLDEST_REDIS = 500;
-
 /** The number of bytes that count as one element in `sizeInScripts`. */
 export const BYTES_PER_ELEMENT = 16;
 

@@ -5,7 +5,7 @@ export { readKeptVector } from "./kept-vector.ts";
 export { hasReducedVectors } from "./vector-set-reader.ts";
 export { RdbValueError } from "./errors.ts";
 export { isRestorableType, restorableValue } from "./restorable-value.ts";
-export { payloadContent, payloadFooter } from "./payload.ts";
+export { OLDEST_REDIS, payloadContent, payloadFooter } from "./payload.ts";
 export { cutStream } from "./cut-stream.ts";
 export { contentsOf } from "./value-contents.ts";
 export { ValueInput } from "./value-input.ts";

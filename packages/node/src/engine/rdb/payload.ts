@@ -47,3 +47,6 @@ function checksumOf(value: Uint8Array, version: Uint8Array): Buffer {
   checksum.update(version, 0, version.length);
   return checksum.digest();
 }
+
+/** Redis 5.0, the oldest version that reads an exported value. */
+export const OLDEST_REDIS = 500;

@@ -1,7 +1,8 @@
 import type { EntryRef, KeyspaceApi } from "@ferrite/storage";
 import type { ValueOutput } from "../../rdb/value-output.ts";
 import type { Digest } from "../digest.ts";
-import { OLDEST_REDIS, type ValueTypeSpec } from "../value-type-spec.ts";
+import { OLDEST_REDIS } from "../../rdb/payload.ts";
+import type { ValueTypeSpec } from "../value-type-spec.ts";
 
 const RDB_HASH = 4;
 const RDB_EXPIRING_HASH = 24;

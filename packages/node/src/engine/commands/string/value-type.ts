@@ -1,6 +1,7 @@
 import type { EntryRef, KeyspaceApi } from "@ferrite/storage";
 import type { ValueOutput } from "../../rdb/value-output.ts";
-import { OLDEST_REDIS, PLAIN_BYTES, type ValueTypeSpec } from "../value-type-spec.ts";
+import { OLDEST_REDIS } from "../../rdb/payload.ts";
+import { PLAIN_BYTES, type ValueTypeSpec } from "../value-type-spec.ts";
 
 const RDB_STRING = 0;
 /** Bytes up to which Redis keeps a string in one piece with its header. */
