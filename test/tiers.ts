@@ -57,15 +57,17 @@ export const MOVED: Readonly<Record<"ci" | "long", readonly string[]>> = {
     "packages/node/test/engine/vectors/vector-graph",
     "packages/storage/test/keyspace/compaction",
     "test/sim/{simulator,canaries,restored-state}",
-    "test/compat/{leaving,moving}",
-    "test/e2e/{clients,held-memory,large-values,long-log,small-heap}",
+    "test/compat/{leaving,moving,cluster-tools}",
+    "test/e2e/{clients,held-memory,lagging-follower,large-values,long-log,small-heap}",
     "test/security/{three-nodes/auth-flood,tls-rotation/rotation}",
     // These start or restart many processes.
     "packages/cli/test/dev/{run-cluster,drill-control}",
     "packages/node/test/cluster/gossip/gossip-service",
     "test/e2e/{archive-cut-off,backup,damage,disk-full,disk-stall,drills,membership}",
-    "test/e2e/{planned-stop,refusals,embedding/cluster,peers/discovery}",
-    "test/security/{at-rest/rotation,three-nodes/acl-file,three-nodes/canary-passwords}",
+    "test/e2e/{bench-leader,planned-stop,refusals,restarts,state-check,embedding/cluster}",
+    "test/e2e/peers/{discovery,joining-node,peer-rotation}",
+    "test/security/tls/{bad-files-boot,bad-files-reload,expiry}",
+    "test/security/{at-rest/rotation,at-rest/canaries,three-nodes/acl-file,three-nodes/canary-passwords}",
   ],
 };
 

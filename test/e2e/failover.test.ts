@@ -1,10 +1,11 @@
 /** The leader goes away while clients write through the other nodes (R01, R02, R04, R12). */
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { atDepth } from "../depth.ts";
 import { TestCluster, report } from "./harness/cluster.ts";
 import { Load } from "./load/load.ts";
 
-const KILLS = 3;
-const PLANNED_STOPS = 2;
+const KILLS = atDepth(1, 3);
+const PLANNED_STOPS = atDepth(1, 2);
 /** Acknowledged writes that a connection must see before and after the leader goes. */
 const WARM_WRITES = 64;
 

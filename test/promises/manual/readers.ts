@@ -25,7 +25,7 @@ peer-tls-cert-file $1-certs/$1.crt
 peer-tls-key-file $1-certs/$1.key
 peer-tls-ca-cert-file .ferrite/certs/ca.crt
 CONF
-  begin 'is not a member of cluster' "ferrite start $1.conf"
+  begin 'refuses this node' "ferrite start $1.conf"
 }`;
 
 const SUITE: Scene = { notRun: "a suite itself, run by npm test or npm run test:long" };

@@ -5,6 +5,7 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { beforeAll, describe, expect, it } from "vitest";
+import { atDepth } from "../../depth.ts";
 import { FERRITE } from "../../e2e/harness/cluster.ts";
 import { findProgram } from "../../e2e/harness/program.ts";
 import { lossesSince, type Surface } from "./surface.ts";
@@ -38,7 +39,10 @@ beforeAll(async () => {
   if (canRun) offers = await surveyOffers(ROOT);
 });
 
-describe.skipIf(!canRun).each(RELEASES)("Programs of %s", (release) => {
+/** The other folders are of commits between the releases. */
+const tried = atDepth(["9a2ab65", "3a89860"], RELEASES);
+
+describe.skipIf(!canRun).each(tried)("Programs of %s", (release) => {
   const folder = join(import.meta.dirname, release);
   const then = JSON.parse(readFileSync(join(folder, "recorded.json"), "utf8")) as Survey;
   let today: Survey;

@@ -1,11 +1,12 @@
 /** The leader is killed while it takes a user's rights away: what is answered with OK holds all the same (S09, R12, F100). */
 import { afterAll, beforeAll, expect, it } from "vitest";
+import { scaled } from "../../depth.ts";
 import { TestCluster, pause, report } from "../../e2e/harness/cluster.ts";
 import { RespError, type RespClient } from "../../e2e/harness/resp-client.ts";
 import { REVOCATIONS, Revocations, type Revocation } from "./support/revocations.ts";
 
 /** FERRITE_LEADER_KILLS=20 for the whole proof. */
-const KILLS = Number(process.env["FERRITE_LEADER_KILLS"] ?? 5);
+const KILLS = Number(process.env["FERRITE_LEADER_KILLS"] ?? scaled(5));
 const NODES = [0, 1, 2];
 /** The leader dies at a moment within this time from the question on; a revocation takes about as long. */
 const MOMENTS_MS = [0, 1, 2, 4, 8, 16];

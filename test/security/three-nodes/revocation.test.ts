@@ -3,12 +3,13 @@
  * owner is sending to whichever node at that time (S03, S09, F42, F44, F96, F97).
  */
 import { afterAll, beforeAll, expect, it } from "vitest";
+import { scaled } from "../../depth.ts";
 import { TestCluster, report } from "../../e2e/harness/cluster.ts";
 import type { RespClient } from "../../e2e/harness/resp-client.ts";
 import { REVOCATIONS, Revocations } from "./support/revocations.ts";
 
 /** FERRITE_REVOCATIONS=1000 for the whole proof. */
-const COUNT = Number(process.env["FERRITE_REVOCATIONS"] ?? 100);
+const COUNT = Number(process.env["FERRITE_REVOCATIONS"] ?? scaled(100));
 const NODES = [0, 1, 2];
 const TIMEOUT_MS = 600_000;
 
