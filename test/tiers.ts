@@ -35,7 +35,7 @@ export type SuiteName = keyof typeof SUITES;
 export const MOVED: Readonly<Record<"ci" | "long", readonly string[]>> = {
   ci: [
     // These start processes or wait for real timeouts.
-    "packages/cli/test/{audit/audit,backup/archive,export/export,import/write-in-parts}",
+    "packages/cli/test/{audit/audit,export/export,import/write-in-parts}",
     "packages/cli/test/{late-loading,member/change-membership}",
     "packages/node/test/{app/startup/node-access,platform/tls/presented-chain}",
     "packages/node/test/cluster/gossip/{libp2p-network,hostile-member}",
@@ -57,16 +57,20 @@ export const MOVED: Readonly<Record<"ci" | "long", readonly string[]>> = {
     "packages/node/test/engine/vectors/vector-graph",
     "packages/storage/test/keyspace/compaction",
     "test/sim/{simulator,canaries,restored-state}",
-    "test/compat/{leaving,moving,cluster-tools}",
+    "test/compat/{leaving,moving,cluster-tools,libraries/bullmq}",
     "test/e2e/{clients,held-memory,lagging-follower,large-values,long-log,small-heap}",
     "test/security/{three-nodes/auth-flood,tls-rotation/rotation}",
+    // These wait for timeouts under load.
+    "packages/cli/test/backup/archive",
+    "test/e2e/{broken-output,liveness,log-output,resting-memory}",
+    "test/security/three-nodes/revocation-partition",
     // These start or restart many processes.
     "packages/cli/test/dev/{run-cluster,drill-control}",
     "packages/node/test/cluster/gossip/gossip-service",
     "test/e2e/{archive-cut-off,backup,damage,disk-full,disk-stall,drills,membership}",
     "test/e2e/{bench-leader,planned-stop,refusals,restarts,state-check,embedding/cluster}",
     "test/e2e/peers/{discovery,joining-node,peer-rotation}",
-    "test/security/tls/{bad-files-boot,bad-files-reload,expiry}",
+    "test/security/tls/{bad-files-boot,bad-files-reload,expiry,handshakes}",
     "test/security/{at-rest/rotation,at-rest/canaries,three-nodes/acl-file,three-nodes/canary-passwords}",
   ],
 };
