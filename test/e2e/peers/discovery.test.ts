@@ -144,7 +144,7 @@ describe("A node whose disk is empty", () => {
     for (const node of empty) {
       await expect
         .poll(() => node.log(), PATIENCE)
-        .toMatch(/Only ferrite-2 of its members ferrite-0, ferrite-1, ferrite-2 answered/);
+        .toMatch(/Only ferrite-2 of its members ferrite-0, ferrite-1, ferrite-2 have responded/);
       expect(node.log()).not.toContain("The cluster is formed");
     }
   });
