@@ -14,10 +14,11 @@
  *   7  scripts pay for work that their steps do not show, and are told sizes of keys that are the same on all nodes
  *   8  scripts may give INFO
  *   9  t-digests of the largest numbers do not overflow; TOPK.INCRBY draws for a run of tries at once; DUMP gives no empty hash
+ *  10  release 0.2.0: every request has a budget of work and memory
  */
 
 /** The highest level this version understands. */
-export const FEATURE_LEVEL_MAX = 9;
+export const FEATURE_LEVEL_MAX = 10;
 
 /** The highest level of the latest release, 0.1.0. Everything added since then needs a higher one. */
 export const RELEASED_LEVEL = 9;
@@ -78,6 +79,9 @@ export const SKETCH_ARITHMETIC_LEVEL = 9;
 
 /** A member of the version before would give a script the bytes of an empty hash. */
 export const EXPIRED_HASH_DUMPS_LEVEL = 9;
+
+/** Requests have a budget. A member of an earlier version would run a command that this one refuses. */
+export const BUDGET_LEVEL = 10;
 
 /** The lowest level of a cluster that this version can still be a member of. */
 export const FEATURE_LEVEL_MIN = 0;
