@@ -19,6 +19,7 @@ import type { SortedSets } from "./values/sorted-set/sorted-sets.ts";
 import type { Streams } from "./values/stream/streams.ts";
 import type { ValueType } from "./values/value-type.ts";
 import type { VectorSets } from "./values/vector-set/vector-sets.ts";
+import type { Sizes } from "./sizes.ts";
 
 export type { ByteRange, EntryRef, KeyspaceSnapshot, SnapshotBytes } from "./entries/ports.ts";
 export type { UseCounting } from "./entries/access-clock.ts";
@@ -58,6 +59,7 @@ export interface KeyspaceApi {
   readonly sketches: Sketches;
   readonly vectorSets: VectorSets;
   readonly prefetcher: KeyPrefetcher;
+  readonly sizes: Sizes;
   /**
    * Whose keys are found, made and walked over. Who runs something for a client sets it before and back to what it was afterwards;
    * everything else goes by 0.

@@ -11,7 +11,6 @@ import type {
   ValueType,
 } from "./api.ts";
 import type { BroughtUse } from "./entries/access-clock.ts";
-import { agreedBytes, heldBytes } from "./entries/entry-measure.ts";
 import { assertInvariant, KeyspaceError } from "./entries/errors.ts";
 import { KeyHasher, type Hasher } from "./entries/hash.ts";
 import type { KeyObserver } from "./entries/key-observer.ts";
@@ -24,6 +23,7 @@ import {
   FORMAT_VERSION_OF_ONE_DATABASE,
   FORMAT_VERSION_WITHOUT_PAGES,
 } from "./entries/snapshot-format.ts";
+import { Sizes } from "./sizes.ts";
 import { StateHash } from "./entries/state-hash.ts";
 import { defaultCollectionLimits, type CollectionLimits } from "./values/collection-limits.ts";
 import { CollectionEntries } from "./values/collection-entries.ts";
@@ -57,6 +57,7 @@ export class Keyspace implements KeyspaceApi {
   readonly sketches: Sketches;
   readonly vectorSets: VectorSets;
   readonly prefetcher: KeyPrefetcher;
+  readonly sizes: Sizes;
   readonly #live: LiveEntries;
   readonly #walks: KeyWalks;
   readonly #pages: Pages;
@@ -71,6 +72,7 @@ export class Keyspace implements KeyspaceApi {
     this.prefetcher = new KeyPrefetcher(this.#live);
     this.#walks = new KeyWalks(this.#live);
     this.#pages = new Pages(options);
+    this.sizes = new Sizes(this.#live, this.#pages, (ref) => this.#pagedOf(ref));
     this.#strings = new Strings(this.#live);
     const collections = new Collections(
       new CollectionEntries(this.#live, this.#pages, this.limits),
@@ -135,7 +137,7 @@ export class Keyspace implements KeyspaceApi {
   }
 
   get dataBytes(): number {
-    return this.#live.store.dataBytes + this.#pages.live.store.dataBytes;
+    return this.#live.store.dataBytes + this.#pages.live.store.dataBytes + this.sizes.extraBytes;
   }
 
   /** Keys and pages have arenas of their own: that of the fuller one. */
@@ -264,11 +266,7 @@ export class Keyspace implements KeyspaceApi {
 
   /** The block and own Buffers of the entry, its share of the index, and about what its pages take. */
   entryBytes(ref: EntryRef, isAgreed = false): number {
-    const { store } = this.#live;
-    const measure = isAgreed ? agreedBytes : heldBytes;
-    const hasPages = (store.entries.typeByte(ref) & HAS_PAGES) !== 0;
-    const pages = hasPages ? this.#pagedOf(ref).bytes(ref, measure) : 0;
-    return Math.round(measure(store, ref)) + pages;
+    return this.sizes.sampledBytes(ref, isAgreed);
   }
 
   setString(

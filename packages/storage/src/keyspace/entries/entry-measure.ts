@@ -2,15 +2,25 @@
 import type { EntryStore } from "./entry-store.ts";
 import { SHARE_BYTES_MAX, type HashIndex } from "./hash-index.ts";
 
-export type EntryMeasure = (
-  store: { readonly entries: EntryStore; readonly index: HashIndex },
-  ref: number,
-) => number;
+export interface EntryMeasure {
+  /** Whether a large collection is estimated from a few of its pages. */
+  readonly isSampled: boolean;
+  readonly bytesOf: (
+    store: { readonly entries: EntryStore; readonly index: HashIndex },
+    ref: number,
+  ) => number;
+}
 
 /** On this node: how full the index is, and what room a value has, follow from its history. */
-export const heldBytes: EntryMeasure = ({ entries, index }, ref) =>
-  entries.entryBytes(ref) + index.bytesPerEntry;
+export const heldBytes: EntryMeasure = {
+  isSampled: true,
+  bytesOf: ({ entries, index }, ref) => entries.entryBytes(ref) + index.bytesPerEntry,
+};
 
 /** The same on all nodes with the same keys. */
-export const agreedBytes: EntryMeasure = ({ entries }, ref) =>
-  entries.entryBytes(ref) - entries.idleBytes(ref) + SHARE_BYTES_MAX;
+export const agreedBytes: EntryMeasure = {
+  isSampled: true,
+  bytesOf: ({ entries }, ref) => entries.entryBytes(ref) - entries.idleBytes(ref) + SHARE_BYTES_MAX,
+};
+
+export const exactBytes: EntryMeasure = { ...agreedBytes, isSampled: false };

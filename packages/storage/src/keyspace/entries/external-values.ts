@@ -14,6 +14,8 @@ const EMPTY = Buffer.alloc(0);
 export class ExternalValues {
   /** By id; 0 is never given out, a free id holds an empty Buffer. */
   readonly buffers: Buffer[] = [EMPTY];
+  /** The part of `usedBytes` that is spare capacity of values. `WideEntries` maintains it. */
+  idleBytes = 0;
   #freeIds: number[] = [];
   #usedBytes = 0;
   #count = 0;

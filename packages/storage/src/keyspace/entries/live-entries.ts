@@ -7,7 +7,7 @@ import { Compaction } from "./compaction.ts";
 import type { ByteRange, EntryRef } from "./ports.ts";
 import type { ArenaOptions } from "./arena.ts";
 import { copyBytes } from "./copy-bytes.ts";
-import type { EntryFields } from "./entry-layout.ts";
+import { type EntryFields, NARROW_CONTENT_BYTES_MAX } from "./entry-layout.ts";
 import type { Hasher } from "./hash.ts";
 import type { KeyObserver } from "./key-observer.ts";
 import { checkExpiry, checkKeyLength, checkValueLength } from "./limit-checks.ts";
@@ -39,6 +39,8 @@ export class LiveEntries {
   /** Called before an entry goes whose value has pages. */
   onPagesGone: ((ref: EntryRef) => void) | null = null;
   observer: KeyObserver | null = null;
+  /** Counts the bytes that `splice` has added to or moved in values that are too long for a block. */
+  splicedBytes = 0;
   readonly #options: ArenaOptions;
   readonly #compaction: Compaction = new Compaction((from, to) => this.#follow(from, to));
   /** Filled anew for each entry that is made, so that making one allocates nothing. */
@@ -186,6 +188,8 @@ export class LiveEntries {
     const { entries } = this.store;
     const length = entries.valueLength(ref);
     const result = length - removed + added;
+    if (result > NARROW_CONTENT_BYTES_MAX)
+      this.splicedBytes += removed === added ? added : result - at;
     const room = this.resizeValue(ref, Math.max(length, result));
     if (removed !== added && at + removed < length) {
       const buffer = entries.valueBuffer(room);

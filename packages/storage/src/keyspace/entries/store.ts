@@ -37,7 +37,9 @@ export class Store {
     const references = this.index.checkInvariants(hashOf);
     const blocks = new Map<number, number>();
     const externalIds = new Set<number>();
+    let idleBytes = 0;
     for (const reference of references) {
+      idleBytes += this.entries.idleBytes(reference);
       assertInvariant(!blocks.has(reference), "two slots name one entry");
       blocks.set(reference, this.entries.blockContentBytes(reference));
       for (const id of this.entries.externalIds(reference)) {
@@ -47,6 +49,7 @@ export class Store {
     }
     checkArena(this.entries.arena.books(), blocks);
     this.entries.external.checkInvariants(externalIds);
+    assertInvariant(idleBytes === this.entries.external.idleBytes, "spare capacity is miscounted");
     this.volatile.checkInvariants(references);
   }
 }

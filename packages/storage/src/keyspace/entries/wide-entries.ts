@@ -84,12 +84,14 @@ export class WideEntries {
     const id = words[word + WORD_WIDE_VALUE_ID];
     const old = this.#external.buffers[id];
     const oldLength = words[word + WORD_WIDE_VALUE_LENGTH];
+    this.#external.idleBytes -= old.length - oldLength;
     const fits = valueLength <= old.length && valueLength * 2 >= old.length;
     if (!fits || !(mayWriteBuffer || valueLength === 0)) {
       words[word + WORD_WIDE_VALUE_ID] = this.#resizedCopy(old, oldLength, valueLength);
       this.#freeExternal(id);
     }
     words[word + WORD_WIDE_VALUE_LENGTH] = valueLength;
+    this.#external.idleBytes += this.idleBytes(ref);
   }
 
   /** Ids of the external key and value, those it has. */
@@ -121,6 +123,7 @@ export class WideEntries {
   freeExternals(ref: number): void {
     const words = this.#arena.words[ref >>> CHUNK_SHIFT];
     const word = (ref & UNIT_MASK) << 1;
+    this.#external.idleBytes -= this.idleBytes(ref);
     this.#freeExternal(words[word + WORD_WIDE_KEY_ID]);
     this.#freeExternal(words[word + WORD_WIDE_VALUE_ID]);
   }

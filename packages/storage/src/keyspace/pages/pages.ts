@@ -158,7 +158,7 @@ export class Pages {
     const id = readPageId(entries.valueBuffer(books), at);
     const height = entries.valueBuffer(books)[at + PAGE_ID_BYTES];
     this.live.splice(books, last, BURIED_BYTES, 0);
-    const children = this.#childrenOf(id);
+    const children = this.childrenOf(id);
     this.free(id);
     for (const child of children) {
       this.bury(child, height - 1);
@@ -166,7 +166,7 @@ export class Pages {
     return 1 + (height === 1 ? children.length : 0);
   }
 
-  #childrenOf(id: number): number[] {
+  childrenOf(id: number): number[] {
     const { entries } = this.live.store;
     const ref = this.find(id);
     const buffer = entries.valueBuffer(ref);

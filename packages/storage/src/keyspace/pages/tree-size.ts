@@ -1,4 +1,4 @@
-/** About how much memory a tree takes, from a few ways down: a large collection is not walked for a number (MEMORY USAGE). */
+/** The memory that a tree takes, from all its pages or, for MEMORY USAGE, from a few paths to its leaves. */
 import type { EntryMeasure } from "../entries/entry-measure.ts";
 import type { Pages } from "./pages.ts";
 import { TreePath } from "./tree-path.ts";
@@ -14,8 +14,15 @@ export function treeBytes(
   measure: EntryMeasure,
 ): number {
   if (root.count === 0) return 0;
+  const pageBytes = (id: number): number => measure.bytesOf(pages.live.store, pages.find(id));
+  const subtreeBytes = (id: number, height: number): number =>
+    height === 0
+      ? pageBytes(id)
+      : pages
+          .childrenOf(id)
+          .reduce((sum, child) => sum + subtreeBytes(child, height - 1), pageBytes(id));
+  if (!measure.isSampled) return subtreeBytes(root.id, root.height);
   const path = new TreePath(pages, shape);
-  const pageBytes = (id: number): number => measure(pages.live.store, pages.find(id));
   let bytesEach = 0;
   for (let sample = 0; sample < SAMPLES; sample += 1) {
     path.toRank(root, Math.floor(((sample + 0.5) / SAMPLES) * root.count));
