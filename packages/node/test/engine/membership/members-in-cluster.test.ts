@@ -398,7 +398,9 @@ describe("the feature level", () => {
       cluster.start(old);
       cluster.timers.run(3000);
     }).toThrow(
-      /the cluster is at feature level 9, this version knows levels up to 0; run version \d/,
+      new RegExp(
+        `the cluster is at feature level ${FEATURE_LEVEL_MAX}, this version knows levels up to 0; run version \\d`,
+      ),
     );
   });
 });
