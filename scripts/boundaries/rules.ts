@@ -71,7 +71,12 @@ export const modules: Readonly<Record<string, Layers>> = {
   server: [["redis"], ["http", "pubsub", "tracking"]],
   cluster: [["disk-repair"], ["discovery", "transport", "failure-detector", "gossip"], ["replica"]],
   search: [["semantic-cache", "vector-set-index"], ["worker"]],
-  security: [["authorization", "encryption-at-rest"], ["audit"], ["authentication"]],
+  security: [
+    ["user-recovery"],
+    ["authorization", "encryption-at-rest"],
+    ["audit"],
+    ["authentication"],
+  ],
   engine: [
     ["state-machine"],
     ["commands"],

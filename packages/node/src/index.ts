@@ -9,4 +9,5 @@ export {
   type StartErrorCode,
 } from "./app/startup/errors.ts";
 export { checkListening } from "./app/startup/listen-check.ts";
+export { recoverUser } from "./security/user-recovery/recovery-client.ts";
 export { startNode } from "./app/startup/start-node.ts";

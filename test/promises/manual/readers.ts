@@ -312,7 +312,12 @@ done`]: { notRun: NO_KUBERNETES },
   "docs/operating/users.md": {
     has: `${CLUSTER}
       redis-cli acl setuser shop on '>pw' '~shop:*' +@read +@write -@dangerous`,
+    lacks: { kubectl: NO_KUBERNETES, nomad: "Nomad is not on this machine" },
     scenes: {
+      "ferrite user recover admin --config /etc/ferrite/ferrite.conf > admin.secret": {
+        before: `mkdir -p /etc/ferrite && cp .ferrite/node2.conf /etc/ferrite/ferrite.conf
+          redis-cli acl setuser default off`,
+      },
       "redis-cli --user shop --askpass get shop:1": { answers: "pw" },
       "ferrite user explain shop set prices:1 0": { isRefused: true },
     },

@@ -7,6 +7,10 @@ import { readNewPasswordFile, readNewPasswordInput } from "../connection/passwor
 /** 256 bits, as ACL GENPASS gives. */
 const GENERATED_BYTES = 32;
 
+export function generatePassword(): string {
+  return randomBytes(GENERATED_BYTES).toString("hex");
+}
+
 export interface PasswordSource {
   readonly passwordFile?: string;
   readonly stdin: boolean;
@@ -38,7 +42,7 @@ export async function newPassword(
   name: string,
   { passwordFile, stdin, generate }: PasswordSource,
 ): Promise<string> {
-  if (generate) return randomBytes(GENERATED_BYTES).toString("hex");
+  if (generate) return generatePassword();
   if (stdin) return readNewPasswordInput(world);
   return passwordFile === undefined
     ? askTwice(world, name)

@@ -5,6 +5,7 @@ import { userDelete } from "./user-delete.ts";
 import { userExplain } from "./user-explain.ts";
 import { userList } from "./user-list.ts";
 import { userPasswd } from "./user-passwd.ts";
+import { userRecover } from "./user-recover.ts";
 import { userSet } from "./user-set.ts";
 import { userShow } from "./user-show.ts";
 
@@ -15,6 +16,7 @@ Examples:
   $ ferrite user passwd reader --generate
   $ ferrite user explain reader set app:1 x
   $ ferrite user delete reader
+  $ ferrite user recover admin --config /etc/ferrite/ferrite.conf
 
 Once a change is reported as done, it is in effect on every reachable node.`;
 
@@ -31,6 +33,7 @@ export function userCommand(world: World, finish: (code: number) => void): Comma
     userPasswd(world),
     userExplain(world, finish),
     userDelete(world, finish),
+    userRecover(world),
   ];
   for (const subcommand of subcommands) command.addCommand(subcommand);
   return command;

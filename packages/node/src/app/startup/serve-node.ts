@@ -22,6 +22,7 @@ import { everyInterval } from "../../platform/os/shared-wakes.ts";
 import { FEATURE_LEVEL_MIN } from "../../engine/feature-level.ts";
 import { Readiness } from "../../cluster/replica/readiness.ts";
 import { DEFAULT_USER_NAME } from "../../security/authentication/protected-mode.ts";
+import { RECOVERY_POLL_INTERVAL_MS } from "../../security/user-recovery/recovery-service.ts";
 import { systemClock } from "../../server/redis/clock.ts";
 import { RespServer } from "../../server/redis/server.ts";
 import { placesProblem } from "./wiring/client-places.ts";
@@ -208,6 +209,8 @@ export async function serveNode(core: NodeCore, parts: Parts): Promise<ServedNod
   const clockNotice = new ClockNotice(logger);
   const lookAtClock = (): void => clockNotice.look(view.clockOffsetMs());
   parts.add("clock monitor", everyInterval(CLOCK_NOTICE_INTERVAL_MS, lookAtClock));
+  const pollRecovery = (): void => void access.recovery.poll();
+  parts.add("user recovery", everyInterval(RECOVERY_POLL_INTERVAL_MS, pollRecovery));
   const booting = new AbortController();
   parts.add("first users", () => booting.abort());
   const clusterReady = async (signal: AbortSignal): Promise<void> => {

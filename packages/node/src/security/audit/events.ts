@@ -109,6 +109,19 @@ export function usersChanged(change: {
   };
 }
 
+/** `ferrite user recover` succeeded or failed. `user` is null if the request was invalid. */
+export function userRecovered(
+  user: string | null,
+  change: Omit<Parameters<typeof usersChanged>[0], "action" | "client">,
+): AuditEvent {
+  return {
+    ...usersChanged({ ...change, action: "applied" }),
+    action: "acl.recover",
+    severity: "alert",
+    ...(user === null ? {} : { user }),
+  };
+}
+
 const REDACTED = "(redacted)";
 
 /** F90: one setting before and after CONFIG SET. Values of secret settings are replaced, also in a refusal. */

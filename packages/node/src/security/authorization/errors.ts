@@ -4,6 +4,8 @@ export type AccessErrorCode =
   | "ACL_FILE_REFUSED"
   /** A `user` line of the settings is wrong, or says something else than another setting. */
   | "SETTINGS_REFUSED"
+  /** A request of `ferrite user recover` cannot be made or is invalid. */
+  | "RECOVERY_REFUSED"
   /** The first users could not be brought into the cluster. */
   | "USERS_NOT_SEEDED";
 

@@ -13,7 +13,7 @@ import { atRestChanged } from "./audit-events.ts";
 import { countFiles, type DiskFile, type DiskFiles } from "./disk-files.ts";
 import { AtRestError } from "./errors.ts";
 import type { OpenKeyring } from "./keyring-file.ts";
-import { settled, withNewKey } from "./keyring.ts";
+import { settled, storageKeys, withNewKey } from "./keyring.ts";
 import type { KeySource } from "./key-source.ts";
 import { KeyWatch } from "./key-watch.ts";
 import { Rewriting } from "./rewriting.ts";
@@ -55,9 +55,7 @@ export class AtRestService implements AtRestView {
 
   /** For log, snapshots and sealed files, as they are now. */
   keys(): AtRestKeys {
-    const { nodeId, keys, acceptsPlainFiles } = this.#parts.keyring.contents;
-    const [current, ...older] = keys;
-    return { nodeId, current, older, acceptsPlainFiles };
+    return storageKeys(this.#parts.keyring.contents);
   }
 
   get clusterId(): string {

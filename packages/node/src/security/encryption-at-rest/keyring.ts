@@ -13,7 +13,7 @@
  * made do not open with it.
  */
 import { createCipheriv, createDecipheriv, randomBytes } from "node:crypto";
-import { atRestKeyBytes, type AtRestKey } from "@ferrite/storage";
+import { atRestKeyBytes, type AtRestKey, type AtRestKeys } from "@ferrite/storage";
 import { z } from "zod";
 import { decodeText, TextFileError } from "../../platform/files/index.ts";
 import { AtRestError } from "./errors.ts";
@@ -79,6 +79,12 @@ function newKeyBytes(): Uint8Array {
 export function newKeyring(context: WrapContext, acceptsPlainFiles: boolean): Keyring {
   const first = { id: 1, bytes: newKeyBytes() };
   return { ...context, revision: 1, acceptsPlainFiles, lastKeyId: 1, keys: [first] };
+}
+
+/** The keys in the form that logs, snapshots and sealed files use. */
+export function storageKeys({ nodeId, keys, acceptsPlainFiles }: Keyring): AtRestKeys {
+  const [current, ...older] = keys;
+  return { nodeId, current, older, acceptsPlainFiles };
 }
 
 /** A key of the keyring itself. */

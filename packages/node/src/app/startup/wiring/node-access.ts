@@ -1,5 +1,5 @@
 /** Access control of a running node: the parts of access/ and security/, on the replicated users, kept to the settings. */
-import type { PasswordWork, UsersChange } from "@ferrite/acl";
+import type { PasswordWork, User, UsersChange } from "@ferrite/acl";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { createAccess, type Access } from "../../../security/authorization/create-access.ts";
@@ -14,6 +14,7 @@ import { AclFile } from "../../../security/authorization/acl-file.ts";
 import { fileSealing, type SealingKeys } from "../../../security/authorization/file-sealing.ts";
 import { passwordWork } from "../../../security/authorization/password-work.ts";
 import { recordsOfApplied } from "../../../security/authorization/users-records.ts";
+import { RecoveryService } from "../../../security/user-recovery/recovery-service.ts";
 import type { AuditTrail } from "../../../security/audit/audit-trail.ts";
 import type { AccessFacts } from "../../../engine/commands/views/access-view.ts";
 import type { AuthMetricsSource } from "../../../diagnostics/metrics/auth-metrics.ts";
@@ -62,6 +63,7 @@ export class NodeAccess {
   readonly hashing: HashingService;
   readonly file: AclFile;
   readonly throttle: AuthThrottle;
+  readonly recovery: RecoveryService;
   readonly #gate: BootGate;
   readonly #earlyLogins = new EarlyLogins();
   readonly #endListening: () => void;
@@ -103,6 +105,13 @@ export class NodeAccess {
       nowMs: () => Date.now(),
       sealing: fileSealing(options.atRest, logger),
       version: FERRITE_VERSION,
+    });
+    this.recovery = new RecoveryService({
+      dataDirectory: config().dataDir,
+      state: this.#gate,
+      atRest: options.atRest,
+      audit: options.audit,
+      logger,
     });
     this.#endListening = this.#gate.onUsersChanged((change, index) => {
       this.#saveSoon();
@@ -177,6 +186,7 @@ export class NodeAccess {
     await clusterReady(signal);
     this.#gate.open();
     this.#earlyLogins.end();
+    this.#warnIfNoAdministrator();
     await this.#applyNewCommandsPolicy();
   }
 
@@ -207,6 +217,31 @@ export class NodeAccess {
     const { audit, replica } = this.#options;
     if (replica.isCatchingUp()) return;
     for (const event of recordsOfApplied(change, index)) audit.record(event);
+    // The initial users are checked at the end of `boot`.
+    if (change.kind === "seed") return;
+    const former = [...change.removed, ...change.changed.flatMap(({ before }) => before ?? [])];
+    if (former.some((user) => this.#isAdministrator(user))) this.#warnIfNoAdministrator();
+  }
+
+  #warnIfNoAdministrator(): void {
+    const { replica, logger } = this.#options;
+    const users = replica.access.users().all();
+    if (users.some((user) => this.#isAdministrator(user))) return;
+    logger.warn(
+      {},
+      "the cluster has no administrator: no user can log in and run ACL SETUSER; to create one, " +
+        "run `ferrite user recover NAME --config FILE` on a member's machine",
+    );
+  }
+
+  /** A user who can log in and run ACL SETUSER can grant every other permission. */
+  #isAdministrator(user: User): boolean {
+    const hasLogin =
+      user.hasNoPassword ||
+      user.passwords.length > 0 ||
+      this.#options.config().tlsAuthClientsUser !== "off";
+    const setUser = this.#catalogue.find("acl|setuser");
+    return user.isEnabled && hasLogin && setUser !== undefined && user.mayRun(setUser.id);
   }
 
   /** acl-auto-save: many changes at once are written once. */

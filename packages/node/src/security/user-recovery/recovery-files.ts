@@ -1,0 +1,107 @@
+/**
+ * The files through which `ferrite user recover` talks to a running node. Both are in the data directory and exist only
+ * while the command runs.
+ *
+ *   user-recovery.<id>.request   { "name", "passwordHash", "createdAtMs" }, sealed if the node encrypts at rest
+ *   user-recovery.<id>.reply     { "outcome": "created" | "reset" } or { "outcome": "refused" | "unknown", "reason" }
+ */
+import { randomUUID } from "node:crypto";
+import { unlink } from "node:fs/promises";
+import { basename, join } from "node:path";
+import { isSealed, openSealedBytes, sealBytes, type SealedFile } from "@ferrite/storage";
+import { z } from "zod";
+import { AccessError } from "../authorization/errors.ts";
+import type { SealingKeys } from "../authorization/file-sealing.ts";
+
+/** Enough for the longest user name with every byte escaped. */
+export const RECOVERY_FILE_BYTES_MAX = 8192;
+/** An older request is refused, so that one left by an interrupted command cannot take effect at a later start. */
+export const REQUEST_LIFETIME_MS = 15_000;
+
+export interface RecoveryRequest {
+  readonly name: string;
+  /** The salted form that the user table stores. */
+  readonly passwordHash: string;
+  readonly createdAtMs: number;
+}
+
+export type RecoveryReply =
+  | { readonly outcome: "created" | "reset" }
+  | { readonly outcome: "refused" | "unknown"; readonly reason: string };
+
+const requestSchema = z.strictObject({
+  name: z.string(),
+  passwordHash: z.string(),
+  createdAtMs: z.int(),
+});
+const replySchema = z.union([
+  z.object({ outcome: z.enum(["created", "reset"]) }),
+  z.object({ outcome: z.enum(["refused", "unknown"]), reason: z.string() }),
+]);
+
+export function newRequestPath(dataDirectory: string): string {
+  return join(dataDirectory, `user-recovery.${randomUUID()}.request`);
+}
+
+export function isRequestName(fileName: string): boolean {
+  return /^user-recovery\.[0-9a-f-]{36}\.request$/.test(fileName);
+}
+
+export function replyPathOf(requestPath: string): string {
+  return requestPath.replace(/request$/, "reply");
+}
+
+/** The node removes a request to execute it, and the command to withdraw it. Only the first of them gets true. */
+export async function claimRequest(path: string): Promise<boolean> {
+  try {
+    await unlink(path);
+    return true;
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === "ENOENT") return false;
+    throw error;
+  }
+}
+
+export function encodeRequest(
+  path: string,
+  request: RecoveryRequest,
+  atRest: SealingKeys | null,
+): Uint8Array {
+  const bytes = Buffer.from(JSON.stringify(request));
+  return atRest === null ? bytes : sealBytes(atRest.keys(), sealedAs(path, atRest), bytes);
+}
+
+/** @throws AccessError, or StorageError if the request was sealed with other keys */
+export function decodeRequest(
+  path: string,
+  bytes: Uint8Array,
+  atRest: SealingKeys | null,
+): RecoveryRequest {
+  if (atRest === null) return parse(requestSchema, path, bytes);
+  // The keys themselves accept plain files while a node converts its data directory.
+  if (!isSealed(bytes)) throw recoveryRefused(`${path} is not encrypted with this node's keys`);
+  const file = { ...sealedAs(path, atRest), path };
+  return parse(requestSchema, path, openSealedBytes(atRest.keys(), file, bytes));
+}
+
+/** @throws AccessError */
+export function decodeReply(path: string, bytes: Uint8Array): RecoveryReply {
+  return parse(replySchema, path, bytes);
+}
+
+export function recoveryRefused(message: string): AccessError {
+  return new AccessError("RECOVERY_REFUSED", message);
+}
+
+function sealedAs(path: string, { clusterId }: SealingKeys): SealedFile {
+  return { kind: "user-recovery", name: basename(path), clusterId };
+}
+
+function parse<T>(schema: z.ZodType<T>, path: string, bytes: Uint8Array): T {
+  try {
+    return schema.parse(JSON.parse(Buffer.from(bytes).toString()));
+  } catch {
+    // The parser's own message would quote the file.
+    throw recoveryRefused(`${path} has a format that this version does not support`);
+  }
+}
