@@ -129,7 +129,10 @@ describe("an embedded cluster", () => {
 
   it.each<[object, RegExp]>([
     [{ nodes: 2 }, /nodes must be one of 1, 3, 5; it is 2/],
-    [{ requirepass: "x" }, /no option requirepass, only nodes, settings, logger; what a/],
+    [
+      { requirepass: "x" },
+      /no option requirepass, only nodes, settings, logger; configuration file/,
+    ],
     [{ settings: { port: 7000 } }, /port cannot be set/],
     [{ settings: { maxclient: 7 } }, /unknown setting "maxclient"/],
     [{ settings: { "tls-cert-file": "/nowhere/node.crt" } }, /tls-key-file|\/nowhere\/node\.crt/],
