@@ -15,6 +15,7 @@ import { CliError } from "./errors.ts";
 import { exportCommand } from "./export/export-command.ts";
 import { importCommand } from "./import/import-command.ts";
 import { memberCommand } from "./member/member-command.ts";
+import { safeModeCommand } from "./safe-mode/safe-mode-command.ts";
 import { startCommand } from "./start/start-command.ts";
 import { statusCommand } from "./status/status-command.ts";
 import { configureOutput } from "./terminal/command-output.ts";
@@ -90,6 +91,7 @@ async function createProgram(
     backupCommand(world, finish),
     restoreCommand(world),
     recoverCommand(world),
+    safeModeCommand(world),
   ];
   if (!commands.some((command) => command.name() === args[0])) {
     // Slow to load, so that commands which have no use for it do without.

@@ -11,3 +11,7 @@ export {
 export { checkListening } from "./app/startup/listen-check.ts";
 export { recoverUser } from "./security/user-recovery/recovery-client.ts";
 export { startNode } from "./app/startup/start-node.ts";
+export {
+  readSafeModeNotice,
+  requestInSafeMode,
+} from "./app/startup/safe-mode/operator-requests.ts";

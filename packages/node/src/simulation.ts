@@ -68,6 +68,17 @@ export { BlockedWrite } from "./cluster/replica/blocking/blocked-write.ts";
 export { Replica } from "./cluster/replica/replica.ts";
 export { Ticker, tickingOf } from "./cluster/replica/ticker.ts";
 export { inDatabase, readCommandRecord } from "./engine/state-machine/command-record.ts";
+export {
+  afterFinishing,
+  afterRestart,
+  NO_PROGRESS,
+  type ApplyProgress,
+} from "./cluster/replica/safe-mode/apply-progress.ts";
+export { comparePlaces, type LogPlace } from "./cluster/replica/safe-mode/log-place.ts";
+export { withoutCommand } from "./cluster/replica/safe-mode/logged-command.ts";
+export { SafeMode } from "./cluster/replica/safe-mode/safe-mode.ts";
+export { loadVotes, saveVotes } from "./app/startup/safe-mode/state-files.ts";
+export { BatchReader } from "./engine/state-machine/batch.ts";
 export { replayLeft } from "./cluster/replica/backlog/replay-left.ts";
 export { restoreSnapshot } from "./cluster/replica/snapshots/snapshot-installer.ts";
 export { StateMachine } from "./engine/state-machine/state-machine.ts";

@@ -7,11 +7,16 @@ export class Mirror implements LogMirror {
   readonly marks: Map<number, EntryMark> = new Map();
   lastIndex = 0;
   baseIndex = 0;
+  readonly #checksum: (entry: Entry) => number;
+
+  constructor(checksum = ({ data, kind }: Entry): number => crc32(data, kind)) {
+    this.#checksum = checksum;
+  }
 
   markOf(entry: Entry): EntryMark {
     const previous = this.marks.get(entry.index - 1)?.term ?? (entry.index === 1 ? 0 : -1);
-    const { term, kind, data } = entry;
-    return { term, kind, sum: crc32(data, kind), previousTerm: previous };
+    const { term, kind } = entry;
+    return { term, kind, sum: this.#checksum(entry), previousTerm: previous };
   }
 
   write(entry: Entry): EntryMark {

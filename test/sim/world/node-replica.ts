@@ -92,6 +92,8 @@ export function loadState(life: StartingLife, done: (error: Error | null) => voi
   const { opened, machine, schedule } = life;
   const { left } = opened.recovered;
   const ports = {
+    safeMode: life.node.crashLoop.safeMode,
+    tail: opened.recovered.entries,
     logCursor: logCursorOf(life),
     defer: (run: () => void) => schedule.after(0, run),
     commandThrew: (name: string, cause: unknown) =>
@@ -132,6 +134,7 @@ export function newReplica(life: ReplicaLife): Replica {
       featureLevelOf: (peer) => levelOf(options, id, peer),
       commands: options.table,
       events: events(life),
+      safeMode: node.crashLoop.safeMode,
     },
   );
 }

@@ -69,3 +69,14 @@ export class Scheduler {
 function before(left: Event, right: Event): boolean {
   return left.atUs < right.atUs || (left.atUs === right.atUs && left.order < right.order);
 }
+
+export function every(
+  schedule: Pick<Scheduler, "after">,
+  intervalMs: number,
+  run: () => void,
+): void {
+  schedule.after(intervalMs, () => {
+    run();
+    every(schedule, intervalMs, run);
+  });
+}

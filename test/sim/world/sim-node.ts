@@ -15,10 +15,10 @@ import {
 } from "@ferrite/node/simulation";
 import type { Entry } from "@ferrite/raft";
 import { StorageError, type RepairPlaces } from "@ferrite/storage";
-import { crc32 } from "node:zlib";
 import type { EntryMark, NodeFacts } from "../invariants/observer.ts";
 import type { NodeAnswers } from "./answers/node-answers.ts";
 import type { NodeAtRest } from "./at-rest/node-at-rest.ts";
+import { CrashLoop } from "./crash-loop.ts";
 import { openDisk, PastUnknown, repairIsOver, type OpenedDisk } from "./disk-opening.ts";
 import { NodeEdge } from "./edge/node-edge.ts";
 import type { ClientEvents, VirtualStream } from "./edge/virtual-stream.ts";
@@ -29,7 +29,7 @@ import { DATA_DIRECTORY, NodeHome } from "./node-home.ts";
 import { isDamage, isDiskFault, nextIncarnation, ObservedMachine } from "./node-life.ts";
 import { loadState, newReplica, newTicker, replicaLimits } from "./node-replica.ts";
 import type { Prng } from "./prng.ts";
-import type { Scheduler } from "./scheduler.ts";
+import { every, type Scheduler } from "./scheduler.ts";
 import type { SimNodeOptions } from "./sim-node-options.ts";
 import type { VirtualDisk } from "./virtual-disk.ts";
 import { VirtualLogWriter } from "./virtual-log-writer.ts";
@@ -44,6 +44,7 @@ const PRIORITY = 50;
 
 export class SimNode {
   readonly #home: NodeHome;
+  readonly crashLoop: CrashLoop = new CrashLoop();
   mirror: Mirror = new Mirror();
   readonly clock: MachineClock;
   /** Counts starts: what belongs to an earlier life does nothing any more. */
@@ -193,12 +194,14 @@ export class SimNode {
     this.#isRepairing = opened.isRepairing;
     const machine = this.#newMachine(life);
     const finish = (): void => {
-      this.mirror = new Mirror();
+      this.mirror = new Mirror(this.crashLoop.checksum);
       this.mirror.reset(machine.appliedIndex);
       for (const entry of opened.recovered.entries) this.mirror.write(entry);
       this.#run({ life, opened, machine, incarnation });
     };
     const schedule = this.#lifeScheduler(life);
+    const safeMode = this.crashLoop.open(this, this.#options, machine, schedule);
+    opened = { ...opened, recovered: safeMode.planReplay(opened.recovered) };
     loadState({ node: this, options: this.#options, opened, machine, schedule }, (error) => {
       if (life !== this.life) return;
       if (error !== null) this.#options.events.failed(this, error);
@@ -432,6 +435,7 @@ export class SimNode {
     const machine = new ObservedMachine({
       commands: this.#options.table,
       sha1,
+      observer: this.crashLoop,
       hashSeed: this.#options.hashSeed ?? 7,
       configuration: initialConfiguration(this.#options.genesis),
       members: this.#options.genesis.members,
@@ -442,7 +446,7 @@ export class SimNode {
       if (life !== this.life) return;
       this.#options.events.applied(this, entry.index, {
         term: entry.term,
-        sum: crc32(entry.data, entry.kind),
+        sum: this.crashLoop.checksum(entry),
       });
     };
     return machine;
@@ -488,11 +492,4 @@ export class SimNode {
     this.#options.events.diskFailed(this, error);
     this.#options.events.ended(this);
   }
-}
-
-function every(schedule: Pick<Scheduler, "after">, intervalMs: number, run: () => void): void {
-  schedule.after(intervalMs, () => {
-    run();
-    every(schedule, intervalMs, run);
-  });
 }

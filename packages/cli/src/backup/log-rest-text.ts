@@ -10,7 +10,7 @@ export function readPlace(text: string): LogPlace {
   const [, index, command] = /^([1-9]\d{0,14})\.([1-9]\d{0,8})$/.exec(text) ?? [];
   if (index !== undefined) return { index: Number(index), command: Number(command) };
   throw new InvalidArgumentError(
-    "It must be a log position like 48211.1, as printed by --find-slower-than-ms.",
+    "It must be a log position like 48211.1, as printed by --find-slower-than-ms or by a node in safe mode.",
   );
 }
 
@@ -36,6 +36,6 @@ export function restLines(label: string, rest: LogRest): readonly string[] {
   ];
 }
 
-function placeText({ index, command }: LogPlace): string {
+export function placeText({ index, command }: LogPlace): string {
   return `${index}.${command}`;
 }

@@ -6,6 +6,7 @@ import { LAG_ENTRIES_MAX } from "../status/cluster-report.ts";
 import { clockChecks } from "./clock-checks.ts";
 import { isReachedByOthers, type AnsweringMember, type ExaminedMember } from "./examined-node.ts";
 import { linkChecks } from "./link-checks.ts";
+import { safeModeCheck } from "./safe-mode-check.ts";
 
 export function clusterChecks(members: readonly ExaminedMember[]): readonly CheckResult[] {
   const answering = members.filter(
@@ -31,6 +32,8 @@ function silenceChecks(
   return members.flatMap((member): CheckResult[] => {
     const { name, answer, startCommand } = member;
     if (typeof answer !== "string") return [];
+    const safeMode = safeModeCheck(`${name}: ${answer}`);
+    if (safeMode !== null) return [safeMode];
     const symptom = `${name} does not respond: ${answer}`;
     if (!isReachedByOthers(member, answering)) {
       const cause = "the node is down, hung or unreachable";

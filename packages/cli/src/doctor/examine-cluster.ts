@@ -16,6 +16,7 @@ import { clusterChecks } from "./cluster-checks.ts";
 import { of, type Finding } from "./diagnosis.ts";
 import { answerOf, examineNode, type ExaminedMember } from "./examined-node.ts";
 import { typedTheSameWay } from "./same-way.ts";
+import { safeModeCheck } from "./safe-mode-check.ts";
 
 /** Longer than an election takes. */
 const SECOND_LOOK_MS = 1500;
@@ -32,7 +33,10 @@ export async function examineCluster(
   try {
     members = await findMembers(world, flags);
   } catch (failure) {
-    if (!(failure instanceof CliError) || failure.code !== "unreachable") throw failure;
+    if (!(failure instanceof CliError)) throw failure;
+    const safeMode = safeModeCheck(failure.message);
+    if (safeMode !== null) return of(null, [safeMode]);
+    if (failure.code !== "unreachable") throw failure;
     return [unreachable(world, flags, failure)];
   }
   const examineAll = (): Promise<readonly ExaminedMember[]> =>
@@ -109,7 +113,7 @@ function silent(where: string, failure: CliError): Finding {
       symptom: failure.message,
       cause:
         `${where} accepts connections but does not reply: the process is paused, or stuck in a ` +
-        "long-running command (see docs/operating/disaster-recovery.md)",
+        "long-running command (see docs/operating/troubleshooting.md)",
       command: "top   # on the node's host: a stuck node uses a full CPU core",
     }),
   };

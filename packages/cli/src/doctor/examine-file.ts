@@ -17,6 +17,7 @@ import { shellWord, typedLine } from "../terminal/typed-command.ts";
 import type { World } from "../world.ts";
 import { of, type Finding } from "./diagnosis.ts";
 import { peerChecks } from "./peer-checks.ts";
+import { safeModeCheck } from "./safe-mode-check.ts";
 
 export async function examineFile(
   world: World,
@@ -67,7 +68,12 @@ function parse(world: World, file: string): ParsedConfig | readonly CheckResult[
 async function portChecks(world: World, config: NodeConfig): Promise<readonly CheckResult[]> {
   const check = "ports";
   const owner = dataDirectoryOwner(config.dataDir);
+  // The whole server comes with it.
+  const { checkListening, readSafeModeNotice } = await import("@ferrite/node");
   if (owner !== null) {
+    const notice = await readSafeModeNotice(config.dataDir);
+    const safeMode = safeModeCheck(notice ?? "", shellWord(config.origin?.file ?? "FILE"));
+    if (safeMode !== null) return [safeMode];
     const port = config.port === null ? "" : ` --port ${config.port}`;
     const asked = typedLine(world, `ferrite doctor${port}`);
     return [
@@ -77,8 +83,6 @@ async function portChecks(world: World, config: NodeConfig): Promise<readonly Ch
       ),
     ];
   }
-  // The whole server comes with it.
-  const { checkListening } = await import("@ferrite/node");
   try {
     await checkListening(config);
     return [good(check, "all ports of the node are free")];

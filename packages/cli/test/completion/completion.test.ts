@@ -64,7 +64,10 @@ printf '%s\\n' "\${COMPREPLY[@]}"`;
 
   it("offers every command that the help has", async () => {
     const help = await print("--help");
-    const names = Array.from(help.matchAll(/^ {2}([a-z]+)[ |].* {2}\S/gm), ([, name]) => name);
+    const names = Array.from(
+      help.matchAll(/^ {2}([a-z][a-z-]*)[ |].* {2}\S/gm),
+      ([, name]) => name,
+    );
     expect(names.length).toBeGreaterThan(10);
     expect(offered("").toSorted()).toEqual(names.filter((name) => name !== "help").toSorted());
   });

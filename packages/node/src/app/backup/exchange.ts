@@ -17,6 +17,8 @@ const PARTS = [
   "snapshots",
   "votes",
   "repair",
+  "apply-progress.json",
+  "skipped-commands.json",
   "at-rest.json",
   "genesis.json",
   "identity.json",

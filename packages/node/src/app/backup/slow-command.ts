@@ -4,7 +4,8 @@ import type { Entry } from "@ferrite/raft";
 import { BatchReader } from "../../engine/state-machine/batch.ts";
 import type { StateMachine } from "../../engine/state-machine/state-machine.ts";
 import { replayListener, type Warn } from "./loaded-state.ts";
-import { openCommands, type LogPlace } from "./log-rest.ts";
+import { openCommands } from "../../cluster/replica/safe-mode/logged-command.ts";
+import type { LogPlace } from "./log-rest.ts";
 
 /** To set the watch takes a thread. So it is set for all commands that begin within so long, and rings so much later. */
 const TURN_MS = 50;

@@ -21,6 +21,8 @@ import { BackupError } from "./errors.ts";
 import { emptyState, loadState, replay } from "./loaded-state.ts";
 import { entriesBefore, restOfLog, type LogPlace, type LogRest } from "./log-rest.ts";
 import { findSlowCommand } from "./slow-command.ts";
+import { withoutSkipped } from "../../cluster/replica/safe-mode/skip-votes.ts";
+import { loadVotes } from "../startup/safe-mode/state-files.ts";
 
 const READ_BYTES: number = 1024 * 1024;
 
@@ -90,7 +92,10 @@ async function readDisk({ fileSystem, config, logger }: DiskParts): Promise<Disk
     const { members } = genesis;
     const machine = emptyState(clusterId, initialConfiguration(genesis), members);
     if (snapshot !== null) await loadState(machine, snapshot, bodyOf(store, snapshot));
-    const entries = recovered.entries.filter(({ index }) => index > after.index);
+    const votes = loadVotes({ fileSystem, dataDir, clusterId });
+    const entries = recovered.entries
+      .filter(({ index }) => index > after.index)
+      .map((entry) => withoutSkipped(entry, votes));
     const commitIndex = Math.max(after.index, recovered.hardState?.commit ?? 0);
     const lacksEntries = (openRepair(fileSystem, places)?.floor ?? null) !== null;
     return { identity, genesis, machine, entries, commitIndex, lacksEntries };

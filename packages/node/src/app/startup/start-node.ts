@@ -29,7 +29,7 @@ import { checkListening } from "./listen-check.ts";
 import { LiveReplicaView } from "./wiring/live-replica-view.ts";
 import { HeldRefusals } from "./held-refusals.ts";
 import { joinCluster, peerPolicy } from "./boot/join-cluster.ts";
-import { startAudit } from "./wiring/node-audit.ts";
+import { openAudit, startAudit } from "./wiring/node-audit.ts";
 import { NodeCertificates } from "./wiring/node-certificates.ts";
 import { answeringMeanwhile, waitingServer } from "./wiring/node-http.ts";
 import { runMembership } from "./wiring/node-membership.ts";
@@ -42,6 +42,7 @@ import { followReplay } from "./boot/replay.ts";
 import { serveNode } from "./serve-node.ts";
 import { announceServing } from "./serving-notice.ts";
 import { StartProgress } from "./boot/start-progress.ts";
+import { NodeSafeMode } from "./safe-mode/node-safe-mode.ts";
 
 /** How often it is looked at whether a cluster of one has applied its log. */
 const CATCH_UP_POLL_MS = 2;
@@ -161,7 +162,21 @@ async function assemble(starting: Starting, parts: Parts): Promise<NodeHandle> {
   parts.add("peer links", () => links.stop());
   const { clusterId } = links.genesis;
   const atRest = (await preparedAtRest?.begin({ nodeId: identity.id, clusterId })) ?? null;
+  const safeMode = new NodeSafeMode({
+    config,
+    fileSystem,
+    nodeId: identity.id,
+    clusterId,
+    links,
+    credentials: certificates.clients,
+    logger,
+    signal,
+    openAudit: () => openAudit({ config, nodeId: identity.id, links, logger }),
+    onWaiting: () => progress.ends(),
+  });
+  parts.add("apply progress", () => safeMode.recorder.close());
   const opening = openReplica({
+    safeMode,
     config,
     identity,
     incarnation,
@@ -175,7 +190,7 @@ async function assemble(starting: Starting, parts: Parts): Promise<NodeHandle> {
     onFailed: fail,
   });
   const running = await answeringMeanwhile(opening, {
-    open: () => answerProbes(() => progress.problem ?? "the node is starting"),
+    open: () => answerProbes(() => safeMode.notice ?? progress.problem ?? "the node is starting"),
     logger,
   });
   isWriting = true;
@@ -212,6 +227,7 @@ async function assemble(starting: Starting, parts: Parts): Promise<NodeHandle> {
   parts.add("audit log", () => audit.close());
   certificates.attachAudit(audit);
   refusals.attach(audit);
+  safeMode.audit = audit;
   parts.add("last audit record", () => audit.record(nodeStopped(ending.cause)));
   const { replica } = running;
   const endMembership = runMembership({

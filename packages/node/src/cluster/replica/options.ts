@@ -25,6 +25,7 @@ import type { WatchedClock } from "./logical-clock.ts";
 import type { StateMachine } from "../../engine/state-machine/state-machine.ts";
 import type { Transport } from "./transport.ts";
 import type { WriteLookup } from "../../engine/state-machine/write-client.ts";
+import type { SafeMode } from "./safe-mode/safe-mode.ts";
 
 export interface ProposalLimits {
   /** Bytes of writes that are not answered yet; beyond it new ones are refused. The last one taken may pass it. */
@@ -168,6 +169,8 @@ export interface ReplicaPorts {
   /** The highest feature level that a node said it supports; null when there is no link to it. */
   featureLevelOf(peer: NodeId): number | null;
   readonly commands: WriteLookup;
+  /** Without it, the replica skips no commands and takes no part in votes on them. */
+  readonly safeMode?: SafeMode;
   readonly events: ReplicaEvents;
 }
 

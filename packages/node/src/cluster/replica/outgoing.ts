@@ -3,12 +3,14 @@ import type { Message, NodeId, RaftCoreApi } from "@ferrite/raft";
 import type { IntakePace } from "./backlog/intake-pace.ts";
 import type { SnapshotKeeper } from "./snapshots/snapshot-keeper.ts";
 import type { PeerPayload, Transport } from "./transport.ts";
+import type { SafeMode } from "./safe-mode/safe-mode.ts";
 
 export interface OutgoingPorts {
   readonly nodeId: NodeId;
   readonly core: RaftCoreApi;
   readonly transport: Transport;
   readonly pace: IntakePace;
+  readonly safeMode: SafeMode | undefined;
   snapshots(): SnapshotKeeper;
   /** A round is to follow: something has come up. */
   plan(): void;
@@ -28,6 +30,12 @@ export class Outgoing {
 
   /** One of Raft's messages. A part of a snapshot is read from the disk first. */
   message(message: Message): void {
+    if (message.kind === "append") {
+      // The receiver may be a new member that knows nothing of a skip. Raft resends what is dropped during a vote.
+      const entries = this.#ports.safeMode?.admitAll(message.entries) ?? message.entries;
+      if (entries.length < message.entries.length) return;
+      if (entries !== message.entries) message = { ...message, entries };
+    }
     if (message.kind !== "snapshotChunk") {
       this.send(message.to, { kind: "raft", message });
       return;

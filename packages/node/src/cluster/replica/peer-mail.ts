@@ -9,6 +9,7 @@ import type { Proposals } from "./writes/proposals.ts";
 import type { SnapshotKeeper } from "./snapshots/snapshot-keeper.ts";
 import type { MessageWord, PeerPayload } from "./transport.ts";
 import type { UsersAccess } from "./users/users-access.ts";
+import type { SafeMode } from "./safe-mode/safe-mode.ts";
 
 /** After a refusal the leader is given this long before it is asked again. */
 const REFUSED_PAUSE_MS = 20;
@@ -21,6 +22,7 @@ export interface PeerMailReceivers {
   readonly leadership: Handovers;
   readonly eviction: Evictor;
   readonly clocks: MajorityClock;
+  readonly safeMode: SafeMode | undefined;
   snapshots(): SnapshotKeeper;
   monotonicMs(): number;
 }
@@ -59,6 +61,8 @@ export class PeerMail {
       case "useQuestion":
       case "useAnswer":
         return this.#receivers.eviction.receive(from, payload);
+      case "skipState":
+        return this.#receivers.safeMode?.receive(from, payload);
       case "wallClock":
         return this.#receivers.clocks.heard(from, payload.wallMs);
       default:

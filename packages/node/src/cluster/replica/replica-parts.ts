@@ -177,6 +177,7 @@ export class ReplicaParts {
       submit: calls.submit,
     });
     this.applied = new AppliedSide(recovered.machine, {
+      safeMode: ports.safeMode,
       core: this.core,
       clock: this.clock,
       proposals: this.proposals,
@@ -195,6 +196,7 @@ export class ReplicaParts {
       plan,
     });
     this.outgoing = new Outgoing({
+      safeMode: ports.safeMode,
       pace: new IntakePace({
         unappliedBytesMax: Math.min(limits.logCacheBytesMax, limits.inflightBytesMax),
         unappliedBytes: () => this.applied.waitingBytes,
@@ -301,6 +303,7 @@ export class ReplicaParts {
       { maxStalenessMs: limits.aclMaxStalenessMs, firstRequestId },
     );
     this.mail = new PeerMail({
+      safeMode: ports.safeMode,
       entries: this.entries,
       proposals: this.proposals,
       copies: this.copies,

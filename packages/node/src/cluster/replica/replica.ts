@@ -293,6 +293,7 @@ export class Replica implements WritePath, TransportEvents {
     this.access.tick();
     this.members.tick();
     this.checks.tick();
+    this.#ports.safeMode?.tick();
     this.snapshots.tick();
     this.#parts.stored.tick();
     this.#parts.retention.trimDisk();

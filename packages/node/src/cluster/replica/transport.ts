@@ -15,6 +15,7 @@ import type {
   LeadershipAnswer,
   LeadershipWish,
 } from "../../engine/commands/views/leadership-control.ts";
+import type { SkipMessage } from "./safe-mode/skip-votes.ts";
 
 export type PeerPayload =
   | { readonly kind: "raft"; readonly message: Message }
@@ -59,6 +60,7 @@ export type PeerPayload =
     }
   /** What the sender's wall clock shows (majority-clock.ts). Only to those that say that they know it. */
   | { readonly kind: "wallClock"; readonly wallMs: number }
+  | SkipMessage
   | SnapshotLoan
   | EvictionWord
   | MessageWord;

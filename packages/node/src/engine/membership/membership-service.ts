@@ -162,7 +162,7 @@ export class MembershipService {
 }
 
 /** Whom the links are for. */
-function linkedMembers(table: MembersTable, anybody: boolean): LinkedMembers {
+export function linkedMembers(table: MembersTable, anybody: boolean): LinkedMembers {
   const newest = new Map(table.all().map(({ record }) => [record.name, record]));
   const members = [...newest.values()].map(({ id, name, peerAddress, clientAddress }): Member => ({
     id,

@@ -35,6 +35,8 @@ export const InternalWrite = {
   CancelWaiter: "waiting.cancel",
   DropWaiters: "waiting.drop",
   GiveBack: "waiting.return",
+  /** Replaces a command that was skipped in safe mode. It needs no feature level: earlier versions also only reply with an error. */
+  Skipped: "skipped",
   /** Of the membership, by any node (engine/membership/member-writes.ts). */
   Members: "members",
   /** The same, by the leader: in entries of the kind "leader" only. */

@@ -45,7 +45,15 @@ import type { ApplyListener } from "./apply-listener.ts";
 import type { ApplyPace } from "./apply-pace.ts";
 import type { Sha1 } from "../commands/views/sha1.ts";
 
+/** Follows the records of a batch, counted from 1. It never influences their outcome. */
+export interface CommandObserver {
+  commandStarts(entry: Entry, command: number): void;
+  /** Called before the command's client is notified. */
+  commandFinished(command: number): void;
+}
+
 export interface StateMachineOptions {
+  readonly observer?: CommandObserver;
   readonly commands: WriteLookup;
   /**
    * Seeds the keyspace's hash; from the cluster id, so that SCAN cursors mean the same on every node. A cluster made of a backup
@@ -97,6 +105,7 @@ export class StateMachine {
   readonly #silent: SilentReply = new SilentReply();
   readonly #reader: BatchReader = new BatchReader();
   readonly #internal: InternalWritesInApply;
+  readonly #observer: CommandObserver | undefined;
   #configuration: Configuration;
   #appliedIndex = 0;
   #appliedTerm = 0;
@@ -106,6 +115,7 @@ export class StateMachine {
   constructor(options: StateMachineOptions) {
     const { hashSeed, keyspaceChunksMax: chunksMax, useCounting, touchMemory } = options;
     this.keyspace = new Keyspace({ hashSeed, chunksMax, useCounting, touchMemory });
+    this.#observer = options.observer;
     this.changes = new KeyChanges(this.keyspace);
     this.keyspace.observer = this.changes;
     this.settings = new ClusterSettings(this.keyspace);
@@ -303,11 +313,13 @@ export class StateMachine {
       const client = clients === null ? undefined : clients[begun.ran];
       begun.ran++;
       const reply = client === undefined ? this.#silent : client.replyForWrite();
+      this.#observer?.commandStarts(entry, begun.ran);
       if (isInternalWrite(reader.buffer, reader.recordStart, reader.recordEnd)) {
         this.#internal.run(this.#placeOf(entry), reply, listener);
       } else {
         this.#runCommand(reply, listener, client);
       }
+      this.#observer?.commandFinished(begun.ran);
       const joined = waiting.takeJoined();
       if (joined === null) client?.writeApplied(entry.index);
       else client?.writeWaits?.(joined.id);

@@ -314,6 +314,17 @@ export const anyPayload: fc.Arbitrary<LinkPayload> = fc.oneof(
     weight: 1,
     arbitrary: fc.record({ kind: fc.constant("settleAnswer" as const), requestId: count }),
   },
+  {
+    weight: 1,
+    arbitrary: fc.record({
+      kind: fc.constant("skipState" as const),
+      index: count,
+      command: count,
+      state: fc.constantFrom("pending", "applied", "voted", "skipped", "refused"),
+      wantsReply: fc.boolean(),
+      members: ids,
+    }),
+  },
   { weight: 1, arbitrary: fc.record({ kind: fc.constant("wallClock" as const), wallMs: count }) },
   {
     weight: 1,

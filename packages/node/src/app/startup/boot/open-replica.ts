@@ -35,6 +35,7 @@ import { ReplicaSignals } from "./replica-signals.ts";
 import { processorMsOfProcess, Standstills } from "./standstills.ts";
 import type { StartProgress } from "./start-progress.ts";
 import { sha1 } from "../../../platform/os/sha1.ts";
+import type { NodeSafeMode } from "../safe-mode/node-safe-mode.ts";
 
 export interface OpenReplicaOptions {
   readonly config: NodeConfig;
@@ -47,6 +48,7 @@ export interface OpenReplicaOptions {
   /** With these log and snapshots are encrypted; null: they are not. */
   readonly encryption: AtRestKeys | null;
   readonly logger: Logger;
+  readonly safeMode: NodeSafeMode;
   readonly progress: StartProgress;
   /** The replica can not go on; the node must stop. Called at most once. */
   onFailed(error: Error): void;
@@ -96,6 +98,9 @@ export async function openReplica(options: OpenReplicaOptions): Promise<RunningR
     onFailed: (error) => options.onFailed(error),
   });
   const failStop = new FailStop((error) => signals.failed(error));
+  // No closure may capture `machine`: it would keep that state in memory after a snapshot has replaced it.
+  let serving: { readonly machine: StateMachine } = { machine };
+  const safeMode = await options.safeMode.open(() => serving.machine);
   progress.begins("reading the log");
   const disk = await openGroupDisk(
     {
@@ -113,9 +118,10 @@ export async function openReplica(options: OpenReplicaOptions): Promise<RunningR
       onSpace: (lacks) => signals.space(lacks),
     },
   );
-  const { snapshots, snapshot, writer, recovered, repair } = disk;
+  const { snapshots, snapshot, writer, repair } = disk;
+  const recovered = safeMode.planReplay(disk.recovered);
   try {
-    await loadState(disk, machine, { progress, events: signals });
+    await loadState({ ...disk, recovered }, machine, { progress, safeMode, events: signals });
   } catch (error) {
     await new Promise<void>((resolve) => writer.close(resolve));
     throw error;
@@ -153,8 +159,10 @@ export async function openReplica(options: OpenReplicaOptions): Promise<RunningR
       featureLevelOf: (peer) => links.members.featureLevelOf(peer),
       commands: options.table,
       events: signals,
+      safeMode,
     },
   );
+  serving = replica;
   signals.attach(replica);
   return new Running(
     replica,
@@ -193,6 +201,7 @@ function createMachine(
 ): StateMachine {
   return new StateMachine({
     ...shared,
+    observer: options.safeMode.recorder,
     commands: options.table,
     sha1,
     hashSeed: keyspaceSeed(options.genesis.clusterId),

@@ -23,8 +23,10 @@ export interface AuditedStart {
   readonly logger: Logger;
 }
 
-export async function startAudit(start: AuditedStart): Promise<AuditService> {
-  const { config, links, damage, renewed, restoredFrom: before } = start;
+export async function openAudit(
+  start: Pick<AuditedStart, "config" | "nodeId" | "links" | "logger">,
+): Promise<AuditService> {
+  const { config, links } = start;
   const audit = createAuditTrail({
     settings: config,
     dataDirectory: config.dataDir,
@@ -35,6 +37,12 @@ export async function startAudit(start: AuditedStart): Promise<AuditService> {
     logger: start.logger,
   });
   await audit.start();
+  return audit;
+}
+
+export async function startAudit(start: AuditedStart): Promise<AuditService> {
+  const { config, links, damage, renewed, restoredFrom: before } = start;
+  const audit = await openAudit(start);
   audit.record(nodeStarted({ version: FERRITE_VERSION, settings: changedSettings(config) }));
   if (damage.damages.length > 0) audit.record(diskRepaired(damage));
   if (renewed !== null) audit.record(identityRenewed(renewed));

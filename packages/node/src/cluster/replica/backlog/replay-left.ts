@@ -8,12 +8,16 @@ import type { ApplyListener } from "../../../engine/state-machine/apply-listener
 import { ReplicaError } from "../../../engine/state-machine/errors.ts";
 import type { StateMachine } from "../../../engine/state-machine/state-machine.ts";
 import type { ReplicaEvents, ReplicaPorts } from "../options.ts";
+import type { SafeMode } from "../safe-mode/safe-mode.ts";
 
 /** Applied between two turns of the event loop, in which probes are answered. */
 const PIECE_BYTES = 256 * 1024;
 
 export interface ReplayPorts
   extends Pick<ReplicaPorts, "logCursor" | "defer">, Pick<ReplicaEvents, "commandThrew"> {
+  readonly safeMode: SafeMode;
+  /** The entries that follow the replayed ones. */
+  readonly tail: readonly Entry[];
   onProgress?(appliedBytes: number): void;
 }
 
@@ -41,8 +45,11 @@ export function replayLeft(
       return done(error ?? new ReplicaError("APPLY_ORDER", text));
     }
     try {
-      for (const entry of entries) {
-        machine.apply(entry, listener);
+      for (const [at, entry] of entries.entries()) {
+        const resume = (failure: Error | null): void =>
+          failure === null ? apply(null, entries.slice(at)) : done(failure);
+        if (ports.safeMode.holds(entry, ports.tail, resume)) return undefined;
+        machine.apply(ports.safeMode.admit(entry)!, listener);
         appliedBytes += entry.data.length;
       }
       ports.onProgress?.(appliedBytes);

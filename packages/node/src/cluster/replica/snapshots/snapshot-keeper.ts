@@ -131,11 +131,15 @@ export class SnapshotKeeper {
       monotonicMs: () => clock.monotonicMs(),
       ask: (done) => this.ask(done),
     });
+    const { safeMode } = options.ports;
     this.backups = new Backups({
       store: snapshots,
       monotonicMs: () => clock.monotonicMs(),
       confirm: (done) => options.confirmRead(done),
-      appliedEntries: (after, bytesMax) => this.#core.appliedEntries(after, bytesMax),
+      appliedEntries: (after, bytesMax) => {
+        const entries = this.#core.appliedEntries(after, bytesMax);
+        return entries && (safeMode?.admitAll(entries) ?? entries);
+      },
       take: (done) => this.ask(done),
     });
     this.#loans = new SnapshotLoans({

@@ -17,12 +17,14 @@ import type { WaitingListener } from "../../../engine/state-machine/waiting-list
 import type { AwaitedReads, KeyHearer } from "../../../engine/state-machine/key-changes.ts";
 import type { StateMachine } from "../../../engine/state-machine/state-machine.ts";
 import type { WriteClient } from "../../../engine/state-machine/write-client.ts";
+import type { SafeMode } from "../safe-mode/safe-mode.ts";
 
 export interface AppliedSidePorts {
   readonly core: RaftCoreApi;
   readonly clock: LogicalClock;
   readonly proposals: Proposals;
   readonly service: ServiceState;
+  readonly safeMode: SafeMode | undefined;
   readonly log: LogWriter;
   readonly events: ReplicaEvents;
   /** This node's batches bear it as their origin. */
@@ -45,7 +47,7 @@ export interface AppliedSidePorts {
 
 export class AppliedSide {
   readonly #ports: AppliedSidePorts;
-  readonly #queue: ApplyQueue = new ApplyQueue();
+  readonly #queue: ApplyQueue;
   readonly #listener: ApplyListener;
   #machine: StateMachine;
   /** Where the newest write of this process stands that came up in this round; 0 without one. */
@@ -54,6 +56,7 @@ export class AppliedSide {
   constructor(machine: StateMachine, ports: AppliedSidePorts) {
     this.#machine = machine;
     this.#ports = ports;
+    this.#queue = new ApplyQueue(ports.safeMode);
     this.#listener = {
       batch: (reader, verdict) => this.#batchComesUp(reader, verdict),
       commandThrew: (name, error) => {
@@ -86,7 +89,7 @@ export class AppliedSide {
 
   /** Something waits to be applied. */
   get hasWork(): boolean {
-    return !this.#queue.isEmpty;
+    return !this.#queue.isEmpty && !this.#queue.isHeld;
   }
 
   /** Of its data. */

@@ -3,6 +3,7 @@ import type { Entry } from "@ferrite/raft";
 import type { ApplyListener } from "../../../engine/state-machine/apply-listener.ts";
 import type { ApplyPace } from "../../../engine/state-machine/apply-pace.ts";
 import type { StateMachine } from "../../../engine/state-machine/state-machine.ts";
+import type { SafeMode } from "../safe-mode/safe-mode.ts";
 
 /** Applied entries that may stand before the next one: they are let go in portions. */
 const APPLIED_KEPT_MAX = 1024;
@@ -36,6 +37,14 @@ export class ApplyQueue implements ApplyPace {
   /** A command of the entry that is being applied wants its end. */
   #isAwaited = false;
 
+  /** The next entry waits for a vote on skipping one of its commands. */
+  isHeld = false;
+  readonly #safeMode: SafeMode | undefined;
+
+  constructor(safeMode?: SafeMode) {
+    this.#safeMode = safeMode;
+  }
+
   get isEmpty(): boolean {
     return this.#at === this.#entries.length;
   }
@@ -61,6 +70,7 @@ export class ApplyQueue implements ApplyPace {
     while (
       !machine.isWithinEntry &&
       !this.isEmpty &&
+      !this.isHeld &&
       this.#recordsLeft > 0 &&
       budget.monotonicMs() < this.#endMs
     );
@@ -88,8 +98,12 @@ export class ApplyQueue implements ApplyPace {
   }
 
   #applyNext(machine: StateMachine, listener: ApplyListener, pace: ApplyPace | null): void {
+    const stored = this.#entries[this.#at];
+    const entry = this.#safeMode === undefined ? stored : this.#safeMode.admit(stored);
+    this.isHeld = entry === null;
+    if (entry === null) return;
     this.#isApplying = true;
-    machine.apply(this.#entries[this.#at], listener, pace);
+    machine.apply(entry, listener, pace);
     this.#isApplying = false;
     if (!machine.isWithinEntry) this.#passOne();
   }

@@ -85,6 +85,7 @@ export const FrameKind = {
   SubscriptionsAsk: 69,
   SubscriptionsTell: 70,
   WallClock: 71,
+  SkipState: 80,
 } as const;
 export type FrameKind = (typeof FrameKind)[keyof typeof FrameKind];
 

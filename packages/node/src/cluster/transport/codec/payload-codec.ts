@@ -13,6 +13,7 @@
  *   leadership answer  requestId f64 | answer u8
  *   probe key        term f64 | serial f64 | secret 32 bytes
  *   wall clock       wallMs f64
+ *   skip state       index f64 | command f64 | state u8 | wants reply u8 | members, 16 bytes each, to the end of the frame
  *   of lent snapshots  see snapshot-codec.ts
  *   of evictions       see eviction-codec.ts
  *   of messages        see message-codec.ts
@@ -34,6 +35,7 @@ import type { LinkPayload } from "./link-payload.ts";
 import { raftBodyBytes, readRaftMessage, writeRaftMessage } from "./raft-codec.ts";
 import { messageBodyBytes, readMessageWord, writeMessageWord } from "./message-codec.ts";
 import { loanBodyBytes, readLoan, writeLoan } from "./snapshot-codec.ts";
+import { NODE_ID_BYTES } from "./node-id-bytes.ts";
 
 type LeadershipAsk = Extract<PeerPayload, { readonly kind: "leadershipAsk" }>;
 type ForwardRefusal = Extract<PeerPayload, { readonly kind: "forwardRefused" }>["reason"];
@@ -64,8 +66,12 @@ const FIXED_BODY_BYTES = {
   leadershipAsk: 34,
   leadershipAnswer: 9,
   wallClock: 8,
+  skipState: 18,
   probeKey: 16 + PROBE_SECRET_BYTES,
 } as const;
+
+/** The position in this list goes on the wire. */
+const SKIP_STATES = ["pending", "applied", "voted", "skipped", "refused"] as const;
 
 /** @throws PeerError notEncodable */
 export function payloadBodyBytes(payload: LinkPayload): number {
@@ -89,6 +95,8 @@ export function payloadBodyBytes(payload: LinkPayload): number {
     case "subscriptionsAsk":
     case "subscriptionsTell":
       return messageBodyBytes(payload);
+    case "skipState":
+      return FIXED_BODY_BYTES.skipState + NODE_ID_BYTES * payload.members.length;
     default:
       return FIXED_BODY_BYTES[payload.kind];
   }
@@ -152,6 +160,14 @@ export function writePayload(
       writer.begin(FrameKind.LeadershipAnswer, GROUP_ID, senderTimeMs, bodyBytes, bodyBytes);
       writer.f64(payload.requestId);
       writer.u8(LEADERSHIP_ANSWERS.indexOf(payload.answer));
+      return;
+    case "skipState":
+      writer.begin(FrameKind.SkipState, GROUP_ID, senderTimeMs, bodyBytes, bodyBytes);
+      writer.f64(payload.index);
+      writer.f64(payload.command);
+      writer.u8(SKIP_STATES.indexOf(payload.state));
+      writer.u8(payload.wantsReply ? 1 : 0);
+      for (const id of payload.members) writer.nodeId(id);
       return;
     case "wallClock":
       writer.begin(FrameKind.WallClock, GROUP_ID, senderTimeMs, bodyBytes, bodyBytes);
@@ -242,6 +258,17 @@ function readOther(kind: number, reader: FrameReader): LinkPayload {
         kind: "leadershipAnswer",
         requestId: reader.count(),
         answer: wordAt(LEADERSHIP_ANSWERS, reader.u8()),
+      };
+    case FrameKind.SkipState:
+      return {
+        kind: "skipState",
+        index: reader.count(),
+        command: reader.count(),
+        state: wordAt(SKIP_STATES, reader.u8()),
+        wantsReply: reader.boolean(),
+        members: Array.from({ length: reader.remainingBytes / NODE_ID_BYTES }, () =>
+          reader.nodeId(),
+        ),
       };
     case FrameKind.WallClock:
       return { kind: "wallClock", wallMs: reader.count() };

@@ -15,7 +15,7 @@ export type ListenerKind = "tcp" | "unix";
 export interface ListenersParts {
   readonly logger: ServerLogger;
   /** Null where there are no certificates for clients. */
-  readonly tls: TlsService | null;
+  readonly tls: Pick<TlsService, "start" | "stop"> | null;
   accept(socket: Socket, kind: ListenerKind): void;
 }
 

@@ -1,0 +1,219 @@
+/** Connects safe mode to a real node: its files, peers, client ports, operator, log and audit log. */
+import { setTimeout as pause } from "node:timers/promises";
+import type { FileSystem } from "@ferrite/storage";
+import type { Logger } from "pino";
+import { placeText, type LogPlace } from "../../../cluster/replica/safe-mode/log-place.ts";
+import type { LogRest } from "../../../cluster/replica/safe-mode/logged-command.ts";
+import { REPLY_AGE_MS_MAX, SafeMode } from "../../../cluster/replica/safe-mode/safe-mode.ts";
+import type { SkipVote } from "../../../cluster/replica/safe-mode/skip-votes.ts";
+import type { Transport, TransportEvents } from "../../../cluster/replica/transport.ts";
+import type { NodeConfig } from "../../../config/node-config.ts";
+import type { MemberLinks } from "../../../engine/membership/membership-ports.ts";
+import { linkedMembers } from "../../../engine/membership/membership-service.ts";
+import type { StateMachine } from "../../../engine/state-machine/state-machine.ts";
+import { LogLimiter } from "../../../platform/logging/log-limiter.ts";
+import type { LiveCredentials } from "../../../platform/tls/live-credentials.ts";
+import type { AuditService } from "../../../security/audit/audit-service.ts";
+import type { AuditEvent, AuditTrail } from "../../../security/audit/audit-trail.ts";
+import { listenWithNotice } from "./notice-listeners.ts";
+import {
+  POLL_INTERVAL_MS,
+  removeMessage,
+  replyTo,
+  takeRequest,
+  writeMessage,
+  type OperatorRequest,
+} from "./operator-requests.ts";
+import { ProgressRecorder } from "./progress-recorder.ts";
+import { loadVotes, saveVotes, type StateDirectory } from "./state-files.ts";
+
+/** A peer that supports this level understands skip votes, whatever level the cluster is at. */
+const SKIP_VOTES_LEVEL = 10;
+/** Allows for clock skew and for slow commands before the suspect. */
+const LATE_WRITE_MARGIN_MS = 10_000;
+const FILE_ERROR_LOG_INTERVAL_MS = 10_000;
+
+const VOTE_MESSAGES: Readonly<Record<SkipVote["state"], string>> = {
+  voted: "voted to skip a command; its entry is not applied until every member has voted",
+  skipped: "all members agreed to skip a command",
+  refused: "a command cannot be skipped, because a member has applied it",
+};
+
+export interface NodeSafeModeOptions {
+  readonly config: NodeConfig;
+  readonly fileSystem: FileSystem;
+  readonly nodeId: string;
+  readonly clusterId: string;
+  readonly links: {
+    readonly transport: Transport;
+    readonly members: MemberLinks;
+    activate(events: TransportEvents, logicalNowMs: () => number): void;
+  };
+  /** For the TLS client port. */
+  readonly credentials: LiveCredentials | null;
+  readonly logger: Logger;
+  readonly signal: AbortSignal | undefined;
+  openAudit(): Promise<AuditService>;
+  /** The node now waits for an operator, so a supervisor must not restart it. */
+  onWaiting(): void;
+}
+
+export class NodeSafeMode {
+  readonly recorder: ProgressRecorder;
+  /** For `/readyz`; null outside safe mode. */
+  notice: string | null = null;
+  /** Set whenever a vote can arrive: in safe mode, and once the node runs. */
+  audit: AuditTrail | null = null;
+  readonly #options: NodeSafeModeOptions;
+  readonly #directory: StateDirectory;
+  readonly #limiter = new LogLimiter(FILE_ERROR_LOG_INTERVAL_MS);
+
+  constructor(options: NodeSafeModeOptions) {
+    const { fileSystem, config, clusterId, logger } = options;
+    this.#options = options;
+    this.#directory = { fileSystem, dataDir: config.dataDir, clusterId };
+    this.recorder = new ProgressRecorder(this.#directory, logger);
+  }
+
+  /** `machine` returns the state machine that currently serves. */
+  async open(machine: () => StateMachine): Promise<SafeMode> {
+    const { config, nodeId, links } = this.#options;
+    await this.recorder.started;
+    await removeMessage(config.dataDir, "notice");
+    const safeMode: SafeMode = new SafeMode(this.recorder.atStart, loadVotes(this.#directory), {
+      nodeId,
+      lateWriteMsMax: config.aclMaxStalenessMs + config.proposalTimeoutMs + LATE_WRITE_MARGIN_MS,
+      monotonicMs: () => performance.now(),
+      machine,
+      hasFinished: (place) => this.recorder.hasFinished(place),
+      save: (votes, changed) => this.#save(votes, changed),
+      send: (to, message) => {
+        const level = links.members.featureLevelOf(to) ?? 0;
+        if (level >= SKIP_VOTES_LEVEL) links.transport.send(to, message);
+      },
+      entered: (command, resume) => {
+        this.#hold(safeMode, command, machine()).then(() => resume(null), resume);
+      },
+    });
+    return safeMode;
+  }
+
+  async #hold(safeMode: SafeMode, command: LogRest, machine: StateMachine): Promise<void> {
+    const { config, links, logger } = this.#options;
+    const { place, name, user } = command;
+    const facts = { index: place.index, position: placeText(place), user, command: name };
+    const notice = noticeOf(command, true);
+    const audit = await this.#options.openAudit();
+    let closePorts: (() => Promise<void>) | undefined;
+    try {
+      this.audit = audit;
+      this.#record("entered", place, { reason: notice });
+      // A request from before this start was not meant for it.
+      await removeMessage(config.dataDir, "request");
+      await writeMessage(config.dataDir, "notice", notice).catch(this.#fileFailed);
+      closePorts = await listenWithNotice(this.#options, (isLocal) => noticeOf(command, isLocal));
+      this.notice = notice;
+      this.#options.onWaiting();
+      logger.error(
+        facts,
+        "safe mode: this node died repeatedly in the same command and has stopped before it; run " +
+          "`ferrite safe-mode skip` or `ferrite safe-mode retry` with this position",
+      );
+      links.members.setMembers({ ...linkedMembers(machine.members, false), isBehind: true });
+      const events: TransportEvents = {
+        onPayload: (from, payload) => {
+          // Raft is not running, so to the other members this node is down.
+          if (payload.kind === "skipState" && this.notice !== null) safeMode.receive(from, payload);
+        },
+        onConnected: () => undefined,
+        onDisconnected: () => undefined,
+      };
+      links.activate(events, () => Date.now());
+      await this.#serveOperator(safeMode, machine.members.all().length > 1);
+      const skipped = safeMode.votes.stateOf(place) === "skipped";
+      logger.warn({ ...facts, skipped }, "leaving safe mode");
+    } finally {
+      this.notice = this.audit = null;
+      await closePorts?.();
+      // The records must be on disk before a retried command can kill the process.
+      await audit.close();
+      await removeMessage(config.dataDir, "notice");
+    }
+  }
+
+  async #serveOperator(safeMode: SafeMode, hasPeers: boolean): Promise<void> {
+    const { config, signal } = this.#options;
+    // The members get time to reply before a request can be refused for their silence.
+    const firstRequestMs = performance.now() + (hasPeers ? REPLY_AGE_MS_MAX : 0);
+    let voting: OperatorRequest | null = null;
+    while (safeMode.isHolding) {
+      await pause(POLL_INTERVAL_MS, null, { signal });
+      const isOpen = performance.now() >= firstRequestMs;
+      const request = isOpen ? await takeRequest(config.dataDir).catch(this.#fileFailed) : null;
+      if (request !== null) {
+        const refusal = this.#carryOut(safeMode, request);
+        if (refusal === null && request.action === "skip") voting = request;
+        else await replyTo(config.dataDir, request, refusal).catch(this.#fileFailed);
+      }
+      safeMode.tick();
+      if (voting === null) continue;
+      const state = safeMode.votes.stateOf(voting.place);
+      if (state === "voted") continue;
+      const refusal = state === "skipped" ? null : VOTE_MESSAGES.refused;
+      await replyTo(config.dataDir, voting, refusal).catch(this.#fileFailed);
+      voting = null;
+    }
+  }
+
+  #carryOut(safeMode: SafeMode, { action, place, uid }: OperatorRequest): string | null {
+    const refusal =
+      uid === 0 || uid === process.geteuid?.()
+        ? safeMode.request(action, place)
+        : "only root and the user that runs the node may do this";
+    this.#record(`${action}-requested`, place, {
+      user: `uid ${uid}`,
+      method: "data-directory",
+      ...(refusal === null ? {} : { outcome: "failure", reason: refusal }),
+    });
+    return refusal;
+  }
+
+  #save(votes: readonly SkipVote[], changed: SkipVote): boolean {
+    try {
+      saveVotes(this.#directory, votes);
+    } catch (error) {
+      this.#fileFailed(error);
+      return false;
+    }
+    this.#options.logger.warn({ position: placeText(changed) }, VOTE_MESSAGES[changed.state]);
+    this.#record(changed.state, changed, {});
+    return true;
+  }
+
+  #record(action: string, place: LogPlace, details: Partial<AuditEvent>): void {
+    this.audit!.record({
+      category: "node",
+      action: `safe-mode.${action}`,
+      severity: "alert",
+      outcome: "success",
+      index: place.index,
+      after: `position ${placeText(place)}`,
+      ...details,
+    });
+  }
+
+  readonly #fileFailed = (err: unknown): null => {
+    const passed = this.#limiter.pass("file", performance.now());
+    const text =
+      "safe mode cannot use a file in the data directory; check its space and permissions";
+    if (passed !== null) this.#options.logger.error({ err, ...passed }, text);
+    return null;
+  };
+}
+
+/** Never contains the command's arguments. */
+function noticeOf({ place, name, user }: LogRest, namesUser: boolean): string {
+  const what = name?.replace("|", " ").toUpperCase() ?? "an internal write";
+  const whose = user === null || !namesUser ? "" : ` of user ${user.replaceAll(/[^ -~]/g, "?")}`;
+  return `safe mode at ${placeText(place)}: this node died repeatedly in ${what}${whose}, log index ${place.index}`;
+}

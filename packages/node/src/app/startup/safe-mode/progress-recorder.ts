@@ -1,0 +1,122 @@
+/** Keeps `apply-progress.json` current. For an ordinary command, the main thread only stores two numbers in shared memory. */
+import { once } from "node:events";
+import { setTimeout as pause } from "node:timers/promises";
+import { Worker } from "node:worker_threads";
+import type { LogPosition } from "@ferrite/raft";
+import type { Logger } from "pino";
+import {
+  afterRestart,
+  type ApplyProgress,
+} from "../../../cluster/replica/safe-mode/apply-progress.ts";
+import { comparePlaces, type LogPlace } from "../../../cluster/replica/safe-mode/log-place.ts";
+import type { CommandObserver } from "../../../engine/state-machine/state-machine.ts";
+import {
+  CLOSING,
+  INDEX,
+  MARKED,
+  REQUESTED,
+  STEP,
+  TERM,
+  WRITTEN,
+  type SharedProgress,
+} from "./shared-progress.ts";
+import { loadProgress, progressFile, type StateDirectory } from "./state-files.ts";
+
+/** The longest wait for the worker. After a timeout there is no further wait until the worker has caught up. */
+const WRITE_WAIT_MS_MAX = 50;
+/** The total time that a process may spend on recording commands one by one. */
+const TRACING_MS_MAX = 1000;
+/** A stalled disk delays the shutdown by no more than this. */
+const CLOSE_WAIT_MS_MAX = 1000;
+
+export class ProgressRecorder implements CommandObserver {
+  readonly atStart: ApplyProgress;
+  /** Resolves when commands are being recorded. */
+  readonly started: Promise<unknown>;
+  readonly #exited: Promise<unknown>;
+  readonly #entry = new Float64Array(new SharedArrayBuffer(8 * (TERM + 1)));
+  readonly #cells = new Int32Array(new SharedArrayBuffer(4 * (CLOSING + 1)));
+  /** Sampling misses a command that kills the process at once. So after a suspicious death, each new command is recorded before it runs. */
+  #tracingMsLeft: number;
+
+  constructor(directory: StateDirectory, logger: Pick<Logger, "warn">) {
+    const stored = loadProgress(directory, logger);
+    this.atStart = afterRestart(stored);
+    this.#tracingMsLeft = stored.hasAdvanced && this.atStart.suspect === null ? 0 : TRACING_MS_MAX;
+    const workerData: SharedProgress = {
+      ...progressFile(directory),
+      entry: this.#entry,
+      cells: this.#cells,
+      progress: this.atStart,
+    };
+    const file = import.meta.url.endsWith(".ts") ? "./progress-worker.ts" : "./progress-worker.js";
+    const worker = new Worker(new URL(file, import.meta.url), {
+      workerData,
+      execArgv: [],
+      env: {},
+      name: "ferrite-progress",
+      resourceLimits: { maxYoungGenerationSizeMb: 1 },
+    });
+    const report = (err: Error | null): void => {
+      if (err === null) return;
+      logger.warn(
+        { err },
+        "cannot record the progress of apply, so a crash loop may go undetected",
+      );
+    };
+    worker.on("message", report).on("error", report);
+    this.#exited = new Promise((resolve) => worker.once("exit", resolve));
+    this.started = once(worker, "message");
+  }
+
+  commandStarts({ index, term }: LogPosition, command: number): void {
+    const cells = this.#cells;
+    if (command === 1) {
+      // The worker must never combine the new index with the previous entry's step.
+      Atomics.store(cells, STEP, 0);
+      this.#entry[TERM] = term;
+      this.#entry[INDEX] = index;
+      Atomics.store(cells, STEP, 1);
+    } else {
+      cells[STEP] = 2 * command - 1;
+    }
+    if (this.#tracingMsLeft > 0 && !this.hasFinished({ index, command })) this.#writeNow();
+  }
+
+  commandFinished(command: number): void {
+    this.#cells[STEP] = 2 * command;
+    // The client is about to get its reply, so the file must stop saying that the command is unfinished.
+    if (this.#cells[MARKED] === 1) this.#writeNow();
+  }
+
+  hasFinished(place: LogPlace): boolean {
+    const current = { index: this.#entry[INDEX], command: this.#cells[STEP] >> 1 };
+    return comparePlaces(place, current) <= 0 || comparePlaces(place, this.atStart.finished) <= 0;
+  }
+
+  /** A command that has thrown a fatal error stays recorded as running. */
+  async close(): Promise<void> {
+    Atomics.store(this.#cells, CLOSING, 1);
+    this.#request();
+    await Promise.race([this.#exited, pause(CLOSE_WAIT_MS_MAX, null, { ref: false })]);
+  }
+
+  #writeNow(): void {
+    const written = Atomics.load(this.#cells, WRITTEN);
+    if (written !== this.#cells[REQUESTED]) return;
+    const startMs = performance.now();
+    this.#request();
+    let waitedMs = 0;
+    // A late notification for the previous request may end a wait early.
+    do {
+      Atomics.wait(this.#cells, WRITTEN, written, WRITE_WAIT_MS_MAX - waitedMs);
+      waitedMs = performance.now() - startMs;
+    } while (Atomics.load(this.#cells, WRITTEN) === written && waitedMs < WRITE_WAIT_MS_MAX);
+    this.#tracingMsLeft -= waitedMs;
+  }
+
+  #request(): void {
+    Atomics.add(this.#cells, REQUESTED, 1);
+    Atomics.notify(this.#cells, REQUESTED);
+  }
+}

@@ -1,0 +1,23 @@
+/** The memory that the main thread shares with the progress worker. */
+import type { ApplyProgress } from "../../../cluster/replica/safe-mode/apply-progress.ts";
+
+/** Slots of `entry`. */
+export const INDEX = 0;
+export const TERM = 1;
+
+/** Slots of `cells`. The step is 2n - 1 while command n of the entry runs, and 2n after it. */
+export const STEP = 0;
+/** 1 while the file may say that a command is running. */
+export const MARKED = 1;
+/** The main thread increments REQUESTED to have the file written at once. The worker copies it to WRITTEN afterwards. */
+export const REQUESTED = 2;
+export const WRITTEN = 3;
+export const CLOSING = 4;
+
+export interface SharedProgress {
+  readonly entry: Float64Array;
+  readonly cells: Int32Array;
+  readonly path: string;
+  readonly header: { readonly format: number; readonly clusterId: string };
+  readonly progress: ApplyProgress;
+}

@@ -1,0 +1,106 @@
+/** Describes one command of a log entry, or removes it. */
+import { EntryKind, type Entry } from "@ferrite/raft";
+import { createCommandTable } from "../../../engine/commands/all-commands.ts";
+import { Argv } from "../../../engine/resp/argv.ts";
+import {
+  BatchKind,
+  BatchReader,
+  NODE_ACTOR_ID,
+  RECORD_HEADER_BYTES,
+} from "../../../engine/state-machine/batch.ts";
+import { commandStart, readCommandRecord } from "../../../engine/state-machine/command-record.ts";
+import {
+  encodeInternalWrite,
+  InternalWrite,
+} from "../../../engine/state-machine/internal-writes.ts";
+import type { StateMachine } from "../../../engine/state-machine/state-machine.ts";
+import { isTransaction } from "../../../engine/state-machine/transaction-record.ts";
+import type { LogPlace } from "./log-place.ts";
+
+const SKIPPED = encodeInternalWrite(InternalWrite.Skipped, []);
+
+/** Has no argument of any command: they may be secret. */
+export interface LogRest {
+  readonly place: LogPlace;
+  /** Of the command at that place; null for a change of users, members or settings. */
+  readonly name: string | null;
+  /** Who gave it, a byte for each character; null for a node itself, and for a user that is gone. */
+  readonly user: string | null;
+  readonly sizeBytes: number;
+  /** Unix ms. */
+  readonly timeMs: number;
+  /** Of clients. One that a node has sent twice counts twice. */
+  readonly writesBehind: number;
+  /** Unix ms of the last of all these. */
+  readonly lastTimeMs: number;
+}
+
+/** Replaces one record with a write that changes nothing. The other records and the session's sequence number stay. */
+export function withoutCommand(entry: Entry, command: number): Entry {
+  const reader = readerAt(entry, command);
+  // A lagging member may still hold a different, uncommitted entry at this index.
+  if (reader === null) return entry;
+  const { buffer, recordStart, recordEnd } = reader;
+  const data = Buffer.concat([
+    buffer.subarray(0, recordStart),
+    SKIPPED,
+    buffer.subarray(recordEnd),
+  ]);
+  data.writeUInt32LE(SKIPPED.length, recordStart - RECORD_HEADER_BYTES);
+  return { ...entry, data };
+}
+
+/** `users` are those at the command's position. Later writes are counted in `entries`. */
+export function describeCommand(
+  own: Entry,
+  command: number,
+  entries: readonly Entry[],
+  users: StateMachine["users"],
+): LogRest {
+  const place = { index: own.index, command };
+  const reader = readerAt(own, command);
+  if (reader === null) throw new RangeError(`entry ${own.index} has no command ${command}`);
+  const first = {
+    place,
+    name: nameOf(reader),
+    user: users.byId(reader.recordUserId)?.name ?? null,
+    sizeBytes: reader.recordEnd - reader.recordStart,
+    timeMs: reader.timeMs,
+  };
+  let writesBehind = countWrites(reader);
+  let lastTimeMs = first.timeMs;
+  for (const entry of entries) {
+    if (entry.index <= place.index || !openCommands(reader, entry)) continue;
+    const writes = countWrites(reader);
+    writesBehind += writes;
+    if (writes > 0) lastTimeMs = Math.max(lastTimeMs, reader.timeMs);
+  }
+  return { ...first, writesBehind, lastTimeMs };
+}
+
+function readerAt(entry: Entry, command: number): BatchReader | null {
+  const reader = new BatchReader();
+  if (!openCommands(reader, entry) || command < 1) return null;
+  for (let left = command; left > 0; left -= 1) if (!reader.next()) return null;
+  return reader;
+}
+
+/** False for an entry that a leader has made by itself. */
+export function openCommands(reader: BatchReader, { kind, data }: Entry): boolean {
+  return kind === EntryKind.Normal && reader.open(data) && reader.kind === BatchKind.Commands;
+}
+
+/** Of the records that are still to be read. */
+function countWrites(reader: BatchReader): number {
+  let writes = 0;
+  while (reader.next()) if (reader.recordUserId !== NODE_ACTOR_ID) writes += 1;
+  return writes;
+}
+
+function nameOf({ buffer, recordStart, recordEnd }: BatchReader): string | null {
+  if (isTransaction(buffer, recordStart, recordEnd)) return "exec";
+  const argv = new Argv();
+  const start = commandStart(buffer, recordStart, recordEnd);
+  if (!readCommandRecord(buffer, start, recordEnd, argv)) return null;
+  return createCommandTable().resolve(argv)?.name ?? null;
+}

@@ -1,0 +1,83 @@
+import { execFileSync } from "node:child_process";
+import { closeSync, mkdtempSync, openSync, readFileSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { NodeFileSystem } from "@ferrite/storage";
+import { afterEach, beforeEach, expect, it, vi } from "vitest";
+import { ProgressRecorder } from "../../../src/app/startup/safe-mode/progress-recorder.ts";
+
+const ENTRY = { index: 7, term: 2 };
+let dataDir: string;
+let file: string;
+beforeEach(() => {
+  dataDir = mkdtempSync(join(tmpdir(), "ferrite-progress-"));
+  file = join(dataDir, "apply-progress.json");
+});
+afterEach(() => {
+  vi.restoreAllMocks();
+  rmSync(dataDir, { recursive: true });
+});
+
+function open(fileSystem = new NodeFileSystem(), clusterId = "cluster"): ProgressRecorder {
+  return new ProgressRecorder({ fileSystem, dataDir, clusterId }, { warn: () => undefined });
+}
+
+/** A fatal error in the second command of the entry. */
+async function dieOnce(): Promise<void> {
+  const recorder = open();
+  await recorder.started;
+  recorder.commandStarts(ENTRY, 1);
+  recorder.commandFinished(1);
+  recorder.commandStarts(ENTRY, 2);
+  await recorder.close();
+  await expect.poll(() => readFileSync(file, "utf8")).toContain('"running":{');
+}
+
+it("remembers finished commands and deaths, but only for the same cluster", async () => {
+  await dieOnce();
+  const recorder = open();
+  await recorder.started;
+  await recorder.close();
+  expect(recorder.atStart.suspect).toEqual({ ...ENTRY, command: 2, deaths: 1 });
+  expect([1, 2].map((command) => recorder.hasFinished({ index: 7, command }))).toEqual([
+    true,
+    false,
+  ]);
+  const foreign = open(undefined, "another");
+  await foreign.started;
+  await foreign.close();
+  expect(foreign.atStart).toMatchObject({ suspect: null, finished: { index: 0 } });
+});
+
+it("stops tracing commands when its time is used up", async () => {
+  await dieOnce();
+  const recorder = open();
+  await recorder.started;
+  let nowMs = 0;
+  vi.spyOn(performance, "now").mockImplementation(() => (nowMs += 1000));
+  const wait = vi.spyOn(Atomics, "wait");
+  for (let index = 8; index < 100; index++) recorder.commandStarts({ index, term: 2 }, 1);
+  expect(wait).toHaveBeenCalledTimes(1);
+  await recorder.close();
+});
+
+it("waits only once for a stalled disk, and closes without it", async () => {
+  await dieOnce();
+  // The worker blocks when it opens a pipe that has no reader.
+  const fileSystem = new NodeFileSystem();
+  vi.spyOn(fileSystem, "open").mockReturnValue(new NodeFileSystem().open(file, "read"));
+  rmSync(file);
+  execFileSync("mkfifo", [file]);
+  const recorder = open(fileSystem);
+  const wait = vi.spyOn(Atomics, "wait");
+  recorder.commandStarts({ index: 8, term: 2 }, 1);
+  expect(wait).toHaveLastReturnedWith("timed-out");
+  wait.mockClear();
+  recorder.commandFinished(1);
+  recorder.commandStarts({ index: 9, term: 2 }, 1);
+  expect(wait).not.toHaveBeenCalled();
+  await recorder.close();
+  const reader = openSync(file, "r+");
+  await recorder.started;
+  closeSync(reader);
+});

@@ -1,0 +1,137 @@
+/** The rules of one node. The simulator's crash loop scenarios cover the vote between members. */
+import { EntryKind, type Entry } from "@ferrite/raft";
+import { expect, it } from "vitest";
+import { emptyState } from "../../../src/app/backup/loaded-state.ts";
+import {
+  afterFinishing,
+  afterRestart,
+  NO_PROGRESS,
+  type ApplyProgress,
+} from "../../../src/cluster/replica/safe-mode/apply-progress.ts";
+import {
+  AUTOMATIC_RETRY_MS,
+  REPLY_AGE_MS_MAX,
+  SafeMode,
+  type SafeModePorts,
+} from "../../../src/cluster/replica/safe-mode/safe-mode.ts";
+import {
+  SKIP_VOTES_MAX,
+  type SkipState,
+  type SkipVote,
+} from "../../../src/cluster/replica/safe-mode/skip-votes.ts";
+import {
+  BatchBuilder,
+  BatchKind,
+  NO_ORIGIN,
+  stamp,
+} from "../../../src/engine/state-machine/batch.ts";
+
+const PLACE = { index: 1, term: 1, command: 1 };
+const LATE_MS = 30_000;
+const members = ["self", "peer"];
+const machine = emptyState("11111111-1111-4111-8111-111111111111", {
+  voters: ["self"],
+  votersOutgoing: [],
+  learners: ["peer"],
+  learnersNext: [],
+});
+
+function entry(index: number, timeMs = 0): Entry {
+  const builder = new BatchBuilder(BatchKind.Commands);
+  const record = Buffer.from("*2\r\n$4\r\nINCR\r\n$1\r\nk\r\n");
+  builder.add(record, 0, record.length, 0);
+  const data = builder.seal(NO_ORIGIN);
+  stamp(data, { timeMs, seed: 0 });
+  return { index, term: 1, kind: EntryKind.Normal, data };
+}
+
+function die(progress: ApplyProgress, running = PLACE): ApplyProgress {
+  return afterRestart({ ...progress, running });
+}
+
+function start(
+  given: Partial<SafeModePorts> & {
+    progress?: ApplyProgress;
+    votes?: SkipVote[];
+    tail?: Entry[];
+  } = {},
+): SafeMode {
+  const safeMode = new SafeMode(given.progress ?? die(die(NO_PROGRESS)), given.votes ?? [], {
+    nodeId: "self",
+    lateWriteMsMax: LATE_MS,
+    monotonicMs: () => 0,
+    machine: () => machine,
+    hasFinished: () => false,
+    save: () => true,
+    send: () => undefined,
+    entered: () => undefined,
+    ...given,
+  });
+  safeMode.holds(entry(1), given.tail ?? [], () => undefined);
+  hear(safeMode, "pending");
+  return safeMode;
+}
+
+function hear(safeMode: SafeMode, state: SkipState, from = "peer"): void {
+  safeMode.receive(from, { kind: "skipState", ...PLACE, members, state, wantsReply: false });
+}
+
+const once = die(NO_PROGRESS);
+const otherTerm = { ...PLACE, term: 2 };
+
+it.each([
+  ["one death", once, false],
+  ["two deaths", die(once), true],
+  ["a restart in safe mode", afterRestart(die(once)), true],
+  ["deaths in different commands", die(die(NO_PROGRESS, { ...PLACE, command: 2 })), false],
+  ["a success between two deaths", die(afterFinishing(once, PLACE)), false],
+  ["deaths in an entry that the disk lacks", die(die(NO_PROGRESS, otherTerm), otherTerm), false],
+])("decides on safe mode after %s", (_name, progress, isHolding) => {
+  expect(start({ progress }).isHolding).toBe(isHolding);
+});
+
+it("refuses to skip a command that it has applied before, and retries it later", () => {
+  let nowMs = 0;
+  const safeMode = start({ hasFinished: () => true, monotonicMs: () => nowMs });
+  safeMode.tick();
+  expect(safeMode.request("skip", PLACE)).toContain("already applied by self");
+  nowMs = AUTOMATIC_RETRY_MS;
+  safeMode.tick();
+  expect(safeMode.isHolding).toBe(false);
+});
+
+it("refuses if the log shows that clients were served long after the command", () => {
+  expect(start({ tail: [entry(2, LATE_MS)] }).request("skip", PLACE)).toBeNull();
+  expect(start({ tail: [entry(2, LATE_MS + 1)] }).request("skip", PLACE)).toContain("long after");
+});
+
+it("refuses if a learner has stopped replying", () => {
+  let nowMs = 0;
+  const safeMode = start({ monotonicMs: () => nowMs });
+  nowMs = REPLY_AGE_MS_MAX + 1;
+  expect(safeMode.request("skip", PLACE)).toContain("no reply from peer");
+});
+
+it("does not vote if it cannot store the vote", () => {
+  const votes = Array.from({ length: SKIP_VOTES_MAX }, (_, at): SkipVote => ({
+    index: 2 + at,
+    command: 1,
+    state: "refused",
+    members,
+  }));
+  for (const safeMode of [start({ save: () => false }), start({ votes })]) {
+    expect(safeMode.request("skip", PLACE)).toContain("could not be stored");
+    expect(safeMode.votes.stateOf(PLACE)).toBe("pending");
+  }
+});
+
+it("keeps its vote until a member's durable decision arrives", () => {
+  const safeMode = start();
+  expect(safeMode.request("skip", PLACE)).toBeNull();
+  expect(safeMode.request("retry", PLACE)).toContain("already voted");
+  hear(safeMode, "applied");
+  hear(safeMode, "refused", "a later member");
+  expect(safeMode.admit(entry(1))).toBeNull();
+  hear(safeMode, "refused");
+  expect(safeMode.admit(entry(1))).toEqual(entry(1));
+});
