@@ -41,6 +41,7 @@ export const MOVED: Readonly<Record<"ci" | "long", readonly string[]>> = {
     "packages/node/test/cluster/gossip/{libp2p-network,hostile-member}",
     "packages/node/test/server/{http/request-pace,redis/reply-uptake}",
     "packages/node/test/engine/{lua/javascript-stack,state-machine/errors}",
+    "packages/node/test/app/startup/progress-recorder",
     "packages/storage/test/disk/worker-log-writer",
     "test/repository/{container,suites}",
     "test/sim/mutations/mutations",
@@ -65,6 +66,7 @@ export const MOVED: Readonly<Record<"ci" | "long", readonly string[]>> = {
     "test/e2e/{broken-output,liveness,log-output,resting-memory}",
     "test/security/three-nodes/revocation-partition",
     // These start or restart many processes.
+    "test/{e2e/safe-mode,promises/releases/crash-loop}",
     "packages/cli/test/dev/{run-cluster,drill-control}",
     "packages/node/test/cluster/gossip/gossip-service",
     "test/e2e/{archive-cut-off,backup,damage,disk-full,disk-stall,drills,membership}",

@@ -3,6 +3,7 @@ import type { Mutation } from "../mutation.ts";
 import { answers } from "./answers.ts";
 import { collections } from "./collections.ts";
 import { configurations } from "./configurations.ts";
+import { crashLoops } from "./crash-loops.ts";
 import { disk } from "./disk.ts";
 import { elections } from "./elections.ts";
 import { members } from "./members.ts";
@@ -23,6 +24,7 @@ export const MUTATIONS: readonly Mutation[] = [
   ...writes,
   ...snapshots,
   ...states,
+  ...crashLoops,
   ...disk,
   ...configurations,
   ...members,

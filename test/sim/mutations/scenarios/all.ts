@@ -1,6 +1,7 @@
 /** All directed scenarios by name. */
 import { commitScenarios } from "./commits.ts";
 import { configurationScenarios } from "./configurations.ts";
+import { crashLoopScenarios } from "./crash-loops.ts";
 import { electionScenarios } from "./elections.ts";
 import { memberScenarios } from "./members.ts";
 import { messageScenarios } from "./messages.ts";
@@ -16,6 +17,7 @@ import { writeScenarios } from "./writes.ts";
 const ALL: readonly Scenario[] = [
   ...commitScenarios,
   ...configurationScenarios,
+  ...crashLoopScenarios,
   ...electionScenarios,
   ...memberScenarios,
   ...messageScenarios,
