@@ -63,7 +63,7 @@ export const MOVED: Readonly<Record<"ci" | "long", readonly string[]>> = {
     "test/security/{three-nodes/auth-flood,tls-rotation/rotation}",
     // These wait for timeouts under load.
     "packages/cli/test/backup/archive",
-    "test/e2e/{broken-output,liveness,log-output,resting-memory}",
+    "test/e2e/{broken-output,liveness,log-output,resting-memory,slow-writes}",
     "test/security/three-nodes/revocation-partition",
     // These start or restart many processes.
     "test/{e2e/safe-mode,promises/releases/crash-loop}",

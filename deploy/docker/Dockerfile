@@ -36,6 +36,6 @@ VOLUME /data
 EXPOSE 6379 6380 8080 16379 7946/tcp 7946/udp
 STOPSIGNAL SIGTERM
 # This is a liveness check. Use /readyz to find out whether the node serves clients.
-HEALTHCHECK --interval=10s --timeout=5s --start-period=60s CMD ["/usr/local/bin/node", "/usr/local/lib/ferrite/health.cjs", "/livez"]
+HEALTHCHECK --interval=10s --timeout=20s --start-period=60s CMD ["/usr/local/bin/node", "/usr/local/lib/ferrite/health.cjs", "/livez"]
 ENTRYPOINT ["/usr/local/bin/ferrite"]
 CMD ["start"]

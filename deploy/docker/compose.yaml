@@ -22,7 +22,7 @@ x-node: &node
   healthcheck:
     test: [CMD, /usr/local/bin/node, /usr/local/lib/ferrite/health.cjs, /readyz]
     interval: 2s
-    timeout: 5s
+    timeout: 20s
     start_period: 60s
 
 x-settings: &settings

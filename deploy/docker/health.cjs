@@ -15,7 +15,7 @@ function unhealthy(text) {
 }
 
 // It talks to itself: that the certificate is made out to other names says nothing about its health.
-const options = { host: "127.0.0.1", port, path, timeout: 4000, rejectUnauthorized: false };
+const options = { host: "127.0.0.1", port, path, timeout: 19_000, rejectUnauthorized: false };
 const request = get(options, (response) => {
   if (response.statusCode === 200) process.exit(0);
   let text = "";
@@ -23,5 +23,5 @@ const request = get(options, (response) => {
   response.on("data", (/** @type {string} */ part) => (text += part));
   response.on("end", () => unhealthy(`${response.statusCode} ${text}`));
 });
-request.on("timeout", () => unhealthy("no answer within 4 s"));
+request.on("timeout", () => unhealthy("no answer within 19 s"));
 request.on("error", (error) => unhealthy(error.message));

@@ -149,7 +149,7 @@ job "ferrite" {
         port     = "http"
         path     = "/readyz"
         interval = "5s"
-        timeout  = "2s"
+        timeout  = "10s"
       }
     }
 
@@ -170,7 +170,7 @@ job "ferrite" {
         type     = "http"
         path     = "/livez"
         interval = "10s"
-        timeout  = "5s"
+        timeout  = "20s"
 
         check_restart {
           limit = 3

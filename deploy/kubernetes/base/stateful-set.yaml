@@ -80,15 +80,16 @@ spec:
             periodSeconds: 2
             timeoutSeconds: 5
             failureThreshold: 1800
+          # A slow write delays the probes of all pods at once, so both timeouts must outlast it.
           livenessProbe:
             httpGet: { path: /livez, port: http }
             periodSeconds: 10
-            timeoutSeconds: 10
+            timeoutSeconds: 20
             failureThreshold: 3
           readinessProbe:
             httpGet: { path: /readyz, port: http }
             periodSeconds: 2
-            timeoutSeconds: 2
+            timeoutSeconds: 10
             failureThreshold: 2
           resources:
             requests: { cpu: 500m, memory: 1Gi }

@@ -148,6 +148,11 @@ export interface RaftCoreApi {
   stepDown(): void;
   /** The link to `peer` broke: a leader probes it again; a follower whose leader it was may campaign early. */
   peerUnreachable(peer: NodeId): void;
+  /**
+   * `peer` is alive, but cannot send messages for now. This postpones a follower's election and a leader's step-down. It confirms
+   * no read and renews no lease, so safety does not depend on it.
+   */
+  peerBusy(peer: NodeId): void;
   hasReady(): boolean;
   ready(): Ready;
   /** The log is durable up to `index`, whose entry has `term`. */

@@ -106,6 +106,16 @@ export class RaftCore implements RaftCoreApi {
     this.#roles.holder.peerUnreachable(peer);
   }
 
+  peerBusy(peer: NodeId): void {
+    const replicator = this.#roles.leader?.replicator;
+    const progress = replicator?.get(peer);
+    if (progress !== undefined) {
+      replicator?.heard(progress);
+    } else if (peer === this.#state.leader) {
+      this.#state.clock.heardLeader();
+    }
+  }
+
   hasReady(): boolean {
     const state = this.#state;
     return (

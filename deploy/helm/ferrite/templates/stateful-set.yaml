@@ -82,15 +82,16 @@ spec:
             periodSeconds: 2
             timeoutSeconds: 5
             failureThreshold: {{ div .Values.startupSeconds 2 }}
+          # A slow write delays the probes of all pods at once, so both timeouts must outlast it.
           livenessProbe:
             httpGet: { path: /livez, port: http{{ $scheme }} }
             periodSeconds: 10
-            timeoutSeconds: 10
+            timeoutSeconds: 20
             failureThreshold: 3
           readinessProbe:
             httpGet: { path: /readyz, port: http{{ $scheme }} }
             periodSeconds: 2
-            timeoutSeconds: 2
+            timeoutSeconds: 10
             failureThreshold: 2
           resources: {{- toYaml .Values.resources | nindent 12 }}
           securityContext:

@@ -120,6 +120,7 @@ export async function serveNode(core: NodeCore, parts: Parts): Promise<ServedNod
     lacksKeys: () => running.replica.service.lacksKeys,
     shortage: () => running.replica.service.shortage,
     credentialsRefusal: () => access.credentialsRefusal(),
+    delaysRequests: () => running.replica.access.credentialsDelay() !== null,
     certificateWarnings: () => certificates.warnings(),
   });
   const elements = new ElementIndex({ state: view, logger });

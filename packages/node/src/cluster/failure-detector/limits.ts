@@ -44,6 +44,11 @@ export const AGREEING_MAX = 3;
 /** A follower gives its leader up after this part of the election timeout at the earliest. */
 export const ELECTION_TIMEOUT_PART: number = 1 / 3;
 
+/** The busy thread checks the main thread at this interval, so the first notice leaves within twice this time. */
+export const BUSY_CHECK_MS = 20;
+/** The interval between busy notices. Those of 63 members stay below `DATAGRAMS_PER_SECOND_MAX`. */
+export const BUSY_NOTICE_MS = 40;
+
 /** Members whose links work and who answer no datagram for so long are spoken of in the log. */
 export const BLOCKED_AFTER_MS = 15_000;
 

@@ -11,12 +11,13 @@
 import type { NodeId } from "@ferrite/raft";
 
 /** The place in the list is the byte on the wire: append only. */
-const KINDS = ["ping", "pong", "ask", "reached", "unreached"] as const;
+const KINDS = ["ping", "pong", "ask", "reached", "unreached", "busy"] as const;
 export type ProbeKind = (typeof KINDS)[number];
 
 export interface ProbeMessage {
   /**
    * ping: are you there? pong: I am. ask: do you reach `target`? reached, unreached: the answer to that, when it is known.
+   * busy: the sender, which is or follows the leader `target`, has been running commands for `nonce` ms. Release 0.1.0 drops it.
    */
   readonly kind: ProbeKind;
   /** Of the question; an answer has that of its question. */

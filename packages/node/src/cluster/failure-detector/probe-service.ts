@@ -6,11 +6,12 @@ import {
   type MemberHealth,
   type MemberLiveness,
 } from "../../engine/commands/views/liveness-view.ts";
-import { formatHostPort } from "../../config/host-port.ts";
+import { formatHostPort, type HostPort } from "../../config/host-port.ts";
 import type { ServerLogger } from "../../platform/logging/server-logger.ts";
 import type { ProbeContact, ProbeLinks } from "../../engine/membership/probe-links.ts";
 import { AddressBook } from "./address-book.ts";
 import { BlockedMembers } from "./blocked-members.ts";
+import { BusyNotifier } from "./busy-notifier.ts";
 import { createProbeCounters, type ProbeCounters } from "./counters.ts";
 import { DatagramPort } from "./datagram-port.ts";
 import { KeyRotation } from "./key-rotation.ts";
@@ -44,6 +45,8 @@ export interface ProbedReplica {
   /** How much silence of the leader is usual now. */
   leaderQuietMs(): number;
   suspectLeader(leader: NodeId): void;
+  /** See `Replica.peerBusy`. */
+  peerBusy(peer: NodeId, leader: NodeId, busyMs: number): boolean;
 }
 
 export interface ProbeServicePorts {
@@ -65,6 +68,7 @@ export class ProbeService implements LivenessView {
   readonly #rotation: KeyRotation;
   readonly #sealer: Sealer;
   readonly #opener: Opener;
+  readonly #notifier: BusyNotifier;
   readonly #prober: Prober;
   readonly #addresses: AddressBook;
   readonly #blocked: BlockedMembers;
@@ -82,6 +86,9 @@ export class ProbeService implements LivenessView {
     this.#ports = ports;
     this.#session = ports.randomBytes(SESSION_BYTES).toString("hex");
     this.#sealer = new Sealer(options.self, this.#session);
+    const { self, host } = options;
+    const sender = { self, host, session: this.#session, counter: this.#sealer.counter };
+    this.#notifier = new BusyNotifier(sender, ports.logger);
     this.#opener = new Opener(options.self, this.#keys, (id) => this.#contactOf(id));
     this.#rotation = new KeyRotation(this.#keys, ports);
     this.#addresses = new AddressBook((host) => ports.lookup(host));
@@ -117,7 +124,19 @@ export class ProbeService implements LivenessView {
 
   stop(): void {
     this.#looks.stop();
+    this.#notifier.stop();
     this.#port.close();
+  }
+
+  /** Commands begin to run, and may block the event loop. */
+  turnBegins(): void {
+    if (this.#notifier.leader !== this.#ports.replica.leader())
+      this.#planNotices(performance.now());
+    this.#notifier.turnBegins();
+  }
+
+  turnEnds(): void {
+    this.#notifier.turnEnds();
   }
 
   of(id: NodeId): MemberLiveness {
@@ -170,6 +189,22 @@ export class ProbeService implements LivenessView {
       this.#keys.follow(leader, term, nowMs);
     }
     this.#blocked.look(this.#prober.members(), this.#blockedPorts, nowMs);
+    this.#planNotices(nowMs);
+  }
+
+  #planNotices(nowMs: number): void {
+    // A command can outlast the change from one key to the next.
+    const keys = [...new Set([this.#keys.sealing(nowMs), this.#keys.newest])];
+    this.#notifier.plan({
+      leader: this.#ports.replica.leader(),
+      keys: keys
+        .filter((key) => key !== null)
+        .map((key) => ({ id: key.id, secret: key.of(this.#options.self, this.#session) })),
+      receivers: [...this.#names.keys()].flatMap((id) => {
+        const address = this.#addressOf(id, nowMs);
+        return address === null ? [] : [{ id, address }];
+      }),
+    });
   }
 
   readonly #blockedPorts = {
@@ -207,14 +242,18 @@ export class ProbeService implements LivenessView {
 
   #send(to: NodeId, message: ProbeMessage): void {
     const nowMs = performance.now();
-    const contact = this.#contactOf(to);
     const key = this.#keys.sealing(nowMs);
-    if (contact === null || key === null) return;
-    const isSilent = this.#prober.member(to)?.health !== "alive";
-    const address = this.#addresses.find(to, contact.address, isSilent, nowMs);
-    if (address === null) return;
+    const address = this.#addressOf(to, nowMs);
+    if (key === null || address === null) return;
     this.#port.send(this.#sealer.seal(key, to, message), address);
     this.counters.sent++;
+  }
+
+  #addressOf(id: NodeId, nowMs: number): HostPort | null {
+    const contact = this.#contactOf(id);
+    if (contact === null) return null;
+    const isSilent = this.#prober.member(id)?.health !== "alive";
+    return this.#addresses.find(id, contact.address, isSilent, nowMs);
   }
 
   #received(bytes: Buffer): void {
@@ -225,7 +264,12 @@ export class ProbeService implements LivenessView {
       this.counters.dropped[opened.dropped]++;
       return;
     }
-    if (!this.#rates.take(MEMBER_DATAGRAMS_PER_SECOND_MAX, nowMs, opened.from)) {
+    const { kind, target, nonce } = opened.message;
+    // Busy notices are exempt from the member's rate: those of many seconds arrive at once after this node was busy itself.
+    if (kind === "busy") {
+      if (!this.#ports.replica.peerBusy(opened.from, target, nonce)) return;
+      this.#ports.links.excuseStall(opened.from);
+    } else if (!this.#rates.take(MEMBER_DATAGRAMS_PER_SECOND_MAX, nowMs, opened.from)) {
       this.counters.dropped.tooMany++;
       return;
     }

@@ -130,6 +130,10 @@ export class Prober {
       case "pong":
         if (member.answered(nonce, nowMs)) this.#isAlive(member, true);
         return;
+      case "busy":
+        member.reportedBusy(nowMs);
+        this.#isAlive(member, true);
+        return;
       case "ask":
         this.#asked(member, { nonce, target }, nowMs);
         return;

@@ -46,19 +46,21 @@ export type Opened =
 export class Sealer {
   readonly #self: NodeId;
   readonly #session: string;
-  #counter = 0;
+  /** In shared memory, because the busy thread seals under the same keys and must never repeat a nonce. */
+  readonly counter: BigUint64Array;
 
-  constructor(self: NodeId, session: string) {
+  constructor(self: NodeId, session: string, counter?: BigUint64Array) {
+    this.counter = counter ?? new BigUint64Array(new SharedArrayBuffer(8));
     this.#self = self;
     this.#session = session;
   }
 
-  seal(key: ClusterKey, to: NodeId, message: ProbeMessage): Buffer {
+  seal(key: Pick<ClusterKey, "id" | "of">, to: NodeId, message: ProbeMessage): Buffer {
     const datagram = Buffer.alloc(DATAGRAM_BYTES);
     datagram.writeUInt8(FORM, 0);
     datagram.writeUInt32LE(key.id, KEY_ID_AT);
     idBytes(this.#self).copy(datagram, SENDER_AT);
-    datagram.writeUIntLE(this.#counter++, COUNTER_AT, COUNTER_BYTES);
+    datagram.writeUIntLE(Number(Atomics.add(this.counter, 0, 1n)), COUNTER_AT, COUNTER_BYTES);
     const cipher = createCipheriv(CIPHER, key.of(this.#self, this.#session), nonceOf(datagram));
     cipher.setAAD(Buffer.concat([datagram.subarray(0, HEAD_BYTES), idBytes(to)]));
     cipher.update(encodeMessage(message)).copy(datagram, HEAD_BYTES);

@@ -83,6 +83,13 @@ export class WatchedMember {
     return true;
   }
 
+  /** A busy notice stands in for the replies that it cannot send, but gives no response time. */
+  reportedBusy(nowMs: number): void {
+    this.#pings.length = 0;
+    this.answeredAtMs = nowMs;
+    this.#unansweredSinceMs = null;
+  }
+
   beginSilence(nowMs: number, linkBytes: number | null): void {
     this.silentSinceMs = nowMs;
     this.linkBytes = linkBytes;

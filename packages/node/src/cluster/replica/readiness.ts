@@ -35,6 +35,8 @@ export interface ReadinessSource {
   certificateWarnings(): readonly string[];
   /** Why nobody may do anything here, or null: the first users are not known yet, or they may have changed elsewhere. */
   credentialsRefusal(): string | null;
+  /** Requests wait instead of getting that refusal (`AccessState.credentialsDelay`). Left out: they never do. */
+  delaysRequests?(): boolean;
 }
 
 export interface Check {
@@ -60,7 +62,7 @@ export class Readiness {
       { name: "loaded", failure: this.#loadFailure() },
       { name: "serving", failure: this.#endFailure() },
       ...this.#diskChecks(),
-      { name: "users", failure: this.#source.credentialsRefusal() },
+      { name: "users", failure: this.#usersFailure() },
       ...warningCheck("certificates", this.#source.certificateWarnings()),
     ];
   }
@@ -68,7 +70,7 @@ export class Readiness {
   /** What a client is answered that asks whether the node serves, or null: it is ready. */
   refusal(): string | null {
     return (
-      this.#source.credentialsRefusal() ??
+      this.#usersFailure() ??
       withCode("LOADING", this.#loadFailure() ?? this.#lagFailure()) ??
       withCode(
         "CLUSTERDOWN",
@@ -81,6 +83,10 @@ export class Readiness {
   /** It has served, and honours nobody now: it can not know what the others have agreed on since. */
   isCutOff(): boolean {
     return this.#source.credentialsRefusal()?.startsWith("CLUSTERDOWN ") === true;
+  }
+
+  #usersFailure(): string | null {
+    return this.#source.delaysRequests?.() === true ? null : this.#source.credentialsRefusal();
   }
 
   /** An election is no reason: writes wait for the next leader, until that takes too long. */

@@ -16,6 +16,7 @@ import { ReplicatedAnchors } from "./audit-anchors.ts";
 import { IntakePace } from "./backlog/intake-pace.ts";
 import { LogRetention } from "./backlog/log-retention.ts";
 import { StoredEntries } from "./backlog/stored-entries.ts";
+import { BusyTime } from "./busy-time.ts";
 import { CacheMemory } from "./cache-memory.ts";
 import { CopyCounts } from "./copy-counts.ts";
 import { DiskStepDowns } from "./disk/disk-step-downs.ts";
@@ -75,6 +76,7 @@ export class ReplicaParts {
   /** Whether this node may serve. */
   readonly service: ServiceState;
   readonly rounds: Rounds;
+  readonly busy: BusyTime;
   readonly monotonicMs: () => number;
   // Writes, from the clients to the state.
   readonly proposals: Proposals;
@@ -137,6 +139,11 @@ export class ReplicaParts {
     this.clock.applied(recovered.machine.timeMs);
     const monotonicMs = (): number => ports.clock.monotonicMs();
     this.monotonicMs = monotonicMs;
+    this.busy = new BusyTime({
+      monotonicMs,
+      defer: (run) => ports.defer(run),
+      leader: () => this.core.leader(),
+    });
     const leads = (): boolean => this.core.role() === "leader";
     this.service = new ServiceState(limits, { monotonicMs, leads });
     const hardState: HardState = recovered.hardState ?? { term: 0, vote: null, commit: 0 };
@@ -290,6 +297,7 @@ export class ReplicaParts {
         core: this.core,
         monotonicMs,
         checkedMs: () => ports.clock.checkedMs(),
+        busyMs: () => this.busy.totalMs(),
         users: () => this.machine.users,
         appliedIndex,
         isCaughtUp: () => this.service.isCaughtUp,

@@ -53,6 +53,7 @@ export class Replica implements WritePath, TransportEvents {
   readonly nodeId: NodeId;
   readonly core: ReplicaParts["core"];
   readonly service: ServiceState;
+  readonly busy: ReplicaParts["busy"];
   readonly access: ReplicaParts["access"];
   readonly anchors: ReplicaParts["anchors"];
   readonly members: ReplicaParts["members"];
@@ -74,6 +75,8 @@ export class Replica implements WritePath, TransportEvents {
   readonly #reads: LinearizableReads;
   readonly #leases: LeaseReads;
   readonly #readRunner: ReadRunner;
+  /** The busy time by which the timeouts of writes and reads have been postponed so far. */
+  #postponedMs = 0;
 
   constructor(options: ReplicaOptions, ports: ReplicaPorts) {
     const parts = new ReplicaParts(options, ports, {
@@ -91,6 +94,7 @@ export class Replica implements WritePath, TransportEvents {
     this.nodeId = parts.nodeId;
     this.core = parts.core;
     this.service = parts.service;
+    this.busy = parts.busy;
     this.access = parts.access;
     this.anchors = parts.anchors;
     this.members = parts.members;
@@ -208,10 +212,12 @@ export class Replica implements WritePath, TransportEvents {
   ): void {
     // It was let in before, and has waited.
     if (this.service.lacksKeys) return reply.error(LOADING);
+    this.busy.commandBegins();
     this.#readRunner.run(command, argv, reply, reader, atMs);
   }
 
   runBlocking(...request: Parameters<WritePath["runBlocking"]>): BlockedRequest | null {
+    this.busy.commandBegins();
     return this.#parts.blockedReads.run(...request);
   }
 
@@ -288,6 +294,7 @@ export class Replica implements WritePath, TransportEvents {
     this.#parts.stepDowns.watch(nowMs, this.#ports.events);
     this.#count(count);
     this.core.pushOverdueCommit();
+    this.#postponeTimeouts(nowMs);
     this.#proposals.tick(nowMs, this.service.writeRefusal());
     this.#reads.tick(nowMs);
     this.access.tick();
@@ -305,6 +312,14 @@ export class Replica implements WritePath, TransportEvents {
     if (this.service.isDiskFull) this.#parts.stepDowns.leaveFull(nowMs);
     else if (this.core.role() === "leader") this.#lead(nowMs);
     this.#plan();
+  }
+
+  #postponeTimeouts(nowMs: number): void {
+    const totalMs = this.busy.totalMs();
+    if (totalMs === this.#postponedMs) return;
+    this.#proposals.postpone(totalMs - this.#postponedMs, nowMs);
+    this.#reads.postpone(totalMs - this.#postponedMs, nowMs);
+    this.#postponedMs = totalMs;
   }
 
   /** So many ticks have passed at rest. Nothing was due in them, so that only the core has to know. */
@@ -383,6 +398,7 @@ export class Replica implements WritePath, TransportEvents {
 
   onPayload(from: NodeId, payload: PeerPayload, senderTimeMs: number): void {
     if (this.service.isStopped) return;
+    this.busy.peerHeard(from);
     // There is nothing in them for a round.
     if (isMessageWord(payload)) return this.messages.received(from, payload);
     if (payload.kind === "raft") this.#receiveMessage(from, payload.message, senderTimeMs);
@@ -421,6 +437,17 @@ export class Replica implements WritePath, TransportEvents {
     if (this.service.isStopped) return;
     this.core.peerUnreachable(leader);
     this.#plan();
+  }
+
+  /**
+   * A busy notice from the failure detector: `peer`, which is or follows `leader`, has been running commands for `busyMs`.
+   * Returns whether that explains its silence.
+   */
+  peerBusy(peer: NodeId, leader: NodeId, busyMs: number): boolean {
+    if (leader !== this.core.leader() || !this.busy.peerBusy(peer, busyMs)) return false;
+    this.core.peerBusy(peer);
+    if (peer === leader) this.service.leaderHeard();
+    return true;
   }
 
   /**

@@ -42,10 +42,11 @@ export class RoundWork {
     while (core.hasReady()) this.#carryOut(core.ready());
     // The others work on what is new while this node applies what they have: a batch may take as long as their disks.
     this.#ports.transport.flush();
-    if (this.#ports.events.isSendingBehind?.() !== true) applied.apply(this.#budget);
+    const isPaused = this.#apply(nowMs);
     this.#parts.retention.trimCache(applied.machine.appliedIndex);
     this.#parts.outgoing.releaseHeld();
     reads.serve(applied.machine.appliedIndex);
+    if (this.#parts.busy.isRecent(nowMs)) this.#confirmUsersAhead();
     copies.check();
     let looksAgain = false;
     if (core.role() === "leader") {
@@ -58,10 +59,32 @@ export class RoundWork {
     while (core.hasReady()) this.#carryOut(core.ready());
     this.#ports.transport.flush();
     this.#ports.events.roundDone();
+    // Snapshots and checks would apply the rest of a begun entry without a pause. Each tick plans another round.
+    if (isPaused && applied.hasWork) return;
     snapshots.work();
     checks.work();
     const runnable = applied.hasWork || snapshots.isRunnable || checks.isRunnable;
     if (runnable || looksAgain) this.#parts.rounds.plan();
+  }
+
+  /** Returns true while apply is paused after a slow command. */
+  #apply(nowMs: number): boolean {
+    const { applied, busy } = this.#parts;
+    if (busy.pausesApply(nowMs)) return true;
+    if (this.#ports.events.isSendingBehind?.() === true) return false;
+    if (applied.hasWork) busy.commandBegins();
+    applied.apply(this.#budget);
+    const endMs = this.#ports.clock.monotonicMs();
+    busy.applied(nowMs, endMs);
+    return busy.pausesApply(endMs);
+  }
+
+  /** A read index behind slow writes is applied late, but it proves the users current if no entry before it can change them. */
+  #confirmUsersAhead(): void {
+    const { applied, reads, access } = this.#parts;
+    const { awaitedConfirmation } = access;
+    if (awaitedConfirmation === null) return;
+    reads.serveAhead(awaitedConfirmation, (index) => applied.keepsUsersThrough(index));
   }
 
   /** Answers a sign of life without a round. False when one is to come all the same. */

@@ -239,6 +239,10 @@ export class PeerNetwork implements Transport, MemberLinks, GossipIntroductions,
     return this.#links.facts.heardBytes(id);
   }
 
+  excuseStall(id: NodeId): void {
+    this.#links.usableTo(id)?.excuseStall();
+  }
+
   sendProbeKey(to: NodeId, key: ProbeKey): boolean {
     const link = this.#links.usableTo(to);
     if (link === null || (link.hello?.probes ?? null) === null) return false;

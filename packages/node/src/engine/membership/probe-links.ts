@@ -27,6 +27,8 @@ export interface ProbeLinks {
   probeContactOf(id: NodeId): ProbeContact | null;
   /** Bytes that came on the link the member sends on; null without one. Every change is a sign of life. */
   heardBytes(id: NodeId): number | null;
+  /** The member is busy: the time for which it has read nothing from its link starts again. */
+  excuseStall(id: NodeId): void;
   /** False when it was not sent: no link, or the member does not know what to do with it. */
   sendProbeKey(to: NodeId, key: ProbeKey): boolean;
   onProbeKey(listener: (from: NodeId, key: ProbeKey) => void): void;

@@ -46,6 +46,7 @@ export interface AuthenticatorOptions {
   readonly users: () => UserTable;
   /** Null, or why no credential counts now. */
   readonly credentialsRefusal: () => string | null;
+  readonly credentialsDelay?: () => Promise<void> | null;
   /** protected-mode */
   readonly isProtected: () => boolean;
   /** password-hash-iterations */
@@ -209,6 +210,8 @@ export class Authenticator {
         { ...check.order, isAnswered: () => this.#known(check) !== null },
       );
       if (outcome.kind === "busy" || outcome.kind === "failed") return outcome;
+      // A slow command may have run while the password was hashed.
+      await this.#options.credentialsDelay?.();
       if (outcome.kind === "answered") {
         const known = this.#fromCache(check);
         if (known !== null) return known;

@@ -97,21 +97,31 @@ export class AccessControl {
 
   /** Resolves when a request that got `refusal` is to be judged anew; null: that is its answer. */
   secondChance(command: CommandSpec, refusal: string, sizeBytes: number): Promise<void> | null {
-    if (!refusal.startsWith("LOADING ") || !reachesSubscribers(command)) return null;
+    const isEarly = refusal.startsWith("LOADING ") && reachesSubscribers(command);
+    if (!isEarly && !refusal.startsWith("CLUSTERDOWN ")) return null;
     return this.#parts.early?.turnOf(sizeBytes) ?? null;
   }
 
-  /** The error of a client that may not run this request now, or null. `wording`: of what the rules deny. */
+  /**
+   * The error of a client that may not run this request now, or null. `wording`: of what the rules deny. `followsWrite`: the request was
+   * allowed when it arrived, and runs now at the log position of its client's write.
+   */
   refusal(
     command: CommandSpec,
     argv: Argv,
     client: AccessSubject,
     wording: typeof denialText = denialText,
+    followsWrite = false,
   ): string | null {
     const user = client.access.userIn(this.#parts.state.users());
     if (user === null) return this.#withoutLogin(command, client);
     const refusal = this.#parts.state.credentialsRefusal();
-    if (refusal !== null && !isServedWithoutCredentials(command, refusal)) return refusal;
+    if (refusal !== null && !isServedWithoutCredentials(command, refusal)) {
+      // Like a read inside a script, it sees the keys and the users of that log position, however slow the write was.
+      const isPartOfWrite = followsWrite && (command.kind === "read" || command.name === "ping");
+      if (!isPartOfWrite || (this.#parts.state.credentialsDelay?.() ?? null) === null)
+        return refusal;
+    }
     if (user.expiresAtMs > 0 && user.expiresAtMs <= this.#parts.logicalNowMs()) {
       return this.#withoutLogin(command, client);
     }

@@ -2,6 +2,8 @@
  * Logins that come before a node that starts knows the users. Redis takes them while it loads, and libraries count on that: when
  * AUTH is refused they fail all that they have queued for the reconnection. So these wait, in the first seconds of a start.
  * So does PUBLISH, which Redis takes as well.
+ *
+ * Later, logins and all other requests wait in the same way while slow commands delay the confirmation of the users.
  */
 import type { Login } from "../../engine/commands/views/access-view.ts";
 
@@ -16,14 +18,24 @@ export class EarlyLogins {
   /** Null: the time is over. */
   #over: PromiseWithResolvers<void> | null = Promise.withResolvers();
   readonly #timer = setTimeout(() => this.end(), EARLY_LOGINS_MS).unref();
+  readonly #delay: () => Promise<void> | null;
+  /** What the requests that count in `#sizeBytes` wait for. */
+  #turn: Promise<void> | null = null;
   #sizeBytes = 0;
+
+  /** `delay`: see `AccessState.credentialsDelay`. */
+  constructor(delay: () => Promise<void> | null = () => null) {
+    this.#delay = delay;
+  }
 
   /** Resolves when it is to be checked; null: now. A number is the size of a request, in bytes. */
   turnOf(waiting: Login | "certificate" | number): Promise<void> | null {
-    const sizeBytes = this.#sizeBytes + LOGIN_BYTES + bytesOf(waiting);
-    if (this.#over === null || sizeBytes > EARLY_LOGINS_BYTES_MAX) return null;
+    const turn = this.#over?.promise ?? this.#delay();
+    const sizeBytes = (turn === this.#turn ? this.#sizeBytes : 0) + LOGIN_BYTES + bytesOf(waiting);
+    if (turn === null || sizeBytes > EARLY_LOGINS_BYTES_MAX) return null;
     this.#sizeBytes = sizeBytes;
-    return this.#over.promise;
+    this.#turn = turn;
+    return turn;
   }
 
   /** The users are known, or the node stops. */

@@ -14,7 +14,8 @@ export const LOG_WORKER_ANSWER_MS_MAX = 10_000;
 export function checkLiveness(source: LivenessSource, timeoutMs: number): Promise<string | null> {
   return new Promise((resolve) => {
     const timer = setTimeout(() => {
-      resolve(`the log worker has not responded for ${timeoutMs} ms`);
+      // After a slow command, timers run before the reply that arrived meanwhile is read.
+      setImmediate(resolve, `the log worker has not responded for ${timeoutMs} ms`);
     }, timeoutMs);
     timer.unref();
     source.pingLogWorker(() => {

@@ -23,6 +23,8 @@ const TICKS_MS = 50;
 class Node {
   readonly warnings: string[] = [];
   readonly givenUp: string[] = [];
+  readonly busyPeers: string[] = [];
+  readonly excused: string[] = [];
   contact: ProbeContact | null = null;
   isGone = false;
   keyFrom: (from: string, key: ProbeKey) => void = () => undefined;
@@ -57,6 +59,7 @@ class Node {
           probeContactOf: (of) => nodeOf(of)?.contact ?? null,
           // They are open, and nothing comes.
           heardBytes: () => 1,
+          excuseStall: (of) => this.excused.push(of),
           sendProbeKey: (to, key) => {
             nodeOf(to)?.keyFrom(id, key);
             return true;
@@ -69,6 +72,7 @@ class Node {
           leader: () => (this.givenUp.length > 0 ? null : members[0].id),
           leaderSilenceMs: () => (nodes[0].isGone ? 1000 : 0),
           leaderQuietMs: () => 75,
+          peerBusy: (peer, leader) => this.busyPeers.push(`${peer} under ${leader}`) > 0,
           suspectLeader: (leader) => this.givenUp.push(leader),
         },
         logger,
@@ -131,6 +135,20 @@ async function openSocket(): Promise<Socket> {
   onTestFinished(() => void socket.close());
   return socket;
 }
+
+it("A thread sends sealed busy notices during a long turn, without reusing a nonce", async () => {
+  const [leader, follower] = startNodes(["n1", "n2"]);
+  await settled([leader, follower]);
+  expect(leader.busyPeers).toEqual([]);
+  await until(() => {
+    follower.service.turnBegins();
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 100);
+    follower.service.turnEnds();
+    expect(leader.busyPeers).toContain(`${follower.id} under ${leader.id}`);
+  });
+  expect(leader.excused).toContain(follower.id);
+  expect(leader.service.counters.dropped).toMatchObject({ replayed: 0, forged: 0 });
+});
 
 it("Nodes that have the leader's key answer each other, and give up a leader that does not", async () => {
   const nodes = startNodes(["n1", "n2", "n3"]);

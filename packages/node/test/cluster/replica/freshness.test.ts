@@ -6,6 +6,7 @@ import {
 } from "../../../src/cluster/replica/users/freshness.ts";
 
 let nowMs: number;
+let busyMs: number;
 let isAlone: boolean;
 let hearsLeader: boolean;
 let questions: ((errorText: string | null) => void)[];
@@ -29,6 +30,7 @@ function runTo(atMs: number, answer?: string | null): void {
 
 beforeEach(() => {
   nowMs = 1_000_000;
+  busyMs = 0;
   isAlone = false;
   hearsLeader = false;
   questions = [];
@@ -44,11 +46,41 @@ beforeEach(() => {
         endTurn = run;
       },
       confirm: (done) => void questions.push(done),
+      busyMs: () => busyMs,
       isAlone: () => isAlone,
       hearsLeader: () => hearsLeader,
     },
     10_000,
   );
+});
+
+describe("users that became stale during slow commands", () => {
+  beforeEach(() => {
+    hearsLeader = true;
+    runTo(nowMs + 10, null);
+    nowMs += 12_000;
+    busyMs += 11_000;
+  });
+
+  it("are not used, and requests wait for the next confirmation", async () => {
+    expect(refusal()).toMatch(/^CLUSTERDOWN/);
+    const delay = freshness.delay();
+    runTo(nowMs + 20, null);
+    await expect(delay).resolves.toBeUndefined();
+    expect([refusal(), freshness.delay()]).toEqual([null, null]);
+  });
+
+  it.each([
+    ["the leader is lost", () => (hearsLeader = false)],
+    ["the bound has passed outside of slow commands", () => (nowMs += 9000)],
+  ])("are refused once %s", async (_name, change) => {
+    const delay = freshness.delay();
+    change();
+    freshness.tick();
+    await expect(delay).resolves.toBeUndefined();
+    expect(freshness.delay()).toBeNull();
+    expect(refusal()).toMatch(/^CLUSTERDOWN/);
+  });
 });
 
 describe("the freshness of the users", () => {

@@ -343,6 +343,15 @@ describe("a queue that is held", () => {
 });
 
 describe("a peer that takes nothing", () => {
+  it("gets the whole stall time again after it was busy", () => {
+    sendAll(forward(4 * MEBIBYTE));
+    queue.flush();
+    nowMs += DEFAULT_PEER_LIMITS.stallTimeoutMs;
+    queue.excuseStall();
+    expect(queue.isStalled(nowMs)).toBe(false);
+    expect(queue.isStalled(nowMs + DEFAULT_PEER_LIMITS.stallTimeoutMs)).toBe(true);
+  });
+
   it("is noticed after the stall time, each piece it takes being progress", () => {
     sendAll(forward(4 * MEBIBYTE));
     queue.flush();

@@ -25,6 +25,16 @@ it.each<[string, (early: EarlyLogins) => void]>([
   expect(early.turnOf(LOGIN)).toBeNull();
 });
 
+it("each later delay has the whole limit for itself", () => {
+  let delay = Promise.resolve();
+  const early = new EarlyLogins(() => delay);
+  early.end();
+  expect(early.turnOf(EARLY_LOGINS_BYTES_MAX / 2)).toBe(delay);
+  expect(early.turnOf(EARLY_LOGINS_BYTES_MAX / 2)).toBeNull();
+  delay = Promise.resolve();
+  expect(early.turnOf(EARLY_LOGINS_BYTES_MAX / 2)).toBe(delay);
+});
+
 it("neither too large nor too many wait", () => {
   const early = new EarlyLogins();
   expect(early.turnOf({ ...LOGIN, password: Buffer.alloc(EARLY_LOGINS_BYTES_MAX) })).toBeNull();

@@ -121,3 +121,18 @@ it("nobody is advised to turn protection off before it is known that there is no
   test.access.state.refusal = null;
   expect(await (await fromNetwork()).rest()).toMatch(/^-DENIED /);
 });
+
+it.each([
+  ["runs if slow commands made the users stale", Promise.resolve(), "$1\r\nv\r\n"],
+  ["is refused if a partition did", null, `-${CUT_OFF}\r\n`],
+])("a read that was accepted behind a write %s", async (_name, delay, reply) => {
+  const test = await startTestServer();
+  const client = await test.connect();
+  test.replica.autoCommit = false;
+  client.write("SET k v\r\nGET k\r\n");
+  await until(() => test.replica.pending.length === 1);
+  Object.assign(test.access.state, { refusal: CUT_OFF, delay });
+  test.replica.commit();
+  expect(await client.expectBytes(`+OK\r\n${reply}`)).toBe(`+OK\r\n${reply}`);
+  expect(await client.ask("GET", "k")).toBe(`-${CUT_OFF}\r\n`);
+});

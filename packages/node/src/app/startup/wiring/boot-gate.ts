@@ -28,6 +28,10 @@ export class BootGate implements AccessState {
     return this.#state.credentialsRefusal() ?? (this.#isOpen ? null : LOADING);
   }
 
+  credentialsDelay(): Promise<void> | null {
+    return this.#isOpen ? (this.#state.credentialsDelay?.() ?? null) : null;
+  }
+
   propose(
     proposal: UsersProposal,
     actorId: number | null,

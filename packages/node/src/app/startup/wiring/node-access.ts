@@ -65,7 +65,7 @@ export class NodeAccess {
   readonly throttle: AuthThrottle;
   readonly recovery: RecoveryService;
   readonly #gate: BootGate;
-  readonly #earlyLogins = new EarlyLogins();
+  readonly #earlyLogins = new EarlyLogins(() => this.#gate.credentialsDelay());
   readonly #endListening: () => void;
   #saveTimer: NodeJS.Timeout | null = null;
   readonly #passwords: PasswordWork;
@@ -82,6 +82,7 @@ export class NodeAccess {
     this.authenticator = new Authenticator({
       users: () => replica.access.users(),
       credentialsRefusal: () => this.#gate.credentialsRefusal(),
+      credentialsDelay: () => this.#gate.credentialsDelay(),
       isProtected: () => config().protectedMode,
       policyIterations,
       clusterNowMs: () => replica.logicalNowMs(),

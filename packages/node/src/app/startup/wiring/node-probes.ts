@@ -23,8 +23,12 @@ export async function startProbes(parts: {
 }): Promise<ProbeService | null> {
   const { config, links, running, logger } = parts;
   const { gossipPort, electionTimeoutMs, heartbeatIntervalMs } = config;
-  if (gossipPort === null || links.address === null) return null;
   const { replica } = running;
+  if (gossipPort === null || links.address === null) {
+    // No peer can be notified, but this node's own timeouts still exclude its slow commands.
+    replica.busy.observer = { turnBegins: () => undefined, turnEnds: () => undefined };
+    return null;
+  }
   const { core, members, service } = replica;
   const probes = new ProbeService(
     {
@@ -47,12 +51,14 @@ export async function startProbes(parts: {
         leaderQuietMs: () => replica.leaderQuietMs,
         // Found when the replica is about to be told of time: that comes first.
         suspectLeader: (leader) => void setImmediate(() => running.suspectLeader(leader)),
+        peerBusy: (peer, leader, busyMs) => replica.peerBusy(peer, leader, busyMs),
       },
       logger,
       randomBytes,
       lookup: addressOf,
     },
   );
+  replica.busy.observer = probes;
   running.onTick(() => probes.look());
   return probes;
 }

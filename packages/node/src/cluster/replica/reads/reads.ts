@@ -9,9 +9,11 @@ type Done = (errorText: string | null) => void;
 
 interface Round {
   readonly requestId: number;
-  /** When the oldest of those who wait came. */
-  readonly sinceMs: number;
+  /** When the oldest of those who wait came, plus the busy time since. */
+  sinceMs: number;
   readonly askedAtMs: number;
+  /** The busy time since it was asked for. */
+  busyMs: number;
   readonly waiting: Done[];
   /** 0 until the quorum has confirmed it. */
   index: number;
@@ -54,6 +56,7 @@ export class LinearizableReads {
       requestId: this.#nextRequestId++,
       sinceMs: this.#gatheringSinceMs,
       askedAtMs: nowMs,
+      busyMs: 0,
       waiting: this.#gathering,
       index: 0,
     };
@@ -107,6 +110,23 @@ export class LinearizableReads {
     }
   }
 
+  /** Serves one waiter whose read index is confirmed but not applied, if `isReached` accepts that index. */
+  serveAhead(done: Done, isReached: (index: number) => boolean): void {
+    const round = this.#rounds.find(({ waiting }) => waiting.includes(done));
+    if (round === undefined || round.index === 0 || !isReached(round.index)) return;
+    round.waiting.splice(round.waiting.indexOf(done), 1);
+    done(null);
+  }
+
+  /** Excludes time spent in slow commands from the timeouts. */
+  postpone(busyMs: number, nowMs: number): void {
+    this.#gatheringSinceMs = Math.min(this.#gatheringSinceMs + busyMs, nowMs);
+    for (const round of this.#rounds) {
+      round.sinceMs = Math.min(round.sinceMs + busyMs, nowMs);
+      round.busyMs = Math.min(round.busyMs + busyMs, nowMs - round.askedAtMs);
+    }
+  }
+
   /** Whether reads wait for a leader to be asked again. */
   get isGathering(): boolean {
     return this.#gathering.length > 0;
@@ -128,7 +148,8 @@ export class LinearizableReads {
       for (const done of this.#rounds.shift()!.waiting) done(text);
     }
     const lost = this.#rounds.filter(
-      (round) => round.index === 0 && nowMs - round.askedAtMs >= this.#askAgainAfterMs,
+      (round) =>
+        round.index === 0 && nowMs - round.askedAtMs - round.busyMs >= this.#askAgainAfterMs,
     );
     for (const round of lost) this.failed(round.requestId);
   }

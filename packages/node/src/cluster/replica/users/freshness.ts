@@ -17,6 +17,8 @@
 export interface FreshnessPorts {
   /** Goes on while the machine is suspended. */
   monotonicMs(): number;
+  /** See `BusyTime.totalMs`. */
+  busyMs(): number;
   /** Calls done(null) when a read that began now is linearizable here. */
   confirm(done: (errorText: string | null) => void): void;
   /** This node is the only member: nobody else can change the users. */
@@ -26,6 +28,8 @@ export interface FreshnessPorts {
   /** Runs soon, after the I/O that is ready now. */
   defer(run: () => void): void;
 }
+
+export type Confirmation = (errorText: string | null) => void;
 
 /** Of the bound, how often is asked: a lost answer or an election must not use it up. */
 const QUESTIONS_PER_BOUND = 8;
@@ -46,7 +50,10 @@ export class Freshness {
   #asksLeft = 0;
   #turnEndPlanned = false;
   /** Of the open question; null when there is none. */
-  #question: { readonly askedAtMs: number } | null = null;
+  #question: { readonly askedAtMs: number; readonly done: Confirmation } | null = null;
+  /** Both clocks at the last question that was confirmed. */
+  #confirmed = { askedAtMs: -Infinity, busyMs: 0 };
+  #delay: PromiseWithResolvers<void> | null = null;
 
   constructor(ports: FreshnessPorts, maxStalenessMs: number) {
     this.#ports = ports;
@@ -90,6 +97,30 @@ export class Freshness {
     return null;
   }
 
+  /** The callback of the open question. */
+  get awaitedConfirmation(): Confirmation | null {
+    return this.#question?.done ?? null;
+  }
+
+  /** See `AccessState.credentialsDelay`. */
+  delay(): Promise<void> | null {
+    return this.#isDelayed() ? (this.#delay ??= Promise.withResolvers()).promise : null;
+  }
+
+  /** The waiting requests are checked again. */
+  endDelay(): void {
+    this.#delay?.resolve();
+    this.#delay = null;
+  }
+
+  /** The users are stale, and would not be without the time spent in slow commands. */
+  #isDelayed(): boolean {
+    if (this.stalenessMs < this.#maxStalenessMs || !this.#ports.hearsLeader()) return false;
+    const ageMs = this.#ports.monotonicMs() - this.#confirmed.askedAtMs;
+    const busyMs = this.#ports.busyMs() - this.#confirmed.busyMs;
+    return ageMs >= this.#maxStalenessMs && ageMs - busyMs < this.#maxStalenessMs;
+  }
+
   readonly #endTurn = (): void => {
     this.#turnEndPlanned = false;
     this.#asksLeft = 0;
@@ -118,19 +149,23 @@ export class Freshness {
   tick(): void {
     this.#isAlone = this.#ports.isAlone();
     this.#asksLeft = 0;
+    if (this.#delay !== null && !this.#isDelayed()) this.endDelay();
     const nowMs = this.#ports.monotonicMs();
     const intervalMs = Math.min(
       this.#maxStalenessMs / QUESTIONS_PER_BOUND,
       QUESTION_INTERVAL_MS_MAX,
     );
     if (this.#question !== null || nowMs - this.#freshAsOfMs < intervalMs) return;
-    const question = { askedAtMs: nowMs };
-    this.#question = question;
-    this.#ports.confirm((errorText) => {
+    const done: Confirmation = (errorText) => {
       if (this.#question !== question) return;
       this.#question = null;
-      if (errorText === null) this.#freshAsOfMs = question.askedAtMs;
-    });
+      if (errorText !== null) return;
+      this.#freshAsOfMs = question.askedAtMs;
+      this.#confirmed = question;
+    };
+    const question = { askedAtMs: nowMs, busyMs: this.#ports.busyMs(), done };
+    this.#question = question;
+    this.#ports.confirm(done);
   }
 }
 

@@ -11,7 +11,7 @@ import type {
 } from "../../../engine/commands/views/access-state.ts";
 import { AppliedReports } from "./applied-reports.ts";
 import { NODE_ACTOR_ID } from "../../../engine/state-machine/batch.ts";
-import { Freshness } from "./freshness.ts";
+import { Freshness, type Confirmation } from "./freshness.ts";
 import { InternalClient, type InternalOutcome } from "../internal-client.ts";
 import { LOADING } from "../../../engine/commands/error-texts.ts";
 import { SettleWaiters } from "./settle-waiters.ts";
@@ -34,6 +34,8 @@ export interface UsersAccessPorts {
   monotonicMs(): number;
   /** See `WatchedClock`. */
   checkedMs(): number;
+  /** See `BusyTime.totalMs`. */
+  busyMs(): number;
   users(): UserTable;
   appliedIndex(): Index;
   isCaughtUp(): boolean;
@@ -58,6 +60,7 @@ export class UsersAccess implements AccessState {
   readonly #listeners: Set<(change: UsersChange | null, index: Index) => void> = new Set();
   /** What was applied last, until its proposer, if that is here, is answered in the same step. */
   #last: { readonly change: UsersChange | null; readonly index: Index } | null = null;
+  #isStopped = false;
 
   constructor(
     ports: UsersAccessPorts,
@@ -67,6 +70,7 @@ export class UsersAccess implements AccessState {
     this.#freshness = new Freshness(
       {
         monotonicMs: () => ports.checkedMs(),
+        busyMs: () => ports.busyMs(),
         confirm: (done) => ports.confirm(done),
         isAlone: () => ports.isAlone(),
         hearsLeader: () => ports.core.leader() !== null,
@@ -114,6 +118,15 @@ export class UsersAccess implements AccessState {
   credentialsRefusal(): string | null {
     if (!this.#ports.isCaughtUp()) return LOADING;
     return this.#freshness.refusal() ?? (this.#ports.lacksKeys() ? LOADING : null);
+  }
+
+  credentialsDelay(): Promise<void> | null {
+    return this.#isStopped ? null : this.#freshness.delay();
+  }
+
+  /** See Freshness. */
+  get awaitedConfirmation(): Confirmation | null {
+    return this.#freshness.awaitedConfirmation;
   }
 
   /** See `ReplicaView.aclStalenessMs`. */
@@ -197,6 +210,8 @@ export class UsersAccess implements AccessState {
   }
 
   stop(): void {
+    this.#isStopped = true;
+    this.#freshness.endDelay();
     this.#waiters.stop();
   }
 

@@ -97,6 +97,11 @@ export class AppliedSide {
     return this.#queue.waitingBytes;
   }
 
+  /** See ApplyQueue. */
+  keepsUsersThrough(index: Index): boolean {
+    return this.#queue.keepsUsersThrough(index);
+  }
+
   push(committed: readonly Entry[]): void {
     // The snapshot has them.
     if (!this.lacksKeys) this.#queue.push(committed);

@@ -1,9 +1,10 @@
 /** What is committed and not applied yet. A round applies a bounded part of it, so that nothing else waits for long. */
-import type { Entry } from "@ferrite/raft";
+import type { Entry, Index } from "@ferrite/raft";
 import type { ApplyListener } from "../../../engine/state-machine/apply-listener.ts";
 import type { ApplyPace } from "../../../engine/state-machine/apply-pace.ts";
 import type { StateMachine } from "../../../engine/state-machine/state-machine.ts";
 import type { SafeMode } from "../safe-mode/safe-mode.ts";
+import { mayChangeUsers } from "../users/pending-changes.ts";
 
 /** Applied entries that may stand before the next one: they are let go in portions. */
 const APPLIED_KEPT_MAX = 1024;
@@ -20,6 +21,8 @@ export interface ApplyBudget {
 
 /** Commands that run without a look at the clock. */
 const RECORDS_UNWATCHED = 4;
+/** The clock is checked after each of the first commands of a round, so that pipelined slow ones run one per round. */
+const FIRST_RECORDS_WATCHED = 16;
 
 export class ApplyQueue implements ApplyPace {
   /** Of the data of entries that are not applied, and of those that are and were not let go. */
@@ -36,6 +39,8 @@ export class ApplyQueue implements ApplyPace {
   #isApplying = false;
   /** A command of the entry that is being applied wants its end. */
   #isAwaited = false;
+  /** No waiting entry up to this index can change the users. */
+  #usersKeptIndex: Index = 0;
 
   /** The next entry waits for a vote on skipping one of its commands. */
   isHeld = false;
@@ -58,6 +63,19 @@ export class ApplyQueue implements ApplyPace {
       this.#entries.push(entry);
       this.waitingBytes += entry.data.length;
     }
+  }
+
+  /** Whether the entry at `index` waits here, and neither it nor a waiting one before it can change the users. */
+  keepsUsersThrough(index: Index): boolean {
+    for (let at = this.#at; at < this.#entries.length; at++) {
+      const entry = this.#entries[at];
+      if (entry.index > this.#usersKeptIndex) {
+        if (mayChangeUsers(entry)) return false;
+        this.#usersKeptIndex = entry.index;
+      }
+      if (entry.index === index) return true;
+    }
+    return false;
   }
 
   /** Applies entries until the budget is used up, which may be in the middle of one. */
@@ -87,7 +105,10 @@ export class ApplyQueue implements ApplyPace {
     const left = --this.#recordsLeft;
     if (this.#isAwaited) return false;
     if (left <= 0) return true;
-    return left % RECORDS_UNWATCHED === 0 && this.#budget!.monotonicMs() >= this.#endMs;
+    const budget = this.#budget!;
+    const isWatched =
+      left % RECORDS_UNWATCHED === 0 || budget.recordsMax - left <= FIRST_RECORDS_WATCHED;
+    return isWatched && budget.monotonicMs() >= this.#endMs;
   }
 
   /** Another state took this one's place: what was to come is in it. */

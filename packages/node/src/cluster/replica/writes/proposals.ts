@@ -38,6 +38,8 @@ export interface OwnBatch {
   bytes: Buffer;
   readonly clients: WriteClient[];
   readonly sinceMs: number;
+  /** The start of its timeout: `sinceMs` plus the busy time since. */
+  timedFromMs: number;
   /** See WritePath.expectLongWrite. */
   readonly mayTakeLong: boolean;
   incarnation: number;
@@ -60,6 +62,7 @@ export class Proposals {
   readonly #builder: BatchBuilder = new BatchBuilder(BatchKind.Commands);
   #fillingClients: WriteClient[] = [];
   #fillingSinceMs = 0;
+  #fillingTimedFromMs = 0;
   #fillingAclRevision = 0;
   #fillingMayTakeLong = false;
   /** Sealed and not applied, oldest first. */
@@ -129,7 +132,7 @@ export class Proposals {
       this.#seal();
     }
     if (this.#builder.count === 0) {
-      this.#fillingSinceMs = from.clock.monotonicMs();
+      this.#fillingSinceMs = this.#fillingTimedFromMs = from.clock.monotonicMs();
       this.#fillingAclRevision = from.aclRevision;
     }
     this.#builder.add(buffer, start, end, from.userId);
@@ -245,18 +248,26 @@ export class Proposals {
   tick(nowMs: number, refusal: string | null = null): void {
     const oldest = this.#batches[0];
     if (oldest === undefined) {
-      if (this.#builder.count > 0 && nowMs - this.#fillingSinceMs >= this.#limits.timeoutMs) {
+      if (this.#builder.count > 0 && nowMs - this.#fillingTimedFromMs >= this.#limits.timeoutMs) {
         this.#seal();
         this.#giveUpUnsent(nowMs, refusal ?? this.#untaken());
       }
       return;
     }
-    if (nowMs - oldest.sinceMs >= this.#limits.timeoutMs) {
+    if (nowMs - oldest.timedFromMs >= this.#limits.timeoutMs) {
       if (oldest.attempts > 0) this.#giveUpSent();
       this.#giveUpUnsent(nowMs, refusal ?? this.#untaken());
       return;
     }
     if (this.#sent > 0 && nowMs - this.#lastSentAtMs >= this.#patienceMs()) this.sendAllAgain();
+  }
+
+  /** Excludes time spent in slow commands from the timeouts. */
+  postpone(busyMs: number, nowMs: number): void {
+    this.#fillingTimedFromMs = Math.min(this.#fillingTimedFromMs + busyMs, nowMs);
+    for (const batch of this.#batches) {
+      batch.timedFromMs = Math.min(batch.timedFromMs + busyMs, nowMs);
+    }
   }
 
   /** What is large is long on its way to the leader, to the followers and to their disks: a copy of it would not help. */
@@ -289,6 +300,7 @@ export class Proposals {
       bytes,
       clients: this.#fillingClients,
       sinceMs: this.#fillingSinceMs,
+      timedFromMs: this.#fillingTimedFromMs,
       mayTakeLong: this.#fillingMayTakeLong,
       incarnation: origin.incarnation,
       sequence: origin.sequence,
@@ -332,7 +344,7 @@ export class Proposals {
     for (;;) {
       const oldest = this.#batches[0];
       if (oldest === undefined || oldest.attempts > 0) break;
-      if (nowMs - oldest.sinceMs < this.#limits.timeoutMs) break;
+      if (nowMs - oldest.timedFromMs < this.#limits.timeoutMs) break;
       removed = true;
       fail(this.#removeOldest(), errorText);
     }

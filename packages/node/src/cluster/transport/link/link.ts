@@ -229,6 +229,10 @@ export class PeerLink implements FrameSink {
     }
   }
 
+  excuseStall(): void {
+    this.#outbound.excuseStall();
+  }
+
   /** Sends what is queued, then closes in order; the peer has `lingerMs` to take it. */
   end(reason: Error | null, lingerMs: number = LINGER_MS): void {
     if (this.#ended) {

@@ -143,6 +143,11 @@ export class OutboundQueue {
     return this.#socket.writableLength > 0 && nowMs - this.#progressAtMs >= stallTimeoutMs;
   }
 
+  /** Restarts the stall timeout, because the event loop at one end was blocked. */
+  excuseStall(): void {
+    this.#progressAtMs = this.#services.clock.nowMs();
+  }
+
   /** What is ahead of the next urgent frame. */
   get #aheadBytes(): number {
     return this.#writer.pendingBytes + this.#socket.writableLength;

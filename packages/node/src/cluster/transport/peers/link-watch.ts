@@ -31,6 +31,7 @@ export class LinkWatch {
   readonly #watched: WatchedLinks;
   /** When the link of a peer is renewed next, by name. */
   readonly #dueAtMs = new Map<string, number>();
+  #lookedAtMs = Infinity;
   #cancel: () => void = () => undefined;
 
   constructor(
@@ -48,7 +49,11 @@ export class LinkWatch {
     this.#cancel();
     const { clock } = this.#services;
     const nowMs = clock.nowMs();
+    // After this node's own event loop was blocked, it has not yet seen what its peers read meanwhile.
+    const wasBlocked = nowMs - this.#lookedAtMs > 2 * LOOK_INTERVAL_MS;
+    this.#lookedAtMs = nowMs;
     for (const link of this.#watched.links()) {
+      if (wasBlocked) link.excuseStall();
       link.endIfStalled(nowMs);
       const ended = this.#gate.expiry(link.certificates);
       if (ended !== null) this.#watched.end(link, ended);

@@ -36,6 +36,11 @@ export interface AccessState {
    */
   credentialsRefusal(): string | null;
   /**
+   * Not null while credentials are refused only because slow commands delay the confirmation of the users. A request may
+   * wait for the promise, and must then be checked again.
+   */
+  credentialsDelay?(): Promise<void> | null;
+  /**
    * Proposes a change. `done` is called once: when every member in contact with the leader has applied it, or with the
    * error (CLUSTERDOWN: not applied; UNKNOWNOUTCOME: it may have been; or the words of the rule that is wrong).
    * `actorId` is the id of the user that asks; its right to is checked again when the change is applied. Null: the node itself.

@@ -95,9 +95,10 @@ export function refusalFor(
   command: RunnableCommand,
   argv: Argv,
   client: ClientStream,
+  followsWrite = false,
 ): string | null {
   const { host } = client;
-  const denial = host.guard.refusal(command, argv, client);
+  const denial = host.guard.refusal(command, argv, client, undefined, followsWrite);
   if (denial !== null) return denial;
   const tooEarly = host.levels.refusal(command);
   if (tooEarly !== null) return tooEarly;

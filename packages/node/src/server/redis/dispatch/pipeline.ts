@@ -261,7 +261,7 @@ export class Pipeline {
 
   /** Runs a command of the oldest write, a transaction, that is no write itself. */
   runInTransaction(argv: Argv, timeMs: number): void {
-    runQueued(this.#context, this.#client.host.table.own, argv, timeMs);
+    runQueued(this.#context, this.#client.host.table.own, argv, timeMs, true);
     this.#errorsBefore = this.#client.errorCount;
     if (this.#startedMs !== 0) this.#startedMs = performance.now();
   }
@@ -353,7 +353,7 @@ export class Pipeline {
       throw new Error("invariant: only reads and edge commands are put aside");
     }
     // What was allowed when it came may not be any more when it runs.
-    const refusal = refusalFor(command, deferredArgv, this.#client);
+    const refusal = refusalFor(command, deferredArgv, this.#client, true);
     if (refusal === null) runCommand(this.#context, command, deferredArgv);
     else this.#client.nextReply().error(refusal);
   }

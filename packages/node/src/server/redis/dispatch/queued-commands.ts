@@ -38,6 +38,7 @@ export function runQueued(
   table: CommandTable,
   argv: Argv,
   nowMs: number,
+  followsWrite = false,
 ): void {
   const { client } = context;
   const { host } = client;
@@ -48,7 +49,7 @@ export function runQueued(
   context.argv = argv;
   context.command = command;
   // The rules may have changed since it was queued.
-  const refusal = host.guard.refusal(command, argv, client, lateDenialText);
+  const refusal = host.guard.refusal(command, argv, client, lateDenialText, followsWrite);
   if (refusal !== null) {
     host.statistics.of(command).rejectedCalls++;
     context.reply.error(refusal);

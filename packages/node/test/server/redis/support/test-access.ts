@@ -29,6 +29,7 @@ export class LocalAccessState implements AccessState {
   readonly #users: UserTable;
   readonly #listeners = new Set<(change: UsersChange | null, index: number) => void>();
   refusal: string | null = null;
+  delay: Promise<void> | null = null;
   index = 10;
 
   constructor(users: UserTable) {
@@ -41,6 +42,10 @@ export class LocalAccessState implements AccessState {
 
   credentialsRefusal(): string | null {
     return this.refusal;
+  }
+
+  credentialsDelay(): Promise<void> | null {
+    return this.delay;
   }
 
   propose(

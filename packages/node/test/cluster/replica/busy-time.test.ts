@@ -1,0 +1,133 @@
+/** Slow commands under virtual time: what busy notices postpone, and what they must not. */
+import { describe, expect, it } from "vitest";
+import { BUSY_NOTICE_MS } from "../../../src/cluster/failure-detector/limits.ts";
+import {
+  APPLY_PAUSE_MS,
+  BUSY_MS_MAX,
+  BUSY_MS_MIN,
+  BusyTime,
+  SLOW_APPLY_MS,
+} from "../../../src/cluster/replica/busy-time.ts";
+import { TestCluster, type TestNode } from "./cluster.ts";
+
+function busyTime() {
+  const node = { nowMs: 0, leader: "leader" as string | null, endTurn: (): void => undefined };
+  const busy = new BusyTime({
+    monotonicMs: () => node.nowMs,
+    defer: (run) => (node.endTurn = run),
+    leader: () => node.leader,
+  });
+  busy.observer = { turnBegins: () => undefined, turnEnds: () => undefined };
+  /** Returns whether apply pauses afterwards. */
+  const apply = (durationMs: number): boolean => {
+    busy.commandBegins();
+    busy.applied(node.nowMs, (node.nowMs += durationMs));
+    const isPaused = busy.pausesApply(node.nowMs);
+    node.endTurn();
+    return isPaused;
+  };
+  return { node, busy, apply };
+}
+
+describe("busy time", () => {
+  it("counts long turns once, and only under a leader", () => {
+    const { node, busy, apply } = busyTime();
+    apply(BUSY_MS_MIN - 1);
+    apply(4000);
+    busy.peerBusy("follower", 4000);
+    node.leader = null;
+    apply(4000);
+    expect(busy.totalMs()).toBe(4000);
+  });
+
+  it("pauses apply after a slow write, and waits for followers at most as long again", () => {
+    const { node, busy, apply } = busyTime();
+    expect([apply(SLOW_APPLY_MS - 1), apply(4000)]).toEqual([false, true]);
+    expect(busy.pausesApply(node.nowMs + APPLY_PAUSE_MS)).toBe(false);
+    const pauses = [3900, APPLY_PAUSE_MS].map((stepMs) => {
+      node.nowMs += stepMs;
+      busy.peerBusy("follower", node.nowMs);
+      return busy.pausesApply(node.nowMs);
+    });
+    expect(pauses).toEqual([true, false]);
+  });
+});
+
+function settledCluster() {
+  const cluster = new TestCluster(3, { leaseReads: true });
+  cluster.settle();
+  cluster.run(1000);
+  const leader = cluster.leader();
+  /** Every node receives busy notices from the others. */
+  const runBusy = (durationMs: number, named: TestNode = leader): void => {
+    for (let passedMs = 0; passedMs < durationMs; passedMs += BUSY_NOTICE_MS) {
+      for (const { id, replica } of cluster.nodes) {
+        for (const peer of cluster.nodes) {
+          if (peer.id !== id) replica.peerBusy(peer.id, named.id, SLOW_APPLY_MS + passedMs);
+        }
+      }
+      cluster.run(BUSY_NOTICE_MS);
+    }
+  };
+  return { cluster, leader, follower: cluster.followers()[0], runBusy };
+}
+
+describe("a silent leader that sends busy notices", () => {
+  it("keeps its term, and requests outlast their timeout", () => {
+    const { cluster, leader, follower, runBusy } = settledCluster();
+    const term = leader.replica.core.term();
+    cluster.drops = (from) => from === leader.id;
+    const write = follower.write(0, "INCR", "k");
+    const reads: (string | null)[] = [];
+    follower.replica.confirmRead((errorText) => reads.push(errorText));
+    runBusy(2 * cluster.limits.timeoutMs);
+    cluster.drops = () => false;
+    cluster.run(2000);
+    expect([write.outcome, reads, leader.replica.core.term()]).toEqual([":1\r\n", [null], term]);
+  });
+
+  it("loses its lease, and the users become stale as usual", () => {
+    const { cluster, leader, runBusy } = settledCluster();
+    cluster.runUntil("a lease", () => leader.replica.mayReadNow("lease", 0));
+    cluster.isolate(leader);
+    runBusy(cluster.limits.electionTimeoutMs);
+    expect(leader.replica.mayReadNow("lease", 0)).toBe(false);
+    runBusy(cluster.limits.aclMaxStalenessMs - cluster.limits.electionTimeoutMs);
+    for (const { replica } of cluster.nodes) {
+      expect(replica.access.credentialsRefusal()).toMatch(/^CLUSTERDOWN/);
+    }
+  });
+
+  it("is replaced after BUSY_MS_MAX", () => {
+    const { cluster, leader, follower, runBusy } = settledCluster();
+    cluster.isolate(leader);
+    runBusy(BUSY_MS_MAX);
+    expect(follower.replica.core.leader()).toBe(leader.id);
+    runBusy(4 * cluster.limits.electionTimeoutMs);
+    expect(follower.replica.core.term()).toBeGreaterThan(leader.replica.core.term());
+  });
+
+  it("is replaced as usual if the notices name another leader", () => {
+    const { cluster, leader, follower, runBusy } = settledCluster();
+    cluster.isolate(leader);
+    runBusy(4 * cluster.limits.electionTimeoutMs, follower);
+    expect(follower.replica.core.term()).toBeGreaterThan(leader.replica.core.term());
+  });
+});
+
+it("a node with a backlog keeps its users fresh, unless the backlog changes them", () => {
+  const { cluster, leader, follower, runBusy } = settledCluster();
+  const { access } = follower.replica;
+  leader.write(0, "SET", "k", "v");
+  runBusy(2 * cluster.limits.aclMaxStalenessMs);
+  expect(follower.appliedIndex).toBeLessThan(leader.appliedIndex);
+  expect(access.credentialsRefusal()).toBeNull();
+
+  leader.propose({ kind: "set", name: "app", rules: ["off"] });
+  runBusy(cluster.limits.aclMaxStalenessMs + BUSY_NOTICE_MS);
+  expect(follower.userNames()).not.toContain("app");
+  expect(access.credentialsRefusal()).toMatch(/^CLUSTERDOWN/);
+  expect(access.credentialsDelay()).not.toBeNull();
+  cluster.settle();
+  expect(follower.userNames()).toContain("app");
+});
