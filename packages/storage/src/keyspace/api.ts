@@ -81,7 +81,7 @@ export interface KeyspaceApi {
   /** So many bytes of blocks fit, whatever was there before. */
   readonly blockBytesMax: number;
 
-  /** Whether pages of collections that are gone still take memory; writes free some each time. */
+  /** Whether flushed keys or pages of deleted collections still take memory; writes free some each time. */
   readonly hasWaste: boolean;
 
   /** The living entry, or 0. */
@@ -162,6 +162,8 @@ export interface KeyspaceApi {
   clear(): void;
   /** Removes those of the database. With keys in others it looks at each key there is. */
   clearDatabase(): void;
+  /** The same in constant time: later writes free the memory (`hasWaste`). With 16 such flushes unfinished, it is `clearDatabase`. */
+  clearDatabaseLazily(): void;
   /** Each of the two databases has the keys of the other from now on, however many there are. */
   exchangeDatabases(first: number, second: number): void;
 

@@ -12,6 +12,7 @@ import type {
 } from "./api.ts";
 import type { BroughtUse } from "./entries/access-clock.ts";
 import { assertInvariant, KeyspaceError } from "./entries/errors.ts";
+import { FlushedKeys } from "./entries/flushed-keys.ts";
 import { KeyHasher, type Hasher } from "./entries/hash.ts";
 import type { KeyObserver } from "./entries/key-observer.ts";
 import { KeyPrefetcher } from "./entries/key-prefetcher.ts";
@@ -21,6 +22,7 @@ import { RestoreSession, type TakeString } from "./restore-session.ts";
 import {
   FORMAT_VERSION,
   FORMAT_VERSION_OF_ONE_DATABASE,
+  FORMAT_VERSION_WITHOUT_FLUSHED_KEYS,
   FORMAT_VERSION_WITHOUT_PAGES,
 } from "./entries/snapshot-format.ts";
 import { Sizes } from "./sizes.ts";
@@ -35,7 +37,7 @@ import type { Sketches } from "./values/sketches.ts";
 import type { SortedSets } from "./values/sorted-set/sorted-sets.ts";
 import type { Streams } from "./values/stream/streams.ts";
 import { PagedSnapshot } from "./paged-snapshot.ts";
-import { checkBooks } from "./pages/books-check.ts";
+import { checkPages, checkRestoredPages } from "./page-ownership.ts";
 import { Pages } from "./pages/pages.ts";
 import { CHANGED_STRING_TYPE_BYTE, Strings } from "./values/strings.ts";
 import type { PagedValue } from "./values/paged-value.ts";
@@ -60,6 +62,7 @@ export class Keyspace implements KeyspaceApi {
   readonly sizes: Sizes;
   readonly #live: LiveEntries;
   readonly #walks: KeyWalks;
+  readonly #flushed: FlushedKeys;
   readonly #pages: Pages;
   readonly #strings: Strings;
   readonly #collections: Collections;
@@ -71,6 +74,7 @@ export class Keyspace implements KeyspaceApi {
     this.#live = new LiveEntries(hasher, options);
     this.prefetcher = new KeyPrefetcher(this.#live);
     this.#walks = new KeyWalks(this.#live);
+    this.#flushed = new FlushedKeys(this.#live);
     this.#pages = new Pages(options);
     this.sizes = new Sizes(this.#live, this.#pages, (ref) => this.#pagedOf(ref));
     this.#strings = new Strings(this.#live);
@@ -116,11 +120,11 @@ export class Keyspace implements KeyspaceApi {
   }
 
   get size(): number {
-    return this.#live.store.index.size;
+    return this.#live.store.index.size - this.#flushed.count;
   }
 
   get volatileSize(): number {
-    return this.#live.store.volatile.count;
+    return this.#live.store.volatile.count - this.#flushed.volatileCount;
   }
 
   sizeOf(database: number): number {
@@ -156,10 +160,11 @@ export class Keyspace implements KeyspaceApi {
 
   /**
    * To be called before each command that may write: entries that lie scattered are gathered (entries/compaction.ts),
-   * and some pages of large collections that are gone are freed. References are void afterwards. No more than `blockBytesMax`
+   * and some flushed keys and pages of deleted collections are freed. References are void afterwards. No more than `blockBytesMax`
    * then always fits.
    */
   makeRoom(): void {
+    if (this.#flushed.count > 0) this.#flushed.freeSome();
     this.#live.makeRoom();
     this.#pages.live.makeRoom();
     if (this.#pages.hasBuried) {
@@ -168,7 +173,7 @@ export class Keyspace implements KeyspaceApi {
   }
 
   get hasWaste(): boolean {
-    return this.#pages.hasBuried;
+    return this.#pages.hasBuried || this.#flushed.count > 0;
   }
 
   /** Bytes of chunks taken from the system for entries, used or not (allocator overhead in INFO memory). */
@@ -345,6 +350,7 @@ export class Keyspace implements KeyspaceApi {
   clear(): void {
     this.#live.clear();
     this.#pages.clear();
+    this.#flushed.recount();
     this.vectorSets.hearer?.allRemoved();
   }
 
@@ -352,6 +358,13 @@ export class Keyspace implements KeyspaceApi {
     const size = this.sizeOf(this.database);
     if (size === this.size) this.clear();
     else if (size > 0) this.#live.removeAll();
+  }
+
+  clearDatabaseLazily(): void {
+    const hidden = this.#flushed.emptyDatabase();
+    if (hidden === undefined || this.sizeOf(this.database) === this.size) this.clearDatabase();
+    else this.exchangeDatabases(this.database, hidden);
+    this.#flushed.recount();
   }
 
   exchangeDatabases(first: number, second: number): void {
@@ -405,7 +418,8 @@ export class Keyspace implements KeyspaceApi {
 
   /** What older versions can read as well is written as they know it. */
   #formatVersion(): number {
-    if (this.sizeOf(0) !== this.size) return FORMAT_VERSION;
+    if (this.#flushed.count > 0) return FORMAT_VERSION;
+    if (this.sizeOf(0) !== this.size) return FORMAT_VERSION_WITHOUT_FLUSHED_KEYS;
     return this.#pages.count === 0 ? FORMAT_VERSION_WITHOUT_PAGES : FORMAT_VERSION_OF_ONE_DATABASE;
   }
 
@@ -424,7 +438,10 @@ export class Keyspace implements KeyspaceApi {
       takeString,
       keys: this.#live,
       pages: this.#pages.live,
-      check: () => this.#checkRestored(),
+      check: () => {
+        this.#flushed.recount();
+        checkRestoredPages(this.#live, this.#pages, this.#collections);
+      },
       clear: () => this.clear(),
     });
   }
@@ -448,7 +465,7 @@ export class Keyspace implements KeyspaceApi {
     for (const live of [this.#live, this.#pages.live]) {
       live.store.checkInvariants((ref) => live.hashOf(ref));
     }
-    this.#checkPages();
+    checkPages(this.#live, this.#pages, this.#collections);
   }
 
   #pagedOf(ref: EntryRef): PagedValue {
@@ -456,35 +473,8 @@ export class Keyspace implements KeyspaceApi {
   }
 
   #requireEmpty(): void {
-    if (this.size > 0 || this.#pages.count > 0 || this.isWalked) {
+    if (this.#live.store.index.size > 0 || this.#pages.count > 0 || this.isWalked) {
       throw new KeyspaceError("RESTORE_NOT_EMPTY", "only an empty keyspace can be restored");
-    }
-  }
-
-  #checkRestored(): void {
-    try {
-      this.#checkPages();
-    } catch (error) {
-      if (!this.streams.mendStale()) throw error;
-      this.#checkPages();
-    }
-  }
-
-  /** Throws TREE_BROKEN unless each page belongs to exactly one collection. */
-  #checkPages(): void {
-    if (this.#pages.count === 0) return;
-    const { index, entries } = this.#live.store;
-    // Nothing is looked up in a tree before that one was found whole.
-    let pages = checkBooks(this.#pages) + this.hashes.paged.calendar.checkPages();
-    index.walk(0, Infinity, (ref) => {
-      if ((entries.typeByte(ref) & HAS_PAGES) !== 0) {
-        pages += this.#pagedOf(ref).check(ref);
-      }
-      return true;
-    });
-    this.hashes.paged.checkListings();
-    if (pages !== this.#pages.count) {
-      throw new KeyspaceError("TREE_BROKEN", "there are pages that belong to no collection");
     }
   }
 }

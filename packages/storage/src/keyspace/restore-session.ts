@@ -1,4 +1,5 @@
 /** Entries taken out of the bytes of a snapshot: all of them, or none. */
+import { DATABASES } from "./entries/entry-layout.ts";
 import { KeyspaceError } from "./entries/errors.ts";
 import type { LiveEntries } from "./entries/live-entries.ts";
 import { PAGE_TYPE_BYTE } from "./pages/pages.ts";
@@ -42,7 +43,7 @@ export class RestoreSession {
         if (targets.takeString === null || record.isPage || !isString(typeByte)) {
           return add(record.isPage ? pages : keys, record);
         }
-        targets.takeString(record);
+        if (record.database < DATABASES) targets.takeString(record);
         return true;
       },
       isKnownType: (typeByte, isPage) =>

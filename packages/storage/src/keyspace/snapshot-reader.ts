@@ -2,12 +2,13 @@
  * Reads a snapshot that comes in pieces cut anywhere. The bytes may be damaged or hostile: everything is checked before
  * it is used, and memory is taken for what has arrived (at most twice as much), never for what is announced.
  */
-import { KEY_BYTES_MAX, VALUE_BYTES_MAX } from "./entries/entry-layout.ts";
+import { DATABASES, KEY_BYTES_MAX, SHELVES, VALUE_BYTES_MAX } from "./entries/entry-layout.ts";
 import { KeyspaceError } from "./entries/errors.ts";
 import {
   FORMAT_VERSION,
   FORMAT_VERSION_WITHOUT_PAGES,
-  KIND_DATABASE_SHIFT,
+  FORMAT_VERSION_WITHOUT_FLUSHED_KEYS,
+  databaseOfKind,
   KIND_END,
   KIND_ENTRY,
   KIND_ENTRY_WITH_EXPIRY,
@@ -70,7 +71,7 @@ export class SnapshotReader {
   #part: Buffer = Buffer.alloc(0);
   #partBytes = 0;
   #hasPages = false;
-  #hasDatabases = false;
+  #databaseCount = 1;
   #entryCount = 0;
   #recordCount = 0;
 
@@ -159,7 +160,9 @@ export class SnapshotReader {
       throw malformed(`it has version ${version}, this program reads up to ${FORMAT_VERSION}`);
     }
     this.#hasPages = version !== FORMAT_VERSION_WITHOUT_PAGES;
-    this.#hasDatabases = version === FORMAT_VERSION && !this.#record.isPage;
+    if (version < FORMAT_VERSION_WITHOUT_FLUSHED_KEYS || this.#record.isPage)
+      this.#databaseCount = 1;
+    else this.#databaseCount = version === FORMAT_VERSION ? SHELVES : DATABASES;
     const high = buffer.readUInt32LE(start + OFFSET_COUNT_HIGH);
     this.#entryCount = high * 2 ** 32 + buffer.readUInt32LE(start + OFFSET_COUNT_LOW);
     this.#recordCount = 0;
@@ -178,9 +181,9 @@ export class SnapshotReader {
       return 0;
     }
     const kind = buffer[start] & KIND_MASK;
-    const database = buffer[start] >>> KIND_DATABASE_SHIFT;
+    const database = databaseOfKind(buffer[start]);
     const isKnown = kind === KIND_ENTRY || kind === KIND_ENTRY_WITH_EXPIRY;
-    if (!isKnown || (database !== 0 && !this.#hasDatabases)) {
+    if (!isKnown || database >= this.#databaseCount) {
       throw malformed(`it has a record of unknown kind ${buffer[start]}`);
     }
     this.#record.database = database;

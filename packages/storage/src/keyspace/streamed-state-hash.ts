@@ -5,7 +5,7 @@
 import type { KeyspaceSnapshot, SnapshotBytes } from "./api.ts";
 import { LaneHash } from "./entries/lane-hash.ts";
 import {
-  KIND_DATABASE_SHIFT,
+  databaseOfKind,
   KIND_END,
   KIND_ENTRY,
   KIND_ENTRY_WITH_EXPIRY,
@@ -115,7 +115,7 @@ class RecordHash implements SnapshotBytes {
     this.#valueLeft = header.readUInt32LE(OFFSET_VALUE_LENGTH);
     const hasExpiry = (header[0] & KIND_MASK) === KIND_ENTRY_WITH_EXPIRY;
     const expireAtMs = hasExpiry ? header.readDoubleLE(OFFSET_EXPIRY) : 0;
-    const kind = header[OFFSET_TYPE] | ((header[0] >>> KIND_DATABASE_SHIFT) << 8);
+    const kind = header[OFFSET_TYPE] | (databaseOfKind(header[0]) << 8);
     this.#hash.begin(kind, this.#keyLeft, this.#valueLeft, expireAtMs);
     if (this.#keyLeft === 0) {
       this.#endKey();

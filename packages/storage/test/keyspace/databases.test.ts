@@ -1,5 +1,6 @@
 import { expect, it, vi } from "vitest";
 import { EntryStore } from "../../src/keyspace/entries/entry-store.ts";
+import { FREED_KEYS_PER_STEP } from "../../src/keyspace/entries/flushed-keys.ts";
 import { Keyspace } from "../../src/keyspace/keyspace.ts";
 import { CollectedBytes, finish, restored, snapshotOf } from "./snapshot-taking.ts";
 import { findText, keyOf, setText, textRange } from "./twin.ts";
@@ -101,4 +102,62 @@ it("exchanges databases with the deadlines of their fields while a snapshot is t
   keyspace.checkInvariants();
   expect(restored(finish(snapshot, out)).stateHash()).toBe(before);
   expect(restored(snapshotOf(keyspace)).stateHash()).toBe(keyspace.stateHash());
+});
+
+/** Database 0 has `count` keys, and database 1 was lazily flushed `flushes` times with the same keys and a large set. */
+function lazilyFlushed(count: number, flushes: number): Keyspace {
+  const keyspace = new Keyspace({ hashSeed: 7 });
+  for (let round = 0; round <= flushes; round += 1) {
+    keyspace.database = Math.min(round, 1);
+    for (let at = 0; at < count; at += 1) setText(keyspace, `key:${at}`, "x", { expireAtMs: 5000 });
+    if (round === 0) continue;
+    keyspace.sets.edit(textRange("large"), 0, 0);
+    for (let at = 0; at < 600; at += 1) keyspace.sets.add(textRange(`member:${at}`));
+    keyspace.clearDatabaseLazily();
+  }
+  return keyspace;
+}
+
+it.each([1, 16, 17])("hides the keys of %i lazy flushes at once", (flushes) => {
+  const keyspace = lazilyFlushed(10, flushes);
+  expect([keyspace.size, keyspace.volatileSize, keyspace.sizeOf(1)]).toEqual([10, 10, 0]);
+  expect(findText(keyspace, "key:1", 0)).toBe(0);
+  const seen: number[] = [];
+  const visit = (ref: number): void => void seen.push(keyspace.databaseOf(ref));
+  keyspace.scanAll(0n, Infinity, 0, visit);
+  keyspace.sampleVolatile(1000, () => 0, visit);
+  keyspace.collectExpired(9000, { limit: 1000, examineMax: 1000 }, visit);
+  expect(seen).toEqual(Array.from({ length: 30 }, () => 0));
+  expect(restored(snapshotOf(keyspace)).stateHash()).toBe(keyspace.stateHash());
+  keyspace.clear();
+  expect([keyspace.size, keyspace.hasWaste]).toEqual([0, false]);
+});
+
+it("reads a flushed key from a version 4 snapshot, and does not export it", () => {
+  const entry = ["09", "00", "01000000", "01000000", "6b", "76"].join("");
+  const bytes = Buffer.from(`464b53040100000000000000${entry}ff464b53040000000000000000ff`, "hex");
+  const keyspace = restored(bytes);
+  expect([keyspace.size, keyspace.hasWaste, snapshotOf(keyspace)]).toEqual([0, true, bytes]);
+  const takeString = vi.fn();
+  const session = new Keyspace({ hashSeed: 7 }).restore(takeString);
+  session.write(bytes);
+  session.end();
+  expect(takeString).not.toHaveBeenCalled();
+});
+
+it("frees lazily flushed keys in the same small steps after a restore", () => {
+  const keyspace = lazilyFlushed(3 * FREED_KEYS_PER_STEP, 2);
+  let steps = 0;
+  for (; keyspace.hasWaste && steps < 100; steps += 1) {
+    const copy = restored(snapshotOf(keyspace));
+    copy.makeRoom();
+    keyspace.makeRoom();
+    expect([copy.stateHash(), copy.blockBytes]).toEqual([
+      keyspace.stateHash(),
+      keyspace.blockBytes,
+    ]);
+    keyspace.checkInvariants();
+  }
+  expect(steps).toBe(8);
+  expect(keyspace.blockBytes).toBe(lazilyFlushed(3 * FREED_KEYS_PER_STEP, 0).blockBytes);
 });

@@ -40,8 +40,8 @@ export const snapshots: readonly Mutation[] = [
     patches: [
       {
         file: "packages/storage/src/keyspace/entries/snapshot-writer.ts",
-        find: "this.#databases[entries.shelfOf(ref)] << KIND_DATABASE_SHIFT",
-        replace: "0 << KIND_DATABASE_SHIFT",
+        find: "kindBitsOf(this.#databases[entries.shelfOf(ref)])",
+        replace: "kindBitsOf(0)",
       },
     ],
     hunts: [inFaults(10)],

@@ -1,6 +1,6 @@
 /** Keys of several databases on three replicas: the same names, and nothing in common. */
 import { describe, expect, it } from "vitest";
-import { DATABASES_LEVEL } from "../../../src/engine/feature-level.ts";
+import { BUDGET_LEVEL, DATABASES_LEVEL } from "../../../src/engine/feature-level.ts";
 import { TestCluster, type TestNode } from "./cluster.ts";
 import { pair, waitAt } from "./waiting-client.ts";
 
@@ -30,6 +30,31 @@ function agree(cluster: TestCluster): void {
 }
 
 describe("keys in several databases", () => {
+  it("vanish at once with FLUSHDB ASYNC, and an idle cluster frees their memory", () => {
+    const cluster = readyCluster();
+    cluster.settleAtLevel(BUDGET_LEVEL);
+    const [node] = cluster.followers();
+    const pairs = Array.from({ length: 20_000 }, (_, at) => String(at));
+    done(
+      cluster,
+      node.writeIn(0, "SET", "stays", "x"),
+      node.writeIn(1, "MSET", ...pairs),
+      node.writeIn(1, "HSET", "h", "f", "1"),
+      node.writeIn(1, "HPEXPIRE", "h", "20", "FIELDS", "1", "f"),
+      node.writeIn(1, "VADD", "v", "VALUES", "2", "1", "0", "element"),
+      node.writeIn(1, "FLUSHDB", "ASYNC"),
+      node.writeIn(1, "HSET", "h", "f", "new"),
+    );
+    const { keyspace } = node.replica.machine;
+    const heldBytes = keyspace.blockBytes;
+    expect([sizes(node), keyspace.hasWaste]).toEqual([[1, 1, 0, 0], true]);
+    keyspace.checkInvariants();
+    cluster.run(1000);
+    expect([sizes(node), keyspace.hasWaste]).toEqual([[1, 1, 0, 0], false]);
+    expect(keyspace.blockBytes).toBeLessThan(heldBytes / 100);
+    agree(cluster);
+  });
+
   it("expire where they are, with their fields, and are flushed alone", () => {
     const cluster = readyCluster();
     const [node] = cluster.followers();

@@ -9,7 +9,7 @@
  *   HAS_EXPIRY  | expiry in Unix ms, a double       | place in the table of volatile keys |
  *   key bytes, value bytes
  *
- * flags: bit 0 HAS_EXPIRY, bit 1 WIDE, bits 4 to 7 the shelf (see entry-store.ts). type and encoding are nibbles; the only ones there are now are string and raw.
+ * flags: bit 0 HAS_EXPIRY, bit 1 WIDE, bits 3 to 7 the shelf (see entry-store.ts). type and encoding are nibbles; the only ones there are now are string and raw.
  * An entry is wide when key, value and the longest narrow header do not fit the largest block. Its value then lies in a
  * Buffer of its own (value id), its key in the block, or in a Buffer of its own when it does not fit either (key id,
  * else 0). Whether an entry is wide depends on its lengths only, so equal contents have equal shapes on every node.
@@ -22,10 +22,12 @@ import { BLOCK_BYTES_MAX } from "./size-classes.ts";
 export const FLAG_EXPIRY = 1;
 export const FLAG_WIDE = 2;
 /** Of the flags: on which shelf the key is, and so in which database. Pages of collections are on the first. */
-export const SHELF_SHIFT = 4;
-export const SHELF_MASK = 0xf0;
+export const SHELF_SHIFT = 3;
+export const SHELF_MASK = 0xf8;
 /** As many as a Redis has that nobody has set up otherwise. */
 export const DATABASES = 16;
+/** The databases from `DATABASES` up to this number are hidden: they hold flushed keys until these are freed (flushed-keys.ts). */
+export const SHELVES = 32;
 
 export const NARROW_HEADER_BYTES = 12;
 export const EXPIRY_BYTES = 12;

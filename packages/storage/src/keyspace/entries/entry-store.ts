@@ -7,6 +7,7 @@ import { Arena, CACHE_LINE_WORDS, CHUNK_SHIFT, UNIT_MASK } from "./arena.ts";
 import { copyBytes } from "./copy-bytes.ts";
 import {
   DATABASES,
+  SHELVES,
   FLAG_EXPIRY,
   FLAG_WIDE,
   headerBytes,
@@ -35,7 +36,7 @@ export class EntryStore {
   readonly external: ExternalValues = new ExternalValues();
   readonly #wide: WideEntries;
   /** What the flags say of keys of each database, which are on its shelf: two databases are exchanged by their shelves. */
-  readonly #shelves: Uint8Array = Uint8Array.from({ length: DATABASES }, (_, database) => database);
+  readonly #shelves: Uint8Array = Uint8Array.from({ length: SHELVES }, (_, database) => database);
   /** The other way round. */
   readonly #databases: Uint8Array = Uint8Array.from(this.#shelves);
   /** On which shelf keys are looked for, as in the flags. */
@@ -61,7 +62,7 @@ export class EntryStore {
 
   /** Numbers from outside can not reach the other flags. */
   set database(database: number) {
-    this.#shelfFlags = this.#shelves[database & (DATABASES - 1)] << SHELF_SHIFT;
+    this.#shelfFlags = this.#shelves[database & (SHELVES - 1)] << SHELF_SHIFT;
   }
 
   databaseOf(ref: number): number {
@@ -71,6 +72,10 @@ export class EntryStore {
   /** Stays with the entry, whatever is exchanged. */
   shelfOf(ref: number): number {
     return (this.#meta(ref) & SHELF_MASK) >>> SHELF_SHIFT;
+  }
+
+  isFlushed(ref: number): boolean {
+    return this.databaseOf(ref) >= DATABASES;
   }
 
   shelfOfDatabase(database: number): number {

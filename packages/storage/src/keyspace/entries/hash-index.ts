@@ -10,7 +10,7 @@
  * (hash, then key) depends on the keys alone, so it is the same on a node that replayed and on one that was restored.
  * Only keys of one name, in several databases, lie in any order.
  */
-import { DATABASES } from "./entry-layout.ts";
+import { SHELVES } from "./entry-layout.ts";
 import type { EntryStore } from "./entry-store.ts";
 import { assertInvariant } from "./errors.ts";
 import { HASH_BITS, HASH_END } from "./hash.ts";
@@ -50,7 +50,7 @@ export class HashIndex implements KeyOrder {
   #shift = HASH_BITS - DEPTH_MIN;
   #size = 0;
   /** Of each shelf. */
-  readonly #sizes: number[] = Array.from({ length: DATABASES }, () => 0);
+  readonly #sizes: number[] = Array.from({ length: SHELVES }, () => 0);
   #segmentBytes = 0;
   /** Entries a segment will have when all that `expect` announced are there; 0 when nothing is expected. */
   #expectedCount = 0;

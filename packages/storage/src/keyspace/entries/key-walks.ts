@@ -33,7 +33,7 @@ export class KeyWalks {
     const { entries } = this.#live.store;
     // Expired entries count: the work of a call stays bounded, and so does what a replica may see differently.
     return this.#walk(cursor, count, (ref) => {
-      if (!entries.isExpired(ref, nowMs)) visit(ref);
+      if (!entries.isExpired(ref, nowMs) && !entries.isFlushed(ref)) visit(ref);
       return 1;
     });
   }

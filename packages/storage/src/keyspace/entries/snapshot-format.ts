@@ -7,12 +7,15 @@
  *
  * Version 1 is the entries of keys. Version 2, which a keyspace writes that has pages, is those, end mark included, and the
  * pages of collections behind them in the same form. Version 3 is the same, with keys in other databases than 0.
+ * Version 4 also has flushed keys that are not freed yet, in the hidden databases 16 to 31.
  *
- * kind: the low half is 1 without and 2 with expiry (a double, Unix ms), the high half the database. The access clock is each node's own and not in it. There is no
+ * kind: bits 0 to 2 are 1 without and 2 with expiry (a double, Unix ms). The high half is the database, to which bit 3 adds 16.
+ * The access clock is each node's own and not in it. There is no
  * checksum: the store that keeps the bytes has one over the whole file.
  */
 export const MAGIC_BYTES: readonly number[] = [0x46, 0x4b, 0x53];
-export const FORMAT_VERSION = 3;
+export const FORMAT_VERSION = 4;
+export const FORMAT_VERSION_WITHOUT_FLUSHED_KEYS = 3;
 export const FORMAT_VERSION_OF_ONE_DATABASE = 2;
 export const FORMAT_VERSION_WITHOUT_PAGES = 1;
 export const START_BYTES = 12;
@@ -21,8 +24,15 @@ export const KIND_ENTRY = 1;
 export const KIND_ENTRY_WITH_EXPIRY = 2;
 export const KIND_END = 255;
 /** The rest of the byte is the database. */
-export const KIND_MASK = 0x0f;
-export const KIND_DATABASE_SHIFT = 4;
+export const KIND_MASK = 0x07;
+
+export function kindBitsOf(database: number): number {
+  return ((database & 0x0f) << 4) | ((database & 0x10) >>> 1);
+}
+
+export function databaseOfKind(kind: number): number {
+  return (kind >>> 4) | ((kind & 0x08) << 1);
+}
 
 export const RECORD_HEADER_BYTES = 10;
 export const RECORD_EXPIRY_BYTES = 8;

@@ -13,7 +13,7 @@ import { assertInvariant, KeyspaceError } from "./errors.ts";
 import { HASH_END } from "./hash.ts";
 import { SavedImages } from "./saved-images.ts";
 import {
-  KIND_DATABASE_SHIFT,
+  kindBitsOf,
   KIND_END,
   KIND_ENTRY,
   KIND_ENTRY_WITH_EXPIRY,
@@ -159,7 +159,7 @@ export class SnapshotWriter implements KeyspaceSnapshot {
     const entries = this.store.entries;
     const header = this.#header;
     const expireAtMs = entries.expireAtMs(ref);
-    const database = this.#databases[entries.shelfOf(ref)] << KIND_DATABASE_SHIFT;
+    const database = kindBitsOf(this.#databases[entries.shelfOf(ref)]);
     header[OFFSET_TYPE] = entries.typeByte(ref);
     header.writeUInt32LE(entries.keyLength(ref), OFFSET_KEY_LENGTH);
     header.writeUInt32LE(entries.valueLength(ref), OFFSET_VALUE_LENGTH);

@@ -7,7 +7,7 @@
  * walk reads memory in sequence and touches an entry only once it has expired or is about to. Pages are added and
  * dropped one by one, so nothing is ever copied as a whole.
  */
-import { DATABASES } from "./entry-layout.ts";
+import { SHELVES } from "./entry-layout.ts";
 import type { EntryStore } from "./entry-store.ts";
 import { assertInvariant } from "./errors.ts";
 
@@ -30,7 +30,7 @@ export class VolatileTable {
   readonly #pages: Page[] = [];
   #count = 0;
   /** Of each shelf. */
-  readonly #counts: number[] = Array.from({ length: DATABASES }, () => 0);
+  readonly #counts: number[] = Array.from({ length: SHELVES }, () => 0);
   #rotation = 0;
 
   constructor(entries: EntryStore) {
@@ -109,7 +109,7 @@ export class VolatileTable {
       const page = this.#pages[place >>> PAGE_SHIFT];
       if (page.seconds[place & PAGE_MASK] <= nowSeconds) {
         const reference = page.references[place & PAGE_MASK];
-        if (nowMs > this.#entries.expireAtMs(reference)) {
+        if (nowMs > this.#entries.expireAtMs(reference) && !this.#entries.isFlushed(reference)) {
           visit(reference);
           left -= 1;
         }
@@ -124,7 +124,8 @@ export class VolatileTable {
     const isAll = count >= this.#count;
     for (let drawn = 0; drawn < Math.min(count, this.#count); drawn += 1) {
       const place = isAll ? drawn : Math.floor(random() * this.#count);
-      visit(this.#pages[place >>> PAGE_SHIFT].references[place & PAGE_MASK]);
+      const reference = this.#pages[place >>> PAGE_SHIFT].references[place & PAGE_MASK];
+      if (!this.#entries.isFlushed(reference)) visit(reference);
     }
   }
 

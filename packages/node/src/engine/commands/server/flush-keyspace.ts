@@ -1,16 +1,19 @@
 /** What FLUSHDB and FLUSHALL do. */
+import { BUDGET_LEVEL } from "../../feature-level.ts";
 import type { WriteContext } from "../command.ts";
 import { SYNTAX_ERROR } from "../error-texts.ts";
 
-/** Removes the keys of a database, or (null) of all. ASYNC and SYNC are taken and mean the same: dropping the arena is quick. */
+/** Removes the keys of a database, or (null) of all. Removing all always takes constant time: the garbage collector frees the arena. */
 export function flushKeyspace(context: WriteContext, database: number | null): void {
   const { argv, reply, keyspace } = context;
-  const isOption = argv.count === 2 && (argv.isWord(1, "ASYNC") || argv.isWord(1, "SYNC"));
+  const isAsync = argv.count === 2 && argv.isWord(1, "ASYNC");
+  const isOption = isAsync || (argv.count === 2 && argv.isWord(1, "SYNC"));
   if (argv.count > 1 && !isOption) {
     reply.error(SYNTAX_ERROR);
     return;
   }
   if (database === null) keyspace.clear();
+  else if (isAsync && (context.featureLevel ?? 0) >= BUDGET_LEVEL) keyspace.clearDatabaseLazily();
   else keyspace.clearDatabase();
   context.allChanged(database);
   reply.ok();

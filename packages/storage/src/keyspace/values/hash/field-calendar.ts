@@ -6,7 +6,7 @@
  *
  * Each database has one of its own.
  */
-import { DATABASES } from "../../entries/entry-layout.ts";
+import { DATABASES, SHELVES } from "../../entries/entry-layout.ts";
 import { KeyspaceError } from "../../entries/errors.ts";
 import type { LiveEntries } from "../../entries/live-entries.ts";
 import type { EntryRef } from "../../entries/ports.ts";
@@ -79,7 +79,7 @@ export class FieldCalendar {
   /** Throws TREE_BROKEN unless the trees are whole. Returns the number of pages. */
   checkPages(): number {
     let pages = 0;
-    for (let database = 0; database < DATABASES; database += 1) {
+    for (let database = 0; database < SHELVES; database += 1) {
       const page = this.#pages.lookup(calendarPage(database));
       if (page === 0) continue;
       const isWhole = this.#pages.live.store.entries.valueLength(page) === TREE_ROOT_BYTES;
@@ -93,7 +93,7 @@ export class FieldCalendar {
 
   /** Throws TREE_BROKEN unless each listing is that of a hash whose earliest deadline it names. All trees are whole. */
   checkListings(earliestOf: (ref: EntryRef) => number): void {
-    for (let database = 0; database < DATABASES; database += 1) {
+    for (let database = 0; database < SHELVES; database += 1) {
       this.#checkListings(database, earliestOf);
     }
   }
