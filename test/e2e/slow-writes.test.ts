@@ -8,18 +8,21 @@ const NODES = [0, 1, 2];
 const SLOW_MS = 4000;
 const TEST_TIMEOUT_MS = 900_000;
 const LOOP = "for i = 1, tonumber(ARGV[1]) do end";
+const READ = `${LOOP} return 1`;
 const WRITE = `redis.call('INCR', KEYS[1]) ${LOOP} return 1`;
 
 let cluster: TestCluster;
 /** The number of loop iterations that take about `SLOW_MS` on this machine. */
 let iterations = 1_000_000;
 const slowWrite = (key: string): string[] => ["EVAL", WRITE, "1", key, String(iterations)];
-const slowRead = (): string[] => ["EVAL_RO", `${LOOP} return 1`, "0", String(iterations)];
+const slowRead = (): string[] => ["EVAL_RO", READ, "0", String(iterations)];
 
 async function startCluster(settings: Record<string, string> = {}): Promise<void> {
   cluster = await TestCluster.start({ settings: { "gossip-port": "0", ...settings } });
   await cluster.newestLevel();
   expect(await cluster.call(0, "CONFIG", "SET", "lua-step-limit", "2000000000")).toBe("OK");
+  // A read-only script goes through the log until the node knows it.
+  expect(await cluster.call(0, "SCRIPT", "LOAD", READ)).toHaveLength(40);
   expect(await cluster.call(0, "ACL", "SETUSER", "app", "on", ">secret", "+@all", "~*")).toBe("OK");
   for (const node of NODES) {
     await until("the members ping each other", async () => {

@@ -1,5 +1,5 @@
 /** What listens on the HTTP port: limits, TLS, and an end that does not wait for slow clients. */
-import type { RequestListener, Server } from "node:http";
+import type { IncomingMessage, RequestListener, Server } from "node:http";
 import { Server as HttpsServer } from "node:https";
 import type { Socket } from "node:net";
 import type { SecureContextOptions } from "node:tls";
@@ -77,6 +77,22 @@ export function createListener(
   return secure;
 }
 
+/** After a slow command, timers run before sockets are read. A request that has arrived meanwhile must not time out. */
+function readBeforeTimeout(server: Server): void {
+  const latest = new WeakMap<object, IncomingMessage>();
+  server.on("request", (request) => latest.set(request.socket, request));
+  const [refuse] = server.listeners("clientError") as ((error: Error, socket: object) => void)[];
+  server.off("clientError", refuse);
+  server.on("clientError", (error: NodeJS.ErrnoException, socket) => {
+    if (error.code !== "ERR_HTTP_REQUEST_TIMEOUT") return refuse(error, socket);
+    const before = latest.get(socket);
+    setImmediate(() => {
+      const request = latest.get(socket);
+      if (request === before || request?.complete !== true) refuse(error, socket);
+    });
+  });
+}
+
 function refuseUrl(_error: unknown, _request: unknown, reply: FastifyReply): void {
   void reply.code(400).type("application/json").send('{"error":"the path is not a URL"}');
 }
@@ -88,6 +104,7 @@ export async function listen(
 ): Promise<HttpServerHandle> {
   addErrorHandling(server, options.onError);
   limitRequests(server.server, new ConnectionPlaces(options.places ?? FEW_PLACES));
+  readBeforeTimeout(server.server);
   await server.listen({ host: options.host, port: options.port });
   const endFollowing = followCertificate(server, options.tls ?? null);
   const bound = server.server.address();

@@ -54,6 +54,18 @@ it("ends a request that takes longer than it may, soon after", async () => {
   await slow.close();
 });
 
+it("serves a request that arrived in time while the event loop was blocked", async () => {
+  const requestTimeoutMs = HTTP_LIMITS.requestCheckIntervalMs;
+  const blocked = await new FakeNode().start({ requestTimeoutMs });
+  const socket = connect(blocked.address.port, "127.0.0.1");
+  await once(socket, "connect");
+  for (let turn = 0; turn < 3; turn++) await new Promise((resolve) => setImmediate(resolve));
+  socket.write("GET /livez HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n");
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, requestTimeoutMs + 50);
+  expect(String(await once(socket, "data"))).toMatch(/^HTTP\/1.1 200/);
+  await blocked.close();
+});
+
 it("ends one whose body comes drop by drop too", async () => {
   const slow = await new FakeNode().start({
     requestTimeoutMs: 100,
