@@ -66,9 +66,9 @@ variable "memory" {
 }
 
 variable "maxmemory" {
-  description = "Memory limit for keys and values, such as 512mb; use half of `memory`. With 0, data can grow until Nomad kills all nodes at once."
+  description = "Memory limit for keys and values, such as 512mb. If empty, half of `memory`. With 0, data can grow until Nomad kills all nodes at once."
   type        = string
-  default     = "0"
+  default     = ""
 }
 
 job "ferrite" {
@@ -261,7 +261,7 @@ job "ferrite" {
         data        = <<-EOF
           node-name ferrite-{{ env "NOMAD_ALLOC_INDEX" }}
           dir /data
-          maxmemory ${var.maxmemory}
+          maxmemory ${var.maxmemory == "" ? format("%dmb", floor(var.memory / 2)) : var.maxmemory}
 
           # Clients connect only over TLS and authenticate with certificates.
           port 0

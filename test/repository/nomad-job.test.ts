@@ -69,10 +69,7 @@ test("nomad is there, as CI requires", () => {
 
 describe.skipIf(nomad === null)("The job for Nomad", () => {
   it("starts nodes with settings that they take", async () => {
-    const { Templates } = await taskOf(
-      "vault_address=https://vault.example.org:8200",
-      "maxmemory=512mb",
-    );
+    const { Templates } = await taskOf("vault_address=https://vault.example.org:8200");
     const template = Templates.find(({ DestPath }) => DestPath.endsWith("/ferrite.conf"));
     const content = filledIn(template?.EmbeddedTmpl ?? "", TOLD);
     const host = { hostname: "n", workingDirectory: "/", isTerminal: false };

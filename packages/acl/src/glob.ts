@@ -60,6 +60,11 @@ export class Glob {
     return this.#pattern.length === 1 && this.#pattern[0] === STAR;
   }
 
+  /** An upper bound of `looks` for a text of this length. */
+  looksMax(textBytes: number): number {
+    return this.#pattern.length + (this.#pattern.length - this.#headBytes) * textBytes;
+  }
+
   /** Does the whole of `text[start, end)` match? An empty text matches an empty pattern only, as in Redis. */
   matches(text: Uint8Array, start: number, end: number): boolean {
     const pattern = this.#pattern;

@@ -7,8 +7,8 @@ import type { Pages } from "./pages/pages.ts";
 import type { PagedValue } from "./values/paged-value.ts";
 
 export class Sizes {
-  /** Memory outside the keyspace that counts as data, such as compiled scripts. Its owner sets it in apply. */
-  extraBytes = 0;
+  /** The owner of replicated state outside the keyspace that counts as data, such as compiled scripts. */
+  extra: { readonly countedBytes: number } = { countedBytes: 0 };
   readonly #live: LiveEntries;
   readonly #pages: Pages;
   readonly #pagedOf: (ref: EntryRef) => PagedValue;
@@ -17,6 +17,10 @@ export class Sizes {
     this.#live = live;
     this.#pages = pages;
     this.#pagedOf = pagedOf;
+  }
+
+  get extraBytes(): number {
+    return this.extra.countedBytes;
   }
 
   /** About `KeyspaceApi.dataBytes`, without the parts that depend on a node's history. */

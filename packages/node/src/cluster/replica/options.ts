@@ -26,6 +26,7 @@ import type { StateMachine } from "../../engine/state-machine/state-machine.ts";
 import type { Transport } from "./transport.ts";
 import type { WriteLookup } from "../../engine/state-machine/write-client.ts";
 import type { SafeMode } from "./safe-mode/safe-mode.ts";
+import type { NodeMemory } from "../../engine/state-machine/budget/memory-ceiling.ts";
 
 export interface ProposalLimits {
   /** Bytes of writes that are not answered yet; beyond it new ones are refused. The last one taken may pass it. */
@@ -81,6 +82,7 @@ export interface ReplicaLimits extends ProposalLimits {
   readonly leaseReads: boolean;
   /** Memory for keys and values, 0 = no limit; and how many keys are looked at for each that is evicted. */
   readonly maxMemoryBytes: number;
+  readonly memory: NodeMemory;
   readonly maxMemorySamples: number;
   /** A node that can not know that its users are newer than this honours no credentials (acl-max-staleness-ms). */
   readonly aclMaxStalenessMs: number;
@@ -114,6 +116,7 @@ export const DEFAULT_REPLICA_LIMITS: ReplicaLimits = {
   serveStaleData: true,
   leaseReads: false,
   maxMemoryBytes: 0,
+  memory: { processBytes: Infinity, heapBytes: Infinity },
   maxMemorySamples: 5,
   aclMaxStalenessMs: 10_000,
 };

@@ -50,6 +50,7 @@ import { SnapshotKeeper } from "./snapshots/snapshot-keeper.ts";
 import type { StateChecks } from "./checks/state-checks.ts";
 import type { PeerPayload } from "./transport.ts";
 import { UsersAccess } from "./users/users-access.ts";
+import { readCeiling, writeCeiling } from "../../engine/state-machine/budget/memory-ceiling.ts";
 
 /** What parts ask of the replica as a whole. */
 export interface ReplicaCalls {
@@ -197,8 +198,8 @@ export class ReplicaParts {
       doubtState: () => this.checks.doubt(),
       membersChanged: () => this.members.changed(),
       waiting: this.blockedWrites,
-      keyspaceReplaced: (keyspace) => {
-        this.readRunner.keyspace = keyspace;
+      keyspaceReplaced: () => {
+        this.readRunner.machine = this.machine;
       },
       plan,
     });
@@ -222,6 +223,7 @@ export class ReplicaParts {
       machine: () => this.machine,
       isMember: (id) => this.machine.members.get(id) !== undefined,
       hasSpace: () => !this.service.isDiskFull,
+      memoryCeilingBytes: () => writeCeiling(this.eviction.limits.own, limits.memory),
       holds: (sizeBytes, appendedBytes) => this.eviction.holds(sizeBytes, appendedBytes),
       random: () => ports.random(),
       send: (to, payload) => ports.transport.send(to, payload),
@@ -258,7 +260,11 @@ export class ReplicaParts {
       { core: this.core, clock: ports.clock, appliedIndex, events: { clockJumped } },
       limits,
     );
-    this.readRunner = new ReadRunner(this.machine.keyspace, () => ports.random());
+    this.readRunner = new ReadRunner(
+      this.machine,
+      () => ports.random(),
+      () => readCeiling(this.eviction.limits.own, limits.memory),
+    );
     this.blockedReads = new BlockedReads(this.readRunner, {
       monotonicMs,
       nowMs: () => this.clock.nowMs(),

@@ -4,7 +4,7 @@ import type { Reply } from "../../engine/resp/reply.ts";
 import type { ReadCommand, ReadRun } from "../../engine/commands/command.ts";
 import type { Unblock } from "../../engine/commands/views/client-view.ts";
 import type { Consistency } from "../../engine/commands/arguments/consistency-levels.ts";
-import type { WriteClient } from "../../engine/state-machine/write-client.ts";
+import type { WriteClient, QueuedRead } from "../../engine/state-machine/write-client.ts";
 
 /** For whom a read runs. */
 export interface Reader {
@@ -12,6 +12,8 @@ export interface Reader {
   readonly noTouch: boolean;
   /** In which these are. */
   readonly database: number;
+  /** Absent outside a transaction. */
+  readonly queuedRead?: QueuedRead | undefined;
 }
 
 /** Who says nothing else. */

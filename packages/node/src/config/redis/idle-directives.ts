@@ -60,7 +60,6 @@ const IDLE_GROUPS: readonly (readonly [Instead, string])[] = [
   [null, "max-new-tls-connections-per-cycle tls-session-cache-size tls-dh-params-file"],
   // Commands that are not here, or not to be had at all.
   [null, "acl-pubsub-default"],
-  ["lua-step-limit", "busy-reply-threshold lua-time-limit"],
   [null, "lua-replicate-commands enable-protected-configs"],
   [null, "enable-module-command"],
 ];

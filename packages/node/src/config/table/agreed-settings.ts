@@ -74,12 +74,24 @@ export const AGREED_SETTINGS: {
   scriptStepsMax: agreed("scriptStepsMax", {
     kind: integer({ min: SCRIPT_STEPS_MIN, max: Number.MAX_SAFE_INTEGER }),
     about:
-      "Number of steps after which a Lua script or function is aborted with an error; its " +
-      "earlier writes are kept. Scripts run on every node and block all other commands, so this " +
-      "limits how long one can stall the cluster: keep that time well below " +
-      "`election-timeout-ms`. The limit counts steps rather than time, so all nodes abort at " +
-      "the same point. Work that steps do not reflect, such as copying long values, may take 32 " +
-      "times as long.",
+      "A value below the default aborts a Lua script or function after that many interpreter " +
+      "steps; its earlier writes are kept. Otherwise only `busy-reply-threshold` limits how long " +
+      "a script runs. Below feature level 10, the step limit applies at every value.",
+  }),
+  workMsMax: agreed("workMsMax", {
+    kind: integer({ min: -INT_MAX - 1, max: Number.MAX_SAFE_INTEGER }),
+    about:
+      "Maximum work of one command, transaction or script, in milliseconds of a slow CPU core. " +
+      "The work is estimated, not timed, so all nodes reach the same verdict. A command or " +
+      "transaction above the limit is refused before it changes anything. Unlike in Redis, a " +
+      "script that reaches it is aborted; its earlier writes are kept. 0 or less means the default.",
+  }),
+  requestMemoryBytesMax: agreed("requestMemoryBytesMax", {
+    kind: bytes({ min: 1024 * 1024, max: Number.MAX_SAFE_INTEGER }),
+    about:
+      "Maximum temporary memory of one command or script, including a script's garbage. A " +
+      "request gets less when the data is close to `maxmemory`. Keep it below three quarters of " +
+      "the JavaScript heap limit, which is half of a container's memory limit.",
   }),
 };
 

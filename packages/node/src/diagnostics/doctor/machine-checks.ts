@@ -46,7 +46,7 @@ export function memoryCheck(
     const cause =
       `the Node.js heap limit is ${sizeText(heapBytesMax)}: the kernel would kill the node ` +
       "before garbage collection frees memory";
-    const heapMiB = Math.floor(limit.bytes / 4 / MEBIBYTE);
+    const heapMiB = Math.floor(limit.bytes / 2 / MEBIBYTE);
     return warning(name, {
       symptom: seen,
       cause,

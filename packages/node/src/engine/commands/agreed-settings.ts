@@ -3,7 +3,7 @@
  * evicted. They are in the replicated state (engine/state-machine/cluster-settings.ts), under these names.
  */
 import { defaultCollectionLimits, type CollectionLimits } from "@ferrite/storage/collection-limits";
-import { APPLICATIONS_LEVEL, COLLECTIONS_LEVEL } from "../feature-level.ts";
+import { APPLICATIONS_LEVEL, COLLECTIONS_LEVEL, BUDGET_LEVEL } from "../feature-level.ts";
 
 /** In the order in which Redis names them. */
 export const EVICTION_POLICIES = [
@@ -24,10 +24,21 @@ export interface AgreedSettings extends Readonly<CollectionLimits> {
   readonly maxMemoryPolicy: EvictionPolicy;
   /** How far one script may run, in steps of the Lua engine. */
   readonly scriptStepsMax: number;
+  /** The estimated work of one request; read it with `workLimitMs`. */
+  readonly workMsMax: number;
+  /** The temporary memory of one request. */
+  readonly requestMemoryBytesMax: number;
 }
 export type AgreedField = keyof AgreedSettings;
 
-const SCRIPT_STEPS_MAX = 5_000_000;
+export const SCRIPT_STEPS_MAX = 5_000_000;
+const WORK_MS_MAX = 5000;
+const REQUEST_MEMORY_BYTES_MAX = 384 * 1024 * 1024;
+
+/** In Redis, 0 or less turns the threshold off. A copied configuration must not turn the budget off, so it means the default. */
+export function workLimitMs({ workMsMax }: AgreedSettings): number {
+  return workMsMax > 0 ? workMsMax : WORK_MS_MAX;
+}
 
 export function defaultAgreedSettings(): AgreedSettings {
   return {
@@ -35,6 +46,8 @@ export function defaultAgreedSettings(): AgreedSettings {
     listCompressDepth: 0,
     maxMemoryPolicy: "noeviction",
     scriptStepsMax: SCRIPT_STEPS_MAX,
+    workMsMax: WORK_MS_MAX,
+    requestMemoryBytesMax: REQUEST_MEMORY_BYTES_MAX,
   };
 }
 
@@ -52,6 +65,8 @@ const NAMES: Readonly<Record<AgreedField, readonly [name: string, former?: strin
   hllSparseBytesMax: ["hll-sparse-max-bytes"],
   maxMemoryPolicy: ["maxmemory-policy"],
   scriptStepsMax: ["lua-step-limit"],
+  workMsMax: ["busy-reply-threshold", "lua-time-limit"],
+  requestMemoryBytesMax: ["request-memory-limit"],
 };
 export const AGREED_FIELDS: readonly AgreedField[] = Object.keys(NAMES) as AgreedField[];
 
@@ -65,6 +80,7 @@ export function agreedName(field: AgreedField): string {
 
 /** The feature level from which on the cluster can agree on it. */
 export function levelOfField(field: AgreedField): number {
+  if (field === "workMsMax" || field === "requestMemoryBytesMax") return BUDGET_LEVEL;
   return field === "scriptStepsMax" ? APPLICATIONS_LEVEL : COLLECTIONS_LEVEL;
 }
 

@@ -5,6 +5,7 @@ import type { KeyContext } from "./command.ts";
 import { matchesWithEffort } from "./effort.ts";
 import { findOfTypeToRead, OTHER_TYPE } from "./lookup.ts";
 import { INVALID_CURSOR, parseCursor, parseScanOptions } from "./arguments/scan-options.ts";
+import { COPY_NS } from "./costs.ts";
 
 export interface ScannedRange {
   /** The hash from which to go on, 0 at the beginning. */
@@ -21,7 +22,7 @@ export type ScanElements = (
 
 /** Answers a scan of the collection whose key is argument 1. */
 export function scanCollection(context: KeyContext, type: ValueType, scan: ScanElements): void {
-  const { argv, reply } = context;
+  const { argv, reply, budget } = context;
   const cursor = parseCursor(argv.latin1(2));
   if (cursor === null) {
     reply.error(INVALID_CURSOR);
@@ -39,7 +40,9 @@ export function scanCollection(context: KeyContext, type: ValueType, scan: ScanE
     }
     const { count, glob, noValues } = options;
     next = scan(ref, { cursor: Number(cursor), count }, (name, value) => {
-      if (glob !== null && !matchesWithEffort(glob, name, 0, name.length)) return;
+      if (glob !== null && !matchesWithEffort(budget, glob, name, 0, name.length)) return;
+      const bytes = name.length + (noValues ? 0 : (value?.length ?? 0));
+      budget?.require(bytes * COPY_NS, bytes * 2);
       found.add(name, 0, name.length);
       if (value !== undefined && !noValues) found.add(value, 0, value.length);
     });

@@ -15,6 +15,7 @@ import type { ClientView, Unblock } from "./views/client-view.ts";
 import type { ElementSearchView } from "./views/element-search-view.ts";
 import type { ServerView } from "./views/server-view.ts";
 import type { WaitingLine } from "./waiting-line.ts";
+import type { BudgetView, Cost } from "./views/budget-view.ts";
 
 /** Redis' command flags, as COMMAND INFO prints them. */
 export type CommandFlag =
@@ -238,6 +239,8 @@ export interface KeyContext {
   readonly isInScript?: boolean;
   /** In a write or script: what the cluster has reached (engine/feature-level.ts). What older members would refuse has to be refused. */
   readonly featureLevel?: number;
+  /** Absent in apply below the feature level of budgets. */
+  readonly budget?: BudgetView | undefined;
   /** Where a read that says `searches` can have near elements found; absent in writes and scripts. */
   readonly elements?: ElementSearchView | undefined;
 }
@@ -347,6 +350,7 @@ export interface GrowthToLength {
 /** Runs inside apply, on every node, with the same outcome. Never touches anything but its context. */
 export interface WriteCommand extends CommandFacts {
   readonly kind: "write";
+  readonly cost: Cost;
   run(context: WriteContext): void;
   readonly waits?: WaitingWrite;
   /**
@@ -359,11 +363,12 @@ export interface WriteCommand extends CommandFacts {
   readonly asRead?: (argv: Argv, asker: ScriptAsker) => ReadRun | null;
 }
 
-export type ReadRun = Pick<ReadCommand, "run">;
+export type ReadRun = Pick<ReadCommand, "cost" | "run">;
 
 /** Runs on the node that was asked, against its own state, and changes nothing. */
 export interface ReadCommand extends CommandFacts {
   readonly kind: "read";
+  readonly cost: Cost;
   run(context: KeyContext): void;
   readonly waits?: WaitingRead;
   /** It may have to wait until near elements are found: it runs when all before it is answered, and may run twice. */

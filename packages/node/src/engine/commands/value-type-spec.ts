@@ -17,7 +17,9 @@ export interface ValueTypeSpec {
   readonly redisType: number;
   /** The reply of OBJECT ENCODING. */
   readonly encoding: (keyspace: KeyspaceApi, ref: EntryRef) => string;
-  /** The number of elements that a script pays for when a command walks the value. It must not change between versions. */
+  /** The number of elements, from which costs are computed; 0 for one run of bytes. */
+  readonly length: (keyspace: KeyspaceApi, ref: EntryRef) => number;
+  /** What scripts pay for instead below the feature level of budgets. It must not change between versions. */
   readonly sizeInScripts: (keyspace: KeyspaceApi, ref: EntryRef) => number;
   /** Adds the contents to the digest of DEBUG DIGEST. */
   readonly digest: (keyspace: KeyspaceApi, ref: EntryRef, digest: Digest, nowMs: number) => void;
@@ -45,7 +47,8 @@ export type Exporter = (
 ) => Iterable<number>;
 
 /** The parts of a declaration that are the same for all types whose value is one run of bytes. */
-export const PLAIN_BYTES: Pick<ValueTypeSpec, "sizeInScripts" | "digest"> = {
+export const PLAIN_BYTES: Pick<ValueTypeSpec, "length" | "sizeInScripts" | "digest"> = {
+  length: () => 0,
   sizeInScripts: (keyspace, ref) => keyspace.valueLength(ref) / BYTES_PER_ELEMENT,
   digest: (keyspace, ref, digest) => {
     const start = keyspace.valueStart(ref);

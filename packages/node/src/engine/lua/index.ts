@@ -9,7 +9,7 @@ export {
   type NativeFunction,
 } from "./values/function.ts";
 export type { LuaLimits } from "./values/limits.ts";
-export type { Prototype } from "./values/prototype.ts";
+export { compiledBytes, type Prototype } from "./values/prototype.ts";
 export { saveState } from "./values/saved-state.ts";
 export { LuaTable } from "./values/table.ts";
 export type { LuaTypeName, LuaValue } from "./values/value.ts";

@@ -26,10 +26,14 @@ export function dumpLibraries(codes: readonly string[]): Buffer {
 }
 
 /** The code of each library, or an error in Redis' words. */
-export function readLibraries(payload: Buffer, versionMax: number): readonly string[] | string {
+export function readLibraries(
+  payload: Buffer,
+  versionMax: number,
+  beforeUnpacking?: (length: number) => void,
+): readonly string[] | string {
   const content = checkedContent(payload, versionMax);
   if (content === null) return "ERR DUMP payload version or checksum are wrong";
-  const input = new ValueInput(content, CODE_BYTES_MAX);
+  const input = new ValueInput(content, CODE_BYTES_MAX, beforeUnpacking);
   const codes: string[] = [];
   try {
     while (!input.isAtEnd) {

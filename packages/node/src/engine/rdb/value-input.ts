@@ -3,7 +3,7 @@
  * `value-output.ts`). Nothing is believed: a string is only as long as what there is of it, or as what that unpacks to.
  */
 import { RdbValueError } from "./errors.ts";
-import { undoLzf } from "./lzf.ts";
+import { undoLzf, LZF_GROWTH_MAX } from "./lzf.ts";
 
 const LENGTH_32 = 0x80;
 const LENGTH_64 = 0x81;
@@ -12,10 +12,12 @@ const IN_PLACE_OF_STRING = 3;
 export class ValueInput {
   readonly #bytes: Buffer;
   readonly #stringBytesMax: number;
+  readonly #beforeUnpacking: ((length: number) => void) | undefined;
   #at = 0;
 
   /** No string is longer than `stringBytesMax`. */
-  constructor(bytes: Buffer, stringBytesMax: number) {
+  constructor(bytes: Buffer, stringBytesMax: number, beforeUnpacking?: (length: number) => void) {
+    this.#beforeUnpacking = beforeUnpacking;
     this.#bytes = bytes;
     this.#stringBytesMax = stringBytesMax;
   }
@@ -64,7 +66,9 @@ export class ValueInput {
     if (form > 3) throw new RdbValueError("a string begins with an unknown byte");
     const packedLength = this.length();
     const length = this.#checked(this.length());
-    const text = undoLzf(this.take(packedLength), length);
+    const packed = this.take(packedLength);
+    this.#beforeUnpacking?.(Math.min(length, packedLength * LZF_GROWTH_MAX));
+    const text = undoLzf(packed, length);
     if (text === null) throw new RdbValueError("a compressed string is damaged");
     return text;
   }

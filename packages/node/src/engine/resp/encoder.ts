@@ -39,6 +39,9 @@ const STEEP_GROWTH_BYTES_MAX = 16 * 1024;
 /** Up to here a copy byte by byte is faster than a call into the runtime (measured: 15 to 37 ns a call, 1 ns a byte). */
 const LOOP_COPY_BYTES_MAX = 24;
 
+/** A smaller reply fits every budget. */
+const METERED_BYTES_MIN = 1024 * 1024;
+
 /** As a word of two bytes, lowest byte first. */
 const LINE_END = 0x0a0d;
 /** By length, of up to two digits: the first four bytes in front of a string. Behind one digit that is all, behind two a line feed follows. */
@@ -55,6 +58,8 @@ export class RespReply implements Reply {
   hasOverflowed = false;
   /** It has come to the same by `breakOff`. */
   isBrokenOff = false;
+  /** While a read replies, it may refuse a larger buffer by throwing. */
+  budget: { checkReply(bytes: number): void } | null = null;
   readonly #pool: ChunkPool;
   readonly #bytesMax: () => number;
   #chunk: Chunk = NO_CHUNK;
@@ -362,7 +367,10 @@ export class RespReply implements Reply {
 
   #grow(bytes: number): void {
     const growth = this.#capacity < STEEP_GROWTH_BYTES_MAX ? 4 : 2;
-    const next = this.#pool.acquire(Math.max(bytes, this.#capacity * growth));
+    const capacity = Math.max(bytes, this.#capacity * growth);
+    // The earlier buffers stay in memory until they are collected.
+    if (capacity > METERED_BYTES_MIN) this.budget?.checkReply(capacity + 2 * this.#length);
+    const next = this.#pool.acquire(capacity);
     if (this.#length > 0) this.#buffer.copy(next.bytes, 0, 0, this.#length);
     if (this.#capacity > 0) this.#pool.takeBack(this.#chunk);
     this.#writeTo(next);

@@ -11,6 +11,8 @@ import { Audience } from "./audience.ts";
 import { databaseMarkEnd, databaseOfRecord, isWithoutMemory } from "./command-record.ts";
 import type { KeyChanges } from "./key-changes.ts";
 import type { WriteClient } from "./write-client.ts";
+import type { Budget } from "./budget/budget.ts";
+import { BUDGET_LEVEL } from "../feature-level.ts";
 
 /** Small and fast, and the same everywhere: mulberry32, seeded per batch by the leader. */
 class EntryRandom {
@@ -35,6 +37,7 @@ export class ApplyContext implements WriteContext {
   readonly changes: KeyChanges;
   readonly scripts: ScriptsView;
   readonly computations: Computations;
+  readonly #budget: Budget;
   readonly #members: { readonly level: number };
   reply: Reply;
   nowMs = 0;
@@ -53,9 +56,11 @@ export class ApplyContext implements WriteContext {
     keyspace: KeyspaceApi,
     reply: Reply,
     parts: Pick<ApplyContext, "changes" | "scripts" | "computations"> & {
+      readonly budget: Budget;
       readonly members: { readonly level: number };
     },
   ) {
+    this.#budget = parts.budget;
     this.#members = parts.members;
     this.keyspace = keyspace;
     this.reply = reply;
@@ -66,6 +71,10 @@ export class ApplyContext implements WriteContext {
 
   get featureLevel(): number {
     return this.#members.level;
+  }
+
+  get budget(): Budget | undefined {
+    return this.#members.level >= BUDGET_LEVEL ? this.#budget : undefined;
   }
 
   /** Takes what the node that made the record says before the command. Returns where that begins. */

@@ -14,6 +14,9 @@
  * "raise" (the cluster's feature level) and "leader" it is an internal write that only a leader makes. The
  * revision is the one of the users under which the origin has checked every record. All numbers are little-endian. The
  * bytes go unchanged to the leader, the log, the followers and apply.
+ *
+ * In a batch of commands, the leader stamps its memory ceiling into bytes 2 and 3, in units of 16 MiB; 0 means none. Versions without
+ * budgets write 0 there and ignore the value.
  */
 import { DATABASES } from "@ferrite/storage";
 import { entryBytes } from "./entry-bytes.ts";
@@ -21,6 +24,7 @@ import { entryBytes } from "./entry-bytes.ts";
 export const BATCH_HEADER_BYTES = 64;
 export const RECORD_HEADER_BYTES = 8;
 const FORMAT = 2;
+const CEILING_UNIT_BYTES = 16 * 1024 * 1024;
 
 /** The "user" of what a node writes on its own account. No user ever has this id. */
 export const NODE_ACTOR_ID = 0xffffffff;
@@ -167,6 +171,13 @@ export function stamp(
   batch.writeUInt32LE(fixed.seed >>> 0, 48);
 }
 
+/** Of a batch of commands; see `BudgetParts.ceilingBytes`. */
+export function stampMemoryCeiling(batch: Buffer, bytes: number): void {
+  if (batch[1] !== BatchKind.Commands) return;
+  const units = Math.max(Math.floor(bytes / CEILING_UNIT_BYTES), 1);
+  batch.writeUInt16LE(units > 0xffff ? 0 : units, 2);
+}
+
 /** A copy of which only the first `count` records are read. */
 export function withFirstRecords(batch: Uint8Array, count: number): Buffer {
   const copy = Buffer.from(batch);
@@ -180,6 +191,8 @@ export class BatchReader {
   kind: BatchKind = BatchKind.Commands;
   /** Of keys that are to be removed. */
   database = 0;
+  /** A batch of removals has none of its own; the clients that it unblocks are served without one. */
+  memoryCeilingBytes: number = Infinity;
   count = 0;
   originKey = "";
   incarnation = 0;
@@ -203,7 +216,11 @@ export class BatchReader {
     if (kind < BatchKind.Commands || kind > BatchKind.Eviction) return false;
     this.buffer = buffer;
     this.kind = kind as BatchKind;
-    this.database = buffer.readUInt16LE(2) % DATABASES;
+    const databaseOrCeiling = buffer.readUInt16LE(2);
+    const isOfCommands = kind === BatchKind.Commands;
+    this.database = isOfCommands ? 0 : databaseOrCeiling % DATABASES;
+    this.memoryCeilingBytes =
+      isOfCommands && databaseOrCeiling > 0 ? databaseOrCeiling * CEILING_UNIT_BYTES : Infinity;
     this.count = buffer.readUInt32LE(4);
     this.originKey = buffer.toString("latin1", 8, 24);
     this.incarnation = buffer.readDoubleLE(24);

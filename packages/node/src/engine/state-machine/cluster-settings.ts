@@ -97,6 +97,8 @@ export class ClusterSettings {
     const {
       listCompressDepth: _kept,
       scriptStepsMax: _ofScripts,
+      workMsMax: _work,
+      requestMemoryBytesMax: _memory,
       maxMemoryPolicy: policy,
       ...limits
     } = this.#current;

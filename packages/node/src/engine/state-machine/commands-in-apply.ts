@@ -13,6 +13,7 @@ import { ownMemoryError } from "./errors.ts";
 import type { Waiter } from "./waiter.ts";
 import type { Asker, WriteCheck } from "./write-check.ts";
 import type { WriteClient, WriteLookup } from "./write-client.ts";
+import { OverBudget } from "../commands/views/budget-view.ts";
 
 export interface CommandsInApplyParts {
   readonly keyspace: Keyspace;
@@ -35,6 +36,7 @@ export class CommandsInApply {
   run(context: ApplyContext, listener: ApplyListener, client: WriteClient | undefined): void {
     const { commands, reader } = this.#parts;
     const command = commands.lookupWrite(context.argv);
+    context.budget?.begin();
     // Only a peer of another version, or one that lies, can bring this into the log.
     if (command === null) context.reply.error("ERR unknown write command in the log");
     else this.runWrite(command, context, listener, client, reader);
@@ -49,7 +51,7 @@ export class CommandsInApply {
     asker: Asker,
   ): void {
     const { keyspace, check } = this.#parts;
-    const { argv, reply, nowMs } = context;
+    const { argv, reply, nowMs, budget } = context;
     context.userId = asker.recordUserId;
     context.client = client;
     const refusal = check.refusal(asker, nowMs, command, argv);
@@ -65,9 +67,12 @@ export class CommandsInApply {
       return;
     }
     try {
+      budget?.admit(command.cost, argv, nowMs);
       command.run(context);
+      budget?.settle();
       client?.writeRan?.(command, argv);
     } catch (error) {
+      budget?.release();
       threw(command, error, reply, listener);
     }
   }
@@ -90,12 +95,14 @@ export class CommandsInApply {
     listener: ApplyListener,
   ): void {
     const { keyspace, check } = this.#parts;
-    const { argv, reply, nowMs } = context;
+    const { argv, reply, nowMs, budget } = context;
     const refusal = check.refusal({ recordUserId: userId, aclRevision }, nowMs, command, argv);
     if (refusal !== null) return reply.error(refusal);
     keyspace.makeRoom();
     if (isFull(keyspace) && command.flags.includes("denyoom")) return reply.error(KEYSPACE_FULL);
     try {
+      budget?.begin();
+      budget?.admit(command.cost, argv, nowMs);
       command.waits!.serve(context, index);
     } catch (error) {
       threw(command, error, reply, listener);
@@ -110,6 +117,7 @@ function threw(
   reply: Reply,
   listener: ApplyListener,
 ): void {
+  if (error instanceof OverBudget) return reply.error(error.replyText);
   const own = ownMemoryError(name, error);
   if (own !== null) throw own;
   listener.commandThrew(name, error);

@@ -44,6 +44,7 @@ import { ApplyContext } from "./apply-context.ts";
 import type { ApplyListener } from "./apply-listener.ts";
 import type { ApplyPace } from "./apply-pace.ts";
 import type { Sha1 } from "../commands/views/sha1.ts";
+import { Budget, type BudgetParts } from "./budget/budget.ts";
 
 /** Follows the records of a batch, counted from 1. It never influences their outcome. */
 export interface CommandObserver {
@@ -72,6 +73,7 @@ export interface StateMachineOptions {
   readonly keyspaceChunksMax?: number | undefined;
   readonly useCounting?: KeyspaceOptions["useCounting"];
   readonly touchMemory?: KeyspaceOptions["touchMemory"];
+  readonly collectGarbage?: BudgetParts["collectGarbage"];
 }
 
 /** An entry that is applied in part. */
@@ -92,6 +94,7 @@ export class StateMachine {
   readonly anchors: Anchors = new Anchors();
   readonly members: MembersTable;
   readonly settings: ClusterSettings;
+  readonly budget: Budget;
   readonly changes: KeyChanges;
   /** Clients that wait for keys. */
   readonly waiting: WaitingService;
@@ -119,6 +122,12 @@ export class StateMachine {
     this.changes = new KeyChanges(this.keyspace);
     this.keyspace.observer = this.changes;
     this.settings = new ClusterSettings(this.keyspace);
+    this.budget = new Budget({
+      keyspace: this.keyspace,
+      settings: this.settings,
+      ceilingBytes: () => this.#reader.memoryCeilingBytes,
+      collectGarbage: options.collectGarbage,
+    });
     this.users = options.access.newUsers();
     this.members = new MembersTable(options.members);
     this.supportedLevel = options.supportedLevel ?? FEATURE_LEVEL_MAX;

@@ -14,6 +14,7 @@ import type { CommandsInApply } from "./commands-in-apply.ts";
 import { TransactionReader } from "./transaction-record.ts";
 import type { WriteCheck } from "./write-check.ts";
 import type { WriteClient, WriteLookup } from "./write-client.ts";
+import { transactionRefusal } from "./budget/transaction-cost.ts";
 
 export interface TransactionsInApplyParts {
   readonly keyspace: Keyspace;
@@ -54,7 +55,16 @@ export class TransactionsInApply {
     asker.recordUserId = reader.recordUserId;
     asker.aclRevision = transaction.aclRevision;
     keyspace.database = transaction.database;
+    const refusal = transactionRefusal(
+      context,
+      lookup,
+      reader.buffer,
+      reader.recordStart,
+      reader.recordEnd,
+    );
+    if (refusal !== null) return reply.error(refusal);
     reply.array(transaction.count);
+    let hasRead = false;
     for (let left = transaction.count; left > 0; left--) {
       if (!transaction.nextCommand(argv)) {
         reply.error("ERR Protocol error: the record is not a command");
@@ -65,7 +75,8 @@ export class TransactionsInApply {
         const selected = selectedDatabase(argv, context.featureLevel);
         if (selected !== null && this.#isAllowed(argv, nowMs)) keyspace.database = selected;
         // It changes nothing else, so that nobody else has to run it.
-        client?.runInTransaction?.(argv, nowMs);
+        client?.runInTransaction?.(argv, nowMs, hasRead ? "next" : "first");
+        hasRead ||= client !== undefined && lookup.lookup(argv)?.kind === "read";
         continue;
       }
       client?.writeInTransaction?.(command);

@@ -24,7 +24,7 @@ export interface WriteClient {
   /** A command of the oldest unfinished write, which is a transaction, runs next and answers into the same reply. */
   writeInTransaction?(command: WriteCommand): void;
   /** The same for one that is no write: it is run here, at the entry's time. */
-  runInTransaction?(argv: Argv, timeMs: number): void;
+  runInTransaction?(argv: Argv, timeMs: number, position: QueuedRead): void;
   /** Where a script speaks that is the oldest unfinished write. */
   readonly scriptOutlet?: ScriptOutlet;
   /** Where its writes count the keys that they read (GETEX, a script): on this node alone, as reads do. */
@@ -41,3 +41,6 @@ export interface WriteLookup {
   /** The same whatever their number. */
   resolve(argv: Argv): CommandSpec | null;
 }
+
+/** The reads of a transaction share one budget, which the first of them begins. */
+export type QueuedRead = "first" | "next";

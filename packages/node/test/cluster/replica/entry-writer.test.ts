@@ -59,6 +59,7 @@ beforeEach(() => {
     machine: () => EMPTY_MACHINE,
     hasSpace: () => true,
     holds: () => false,
+    memoryCeilingBytes: () => Infinity,
     random: () => 0.5,
     send: (_to: string, payload: PeerPayload) => {
       if (payload.kind === "forward") forwarded.push(payload.batch);

@@ -4,6 +4,7 @@ import type { SnapshotAnswer } from "../../../src/cluster/replica/snapshots/aske
 import { Argv } from "../../../src/engine/resp/argv.ts";
 import { RespReply } from "../../../src/engine/resp/encoder.ts";
 import { TestCluster, type TestNode } from "./cluster.ts";
+import { basicCost } from "../../../src/engine/commands/costs.ts";
 
 const OLD_KEYS = 30;
 const NEW_KEYS = 40;
@@ -47,7 +48,11 @@ function received(limitFactor: number): Scene {
 /** As a read that the edge has let in. */
 function countKeys({ replica }: TestNode): string {
   const reply = new RespReply();
-  replica.runRead({ run: ({ keyspace }) => reply.integer(keyspace.size) }, new Argv(), reply);
+  replica.runRead(
+    { cost: basicCost, run: ({ keyspace }) => reply.integer(keyspace.size) },
+    new Argv(),
+    reply,
+  );
   return reply.takePending().toString().trim();
 }
 

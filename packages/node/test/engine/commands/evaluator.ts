@@ -5,16 +5,23 @@ import { defaultAgreedSettings } from "../../../src/engine/commands/agreed-setti
 import { commandCatalogue } from "../../../src/engine/commands/registry/catalogue.ts";
 import { Computations } from "../../../src/engine/commands/computations.ts";
 import { createCommandTable } from "../../../src/engine/commands/all-commands.ts";
-import type { LaterContext, WriteContext } from "../../../src/engine/commands/command.ts";
+import type {
+  LaterContext,
+  WriteContext,
+  ReadCommand,
+  WriteCommand,
+} from "../../../src/engine/commands/command.ts";
 import type { ElementSearchView } from "../../../src/engine/commands/views/element-search-view.ts";
 import type { CommandTable } from "../../../src/engine/commands/registry/table.ts";
-import { FEATURE_LEVEL_MAX } from "../../../src/engine/feature-level.ts";
+import { FEATURE_LEVEL_MAX, BUDGET_LEVEL } from "../../../src/engine/feature-level.ts";
 import { Argv } from "../../../src/engine/resp/argv.ts";
 import { Decoder } from "../../../src/engine/resp/decoder.ts";
 import { RespReply } from "../../../src/engine/resp/encoder.ts";
 import { KeyChanges } from "../../../src/engine/state-machine/key-changes.ts";
 import type { Scripts } from "../../../src/engine/state-machine/scripts/scripts.ts";
 import { scriptsOver } from "./own-scripts.ts";
+import { Budget } from "../../../src/engine/state-machine/budget/budget.ts";
+import { OverBudget } from "../../../src/engine/commands/views/budget-view.ts";
 
 export interface EvaluatorOptions {
   readonly nowMs: () => number;
@@ -49,6 +56,9 @@ export class Evaluator {
   featureLevel = FEATURE_LEVEL_MAX;
   /** Those that scripts go by. */
   readonly settings = { current: defaultAgreedSettings() };
+  ceilingBytes = Infinity;
+  /** What the last request was charged. */
+  budget!: Budget;
   /** Who gives the commands of scripts. */
   userId = 0;
   readonly argv: Argv = new Argv();
@@ -82,8 +92,22 @@ export class Evaluator {
       command.run({ argv, reply, server } as unknown as LaterContext);
     } else if (command.kind === "transaction")
       throw new Error("transactions belong to connections");
-    else command.run(this.context());
+    else this.#runMetered(command);
     return reply.takePending();
+  }
+
+  #runMetered(command: ReadCommand | WriteCommand): void {
+    const { keyspace, settings } = this;
+    this.budget = new Budget({ keyspace, settings, ceilingBytes: () => this.ceilingBytes });
+    const budget = this.featureLevel >= BUDGET_LEVEL ? this.budget : undefined;
+    const context = { ...this.context(), budget };
+    try {
+      budget?.admit(command.cost, this.argv, context.nowMs);
+      command.run(context);
+    } catch (error) {
+      if (!(error instanceof OverBudget)) throw error;
+      this.reply.error(error.replyText);
+    }
   }
 
   get scripts(): Scripts {

@@ -6,6 +6,7 @@ import type { CommandSpec, ReadCommand } from "../../../src/engine/commands/comm
 import { extractKeys } from "../../../src/engine/commands/registry/key-extraction.ts";
 import { CommandTable } from "../../../src/engine/commands/registry/table.ts";
 import { Argv } from "../../../src/engine/resp/argv.ts";
+import { basicCost } from "../../../src/engine/commands/costs.ts";
 
 const table = createCommandTable();
 
@@ -32,6 +33,7 @@ function readWith(facts: Partial<ReadCommand>): ReadCommand {
     categories: [],
     keySpecs: [],
     arguments: [],
+    cost: basicCost,
     run: () => {},
     ...facts,
   };

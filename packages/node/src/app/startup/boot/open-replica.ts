@@ -1,4 +1,5 @@
 /** Recovers what the disk holds and sets a replica going on it, on the machine's clock, disk and links. */
+import { getHeapStatistics } from "node:v8";
 import type { AtRestKeys, FileSystem, UseCounting, WorkerLogWriter } from "@ferrite/storage";
 import type { NodeId } from "@ferrite/raft";
 import type { Logger } from "pino";
@@ -36,6 +37,8 @@ import { processorMsOfProcess, Standstills } from "./standstills.ts";
 import type { StartProgress } from "./start-progress.ts";
 import { sha1 } from "../../../platform/os/sha1.ts";
 import type { NodeSafeMode } from "../safe-mode/node-safe-mode.ts";
+import { collectGarbage } from "../../../platform/os/full-gc.ts";
+import { memoryLimit } from "../../../platform/os/memory-limit.ts";
 
 export interface OpenReplicaOptions {
   readonly config: NodeConfig;
@@ -209,6 +212,7 @@ function createMachine(
     members: options.genesis.members,
     keyspaceChunksMax: options.config.keyspaceChunksMax,
     touchMemory,
+    collectGarbage,
   });
 }
 
@@ -228,6 +232,7 @@ function replicaLimits(config: NodeConfig): ReplicaLimits {
     serveStaleData: config.replicaServeStaleData,
     leaseReads: config.leaseReads,
     maxMemoryBytes: config.maxMemoryBytes,
+    memory: { processBytes: memoryLimit().bytes, heapBytes: getHeapStatistics().heap_size_limit },
     maxMemorySamples: config.maxMemorySamples,
     aclMaxStalenessMs: config.aclMaxStalenessMs,
   };

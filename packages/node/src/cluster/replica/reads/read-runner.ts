@@ -15,12 +15,16 @@ import { readCommandRecord } from "../../../engine/state-machine/command-record.
 import type { Argv } from "../../../engine/resp/argv.ts";
 import type { Reply } from "../../../engine/resp/reply.ts";
 import { Argv as ArgvClass } from "../../../engine/resp/argv.ts";
-import { SilentReply } from "../../../engine/resp/encoder.ts";
+import { SilentReply, RespReply } from "../../../engine/resp/encoder.ts";
+import { OverBudget } from "../../../engine/commands/views/budget-view.ts";
+import type { Budget } from "../../../engine/state-machine/budget/budget.ts";
+import type { StateMachine } from "../../../engine/state-machine/state-machine.ts";
 
 class ReadContext implements KeyContext {
   argv: Argv = new ArgvClass();
   reply: Reply = new SilentReply();
   keyspace: KeyspaceApi;
+  budget: Budget;
   nowMs = 0;
   leavesNoTrace = false;
   lookups: LookupCounters = { hits: 0, misses: 0 };
@@ -28,8 +32,9 @@ class ReadContext implements KeyContext {
   elements: ElementSearchView | undefined = undefined;
   readonly #random: () => number;
 
-  constructor(keyspace: KeyspaceApi, random: () => number) {
+  constructor(keyspace: KeyspaceApi, budget: Budget, random: () => number) {
     this.keyspace = keyspace;
+    this.budget = budget;
     this.#random = random;
   }
 
@@ -55,9 +60,15 @@ export class ReadRunner {
   readonly #context: ReadContext;
   readonly #line: ReadLine = new ReadLine();
   readonly #awaitedArgv: Argv = new ArgvClass();
+  readonly #ceilingBytes: () => number;
 
-  constructor(keyspace: KeyspaceApi, random: () => number) {
-    this.#context = new ReadContext(keyspace, random);
+  constructor(machine: StateMachine, random: () => number, ceilingBytes: () => number) {
+    this.#ceilingBytes = ceilingBytes;
+    this.#context = new ReadContext(
+      machine.keyspace,
+      machine.budget.withCeiling(ceilingBytes),
+      random,
+    );
   }
 
   set lookups(counters: LookupCounters) {
@@ -69,25 +80,38 @@ export class ReadRunner {
   }
 
   /** A received snapshot brought another keyspace. */
-  set keyspace(keyspace: KeyspaceApi) {
-    this.#context.keyspace = keyspace;
+  set machine(machine: StateMachine) {
+    this.#context.keyspace = machine.keyspace;
+    this.#context.budget = machine.budget.withCeiling(this.#ceilingBytes);
   }
 
   /** Also within a transaction that is being applied, and may be in another database. */
   run(command: ReadRun, argv: Argv, reply: Reply, reader: Reader, nowMs: number): void {
     const context = this.#context;
-    const { keyspace } = context;
+    const { keyspace, budget } = context;
     const before = keyspace.database;
     context.argv = argv;
     context.reply = reply;
     context.nowMs = nowMs;
     context.leavesNoTrace = reader.noTouch;
-    if (reader.database === before) return command.run(context);
-    keyspace.database = reader.database;
+    const output = reply instanceof RespReply ? reply : null;
+    const mark = output?.mark() ?? 0;
+    const { database, queuedRead } = reader;
+    if (database !== before) keyspace.database = database;
+    if (queuedRead !== "next") budget.begin(queuedRead === "first");
+    if (output !== null) output.budget = budget;
     try {
+      budget.admit(command.cost, argv, nowMs);
       command.run(context);
+    } catch (error) {
+      if (!(error instanceof OverBudget)) throw error;
+      if (output !== null) output.budget = null;
+      output?.truncate(mark);
+      reply.error(error.replyText);
     } finally {
-      keyspace.database = before;
+      if (output !== null) output.budget = null;
+      if (database !== before) keyspace.database = before;
+      budget.release();
     }
   }
 

@@ -3,7 +3,7 @@
  * its place.
  */
 import type { Entry, Index, NodeId, RaftCoreApi, SnapshotMeta } from "@ferrite/raft";
-import type { KeyspaceApi, LogWriter } from "@ferrite/storage";
+import type { LogWriter } from "@ferrite/storage";
 import type { UsersChange } from "@ferrite/acl";
 import { ApplyQueue, type ApplyBudget } from "./apply-queue.ts";
 import type { BatchReader } from "../../../engine/state-machine/batch.ts";
@@ -40,7 +40,7 @@ export interface AppliedSidePorts {
   /** Who of this node waits for keys. */
   readonly waiting: WaitingListener & { stateReplaced(): void };
   /** Another state machine serves from now on. */
-  keyspaceReplaced(keyspace: KeyspaceApi): void;
+  keyspaceReplaced(): void;
   /** A round is to follow: something has come up. */
   plan(): void;
 }
@@ -175,7 +175,7 @@ export class AppliedSide {
     this.#machine = machine;
     this.#ports.service.lacksKeys = false;
     this.#queue.clear();
-    this.#ports.keyspaceReplaced(machine.keyspace);
+    this.#ports.keyspaceReplaced();
     machine.changes.replace(changes);
     this.#ports.usersChanged(null, meta.index);
     this.#ports.membersChanged();

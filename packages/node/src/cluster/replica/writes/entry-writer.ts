@@ -11,6 +11,7 @@ import {
   stamp,
   uuidBytes,
   type BatchKind,
+  stampMemoryCeiling,
 } from "../../../engine/state-machine/batch.ts";
 import { EntryRoom } from "./entry-room.ts";
 import { ExpiryCycle, UserExpiryCycle } from "./expiry-cycle.ts";
@@ -29,6 +30,7 @@ export interface EntryWriterPorts {
   /** Whose writes are taken. */
   isMember(id: NodeId): boolean;
   hasSpace(): boolean;
+  memoryCeilingBytes(): number;
   /** In [0, 1). */
   random(): number;
   /** Whether a batch of clients has to wait until memory is free (eviction/). */
@@ -181,6 +183,7 @@ export class EntryWriter {
     if (!this.#room.isFor(writes, length)) {
       return { accepted: false, reason: "overloaded", leader: core.leader() };
     }
+    stampMemoryCeiling(batch, this.#ports.memoryCeilingBytes());
     const result = core.propose(batch);
     if (result.accepted) this.#room.appended(result.index, writes, batch.length);
     return result;

@@ -5,6 +5,7 @@ import { parseInteger } from "../arguments/integer.ts";
 import { findStringToRead, NOT_A_STRING } from "../string/value.ts";
 import { spanEnd, spanStart } from "./bit-span.ts";
 import { countOnes, onesOf } from "./ones.ts";
+import { bitScanCost } from "./costs.ts";
 
 /** BITCOUNT key [start end [BYTE | BIT]] */
 export const bitcount: ReadCommand = {
@@ -48,6 +49,7 @@ export const bitcount: ReadCommand = {
     },
   ],
   history: [["7.0.0", "Added the `BIT` and `BYTE` range units."]],
+  cost: bitScanCost(2),
   run: runBitcount,
 };
 

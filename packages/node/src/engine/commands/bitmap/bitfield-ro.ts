@@ -3,6 +3,7 @@ import type { KeyContext, ReadCommand } from "../command.ts";
 import { findStringToRead, NOT_A_STRING } from "../string/value.ts";
 import { runFieldOperations } from "./field-changes.ts";
 import { readFieldOperations } from "./field-operations.ts";
+import { basicCost } from "../costs.ts";
 
 /** BITFIELD_RO key [GET encoding offset [GET encoding offset ...]] */
 export const bitfieldRo: ReadCommand = {
@@ -36,6 +37,7 @@ export const bitfieldRo: ReadCommand = {
       ],
     },
   ],
+  cost: basicCost,
   run: runBitfieldRo,
 };
 

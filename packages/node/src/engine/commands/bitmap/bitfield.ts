@@ -12,6 +12,7 @@ import {
 } from "../string/value.ts";
 import { runFieldOperations } from "./field-changes.ts";
 import { farthestChangedByte, readFieldOperations } from "./field-operations.ts";
+import { growthCost } from "../string/costs.ts";
 
 /** BITFIELD key [GET encoding offset | [OVERFLOW <WRAP | SAT | FAIL>] <SET encoding offset value | INCRBY encoding offset increment> [GET encoding offset | [OVERFLOW <WRAP | SAT | FAIL>] <SET encoding offset value | INCRBY encoding offset increment> ...]] */
 export const bitfield: WriteCommand = {
@@ -100,6 +101,7 @@ export const bitfield: WriteCommand = {
   ],
   keyFlagsOf: keyFlags,
   grows: { lengthOf: farthestChangedByte },
+  cost: growthCost(farthestChangedByte),
   run: runBitfield,
 };
 

@@ -6,6 +6,7 @@ import { SYNTAX_ERROR } from "../error-texts.ts";
 import { findStringToRead, NOT_A_STRING } from "../string/value.ts";
 import type { BitOperation } from "./combined-bits.ts";
 import { combineBits, invertBits } from "./combined-bits.ts";
+import { bitopCost } from "./costs.ts";
 
 /** BITOP operation destkey key [key ...] */
 export const bitop: WriteCommand = {
@@ -37,6 +38,7 @@ export const bitop: WriteCommand = {
     { name: "key", type: "key", keySpecIndex: 1, flags: ["multiple"] },
   ],
   grows: "byCopies",
+  cost: bitopCost,
   run: runBitop,
 };
 

@@ -5,6 +5,7 @@ import { parseInteger } from "../arguments/integer.ts";
 import { findStringToRead, NOT_A_STRING } from "../string/value.ts";
 import { spanEnd, spanStart } from "./bit-span.ts";
 import { findBit } from "./first-bit.ts";
+import { bitScanCost } from "./costs.ts";
 
 /** BITPOS key bit [start [end [BYTE | BIT]]] */
 export const bitpos: ReadCommand = {
@@ -56,6 +57,7 @@ export const bitpos: ReadCommand = {
     },
   ],
   history: [["7.0.0", "Added the `BIT` and `BYTE` range units."]],
+  cost: bitScanCost(3),
   run: runBitpos,
 };
 

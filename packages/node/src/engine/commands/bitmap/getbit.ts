@@ -2,6 +2,7 @@ import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { findStringToRead, NOT_A_STRING } from "../string/value.ts";
 import { NO_OFFSET, readBitOffset } from "./bit-offset.ts";
+import { basicCost } from "../costs.ts";
 
 /** GETBIT key offset */
 export const getbit: ReadCommand = {
@@ -26,6 +27,7 @@ export const getbit: ReadCommand = {
     { name: "key", type: "key", keySpecIndex: 0 },
     { name: "offset", type: "integer" },
   ],
+  cost: basicCost,
   run: runGetbit,
 };
 

@@ -4,6 +4,8 @@ import { KeyEvent } from "../key-event.ts";
 import { parseSmallInteger } from "../arguments/integer.ts";
 import { findString, NOT_A_STRING, resizeValue } from "../string/value.ts";
 import { NO_OFFSET, readBitOffset } from "./bit-offset.ts";
+import { growthCost } from "../string/costs.ts";
+import { integerAt } from "../costs.ts";
 
 /** SETBIT key offset value */
 export const setbit: WriteCommand = {
@@ -33,6 +35,7 @@ export const setbit: WriteCommand = {
     { name: "value", type: "integer" },
   ],
   grows: { lengthOf: (argv) => parseSmallInteger(argv.buffer, argv.starts[2], argv.ends[2]) >>> 3 },
+  cost: growthCost((argv) => integerAt(argv, 2) / 8),
   run: runSetbit,
 };
 

@@ -4,6 +4,7 @@ import { KeyEvent } from "../key-event.ts";
 import { GROWN_KEY, KEY } from "../sketch/key-specs.ts";
 import { replyOutcome } from "./add-items.ts";
 import { DEFAULTS, filterToFill } from "./found-filter.ts";
+import { bloomCost } from "./costs.ts";
 
 /** BF.ADD key item */
 export const bfAdd: WriteCommand = {
@@ -19,6 +20,7 @@ export const bfAdd: WriteCommand = {
   keySpecs: GROWN_KEY,
   needsLevel: APPLICATIONS_LEVEL,
   arguments: [KEY, { name: "item", type: "string" }],
+  cost: bloomCost,
   run: runAdd,
 };
 

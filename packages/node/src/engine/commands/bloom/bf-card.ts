@@ -4,6 +4,7 @@ import type { KeyContext, ReadCommand } from "../command.ts";
 import { findOfTypeToRead, OTHER_TYPE } from "../lookup.ts";
 import { KEY, READ_KEY } from "../sketch/key-specs.ts";
 import { BloomFilter } from "./bloom-filter.ts";
+import { bloomCost } from "./costs.ts";
 
 /** BF.CARD key */
 export const bfCard: ReadCommand = {
@@ -19,6 +20,7 @@ export const bfCard: ReadCommand = {
   keySpecs: READ_KEY,
   needsLevel: APPLICATIONS_LEVEL,
   arguments: [KEY],
+  cost: bloomCost,
   run: runCard,
 };
 

@@ -4,6 +4,7 @@ import type { KeyContext, ReadCommand } from "../command.ts";
 import { KEY, READ_KEY } from "../sketch/key-specs.ts";
 import type { BloomPart } from "./bloom-filter.ts";
 import { requireFilter } from "./found-filter.ts";
+import { bloomCost } from "./costs.ts";
 
 /** BF.DEBUG key: what RedisBloom's documentation does not name, and tests of clients compare filters by. */
 export const bfDebug: ReadCommand = {
@@ -19,6 +20,7 @@ export const bfDebug: ReadCommand = {
   keySpecs: READ_KEY,
   needsLevel: APPLICATIONS_LEVEL,
   arguments: [KEY],
+  cost: bloomCost,
   run: runDebug,
 };
 

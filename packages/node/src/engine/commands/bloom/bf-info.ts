@@ -5,6 +5,7 @@ import { wrongArityText } from "../registry/refusal.ts";
 import { KEY, READ_KEY } from "../sketch/key-specs.ts";
 import type { BloomFilter } from "./bloom-filter.ts";
 import { requireFilter } from "./found-filter.ts";
+import { bloomCost } from "./costs.ts";
 
 /** BF.INFO key [CAPACITY | SIZE | FILTERS | ITEMS | EXPANSION] */
 export const bfInfo: ReadCommand = {
@@ -34,6 +35,7 @@ export const bfInfo: ReadCommand = {
       ],
     },
   ],
+  cost: bloomCost,
   run: runInfo,
 };
 

@@ -7,6 +7,7 @@ import { readInteger, readNumber } from "../sketch/options.ts";
 import { addItems } from "./add-items.ts";
 import type { BloomSettings } from "./bloom-filter.ts";
 import { DEFAULTS, EXPANSION_MAX, filterToFill } from "./found-filter.ts";
+import { bloomInsertCost } from "./costs.ts";
 
 /** BF.INSERT key [CAPACITY capacity] [ERROR error] [EXPANSION expansion] [NOCREATE] [NONSCALING] ITEMS item [item ...] */
 export const bfInsert: WriteCommand = {
@@ -32,6 +33,7 @@ export const bfInsert: WriteCommand = {
     { name: "item", type: "string", flags: ["multiple"] },
   ],
   grows: "whenNew",
+  cost: bloomInsertCost,
   run: runInsert,
 };
 

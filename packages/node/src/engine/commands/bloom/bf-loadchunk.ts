@@ -8,6 +8,7 @@ import { readInteger } from "../sketch/options.ts";
 import { loadHead } from "./bloom-dump.ts";
 import { BloomFilter } from "./bloom-filter.ts";
 import { NOT_FOUND } from "./found-filter.ts";
+import { loadChunkCost } from "../sketch/costs.ts";
 
 /** BF.LOADCHUNK key iterator data */
 export const bfLoadchunk: WriteCommand = {
@@ -23,6 +24,7 @@ export const bfLoadchunk: WriteCommand = {
   keySpecs: GROWN_KEY,
   needsLevel: APPLICATIONS_LEVEL,
   arguments: [KEY, { name: "iterator", type: "integer" }, { name: "data", type: "string" }],
+  cost: loadChunkCost,
   run: runLoadchunk,
 };
 

@@ -3,6 +3,7 @@ import type { WriteCommand, WriteContext } from "../command.ts";
 import { GROWN_KEY, KEY } from "../sketch/key-specs.ts";
 import { addItems } from "./add-items.ts";
 import { DEFAULTS, filterToFill } from "./found-filter.ts";
+import { bloomCost } from "./costs.ts";
 
 /** BF.MADD key item [item ...] */
 export const bfMadd: WriteCommand = {
@@ -18,6 +19,7 @@ export const bfMadd: WriteCommand = {
   keySpecs: GROWN_KEY,
   needsLevel: APPLICATIONS_LEVEL,
   arguments: [KEY, { name: "item", type: "string", flags: ["multiple"] }],
+  cost: bloomCost,
   run: runMadd,
 };
 

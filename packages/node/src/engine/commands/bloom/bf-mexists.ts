@@ -2,6 +2,7 @@ import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { KEY, READ_KEY } from "../sketch/key-specs.ts";
 import { findFilter } from "./found-filter.ts";
+import { bloomCost } from "./costs.ts";
 
 /** BF.MEXISTS key item [item ...] */
 export const bfMexists: ReadCommand = {
@@ -17,6 +18,7 @@ export const bfMexists: ReadCommand = {
   keySpecs: READ_KEY,
   needsLevel: APPLICATIONS_LEVEL,
   arguments: [KEY, { name: "item", type: "string", flags: ["multiple"] }],
+  cost: bloomCost,
   run: runMexists,
 };
 

@@ -9,6 +9,7 @@ import { GROWN_KEY, KEY } from "../sketch/key-specs.ts";
 import { placeOf, readInteger, readNumber } from "../sketch/options.ts";
 import type { BloomSettings } from "./bloom-filter.ts";
 import { DEFAULTS, EXPANSION_MAX, makeFilter } from "./found-filter.ts";
+import { bloomReserveCost } from "./costs.ts";
 
 const ARGUMENTS_MAX = 7;
 const OPTIONS_AT = 4;
@@ -35,6 +36,7 @@ export const bfReserve: WriteCommand = {
     { name: "nonscaling", type: "pure-token", token: "NONSCALING", flags: ["optional"] },
   ],
   grows: "anyhow",
+  cost: bloomReserveCost,
   run: runReserve,
 };
 

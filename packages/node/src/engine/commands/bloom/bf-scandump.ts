@@ -4,6 +4,7 @@ import { KEY, READ_KEY } from "../sketch/key-specs.ts";
 import { readInteger } from "../sketch/options.ts";
 import { dumpHead } from "./bloom-dump.ts";
 import { requireFilter } from "./found-filter.ts";
+import { bloomCost } from "./costs.ts";
 
 /** BF.SCANDUMP key iterator */
 export const bfScandump: ReadCommand = {
@@ -19,6 +20,7 @@ export const bfScandump: ReadCommand = {
   keySpecs: READ_KEY,
   needsLevel: APPLICATIONS_LEVEL,
   arguments: [KEY, { name: "iterator", type: "integer" }],
+  cost: bloomCost,
   run: runScandump,
 };
 

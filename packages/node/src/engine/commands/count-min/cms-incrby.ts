@@ -7,6 +7,7 @@ import { wrongArityText } from "../registry/refusal.ts";
 import { CHANGED_KEY, KEY } from "../sketch/key-specs.ts";
 import { CELL_MAX } from "./count-min-sketch.ts";
 import { requireSketchToChange } from "./found-sketch.ts";
+import { countMinCost } from "./costs.ts";
 
 /** CMS.INCRBY key item increment [item increment ...] */
 export const cmsIncrby: WriteCommand = {
@@ -33,6 +34,7 @@ export const cmsIncrby: WriteCommand = {
       ],
     },
   ],
+  cost: countMinCost,
   run: runIncrby,
 };
 

@@ -3,6 +3,7 @@ import type { WriteCommand, WriteContext } from "../command.ts";
 import { GROWN_KEY, KEY } from "../sketch/key-specs.ts";
 import { readInteger } from "../sketch/options.ts";
 import { makeCountMinSketch } from "./make-sketch.ts";
+import { dimensionsCost } from "./costs.ts";
 
 /** CMS.INITBYDIM key width depth */
 export const cmsInitbydim: WriteCommand = {
@@ -20,6 +21,7 @@ export const cmsInitbydim: WriteCommand = {
   needsLevel: APPLICATIONS_LEVEL,
   arguments: [KEY, { name: "width", type: "integer" }, { name: "depth", type: "integer" }],
   grows: "anyhow",
+  cost: dimensionsCost,
   run: runInitbydim,
 };
 

@@ -4,6 +4,7 @@ import type { WriteCommand, WriteContext } from "../command.ts";
 import { GROWN_KEY, KEY } from "../sketch/key-specs.ts";
 import { readNumber } from "../sketch/options.ts";
 import { makeCountMinSketch } from "./make-sketch.ts";
+import { probabilityCost } from "./costs.ts";
 
 /** CMS.INITBYPROB key error probability */
 export const cmsInitbyprob: WriteCommand = {
@@ -21,6 +22,7 @@ export const cmsInitbyprob: WriteCommand = {
   needsLevel: APPLICATIONS_LEVEL,
   arguments: [KEY, { name: "error", type: "double" }, { name: "probability", type: "double" }],
   grows: "anyhow",
+  cost: probabilityCost,
   run: runInitbyprob,
 };
 

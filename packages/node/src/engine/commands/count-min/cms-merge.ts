@@ -6,6 +6,7 @@ import { MERGED_KEYS } from "../sketch/key-specs.ts";
 import { placeOf, readInteger } from "../sketch/options.ts";
 import type { CountMinSketch, WeightedSketch } from "./count-min-sketch.ts";
 import { requireSketch, requireSketchToChange } from "./found-sketch.ts";
+import { countMinMergeCost } from "./costs.ts";
 
 /** CMS.MERGE destination numkeys source [source ...] [WEIGHTS weight [weight ...]] */
 export const cmsMerge: WriteCommand = {
@@ -26,6 +27,7 @@ export const cmsMerge: WriteCommand = {
     { name: "source", type: "key", keySpecIndex: 1, flags: ["multiple"] },
     { name: "weight", type: "integer", token: "WEIGHTS", flags: ["optional", "multiple"] },
   ],
+  cost: countMinMergeCost,
   run: runMerge,
 };
 

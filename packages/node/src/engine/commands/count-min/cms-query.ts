@@ -2,6 +2,7 @@ import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { KEY, READ_KEY } from "../sketch/key-specs.ts";
 import { requireSketch } from "./found-sketch.ts";
+import { countMinCost } from "./costs.ts";
 
 /** CMS.QUERY key item [item ...] */
 export const cmsQuery: ReadCommand = {
@@ -17,6 +18,7 @@ export const cmsQuery: ReadCommand = {
   keySpecs: READ_KEY,
   needsLevel: APPLICATIONS_LEVEL,
   arguments: [KEY, { name: "item", type: "string", flags: ["multiple"] }],
+  cost: countMinCost,
   run: runQuery,
 };
 

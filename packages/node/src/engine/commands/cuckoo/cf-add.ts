@@ -3,6 +3,7 @@ import type { WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 import { GROWN_KEY, KEY } from "../sketch/key-specs.ts";
 import { DEFAULT_CAPACITY, filterToFill } from "./filter-to-fill.ts";
+import { cuckooInsertCost } from "./costs.ts";
 
 /** CF.ADD key item */
 export const cfAdd: WriteCommand = {
@@ -18,6 +19,7 @@ export const cfAdd: WriteCommand = {
   keySpecs: GROWN_KEY,
   needsLevel: APPLICATIONS_LEVEL,
   arguments: [KEY, { name: "item", type: "string" }],
+  cost: cuckooInsertCost,
   run: runAdd,
 };
 

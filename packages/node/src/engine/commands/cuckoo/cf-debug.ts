@@ -2,6 +2,7 @@ import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { KEY, READ_KEY } from "../sketch/key-specs.ts";
 import { requireFilter } from "./found-filter.ts";
+import { basicCost } from "../costs.ts";
 
 /** CF.DEBUG key: CF.INFO in one line, for tests. */
 export const cfDebug: ReadCommand = {
@@ -17,6 +18,7 @@ export const cfDebug: ReadCommand = {
   keySpecs: READ_KEY,
   needsLevel: APPLICATIONS_LEVEL,
   arguments: [KEY],
+  cost: basicCost,
   run: runDebug,
 };
 

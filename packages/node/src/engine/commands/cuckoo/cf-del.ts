@@ -5,6 +5,7 @@ import { KeyEvent } from "../key-event.ts";
 import { findKey } from "../lookup.ts";
 import { KEY, REDUCED_KEY } from "../sketch/key-specs.ts";
 import { CuckooFilter } from "./cuckoo-filter.ts";
+import { cuckooDeleteCost } from "./costs.ts";
 
 /** CF.DEL key item */
 export const cfDel: WriteCommand = {
@@ -20,6 +21,7 @@ export const cfDel: WriteCommand = {
   keySpecs: REDUCED_KEY,
   needsLevel: APPLICATIONS_LEVEL,
   arguments: [KEY, { name: "item", type: "string" }],
+  cost: cuckooDeleteCost,
   run: runDel,
 };
 

@@ -2,6 +2,7 @@ import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { KEY, READ_KEY } from "../sketch/key-specs.ts";
 import { findFilter } from "./found-filter.ts";
+import { cuckooLookupCost } from "./costs.ts";
 
 /** CF.EXISTS key item */
 export const cfExists: ReadCommand = {
@@ -17,6 +18,7 @@ export const cfExists: ReadCommand = {
   keySpecs: READ_KEY,
   needsLevel: APPLICATIONS_LEVEL,
   arguments: [KEY, { name: "item", type: "string" }],
+  cost: cuckooLookupCost,
   run: runExists,
 };
 

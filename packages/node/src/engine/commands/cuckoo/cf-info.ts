@@ -2,6 +2,7 @@ import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { KEY, READ_KEY } from "../sketch/key-specs.ts";
 import { requireFilter } from "./found-filter.ts";
+import { basicCost } from "../costs.ts";
 
 /** CF.INFO key */
 export const cfInfo: ReadCommand = {
@@ -17,6 +18,7 @@ export const cfInfo: ReadCommand = {
   keySpecs: READ_KEY,
   needsLevel: APPLICATIONS_LEVEL,
   arguments: [KEY],
+  cost: basicCost,
   run: runInfo,
 };
 

@@ -2,6 +2,7 @@ import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
 import type { WriteCommand } from "../command.ts";
 import { GROWN_KEY } from "../sketch/key-specs.ts";
 import { INSERT_ARGUMENTS, insertItems } from "./insert-items.ts";
+import { cuckooInsertCost } from "./costs.ts";
 
 /** CF.INSERTNX key [CAPACITY capacity] [NOCREATE] ITEMS item [item ...] */
 export const cfInsertnx: WriteCommand = {
@@ -19,5 +20,6 @@ export const cfInsertnx: WriteCommand = {
   needsLevel: APPLICATIONS_LEVEL,
   arguments: INSERT_ARGUMENTS,
   grows: "whenNew",
+  cost: cuckooInsertCost,
   run: (context) => insertItems(context, cfInsertnx, true),
 };

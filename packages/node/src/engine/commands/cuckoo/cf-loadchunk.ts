@@ -8,6 +8,7 @@ import { readInteger } from "../sketch/options.ts";
 import { HEAD_BYTES, loadHead } from "./cuckoo-dump.ts";
 import { CuckooFilter } from "./cuckoo-filter.ts";
 import { NOT_FOUND } from "./found-filter.ts";
+import { loadChunkCost } from "../sketch/costs.ts";
 
 /** CF.LOADCHUNK key iterator data */
 export const cfLoadchunk: WriteCommand = {
@@ -23,6 +24,7 @@ export const cfLoadchunk: WriteCommand = {
   keySpecs: GROWN_KEY,
   needsLevel: APPLICATIONS_LEVEL,
   arguments: [KEY, { name: "iterator", type: "integer" }, { name: "data", type: "string" }],
+  cost: loadChunkCost,
   run: runLoadchunk,
 };
 

@@ -10,6 +10,7 @@ import { placeOf, readInteger } from "../sketch/options.ts";
 import { TOO_LARGE } from "../sketch/sketch-value.ts";
 import { CuckooFilter, type CuckooSettings } from "./cuckoo-filter.ts";
 import { DEFAULTS, settingsFor } from "./filter-to-fill.ts";
+import { cuckooReserveCost } from "./costs.ts";
 
 /** CF.RESERVE key capacity [BUCKETSIZE bucketsize] [MAXITERATIONS maxiterations] [EXPANSION expansion] */
 export const cfReserve: WriteCommand = {
@@ -33,6 +34,7 @@ export const cfReserve: WriteCommand = {
     { name: "expansion", type: "integer", token: "EXPANSION", flags: ["optional"] },
   ],
   grows: "anyhow",
+  cost: cuckooReserveCost,
   run: runReserve,
 };
 

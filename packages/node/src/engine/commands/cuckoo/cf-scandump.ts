@@ -4,6 +4,7 @@ import { KEY, READ_KEY } from "../sketch/key-specs.ts";
 import { readInteger } from "../sketch/options.ts";
 import { dumpHead } from "./cuckoo-dump.ts";
 import { requireFilter } from "./found-filter.ts";
+import { basicCost } from "../costs.ts";
 
 /** CF.SCANDUMP key iterator */
 export const cfScandump: ReadCommand = {
@@ -19,6 +20,7 @@ export const cfScandump: ReadCommand = {
   keySpecs: READ_KEY,
   needsLevel: APPLICATIONS_LEVEL,
   arguments: [KEY, { name: "iterator", type: "integer" }],
+  cost: basicCost,
   run: runScandump,
 };
 

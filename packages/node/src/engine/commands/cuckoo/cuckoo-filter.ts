@@ -127,6 +127,11 @@ export class CuckooFilter {
     return this.value.view.getFloat64(DELETED_AT, true);
   }
 
+  /** Whether the next deletion moves items into older parts. */
+  get compactsOnDelete(): boolean {
+    return this.partCount > 1 && this.deleted + 1 > (this.items - 1) * DELETED_SHARE_MAX;
+  }
+
   get slotBytes(): number {
     return this.value.length - HEADER_BYTES;
   }
@@ -171,11 +176,10 @@ export class CuckooFilter {
     this.value.open();
     const { bytes, view } = this.value;
     bytes[slot] = EMPTY;
-    const items = this.items - 1;
-    const deleted = this.deleted + 1;
-    view.setFloat64(ITEMS_AT, items, true);
-    view.setFloat64(DELETED_AT, deleted, true);
-    if (this.partCount > 1 && deleted > items * DELETED_SHARE_MAX) this.#compact();
+    const { compactsOnDelete } = this;
+    view.setFloat64(ITEMS_AT, this.items - 1, true);
+    view.setFloat64(DELETED_AT, this.deleted + 1, true);
+    if (compactsOnDelete) this.#compact();
     return true;
   }
 

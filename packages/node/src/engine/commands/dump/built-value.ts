@@ -1,6 +1,8 @@
 /** A restored value of which sets, sorted sets and hashes are gathered first, so that large ones are built a page at a time. */
 import type { MemberList } from "@ferrite/storage";
 import { checkDeadline, checkNew, RestoredValue, wholeOf } from "./restored-value.ts";
+import { SEEK_NS } from "../costs.ts";
+import { MEMBER_BYTES } from "../combination-costs.ts";
 
 /** What becomes of the members of one type. */
 interface Making {
@@ -34,6 +36,7 @@ export class BuiltValue extends RestoredValue {
   }
 
   override member(member: Buffer): void {
+    this.budget?.require(SEEK_NS / 2, MEMBER_BYTES + 3 * member.length);
     checkNew(this.#members.add(wholeOf(member)));
   }
 
@@ -46,6 +49,7 @@ export class BuiltValue extends RestoredValue {
   }
 
   override scored(member: Buffer, score: number): void {
+    this.budget?.require(SEEK_NS, MEMBER_BYTES + 4 * member.length);
     checkNew(this.#members.add(wholeOf(member), score));
   }
 
@@ -58,6 +62,7 @@ export class BuiltValue extends RestoredValue {
   }
 
   override field(name: Buffer, value: Buffer, expireAtMs: number): void {
+    this.budget?.require(SEEK_NS, MEMBER_BYTES + 3 * (name.length + value.length));
     checkDeadline(expireAtMs);
     checkNew(this.#members.add(wholeOf(name), expireAtMs));
     this.#members.addValue(wholeOf(value));

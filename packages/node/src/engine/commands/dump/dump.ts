@@ -9,6 +9,8 @@ import { ValueOutput } from "../../rdb/value-output.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { findKeyToRead } from "../lookup.ts";
 import { VALUE_TYPES } from "../value-types.ts";
+import { READ_NS } from "../costs.ts";
+import type { Estimate } from "../views/budget-view.ts";
 
 /** DUMP key */
 export const dump: ReadCommand = {
@@ -31,8 +33,15 @@ export const dump: ReadCommand = {
   ],
   arguments: [{ name: "key", type: "key", keySpecIndex: 0 }],
   tips: ["nondeterministic_output"],
+  cost: dumpCost,
   run: runDump,
 };
+
+function dumpCost(estimate: Estimate): void {
+  const { elements, bytes } = estimate.size(1);
+  estimate.work(elements * 500 + bytes * 3 * READ_NS);
+  estimate.temporary(bytes * 2);
+}
 
 function runDump(context: KeyContext): void {
   const { keyspace, nowMs, reply } = context;

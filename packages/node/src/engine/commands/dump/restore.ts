@@ -16,6 +16,8 @@ import { STRING_BYTES_MAX } from "../string/value.ts";
 import { BuiltValue } from "./built-value.ts";
 import { payloadVersionMax } from "./payload-version.ts";
 import { RestoredValue } from "./restored-value.ts";
+import { READ_NS, unpackingCharge } from "../costs.ts";
+import { type Estimate, OverBudget } from "../views/budget-view.ts";
 
 /** RESTORE key ttl serialized-value [REPLACE] [ABSTTL] [IDLETIME seconds] [FREQ frequency] */
 export const restore: WriteCommand = {
@@ -52,6 +54,7 @@ export const restore: WriteCommand = {
     ["5.0.0", "Added the `IDLETIME` and `FREQ` options."],
   ],
   grows: { lengthOf: restoredBytes },
+  cost: restoreCost,
   run: runRestore,
 };
 
@@ -109,6 +112,11 @@ function runRestore(context: WriteContext): void {
   reply.ok();
 }
 
+/** Compressed strings and elements are charged as they are decoded; `exchange` undoes a value that is refused halfway. */
+function restoreCost(estimate: Estimate): void {
+  estimate.work(estimate.argv.length(3) * 3 * READ_NS);
+}
+
 /** About what the key will take. */
 function restoredBytes(argv: Argv): number {
   const payload = argv.bytes(3);
@@ -117,7 +125,7 @@ function restoredBytes(argv: Argv): number {
 
 /** False when the value is damaged, or has nothing in it. */
 function build(context: WriteContext, key: ByteRange, content: Buffer): boolean {
-  const input = new ValueInput(content.subarray(1), STRING_BYTES_MAX);
+  const input = new ValueInput(content.subarray(1), STRING_BYTES_MAX, unpackingCharge(context));
   const value =
     context.featureLevel >= BUILT_COLLECTIONS_LEVEL
       ? new BuiltValue(context, key)
@@ -126,6 +134,7 @@ function build(context: WriteContext, key: ByteRange, content: Buffer): boolean 
     readValue(content[0], input, value);
     return value.end();
   } catch (error) {
+    if (error instanceof OverBudget) value.abandon();
     if (!(error instanceof RdbValueError)) throw error;
     value.abandon();
     return false;

@@ -14,14 +14,21 @@ import { CORRECTIONS_LEVEL, STREAM_STEMS_LEVEL, VECTOR_SETS_LEVEL } from "../../
 import type { WriteContext } from "../command.ts";
 import { RestoredStream } from "./restored-stream.ts";
 import { RestoredVectorSet } from "../vector-set/restored-vector-set.ts";
+import type { BudgetView } from "../views/budget-view.ts";
+import { READ_NS, SEEK_NS, WALK_NS } from "../costs.ts";
 
 /** Fields expire before. */
 const DEADLINE_END_MS = 2 ** 48;
+
+/** For each consumer group, consumer, pending entry and vector. */
+const RECORD_NS = 5000;
+const RECORD_BYTES = 256;
 
 export class RestoredValue implements ValueVisitor {
   protected readonly keyspace: KeyspaceApi;
   protected readonly key: ByteRange;
   protected readonly nowMs: number;
+  protected readonly budget: BudgetView | undefined;
   readonly #featureLevel: number;
   #ref: EntryRef = 0;
   #stream: RestoredStream | null = null;
@@ -32,11 +39,17 @@ export class RestoredValue implements ValueVisitor {
 
   /** The key has no value. */
   constructor(
-    { keyspace, nowMs, featureLevel }: Pick<WriteContext, "keyspace" | "nowMs" | "featureLevel">,
+    {
+      keyspace,
+      nowMs,
+      featureLevel,
+      budget,
+    }: Pick<WriteContext, "keyspace" | "nowMs" | "featureLevel" | "budget">,
     key: ByteRange,
   ) {
     this.keyspace = keyspace;
     this.key = key;
+    this.budget = budget;
     this.nowMs = nowMs;
     this.#featureLevel = featureLevel;
   }
@@ -66,6 +79,7 @@ export class RestoredValue implements ValueVisitor {
   }
 
   element(element: Buffer): void {
+    this.budget?.require(2 * WALK_NS, element.length + 2);
     this.keyspace.lists.writer.bulkRange(element, 0, element.length);
     this.#parts += 1;
   }
@@ -107,6 +121,8 @@ export class RestoredValue implements ValueVisitor {
   }
 
   entry(id: Buffer, fields: readonly Buffer[]): void {
+    const bytes = fields.reduce((sum, field) => sum + field.length + 2, 0);
+    this.budget?.require(SEEK_NS + fields.length * 2 * WALK_NS + bytes * READ_NS, bytes);
     this.#stream?.entry(id, fields);
   }
 
@@ -115,14 +131,17 @@ export class RestoredValue implements ValueVisitor {
   }
 
   group(group: StreamGroup): void {
+    this.budget?.require(RECORD_NS, RECORD_BYTES);
     this.#stream?.group(group);
   }
 
   pending(pending: StreamPending): void {
+    this.budget?.require(RECORD_NS, RECORD_BYTES);
     this.#stream?.pending(pending);
   }
 
   consumer(consumer: StreamConsumer): void {
+    this.budget?.require(RECORD_NS, RECORD_BYTES);
     this.#stream?.consumer(consumer);
   }
 
@@ -138,6 +157,7 @@ export class RestoredValue implements ValueVisitor {
   }
 
   vectorElement(element: VectorElement): void {
+    this.budget?.require(RECORD_NS, RECORD_BYTES);
     this.#add(this.#vectorSet!.add(element));
   }
 

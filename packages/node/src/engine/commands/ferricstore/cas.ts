@@ -4,6 +4,7 @@ import { SYNTAX_ERROR } from "../error-texts.ts";
 import { KeyEvent } from "../key-event.ts";
 import { findString, NOT_A_STRING, storeArgument } from "../string/value.ts";
 import { firstKey, isArgument, NOT_A_COUNT, positiveArgument } from "./own-key.ts";
+import { basicCost } from "../costs.ts";
 
 const KEEP_EXPIRY = -1;
 
@@ -28,6 +29,7 @@ export const cas: WriteCommand = {
     { name: "seconds", type: "integer", token: "EX", flags: ["optional"] },
   ],
   needsLevel: APPLICATIONS_LEVEL,
+  cost: basicCost,
   run: runCas,
 };
 

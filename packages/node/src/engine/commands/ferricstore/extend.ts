@@ -3,6 +3,7 @@ import type { WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 import { lockEndMs, ownLock } from "./held-lock.ts";
 import { firstKey, NOT_A_COUNT } from "./own-key.ts";
+import { basicCost } from "../costs.ts";
 
 const NOT_HELD = "DISTLOCK lock does not exist or has expired";
 
@@ -24,6 +25,7 @@ export const extend: WriteCommand = {
     { name: "milliseconds", type: "integer" },
   ],
   needsLevel: APPLICATIONS_LEVEL,
+  cost: basicCost,
   run: runExtend,
 };
 

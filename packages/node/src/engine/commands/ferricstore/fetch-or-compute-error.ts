@@ -3,6 +3,7 @@ import type { WriteCommand, WriteContext } from "../command.ts";
 import { nameIn } from "../arguments/database.ts";
 import { KeyEvent } from "../key-event.ts";
 import { firstKey } from "./own-key.ts";
+import { basicCost } from "../costs.ts";
 
 /** It is answered to each who waits, and kept until somebody computes anew. */
 export const ERROR_BYTES_MAX = 1024;
@@ -24,6 +25,7 @@ export const fetchOrComputeError: WriteCommand = {
     { name: "message", type: "string" },
   ],
   needsLevel: APPLICATIONS_LEVEL,
+  cost: basicCost,
   run: runError,
 };
 

@@ -5,6 +5,7 @@ import { nameIn } from "../arguments/database.ts";
 import { KeyEvent } from "../key-event.ts";
 import { storeArgument } from "../string/value.ts";
 import { firstKey, NOT_A_COUNT } from "./own-key.ts";
+import { basicCost } from "../costs.ts";
 
 /** FETCH_OR_COMPUTE_RESULT key value milliseconds */
 export const fetchOrComputeResult: WriteCommand = {
@@ -26,6 +27,7 @@ export const fetchOrComputeResult: WriteCommand = {
     { name: "milliseconds", type: "integer" },
   ],
   needsLevel: APPLICATIONS_LEVEL,
+  cost: basicCost,
   run: runResult,
 };
 

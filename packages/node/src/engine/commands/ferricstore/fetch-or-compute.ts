@@ -5,6 +5,7 @@ import { findString, NOT_A_STRING, replyValue } from "../string/value.ts";
 import { COMPUTE_MS } from "../computations.ts";
 import { nameIn } from "../arguments/database.ts";
 import { firstKey, NOT_A_COUNT, positiveArgument } from "./own-key.ts";
+import { valueCost } from "../string/costs.ts";
 
 /** Clients that wait for a value that another one computes. */
 const COMPUTED_QUEUE = "computed";
@@ -33,6 +34,7 @@ export const fetchOrCompute: WriteCommand = {
     { name: "hint", type: "string", flags: ["optional"] },
   ],
   needsLevel: APPLICATIONS_LEVEL,
+  cost: valueCost,
   run: runFetch,
   waits: {
     timeoutMsOf: () => COMPUTE_MS,

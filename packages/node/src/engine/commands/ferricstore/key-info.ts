@@ -5,6 +5,7 @@ import { keyBytes } from "../key-bytes.ts";
 import { findKeyUntouched } from "../lookup.ts";
 import { typeName } from "../value-types.ts";
 import { firstKey } from "./own-key.ts";
+import { measuringCost } from "../generic/costs.ts";
 
 /** FERRICSTORE.KEY_INFO key, which is also KEYINFO */
 function keyInfoCalled(name: string): ReadCommand {
@@ -21,6 +22,7 @@ function keyInfoCalled(name: string): ReadCommand {
     keySpecs: firstKey("RO"),
     arguments: [{ name: "key", type: "key", keySpecIndex: 0 }],
     needsLevel: APPLICATIONS_LEVEL,
+    cost: measuringCost(1),
     run: runKeyInfo,
   };
 }

@@ -5,6 +5,7 @@ import { KeyEvent } from "../key-event.ts";
 import { findString, NOT_A_STRING, storeArgument } from "../string/value.ts";
 import { HELD_BY_ANOTHER, lockEndMs } from "./held-lock.ts";
 import { firstKey, isArgument, NOT_A_COUNT } from "./own-key.ts";
+import { basicCost } from "../costs.ts";
 
 /** LOCK key owner milliseconds [FENCING] */
 export const lock: WriteCommand = {
@@ -26,6 +27,7 @@ export const lock: WriteCommand = {
     { name: "fencing", type: "pure-token", token: "FENCING", flags: ["optional"] },
   ],
   needsLevel: APPLICATIONS_LEVEL,
+  cost: basicCost,
   run: runLock,
 };
 

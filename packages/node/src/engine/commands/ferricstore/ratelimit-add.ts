@@ -10,6 +10,7 @@ import type { WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 import { findString, NOT_A_STRING } from "../string/value.ts";
 import { firstKey, NOT_A_COUNT, positiveArgument } from "./own-key.ts";
+import { basicCost } from "../costs.ts";
 
 const NO_LIMIT = "WRONGTYPE the key holds a string that RATELIMIT.ADD has not written";
 
@@ -40,6 +41,7 @@ export const ratelimitAdd: WriteCommand = {
     { name: "count", type: "integer", flags: ["optional"] },
   ],
   needsLevel: APPLICATIONS_LEVEL,
+  cost: basicCost,
   run: runAdd,
 };
 

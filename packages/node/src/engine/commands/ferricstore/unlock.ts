@@ -3,6 +3,7 @@ import type { WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 import { ownLock } from "./held-lock.ts";
 import { firstKey } from "./own-key.ts";
+import { basicCost } from "../costs.ts";
 
 /** UNLOCK key owner */
 export const unlock: WriteCommand = {
@@ -23,6 +24,7 @@ export const unlock: WriteCommand = {
     { name: "owner", type: "string" },
   ],
   needsLevel: APPLICATIONS_LEVEL,
+  cost: basicCost,
   run: runUnlock,
 };
 

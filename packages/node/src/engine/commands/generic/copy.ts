@@ -5,6 +5,7 @@ import { usableDatabase, withDatabase } from "../arguments/database.ts";
 import { SYNTAX_ERROR } from "../error-texts.ts";
 import { findKey, findKeyToRead } from "../lookup.ts";
 import { sameArguments } from "./same-arguments.ts";
+import { copyCost } from "./costs.ts";
 
 /** COPY source destination [DB destination-db] [REPLACE] */
 export const copy: WriteCommand = {
@@ -37,6 +38,7 @@ export const copy: WriteCommand = {
     { name: "replace", type: "pure-token", token: "REPLACE", flags: ["optional"] },
   ],
   grows: "byCopies",
+  cost: copyCost,
   run: runCopy,
 };
 

@@ -1,6 +1,7 @@
 import { BASE_LEVEL } from "../../feature-level.ts";
 import type { WriteCommand } from "../command.ts";
 import { removeKeys } from "./remove-keys.ts";
+import { basicCost } from "../costs.ts";
 
 /** DEL key [key ...] */
 export const del: WriteCommand = {
@@ -23,5 +24,6 @@ export const del: WriteCommand = {
   ],
   arguments: [{ name: "key", type: "key", keySpecIndex: 0, flags: ["multiple"] }],
   tips: ["request_policy:multi_shard", "response_policy:agg_sum"],
+  cost: basicCost,
   run: removeKeys,
 };

@@ -1,6 +1,7 @@
 import { BASE_LEVEL } from "../../feature-level.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { findKeyUntouched } from "../lookup.ts";
+import { basicCost } from "../costs.ts";
 
 /** EXISTS key [key ...] */
 export const exists: ReadCommand = {
@@ -24,6 +25,7 @@ export const exists: ReadCommand = {
   arguments: [{ name: "key", type: "key", keySpecIndex: 0, flags: ["multiple"] }],
   history: [["3.0.3", "Accepts multiple keys."]],
   tips: ["request_policy:multi_shard", "response_policy:agg_sum"],
+  cost: basicCost,
   run: runExists,
 };
 

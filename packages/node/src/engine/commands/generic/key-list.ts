@@ -1,13 +1,19 @@
 /** Lists of keys, as KEYS and SCAN answer them. */
 import type { Glob } from "@ferrite/acl";
-import type { EntryRef, KeyspaceApi } from "@ferrite/storage";
+import type { EntryRef } from "@ferrite/storage";
 import type { KeyContext } from "../command.ts";
 import { matchesWithEffort } from "../effort.ts";
 
 /** Does the key of `ref` match? */
-export function entryMatches(keyspace: KeyspaceApi, ref: EntryRef, glob: Glob): boolean {
+export function entryMatches({ keyspace, budget }: KeyContext, ref: EntryRef, glob: Glob): boolean {
   const start = keyspace.keyStart(ref);
-  return matchesWithEffort(glob, keyspace.keyBuffer(ref), start, start + keyspace.keyLength(ref));
+  return matchesWithEffort(
+    budget,
+    glob,
+    keyspace.keyBuffer(ref),
+    start,
+    start + keyspace.keyLength(ref),
+  );
 }
 
 /** An array of the keys of `refs`. */

@@ -3,6 +3,8 @@ import { BASE_LEVEL } from "../../feature-level.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import type { EntryRef } from "@ferrite/storage";
 import { entryMatches, replyKeys } from "./key-list.ts";
+import { WALK_NS } from "../costs.ts";
+import { keysCost } from "./costs.ts";
 
 /** KEYS pattern */
 export const keys: ReadCommand = {
@@ -24,8 +26,12 @@ export const keys: ReadCommand = {
   keySpecs: [],
   arguments: [{ name: "pattern", type: "pattern" }],
   tips: ["request_policy:all_shards", "nondeterministic_output_order"],
+  cost: keysCost,
   run: runKeys,
 };
+
+/** For each key in the list of matches, with the garbage of its growth. */
+const FOUND_BYTES = 16;
 
 function runKeys(context: KeyContext): void {
   const { argv, keyspace, nowMs, reply } = context;
@@ -36,7 +42,9 @@ function runKeys(context: KeyContext): void {
   const glob = new Glob(argv.bytes(1));
   const found: EntryRef[] = [];
   keyspace.forEach(nowMs, (ref) => {
-    if (glob.matchesAll || entryMatches(keyspace, ref, glob)) found.push(ref);
+    if (!glob.matchesAll && !entryMatches(context, ref, glob)) return;
+    context.budget?.require(WALK_NS, FOUND_BYTES);
+    found.push(ref);
   });
   replyKeys(context, found);
 }

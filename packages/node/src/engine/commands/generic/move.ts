@@ -4,6 +4,7 @@ import { usableDatabase, withDatabase } from "../arguments/database.ts";
 import { addCopyEffort } from "../effort.ts";
 import { KeyEvent } from "../key-event.ts";
 import { findKey } from "../lookup.ts";
+import { moveCost } from "./costs.ts";
 
 /** MOVE key database */
 export const move: WriteCommand = {
@@ -29,6 +30,7 @@ export const move: WriteCommand = {
   ],
   needsLevel: DATABASES_LEVEL,
   wasNotForScripts: true,
+  cost: moveCost,
   run: runMove,
 };
 

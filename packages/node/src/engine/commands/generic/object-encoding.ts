@@ -2,6 +2,7 @@ import { BASE_LEVEL } from "../../feature-level.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { findKeyUntouched } from "../lookup.ts";
 import { VALUE_TYPES } from "../value-types.ts";
+import { basicCost } from "../costs.ts";
 
 /** OBJECT ENCODING key */
 export const objectEncoding: ReadCommand = {
@@ -27,6 +28,7 @@ export const objectEncoding: ReadCommand = {
   ],
   arguments: [{ name: "key", type: "key", keySpecIndex: 0 }],
   tips: ["nondeterministic_output"],
+  cost: basicCost,
   run: runEncoding,
 };
 

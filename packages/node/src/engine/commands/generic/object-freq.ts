@@ -2,6 +2,7 @@ import { BASE_LEVEL } from "../../feature-level.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { findKeyUntouched } from "../lookup.ts";
 import { AFTER_A_CHANGE } from "./object-idletime.ts";
+import { basicCost } from "../costs.ts";
 
 /** OBJECT FREQ key */
 export const objectFreq: ReadCommand = {
@@ -28,6 +29,7 @@ export const objectFreq: ReadCommand = {
   arguments: [{ name: "key", type: "key", keySpecIndex: 0 }],
   tips: ["nondeterministic_output"],
   tellsOfNode: true,
+  cost: basicCost,
   run: runFreq,
 };
 

@@ -1,6 +1,7 @@
 import { BASE_LEVEL } from "../../feature-level.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { replyHelp } from "../registry/help.ts";
+import { basicCost } from "../costs.ts";
 
 /** OBJECT HELP */
 export const objectHelp: ReadCommand = {
@@ -16,6 +17,7 @@ export const objectHelp: ReadCommand = {
   categories: ["keyspace", "slow"],
   keySpecs: [],
   arguments: [],
+  cost: basicCost,
   run: runHelp,
 };
 

@@ -1,6 +1,7 @@
 import { BASE_LEVEL } from "../../feature-level.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { findKeyUntouched } from "../lookup.ts";
+import { basicCost } from "../costs.ts";
 
 /** What Redis says to who asks for what the policy does not keep. */
 export const AFTER_A_CHANGE: string =
@@ -31,6 +32,7 @@ export const objectIdletime: ReadCommand = {
   arguments: [{ name: "key", type: "key", keySpecIndex: 0 }],
   tips: ["nondeterministic_output"],
   tellsOfNode: true,
+  cost: basicCost,
   run: runIdleTime,
 };
 

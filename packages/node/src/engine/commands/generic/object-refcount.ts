@@ -2,6 +2,7 @@ import { BASE_LEVEL } from "../../feature-level.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { parseSmallInteger } from "../arguments/integer.ts";
 import { findKeyUntouched } from "../lookup.ts";
+import { basicCost } from "../costs.ts";
 
 /** OBJECT REFCOUNT key */
 export const objectRefcount: ReadCommand = {
@@ -27,6 +28,7 @@ export const objectRefcount: ReadCommand = {
   ],
   arguments: [{ name: "key", type: "key", keySpecIndex: 0 }],
   tips: ["nondeterministic_output"],
+  cost: basicCost,
   run: runRefcount,
 };
 

@@ -2,6 +2,7 @@ import { BASE_LEVEL } from "../../feature-level.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 import { findKey } from "../lookup.ts";
+import { basicCost } from "../costs.ts";
 
 /** PERSIST key */
 export const persist: WriteCommand = {
@@ -23,6 +24,7 @@ export const persist: WriteCommand = {
     },
   ],
   arguments: [{ name: "key", type: "key", keySpecIndex: 0 }],
+  cost: basicCost,
   run: runPersist,
 };
 

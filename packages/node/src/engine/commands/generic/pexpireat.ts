@@ -1,6 +1,7 @@
 import { BASE_LEVEL } from "../../feature-level.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { setExpiry } from "./set-expiry.ts";
+import { basicCost } from "../costs.ts";
 
 /** PEXPIREAT key unix-time-milliseconds [NX | XX | GT | LT] */
 export const pexpireat: WriteCommand = {
@@ -38,6 +39,7 @@ export const pexpireat: WriteCommand = {
     },
   ],
   history: [["7.0.0", "Added the `NX`, `XX`, `GT` and `LT` options."]],
+  cost: basicCost,
   run: runPExpireAt,
 };
 

@@ -1,6 +1,7 @@
 import { BASE_LEVEL } from "../../feature-level.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { replyExpiry } from "./reply-expiry.ts";
+import { basicCost } from "../costs.ts";
 
 /** PEXPIRETIME key */
 export const pexpiretime: ReadCommand = {
@@ -22,6 +23,7 @@ export const pexpiretime: ReadCommand = {
     },
   ],
   arguments: [{ name: "key", type: "key", keySpecIndex: 0 }],
+  cost: basicCost,
   run: runPExpireTime,
 };
 

@@ -1,6 +1,7 @@
 import { BASE_LEVEL } from "../../feature-level.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { replyKey } from "./key-list.ts";
+import { randomKeyCost } from "./costs.ts";
 
 /** RANDOMKEY */
 export const randomkey: ReadCommand = {
@@ -17,6 +18,7 @@ export const randomkey: ReadCommand = {
   keySpecs: [],
   arguments: [],
   tips: ["request_policy:all_shards", "nondeterministic_output"],
+  cost: randomKeyCost,
   run: runRandomKey,
 };
 

@@ -1,6 +1,7 @@
 import { BASE_LEVEL } from "../../feature-level.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { moveKey } from "./move-key.ts";
+import { moveCost } from "./costs.ts";
 
 /** RENAME key newkey */
 export const rename: WriteCommand = {
@@ -30,6 +31,7 @@ export const rename: WriteCommand = {
     { name: "key", type: "key", keySpecIndex: 0 },
     { name: "newkey", type: "key", keySpecIndex: 1 },
   ],
+  cost: moveCost,
   run: runRename,
 };
 

@@ -1,6 +1,7 @@
 import { BASE_LEVEL } from "../../feature-level.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { moveKey } from "./move-key.ts";
+import { moveCost } from "./costs.ts";
 
 /** RENAMENX key newkey */
 export const renamenx: WriteCommand = {
@@ -31,6 +32,7 @@ export const renamenx: WriteCommand = {
     { name: "newkey", type: "key", keySpecIndex: 1 },
   ],
   history: [["3.2.0", "Renaming a key to its own name is no longer an error."]],
+  cost: moveCost,
   run: runRenameNx,
 };
 

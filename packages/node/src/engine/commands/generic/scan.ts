@@ -4,6 +4,7 @@ import type { EntryRef } from "@ferrite/storage";
 import { INVALID_CURSOR, parseCursor, parseScanOptions } from "../arguments/scan-options.ts";
 import { typeName } from "../value-types.ts";
 import { entryMatches, replyKeys } from "./key-list.ts";
+import { scanCost } from "./costs.ts";
 
 /** SCAN cursor [MATCH pattern] [COUNT count] [TYPE type] */
 export const scan: ReadCommand = {
@@ -29,6 +30,7 @@ export const scan: ReadCommand = {
   ],
   history: [["6.0.0", "Added the `TYPE` option."]],
   tips: ["nondeterministic_output", "request_policy:special"],
+  cost: scanCost,
   run: runScan,
 };
 
@@ -47,7 +49,7 @@ function runScan(context: KeyContext): void {
   const { count, glob, type } = options;
   const found: EntryRef[] = [];
   const next = keyspace.scan(cursor, count, nowMs, (ref) => {
-    if (glob !== null && !entryMatches(keyspace, ref, glob)) return;
+    if (glob !== null && !entryMatches(context, ref, glob)) return;
     if (type !== null && typeName(keyspace.type(ref)).toLowerCase() !== type) return;
     found.push(ref);
   });

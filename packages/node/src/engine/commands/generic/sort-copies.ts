@@ -7,7 +7,9 @@ import { ByteStrings } from "../algorithms/byte-strings.ts";
 import type { KeyContext } from "../command.ts";
 import { addCopyEffort, addEffort } from "../effort.ts";
 import type { Found } from "./sort-pattern.ts";
+import { READ_NS } from "../costs.ts";
 
+/** The limit below the feature level of budgets. */
 export const SORT_COPIES_BYTES_MAX: number = 256 * 1024 * 1024;
 /** Counted for each besides its length. */
 export const COPY_OVERHEAD_BYTES = 8;
@@ -19,10 +21,13 @@ const NOTHING: Found = { buffer: Buffer.alloc(0), start: 0, end: 0 };
 
 export class SortCopies {
   readonly strings: ByteStrings = new ByteStrings();
+  readonly #budget: KeyContext["budget"];
   #roomBytes: number;
 
-  constructor({ featureLevel = FEATURE_LEVEL_MAX }: KeyContext) {
-    this.#roomBytes = featureLevel < SORT_COPIES_LEVEL ? Infinity : SORT_COPIES_BYTES_MAX;
+  constructor({ featureLevel = FEATURE_LEVEL_MAX, budget }: KeyContext) {
+    this.#budget = budget;
+    this.#roomBytes =
+      budget !== undefined || featureLevel < SORT_COPIES_LEVEL ? Infinity : SORT_COPIES_BYTES_MAX;
   }
 
   /** What is missing becomes an empty string. False when there is no room for it. */
@@ -30,6 +35,8 @@ export class SortCopies {
     const { buffer, start, end } = found ?? NOTHING;
     this.#roomBytes -= COPY_OVERHEAD_BYTES + end - start;
     if (this.#roomBytes < 0) return false;
+    // The copies are compared or stored, and their buffer doubles as it grows.
+    this.#budget?.require((end - start) * 4 * READ_NS, (COPY_OVERHEAD_BYTES + end - start) * 3);
     addEffort(LOOKUP_STEPS);
     addCopyEffort(end - start);
     this.strings.add(buffer, start, end);

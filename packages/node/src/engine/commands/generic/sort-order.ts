@@ -6,6 +6,7 @@ import { SortCopies, TOO_MUCH_TO_COPY } from "./sort-copies.ts";
 import type { SortOptions } from "./sort-options.ts";
 import type { SortPattern } from "./sort-pattern.ts";
 import { sortWeight } from "./sort-weight.ts";
+import { READ_NS } from "../costs.ts";
 
 type Compare = (left: number, right: number) => number;
 
@@ -47,6 +48,8 @@ function byNumber(
   for (let place = 0; place < elements.count; place++) {
     const element = elements.seek(place);
     const text = by === null ? element : by.find(context, element);
+    if (text !== null && by !== null)
+      context.budget?.require((text.end - text.start) * 4 * READ_NS, 0);
     if (text !== null) weights[place] = sortWeight(text);
     if (Number.isNaN(weights[place])) return NO_NUMBER;
   }

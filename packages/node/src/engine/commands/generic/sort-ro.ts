@@ -2,15 +2,13 @@ import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { ReadCommand } from "../command.ts";
 import { sortElements } from "./sort-elements.ts";
 import { unnamedSortKeys } from "./sort-words.ts";
+import { sortCost } from "./costs.ts";
 
 /** SORT_RO key [BY pattern] [LIMIT offset count] [GET pattern [GET pattern ...]] [ASC | DESC] [ALPHA] */
 export const sortRo: ReadCommand = {
   kind: "read",
   name: "sort_ro",
   summary: "Returns the sorted elements of a list, set or sorted set",
-  differs:
-    "the values that BY references with ALPHA are limited to 256 MiB in total, including 8 " +
-    "bytes per value",
   complexity: "O(N+M*log(M)) for N elements of which M are returned; O(N) without sorting",
   since: "7.0.0",
   group: "generic",
@@ -63,5 +61,6 @@ export const sortRo: ReadCommand = {
     { name: "sorting", type: "pure-token", token: "ALPHA", flags: ["optional"] },
   ],
   unnamedKeysOf: unnamedSortKeys,
+  cost: sortCost,
   run: (context) => sortElements(context, null),
 };

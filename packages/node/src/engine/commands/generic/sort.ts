@@ -2,15 +2,13 @@ import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { WriteCommand } from "../command.ts";
 import { sortElements } from "./sort-elements.ts";
 import { sortDestination, unnamedSortKeys } from "./sort-words.ts";
+import { sortCost } from "./costs.ts";
 
 /** SORT key [BY pattern] [LIMIT offset count] [GET pattern [GET pattern ...]] [ASC | DESC] [ALPHA] [STORE destination] */
 export const sort: WriteCommand = {
   kind: "write",
   name: "sort",
   summary: "Sorts the elements of a list, set or sorted set, and can store the result",
-  differs:
-    "the values that BY references with ALPHA, or GET with STORE, are limited to 256 MiB in " +
-    "total, including 8 bytes per value",
   complexity: "O(N+M*log(M)) for N elements of which M are returned; O(N) without sorting",
   since: "1.0.0",
   group: "generic",
@@ -72,5 +70,6 @@ export const sort: WriteCommand = {
   furtherKeysOf: sortDestination,
   unnamedKeysOf: unnamedSortKeys,
   grows: "byCopies",
+  cost: sortCost,
   run: (context) => sortElements(context, context),
 };

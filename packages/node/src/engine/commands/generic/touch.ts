@@ -1,6 +1,7 @@
 import { BASE_LEVEL } from "../../feature-level.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { findKeyUntouched } from "../lookup.ts";
+import { basicCost } from "../costs.ts";
 
 /** TOUCH key [key ...] */
 export const touch: ReadCommand = {
@@ -23,6 +24,7 @@ export const touch: ReadCommand = {
   ],
   arguments: [{ name: "key", type: "key", keySpecIndex: 0, flags: ["multiple"] }],
   tips: ["request_policy:multi_shard", "response_policy:agg_sum"],
+  cost: basicCost,
   run: runTouch,
 };
 

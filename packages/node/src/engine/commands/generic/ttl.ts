@@ -1,6 +1,7 @@
 import { BASE_LEVEL } from "../../feature-level.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { replyExpiry } from "./reply-expiry.ts";
+import { basicCost } from "../costs.ts";
 
 /** TTL key */
 export const ttl: ReadCommand = {
@@ -24,6 +25,7 @@ export const ttl: ReadCommand = {
   arguments: [{ name: "key", type: "key", keySpecIndex: 0 }],
   history: [["2.8.0", "Returns -2 if the key does not exist."]],
   tips: ["nondeterministic_output"],
+  cost: basicCost,
   run: runTtl,
 };
 

@@ -2,6 +2,7 @@ import { BASE_LEVEL } from "../../feature-level.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { findKeyUntouched } from "../lookup.ts";
 import { typeName } from "../value-types.ts";
+import { basicCost } from "../costs.ts";
 
 /** TYPE key */
 export const type: ReadCommand = {
@@ -23,6 +24,7 @@ export const type: ReadCommand = {
     },
   ],
   arguments: [{ name: "key", type: "key", keySpecIndex: 0 }],
+  cost: basicCost,
   run: runType,
 };
 

@@ -1,11 +1,12 @@
 /** Looks for places in a sorted set. */
-import type { ByteRange, EntryRef, KeyspaceApi } from "@ferrite/storage";
-import { addEffort } from "../effort.ts";
+import type { ByteRange, EntryRef, KeyspaceApi, RankRange } from "@ferrite/storage";
+import { addEffort, EFFORT_NS } from "../effort.ts";
 import { partialSort } from "../algorithms/partial-sort.ts";
 import { firstScoreIn, positionOf } from "./cells.ts";
 import { searchCells } from "./search-cells.ts";
 import type { SearchRequest } from "./search-request.ts";
 import { distanceWithin, type SearchShape } from "./search-shape.ts";
+import type { KeyContext } from "../command.ts";
 
 /** Where its member lies in the keyspace, until that changes. There may be millions: it holds no other object of its own. */
 export interface FoundPlace extends ByteRange {
@@ -18,12 +19,12 @@ const PLACE_STEPS = 48;
 
 /** Those that are asked for, in the order of the request. */
 export function findPlaces(
-  keyspace: KeyspaceApi,
+  context: KeyContext,
   ref: EntryRef,
   shape: SearchShape,
   { count, order, takesAny }: SearchRequest,
 ): readonly FoundPlace[] {
-  const found = placesWithin(keyspace, ref, shape, takesAny ? count : Infinity);
+  const found = placesWithin(context, ref, shape, takesAny ? count : Infinity);
   const wanted = count === 0 ? found.length : Math.min(count, found.length);
   // A count without an order means the nearest, unless any will do.
   if (order !== "none" || (count > 0 && !takesAny)) {
@@ -36,23 +37,37 @@ export function findPlaces(
   return found.slice(0, wanted);
 }
 
-function placesWithin(
+/** The ranks of the members in the cells that a search looks through. */
+export function candidateRanges(
   { sortedSets }: KeyspaceApi,
+  ref: EntryRef,
+  shape: SearchShape,
+): readonly RankRange[] {
+  return searchCells(shape)
+    .map((cell) => ({
+      from: sortedSets.rankOfScore(ref, firstScoreIn(cell), false),
+      to: sortedSets.rankOfScore(ref, firstScoreIn(cell, 1), false),
+    }))
+    .filter(({ from, to }) => to > from);
+}
+
+function placesWithin(
+  { keyspace, budget }: KeyContext,
   ref: EntryRef,
   shape: SearchShape,
   enough: number,
 ): FoundPlace[] {
   const found: FoundPlace[] = [];
-  for (const cell of searchCells(shape)) {
-    const from = sortedSets.rankOfScore(ref, firstScoreIn(cell), false);
-    const to = sortedSets.rankOfScore(ref, firstScoreIn(cell, 1), false);
-    if (to <= from) continue;
-    const walk = sortedSets.walk(ref, from, to - from, false);
+  for (const { from, to } of candidateRanges(keyspace, ref, shape)) {
+    const walk = keyspace.sortedSets.walk(ref, from, to - from, false);
     while (walk.next()) {
       addEffort(PLACE_STEPS);
       const { buffer, start, end, score } = walk;
       const distanceMeters = distanceWithin(shape, positionOf(score));
-      if (Number.isNaN(distanceMeters)) continue;
+      if (Number.isNaN(distanceMeters)) {
+        if (enough < Infinity) budget?.require(PLACE_STEPS * EFFORT_NS, 0);
+        continue;
+      }
       found.push({ buffer, start, end, score, distanceMeters });
       if (found.length >= enough) return found;
     }

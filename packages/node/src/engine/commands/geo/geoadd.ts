@@ -4,6 +4,7 @@ import { SYNTAX_ERROR } from "../error-texts.ts";
 import { putMembers, readOptions } from "../sorted-set/add-members.ts";
 import { scoreAt } from "./cells.ts";
 import { readPosition } from "./position-arguments.ts";
+import { costPerArgument, SEEK_NS } from "../costs.ts";
 
 /** GEOADD key [NX | XX] [CH] longitude latitude member [longitude latitude member ...] */
 export const geoadd: WriteCommand = {
@@ -49,6 +50,7 @@ export const geoadd: WriteCommand = {
     },
   ],
   history: [["6.2.0", "Added the `NX`, `XX` and `CH` options."]],
+  cost: costPerArgument(SEEK_NS),
   run: runGeoadd,
 };
 

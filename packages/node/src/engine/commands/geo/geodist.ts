@@ -7,6 +7,7 @@ import { SYNTAX_ERROR } from "../error-texts.ts";
 import { positionOf } from "./cells.ts";
 import { DISTANCE_DIGITS, distanceMeters } from "./distance.ts";
 import { metersIn, UNKNOWN_UNIT } from "./units.ts";
+import { costPerArgument, SEEK_NS } from "../costs.ts";
 
 /** GEODIST key member1 member2 [M | KM | FT | MI] */
 export const geodist: ReadCommand = {
@@ -43,6 +44,7 @@ export const geodist: ReadCommand = {
       ],
     },
   ],
+  cost: costPerArgument(SEEK_NS),
   run: runGeodist,
 };
 

@@ -2,6 +2,7 @@ import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { cellAt, FINEST_STEP, numberOf, type Position } from "./cells.ts";
 import { forEachPosition } from "./member-positions.ts";
+import { costPerArgument, SEEK_NS } from "../costs.ts";
 
 /** GEOHASH key member [member ...] */
 export const geohash: ReadCommand = {
@@ -26,6 +27,7 @@ export const geohash: ReadCommand = {
     { name: "key", type: "key", keySpecIndex: 0 },
     { name: "member", type: "string", flags: ["multiple"] },
   ],
+  cost: costPerArgument(SEEK_NS),
   run: runGeohash,
 };
 

@@ -2,6 +2,7 @@ import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { forEachPosition } from "./member-positions.ts";
 import { replyPosition } from "./position-reply.ts";
+import { costPerArgument, SEEK_NS } from "../costs.ts";
 
 /** GEOPOS key member [member ...] */
 export const geopos: ReadCommand = {
@@ -26,6 +27,7 @@ export const geopos: ReadCommand = {
     { name: "key", type: "key", keySpecIndex: 0 },
     { name: "member", type: "string", flags: ["multiple"] },
   ],
+  cost: costPerArgument(3 * SEEK_NS),
   run: runGeopos,
 };
 

@@ -1,6 +1,10 @@
 import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { ReadCommand } from "../command.ts";
 import { searchPlaces } from "./search.ts";
+import type { SearchForm } from "./search-request.ts";
+import { searchCost } from "./costs.ts";
+
+const FORM: SearchForm = { kind: "radius", mayStore: false };
 
 /** GEORADIUS_RO key longitude latitude radius <M | KM | FT | MI> [WITHCOORD] [WITHDIST] [WITHHASH] [COUNT count [ANY]] [ASC | DESC] */
 export const georadiusRo: ReadCommand = {
@@ -62,5 +66,6 @@ export const georadiusRo: ReadCommand = {
   docFlags: ["deprecated"],
   deprecatedSince: "6.2.0",
   replacedBy: "`GEOSEARCH` with the `BYRADIUS` argument",
-  run: (context) => searchPlaces(context, { kind: "radius", mayStore: false }),
+  cost: searchCost(FORM),
+  run: (context) => searchPlaces(context, FORM),
 };

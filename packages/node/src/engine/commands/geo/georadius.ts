@@ -1,6 +1,10 @@
 import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { WriteCommand } from "../command.ts";
 import { searchPlaces } from "./search.ts";
+import type { SearchForm } from "./search-request.ts";
+import { searchCost } from "./costs.ts";
+
+const FORM: SearchForm = { kind: "radius", mayStore: true };
 
 /** GEORADIUS key longitude latitude radius <M | KM | FT | MI> [WITHCOORD] [WITHDIST] [WITHHASH] [COUNT count [ANY]] [ASC | DESC] [STORE key] [STOREDIST key] */
 export const georadius: WriteCommand = {
@@ -78,5 +82,6 @@ export const georadius: WriteCommand = {
   deprecatedSince: "6.2.0",
   replacedBy: "`GEOSEARCH` and `GEOSEARCHSTORE` with the `BYRADIUS` argument",
   grows: "byCopies",
-  run: (context) => searchPlaces(context, { kind: "radius", mayStore: true }, context),
+  cost: searchCost(FORM),
+  run: (context) => searchPlaces(context, FORM, context),
 };

@@ -1,6 +1,10 @@
 import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { ReadCommand } from "../command.ts";
 import { searchPlaces } from "./search.ts";
+import type { SearchForm } from "./search-request.ts";
+import { searchCost } from "./costs.ts";
+
+const FORM: SearchForm = { kind: "radiusbymember", mayStore: false };
 
 /** GEORADIUSBYMEMBER_RO key member radius <M | KM | FT | MI> [WITHCOORD] [WITHDIST] [WITHHASH] [COUNT count [ANY]] [ASC | DESC] */
 export const georadiusbymemberRo: ReadCommand = {
@@ -60,5 +64,6 @@ export const georadiusbymemberRo: ReadCommand = {
   docFlags: ["deprecated"],
   deprecatedSince: "6.2.0",
   replacedBy: "`GEOSEARCH` with the `BYRADIUS` and `FROMMEMBER` arguments",
-  run: (context) => searchPlaces(context, { kind: "radiusbymember", mayStore: false }),
+  cost: searchCost(FORM),
+  run: (context) => searchPlaces(context, FORM),
 };

@@ -1,6 +1,10 @@
 import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { WriteCommand } from "../command.ts";
 import { searchPlaces } from "./search.ts";
+import type { SearchForm } from "./search-request.ts";
+import { searchCost } from "./costs.ts";
+
+const FORM: SearchForm = { kind: "radiusbymember", mayStore: true };
 
 /** GEORADIUSBYMEMBER key member radius <M | KM | FT | MI> [WITHCOORD] [WITHDIST] [WITHHASH] [COUNT count [ANY]] [ASC | DESC] [STORE key] [STOREDIST key] */
 export const georadiusbymember: WriteCommand = {
@@ -74,5 +78,6 @@ export const georadiusbymember: WriteCommand = {
   deprecatedSince: "6.2.0",
   replacedBy: "`GEOSEARCH` and `GEOSEARCHSTORE` with the `BYRADIUS` and `FROMMEMBER` arguments",
   grows: "byCopies",
-  run: (context) => searchPlaces(context, { kind: "radiusbymember", mayStore: true }, context),
+  cost: searchCost(FORM),
+  run: (context) => searchPlaces(context, FORM, context),
 };

@@ -1,6 +1,10 @@
 import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { ReadCommand } from "../command.ts";
 import { searchPlaces } from "./search.ts";
+import type { SearchForm } from "./search-request.ts";
+import { searchCost } from "./costs.ts";
+
+const FORM: SearchForm = { kind: "search", mayStore: false };
 
 /** GEOSEARCH key <FROMMEMBER member | FROMLONLAT longitude latitude> <BYRADIUS radius <M | KM | FT | MI> | BYBOX width height <M | KM | FT | MI>> [ASC | DESC] [COUNT count [ANY]] [WITHCOORD] [WITHDIST] [WITHHASH] */
 export const geosearch: ReadCommand = {
@@ -103,5 +107,6 @@ export const geosearch: ReadCommand = {
     { name: "withhash", type: "pure-token", token: "WITHHASH", flags: ["optional"] },
   ],
   history: [["7.0.0", "Units can be in upper case."]],
-  run: (context) => searchPlaces(context, { kind: "search", mayStore: false }),
+  cost: searchCost(FORM),
+  run: (context) => searchPlaces(context, FORM),
 };

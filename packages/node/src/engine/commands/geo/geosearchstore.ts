@@ -1,6 +1,10 @@
 import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { WriteCommand } from "../command.ts";
 import { searchPlaces } from "./search.ts";
+import type { SearchForm } from "./search-request.ts";
+import { searchCost } from "./costs.ts";
+
+const FORM: SearchForm = { kind: "searchstore", mayStore: true };
 
 /** GEOSEARCHSTORE destination source <FROMMEMBER member | FROMLONLAT longitude latitude> <BYRADIUS radius <M | KM | FT | MI> | BYBOX width height <M | KM | FT | MI>> [ASC | DESC] [COUNT count [ANY]] [STOREDIST] */
 export const geosearchstore: WriteCommand = {
@@ -109,5 +113,6 @@ export const geosearchstore: WriteCommand = {
   ],
   history: [["7.0.0", "Units can be in upper case."]],
   grows: "byCopies",
-  run: (context) => searchPlaces(context, { kind: "searchstore", mayStore: true }, context),
+  cost: searchCost(FORM),
+  run: (context) => searchPlaces(context, FORM, context),
 };

@@ -27,7 +27,7 @@ export function searchPlaces(
   }
   const { center, size, target } = request;
   const isKnown = ref !== 0 && center !== null && size !== null;
-  const found = isKnown ? findPlaces(keyspace, ref, shapeOf(center, size), request) : [];
+  const found = isKnown ? findPlaces(context, ref, shapeOf(center, size), request) : [];
   const unitMeters = size?.unitMeters ?? 1;
   if (write === null || target === 0) replyPlaces(reply, found, { ...request, unitMeters });
   else {
@@ -55,6 +55,8 @@ function listPlaces(context: KeyContext, found: readonly FoundPlace[], answer: A
   const { storesDistance, unitMeters } = answer;
   const list = context.keyspace.sets.memberList();
   for (const place of found) {
+    // The estimate assumes members of average length.
+    context.budget?.require(0, 2 * (place.end - place.start));
     list.add(place, storesDistance ? place.distanceMeters / unitMeters : place.score);
   }
   return list;

@@ -3,6 +3,7 @@ import type { WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 import { tellRemoval } from "../removal-events.ts";
 import { openHashToWrite } from "./open-hash.ts";
+import { seekCost } from "../costs.ts";
 
 /** HDEL key field [field ...] */
 export const hdel: WriteCommand = {
@@ -28,6 +29,7 @@ export const hdel: WriteCommand = {
     { name: "field", type: "string", flags: ["multiple"] },
   ],
   history: [["2.4.0", "Accepts multiple fields."]],
+  cost: seekCost,
   run: runHdel,
 };
 

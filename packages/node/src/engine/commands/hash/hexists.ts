@@ -1,6 +1,7 @@
 import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { openHashToRead } from "./open-hash.ts";
+import { seekCost } from "../costs.ts";
 
 /** HEXISTS key field */
 export const hexists: ReadCommand = {
@@ -25,6 +26,7 @@ export const hexists: ReadCommand = {
     { name: "key", type: "key", keySpecIndex: 0 },
     { name: "field", type: "string" },
   ],
+  cost: seekCost,
   run: runHexists,
 };
 

@@ -1,6 +1,7 @@
 import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { WriteCommand } from "../command.ts";
 import { expireFields } from "./expire-fields.ts";
+import { costPerArgument, SEEK_NS } from "../costs.ts";
 
 /** HEXPIRE key seconds [NX | XX | GT | LT] FIELDS numfields field [field ...] */
 export const hexpire: WriteCommand = {
@@ -45,5 +46,6 @@ export const hexpire: WriteCommand = {
       ],
     },
   ],
+  cost: costPerArgument(3 * SEEK_NS),
   run: (context) => expireFields(context, { unit: "seconds", origin: "now" }, "hexpire"),
 };

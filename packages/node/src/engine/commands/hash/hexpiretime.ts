@@ -1,6 +1,7 @@
 import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { ReadCommand } from "../command.ts";
 import { replyFieldExpiry } from "./reply-field-expiry.ts";
+import { seekCost } from "../costs.ts";
 
 /** HEXPIRETIME key FIELDS numfields field [field ...] */
 export const hexpiretime: ReadCommand = {
@@ -33,5 +34,6 @@ export const hexpiretime: ReadCommand = {
       ],
     },
   ],
+  cost: seekCost,
   run: (context) => replyFieldExpiry(context, { unit: "seconds", origin: "epoch" }),
 };

@@ -1,6 +1,7 @@
 import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { openHashToRead, replyValueOf } from "./open-hash.ts";
+import { seekCost } from "../costs.ts";
 
 /** HGET key field */
 export const hget: ReadCommand = {
@@ -25,6 +26,7 @@ export const hget: ReadCommand = {
     { name: "key", type: "key", keySpecIndex: 0 },
     { name: "field", type: "string" },
   ],
+  cost: seekCost,
   run: runHget,
 };
 

@@ -2,6 +2,7 @@ import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import { BulkRow } from "../bulk-row.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { openHashToRead } from "./open-hash.ts";
+import { costPerElement, WALK_NS } from "../costs.ts";
 
 /** HGETALL key */
 export const hgetall: ReadCommand = {
@@ -24,6 +25,7 @@ export const hgetall: ReadCommand = {
   ],
   arguments: [{ name: "key", type: "key", keySpecIndex: 0 }],
   tips: ["nondeterministic_output_order"],
+  cost: costPerElement(WALK_NS),
   run: runHgetall,
 };
 

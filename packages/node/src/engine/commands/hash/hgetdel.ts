@@ -4,6 +4,7 @@ import { KeyEvent } from "../key-event.ts";
 import { tellRemoval } from "../removal-events.ts";
 import { readNamedFields } from "./named-fields.ts";
 import { openHashToWrite, replyValueOf } from "./open-hash.ts";
+import { seekCost } from "../costs.ts";
 
 /** HGETDEL key FIELDS numfields field [field ...] */
 export const hgetdel: WriteCommand = {
@@ -36,6 +37,7 @@ export const hgetdel: WriteCommand = {
     },
   ],
   needsLevel: LATER_HASH_COMMANDS_LEVEL,
+  cost: seekCost,
   run: runHgetdel,
 };
 

@@ -5,6 +5,7 @@ import { KeyEvent } from "../key-event.ts";
 import { tellRemoval } from "../removal-events.ts";
 import { readFieldOptions, type FieldSyntax } from "./field-options.ts";
 import { openHashToWrite, replyValueOf } from "./open-hash.ts";
+import { costPerArgument, SEEK_NS } from "../costs.ts";
 
 /** HGETEX key [EX s | PX ms | EXAT s | PXAT ms | PERSIST] FIELDS numfields field [field ...] */
 export const hgetex: WriteCommand = {
@@ -49,6 +50,7 @@ export const hgetex: WriteCommand = {
     },
   ],
   needsLevel: LATER_HASH_COMMANDS_LEVEL,
+  cost: costPerArgument(3 * SEEK_NS),
   run: runHgetex,
 };
 

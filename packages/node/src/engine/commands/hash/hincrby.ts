@@ -5,6 +5,7 @@ import { ArgumentRange, textRange } from "../arguments/argument-range.ts";
 import { NOT_AN_INTEGER } from "../error-texts.ts";
 import { INT64_MAX, INT64_MIN, parseInteger } from "../arguments/integer.ts";
 import { openHashToWrite } from "./open-hash.ts";
+import { seekCost } from "../costs.ts";
 
 /** HINCRBY key field increment */
 export const hincrby: WriteCommand = {
@@ -30,6 +31,7 @@ export const hincrby: WriteCommand = {
     { name: "field", type: "string" },
     { name: "increment", type: "integer" },
   ],
+  cost: seekCost,
   run: runHincrby,
 };
 

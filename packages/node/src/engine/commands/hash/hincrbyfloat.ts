@@ -6,6 +6,7 @@ import { NOT_A_FLOAT } from "../error-texts.ts";
 import { addExtended, formatHuman, isInfinite } from "../string/extended-float.ts";
 import { EXTENDED_ZERO, readExtended } from "../string/extended-float-text.ts";
 import { openHashToWrite } from "./open-hash.ts";
+import { costPerArgument, SEEK_NS } from "../costs.ts";
 
 /** HINCRBYFLOAT key field increment */
 export const hincrbyfloat: WriteCommand = {
@@ -31,6 +32,7 @@ export const hincrbyfloat: WriteCommand = {
     { name: "field", type: "string" },
     { name: "increment", type: "double" },
   ],
+  cost: costPerArgument(3 * SEEK_NS),
   run: runHincrbyfloat,
 };
 

@@ -1,6 +1,7 @@
 import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { openHashToRead } from "./open-hash.ts";
+import { basicCost } from "../costs.ts";
 
 /** HLEN key */
 export const hlen: ReadCommand = {
@@ -22,6 +23,7 @@ export const hlen: ReadCommand = {
     },
   ],
   arguments: [{ name: "key", type: "key", keySpecIndex: 0 }],
+  cost: basicCost,
   run: runHlen,
 };
 

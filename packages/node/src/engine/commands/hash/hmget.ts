@@ -1,6 +1,7 @@
 import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { openHashToRead, replyValueOf } from "./open-hash.ts";
+import { seekCost } from "../costs.ts";
 
 /** HMGET key field [field ...] */
 export const hmget: ReadCommand = {
@@ -25,6 +26,7 @@ export const hmget: ReadCommand = {
     { name: "key", type: "key", keySpecIndex: 0 },
     { name: "field", type: "string", flags: ["multiple"] },
   ],
+  cost: seekCost,
   run: runHmget,
 };
 

@@ -1,6 +1,7 @@
 import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { setFields } from "./set-fields.ts";
+import { seekCost } from "../costs.ts";
 
 /** HMSET key field value [field value ...] */
 export const hmset: WriteCommand = {
@@ -36,6 +37,7 @@ export const hmset: WriteCommand = {
   docFlags: ["deprecated"],
   deprecatedSince: "4.0.0",
   replacedBy: "`HSET` with multiple field-value pairs",
+  cost: seekCost,
   run: runHmset,
 };
 

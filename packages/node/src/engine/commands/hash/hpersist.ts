@@ -4,6 +4,7 @@ import { KeyEvent } from "../key-event.ts";
 import { ArgumentRange } from "../arguments/argument-range.ts";
 import { forEachNamedField, NO_EXPIRY } from "./named-fields.ts";
 import { openHashToWrite } from "./open-hash.ts";
+import { costPerArgument, SEEK_NS } from "../costs.ts";
 
 /** HPERSIST key FIELDS numfields field [field ...] */
 export const hpersist: WriteCommand = {
@@ -36,6 +37,7 @@ export const hpersist: WriteCommand = {
       ],
     },
   ],
+  cost: costPerArgument(3 * SEEK_NS),
   run: runHpersist,
 };
 

@@ -4,6 +4,7 @@ import { SYNTAX_ERROR } from "../error-texts.ts";
 import { INT64_MAX } from "../arguments/integer.ts";
 import { drawRanks, randomRank, readRandomCount } from "../random-ranks.ts";
 import { openHashToRead } from "./open-hash.ts";
+import { drawCost } from "../costs.ts";
 
 /** So many fields with their values may be asked for: half of what 63 bits count. */
 const PAIRS_MAX = INT64_MAX / 2n;
@@ -41,6 +42,7 @@ export const hrandfield: ReadCommand = {
     },
   ],
   tips: ["nondeterministic_output"],
+  cost: drawCost,
   run: runHrandfield,
 };
 

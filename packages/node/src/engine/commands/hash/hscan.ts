@@ -2,6 +2,7 @@ import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { ValueType } from "@ferrite/storage";
 import { scanCollection } from "../collection-scan.ts";
+import { collectionScanCost } from "../costs.ts";
 
 /** HSCAN key cursor [MATCH pattern] [COUNT count] [NOVALUES] */
 export const hscan: ReadCommand = {
@@ -39,6 +40,7 @@ export const hscan: ReadCommand = {
     },
   ],
   tips: ["nondeterministic_output"],
+  cost: collectionScanCost,
   run: runHscan,
 };
 

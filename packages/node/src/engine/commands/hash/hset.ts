@@ -1,6 +1,7 @@
 import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { setFields } from "./set-fields.ts";
+import { seekCost } from "../costs.ts";
 
 /** HSET key field value [field value ...] */
 export const hset: WriteCommand = {
@@ -34,6 +35,7 @@ export const hset: WriteCommand = {
     },
   ],
   history: [["4.0.0", "Accepts multiple fields with their values."]],
+  cost: seekCost,
   run: runHset,
 };
 

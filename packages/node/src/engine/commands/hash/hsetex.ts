@@ -5,6 +5,7 @@ import { KeyEvent } from "../key-event.ts";
 import { tellRemoval } from "../removal-events.ts";
 import { readFieldOptions, type FieldOptions, type FieldSyntax } from "./field-options.ts";
 import { openHashToWrite } from "./open-hash.ts";
+import { costPerArgument, SEEK_NS } from "../costs.ts";
 
 /** HSETEX key [FNX | FXX] [EX s | PX ms | EXAT s | PXAT ms | KEEPTTL] FIELDS numfields field value [field value ...] */
 export const hsetex: WriteCommand = {
@@ -66,6 +67,7 @@ export const hsetex: WriteCommand = {
     },
   ],
   needsLevel: LATER_HASH_COMMANDS_LEVEL,
+  cost: costPerArgument(SEEK_NS),
   run: runHsetex,
 };
 

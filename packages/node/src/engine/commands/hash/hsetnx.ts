@@ -3,6 +3,7 @@ import type { WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 import { ArgumentRange } from "../arguments/argument-range.ts";
 import { openHashToWrite } from "./open-hash.ts";
+import { seekCost } from "../costs.ts";
 
 /** HSETNX key field value */
 export const hsetnx: WriteCommand = {
@@ -28,6 +29,7 @@ export const hsetnx: WriteCommand = {
     { name: "field", type: "string" },
     { name: "value", type: "string" },
   ],
+  cost: seekCost,
   run: runHsetnx,
 };
 

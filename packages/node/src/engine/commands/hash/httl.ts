@@ -1,6 +1,7 @@
 import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { ReadCommand } from "../command.ts";
 import { replyFieldExpiry } from "./reply-field-expiry.ts";
+import { seekCost } from "../costs.ts";
 
 /** HTTL key FIELDS numfields field [field ...] */
 export const httl: ReadCommand = {
@@ -33,5 +34,6 @@ export const httl: ReadCommand = {
       ],
     },
   ],
+  cost: seekCost,
   run: (context) => replyFieldExpiry(context, { unit: "seconds", origin: "now" }),
 };

@@ -11,6 +11,11 @@ export const hashType: ValueTypeSpec = {
   name: "hash",
   redisType: 4,
   encoding: ({ hashes }, ref) => hashes.encodingName(ref),
+  length: ({ hashes }, ref) => {
+    // Expired fields count until they are removed.
+    hashes.open(ref, 0);
+    return hashes.length;
+  },
   sizeInScripts: () => 0,
   digest: digestHash,
   rdb: {

@@ -8,6 +8,7 @@ import { hashElement, rankOf, registerOf } from "./element-hash.ts";
 import { CORRUPTED, HEADER_BYTES, STALE, STALE_AT } from "./layout.ts";
 import { storeDraft, takeDraft } from "./shared-draft.ts";
 import { isDense, NOT_A_HYPERLOGLOG, requireHyperLogLog } from "./value.ts";
+import { costPerArgument, SEEK_NS } from "../costs.ts";
 
 /** PFADD key [element [element ...]] */
 export const pfadd: WriteCommand = {
@@ -32,6 +33,7 @@ export const pfadd: WriteCommand = {
     { name: "key", type: "key", keySpecIndex: 0 },
     { name: "element", type: "string", flags: ["optional", "multiple"] },
   ],
+  cost: costPerArgument(SEEK_NS),
   run: runPfadd,
 };
 

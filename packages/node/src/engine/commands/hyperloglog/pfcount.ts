@@ -10,6 +10,7 @@ import {
   NOT_A_HYPERLOGLOG,
   requireHyperLogLog,
 } from "./value.ts";
+import { registersCost } from "../costs.ts";
 
 /** Six bits have so many values. */
 const REGISTER_VALUES = 64;
@@ -37,6 +38,7 @@ export const pfcount: ReadCommand = {
     },
   ],
   arguments: [{ name: "key", type: "key", keySpecIndex: 0, flags: ["multiple"] }],
+  cost: registersCost,
   run: runPfcount,
 };
 

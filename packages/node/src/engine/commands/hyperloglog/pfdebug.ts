@@ -7,6 +7,7 @@ import { CORRUPTED, HEADER_BYTES, REGISTERS } from "./layout.ts";
 import { storeDraft, takeDraft } from "./shared-draft.ts";
 import { runBytes, runLength, runValue } from "./sparse-runs.ts";
 import { isDense, NOT_A_HYPERLOGLOG, requireHyperLogLog } from "./value.ts";
+import { registersCost } from "../costs.ts";
 
 /** PFDEBUG subcommand key */
 export const pfdebug: WriteCommand = {
@@ -32,6 +33,7 @@ export const pfdebug: WriteCommand = {
     { name: "key", type: "key", keySpecIndex: 0 },
   ],
   docFlags: ["syscmd"],
+  cost: registersCost,
   run: runPfdebug,
 };
 

@@ -5,6 +5,7 @@ import { findStringToRead } from "../string/value.ts";
 import { CORRUPTED, REGISTERS } from "./layout.ts";
 import { storeDraft, takeDraft } from "./shared-draft.ts";
 import { isDense, mergeRegisters, NOT_A_HYPERLOGLOG, requireHyperLogLog } from "./value.ts";
+import { registersCost } from "../costs.ts";
 
 /** PFMERGE destkey sourcekey [sourcekey ...] */
 export const pfmerge: WriteCommand = {
@@ -34,6 +35,7 @@ export const pfmerge: WriteCommand = {
     { name: "destkey", type: "key", keySpecIndex: 0 },
     { name: "sourcekey", type: "key", keySpecIndex: 1, flags: ["multiple"] },
   ],
+  cost: registersCost,
   run: runPfmerge,
 };
 

@@ -5,6 +5,7 @@ import { moveElement } from "./move-element.ts";
 import { moveOrWait } from "./move-or-wait.ts";
 import { sideOf } from "./side.ts";
 import { waitsForElements } from "./waits-for-elements.ts";
+import { seekCost } from "../costs.ts";
 
 /** BLMOVE source destination <LEFT | RIGHT> <LEFT | RIGHT> timeout */
 export const blmove: WriteCommand = {
@@ -53,6 +54,7 @@ export const blmove: WriteCommand = {
     { name: "timeout", type: "double" },
   ],
   needsLevel: APPLICATIONS_LEVEL,
+  cost: seekCost,
   run: runBlmove,
   waits: waitsForElements(
     () => TIMEOUT_AT,

@@ -7,6 +7,7 @@ import { popOrWait } from "../waiting-pops.ts";
 import { multiPopOptions, type MultiPopOptions } from "./multi-pop-options.ts";
 import { popSeveral } from "./pop-several.ts";
 import { waitsForElements } from "./waits-for-elements.ts";
+import { multiPopCost, WALK_NS } from "../costs.ts";
 
 /** BLMPOP timeout numkeys key [key ...] <LEFT | RIGHT> [COUNT count] */
 export const blmpop: WriteCommand = {
@@ -43,6 +44,7 @@ export const blmpop: WriteCommand = {
     { name: "count", type: "integer", token: "COUNT", flags: ["optional"] },
   ],
   needsLevel: APPLICATIONS_LEVEL,
+  cost: multiPopCost(2, WALK_NS),
   run: runBlmpop,
   waits: waitsForElements(
     () => 1,

@@ -1,6 +1,7 @@
 import type { WriteCommand } from "../command.ts";
 import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
 import { popPairOrWait, waitsForPair } from "./pop-pair.ts";
+import { basicCost } from "../costs.ts";
 
 /** BRPOP key [key ...] timeout */
 export const brpop: WriteCommand = {
@@ -28,6 +29,7 @@ export const brpop: WriteCommand = {
   ],
   history: [["6.0.0", "The timeout can be fractional."]],
   needsLevel: APPLICATIONS_LEVEL,
+  cost: basicCost,
   run: (context) => popPairOrWait(context, "end"),
   waits: waitsForPair("end"),
 };

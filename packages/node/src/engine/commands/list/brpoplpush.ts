@@ -3,6 +3,7 @@ import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
 import { moveElement } from "./move-element.ts";
 import { moveOrWait } from "./move-or-wait.ts";
 import { waitsForElements } from "./waits-for-elements.ts";
+import { seekCost } from "../costs.ts";
 
 /** BRPOPLPUSH source destination timeout */
 export const brpoplpush: WriteCommand = {
@@ -38,6 +39,7 @@ export const brpoplpush: WriteCommand = {
   deprecatedSince: "6.2.0",
   replacedBy: "`BLMOVE` with the `RIGHT` and `LEFT` arguments",
   needsLevel: APPLICATIONS_LEVEL,
+  cost: seekCost,
   run: (context) => moveOrWait(context, "end", "start", 3),
   waits: waitsForElements(
     () => 3,

@@ -4,6 +4,7 @@ import type { KeyContext, ReadCommand } from "../command.ts";
 import { NOT_AN_INTEGER } from "../error-texts.ts";
 import { findOfTypeToRead, OTHER_TYPE } from "../lookup.ts";
 import { integerArgument, rankOf } from "./ranks.ts";
+import { seekCost } from "../costs.ts";
 
 /** LINDEX key index */
 export const lindex: ReadCommand = {
@@ -29,6 +30,7 @@ export const lindex: ReadCommand = {
     { name: "key", type: "key", keySpecIndex: 0 },
     { name: "index", type: "integer" },
   ],
+  cost: seekCost,
   run: runLindex,
 };
 

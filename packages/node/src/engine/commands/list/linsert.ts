@@ -4,6 +4,7 @@ import type { WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 import { SYNTAX_ERROR } from "../error-texts.ts";
 import { findOfType, OTHER_TYPE } from "../lookup.ts";
+import { listSearchCost } from "./costs.ts";
 
 /** LINSERT key <BEFORE | AFTER> pivot element */
 export const linsert: WriteCommand = {
@@ -37,6 +38,7 @@ export const linsert: WriteCommand = {
     { name: "pivot", type: "string" },
     { name: "element", type: "string" },
   ],
+  cost: listSearchCost(3),
   run: runLinsert,
 };
 

@@ -2,6 +2,7 @@ import { ValueType } from "@ferrite/storage";
 import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { findOfTypeToRead, OTHER_TYPE } from "../lookup.ts";
+import { basicCost } from "../costs.ts";
 
 /** LLEN key */
 export const llen: ReadCommand = {
@@ -23,6 +24,7 @@ export const llen: ReadCommand = {
     },
   ],
   arguments: [{ name: "key", type: "key", keySpecIndex: 0 }],
+  cost: basicCost,
   run: runLlen,
 };
 

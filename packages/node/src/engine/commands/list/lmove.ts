@@ -3,6 +3,7 @@ import type { WriteCommand, WriteContext } from "../command.ts";
 import { SYNTAX_ERROR } from "../error-texts.ts";
 import { moveElement } from "./move-element.ts";
 import { sideOf } from "./side.ts";
+import { seekCost } from "../costs.ts";
 
 /** LMOVE source destination <LEFT | RIGHT> <LEFT | RIGHT> */
 export const lmove: WriteCommand = {
@@ -48,6 +49,7 @@ export const lmove: WriteCommand = {
       ],
     },
   ],
+  cost: seekCost,
   run: runLmove,
 };
 

@@ -4,6 +4,7 @@ import type { WriteCommand, WriteContext } from "../command.ts";
 import { findOfType, OTHER_TYPE } from "../lookup.ts";
 import { multiPopOptions } from "./multi-pop-options.ts";
 import { popSeveral } from "./pop-several.ts";
+import { multiPopCost, WALK_NS } from "../costs.ts";
 
 /** LMPOP numkeys key [key ...] <LEFT | RIGHT> [COUNT count] */
 export const lmpop: WriteCommand = {
@@ -37,6 +38,7 @@ export const lmpop: WriteCommand = {
     },
     { name: "count", type: "integer", token: "COUNT", flags: ["optional"] },
   ],
+  cost: multiPopCost(1, WALK_NS),
   run: runLmpop,
 };
 

@@ -6,6 +6,7 @@ import { NOT_AN_INTEGER, SYNTAX_ERROR } from "../error-texts.ts";
 import { INT64_MIN } from "../arguments/integer.ts";
 import { findOfTypeToRead, OTHER_TYPE } from "../lookup.ts";
 import { integerArgument } from "./ranks.ts";
+import { listSearchCost } from "./costs.ts";
 
 /** LPOS key element [RANK rank] [COUNT num-matches] [MAXLEN len] */
 export const lpos: ReadCommand = {
@@ -33,6 +34,7 @@ export const lpos: ReadCommand = {
     { name: "num-matches", type: "integer", token: "COUNT", flags: ["optional"] },
     { name: "len", type: "integer", token: "MAXLEN", flags: ["optional"] },
   ],
+  cost: listSearchCost(2),
   run: runLpos,
 };
 

@@ -1,6 +1,7 @@
 import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { WriteCommand } from "../command.ts";
 import { pushElements } from "./push-elements.ts";
+import { basicCost } from "../costs.ts";
 
 /** LPUSHX key element [element ...] */
 export const lpushx: WriteCommand = {
@@ -26,5 +27,6 @@ export const lpushx: WriteCommand = {
     { name: "element", type: "string", flags: ["multiple"] },
   ],
   history: [["4.0.0", "Accepts multiple elements."]],
+  cost: basicCost,
   run: (context) => pushElements(context, "start", false),
 };

@@ -4,6 +4,7 @@ import type { KeyContext, ReadCommand } from "../command.ts";
 import { NOT_AN_INTEGER } from "../error-texts.ts";
 import { findOfTypeToRead, OTHER_TYPE } from "../lookup.ts";
 import { integerArgument, spanOf } from "./ranks.ts";
+import { listRangeCost } from "./costs.ts";
 
 /** LRANGE key start stop */
 export const lrange: ReadCommand = {
@@ -29,6 +30,7 @@ export const lrange: ReadCommand = {
     { name: "start", type: "integer" },
     { name: "stop", type: "integer" },
   ],
+  cost: listRangeCost,
   run: runLrange,
 };
 

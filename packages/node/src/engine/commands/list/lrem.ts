@@ -6,6 +6,7 @@ import { NOT_AN_INTEGER } from "../error-texts.ts";
 import { findOfType, OTHER_TYPE } from "../lookup.ts";
 import { tellRemoval } from "../removal-events.ts";
 import { integerArgument } from "./ranks.ts";
+import { listSearchCost } from "./costs.ts";
 
 /** LREM key count element */
 export const lrem: WriteCommand = {
@@ -31,6 +32,7 @@ export const lrem: WriteCommand = {
     { name: "count", type: "integer" },
     { name: "element", type: "string" },
   ],
+  cost: listSearchCost(3),
   run: runLrem,
 };
 

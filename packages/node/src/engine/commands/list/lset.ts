@@ -5,6 +5,7 @@ import { KeyEvent } from "../key-event.ts";
 import { NO_SUCH_KEY, NOT_AN_INTEGER } from "../error-texts.ts";
 import { findOfType, OTHER_TYPE } from "../lookup.ts";
 import { integerArgument, rankOf } from "./ranks.ts";
+import { seekCost } from "../costs.ts";
 
 /** LSET key index element */
 export const lset: WriteCommand = {
@@ -30,6 +31,7 @@ export const lset: WriteCommand = {
     { name: "index", type: "integer" },
     { name: "element", type: "string" },
   ],
+  cost: seekCost,
   run: runLset,
 };
 

@@ -6,6 +6,7 @@ import { NOT_AN_INTEGER } from "../error-texts.ts";
 import { findOfType, OTHER_TYPE } from "../lookup.ts";
 import { tellRemoval } from "../removal-events.ts";
 import { integerArgument, spanOf } from "./ranks.ts";
+import { listTrimCost } from "./costs.ts";
 
 /** LTRIM key start stop */
 export const ltrim: WriteCommand = {
@@ -31,6 +32,7 @@ export const ltrim: WriteCommand = {
     { name: "start", type: "integer" },
     { name: "stop", type: "integer" },
   ],
+  cost: listTrimCost,
   run: runLtrim,
 };
 

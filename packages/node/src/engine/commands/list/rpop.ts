@@ -1,6 +1,7 @@
 import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { WriteCommand } from "../command.ts";
 import { popElements } from "./pop-elements.ts";
+import { popCost, WALK_NS } from "../costs.ts";
 
 /** RPOP key [count] */
 export const rpop: WriteCommand = {
@@ -26,5 +27,6 @@ export const rpop: WriteCommand = {
     { name: "count", type: "integer", since: "6.2.0", flags: ["optional"] },
   ],
   history: [["6.2.0", "Added the `count` argument."]],
+  cost: popCost(WALK_NS),
   run: (context) => popElements(context, "end"),
 };

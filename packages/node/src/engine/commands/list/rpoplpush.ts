@@ -1,6 +1,7 @@
 import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { WriteCommand } from "../command.ts";
 import { moveElement } from "./move-element.ts";
+import { seekCost } from "../costs.ts";
 
 /** RPOPLPUSH source destination */
 export const rpoplpush: WriteCommand = {
@@ -33,5 +34,6 @@ export const rpoplpush: WriteCommand = {
   docFlags: ["deprecated"],
   deprecatedSince: "6.2.0",
   replacedBy: "`LMOVE` with the `RIGHT` and `LEFT` arguments",
+  cost: seekCost,
   run: (context) => moveElement(context, "end", "start"),
 };

@@ -10,6 +10,7 @@ export const listType: ValueTypeSpec = {
   name: "list",
   redisType: 1,
   encoding: () => "quicklist",
+  length: ({ lists }, ref) => lists.length(ref),
   sizeInScripts: ({ lists }, ref) => lists.length(ref),
   digest: digestList,
   rdb: { forms: { [RDB_LIST]: OLDEST_REDIS }, dump: writeList, newExporter: null },

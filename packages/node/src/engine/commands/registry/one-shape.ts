@@ -17,6 +17,7 @@ export function inOneShape(spec: CommandSpec): CommandSpec {
     kind: given.kind,
     arity: given.arity,
     run: given.run,
+    cost: given.cost,
     flags: given.flags,
     waits: given.waits,
     asRead: given.asRead,

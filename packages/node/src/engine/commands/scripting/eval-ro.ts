@@ -1,6 +1,7 @@
 import type { WriteCommand } from "../command.ts";
 import { callFacts } from "./call-facts.ts";
 import { textOnlyRead, runText } from "./run-script.ts";
+import { scriptCost } from "../costs.ts";
 
 /** EVAL_RO script numkeys [key ...] [arg ...] */
 export const evalRo: WriteCommand = {
@@ -10,6 +11,7 @@ export const evalRo: WriteCommand = {
   summary: "Runs a read-only Lua script",
   complexity: "Depends on the script",
   since: "7.0.0",
+  cost: scriptCost,
   run: (context) => runText(context, true),
   asRead: textOnlyRead,
 };

@@ -1,6 +1,7 @@
 import type { WriteCommand } from "../command.ts";
 import { callFacts } from "./call-facts.ts";
 import { hashOnlyRead, runHash } from "./run-script.ts";
+import { scriptCost } from "../costs.ts";
 
 /** EVALSHA_RO sha1 numkeys [key ...] [arg ...] */
 export const evalshaRo: WriteCommand = {
@@ -10,6 +11,7 @@ export const evalshaRo: WriteCommand = {
   summary: "Runs a cached read-only Lua script by its SHA-1 digest",
   complexity: "Depends on the script",
   since: "7.0.0",
+  cost: scriptCost,
   run: (context) => runHash(context, true),
   asRead: hashOnlyRead,
 };

@@ -1,6 +1,7 @@
 import type { WriteCommand } from "../command.ts";
 import { callFacts } from "./call-facts.ts";
 import { hashAsRead, runHash } from "./run-script.ts";
+import { scriptCost } from "../costs.ts";
 
 /** EVALSHA sha1 numkeys [key ...] [arg ...] */
 export const evalsha: WriteCommand = {
@@ -10,6 +11,7 @@ export const evalsha: WriteCommand = {
   summary: "Runs a cached Lua script by its SHA-1 digest",
   complexity: "Depends on the script",
   since: "2.6.0",
+  cost: scriptCost,
   run: (context) => runHash(context, false),
   grows: "asScriptsBefore",
   asRead: hashAsRead,

@@ -1,6 +1,7 @@
 import type { WriteCommand } from "../command.ts";
 import { callFacts } from "./call-facts.ts";
 import { functionOnlyRead, runFunction } from "./run-script.ts";
+import { scriptCost } from "../costs.ts";
 
 /** FCALL_RO function numkeys [key ...] [arg ...] */
 export const fcallRo: WriteCommand = {
@@ -10,6 +11,7 @@ export const fcallRo: WriteCommand = {
   summary: "Calls a read-only function",
   complexity: "Depends on the function",
   since: "7.0.0",
+  cost: scriptCost,
   run: (context) => runFunction(context, true),
   asRead: functionOnlyRead,
 };

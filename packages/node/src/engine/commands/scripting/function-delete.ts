@@ -1,5 +1,6 @@
 import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
 import type { WriteCommand } from "../command.ts";
+import { basicCost } from "../costs.ts";
 
 /** FUNCTION DELETE library-name */
 export const functionDelete: WriteCommand = {
@@ -16,6 +17,7 @@ export const functionDelete: WriteCommand = {
   arguments: [{ name: "library-name", type: "string" }],
   tips: ["request_policy:all_shards", "response_policy:all_succeeded"],
   needsLevel: APPLICATIONS_LEVEL,
+  cost: basicCost,
   run: ({ argv, reply, scripts }) => {
     if (scripts.libraries.delete(argv.latin1(2))) reply.ok();
     else reply.error("ERR Library not found");

@@ -1,6 +1,7 @@
 import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
 import type { WriteCommand } from "../command.ts";
 import { subcommandSyntaxText } from "../registry/subcommand-syntax.ts";
+import { basicCost } from "../costs.ts";
 
 /** FUNCTION FLUSH [ASYNC | SYNC]: both mean the same. */
 export const functionFlush: WriteCommand = {
@@ -27,6 +28,7 @@ export const functionFlush: WriteCommand = {
   ],
   tips: ["request_policy:all_shards", "response_policy:all_succeeded"],
   needsLevel: APPLICATIONS_LEVEL,
+  cost: basicCost,
   run: ({ argv, reply, scripts }) => {
     if (argv.count > 3) return reply.error(subcommandSyntaxText(argv, "FUNCTION"));
     if (argv.count === 3 && !argv.isWord(2, "ASYNC") && !argv.isWord(2, "SYNC")) {

@@ -6,7 +6,8 @@ export const functionKill: EdgeCommand = {
   kind: "edge",
   name: "function|kill",
   summary: "Terminates the running function",
-  differs: "never finds anything to terminate; `lua-step-limit` aborts code that runs too long",
+  differs:
+    "never finds anything to terminate; `busy-reply-threshold` aborts code that runs too long",
   complexity: "O(1)",
   since: "7.0.0",
   group: "scripting",

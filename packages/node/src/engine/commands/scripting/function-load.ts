@@ -1,6 +1,7 @@
 import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
 import type { WriteCommand } from "../command.ts";
 import { quotedArgument } from "../registry/refusal.ts";
+import { scriptCost } from "../costs.ts";
 
 /** FUNCTION LOAD [REPLACE] function-code */
 export const functionLoad: WriteCommand = {
@@ -20,13 +21,14 @@ export const functionLoad: WriteCommand = {
   ],
   tips: ["request_policy:all_shards", "response_policy:all_succeeded"],
   needsLevel: APPLICATIONS_LEVEL,
-  run: ({ argv, reply, scripts }) => {
+  cost: scriptCost,
+  run: ({ argv, reply, scripts, budget }) => {
     const last = argv.count - 1;
     for (let index = 2; index < last; index++) {
       if (argv.isWord(index, "REPLACE")) continue;
       return reply.error(`ERR Unknown option given: ${quotedArgument(argv, index)}`);
     }
-    const library = scripts.libraries.load(argv.latin1(last), last > 2);
+    const library = scripts.libraries.load(argv.latin1(last), last > 2, budget);
     if (typeof library === "string") reply.error(library);
     else reply.bulkText(library.name);
   },

@@ -5,6 +5,7 @@ import type { Argv } from "../../resp/argv.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { subcommandSyntaxText } from "../registry/subcommand-syntax.ts";
 import type { RestorePolicy } from "../views/scripts-view.ts";
+import { unpackingCharge, scriptCost } from "../costs.ts";
 
 /** FUNCTION RESTORE serialized-value [FLUSH | APPEND | REPLACE] */
 export const functionRestore: WriteCommand = {
@@ -33,6 +34,7 @@ export const functionRestore: WriteCommand = {
   ],
   tips: ["request_policy:all_shards", "response_policy:all_succeeded"],
   needsLevel: APPLICATIONS_LEVEL,
+  cost: scriptCost,
   run: runRestore,
 };
 
@@ -45,8 +47,9 @@ function runRestore(context: WriteContext): void {
       "ERR Wrong restore policy given, value should be either FLUSH, APPEND or REPLACE.",
     );
   }
-  const codes = readLibraries(argv.bytes(2), payloadVersionMax(context));
-  const error = typeof codes === "string" ? codes : scripts.libraries.restore(codes, policy);
+  const codes = readLibraries(argv.bytes(2), payloadVersionMax(context), unpackingCharge(context));
+  const error =
+    typeof codes === "string" ? codes : scripts.libraries.restore(codes, policy, context.budget);
   if (error === null) reply.ok();
   else reply.error(error);
 }

@@ -8,6 +8,7 @@ import { NOT_AN_INTEGER } from "../error-texts.ts";
 import { readKeyCount } from "./key-count.ts";
 import { NO_WRITES } from "./script-flags.ts";
 import type { Script, ScriptAsker } from "../views/scripts-view.ts";
+import { scriptCost } from "../costs.ts";
 
 const NO_SCRIPT = "NOSCRIPT No matching script. Please use EVAL.";
 const NOT_A_COUNT = "ERR Bad number of keys provided";
@@ -18,7 +19,7 @@ const EXCLAMATION_MARK = 0x21;
 export function runText(context: WriteContext, isReadOnly: boolean): void {
   const keyCount = readKeyCount(context, NOT_AN_INTEGER);
   if (keyCount < 0) return;
-  const script = context.scripts.cache.take(context.argv.latin1(1), "evaluated");
+  const script = context.scripts.cache.take(context.argv.latin1(1), "evaluated", context.budget);
   if (typeof script === "string") context.reply.error(script);
   else run(script, context, keyCount, isReadOnly);
 }
@@ -80,6 +81,7 @@ function readRun(
 ): ReadRun | null {
   if (script === undefined) return null;
   return {
+    cost: scriptCost,
     run: (context: KeyContext) => {
       const keyCount = readKeyCount(context, notANumber);
       if (keyCount < 0) return;

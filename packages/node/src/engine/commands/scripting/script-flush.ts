@@ -1,5 +1,6 @@
 import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
 import type { WriteCommand } from "../command.ts";
+import { basicCost } from "../costs.ts";
 
 /** SCRIPT FLUSH [ASYNC | SYNC]: both mean the same. */
 export const scriptFlush: WriteCommand = {
@@ -28,6 +29,7 @@ export const scriptFlush: WriteCommand = {
   history: [["6.2.0", "Added the `ASYNC` and `SYNC` options."]],
   tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],
   needsLevel: APPLICATIONS_LEVEL,
+  cost: basicCost,
   run: ({ argv, reply, scripts }) => {
     const isPlain = argv.count === 2;
     if (!isPlain && !(argv.count === 3 && (argv.isWord(2, "ASYNC") || argv.isWord(2, "SYNC")))) {

@@ -1,5 +1,6 @@
 import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
 import type { WriteCommand } from "../command.ts";
+import { scriptCost } from "../costs.ts";
 
 /** SCRIPT LOAD script */
 export const scriptLoad: WriteCommand = {
@@ -16,8 +17,9 @@ export const scriptLoad: WriteCommand = {
   arguments: [{ name: "script", type: "string" }],
   tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],
   needsLevel: APPLICATIONS_LEVEL,
-  run: ({ argv, reply, scripts }) => {
-    const script = scripts.cache.take(argv.latin1(2), "loaded");
+  cost: scriptCost,
+  run: ({ argv, reply, scripts, budget }) => {
+    const script = scripts.cache.take(argv.latin1(2), "loaded", budget);
     if (typeof script === "string") reply.error(script);
     else reply.bulkText(script.hash);
   },

@@ -1,5 +1,6 @@
 import { BASE_LEVEL } from "../../feature-level.ts";
 import type { ReadCommand } from "../command.ts";
+import { basicCost } from "../costs.ts";
 
 /** DBSIZE: keys that have expired and are not removed yet count, as in Redis. */
 export const dbsize: ReadCommand = {
@@ -16,5 +17,6 @@ export const dbsize: ReadCommand = {
   keySpecs: [],
   arguments: [],
   tips: ["request_policy:all_shards", "response_policy:agg_sum"],
+  cost: basicCost,
   run: ({ reply, keyspace }) => reply.integer(keyspace.sizeOf(keyspace.database)),
 };

@@ -1,6 +1,7 @@
 import { BASE_LEVEL } from "../../feature-level.ts";
 import type { WriteCommand } from "../command.ts";
 import { flushKeyspace } from "./flush-keyspace.ts";
+import { flushCost } from "../costs.ts";
 
 /** FLUSHDB [ASYNC | SYNC] */
 export const flushdb: WriteCommand = {
@@ -31,5 +32,6 @@ export const flushdb: WriteCommand = {
     ["6.2.0", "Added the `SYNC` option."],
   ],
   tips: ["request_policy:all_shards", "response_policy:all_succeeded"],
+  cost: flushCost,
   run: (context) => flushKeyspace(context, context.keyspace.database),
 };

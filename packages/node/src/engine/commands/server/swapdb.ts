@@ -20,6 +20,7 @@ export const swapdb: WriteCommand = {
   ],
   needsLevel: DATABASES_LEVEL,
   wasNotForScripts: true,
+  cost: (estimate) => estimate.work(30_000),
   run: runSwapdb,
 };
 

@@ -3,6 +3,7 @@ import type { WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 import { ArgumentRange } from "../arguments/argument-range.ts";
 import { openSetToWrite } from "./open-set.ts";
+import { seekCost } from "../costs.ts";
 
 /** SADD key member [member ...] */
 export const sadd: WriteCommand = {
@@ -28,6 +29,7 @@ export const sadd: WriteCommand = {
     { name: "member", type: "string", flags: ["multiple"] },
   ],
   history: [["2.4.0", "Accepts multiple members."]],
+  cost: seekCost,
   run: runSadd,
 };
 

@@ -1,6 +1,7 @@
 import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { openSetToRead } from "./open-set.ts";
+import { basicCost } from "../costs.ts";
 
 /** SCARD key */
 export const scard: ReadCommand = {
@@ -22,6 +23,7 @@ export const scard: ReadCommand = {
     },
   ],
   arguments: [{ name: "key", type: "key", keySpecIndex: 0 }],
+  cost: basicCost,
   run: runScard,
 };
 

@@ -2,6 +2,7 @@ import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { replyFound } from "./reply-members.ts";
 import { subtract } from "./set-operations.ts";
+import { combinationCost } from "../combination-costs.ts";
 
 /** SDIFF key [key ...] */
 export const sdiff: ReadCommand = {
@@ -24,6 +25,7 @@ export const sdiff: ReadCommand = {
   ],
   arguments: [{ name: "key", type: "key", keySpecIndex: 0, flags: ["multiple"] }],
   tips: ["nondeterministic_output_order"],
+  cost: combinationCost("difference", "set"),
   run: runSdiff,
 };
 

@@ -2,6 +2,7 @@ import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { subtract } from "./set-operations.ts";
 import { storeMembers } from "./store-members.ts";
+import { combinationCost } from "../combination-costs.ts";
 
 /** SDIFFSTORE destination key [key ...] */
 export const sdiffstore: WriteCommand = {
@@ -32,6 +33,7 @@ export const sdiffstore: WriteCommand = {
     { name: "key", type: "key", keySpecIndex: 1, flags: ["multiple"] },
   ],
   grows: "byCopies",
+  cost: combinationCost("difference", "storedSet"),
   run: runSdiffstore,
 };
 

@@ -2,6 +2,7 @@ import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { replyFound } from "./reply-members.ts";
 import { intersect } from "./set-operations.ts";
+import { combinationCost } from "../combination-costs.ts";
 
 /** SINTER key [key ...] */
 export const sinter: ReadCommand = {
@@ -24,6 +25,7 @@ export const sinter: ReadCommand = {
   ],
   arguments: [{ name: "key", type: "key", keySpecIndex: 0, flags: ["multiple"] }],
   tips: ["nondeterministic_output_order"],
+  cost: combinationCost("intersection", "set"),
   run: runSinter,
 };
 

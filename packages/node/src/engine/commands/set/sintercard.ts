@@ -3,6 +3,7 @@ import type { KeyContext, ReadCommand } from "../command.ts";
 import { SYNTAX_ERROR } from "../error-texts.ts";
 import { parseInteger } from "../arguments/integer.ts";
 import { intersect } from "./set-operations.ts";
+import { combinationCost } from "../combination-costs.ts";
 
 /** SINTERCARD numkeys key [key ...] [LIMIT limit] */
 export const sintercard: ReadCommand = {
@@ -28,6 +29,7 @@ export const sintercard: ReadCommand = {
     { name: "key", type: "key", keySpecIndex: 0, flags: ["multiple"] },
     { name: "limit", type: "integer", token: "LIMIT", flags: ["optional"] },
   ],
+  cost: combinationCost("intersection", "count"),
   run: runSintercard,
 };
 

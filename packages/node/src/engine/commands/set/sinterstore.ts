@@ -2,6 +2,7 @@ import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { intersect } from "./set-operations.ts";
 import { storeMembers } from "./store-members.ts";
+import { combinationCost } from "../combination-costs.ts";
 
 /** SINTERSTORE destination key [key ...] */
 export const sinterstore: WriteCommand = {
@@ -32,6 +33,7 @@ export const sinterstore: WriteCommand = {
     { name: "key", type: "key", keySpecIndex: 1, flags: ["multiple"] },
   ],
   grows: "byCopies",
+  cost: combinationCost("intersection", "storedSet"),
   run: runSinterstore,
 };
 

@@ -1,6 +1,7 @@
 import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { openSetToRead } from "./open-set.ts";
+import { seekCost } from "../costs.ts";
 
 /** SISMEMBER key member */
 export const sismember: ReadCommand = {
@@ -25,6 +26,7 @@ export const sismember: ReadCommand = {
     { name: "key", type: "key", keySpecIndex: 0 },
     { name: "member", type: "string" },
   ],
+  cost: seekCost,
   run: runSismember,
 };
 

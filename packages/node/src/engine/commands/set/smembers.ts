@@ -1,6 +1,7 @@
 import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { openSetToRead, replyMembers } from "./open-set.ts";
+import { costPerElement, WALK_NS } from "../costs.ts";
 
 /** SMEMBERS key */
 export const smembers: ReadCommand = {
@@ -23,6 +24,7 @@ export const smembers: ReadCommand = {
   ],
   arguments: [{ name: "key", type: "key", keySpecIndex: 0 }],
   tips: ["nondeterministic_output_order"],
+  cost: costPerElement(WALK_NS),
   run: runSmembers,
 };
 

@@ -1,6 +1,7 @@
 import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { openSetToRead } from "./open-set.ts";
+import { seekCost } from "../costs.ts";
 
 /** SMISMEMBER key member [member ...] */
 export const smismember: ReadCommand = {
@@ -25,6 +26,7 @@ export const smismember: ReadCommand = {
     { name: "key", type: "key", keySpecIndex: 0 },
     { name: "member", type: "string", flags: ["multiple"] },
   ],
+  cost: seekCost,
   run: runSmismember,
 };
 

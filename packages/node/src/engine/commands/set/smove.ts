@@ -5,6 +5,7 @@ import { ValueType } from "@ferrite/storage";
 import { ArgumentRange } from "../arguments/argument-range.ts";
 import { findOfType, OTHER_TYPE } from "../lookup.ts";
 import { tellRemoval } from "../removal-events.ts";
+import { seekCost } from "../costs.ts";
 
 /** SMOVE source destination member */
 export const smove: WriteCommand = {
@@ -35,6 +36,7 @@ export const smove: WriteCommand = {
     { name: "destination", type: "key", keySpecIndex: 1 },
     { name: "member", type: "string" },
   ],
+  cost: seekCost,
   run: runSmove,
 };
 

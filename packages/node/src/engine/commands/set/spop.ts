@@ -6,6 +6,7 @@ import { parseInteger } from "../arguments/integer.ts";
 import { drawRanks, randomRank } from "../random-ranks.ts";
 import { tellRemoval } from "../removal-events.ts";
 import { openSetToWrite, replyMembers } from "./open-set.ts";
+import { popCost, SEEK_NS } from "../costs.ts";
 
 /** SPOP key [count] */
 export const spop: WriteCommand = {
@@ -32,6 +33,7 @@ export const spop: WriteCommand = {
   ],
   history: [["3.2.0", "Added the `count` argument."]],
   tips: ["nondeterministic_output"],
+  cost: popCost(SEEK_NS),
   run: runSpop,
 };
 

@@ -3,6 +3,7 @@ import type { KeyContext, ReadCommand } from "../command.ts";
 import { SYNTAX_ERROR } from "../error-texts.ts";
 import { drawRanks, randomRank, readRandomCount } from "../random-ranks.ts";
 import { openSetToRead } from "./open-set.ts";
+import { drawCost } from "../costs.ts";
 
 /** SRANDMEMBER key [count] */
 export const srandmember: ReadCommand = {
@@ -30,6 +31,7 @@ export const srandmember: ReadCommand = {
   ],
   history: [["2.6.0", "Added the `count` argument."]],
   tips: ["nondeterministic_output"],
+  cost: drawCost,
   run: runSrandmember,
 };
 

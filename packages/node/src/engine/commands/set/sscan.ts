@@ -2,6 +2,7 @@ import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { ValueType } from "@ferrite/storage";
 import { scanCollection } from "../collection-scan.ts";
+import { collectionScanCost } from "../costs.ts";
 
 /** SSCAN key cursor [MATCH pattern] [COUNT count] */
 export const sscan: ReadCommand = {
@@ -32,6 +33,7 @@ export const sscan: ReadCommand = {
     { name: "count", type: "integer", token: "COUNT", flags: ["optional"] },
   ],
   tips: ["nondeterministic_output"],
+  cost: collectionScanCost,
   run: runSscan,
 };
 

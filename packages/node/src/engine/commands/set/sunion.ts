@@ -2,6 +2,7 @@ import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { replyFound } from "./reply-members.ts";
 import { unite } from "./set-operations.ts";
+import { combinationCost } from "../combination-costs.ts";
 
 /** SUNION key [key ...] */
 export const sunion: ReadCommand = {
@@ -24,6 +25,7 @@ export const sunion: ReadCommand = {
   ],
   arguments: [{ name: "key", type: "key", keySpecIndex: 0, flags: ["multiple"] }],
   tips: ["nondeterministic_output_order"],
+  cost: combinationCost("union", "set"),
   run: runSunion,
 };
 

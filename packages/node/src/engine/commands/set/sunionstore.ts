@@ -2,6 +2,7 @@ import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { walkAll } from "./set-operations.ts";
 import { storeMembers } from "./store-members.ts";
+import { combinationCost } from "../combination-costs.ts";
 
 /** SUNIONSTORE destination key [key ...] */
 export const sunionstore: WriteCommand = {
@@ -32,6 +33,7 @@ export const sunionstore: WriteCommand = {
     { name: "key", type: "key", keySpecIndex: 1, flags: ["multiple"] },
   ],
   grows: "byCopies",
+  cost: combinationCost("union", "storedSet"),
   run: runSunionstore,
 };
 

@@ -10,6 +10,7 @@ export const setType: ValueTypeSpec = {
   name: "set",
   redisType: 2,
   encoding: ({ sets }, ref) => sets.encodingName(ref),
+  length: ({ sets }, ref) => sets.open(ref).length,
   sizeInScripts: ({ sets }, ref) => sets.open(ref).length,
   digest: digestSet,
   rdb: { forms: { [RDB_SET]: OLDEST_REDIS }, dump: writeSet, newExporter: null },

@@ -11,6 +11,7 @@ export const sortedSetType: ValueTypeSpec = {
   name: "zset",
   redisType: 3,
   encoding: ({ sortedSets }, ref) => sortedSets.encodingName(ref),
+  length: ({ sortedSets }, ref) => sortedSets.length(ref),
   sizeInScripts: ({ sortedSets }, ref) => sortedSets.length(ref),
   digest: digestSortedSet,
   rdb: { forms: { [RDB_SORTED_SET]: OLDEST_REDIS }, dump: writeSortedSet, newExporter: null },

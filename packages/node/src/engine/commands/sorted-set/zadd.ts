@@ -1,6 +1,7 @@
 import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { WriteCommand } from "../command.ts";
 import { addMembers } from "./add-members.ts";
+import { seekCost } from "../costs.ts";
 
 /** ZADD key [NX | XX] [GT | LT] [CH] [INCR] score member [score member ...] */
 export const zadd: WriteCommand = {
@@ -61,5 +62,6 @@ export const zadd: WriteCommand = {
     ["3.0.2", "Added the `XX`, `NX`, `CH` and `INCR` options."],
     ["6.2.0", "Added the `GT` and `LT` options."],
   ],
+  cost: seekCost,
   run: (context) => addMembers(context, false),
 };

@@ -1,6 +1,7 @@
 import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { WriteCommand } from "../command.ts";
 import { addMembers } from "./add-members.ts";
+import { seekCost } from "../costs.ts";
 
 /** ZINCRBY key increment member */
 export const zincrby: WriteCommand = {
@@ -26,5 +27,6 @@ export const zincrby: WriteCommand = {
     { name: "increment", type: "integer" },
     { name: "member", type: "string" },
   ],
+  cost: seekCost,
   run: (context) => addMembers(context, true),
 };

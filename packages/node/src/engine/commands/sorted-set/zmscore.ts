@@ -3,6 +3,7 @@ import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { findOfTypeToRead, OTHER_TYPE } from "../lookup.ts";
 import { replyScore } from "./score-reply.ts";
+import { seekCost } from "../costs.ts";
 
 /** ZMSCORE key member [member ...] */
 export const zmscore: ReadCommand = {
@@ -27,6 +28,7 @@ export const zmscore: ReadCommand = {
     { name: "key", type: "key", keySpecIndex: 0 },
     { name: "member", type: "string", flags: ["multiple"] },
   ],
+  cost: seekCost,
   run: runZmscore,
 };
 

@@ -6,6 +6,7 @@ import { INT64_MAX } from "../arguments/integer.ts";
 import { findOfTypeToRead, OTHER_TYPE } from "../lookup.ts";
 import { drawRanks, randomRank, readRandomCount } from "../random-ranks.ts";
 import { memberForm, replyMember, replyMembers } from "./member-reply.ts";
+import { drawCost } from "../costs.ts";
 
 /** ZRANDMEMBER key [count [WITHSCORES]] */
 export const zrandmember: ReadCommand = {
@@ -40,6 +41,7 @@ export const zrandmember: ReadCommand = {
     },
   ],
   tips: ["nondeterministic_output"],
+  cost: drawCost,
   run: runZrandmember,
 };
 

@@ -1,6 +1,7 @@
 import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { ReadCommand } from "../command.ts";
 import { replyRank } from "./member-rank.ts";
+import { seekCost } from "../costs.ts";
 
 /** ZRANK key member [WITHSCORE] */
 export const zrank: ReadCommand = {
@@ -33,5 +34,6 @@ export const zrank: ReadCommand = {
     },
   ],
   history: [["7.2.0", "`WITHSCORE`."]],
+  cost: seekCost,
   run: (context) => replyRank(context, zrank),
 };

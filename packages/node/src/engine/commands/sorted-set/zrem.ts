@@ -4,6 +4,7 @@ import type { WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 import { findOfType, OTHER_TYPE } from "../lookup.ts";
 import { tellRemoval } from "../removal-events.ts";
+import { costPerArgument, SEEK_NS } from "../costs.ts";
 
 /** ZREM key member [member ...] */
 export const zrem: WriteCommand = {
@@ -29,6 +30,7 @@ export const zrem: WriteCommand = {
     { name: "member", type: "string", flags: ["multiple"] },
   ],
   history: [["2.4.0", "Accepts multiple members."]],
+  cost: costPerArgument(SEEK_NS),
   run: runZrem,
 };
 

@@ -1,6 +1,7 @@
 import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { ReadCommand } from "../command.ts";
 import { replyRank } from "./member-rank.ts";
+import { seekCost } from "../costs.ts";
 
 /** ZREVRANK key member [WITHSCORE] */
 export const zrevrank: ReadCommand = {
@@ -33,5 +34,6 @@ export const zrevrank: ReadCommand = {
     },
   ],
   history: [["7.2.0", "`WITHSCORE`."]],
+  cost: seekCost,
   run: (context) => replyRank(context, zrevrank),
 };

@@ -3,6 +3,7 @@ import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import { formatDouble } from "../../resp/double.ts";
 import { scanCollection } from "../collection-scan.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
+import { collectionScanCost } from "../costs.ts";
 
 /** ZSCAN key cursor [MATCH pattern] [COUNT count] */
 export const zscan: ReadCommand = {
@@ -33,6 +34,7 @@ export const zscan: ReadCommand = {
     { name: "count", type: "integer", token: "COUNT", flags: ["optional"] },
   ],
   tips: ["nondeterministic_output"],
+  cost: collectionScanCost,
   run: runZscan,
 };
 

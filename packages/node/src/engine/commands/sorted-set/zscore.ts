@@ -3,6 +3,7 @@ import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { findOfTypeToRead, OTHER_TYPE } from "../lookup.ts";
 import { replyScore } from "./score-reply.ts";
+import { seekCost } from "../costs.ts";
 
 /** ZSCORE key member */
 export const zscore: ReadCommand = {
@@ -27,6 +28,7 @@ export const zscore: ReadCommand = {
     { name: "key", type: "key", keySpecIndex: 0 },
     { name: "member", type: "string" },
   ],
+  cost: seekCost,
   run: runZscore,
 };
 

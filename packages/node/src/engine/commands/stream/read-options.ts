@@ -41,7 +41,7 @@ export function portionOf(argv: Argv): number {
   return typeof options === "string" ? Infinity : options.most;
 }
 
-function parseReadOptions(argv: Argv, isGroup: boolean): ReadOptions | string {
+export function parseReadOptions(argv: Argv, isGroup: boolean): ReadOptions | string {
   const options: Options = {
     keysFrom: 0,
     streams: 0,

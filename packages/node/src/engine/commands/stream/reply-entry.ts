@@ -2,8 +2,11 @@
 import type { EntryPlace, KeyspaceApi, RowReader, StreamId } from "@ferrite/storage";
 import type { Reply } from "../../resp/reply.ts";
 import { replyId } from "./stream-id-text.ts";
+import { SilentReply } from "../../resp/silent-reply.ts";
 
 export function replyEntry(reply: Reply, entry: RowReader): void {
+  // A write can name an entry with very many fields again and again.
+  if (reply.hasOverflowed || reply instanceof SilentReply) return;
   reply.array(2);
   replyId(reply, entry.id);
   reply.array(2 * entry.fieldCount);

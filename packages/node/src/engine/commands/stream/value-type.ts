@@ -7,6 +7,10 @@ export const streamType: ValueTypeSpec = {
   name: "stream",
   redisType: 6,
   encoding: () => "stream",
+  length: ({ streams }, ref) => {
+    streams.open(ref);
+    return streams.head.length;
+  },
   sizeInScripts: () => 0,
   digest: digestStream,
   rdb: { forms: { [RDB_STREAM]: 700 }, dump: writeStream, newExporter: null },

@@ -4,6 +4,7 @@ import type { KeyContext, WriteCommand } from "../command.ts";
 import { OTHER_TYPE } from "../lookup.ts";
 import { closeGroup, openGroup, openStreamToRead } from "./open-stream.ts";
 import { parseId } from "./parse-stream-id.ts";
+import { costPerArgument, SEEK_NS } from "../costs.ts";
 
 /** XACK key group id [id ...] */
 export const xack: WriteCommand = {
@@ -29,6 +30,7 @@ export const xack: WriteCommand = {
     { name: "group", type: "string" },
     { name: "id", type: "string", flags: ["multiple"] },
   ],
+  cost: costPerArgument(SEEK_NS),
   run: runXack,
 };
 

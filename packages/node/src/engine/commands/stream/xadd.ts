@@ -8,6 +8,7 @@ import { wrongArityText } from "../registry/refusal.ts";
 import { openStream } from "./open-stream.ts";
 import { replyId } from "./stream-id-text.ts";
 import { TrimOptions } from "./trim-options.ts";
+import { trimCost } from "./costs.ts";
 
 /** XADD key [NOMKSTREAM] [<MAXLEN | MINID> [= | ~] threshold [LIMIT count]] <* | id> field value [field value ...] */
 export const xadd: WriteCommand = {
@@ -88,6 +89,7 @@ export const xadd: WriteCommand = {
     ["7.0.0", "Added the `<ms>-*` ID form, for which the server generates the sequence number."],
   ],
   tips: ["nondeterministic_output"],
+  cost: trimCost,
   run: runXadd,
 };
 

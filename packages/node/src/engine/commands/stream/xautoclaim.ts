@@ -11,6 +11,7 @@ import { closeGroup, noGroup, openGroup, openStreamToRead } from "./open-stream.
 import { parseRangeStart } from "./parse-stream-id.ts";
 import { replyDelivered } from "./reply-entry.ts";
 import { replyId } from "./stream-id-text.ts";
+import { autoClaimCost } from "./costs.ts";
 
 /** XAUTOCLAIM key group consumer min-idle-time start [COUNT count] [JUSTID] */
 export const xautoclaim: WriteCommand = {
@@ -42,6 +43,7 @@ export const xautoclaim: WriteCommand = {
   ],
   history: [["7.0.0", "Also returns the pending IDs that were deleted from the stream."]],
   tips: ["nondeterministic_output"],
+  cost: autoClaimCost,
   run: runXautoclaim,
 };
 

@@ -10,6 +10,7 @@ import { closeGroup, noGroup, openGroup, openStreamToRead } from "./open-stream.
 import { INVALID_ID, readId } from "./parse-stream-id.ts";
 import { replyDelivered } from "./reply-entry.ts";
 import { replyId } from "./stream-id-text.ts";
+import { namedEntriesCost } from "./costs.ts";
 
 /** XCLAIM key group consumer min-idle-time id [id ...] [IDLE ms] [TIME unix-time-milliseconds] [RETRYCOUNT count] [FORCE] [JUSTID] [LASTID id] */
 export const xclaim: WriteCommand = {
@@ -44,6 +45,7 @@ export const xclaim: WriteCommand = {
     { name: "id", type: "string", token: "LASTID", flags: ["optional"] },
   ],
   tips: ["nondeterministic_output"],
+  cost: namedEntriesCost(5, true),
   run: runXclaim,
 };
 

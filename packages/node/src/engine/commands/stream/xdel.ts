@@ -5,6 +5,7 @@ import { KeyEvent } from "../key-event.ts";
 import { OTHER_TYPE } from "../lookup.ts";
 import { openStream } from "./open-stream.ts";
 import { parseId } from "./parse-stream-id.ts";
+import { namedEntriesCost } from "./costs.ts";
 
 /** XDEL key id [id ...] */
 export const xdel: WriteCommand = {
@@ -29,6 +30,7 @@ export const xdel: WriteCommand = {
     { name: "key", type: "key", keySpecIndex: 0 },
     { name: "id", type: "string", flags: ["multiple"] },
   ],
+  cost: namedEntriesCost(2, false),
   run: runXdel,
 };
 

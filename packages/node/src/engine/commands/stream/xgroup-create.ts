@@ -8,6 +8,7 @@ import { openStreamOfGroup, readGroupOptions } from "./group-arguments.ts";
 import { closeGroup, openGroup } from "./open-stream.ts";
 import { parseId } from "./parse-stream-id.ts";
 import { subcommandSyntaxText } from "../registry/subcommand-syntax.ts";
+import { costPerArgument, SEEK_NS } from "../costs.ts";
 
 /** XGROUP CREATE key groupname <id | $> [MKSTREAM] [ENTRIESREAD entries_read] */
 export const xgroupCreate: WriteCommand = {
@@ -43,6 +44,7 @@ export const xgroupCreate: WriteCommand = {
     { name: "entries_read", type: "integer", token: "ENTRIESREAD", flags: ["optional"] },
   ],
   history: [["7.0.0", "Added the `ENTRIESREAD` option."]],
+  cost: costPerArgument(SEEK_NS),
   run: runXgroupCreate,
 };
 

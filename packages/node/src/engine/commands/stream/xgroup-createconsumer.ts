@@ -4,6 +4,7 @@ import { ArgumentRange } from "../arguments/argument-range.ts";
 import { openExistingGroup } from "./group-arguments.ts";
 import { closeGroup } from "./open-stream.ts";
 import { seeConsumer } from "./see-consumer.ts";
+import { costPerArgument, SEEK_NS } from "../costs.ts";
 
 /** XGROUP CREATECONSUMER key groupname consumername */
 export const xgroupCreateconsumer: WriteCommand = {
@@ -29,6 +30,7 @@ export const xgroupCreateconsumer: WriteCommand = {
     { name: "groupname", type: "string" },
     { name: "consumername", type: "string" },
   ],
+  cost: costPerArgument(SEEK_NS),
   run: runXgroupCreateconsumer,
 };
 

@@ -4,6 +4,7 @@ import { KeyEvent } from "../key-event.ts";
 import { ArgumentRange } from "../arguments/argument-range.ts";
 import { openExistingGroup } from "./group-arguments.ts";
 import { closeGroup } from "./open-stream.ts";
+import { consumerRemovalCost } from "./costs.ts";
 
 /** XGROUP DELCONSUMER key groupname consumername */
 export const xgroupDelconsumer: WriteCommand = {
@@ -29,6 +30,7 @@ export const xgroupDelconsumer: WriteCommand = {
     { name: "groupname", type: "string" },
     { name: "consumername", type: "string" },
   ],
+  cost: consumerRemovalCost,
   run: runXgroupDelconsumer,
 };
 

@@ -5,6 +5,7 @@ import { ArgumentRange } from "../arguments/argument-range.ts";
 import { OTHER_TYPE } from "../lookup.ts";
 import { openStreamOfGroup } from "./group-arguments.ts";
 import { openGroup } from "./open-stream.ts";
+import { costPerArgument, SEEK_NS } from "../costs.ts";
 
 /** XGROUP DESTROY key groupname */
 export const xgroupDestroy: WriteCommand = {
@@ -29,6 +30,7 @@ export const xgroupDestroy: WriteCommand = {
     { name: "key", type: "key", keySpecIndex: 0 },
     { name: "groupname", type: "string" },
   ],
+  cost: costPerArgument(SEEK_NS),
   run: runXgroupDestroy,
 };
 

@@ -1,6 +1,7 @@
 import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { replyHelp } from "../registry/help.ts";
+import { basicCost } from "../costs.ts";
 
 /** XGROUP HELP */
 export const xgroupHelp: ReadCommand = {
@@ -16,6 +17,7 @@ export const xgroupHelp: ReadCommand = {
   categories: ["stream", "slow"],
   keySpecs: [],
   arguments: [],
+  cost: basicCost,
   run: runHelp,
 };
 

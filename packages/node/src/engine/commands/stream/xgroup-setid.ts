@@ -6,6 +6,7 @@ import { openExistingGroup, readGroupOptions } from "./group-arguments.ts";
 import { closeGroup } from "./open-stream.ts";
 import { parseId, readEdge } from "./parse-stream-id.ts";
 import { subcommandSyntaxText } from "../registry/subcommand-syntax.ts";
+import { costPerArgument, SEEK_NS } from "../costs.ts";
 
 /** XGROUP SETID key groupname <id | $> [ENTRIESREAD entries_read] */
 export const xgroupSetid: WriteCommand = {
@@ -40,6 +41,7 @@ export const xgroupSetid: WriteCommand = {
     { name: "entries_read", type: "integer", token: "ENTRIESREAD", flags: ["optional"] },
   ],
   history: [["7.0.0", "Added the `ENTRIESREAD` option."]],
+  cost: costPerArgument(SEEK_NS),
   run: runXgroupSetid,
 };
 

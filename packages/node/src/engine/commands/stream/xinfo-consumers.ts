@@ -2,6 +2,7 @@ import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { openStreamOfInfo } from "./info-stream.ts";
 import { noGroupOfKey, openGroup } from "./open-stream.ts";
+import { consumersInfoCost } from "./costs.ts";
 
 /** XINFO CONSUMERS key groupname */
 export const xinfoConsumers: ReadCommand = {
@@ -27,6 +28,7 @@ export const xinfoConsumers: ReadCommand = {
     { name: "groupname", type: "string" },
   ],
   tips: ["nondeterministic_output"],
+  cost: consumersInfoCost,
   run: runXinfoConsumers,
 };
 

@@ -4,6 +4,7 @@ import type { KeyContext, ReadCommand } from "../command.ts";
 import { openStreamOfInfo, replyIfKnown } from "./info-stream.ts";
 import { replyId } from "./stream-id-text.ts";
 import { lagOf } from "./stream-lag.ts";
+import { groupsInfoCost } from "./costs.ts";
 
 /** XINFO GROUPS key */
 export const xinfoGroups: ReadCommand = {
@@ -26,6 +27,7 @@ export const xinfoGroups: ReadCommand = {
   ],
   arguments: [{ name: "key", type: "key", keySpecIndex: 0 }],
   history: [["7.0.0", "Added the `entries-read` and `lag` fields."]],
+  cost: groupsInfoCost,
   run: runXinfoGroups,
 };
 

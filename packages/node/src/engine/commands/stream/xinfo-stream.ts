@@ -9,6 +9,7 @@ import { replyEntry, replyForwards } from "./reply-entry.ts";
 import { replyGroupInFull } from "./reply-group.ts";
 import { replyId } from "./stream-id-text.ts";
 import { subcommandSyntaxText } from "../registry/subcommand-syntax.ts";
+import { streamInfoCost } from "./costs.ts";
 
 /** XINFO STREAM key [FULL [COUNT count]] */
 export const xinfoStream: ReadCommand = {
@@ -47,6 +48,7 @@ export const xinfoStream: ReadCommand = {
         "`entries-read` and `lag` fields.",
     ],
   ],
+  cost: streamInfoCost,
   run: runXinfoStream,
 };
 

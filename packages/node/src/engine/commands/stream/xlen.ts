@@ -2,6 +2,7 @@ import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { OTHER_TYPE } from "../lookup.ts";
 import { openStreamToRead } from "./open-stream.ts";
+import { basicCost } from "../costs.ts";
 
 /** XLEN key */
 export const xlen: ReadCommand = {
@@ -23,6 +24,7 @@ export const xlen: ReadCommand = {
     },
   ],
   arguments: [{ name: "key", type: "key", keySpecIndex: 0 }],
+  cost: basicCost,
   run: runXlen,
 };
 

@@ -10,6 +10,7 @@ import { IdList } from "./id-list.ts";
 import { noGroup, openGroup, openStreamToRead } from "./open-stream.ts";
 import { parseRangeEnd, parseRangeStart } from "./parse-stream-id.ts";
 import { replyId } from "./stream-id-text.ts";
+import { pendingCost } from "./costs.ts";
 
 /** XPENDING key group [[IDLE min-idle-time] start end count [consumer]] */
 export const xpending: ReadCommand = {
@@ -56,6 +57,7 @@ export const xpending: ReadCommand = {
   ],
   history: [["6.2.0", "Added the `IDLE` option and exclusive ranges."]],
   tips: ["nondeterministic_output"],
+  cost: pendingCost,
   run: runXpending,
 };
 

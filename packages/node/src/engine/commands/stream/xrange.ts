@@ -1,6 +1,7 @@
 import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { runRange } from "./run-range.ts";
+import { streamRangeCost } from "./costs.ts";
 
 /** XRANGE key start end [COUNT count] */
 export const xrange: ReadCommand = {
@@ -28,6 +29,7 @@ export const xrange: ReadCommand = {
     { name: "count", type: "integer", token: "COUNT", flags: ["optional"] },
   ],
   history: [["6.2.0", "Added exclusive ranges with `(`."]],
+  cost: streamRangeCost(2, 3),
   run: runXrange,
 };
 

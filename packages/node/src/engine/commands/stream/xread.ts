@@ -10,6 +10,7 @@ import { readBeforeLastEntry } from "./last-entry.ts";
 import { readOptions, readTimeoutMsOf, type ReadOptions } from "./read-options.ts";
 import { replyForwards } from "./reply-entry.ts";
 import { replyKeys } from "./reply-streams.ts";
+import { streamReadCost } from "./costs.ts";
 
 /** XREAD [COUNT count] [BLOCK milliseconds] STREAMS key [key ...] id [id ...] */
 export const xread: ReadCommand = {
@@ -45,6 +46,7 @@ export const xread: ReadCommand = {
     },
   ],
   history: [["7.4.0", "Added the `+` ID, which reads the last entry (not available in scripts)."]],
+  cost: streamReadCost,
   run: runXread,
   waits: {
     timeoutMsOf: (argv) => readTimeoutMsOf(argv, false),

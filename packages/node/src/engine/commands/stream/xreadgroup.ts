@@ -10,6 +10,7 @@ import { portionOf, readOptions, readTimeoutMsOf, type ReadOptions } from "./rea
 import { replyDelivered, replyForwards } from "./reply-entry.ts";
 import { replyKeys } from "./reply-streams.ts";
 import { newEntriesFor, serveConsumer } from "./waiting-consumer.ts";
+import { groupReadCost } from "./costs.ts";
 
 /** XREADGROUP GROUP group consumer [COUNT count] [BLOCK milliseconds] [NOACK] STREAMS key [key ...] id [id ...] */
 export const xreadgroup: WriteCommand = {
@@ -53,6 +54,7 @@ export const xreadgroup: WriteCommand = {
       ],
     },
   ],
+  cost: groupReadCost,
   run: runXreadgroup,
   waits: {
     timeoutMsOf: (argv) => readTimeoutMsOf(argv, true),

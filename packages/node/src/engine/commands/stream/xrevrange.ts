@@ -1,6 +1,7 @@
 import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { runRange } from "./run-range.ts";
+import { streamRangeCost } from "./costs.ts";
 
 /** XREVRANGE key end start [COUNT count] */
 export const xrevrange: ReadCommand = {
@@ -28,6 +29,7 @@ export const xrevrange: ReadCommand = {
     { name: "count", type: "integer", token: "COUNT", flags: ["optional"] },
   ],
   history: [["6.2.0", "Added exclusive ranges with `(`."]],
+  cost: streamRangeCost(3, 2),
   run: runXrevrange,
 };
 

@@ -7,6 +7,7 @@ import { parseInteger } from "../arguments/integer.ts";
 import { OTHER_TYPE } from "../lookup.ts";
 import { openStream } from "./open-stream.ts";
 import { INVALID_ID, parseId, readId } from "./parse-stream-id.ts";
+import { costPerArgument, SEEK_NS } from "../costs.ts";
 
 /** XSETID key last-id [ENTRIESADDED entries_added] [MAXDELETEDID max_deleted_entry_id] */
 export const xsetid: WriteCommand = {
@@ -46,6 +47,7 @@ export const xsetid: WriteCommand = {
     },
   ],
   history: [["7.0.0", "Added the `ENTRIESADDED` and `MAXDELETEDID` options."]],
+  cost: costPerArgument(SEEK_NS),
   run: runXsetid,
 };
 

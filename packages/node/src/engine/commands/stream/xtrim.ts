@@ -4,6 +4,7 @@ import { KeyEvent } from "../key-event.ts";
 import { OTHER_TYPE } from "../lookup.ts";
 import { openStream } from "./open-stream.ts";
 import { TrimOptions } from "./trim-options.ts";
+import { trimCost } from "./costs.ts";
 
 /** XTRIM key <MAXLEN | MINID> [= | ~] threshold [LIMIT count] */
 export const xtrim: WriteCommand = {
@@ -54,6 +55,7 @@ export const xtrim: WriteCommand = {
   ],
   history: [["6.2.0", "Added the `MINID` and `LIMIT` options."]],
   tips: ["nondeterministic_output"],
+  cost: trimCost,
   run: runXtrim,
 };
 

@@ -3,6 +3,7 @@ import type { WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 import { STRING_TOO_LONG } from "../error-texts.ts";
 import { findString, NOT_A_STRING, resizeValue, storeArgument, STRING_BYTES_MAX } from "./value.ts";
+import { appendCost } from "./costs.ts";
 
 /** APPEND key value */
 export const append: WriteCommand = {
@@ -30,6 +31,7 @@ export const append: WriteCommand = {
     { name: "key", type: "key", keySpecIndex: 0 },
     { name: "value", type: "string" },
   ],
+  cost: appendCost,
   run: runAppend,
 };
 

@@ -1,6 +1,7 @@
 import { BASE_LEVEL } from "../../feature-level.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { increment } from "./increment.ts";
+import { basicCost } from "../costs.ts";
 
 /** DECR key */
 export const decr: WriteCommand = {
@@ -22,6 +23,7 @@ export const decr: WriteCommand = {
     },
   ],
   arguments: [{ name: "key", type: "key", keySpecIndex: 0 }],
+  cost: basicCost,
   run: runDecr,
 };
 

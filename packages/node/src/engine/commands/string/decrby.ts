@@ -3,6 +3,7 @@ import type { WriteCommand, WriteContext } from "../command.ts";
 import { NOT_AN_INTEGER } from "../error-texts.ts";
 import { INT64_MIN, parseInteger } from "../arguments/integer.ts";
 import { increment } from "./increment.ts";
+import { basicCost } from "../costs.ts";
 
 /** DECRBY key decrement */
 export const decrby: WriteCommand = {
@@ -27,6 +28,7 @@ export const decrby: WriteCommand = {
     { name: "key", type: "key", keySpecIndex: 0 },
     { name: "decrement", type: "integer" },
   ],
+  cost: basicCost,
   run: runDecrBy,
 };
 

@@ -1,6 +1,7 @@
 import { BASE_LEVEL } from "../../feature-level.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { findStringToRead, NOT_A_STRING, replyValue } from "./value.ts";
+import { basicCost } from "../costs.ts";
 
 /** GET key */
 export const get: ReadCommand = {
@@ -22,6 +23,7 @@ export const get: ReadCommand = {
     },
   ],
   arguments: [{ name: "key", type: "key", keySpecIndex: 0 }],
+  cost: basicCost,
   run: runGet,
 };
 

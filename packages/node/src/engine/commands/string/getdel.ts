@@ -2,6 +2,7 @@ import { BASE_LEVEL } from "../../feature-level.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 import { findStringToRead, NOT_A_STRING, replyValue } from "./value.ts";
+import { valueCost } from "./costs.ts";
 
 /** GETDEL key */
 export const getdel: WriteCommand = {
@@ -23,6 +24,7 @@ export const getdel: WriteCommand = {
     },
   ],
   arguments: [{ name: "key", type: "key", keySpecIndex: 0 }],
+  cost: valueCost,
   run: runGetDel,
 };
 

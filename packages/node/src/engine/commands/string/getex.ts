@@ -5,6 +5,7 @@ import { SYNTAX_ERROR } from "../error-texts.ts";
 import { INVALID_EXPIRY } from "../arguments/expire-time.ts";
 import { parseSetOptions, readExpiry } from "./set-options.ts";
 import { findStringToRead, NOT_A_STRING, replyValue } from "./value.ts";
+import { valueCost } from "./costs.ts";
 
 /** GETEX key [EX s | PX ms | EXAT s | PXAT ms | PERSIST] */
 export const getex: WriteCommand = {
@@ -41,6 +42,7 @@ export const getex: WriteCommand = {
       ],
     },
   ],
+  cost: valueCost,
   run: runGetEx,
 };
 

@@ -1,6 +1,7 @@
 import { BASE_LEVEL } from "../../feature-level.ts";
 import type { ReadCommand } from "../command.ts";
 import { getRange } from "./range.ts";
+import { basicCost } from "../costs.ts";
 
 /** GETRANGE key start end */
 export const getrange: ReadCommand = {
@@ -26,5 +27,6 @@ export const getrange: ReadCommand = {
     { name: "start", type: "integer" },
     { name: "end", type: "integer" },
   ],
+  cost: basicCost,
   run: getRange,
 };

@@ -2,6 +2,7 @@ import { BASE_LEVEL } from "../../feature-level.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 import { findStringToRead, NOT_A_STRING, replyValue, storeArgument } from "./value.ts";
+import { valueCost } from "./costs.ts";
 
 /** GETSET key value */
 export const getset: WriteCommand = {
@@ -29,6 +30,7 @@ export const getset: WriteCommand = {
   docFlags: ["deprecated"],
   deprecatedSince: "6.2.0",
   replacedBy: "`SET` with the `!GET` argument",
+  cost: valueCost,
   run: runGetSet,
 };
 

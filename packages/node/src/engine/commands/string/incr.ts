@@ -1,6 +1,7 @@
 import { BASE_LEVEL } from "../../feature-level.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { increment } from "./increment.ts";
+import { basicCost } from "../costs.ts";
 
 /** INCR key */
 export const incr: WriteCommand = {
@@ -22,6 +23,7 @@ export const incr: WriteCommand = {
     },
   ],
   arguments: [{ name: "key", type: "key", keySpecIndex: 0 }],
+  cost: basicCost,
   run: runIncr,
 };
 

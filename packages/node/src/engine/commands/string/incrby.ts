@@ -3,6 +3,7 @@ import type { WriteCommand, WriteContext } from "../command.ts";
 import { NOT_AN_INTEGER } from "../error-texts.ts";
 import { parseInteger } from "../arguments/integer.ts";
 import { increment } from "./increment.ts";
+import { basicCost } from "../costs.ts";
 
 /** INCRBY key increment */
 export const incrby: WriteCommand = {
@@ -27,6 +28,7 @@ export const incrby: WriteCommand = {
     { name: "key", type: "key", keySpecIndex: 0 },
     { name: "increment", type: "integer" },
   ],
+  cost: basicCost,
   run: runIncrBy,
 };
 

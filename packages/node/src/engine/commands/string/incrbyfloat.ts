@@ -6,6 +6,7 @@ import type { ExtendedFloat } from "./extended-float.ts";
 import { addExtended, formatHuman, isInfinite } from "./extended-float.ts";
 import { EXTENDED_ZERO, readExtended } from "./extended-float-text.ts";
 import { findString, NOT_A_STRING, storeText } from "./value.ts";
+import { costPerArgument, SEEK_NS } from "../costs.ts";
 
 /** INCRBYFLOAT key increment */
 export const incrbyfloat: WriteCommand = {
@@ -30,6 +31,7 @@ export const incrbyfloat: WriteCommand = {
     { name: "key", type: "key", keySpecIndex: 0 },
     { name: "increment", type: "double" },
   ],
+  cost: costPerArgument(3 * SEEK_NS),
   run: runIncrByFloat,
 };
 

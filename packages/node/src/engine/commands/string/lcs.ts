@@ -8,6 +8,7 @@ import { findKeyToRead } from "../lookup.ts";
 import type { MatchRange } from "./longest-common-subsequence.ts";
 import { LongestCommonSubsequence } from "./longest-common-subsequence.ts";
 import { STRING_BYTES_MAX } from "./value.ts";
+import { lcsCost } from "./costs.ts";
 
 /** Bytes Redis takes per pair of positions; what it refuses to allocate is refused here in the same words. */
 const CELL_BYTES = 4;
@@ -39,6 +40,7 @@ export const lcs: ReadCommand = {
     { name: "len", type: "integer", token: "MINMATCHLEN", flags: ["optional"] },
     { name: "withmatchlen", type: "pure-token", token: "WITHMATCHLEN", flags: ["optional"] },
   ],
+  cost: lcsCost,
   run: runLcs,
 };
 

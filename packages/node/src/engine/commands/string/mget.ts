@@ -3,6 +3,7 @@ import { BASE_LEVEL } from "../../feature-level.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { findKeyToRead } from "../lookup.ts";
 import { replyValue } from "./value.ts";
+import { basicCost } from "../costs.ts";
 
 /** MGET key [key ...] */
 export const mget: ReadCommand = {
@@ -25,6 +26,7 @@ export const mget: ReadCommand = {
   ],
   arguments: [{ name: "key", type: "key", keySpecIndex: 0, flags: ["multiple"] }],
   tips: ["request_policy:multi_shard"],
+  cost: basicCost,
   run: runMget,
 };
 

@@ -2,6 +2,7 @@ import { BASE_LEVEL } from "../../feature-level.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { wrongArityText } from "../registry/refusal.ts";
 import { storePairs } from "./pairs.ts";
+import { basicCost } from "../costs.ts";
 
 /** MSET key value [key value ...] */
 export const mset: WriteCommand = {
@@ -34,6 +35,7 @@ export const mset: WriteCommand = {
     },
   ],
   tips: ["request_policy:multi_shard", "response_policy:all_succeeded"],
+  cost: basicCost,
   run: runMset,
 };
 

@@ -3,6 +3,7 @@ import type { WriteCommand, WriteContext } from "../command.ts";
 import { wrongArityText } from "../registry/refusal.ts";
 import { findKey } from "../lookup.ts";
 import { storePairs } from "./pairs.ts";
+import { basicCost } from "../costs.ts";
 
 /** MSETNX key value [key value ...] */
 export const msetnx: WriteCommand = {
@@ -35,6 +36,7 @@ export const msetnx: WriteCommand = {
     },
   ],
   tips: ["request_policy:multi_shard", "response_policy:agg_min"],
+  cost: basicCost,
   run: runMsetNx,
 };
 

@@ -5,6 +5,7 @@ import type { ExpiryForm } from "../arguments/expire-time.ts";
 import { INVALID_EXPIRY } from "../arguments/expire-time.ts";
 import { readExpiry } from "./set-options.ts";
 import { storeArgument } from "./value.ts";
+import { basicCost } from "../costs.ts";
 
 const FORM: ExpiryForm = { unit: "milliseconds", origin: "now" };
 
@@ -32,6 +33,7 @@ export const psetex: WriteCommand = {
     { name: "milliseconds", type: "integer" },
     { name: "value", type: "string" },
   ],
+  cost: basicCost,
   run: runPSetEx,
 };
 

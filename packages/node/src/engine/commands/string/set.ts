@@ -8,6 +8,7 @@ import { findKey } from "../lookup.ts";
 import type { SetOptions } from "./set-options.ts";
 import { parseSetOptions, readExpiry } from "./set-options.ts";
 import { findStringToRead, NOT_A_STRING, replyValue, storeArgument } from "./value.ts";
+import { basicCost } from "../costs.ts";
 
 const NO_EXPIRY = 0;
 const KEEP_EXPIRY = -1;
@@ -67,6 +68,7 @@ export const set: WriteCommand = {
     ["7.0.0", "Allowed `NX` and `GET` together."],
   ],
   keyFlagsOf: keyFlags,
+  cost: basicCost,
   run: runSet,
 };
 

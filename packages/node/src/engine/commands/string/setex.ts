@@ -5,6 +5,7 @@ import type { ExpiryForm } from "../arguments/expire-time.ts";
 import { INVALID_EXPIRY } from "../arguments/expire-time.ts";
 import { readExpiry } from "./set-options.ts";
 import { storeArgument } from "./value.ts";
+import { basicCost } from "../costs.ts";
 
 const FORM: ExpiryForm = { unit: "seconds", origin: "now" };
 
@@ -32,6 +33,7 @@ export const setex: WriteCommand = {
     { name: "seconds", type: "integer" },
     { name: "value", type: "string" },
   ],
+  cost: basicCost,
   run: runSetEx,
 };
 

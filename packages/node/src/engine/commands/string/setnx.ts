@@ -3,6 +3,7 @@ import type { WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 import { findKey } from "../lookup.ts";
 import { storeArgument } from "./value.ts";
+import { basicCost } from "../costs.ts";
 
 /** SETNX key value */
 export const setnx: WriteCommand = {
@@ -27,6 +28,7 @@ export const setnx: WriteCommand = {
     { name: "key", type: "key", keySpecIndex: 0 },
     { name: "value", type: "string" },
   ],
+  cost: basicCost,
   run: runSetNx,
 };
 

@@ -4,6 +4,8 @@ import { KeyEvent } from "../key-event.ts";
 import { NOT_AN_INTEGER, STRING_TOO_LONG } from "../error-texts.ts";
 import { parseInteger, parseSmallInteger } from "../arguments/integer.ts";
 import { findString, NOT_A_STRING, resizeValue, STRING_BYTES_MAX } from "./value.ts";
+import { growthCost } from "./costs.ts";
+import { integerAt } from "../costs.ts";
 
 /** SETRANGE key offset value */
 export const setrange: WriteCommand = {
@@ -33,6 +35,7 @@ export const setrange: WriteCommand = {
     { name: "value", type: "string" },
   ],
   grows: { lengthOf: (argv) => parseSmallInteger(argv.buffer, argv.starts[2], argv.ends[2]) },
+  cost: growthCost((argv) => integerAt(argv, 2)),
   run: runSetRange,
 };
 

@@ -1,6 +1,7 @@
 import { BASE_LEVEL } from "../../feature-level.ts";
 import type { ReadCommand } from "../command.ts";
 import { getRange } from "./range.ts";
+import { basicCost } from "../costs.ts";
 
 /** SUBSTR key start end: the name GETRANGE had before Redis 2.0 */
 export const substr: ReadCommand = {
@@ -29,5 +30,6 @@ export const substr: ReadCommand = {
   docFlags: ["deprecated"],
   deprecatedSince: "2.0.0",
   replacedBy: "`GETRANGE`",
+  cost: basicCost,
   run: getRange,
 };

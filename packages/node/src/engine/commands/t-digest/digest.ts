@@ -41,7 +41,10 @@ export class Digest {
   readonly #value: DigestBytes;
   readonly #featureLevel: number;
 
-  constructor(value: DigestBytes, { featureLevel = FEATURE_LEVEL_MAX }: KeyContext) {
+  constructor(
+    value: DigestBytes,
+    { featureLevel = FEATURE_LEVEL_MAX }: Pick<KeyContext, "featureLevel">,
+  ) {
     this.#value = value;
     this.#featureLevel = featureLevel;
   }

@@ -4,6 +4,7 @@ import { KeyEvent } from "../key-event.ts";
 import { GROWN_KEY, KEY } from "../sketch/key-specs.ts";
 import { readNumber } from "../sketch/options.ts";
 import { OVERFLOW, readArguments, requireDigestToChange } from "./found-digest.ts";
+import { digestAddCost } from "./costs.ts";
 
 /** TDIGEST.ADD key value [value ...] */
 export const tdigestAdd: WriteCommand = {
@@ -19,6 +20,7 @@ export const tdigestAdd: WriteCommand = {
   keySpecs: GROWN_KEY,
   needsLevel: APPLICATIONS_LEVEL,
   arguments: [KEY, { name: "value", type: "double", flags: ["multiple"] }],
+  cost: digestAddCost,
   run: runAdd,
 };
 

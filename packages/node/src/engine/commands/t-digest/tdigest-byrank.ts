@@ -2,6 +2,7 @@ import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
 import type { ReadCommand } from "../command.ts";
 import { KEY, READ_KEY } from "../sketch/key-specs.ts";
 import { replyRanked } from "./ranks.ts";
+import { digestQueryCost } from "./costs.ts";
 
 /** TDIGEST.BYRANK key rank [rank ...] */
 export const tdigestByrank: ReadCommand = {
@@ -17,5 +18,6 @@ export const tdigestByrank: ReadCommand = {
   keySpecs: READ_KEY,
   needsLevel: APPLICATIONS_LEVEL,
   arguments: [KEY, { name: "rank", type: "integer", flags: ["multiple"] }],
+  cost: digestQueryCost,
   run: (context) => replyRanked(context, false),
 };

@@ -4,6 +4,7 @@ import { KEY, READ_KEY } from "../sketch/key-specs.ts";
 import { readNumber } from "../sketch/options.ts";
 import { shareBelow } from "./estimates.ts";
 import { readArguments, requireDigest } from "./found-digest.ts";
+import { digestQueryCost } from "./costs.ts";
 
 /** TDIGEST.CDF key value [value ...] */
 export const tdigestCdf: ReadCommand = {
@@ -19,6 +20,7 @@ export const tdigestCdf: ReadCommand = {
   keySpecs: READ_KEY,
   needsLevel: APPLICATIONS_LEVEL,
   arguments: [KEY, { name: "value", type: "double", flags: ["multiple"] }],
+  cost: digestQueryCost,
   run: runCdf,
 };
 

@@ -9,6 +9,7 @@ import { GROWN_KEY, KEY } from "../sketch/key-specs.ts";
 import { TOO_LARGE } from "../sketch/sketch-value.ts";
 import { DEFAULT_COMPRESSION, Digest } from "./digest.ts";
 import { readCompression, storeDigest } from "./found-digest.ts";
+import { digestCreateCost } from "./costs.ts";
 
 /** TDIGEST.CREATE key [COMPRESSION compression] */
 export const tdigestCreate: WriteCommand = {
@@ -29,6 +30,7 @@ export const tdigestCreate: WriteCommand = {
     { name: "compression", type: "integer", token: "COMPRESSION", flags: ["optional"] },
   ],
   grows: "anyhow",
+  cost: digestCreateCost,
   run: runCreate,
 };
 

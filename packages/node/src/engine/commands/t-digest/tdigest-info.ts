@@ -2,6 +2,7 @@ import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { KEY, READ_KEY } from "../sketch/key-specs.ts";
 import { requireDigest } from "./found-digest.ts";
+import { basicCost } from "../costs.ts";
 
 /** TDIGEST.INFO key */
 export const tdigestInfo: ReadCommand = {
@@ -18,6 +19,7 @@ export const tdigestInfo: ReadCommand = {
   keySpecs: READ_KEY,
   needsLevel: APPLICATIONS_LEVEL,
   arguments: [KEY],
+  cost: basicCost,
   run: runInfo,
 };
 

@@ -10,6 +10,7 @@ import { placeOf, readInteger } from "../sketch/options.ts";
 import { TOO_LARGE } from "../sketch/sketch-value.ts";
 import { Digest } from "./digest.ts";
 import { OVERFLOW, readCompression, requireDigest, storeDigest } from "./found-digest.ts";
+import { digestMergeCost } from "./costs.ts";
 
 /** TDIGEST.MERGE destination numkeys source [source ...] [COMPRESSION compression] [OVERRIDE] */
 export const tdigestMerge: WriteCommand = {
@@ -32,6 +33,7 @@ export const tdigestMerge: WriteCommand = {
     { name: "compression", type: "integer", token: "COMPRESSION", flags: ["optional"] },
     { name: "override", type: "pure-token", token: "OVERRIDE", flags: ["optional"] },
   ],
+  cost: digestMergeCost,
   run: runMerge,
 };
 

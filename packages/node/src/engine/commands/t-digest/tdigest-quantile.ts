@@ -4,6 +4,7 @@ import { KEY, READ_KEY } from "../sketch/key-specs.ts";
 import { readNumber } from "../sketch/options.ts";
 import { quantile } from "./estimates.ts";
 import { readArguments, requireDigest } from "./found-digest.ts";
+import { digestQueryCost } from "./costs.ts";
 
 /** TDIGEST.QUANTILE key quantile [quantile ...] */
 export const tdigestQuantile: ReadCommand = {
@@ -19,6 +20,7 @@ export const tdigestQuantile: ReadCommand = {
   keySpecs: READ_KEY,
   needsLevel: APPLICATIONS_LEVEL,
   arguments: [KEY, { name: "quantile", type: "double", flags: ["multiple"] }],
+  cost: digestQueryCost,
   run: runQuantile,
 };
 

@@ -2,6 +2,7 @@ import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
 import type { ReadCommand } from "../command.ts";
 import { KEY, READ_KEY } from "../sketch/key-specs.ts";
 import { replyRanks } from "./ranks.ts";
+import { digestQueryCost } from "./costs.ts";
 
 /** TDIGEST.RANK key value [value ...] */
 export const tdigestRank: ReadCommand = {
@@ -17,5 +18,6 @@ export const tdigestRank: ReadCommand = {
   keySpecs: READ_KEY,
   needsLevel: APPLICATIONS_LEVEL,
   arguments: [KEY, { name: "value", type: "double", flags: ["multiple"] }],
+  cost: digestQueryCost,
   run: (context) => replyRanks(context, false),
 };

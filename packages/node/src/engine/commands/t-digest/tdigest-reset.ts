@@ -3,6 +3,7 @@ import type { WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 import { KEY, REDUCED_KEY } from "../sketch/key-specs.ts";
 import { requireDigestToChange } from "./found-digest.ts";
+import { basicCost } from "../costs.ts";
 
 /** TDIGEST.RESET key */
 export const tdigestReset: WriteCommand = {
@@ -18,6 +19,7 @@ export const tdigestReset: WriteCommand = {
   keySpecs: REDUCED_KEY,
   needsLevel: APPLICATIONS_LEVEL,
   arguments: [KEY],
+  cost: basicCost,
   run: runReset,
 };
 

@@ -4,6 +4,7 @@ import { KEY, READ_KEY } from "../sketch/key-specs.ts";
 import { readNumber } from "../sketch/options.ts";
 import { trimmedMean } from "./estimates.ts";
 import { requireDigest } from "./found-digest.ts";
+import { digestQueryCost } from "./costs.ts";
 
 /** TDIGEST.TRIMMED_MEAN key low_cut_quantile high_cut_quantile */
 export const tdigestTrimmedMean: ReadCommand = {
@@ -23,6 +24,7 @@ export const tdigestTrimmedMean: ReadCommand = {
     { name: "low_cut_quantile", type: "double" },
     { name: "high_cut_quantile", type: "double" },
   ],
+  cost: digestQueryCost,
   run: runTrimmedMean,
 };
 

@@ -3,6 +3,7 @@ import type { WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 import { CHANGED_KEY, KEY } from "../sketch/key-specs.ts";
 import { countItem, requireTopKToChange } from "./found-top-k.ts";
+import { topKCost } from "./costs.ts";
 
 /** TOPK.ADD key item [item ...] */
 export const topkAdd: WriteCommand = {
@@ -18,6 +19,7 @@ export const topkAdd: WriteCommand = {
   keySpecs: CHANGED_KEY,
   needsLevel: APPLICATIONS_LEVEL,
   arguments: [KEY, { name: "item", type: "string", flags: ["multiple"] }],
+  cost: topKCost,
   run: runAdd,
 };
 

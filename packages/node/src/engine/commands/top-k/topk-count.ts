@@ -2,6 +2,7 @@ import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { KEY, READ_KEY } from "../sketch/key-specs.ts";
 import { requireTopK } from "./found-top-k.ts";
+import { topKCost } from "./costs.ts";
 
 /** TOPK.COUNT key item [item ...] */
 export const topkCount: ReadCommand = {
@@ -17,6 +18,7 @@ export const topkCount: ReadCommand = {
   keySpecs: READ_KEY,
   needsLevel: APPLICATIONS_LEVEL,
   arguments: [KEY, { name: "item", type: "string", flags: ["multiple"] }],
+  cost: topKCost,
   run: runCount,
 };
 

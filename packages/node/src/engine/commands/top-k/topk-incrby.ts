@@ -5,6 +5,7 @@ import { wrongArityText } from "../registry/refusal.ts";
 import { CHANGED_KEY, KEY } from "../sketch/key-specs.ts";
 import { readInteger } from "../sketch/options.ts";
 import { countItem, requireTopKToChange } from "./found-top-k.ts";
+import { topKIncrementCost } from "./costs.ts";
 
 /** TOPK.INCRBY key item increment [item increment ...] */
 export const topkIncrby: WriteCommand = {
@@ -31,6 +32,7 @@ export const topkIncrby: WriteCommand = {
       ],
     },
   ],
+  cost: topKIncrementCost,
   run: runIncrby,
 };
 

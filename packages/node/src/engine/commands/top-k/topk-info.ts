@@ -2,6 +2,7 @@ import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { KEY, READ_KEY } from "../sketch/key-specs.ts";
 import { requireTopK } from "./found-top-k.ts";
+import { basicCost } from "../costs.ts";
 
 /** TOPK.INFO key */
 export const topkInfo: ReadCommand = {
@@ -17,6 +18,7 @@ export const topkInfo: ReadCommand = {
   keySpecs: READ_KEY,
   needsLevel: APPLICATIONS_LEVEL,
   arguments: [KEY],
+  cost: basicCost,
   run: runInfo,
 };
 

@@ -3,6 +3,7 @@ import type { KeyContext, ReadCommand } from "../command.ts";
 import { wrongArityText } from "../registry/refusal.ts";
 import { KEY, READ_KEY } from "../sketch/key-specs.ts";
 import { requireTopK } from "./found-top-k.ts";
+import { topKListCost } from "./costs.ts";
 
 /** TOPK.LIST key [WITHCOUNT] */
 export const topkList: ReadCommand = {
@@ -21,6 +22,7 @@ export const topkList: ReadCommand = {
     KEY,
     { name: "withcount", type: "pure-token", token: "WITHCOUNT", flags: ["optional"] },
   ],
+  cost: topKListCost,
   run: runList,
 };
 

@@ -8,6 +8,7 @@ import { GROWN_KEY, KEY } from "../sketch/key-specs.ts";
 import { readInteger, readNumber } from "../sketch/options.ts";
 import { TOO_LARGE } from "../sketch/sketch-value.ts";
 import { TopK, type TopKSettings } from "./top-k.ts";
+import { topKReserveCost } from "./costs.ts";
 
 /** TOPK.RESERVE key topk [width depth decay] */
 export const topkReserve: WriteCommand = {
@@ -38,6 +39,7 @@ export const topkReserve: WriteCommand = {
     },
   ],
   grows: "anyhow",
+  cost: topKReserveCost,
   run: runReserve,
 };
 

@@ -42,7 +42,8 @@ export function pickCandidates(
   });
   const picked = elements?.candidates(vectorSets, cost, question) ?? "all";
   if (picked === "later") return "none";
-  if (picked !== "all" || cost <= COST_MAX) return picked;
+  if (picked === "all") context.budget?.check(cost);
+  if (picked !== "all" || context.budget !== undefined || cost <= COST_MAX) return picked;
   reply.error(TOO_LARGE);
   return "none";
 }

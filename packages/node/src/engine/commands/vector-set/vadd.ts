@@ -13,6 +13,7 @@ import { ATTRIBUTE_BYTES_MAX, DIMENSIONS_MAX, NAME_BYTES_MAX } from "./limits.ts
 import { project } from "./projection.ts";
 import { INVALID_VECTOR, SentVector } from "./sent-vector.ts";
 import { VectorCode } from "./vector-code.ts";
+import { vectorCost } from "./scan-cost.ts";
 
 /** VADD key [REDUCE dim] FP32 | VALUES vector element [CAS] [NOQUANT | Q8 | BIN] [EF ef] [SETATTR json] [M links] */
 export const vadd: WriteCommand = {
@@ -58,6 +59,7 @@ export const vadd: WriteCommand = {
     { name: "attributes", type: "string", token: "SETATTR", flags: ["optional"] },
     { name: "numlinks", type: "integer", token: "M", flags: ["optional"] },
   ],
+  cost: vectorCost,
   run: runVadd,
 };
 

@@ -15,6 +15,10 @@ export const vectorSetType: ValueTypeSpec = {
   name: "vectorset",
   redisType: REDIS_MODULE_TYPE,
   encoding: () => "raw",
+  length: ({ vectorSets }, ref) => {
+    vectorSets.open(ref);
+    return vectorSets.count;
+  },
   sizeInScripts: vectorSetSize,
   digest: digestVectorSet,
   rdb: { forms: { [MODULE_VALUE]: 800 }, dump: dumpVectorSet, newExporter: newVectorSetExporter },

@@ -2,6 +2,7 @@ import { VECTOR_SETS_LEVEL } from "../../feature-level.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { KEY, READ_KEY } from "../sketch/key-specs.ts";
 import { openSetToRead } from "./found-set.ts";
+import { basicCost } from "../costs.ts";
 
 /** VCARD key */
 export const vcard: ReadCommand = {
@@ -17,6 +18,7 @@ export const vcard: ReadCommand = {
   keySpecs: READ_KEY,
   needsLevel: VECTOR_SETS_LEVEL,
   arguments: [KEY],
+  cost: basicCost,
   run: runVcard,
 };
 

@@ -2,6 +2,7 @@ import { VECTOR_SETS_LEVEL } from "../../feature-level.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { KEY, READ_KEY } from "../sketch/key-specs.ts";
 import { openSetToRead } from "./found-set.ts";
+import { basicCost } from "../costs.ts";
 
 /** VDIM key */
 export const vdim: ReadCommand = {
@@ -17,6 +18,7 @@ export const vdim: ReadCommand = {
   keySpecs: READ_KEY,
   needsLevel: VECTOR_SETS_LEVEL,
   arguments: [KEY],
+  cost: basicCost,
   run: runVdim,
 };
 

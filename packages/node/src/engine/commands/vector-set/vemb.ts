@@ -6,6 +6,7 @@ import { KEY, READ_KEY } from "../sketch/key-specs.ts";
 import { findElement, openSetToRead } from "./found-set.ts";
 import { quantizationName } from "./quantization-name.ts";
 import { shortDecimal } from "./short-decimal.ts";
+import { vectorCost } from "./scan-cost.ts";
 
 /** VEMB key element [RAW] */
 export const vemb: ReadCommand = {
@@ -25,6 +26,7 @@ export const vemb: ReadCommand = {
     { name: "element", type: "string" },
     { name: "raw", type: "pure-token", token: "RAW", flags: ["optional"] },
   ],
+  cost: vectorCost,
   run: runVemb,
 };
 

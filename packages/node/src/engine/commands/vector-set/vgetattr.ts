@@ -3,6 +3,7 @@ import type { KeyContext, ReadCommand } from "../command.ts";
 import { KEY, READ_KEY } from "../sketch/key-specs.ts";
 import { findElement, openSetToRead } from "./found-set.ts";
 import { replyAttribute } from "./reply-attribute.ts";
+import { seekCost } from "../costs.ts";
 
 /** VGETATTR key element */
 export const vgetattr: ReadCommand = {
@@ -18,6 +19,7 @@ export const vgetattr: ReadCommand = {
   keySpecs: READ_KEY,
   needsLevel: VECTOR_SETS_LEVEL,
   arguments: [KEY, { name: "element", type: "string" }],
+  cost: seekCost,
   run: runVgetattr,
 };
 

@@ -3,6 +3,7 @@ import type { KeyContext, ReadCommand } from "../command.ts";
 import { KEY, READ_KEY } from "../sketch/key-specs.ts";
 import { openSetToRead } from "./found-set.ts";
 import { quantizationName } from "./quantization-name.ts";
+import { basicCost } from "../costs.ts";
 
 /** VINFO key */
 export const vinfo: ReadCommand = {
@@ -19,6 +20,7 @@ export const vinfo: ReadCommand = {
   keySpecs: READ_KEY,
   needsLevel: VECTOR_SETS_LEVEL,
   arguments: [KEY],
+  cost: basicCost,
   run: runVinfo,
 };
 

@@ -2,6 +2,7 @@ import { VECTOR_SETS_LEVEL } from "../../feature-level.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { KEY, READ_KEY } from "../sketch/key-specs.ts";
 import { findElement, openSetToRead } from "./found-set.ts";
+import { seekCost } from "../costs.ts";
 
 /** VISMEMBER key element */
 export const vismember: ReadCommand = {
@@ -17,6 +18,7 @@ export const vismember: ReadCommand = {
   keySpecs: READ_KEY,
   needsLevel: VECTOR_SETS_LEVEL,
   arguments: [KEY, { name: "element", type: "string" }],
+  cost: seekCost,
   run: runVismember,
 };
 

@@ -9,6 +9,7 @@ import { pickCandidates } from "./picked-candidates.ts";
 import { shortDecimal } from "./short-decimal.ts";
 import { VectorCode } from "./vector-code.ts";
 import { VectorDistance } from "./vector-distance.ts";
+import { vectorSearchCost } from "./scan-cost.ts";
 
 /** What VSIM takes where nothing is said. */
 const AS_VSIM = { explored: 0, isExact: false } as const;
@@ -34,6 +35,7 @@ export const vlinks: ReadCommand = {
     { name: "element", type: "string" },
     { name: "withscores", type: "pure-token", token: "WITHSCORES", flags: ["optional"] },
   ],
+  cost: vectorSearchCost,
   run: runVlinks,
   searches: true,
 };

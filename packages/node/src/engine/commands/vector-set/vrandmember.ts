@@ -6,6 +6,7 @@ import { drawRanks, randomRank, REPEATED_DRAWS_MAX } from "../random-ranks.ts";
 import { wrongArityText } from "../registry/refusal.ts";
 import { KEY, READ_KEY } from "../sketch/key-specs.ts";
 import { openSetToRead } from "./found-set.ts";
+import { drawCost } from "../costs.ts";
 
 /** VRANDMEMBER key [count] */
 export const vrandmember: ReadCommand = {
@@ -23,6 +24,7 @@ export const vrandmember: ReadCommand = {
   needsLevel: VECTOR_SETS_LEVEL,
   arguments: [KEY, { name: "count", type: "integer", flags: ["optional"] }],
   tips: ["nondeterministic_output"],
+  cost: drawCost,
   run: runVrandmember,
 };
 

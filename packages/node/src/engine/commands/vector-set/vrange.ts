@@ -6,6 +6,7 @@ import { parseInteger } from "../arguments/integer.ts";
 import { wrongArityText } from "../registry/refusal.ts";
 import { KEY, READ_KEY } from "../sketch/key-specs.ts";
 import { openSetToRead } from "./found-set.ts";
+import { basicCost } from "../costs.ts";
 
 /** VRANGE key start end [count] */
 export const vrange: ReadCommand = {
@@ -26,6 +27,7 @@ export const vrange: ReadCommand = {
     { name: "end", type: "string" },
     { name: "count", type: "integer", flags: ["optional"] },
   ],
+  cost: basicCost,
   run: runVrange,
 };
 
@@ -34,6 +36,9 @@ interface Bound extends ByteRange {
   readonly buffer: Buffer;
   readonly kind: "least" | "greatest" | "with" | "without";
 }
+
+const NAME_NS = 500;
+const NAME_BYTES = 128;
 
 function runVrange(context: KeyContext): void {
   const { argv, reply } = context;
@@ -83,7 +88,10 @@ function readBound(argv: Argv, index: number): Bound | null {
   return { buffer, start, end, kind: text[0] === "[" ? "with" : "without" };
 }
 
-function namesIn({ keyspace }: KeyContext, { start, end, count }: NameRange): readonly Buffer[] {
+function namesIn(
+  { keyspace, budget }: KeyContext,
+  { start, end, count }: NameRange,
+): readonly Buffer[] {
   const names: Buffer[] = [];
   keyspace.vectorSets.visitNames(start, (buffer, nameStart, nameEnd) => {
     if (names.length >= count) return false;
@@ -94,6 +102,8 @@ function namesIn({ keyspace }: KeyContext, { start, end, count }: NameRange): re
     const isStart =
       start.kind === "without" &&
       buffer.compare(start.buffer, start.start, start.end, nameStart, nameEnd) === 0;
+    // The tree cannot count the names of a range in advance.
+    budget?.require(NAME_NS, NAME_BYTES);
     if (!isStart) names.push(buffer.subarray(nameStart, nameEnd));
     return true;
   });

@@ -4,6 +4,7 @@ import { KeyEvent } from "../key-event.ts";
 import { tellRemoval } from "../removal-events.ts";
 import { KEY, REDUCED_KEY } from "../sketch/key-specs.ts";
 import { openSetToWrite } from "./found-set.ts";
+import { costPerArgument, SEEK_NS } from "../costs.ts";
 
 /** VREM key element */
 export const vrem: WriteCommand = {
@@ -19,6 +20,7 @@ export const vrem: WriteCommand = {
   keySpecs: REDUCED_KEY,
   needsLevel: VECTOR_SETS_LEVEL,
   arguments: [KEY, { name: "element", type: "string" }],
+  cost: costPerArgument(SEEK_NS),
   run: runVrem,
 };
 

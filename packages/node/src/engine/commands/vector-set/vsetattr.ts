@@ -5,6 +5,7 @@ import { KeyEvent } from "../key-event.ts";
 import { CHANGED_KEY, KEY } from "../sketch/key-specs.ts";
 import { findElement, openSetToWrite } from "./found-set.ts";
 import { attributeProblem } from "./vadd.ts";
+import { costPerArgument, SEEK_NS } from "../costs.ts";
 
 /** VSETATTR key element json */
 export const vsetattr: WriteCommand = {
@@ -21,6 +22,7 @@ export const vsetattr: WriteCommand = {
   keySpecs: CHANGED_KEY,
   needsLevel: VECTOR_SETS_LEVEL,
   arguments: [KEY, { name: "element", type: "string" }, { name: "json", type: "string" }],
+  cost: costPerArgument(SEEK_NS),
   run: runVsetattr,
 };
 

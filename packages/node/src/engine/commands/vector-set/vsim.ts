@@ -14,6 +14,7 @@ import { shortDecimal } from "./short-decimal.ts";
 import { inputProblem } from "./vadd.ts";
 import { VectorCode } from "./vector-code.ts";
 import { VectorDistance } from "./vector-distance.ts";
+import { vectorSearchCost } from "./scan-cost.ts";
 
 /**
  * VSIM key ELE | FP32 | VALUES vector-or-element [WITHSCORES] [WITHATTRIBS] [COUNT count] [EPSILON distance] [EF ef]
@@ -26,8 +27,7 @@ export const vsim: ReadCommand = {
     "Finds the elements of a vector set that are most similar to a vector, or to one of them",
   differs:
     "results are exact unless the set is large, and `FILTER` finds all matches, so `FILTER-EF` " +
-    "and `NOTHREAD` have no effect; transactions and scripts cannot search a set of more than " +
-    "about 500,000 elements",
+    "and `NOTHREAD` have no effect; transactions and scripts scan the whole set",
   complexity: "O(N*D) for N elements of D numbers",
   since: "8.0.0",
   group: "vector-set",
@@ -58,6 +58,7 @@ export const vsim: ReadCommand = {
     { name: "truth", type: "pure-token", token: "TRUTH", flags: ["optional"] },
     { name: "nothread", type: "pure-token", token: "NOTHREAD", flags: ["optional"] },
   ],
+  cost: vectorSearchCost,
   run: runVsim,
   searches: true,
 };

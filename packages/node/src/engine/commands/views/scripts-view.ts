@@ -7,6 +7,7 @@ import type { KeyspaceApi } from "@ferrite/storage";
 import type { Argv } from "../../resp/argv.ts";
 import type { Reply } from "../../resp/reply.ts";
 import type { Publication } from "./pubsub-view.ts";
+import type { BudgetView } from "./budget-view.ts";
 
 /** The context of the command that runs a script, as far as the script's own commands get it too. */
 export interface ScriptCaller {
@@ -19,6 +20,7 @@ export interface ScriptCaller {
   readonly lookups?: { hits: number; misses: number } | undefined;
   /** See KeyContext; absent where nothing can be written, and so no member has to come to the same. */
   readonly featureLevel?: number;
+  readonly budget?: BudgetView | undefined;
 }
 
 /** What a script says to others than its client. Bytes are valid during a call only. */
@@ -88,7 +90,7 @@ export interface ScriptCacheView {
    * The script of this text, which is in the cache from now on, or why there is none. One that was only evaluated makes room for others
    * when there are many; one that was loaded stays.
    */
-  take(text: string, reason: "evaluated" | "loaded"): CachedScript | string;
+  take(text: string, reason: "evaluated" | "loaded", budget?: BudgetView): CachedScript | string;
   /** It was called by its hash, at a place in the log: others make room first. */
   used(script: CachedScript): void;
   clear(): void;
@@ -115,9 +117,9 @@ export interface LibrariesView {
   /** In any case of letters. */
   functionNamed(name: string): ScriptFunction | undefined;
   /** The library, or why it was not taken. */
-  load(code: string, mayReplace: boolean): Library | string;
+  load(code: string, mayReplace: boolean, budget?: BudgetView): Library | string;
   /** All of them or none, and why. */
-  restore(codes: readonly string[], policy: RestorePolicy): string | null;
+  restore(codes: readonly string[], policy: RestorePolicy, budget?: BudgetView): string | null;
   delete(name: string): boolean;
   clear(): void;
 }

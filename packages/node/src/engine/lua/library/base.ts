@@ -11,16 +11,25 @@ import {
   type NativeFunction,
 } from "../values/function.ts";
 import { STACK_VALUES_MAX } from "../values/limits.ts";
-import { meter, spendSteps, spendWork } from "../values/meter.ts";
+import {
+  meter,
+  spendSteps,
+  spendWork,
+  ENTRY_BYTES,
+  spendUnderBudget,
+  spendPieces,
+} from "../values/meter.ts";
 import { LuaTable } from "../values/table.ts";
 import { NULL_POINTER, typeNameOf, type LuaValue } from "../values/value.ts";
 import { parseUnsigned } from "./unsigned.ts";
+import { compiledBytes } from "../values/prototype.ts";
 
 /** Where objects would begin in the memory of Redis. */
 const ADDRESS_BASE = 0x7f_00_00_00_00_00;
 const ADDRESS_STEP = 64;
 /** To compile a text. */
 const STEPS_PER_CHARACTER = 8;
+const COMPILE_WORK = 128;
 const COLLECT_OPTIONS: ReadonlySet<string> = new Set([
   "stop",
   "restart",
@@ -124,6 +133,7 @@ export function baseFunctions(machine: Interpreter): Readonly<Record<string, Nat
     tostring: (call) => {
       const value = call.any(1);
       const handler = metafield(value, "__tostring");
+      if (typeof value !== "string") spendUnderBudget(4, ENTRY_BYTES);
       return handler === undefined ? describe(value) : call.callOne(handler, value, undefined);
     },
     type: (call) => typeNameOf(call.any(1)),
@@ -176,6 +186,7 @@ export function describe(value: LuaValue): string {
 
 /** Of what the script may make: the same on every node, which a heap is not. */
 function usedKilobytes(): number {
+  if (meter.budget !== null) return meter.budget.usedBytes() / 1024;
   return Math.max(0, (2 ** 52 - meter.bytesLeft) % 2 ** 40) / 1024;
 }
 
@@ -189,6 +200,7 @@ function load(
   try {
     const source = read();
     spendSteps(source.length * STEPS_PER_CHARACTER);
+    spendUnderBudget(COMPILE_WORK, compiledBytes(source));
     return chunkFunction(compile(source, chunkName, nestedCalls));
   } catch (error) {
     if (!(error instanceof LuaError) || error.limit !== null) throw error;
@@ -206,6 +218,7 @@ function readAll(call: LuaCall, reader: LuaValue): string {
     if (typeof piece !== "string" && typeof piece !== "number") {
       call.fail("reader function must return a string");
     }
+    spendPieces(1);
     source += describe(piece);
   }
 }

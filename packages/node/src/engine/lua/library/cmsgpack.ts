@@ -1,6 +1,6 @@
 import { nativeFunction, type LuaCall, type NativeFunction } from "../values/function.ts";
 import { STACK_VALUES_MAX } from "../values/limits.ts";
-import { checkLength, spendSteps, spendString } from "../values/meter.ts";
+import { checkLength, spendSteps, spendString, spendPieces } from "../values/meter.ts";
 import { LuaTable } from "../values/table.ts";
 import type { LuaValue } from "../values/value.ts";
 import { doubleBytes, floatBytes, integerBytes } from "./byte-order.ts";
@@ -39,6 +39,7 @@ export function cmsgpackTable(): LuaTable {
 
 function encode(call: LuaCall, value: LuaValue, depth: number): string {
   spendSteps(1);
+  spendPieces(2);
   if (typeof value === "string") return encodeString(value);
   if (typeof value === "number") return encodeNumber(value);
   if (typeof value === "boolean") return value ? "\xc3" : "\xc2";

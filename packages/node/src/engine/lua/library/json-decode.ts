@@ -1,6 +1,6 @@
 import { parseNumber } from "../numbers/parse-number.ts";
 import type { LuaCall } from "../values/function.ts";
-import { spendSteps, spendString } from "../values/meter.ts";
+import { spendSteps, spendString, spendPieces } from "../values/meter.ts";
 import { LuaTable } from "../values/table.ts";
 import { NULL_POINTER, type LuaValue } from "../values/value.ts";
 import { JSON_DEPTH_MAX, type JsonSettings } from "./json-settings.ts";
@@ -203,6 +203,7 @@ export class JsonDecoder {
         this.#fail(escaped === "u" ? "invalid unicode escape code" : "invalid escape code");
         return;
       }
+      spendPieces(2);
       value += piece;
       if (escaped !== "u") this.#at += 2;
       start = this.#at;

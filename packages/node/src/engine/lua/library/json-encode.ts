@@ -1,6 +1,13 @@
 import { formatGeneral, formatNumber } from "../numbers/format-number.ts";
 import type { LuaCall } from "../values/function.ts";
-import { checkLength, meter, spendSteps, spendString } from "../values/meter.ts";
+import {
+  checkLength,
+  meter,
+  spendSteps,
+  spendString,
+  spendPieces,
+  spendMatches,
+} from "../values/meter.ts";
 import { LuaTable } from "../values/table.ts";
 import { NULL_POINTER, typeNameOf, type LuaValue } from "../values/value.ts";
 import { JSON_DEPTH_MAX, type JsonSettings } from "./json-settings.ts";
@@ -17,6 +24,7 @@ const SHORT_ESCAPES: Readonly<Record<string, string>> = {
   "\f": String.raw`\f`,
   "\r": String.raw`\r`,
 };
+const ALL_TO_ESCAPE = new RegExp(TO_ESCAPE, "g");
 const DEFAULT_PRECISION = 14;
 
 /** Tables whose keys are numbers from 1 become arrays, all others objects, in the order of `pairs`. */
@@ -37,6 +45,7 @@ class JsonEncoder {
 
   encode(value: LuaValue, depth: number): string {
     spendSteps(1);
+    spendPieces(2);
     if (typeof value === "string") return quote(value);
     if (typeof value === "number") return this.#number(value);
     if (typeof value === "boolean") return String(value);
@@ -109,6 +118,7 @@ function quote(text: string): string {
   if (!TO_ESCAPE.test(text)) return `"${text}"`;
   // It would end below, after seconds.
   if (text.length >>> 1 > meter.stepsLeft) spendSteps(Infinity);
+  spendMatches(text, ALL_TO_ESCAPE);
   let escaped = text.replaceAll("\\", String.raw`\\`);
   escaped = escaped.replaceAll('"', String.raw`\"`).replaceAll("/", String.raw`\/`);
   let count = 0;

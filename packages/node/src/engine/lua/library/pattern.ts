@@ -10,7 +10,7 @@ import {
   UPPER,
 } from "../values/character-classes.ts";
 import { CAPTURES_MAX, PATTERN_DEPTH_MAX } from "../values/limits.ts";
-import { spendSteps, spendWork } from "../values/meter.ts";
+import { spendSteps, spendWork, spendUnderBudget, ENTRY_BYTES } from "../values/meter.ts";
 import type { LuaValue } from "../values/value.ts";
 
 const ESCAPE = 37;
@@ -78,6 +78,7 @@ export class PatternMatcher {
 
   /** A capture; without any, the first is the whole match. */
   capture(index: number, start: number, end: number): LuaValue {
+    spendUnderBudget(1, ENTRY_BYTES);
     if (index >= this.captureCount) {
       if (index === 0) return this.text.slice(start, end);
       this.#fail("invalid capture index");

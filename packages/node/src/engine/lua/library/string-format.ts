@@ -1,6 +1,13 @@
 import { formatExponential, formatFixed, formatGeneral } from "../numbers/format-number.ts";
 import type { LuaCall } from "../values/function.ts";
-import { checkLength, spendSteps, spendString, spendWork } from "../values/meter.ts";
+import {
+  checkLength,
+  spendSteps,
+  spendString,
+  spendWork,
+  spendPieces,
+  spendMatches,
+} from "../values/meter.ts";
 
 /** For `%%`. */
 const ESCAPE_WORK = 24;
@@ -27,6 +34,7 @@ export function format(call: LuaCall): string {
     const next = template.indexOf("%", at);
     if (next < 0) break;
     spendWork((next - at) >>> 8);
+    spendPieces(1);
     result += template.slice(at, next);
     at = next + 1;
     if (template[at] === "%") {
@@ -183,8 +191,11 @@ function toUnsigned(value: number): bigint {
   return BigInt.asUintN(64, toSigned(value - INTEGER_LIMIT) + 2n ** 63n);
 }
 
+const QUOTED = /["\\\n\r\0]/g;
+
 function quote(text: string): string {
-  const escaped = text.replaceAll(/["\\\n\r\0]/g, (character) => {
+  spendMatches(text, QUOTED);
+  const escaped = text.replaceAll(QUOTED, (character) => {
     if (character === "\r") return "\\r";
     return character === "\0" ? "\\000" : `\\${character}`;
   });

@@ -1,5 +1,12 @@
 import { nativeFunction, NOTHING, type LuaCall, type NativeFunction } from "../values/function.ts";
-import { checkLength, spendSteps, spendString, spendWork } from "../values/meter.ts";
+import {
+  checkLength,
+  spendSteps,
+  spendString,
+  spendWork,
+  spendUnderBudget,
+  spendPieces,
+} from "../values/meter.ts";
 import { LuaFunction } from "../values/function.ts";
 import { LuaTable } from "../values/table.ts";
 import { typeNameOf, type LuaValue } from "../values/value.ts";
@@ -61,10 +68,13 @@ function placeOf(text: string, word: string, start: number): number {
   return -1;
 }
 
+const ITERATOR_BYTES = 192;
+
 function iterate(call: LuaCall): LuaFunction {
   const text = call.string(1);
   const pattern = call.string(2);
   let next = 0;
+  spendUnderBudget(0, ITERATOR_BYTES);
   return nativeFunction((inner) => {
     const matcher = matcherOf(inner, text, pattern);
     for (let at = next; at <= text.length; at++) {
@@ -98,6 +108,7 @@ function replace(call: LuaCall): readonly LuaValue[] {
       count++;
       const piece = replacementOf(call, matcher, replacement, at, end);
       spendString(piece.length);
+      spendPieces(1);
       result += text.slice(copied, at) + piece;
       checkLength(result.length);
       copied = end;
@@ -135,6 +146,7 @@ function replacementOf(
 function expand(matcher: PatternMatcher, template: string, start: number, end: number): string {
   if (!template.includes("%")) return template;
   spendWork(template.length * 2);
+  spendPieces(template.length);
   let result = "";
   for (let at = 0; at < template.length; at++) {
     const character = template[at];

@@ -1,6 +1,6 @@
 import { NOTHING, type LuaCall, type NativeFunction } from "../values/function.ts";
 import { STACK_VALUES_MAX } from "../values/limits.ts";
-import { spendSteps, spendString } from "../values/meter.ts";
+import { spendSteps, spendString, spendPieces, spendMatches } from "../values/meter.ts";
 import type { LuaValue } from "../values/value.ts";
 import { format } from "./string-format.ts";
 import { searchFunctions } from "./string-search.ts";
@@ -19,6 +19,7 @@ export const stringFunctions: Readonly<Record<string, NativeFunction>> = {
       result += String.fromCharCode(code);
     }
     spendString(result.length);
+    spendPieces(call.count);
     return result;
   },
   dump: (call) => {
@@ -43,6 +44,7 @@ export const stringFunctions: Readonly<Record<string, NativeFunction>> = {
     const text = call.string(1);
     spendString(text.length);
     spendSteps(text.length >>> 1);
+    spendPieces(text.length);
     let result = "";
     for (let at = text.length - 1; at >= 0; at--) result += text[at];
     return result;
@@ -69,6 +71,7 @@ function changeCase(call: LuaCall, change: (text: string) => string): string {
   spendString(text.length);
   if (!OTHER_BYTES.test(text)) return change(text);
   spendSteps(text.length);
+  spendMatches(text, LETTERS);
   return text.replace(LETTERS, change);
 }
 

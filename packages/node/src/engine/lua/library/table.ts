@@ -1,5 +1,5 @@
 import { NOTHING, type LuaCall, type NativeFunction } from "../values/function.ts";
-import { checkLength, spendSteps, spendString } from "../values/meter.ts";
+import { checkLength, spendSteps, spendString, spendPieces } from "../values/meter.ts";
 import { typeNameOf, type LuaValue } from "../values/value.ts";
 import { describe } from "./base.ts";
 import { sortTable } from "./table-sort.ts";
@@ -92,6 +92,7 @@ function concatenate(call: LuaCall): LuaValue {
       call.fail(`invalid value (${type}) at index ${index} in table for 'concat'`);
     }
     const piece = describe(value) + (index < last ? separator : "");
+    spendPieces(separator === "" ? 1 : 2);
     result += piece;
     unpaid += piece.length;
     if (unpaid > 4096) {

@@ -1,7 +1,7 @@
 import type { LuaValue } from "./value.ts";
 
 /** Limits that end a script whatever it does. */
-export type LuaLimitName = "lua-step-limit" | "lua-memory-limit";
+export type LuaLimitName = "lua-step-limit" | "lua-memory-limit" | "budget";
 
 /** What a script raises. No other error leaves this room. */
 export class LuaError extends Error {
@@ -24,4 +24,8 @@ export class LuaError extends Error {
     this.value = value;
     this.limit = limit;
   }
+}
+
+export function limitError(limit: LuaLimitName): LuaError {
+  return new LuaError(`script reached the limit ${limit}`, limit);
 }

@@ -29,3 +29,14 @@ export interface Prototype {
   readonly registerCount: number;
   readonly chunkName: string;
 }
+
+const BYTES_PER_CHARACTER = 16;
+const BYTES_PER_FUNCTION = 800;
+
+/** About the memory of a source text and its compiled form, without compiling it. */
+export function compiledBytes(source: string): number {
+  let functions = 1;
+  for (let at = source.indexOf("function"); at >= 0; at = source.indexOf("function", at + 1))
+    functions++;
+  return source.length * BYTES_PER_CHARACTER + functions * BYTES_PER_FUNCTION;
+}

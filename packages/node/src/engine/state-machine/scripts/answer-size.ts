@@ -19,8 +19,9 @@ const field = (name: string): Field => [name, hashString(name)];
 const [ERR, OK, DOUBLE, BIG_NUMBER] = ["err", "ok", "double", "big_number"].map(field);
 const [MAP, SET, VERBATIM] = ["map", "set", "verbatim_string"].map(field);
 
-export function fitsAnswer(value: LuaValue): boolean {
-  return roomBehind(value, ANSWER_BYTES_MAX, 0) >= 0;
+/** Counting stops above `ANSWER_BYTES_MAX`. */
+export function answerBytes(value: LuaValue): number {
+  return ANSWER_BYTES_MAX - roomBehind(value, ANSWER_BYTES_MAX, 0);
 }
 
 /** What is left of `roomBytes`; looks no further when that is below 0. */

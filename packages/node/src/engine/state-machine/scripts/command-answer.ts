@@ -95,6 +95,7 @@ export class CommandAnswer implements Reply {
   }
 
   array(length: number): void {
+    if (this.hasOverflowed) return;
     const table = new LuaTable();
     this.#put(table);
     this.#enter({ table, kind: "list", left: length, key: 1 });
@@ -160,6 +161,7 @@ export class CommandAnswer implements Reply {
   }
 
   #wrapped(kind: "map" | "set", length: number): void {
+    if (this.hasOverflowed) return;
     const table = new LuaTable();
     this.#single(kind, table);
     this.#enter({ table, kind, left: length, key: undefined });
@@ -180,6 +182,7 @@ export class CommandAnswer implements Reply {
 
   #put(value: LuaValue): void {
     meter.stepsLeft -= VALUE_STEPS;
+    if (meter.budget !== null && meter.bytesLeft < this.#floorBytes) this.hasOverflowed = true;
     const { length } = this.#open;
     if (length === 0) this.value = value;
     else if (!this.hasOverflowed) this.#fill(this.#open[length - 1], value);

@@ -6,8 +6,10 @@ import type {
   ScriptFunction,
 } from "../../commands/views/scripts-view.ts";
 import { readLibrary } from "./first-line.ts";
-import { LibraryCode, type LibraryEngine } from "./library-code.ts";
+import { libraryBytes, LibraryCode, type LibraryEngine } from "./library-code.ts";
 import { isName, WRONG_NAME, type FunctionFacts } from "./registration.ts";
+import { chargeCode } from "./script-budget.ts";
+import type { BudgetView } from "../../commands/views/budget-view.ts";
 
 /** Bytes of the code of all libraries. */
 export const LIBRARY_BYTES_MAX: number = 8 * 1024 * 1024;
@@ -40,18 +42,22 @@ export class Libraries implements LibrariesView {
     return this.#shelf.libraries.size === 0;
   }
 
+  get memoryBytes(): number {
+    return this.#shelf.memoryBytes;
+  }
+
   functionNamed(name: string): ScriptFunction | undefined {
     return this.#shelf.functionNamed(name);
   }
 
-  load(code: string, mayReplace: boolean): Library | string {
-    return this.#loadInto(this.#shelf, code, mayReplace);
+  load(code: string, mayReplace: boolean, budget?: BudgetView): Library | string {
+    return this.#loadInto(this.#shelf, code, mayReplace, budget);
   }
 
-  restore(codes: readonly string[], policy: RestorePolicy): string | null {
+  restore(codes: readonly string[], policy: RestorePolicy, budget?: BudgetView): string | null {
     const restored = new Shelf();
     for (const code of codes) {
-      const library = this.#loadInto(restored, code, false);
+      const library = this.#loadInto(restored, code, false, budget);
       if (typeof library === "string") return library;
     }
     if (policy === "flush") {
@@ -117,7 +123,12 @@ export class Libraries implements LibrariesView {
     );
   }
 
-  #loadInto(shelf: Shelf, text: string, mayReplace: boolean): Library | string {
+  #loadInto(
+    shelf: Shelf,
+    text: string,
+    mayReplace: boolean,
+    budget?: BudgetView,
+  ): Library | string {
     const facts = readLibrary(text);
     if (typeof facts === "string") return `ERR ${facts}`;
     const { name, engine, code } = facts;
@@ -125,8 +136,10 @@ export class Libraries implements LibrariesView {
     if (engine.toLowerCase() !== "lua") return `ERR Engine '${engine}' not found`;
     const former = shelf.libraries.get(name);
     if (former !== undefined && !mayReplace) return `ERR Library '${name}' already exists`;
+    if (budget !== undefined && text.length > LIBRARY_BYTES_MAX) return TOO_MUCH;
+    chargeCode(budget, text, libraryBytes(text));
     const loaded = new LibraryCode(code, this.#engine);
-    const registered = loaded.register();
+    const registered = loaded.register(budget);
     if (typeof registered === "string") return registered;
     if (registered.length === 0) return "ERR No functions registered";
     const library = libraryOf(name, text, loaded, registered);
@@ -154,6 +167,7 @@ class Shelf {
   /** By their names in lower case. */
   readonly #functions = new Map<string, ScriptFunction>();
   #bytes = 0;
+  memoryBytes = 0;
 
   functionNamed(name: string): ScriptFunction | undefined {
     return this.#functions.get(name) ?? this.#functions.get(name.toLowerCase());
@@ -174,6 +188,7 @@ class Shelf {
   put(library: Library): void {
     this.libraries.set(library.name, library);
     this.#bytes += library.code.length;
+    this.memoryBytes += libraryBytes(library.code);
     for (const each of library.functions) {
       const name = each.name.toLowerCase();
       if (!this.#functions.has(name)) this.#functions.set(name, each);
@@ -183,6 +198,7 @@ class Shelf {
   remove(library: Library): void {
     this.libraries.delete(library.name);
     this.#bytes -= library.code.length;
+    this.memoryBytes -= libraryBytes(library.code);
     for (const { name } of library.functions) this.#functions.delete(name.toLowerCase());
   }
 }

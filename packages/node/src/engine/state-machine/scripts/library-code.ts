@@ -10,17 +10,30 @@ import {
   saveState,
   type LuaFunction,
   type LuaValue,
+  compiledBytes,
 } from "../../lua/index.ts";
 import type { FunctionFacts, Registered } from "./registration.ts";
 import { argumentList, messageOf, type Runner } from "./runner.ts";
 import type { Runtimes } from "./runtimes.ts";
 import type { Sha1 } from "../../commands/views/sha1.ts";
+import { LoadMeter } from "./script-budget.ts";
+import type { BudgetView } from "../../commands/views/budget-view.ts";
 
 const CHUNK_NAME = "@user_function";
 /** Arguments of FCALL before the keys. */
 const KEYS_AT = 3;
 /** What is kept of a library for each byte of its code, which is limited, while a line can make a table of 100 MB. */
 const KEPT_PLACES_PER_BYTE = 2;
+
+/** A library that allocates more than this while it loads is not kept: a short substring can hold on to a long string. */
+function keptBytesMax(code: string): number {
+  return 4096 + code.length * 32;
+}
+
+/** The most memory that a loaded library keeps. */
+export function libraryBytes(code: string): number {
+  return compiledBytes(code) + keptBytesMax(code);
+}
 
 /** What runs the code of libraries. */
 export interface LibraryEngine {
@@ -35,6 +48,8 @@ interface Loaded {
   readonly functions: ReadonlyMap<string, Registered>;
   /** Undoes what a call has done to the variables around them; null: that can not be done. */
   readonly putBack: (() => void) | null;
+  /** What loading has cost; null below the feature level of budgets. */
+  readonly cost: LoadMeter | null;
 }
 
 /**
@@ -54,13 +69,15 @@ export class LibraryCode {
   }
 
   /** Runs the code of a library that the cluster does not have yet. All that it registers, or an error. */
-  register(): readonly FunctionFacts[] | string {
-    const loaded = this.#load(true);
+  register(budget: BudgetView | undefined): readonly FunctionFacts[] | string {
+    const loaded = this.#load(true, budget);
     return typeof loaded === "string" ? loaded : [...loaded.functions.values()];
   }
 
-  #load(isFirst: boolean): Loaded | string {
-    if (this.#loaded !== null) return this.#loaded;
+  #load(isFirst: boolean, budget: BudgetView | undefined): Loaded | string {
+    if (this.#loaded !== null && (budget === undefined || this.#loaded.cost !== null))
+      return this.#loaded;
+    const cost = budget === undefined ? null : new LoadMeter(isFirst);
     const { runtimes, registered } = this.#engine;
     registered.clear();
     try {
@@ -69,14 +86,22 @@ export class LibraryCode {
       return `ERR Error compiling function: ${textOf(error).replace(/^ERR /, "")}`;
     }
     try {
-      runtimes.loading(isFirst).call(this.#chunk);
+      runtimes.loading(isFirst).call(this.#chunk, () => {
+        cost?.start();
+        return [];
+      });
     } catch (error) {
+      if (cost !== null) budget?.require(cost.workNs, cost.bytes);
       return `ERR Error registering functions: ${textOf(error)}`;
     }
     const callbacks = Array.from(registered.values(), ({ callback }) => callback);
-    const putBack = saveState(callbacks, this.#code.length * KEPT_PLACES_PER_BYTE);
-    const loaded = { functions: new Map(registered), putBack };
-    if (putBack !== null) this.#loaded = loaded;
+    const isSmall = (cost?.bytes ?? 0) <= keptBytesMax(this.#code);
+    const putBack = isSmall ? saveState(callbacks, this.#code.length * KEPT_PLACES_PER_BYTE) : null;
+    const loaded = { functions: new Map(registered), putBack, cost };
+    if (cost !== null) registered.clear();
+    this.#loaded = putBack === null ? null : loaded;
+    // All nodes load a library that is new or not kept, so only those loads are charged.
+    if (cost !== null && (isFirst || putBack === null)) budget?.require(cost.workNs, cost.bytes);
     return loaded;
   }
 
@@ -85,10 +110,12 @@ export class LibraryCode {
   }
 
   #run(facts: FunctionFacts, caller: ScriptCaller, call: ScriptCall): void {
-    const loaded = this.#load(false);
+    const loaded = this.#load(false, caller.budget);
     if (typeof loaded === "string") return caller.reply.error(loaded);
     const found = loaded.functions.get(facts.name);
     if (found === undefined) return caller.reply.error("ERR Function not found");
+    // For putting its variables back.
+    caller.budget?.require((loaded.cost?.bytes ?? 0) / 8, 0);
     const { runner, runtimes } = this.#engine;
     const { argv } = caller;
     const argumentsAt = KEYS_AT + call.keyCount;

@@ -11,7 +11,7 @@ import {
 } from "../../lua/values/function.ts";
 import { formatNumber } from "../../lua/numbers/format-number.ts";
 import { parseNumber } from "../../lua/numbers/parse-number.ts";
-import { spendSteps, spendText, spendWork } from "../../lua/values/meter.ts";
+import { spendSteps, spendText, spendWork, spendUnderBudget } from "../../lua/values/meter.ts";
 import { LuaTable } from "../../lua/values/table.ts";
 import type { LuaValue } from "../../lua/values/value.ts";
 import { errorTable } from "./command-answer.ts";
@@ -137,6 +137,7 @@ function hashText(sha1: Sha1, call: LuaCall): LuaValue {
   if (call.count !== 1) fail(call, "wrong number of arguments");
   const text = asText(call.get(1)) ?? "";
   spendSteps(HASH_STEPS + text.length);
+  spendUnderBudget(64, 64);
   return sha1(Buffer.from(text, "latin1")).toString("hex");
 }
 

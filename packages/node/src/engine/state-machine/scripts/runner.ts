@@ -16,14 +16,20 @@ import {
 } from "../../lua/index.ts";
 import type { Argv } from "../../resp/argv.ts";
 import { byteString } from "../../resp/byte-strings.ts";
-import { fitsAnswer } from "./answer-size.ts";
+import { ANSWER_BYTES_MAX, answerBytes } from "./answer-size.ts";
 import { isCountedError } from "./command-answer.ts";
 import type { ScriptCommands } from "./script-commands.ts";
 import { answerValue } from "./value-answer.ts";
+import { scriptAbort, ScriptBudget } from "./script-budget.ts";
+import type { Budget } from "../budget/budget.ts";
+import { READ_NS } from "../../commands/costs.ts";
 
 const ONLY_READS = "ERR Can not execute a script with write flag using *_ro command.";
 const TOO_LARGE =
   "ERR what the script returns would take more than 512 MiB; what it has written stays";
+
+/** A script that has finished at its limit can still report that. */
+const RESULT_BYTES_UNCHECKED = 64 * 1024;
 
 /** What runs, for errors and for what it may do. */
 export interface Running {
@@ -50,11 +56,17 @@ export class Runner {
     const { reply } = caller;
     const refusal = refusalOf(running.flags, call);
     if (refusal !== null) return reply.error(refusal);
-    commands.begin(caller, call, running.flags ?? 0);
+    const script = ScriptBudget.of(caller.budget);
+    commands.begin(caller, call, running.flags ?? 0, script);
     let outcome: LuaValue;
     try {
-      [outcome] = runtime.call(callee, values);
-      if (fitsAnswer(outcome)) answerValue(reply, outcome, commands.answer.protocol);
+      [outcome] = runtime.call(callee, () => {
+        script?.start();
+        return values();
+      });
+      const bytes = answerBytes(outcome);
+      if (script !== null) chargeResult(script.budget, bytes);
+      if (bytes <= ANSWER_BYTES_MAX) answerValue(reply, outcome, commands.answer.protocol);
       else reply.error(`${TOO_LARGE} script: ${running.name}`);
     } catch (error) {
       if (!(error instanceof LuaError)) throw error;
@@ -64,6 +76,14 @@ export class Runner {
       commands.end(isCountedError(outcome));
     }
   }
+}
+
+/** A small table can stand for a huge reply. Measuring it has already taken its time. */
+function chargeResult(budget: Budget, bytes: number): void {
+  budget.workNs += bytes * READ_NS;
+  if (bytes > RESULT_BYTES_UNCHECKED && bytes > budget.memoryLeftBytes)
+    throw scriptAbort(budget.memoryRefusal(bytes));
+  budget.temporaryBytes += bytes;
 }
 
 export interface ScriptStart {
@@ -97,6 +117,7 @@ export function errorText(error: LuaError, name: string): string {
 
 /** With its code. */
 export function messageOf({ value, limit }: LuaError): string {
+  if (limit === "budget") return `ERR ${describe(value)}`;
   if (limit !== null) {
     return `ERR the script has reached its limit (${limit}) and was ended; what it has written stays`;
   }

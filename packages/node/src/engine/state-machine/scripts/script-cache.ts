@@ -5,6 +5,9 @@
 import type { CachedScript, ScriptCacheView } from "../../commands/views/scripts-view.ts";
 import { readScript } from "./first-line.ts";
 import { ScriptText, type ScriptEngine } from "./script-text.ts";
+import { chargeCode } from "./script-budget.ts";
+import type { BudgetView } from "../../commands/views/budget-view.ts";
+import { compiledBytes } from "../../lua/index.ts";
 
 /** Bytes of one script: all nodes stand still while it is compiled. */
 export const SCRIPT_BYTES_MAX: number = 1024 * 1024;
@@ -45,6 +48,10 @@ export class ScriptCache implements ScriptCacheView {
     return this.#evaluated.bytes + this.#loaded.bytes;
   }
 
+  get memoryBytes(): number {
+    return this.#evaluated.memoryBytes + this.#loaded.memoryBytes;
+  }
+
   byHash(hash: string): ScriptText | undefined {
     return this.#evaluated.scripts.get(hash) ?? this.#loaded.scripts.get(hash);
   }
@@ -53,9 +60,9 @@ export class ScriptCache implements ScriptCacheView {
     return this.#byText.get(text);
   }
 
-  take(text: string, reason: "evaluated" | "loaded"): ScriptText | string {
+  take(text: string, reason: "evaluated" | "loaded", budget?: BudgetView): ScriptText | string {
     const known = this.#byText.get(text);
-    if (known === undefined) return this.#add(text, reason);
+    if (known === undefined) return this.#add(text, reason, budget);
     if (reason === "evaluated") this.used(known);
     else if (this.#evaluated.scripts.has(known.hash)) {
       if (!this.#hasRoomToLoad(text)) return TOO_MANY;
@@ -102,8 +109,9 @@ export class ScriptCache implements ScriptCacheView {
     return [[...this.#evaluated.scripts.keys()], [...this.#loaded.scripts.keys()]];
   }
 
-  #add(text: string, reason: "evaluated" | "loaded"): ScriptText | string {
+  #add(text: string, reason: "evaluated" | "loaded", budget?: BudgetView): ScriptText | string {
     if (text.length > SCRIPT_BYTES_MAX) return TOO_LONG;
+    chargeCode(budget, text);
     const facts = readScript(text);
     if (typeof facts === "string") return `ERR ${facts}`;
     const hash = this.#engine.sha1(Buffer.from(text, "latin1")).toString("hex");
@@ -149,17 +157,21 @@ const TOO_MANY = `ERR no more than ${LOADED_SCRIPTS_MAX} scripts of ${LOADED_BYT
 class Shelf {
   readonly scripts = new Map<string, ScriptText>();
   bytes = 0;
+  memoryBytes = 0;
   /** Its hash; most are used several times in a row. */
   #last = "";
 
   add(script: ScriptText): void {
     this.scripts.set(script.hash, script);
     this.bytes += script.text.length;
+    this.memoryBytes += compiledBytes(script.text);
     this.#last = script.hash;
   }
 
   remove({ hash, text }: ScriptText): void {
-    if (this.scripts.delete(hash)) this.bytes -= text.length;
+    if (!this.scripts.delete(hash)) return;
+    this.bytes -= text.length;
+    this.memoryBytes -= compiledBytes(text);
   }
 
   used(hash: string): void {
@@ -174,6 +186,7 @@ class Shelf {
   clear(): void {
     this.scripts.clear();
     this.bytes = 0;
+    this.memoryBytes = 0;
     this.#last = "";
   }
 

@@ -26,7 +26,13 @@ import type {
   ScriptsView,
 } from "../../commands/views/scripts-view.ts";
 import type { LuaCall } from "../../lua/values/function.ts";
-import { meter, spendBytes, spendSteps, spendWork } from "../../lua/values/meter.ts";
+import {
+  meter,
+  spendExactBytes,
+  spendSteps,
+  spendWork,
+  spendUnderBudget,
+} from "../../lua/values/meter.ts";
 import { Argv } from "../../resp/argv.ts";
 import { writeByteString } from "../../resp/byte-strings.ts";
 import { formatDouble } from "../../resp/double.ts";
@@ -36,9 +42,11 @@ import type { KeyChanges } from "../key-changes.ts";
 import type { WriteCheck } from "../write-check.ts";
 import type { WriteLookup } from "../write-client.ts";
 import { CommandAnswer } from "./command-answer.ts";
-import { costOf } from "./command-cost.ts";
-import { workOf } from "./command-work.ts";
+import { legacySteps, legacyWork } from "./legacy-charges.ts";
 import { levelInScripts } from "../../commands/registry/command-level.ts";
+import { scriptAbort, type ScriptBudget } from "./script-budget.ts";
+import { OverBudget } from "../../commands/views/budget-view.ts";
+import { costOf } from "../budget/transaction-cost.ts";
 
 /** What each command costs a script besides its answer, in steps of the engine: they take about as long. */
 const COMMAND_STEPS = 64;
@@ -75,6 +83,7 @@ export class ScriptCommands {
   readonly #parts: ScriptCommandsParts;
   readonly #context: NestedContext;
   #user: User | undefined;
+  #budget: ScriptBudget | null = null;
   #isRunning = false;
   #lacksMemory = false;
   /** In which the script was called: SELECT holds until it ends. */
@@ -94,7 +103,8 @@ export class ScriptCommands {
   }
 
   /** Of the script that runs next. */
-  begin(caller: ScriptCaller, call: ScriptCall, flags: number): void {
+  begin(caller: ScriptCaller, call: ScriptCall, flags: number, budget: ScriptBudget | null): void {
+    this.#budget = budget;
     this.#isRunning = true;
     this.#database = caller.keyspace.database;
     this.#context.begin(caller, call);
@@ -133,6 +143,7 @@ export class ScriptCommands {
         if (featureLevel >= SCRIPT_ARGUMENTS_LEVEL) {
           spendSteps(Math.floor(value.length / ARGUMENT_BYTES_PER_STEP));
         }
+        spendUnderBudget(0, argv.growthFor(value.length));
         argv.add(value);
       } else if (typeof value === "number") {
         const text = formatDouble(value);
@@ -151,8 +162,9 @@ export class ScriptCommands {
     const command = commands.lookup(argv);
     const misfit = command === null && commands.resolve(argv) === null ? UNKNOWN : WRONG_COUNT;
     const refusal = command === null ? misfit : this.#refusal(command);
-    if (refusal === null) this.#perform(command!);
-    else this.#context.outlet?.refused(argv, refusal);
+    if (refusal !== null) this.#context.outlet?.refused(argv, refusal);
+    else if (this.#budget === null) this.#runAndCharge(command!);
+    else this.#chargeAndRun(command!, this.#budget);
     return refusal;
   }
 
@@ -202,16 +214,45 @@ export class ScriptCommands {
     return text;
   }
 
-  /**
-   * The script pays when the command has ended: one that ended in the middle of what it does could leave anything behind. What it answers
-   * beyond the script's limits is dropped.
-   */
+  #chargeAndRun(command: RunnableCommand, script: ScriptBudget): void {
+    const { argv, nowMs } = this.#context;
+    const { budget } = script;
+    script.pause();
+    try {
+      budget.admit(costOf(command), argv, nowMs);
+      script.resume();
+      this.#perform(command);
+    } catch (error) {
+      throw error instanceof OverBudget ? scriptAbort(error) : error;
+    }
+    // An incomplete reply must end the script, although the command's own memory is about to be released.
+    spendExactBytes(this.#bytes);
+    script.pause();
+    budget.settle();
+    script.resume();
+    // `lua-step-limit` counts the call as it always has, but its work is charged already.
+    meter.stepsLeft -= COMMAND_STEPS;
+    spendSteps(this.#steps);
+  }
+
+  /** Below the feature level of budgets. */
+  #runAndCharge(command: RunnableCommand): void {
+    const context = this.#context;
+    const { keyspace } = this.#parts;
+    const { madePageBytes } = keyspace;
+    effort.steps = 0;
+    this.#perform(command);
+    spendSteps(COMMAND_STEPS + this.#steps + legacySteps(command, context));
+    spendExactBytes(this.#bytes);
+    if (meter.countsWork)
+      spendWork(legacyWork(command, context, keyspace.madePageBytes - madePageBytes));
+  }
+
+  /** The reply is paid for afterwards, because a command must not stop halfway. The part beyond the script's memory is dropped. */
   #perform(command: RunnableCommand): void {
     const context = this.#context;
     const { keyspace } = this.#parts;
     const { stepsLeft, bytesLeft, countsWork } = meter;
-    const { madePageBytes } = keyspace;
-    effort.steps = 0;
     meter.countsWork = false;
     meter.stepsLeft = AMPLE;
     meter.bytesLeft = AMPLE;
@@ -231,9 +272,6 @@ export class ScriptCommands {
       meter.countsWork = countsWork;
     }
     context.outlet?.called(context.argv, this.answer.errorText, keyspace.database);
-    spendSteps(COMMAND_STEPS + this.#steps + costOf(command, context));
-    spendBytes(this.#bytes);
-    if (countsWork) spendWork(workOf(command, context, keyspace.madePageBytes - madePageBytes));
   }
 }
 
@@ -248,11 +286,19 @@ const DENIALS: Readonly<Record<Verdict, string>> = {
 /** Arguments one behind the other, in a buffer of their own. */
 class ScriptArgv extends Argv {
   #length = 0;
+  #longest = 0;
 
   begin(): void {
     if (this.buffer.length === 0) this.buffer = Buffer.allocUnsafeSlow(BUFFER_BYTES);
     this.count = 0;
     this.#length = 0;
+  }
+
+  /** The memory that adding so many bytes takes beyond the longest request of this script so far, with the garbage of the growth. */
+  growthFor(length: number): number {
+    const added = Math.max(this.#length + length - this.#longest, 0);
+    this.#longest += added;
+    return added * 2;
   }
 
   add(text: string): void {
@@ -265,6 +311,7 @@ class ScriptArgv extends Argv {
   }
 
   forget(): void {
+    this.#longest = 0;
     if (this.buffer.length > BUFFER_BYTES_KEPT_MAX) {
       this.buffer = Buffer.allocUnsafeSlow(BUFFER_BYTES);
     }
@@ -285,6 +332,7 @@ class NestedContext implements ScriptContext {
   readonly lacksMemory = false;
   readonly isInScript = true;
   keyspace: KeyspaceApi;
+  budget: ScriptCaller["budget"] = undefined;
   isReadOnly = false;
   nowMs = 0;
   userId = 0;
@@ -310,6 +358,7 @@ class NestedContext implements ScriptContext {
 
   begin(caller: ScriptCaller, { userId, audience = null, outlet }: ScriptCall): void {
     this.#caller = caller;
+    this.budget = caller.budget;
     this.userId = userId;
     this.outlet = outlet;
     this.audience = audience;

@@ -33,6 +33,9 @@ export interface ScriptsRecord {
   readonly libraries: readonly LibraryRecord[];
 }
 
+/** Ordinary amounts of code are part of a node's own overhead, so that they never cause evictions. */
+export const UNCOUNTED_BYTES: number = 16 * 1024 * 1024;
+
 export class Scripts implements ScriptsView {
   readonly cache: ScriptCache;
   readonly libraries: Libraries;
@@ -56,6 +59,12 @@ export class Scripts implements ScriptsView {
     const runner = new Runner(commands);
     this.cache = new ScriptCache({ runner, runtimes, sha1 });
     this.libraries = new Libraries({ runner, runtimes, sha1, registered });
+    parts.keyspace.sizes.extra = this;
+  }
+
+  /** The part of their memory that counts towards `maxmemory`. */
+  get countedBytes(): number {
+    return Math.max(this.cache.memoryBytes + this.libraries.memoryBytes - UNCOUNTED_BYTES, 0);
   }
 
   /** Null when there are none: versions that know of none then have the same state. */

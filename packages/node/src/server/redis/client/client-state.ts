@@ -19,6 +19,7 @@ import type { ClientTracking } from "../../../engine/commands/views/client-track
 import type { TransactionView } from "../../../engine/commands/views/transaction-view.ts";
 import type { WriteConditions } from "../../../engine/state-machine/conditional-write.ts";
 import type { Output } from "../output/output.ts";
+import type { QueuedRead } from "../../../engine/state-machine/write-client.ts";
 
 export interface ClientIdentity {
   readonly id: number;
@@ -54,6 +55,8 @@ export abstract class ClientState implements ClientView {
   database = 0;
   noEvict = false;
   noTouch = false;
+  /** Set while a queued command of its transaction runs. */
+  queuedRead: QueuedRead | undefined = undefined;
   changesUsers = false;
   lastInteractionAtMs: number;
   lastWriteIndex = 0;

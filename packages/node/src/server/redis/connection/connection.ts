@@ -9,7 +9,7 @@
 import type { ImplicitDefault } from "../../../security/authorization/client-access.ts";
 import type { LookupCounters, LateAnswer, WriteCommand } from "../../../engine/commands/command.ts";
 import type { Unblock } from "../../../engine/commands/views/client-view.ts";
-import type { WriteClient } from "../../../engine/state-machine/write-client.ts";
+import type { WriteClient, QueuedRead } from "../../../engine/state-machine/write-client.ts";
 import { Argv } from "../../../engine/resp/argv.ts";
 import { NEED_MORE, PROTOCOL_ERROR } from "../../../engine/resp/decoder.ts";
 import type { Reply } from "../../../engine/resp/reply.ts";
@@ -415,8 +415,8 @@ export class Connection extends ClientStream implements WriteClient, TurnTaker {
     this.#afterWriteAnswered();
   }
 
-  runInTransaction(argv: Argv, timeMs: number): void {
-    this.#pipeline.runInTransaction(argv, timeMs);
+  runInTransaction(argv: Argv, timeMs: number, position: QueuedRead): void {
+    this.#pipeline.runInTransaction(argv, timeMs, position);
   }
 
   get lookups(): LookupCounters {

@@ -9,7 +9,7 @@
  */
 import type { RunnableCommand, WriteCommand } from "../../../engine/commands/command.ts";
 import { inDatabase } from "../../../engine/state-machine/command-record.ts";
-import type { WriteClient } from "../../../engine/state-machine/write-client.ts";
+import type { WriteClient, QueuedRead } from "../../../engine/state-machine/write-client.ts";
 import { Argv } from "../../../engine/resp/argv.ts";
 import { Decoder } from "../../../engine/resp/decoder.ts";
 import { LOG_LIMITS } from "../../../engine/resp/limits.ts";
@@ -260,8 +260,8 @@ export class Pipeline {
   }
 
   /** Runs a command of the oldest write, a transaction, that is no write itself. */
-  runInTransaction(argv: Argv, timeMs: number): void {
-    runQueued(this.#context, this.#client.host.table.own, argv, timeMs, true);
+  runInTransaction(argv: Argv, timeMs: number, position: QueuedRead): void {
+    runQueued(this.#context, this.#client.host.table.own, argv, timeMs, position, true);
     this.#errorsBefore = this.#client.errorCount;
     if (this.#startedMs !== 0) this.#startedMs = performance.now();
   }

@@ -7,10 +7,17 @@ import type { CommandTable } from "../../../engine/commands/registry/table.ts";
 import { Argv } from "../../../engine/resp/argv.ts";
 import { TransactionReader } from "../../../engine/state-machine/transaction-record.ts";
 import { countRun, perform, type ConnectionContext } from "./command-runner.ts";
+import { transactionRefusal } from "../../../engine/state-machine/budget/transaction-cost.ts";
+import { basicCost } from "../../../engine/commands/costs.ts";
+import type { KeyContext } from "../../../engine/commands/command.ts";
+import { SilentReply } from "../../../engine/resp/silent-reply.ts";
+import type { QueuedRead } from "../../../engine/state-machine/write-client.ts";
 
 /** No command lets another connection run one before it returns. */
 const reader = new TransactionReader();
 const queuedArgv = new Argv();
+const NO_ARGUMENTS = new Argv();
+const NO_REPLY = new SilentReply();
 
 /** Runs all of `record[start, end)`, as at one moment. `spelling`: of EXEC. */
 export function runTransaction(
@@ -25,8 +32,16 @@ export function runTransaction(
   const reply = client.nextReply();
   const nowMs = client.readsAtMs ?? host.view.replica.logicalNowMs();
   if (!reader.open(record, start, end)) throw new Error("invariant: a queued transaction is whole");
-  reply.array(reader.count);
-  while (reader.nextCommand(queuedArgv)) runQueued(context, host.table, queuedArgv, nowMs);
+  let refusal: string | null = null;
+  const run = (keys: KeyContext): void => {
+    refusal = transactionRefusal(keys, host.table, record, start, end);
+  };
+  host.writePath.runRead({ cost: basicCost, run }, NO_ARGUMENTS, NO_REPLY, client, nowMs);
+  if (refusal === null) {
+    reply.array(reader.count);
+    while (reader.nextCommand(queuedArgv))
+      runQueued(context, host.table, queuedArgv, nowMs, "next");
+  } else reply.error(refusal);
   if (client.tracking !== null) host.tracking.ended(client, null);
   if (host.watch.monitors.count > 0) host.watch.showExec(client, spelling);
   client.flushWhenLarge();
@@ -38,6 +53,7 @@ export function runQueued(
   table: CommandTable,
   argv: Argv,
   nowMs: number,
+  position: QueuedRead,
   followsWrite = false,
 ): void {
   const { client } = context;
@@ -57,6 +73,8 @@ export function runQueued(
   }
   countRun(client, command);
   context.answersNow = true;
+  client.queuedRead = position;
   perform(host, context, nowMs);
+  client.queuedRead = undefined;
   context.answersNow = false;
 }

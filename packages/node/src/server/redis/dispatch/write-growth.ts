@@ -8,6 +8,7 @@ import { extractKeys } from "../../../engine/commands/registry/key-extraction.ts
 import type { Argv } from "../../../engine/resp/argv.ts";
 import { SilentReply } from "../../../engine/resp/silent-reply.ts";
 import type { ClientStream } from "../client/client-stream.ts";
+import { basicCost } from "../../../engine/commands/costs.ts";
 
 export interface Growth {
   readonly bytes: number;
@@ -31,7 +32,7 @@ export function growthOf(command: WriteCommand, argv: Argv, client: ClientStream
   const run = (context: KeyContext): void => {
     growth = grows === "byCopies" ? growthByCopies(context, command) : growthOfKey(context, grows);
   };
-  client.host.writePath.runRead({ run }, argv, UNHEARD, client);
+  client.host.writePath.runRead({ cost: basicCost, run }, argv, UNHEARD, client);
   return growth;
 }
 

@@ -12,13 +12,21 @@ import { sha1 } from "../../../../src/platform/os/sha1.ts";
 import {
   SCRIPT_ARGUMENTS_LEVEL,
   SCRIPT_MEMORY_LEVEL,
+  BUDGET_LEVEL,
 } from "../../../../src/engine/feature-level.ts";
 import { Evaluator } from "../../commands/evaluator.ts";
 
 const STEPS_ENDED = /^-ERR the script has reached its limit \(lua-step-limit\) and was ended/;
 
-function prepared(): (...words: string[]) => string {
+/** Old log entries are replayed with these limits. The tests of the budget are in `../budget`. */
+function withoutBudget(): Evaluator {
   const evaluator = new Evaluator({ nowMs: () => 1_800_000_000_000 });
+  evaluator.featureLevel = BUDGET_LEVEL - 1;
+  return evaluator;
+}
+
+function prepared(): (...words: string[]) => string {
+  const evaluator = withoutBudget();
   return (...words) => evaluator.run(encodeWords(words)).toString("latin1");
 }
 
@@ -73,7 +81,7 @@ describe("A script that does not end", () => {
   it.each(["pcall('EXISTS', long)", "pcall('nosuch', long)", "acl_check_cmd('GET', long)"])(
     "pays for long arguments, from their feature level on: %s",
     (call) => {
-      const evaluator = new Evaluator({ nowMs: () => 1_800_000_000_000 });
+      const evaluator = withoutBudget();
       const script = `local long = string.rep('k', 1e6) for i = 1, 400 do redis.${call} end return 1`;
       const run = (): string => evaluator.run(encodeWords(["EVAL", script, "0"])).toString();
       expect(run()).toMatch(STEPS_ENDED);
@@ -130,7 +138,7 @@ describe("Functions that a script makes", () => {
   });
 
   it("count for nothing below their feature level, and a library of then is loaded again", () => {
-    const evaluator = new Evaluator({ nowMs: () => 1_800_000_000_000 });
+    const evaluator = withoutBudget();
     const run = (...words: string[]): string => evaluator.run(encodeWords(words)).toString();
     evaluator.featureLevel = SCRIPT_MEMORY_LEVEL - 1;
     expect(run("EVAL", `${closures(50_000)} return 1`, "0")).toBe(":1\r\n");

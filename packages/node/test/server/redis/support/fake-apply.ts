@@ -16,6 +16,8 @@ import type { WriteCheck } from "../../../../src/engine/state-machine/write-chec
 import type { WriteClient } from "../../../../src/engine/state-machine/write-client.ts";
 import type { Scripts } from "../../../../src/engine/state-machine/scripts/scripts.ts";
 import { scriptsOver } from "../../../engine/commands/own-scripts.ts";
+import { Budget } from "../../../../src/engine/state-machine/budget/budget.ts";
+import { defaultAgreedSettings } from "../../../../src/engine/commands/agreed-settings.ts";
 
 const LISTENER: ApplyListener = {
   batch: () => null,
@@ -46,6 +48,11 @@ export class FakeApply {
       changes,
       scripts: this.scripts,
       computations: new Computations(),
+      budget: new Budget({
+        keyspace,
+        settings: { current: defaultAgreedSettings() },
+        ceilingBytes: () => Infinity,
+      }),
       members: { level: FEATURE_LEVEL_MAX },
     });
     const check = { refusal: () => null } as unknown as WriteCheck;

@@ -4,6 +4,7 @@ import type { KeyContext, ReadCommand } from "../../command.ts";
 import { NOT_AN_INTEGER, SYNTAX_ERROR } from "../../error-texts.ts";
 import { parseInteger } from "../../arguments/integer.ts";
 import { keyBytes } from "../../key-bytes.ts";
+import { measuringCost } from "../../generic/costs.ts";
 
 /**
  * MEMORY USAGE key [SAMPLES count]: bytes of the entry with its share of the index. The count is checked and has no
@@ -34,6 +35,7 @@ export const memoryUsage: ReadCommand = {
     { name: "key", type: "key", keySpecIndex: 0 },
     { name: "count", type: "integer", token: "SAMPLES", flags: ["optional"] },
   ],
+  cost: measuringCost(2),
   run: runUsage,
 };
 

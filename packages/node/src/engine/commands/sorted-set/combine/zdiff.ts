@@ -2,6 +2,7 @@ import { COLLECTIONS_LEVEL } from "../../../feature-level.ts";
 import type { ReadCommand } from "../../command.ts";
 import { replyCombination } from "./combination-reply.ts";
 import { subtract } from "./combinations.ts";
+import { combinationCost } from "../../combination-costs.ts";
 
 /** ZDIFF numkeys key [key ...] [WITHSCORES] */
 export const zdiff: ReadCommand = {
@@ -29,5 +30,6 @@ export const zdiff: ReadCommand = {
     { name: "key", type: "key", keySpecIndex: 0, flags: ["multiple"] },
     { name: "withscores", type: "pure-token", token: "WITHSCORES", flags: ["optional"] },
   ],
+  cost: combinationCost("difference", "sorted"),
   run: (context) => replyCombination(context, "zdiff", subtract),
 };

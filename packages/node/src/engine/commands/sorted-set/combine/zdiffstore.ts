@@ -2,6 +2,7 @@ import { COLLECTIONS_LEVEL } from "../../../feature-level.ts";
 import type { WriteCommand } from "../../command.ts";
 import { storeCombination } from "./combination-reply.ts";
 import { subtract } from "./combinations.ts";
+import { combinationCost } from "../../combination-costs.ts";
 
 /** ZDIFFSTORE destination numkeys key [key ...] */
 export const zdiffstore: WriteCommand = {
@@ -35,5 +36,6 @@ export const zdiffstore: WriteCommand = {
     { name: "key", type: "key", keySpecIndex: 1, flags: ["multiple"] },
   ],
   grows: "byCopies",
+  cost: combinationCost("difference", "storedSorted"),
   run: (context) => storeCombination(context, "zdiffstore", subtract),
 };

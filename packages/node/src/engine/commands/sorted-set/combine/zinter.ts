@@ -2,6 +2,7 @@ import { COLLECTIONS_LEVEL } from "../../../feature-level.ts";
 import type { ReadCommand } from "../../command.ts";
 import { replyCombination } from "./combination-reply.ts";
 import { intersect } from "./combinations.ts";
+import { combinationCost } from "../../combination-costs.ts";
 
 /** ZINTER numkeys key [key ...] [WEIGHTS weight [weight ...]] [AGGREGATE <SUM | MIN | MAX>] [WITHSCORES] */
 export const zinter: ReadCommand = {
@@ -41,5 +42,6 @@ export const zinter: ReadCommand = {
     },
     { name: "withscores", type: "pure-token", token: "WITHSCORES", flags: ["optional"] },
   ],
+  cost: combinationCost("intersection", "sorted"),
   run: (context) => replyCombination(context, "zinter", intersect),
 };

@@ -2,6 +2,7 @@ import { COLLECTIONS_LEVEL } from "../../../feature-level.ts";
 import type { KeyContext, ReadCommand } from "../../command.ts";
 import { readCombination } from "./combination-request.ts";
 import { intersect } from "./combinations.ts";
+import { combinationCost } from "../../combination-costs.ts";
 
 /** ZINTERCARD numkeys key [key ...] [LIMIT limit] */
 export const zintercard: ReadCommand = {
@@ -27,6 +28,7 @@ export const zintercard: ReadCommand = {
     { name: "key", type: "key", keySpecIndex: 0, flags: ["multiple"] },
     { name: "limit", type: "integer", token: "LIMIT", flags: ["optional"] },
   ],
+  cost: combinationCost("intersection", "count"),
   run: runZintercard,
 };
 

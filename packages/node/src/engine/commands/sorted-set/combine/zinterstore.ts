@@ -2,6 +2,7 @@ import { COLLECTIONS_LEVEL } from "../../../feature-level.ts";
 import type { WriteCommand } from "../../command.ts";
 import { storeCombination } from "./combination-reply.ts";
 import { intersect } from "./combinations.ts";
+import { combinationCost } from "../../combination-costs.ts";
 
 /** ZINTERSTORE destination numkeys key [key ...] [WEIGHTS weight [weight ...]] [AGGREGATE <SUM | MIN | MAX>] */
 export const zinterstore: WriteCommand = {
@@ -47,5 +48,6 @@ export const zinterstore: WriteCommand = {
     },
   ],
   grows: "byCopies",
+  cost: combinationCost("intersection", "storedSorted"),
   run: (context) => storeCombination(context, "zinterstore", intersect),
 };

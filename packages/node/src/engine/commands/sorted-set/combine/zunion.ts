@@ -2,6 +2,7 @@ import { COLLECTIONS_LEVEL } from "../../../feature-level.ts";
 import type { ReadCommand } from "../../command.ts";
 import { replyCombination } from "./combination-reply.ts";
 import { unite } from "./combinations.ts";
+import { combinationCost } from "../../combination-costs.ts";
 
 /** ZUNION numkeys key [key ...] [WEIGHTS weight [weight ...]] [AGGREGATE <SUM | MIN | MAX>] [WITHSCORES] */
 export const zunion: ReadCommand = {
@@ -39,5 +40,6 @@ export const zunion: ReadCommand = {
     },
     { name: "withscores", type: "pure-token", token: "WITHSCORES", flags: ["optional"] },
   ],
+  cost: combinationCost("union", "sorted"),
   run: (context) => replyCombination(context, "zunion", unite),
 };

@@ -2,6 +2,7 @@ import { COLLECTIONS_LEVEL } from "../../../feature-level.ts";
 import type { WriteCommand } from "../../command.ts";
 import { storeCombination } from "./combination-reply.ts";
 import { unite } from "./combinations.ts";
+import { combinationCost } from "../../combination-costs.ts";
 
 /** ZUNIONSTORE destination numkeys key [key ...] [WEIGHTS weight [weight ...]] [AGGREGATE <SUM | MIN | MAX>] */
 export const zunionstore: WriteCommand = {
@@ -45,5 +46,6 @@ export const zunionstore: WriteCommand = {
     },
   ],
   grows: "byCopies",
+  cost: combinationCost("union", "storedSorted"),
   run: (context) => storeCombination(context, "zunionstore", unite),
 };

@@ -7,6 +7,7 @@ import { popOrWait } from "../../waiting-pops.ts";
 import { multiPopRequest, type MultiPopRequest } from "./multi-pop-request.ts";
 import { popMembers } from "./pop-members.ts";
 import { waitsForMembers } from "./waits-for-members.ts";
+import { multiPopCost, SEEK_NS } from "../../costs.ts";
 
 /** BZMPOP timeout numkeys key [key ...] <MIN | MAX> [COUNT count] */
 export const bzmpop: WriteCommand = {
@@ -43,6 +44,7 @@ export const bzmpop: WriteCommand = {
     { name: "count", type: "integer", token: "COUNT", flags: ["optional"] },
   ],
   needsLevel: APPLICATIONS_LEVEL,
+  cost: multiPopCost(2, SEEK_NS),
   run: runBzmpop,
   waits: waitsForMembers(
     () => 1,

@@ -1,6 +1,7 @@
 import type { WriteCommand } from "../../command.ts";
 import { APPLICATIONS_LEVEL } from "../../../feature-level.ts";
 import { popMemberOrWait, waitsForMember } from "./pop-member.ts";
+import { seekCost } from "../../costs.ts";
 
 /** BZPOPMIN key [key ...] timeout */
 export const bzpopmin: WriteCommand = {
@@ -28,6 +29,7 @@ export const bzpopmin: WriteCommand = {
   ],
   history: [["6.0.0", "The timeout can be fractional."]],
   needsLevel: APPLICATIONS_LEVEL,
+  cost: seekCost,
   run: (context) => popMemberOrWait(context, "lowest"),
   waits: waitsForMember("lowest"),
 };

@@ -4,6 +4,7 @@ import type { WriteCommand, WriteContext } from "../../command.ts";
 import { findOfType, OTHER_TYPE } from "../../lookup.ts";
 import { multiPopRequest } from "./multi-pop-request.ts";
 import { popMembers } from "./pop-members.ts";
+import { multiPopCost, SEEK_NS } from "../../costs.ts";
 
 /** ZMPOP numkeys key [key ...] <MIN | MAX> [COUNT count] */
 export const zmpop: WriteCommand = {
@@ -37,6 +38,7 @@ export const zmpop: WriteCommand = {
     },
     { name: "count", type: "integer", token: "COUNT", flags: ["optional"] },
   ],
+  cost: multiPopCost(1, SEEK_NS),
   run: runZmpop,
 };
 

@@ -1,6 +1,7 @@
 import { COLLECTIONS_LEVEL } from "../../../feature-level.ts";
 import type { WriteCommand } from "../../command.ts";
 import { popFromKey } from "./pop-members.ts";
+import { popCost, SEEK_NS } from "../../costs.ts";
 
 /** ZPOPMIN key [count] */
 export const zpopmin: WriteCommand = {
@@ -25,5 +26,6 @@ export const zpopmin: WriteCommand = {
     { name: "key", type: "key", keySpecIndex: 0 },
     { name: "count", type: "integer", flags: ["optional"] },
   ],
+  cost: popCost(SEEK_NS),
   run: (context) => popFromKey(context, "lowest"),
 };

@@ -2,6 +2,7 @@ import { COLLECTIONS_LEVEL } from "../../../feature-level.ts";
 import type { ReadCommand } from "../../command.ts";
 import { countRange } from "./count-range.ts";
 import { parseScores } from "./range-bounds.ts";
+import { seekCost } from "../../costs.ts";
 
 /** ZCOUNT key min max */
 export const zcount: ReadCommand = {
@@ -27,5 +28,6 @@ export const zcount: ReadCommand = {
     { name: "min", type: "double" },
     { name: "max", type: "double" },
   ],
+  cost: seekCost,
   run: (context) => countRange(context, parseScores(context.argv, 2, 3)),
 };

@@ -2,6 +2,7 @@ import { COLLECTIONS_LEVEL } from "../../../feature-level.ts";
 import type { ReadCommand } from "../../command.ts";
 import { countRange } from "./count-range.ts";
 import { parseNames } from "./range-bounds.ts";
+import { seekCost } from "../../costs.ts";
 
 /** ZLEXCOUNT key min max */
 export const zlexcount: ReadCommand = {
@@ -27,5 +28,6 @@ export const zlexcount: ReadCommand = {
     { name: "min", type: "string" },
     { name: "max", type: "string" },
   ],
+  cost: seekCost,
   run: (context) => countRange(context, parseNames(context.argv, 2, 3)),
 };

@@ -1,6 +1,10 @@
 import { COLLECTIONS_LEVEL } from "../../../feature-level.ts";
 import type { ReadCommand } from "../../command.ts";
 import { readRange } from "./read-range.ts";
+import type { RangeForm } from "./range-request.ts";
+import { rangeCost } from "./costs.ts";
+
+const FORM: RangeForm = {};
 
 /** ZRANGE key start stop [BYSCORE | BYLEX] [REV] [LIMIT offset count] [WITHSCORES] */
 export const zrange: ReadCommand = {
@@ -50,5 +54,6 @@ export const zrange: ReadCommand = {
     { name: "withscores", type: "pure-token", token: "WITHSCORES", flags: ["optional"] },
   ],
   history: [["6.2.0", "Added the `BYSCORE`, `BYLEX`, `REV` and `LIMIT` options."]],
-  run: (context) => readRange(context, {}),
+  cost: rangeCost(FORM),
+  run: (context) => readRange(context, FORM),
 };

@@ -1,6 +1,10 @@
 import { COLLECTIONS_LEVEL } from "../../../feature-level.ts";
 import type { ReadCommand } from "../../command.ts";
 import { readRange } from "./read-range.ts";
+import type { RangeForm } from "./range-request.ts";
+import { rangeCost } from "./costs.ts";
+
+const FORM: RangeForm = { order: "name", isReverse: false };
 
 /** ZRANGEBYLEX key min max [LIMIT offset count] */
 export const zrangebylex: ReadCommand = {
@@ -39,5 +43,6 @@ export const zrangebylex: ReadCommand = {
   docFlags: ["deprecated"],
   deprecatedSince: "6.2.0",
   replacedBy: "`ZRANGE` with the `BYLEX` argument",
-  run: (context) => readRange(context, { order: "name", isReverse: false }),
+  cost: rangeCost(FORM),
+  run: (context) => readRange(context, FORM),
 };

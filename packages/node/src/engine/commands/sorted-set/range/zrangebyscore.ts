@@ -1,6 +1,10 @@
 import { COLLECTIONS_LEVEL } from "../../../feature-level.ts";
 import type { ReadCommand } from "../../command.ts";
 import { readRange } from "./read-range.ts";
+import type { RangeForm } from "./range-request.ts";
+import { rangeCost } from "./costs.ts";
+
+const FORM: RangeForm = { order: "score", isReverse: false };
 
 /** ZRANGEBYSCORE key min max [WITHSCORES] [LIMIT offset count] */
 export const zrangebyscore: ReadCommand = {
@@ -47,5 +51,6 @@ export const zrangebyscore: ReadCommand = {
   docFlags: ["deprecated"],
   deprecatedSince: "6.2.0",
   replacedBy: "`ZRANGE` with the `BYSCORE` argument",
-  run: (context) => readRange(context, { order: "score", isReverse: false }),
+  cost: rangeCost(FORM),
+  run: (context) => readRange(context, FORM),
 };

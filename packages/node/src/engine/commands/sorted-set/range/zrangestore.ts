@@ -4,6 +4,7 @@ import type { WriteCommand, WriteContext } from "../../command.ts";
 import { findOfTypeToRead, OTHER_TYPE } from "../../lookup.ts";
 import { parseRangeRequest, walkRange } from "./range-request.ts";
 import { storeMembers } from "../store-members.ts";
+import { rangeStoreCost } from "./costs.ts";
 
 /** ZRANGESTORE dst src min max [BYSCORE | BYLEX] [REV] [LIMIT offset count] */
 export const zrangestore: WriteCommand = {
@@ -56,6 +57,7 @@ export const zrangestore: WriteCommand = {
     },
   ],
   grows: "byCopies",
+  cost: rangeStoreCost,
   run: runZrangestore,
 };
 

@@ -2,6 +2,7 @@ import { COLLECTIONS_LEVEL } from "../../../feature-level.ts";
 import type { WriteCommand } from "../../command.ts";
 import { parseNames } from "./range-bounds.ts";
 import { removeRange } from "./remove-range.ts";
+import { rangeRemovalCost } from "./costs.ts";
 
 /** ZREMRANGEBYLEX key min max */
 export const zremrangebylex: WriteCommand = {
@@ -27,5 +28,6 @@ export const zremrangebylex: WriteCommand = {
     { name: "min", type: "string" },
     { name: "max", type: "string" },
   ],
+  cost: rangeRemovalCost({ order: "name" }),
   run: (context) => removeRange(context, parseNames(context.argv, 2, 3), "zremrangebylex"),
 };

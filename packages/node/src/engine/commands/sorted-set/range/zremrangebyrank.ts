@@ -2,6 +2,7 @@ import { COLLECTIONS_LEVEL } from "../../../feature-level.ts";
 import type { WriteCommand } from "../../command.ts";
 import { parseRanks } from "./range-bounds.ts";
 import { removeRange } from "./remove-range.ts";
+import { rangeRemovalCost } from "./costs.ts";
 
 /** ZREMRANGEBYRANK key start stop */
 export const zremrangebyrank: WriteCommand = {
@@ -27,5 +28,6 @@ export const zremrangebyrank: WriteCommand = {
     { name: "start", type: "integer" },
     { name: "stop", type: "integer" },
   ],
+  cost: rangeRemovalCost({ order: "rank" }),
   run: (context) => removeRange(context, parseRanks(context.argv, 2, 3), "zremrangebyrank"),
 };

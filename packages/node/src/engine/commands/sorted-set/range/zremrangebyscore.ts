@@ -2,6 +2,7 @@ import { COLLECTIONS_LEVEL } from "../../../feature-level.ts";
 import type { WriteCommand } from "../../command.ts";
 import { parseScores } from "./range-bounds.ts";
 import { removeRange } from "./remove-range.ts";
+import { rangeRemovalCost } from "./costs.ts";
 
 /** ZREMRANGEBYSCORE key min max */
 export const zremrangebyscore: WriteCommand = {
@@ -27,5 +28,6 @@ export const zremrangebyscore: WriteCommand = {
     { name: "min", type: "double" },
     { name: "max", type: "double" },
   ],
+  cost: rangeRemovalCost({ order: "score" }),
   run: (context) => removeRange(context, parseScores(context.argv, 2, 3), "zremrangebyscore"),
 };

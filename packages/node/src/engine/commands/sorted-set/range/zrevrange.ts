@@ -1,6 +1,10 @@
 import { COLLECTIONS_LEVEL } from "../../../feature-level.ts";
 import type { ReadCommand } from "../../command.ts";
 import { readRange } from "./read-range.ts";
+import type { RangeForm } from "./range-request.ts";
+import { rangeCost } from "./costs.ts";
+
+const FORM: RangeForm = { order: "rank", isReverse: true };
 
 /** ZREVRANGE key start stop [WITHSCORES] */
 export const zrevrange: ReadCommand = {
@@ -30,5 +34,6 @@ export const zrevrange: ReadCommand = {
   docFlags: ["deprecated"],
   deprecatedSince: "6.2.0",
   replacedBy: "`ZRANGE` with the `REV` argument",
-  run: (context) => readRange(context, { order: "rank", isReverse: true }),
+  cost: rangeCost(FORM),
+  run: (context) => readRange(context, FORM),
 };

@@ -1,6 +1,10 @@
 import { COLLECTIONS_LEVEL } from "../../../feature-level.ts";
 import type { ReadCommand } from "../../command.ts";
 import { readRange } from "./read-range.ts";
+import type { RangeForm } from "./range-request.ts";
+import { rangeCost } from "./costs.ts";
+
+const FORM: RangeForm = { order: "name", isReverse: true };
 
 /** ZREVRANGEBYLEX key max min [LIMIT offset count] */
 export const zrevrangebylex: ReadCommand = {
@@ -39,5 +43,6 @@ export const zrevrangebylex: ReadCommand = {
   docFlags: ["deprecated"],
   deprecatedSince: "6.2.0",
   replacedBy: "`ZRANGE` with the `REV` and `BYLEX` arguments",
-  run: (context) => readRange(context, { order: "name", isReverse: true }),
+  cost: rangeCost(FORM),
+  run: (context) => readRange(context, FORM),
 };

@@ -1,6 +1,10 @@
 import { COLLECTIONS_LEVEL } from "../../../feature-level.ts";
 import type { ReadCommand } from "../../command.ts";
 import { readRange } from "./read-range.ts";
+import type { RangeForm } from "./range-request.ts";
+import { rangeCost } from "./costs.ts";
+
+const FORM: RangeForm = { order: "score", isReverse: true };
 
 /** ZREVRANGEBYSCORE key max min [WITHSCORES] [LIMIT offset count] */
 export const zrevrangebyscore: ReadCommand = {
@@ -41,5 +45,6 @@ export const zrevrangebyscore: ReadCommand = {
   docFlags: ["deprecated"],
   deprecatedSince: "6.2.0",
   replacedBy: "`ZRANGE` with the `REV` and `BYSCORE` arguments",
-  run: (context) => readRange(context, { order: "score", isReverse: true }),
+  cost: rangeCost(FORM),
+  run: (context) => readRange(context, FORM),
 };

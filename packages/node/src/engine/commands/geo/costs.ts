@@ -1,0 +1,40 @@
+import { ValueType } from "@ferrite/storage";
+import { addResult } from "../combination-costs.ts";
+import type { Cost } from "../views/budget-view.ts";
+import { candidateRanges } from "./found-places.ts";
+import { SearchArguments } from "./search-arguments.ts";
+import { shapeOf, type SearchForm } from "./search-request.ts";
+
+const SEARCH_NS = 20_000;
+/** For each member of the searched cells: its distance, and its `FoundPlace` if it matches. */
+const CANDIDATE_NS = 1500;
+const CANDIDATE_BYTES = 128;
+/** For each distance or coordinate in the reply. */
+const NUMBER_NS = 1500;
+
+export function searchCost(form: SearchForm): Cost {
+  return (estimate) => {
+    const { argv, keyspace } = estimate;
+    const key = form.kind === "searchstore" ? 2 : 1;
+    const ref = estimate.find(key, ValueType.SortedSet);
+    const request = new SearchArguments(argv, keyspace, ref, form).read();
+    if (
+      ref === 0 ||
+      typeof request === "string" ||
+      request.center === null ||
+      request.size === null
+    )
+      return;
+    const ranges = candidateRanges(keyspace, ref, shapeOf(request.center, request.size));
+    const candidates = ranges.reduce((sum, { from, to }) => sum + to - from, 0);
+    const elements = Math.min(request.count || Infinity, candidates);
+    // With ANY the search stops early, and the members that it passes over are charged as it goes.
+    const held = request.takesAny ? elements : candidates;
+    const numbers = Number(request.withDistance) + 2 * Number(request.withPosition);
+    estimate.work(SEARCH_NS + held * CANDIDATE_NS + elements * numbers * NUMBER_NS);
+    estimate.temporary(held * CANDIDATE_BYTES);
+    if (request.target === 0) return;
+    const bytes = (keyspace.entryBytes(ref, true) * elements) / keyspace.sortedSets.length(ref);
+    addResult(estimate, "storedSorted", { elements, bytes }, request.target);
+  };
+}

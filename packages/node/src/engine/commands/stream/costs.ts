@@ -1,0 +1,194 @@
+import { StreamId, ValueType } from "@ferrite/storage";
+import { ArgumentRange } from "../arguments/argument-range.ts";
+import { READ_NS, integerAt, largestOption, SEEK_NS, WALK_NS } from "../costs.ts";
+import type { Cost, Estimate } from "../views/budget-view.ts";
+import { readEdge, readId } from "./parse-stream-id.ts";
+import { parseReadOptions } from "./read-options.ts";
+
+/** For each entry that is sent. */
+const ENTRY_NS = 600;
+/** For each entry that is delivered, claimed or acknowledged. */
+const PENDING_NS = 5000;
+const PENDING_BYTES = 64;
+const OPEN_BRACKET = 0x28;
+
+const from = new StreamId();
+const to = new StreamId();
+const last = new StreamId().toLast();
+const name = new ArgumentRange();
+
+function openStream(estimate: Estimate, index: number): boolean {
+  const ref = estimate.find(index, ValueType.Stream);
+  if (ref !== 0) estimate.keyspace.streams.open(ref);
+  return ref !== 0;
+}
+
+function openGroup(estimate: Estimate, index: number, groupIndex: number): boolean {
+  return (
+    openStream(estimate, index) &&
+    estimate.keyspace.streams.group.open(name.set(estimate.argv, groupIndex))
+  );
+}
+
+/** An exclusive bound is taken as inclusive. False for `$`, `>` and malformed IDs. */
+function readBound({ argv }: Estimate, index: number, id: StreamId): boolean {
+  const { buffer, starts, ends } = argv;
+  const start = starts[index] + Number(buffer[starts[index]] === OPEN_BRACKET);
+  return (
+    readEdge(buffer, start, ends[index], id) ||
+    readId(buffer, start, ends[index], id, id === to ? "last" : "first")
+  );
+}
+
+/** Finding an entry decodes its row, which is long if the entry has many fields. Returns the bytes of one entry of that row. */
+function addRow(estimate: Estimate, id: StreamId): number {
+  const { head, rows } = estimate.keyspace.streams;
+  if (head.sizes.count === 0) return 0;
+  const { listpackBytes, entries, deleted } = rows.sizeAt(rows.rankOf(id));
+  estimate.work(SEEK_NS + listpackBytes * READ_NS);
+  return listpackBytes / (entries + deleted);
+}
+
+/** A write replies with so many entries, which are assumed to be like those near `id`. */
+function addEntries(estimate: Estimate, id: StreamId, count: number): void {
+  const bytes = addRow(estimate, id) * count;
+  estimate.work(bytes * READ_NS);
+  estimate.temporary(2 * (bytes + count * PENDING_BYTES));
+}
+
+/** A read replies with at most `most` entries between `from` and `to`. */
+function addRange(estimate: Estimate, most: number): void {
+  const { head, range } = estimate.keyspace.streams;
+  const nsEach = ENTRY_NS + addRow(estimate, from) * READ_NS;
+  estimate.workFor(Math.min(most, head.length), nsEach, () => range.count(from, to, most));
+}
+
+/** Each argument from `first` on may name an entry. */
+export function namedEntriesCost(first: number, isReplied: boolean): Cost {
+  return (estimate) => {
+    if (!openStream(estimate, 1)) return;
+    for (let index = first; index < estimate.argv.count; index++) {
+      estimate.work(SEEK_NS);
+      if (readBound(estimate, index, from)) addEntries(estimate, from, Number(isReplied));
+    }
+  };
+}
+
+export function streamRangeCost(fromIndex: number, toIndex: number): Cost {
+  return (estimate) => {
+    if (!openStream(estimate, 1)) return;
+    if (!readBound(estimate, fromIndex, from) || !readBound(estimate, toIndex, to)) return;
+    addRange(estimate, largestOption(estimate.argv, "COUNT", 4) || Infinity);
+  };
+}
+
+export const streamReadCost: Cost = (estimate) => {
+  const options = parseReadOptions(estimate.argv, false);
+  if (typeof options === "string") return;
+  const { keysFrom, streams, most } = options;
+  for (let index = keysFrom; index < keysFrom + streams; index++) {
+    if (!openStream(estimate, index)) continue;
+    to.toLast();
+    if (readBound(estimate, index + streams, from)) addRange(estimate, most);
+    else addRow(estimate, last);
+  }
+};
+
+export const groupReadCost: Cost = (estimate) => {
+  const { argv, keyspace } = estimate;
+  const options = parseReadOptions(argv, true);
+  if (typeof options === "string") return;
+  const { group, range } = keyspace.streams;
+  const { keysFrom, streams, most } = options;
+  // Where a stream is named again, its history includes what this request has delivered.
+  const delivered = new Map<number, number>();
+  for (let index = keysFrom; index < keysFrom + streams && !estimate.isOverBudget; index++) {
+    if (!openGroup(estimate, index, options.group)) continue;
+    const ref = estimate.find(index);
+    let count = delivered.get(ref) ?? 0;
+    if (!readBound(estimate, index + streams, from) || from.isLast) {
+      from.copyOf(group.record.lastId);
+      count = most === 1 ? 1 : range.count(from, last, most);
+      delivered.set(ref, count);
+      estimate.store(count * PENDING_BYTES);
+    } else if (group.findConsumer(name.set(argv, options.group + 1))) {
+      count = Math.min(most, count + group.ownedCount(group.consumer.number));
+    }
+    estimate.work((1 + count) * PENDING_NS);
+    addEntries(estimate, from, count);
+  }
+};
+
+export const autoClaimCost: Cost = (estimate) => {
+  if (!openGroup(estimate, 1, 2)) return;
+  const { count } = estimate.keyspace.streams.group.record.pending;
+  const wanted = largestOption(estimate.argv, "COUNT", 6) || 100;
+  // It examines ten pending entries for each that it may claim.
+  estimate.work(Math.min(wanted * 10, count) * 2 * PENDING_NS);
+  if (readBound(estimate, 5, from)) addEntries(estimate, from, Math.min(wanted, count));
+};
+
+export const pendingCost: Cost = (estimate) => {
+  if (!openGroup(estimate, 1, 2)) return;
+  const { argv, keyspace } = estimate;
+  const { pending, consumers } = keyspace.streams.group.record;
+  const hasIdle = argv.count > 3 && argv.isWord(3, "IDLE");
+  if (hasIdle) estimate.work(pending.count * (argv.count > 8 ? SEEK_NS / 2 : WALK_NS));
+  const count =
+    argv.count === 3 ? consumers.count : Math.min(integerAt(argv, hasIdle ? 7 : 5), pending.count);
+  estimate.work(count * 2 * SEEK_NS);
+  estimate.temporary(count * 48);
+};
+
+export const consumerRemovalCost: Cost = (estimate) => {
+  const { group } = estimate.keyspace.streams;
+  if (openGroup(estimate, 2, 3) && group.findConsumer(name.set(estimate.argv, 4))) {
+    estimate.work(group.ownedCount(group.consumer.number) * SEEK_NS);
+  }
+};
+
+export const consumersInfoCost: Cost = (estimate) => {
+  if (openGroup(estimate, 2, 3))
+    estimate.work(estimate.keyspace.streams.group.record.consumers.count * PENDING_NS);
+};
+
+export const groupsInfoCost: Cost = (estimate) => {
+  if (openStream(estimate, 2))
+    estimate.work(estimate.keyspace.streams.head.groups.count * PENDING_NS);
+};
+
+export const streamInfoCost: Cost = (estimate) => {
+  if (!openStream(estimate, 2)) return;
+  const { argv, keyspace } = estimate;
+  const { head, group } = keyspace.streams;
+  estimate.work(PENDING_NS + head.sizes.count * WALK_NS);
+  if (argv.count === 3) return;
+  const given = integerAt(argv, 5);
+  const most = given === 0 ? Infinity : Math.max(given || 0, 10);
+  estimate.work(Math.min(most, head.length) * ENTRY_NS);
+  for (let rank = 0; rank < head.groups.count; rank++) {
+    group.openAt(rank);
+    const lists = 1 + group.record.consumers.count;
+    estimate.work((lists + Math.min(lists * most, group.record.pending.count)) * PENDING_NS);
+  }
+};
+
+/** XADD and XTRIM remove whole rows, so an entry costs little. */
+export const trimCost: Cost = (estimate) => {
+  const { argv, keyspace } = estimate;
+  const { head, range } = keyspace.streams;
+  let at = 2;
+  while (at + 2 < argv.count && (argv.isWord(at, "NOMKSTREAM") || argv.isWord(at, "LIMIT"))) {
+    at += argv.isWord(at, "LIMIT") ? 2 : 1;
+  }
+  const isByLength = argv.isWord(at, "MAXLEN");
+  if (!(isByLength || argv.isWord(at, "MINID")) || at + 1 >= argv.count || !openStream(estimate, 1))
+    return;
+  const hasSign = at + 2 < argv.count && (argv.isWord(at + 1, "~") || argv.isWord(at + 1, "="));
+  const threshold = at + (hasSign ? 2 : 1);
+  estimate.workFor(head.length, 20, () => {
+    const most = largestOption(argv, "LIMIT", 2) || Infinity;
+    if (isByLength) return Math.min(head.length - integerAt(argv, threshold), most);
+    return readBound(estimate, threshold, to) ? range.count(from.toFirst(), to, most) : 0;
+  });
+};

@@ -1,0 +1,76 @@
+/**
+ * How a command states its cost. Work is counted in nanoseconds of a slow core (a 2 GHz Xeon) and memory in bytes. A cost follows
+ * from the request and the keys alone, so it is equal on all replicas, and changing one needs a new feature level.
+ */
+import type { EntryRef, KeyspaceApi, ValueType } from "@ferrite/storage";
+import type { Argv } from "../../resp/argv.ts";
+
+export interface ValueSize {
+  /** 0 for a value that is one run of bytes. */
+  readonly elements: number;
+  readonly bytes: number;
+}
+
+/** Keys are named by the index of their argument. Looking at one leaves no trace and counts as no hit or miss. */
+export interface Estimate {
+  readonly argv: Argv;
+  readonly keyspace: KeyspaceApi;
+  /** The command is part of a transaction or script, whose commands share one budget. */
+  readonly isShared: boolean;
+  /** More work cannot change the outcome, so an estimate that is itself expensive may stop. */
+  readonly isOverBudget: boolean;
+  /** Each of these three ignores an amount that is negative or NaN, which a malformed request can produce. */
+  work(ns: number): void;
+  /** Memory that is garbage when the command has finished. */
+  temporary(bytes: number): void;
+  /** What the data grows by, beyond the arguments themselves. */
+  store(bytes: number): void;
+  /** A value that grows or moves may exist twice for a moment. There must be room for it, but it is not charged. */
+  mayCopy(bytes: number): void;
+  /** Work for at most `most` elements. `count` is called for the real number only where the difference can matter. */
+  workFor(most: number, nsEach: number, count: () => number): void;
+  /** The entry, or 0 if the key is missing or has another type than the given one. */
+  find(index: number, type?: ValueType): EntryRef;
+  /** The number of elements of a key. */
+  length(index: number): number;
+  /** The bytes in the entry of a key, without the pages of a large collection. */
+  valueBytes(index: number): number;
+  /** It visits every page of the key, so it is for commands that read all of it. */
+  size(index: number): ValueSize;
+  /** The key will have about this size, which later commands of a transaction are estimated with. */
+  expect(index: number, size: ValueSize): void;
+}
+
+/** Adds what a command costs beyond the fixed charges for itself, its arguments and their bytes. It must accept malformed requests. */
+export type Cost = (estimate: Estimate) => void;
+
+/** What a running command sees of its request's budget. */
+export interface BudgetView {
+  /**
+   * Charges a cost that depends on the contents of values, such as those that SORT looks up. It refuses the command by throwing, so
+   * a write may call it only while it can still leave everything unchanged.
+   */
+  require(workNs: number, temporaryBytes: number): void;
+  /** Like `require` for the worst case of the next step, but charges nothing. */
+  check(workNs: number): void;
+  /** Like `require` for compiled code, which stays in memory. */
+  requireCode(workNs: number, bytes: number): void;
+}
+
+/** The settings that limit a request. */
+export type BudgetLimit = "busy-reply-threshold" | "request-memory-limit" | "maxmemory";
+
+/** Refuses a request. The message names the estimate, the limit and the setting that raises it. */
+export class OverBudget extends Error {
+  readonly limit: BudgetLimit;
+
+  constructor(limit: BudgetLimit, message: string) {
+    super(message);
+    this.name = "OverBudget";
+    this.limit = limit;
+  }
+
+  get replyText(): string {
+    return `${this.limit === "maxmemory" ? "OOM" : "ERR"} ${this.message}`;
+  }
+}

@@ -1,0 +1,273 @@
+/**
+ * The meter of one request: a command, a transaction or a script. Apply has one, which reaches the same verdict on all replicas, and
+ * each node has another for its reads. Every method that refuses throws `OverBudget`. See DESIGN.md.
+ */
+import type { KeyspaceApi } from "@ferrite/storage";
+import { workLimitMs, type AgreedSettings } from "../../commands/agreed-settings.ts";
+import { basicCost, COPY_NS } from "../../commands/costs.ts";
+import { effort, EFFORT_NS } from "../../commands/effort.ts";
+import {
+  OverBudget,
+  type BudgetView,
+  type Cost,
+  type ValueSize,
+} from "../../commands/views/budget-view.ts";
+import type { Argv } from "../../resp/argv.ts";
+import { CommandEstimate, fixedWorkNs } from "./command-estimate.ts";
+import { dataBytesBelow } from "./memory-ceiling.ts";
+
+const MIB = 1024 * 1024;
+const NS_PER_MS = 1e6;
+/** A request may use this much even above the memory ceiling, so that clients can still read and delete. */
+export const MEMORY_ROOM_BYTES_MIN: number = 16 * MIB;
+/** An admitted transaction may take this many times its budget before it is stopped halfway. */
+const TRANSACTION_TOLERANCE = 2;
+/** Less garbage than this dies young, without a full collection. */
+const LASTING_GARBAGE_BYTES_MIN = 8 * MIB;
+
+export interface BudgetParts {
+  readonly keyspace: KeyspaceApi;
+  readonly settings: { readonly current: AgreedSettings };
+  /** What the data and the memory of the request may take together. */
+  readonly ceilingBytes: () => number;
+  /** Runs the garbage collector. No verdict depends on it. */
+  readonly collectGarbage?: (() => void) | undefined;
+}
+
+export class Budget implements BudgetView {
+  /** Of the whole request so far. */
+  workNs = 0;
+  /** Of the running command. */
+  temporaryBytes = 0;
+  storedBytes = 0;
+  readonly #parts: BudgetParts;
+  readonly #estimate: CommandEstimate;
+  readonly #expected = new Map<string, ValueSize>();
+  /** The heap of the running script. */
+  #scriptBytes = 0;
+  /** How far the running script may grow the data. */
+  #scriptDataBytesMax = Infinity;
+  #isInScript = false;
+  #isInTransaction = false;
+  /** The ceiling for this request; 0 until it is needed. */
+  #topBytes = 0;
+  /** After one refusal the rest of a transaction is refused too. */
+  #refusal: OverBudget | null = null;
+  #workBeforeNs = 0;
+  #writtenBeforeBytes = 0;
+  #garbageBytes = 0;
+
+  constructor(parts: BudgetParts) {
+    this.#parts = parts;
+    this.#estimate = new CommandEstimate(parts.keyspace);
+  }
+
+  /** A separate meter for the same state. */
+  withCeiling(ceilingBytes: () => number): Budget {
+    return new Budget({ ...this.#parts, ceilingBytes });
+  }
+
+  get workLeftNs(): number {
+    const tolerance = this.#isInTransaction && !this.#isInScript ? TRANSACTION_TOLERANCE : 1;
+    return workLimitMs(this.#parts.settings.current) * NS_PER_MS * tolerance - this.workNs;
+  }
+
+  /** The temporary memory that the request may still take. */
+  get memoryLeftBytes(): number {
+    const { requestMemoryBytesMax } = this.#parts.settings.current;
+    const bytesMax = Math.min(requestMemoryBytesMax, this.#roomBytes() - this.storedBytes);
+    return bytesMax - this.#scriptBytes - this.temporaryBytes;
+  }
+
+  /** Begins the next request. */
+  begin(isInTransaction = false): void {
+    this.workNs = 0;
+    this.temporaryBytes = 0;
+    this.storedBytes = 0;
+    this.#topBytes = 0;
+    this.#refusal = null;
+    this.#isInTransaction = isInTransaction;
+  }
+
+  /** Charges a command before it runs. `settle` follows when it has. */
+  admit(cost: Cost, argv: Argv, nowMs: number): void {
+    const isShared = this.#isInTransaction || this.#isInScript;
+    if (!isShared && cost === basicCost) return this.require(fixedWorkNs(argv), 0);
+    if (this.#refusal !== null) throw this.#refusal;
+    const estimate = this.#estimate;
+    estimate.isShared = isShared;
+    estimate.compute(cost, argv, nowMs, this.workLeftNs);
+    this.#workBeforeNs = this.workNs;
+    this.temporaryBytes = 0;
+    this.storedBytes = estimate.storedBytes;
+    this.require(estimate.workNs, estimate.temporaryBytes);
+    if (isShared || this.storedBytes > 0) this.#checkMemory(0);
+    if (estimate.copiedBytes > 0) this.#checkRoom(this.storedBytes + estimate.copiedBytes);
+    if (this.#isInScript)
+      this.#checkGrowth(argv.ends[argv.count - 1] - argv.starts[0] + this.storedBytes);
+    if (isShared) this.#startCounting();
+  }
+
+  /** Where more commands follow, work that the estimate missed is charged afterwards. */
+  settle(): void {
+    if (this.#isInTransaction || this.#isInScript) {
+      const writtenBytes = this.#parts.keyspace.sizes.writtenBytes - this.#writtenBeforeBytes;
+      const countedNs = effort.steps * EFFORT_NS + writtenBytes * COPY_NS;
+      this.workNs = Math.max(this.workNs, this.#workBeforeNs + countedNs);
+    }
+    this.release();
+  }
+
+  /** The memory of the command is garbage now, as is a value that it has replaced. V8 alone would collect it too late for a full node. */
+  release(): void {
+    const bytes = this.temporaryBytes + this.storedBytes;
+    this.temporaryBytes = 0;
+    this.storedBytes = 0;
+    if (bytes < LASTING_GARBAGE_BYTES_MIN) return;
+    this.#garbageBytes += bytes;
+    if (this.#garbageBytes < this.#roomBytes() / 4) return;
+    this.#garbageBytes = 0;
+    this.#parts.collectGarbage?.();
+  }
+
+  /**
+   * Begins a transaction of `requestBytes`, if the estimates of all its commands fit. `next` puts the next command into `argv` and
+   * returns its cost, or null after the last.
+   */
+  admitTransaction(requestBytes: number, argv: Argv, nowMs: number, next: () => Cost | null): void {
+    const estimate = this.#estimate;
+    this.begin();
+    estimate.isShared = true;
+    estimate.expected = this.#expected;
+    try {
+      for (let cost = next(); cost !== null; cost = next()) {
+        estimate.compute(cost, argv, nowMs, this.workLeftNs);
+        this.require(estimate.workNs, 0);
+        this.storedBytes += estimate.storedBytes;
+        if (estimate.copiedBytes > 0) this.#checkRoom(this.storedBytes + estimate.copiedBytes);
+        if (estimate.storedBytes + estimate.temporaryBytes > 0)
+          this.#checkMemory(estimate.temporaryBytes);
+      }
+    } finally {
+      estimate.expected = null;
+      if (this.#expected.size > 0) this.#expected.clear();
+    }
+    this.begin(true);
+    // Estimates leave out the arguments that are stored, because `maxmemory` has admitted them.
+    this.#topBytes = this.#top() + requestBytes * TRANSACTION_TOLERANCE;
+  }
+
+  /** The running command starts a script, which keeps that command's temporary memory. */
+  beginScript(): void {
+    const { keyspace, settings, ceilingBytes } = this.#parts;
+    // Without eviction, a runaway script that passed `maxmemory` would leave the cluster refusing all writes.
+    const evicts = settings.current.maxMemoryPolicy !== "noeviction";
+    this.#scriptDataBytesMax = evicts
+      ? Infinity
+      : Math.max(dataBytesBelow(ceilingBytes()), keyspace.sizes.totalBytes + MEMORY_ROOM_BYTES_MIN);
+    this.#isInScript = true;
+    this.#scriptBytes = this.temporaryBytes;
+    this.temporaryBytes = 0;
+  }
+
+  /** Records what the interpreter has used, which it checks itself. */
+  spendInScript(workNs: number, bytes: number): void {
+    this.workNs += workNs;
+    this.#scriptBytes += bytes;
+  }
+
+  endScript(): void {
+    this.#isInScript = false;
+    this.temporaryBytes += this.#scriptBytes;
+    this.#scriptBytes = 0;
+    this.#startCounting();
+  }
+
+  require(workNs: number, temporaryBytes: number): void {
+    this.check(workNs);
+    if (temporaryBytes > 0) this.#checkMemory(temporaryBytes);
+    this.workNs += workNs;
+    this.temporaryBytes += temporaryBytes;
+  }
+
+  check(workNs: number): void {
+    if (workNs > this.workLeftNs) throw (this.#refusal = this.workRefusal(workNs));
+  }
+
+  requireCode(workNs: number, bytes: number): void {
+    this.require(workNs, bytes);
+    // SCRIPT LOAD works above maxmemory, so it must not add up beyond the ceiling in small steps.
+    const { extraBytes, totalBytes } = this.#parts.keyspace.sizes;
+    const roomBytes = this.#parts.ceilingBytes() - totalBytes;
+    if (extraBytes > 0 && bytes > roomBytes) throw ceilingRefusal(bytes, roomBytes);
+  }
+
+  /** The error for so much work on top of what is charged. */
+  workRefusal(workNs: number): OverBudget {
+    const neededMs = Math.ceil((this.workNs + workNs) / NS_PER_MS);
+    return new OverBudget(
+      "busy-reply-threshold",
+      `the request exceeds the work limit of ${workLimitMs(this.#parts.settings.current)} ms: its estimate is at least ` +
+        `${neededMs} ms. Split it, or raise busy-reply-threshold`,
+    );
+  }
+
+  /** The error for so much memory on top of what is charged. */
+  memoryRefusal(bytes: number): OverBudget {
+    const { requestMemoryBytesMax } = this.#parts.settings.current;
+    const neededBytes = this.#scriptBytes + this.temporaryBytes + bytes;
+    if (neededBytes <= requestMemoryBytesMax)
+      return ceilingRefusal(neededBytes + this.storedBytes, this.#roomBytes());
+    return new OverBudget(
+      "request-memory-limit",
+      `the request exceeds the temporary memory limit of ${Math.floor(requestMemoryBytesMax / MIB)} MiB: its estimate is at least ` +
+        `${Math.ceil(neededBytes / MIB)} MiB. Split it, or raise request-memory-limit`,
+    );
+  }
+
+  /** A read's reply buffer is about to take so many bytes. `client-output-buffer-limit` takes the place of `request-memory-limit`. */
+  checkReply(bytes: number): void {
+    this.#checkRoom(bytes);
+    this.storedBytes = bytes;
+  }
+
+  #checkRoom(bytes: number): void {
+    const neededBytes = this.#scriptBytes + this.temporaryBytes + bytes;
+    if (neededBytes > this.#roomBytes())
+      throw (this.#refusal = ceilingRefusal(neededBytes, this.#roomBytes()));
+  }
+
+  #checkMemory(bytes: number): void {
+    if (bytes > this.memoryLeftBytes) throw (this.#refusal = this.memoryRefusal(bytes));
+  }
+
+  #checkGrowth(bytes: number): void {
+    const roomBytes = this.#scriptDataBytesMax - this.#parts.keyspace.sizes.totalBytes;
+    if (bytes > roomBytes) throw (this.#refusal = ceilingRefusal(bytes, roomBytes));
+  }
+
+  #startCounting(): void {
+    effort.steps = 0;
+    this.#writtenBeforeBytes = this.#parts.keyspace.sizes.writtenBytes;
+  }
+
+  #top(): number {
+    const { keyspace, ceilingBytes } = this.#parts;
+    return (this.#topBytes ||= Math.max(
+      ceilingBytes(),
+      keyspace.sizes.totalBytes + MEMORY_ROOM_BYTES_MIN,
+    ));
+  }
+
+  #roomBytes(): number {
+    return this.#top() - this.#parts.keyspace.sizes.totalBytes;
+  }
+}
+
+function ceilingRefusal(neededBytes: number, roomBytes: number): OverBudget {
+  return new OverBudget(
+    "maxmemory",
+    `the request exceeds the memory limit: its estimate is at least ${Math.ceil(neededBytes / MIB)} MiB more, and ` +
+      `${Math.max(Math.floor(roomBytes / MIB), 0)} MiB are left. Split it, delete keys, or add memory and raise maxmemory`,
+  );
+}

@@ -1,0 +1,186 @@
+import { describe, expect, it } from "vitest";
+import { encodeWords } from "../../../../../../test/compat/requests.ts";
+import type { AgreedSettings } from "../../../../src/engine/commands/agreed-settings.ts";
+import { BUDGET_LEVEL } from "../../../../src/engine/feature-level.ts";
+import { MEMORY_ROOM_BYTES_MIN } from "../../../../src/engine/state-machine/budget/budget.ts";
+import {
+  dataBytesBelow,
+  readCeiling,
+  writeCeiling,
+} from "../../../../src/engine/state-machine/budget/memory-ceiling.ts";
+import { UNCOUNTED_BYTES } from "../../../../src/engine/state-machine/scripts/scripts.ts";
+import { Evaluator } from "../../commands/evaluator.ts";
+
+const MIB = 1024 * 1024;
+const TOO_MUCH_WORK =
+  /^-ERR the request exceeds the work limit of 2 ms: its estimate is at least \d+ ms\. .*raise busy-reply-threshold/;
+
+/** A node with a set `s` and a list `l` of 5,000 elements. */
+function prepared(settings: Partial<AgreedSettings> = {}) {
+  const node = new Evaluator({ nowMs: () => 1_800_000_000_000 });
+  const run = (...words: string[]): string => node.run(encodeWords(words)).toString("latin1");
+  run("EVAL", "for i = 1, 5000 do redis.call('SADD', 's', i) redis.call('RPUSH', 'l', 1) end", "0");
+  const limit = (more: Partial<AgreedSettings>): void => {
+    node.settings.current = { ...node.settings.current, ...more };
+  };
+  limit(settings);
+  return { node, run, limit };
+}
+
+const library = (name: string, top: string): string =>
+  `#!lua name=${name}\n${top}\nredis.register_function('${name}', function() return #kept end)`;
+
+describe("A command", () => {
+  it("is refused above the work limit and changes nothing, but runs below the feature level", () => {
+    const { node, run } = prepared({ workMsMax: 2 });
+    const before = node.keyspace.stateHash();
+    expect(run("SUNIONSTORE", "l", "s", "s")).toMatch(TOO_MUCH_WORK);
+    expect(node.keyspace.stateHash()).toBe(before);
+    node.featureLevel = BUDGET_LEVEL - 1;
+    expect(run("SUNIONSTORE", "l", "s", "s")).toBe(":5000\r\n");
+  });
+
+  it("pays for the part of a large key that it reads", () => {
+    const { run, limit } = prepared();
+    run("ZUNIONSTORE", "z", "1", "s");
+    limit({ workMsMax: 2 });
+    expect(run("ZRANGE", "z", "0", "0")).toBe("*1\r\n$1\r\n1\r\n");
+    expect(run("ZRANGE", "z", "0", "-1")).toMatch(TOO_MUCH_WORK);
+    expect(run("SINTER", "s", "s", "missing")).toBe("*0\r\n");
+    expect(run("DEL", "z")).toBe(":1\r\n");
+  });
+
+  it.each([0, -1])("has the default limit when the threshold is %i", (workMsMax) => {
+    const { run } = prepared({ workMsMax });
+    expect(run("SUNION", ...Array.from({ length: 9000 }, () => "s"))).toContain("limit of 5000 ms");
+  });
+
+  it("is refused for the values that it looks up", () => {
+    const { run } = prepared({ requestMemoryBytesMax: MIB });
+    run("SET", "v1", "x".repeat(1000));
+    expect(run("SORT", "l", "GET", "v*", "STORE", "s")).toMatch(
+      /limit of 1 MiB.*raise request-memory-limit/,
+    );
+    expect(run("SCARD", "s")).toBe(":5000\r\n");
+  });
+
+  it("is refused before a pattern is matched against a long key", () => {
+    const { run } = prepared();
+    run("SET", "a".repeat(MIB), "1");
+    expect(run("KEYS", `*${"a".repeat(4000)}b`)).toContain("raise busy-reply-threshold");
+  });
+
+  it.each(["s", "l"])("keeps the old value when RESTORE of %s is refused halfway", (key) => {
+    const { node, run } = prepared();
+    const payload = run("DUMP", key)
+      .replace(/^\$\d+\r\n/, "")
+      .slice(0, -2);
+    run("SET", "old", "kept");
+    node.settings.current = { ...node.settings.current, workMsMax: 1 };
+    expect(run("RESTORE", "old", "0", payload, "REPLACE")).toContain("raise busy-reply-threshold");
+    expect(run("GET", "old")).toBe("$4\r\nkept\r\n");
+    node.keyspace.checkInvariants();
+  });
+
+  it("has a little room even above the memory ceiling", () => {
+    const { node, run } = prepared();
+    node.ceilingBytes = 0;
+    expect(run("SETRANGE", "a", String(MEMORY_ROOM_BYTES_MIN + 1), "x")).toMatch(
+      /^-OOM .*17 MiB more, and 16 MiB.*raise maxmemory/,
+    );
+    expect(run("SETRANGE", "a", String(MIB), "x")).toBe(`:${MIB + 1}\r\n`);
+  });
+});
+
+describe("A script", () => {
+  it("cannot catch the end of its budget, and keeps its writes", () => {
+    const { run } = prepared({ workMsMax: 2 });
+    const script =
+      "redis.call('SET', 'k', 1) while true do pcall(function() while true do end end) end";
+    expect(run("EVAL", script, "0")).toContain("reached its limit (busy-reply-threshold)");
+    expect(run("EXISTS", "k")).toBe(":1\r\n");
+  });
+
+  it("is charged for a command before that runs", () => {
+    const { run } = prepared({ workMsMax: 2 });
+    expect(run("EVAL", "redis.pcall('SUNIONSTORE', 'k', 's', 's')", "0")).toContain(
+      "(busy-reply-threshold)",
+    );
+    expect(run("EXISTS", "k")).toBe(":0\r\n");
+  });
+
+  it("obeys lua-step-limit only below its default", () => {
+    const script = "for i = 1, 6e6 do end return 1";
+    expect(prepared().run("EVAL", script, "0")).toBe(":1\r\n");
+    expect(prepared({ scriptStepsMax: 1000 }).run("EVAL", script, "0")).toContain(
+      "(lua-step-limit)",
+    );
+  });
+
+  it.each([
+    "local t = {} for i = 1, 1e9 do t[i] = {} end",
+    "for i = 1, 1e9 do redis.call('SMEMBERS', 's') end",
+    "local s, t = ('x'):rep(1e5), {} for i = 1, 100 do t[i] = s end return t",
+    "local s, t = ('x'):rep(1e5), {} for i = 1, 100 do t[i] = s end redis.call('DEL', unpack(t))",
+  ])("stops at the memory limit: %s", (script) => {
+    expect(prepared({ requestMemoryBytesMax: MIB }).run("EVAL", script, "0")).toContain(
+      "(request-memory-limit)",
+    );
+  });
+
+  it("stops growing the data before the cluster would refuse all writes", () => {
+    const { node, run } = prepared();
+    node.ceilingBytes = writeCeiling(32 * MIB, { processBytes: Infinity, heapBytes: 0 });
+    const script = "local s = ('x'):rep(1e5) for i = 1, 1e9 do redis.call('SET', i, s) end";
+    expect(run("EVAL", script, "0")).toContain("(maxmemory)");
+    expect(node.keyspace.dataBytes).toBeGreaterThan(28 * MIB);
+    expect(node.keyspace.dataBytes).toBeLessThan(32 * MIB);
+  });
+});
+
+describe("A library", () => {
+  it.each(["local kept = { 1 }", "local kept = ('x'):rep(1e6):sub(1, 20)"])(
+    "costs the same after a snapshot: %s",
+    (top) => {
+      const { node, run } = prepared();
+      node.featureLevel = BUDGET_LEVEL - 1;
+      run("FUNCTION", "LOAD", library("f", top));
+      node.featureLevel = BUDGET_LEVEL;
+      const cost = () => [run("FCALL", "f", "0"), node.budget.workNs, node.budget.temporaryBytes];
+      const first = cost();
+      expect(first[0]).toMatch(/^:\d/);
+      expect(cost()).toEqual(first);
+      node.scripts.restore(node.scripts.record());
+      expect(cost()).toEqual(first);
+    },
+  );
+
+  it("is refused if loading it allocates more than fits above maxmemory", () => {
+    const code = library("f", "local kept = { ('x'):rep(4e7), ('y'):rep(4e7) }");
+    expect(prepared().run("FUNCTION", "LOAD", code)).toContain("lua-memory-limit");
+  });
+
+  it("counts as data when there is much code", () => {
+    const { node, run } = prepared();
+    const { dataBytes } = node.keyspace;
+    run("FUNCTION", "LOAD", library("small", ""));
+    expect(node.keyspace.dataBytes).toBe(dataBytes);
+    run("FUNCTION", "LOAD", library("large", "-".repeat(MIB)));
+    expect(node.keyspace.dataBytes).toBeGreaterThan(UNCOUNTED_BYTES);
+    node.ceilingBytes = UNCOUNTED_BYTES;
+    expect(run("SCRIPT", "LOAD", "return 1")).toMatch(/^-OOM/);
+    run("FUNCTION", "FLUSH");
+    expect(node.keyspace.dataBytes).toBe(dataBytes);
+  });
+});
+
+it("derives the memory ceiling from maxmemory and the container", () => {
+  const pod = { processBytes: 1024 * MIB, heapBytes: 512 * MIB };
+  const machine = { processBytes: 16_384 * MIB, heapBytes: 4096 * MIB };
+  expect([writeCeiling(512 * MIB, pod), writeCeiling(0, pod), readCeiling(512 * MIB, pod)]).toEqual(
+    [576 * MIB, 576 * MIB, 576 * MIB],
+  );
+  expect(writeCeiling(8192 * MIB, machine)).toBe(9216 * MIB);
+  expect(readCeiling(512 * MIB, machine)).toBe(1024 * MIB);
+  expect(dataBytesBelow(576 * MIB)).toBe(480 * MIB);
+});

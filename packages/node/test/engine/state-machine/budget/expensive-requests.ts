@@ -1,0 +1,222 @@
+/** Large keys of every type, and requests for any command that are generated from its argument metadata. */
+import type { CommandArgument, RunnableCommand } from "../../../../src/engine/commands/command.ts";
+
+const MANY = 60_000;
+const LONG = "string.rep('m', 2e6)";
+const each = (count: number, words: string): string => `for i = 1, ${count} do call(${words}) end `;
+const GROUP =
+  "call('XGROUP', 'CREATE', key, 'g', 0) call('XREADGROUP', 'GROUP', 'g', 'c', 'COUNT', 20000, 'STREAMS', key, '>')";
+
+/** Many short elements; a few long ones among them, which sampling misses; and elements with a long common prefix. */
+function collections(add: (element: string) => string): string[] {
+  return [
+    each(MANY, add("i")),
+    each(5000, add("i")) + each(3, add(`${LONG} .. i`)),
+    each(4000, add("string.rep('m', 900) .. i")),
+  ];
+}
+
+/** Scripts that fill `key`, by the group or the name prefix of the commands that use it. */
+export const FILLERS: Readonly<Record<string, readonly string[]>> = {
+  string: [
+    "call('SET', key, string.rep('7', 16e6))",
+    "call('SET', key, string.rep('ab', 1500))",
+    "call('SET', key, 1)",
+  ],
+  bitmap: ["call('SETBIT', key, 2e8, 1)", "call('SETBIT', key, 1, 1)"],
+  hyperloglog: [each(20_000, "'PFADD', key, i"), each(1000, "'PFADD', key, i")],
+  list: [
+    ...collections((element) => `'RPUSH', key, ${element}`),
+    each(5 * MANY, "'RPUSH', key, i % 2"),
+  ],
+  set: collections((element) => `'SADD', key, ${element}`),
+  hash: [
+    ...collections((element) => `'HSET', key, i, ${element}`),
+    each(20_000, "'HSETEX', key, 'EX', 1e5 + i, 'FIELDS', 1, i, i"),
+  ],
+  "sorted-set": collections((element) => `'ZADD', key, i / 7, ${element}`),
+  geo: [each(MANY, "'GEOADD', key, i % 200 / 100, i / 3e4, i")],
+  stream: [
+    each(MANY, "'XADD', key, i, 'f', i") + GROUP,
+    `local t = {} for i = 1, 4000 do t[i] = i end ${each(40, "'XADD', key, i, unpack(t)")} ${GROUP}`,
+    `call('XADD', key, 1, 'f', 1) ${GROUP} ${each(3000, "'XGROUP', 'CREATE', key, i, 0")} ${each(3000, "'XGROUP', 'CREATECONSUMER', key, 'g', i")}`,
+  ],
+  "vector-set": [
+    each(20_000, `'VADD', key, 'FP32', string.rep('AAA' .. i % 9, 64), i, 'SETATTR', '{"a":1}'`),
+  ],
+  bf: [
+    "call('BF.RESERVE', key, 1e-200, 1e4)",
+    `call('BF.RESERVE', key, 0.1, 2, 'EXPANSION', 1) ${each(600, "'BF.ADD', key, i")}`,
+  ],
+  cf: [
+    `call('CF.RESERVE', key, 512, 'BUCKETSIZE', 255, 'MAXITERATIONS', 2000, 'EXPANSION', 0) ${each(510, "'CF.ADD', key, i")}`,
+    `call('CF.RESERVE', key, 1024) ${each(20_000, "'CF.ADD', key, i")}`,
+  ],
+  cms: ["call('CMS.INITBYDIM', key, 20, 2e4)"],
+  topk: [
+    `call('TOPK.RESERVE', key, 5000, 1000, 4, 0.9) ${each(5000, "'TOPK.ADD', key, i")}`,
+    "call('TOPK.RESERVE', key, 1, 1, 500, 1) call('TOPK.INCRBY', key, 'a', 1000)",
+  ],
+  tdigest: [
+    `call('TDIGEST.CREATE', key, 'COMPRESSION', 1e4) ${each(MANY - 20, "'TDIGEST.ADD', key, i * 7919 % 10007")}`,
+    `call('TDIGEST.CREATE', key, 'COMPRESSION', 2) ${each(100, "'TDIGEST.ADD', key, i")}`,
+  ],
+};
+
+export const keysOf = (family: string): string[] =>
+  FILLERS[family].map((_, at) => `${family}:${at}`);
+
+const INTEGERS = ["0", "0", "1", "1", "-1", "-1", "10", "3000", "50000", "-50000", "20000000"];
+const DOUBLES = ["0", "0.001", "0.5", "1", "1", "50000"];
+const VECTOR = "AAA1".repeat(64);
+
+/** Values that the type of an argument does not reveal, by `command argument` or by the argument's name alone. */
+const VALUES: readonly (readonly [RegExp, readonly string[]])[] = [
+  [/^x.* group(name)?$/, ["g"]],
+  [/ consumer(name)?$/, ["c"]],
+  [/^x.* (start|end)$/, ["-", "+"]],
+  [/^xreadgroup id$/, [">", "0"]],
+  [/^x.* (last-id|threshold|min-idle-time)$/, ["0", "70000"]],
+  [/^(z.*lex.* (min|max)|vrange (start|end))$/, ["-", "+"]],
+  [/^z.* (min|max|start|stop)$/, ["0", "-1", "50000"]],
+  [/ (longitude|latitude)$/, ["1"]],
+  [/ encoding$/, ["i64", "u8"]],
+  [/^bitop operation$/, ["AND", "XOR", "NOT"]],
+  [/^pfdebug subcommand$/, ["GETREG", "DECODE"]],
+  [/^sort.* pattern$/, ["#", "nosort", "string:*", "hash:1->*"]],
+  [/ pattern$/, ["*", `*${"m".repeat(200)}x`]],
+  [/ vector(_or_element)?$/, [VECTOR]],
+  [/ (json|attributes?)$/, ["{}"]],
+  [/ expression$/, [".a", `.a${" + .a ** 1.5".repeat(20)}`]],
+];
+
+export class RequestMaker {
+  readonly #random: () => number;
+  readonly #given: Readonly<Record<string, readonly string[]>>;
+  #command = "";
+  #keys: readonly string[] = [];
+  #repeats = 1;
+  #optionChance = 0;
+  #isDistinct = false;
+
+  /** `given`: values that come from the node, such as payloads, by `command argument` or by argument name. */
+  constructor(random: () => number, given: Readonly<Record<string, readonly string[]>>) {
+    this.#random = random;
+    this.#given = given;
+  }
+
+  make(command: RunnableCommand): string[] {
+    const families = [command.name.split(".")[0], command.group].filter((name) => name in FILLERS);
+    const keys = keysOf(families.at(-1) ?? this.#pick(Object.keys(FILLERS)));
+    this.#command = command.name;
+    this.#keys = this.#pick([keys, [this.#pick(keys)], [this.#pick(keys), "new"]]);
+    this.#repeats = this.#pick([1, 2, 20, 3000]);
+    this.#optionChance = this.#pick([0, 0.3, 0.8]);
+    this.#isDistinct = this.#random() < 0.6;
+    return [
+      ...command.name.split("|"),
+      ...command.arguments.flatMap((argument) => this.#words(argument)),
+    ];
+  }
+
+  #words(argument: CommandArgument): string[] {
+    const { flags = [], token } = argument;
+    if (flags.includes("optional") && this.#random() >= this.#optionChance) return [];
+    const length = flags.includes("multiple") ? this.#repeats : 1;
+    return Array.from({ length }, (_, at) => {
+      const hasToken = token !== undefined && (at === 0 || flags.includes("multiple_token"));
+      return [...(hasToken ? [token] : []), ...this.#value(argument)];
+    }).flat();
+  }
+
+  #value({ name, type, arguments: parts = [] }: CommandArgument): string[] {
+    if (type === "pure-token") return [];
+    if (type === "oneof") return this.#words(this.#pick(parts));
+    if (type === "block") return parts.flatMap((part) => this.#words(part));
+    if (type === "key") return [this.#pick(this.#keys)];
+    if (name === "numkeys" || name === "numfields") return [String(this.#repeats)];
+    const label = `${this.#command} ${name}`;
+    const known =
+      this.#given[label] ??
+      this.#given[name] ??
+      VALUES.find(([pattern]) => pattern.test(label))?.[1];
+    if (known !== undefined) return [this.#pick(known)];
+    if (type === "unix-time") return [name.endsWith("-seconds") ? "1900000000" : "1900000000000"];
+    // One invalid number among thousands would make nearly every long request fail early.
+    if (type === "integer") return [this.#pick(this.#repeats > 20 ? ["1", "3000"] : INTEGERS)];
+    if (type === "double") return [this.#pick(this.#repeats > 20 ? ["0.5", "1"] : DOUBLES)];
+    return [this.#isDistinct ? String(1 + Math.floor(this.#random() * 20_000)) : "1"];
+  }
+
+  #pick<Item>(items: readonly Item[]): Item {
+    return items[Math.floor(this.#random() * items.length)];
+  }
+}
+
+const keep = (value: string, before = ""): string =>
+  `${before} local t = {} for i = 1, 1e9 do t[i] = ${value} end`;
+const repeat = (body: string, before = ""): string => `${before} for i = 1, 1e9 do ${body} end`;
+
+/** Each runs until its budget stops it. */
+export const ENDLESS_SCRIPTS: readonly string[] = [
+  ...[
+    "i + 0.5",
+    "{}",
+    "{ i }",
+    "{ a = i }",
+    "function() return i end",
+    "tostring(i + 0.5)",
+    "'k' .. i",
+  ].map((value) => keep(value)),
+  ...[
+    "('a'):gmatch('a')",
+    "coroutine.wrap(function() end)",
+    "redis.sha1hex(i)",
+    "cjson.new()",
+    "bit.tohex(i)",
+  ].map((value) => keep(value)),
+  keep("loadstring('return 1')"),
+  keep("loadstring(s)", "local s = ('a=function()end '):rep(1000)"),
+  keep("loadstring(s)", "local s = ('a=b+c '):rep(5000)"),
+  keep("select(2, pcall(error, 'e', 2))"),
+  keep("select(2, pcall(function() return t + 1 end))"),
+  keep("s .. i; t[i]:byte(1)", "local s = ('x'):rep(2e5)"),
+  keep("s:match('(x+)')", "local s = ('x'):rep(20) .. 'y'"),
+  keep("s:gsub('x', 'y')", "local s = ('x'):rep(5000)"),
+  keep("s:upper()", "local s = ('x\\200'):rep(5000)"),
+  keep("s:reverse()", "local s = ('x'):rep(5000)"),
+  keep("('%q'):format(s)", "local s = ('\\n'):rep(5000)"),
+  ...[
+    "string.char(unpack(u))",
+    "table.concat(u)",
+    "cjson.encode(u)",
+    "cmsgpack.pack(u)",
+    "struct.pack(('b'):rep(5000), unpack(u))",
+  ].map((value) => keep(value, "local u = {} for i = 1, 5000 do u[i] = 1 end")),
+  keep("cjson.decode(s)", "local s = cjson.encode(('\\n'):rep(5000))"),
+  keep("redis.call('SET', 'new', 1)"),
+  keep("redis.call('XRANGE', 'stream:0', '-', '+', 'COUNT', 1000)"),
+  ...[
+    "",
+    "pcall(error)",
+    "math.sin(i)",
+    "math.floor(i)",
+    "tonumber('1.5')",
+    "local x = i ^ 0.3",
+    "string.format('%5.2f', i)",
+  ].map((body) => repeat(body)),
+  repeat("f()", "local function f() end"),
+  repeat("f()", "local f = coroutine.wrap(function() while true do coroutine.yield() end end)"),
+  repeat("table.sort(u)", "local u = {} for i = 1, 5000 do u[i] = 'k' .. i end"),
+  ...[
+    "'GET', 'none'",
+    "'INCR', 'new'",
+    "'ZADD', 'new', i, i",
+    "'INFO'",
+    "'TIME'",
+    "'nosuch'",
+    "'SCAN', 0",
+    "'SWAPDB', 2, 3",
+  ].map((words) => repeat(`redis.pcall(${words})`)),
+  repeat("redis.call('RPOPLPUSH', 'new', 'new')", `redis.call('RPUSH', 'new', ${LONG})`),
+];

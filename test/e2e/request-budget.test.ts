@@ -1,0 +1,117 @@
+import { afterAll, afterEach, beforeAll, expect, it } from "vitest";
+import { atDepth } from "../depth.ts";
+import { TestCluster } from "./harness/cluster.ts";
+
+let cluster: TestCluster;
+let follower: number;
+const call = (...words: string[]) => cluster.call(follower, ...words);
+const error = (pattern: RegExp) => ({ text: expect.stringMatching(pattern) as string });
+const times = (count: number, line: string): string[] => Array.from({ length: count }, () => line);
+
+async function transaction(...lines: string[]) {
+  const client = await cluster.client(follower);
+  const replies = await Promise.all(
+    client.pipeline(["MULTI", ...lines, "EXEC"].map((line) => line.split(" "))),
+  );
+  client.close();
+  return replies.at(-1);
+}
+
+beforeAll(async () => {
+  cluster = await TestCluster.start({
+    settings: { maxmemory: "128mb" },
+    environment: { NODE_OPTIONS: "--max-old-space-size=512" },
+  });
+  await cluster.newestLevel();
+  follower = ((await cluster.leader()) + 1) % 3;
+  await call("EVAL", "for i = 1, 5000 do redis.call('SADD', 's', i) end", "0");
+});
+afterEach(async () => {
+  await call("CONFIG", "SET", "lua-time-limit", "5000");
+  await cluster.caughtUp();
+  const states = await Promise.all(
+    [0, 1, 2].map(async (index) => [
+      await cluster.call(index, "DBSIZE"),
+      await cluster.call(index, "GET", "n"),
+    ]),
+  );
+  expect(states).toEqual([states[0], states[0], states[0]]);
+  await call("DEL", "n", "t", "u");
+});
+afterAll(() => cluster?.close());
+
+it("applies one work limit to the reads and writes of all nodes", async () => {
+  expect(await call("CONFIG", "SET", "lua-time-limit", "2")).toBe("OK");
+  await cluster.caughtUp();
+  for (const index of [0, 1, 2]) {
+    expect(await cluster.call(index, "CONFIG", "GET", "busy-reply-threshold")).toEqual([
+      "busy-reply-threshold",
+      "2",
+    ]);
+    expect(await cluster.call(index, "SUNION", "s", "s")).toMatchObject(
+      error(/the work limit of 2 ms/),
+    );
+    expect(await cluster.call(index, "SUNIONSTORE", "t", "s")).toMatchObject(
+      error(/the work limit of 2 ms/),
+    );
+  }
+  expect(await call("EVAL", "while true do redis.call('INCR', 'n') end", "0")).toMatchObject(
+    error(/the work limit of 2 ms/),
+  );
+});
+
+it.each([
+  ["writes", ["INCR n", ...times(2000, "SUNIONSTORE t s")]],
+  ["a key that it creates itself", ["INCR n", "COPY s t", ...times(2000, "SUNIONSTORE u t")]],
+  ["another database", ["INCR n", "SELECT 1", "SELECT 0", ...times(2000, "SUNIONSTORE t s")]],
+  ["reads between writes", ["INCR n", ...times(2000, "SUNION s s")]],
+  ["reads alone", times(2000, "SUNION s s")],
+  ["memory", ["INCR n", "SETRANGE t 150000000 x", "SETRANGE u 150000000 x"]],
+])("refuses a transaction as a whole for %s", async (_, lines) => {
+  expect(await transaction(...lines)).toMatchObject(
+    error(/^EXECABORT .* its estimate is at least/),
+  );
+  expect(await call("EXISTS", "n", "t", "u")).toBe(0);
+});
+
+it("stops a transaction that takes twice its budget although its estimate fitted", async () => {
+  await call("COPY", "s", "t");
+  await call("CONFIG", "SET", "lua-time-limit", "20");
+  const replies = (await transaction(
+    "RENAME t u",
+    ...times(100, "SUNIONSTORE t u"),
+    "INCR n",
+  )) as unknown[];
+  expect(replies.slice(0, 2)).toEqual(["OK", 5000]);
+  expect(replies.at(-1)).toMatchObject(error(/the work limit of 20 ms/));
+});
+
+it("refuses a reply that does not fit in memory, and keeps the connection", async () => {
+  await call("SETRANGE", "t", "8000000", "x");
+  const client = await cluster.client(follower);
+  const replies = await Promise.all(
+    client.pipeline([["PING"], ["MGET", ...times(30, "t")], ["PING"]]),
+  );
+  client.close();
+  expect(replies).toMatchObject(["PONG", error(/^OOM .*raise maxmemory/), "PONG"]);
+});
+
+it("lets a script scan and delete a large prefix with the default settings", async () => {
+  const count = atDepth(100_000, 500_000);
+  for (let first = 0; first < count; first += 100_000) {
+    expect(
+      await call(
+        "EVAL",
+        "for i = 1, 1e5 do redis.call('SET', 'site:' .. ARGV[1] + i, 1) end",
+        "0",
+        String(first),
+      ),
+    ).toBeNull();
+  }
+  const flush = `local cursor, n = "0", 0 repeat
+    local page = redis.call("SCAN", cursor, "MATCH", "site:*")
+    cursor = page[1]
+    for _, key in ipairs(page[2]) do n = n + redis.call("DEL", key) end
+  until cursor == "0" return n`;
+  expect(await call("EVAL", flush, "0")).toBe(count);
+}, 120_000);
