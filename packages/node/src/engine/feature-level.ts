@@ -14,7 +14,7 @@
  *   7  scripts pay for work that their steps do not show, and are told sizes of keys that are the same on all nodes
  *   8  scripts may give INFO
  *   9  t-digests of the largest numbers do not overflow; TOPK.INCRBY draws for a run of tries at once; DUMP gives no empty hash
- *  10  release 0.2.0: every request has a budget of work and memory
+ *  10  release 0.2.0: every request has a budget of work and memory; commands of Redis 8 and Valkey
  */
 
 /** The highest level this version understands. */
@@ -82,6 +82,9 @@ export const EXPIRED_HASH_DUMPS_LEVEL = 9;
 
 /** Requests have a budget. A member of an earlier version would run a command that this one refuses. */
 export const BUDGET_LEVEL = 10;
+
+/** Commands, options and corrections from Redis 7.2 to 8.6 and from Valkey. */
+export const REDIS_8_LEVEL = 10;
 
 /** The lowest level of a cluster that this version can still be a member of. */
 export const FEATURE_LEVEL_MIN = 0;
