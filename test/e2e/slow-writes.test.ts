@@ -20,7 +20,7 @@ const slowRead = (): string[] => ["EVAL_RO", READ, "0", String(iterations)];
 async function startCluster(settings: Record<string, string> = {}): Promise<void> {
   cluster = await TestCluster.start({ settings: { "gossip-port": "0", ...settings } });
   await cluster.newestLevel();
-  expect(await cluster.call(0, "CONFIG", "SET", "lua-step-limit", "2000000000")).toBe("OK");
+  expect(await cluster.call(0, "CONFIG", "SET", "busy-reply-threshold", "60000")).toBe("OK");
   // A read-only script goes through the log until the node knows it.
   expect(await cluster.call(0, "SCRIPT", "LOAD", READ)).toHaveLength(40);
   expect(await cluster.call(0, "ACL", "SETUSER", "app", "on", ">secret", "+@all", "~*")).toBe("OK");

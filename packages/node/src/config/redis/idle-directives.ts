@@ -1,5 +1,5 @@
 /**
- * Directives of Redis (7.0 and 7.2) that mean nothing here, whatever their value: a file may hold them. With them the
+ * Directives of Redis (7.0 to 8.6) and Valkey (8 to 9.1) that mean nothing here, whatever their value: a file may hold them. With them the
  * setting that does their job, where there is one.
  */
 
@@ -12,7 +12,7 @@ const IDLE_GROUPS: readonly (readonly [Instead, string])[] = [
   [null, "appendfilename appenddirname auto-aof-rewrite-percentage auto-aof-rewrite-min-size"],
   [null, "aof-load-truncated aof-use-rdb-preamble aof-timestamp-enabled aof-disable-auto-gc"],
   [null, "aof-rewrite-incremental-fsync sanitize-dump-payload rdb-key-save-delay key-load-delay"],
-  [null, "loading-process-events-interval-bytes"],
+  [null, "loading-process-events-interval-bytes aof-load-corrupt-tail-max-size rdb-version-check"],
   // How its servers copy from each other.
   [null, "repl-diskless-sync repl-diskless-sync-delay repl-diskless-sync-max-replicas"],
   [null, "repl-diskless-load repl-disable-tcp-nodelay repl-ping-replica-period"],
@@ -20,11 +20,12 @@ const IDLE_GROUPS: readonly (readonly [Instead, string])[] = [
   [null, "replica-lazy-flush slave-lazy-flush replica-ignore-maxmemory slave-ignore-maxmemory"],
   [null, "replica-announced replica-ignore-disk-write-errors propagation-error-behavior"],
   [null, "min-replicas-max-lag min-slaves-max-lag tls-replication tls-cluster"],
+  [null, "dual-channel-replication-enabled replica-full-sync-buffer-limit repl-mptcp import-mode"],
   ["log-cache-bytes", "repl-backlog-size"],
   ["member-priority", "replica-priority slave-priority"],
   ["client-announce", "replica-announce-ip replica-announce-port slave-announce-ip"],
   ["client-announce", "slave-announce-port"],
-  ["peer-tls-cert-file", "masterauth masteruser tls-client-cert-file"],
+  ["peer-tls-cert-file", "masterauth masteruser primaryauth primaryuser tls-client-cert-file"],
   ["peer-tls-key-file", "tls-client-key-file"],
   // Redis Cluster.
   [null, "cluster-config-file cluster-replica-validity-factor cluster-slave-validity-factor"],
@@ -33,14 +34,20 @@ const IDLE_GROUPS: readonly (readonly [Instead, string])[] = [
   [null, "cluster-allow-pubsubshard-when-down cluster-preferred-endpoint-type"],
   ["client-announce", "cluster-announce-ip cluster-announce-port cluster-announce-tls-port"],
   ["client-announce", "cluster-announce-hostname"],
+  ["client-announce", "cluster-announce-client-ipv4 cluster-announce-client-ipv6"],
+  ["client-announce", "cluster-announce-client-port cluster-announce-client-tls-port"],
+  [null, "cluster-blacklist-ttl cluster-compatibility-sample-ratio cluster-config-save-behavior"],
+  [null, "cluster-databases cluster-manual-failover-timeout cluster-slot-stats-enabled"],
+  [null, "cluster-slot-migration-handoff-max-lag-bytes cluster-slot-migration-log-max-len"],
+  [null, "cluster-slot-migration-write-pause-timeout slot-migration-max-failover-repl-bytes"],
   ["peer-announce", "cluster-announce-bus-port"],
   ["peer-port", "cluster-port"],
   ["node-name", "cluster-announce-human-nodename"],
   ["election-timeout-ms", "cluster-node-timeout"],
   ["replica-serve-stale-data", "cluster-allow-reads-when-down"],
   // Encodings and memory.
-  [null, "list-max-ziplist-entries list-max-ziplist-value set-max-listpack-entries"],
-  [null, "set-max-listpack-value activerehashing"],
+  [null, "list-max-ziplist-entries list-max-ziplist-value activerehashing"],
+  [null, "active-defrag-cycle-us key-memory-histograms hash-seed"],
   [null, "activedefrag active-defrag-ignore-bytes active-defrag-threshold-lower"],
   [null, "active-defrag-threshold-upper active-defrag-cycle-min active-defrag-cycle-max"],
   [null, "active-defrag-max-scan-fields jemalloc-bg-thread"],
@@ -54,6 +61,9 @@ const IDLE_GROUPS: readonly (readonly [Instead, string])[] = [
   [null, "oom-score-adj oom-score-adj-values disable-thp ignore-warnings crash-log-enabled"],
   [null, "crash-memcheck-enabled use-exit-on-panic watchdog-period shutdown-timeout"],
   [null, "shutdown-on-sigint shutdown-on-sigterm locale-collate"],
+  [null, "server-cpulist bio-cpulist aof-rewrite-cpulist bgsave-cpulist availability-zone"],
+  [null, "lookahead prefetch-batch-max-size vset-force-single-threaded-execution mptcp"],
+  [null, "hide-user-data-from-log log-timestamp-format extended-redis-compatibility"],
   ["audit-syslog", "syslog-enabled syslog-ident syslog-facility"],
   // Connections.
   [null, "tcp-backlog bind-source-addr socket-mark-id max-new-connections-per-cycle"],
@@ -62,6 +72,10 @@ const IDLE_GROUPS: readonly (readonly [Instead, string])[] = [
   [null, "acl-pubsub-default"],
   [null, "lua-replicate-commands enable-protected-configs"],
   [null, "enable-module-command"],
+  ["slowlog-log-slower-than", "commandlog-execution-slower-than"],
+  ["slowlog-max-len", "commandlog-slow-execution-max-len"],
+  [null, "commandlog-request-larger-than commandlog-large-request-max-len"],
+  [null, "commandlog-reply-larger-than commandlog-large-reply-max-len"],
 ];
 
 /** By name, the setting that does the job. */

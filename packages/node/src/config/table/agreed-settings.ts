@@ -32,6 +32,14 @@ export const AGREED_SETTINGS: {
     kind: count,
     about: "Maximum number of members in a set of integers that is stored as a sorted array.",
   }),
+  setPackedEntriesMax: agreed("setPackedEntriesMax", {
+    kind: count,
+    about: "Maximum number of members in a set that uses the compact encoding.",
+  }),
+  setPackedValueBytesMax: agreed("setPackedValueBytesMax", {
+    kind: anyBytes,
+    about: "Maximum length of a member in a set that uses the compact encoding.",
+  }),
   sortedSetPackedEntriesMax: agreed("sortedSetPackedEntriesMax", {
     kind: count,
     about: "Maximum number of members in a sorted set that uses the compact encoding.",

@@ -3,7 +3,12 @@
  * evicted. They are in the replicated state (engine/state-machine/cluster-settings.ts), under these names.
  */
 import { defaultCollectionLimits, type CollectionLimits } from "@ferrite/storage/collection-limits";
-import { APPLICATIONS_LEVEL, COLLECTIONS_LEVEL, BUDGET_LEVEL } from "../feature-level.ts";
+import {
+  APPLICATIONS_LEVEL,
+  COLLECTIONS_LEVEL,
+  BUDGET_LEVEL,
+  REDIS_8_LEVEL,
+} from "../feature-level.ts";
 
 /** In the order in which Redis names them. */
 export const EVICTION_POLICIES = [
@@ -56,6 +61,8 @@ const NAMES: Readonly<Record<AgreedField, readonly [name: string, former?: strin
   hashPackedEntriesMax: ["hash-max-listpack-entries", "hash-max-ziplist-entries"],
   hashPackedValueBytesMax: ["hash-max-listpack-value", "hash-max-ziplist-value"],
   setIntegersMax: ["set-max-intset-entries"],
+  setPackedEntriesMax: ["set-max-listpack-entries"],
+  setPackedValueBytesMax: ["set-max-listpack-value"],
   sortedSetPackedEntriesMax: ["zset-max-listpack-entries", "zset-max-ziplist-entries"],
   sortedSetPackedValueBytesMax: ["zset-max-listpack-value", "zset-max-ziplist-value"],
   listPackedSize: ["list-max-listpack-size", "list-max-ziplist-size"],
@@ -81,6 +88,7 @@ export function agreedName(field: AgreedField): string {
 /** The feature level from which on the cluster can agree on it. */
 export function levelOfField(field: AgreedField): number {
   if (field === "workMsMax" || field === "requestMemoryBytesMax") return BUDGET_LEVEL;
+  if (field === "setPackedEntriesMax" || field === "setPackedValueBytesMax") return REDIS_8_LEVEL;
   return field === "scriptStepsMax" ? APPLICATIONS_LEVEL : COLLECTIONS_LEVEL;
 }
 

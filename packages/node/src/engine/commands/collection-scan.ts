@@ -4,8 +4,14 @@ import { ByteStrings } from "./algorithms/byte-strings.ts";
 import type { KeyContext } from "./command.ts";
 import { matchesWithEffort } from "./effort.ts";
 import { findOfTypeToRead, OTHER_TYPE } from "./lookup.ts";
-import { INVALID_CURSOR, parseCursor, parseScanOptions } from "./arguments/scan-options.ts";
+import {
+  INVALID_CURSOR,
+  parseCursor,
+  parseScanOptions,
+  type ScanExtra,
+} from "./arguments/scan-options.ts";
 import { COPY_NS } from "./costs.ts";
+import { REDIS_8_LEVEL } from "../feature-level.ts";
 
 export interface ScannedRange {
   /** The hash from which to go on, 0 at the beginning. */
@@ -33,7 +39,7 @@ export function scanCollection(context: KeyContext, type: ValueType, scan: ScanE
   const found = new ByteStrings();
   let next = 0;
   if (ref !== 0) {
-    const options = parseScanOptions(argv, 3, type === ValueType.Hash ? "noValues" : undefined);
+    const options = parseScanOptions(argv, 3, extraOption(context, type));
     if (typeof options === "string") {
       reply.error(options);
       return;
@@ -51,4 +57,12 @@ export function scanCollection(context: KeyContext, type: ValueType, scan: ScanE
   reply.bulkText(String(next));
   reply.array(found.count);
   found.handTo(reply);
+}
+
+function extraOption(
+  { featureLevel = REDIS_8_LEVEL }: KeyContext,
+  type: ValueType,
+): ScanExtra | undefined {
+  if (type === ValueType.Hash) return "noValues";
+  return type === ValueType.SortedSet && featureLevel >= REDIS_8_LEVEL ? "noScores" : undefined;
 }

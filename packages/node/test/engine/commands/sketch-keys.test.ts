@@ -14,7 +14,7 @@ const STRUCTURES: readonly (readonly [type: string, make: string, read: string])
 ];
 /** They are for values of any type, or for none. */
 const FOR_ALL = new Set(["generic", "probabilistic", "server", "scripting", "ferrite"]);
-const OVERWRITING = /^(set|setex|psetex|mset|.*store)$/;
+const OVERWRITING = /^(set|setex|psetex|mset|delex|.*store)$/;
 
 describe.each(STRUCTURES)("A value of the type %s", (type, make, read) => {
   it("is copied, moved, expires and goes as others do", () => {

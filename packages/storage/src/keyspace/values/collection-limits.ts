@@ -9,6 +9,10 @@ export interface CollectionLimits {
   hashPackedValueBytesMax: number;
   /** Members of a set of integers (set-max-intset-entries). */
   setIntegersMax: number;
+  /** Members of a packed set (set-max-listpack-entries). */
+  setPackedEntriesMax: number;
+  /** Bytes of its longest member (set-max-listpack-value). */
+  setPackedValueBytesMax: number;
   /** Members of a packed sorted set (zset-max-listpack-entries). */
   sortedSetPackedEntriesMax: number;
   /** Bytes of its longest member (zset-max-listpack-value). */
@@ -29,6 +33,8 @@ export function defaultCollectionLimits(): CollectionLimits {
     hashPackedEntriesMax: 512,
     hashPackedValueBytesMax: 64,
     setIntegersMax: 512,
+    setPackedEntriesMax: 128,
+    setPackedValueBytesMax: 64,
     sortedSetPackedEntriesMax: 128,
     sortedSetPackedValueBytesMax: 64,
     listPackedSize: -2,

@@ -12,12 +12,12 @@ export interface ScanOptions {
   glob: Glob | null;
   /** Lower case; a name no type has finds nothing. */
   type: string | null;
-  /** Only the fields of a hash. */
+  /** Only the fields of a hash, or the members of a sorted set. */
   noValues: boolean;
 }
 
 /** What only one of the commands has. */
-export type ScanExtra = "type" | "noValues";
+export type ScanExtra = "type" | "noValues" | "noScores";
 
 /** The options from argument `first` on, or an error text. TYPE is one where keys are looked for, NOVALUES for hashes. */
 export function parseScanOptions(
@@ -27,7 +27,10 @@ export function parseScanOptions(
 ): ScanOptions | string {
   const options: ScanOptions = { count: COUNT_DEFAULT, glob: null, type: null, noValues: false };
   for (let index = first; index < argv.count; index += 2) {
-    if (also === "noValues" && argv.isWord(index, "NOVALUES")) {
+    if (
+      (also === "noValues" && argv.isWord(index, "NOVALUES")) ||
+      (also === "noScores" && argv.isWord(index, "NOSCORES"))
+    ) {
       options.noValues = true;
       index--;
       continue;

@@ -1,18 +1,23 @@
-import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
-import type { Argv } from "../../resp/argv.ts";
+import { COLLECTIONS_LEVEL, REDIS_8_LEVEL } from "../../feature-level.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 import { SYNTAX_ERROR } from "../error-texts.ts";
 import { findStringToRead, NOT_A_STRING } from "../string/value.ts";
-import type { BitOperation } from "./combined-bits.ts";
-import { combineBits, invertBits } from "./combined-bits.ts";
+import { combineBits, invertBits, keepSingleBits } from "./combined-bits.ts";
 import { bitopCost } from "./costs.ts";
+
+const OPERATIONS = ["and", "or", "xor", "not"] as const;
+const ALL_OPERATIONS = [...OPERATIONS, "diff", "diff1", "andor", "one"] as const;
+type Operation = (typeof ALL_OPERATIONS)[number];
+/** These combine the first source with the union of the others. */
+const AGAINST_OTHERS: ReadonlySet<Operation> = new Set(["diff", "diff1", "andor"]);
 
 /** BITOP operation destkey key [key ...] */
 export const bitop: WriteCommand = {
   kind: "write",
   name: "bitop",
   summary: "Combines strings bit by bit with AND, OR, XOR or NOT and stores the result",
+  differs: "also accepts `DIFF`, `DIFF1`, `ANDOR` and `ONE` of Redis 8.2",
   complexity: "O(N) where N is the number of bytes in the longest string",
   since: "2.6.0",
   group: "bitmap",
@@ -44,13 +49,19 @@ export const bitop: WriteCommand = {
 
 function runBitop(context: WriteContext): void {
   const { argv, keyspace, nowMs, reply } = context;
-  const operation = readOperation(argv);
+  const operation = readOperation(context);
   if (operation === null) {
     reply.error(SYNTAX_ERROR);
     return;
   }
   if (operation === "not" && argv.count !== 4) {
     reply.error("ERR BITOP NOT must be called with a single source key.");
+    return;
+  }
+  if (AGAINST_OTHERS.has(operation) && argv.count === 4) {
+    reply.error(
+      `ERR BITOP ${operation.toUpperCase()} must be called with at least two source keys.`,
+    );
     return;
   }
   const sources: number[] = [];
@@ -75,28 +86,32 @@ function runBitop(context: WriteContext): void {
   reply.integer(length);
 }
 
-function readOperation(argv: Argv): BitOperation | "not" | null {
-  if (argv.isWord(1, "AND")) return "and";
-  if (argv.isWord(1, "OR")) return "or";
-  if (argv.isWord(1, "XOR")) return "xor";
-  return argv.isWord(1, "NOT") ? "not" : null;
+function readOperation({ argv, featureLevel }: WriteContext): Operation | null {
+  const known: readonly Operation[] = featureLevel >= REDIS_8_LEVEL ? ALL_OPERATIONS : OPERATIONS;
+  return known.find((name) => argv.isWord(1, name.toUpperCase())) ?? null;
 }
 
 /** Made beside the keyspace, because the result may replace one of the sources. */
 function combine(
   { keyspace }: WriteContext,
   sources: readonly number[],
-  { operation, length }: { readonly operation: BitOperation | "not"; readonly length: number },
+  { operation, length }: { readonly operation: Operation; readonly length: number },
 ): Buffer {
   const result = Buffer.alloc(length);
-  for (const [place, ref] of sources.entries()) {
-    const start = ref === 0 ? 0 : keyspace.valueStart(ref);
-    const end = ref === 0 ? 0 : start + keyspace.valueLength(ref);
-    if (place > 0 && operation !== "not") {
-      const buffer = ref === 0 ? result : keyspace.valueBuffer(ref);
-      combineBits(result, { buffer, start, end }, operation);
-    } else if (ref !== 0) result.set(keyspace.valueBuffer(ref).subarray(start, end));
+  const [first, ...others] = sources.map((ref) => {
+    if (ref === 0) return { buffer: result, start: 0, end: 0 };
+    const start = keyspace.valueStart(ref);
+    return { buffer: keyspace.valueBuffer(ref), start, end: start + keyspace.valueLength(ref) };
+  });
+  if (operation === "diff" || operation === "diff1" || operation === "andor") {
+    for (const other of others) combineBits(result, other, "or");
+    if (operation === "diff") invertBits(result);
+    combineBits(result, first, operation === "diff1" ? "andNot" : "and");
+    return result;
   }
+  first.buffer.copy(result, 0, first.start, first.end);
   if (operation === "not") invertBits(result);
+  else if (operation === "one") keepSingleBits(result, others);
+  else for (const other of others) combineBits(result, other, operation);
   return result;
 }

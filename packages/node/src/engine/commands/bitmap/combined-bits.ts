@@ -1,7 +1,7 @@
 /** AND, OR, XOR and NOT over strings of any length, in 32-bit words. */
 import type { ByteRange } from "@ferrite/storage";
 
-export type BitOperation = "and" | "or" | "xor";
+type BitOperation = "andNot" | "and" | "or" | "xor";
 
 /** Which order words are read in does not matter, as long as they are written in the same; this one costs nothing. */
 const LITTLE_ENDIAN = true;
@@ -35,7 +35,20 @@ export function invertBits(target: Buffer): void {
   for (; at < target.length; at++) target[at] = ~target[at];
 }
 
+/** Leaves the bits that are set in exactly one of the target and the sources. */
+export function keepSingleBits(target: Buffer, sources: readonly ByteRange[]): void {
+  const repeated = Buffer.alloc(target.length);
+  for (const { buffer, start, end } of sources) {
+    for (let at = 0; at < end - start; at++) {
+      repeated[at] |= target[at] & buffer[start + at];
+      target[at] |= buffer[start + at];
+    }
+  }
+  combineBits(target, { buffer: repeated, start: 0, end: repeated.length }, "andNot");
+}
+
 function combined(a: number, b: number, operation: BitOperation): number {
   if (operation === "and") return a & b;
+  if (operation === "andNot") return a & ~b;
   return operation === "or" ? a | b : a ^ b;
 }

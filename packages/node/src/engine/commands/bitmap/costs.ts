@@ -17,15 +17,16 @@ export function bitScanCost(first: number): Cost {
 
 export const bitopCost: Cost = (estimate) => {
   const { argv } = estimate;
+  const buffers = argv.isWord(1, "ONE") ? 2 : 1;
   let bytes = 0;
   for (let index = 3; index < argv.count; index++) {
     const length = estimate.valueBytes(index);
-    estimate.work(length * COPY_NS);
+    estimate.work(length * buffers * COPY_NS);
     bytes = Math.max(bytes, length);
   }
   // AND clears the part of the result that a shorter source lacks.
   estimate.work(bytes * 2 * COPY_NS + (bytes * argv.count) / 16);
   estimate.store(bytes);
-  estimate.mayCopy(bytes);
+  estimate.mayCopy(bytes * buffers);
   estimate.expect(2, { elements: 0, bytes });
 };

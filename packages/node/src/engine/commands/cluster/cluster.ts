@@ -9,6 +9,7 @@ import { clusterReplicas } from "./cluster-replicas.ts";
 import { clusterShards } from "./cluster-shards.ts";
 import { clusterSlaves } from "./cluster-slaves.ts";
 import { clusterSlots } from "./cluster-slots.ts";
+import { clusterMyshardid } from "./cluster-myshardid.ts";
 
 /** CLUSTER: what Redis tools read to draw a picture. INFO says cluster_enabled:0, so that clients do not redirect. */
 export const cluster: ContainerCommand = {
@@ -29,6 +30,7 @@ export const cluster: ContainerCommand = {
     clusterInfo,
     clusterKeyslot,
     clusterMyid,
+    clusterMyshardid,
     clusterNodes,
     clusterReplicas,
     clusterShards,

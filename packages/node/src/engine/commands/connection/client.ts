@@ -18,6 +18,7 @@ import { clientTracking } from "./client-tracking.ts";
 import { clientTrackinginfo } from "./client-trackinginfo.ts";
 import { clientUnblock } from "./client-unblock.ts";
 import { clientUnpause } from "./client-unpause.ts";
+import { clientCapa } from "./client-capa.ts";
 
 /** CLIENT */
 export const client: ContainerCommand = {
@@ -35,6 +36,7 @@ export const client: ContainerCommand = {
   arguments: [],
   subcommands: [
     clientCaching,
+    clientCapa,
     clientGetname,
     clientGetredir,
     clientHelp,

@@ -6,6 +6,7 @@ import { scriptFlush } from "./script-flush.ts";
 import { scriptHelp } from "./script-help.ts";
 import { scriptKill } from "./script-kill.ts";
 import { scriptLoad } from "./script-load.ts";
+import { scriptShow } from "./script-show.ts";
 
 /** SCRIPT DEBUG | EXISTS | FLUSH | HELP | KILL | LOAD */
 export const script: ContainerCommand = {
@@ -21,5 +22,13 @@ export const script: ContainerCommand = {
   keySpecs: [],
   arguments: [],
   needsLevel: APPLICATIONS_LEVEL,
-  subcommands: [scriptDebug, scriptExists, scriptFlush, scriptHelp, scriptKill, scriptLoad],
+  subcommands: [
+    scriptDebug,
+    scriptExists,
+    scriptFlush,
+    scriptHelp,
+    scriptKill,
+    scriptLoad,
+    scriptShow,
+  ],
 };

@@ -22,11 +22,18 @@ import { setnx } from "./setnx.ts";
 import { setrange } from "./setrange.ts";
 import { strlen } from "./strlen.ts";
 import { substr } from "./substr.ts";
+import { delex } from "./delex.ts";
+import { delifeq } from "./delifeq.ts";
+import { digest } from "./digest.ts";
+import { msetex } from "./msetex.ts";
 
 export const stringCommands: readonly CommandSpec[] = [
   append,
   decr,
   decrby,
+  delex,
+  delifeq,
+  digest,
   get,
   getdel,
   getex,
@@ -38,6 +45,7 @@ export const stringCommands: readonly CommandSpec[] = [
   lcs,
   mget,
   mset,
+  msetex,
   msetnx,
   psetex,
   set,

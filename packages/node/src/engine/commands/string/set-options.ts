@@ -1,10 +1,11 @@
-/** The options of SET and GETEX. */
+/** The options of SET, MSETEX and GETEX. */
 import type { Argv } from "../../resp/argv.ts";
 import { invalidExpireTime, NOT_AN_INTEGER } from "../error-texts.ts";
 import type { ExpiryForm } from "../arguments/expire-time.ts";
 import { INVALID_EXPIRY, positiveExpiry } from "../arguments/expire-time.ts";
 import { parseInteger } from "../arguments/integer.ts";
 import type { KeyContext } from "../command.ts";
+import { comparisonAt, type Comparison } from "./comparison.ts";
 
 const EXPIRY_OPTIONS: readonly (readonly [string, ExpiryForm])[] = [
   ["EX", { unit: "seconds", origin: "now" }],
@@ -14,7 +15,9 @@ const EXPIRY_OPTIONS: readonly (readonly [string, ExpiryForm])[] = [
 ];
 
 export interface SetOptions {
-  readonly condition: "NX" | "XX" | null;
+  readonly condition: "NX" | "XX" | Comparison | null;
+  /** The argument that a comparison compares with, 0 when there is none. */
+  readonly comparedIndex: number;
   readonly get: boolean;
   readonly keepTtl: boolean;
   readonly persist: boolean;
@@ -25,26 +28,28 @@ export interface SetOptions {
 
 /**
  * Reads the options from argument `first` on, by the rules Redis has: an option may be repeated, at most one kind of
- * expiry may be given, NX excludes XX. Null when the syntax is wrong.
+ * expiry may be given, and at most one condition. Null when the syntax is wrong.
  */
 export function parseSetOptions(
   argv: Argv,
   first: number,
-  command: "set" | "getex",
+  command: "set" | "msetex" | "getex",
+  mayCompare = false,
 ): SetOptions | null {
-  let condition: "NX" | "XX" | null = null;
+  let condition: SetOptions["condition"] = null;
+  let comparedIndex = 0;
   let get = false;
   let keepTtl = false;
   let persist = false;
   let expiryIndex = 0;
   let expiryForm: ExpiryForm | null = null;
   for (let index = first; index < argv.count; index++) {
-    const isSet = command === "set";
-    if (isSet && argv.isWord(index, "NX") && condition !== "XX") {
+    const isSet = command !== "getex";
+    if (isSet && argv.isWord(index, "NX") && (condition ?? "NX") === "NX") {
       condition = "NX";
-    } else if (isSet && argv.isWord(index, "XX") && condition !== "NX") {
+    } else if (isSet && argv.isWord(index, "XX") && (condition ?? "XX") === "XX") {
       condition = "XX";
-    } else if (isSet && argv.isWord(index, "GET")) {
+    } else if (command === "set" && argv.isWord(index, "GET")) {
       get = true;
     } else if (isSet && argv.isWord(index, "KEEPTTL") && expiryForm === null) {
       keepTtl = true;
@@ -52,13 +57,20 @@ export function parseSetOptions(
       persist = true;
     } else {
       const form = expiryOption(argv, index);
+      if (form === null && mayCompare && index + 1 < argv.count) {
+        const comparison = comparisonAt(argv, index);
+        if (comparison === undefined || (condition ?? comparison) !== comparison) return null;
+        condition = comparison;
+        comparedIndex = ++index;
+        continue;
+      }
       const isFree = !keepTtl && !persist && (expiryForm === null || expiryForm === form);
       if (form === null || !isFree || index + 1 >= argv.count) return null;
       expiryForm = form;
       expiryIndex = ++index;
     }
   }
-  return { condition, get, keepTtl, persist, expiryIndex, expiryForm };
+  return { condition, comparedIndex, get, keepTtl, persist, expiryIndex, expiryForm };
 }
 
 function expiryOption(argv: Argv, index: number): ExpiryForm | null {

@@ -1,4 +1,4 @@
-import { BASE_LEVEL } from "../../feature-level.ts";
+import { BASE_LEVEL, REDIS_8_LEVEL } from "../../feature-level.ts";
 import type { Argv } from "../../resp/argv.ts";
 import type { KeyFlag, WriteCommand, WriteContext } from "../command.ts";
 import { SYNTAX_ERROR } from "../error-texts.ts";
@@ -7,14 +7,14 @@ import { KeyEvent } from "../key-event.ts";
 import { findKey } from "../lookup.ts";
 import type { SetOptions } from "./set-options.ts";
 import { parseSetOptions, readExpiry } from "./set-options.ts";
-import { findStringToRead, NOT_A_STRING, replyValue, storeArgument } from "./value.ts";
-import { basicCost } from "../costs.ts";
+import { findStringToRead, NOT_A_STRING, replyValue, storeArgument, findString } from "./value.ts";
+import { conditionCost, meets, COMPARISON_ARGUMENTS } from "./comparison.ts";
 
 const NO_EXPIRY = 0;
 const KEEP_EXPIRY = -1;
 const KEY_AND_VALUE = { key: 1, value: 2 } as const;
 
-/** SET key value [NX | XX] [GET] [EX s | PX ms | EXAT s | PXAT ms | KEEPTTL] */
+/** SET key value [NX | XX | IFEQ v | IFNE v | IFDEQ digest | IFDNE digest] [GET] [EX s | PX ms | EXAT s | PXAT ms | KEEPTTL] */
 export const set: WriteCommand = {
   kind: "write",
   name: "set",
@@ -45,6 +45,7 @@ export const set: WriteCommand = {
       arguments: [
         { name: "nx", type: "pure-token", token: "NX" },
         { name: "xx", type: "pure-token", token: "XX" },
+        ...COMPARISON_ARGUMENTS,
       ],
     },
     { name: "get", type: "pure-token", token: "GET", since: "6.2.0", flags: ["optional"] },
@@ -66,9 +67,10 @@ export const set: WriteCommand = {
     ["6.0.0", "Added the `KEEPTTL` option."],
     ["6.2.0", "Added the `GET`, `EXAT` and `PXAT` options."],
     ["7.0.0", "Allowed `NX` and `GET` together."],
+    ["8.4.0", "Added the `IFEQ`, `IFNE`, `IFDEQ` and `IFDNE` options."],
   ],
   keyFlagsOf: keyFlags,
-  cost: basicCost,
+  cost: conditionCost,
   run: runSet,
 };
 
@@ -79,36 +81,43 @@ function runSet(context: WriteContext): void {
     context.reply.ok();
     return;
   }
-  const options = parseSetOptions(context.argv, 3, "set");
+  const options = parseSetOptions(context.argv, 3, "set", context.featureLevel >= REDIS_8_LEVEL);
   if (options === null) context.reply.error(SYNTAX_ERROR);
   else runWithOptions(context, options);
 }
 
 function runWithOptions(context: WriteContext, options: SetOptions): void {
   const { reply } = context;
-  let expireAtMs = options.keepTtl ? KEEP_EXPIRY : NO_EXPIRY;
-  if (options.expiryForm !== null) {
-    const { expiryIndex: index, expiryForm: form } = options;
-    expireAtMs = readExpiry(context, { index, form, commandName: "set" });
-    if (expireAtMs === INVALID_EXPIRY) return;
-  }
-  // The old value is answered before the condition is looked at: `SET k v NX GET` tells what kept it from being set.
-  if (options.get) {
-    const ref = findStringToRead(context, 1);
-    if (ref === NOT_A_STRING) return;
-    replyValue(context, ref);
-  }
-  if (options.condition !== null) {
-    const isThere = findKey(context, 1) !== 0;
-    if (isThere !== (options.condition === "XX")) {
-      if (!options.get) reply.nullBulk();
-      return;
-    }
-  }
+  const expireAtMs = expiryOf(context, options, "set");
+  if (expireAtMs === null) return;
+  const { condition, comparedIndex, get } = options;
+  const ref = get ? findStringToRead(context, 1) : comparedIndex > 0 ? findString(context, 1) : 0;
+  if (ref === NOT_A_STRING) return;
+  const isMet =
+    condition === "NX" || condition === "XX"
+      ? (findKey(context, 1) !== 0) === (condition === "XX")
+      : condition === null || meets(context, ref, condition, comparedIndex);
+  if (isMet === null) return;
+  // GET replies with the old value whether or not the condition is met.
+  if (get) replyValue(context, ref);
+  else if (!isMet) reply.nullBulk();
+  if (!isMet) return;
   storeArgument(context, KEY_AND_VALUE, expireAtMs);
   context.changed(1, KeyEvent.String, "set");
   if (options.expiryForm !== null) context.happened(1, KeyEvent.Generic, "expire");
   if (!options.get) reply.ok();
+}
+
+/** The expiry to store the value with; null after an error reply. */
+export function expiryOf(
+  context: WriteContext,
+  options: SetOptions,
+  commandName: string,
+): number | null {
+  const { expiryIndex: index, expiryForm: form, keepTtl } = options;
+  if (form === null) return keepTtl ? KEEP_EXPIRY : NO_EXPIRY;
+  const expireAtMs = readExpiry(context, { index, form, commandName });
+  return expireAtMs === INVALID_EXPIRY ? null : expireAtMs;
 }
 
 function keyFlags(argv: Argv): readonly KeyFlag[] {

@@ -76,6 +76,8 @@ export interface ScriptCall {
 }
 
 export interface CachedScript extends Script {
+  /** A byte string. */
+  readonly text: string;
   /** SHA-1 of its text, in lower case. */
   readonly hash: string;
 }

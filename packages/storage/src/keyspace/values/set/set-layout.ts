@@ -20,10 +20,6 @@ export const SET_SHAPE: TreeShape = {
   leafBytesMax: 1000,
 };
 
-/** Limits of a packed set: those that Redis 7.2 has by default. */
-export const PACKED_MEMBERS_MAX = 128;
-export const PACKED_MEMBER_BYTES_MAX = 64;
-
 /** Encodings of integers, by the bytes that each takes. */
 const ENCODING_BY_WIDTH: Readonly<Record<number, number>> = { 2: 2, 4: 3, 8: 4 };
 export const INTEGER_ENCODINGS: readonly number[] = Object.values(ENCODING_BY_WIDTH);

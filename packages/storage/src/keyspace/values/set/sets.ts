@@ -26,8 +26,6 @@ import {
   findPacked,
   integerSetOf,
   layoutOf,
-  PACKED_MEMBER_BYTES_MAX,
-  PACKED_MEMBERS_MAX,
   PACKED_SET,
   PAGED_SET,
   SET_SHAPE,
@@ -89,7 +87,10 @@ export class Sets {
   /** Makes a large set of these members, in the place of what the key has. False, and nothing is done, when so few may be a small one. */
   build(key: ByteRange, members: MemberList, nowMs: number): boolean {
     const entries = this.#entries;
-    if (members.count <= Math.max(PACKED_MEMBERS_MAX, entries.limits.setIntegersMax)) return false;
+    if (
+      members.count <= Math.max(entries.limits.setPackedEntriesMax, entries.limits.setIntegersMax)
+    )
+      return false;
     const ref = entries.make(key, PAGED_SET, TREE_ROOT_BYTES, nowMs);
     const root = buildHashedTree(entries, SET_SHAPE, members, () => null);
     this.#trees.write(ref, 0, root);
@@ -194,7 +195,7 @@ export class Sets {
       );
       return;
     }
-    const isShort = member.end - member.start <= PACKED_MEMBER_BYTES_MAX;
+    const isShort = member.end - member.start <= this.#entries.limits.setPackedValueBytesMax;
     const bytes = isShort ? stringBytes(member) : TREE_ROOT_BYTES;
     this.#ref = this.#entries.make(this.#key, isShort ? PACKED_SET : PAGED_SET, bytes, this.#nowMs);
     this.#layout = isShort ? "packed" : "tree";
@@ -249,7 +250,10 @@ export class Sets {
     if (findPacked(row, from, to, member.buffer, member.start, member.end) >= 0) return false;
     let count = 1;
     for (let at = from; at < to; at = endAt(row, at)) count += 1;
-    if (count > PACKED_MEMBERS_MAX || member.end - member.start > PACKED_MEMBER_BYTES_MAX) {
+    if (
+      count > this.#entries.limits.setPackedEntriesMax ||
+      member.end - member.start > this.#entries.limits.setPackedValueBytesMax
+    ) {
       this.#spread(Buffer.from(row.subarray(from, to)));
       return this.add(member);
     }
@@ -266,7 +270,11 @@ export class Sets {
     let end = 0;
     while (reader.next()) end = writeString(texts, end, reader);
     const packed = texts.subarray(0, end);
-    if (count >= PACKED_MEMBERS_MAX || nextLength > PACKED_MEMBER_BYTES_MAX) this.#spread(packed);
+    if (
+      count >= this.#entries.limits.setPackedEntriesMax ||
+      nextLength > this.#entries.limits.setPackedValueBytesMax
+    )
+      this.#spread(packed);
     else {
       this.#replace(PACKED_SET, packed);
       this.#layout = "packed";

@@ -1,0 +1,59 @@
+import { REDIS_8_LEVEL } from "../../feature-level.ts";
+import type { WriteCommand, WriteContext } from "../command.ts";
+import { ValueType } from "@ferrite/storage";
+import { KeyEvent } from "../key-event.ts";
+import { findKey } from "../lookup.ts";
+import { wrongArityText } from "../registry/refusal.ts";
+import { COMPARISON_ARGUMENTS, comparisonAt, conditionCost, meets } from "./comparison.ts";
+
+/** DELEX key [IFEQ value | IFNE value | IFDEQ digest | IFDNE digest] */
+export const delex: WriteCommand = {
+  kind: "write",
+  name: "delex",
+  summary: "Deletes a key if its value meets a condition",
+  complexity: "O(N) where N is the length of the value",
+  since: "8.4.0",
+  group: "string",
+  arity: -2,
+  needsLevel: REDIS_8_LEVEL,
+  flags: ["write", "fast"],
+  categories: ["write", "string", "fast"],
+  keySpecs: [
+    {
+      flags: ["RW", "delete", "variable_flags"],
+      beginSearch: { kind: "index", index: 1 },
+      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
+    },
+  ],
+  arguments: [
+    { name: "key", type: "key", keySpecIndex: 0 },
+    { name: "condition", type: "oneof", flags: ["optional"], arguments: COMPARISON_ARGUMENTS },
+  ],
+  keyFlagsOf: (argv) => [argv.count > 2 ? "RW" : "RM", "delete"],
+  cost: conditionCost,
+  run: runDelex,
+};
+
+function runDelex(context: WriteContext): void {
+  const { argv, keyspace, reply } = context;
+  if (argv.count !== 2 && argv.count !== 4) return reply.error(wrongArityText(delex));
+  const ref = findKey(context, 1);
+  if (ref === 0 || argv.count === 2) return deleteIf(context, ref !== 0);
+  if (keyspace.type(ref) !== ValueType.String)
+    return reply.error("ERR Key should be of string type if conditions are specified");
+  const comparison = comparisonAt(argv, 2);
+  if (comparison === undefined)
+    return reply.error("ERR Invalid condition. Use IFEQ, IFNE, IFDEQ, or IFDNE");
+  return deleteIf(context, meets(context, ref, comparison, 3));
+}
+
+/** Null: the comparison has replied with an error. */
+export function deleteIf(context: WriteContext, isMet: boolean | null): void {
+  const { argv, keyspace, nowMs, reply } = context;
+  if (isMet === null) return;
+  if (isMet) {
+    keyspace.remove(argv.buffer, argv.starts[1], argv.ends[1], nowMs);
+    context.changed(1, KeyEvent.Generic, "del");
+  }
+  reply.integer(Number(isMet));
+}
