@@ -66,7 +66,7 @@ export const groups: Layers = [
 
 /** The modules inside each group. `config` is one module. */
 export const modules: Readonly<Record<string, Layers>> = {
-  app: [["backup"], ["startup"]],
+  app: [["backup"], ["startup"], ["export"]],
   diagnostics: [["metrics"], ["doctor"]],
   server: [["redis"], ["http", "pubsub", "tracking"]],
   cluster: [["disk-repair"], ["discovery", "transport", "failure-detector", "gossip"], ["replica"]],

@@ -85,6 +85,7 @@ function request(commandId: number, key: string, access: KeyAccess): AccessReque
     buffer,
     firstArgumentStart: 0,
     firstArgumentEnd: buffer.length,
+    databases: 1,
     keyCount: 1,
     keyStarts: Int32Array.of(0),
     keyEnds: Int32Array.of(buffer.length),

@@ -115,7 +115,7 @@ export class CommandLaws {
   #writtenKeys(command: RunnableCommand): string[] {
     const asked = newAccessRequest();
     const { argv } = this.node;
-    this.#filler.fill(command, argv, asked);
+    this.#filler.fill(command, argv, 0, asked);
     return Array.from({ length: asked.keyCount }, (_, at) => at)
       .filter((at) => (asked.keyAccess[at] & KeyAccess.Write) !== 0)
       .map((at) => argv.buffer.toString("latin1", asked.keyStarts[at], asked.keyEnds[at]));

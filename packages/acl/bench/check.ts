@@ -44,6 +44,7 @@ function requestFor(commandId: number): AccessRequest {
     buffer,
     firstArgumentStart: buffer.length - KEY.length,
     firstArgumentEnd: buffer.length,
+    databases: 1,
     keyCount: 1,
     keyStarts: Int32Array.of(buffer.length - KEY.length),
     keyEnds: Int32Array.of(buffer.length),

@@ -16,6 +16,10 @@ export const KeyAccess = {
 } as const;
 export type KeyAccess = (typeof KeyAccess)[keyof typeof KeyAccess];
 
+/** Databases are named by a mask, in which bit n stands for database n. */
+export const DATABASE_COUNT = 16;
+export const ALL_DATABASES: number = 2 ** DATABASE_COUNT - 1;
+
 export interface AccessRequest {
   /** Of the command that runs: the sub-command's when there is one. */
   commandId: number;
@@ -24,6 +28,8 @@ export interface AccessRequest {
   /** Of argument 1 (for rules like `+select|0`); both 0 when the request has no argument. */
   firstArgumentStart: number;
   firstArgumentEnd: number;
+  /** The databases that it uses; 0 for a command that touches no data. */
+  databases: number;
   keyCount: number;
   /** Range of each key in `buffer`, and what is done to it (KeyAccess). At least `keyCount` long. */
   keyStarts: Int32Array;
@@ -37,5 +43,5 @@ export interface AccessRequest {
 }
 
 /** What a check says. Denials rank as in Redis: over several selectors the highest one is reported. */
-export const Verdict = { Allowed: 0, Command: 1, Key: 2, Channel: 3 } as const;
+export const Verdict = { Allowed: 0, Command: 1, Key: 2, Channel: 3, Database: 4 } as const;
 export type Verdict = (typeof Verdict)[keyof typeof Verdict];

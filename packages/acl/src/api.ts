@@ -44,6 +44,8 @@ export interface SelectorDescription {
   readonly commands: string;
   readonly keys: string;
   readonly channels: string;
+  /** Absent when all databases are allowed. */
+  readonly databases?: string;
 }
 
 /** The change that applying an entry made, for closing connections and for the audit trail. */

@@ -1,5 +1,5 @@
 /** A selector as the check uses it: a bit for each command, patterns ready to be matched. Nothing here allocates. */
-import { KeyAccess, Verdict } from "./access-request.ts";
+import { KeyAccess, Verdict, ALL_DATABASES } from "./access-request.ts";
 import type { AccessRequest } from "./access-request.ts";
 import type { CatalogueIndex, CommandMask } from "./catalogue-index.ts";
 import { Glob } from "./glob.ts";
@@ -10,6 +10,7 @@ export class CompiledSelector {
   readonly #commands: CommandMask;
   /** By command id: first arguments, in lower case, with which the command is allowed; null when there are none. */
   readonly #firstArguments: readonly (readonly Uint8Array[] | undefined)[] | null;
+  readonly #deniedDatabases: number;
   readonly #allowsAllKeys: boolean;
   readonly #keys: readonly Glob[];
   readonly #keyAccess: Uint8Array;
@@ -18,7 +19,7 @@ export class CompiledSelector {
   readonly #allowsAllChannels: boolean;
   readonly #channels: readonly Glob[];
   readonly #channelTexts: readonly Uint8Array[];
-  /** Every command, key and channel is allowed. */
+  /** Every command, database, key and channel is allowed. */
   readonly isUnrestricted: boolean;
   /** Index of the key or channel that the last denial was about. */
   deniedIndex = 0;
@@ -42,7 +43,9 @@ export class CompiledSelector {
     this.#allowsAllChannels = definition.allowsAllChannels;
     this.#channels = definition.channels.map((pattern) => ruleGlob(pattern));
     this.#channelTexts = definition.channels.map((pattern) => Buffer.from(pattern, "latin1"));
+    this.#deniedDatabases = ALL_DATABASES & ~definition.databases;
     this.isUnrestricted =
+      this.#deniedDatabases === 0 &&
       this.#allowsAllKeys &&
       this.#allowsAllChannels &&
       index.entries.every(({ id }) => this.#hasBit(id));
@@ -51,6 +54,7 @@ export class CompiledSelector {
   check(request: AccessRequest): Verdict {
     this.deniedIndex = 0;
     if (!this.#allowsCommand(request)) return Verdict.Command;
+    if ((request.databases & this.#deniedDatabases) !== 0) return Verdict.Database;
     if (!this.#allowsAllKeys) {
       for (let index = 0; index < request.keyCount; index++) {
         if (this.keyRule(request, index) < 0) {

@@ -1,5 +1,5 @@
 /** ACL EXPLAIN: which rule decides about a request, and why each of the user's selectors says what it says. */
-import { KeyAccess, Verdict } from "./access-request.ts";
+import { KeyAccess, Verdict, ALL_DATABASES } from "./access-request.ts";
 import type { AccessRequest } from "./access-request.ts";
 import type { User } from "./api.ts";
 import { ruleToken } from "./command-rules.ts";
@@ -9,7 +9,7 @@ import type { SelectorDefinition } from "./selector-definition.ts";
 
 /** What one rule says about one part of the request. */
 export interface AccessFinding {
-  readonly part: "command" | "key" | "channel";
+  readonly part: "command" | "database" | "key" | "channel";
   /** Index of the key or channel; 0 for the command. */
   readonly index: number;
   readonly isAllowed: boolean;
@@ -39,6 +39,7 @@ const VERDICTS: Readonly<Record<Verdict, string>> = {
   [Verdict.Command]: "denied: the command",
   [Verdict.Key]: "denied: a key",
   [Verdict.Channel]: "denied: a channel",
+  [Verdict.Database]: "denied: a database",
 };
 
 const ACCESS_WORDS = ["touch", "read", "write", "read and write"] as const;
@@ -52,6 +53,7 @@ export function explainAccess(user: User, request: AccessRequest): AccessExplana
     const compiled = user.compiled[selector];
     const findings = [
       explainCommand(definition, request, { compiled, isRoot: selector === 0 }),
+      ...explainDatabases(definition, request),
       ...explainKeys(definition, compiled, request),
       ...explainChannels(definition, compiled, request),
     ];
@@ -103,6 +105,17 @@ function explainCommand(
   }
   const base = commands.allowsByDefault ? "+@all" : "-@all";
   return found(commands.allowsByDefault, base, `'${base}', as no rule after it names it`);
+}
+
+function explainDatabases(
+  definition: SelectorDefinition,
+  { databases }: AccessRequest,
+): AccessFinding[] {
+  if (databases === 0 || definition.databases === ALL_DATABASES) return [];
+  const isAllowed = (databases & ~definition.databases) === 0;
+  const rule = definition.databaseRule();
+  const text = `access to the request's databases is ${isAllowed ? "allowed" : "denied"} by '${rule}'`;
+  return [{ part: "database", index: 0, isAllowed, rule, text }];
 }
 
 function explainKeys(

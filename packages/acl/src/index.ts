@@ -1,5 +1,5 @@
 export type { CommandCatalogue, CommandEntry } from "./catalogue.ts";
-export { KeyAccess, Verdict } from "./access-request.ts";
+export { ALL_DATABASES, KeyAccess, Verdict } from "./access-request.ts";
 export type { AccessRequest } from "./access-request.ts";
 export type {
   ApplyOutcome,

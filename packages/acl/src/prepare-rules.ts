@@ -34,7 +34,7 @@ export const PASSWORD_RULES_MAX = 64;
 
 /** What both a user and a selector take, as far as can be told without the commands' names. */
 const ACCESS_RULE =
-  /^(?:(?:all|no)commands|(?:all|reset)(?:keys|channels)|(?:~|&|%[rw]{1,2}~)[^\0\t-\r ]*|[+-]@?[\w.-]+(?:\|[^\0\t-\r ]*)?)$/i;
+  /^(?:(?:all|no)commands|(?:all|reset)(?:keys|channels|dbs)|db=[\d,-]*|(?:~|&|%[rw]{1,2}~)[^\0\t-\r ]*|[+-]@?[\w.-]+(?:\|[^\0\t-\r ]*)?)$/i;
 const USER_RULE =
   /^(?:on|off|reset|(?:skip-)?sanitize-payload|clearselectors|(?:expire-at|max-clients|ops-per-sec)=[\w.+-]*)$/i;
 const PASSWORD_RULE = /^[><#!]/;

@@ -2,7 +2,7 @@
 import type { CatalogueIndex } from "./catalogue-index.ts";
 import type { CommandEntry } from "./catalogue.ts";
 import type { CommandRules } from "./command-rules.ts";
-import { KeyAccess } from "./access-request.ts";
+import { KeyAccess, ALL_DATABASES, DATABASE_COUNT } from "./access-request.ts";
 import type { AclLimits } from "./limits.ts";
 import {
   FIRST_ARGUMENT_OF_SUBCOMMAND,
@@ -30,6 +30,7 @@ export class SelectorDefinition {
   keys: readonly KeyRule[] = [];
   allowsAllChannels = false;
   channels: readonly string[] = [];
+  databases: number = ALL_DATABASES;
 
   constructor(index: CatalogueIndex, limits: AclLimits, commands: CommandRules) {
     this.index = index;
@@ -43,6 +44,7 @@ export class SelectorDefinition {
     copy.keys = this.keys;
     copy.allowsAllChannels = this.allowsAllChannels;
     copy.channels = this.channels;
+    copy.databases = this.databases;
     return copy;
   }
 
@@ -56,6 +58,7 @@ export class SelectorDefinition {
     const sign = rule[0];
     if (sign === "~" || sign === "%") this.#addKeyPattern(rule);
     else if (sign === "&") this.#addChannelPattern(rule.slice(1));
+    else if (/^db=/i.test(rule)) this.databases = readDatabases(rule.slice(3));
     else if (sign !== "+" && sign !== "-") throw refuse(SYNTAX_ERROR);
     else if (rule[1] === "@") this.#setCategory(rule.slice(2), sign === "+");
     else if (sign === "+") this.#allow(rule.slice(1));
@@ -82,7 +85,16 @@ export class SelectorDefinition {
       commands: this.commands.tokens().join(" "),
       keys: this.keyWords().join(" "),
       channels: channels.map((pattern) => `&${pattern}`).join(" "),
+      ...(this.databases === ALL_DATABASES ? {} : { databases: this.databaseRule() }),
     };
+  }
+
+  /** Callers print it only where it restricts, so that other users keep the lines that Redis and earlier releases read. */
+  databaseRule(): string {
+    const allowed = [...Array.from({ length: DATABASE_COUNT }).keys()].filter(
+      (database) => (this.databases & (1 << database)) !== 0,
+    );
+    return allowed.length === 0 ? "resetdbs" : `db=${allowed.join(",")}`;
   }
 
   /** Words of ACL LIST, for the user's own rules. */
@@ -91,6 +103,7 @@ export class SelectorDefinition {
     return [
       ...this.keyWords(),
       ...(this.allowsAllChannels ? ["&*"] : ["resetchannels", ...channels]),
+      ...(this.databases === ALL_DATABASES ? [] : [this.databaseRule()]),
       ...this.commands.tokens(),
     ];
   }
@@ -130,6 +143,10 @@ export class SelectorDefinition {
         return true;
       case "resetchannels":
         this.resetChannels();
+        return true;
+      case "alldbs":
+      case "resetdbs":
+        this.databases = keyword === "alldbs" ? ALL_DATABASES : 0;
         return true;
       case "allcommands":
       case "+@all":
@@ -200,6 +217,18 @@ export class SelectorDefinition {
     if (command.subcommands.length > 0) this.commands.setCommand(this.#find(name), true);
     else this.commands.addFirstArgument(command, this.#checkPattern(argument));
   }
+}
+
+function readDatabases(list: string): number {
+  let mask = 0;
+  for (const text of list.split(",")) {
+    if (!/^-?\d+$/.test(text)) throw refuse(SYNTAX_ERROR);
+    const database = Number(text);
+    if (database < 0 || database >= DATABASE_COUNT)
+      throw refuse("The provided database ID is out of range");
+    mask |= 1 << database;
+  }
+  return mask;
 }
 
 function accessOf(letters: string): KeyAccess {

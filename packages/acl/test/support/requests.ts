@@ -32,6 +32,7 @@ export function request(catalogue: CommandCatalogue, words: RequestWords): Acces
     buffer: Buffer.from(parts.join(""), "latin1"),
     firstArgumentStart: firstArgument === undefined ? 0 : starts[1],
     firstArgumentEnd: firstArgument === undefined ? 0 : ends[1],
+    databases: 1,
     keyCount: keys.length,
     keyStarts: Int32Array.from(starts.slice(2, firstChannel)),
     keyEnds: Int32Array.from(ends.slice(2, firstChannel)),

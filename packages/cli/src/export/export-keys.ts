@@ -11,9 +11,9 @@ import type { ConnectionFlags } from "../connection/connection-options.ts";
 import { withSession } from "../connection/operator-login.ts";
 import { KeyChoice } from "./key-choice.ts";
 import { versionText, type RedisVersion } from "./redis-version.ts";
-import { rdbPieces, type WrittenKey } from "../rdb/rdb-writer.ts";
 import { ProgressLine } from "../terminal/progress-line.ts";
 import type { World } from "../world.ts";
+import { rdbPieces, type WrittenKey } from "@ferrite/node/rdb";
 
 export interface Exported {
   readonly keys: number;

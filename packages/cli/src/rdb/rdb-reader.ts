@@ -5,7 +5,7 @@
  *
  * A part is a key, or something that is about the file, a database or the next key, and begins with a byte that says which.
  */
-import { isRestorableType, RdbValueError, restorableValue } from "@ferrite/node/rdb";
+import { isRestorableType, RdbValueError, restorableValue, Part } from "@ferrite/node/rdb";
 import type { ByteSource } from "./byte-source.ts";
 import { RdbError } from "./errors.ts";
 import { checkMagic, MAGIC_BYTES } from "./file-magic.ts";
@@ -17,7 +17,6 @@ import {
   type ObjectType,
   type ValueKind,
 } from "./object-types.ts";
-import { Part } from "./parts.ts";
 import { RdbInput } from "./rdb-input.ts";
 
 const CHECKSUM_BYTES = 8;

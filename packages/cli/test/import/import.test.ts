@@ -3,8 +3,8 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from "vitest";
 import { NodeSession } from "../../src/connection/node-session.ts";
-import { rdbPieces, type WrittenKey } from "../../src/rdb/rdb-writer.ts";
 import { OneNode } from "../user/one-node.ts";
+import { rdbPieces, type WrittenKey } from "@ferrite/node/rdb";
 
 const FIXTURE = fileURLToPath(new URL("../rdb/fixtures/redis-7.0.dump", import.meta.url));
 const NEWER = fileURLToPath(new URL("../rdb/fixtures/redis-8.8.dump", import.meta.url));

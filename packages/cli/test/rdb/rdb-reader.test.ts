@@ -1,10 +1,9 @@
 import { readFileSync } from "node:fs";
 import { describe, expect, it } from "vitest";
 import { ByteSource } from "../../src/rdb/byte-source.ts";
-import { Crc64 } from "@ferrite/node/rdb";
+import { Crc64, rdbPieces, type WrittenKey } from "@ferrite/node/rdb";
 import { RdbError } from "../../src/rdb/errors.ts";
 import { RdbReader, type RdbKey } from "../../src/rdb/rdb-reader.ts";
-import { rdbPieces, type WrittenKey } from "../../src/rdb/rdb-writer.ts";
 
 const VALUE_BYTES_MAX = 1024 * 1024;
 

@@ -123,7 +123,12 @@ export interface WatchingConfig {
 }
 
 export interface NodeConfig
-  extends AuditSettings, TlsConfig, AtRestConfig, AgreedSettings, WatchingConfig {
+  extends
+    AuditSettings,
+    TlsConfig,
+    AtRestConfig,
+    Omit<AgreedSettings, "keyspaceEvents">,
+    WatchingConfig {
   /** How the settings were read: CONFIG SET and CONFIG REWRITE read and write them in the same way. */
   readonly origin?: SettingsOrigin;
   readonly firstUsers?: readonly UserLine[];

@@ -92,7 +92,7 @@ export class NodeEdge {
   constructor({ table, catalogue, config }: EdgeParts, life: EdgeLife) {
     const { replica, wallClockMs, prng } = life;
     const undamaged = { ...life, damage: () => ({ damages: [], floor: null }) };
-    const view = new LiveReplicaView(undamaged);
+    const view = new LiveReplicaView({ ...undamaged, logger: { warn: () => undefined } });
     this.#life = life;
     this.#view = view;
     const audit = new AuditOff();

@@ -10,7 +10,7 @@ import {
 import { newBackupKey, openBackupKey } from "./backup-key.ts";
 import { ByteSource } from "./byte-source.ts";
 import { compressed, COMPRESSION_DEFAULT, decompressed } from "./compression.ts";
-import { BackupError } from "./errors.ts";
+import { BackupError } from "../export/errors.ts";
 import { openFrames, sealFrames } from "./frames.ts";
 
 const NONCE_BYTES = 16;

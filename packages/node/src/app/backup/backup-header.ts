@@ -8,7 +8,7 @@
 import { createHash } from "node:crypto";
 import type { Configuration } from "@ferrite/raft";
 import { z } from "zod";
-import { BackupError } from "./errors.ts";
+import { BackupError } from "../export/errors.ts";
 
 export const BACKUP_MAGIC: Buffer = Buffer.from("FERRITEB");
 const FORMAT = 1;

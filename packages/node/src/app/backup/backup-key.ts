@@ -5,7 +5,7 @@
  */
 import { createHmac, hkdfSync, randomBytes, scrypt, timingSafeEqual } from "node:crypto";
 import type { BackupEncryption, BackupHeader } from "./backup-header.ts";
-import { BackupError } from "./errors.ts";
+import { BackupError } from "../export/errors.ts";
 
 /** 128 MiB and a third of a second. */
 const SCRYPT_COST = 2 ** 17;

@@ -1,5 +1,5 @@
 /** Bytes from a stream, asked for by their number. */
-import { BackupError } from "./errors.ts";
+import { BackupError } from "../export/errors.ts";
 
 export class ByteSource {
   /** For messages: the file. */

@@ -2,7 +2,7 @@
 import { pipeline, Readable, type Duplex } from "node:stream";
 import zlib from "node:zlib";
 import type { BackupHeader } from "./backup-header.ts";
-import { BackupError } from "./errors.ts";
+import { BackupError } from "../export/errors.ts";
 import { FRAME_BYTES } from "./frames.ts";
 
 type Compression = BackupHeader["compression"];

@@ -9,7 +9,7 @@
  */
 import { createCipheriv, createDecipheriv, createHash, timingSafeEqual } from "node:crypto";
 import type { ByteSource } from "./byte-source.ts";
-import { BackupError } from "./errors.ts";
+import { BackupError } from "../export/errors.ts";
 
 export const FRAME_BYTES: number = 256 * 1024;
 const FRAME_BYTES_MAX: number = 1024 * 1024;

@@ -2,12 +2,12 @@
 export { openBackup, writeBackup, type BackupFacts, type OpenBackup } from "./backup-file.ts";
 export type { BackupHeader } from "./backup-header.ts";
 export { isEncryptedWith } from "./backup-key.ts";
-export { BackupError, type BackupErrorCode } from "./errors.ts";
+export { BackupError, type BackupErrorCode } from "../export/errors.ts";
 export { logPartFacts, type LogPartFacts } from "./log-part.ts";
 export type { LogPlace, LogRest } from "./log-rest.ts";
 export { replayPart, type RestorePoint } from "./restore-point.ts";
 export { Recovery, type Recovered } from "./recover-survivor.ts";
 export { checkEmpty, createCluster, loadBackup } from "./restore-backup.ts";
-export { readStateFacts, type StateFacts } from "./state-head.ts";
-export { readStateKeys, skippedKeysNoun, type StateKey } from "./state-keys.ts";
+export { readStateFacts, type StateFacts } from "../export/state-head.ts";
+export { readStateKeys, skippedKeysNoun, type StateKey } from "../export/state-keys.ts";
 export type { Survivor } from "./survivor.ts";

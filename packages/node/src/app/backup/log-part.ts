@@ -2,7 +2,7 @@
 import { EntryKind, type Entry, type Index, type Term } from "@ferrite/raft";
 import { decodeEntries } from "@ferrite/storage";
 import { BatchReader } from "../../engine/state-machine/batch.ts";
-import { BackupError } from "./errors.ts";
+import { BackupError } from "../export/errors.ts";
 
 export interface LogPartFacts {
   readonly count: number;

@@ -8,7 +8,7 @@ import {
 } from "../../cluster/replica/safe-mode/logged-command.ts";
 import { BatchReader, withFirstRecords } from "../../engine/state-machine/batch.ts";
 import type { StateMachine } from "../../engine/state-machine/state-machine.ts";
-import { BackupError } from "./errors.ts";
+import { BackupError } from "../export/errors.ts";
 
 export type { LogPlace, LogRest };
 

@@ -5,7 +5,7 @@ import type { Logger } from "pino";
 import type { NodeConfig } from "../../config/node-config.ts";
 import type { StateMachine } from "../../engine/state-machine/state-machine.ts";
 import type { OpenBackup } from "./backup-file.ts";
-import { BackupError } from "./errors.ts";
+import { BackupError } from "../export/errors.ts";
 import { emptyState, loadState } from "./loaded-state.ts";
 import { writeNewCluster, type NewCluster } from "./new-cluster.ts";
 

@@ -2,7 +2,7 @@
 import type { Index } from "@ferrite/raft";
 import type { StateMachine } from "../../engine/state-machine/state-machine.ts";
 import type { OpenBackup } from "./backup-file.ts";
-import { BackupError } from "./errors.ts";
+import { BackupError } from "../export/errors.ts";
 import { replay, type Warn } from "./loaded-state.ts";
 import { entriesOf, timeOf } from "./log-part.ts";
 

@@ -17,7 +17,7 @@ import { loadGenesis, type GenesisOwner } from "../startup/identity/genesis-file
 import { storedIdentity } from "../startup/identity/identity.ts";
 import { prepareNodeAtRest } from "../startup/wiring/node-at-rest.ts";
 import type { StateMachine } from "../../engine/state-machine/state-machine.ts";
-import { BackupError } from "./errors.ts";
+import { BackupError } from "../export/errors.ts";
 import { emptyState, loadState, replay } from "./loaded-state.ts";
 import { entriesBefore, restOfLog, type LogPlace, type LogRest } from "./log-rest.ts";
 import { findSlowCommand } from "./slow-command.ts";

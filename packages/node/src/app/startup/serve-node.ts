@@ -44,6 +44,7 @@ import type { RunningReplica } from "./boot/open-replica.ts";
 import type { Parts } from "./shutdown/parts.ts";
 import type { StartProgress } from "./boot/start-progress.ts";
 import { clientCommands, type namesForClients } from "./renamed-commands.ts";
+import { printEventClasses } from "../../engine/commands/key-event.ts";
 
 /** Both come to their end by themselves (draining.ts, server/redis/limits.ts); this is for when they do not. */
 const HANDOVER_TIMEOUT_MS = 10_000;
@@ -264,6 +265,10 @@ function followSettings(
   for (const field of AGREED_FIELDS) {
     settings.showAgreed(field, () => String(view.settings.current[field]));
   }
+  settings.showAgreed("notifyKeyspaceEvents", () => {
+    const { keyspaceEvents } = view.settings.current;
+    return keyspaceEvents === undefined ? undefined : printEventClasses(keyspaceEvents);
+  });
   settings.showAgreed("aclNewCommands", () => view.access.users().knownCommands?.policy);
   settings.showAgreed("requirepass", () => {
     const passwords = view.access.users().get(DEFAULT_USER_NAME)?.passwords ?? [];

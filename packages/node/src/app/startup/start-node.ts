@@ -209,6 +209,7 @@ async function assemble(starting: Starting, parts: Parts): Promise<NodeHandle> {
   const probes = await startProbes({ config, links, running, logger });
   if (probes !== null) parts.add("pings", () => probes.stop());
   const view = new LiveReplicaView({
+    logger,
     replica: running.replica,
     genesis: links.genesis,
     self: links.self,

@@ -18,7 +18,9 @@ export const LISTENING_SETTINGS: {
     about:
       "Which keyspace events are published to this node's clients, on `__keyspace@0__:<key>` " +
       "(K) and `__keyevent@0__:<event>` (E). The letters are the same as in Redis. A node " +
-      "notifies its clients of all writes, whichever node received them.",
+      "notifies its clients of all writes, whichever node received them. `CONFIG SET` changes it " +
+      "on all nodes, and that value then takes precedence over their configuration, also after a " +
+      "restart.",
     live: true,
   },
   trackingKeysMax: {

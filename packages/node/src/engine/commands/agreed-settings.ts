@@ -33,8 +33,13 @@ export interface AgreedSettings extends Readonly<CollectionLimits> {
   readonly workMsMax: number;
   /** The temporary memory of one request. */
   readonly requestMemoryBytesMax: number;
+  /** The bits of `KEYSPACE_EVENTS`, once the cluster has a value. */
+  readonly keyspaceEvents?: number;
 }
-export type AgreedField = keyof AgreedSettings;
+export type AgreedField = Exclude<keyof AgreedSettings, "keyspaceEvents">;
+
+/** Unlike the other settings, each node follows its own configuration for this one until CONFIG SET gives the cluster a value. */
+export const KEYSPACE_EVENTS = "notify-keyspace-events";
 
 export const SCRIPT_STEPS_MAX = 5_000_000;
 const WORK_MS_MAX = 5000;
@@ -81,12 +86,13 @@ const FIELD_BY_NAME: ReadonlyMap<string, AgreedField> = new Map(
   AGREED_FIELDS.flatMap((field) => NAMES[field].map((name) => [name!, field] as const)),
 );
 
-export function agreedName(field: AgreedField): string {
-  return NAMES[field][0];
+export function agreedName(field: keyof AgreedSettings): string {
+  return field === "keyspaceEvents" ? KEYSPACE_EVENTS : NAMES[field][0];
 }
 
 /** The feature level from which on the cluster can agree on it. */
-export function levelOfField(field: AgreedField): number {
+export function levelOfField(field: keyof AgreedSettings): number {
+  if (field === "keyspaceEvents") return REDIS_8_LEVEL;
   if (field === "workMsMax" || field === "requestMemoryBytesMax") return BUDGET_LEVEL;
   if (field === "setPackedEntriesMax" || field === "setPackedValueBytesMax") return REDIS_8_LEVEL;
   return field === "scriptStepsMax" ? APPLICATIONS_LEVEL : COLLECTIONS_LEVEL;

@@ -166,6 +166,10 @@ export interface CommandFacts {
   readonly keySpecs: readonly KeySpec[];
   /** Reads every key there is, and names none. */
   readonly readsAllKeys?: true;
+  /** The mask of databases that a request uses, where that is not just the selected one, whose bit is `selected`. */
+  readonly databasesOf?: (argv: Argv, selected: number) => number;
+  /** The ACL rules for this other command decide whether it may run. */
+  readonly authorizedAs?: string;
   /**
    * It changes no key, and Redis sends it to replicas all the same: scripts that only read can not call it, and CLIENT PAUSE WRITE holds
    * it up.

@@ -14,6 +14,7 @@ const CHANNEL_DENIED =
 export function denialText(verdict: Verdict, commandName: string): string {
   if (verdict === Verdict.Key) return KEY_DENIED;
   if (verdict === Verdict.Channel) return CHANNEL_DENIED;
+  if (verdict === Verdict.Database) return "NOPERM No permissions to access database";
   return `NOPERM this user has no permissions to run the '${commandName}' command`;
 }
 
@@ -24,6 +25,7 @@ const LATE_DENIAL =
 /** The error of a command that was allowed when it was queued, and is not any more when EXEC runs it. */
 export function lateDenialText(verdict: Verdict): string {
   if (verdict === Verdict.Key) return `${LATE_DENIAL}no permission to touch the specified keys`;
+  if (verdict === Verdict.Database) return `${LATE_DENIAL}no permission to access the database`;
   if (verdict === Verdict.Channel) {
     return `${LATE_DENIAL}no permission to access one of the channels used as arguments`;
   }
@@ -33,5 +35,6 @@ export function lateDenialText(verdict: Verdict): string {
 /** The same as ACL LOG's word. */
 export function denialReason(verdict: Verdict): Exclude<AclLogReason, "auth" | "tls-cert"> {
   if (verdict === Verdict.Key) return "key";
+  if (verdict === Verdict.Database) return "database";
   return verdict === Verdict.Channel ? "channel" : "command";
 }

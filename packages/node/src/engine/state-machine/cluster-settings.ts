@@ -13,6 +13,7 @@ import {
   type AgreedField,
   type AgreedSettings,
   type EvictionPolicy,
+  KEYSPACE_EVENTS,
 } from "../commands/agreed-settings.ts";
 import { COLLECTIONS_LEVEL } from "../feature-level.ts";
 
@@ -24,7 +25,7 @@ export interface ClusterSettingsRecord {
   readonly values: Readonly<Record<string, string>>;
 }
 
-type Change = readonly [AgreedField, number | EvictionPolicy];
+type Change = readonly [keyof AgreedSettings, number | EvictionPolicy];
 
 export class ClusterSettings {
   readonly #keyspace: Pick<KeyspaceApi, "limits" | "countsUses">;
@@ -67,6 +68,8 @@ export class ClusterSettings {
     if (this.#revision === 0) return null;
     const fields = AGREED_FIELDS.filter((field) => this.#isTold(field));
     const values = fields.map((field) => [agreedName(field), String(this.#current[field])]);
+    const { keyspaceEvents } = this.#current;
+    if (keyspaceEvents !== undefined) values.push([KEYSPACE_EVENTS, String(keyspaceEvents)]);
     return {
       revision: this.#revision,
       values: Object.fromEntries(values) as Record<string, string>,
@@ -99,6 +102,7 @@ export class ClusterSettings {
       scriptStepsMax: _ofScripts,
       workMsMax: _work,
       requestMemoryBytesMax: _memory,
+      keyspaceEvents: _events,
       maxMemoryPolicy: policy,
       ...limits
     } = this.#current;
@@ -110,7 +114,7 @@ export class ClusterSettings {
 function readChanges(words: readonly string[]): readonly Change[] | string {
   const changes: Change[] = [];
   for (let at = 0; at < words.length; at += 2) {
-    const field = agreedField(words[at]);
+    const field = words[at] === KEYSPACE_EVENTS ? "keyspaceEvents" : agreedField(words[at]);
     const value = field === undefined ? null : readValue(field, words[at + 1]);
     if (field === undefined || value === null) {
       return `ERR the cluster can not agree on ${words[at]} ${words[at + 1]}`;
@@ -121,7 +125,10 @@ function readChanges(words: readonly string[]): readonly Change[] | string {
 }
 
 /** The edge knows which values make sense; here it matters that all nodes read the same. */
-function readValue(field: AgreedField, text: string | undefined): number | EvictionPolicy | null {
+function readValue(
+  field: keyof AgreedSettings,
+  text: string | undefined,
+): number | EvictionPolicy | null {
   if (field === "maxMemoryPolicy") {
     return EVICTION_POLICIES.find((policy) => policy === text) ?? null;
   }

@@ -132,7 +132,7 @@ export class StateMachine {
     this.members = new MembersTable(options.members);
     this.supportedLevel = options.supportedLevel ?? FEATURE_LEVEL_MAX;
     this.#membership = new MembersInApply(this);
-    const check = new WriteCheck(this.users, options.access);
+    const check = new WriteCheck(this.users, options.access, this.keyspace);
     this.#commands = new CommandsInApply({
       keyspace: this.keyspace,
       commands: options.commands,

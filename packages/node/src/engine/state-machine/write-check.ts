@@ -19,7 +19,7 @@ export interface AccessPorts {
   /** An empty table: the default user and nobody else. */
   newUsers(): UserTable;
   /** What the user's rules say of a command with these arguments. */
-  judge(user: User, command: CommandSpec, argv: Argv): Verdict;
+  judge(user: User, command: CommandSpec, argv: Argv, database: number): Verdict;
   /** Whether the user may give this command ("acl|setuser", "ferrite.member|add"), with any arguments. */
   mayGive(user: User, command: string): boolean;
 }
@@ -48,9 +48,12 @@ export const USERS_COMMANDS: Readonly<Record<UsersWriteKind, string>> = {
 
 export class WriteCheck {
   readonly #users: UserTable;
+  /** Its selected database is that of the command being checked. */
+  readonly #keyspace: { readonly database: number };
   readonly #ports: AccessPorts;
 
-  constructor(users: UserTable, ports: AccessPorts) {
+  constructor(users: UserTable, ports: AccessPorts, keyspace: { readonly database: number }) {
+    this.#keyspace = keyspace;
     this.#users = users;
     this.#ports = ports;
   }
@@ -62,7 +65,7 @@ export class WriteCheck {
     const gone = goneText(user, timeMs);
     if (gone !== null) return gone;
     if (user!.isUnrestricted) return null;
-    const verdict = this.#ports.judge(user!, command, argv);
+    const verdict = this.verdict(user!, command, argv);
     if (verdict === Verdict.Allowed) return null;
     return (asker.denialText ?? denialText)(verdict, command.name);
   }
@@ -74,7 +77,7 @@ export class WriteCheck {
 
   /** Of a command that a script gives, which no edge has checked. */
   verdict(user: User, command: CommandSpec, argv: Argv): Verdict {
-    return this.#ports.judge(user, command, argv);
+    return this.#ports.judge(user, command, argv, this.#keyspace.database);
   }
 
   /** The same for a change of the users. */

@@ -54,7 +54,7 @@ export function authenticationRefused(
 export function commandDenied(
   client: AuditClient,
   denial: {
-    readonly kind: "command" | "key" | "channel" | "auth";
+    readonly kind: "command" | "database" | "key" | "channel" | "auth";
     readonly command: string;
     readonly keys?: readonly string[];
     readonly reason: string;

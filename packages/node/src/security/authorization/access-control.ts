@@ -112,6 +112,7 @@ export class AccessControl {
     client: AccessSubject,
     wording: typeof denialText = denialText,
     followsWrite = false,
+    database: number = client.database,
   ): string | null {
     const user = client.access.userIn(this.#parts.state.users());
     if (user === null) return this.#withoutLogin(command, client);
@@ -126,7 +127,7 @@ export class AccessControl {
       return this.#withoutLogin(command, client);
     }
     if (user.isUnrestricted) return null;
-    const verdict = this.verdictOn(user, command, argv);
+    const verdict = this.verdictOn(user, command, argv, database);
     if (verdict === Verdict.Allowed) return null;
     return this.#denied(verdict, command, client, user, argv, wording);
   }
@@ -204,7 +205,7 @@ export class AccessControl {
 
   /** The same for a command that a script of this client has given. */
   deniedInScript(denial: Denial, argv: Argv, client: AccessSubject): void {
-    this.verdictOn(denial.user, denial.command, argv);
+    this.verdictOn(denial.user, denial.command, argv, client.database);
     this.#tell(denial, client, "lua");
   }
 
@@ -227,8 +228,8 @@ export class AccessControl {
   }
 
   /** What the rules say, without consequences: real requests, ACL DRYRUN and EXPLAIN come through here. */
-  verdictOn(user: User, command: CommandSpec, argv: Argv): Verdict {
-    this.#filler.fill(command, argv, this.#request);
+  verdictOn(user: User, command: CommandSpec, argv: Argv, database: number): Verdict {
+    this.#filler.fill(command, argv, database, this.#request);
     return user.check(this.#request);
   }
 

@@ -157,7 +157,7 @@ export class AccessService implements AccessView {
     });
   }
 
-  judge(user: User, words: readonly Buffer[]): AccessJudgement {
+  judge(user: User, words: readonly Buffer[], database = 0): AccessJudgement {
     const argv = this.#argv;
     argv.reset(Buffer.concat(words));
     let at = 0;
@@ -176,12 +176,12 @@ export class AccessService implements AccessView {
       const errorText = `ERR wrong number of arguments for '${command.name}' command`;
       return { kind: "notACommand", errorText };
     }
-    const verdict = this.#parts.guard.verdictOn(user, command, argv);
+    const verdict = this.#parts.guard.verdictOn(user, command, argv, database);
     return { kind: "judged", verdict, denied: this.#parts.guard.deniedName(verdict, user) };
   }
 
-  explain(user: User, words: readonly Buffer[]): AccessExplained {
-    const judgement = this.judge(user, words);
+  explain(user: User, words: readonly Buffer[], database = 0): AccessExplained {
+    const judgement = this.judge(user, words, database);
     if (judgement.kind === "notACommand") return judgement;
     const explanation = explainAccess(user, this.#parts.guard.judged);
     return { kind: "explained", explanation, denied: judgement.denied };

@@ -3,11 +3,11 @@
  * specifications that COMMAND GETKEYS does, so that what is checked is what is touched (S01). Nothing is allocated for
  * commands whose keys stand at fixed places, which are nearly all.
  */
-import { KeyAccess } from "@ferrite/acl";
+import { KeyAccess, ALL_DATABASES } from "@ferrite/acl";
 import type { AccessRequest } from "@ferrite/acl";
 import type { NumberedCatalogue } from "../../engine/commands/registry/catalogue.ts";
 import type { CommandSpec, KeyFlag, KeySpec } from "../../engine/commands/command.ts";
-import { extractKeys } from "../../engine/commands/registry/key-extraction.ts";
+import { extractKeys, hasKeys } from "../../engine/commands/registry/key-extraction.ts";
 import type { Argv } from "../../engine/resp/argv.ts";
 
 /** Keys at fixed places: from `first` to `last` (negative: from the end), every `step`-th. */
@@ -20,6 +20,7 @@ interface FixedKeys {
 
 interface Plan {
   readonly commandId: number;
+  readonly usesData: boolean;
   /** Null when some keys have to be searched for. */
   readonly fixed: readonly FixedKeys[] | null;
 }
@@ -31,6 +32,7 @@ export function newAccessRequest(): AccessRequest {
     buffer: Buffer.alloc(0),
     firstArgumentStart: 0,
     firstArgumentEnd: 0,
+    databases: 0,
     keyCount: 0,
     keyStarts: new Int32Array(16),
     keyEnds: new Int32Array(16),
@@ -51,13 +53,18 @@ export class AccessRequestFiller {
   }
 
   /** Describes the request in `argv`, which means `command`, to the check. */
-  fill(command: CommandSpec, argv: Argv, request: AccessRequest): void {
+  fill(command: CommandSpec, argv: Argv, database: number, request: AccessRequest): void {
     const plan = this.#planOf(command);
     request.commandId = plan.commandId;
     request.buffer = argv.buffer;
     const hasArgument = argv.count > 1;
     request.firstArgumentStart = hasArgument ? argv.starts[1] : 0;
     request.firstArgumentEnd = hasArgument ? argv.ends[1] : 0;
+    const selected = plan.usesData ? 1 << database : 0;
+    request.databases =
+      command.readsAllKeys === true
+        ? ALL_DATABASES
+        : (command.databasesOf?.(argv, selected) ?? selected);
     request.keyCount = 0;
     request.channelCount = 0;
     if (command.channels !== undefined) addChannels(command.channels, argv, request);
@@ -68,7 +75,15 @@ export class AccessRequestFiller {
   #planOf(command: CommandSpec): Plan {
     let plan = this.#plans.get(command);
     if (plan === undefined) {
-      plan = { commandId: this.#catalogue.idOf(command), fixed: fixedKeys(command) };
+      const { authorizedAs, categories } = command;
+      plan = {
+        commandId:
+          authorizedAs === undefined
+            ? this.#catalogue.idOf(command)
+            : this.#catalogue.find(authorizedAs)!.id,
+        usesData: hasKeys(command) || categories.includes("keyspace"),
+        fixed: fixedKeys(command),
+      };
       this.#plans.set(command, plan);
     }
     return plan;

@@ -4,10 +4,11 @@ import type { Publication } from "../../engine/commands/views/pubsub-view.ts";
 
 export class KeyspaceEvents {
   /** Which are told, and how: bits of KeyEvent and EventChannels. */
-  classes = 0;
+  readonly #classes: () => number;
   readonly #deliver: (publication: Publication) => void;
 
-  constructor(deliver: (publication: Publication) => void) {
+  constructor(classes: () => number, deliver: (publication: Publication) => void) {
+    this.#classes = classes;
     this.#deliver = deliver;
   }
 
@@ -24,13 +25,14 @@ export class KeyspaceEvents {
     event: string,
     database: number,
   ): void {
-    if ((this.classes & kind) === 0) return;
+    const classes = this.#classes();
+    if ((classes & kind) === 0) return;
     const key = Buffer.from(buffer.subarray(start, end));
     const name = Buffer.from(event, "latin1");
-    if ((this.classes & EventChannels.Keyspace) !== 0) {
+    if ((classes & EventChannels.Keyspace) !== 0) {
       this.#tell(`__keyspace@${database}__:`, key, name);
     }
-    if ((this.classes & EventChannels.Keyevent) !== 0) {
+    if ((classes & EventChannels.Keyevent) !== 0) {
       this.#tell(`__keyevent@${database}__:`, name, key);
     }
   }

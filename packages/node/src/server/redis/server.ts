@@ -18,7 +18,6 @@ import type { ElementIndex } from "../../search/vector-set-index/element-index.t
 import type { NodeConfig } from "../../config/node-config.ts";
 import type { ReplicaView } from "../../engine/commands/views/replica-view.ts";
 import { everyInterval } from "../../platform/os/shared-wakes.ts";
-import type { KeyspaceEvents } from "../pubsub/keyspace-events.ts";
 import { postOfNobody } from "../pubsub/post.ts";
 import type { PubSub } from "../pubsub/pubsub.ts";
 import type { Readiness } from "../../cluster/replica/readiness.ts";
@@ -107,7 +106,6 @@ export class RespServer implements ServerView, ConnectionHost {
   readonly levels: LevelGate;
   readonly keyEvents: KeyEvents = new KeyEvents();
   readonly pubsub: PubSub;
-  readonly keyspaceEvents: KeyspaceEvents;
   readonly lookups: KeyspaceLookups;
   readonly tracking: Tracking;
   writer: ClientView | null = null;
@@ -189,8 +187,7 @@ export class RespServer implements ServerView, ConnectionHost {
       options.after ?? ((milliseconds, run) => void setTimeout(run, milliseconds)),
     );
     this.pubsub = listening.pubsub;
-    this.keyspaceEvents = listening.keyspaceEvents;
-    this.lookups = new KeyspaceLookups(this.counters, this.keyspaceEvents);
+    this.lookups = new KeyspaceLookups(this.counters, listening.keyspaceEvents);
     this.tracking = listening.tracking;
     this.#randomBytes = options.randomBytes ?? ((count) => randomBytes(count));
     this.runId = options.runId ?? this.#randomBytes(20).toString("hex");
@@ -251,7 +248,6 @@ export class RespServer implements ServerView, ConnectionHost {
     this.#config = config;
     this.decoderLimits.bulkBytesMax = config.protoMaxBulkBytes;
     this.watch.applyConfig(config);
-    this.keyspaceEvents.classes = config.notifyKeyspaceEvents;
     if (changed.has("protectedMode")) this.reviewClients();
     if (changed.has("trackingKeysMax")) this.tracking.keepWithinLimit();
     this.#acceptor.applyConfig(changed);

@@ -1,7 +1,7 @@
 import { Keyspace } from "@ferrite/storage";
 import { expect, it } from "vitest";
 import { snapshotOf } from "../../../../storage/test/keyspace/snapshot-taking.ts";
-import { readStateKeys, type StateKey } from "../../../src/app/backup/state-keys.ts";
+import { readStateKeys, type StateKey } from "../../../src/app/export/state-keys.ts";
 import { encodeHeader } from "../../../src/engine/state-machine/snapshot-format.ts";
 
 const NOW_MS = 1_700_000_000_000;

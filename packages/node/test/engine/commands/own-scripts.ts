@@ -32,7 +32,7 @@ export function scriptsOver(
     keyspace,
     commands,
     sha1,
-    check: new WriteCheck(users ?? access.newUsers(), access),
+    check: new WriteCheck(users ?? access.newUsers(), access, keyspace),
     changes,
     computations: new Computations(),
     settings: parts.settings ?? { current: defaultAgreedSettings() },

@@ -168,7 +168,7 @@ interface Rights {
 
 function checkedKeys(command: KeyCommand, argv: Argv, using: AccessRequestFiller): Rights {
   const request = newAccessRequest();
-  using.fill(command, argv, request);
+  using.fill(command, argv, 0, request);
   const rights = { any: new Set<string>(), read: new Set<string>(), write: new Set<string>() };
   for (let index = 0; index < request.keyCount; index++) {
     const key = Buffer.from(

@@ -11,14 +11,14 @@ const ALWAYS = `
   auth hello quit reset select readonly readwrite ferrite.consistency echo time
   acl|cat acl|genpass acl|whoami
   client|getname client|id client|info client|no-touch client|reply client|setinfo client|setname
-  client|caching client|getredir client|tracking client|trackinginfo
+  client|caching client|capa client|getredir client|tracking client|trackinginfo
   command command|count command|docs command|getkeys command|getkeysandflags command|info command|list
   multi exec discard watch unwatch
   subscribe unsubscribe psubscribe punsubscribe ssubscribe sunsubscribe
   info ferrite.gossip ferrite.member|list ferrite.status`;
 
 const WHEN_CUT_OFF = `
-  cluster|info cluster|keyslot cluster|myid cluster|nodes cluster|shards cluster|slots
+  cluster|info cluster|keyslot cluster|myid cluster|myshardid cluster|nodes cluster|shards cluster|slots
   ferrite.leader ferrite.state`;
 
 function servedUnder(refusal: string): string[] {

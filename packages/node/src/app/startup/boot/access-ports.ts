@@ -14,8 +14,8 @@ export function accessPorts(table: CommandTable): AccessPorts {
   const request = newAccessRequest();
   return {
     newUsers: () => createUserTable(catalogue),
-    judge: (user, command, argv) => {
-      filler.fill(command, argv, request);
+    judge: (user, command, argv, database) => {
+      filler.fill(command, argv, database, request);
       return user.check(request);
     },
     mayGive: (user, name) => {

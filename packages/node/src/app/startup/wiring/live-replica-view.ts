@@ -7,7 +7,7 @@ import type { MembershipControl } from "../../../engine/commands/views/membershi
 import type { Genesis, Member } from "../../../engine/membership/member.ts";
 import type { AccessState, AuditAnchors } from "../../../engine/commands/views/access-state.ts";
 import type { DamageFacts } from "../../../cluster/disk-repair/group-disk.ts";
-import type { BackupsView } from "../../../engine/commands/views/backups-view.ts";
+import type { BackupsView, SendRdb } from "../../../engine/commands/views/backups-view.ts";
 import type { SavesView } from "../../../engine/commands/views/saves-view.ts";
 import type { StateChecksView } from "../../../engine/commands/views/state-checks-view.ts";
 import type { DiskFacts } from "../../../engine/commands/views/disk-facts.ts";
@@ -20,9 +20,12 @@ import type {
   ReplicaView,
 } from "../../../engine/commands/views/replica-view.ts";
 import type { Replica } from "../../../cluster/replica/replica.ts";
+import { rdbSender, type RdbDownloadPorts } from "../../export/rdb-download.ts";
+import { memoryLimit } from "../../../platform/os/memory-limit.ts";
 
 export interface LiveReplicaViewOptions {
   readonly replica: Replica;
+  readonly logger: RdbDownloadPorts["logger"];
   readonly genesis: Genesis;
   /** This node, with the addresses it really listens on. */
   readonly self: Member;
@@ -38,12 +41,19 @@ export class LiveReplicaView implements ReplicaView {
   /** Set once the node serves, where it gossips. */
   gossip: GossipView = GOSSIP_OFF;
   readonly liveness: LivenessView;
+  readonly sendRdb: SendRdb;
   readonly #replica: Replica;
   readonly #self: Member;
   readonly #damage: () => DamageFacts;
 
   constructor(options: LiveReplicaViewOptions) {
     this.#replica = options.replica;
+    this.sendRdb = rdbSender({
+      backups: this.backups,
+      logger: options.logger,
+      freeMemoryBytes: () => memoryLimit().bytes - process.memoryUsage.rss(),
+      mayBlock: () => options.replica.busy.commandBegins(),
+    });
     this.#self = options.self;
     this.#damage = () => options.damage();
     this.liveness = options.liveness ?? LIVENESS_OFF;

@@ -28,12 +28,12 @@ export const aclDryrun: EdgeCommand = {
   run: runDryrun,
 };
 
-function runDryrun({ argv, reply, server }: EdgeContext): void {
+function runDryrun({ argv, reply, server, client }: EdgeContext): void {
   const { access } = server;
   const user = access.users().get(argv.latin1(2));
   if (user === undefined) return reply.error(`ERR User '${quotedArgument(argv, 2)}' not found`);
   const words = requestWords(argv);
-  const judgement = access.judge(user, words);
+  const judgement = access.judge(user, words, client.database);
   if (judgement.kind === "notACommand") return reply.error(judgement.errorText);
   const { verdict, denied } = judgement;
   if (verdict === Verdict.Allowed) return reply.ok();
@@ -45,6 +45,7 @@ function refusalOf(verdict: Verdict, what: string): string {
   if (verdict === Verdict.Command) {
     return `This user has no permissions to run the '${what}' command`;
   }
+  if (verdict === Verdict.Database) return "This user has no permissions to access the database";
   const kind = verdict === Verdict.Key ? "key" : "channel";
   return `This user has no permissions to access the '${asCString(what)}' ${kind}`;
 }

@@ -38,14 +38,15 @@ const DENIED_PARTS: Readonly<Record<Verdict, string | null>> = {
   [Verdict.Command]: "command",
   [Verdict.Key]: "key",
   [Verdict.Channel]: "channel",
+  [Verdict.Database]: "database",
 };
 
-function runExplain({ argv, reply, server }: EdgeContext): void {
+function runExplain({ argv, reply, server, client }: EdgeContext): void {
   const { access } = server;
   const user = access.users().get(argv.latin1(2));
   if (user === undefined) return reply.error(`ERR User '${quotedArgument(argv, 2)}' not found`);
   const words = requestWords(argv);
-  const explained = access.explain(user, words);
+  const explained = access.explain(user, words, client.database);
   if (explained.kind === "notACommand") return reply.error(explained.errorText);
   const { verdict, selectors } = explained.explanation;
   const part = DENIED_PARTS[verdict];

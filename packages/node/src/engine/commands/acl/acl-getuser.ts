@@ -39,7 +39,7 @@ function runGetuser({ argv, reply, server }: EdgeContext): void {
   if (user === undefined) return reply.nullBulk();
   const [own, ...selectors] = user.selectors();
   const limits = limitsOf(user);
-  reply.map(REDIS_FIELDS + limits.length);
+  reply.map(REDIS_FIELDS + limits.length + Number(own.databases !== undefined));
   replyFlags(reply, user.flags());
   reply.bulkText("passwords");
   replyByteStrings(reply, user.passwords);
@@ -47,7 +47,7 @@ function runGetuser({ argv, reply, server }: EdgeContext): void {
   reply.bulkText("selectors");
   reply.array(selectors.length);
   for (const selector of selectors) {
-    reply.map(3);
+    reply.map(3 + Number(selector.databases !== undefined));
     replySelector(reply, selector);
   }
   for (const [name, value] of limits) {
@@ -62,14 +62,20 @@ function replyFlags(reply: Reply, flags: readonly string[]): void {
   for (const flag of flags) reply.bulkText(flag);
 }
 
-/** Three names and their values. */
-function replySelector(reply: Reply, { commands, keys, channels }: SelectorDescription): void {
+/** Three names and their values, and Valkey's `databases` where they are restricted. */
+function replySelector(
+  reply: Reply,
+  { commands, keys, channels, databases }: SelectorDescription,
+): void {
   reply.bulkText("commands");
   replyBytes(reply, commands);
   reply.bulkText("keys");
   replyBytes(reply, keys);
   reply.bulkText("channels");
   replyBytes(reply, channels);
+  if (databases === undefined) return;
+  reply.bulkText("databases");
+  reply.bulkText(databases);
 }
 
 /** In the units of the rules that set them: seconds since 1970, connections, commands a second. */

@@ -4,9 +4,12 @@
  */
 import type { CommandCatalogue } from "@ferrite/acl";
 import type { UsersProposal } from "../views/access-state.ts";
+import { REDIS_8_LEVEL } from "../../feature-level.ts";
 
 /** What follows `+` or `-` at the beginning of a rule, also of one in a selector. */
 const NAMED = /(?:^|[\s(])[+-]([a-z][^\s)]*)/gi;
+
+const DATABASE_RULE = /(?:^|[\s("'])(?:db=|alldbs|resetdbs)/i;
 
 /** The error for a proposal that has to wait, or null. `level`: that the cluster has reached. */
 export function newCommandRefusal(
@@ -15,6 +18,12 @@ export function newCommandRefusal(
   level: () => number,
 ): string | null {
   for (const text of textsOf(proposal)) {
+    if (DATABASE_RULE.test(text) && level() < REDIS_8_LEVEL) {
+      return (
+        "REFUSED ACL rules cannot name databases until all members run a version that supports " +
+        `them: the cluster is at feature level ${level()}, it needs ${REDIS_8_LEVEL}`
+      );
+    }
     for (const [, name = ""] of text.matchAll(NAMED)) {
       const [first = ""] = name.split("|");
       const needed = (catalogue.find(name) ?? catalogue.find(first))?.needsLevel ?? 0;

@@ -29,6 +29,12 @@ export function usableDatabase(argv: Argv, index: number, featureLevel: number):
   return database >= 0 && database < count ? database : DATABASE_OUT_OF_RANGE;
 }
 
+/** For ACL checks: the bit of the database that argument `index` names, or 0 if the command will refuse that argument. */
+export function databaseBit(argv: Argv, index: number): number {
+  const database = usableDatabase(argv, index, DATABASES_LEVEL);
+  return typeof database === "string" ? 0 : 1 << database;
+}
+
 /** Does something with the keys of a database. What runs around it, a transaction that is applied perhaps, goes on in its own. */
 export function withDatabase<Outcome>(
   keyspace: KeyspaceApi,

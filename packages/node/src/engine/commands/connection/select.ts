@@ -1,6 +1,6 @@
 import { BASE_LEVEL, DATABASES_LEVEL } from "../../feature-level.ts";
 import type { EdgeCommand, EdgeContext, WriteContext } from "../command.ts";
-import { usableDatabase } from "../arguments/database.ts";
+import { usableDatabase, databaseBit } from "../arguments/database.ts";
 import { LOADING } from "../error-texts.ts";
 import { isLoading } from "../server/loading.ts";
 
@@ -16,6 +16,7 @@ export const select: EdgeCommand = {
   needsLevel: BASE_LEVEL,
   flags: ["loading", "stale", "fast"],
   categories: ["fast", "connection"],
+  databasesOf: (argv) => databaseBit(argv, 1),
   keySpecs: [],
   arguments: [{ name: "index", type: "integer" }],
   run: runSelect,

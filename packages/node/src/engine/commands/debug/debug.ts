@@ -3,6 +3,7 @@ import type { EdgeCommand, LaterContext } from "../command.ts";
 import { isLocal } from "./local-client.ts";
 import { DEBUG_WORDS } from "./debug-words.ts";
 import { subcommandSyntaxText } from "../registry/subcommand-syntax.ts";
+import { ALL_DATABASES } from "@ferrite/acl";
 
 const NOT_ALLOWED =
   'ERR DEBUG command not allowed. If the enable-debug-command option is set to "local", you can run it from a local connection, otherwise you need to set this option in the configuration file, and then restart the server.';
@@ -22,6 +23,7 @@ export const debug: EdgeCommand = {
   needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "loading", "stale"],
   categories: ["admin", "slow", "dangerous"],
+  databasesOf: () => ALL_DATABASES,
   keySpecs: [],
   arguments: [],
   docFlags: ["syscmd"],

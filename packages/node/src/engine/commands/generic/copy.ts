@@ -1,7 +1,7 @@
 import { BASE_LEVEL } from "../../feature-level.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
-import { usableDatabase, withDatabase } from "../arguments/database.ts";
+import { usableDatabase, withDatabase, databaseBit } from "../arguments/database.ts";
 import { SYNTAX_ERROR } from "../error-texts.ts";
 import { findKey, findKeyToRead } from "../lookup.ts";
 import { sameArguments } from "./same-arguments.ts";
@@ -19,6 +19,11 @@ export const copy: WriteCommand = {
   needsLevel: BASE_LEVEL,
   flags: ["write", "denyoom"],
   categories: ["keyspace", "write", "slow"],
+  databasesOf: (argv, selected) => {
+    let used = selected;
+    for (let index = 4; index < argv.count; index++) used |= databaseBit(argv, index);
+    return used;
+  },
   keySpecs: [
     {
       flags: ["RO", "access"],

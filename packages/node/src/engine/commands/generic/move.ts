@@ -1,6 +1,6 @@
 import { DATABASES_LEVEL } from "../../feature-level.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
-import { usableDatabase, withDatabase } from "../arguments/database.ts";
+import { usableDatabase, withDatabase, databaseBit } from "../arguments/database.ts";
 import { addCopyEffort } from "../effort.ts";
 import { KeyEvent } from "../key-event.ts";
 import { findKey } from "../lookup.ts";
@@ -17,6 +17,7 @@ export const move: WriteCommand = {
   arity: 3,
   flags: ["write", "fast"],
   categories: ["keyspace", "write", "fast"],
+  databasesOf: (argv, selected) => selected | databaseBit(argv, 2),
   keySpecs: [
     {
       flags: ["RW", "access", "update"],

@@ -15,7 +15,11 @@ const BEYOND_REDIS_7: ReadonlySet<CommandGroup> = new Set([
   "ferrite",
 ]);
 
+/** Earlier releases accept rules that name these, although they cannot run them. */
+const ALWAYS_NAMED: ReadonlySet<string> = new Set(["replconf", "sync"]);
+
 /** The lowest level at which an ACL rule may name the command. */
-export function levelInRules({ needsLevel, group }: CommandFacts): number {
+export function levelInRules({ name, needsLevel, group }: CommandFacts): number {
+  if (ALWAYS_NAMED.has(name)) return BASE_LEVEL;
   return needsLevel > FORESEEN_LEVEL_MAX || BEYOND_REDIS_7.has(group) ? needsLevel : BASE_LEVEL;
 }

@@ -21,9 +21,7 @@ export const FORESEEN_BY_GROUP: Readonly<
   generic: [["migrate", "keyspace write slow dangerous", OTHER_WAY]],
   server: [
     ["psync", "admin slow dangerous", NO_REPLICAS_OF_REDIS],
-    ["replconf", "admin slow dangerous", NO_REPLICAS_OF_REDIS],
     ["restore-asking", "keyspace write slow dangerous", NO_SLOTS],
-    ["sync", "admin slow dangerous", NO_REPLICAS_OF_REDIS],
   ],
   cluster: [
     ["cluster|addslots", "admin slow dangerous", NO_SLOTS],

@@ -35,6 +35,8 @@ export function inOneShape(spec: CommandSpec): CommandSpec {
     wasNotForScripts: given.wasNotForScripts,
     keySpecs: given.keySpecs,
     readsAllKeys: given.readsAllKeys,
+    databasesOf: given.databasesOf,
+    authorizedAs: given.authorizedAs,
     keyFlagsOf: given.keyFlagsOf,
     furtherKeysOf: given.furtherKeysOf,
     unnamedKeysOf: given.unnamedKeysOf,

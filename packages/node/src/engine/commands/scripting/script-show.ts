@@ -12,7 +12,7 @@ export const scriptShow: EdgeCommand = {
   group: "scripting",
   arity: 3,
   needsLevel: REDIS_8_LEVEL,
-  flags: ["noscript", "stale"],
+  flags: ["noscript"],
   categories: ["slow", "scripting"],
   keySpecs: [],
   arguments: [{ name: "sha1", type: "string" }],

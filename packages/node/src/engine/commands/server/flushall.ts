@@ -2,6 +2,7 @@ import { BASE_LEVEL } from "../../feature-level.ts";
 import type { WriteCommand } from "../command.ts";
 import { flushKeyspace } from "./flush-keyspace.ts";
 import { flushCost } from "../costs.ts";
+import { ALL_DATABASES } from "@ferrite/acl";
 
 /** FLUSHALL [ASYNC | SYNC] */
 export const flushall: WriteCommand = {
@@ -15,6 +16,7 @@ export const flushall: WriteCommand = {
   needsLevel: BASE_LEVEL,
   flags: ["write"],
   categories: ["keyspace", "write", "slow", "dangerous"],
+  databasesOf: () => ALL_DATABASES,
   keySpecs: [],
   arguments: [
     {

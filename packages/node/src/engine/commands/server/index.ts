@@ -21,6 +21,7 @@ import { swapdb } from "./swapdb.ts";
 import { time } from "./time.ts";
 import { wait } from "./wait.ts";
 import { waitaof } from "./waitaof.ts";
+import { replconf, sync } from "./sync.ts";
 
 export const serverCommands: readonly CommandSpec[] = [
   bgrewriteaof,
@@ -40,7 +41,9 @@ export const serverCommands: readonly CommandSpec[] = [
   save,
   shutdown,
   slaveof,
+  replconf,
   swapdb,
+  sync,
   time,
   wait,
   waitaof,

@@ -1,5 +1,6 @@
 import { BASE_LEVEL } from "../../feature-level.ts";
 import type { EdgeCommand, EdgeContext } from "../command.ts";
+import { ALL_DATABASES } from "@ferrite/acl";
 
 /** MONITOR: a second one on the same connection has no answer, as in Redis. */
 export const monitor: EdgeCommand = {
@@ -14,6 +15,7 @@ export const monitor: EdgeCommand = {
   needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "loading", "stale"],
   categories: ["admin", "slow", "dangerous"],
+  databasesOf: () => ALL_DATABASES,
   keySpecs: [],
   arguments: [],
   run: runMonitor,

@@ -1,6 +1,6 @@
 import { DATABASES_LEVEL } from "../../feature-level.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
-import { readDatabase, usableDatabase } from "../arguments/database.ts";
+import { readDatabase, usableDatabase, databaseBit } from "../arguments/database.ts";
 
 /** SWAPDB index1 index2 */
 export const swapdb: WriteCommand = {
@@ -13,6 +13,7 @@ export const swapdb: WriteCommand = {
   arity: 3,
   flags: ["write", "fast"],
   categories: ["keyspace", "write", "fast", "dangerous"],
+  databasesOf: (argv) => databaseBit(argv, 1) | databaseBit(argv, 2),
   keySpecs: [],
   arguments: [
     { name: "index1", type: "integer" },

@@ -14,7 +14,7 @@ import type { UsersOutcome, UsersProposal } from "./access-state.ts";
 import type { ClientView } from "./client-view.ts";
 
 /** Why a request was denied, in ACL LOG's words. */
-export type AclLogReason = "command" | "key" | "channel" | "auth" | "tls-cert";
+export type AclLogReason = "command" | "database" | "key" | "channel" | "auth" | "tls-cert";
 
 /** One line of ACL LOG: equal denials of one minute are one line with a count, as in Redis. */
 export interface AclLogEntry {
@@ -140,9 +140,9 @@ export interface AccessView {
    * What `user` would be told if it sent this request (ACL DRYRUN and EXPLAIN): the verdict of the check that real
    * requests go through, with the key or channel that was denied.
    */
-  judge(user: User, words: readonly Buffer[]): AccessJudgement;
+  judge(user: User, words: readonly Buffer[], database?: number): AccessJudgement;
   /** The same with every rule's part in it (ACL EXPLAIN). */
-  explain(user: User, words: readonly Buffer[]): AccessExplained;
+  explain(user: User, words: readonly Buffer[], database?: number): AccessExplained;
 }
 
 export type AccessExplained =

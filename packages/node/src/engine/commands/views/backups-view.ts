@@ -1,5 +1,6 @@
 /** Backups that are being taken from this node: snapshots that stay until they were read, and the log that follows. */
 import type { Index, SnapshotMeta } from "@ferrite/raft";
+import type { ClientView } from "./client-view.ts";
 
 /** Who has begun. Others may read on, so what it holds stays when it has gone, until its place is needed. */
 export interface BackupReader {
@@ -32,3 +33,14 @@ export interface BackupsView {
    */
   log(name: string, after: Index): Uint8Array | string | null;
 }
+
+export interface RdbDownload {
+  readonly client: Pick<ClientView, "push" | "outputBufferBytes" | "close">;
+  /** 40 random characters, which announce the file and end it. */
+  readonly mark: string;
+  /** False once the client has left or lost its permission. */
+  readonly isWanted: () => boolean;
+}
+
+/** `done` gets an error if nothing was sent. After a later failure, the connection is closed without the final mark. */
+export type SendRdb = (download: RdbDownload, done: (errorText: string | null) => void) => void;

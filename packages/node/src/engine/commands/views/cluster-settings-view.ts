@@ -1,7 +1,7 @@
 /** The settings that the cluster has agreed on, as of what this node has applied, and how they are changed. */
-import type { AgreedField, AgreedSettings } from "../agreed-settings.ts";
+import type { AgreedSettings } from "../agreed-settings.ts";
 
-export type AgreedChange = readonly [field: AgreedField, text: string];
+export type AgreedChange = readonly [field: keyof AgreedSettings, text: string];
 
 export interface ClusterSettingsView {
   readonly current: AgreedSettings;

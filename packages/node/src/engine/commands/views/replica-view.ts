@@ -4,7 +4,7 @@ import type { KeyspaceApi } from "@ferrite/storage";
 import type { ScriptsView } from "./scripts-view.ts";
 import type { ClusterSettingsView } from "./cluster-settings-view.ts";
 import type { MembershipControl } from "./membership-view.ts";
-import type { BackupsView } from "./backups-view.ts";
+import type { BackupsView, SendRdb } from "./backups-view.ts";
 import type { SavesView } from "./saves-view.ts";
 import type { StateChecksView } from "./state-checks-view.ts";
 import type { AccessState, AuditAnchors } from "./access-state.ts";
@@ -94,6 +94,7 @@ export interface ReplicaView {
   readonly checks: StateChecksView;
   /** Snapshots that are held for who takes a backup. */
   readonly backups: BackupsView;
+  readonly sendRdb: SendRdb;
   /** Whether the log's disk answers, and whether it was damaged. */
   disk(): DiskFacts;
   /** Null when the node can take writes now; otherwise the error a write would get. */

@@ -280,6 +280,7 @@ const DENIALS: Readonly<Record<Verdict, string>> = {
   [Verdict.Allowed]: "lacking the permissions for the command",
   [Verdict.Command]: "can't run this command or subcommand",
   [Verdict.Key]: "can't access at least one of the keys mentioned in the command arguments",
+  [Verdict.Database]: "has no permission to access the database",
   [Verdict.Channel]: "can't publish to the channel mentioned in the command",
 };
 

@@ -18,11 +18,12 @@ export function listeningOf(
   after: (milliseconds: number, run: () => void) => void,
 ): Listening {
   const knowsUsers = (): boolean => host.guard.credentialsRefusal() === null;
-  const keyspaceEvents = new KeyspaceEvents((publication) => {
+  const classes = (): number =>
+    host.view.replica.settings.current.keyspaceEvents ?? host.config().notifyKeyspaceEvents;
+  const keyspaceEvents = new KeyspaceEvents(classes, (publication) => {
     // What a node applies anew after its start has happened long ago.
     if (!host.view.replica.isCatchingUp()) pubsub.deliver(publication);
   });
-  keyspaceEvents.classes = host.config().notifyKeyspaceEvents;
   const pubsub: PubSub = new PubSub({
     post,
     nowMs: () => host.clock.nowMs(),

@@ -96,9 +96,10 @@ export function refusalFor(
   argv: Argv,
   client: ClientStream,
   followsWrite = false,
+  database: number = client.database,
 ): string | null {
   const { host } = client;
-  const denial = host.guard.refusal(command, argv, client, undefined, followsWrite);
+  const denial = host.guard.refusal(command, argv, client, undefined, followsWrite, database);
   if (denial !== null) return denial;
   const tooEarly = host.levels.refusal(command);
   if (tooEarly !== null) return tooEarly;

@@ -98,7 +98,8 @@ export class Dispatcher {
       host.statistics.of(command).rejectedCalls++;
       return this.#refusePlaintext();
     }
-    const refusal = refusalFor(command, argv, client) ?? this.#rateRefusal(command);
+    const refusal =
+      refusalFor(command, argv, client, false, transactions.database) ?? this.#rateRefusal(command);
     if (refusal !== null) return this.#deferOrReject(command, argv, refusal, end - start);
     if (client.hasReservedPlace && !host.admissionControl.serves(client, command)) {
       host.statistics.of(command).rejectedCalls++;

@@ -16,6 +16,8 @@ import { neverWrites } from "./never-writes.ts";
 import type { Pipeline } from "./pipeline.ts";
 import { execSpelling } from "../monitoring/exec-spelling.ts";
 import { TOO_LARGE, type Transaction } from "../transactions/transaction.ts";
+import { usableDatabase } from "../../../engine/commands/arguments/database.ts";
+import { DATABASES_LEVEL } from "../../../engine/feature-level.ts";
 
 const NOT_INSIDE = "ERR Command not allowed inside a transaction";
 const FAILED_BEFORE = "EXECABORT Transaction discarded because of previous errors.";
@@ -31,10 +33,18 @@ export interface TransactionHandlerParts {
 export class TransactionHandler {
   /** What was queued may change how later requests are treated: they wait for its answer. */
   holdsBack = false;
+  /** The database of the last SELECT that the open transaction has queued. */
+  #selected: number | null = null;
   readonly #parts: TransactionHandlerParts;
 
   constructor(parts: TransactionHandlerParts) {
     this.#parts = parts;
+  }
+
+  /** The database in which the next request will run. */
+  get database(): number {
+    const { client, transaction } = this.#parts;
+    return transaction.isOpen ? (this.#selected ?? client.database) : client.database;
   }
 
   /** Whether the request is one for this desk; all others go their way. */
@@ -62,6 +72,7 @@ export class TransactionHandler {
         return this.#answerError(command, "ERR MULTI calls can not be nested");
       }
       transaction.begin();
+      this.#selected = null;
     } else {
       if (!transaction.isOpen) {
         return this.#answerError(command, `ERR ${command.name.toUpperCase()} without MULTI`);
@@ -114,6 +125,10 @@ export class TransactionHandler {
       if (command.grows !== undefined) pipeline.expectGrowth(command, argv);
     } else if (command.kind === "read") transaction.hasReads = true;
     else if (!letsWritesPass(command)) transaction.changesConnection = true;
+    if (command.name === "select") {
+      const database = usableDatabase(argv, 1, DATABASES_LEVEL);
+      if (typeof database === "number") this.#selected = database;
+    }
     if (isConfirmed(command)) transaction.hasReads = true;
     if (host.audited.has(command)) transaction.forTrail = command;
     else if (runsScript(command)) transaction.forTrail ??= command;

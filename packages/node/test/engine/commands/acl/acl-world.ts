@@ -136,7 +136,7 @@ export class AclWorld {
         const argv = toArgv(words.map((word) => word.toString("latin1")));
         const command = this.table.resolve(argv);
         if (command === null) return { kind: "notACommand", errorText: "ERR no such command" };
-        this.#filler.fill(command, argv, this.#request);
+        this.#filler.fill(command, argv, 0, this.#request);
         const explanation = explainAccess(user, this.#request);
         return { kind: "explained", explanation, denied: this.denied };
       },

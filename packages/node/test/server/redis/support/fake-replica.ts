@@ -295,6 +295,7 @@ export class FakeReplica implements WritePath, ReplicaView {
     propose: (_changes, _actorId, done) => done(null),
   };
   readonly checks: FakeStateChecks = new FakeStateChecks();
+  readonly sendRdb: ReplicaView["sendRdb"] = (_, done) => done("ERR there are no snapshots here");
   readonly backups: ReplicaView["backups"] = {
     begin: (_name, _how, done) => done("ERR there are no snapshots here"),
     read: (_name, _range, done) => done("ERR there are no snapshots here"),

@@ -1,11 +1,12 @@
-import { BASE_LEVEL } from "../../../feature-level.ts";
+import { BASE_LEVEL, REDIS_8_LEVEL } from "../../../feature-level.ts";
 import type { EdgeCommand, LaterContext } from "../../command.ts";
 import type { Reply } from "../../../resp/reply.ts";
 import { answerLater } from "../../acl/answer-later.ts";
-import { agreedField } from "../../agreed-settings.ts";
+import { agreedField, KEYSPACE_EVENTS } from "../../agreed-settings.ts";
 import type { AgreedChange } from "../../views/cluster-settings-view.ts";
 import { SYNTAX_ERROR } from "../../error-texts.ts";
 import { secretSettings } from "../../secret-arguments.ts";
+import { readEventClasses } from "../../key-event.ts";
 
 /** What Redis leaves out of a name that it repeats: all from a zero byte to the closing quote. */
 const REST_OF_NAME = /^([^\0]*)\0.*?(?='(?:\) - |$))/s;
@@ -61,7 +62,7 @@ function runConfigSet(context: LaterContext): void {
   if (blocked !== null && !isWayOut(pairs)) return reply.error(blocked);
   const preparing = context.server.settings.prepare(pairs);
   if (preparing !== null) return setPrepared(context, pairs, preparing);
-  if (!pairs.some(isOfCluster)) return finish(context, reply, pairs);
+  if (ofCluster(context.server, pairs).length === 0) return finish(context, reply, pairs);
   return setInCluster(context, pairs);
 }
 
@@ -70,9 +71,7 @@ function setPrepared(context: LaterContext, pairs: Pairs, preparing: Promise<str
   const { server, client } = context;
   const answer = answerLater(context);
   void preparing
-    .then(
-      async (problem) => problem ?? (await agree({ server, client }, pairs.filter(isOfCluster))),
-    )
+    .then(async (problem) => problem ?? (await agree({ server, client }, ofCluster(server, pairs))))
     .then((problem) => {
       answer((reply) => {
         if (problem === null) return finish({ server, client }, reply, pairs);
@@ -87,9 +86,17 @@ function isWayOut(pairs: Pairs): boolean {
   return pairs.every(([name]) => name.toLowerCase() === "audit-on-failure");
 }
 
-function isOfCluster([name]: Pairs[number]): boolean {
-  const isOfUsers = ["requirepass", "acl-new-commands"].includes(name.toLowerCase());
-  return isOfUsers || agreedField(name) !== undefined;
+function isOfUsers(name: string): boolean {
+  return ["requirepass", "acl-new-commands"].includes(name.toLowerCase());
+}
+
+function ofCluster({ replica }: LaterContext["server"], pairs: Pairs): Pairs {
+  return pairs.filter(([name]) =>
+    // Beside members of an earlier release, it still changes this node alone.
+    name.toLowerCase() === KEYSPACE_EVENTS
+      ? replica.membership.featureLevel() >= REDIS_8_LEVEL
+      : isOfUsers(name) || agreedField(name) !== undefined,
+  );
 }
 
 /** Some settings are the cluster's, the rest this node's: the cluster's first, as only those can still fail. */
@@ -98,7 +105,7 @@ function setInCluster(context: LaterContext, pairs: Pairs): void {
   const problem = server.settings.check(pairs);
   if (problem !== null) return finish(context, context.reply, pairs);
   const answer = answerLater(context);
-  void agree({ server, client }, pairs.filter(isOfCluster)).then((errorText) => {
+  void agree({ server, client }, ofCluster(server, pairs)).then((errorText) => {
     answer((reply) => {
       if (errorText === null) finish({ server, client }, reply, pairs);
       else reply.error(errorText);
@@ -117,7 +124,7 @@ async function agree(
   { server, client }: Pick<LaterContext, "server" | "client">,
   pairs: Pairs,
 ): Promise<string | null> {
-  const ofUsers = pairs.filter(([name]) => agreedField(name) === undefined);
+  const ofUsers = pairs.filter(([name]) => isOfUsers(name));
   if (ofUsers.length < pairs.length) {
     const errorText = await agreeOnSettings({ server, client }, pairs);
     if (errorText !== null) return errorText;
@@ -142,6 +149,8 @@ function agreeOnSettings(
   const user = client.user === null ? undefined : server.access.users().get(client.user);
   if (user === undefined) return Promise.resolve(USER_GONE);
   const changes = pairs.flatMap(([name, text]): AgreedChange[] => {
+    if (name.toLowerCase() === KEYSPACE_EVENTS)
+      return [["keyspaceEvents", String(readEventClasses(text))]];
     const field = agreedField(name);
     // As it is printed: units and capitals are matters of this node.
     return field === undefined ? [] : [[field, server.settings.printed(name, text)]];

@@ -2,10 +2,10 @@
  * Writes keys as an RDB file that every Redis from 5 on loads, with streams those from 7.0 on: version 9 of the format has all
  * that is needed. Strings are written as they are; Redis finds out by itself which of them are integers.
  */
-import { Crc64 } from "@ferrite/node/rdb";
-import { Part } from "./parts.ts";
-import { STRING_TYPE } from "./object-types.ts";
+import { Crc64 } from "./crc64.ts";
+import { Part } from "./file-parts.ts";
 
+const STRING_TYPE = 0;
 const VERSION = "0009";
 /** Larger values are pieces of their own. */
 const PIECE_BYTES = 256 * 1024;

@@ -1,0 +1,115 @@
+/** Streams a snapshot to `redis-cli --rdb`, converted as `ferrite export` converts it. */
+import { setImmediate, setTimeout as delay } from "node:timers/promises";
+import type { SnapshotMeta } from "@ferrite/raft";
+import type { Logger } from "pino";
+import type {
+  BackupsView,
+  RdbDownload,
+  SendRdb,
+} from "../../engine/commands/views/backups-view.ts";
+import { rdbPieces } from "../../engine/rdb/file-writer.ts";
+import { readStateKeys, type StateKey } from "./state-keys.ts";
+
+const PIECE_BYTES = 256 * 1024;
+/** Collections are held in a second keyspace until the end, and the largest once more while it is encoded. */
+const MEMORY_FACTOR = 3;
+/** A client that reads nothing for this long is disconnected. */
+const STALL_MS_MAX = 60_000;
+const POLL_MS = 5;
+
+export interface RdbDownloadPorts {
+  readonly backups: Pick<BackupsView, "begin" | "read" | "end">;
+  readonly logger: Pick<Logger, "warn">;
+  readonly freeMemoryBytes: () => number;
+  /** Work follows that may block the event loop, which the other members must not take for a failure. */
+  readonly mayBlock: () => void;
+  readonly stallMsMax?: number;
+}
+
+/** A node serves one download at a time. */
+export function rdbSender(ports: RdbDownloadPorts): SendRdb {
+  let isSending = false;
+  return (download, done) => {
+    if (isSending) return done("ERR this node is already sending an RDB file; try again later");
+    isSending = true;
+    const finish = (errorText: string | null): void => {
+      isSending = false;
+      ports.backups.end(download.mark);
+      done(errorText);
+    };
+    return void send(ports, download).then(finish, (error: unknown) => {
+      ports.logger.warn({ err: error }, "an RDB download failed; the client's file is incomplete");
+      download.client.close(false);
+      finish(null);
+    });
+  };
+}
+
+async function send(ports: RdbDownloadPorts, download: RdbDownload): Promise<string | null> {
+  const { client, mark, isWanted } = download;
+  const reader = { hasGone: () => !isWanted() };
+  const held = await new Promise<SnapshotMeta | string>((resolve) =>
+    ports.backups.begin(mark, { isFresh: true, reader }, resolve),
+  );
+  if (typeof held === "string") return held;
+  if (held.sizeBytes * MEMORY_FACTOR > ports.freeMemoryBytes()) {
+    return `OOM an RDB download needs ${MEMORY_FACTOR} times the size of the data as free memory on the node; use \`ferrite export\` instead`;
+  }
+  client.push(Buffer.from(`$EOF:${mark}\r\n`));
+  const facts = new Map([
+    ["ferrite-index", String(held.index)],
+    ["ctime", String(Math.floor(Date.now() / 1000))],
+  ]);
+  for await (const piece of rdbPieces(exportableKeys(ports, mark, held.sizeBytes), facts)) {
+    for (let at = 0; at < piece.length; at += PIECE_BYTES) {
+      await drained(download, ports.stallMsMax ?? STALL_MS_MAX);
+      client.push(piece.subarray(at, at + PIECE_BYTES));
+    }
+  }
+  client.push(Buffer.from(mark));
+  return null;
+}
+
+async function drained({ client, isWanted }: RdbDownload, stallMsMax: number): Promise<void> {
+  await setImmediate();
+  for (let waitedMs = 0; isWanted(); waitedMs += POLL_MS) {
+    if (client.outputBufferBytes() <= PIECE_BYTES) return;
+    if (waitedMs >= stallMsMax) throw new Error("the client has stopped reading");
+    await delay(POLL_MS);
+  }
+  throw new Error("the client has disconnected or lost its permission");
+}
+
+async function* exportableKeys(
+  ports: RdbDownloadPorts,
+  name: string,
+  sizeBytes: number,
+): AsyncGenerator<StateKey> {
+  let skipped = 0;
+  for await (const key of readStateKeys(snapshotPieces(ports, name, sizeBytes))) {
+    if (key.redisSince === null) skipped++;
+    else yield key;
+    ports.mayBlock();
+  }
+  if (skipped > 0)
+    ports.logger.warn(
+      { skipped },
+      "an RDB download left out probabilistic structures, which Redis cannot read",
+    );
+}
+
+async function* snapshotPieces(
+  { backups, mayBlock }: RdbDownloadPorts,
+  name: string,
+  sizeBytes: number,
+): AsyncGenerator<Buffer> {
+  for (let offsetBytes = 0; offsetBytes < sizeBytes; offsetBytes += PIECE_BYTES) {
+    const range = { offsetBytes, lengthBytes: PIECE_BYTES };
+    const bytes = await new Promise<Uint8Array | string>((resolve) =>
+      backups.read(name, range, resolve),
+    );
+    if (typeof bytes === "string") throw new Error(bytes);
+    mayBlock();
+    yield Buffer.from(bytes);
+  }
+}
