@@ -10,7 +10,7 @@ import { SET_REQUESTS } from "./set-requests.ts";
 import { SORTED_SET_REQUESTS } from "./sorted-set-requests.ts";
 import { SORT_REQUESTS } from "./sort-requests.ts";
 import { RequestWords, type Maker } from "./request-words.ts";
-import { STREAM_REQUESTS } from "./stream-requests.ts";
+import { STREAM_REQUESTS, REDIS_8_STREAM_REQUESTS } from "./stream-requests.ts";
 import { TYPE_REQUESTS } from "./type-requests.ts";
 
 /** What a run is about. */
@@ -149,6 +149,7 @@ const PROFILES = {
   sortedSets: SORTED_SET_REQUESTS,
   geo: GEO_REQUESTS,
   streams: STREAM_REQUESTS,
+  "redis-8-streams": REDIS_8_STREAM_REQUESTS,
   types: [...MIXED, ...BITMAP_REQUESTS, ...TYPE_REQUESTS],
   lists: LIST_REQUESTS,
   sort: SORT_REQUESTS,

@@ -154,11 +154,11 @@ async function read(session: Session, key: string): Promise<unknown> {
   return name === "hash" ? pairsOf(texts).toSorted() : texts;
 }
 
-/** Without what follows from how the entries are stored. */
+/** Without what follows from how the entries are stored, and without the lag, which Redis 7.0 derives wrongly. */
 function streamFacts(reply: ReplyNode): readonly string[] {
   const items = reply.kind === "aggregate" ? (reply.items ?? []) : [];
   return items
-    .map((item) => printReply(item))
+    .map((item) => printReply(item).replaceAll(/\nlag\r\n[:$]-?\d+/gu, "\nlag"))
     .filter((_, place, all) => !/radix-tree/u.test(all[place - (place % 2)]));
 }
 

@@ -15,6 +15,7 @@ const LAST_MOMENT_REASON = "expiries are stored up to the year 287396";
 /** How much later the one may be asked than the other. */
 const CLOCK_TOLERANCE_MS = 5000;
 const IDLE_TOLERANCE_SECONDS = CLOCK_TOLERANCE_MS / 1000;
+export const CORRECTED_LAG = "Redis 7.0 miscounts the lag of a group after entries were removed";
 const LAST_CURSOR = "$1\r\n0\r\n";
 
 /** Why this difference is none, or null when it is one. `words` is the request, `earlier` those before it. */
@@ -86,8 +87,10 @@ export function explainDifference(
         : null;
     case "XPENDING":
     case "XINFO":
-      return isSameButTimes(theirs, ours, CLOCK_TOLERANCE_MS)
-        ? "the two were asked at different moments"
+      if (isSameButTimes(theirs, ours, CLOCK_TOLERANCE_MS))
+        return "the two were asked at different moments";
+      return isSameButTimes(withoutLag(theirs), withoutLag(ours), CLOCK_TOLERANCE_MS)
+        ? CORRECTED_LAG
         : null;
     case "TTL":
     case "EXPIRETIME":
@@ -111,6 +114,15 @@ export function explainDifference(
         ? "0 and -0 are one score"
         : null;
   }
+}
+
+function withoutLag(node: ReplyNode): ReplyNode {
+  if (node.kind !== "aggregate" || node.items === null) return node;
+  const kept = node.items.filter((_, index, items) => {
+    const name = items[index - 1];
+    return name?.kind !== "bulk" || (name.text !== "lag" && name.text !== "entries-read");
+  });
+  return { ...node, items: kept.map(withoutLag) };
 }
 
 /** Redis has stopped within a set that Ferrite keeps packed, and so gives at once. */

@@ -119,6 +119,29 @@ export const STREAM_REQUESTS: readonly Maker[] = [
   (g) => ["COPY", key(g), g.word(["s", "t"]), "REPLACE"],
 ];
 
+const policy = (g: RequestWords): string[] =>
+  g.oneIn(6) ? [] : [g.word(["KEEPREF", "DELREF", "DELREF", "ACKED", "ACKED"])];
+
+function countedIds(g: RequestWords): string[] {
+  const named = g.several(5, () =>
+    g.oneIn(3) ? id(g) : `${g.word(["9", "12", "20"])}-${number(g, 4)}`,
+  );
+  return ["IDS", g.oneIn(20) ? g.integer() : String(named.length), ...named];
+}
+
+/** With the commands and options of Redis 8 whose results do not depend on a clock. */
+export const REDIS_8_STREAM_REQUESTS: readonly Maker[] = [
+  ...STREAM_REQUESTS,
+  ...Array.from<Maker>({ length: 8 }).fill((g) => ["XADD", "s", "20-*", ...content(g)]),
+  (g) => ["XADD", key(g), ...policy(g), ...trim(g), newId(g), ...content(g)],
+  (g) => ["XTRIM", key(g), ...trim(g), ...policy(g)],
+  (g) => ["XTRIM", key(g), ...policy(g), ...trim(g)],
+  (g) => ["XDELEX", key(g), ...policy(g), ...countedIds(g)],
+  (g) => ["XACKDEL", key(g), group(g), ...policy(g), ...countedIds(g)],
+  (g) => ["XACKDEL", key(g), group(g), ...countedIds(g), ...policy(g)],
+  (g) => ["XCFGSET", key(g), g.word(["IDMP-DURATION", "IDMP-MAXSIZE"]), smallCount(g)],
+];
+
 function claimOptions(g: RequestWords): string[] {
   const options: string[] = [];
   if (g.oneIn(3)) options.push("FORCE");

@@ -3,7 +3,7 @@ import type { ReplyNode } from "../../packages/node/test/engine/commands/reply-t
 import { printReply } from "../../packages/node/test/engine/commands/reply-tree.ts";
 
 /** What stands before a time. */
-const TIMES = new Set(["idle", "seen-time"]);
+const TIMES = new Set(["idle", "seen-time", "inactive", "active-time"]);
 
 /** Whether two answers differ in times alone, and by no more than this. */
 export function isSameButTimes(theirs: ReplyNode, ours: ReplyNode, toleranceMs: number): boolean {
@@ -16,7 +16,8 @@ export function isSameButTimes(theirs: ReplyNode, ours: ReplyNode, toleranceMs: 
   if (theirs.type !== ours.type || items.length !== others.length) return false;
   return items.every((item, place) =>
     isTime(items, place)
-      ? Math.abs(numberOf(item) - numberOf(others[place])) <= toleranceMs
+      ? (numberOf(item) === -1) === (numberOf(others[place]) === -1) &&
+        Math.abs(numberOf(item) - numberOf(others[place])) <= toleranceMs
       : isSameButTimes(item, others[place], toleranceMs),
   );
 }

@@ -10,6 +10,7 @@ import { changeCollections, writeCollections } from "./collections-life.ts";
 import { changeDatabases, writeDatabases } from "./databases-life.ts";
 import { FAR_MS, SOON_MS } from "./moments.ts";
 import { changeVectors, writeVectors } from "./vector-life.ts";
+import { changeNewerStreams, saveDuringFlush, writeNewerStreams } from "./redis-8-life.ts";
 
 /** Made up; each opens nothing but the directories of this test. */
 export const TEST_PASSWORDS: Readonly<Record<string, string>> = {
@@ -26,6 +27,7 @@ export async function liveUntilSnapshot(client: Redis, http: HttpAccess): Promis
   await writeApplications(client);
   await writeVectors(client);
   await writeDatabases(client);
+  await writeNewerStreams(client);
   await keepAnswers(http);
   await makeUsers(client);
   await client.config("SET", "acl-new-commands", "deny");
@@ -72,6 +74,7 @@ async function makeUsers(client: Redis): Promise<void> {
 /** Changes what the snapshot holds, so that neither it nor the log alone tells the truth. */
 export async function liveOn(client: Redis, http: HttpAccess): Promise<void> {
   await writeUntilSnapshot(client);
+  await saveDuringFlush(client);
   await client.incr("number");
   await client.append("appended-later", " and second");
   await client.del("deleted-later");
@@ -82,6 +85,7 @@ export async function liveOn(client: Redis, http: HttpAccess): Promise<void> {
   await changeApplications(client);
   await changeVectors(client);
   await changeDatabases(client);
+  await changeNewerStreams(client);
   await changeAnswers(http);
   await client.set("behind", "written behind the snapshot", "PXAT", FAR_MS + 2);
   await client.call("ACL", "SETUSER", "shop", "~stock:*", "-getdel");

@@ -42,6 +42,7 @@ import { LOADING } from "../../engine/commands/error-texts.ts";
 import type { ServiceState } from "./service-state.ts";
 import type { PeerPayload, TransportEvents } from "./transport.ts";
 import { ANY_READER, type BlockedRequest, type Reader, type WritePath } from "./write-path.ts";
+import { versionMarkEnd } from "../../engine/state-machine/command-record.ts";
 
 const COMMAND_START = 0x2a;
 const NOT_A_COMMAND = "ERR Protocol error: this is not a command";
@@ -155,7 +156,7 @@ export class Replica implements WritePath, TransportEvents {
   submitBlocking(
     ...[{ buffer, start, end }, client, from]: Parameters<WritePath["submitBlocking"]>
   ): ReturnType<WritePath["submitBlocking"]> {
-    if (buffer[start] !== COMMAND_START) return NOT_A_COMMAND;
+    if (buffer[versionMarkEnd(buffer, start)] !== COMMAND_START) return NOT_A_COMMAND;
     return this.#parts.blockedWrites.submit(buffer.subarray(start, end), client, from);
   }
 

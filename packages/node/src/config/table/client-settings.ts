@@ -207,12 +207,17 @@ export const CLIENT_SETTINGS: {
   announcedRedisVersion: {
     name: "announce-redis-version",
     group: "clients",
-    kind: choice(ANNOUNCED_VERSIONS, { "7.0": REDIS_VERSION, "7.4": "7.4.0" }),
+    kind: choice(
+      [...ANNOUNCED_VERSIONS.keys()],
+      Object.fromEntries(
+        Array.from(ANNOUNCED_VERSIONS.keys(), (text) => [text.split(".", 2).join("."), text]),
+      ),
+    ),
     defaultText: REDIS_VERSION,
     about:
-      "The Redis version that INFO and HELLO report. Some clients enable features only for " +
-      "Redis 7.4 or later, such as client-side caching in redis-py and Jedis. This setting does " +
-      "not change any command or reply.",
+      "The Redis version that INFO, HELLO and scripts report. Where versions of Redis reply " +
+      "differently, this node follows the one given here. Newer commands work with every value. " +
+      "Some clients enable features by version: redis-py and Jedis need 7.4 for client-side caching.",
     live: true,
   },
 };

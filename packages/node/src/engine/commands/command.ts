@@ -255,6 +255,8 @@ export interface KeyContext {
  */
 export interface WriteContext extends KeyContext {
   readonly featureLevel: number;
+  /** The Redis version that the log record names, for stream commands, scripts and transactions. It is equal on all nodes. */
+  readonly redisVersion: number;
   /** Who asks: the rules of this user hold for what a script does. */
   readonly userId: number;
   /** The node that took the request had no memory left for more (`maxmemory`), and nothing to evict. Known for scripts alone. */
@@ -310,7 +312,7 @@ export interface LaterContext extends EdgeContext {
 /** Of a write that waits for keys. The client stands in line from where `run` has found nothing (`WaitingLine.join`). */
 export interface WaitingWrite {
   /** How long this request waits, in ms, Infinity: for ever. Null: it does not, or it is wrong, which `run` will say. */
-  timeoutMsOf(argv: Argv): number | null;
+  timeoutMsOf(argv: Argv, featureLevel?: number): number | null;
   /**
    * How many elements the key that is argument `index` has, the same for all of one queue; more than `enough` need not be counted.
    * Infinity: all are answered, as with an error.
@@ -338,7 +340,7 @@ export interface AwaitedRead {
 /** Of a read that waits for keys. */
 export interface WaitingRead {
   /** See WaitingWrite. */
-  timeoutMsOf(argv: Argv): number | null;
+  timeoutMsOf(argv: Argv, featureLevel?: number): number | null;
   /** The keys of a request that has found nothing. */
   awaited(context: KeyContext): readonly AwaitedRead[];
   /** Answers the `request` of an AwaitedRead; false when there is nothing yet. */

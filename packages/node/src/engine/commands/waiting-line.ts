@@ -7,6 +7,8 @@ export interface WaitingPlace {
   readonly count: number;
   /** Those who want the same of a key stand in one queue: LIST_QUEUE, SORTED_SET_QUEUE or that of a group of a stream. */
   readonly queue: string;
+  /** When time alone may give the command a result. The client's node then submits it again. This is not replicated state. */
+  readonly retryAfterMs?: number;
 }
 
 export const LIST_QUEUE = "list";

@@ -1,4 +1,6 @@
-/** Doubles as Redis 7.0 prints them: C's %.17g. */
+/** Doubles as Redis prints them. */
+import { REDIS_7_2 } from "./redis-versions.ts";
+import { shortDecimal } from "./short-decimal.ts";
 
 const SIGNIFICANT_DIGITS = 17;
 const DIGIT_0 = 0x30;
@@ -40,6 +42,13 @@ export function formatDouble(value: number): string {
   const whole = digits.slice(0, exponent + 1);
   const fraction = trimmed.slice(exponent + 1);
   return fraction === "" ? sign + whole : `${sign}${whole}.${fraction}`;
+}
+
+/** Since 7.2, Redis prints the fewest digits that identify the number. */
+export function formatDoubleAs(redisVersion: number, value: number): string {
+  if (redisVersion < REDIS_7_2 || Number.isSafeInteger(value)) return formatDouble(value);
+  const isInteger = Number.isInteger(value) && Math.abs(value) <= 2 ** 62;
+  return isInteger ? BigInt(value).toString() : shortDecimal(value);
 }
 
 /** C's `%.<digits>f`: ties go to the even digit, which `toFixed` does not do. One digit at least. */

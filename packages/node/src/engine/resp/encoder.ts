@@ -5,9 +5,10 @@
  * The buffer is borrowed from a pool with the first byte and handed over whole for one socket write; an idle client
  * holds none.
  */
-import { formatDouble } from "./double.ts";
+import { formatDoubleAs } from "./double.ts";
 import { Chunk, CHUNK_BYTES_MIN, ChunkPool } from "./chunk-pool.ts";
 import type { Reply } from "./reply.ts";
+import { REDIS_7_0 } from "./redis-versions.ts";
 
 export { SilentReply } from "./silent-reply.ts";
 
@@ -53,6 +54,8 @@ const NO_CHUNK = new Chunk(new ArrayBuffer(0));
 
 export class RespReply implements Reply {
   protocol: 2 | 3 = 2;
+  /** A function, because the setting can change while a client is connected. */
+  announcedVersion: () => number = () => REDIS_7_0;
 
   /** A limit was passed: what was answered is dropped, the client can not be served any more. */
   hasOverflowed = false;
@@ -248,9 +251,14 @@ export class RespReply implements Reply {
     this.#header(this.protocol === 3 ? GREATER : STAR, length);
   }
 
+  get redisVersion(): number {
+    return this.announcedVersion();
+  }
+
   double(value: number): void {
     // Most scores are whole numbers, which need no text on their way. 0 may be -0.
-    if (value <= 0 || !Number.isSafeInteger(value)) this.decimal(formatDouble(value));
+    if (value <= 0 || !Number.isSafeInteger(value))
+      this.decimal(formatDoubleAs(this.redisVersion, value));
     else if (this.protocol === 3) this.#header(COMMA, value);
     else this.#bulkInteger(value);
   }

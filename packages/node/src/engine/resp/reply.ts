@@ -11,6 +11,8 @@
 export interface Reply {
   /** 2 or 3; a silent reply says 2. */
   readonly protocol: 2 | 3;
+  /** The Redis version whose form the reply has. It differs between nodes, so it must never decide what a write changes. */
+  readonly redisVersion: number;
   /** More was answered than may wait: the client is lost, and who answers without end may stop. */
   readonly hasOverflowed: boolean;
   /** Only where the bytes go to a client: the answer can not be completed. He is lost, or he would take the next ones for its rest. */
@@ -51,7 +53,7 @@ export interface Reply {
   endSet(begin: number, length: number): void;
   /** `>n` in RESP3, `*n` in RESP2. */
   push(length: number): void;
-  /** `,d` in RESP3, bulk string in RESP2; printed as Redis 7.0 does (%.17g). */
+  /** `,d` in RESP3, bulk string in RESP2; printed as `redisVersion` does. */
   double(value: number): void;
   /** A number that is printed already: `,text` in RESP3, bulk string in RESP2. */
   decimal(text: string): void;

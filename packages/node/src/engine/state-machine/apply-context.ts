@@ -8,11 +8,18 @@ import type { ScriptOutlet, ScriptsView } from "../commands/views/scripts-view.t
 import { Argv } from "../resp/argv.ts";
 import type { Reply } from "../resp/reply.ts";
 import { Audience } from "./audience.ts";
-import { databaseMarkEnd, databaseOfRecord, isWithoutMemory } from "./command-record.ts";
+import {
+  databaseMarkEnd,
+  databaseOfRecord,
+  isWithoutMemory,
+  redisVersionAt,
+  versionMarkEnd,
+} from "./command-record.ts";
 import type { KeyChanges } from "./key-changes.ts";
 import type { WriteClient } from "./write-client.ts";
 import type { Budget } from "./budget/budget.ts";
 import { BUDGET_LEVEL } from "../feature-level.ts";
+import { REDIS_7_0 } from "../resp/redis-versions.ts";
 
 /** Small and fast, and the same everywhere: mulberry32, seeded per batch by the leader. */
 class EntryRandom {
@@ -47,6 +54,7 @@ export class ApplyContext implements WriteContext {
   database = 0;
   /** Where its command begins. */
   commandStart = 0;
+  redisVersion: number = REDIS_7_0;
   lacksMemory = false;
   readonly audience: Audience = new Audience(this.argv);
   /** Who waits for the command, on the node that has him. */
@@ -80,7 +88,9 @@ export class ApplyContext implements WriteContext {
   /** Takes what the node that made the record says before the command. Returns where that begins. */
   takeMarks(buffer: Buffer, start: number, end: number): number {
     this.database = databaseOfRecord(buffer, start, end);
-    const at = databaseMarkEnd(buffer, start);
+    const versionAt = databaseMarkEnd(buffer, start);
+    this.redisVersion = redisVersionAt(buffer, versionAt, end);
+    const at = versionMarkEnd(buffer, versionAt);
     this.lacksMemory = isWithoutMemory(buffer, at);
     this.commandStart = this.audience.take(buffer, this.lacksMemory ? at + 1 : at, end);
     return this.commandStart;

@@ -4,6 +4,7 @@
  */
 import { DATABASES } from "@ferrite/storage";
 import type { Argv } from "../resp/argv.ts";
+import { REDIS_7_0 } from "../resp/redis-versions.ts";
 
 const STAR = 0x2a;
 const DOLLAR = 0x24;
@@ -56,9 +57,27 @@ export function databaseMarkEnd(buffer: Uint8Array, start: number): number {
   return buffer[start] === DATABASE_MARK ? start + DATABASE_MARK_BYTES : start;
 }
 
+/** After the database mark, from feature level 10: the Redis version that the client's node announces, as u16. Without it, 7.0. */
+const VERSION_MARK = 5;
+const VERSION_MARK_BYTES = 3;
+
+export function withRedisVersion(version: number, record: Buffer): Buffer {
+  if (version === REDIS_7_0) return record;
+  return Buffer.concat([Buffer.of(VERSION_MARK, version & 0xff, version >>> 8), record]);
+}
+
+export function redisVersionAt(buffer: Buffer, start: number, end: number): number {
+  const isMarked = buffer[start] === VERSION_MARK && end - start > VERSION_MARK_BYTES;
+  return isMarked ? buffer.readUInt16LE(start + 1) : REDIS_7_0;
+}
+
+export function versionMarkEnd(buffer: Uint8Array, start: number): number {
+  return buffer[start] === VERSION_MARK ? start + VERSION_MARK_BYTES : start;
+}
+
 /** Where the command begins, behind all that a node has said of it. */
 export function commandStart(record: Buffer, start: number, end: number): number {
-  const at = databaseMarkEnd(record, start);
+  const at = versionMarkEnd(record, databaseMarkEnd(record, start));
   return audienceEnd(record, isWithoutMemory(record, at) ? at + 1 : at, end);
 }
 

@@ -3,7 +3,7 @@
  *
  *    0  u8   1                                         16  f64  changes of keys until which the watched ones were
  *    1  u8   database in which it begins                        as they had been (change-stamps.ts)
- *    2  u16  zero
+ *    2  u16  announced Redis version; 0 for 7.0
  *    4  u32  number of commands                        24  u32  bytes of the commands
  *    8  f64  revision of the users under which         28  u32  number of watched keys
  *            all commands were allowed
@@ -15,6 +15,7 @@
 import { DATABASES } from "@ferrite/storage";
 import { Argv } from "../resp/argv.ts";
 import { readCommand } from "./command-record.ts";
+import { REDIS_7_0 } from "../resp/redis-versions.ts";
 
 const TRANSACTION_MARK = 1;
 const COMMAND_BYTES_AT = 24;
@@ -40,6 +41,10 @@ export function writeTransactionHeader(buffer: Buffer, facts: TransactionFacts):
   buffer.writeDoubleLE(facts.changes, 16);
   buffer.writeUInt32LE(facts.commandBytes, COMMAND_BYTES_AT);
   buffer.writeUInt32LE(facts.watchedKeys, 28);
+}
+
+export function stampRedisVersion(record: Buffer, version: number): void {
+  record.writeUInt16LE(version === REDIS_7_0 ? 0 : version, 2);
 }
 
 /** Writes a watched key at `at`; returns where the next one begins. */
@@ -79,6 +84,7 @@ export function renameInTransaction(record: Buffer, rename: (argv: Argv) => Buff
 export class TransactionReader {
   count = 0;
   database = 0;
+  redisVersion: number = REDIS_7_0;
   aclRevision = 0;
   changes = 0;
   /** Range of the current watched key, after `nextWatched`. */
@@ -98,6 +104,7 @@ export class TransactionReader {
     if (end - start < TRANSACTION_HEADER_BYTES || !isTransaction(buffer, start, end)) return false;
     this.#buffer = buffer;
     this.database = buffer[start + 1] % DATABASES;
+    this.redisVersion = buffer.readUInt16LE(start + 2) || REDIS_7_0;
     this.count = buffer.readUInt32LE(start + 4);
     this.aclRevision = buffer.readDoubleLE(start + 8);
     this.changes = buffer.readDoubleLE(start + 16);

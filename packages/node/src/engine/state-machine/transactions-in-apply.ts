@@ -55,6 +55,7 @@ export class TransactionsInApply {
     asker.recordUserId = reader.recordUserId;
     asker.aclRevision = transaction.aclRevision;
     keyspace.database = transaction.database;
+    context.redisVersion = transaction.redisVersion;
     const refusal = transactionRefusal(
       context,
       lookup,

@@ -136,6 +136,7 @@ export class Evaluator {
       computations: this.computations,
       changeNumber: ++this.changeNumber,
       featureLevel: this.featureLevel,
+      redisVersion: this.reply.redisVersion,
       elements: this.elements,
     };
   }

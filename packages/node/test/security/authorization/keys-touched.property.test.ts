@@ -187,6 +187,7 @@ function run(command: KeyCommand, argv: Argv): { touched: WatchedKeyspace; reply
   const reply = new RespReply();
   const context: WriteContext = {
     featureLevel: FEATURE_LEVEL_MAX,
+    redisVersion: 700,
     changed: () => undefined,
     happened: () => undefined,
     allChanged: () => undefined,

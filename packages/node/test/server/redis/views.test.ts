@@ -111,7 +111,7 @@ describe("INFO", () => {
     expect((await infoOf(test, "server")).get("redis_version")).toBe("7.4.0");
     const client = await test.connect();
     expect(await client.ask("HELLO")).toContain("version\r\n$5\r\n7.4.0\r\n");
-    expect(await client.ask("EVAL", "return redis.REDIS_VERSION", "0")).toBe("$6\r\n7.0.15\r\n");
+    expect(await client.ask("EVAL", "return redis.REDIS_VERSION", "0")).toBe("$5\r\n7.4.0\r\n");
   });
 
   it("names process, port, versions and run id", async () => {

@@ -8,6 +8,7 @@
  * Version 1 is the entries of keys. Version 2, which a keyspace writes that has pages, is those, end mark included, and the
  * pages of collections behind them in the same form. Version 3 is the same, with keys in other databases than 0.
  * Version 4 also has flushed keys that are not freed yet, in the hidden databases 16 to 31.
+ * From feature level 10, stream heads and consumers may be longer in any version; older releases refuse such a snapshot by its level.
  *
  * kind: bits 0 to 2 are 1 without and 2 with expiry (a double, Unix ms). The high half is the database, to which bit 3 adds 16.
  * The access clock is each node's own and not in it. There is no

@@ -29,6 +29,8 @@ export class BlockedWrite implements WriteClient, BlockedWriteRequest {
   readonly #owner: BlockedWriteOwner;
   /** In line; null before, and when it waits no more. */
   waiterId: number | null = null;
+  /** When it leaves the queue to run again; see `WaitingPlace.retryAfterMs`. */
+  retryAtMs: number = Infinity;
   /** A claim is on its way. */
   isClaiming = false;
   /** What has something for it since that claim was made: the argument, or null. */

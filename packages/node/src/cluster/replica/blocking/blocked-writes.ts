@@ -114,8 +114,10 @@ export class BlockedWrites implements WaitingListener, BlockedWriteOwner {
   joined(write: BlockedWrite, waiterId: number): void {
     write.waiterId = waiterId;
     this.#inLine.set(waiterId, write);
+    const waiter = this.#ports.machine().waiting.clients.get(waiterId);
+    write.retryAtMs = this.#ports.monotonicMs() + (waiter?.place.retryAfterMs ?? Infinity);
     if (write.ending !== null) this.end(write);
-    else this.dueAtMs = Math.min(this.dueAtMs, write.deadlineMs);
+    else this.dueAtMs = Math.min(this.dueAtMs, write.deadlineMs, write.retryAtMs);
   }
 
   beginAnswer(waiter: Waiter): Reply | null {
@@ -277,9 +279,23 @@ export class BlockedWrites implements WaitingListener, BlockedWriteOwner {
     this.dueAtMs = Infinity;
     for (const write of this.#inLine.values()) {
       if (write.ending !== null) continue;
+      if (write.retryAtMs <= nowMs && write.deadlineMs > nowMs) this.#retry(write);
       if (write.deadlineMs <= nowMs) write.end("timeout", () => undefined);
-      else this.dueAtMs = Math.min(this.dueAtMs, write.deadlineMs);
+      else this.dueAtMs = Math.min(this.dueAtMs, write.deadlineMs, write.retryAtMs);
     }
+  }
+
+  /** Takes a client out of the queue and submits its command again, unless it is served first. */
+  #retry(write: BlockedWrite): void {
+    write.retryAtMs = Infinity;
+    const waiter = this.#ports.machine().waiting.clients.get(write.waiterId!);
+    if (waiter === undefined) return;
+    const cancel = (): void =>
+      this.#write(encodeCancel(waiter.id), ({ ok }) => {
+        if (ok) this.dropped(waiter);
+        else if (write.waiterId === waiter.id) this.#again.push(cancel);
+      });
+    cancel();
   }
 
   /** What an earlier process of this node has left in line, or a write whose outcome was not known. */

@@ -40,9 +40,8 @@ export class RenamedWrites implements WritePath {
   submitBlocking(
     ...[request, ...details]: Parameters<WritePath["submitBlocking"]>
   ): ReturnType<WritePath["submitBlocking"]> {
-    const buffer = this.#renamed(request.buffer, request.start, request.end);
-    const renamed = buffer === null ? request : { buffer, start: 0, end: buffer.length };
-    return this.#path.submitBlocking(renamed, ...details);
+    const buffer = this.#renamedRecord(request.buffer.subarray(request.start, request.end));
+    return this.#path.submitBlocking({ buffer, start: 0, end: buffer.length }, ...details);
   }
 
   /** The request by its own name; null when it has that already. */

@@ -1,12 +1,13 @@
 /** One client as CLIENT LIST and CLIENT INFO print it. */
 import type { ClientView } from "../views/client-view.ts";
+import { REDIS_7_4, REDIS_8_0, REDIS_8_2 } from "../../resp/redis-versions.ts";
 
-/** The fields of Redis 7.0 in its order, then those of 7.2; no line end. A byte string, as the user's name is one. */
+/** The fields of the announced Redis version, and at least those of 7.2; no line end. A byte string, as the user's name is one. */
 export function clientLine(client: ClientView, nowMs: number): string {
   const output = client.outputBufferBytes();
   const input = client.queryBufferBytes();
   const { transaction } = client;
-  const fields: readonly (readonly [string, string | number])[] = [
+  const fields: readonly (readonly [name: string, value: string | number, since?: number])[] = [
     ["id", client.id],
     ["addr", client.address],
     ["laddr", client.localAddress],
@@ -21,6 +22,7 @@ export function clientLine(client: ClientView, nowMs: number): string {
     ["psub", client.subscriptions?.pattern.size ?? 0],
     ["ssub", client.subscriptions?.shard.size ?? 0],
     ["multi", transaction.queuedCommands],
+    ["watch", transaction.watchedKeyCount, REDIS_7_4],
     ["qbuf", input],
     ["qbuf-free", 0],
     ["argv-mem", 0],
@@ -38,8 +40,15 @@ export function clientLine(client: ClientView, nowMs: number): string {
     ["resp", client.protocol],
     ["lib-name", client.libraryName],
     ["lib-ver", client.libraryVersion],
+    ["io-thread", 0, REDIS_8_0],
+    ["tot-net-in", client.receivedBytes, REDIS_8_2],
+    ["tot-net-out", client.sentBytes, REDIS_8_2],
+    ["tot-cmds", client.commandCount, REDIS_8_2],
   ];
-  return fields.map(([name, value]) => `${name}=${value}`).join(" ");
+  return fields
+    .filter(([, , since]) => since === undefined || client.redisVersion >= since)
+    .map(([name, value]) => `${name}=${value}`)
+    .join(" ");
 }
 
 function clientFlags(client: ClientView): string {

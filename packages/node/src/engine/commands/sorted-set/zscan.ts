@@ -1,6 +1,6 @@
 import { ValueType } from "@ferrite/storage";
 import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
-import { formatDouble } from "../../resp/double.ts";
+import { formatDouble, formatDoubleAs } from "../../resp/double.ts";
 import { scanCollection } from "../collection-scan.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { collectionScanCost } from "../costs.ts";
@@ -41,7 +41,9 @@ export const zscan: ReadCommand = {
 function runZscan(context: KeyContext): void {
   const { sortedSets } = context.keyspace;
   scanCollection(context, ValueType.SortedSet, (ref, { cursor, count }, add) => {
-    const textOf = sortedSets.isPacked(ref) ? packedScoreText : formatDouble;
+    const textOf = sortedSets.isPacked(ref)
+      ? (score: number) => packedScoreText(context.reply.redisVersion, score)
+      : formatDouble;
     return sortedSets.scan(ref, cursor, count, (buffer, start, end, score) =>
       add(buffer.subarray(start, end), Buffer.from(textOf(score))),
     );
@@ -49,7 +51,7 @@ function runZscan(context: KeyContext): void {
 }
 
 /** Redis keeps whole scores of small sets as 64-bit integers, and shows them here without an exponent. */
-function packedScoreText(score: number): string {
+function packedScoreText(redisVersion: number, score: number): string {
   const isWhole = Number.isInteger(score) && Math.abs(score) <= 2 ** 62;
-  return isWhole ? BigInt(score).toString() : formatDouble(score);
+  return isWhole ? BigInt(score).toString() : formatDoubleAs(redisVersion, score);
 }

@@ -1,15 +1,20 @@
-import { StreamId, ValueType } from "@ferrite/storage";
+import { StreamId, ValueType, type StreamTrim } from "@ferrite/storage";
 import { ArgumentRange } from "../arguments/argument-range.ts";
 import { READ_NS, integerAt, largestOption, SEEK_NS, WALK_NS } from "../costs.ts";
 import type { Cost, Estimate } from "../views/budget-view.ts";
 import { readEdge, readId } from "./parse-stream-id.ts";
 import { parseReadOptions } from "./read-options.ts";
+import { policyAt, progressOfGroups, type ReferencePolicy } from "./references.ts";
+import { TrimOptions } from "./trim-options.ts";
 
 /** For each entry that is sent. */
 const ENTRY_NS = 600;
 /** For each entry that is delivered, claimed or acknowledged. */
 const PENDING_NS = 5000;
 const PENDING_BYTES = 64;
+/** To look up and store an idempotent ID, and to remove old ones. */
+const IDEMPOTENT_ID_NS = 60_000;
+const IDEMPOTENT_ID_BYTES = 128;
 const OPEN_BRACKET = 0x28;
 
 const from = new StreamId();
@@ -94,6 +99,16 @@ export const streamReadCost: Cost = (estimate) => {
   }
 };
 
+/** XREADGROUP CLAIM sorts the pending entries, and may have to skip any number that were deleted. */
+function addClaims(estimate: Estimate, pending: number, most: number): void {
+  const { firstId, maxDeletedId } = estimate.keyspace.streams.head;
+  const claimed = Math.min(pending, most);
+  const sought = maxDeletedId.compare(firstId) > 0 ? pending : claimed;
+  estimate.work((pending * SEEK_NS) / 2 + (sought + claimed) * PENDING_NS);
+  estimate.temporary((pending + claimed) * PENDING_BYTES);
+  addEntries(estimate, firstId, claimed);
+}
+
 export const groupReadCost: Cost = (estimate) => {
   const { argv, keyspace } = estimate;
   const options = parseReadOptions(argv, true);
@@ -108,8 +123,10 @@ export const groupReadCost: Cost = (estimate) => {
     let count = delivered.get(ref) ?? 0;
     if (!readBound(estimate, index + streams, from) || from.isLast) {
       from.copyOf(group.record.lastId);
+      const pending = options.claimIdleMs === null ? 0 : count + group.record.pending.count;
+      if (pending > 0) addClaims(estimate, pending, most);
       count = most === 1 ? 1 : range.count(from, last, most);
-      delivered.set(ref, count);
+      delivered.set(ref, count + pending);
       estimate.store(count * PENDING_BYTES);
     } else if (group.findConsumer(name.set(argv, options.group + 1))) {
       count = Math.min(most, count + group.ownedCount(group.consumer.number));
@@ -173,22 +190,69 @@ export const streamInfoCost: Cost = (estimate) => {
   }
 };
 
-/** XADD and XTRIM remove whole rows, so an entry costs little. */
-export const trimCost: Cost = (estimate) => {
+const deletedEntriesCost = namedEntriesCost(4, false);
+
+/** XDELEX and XACKDEL. */
+export const deletionCost: Cost = (estimate) => {
+  if (!openStream(estimate, 1)) return;
   const { argv, keyspace } = estimate;
-  const { head, range } = keyspace.streams;
-  let at = 2;
-  while (at + 2 < argv.count && (argv.isWord(at, "NOMKSTREAM") || argv.isWord(at, "LIMIT"))) {
-    at += argv.isWord(at, "LIMIT") ? 2 : 1;
+  let groups = 1;
+  for (let index = 2; index < argv.count; index++) {
+    if ((policyAt(argv, index) ?? "KEEPREF") !== "KEEPREF")
+      groups = 1 + keyspace.streams.head.groups.count;
   }
-  const isByLength = argv.isWord(at, "MAXLEN");
-  if (!(isByLength || argv.isWord(at, "MINID")) || at + 1 >= argv.count || !openStream(estimate, 1))
-    return;
-  const hasSign = at + 2 < argv.count && (argv.isWord(at + 1, "~") || argv.isWord(at + 1, "="));
-  const threshold = at + (hasSign ? 2 : 1);
-  estimate.workFor(head.length, 20, () => {
-    const most = largestOption(argv, "LIMIT", 2) || Infinity;
-    if (isByLength) return Math.min(head.length - integerAt(argv, threshold), most);
-    return readBound(estimate, threshold, to) ? range.count(from.toFirst(), to, most) : 0;
-  });
+  // The group is looked up by its name for each ID.
+  estimate.work((argv.count - 4) * (groups * PENDING_NS + argv.length(2) * READ_NS));
+  deletedEntriesCost(estimate);
 };
+
+export const idempotencyResetCost: Cost = (estimate) => {
+  if (openStream(estimate, 1))
+    estimate.work(PENDING_NS + estimate.keyspace.streams.head.idempotentIds.count * 20);
+};
+
+/** XADD and XTRIM. */
+export function trimCost(isAdding: boolean): Cost {
+  return (estimate) => {
+    const { argv } = estimate;
+    if (argv.isWord(2, "*")) return;
+    const options = new TrimOptions(estimate, isAdding);
+    if (options.read() !== null) return;
+    if (options.producer !== 0) {
+      const hashedBytes =
+        options.idempotentId === 0 ? argv.ends[argv.count - 1] - argv.starts[0] : 0;
+      estimate.work(IDEMPOTENT_ID_NS + 2 * hashedBytes * READ_NS);
+      estimate.store(
+        IDEMPOTENT_ID_BYTES + 2 * argv.length(options.producer) + argv.length(options.idempotentId),
+      );
+    }
+    if (options.trim !== null && openStream(estimate, 1))
+      addTrim(estimate, options.trim, options.policy);
+  };
+}
+
+function addTrim(
+  estimate: Estimate,
+  { lengthMax, minId, limit }: StreamTrim,
+  policy: ReferencePolicy | null,
+): void {
+  const { streams } = estimate.keyspace;
+  const { head, range } = streams;
+  const most = limit || Infinity;
+  const excess = (): number =>
+    minId === null
+      ? Math.min(Math.max(head.length - lengthMax, 0), most)
+      : range.count(from.toFirst(), minId, most);
+  // Whole rows are removed, so an entry costs little.
+  if (policy === null || policy === "KEEPREF") return estimate.workFor(head.length, 20, excess);
+  let examined = excess();
+  if (policy === "DELREF") estimate.temporary(examined * PENDING_BYTES);
+  else {
+    const { lastId, pending } = progressOfGroups(streams);
+    const mayTrim = examined > 0 || head.length === lengthMax;
+    examined = mayTrim ? range.count(from.toFirst(), lastId, examined + pending) : 0;
+  }
+  const groupNs = policy === "DELREF" ? PENDING_NS : SEEK_NS;
+  const entryNs = ENTRY_NS + addRow(estimate, head.firstId) * READ_NS;
+  estimate.work((1 + examined) * (entryNs + head.groups.count * groupNs));
+}

@@ -1,11 +1,12 @@
 /** What the sub-commands of XGROUP have in common: options, and which key and group they are about. */
 import { UNKNOWN_READ, type EntryRef, type Counter } from "@ferrite/storage";
-import type { KeyContext } from "../command.ts";
+import type { KeyContext, WriteContext } from "../command.ts";
 import { NOT_AN_INTEGER } from "../error-texts.ts";
 import { parseInteger } from "../arguments/integer.ts";
 import { OTHER_TYPE } from "../lookup.ts";
 import { noGroupOfKey, openGroup, openStream } from "./open-stream.ts";
 import { subcommandSyntaxText } from "../registry/subcommand-syntax.ts";
+import { REDIS_8_2 } from "../../resp/redis-versions.ts";
 
 const NO_KEY =
   "ERR The XGROUP subcommand requires the key to exist. Note that for CREATE you may want to use the MKSTREAM option to create an empty stream automatically.";
@@ -57,4 +58,13 @@ export function openExistingGroup(context: KeyContext): boolean {
   if (openGroup(context, ref, 3)) return true;
   context.reply.error(noGroupOfKey(context, 2, 3));
   return false;
+}
+
+/** Since Redis 8.2, a group cannot have read more entries than the open stream ever had. */
+export function entriesReadOf(
+  { keyspace, redisVersion }: WriteContext,
+  { entriesRead }: GroupOptions,
+): Counter {
+  const { added } = keyspace.streams.head;
+  return redisVersion >= REDIS_8_2 && entriesRead > added ? added : entriesRead;
 }

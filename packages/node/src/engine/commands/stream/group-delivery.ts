@@ -1,11 +1,12 @@
 /** What XREADGROUP does to a group before it answers: new entries become pending, old ones count one delivery more. */
-import { addCounters, StreamId, type EntryPlace } from "@ferrite/storage";
+import { addCounters, StreamId, type EntryPlace, type Counter } from "@ferrite/storage";
 import type { WriteContext } from "../command.ts";
 import { IdList } from "./id-list.ts";
 import { closeGroup } from "./open-stream.ts";
 import type { ReadOptions } from "./read-options.ts";
 import { seeConsumer } from "./see-consumer.ts";
 import { countRead } from "./stream-lag.ts";
+import { replyDelivered, replyEntry, replyForwards } from "./reply-entry.ts";
 
 /** The entries that a consumer gets of one stream. */
 export interface Delivery {
@@ -13,6 +14,16 @@ export interface Delivery {
   readonly ids: IdList;
   /** Of the first, where they stand one behind the other in the stream and all are there; else null. */
   readonly first: EntryPlace | null;
+  /** With CLAIM: the entries that were claimed. They come before `ids` in the reply. */
+  readonly claimed?: Claimed;
+}
+
+interface Claimed {
+  readonly ids: IdList;
+  /** The state of each entry before it was claimed. */
+  readonly before: readonly { readonly idleMs: number; readonly deliveries: Counter }[];
+  /** No other entry becomes idle sooner, unless XCLAIM backdates it. */
+  readonly nextIdleInMs: number;
 }
 
 const start = new StreamId();
@@ -33,11 +44,11 @@ export function deliverNew(
   const ids = new IdList();
   do ids.add(range.entry.id);
   while (ids.count < options.most && range.next());
-  seeConsumer(context, keyIndex, options.group + 1);
+  seeConsumer(context, keyIndex, options.group + 1, !options.isAcknowledged);
   const consumer = group.consumer.number;
   for (let place = 0; place < ids.count; place += 1) {
     const id = ids.at(place);
-    countRead(head, group.record, id);
+    countRead(head, group.record, id, context.featureLevel);
     if (!options.isAcknowledged) group.deliver(id, consumer, context.nowMs, 1);
   }
   closeGroup(context, options.group);
@@ -54,7 +65,7 @@ export function deliverAgain(
   const { streams } = context.keyspace;
   const { group } = streams;
   const ids = new IdList();
-  seeConsumer(context, keyIndex, options.group + 1);
+  seeConsumer(context, keyIndex, options.group + 1, false);
   const consumer = group.consumer.number;
   let isMore = from.increment();
   while (isMore && ids.count < options.most && group.seekOwned(consumer, from)) {
@@ -67,4 +78,71 @@ export function deliverAgain(
   }
   closeGroup(context, options.group);
   return { keyIndex, ids, first: null };
+}
+
+/** Claims the pending entries that have been idle for `minIdleMs`, the longest idle first. Deleted entries stay pending, as in Redis. */
+export function claimIdle(
+  context: WriteContext,
+  options: ReadOptions,
+  keyIndex: number,
+  minIdleMs: number,
+): Claimed {
+  const { keyspace, nowMs } = context;
+  const { streams } = keyspace;
+  const { group, head } = streams;
+  const candidates = new IdList();
+  const idleTimes: number[] = [];
+  let nextIdleInMs = minIdleMs;
+  for (let isThere = group.seekPending(head.firstId); isThere; isThere = group.nextPending()) {
+    const idleMs = Math.floor(nowMs) - group.pending.deliveredAtMs;
+    if (idleMs < minIdleMs) {
+      nextIdleInMs = Math.min(nextIdleInMs, minIdleMs - idleMs);
+    } else {
+      candidates.add(group.pendingId);
+      idleTimes.push(idleMs);
+    }
+  }
+  const ids = new IdList();
+  const before = [];
+  for (const index of [...idleTimes.keys()].toSorted(
+    (one, other) => idleTimes[other] - idleTimes[one],
+  )) {
+    if (ids.count === options.most) break;
+    const id = candidates.at(index);
+    if (!streams.has(id)) continue;
+    if (ids.count === 0) seeConsumer(context, keyIndex, options.group + 1);
+    group.findPending(id);
+    const { deliveries } = group.pending;
+    ids.add(id);
+    before.push({ idleMs: idleTimes[index], deliveries });
+    group.deliver(id, group.consumer.number, nowMs, addCounters(deliveries, 1));
+  }
+  if (ids.count > 0) closeGroup(context, options.group);
+  return { ids, before, nextIdleInMs };
+}
+
+/** Replies with the delivered entries of the open stream. With CLAIM, all but a consumer's history also have an idle time and a delivery count. */
+export function replyDelivery(
+  { keyspace, reply }: WriteContext,
+  options: ReadOptions,
+  { ids, first, claimed }: Delivery,
+): void {
+  if (first !== null && options.claimIdleMs === null)
+    return replyForwards(reply, keyspace, first, ids.count);
+  const { streams } = keyspace;
+  const replyWithTimes = (idleMs: number, deliveries: Counter): void => {
+    replyEntry(reply, streams.range.entry, 2);
+    reply.integer(idleMs);
+    reply.integer(deliveries);
+  };
+  reply.array((claimed?.ids.count ?? 0) + ids.count);
+  claimed?.before.forEach(({ idleMs, deliveries }, index) => {
+    streams.has(claimed.ids.at(index));
+    replyWithTimes(idleMs, deliveries);
+  });
+  if (first !== null) streams.range.openAt(first);
+  for (let index = 0; index < ids.count; index += 1) {
+    if (first === null) replyDelivered(reply, keyspace, ids.at(index));
+    else if (streams.range.next()) replyWithTimes(0, 0);
+  }
 }

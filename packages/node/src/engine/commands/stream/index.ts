@@ -1,10 +1,13 @@
 /** The stream family. */
 import type { CommandSpec } from "../command.ts";
 import { xack } from "./xack.ts";
+import { xackdel } from "./xackdel.ts";
 import { xadd } from "./xadd.ts";
 import { xautoclaim } from "./xautoclaim.ts";
+import { xcfgset } from "./xcfgset.ts";
 import { xclaim } from "./xclaim.ts";
 import { xdel } from "./xdel.ts";
+import { xdelex } from "./xdelex.ts";
 import { xgroup } from "./xgroup.ts";
 import { xinfo } from "./xinfo.ts";
 import { xlen } from "./xlen.ts";
@@ -18,10 +21,13 @@ import { xtrim } from "./xtrim.ts";
 
 export const streamCommands: readonly CommandSpec[] = [
   xack,
+  xackdel,
   xadd,
   xautoclaim,
+  xcfgset,
   xclaim,
   xdel,
+  xdelex,
   xgroup,
   xinfo,
   xlen,

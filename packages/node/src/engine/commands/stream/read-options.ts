@@ -4,6 +4,8 @@ import type { KeyContext } from "../command.ts";
 import { NOT_AN_INTEGER, SYNTAX_ERROR } from "../error-texts.ts";
 import { parseInteger } from "../arguments/integer.ts";
 import { millisecondsArgument } from "../timeout.ts";
+import { FEATURE_LEVEL_MAX, REDIS_8_LEVEL } from "../../feature-level.ts";
+import { REDIS_7_2, REDIS_8_0 } from "../../resp/redis-versions.ts";
 
 const UNBALANCED =
   "ERR Unbalanced XREAD list of streams: for each stream key an ID or '$' must be specified.";
@@ -19,19 +21,34 @@ export interface ReadOptions {
   readonly isAcknowledged: boolean;
   /** How long to wait for entries, in ms, Infinity: for ever; null: not at all. */
   readonly blockMs: number | null;
+  /** Pending entries that have been idle for this long are claimed first; null without CLAIM. */
+  readonly claimIdleMs: number | null;
 }
 
 /** Null after an error was answered. */
 export function readOptions(context: KeyContext, isGroup: boolean): ReadOptions | null {
-  const options = parseReadOptions(context.argv, isGroup);
+  const options = parseReadOptions(context.argv, isGroup, context.featureLevel);
   if (typeof options !== "string") return options;
-  context.reply.error(options);
+  context.reply.error(
+    options === UNBALANCED ? unbalancedText(isGroup, context.reply.redisVersion) : options,
+  );
   return null;
 }
 
+function unbalancedText(isGroup: boolean, redisVersion: number): string {
+  if (redisVersion < REDIS_7_2) return UNBALANCED;
+  const ofRead = redisVersion < REDIS_8_0 ? "ID or '$'" : "ID, '+', or '$'";
+  const [name, ids] = isGroup ? ["xreadgroup", "ID or '>'"] : ["xread", ofRead];
+  return `ERR Unbalanced '${name}' list of streams: for each stream key an ${ids} must be specified.`;
+}
+
 /** See WaitingWrite and WaitingRead. */
-export function readTimeoutMsOf(argv: Argv, isGroup: boolean): number | null {
-  const options = parseReadOptions(argv, isGroup);
+export function readTimeoutMsOf(
+  argv: Argv,
+  isGroup: boolean,
+  featureLevel?: number,
+): number | null {
+  const options = parseReadOptions(argv, isGroup, featureLevel);
   return typeof options === "string" ? null : options.blockMs;
 }
 
@@ -41,7 +58,11 @@ export function portionOf(argv: Argv): number {
   return typeof options === "string" ? Infinity : options.most;
 }
 
-export function parseReadOptions(argv: Argv, isGroup: boolean): ReadOptions | string {
+export function parseReadOptions(
+  argv: Argv,
+  isGroup: boolean,
+  featureLevel: number = FEATURE_LEVEL_MAX,
+): ReadOptions | string {
   const options: Options = {
     keysFrom: 0,
     streams: 0,
@@ -49,13 +70,19 @@ export function parseReadOptions(argv: Argv, isGroup: boolean): ReadOptions | st
     group: 0,
     isAcknowledged: false,
     blockMs: null,
+    claimIdleMs: null,
   };
-  return readAll(argv, isGroup, options) ?? options;
+  return readAll(argv, isGroup, featureLevel, options) ?? options;
 }
 
 type Options = { -readonly [Name in keyof ReadOptions]: ReadOptions[Name] };
 
-function readAll(argv: Argv, isGroup: boolean, options: Options): string | null {
+function readAll(
+  argv: Argv,
+  isGroup: boolean,
+  featureLevel: number,
+  options: Options,
+): string | null {
   for (let index = 1; index < argv.count && options.keysFrom === 0; index += 1) {
     const left = argv.count - index - 1;
     if (left > 0 && argv.isWord(index, "BLOCK")) {
@@ -76,6 +103,13 @@ function readAll(argv: Argv, isGroup: boolean, options: Options): string | null 
       if (!isGroup) return onlyInGroups("GROUP");
       options.group = index + 1;
       index += 2;
+    } else if (left > 0 && featureLevel >= REDIS_8_LEVEL && argv.isWord(index, "CLAIM")) {
+      if (!isGroup) return onlyInGroups("CLAIM");
+      index += 1;
+      const idleMs = parseInteger(argv.buffer, argv.starts[index], argv.ends[index]);
+      if (idleMs === null) return "ERR min-idle-time is not an integer or out of range";
+      if (idleMs < 0) return "ERR min-idle-time must be a positive integer";
+      options.claimIdleMs = Number(idleMs);
     } else if (argv.isWord(index, "NOACK")) {
       if (!isGroup) return onlyInGroups("NOACK");
       options.isAcknowledged = true;

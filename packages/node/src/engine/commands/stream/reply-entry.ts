@@ -4,10 +4,11 @@ import type { Reply } from "../../resp/reply.ts";
 import { replyId } from "./stream-id-text.ts";
 import { SilentReply } from "../../resp/silent-reply.ts";
 
-export function replyEntry(reply: Reply, entry: RowReader): void {
+/** The caller adds `extraItems` after the fields. */
+export function replyEntry(reply: Reply, entry: RowReader, extraItems = 0): void {
   // A write can name an entry with very many fields again and again.
   if (reply.hasOverflowed || reply instanceof SilentReply) return;
-  reply.array(2);
+  reply.array(2 + extraItems);
   replyId(reply, entry.id);
   reply.array(2 * entry.fieldCount);
   for (let left = entry.fieldCount; left > 0; left -= 1) {

@@ -4,6 +4,7 @@ import type { KeyContext } from "../command.ts";
 import { replyIfKnown } from "./info-stream.ts";
 import { replyId } from "./stream-id-text.ts";
 import { lagOf } from "./stream-lag.ts";
+import { REDIS_7_2 } from "../../resp/redis-versions.ts";
 
 const FIRST_ID = new StreamId();
 
@@ -21,7 +22,7 @@ export function replyGroupInFull(context: KeyContext, rank: number, most: number
   reply.bulkText("entries-read");
   replyIfKnown(reply, record.entriesRead === UNKNOWN_READ ? null : record.entriesRead);
   reply.bulkText("lag");
-  replyIfKnown(reply, lagOf(head, record));
+  replyIfKnown(reply, lagOf(head, record, context.featureLevel));
   reply.bulkText("pel-count");
   reply.integer(record.pending.count);
   reply.bulkText("pending");
@@ -51,13 +52,18 @@ function replyPending({ keyspace, reply }: KeyContext, count: number): void {
 function replyConsumer({ keyspace, reply }: KeyContext, rank: number, most: number): void {
   const { group } = keyspace.streams;
   const name = group.consumerAt(rank);
-  const { number, seenAtMs } = group.consumer;
+  const { number, seenAtMs, activeAtMs } = group.consumer;
   const owned = group.ownedCount(number);
-  reply.map(4);
+  const hasActiveTime = reply.redisVersion >= REDIS_7_2;
+  reply.map(hasActiveTime ? 5 : 4);
   reply.bulkText("name");
   reply.bulkRange(name.buffer, name.start, name.end);
   reply.bulkText("seen-time");
   reply.integer(seenAtMs);
+  if (hasActiveTime) {
+    reply.bulkText("active-time");
+    reply.integer(activeAtMs);
+  }
   reply.bulkText("pel-count");
   reply.integer(owned);
   reply.bulkText("pending");

@@ -1,13 +1,32 @@
 import { ArgumentRange } from "../arguments/argument-range.ts";
 import type { WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
+import { REDIS_7_2 } from "../../resp/redis-versions.ts";
 
 /**
  * Finds or makes the consumer that argument `index` names, in the group that is open, of the stream of argument `key`. A stream is
  * as it was, whatever happens to its groups: so does Redis see it.
  */
-export function seeConsumer(context: WriteContext, key: number, index: number): void {
+export function seeConsumer(
+  context: WriteContext,
+  key: number,
+  index: number,
+  isActive = true,
+): void {
   const { argv, keyspace, nowMs } = context;
-  const isNew = keyspace.streams.group.see(new ArgumentRange().set(argv, index), nowMs);
+  // Redis 7.0 has one time for both.
+  const countsAsActive = isActive || context.redisVersion < REDIS_7_2;
+  const isNew = keyspace.streams.group.see(
+    new ArgumentRange().set(argv, index),
+    nowMs,
+    countsAsActive,
+  );
   if (isNew) context.happened(key, KeyEvent.Stream, "xgroup-createconsumer");
+}
+
+/** Since Redis 7.2, an attempt to read or claim creates the consumer and resets its idle time. Returns whether the group has changed. */
+export function noteAttempt(context: WriteContext, key: number, index: number): boolean {
+  if (context.redisVersion < REDIS_7_2) return false;
+  seeConsumer(context, key, index, false);
+  return true;
 }

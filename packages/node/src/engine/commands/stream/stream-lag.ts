@@ -1,4 +1,7 @@
-/** How far a consumer group has read, by Redis' rules: exact, or not known. */
+/**
+ * How far a consumer group has read: exact, or unknown. Below feature level 10 the rules are those of Redis 7.0, which overlook entries
+ * that were trimmed or deleted before the group read them.
+ */
 import {
   addCounters,
   subtractCounters,
@@ -8,10 +11,19 @@ import {
   type StreamHead,
   type StreamId,
 } from "@ferrite/storage";
+import { FEATURE_LEVEL_MAX, REDIS_8_LEVEL } from "../../feature-level.ts";
 
 /** Entries that are still to be read; null when that can not be told. */
-export function lagOf(head: StreamHead, group: GroupRecord): Counter | null {
-  if (head.added === 0) return 0;
+export function lagOf(
+  head: StreamHead,
+  group: GroupRecord,
+  featureLevel: number = FEATURE_LEVEL_MAX,
+): Counter | null {
+  const isCorrected = featureLevel >= REDIS_8_LEVEL;
+  const { length, firstId, maxDeletedId } = head;
+  if (head.added === 0 || (isCorrected && length === 0)) return 0;
+  if (isCorrected && group.lastId.compare(firstId) < 0 && maxDeletedId.compare(firstId) < 0)
+    return length;
   const read =
     group.entriesRead !== UNKNOWN_READ && !isDeletedFrom(head, group.lastId)
       ? group.entriesRead
@@ -20,8 +32,17 @@ export function lagOf(head: StreamHead, group: GroupRecord): Counter | null {
 }
 
 /** Counts the entry that a group reads now, and moves the group on to it. */
-export function countRead(head: StreamHead, group: GroupRecord, id: StreamId): void {
-  if (group.entriesRead !== UNKNOWN_READ && !isDeletedFrom(head, id)) {
+export function countRead(
+  head: StreamHead,
+  group: GroupRecord,
+  id: StreamId,
+  featureLevel: number,
+): void {
+  const mayHaveSkipped =
+    featureLevel >= REDIS_8_LEVEL
+      ? group.lastId.compare(head.firstId) < 0 || isDeletedFrom(head, group.lastId)
+      : isDeletedFrom(head, id);
+  if (group.entriesRead !== UNKNOWN_READ && !mayHaveSkipped) {
     group.entriesRead = addCounters(group.entriesRead, 1);
   } else if (head.added !== 0) {
     group.entriesRead = readUpTo(head, id);

@@ -4,6 +4,8 @@ import type { KeyContext } from "../command.ts";
 import { NOT_AN_INTEGER, SYNTAX_ERROR } from "../error-texts.ts";
 import { parseInteger } from "../arguments/integer.ts";
 import { INVALID_ID, readId, readNewId } from "./parse-stream-id.ts";
+import { FEATURE_LEVEL_MAX, REDIS_8_LEVEL } from "../../feature-level.ts";
+import { policyAt, type ReferencePolicy } from "./references.ts";
 
 /** Rows that go at most when nothing is said, so that no call takes long. */
 const ROWS_TRIMMED = 100;
@@ -16,7 +18,12 @@ const WITHOUT_STRATEGY =
 const NO_STRATEGY = "ERR syntax error, XTRIM must be called with a trimming strategy";
 const WITHOUT_TILDE = "ERR syntax error, LIMIT cannot be used without the special ~ option";
 
+/** The longest producer ID, and the longest idempotent ID. */
+const IDEMPOTENT_ID_BYTES_MAX = 1024;
+
 const LETTERS_MIN = 0x41;
+
+type Request = Pick<KeyContext, "argv" | "keyspace" | "featureLevel">;
 
 const newId = new StreamId();
 const minId = new StreamId();
@@ -30,30 +37,31 @@ export class TrimOptions {
   /** Of the entry that is added, as far as it is given: nothing of it, its time, or all. One object for all calls. */
   readonly id: StreamId = newId;
   given: "nothing" | "time" | "id" = "nothing";
-  readonly #context: KeyContext;
+  policy: ReferencePolicy | null = null;
+  /** The arguments with the producer of IDMP or IDMPAUTO, and with the ID of IDMP; 0 if there is none. */
+  producer = 0;
+  idempotentId = 0;
+  readonly #context: Request;
   readonly #isAdding: boolean;
   #length: number | null = null;
   #minId: StreamId | null = null;
   #isApproximate = false;
   #limit: number | null = null;
 
-  constructor(context: KeyContext, isAdding: boolean) {
+  constructor(context: Request, isAdding: boolean) {
     this.#context = context;
     this.#isAdding = isAdding;
   }
 
-  /** False after an error was answered. */
-  read(): boolean {
-    const { argv, keyspace, reply } = this.#context;
+  /** Returns an error text or null. */
+  read(): string | null {
+    const { argv, keyspace } = this.#context;
     let problem: string | null = null;
     while (problem === null && this.index < argv.count && !this.#isAtId()) {
       problem = this.#readOption();
     }
     problem ??= this.#readId() ?? this.#checkAll();
-    if (problem !== null) {
-      reply.error(problem);
-      return false;
-    }
+    if (problem !== null) return problem;
     if (this.#length !== null || this.#minId !== null) {
       this.trim = {
         lengthMax: this.#length ?? Infinity,
@@ -62,7 +70,7 @@ export class TrimOptions {
         limit: this.#limit ?? this.#defaultLimit(keyspace.limits.streamNodeEntriesMax),
       };
     }
-    return true;
+    return null;
   }
 
   /** Returns an error text or null. */
@@ -72,7 +80,10 @@ export class TrimOptions {
     if (!this.#isAdding || index >= argv.count || argv.isWord(index, "*")) return null;
     const given = readNewId(argv.buffer, argv.starts[index], argv.ends[index], this.id);
     this.given = given ?? "nothing";
-    return given === null ? INVALID_ID : null;
+    if (given === null) return INVALID_ID;
+    return this.producer === 0
+      ? null
+      : "ERR syntax error, IDMP/IDMPAUTO can be used only with auto-generated IDs";
   }
 
   /** Everything that is no option is the id. */
@@ -84,7 +95,33 @@ export class TrimOptions {
     if (argv.buffer[argv.starts[index]] < LETTERS_MIN) return true;
     if (argv.isWord(index, "NOMKSTREAM")) return false;
     const hasMore = index + 1 < argv.count;
-    return !hasMore || !["MAXLEN", "MINID", "LIMIT"].some((word) => argv.isWord(index, word));
+    if (hasMore && ["MAXLEN", "MINID", "LIMIT"].some((word) => argv.isWord(index, word)))
+      return false;
+    return this.#laterOption() === null;
+  }
+
+  /** The option of Redis 8 at the current argument, if there is one. */
+  #laterOption(): ReferencePolicy | "IDMP" | "IDMPAUTO" | null {
+    const { argv, featureLevel = FEATURE_LEVEL_MAX } = this.#context;
+    const { index } = this;
+    if (featureLevel < REDIS_8_LEVEL) return null;
+    if (this.#isAdding && index + 2 < argv.count && argv.isWord(index, "IDMP")) return "IDMP";
+    if (this.#isAdding && index + 1 < argv.count && argv.isWord(index, "IDMPAUTO"))
+      return "IDMPAUTO";
+    return this.policy === null ? policyAt(argv, index) : null;
+  }
+
+  #readProducer(option: "IDMP" | "IDMPAUTO"): string | null {
+    if (this.producer !== 0) return "ERR syntax error, IDMP/IDMPAUTO specified multiple times";
+    this.producer = ++this.index;
+    if (option === "IDMP") this.idempotentId = this.producer + 1;
+    for (const name of option === "IDMP" ? ["producer", "idempotent"] : ["producer"]) {
+      const length = this.#context.argv.length(this.index++);
+      if (length === 0) return `ERR syntax error, ${option} requires a non-empty ${name} ID`;
+      if (length > IDEMPOTENT_ID_BYTES_MAX)
+        return `ERR the ${name} ID is longer than ${IDEMPOTENT_ID_BYTES_MAX} bytes`;
+    }
+    return null;
   }
 
   /** Moves on behind an option; returns an error text or null. */
@@ -96,8 +133,11 @@ export class TrimOptions {
       return this.#readStrategy(() => this.#readLength());
     if (hasMore && argv.isWord(index, "MINID")) return this.#readStrategy(() => this.#readMinId());
     if (hasMore && argv.isWord(index, "LIMIT")) return this.#readLimit();
-    if (!this.#isAdding) return SYNTAX_ERROR;
-    this.makesStream = false;
+    const later = this.#laterOption();
+    if (later === "IDMP" || later === "IDMPAUTO") return this.#readProducer(later);
+    if (later !== null) this.policy = later;
+    else if (this.#isAdding) this.makesStream = false;
+    else return SYNTAX_ERROR;
     this.index += 1;
     return null;
   }

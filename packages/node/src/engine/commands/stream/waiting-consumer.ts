@@ -3,12 +3,13 @@ import { StreamId, ValueType } from "@ferrite/storage";
 import { CORRECTIONS_LEVEL } from "../../feature-level.ts";
 import type { WriteContext } from "../command.ts";
 import { collectionAt } from "../waiting-pops.ts";
-import { deliverNew } from "./group-delivery.ts";
-import { closeGroup, openGroup, openStream } from "./open-stream.ts";
+import { deliverNew, replyDelivery } from "./group-delivery.ts";
+import { closeGroup, openGroup, openStream, noGroup } from "./open-stream.ts";
 import { readOptions } from "./read-options.ts";
-import { replyForwards } from "./reply-entry.ts";
 import { replyKeys } from "./reply-streams.ts";
 import { seeConsumer } from "./see-consumer.ts";
+import { REDIS_7_2 } from "../../resp/redis-versions.ts";
+import { OTHER_TYPE } from "../lookup.ts";
 
 const STREAM_GONE = "UNBLOCKED the stream key no longer exists";
 const GROUP_GONE = "NOGROUP the consumer group this client was blocked on no longer exists";
@@ -33,11 +34,15 @@ export function newEntriesFor(context: WriteContext, index: number, enough: numb
 }
 
 export function serveConsumer(context: WriteContext, index: number): void {
-  const { keyspace, reply } = context;
+  const { reply } = context;
   const options = readOptions(context, true)!;
-  if (collectionAt(context, index, ValueType.Stream) === 0) return reply.error(STREAM_GONE);
-  if (!openGroup(context, openStream(context, index), options.group))
-    return reply.error(GROUP_GONE);
+  const isStream = collectionAt(context, index, ValueType.Stream) !== 0;
+  if (!isStream || !openGroup(context, openStream(context, index), options.group)) {
+    if (reply.redisVersion < REDIS_7_2) return reply.error(isStream ? GROUP_GONE : STREAM_GONE);
+    // Later versions give the errors of a new request.
+    if (openStream(context, index) === OTHER_TYPE) return;
+    return reply.error(`${noGroup(context, index, options.group)} in XREADGROUP with GROUP option`);
+  }
   const delivery = deliverNew(context, options, index);
   if (delivery === null) {
     seeConsumer(context, index, options.group + 1);
@@ -45,6 +50,6 @@ export function serveConsumer(context: WriteContext, index: number): void {
   }
   replyKeys(context, [{ keyIndex: index }], () => {
     if (delivery === null) reply.array(0);
-    else replyForwards(reply, keyspace, delivery.first!, delivery.ids.count);
+    else replyDelivery(context, options, delivery);
   });
 }

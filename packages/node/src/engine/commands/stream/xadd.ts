@@ -9,13 +9,15 @@ import { openStream } from "./open-stream.ts";
 import { replyId } from "./stream-id-text.ts";
 import { TrimOptions } from "./trim-options.ts";
 import { trimCost } from "./costs.ts";
+import { POLICY_ARGUMENT, trimStream } from "./references.ts";
+import { idempotentIdOf } from "./idempotent-id.ts";
 
-/** XADD key [NOMKSTREAM] [<MAXLEN | MINID> [= | ~] threshold [LIMIT count]] <* | id> field value [field value ...] */
+/** XADD key [NOMKSTREAM] [KEEPREF | DELREF | ACKED] [IDMPAUTO pid | IDMP pid iid] [<MAXLEN | MINID> [= | ~] threshold [LIMIT count]] <* | id> field value [field value ...] */
 export const xadd: WriteCommand = {
   kind: "write",
   name: "xadd",
   summary: "Appends an entry to a stream, and can trim the stream",
-  differs: "an entry is limited to 400 MiB",
+  differs: "an entry is limited to 400 MiB, and a producer ID or idempotent ID to 1,024 bytes",
   complexity: "O(1) to append, O(N) to trim N entries",
   since: "5.0.0",
   group: "stream",
@@ -39,6 +41,25 @@ export const xadd: WriteCommand = {
       token: "NOMKSTREAM",
       since: "6.2.0",
       flags: ["optional"],
+    },
+    POLICY_ARGUMENT,
+    {
+      name: "idmp",
+      type: "oneof",
+      since: "8.6.0",
+      flags: ["optional"],
+      arguments: [
+        { name: "pid", type: "string", token: "IDMPAUTO" },
+        {
+          name: "idmp",
+          type: "block",
+          token: "IDMP",
+          arguments: [
+            { name: "pid", type: "string" },
+            { name: "iid", type: "string" },
+          ],
+        },
+      ],
     },
     {
       name: "trim",
@@ -89,7 +110,7 @@ export const xadd: WriteCommand = {
     ["7.0.0", "Added the `<ms>-*` ID form, for which the server generates the sequence number."],
   ],
   tips: ["nondeterministic_output"],
-  cost: trimCost,
+  cost: trimCost(true),
   run: runXadd,
 };
 
@@ -101,8 +122,7 @@ const TOO_LARGE = "ERR Elements are too large to be stored";
 function runXadd(context: WriteContext): void {
   const { argv, keyspace, nowMs, reply } = context;
   const options = new TrimOptions(context, true);
-  if (!options.read()) return;
-  const problem = checkEntry(context, options);
+  const problem = options.read() ?? checkEntry(context, options);
   if (problem !== null) {
     reply.error(problem);
     return;
@@ -115,6 +135,15 @@ function runXadd(context: WriteContext): void {
   }
   const { streams } = keyspace;
   if (ref === 0) streams.make(new ArgumentRange().set(argv, 1), nowMs);
+  const message = options.producer === 0 ? null : idempotentIdOf(argv, options);
+  if (
+    message !== null &&
+    streams.idempotentIds.recognize(message.producer, message.id, nowMs, options.id)
+  ) {
+    streams.close();
+    replyId(reply, options.id);
+    return;
+  }
   if (streams.head.lastId.isLast) {
     reply.error(EXHAUSTED);
     return;
@@ -126,7 +155,9 @@ function runXadd(context: WriteContext): void {
   }
   const mayStem = context.featureLevel >= STREAM_STEMS_LEVEL;
   streams.rows.append(options.id, argv, options.index + 1, argv.count, mayStem);
-  const trimmed = options.trim === null ? 0 : streams.rows.trim(options.trim);
+  if (message !== null)
+    streams.idempotentIds.remember(message.producer, message.id, nowMs, options.id);
+  const trimmed = options.trim === null ? 0 : trimStream(streams, options.trim, options.policy);
   streams.close();
   context.changed(1, KeyEvent.Stream, "xadd");
   if (trimmed > 0) context.happened(1, KeyEvent.Stream, "xtrim");

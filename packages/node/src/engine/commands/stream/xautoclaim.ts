@@ -12,6 +12,7 @@ import { parseRangeStart } from "./parse-stream-id.ts";
 import { replyDelivered } from "./reply-entry.ts";
 import { replyId } from "./stream-id-text.ts";
 import { autoClaimCost } from "./costs.ts";
+import { noteAttempt } from "./see-consumer.ts";
 
 /** XAUTOCLAIM key group consumer min-idle-time start [COUNT count] [JUSTID] */
 export const xautoclaim: WriteCommand = {
@@ -108,6 +109,7 @@ function claimIdle(context: WriteContext, options: Options & { readonly minIdleM
   const { keyspace, nowMs, reply } = context;
   const { streams } = keyspace;
   const { group } = streams;
+  noteAttempt(context, 1, 3);
   const claimed = new IdList();
   const deleted = new IdList();
   const claim = {

@@ -11,6 +11,7 @@ import { INVALID_ID, readId } from "./parse-stream-id.ts";
 import { replyDelivered } from "./reply-entry.ts";
 import { replyId } from "./stream-id-text.ts";
 import { namedEntriesCost } from "./costs.ts";
+import { noteAttempt } from "./see-consumer.ts";
 
 /** XCLAIM key group consumer min-idle-time id [id ...] [IDLE ms] [TIME unix-time-milliseconds] [RETRYCOUNT count] [FORCE] [JUSTID] [LASTID id] */
 export const xclaim: WriteCommand = {
@@ -83,6 +84,7 @@ function runXclaim(context: WriteContext): void {
   }
   const { lastId } = keyspace.streams.group.record;
   if (options.lastId.compare(lastId) > 0) lastId.copyOf(options.lastId);
+  noteAttempt(context, 1, 3);
   const claimed = new IdList();
   for (let index = FIRST_ID; index < options.idsEnd; index += 1) {
     readId(argv.buffer, argv.starts[index], argv.ends[index], id);

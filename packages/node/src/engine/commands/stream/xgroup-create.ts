@@ -4,7 +4,7 @@ import type { WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 import { ArgumentRange } from "../arguments/argument-range.ts";
 import { OTHER_TYPE } from "../lookup.ts";
-import { openStreamOfGroup, readGroupOptions } from "./group-arguments.ts";
+import { openStreamOfGroup, readGroupOptions, entriesReadOf } from "./group-arguments.ts";
 import { closeGroup, openGroup } from "./open-stream.ts";
 import { parseId } from "./parse-stream-id.ts";
 import { subcommandSyntaxText } from "../registry/subcommand-syntax.ts";
@@ -76,7 +76,7 @@ function runXgroupCreate(context: WriteContext): void {
   const { record } = streams.group;
   record.clear();
   record.lastId.copyOf(id);
-  record.entriesRead = options.entriesRead;
+  record.entriesRead = entriesReadOf(context, options);
   closeGroup(context, 3);
   if (ref === 0) context.changed(2, KeyEvent.Stream, "xgroup-create");
   else context.happened(2, KeyEvent.Stream, "xgroup-create");

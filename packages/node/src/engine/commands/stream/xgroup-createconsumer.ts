@@ -41,7 +41,7 @@ function runXgroupCreateconsumer(context: WriteContext): void {
   const name = new ArgumentRange().set(argv, 4);
   const isThere = group.findConsumer(name);
   if (!isThere) {
-    seeConsumer(context, 2, 4);
+    seeConsumer(context, 2, 4, false);
     closeGroup(context, 3);
   }
   reply.integer(isThere ? 0 : 1);

@@ -2,7 +2,7 @@ import { StreamId } from "@ferrite/storage";
 import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
-import { openExistingGroup, readGroupOptions } from "./group-arguments.ts";
+import { openExistingGroup, readGroupOptions, entriesReadOf } from "./group-arguments.ts";
 import { closeGroup } from "./open-stream.ts";
 import { parseId, readEdge } from "./parse-stream-id.ts";
 import { subcommandSyntaxText } from "../registry/subcommand-syntax.ts";
@@ -61,7 +61,7 @@ function runXgroupSetid(context: WriteContext): void {
     return;
   }
   group.record.lastId.copyOf(id);
-  group.record.entriesRead = options.entriesRead;
+  group.record.entriesRead = entriesReadOf(context, options);
   closeGroup(context, 3);
   context.happened(2, KeyEvent.Stream, "xgroup-setid");
   reply.ok();

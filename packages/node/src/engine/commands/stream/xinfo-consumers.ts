@@ -3,6 +3,7 @@ import type { KeyContext, ReadCommand } from "../command.ts";
 import { openStreamOfInfo } from "./info-stream.ts";
 import { noGroupOfKey, openGroup } from "./open-stream.ts";
 import { consumersInfoCost } from "./costs.ts";
+import { REDIS_7_2 } from "../../resp/redis-versions.ts";
 
 /** XINFO CONSUMERS key groupname */
 export const xinfoConsumers: ReadCommand = {
@@ -41,15 +42,20 @@ function runXinfoConsumers(context: KeyContext): void {
     return;
   }
   const { consumers } = group.record;
+  const hasInactive = reply.redisVersion >= REDIS_7_2;
   reply.array(consumers.count);
   for (let rank = 0; rank < consumers.count; rank += 1) {
     const name = group.consumerAt(rank);
-    reply.map(3);
+    reply.map(hasInactive ? 4 : 3);
     reply.bulkText("name");
     reply.bulkRange(name.buffer, name.start, name.end);
     reply.bulkText("pending");
     reply.integer(group.ownedCount(group.consumer.number));
     reply.bulkText("idle");
     reply.integer(Math.max(nowMs - group.consumer.seenAtMs, 0));
+    if (!hasInactive) continue;
+    const { activeAtMs } = group.consumer;
+    reply.bulkText("inactive");
+    reply.integer(activeAtMs < 0 ? -1 : Math.max(nowMs - activeAtMs, 0));
   }
 }

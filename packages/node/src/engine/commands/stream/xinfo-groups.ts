@@ -51,6 +51,6 @@ function runXinfoGroups(context: KeyContext): void {
     reply.bulkText("entries-read");
     replyIfKnown(reply, record.entriesRead === UNKNOWN_READ ? null : record.entriesRead);
     reply.bulkText("lag");
-    replyIfKnown(reply, lagOf(head, record));
+    replyIfKnown(reply, lagOf(head, record, context.featureLevel));
   }
 }

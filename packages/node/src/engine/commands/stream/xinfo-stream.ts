@@ -10,6 +10,7 @@ import { replyGroupInFull } from "./reply-group.ts";
 import { replyId } from "./stream-id-text.ts";
 import { subcommandSyntaxText } from "../registry/subcommand-syntax.ts";
 import { streamInfoCost } from "./costs.ts";
+import { REDIS_8_6 } from "../../resp/redis-versions.ts";
 
 /** XINFO STREAM key [FULL [COUNT count]] */
 export const xinfoStream: ReadCommand = {
@@ -63,8 +64,7 @@ function runXinfoStream(context: KeyContext): void {
   const { argv, reply } = context;
   if (!openStreamOfInfo(context)) return;
   if (argv.count === 3) {
-    reply.map(10);
-    replyHead(context);
+    replyHead(context, 10);
     replyEdges(context);
     return;
   }
@@ -73,8 +73,7 @@ function runXinfoStream(context: KeyContext): void {
     reply.error(most);
     return;
   }
-  reply.map(9);
-  replyHead(context);
+  replyHead(context, 9);
   replyAll(context, most);
 }
 
@@ -93,9 +92,13 @@ function readCount(context: KeyContext): number | string {
   return count === 0 ? Infinity : Number(count);
 }
 
-function replyHead({ keyspace, reply }: KeyContext): void {
+/** `fields`: how many the whole reply has in Redis 7.0. */
+function replyHead(context: KeyContext, fields: number): void {
+  const { keyspace, reply } = context;
   const { streams } = keyspace;
   const { head } = streams;
+  const later = reply.redisVersion >= REDIS_8_6 ? idempotencyFields(context) : [];
+  reply.map(fields + later.length);
   reply.bulkText("length");
   reply.integer(head.length);
   reply.bulkText("radix-tree-keys");
@@ -111,6 +114,27 @@ function replyHead({ keyspace, reply }: KeyContext): void {
   reply.integer(head.added);
   reply.bulkText("recorded-first-entry-id");
   replyId(reply, head.firstId);
+  for (const [name, value] of later) {
+    reply.bulkText(name);
+    reply.integer(value);
+  }
+}
+
+function idempotencyFields({
+  keyspace,
+  nowMs,
+}: KeyContext): readonly (readonly [string, number])[] {
+  const { idempotentIds } = keyspace.streams;
+  const summary = idempotentIds.summary();
+  const tracked = idempotentIds.tracked(nowMs);
+  return [
+    ["idmp-duration", summary.durationSeconds],
+    ["idmp-maxsize", summary.idsPerProducerMax],
+    ["pids-tracked", tracked.producers],
+    ["iids-tracked", tracked.ids],
+    ["iids-added", summary.added],
+    ["iids-duplicates", summary.duplicates],
+  ];
 }
 
 function replyEdges({ keyspace, reply }: KeyContext): void {

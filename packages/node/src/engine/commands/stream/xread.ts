@@ -1,5 +1,5 @@
 import { StreamId } from "@ferrite/storage";
-import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
+import { COLLECTIONS_LEVEL, REDIS_8_LEVEL } from "../../feature-level.ts";
 import type { AwaitedRead, KeyContext, ReadCommand } from "../command.ts";
 import { OTHER_TYPE } from "../lookup.ts";
 import { STREAM_QUEUE } from "../waiting-line.ts";
@@ -45,7 +45,7 @@ export const xread: ReadCommand = {
       ],
     },
   ],
-  history: [["7.4.0", "Added the `+` ID, which reads the last entry (not available in scripts)."]],
+  history: [["7.4.0", "Added the `+` ID, which reads the last entry."]],
   cost: streamReadCost,
   run: runXread,
   waits: {
@@ -124,7 +124,8 @@ function readFrom(
     else from.toFirst();
     return true;
   }
-  if (argv.isWord(index, LAST_ENTRY) && context.isInScript !== true) {
+  const knowsLastEntry = context.isInScript !== true || context.featureLevel! >= REDIS_8_LEVEL;
+  if (knowsLastEntry && argv.isWord(index, LAST_ENTRY)) {
     if (!isThere || !readBeforeLastEntry(keyspace, from)) from.toLast();
     return true;
   }

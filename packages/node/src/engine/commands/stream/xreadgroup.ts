@@ -3,20 +3,29 @@ import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { OTHER_TYPE } from "../lookup.ts";
 import { groupQueue } from "../waiting-line.ts";
-import { deliverAgain, deliverNew, type Delivery } from "./group-delivery.ts";
-import { noGroup, openGroup, openStream, openStreamToRead } from "./open-stream.ts";
+import {
+  deliverAgain,
+  deliverNew,
+  type Delivery,
+  claimIdle,
+  replyDelivery,
+} from "./group-delivery.ts";
+import { noGroup, openGroup, openStream, openStreamToRead, closeGroup } from "./open-stream.ts";
 import { parseId } from "./parse-stream-id.ts";
 import { portionOf, readOptions, readTimeoutMsOf, type ReadOptions } from "./read-options.ts";
-import { replyDelivered, replyForwards } from "./reply-entry.ts";
 import { replyKeys } from "./reply-streams.ts";
 import { newEntriesFor, serveConsumer } from "./waiting-consumer.ts";
 import { groupReadCost } from "./costs.ts";
+import { noteAttempt } from "./see-consumer.ts";
+import { IdList } from "./id-list.ts";
+import { REDIS_7_4 } from "../../resp/redis-versions.ts";
 
-/** XREADGROUP GROUP group consumer [COUNT count] [BLOCK milliseconds] [NOACK] STREAMS key [key ...] id [id ...] */
+/** XREADGROUP GROUP group consumer [COUNT count] [BLOCK milliseconds] [CLAIM min-idle-time] [NOACK] STREAMS key [key ...] id [id ...] */
 export const xreadgroup: WriteCommand = {
   kind: "write",
   name: "xreadgroup",
   summary: "Returns new or pending entries for a consumer in a group, optionally blocking",
+  differs: "`CLAIM` scans all pending entries of the group",
   complexity: "O(M) for M entries returned; XADD costs O(N) for N clients blocked on the stream",
   since: "5.0.0",
   group: "stream",
@@ -43,6 +52,7 @@ export const xreadgroup: WriteCommand = {
     },
     { name: "count", type: "integer", token: "COUNT", flags: ["optional"] },
     { name: "milliseconds", type: "integer", token: "BLOCK", flags: ["optional"] },
+    { name: "min-idle-time", type: "integer", token: "CLAIM", since: "8.4.0", flags: ["optional"] },
     { name: "noack", type: "pure-token", token: "NOACK", flags: ["optional"] },
     {
       name: "streams",
@@ -57,20 +67,23 @@ export const xreadgroup: WriteCommand = {
   cost: groupReadCost,
   run: runXreadgroup,
   waits: {
-    timeoutMsOf: (argv) => readTimeoutMsOf(argv, true),
+    timeoutMsOf: (argv, featureLevel) => readTimeoutMsOf(argv, true, featureLevel),
     stock: newEntriesFor,
     portionOf,
     serve: serveConsumer,
   },
 };
 
-const NO_LAST_ID =
-  "ERR The $ ID is meaningless in the context of XREADGROUP: you want to read the history of this consumer by specifying a proper ID, or use the > ID to get new messages. The $ ID would just return an empty result set.";
+function meaninglessIdText(id: string): string {
+  return `ERR The ${id} ID is meaningless in the context of XREADGROUP: you want to read the history of this consumer by specifying a proper ID, or use the > ID to get new messages. The ${id} ID would just return an empty result set.`;
+}
+
+/** A client that blocks with CLAIM looks for idle entries at most this often, because each look goes through the log. */
+const CLAIM_INTERVAL_MS_MIN = 100;
 
 const from = new StreamId();
 
 function runXreadgroup(context: WriteContext): void {
-  const { keyspace, reply } = context;
   const options = readOptions(context, true);
   if (options === null) return;
   for (let place = 0; place < options.streams; place += 1) {
@@ -81,30 +94,35 @@ function runXreadgroup(context: WriteContext): void {
   const line = options.blockMs === null ? undefined : context.line;
   const queue = line === undefined ? "" : groupQueue(context.argv.latin1(options.group));
   const deliveries: Delivery[] = [];
+  let nextIdleInMs = Infinity;
   for (let place = 0; place < options.streams; place += 1) {
     const keyIndex = options.keysFrom + place;
-    const wantsNew = isNew(context, options, keyIndex);
-    if (wantsNew && line?.isTaken(keyIndex, queue) === true) continue;
     if (isOfSeveral) openGroup(context, openStream(context, keyIndex), options.group);
-    const delivery = wantsNew
-      ? deliverNew(context, options, keyIndex)
-      : deliverAgain(context, options, keyIndex, from);
-    if (delivery !== null) deliveries.push(delivery);
+    if (!isNew(context, options, keyIndex)) {
+      deliveries.push(deliverAgain(context, options, keyIndex, from));
+      continue;
+    }
+    if (noteAttempt(context, keyIndex, options.group + 1)) closeGroup(context, options.group);
+    const { claimIdleMs } = options;
+    const claimed =
+      claimIdleMs === null ? null : claimIdle(context, options, keyIndex, claimIdleMs);
+    const rest =
+      claimed === null ? options : { ...options, most: options.most - claimed.ids.count };
+    const mayRead = rest.most > 0 && line?.isTaken(keyIndex, queue) !== true;
+    const delivery = mayRead ? deliverNew(context, rest, keyIndex) : null;
+    if (claimed !== null && claimed.ids.count > 0) {
+      deliveries.push({ keyIndex, ids: new IdList(), first: null, ...delivery, claimed });
+    } else if (delivery !== null) deliveries.push(delivery);
+    nextIdleInMs = Math.min(nextIdleInMs, claimed?.nextIdleInMs ?? Infinity);
   }
   if (deliveries.length === 0 && line !== undefined) {
-    line.join({ first: options.keysFrom, count: options.streams, queue });
+    const retryAfterMs = Math.max(nextIdleInMs, CLAIM_INTERVAL_MS_MIN);
+    line.join({ first: options.keysFrom, count: options.streams, queue, retryAfterMs });
     return;
   }
-  replyKeys(context, deliveries, ({ keyIndex, ids, first }) => {
-    if (isOfSeveral) openStream(context, keyIndex);
-    if (first !== null) {
-      replyForwards(reply, keyspace, first, ids.count);
-      return;
-    }
-    reply.array(ids.count);
-    for (let place = 0; place < ids.count; place += 1) {
-      replyDelivered(reply, keyspace, ids.at(place));
-    }
+  replyKeys(context, deliveries, (delivery) => {
+    if (isOfSeveral) openStream(context, delivery.keyIndex);
+    replyDelivery(context, options, delivery);
   });
 }
 
@@ -119,8 +137,8 @@ function check(context: WriteContext, options: ReadOptions, keyIndex: number): b
     return false;
   }
   const index = keyIndex + options.streams;
-  if (argv.isWord(index, "$")) {
-    reply.error(NO_LAST_ID);
+  if (argv.isWord(index, "$") || (argv.isWord(index, "+") && reply.redisVersion >= REDIS_7_4)) {
+    reply.error(meaninglessIdText(argv.latin1(index)));
     return false;
   }
   return argv.isWord(index, ">") || parseId(context, index, from);

@@ -5,8 +5,9 @@ import { OTHER_TYPE } from "../lookup.ts";
 import { openStream } from "./open-stream.ts";
 import { TrimOptions } from "./trim-options.ts";
 import { trimCost } from "./costs.ts";
+import { POLICY_ARGUMENT, trimStream } from "./references.ts";
 
-/** XTRIM key <MAXLEN | MINID> [= | ~] threshold [LIMIT count] */
+/** XTRIM key <MAXLEN | MINID> [= | ~] threshold [LIMIT count] [KEEPREF | DELREF | ACKED] */
 export const xtrim: WriteCommand = {
   kind: "write",
   name: "xtrim",
@@ -52,21 +53,24 @@ export const xtrim: WriteCommand = {
         { name: "count", type: "integer", token: "LIMIT", since: "6.2.0", flags: ["optional"] },
       ],
     },
+    POLICY_ARGUMENT,
   ],
   history: [["6.2.0", "Added the `MINID` and `LIMIT` options."]],
   tips: ["nondeterministic_output"],
-  cost: trimCost,
+  cost: trimCost(false),
   run: runXtrim,
 };
 
 function runXtrim(context: WriteContext): void {
   const { keyspace, reply } = context;
   const options = new TrimOptions(context, false);
-  if (!options.read()) return;
+  const problem = options.read();
+  if (problem !== null) return reply.error(problem);
   const ref = openStream(context, 1);
   if (ref === OTHER_TYPE) return;
   const { streams } = keyspace;
-  const trimmed = ref === 0 || options.trim === null ? 0 : streams.rows.trim(options.trim);
+  const trimmed =
+    ref === 0 || options.trim === null ? 0 : trimStream(streams, options.trim, options.policy);
   // A row whose entries were all deleted before goes without being counted.
   if (ref !== 0) streams.close();
   if (trimmed > 0) context.changed(1, KeyEvent.Stream, "xtrim");

@@ -5,7 +5,7 @@ import type { KeyContext, ReadCommand } from "../command.ts";
 import { KEY, READ_KEY } from "../sketch/key-specs.ts";
 import { findElement, openSetToRead } from "./found-set.ts";
 import { quantizationName } from "./quantization-name.ts";
-import { shortDecimal } from "./short-decimal.ts";
+import { shortDecimal } from "../../resp/short-decimal.ts";
 import { vectorCost } from "./scan-cost.ts";
 
 /** VEMB key element [RAW] */

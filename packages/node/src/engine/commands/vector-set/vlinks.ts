@@ -6,7 +6,7 @@ import { KEY, READ_KEY } from "../sketch/key-specs.ts";
 import { findElement, openSetToRead } from "./found-set.ts";
 import { nearestOf, nearestOfAll } from "./nearest-elements.ts";
 import { pickCandidates } from "./picked-candidates.ts";
-import { shortDecimal } from "./short-decimal.ts";
+import { shortDecimal } from "../../resp/short-decimal.ts";
 import { VectorCode } from "./vector-code.ts";
 import { VectorDistance } from "./vector-distance.ts";
 import { vectorSearchCost } from "./scan-cost.ts";

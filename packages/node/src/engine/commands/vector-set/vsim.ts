@@ -10,7 +10,7 @@ import { project } from "./projection.ts";
 import { replyAttribute } from "./reply-attribute.ts";
 import { readSearchOptions, type SearchOptions } from "./search-options.ts";
 import { INVALID_VECTOR, SentVector } from "./sent-vector.ts";
-import { shortDecimal } from "./short-decimal.ts";
+import { shortDecimal } from "../../resp/short-decimal.ts";
 import { inputProblem } from "./vadd.ts";
 import { VectorCode } from "./vector-code.ts";
 import { VectorDistance } from "./vector-distance.ts";

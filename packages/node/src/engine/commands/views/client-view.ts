@@ -38,6 +38,12 @@ export interface ClientView {
   database: number;
   noEvict: boolean;
   noTouch: boolean;
+  /** See Reply. */
+  readonly redisVersion: number;
+  /** These three count from the start of the connection. */
+  readonly receivedBytes: number;
+  readonly sentBytes: number;
+  readonly commandCount: number;
   /** It is shown what the clients of this node ask for (MONITOR). */
   isMonitor: boolean;
   /**

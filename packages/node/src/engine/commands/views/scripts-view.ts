@@ -20,6 +20,8 @@ export interface ScriptCaller {
   readonly lookups?: { hits: number; misses: number } | undefined;
   /** See KeyContext; absent where nothing can be written, and so no member has to come to the same. */
   readonly featureLevel?: number;
+  /** See WriteContext. A script that runs outside the log has the version of its reply. */
+  readonly redisVersion?: number;
   readonly budget?: BudgetView | undefined;
 }
 

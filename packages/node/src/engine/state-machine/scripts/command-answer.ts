@@ -3,13 +3,14 @@
  * which scripts have until they ask for RESP3, nothing is false and doubles are strings.
  */
 import { addEffort } from "../../commands/effort.ts";
-import { formatDouble } from "../../resp/double.ts";
+import { formatDoubleAs } from "../../resp/double.ts";
 import { byteString } from "../../resp/byte-strings.ts";
 import type { Reply } from "../../resp/reply.ts";
 import { ENTRY_BYTES, meter } from "../../lua/values/meter.ts";
 import { hashString } from "../../lua/values/string-hash.ts";
 import { LuaTable } from "../../lua/values/table.ts";
 import type { LuaValue } from "../../lua/values/value.ts";
+import { REDIS_7_0 } from "../../resp/redis-versions.ts";
 
 const OK_HASH: number = hashString("ok");
 const ERR_HASH: number = hashString("err");
@@ -31,6 +32,7 @@ const VALUE_STEPS = 8;
 
 export class CommandAnswer implements Reply {
   protocol: 2 | 3 = 2;
+  redisVersion: number = REDIS_7_0;
   value: LuaValue = undefined;
   /** Null unless the whole answer is an error. */
   errorText: string | null = null;
@@ -126,7 +128,7 @@ export class CommandAnswer implements Reply {
 
   double(value: number): void {
     if (this.protocol === 3) this.#single("double", value);
-    else this.decimal(formatDouble(value));
+    else this.decimal(formatDoubleAs(this.redisVersion, value));
   }
 
   decimal(text: string): void {

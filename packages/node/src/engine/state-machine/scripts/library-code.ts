@@ -18,6 +18,7 @@ import type { Runtimes } from "./runtimes.ts";
 import type { Sha1 } from "../../commands/views/sha1.ts";
 import { LoadMeter } from "./script-budget.ts";
 import type { BudgetView } from "../../commands/views/budget-view.ts";
+import { redisVersionOf } from "./script-commands.ts";
 
 const CHUNK_NAME = "@user_function";
 /** Arguments of FCALL before the keys. */
@@ -123,7 +124,11 @@ export class LibraryCode {
       argumentList(argv, KEYS_AT, argumentsAt),
       argumentList(argv, argumentsAt, argv.count),
     ];
-    const start = { runtime: runtimes.functions, callee: found.callback, values };
+    const start = {
+      runtime: runtimes.running("function", redisVersionOf(caller)),
+      callee: found.callback,
+      values,
+    };
     try {
       runner.run(facts, start, caller, call);
     } finally {

@@ -2,7 +2,7 @@
  * The table `redis` that scripts see. Its fields are set in the order in which Redis sets them, which decides the order of `pairs`. Errors are
  * Redis' own, also where they count wrongly.
  */
-import { REDIS_VERSION } from "../../commands/redis-version.ts";
+import { versionText } from "../../commands/redis-version.ts";
 import {
   nativeFunction,
   NOTHING,
@@ -17,6 +17,7 @@ import type { LuaValue } from "../../lua/values/value.ts";
 import { errorTable } from "./command-answer.ts";
 import type { ScriptCommands } from "./script-commands.ts";
 import type { Sha1 } from "../../commands/views/sha1.ts";
+import { REDIS_7_0 } from "../../resp/redis-versions.ts";
 
 /** Of `redis.log`; the last one is the most important. */
 const LOG_LEVELS = ["debug", "verbose", "notice", "warning"] as const;
@@ -33,12 +34,17 @@ const REPLICATION_FLAGS: Readonly<Record<string, number>> = {
 type Field = readonly [name: string, value: LuaValue | NativeFunction];
 
 /** For scripts and functions that run. `forTexts`: scripts have a few functions more than functions do. */
-export function redisLibrary(commands: ScriptCommands, sha1: Sha1, forTexts: boolean): LuaTable {
+export function redisLibrary(
+  commands: ScriptCommands,
+  sha1: Sha1,
+  forTexts: boolean,
+  redisVersion: number,
+): LuaTable {
   return tableOf([
     ["call", (call) => runCommand(commands, call, true)],
     ["pcall", (call) => runCommand(commands, call, false)],
     ...logFields(commands),
-    ...versionFields(),
+    ...versionFields(redisVersion),
     ["setresp", (call) => setProtocol(commands, call)],
     ["sha1hex", (call) => hashText(sha1, call)],
     ["error_reply", errorReply],
@@ -50,9 +56,18 @@ export function redisLibrary(commands: ScriptCommands, sha1: Sha1, forTexts: boo
   ]);
 }
 
+/** The table `os` of Redis 7.4. */
+export function osLibrary(commands: ScriptCommands): LuaTable {
+  return tableOf([["clock", () => commands.workSeconds()]]);
+}
+
 /** While a library is loaded, there is only this. */
 export function loadingLibrary(register: NativeFunction, commands: ScriptCommands): LuaTable {
-  return tableOf([["register_function", register], ...logFields(commands), ...versionFields()]);
+  return tableOf([
+    ["register_function", register],
+    ...logFields(commands),
+    ...versionFields(REDIS_7_0),
+  ]);
 }
 
 /** There is no debugger to stop for or to tell. */
@@ -77,11 +92,12 @@ function logFields(commands: ScriptCommands): readonly Field[] {
   ];
 }
 
-function versionFields(): readonly Field[] {
-  const [major, minor, patch] = REDIS_VERSION.split(".").map(Number);
+function versionFields(redisVersion: number): readonly Field[] {
+  const text = versionText(redisVersion);
+  const [major, minor, patch] = text.split(".").map(Number);
   return [
     ["REDIS_VERSION_NUM", (major << 16) | (minor << 8) | patch],
-    ["REDIS_VERSION", REDIS_VERSION],
+    ["REDIS_VERSION", text],
   ];
 }
 

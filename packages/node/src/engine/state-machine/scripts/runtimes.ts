@@ -5,10 +5,11 @@
 import type { AgreedSettings } from "../../commands/agreed-settings.ts";
 import { LuaRuntime, type LuaLimits, type NativeFunction } from "../../lua/index.ts";
 import { SCRIPT_MEMORY_LEVEL, SCRIPT_WORK_LEVEL } from "../../feature-level.ts";
-import { loadingLibrary, redisLibrary } from "./redis-library.ts";
+import { loadingLibrary, redisLibrary, osLibrary } from "./redis-library.ts";
 import type { ScriptCommands } from "./script-commands.ts";
 import { entriesOf } from "./table-entries.ts";
 import type { Sha1 } from "../../commands/views/sha1.ts";
+import { REDIS_7_4 } from "../../resp/redis-versions.ts";
 
 /** `lua-memory-limit`: what one script may make, forgotten or not. V8 holds a multiple of it at worst. */
 const SCRIPT_BYTES_MAX = 128 * 1024 * 1024;
@@ -29,22 +30,20 @@ export interface RuntimesParts {
 /** Of a script: of many cluster nodes few have any, so they are made when somebody asks. */
 export class Runtimes {
   readonly #parts: RuntimesParts;
-  #texts: LuaRuntime | null = null;
-  #functions: LuaRuntime | null = null;
+  /** By Redis version. */
+  readonly #texts = new Map<number, LuaRuntime>();
+  readonly #functions = new Map<number, LuaRuntime>();
   #loading: LuaRuntime | null = null;
 
   constructor(parts: RuntimesParts) {
     this.#parts = parts;
   }
 
-  get texts(): LuaRuntime {
-    this.#texts ??= this.#made(true);
-    return this.#limited(this.#texts);
-  }
-
-  get functions(): LuaRuntime {
-    this.#functions ??= this.#made(false);
-    return this.#limited(this.#functions);
+  running(kind: "script" | "function", redisVersion: number): LuaRuntime {
+    const runtimes = kind === "script" ? this.#texts : this.#functions;
+    if (!runtimes.has(redisVersion))
+      runtimes.set(redisVersion, this.#made(kind === "script", redisVersion));
+    return this.#limited(runtimes.get(redisVersion)!);
   }
 
   /** `isFirst`: the cluster does not have the library yet. */
@@ -74,11 +73,12 @@ export class Runtimes {
     return runtime;
   }
 
-  #made(forTexts: boolean): LuaRuntime {
+  #made(forTexts: boolean, redisVersion: number): LuaRuntime {
     const { commands, sha1 } = this.#parts;
     const runtime = new LuaRuntime({ bytesMax: SCRIPT_BYTES_MAX });
     runtime.drawSeed = () => commands.drawSeed();
-    runtime.globals.set("redis", redisLibrary(commands, sha1, forTexts));
+    runtime.globals.set("redis", redisLibrary(commands, sha1, forTexts, redisVersion));
+    if (redisVersion >= REDIS_7_4) runtime.globals.set("os", osLibrary(commands));
     runtime.protect();
     return runtime;
   }

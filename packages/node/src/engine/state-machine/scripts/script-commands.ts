@@ -14,9 +14,9 @@ import type {
   ScriptContext,
 } from "../../commands/command.ts";
 import type { KeyEvent } from "../../commands/key-event.ts";
-import { isForScripts } from "../../commands/scripting/for-scripts.ts";
+import { isForScripts, isBlockingPop } from "../../commands/scripting/for-scripts.ts";
 import { ALLOW_OOM, NO_WRITES } from "../../commands/scripting/script-flags.ts";
-import { FEATURE_LEVEL_MAX, SCRIPT_ARGUMENTS_LEVEL } from "../../feature-level.ts";
+import { FEATURE_LEVEL_MAX, SCRIPT_ARGUMENTS_LEVEL, REDIS_8_LEVEL } from "../../feature-level.ts";
 import type {
   AudienceView,
   ScriptCall,
@@ -35,7 +35,7 @@ import {
 } from "../../lua/values/meter.ts";
 import { Argv } from "../../resp/argv.ts";
 import { writeByteString } from "../../resp/byte-strings.ts";
-import { formatDouble } from "../../resp/double.ts";
+import { formatDoubleAs } from "../../resp/double.ts";
 import type { Reply } from "../../resp/reply.ts";
 import type { Computations } from "../../commands/computations.ts";
 import type { KeyChanges } from "../key-changes.ts";
@@ -47,6 +47,7 @@ import { levelInScripts } from "../../commands/registry/command-level.ts";
 import { scriptAbort, type ScriptBudget } from "./script-budget.ts";
 import { OverBudget } from "../../commands/views/budget-view.ts";
 import { costOf } from "../budget/transaction-cost.ts";
+import { REDIS_7_2 } from "../../resp/redis-versions.ts";
 
 /** What each command costs a script besides its answer, in steps of the engine: they take about as long. */
 const COMMAND_STEPS = 64;
@@ -76,6 +77,10 @@ export interface ScriptCommandsParts {
   readonly changes: KeyChanges;
   readonly computations: Computations;
   readonly settings: { readonly current: AgreedSettings };
+}
+
+export function redisVersionOf(caller: ScriptCaller): number {
+  return caller.redisVersion ?? caller.reply.redisVersion;
 }
 
 export class ScriptCommands {
@@ -110,6 +115,7 @@ export class ScriptCommands {
     this.#context.begin(caller, call);
     call.outlet?.began(caller.argv, call.keyCount);
     this.answer.protocol = 2;
+    this.answer.redisVersion = redisVersionOf(caller);
     this.#user = this.#parts.check.user(call.userId);
     this.#context.isReadOnly = call.isReadOnly || (flags & NO_WRITES) !== 0;
     this.#lacksMemory = call.lacksMemory && (flags & ALLOW_OOM) === 0;
@@ -117,6 +123,15 @@ export class ScriptCommands {
 
   log(level: ScriptLogLevel, text: string): void {
     this.#context.outlet?.logged(level, text);
+  }
+
+  /** For `os.clock`. Real CPU time differs between nodes, so this is the work that the request has been charged for. */
+  workSeconds(): number {
+    const script = this.#budget;
+    if (script === null) throw new Error("invariant: a script that has os.clock has a budget");
+    script.pause();
+    script.resume();
+    return script.budget.workNs / 1e9;
   }
 
   /** For the random numbers of the script: of the entry, so that they are the same on all nodes and others for each script. */
@@ -146,7 +161,7 @@ export class ScriptCommands {
         spendUnderBudget(0, argv.growthFor(value.length));
         argv.add(value);
       } else if (typeof value === "number") {
-        const text = formatDouble(value);
+        const text = formatDoubleAs(this.answer.redisVersion, value);
         if (!Number.isSafeInteger(value))
           spendWork(text.includes("e") ? EXPONENT_WORK : FRACTION_WORK);
         argv.add(text);
@@ -177,14 +192,17 @@ export class ScriptCommands {
 
   #refusal(command: RunnableCommand): string | null {
     const { flags } = command;
-    if (!isForScripts(command)) return NOT_ALLOWED;
+    const { argv, featureLevel, redisVersion } = this.#context;
+    if (!isForScripts(command, featureLevel)) return NOT_ALLOWED;
     // Other commands that some member lacks are not found at all.
-    if ((command.scriptsNeedLevel ?? levelInScripts(command)) > this.#context.featureLevel)
-      return NOT_ALLOWED;
+    if ((command.scriptsNeedLevel ?? levelInScripts(command)) > featureLevel) return NOT_ALLOWED;
     const verdict = this.#verdict(command);
     if (verdict !== Verdict.Allowed) return this.#denial(command, verdict);
     const waits = command.kind === "edge" ? undefined : command.waits;
-    if (waits !== undefined && waits.timeoutMsOf(this.#context.argv) !== null) {
+    // A script has no wait queue, so a blocking command replies as it would after its timeout.
+    const mayHaveTimeout =
+      redisVersion >= REDIS_7_2 || (featureLevel >= REDIS_8_LEVEL && isBlockingPop(command));
+    if (waits !== undefined && !mayHaveTimeout && waits.timeoutMsOf(argv, featureLevel) !== null) {
       return `ERR ${command.name} command is not allowed with BLOCK option from scripts`;
     }
     const isWrite = command.kind === "write";
@@ -372,6 +390,10 @@ class NestedContext implements ScriptContext {
 
   random(): number {
     return this.#caller!.random();
+  }
+
+  get redisVersion(): number {
+    return this.reply.redisVersion;
   }
 
   get settings(): AgreedSettings {

@@ -4,6 +4,7 @@ import { hashString } from "../../lua/values/string-hash.ts";
 import { argumentList, messageOf, type Runner } from "./runner.ts";
 import type { Runtimes } from "./runtimes.ts";
 import type { Sha1 } from "../../commands/views/sha1.ts";
+import { redisVersionOf } from "./script-commands.ts";
 
 const CHUNK_NAME = "@user_script";
 /** Arguments of EVAL before the keys. */
@@ -55,7 +56,7 @@ export class ScriptText implements CachedScript {
     const error = this.#chunk === null ? this.compile() : null;
     if (error !== null) return caller.reply.error(error);
     const { runner, runtimes } = this.#engine;
-    const runtime = runtimes.texts;
+    const runtime = runtimes.running("script", redisVersionOf(caller));
     const { argv } = caller;
     const argumentsAt = KEYS_AT + call.keyCount;
     const values = (): readonly [] => {

@@ -60,6 +60,8 @@ export abstract class ClientState implements ClientView {
   changesUsers = false;
   lastInteractionAtMs: number;
   lastWriteIndex = 0;
+  receivedBytes = 0;
+  commandCount = 0;
   /** The last command it asked for, allowed or not. */
   lastCommand: RunnableCommand | null = null;
   /** Of a client within the process: what its writes go by, by the name of their first key. */
@@ -128,6 +130,14 @@ export abstract class ClientState implements ClientView {
   usersChanged(users: UserTable): void {
     this.access.refresh(users);
     this.decoder.authenticated = this.access.user !== null;
+  }
+
+  get redisVersion(): number {
+    return this.output.reply.redisVersion;
+  }
+
+  get sentBytes(): number {
+    return this.output.sentBytes;
   }
 
   get protocol(): 2 | 3 {

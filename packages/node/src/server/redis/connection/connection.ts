@@ -42,6 +42,7 @@ import {
 } from "../client/client-turns.ts";
 import { PASSING_STALLS, Stall } from "./stall.ts";
 import { Transaction } from "../transactions/transaction.ts";
+import { ANNOUNCED_VERSIONS } from "../../../engine/commands/redis-version.ts";
 
 /** Shared by all connections: arguments are used up before another request is decoded. */
 const sharedArgv = new Argv();
@@ -76,6 +77,8 @@ export class Connection extends ClientStream implements WriteClient, TurnTaker {
     isImplicitDefault: ImplicitDefault,
   ) {
     super(identity, stream, host, isImplicitDefault);
+    this.output.reply.announcedVersion = () =>
+      ANNOUNCED_VERSIONS.get(host.config().announcedRedisVersion)!;
     const context = new ConnectionContext(this, host.view);
     this.#pipeline = new Pipeline(this, context);
     this.transaction = new Transaction(host.watchedKeys, host.limits);
@@ -193,6 +196,7 @@ export class Connection extends ClientStream implements WriteClient, TurnTaker {
     const { counters } = this.host.view;
     counters.reads++;
     counters.netInputBytes += length;
+    this.receivedBytes += length;
     this.lastInteractionAtMs = this.host.clock.nowMs();
     if (this.input.length === 0 && this.#stall === Stall.None) {
       this.#lentBytes = length;

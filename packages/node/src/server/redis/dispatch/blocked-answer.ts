@@ -11,9 +11,15 @@ import type { BlockedClient, BlockedRequest } from "../../../cluster/replica/wri
 import { Argv } from "../../../engine/resp/argv.ts";
 import type { Reply } from "../../../engine/resp/reply.ts";
 import { SilentReply } from "../../../engine/resp/silent-reply.ts";
-import { readCommandRecord } from "../../../engine/state-machine/command-record.ts";
+import {
+  readCommandRecord,
+  withRedisVersion,
+} from "../../../engine/state-machine/command-record.ts";
 import type { ClientStream, Withdraw } from "../client/client-stream.ts";
 import { countCommand, lateRefusal } from "./command-runner.ts";
+import { loggedVersion } from "./logged-version.ts";
+import { REDIS_7_2 } from "../../../engine/resp/redis-versions.ts";
+import { encodeMultibulk } from "../../../engine/resp/multibulk.ts";
 
 const NOBODY: Reply = new SilentReply();
 /** Of a request that is looked at again. */
@@ -26,6 +32,8 @@ class BlockedAnswer implements BlockedClient {
   readonly #aclRevision: number;
   #reply: Reply | null = null;
   #waiting: { resume(): void } | null = null;
+  /** A blocked read whose keys are tracked again when it is served, as since Redis 7.2. */
+  trackedRequest: Buffer | null = null;
   #isOver = false;
   #startedMs = 0;
   /** Of the write that has just run, until it is known whether it waits. */
@@ -114,6 +122,10 @@ class BlockedAnswer implements BlockedClient {
   }
 
   readAnswered(): void {
+    if (this.trackedRequest !== null) {
+      readCommandRecord(this.trackedRequest, 0, this.trackedRequest.length, awaitedArgv);
+      this.#client.host.tracking.ran(this.#client, this.#command, awaitedArgv);
+    }
     this.#end();
   }
 
@@ -154,7 +166,9 @@ export function blockOnWrite(
   countCommand(client, command);
   const counts = host.statistics.of(command);
   const answer = new BlockedAnswer(client, command);
-  const blocked = host.writePath.submitBlocking(request, answer, {
+  const bytes = request.buffer.subarray(request.start, request.end);
+  const buffer = withRedisVersion(loggedVersion(client, command), bytes);
+  const blocked = host.writePath.submitBlocking({ buffer, start: 0, end: buffer.length }, answer, {
     userId: access.user.id,
     timeoutMs,
     database: client.database,
@@ -199,6 +213,8 @@ export function blockOnRead(
   if (client.tracking !== null) {
     // Also when it has found nothing yet: the client hears that something came, and then gets it.
     host.tracking.ran(client, command, argv);
+    if (blocked !== null && client.redisVersion >= REDIS_7_2)
+      answer.trackedRequest = encodeMultibulk(argv);
     host.tracking.ended(client, command);
   }
   if (blocked !== null) answer.wait(blocked);

@@ -163,6 +163,7 @@ export function countCommand(client: ClientStream, command: RunnableCommand): vo
 export function countRun(client: ClientStream, command: RunnableCommand): void {
   const { host } = client;
   host.view.counters.commandsProcessed++;
+  client.commandCount++;
   if (host.audited.has(command)) {
     host.audit.record(dangerousCommand(auditClient(client), { command: command.name }));
   }

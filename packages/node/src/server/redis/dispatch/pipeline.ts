@@ -8,7 +8,7 @@
  *           GET a           PING -> DeferredQueue <----------------------------' runs what has its turn now
  */
 import type { RunnableCommand, WriteCommand } from "../../../engine/commands/command.ts";
-import { inDatabase } from "../../../engine/state-machine/command-record.ts";
+import { inDatabase, withRedisVersion } from "../../../engine/state-machine/command-record.ts";
 import type { WriteClient, QueuedRead } from "../../../engine/state-machine/write-client.ts";
 import { Argv } from "../../../engine/resp/argv.ts";
 import { Decoder } from "../../../engine/resp/decoder.ts";
@@ -30,6 +30,9 @@ import { runQueued, runTransaction } from "./queued-commands.ts";
 import { growthOf } from "./write-growth.ts";
 import { codeOf } from "../monitoring/statistics.ts";
 import { WritesInFlight } from "./writes-in-flight.ts";
+import { loggedVersion } from "./logged-version.ts";
+import { REDIS_7_0 } from "../../../engine/resp/redis-versions.ts";
+import { stampRedisVersion } from "../../../engine/state-machine/transaction-record.ts";
 
 /** With more any write may take long: some ten thousand members fit into it. */
 const SHORT_WRITE_BYTES_MAX = 128 * 1024;
@@ -89,7 +92,7 @@ export class Pipeline {
 
   /** Sends the write `buffer[start, end)` on its way, or answers why not. */
   submit(command: RunnableCommand, buffer: Buffer, start: number, end: number): number {
-    if (this.#client.database !== 0) {
+    if (this.#client.database !== 0 || loggedVersion(this.#client, command) !== REDIS_7_0) {
       return this.submitMarked(command, buffer.subarray(start, end));
     }
     const sizeBytes = end - start;
@@ -105,7 +108,8 @@ export class Pipeline {
 
   /** The same for one whose record says more than the client did. */
   submitMarked(command: RunnableCommand, marked: Buffer): number {
-    const record = inDatabase(this.#client.database, marked);
+    const version = loggedVersion(this.#client, command);
+    const record = inDatabase(this.#client.database, withRedisVersion(version, marked));
     const { length } = record;
     const room = this.#roomFor(length);
     if (room !== TAKEN) return room;
@@ -125,6 +129,7 @@ export class Pipeline {
     const room = this.#roomFor(length);
     if (room !== TAKEN) return room;
     const { host } = this.#client;
+    stampRedisVersion(record, loggedVersion(this.#client, command));
     const isTimed = !isBrief || host.watch.times(host.statistics.of(command), length);
     this.#writes.add(command, length, isTimed, spelling);
     const refusal = host.writePath.submitRecord(record, 0, length, this.#client, this.#userId);

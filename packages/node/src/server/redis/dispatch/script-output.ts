@@ -11,6 +11,7 @@ import type { Argv } from "../../../engine/resp/argv.ts";
 import type { ClientStream } from "../client/client-stream.ts";
 import { countRun, recordFailure } from "./command-runner.ts";
 import { codeOf } from "../monitoring/statistics.ts";
+import { REDIS_7_2 } from "../../../engine/resp/redis-versions.ts";
 
 /** Characters of a text that a script logs. */
 const LOGGED_TEXT_MAX = 1024;
@@ -62,7 +63,8 @@ export class ScriptOutput implements ScriptAsker, ScriptOutlet {
     const command = table.own.lookup(argv);
     if (command === null) return;
     if (this.#client.tracking !== null && command.flags.includes("readonly")) {
-      tracking.scriptHasRead(this.#client, this.#callerArgv!, this.#keyCount);
+      if (this.#client.redisVersion >= REDIS_7_2) tracking.ran(this.#client, command, argv);
+      else tracking.scriptHasRead(this.#client, this.#callerArgv!, this.#keyCount);
     }
     if (audited.has(command) && this.#isNews(command, errorText === null)) {
       countRun(this.#client, command);

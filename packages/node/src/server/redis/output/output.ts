@@ -35,6 +35,7 @@ export interface OutputOptions {
 
 export class Output {
   readonly reply: CountingReply;
+  sentBytes = 0;
   readonly #stream: ByteStream;
   readonly #pool: ChunkPool;
   readonly #counters: ServerCounters;
@@ -249,6 +250,7 @@ export class Output {
 
   #write(bytes: Buffer): void {
     this.#counters.writes++;
+    this.sentBytes += bytes.length;
     this.#counters.netOutputBytes += bytes.length;
     if (this.#joinsEnd()) writeLast(this.#stream, bytes, this.#onWritten);
     else this.#stream.write(bytes, this.#onWritten);

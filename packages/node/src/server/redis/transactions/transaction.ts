@@ -57,6 +57,10 @@ export class Transaction implements TransactionView {
     return this.#used - TRANSACTION_HEADER_BYTES + this.#watchedBytes;
   }
 
+  get watchedKeyCount(): number {
+    return this.#watch.keys.length;
+  }
+
   get isWatching(): boolean {
     return this.#watch.keys.length > 0;
   }

@@ -135,7 +135,7 @@ export class RequestMaker {
     if (type === "oneof") return this.#words(this.#pick(parts));
     if (type === "block") return parts.flatMap((part) => this.#words(part));
     if (type === "key") return [this.#pick(this.#keys)];
-    if (name === "numkeys" || name === "numfields") return [String(this.#repeats)];
+    if (/^num(keys|fields|ids)$/.test(name)) return [String(this.#repeats)];
     const label = `${this.#command} ${name}`;
     const known =
       this.#given[label] ??

@@ -98,6 +98,13 @@ export class RowWriter implements ByteRange {
     this.#addHead(KIND_DELETED, first, id);
   }
 
+  /** Bytes of a row that stay as they are. */
+  addUnchanged(buffer: Uint8Array, start: number, end: number): void {
+    this.#makeRoom(end - start);
+    copyBytes(buffer, start, end, this.buffer, this.end);
+    this.end += end - start;
+  }
+
   #addHead(kind: number, first: StreamId, id: StreamId): void {
     this.#makeRoom(1 + STREAM_ID_BYTES);
     const bytes = id.buffer;

@@ -54,6 +54,13 @@ export class StreamGroup {
     this.#trees.groups.put(this.#head.groups, name, this.record.write());
   }
 
+  /** Like `close`, for a group that `openAt` has opened. */
+  closeAt(rank: number): void {
+    const { groups } = this.#trees;
+    groups.seek(this.#head.groups, rank);
+    groups.replace(this.#head.groups, this.record.write());
+  }
+
   /** Removes the group that is open. */
   destroy(name: ByteRange): void {
     this.#trees.releaseGroup(this.record);
@@ -63,7 +70,7 @@ export class StreamGroup {
   findConsumer(name: ByteRange): boolean {
     const { consumers } = this.#trees;
     if (!consumers.find(this.record.consumers, name.buffer, name.start, name.end)) return false;
-    this.consumer.copy(consumers.at.buffer, consumers.at.valueStart);
+    this.consumer.copy(consumers.at.buffer, consumers.at.valueStart, consumers.at.valueEnd);
     return true;
   }
 
@@ -71,20 +78,25 @@ export class StreamGroup {
   consumerAt(rank: number): ByteRange {
     const { consumers } = this.#trees;
     consumers.seek(this.record.consumers, rank);
-    const { buffer, keyStart, keyEnd, valueStart } = consumers.at;
-    this.consumer.copy(buffer, valueStart);
+    const { buffer, keyStart, keyEnd, valueStart, valueEnd } = consumers.at;
+    this.consumer.copy(buffer, valueStart, valueEnd);
     return { buffer, start: keyStart, end: keyEnd };
   }
 
   /** Finds a consumer or makes one, and notes that it was here. True when it is new. */
-  see(name: ByteRange, nowMs: number): boolean {
+  see(name: ByteRange, nowMs: number, isActive = true): boolean {
     const { record, consumer } = this;
     const { consumers, names } = this.#trees;
     if (this.findConsumer(name)) {
-      consumers.replace(record.consumers, consumer.set(consumer.number, nowMs));
+      const activeAtMs = isActive ? nowMs : consumer.activeAtMs;
+      consumers.replace(record.consumers, consumer.set(consumer.number, nowMs, activeAtMs));
       return false;
     }
-    consumers.put(record.consumers, name, consumer.set(record.nextConsumer, nowMs));
+    consumers.put(
+      record.consumers,
+      name,
+      consumer.set(record.nextConsumer, nowMs, isActive ? nowMs : -1),
+    );
     names.put(record.names, this.#numberKey(consumer.number), name);
     record.nextConsumer += 1;
     return true;

@@ -4,7 +4,8 @@
  *   | rows | sizes | groups | entries 48 bits | entries ever added 64 bits | last id | first id | highest id deleted |
  *
  * The trees: `rows` has entries by the id with which a row of them began, `sizes` counts what is in each row, under the same
- * ids, and `groups` has the consumer groups by name.
+ * ids, and `groups` has the consumer groups by name. The root of a fourth tree follows once the stream has used idempotent IDs
+ * (`idempotent-ids.ts`, feature level 10).
  */
 import { ENCODING_PAGED } from "../collection-entries.ts";
 import type { EntryRef } from "../../entries/ports.ts";
@@ -22,12 +23,14 @@ const OFFSET_LENGTH: number = 3 * TREE_ROOT_BYTES;
 const OFFSET_ADDED: number = OFFSET_LENGTH + PAGE_ID_BYTES;
 const OFFSET_IDS: number = OFFSET_ADDED + COUNTER_BYTES;
 export const STREAM_HEAD_BYTES: number = OFFSET_IDS + 3 * STREAM_ID_BYTES;
+export const LONG_STREAM_HEAD_BYTES: number = STREAM_HEAD_BYTES + TREE_ROOT_BYTES;
 
 export class StreamHead {
   ref: EntryRef = 0;
   readonly rows: TreeRoot = new TreeRoot();
   readonly sizes: TreeRoot = new TreeRoot();
   readonly groups: TreeRoot = new TreeRoot();
+  readonly idempotentIds: TreeRoot = new TreeRoot();
   /** Entries that are there. */
   length = 0;
   /** Entries that ever were, as far as XSETID does not say otherwise. */
@@ -41,6 +44,7 @@ export class StreamHead {
     this.rows.clear();
     this.sizes.clear();
     this.groups.clear();
+    this.idempotentIds.clear();
     this.length = 0;
     this.added = 0;
     this.lastId.toFirst();
@@ -56,6 +60,8 @@ export class StreamHead {
     this.rows.read(buffer, start);
     this.sizes.read(buffer, start + TREE_ROOT_BYTES);
     this.groups.read(buffer, start + 2 * TREE_ROOT_BYTES);
+    if (entries.valueLength(ref) === STREAM_HEAD_BYTES) this.idempotentIds.clear();
+    else this.idempotentIds.read(buffer, start + STREAM_HEAD_BYTES);
     this.length = readPageId(buffer, start + OFFSET_LENGTH);
     this.added = readCounter(buffer, start + OFFSET_ADDED);
     const words = wordsOf(buffer);
@@ -68,6 +74,10 @@ export class StreamHead {
   /** Into the entry from which it was read. */
   write(live: LiveEntries): void {
     const { entries } = live.store;
+    const isLong = this.idempotentIds.count > 0;
+    if (isLong && entries.valueLength(this.ref) === STREAM_HEAD_BYTES) {
+      this.ref = live.resizeValue(this.ref, LONG_STREAM_HEAD_BYTES);
+    }
     const { ref } = this;
     live.prepareWrite(ref);
     const buffer = entries.valueBuffer(ref);
@@ -75,6 +85,7 @@ export class StreamHead {
     this.rows.write(buffer, start);
     this.sizes.write(buffer, start + TREE_ROOT_BYTES);
     this.groups.write(buffer, start + 2 * TREE_ROOT_BYTES);
+    if (isLong) this.idempotentIds.write(buffer, start + STREAM_HEAD_BYTES);
     writePageId(buffer, start + OFFSET_LENGTH, this.length);
     writeCounter(buffer, start + OFFSET_ADDED, this.added);
     const words = wordsOf(buffer);

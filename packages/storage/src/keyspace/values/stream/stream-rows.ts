@@ -114,6 +114,56 @@ export class StreamRows {
     return before - head.length;
   }
 
+  /** Like `trim`, but removes only entries up to `lastId` that `mayRemove` accepts. That function must not change the keyspace. */
+  trimEach(to: StreamTrim, lastId: StreamId, mayRemove: (id: StreamId) => boolean): number {
+    const head = this.#head;
+    const { minId, lengthMax } = to;
+    const before = head.length;
+    for (let rank = 0; rank < head.sizes.count;) {
+      if (minId === null && head.length <= lengthMax) break;
+      const { entries } = this.sizeAt(rank);
+      const { at } = this.#trees.sizes;
+      if (lastId.compareAt(at.buffer, at.keyStart) < 0) break;
+      if (to.limit > 0 && before - head.length + entries > to.limit) break;
+      const isLast =
+        minId === null ? head.length - entries < lengthMax : !this.#isBefore(rank, minId);
+      const removed = this.#trimRow(rank, to, (id) => id.compare(lastId) <= 0 && mayRemove(id));
+      if (isLast) break;
+      if (removed === entries) this.#removeRows(rank, 1);
+      else rank += 1;
+    }
+    if (head.length < before) this.#findFirst();
+    return before - head.length;
+  }
+
+  #trimRow(
+    rank: number,
+    { lengthMax, minId }: StreamTrim,
+    mayRemove: (id: StreamId) => boolean,
+  ): number {
+    const head = this.#head;
+    const reader = this.#reader;
+    const writer = this.#writer.clear();
+    this.openRow(rank, reader);
+    const { buffer, valueStart } = this.#trees.rows.at;
+    let end = 0;
+    let removed = 0;
+    while (reader.next()) {
+      if (minId === null ? head.length - removed <= lengthMax : reader.id.compare(minId) >= 0)
+        break;
+      if (reader.isDeleted || !mayRemove(reader.id)) continue;
+      writer.addUnchanged(buffer, valueStart + end, valueStart + reader.offset);
+      writer.addDeleted(reader.first, reader.id);
+      end = reader.endOffset;
+      removed += 1;
+    }
+    if (removed === 0) return 0;
+    this.#replaceInRow(rank, 0, end);
+    this.#countDeleted(rank, removed);
+    head.length -= removed;
+    return removed;
+  }
+
   /** The rank of the row in which an entry of this id is or would be: 0 also when it comes before all rows. */
   rankOf(id: StreamId): number {
     const { sizes } = this.#trees;

@@ -8,14 +8,15 @@ import { PAGE_ID_BYTES } from "../../pages/page-id.ts";
 import type { TreeRoot } from "../../pages/tree-root.ts";
 import { treeBytes } from "../../pages/tree-size.ts";
 import type { CollectionEntries } from "../collection-entries.ts";
-import { CONSUMER_BYTES } from "./consumer-record.ts";
+import { CONSUMER_LENGTHS } from "./consumer-record.ts";
 import { GROUP_RECORD_BYTES, GroupRecord } from "./group-record.ts";
 import type { PagedValue } from "../paged-value.ts";
 import { isPendingLength } from "./pending-record.ts";
 import { ROW_SIZE_BYTES } from "./row-size.ts";
-import { STREAM_HEAD_BYTES, StreamHead } from "./stream-head.ts";
+import { STREAM_HEAD_BYTES, StreamHead, LONG_STREAM_HEAD_BYTES } from "./stream-head.ts";
 import { STREAM_ID_BYTES } from "./stream-id.ts";
 import { RowCheck } from "./row-check.ts";
+import { IdempotentIds } from "./idempotent-ids.ts";
 
 /** Each row has a page of its own, as it grows entry by entry. */
 const ROW_LEAF_BYTES = 1;
@@ -29,6 +30,7 @@ export class StreamTrees implements PagedValue {
   readonly owned: PageTree;
   readonly consumers: PageTree;
   readonly names: PageTree;
+  readonly idempotentIds: PageTree;
   readonly #entries: CollectionEntries;
   /** In the order of a group's roots. */
   readonly #ofGroup: readonly PageTree[];
@@ -51,15 +53,17 @@ export class StreamTrees implements PagedValue {
     this.owned = new PageTree(pages, { element: "key", leafBytesMax: LEAF_BYTES });
     this.consumers = pairs();
     this.names = pairs();
+    this.idempotentIds = pairs();
     this.#ofGroup = [this.pending, this.owned, this.consumers, this.names];
   }
 
   release(ref: EntryRef): void {
-    const { rows, sizes, groups } = this.#head.read(this.#entries.live, ref);
+    const { rows, sizes, groups, idempotentIds } = this.#head.read(this.#entries.live, ref);
     for (let rank = 0; rank < groups.count; rank += 1) {
       this.releaseGroup(this.#readGroup(groups, rank));
     }
     this.groups.free(groups);
+    this.idempotentIds.free(idempotentIds);
     this.sizes.free(sizes);
     this.rows.free(rows);
   }
@@ -72,6 +76,7 @@ export class StreamTrees implements PagedValue {
     const head = this.#head.read(this.#entries.live, ref);
     this.rows.copy(head.rows);
     this.sizes.copy(head.sizes);
+    this.idempotentIds.copy(head.idempotentIds);
     this.groups.copy(head.groups);
     for (let rank = 0; rank < head.groups.count; rank += 1) {
       const group = this.#readGroup(head.groups, rank);
@@ -84,15 +89,18 @@ export class StreamTrees implements PagedValue {
 
   check(ref: EntryRef): number {
     const { live } = this.#entries;
-    demand(live.store.entries.valueLength(ref) === STREAM_HEAD_BYTES, "a stream is cut");
+    const length = live.store.entries.valueLength(ref);
+    demand(length === STREAM_HEAD_BYTES || length === LONG_STREAM_HEAD_BYTES, "a stream is cut");
     const head = this.#head.read(live, ref);
     let pages = this.checkEntries(head);
-    pages += this.#checkPairs(this.groups, head.groups, null, GROUP_RECORD_BYTES);
+    pages += checkTree(this.#entries.pages, this.idempotentIds.shape, head.idempotentIds);
+    new IdempotentIds(this.idempotentIds, head.idempotentIds).check();
+    pages += this.#checkPairs(this.groups, head.groups, null, [GROUP_RECORD_BYTES]);
     for (let rank = 0; rank < head.groups.count; rank += 1) {
       const group = this.#readGroup(head.groups, rank);
       pages += this.#checkPairs(this.pending, group.pending, STREAM_ID_BYTES, null);
       pages += checkTree(this.#entries.pages, this.owned.shape, group.owned);
-      pages += this.#checkPairs(this.consumers, group.consumers, null, CONSUMER_BYTES);
+      pages += this.#checkPairs(this.consumers, group.consumers, null, CONSUMER_LENGTHS);
       pages += this.#checkPairs(this.names, group.names, PAGE_ID_BYTES, null);
       this.#checkPending(group);
     }
@@ -103,7 +111,7 @@ export class StreamTrees implements PagedValue {
   checkEntries(head: StreamHead): number {
     const pages =
       this.#checkPairs(this.rows, head.rows, STREAM_ID_BYTES, null) +
-      this.#checkPairs(this.sizes, head.sizes, STREAM_ID_BYTES, ROW_SIZE_BYTES);
+      this.#checkPairs(this.sizes, head.sizes, STREAM_ID_BYTES, [ROW_SIZE_BYTES]);
     new RowCheck(this.rows, this.sizes, head).run();
     return pages;
   }
@@ -130,6 +138,7 @@ export class StreamTrees implements PagedValue {
     let bytes =
       treeBytes(pages, this.rows.shape, head.rows, measure) +
       treeBytes(pages, this.sizes.shape, head.sizes, measure) +
+      treeBytes(pages, this.idempotentIds.shape, head.idempotentIds, measure) +
       treeBytes(pages, this.groups.shape, head.groups, measure);
     for (let rank = 0; rank < head.groups.count; rank += 1) {
       const { roots } = this.#readGroup(head.groups, rank);
@@ -145,7 +154,7 @@ export class StreamTrees implements PagedValue {
     tree: PageTree,
     root: TreeRoot,
     keyLength: number | null,
-    valueLength: number | null,
+    valueLengths: readonly number[] | null,
   ): number {
     const pages = checkTree(this.#entries.pages, tree.shape, root);
     for (let rank = 0; rank < root.count; rank += 1) {
@@ -153,7 +162,7 @@ export class StreamTrees implements PagedValue {
       const { keyStart, keyEnd, valueStart, valueEnd } = tree.at;
       demand(keyLength === null || keyEnd - keyStart === keyLength, "a key of a stream is cut");
       demand(
-        valueLength === null || valueEnd - valueStart === valueLength,
+        valueLengths === null || valueLengths.includes(valueEnd - valueStart),
         "a value of a stream is cut",
       );
     }

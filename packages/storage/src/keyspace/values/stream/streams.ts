@@ -14,6 +14,7 @@ import { STREAM_ID_BYTES, type StreamId } from "./stream-id.ts";
 import { StreamRange } from "./stream-range.ts";
 import { StreamRows } from "./stream-rows.ts";
 import { StreamTrees } from "./stream-trees.ts";
+import { IdempotentIds } from "./idempotent-ids.ts";
 
 export class Streams {
   readonly paged: PagedValue;
@@ -22,6 +23,7 @@ export class Streams {
   readonly rows: StreamRows;
   readonly range: StreamRange;
   readonly group: StreamGroup;
+  readonly idempotentIds: IdempotentIds;
   readonly #entries: CollectionEntries;
   readonly #trees: StreamTrees;
 
@@ -31,6 +33,7 @@ export class Streams {
     this.paged = this.#trees;
     this.rows = new StreamRows(this.#trees, this.head, entries.limits);
     this.range = new StreamRange(this.#trees, this.head, this.rows);
+    this.idempotentIds = new IdempotentIds(this.#trees.idempotentIds, this.head.idempotentIds);
     this.group = new StreamGroup(this.#trees, this.head);
   }
 

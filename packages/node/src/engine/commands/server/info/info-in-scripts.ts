@@ -3,13 +3,13 @@
  * lines needs a feature level.
  */
 import type { ScriptContext } from "../../command.ts";
-import { REDIS_VERSION } from "../../redis-version.ts";
+import { versionText } from "../../redis-version.ts";
 import { databaseLines } from "./info-keyspace.ts";
 import { section, type InfoSection } from "./info-sections.ts";
 
 export const SECTIONS_IN_SCRIPTS: readonly InfoSection<ScriptContext>[] = [
-  section("Server", ({ nowMs }) => [
-    ["redis_version", REDIS_VERSION],
+  section("Server", ({ nowMs, redisVersion }) => [
+    ["redis_version", versionText(redisVersion)],
     ["redis_mode", "standalone"],
     ["server_time_usec", Math.floor(nowMs) * 1000],
   ]),

@@ -1,0 +1,17 @@
+import type { CommandGroup, RunnableCommand } from "../../../engine/commands/command.ts";
+import { REDIS_8_LEVEL } from "../../../engine/feature-level.ts";
+import { REDIS_7_0 } from "../../../engine/resp/redis-versions.ts";
+import type { ClientStream } from "../client/client-stream.ts";
+
+/** Only in these groups can the announced version change the effect of a write, and not just the form of its reply. */
+function dependsOnVersion(group: CommandGroup): boolean {
+  return group === "stream" || group === "scripting" || group === "transactions";
+}
+
+/** The Redis version that the log record of a write names. Members below feature level 10 could not read any but the default. */
+export function loggedVersion(client: ClientStream, { group }: RunnableCommand): number {
+  if (!dependsOnVersion(group)) return REDIS_7_0;
+  return client.host.view.replica.membership.featureLevel() < REDIS_8_LEVEL
+    ? REDIS_7_0
+    : client.redisVersion;
+}

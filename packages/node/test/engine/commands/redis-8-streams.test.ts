@@ -1,0 +1,136 @@
+import { beforeEach, describe, expect, it } from "vitest";
+import { restored, snapshotOf } from "../../../../storage/test/keyspace/snapshot-taking.ts";
+import { REDIS_8_6 } from "../../../src/engine/resp/redis-versions.ts";
+import { Asked, type Answer } from "./asked.ts";
+
+let nowMs: number;
+let node: Asked;
+beforeEach(() => {
+  nowMs = 1_000_000;
+  node = new Asked({ nowMs: () => nowMs });
+  node.evaluator.reply.announcedVersion = () => REDIS_8_6;
+});
+
+function info(name: string): Answer {
+  const fields = node.ask("XINFO STREAM s") as Answer[];
+  return fields[fields.indexOf(name) + 1];
+}
+
+function restart(): void {
+  const { evaluator } = node;
+  const hash = evaluator.keyspace.stateHash();
+  evaluator.keyspace = restored(snapshotOf(evaluator.keyspace));
+  expect(evaluator.keyspace.stateHash()).toBe(hash);
+}
+
+describe("An idempotent XADD", () => {
+  it("recognizes exactly the IDs within the duration and size of each producer, across snapshots", () => {
+    node.ask("XGROUP CREATE s g 0 MKSTREAM");
+    node.ask("XCFGSET s IDMP-DURATION 2 IDMP-MAXSIZE 5");
+    let known: { producer: string; id: number; atMs: number; entry: Answer }[] = [];
+    let state = 1;
+    const below = (limit: number): number => (state = (state * 48_271) % 0x7fffffff) % limit;
+    let duplicates = 0;
+    for (let step = 1; step <= 600; step++) {
+      nowMs += below(60) === 0 ? 1900 : below(40);
+      known = known.filter(({ atMs }) => nowMs - atMs <= 2000);
+      const [producer, id] = ["1".repeat(1 + below(6)), below(12)];
+      const own = known.filter((each) => each.producer === producer);
+      const original = own.find((each) => each.id === id);
+      const entry = node.ask(`XADD s IDMP ${producer} ${id} MAXLEN 3 * n ${step}`);
+      expect(entry).toBe(original?.entry ?? info("last-generated-id"));
+      if (original !== undefined) duplicates++;
+      else
+        known = [
+          ...known.filter((each) => own.length < 5 || each !== own[0]),
+          { producer, id, atMs: nowMs, entry },
+        ];
+      const producers = new Set(known.map((each) => each.producer)).size;
+      expect(["entries-added", "iids-tracked", "pids-tracked"].map(info)).toEqual([
+        step - duplicates,
+        known.length,
+        producers,
+      ]);
+      if (step % 100 === 0) restart();
+    }
+    expect(info("iids-duplicates")).toBe(duplicates);
+    expect(duplicates).toBeGreaterThan(50);
+  });
+
+  it("frees the IDs of producers that never return", () => {
+    for (let step = 0; step < 300; step++, nowMs += 30_000)
+      node.ask(`XADD s IDMP p${step} i MAXLEN 0 * n 1`);
+    expect(node.ask("MEMORY USAGE s")).toBeLessThan(2000);
+  });
+
+  it("derives the ID from the fields in any order", () => {
+    const first = node.ask("XADD s IDMPAUTO p * a 1 b 2");
+    expect(node.ask("XADD s IDMPAUTO p * b 2 a 1")).toBe(first);
+    for (const fields of ["a 2 b 1", "1 a 2 b", "a 1 a 1", "b 2 b 2", "ab c", "a bc"])
+      node.ask(`XADD s IDMPAUTO p * ${fields}`);
+    expect(info("length")).toBe(7);
+  });
+
+  it("keeps the expiry of its stream, and gives a copy IDs of its own", () => {
+    node.ask("XADD s 1 n 0");
+    node.ask("EXPIRE s 50");
+    const first = node.ask("XADD s IDMP p i * n 1");
+    expect(node.ask("TTL s")).toBe(50);
+    node.ask("COPY s copy");
+    node.ask("XCFGSET s IDMP-MAXSIZE 7");
+    expect(node.ask("XADD s IDMP p i * n 1")).not.toBe(first);
+    node.ask("DEL s");
+    restart();
+    expect(node.ask("XADD copy IDMP p i * n 1")).toBe(first);
+  });
+
+  it("takes IDs of up to 1,024 bytes", () => {
+    const id = "x".repeat(1024);
+    for (const _ of [1, 2]) expect(node.ask(`XADD s IDMP ${id} ${id} * n 1`)).toBe("1000000-0");
+    expect(node.ask(`XADD s IDMP p ${id}x * n 1`)).toBe(
+      "-ERR the idempotent ID is longer than 1024 bytes",
+    );
+    expect(node.ask(`XADD s IDMPAUTO ${id}x * n 1`)).toBe(
+      "-ERR the producer ID is longer than 1024 bytes",
+    );
+  });
+});
+
+it("XREADGROUP CLAIM returns the longest idle entries, then new ones, and skips deleted ones", () => {
+  for (const id of [1, 2, 3, 4, 5]) node.ask(`XADD s ${id} n ${id}`);
+  node.ask("XGROUP CREATE s g 0");
+  node.ask("XREADGROUP GROUP g first COUNT 3 STREAMS s >");
+  node.ask("XCLAIM s g first 0 3 IDLE 500");
+  node.ask("XDEL s 2");
+  nowMs += 100;
+  expect(node.ask("XREADGROUP GROUP g second COUNT 3 CLAIM 100 STREAMS s >")).toEqual([
+    [
+      "s",
+      [
+        ["3-0", ["n", "3"], 600, 2],
+        ["1-0", ["n", "1"], 100, 1],
+        ["4-0", ["n", "4"], 0, 0],
+      ],
+    ],
+  ]);
+  nowMs += 99;
+  expect(node.ask("XREADGROUP GROUP g second CLAIM 100 STREAMS s >")).toEqual([
+    ["s", [["5-0", ["n", "5"], 0, 0]]],
+  ]);
+  expect(node.ask("XREADGROUP GROUP g first STREAMS s >")).toBeNull();
+  restart();
+  expect(node.ask("XINFO CONSUMERS s g")).toEqual([
+    ["name", "first", "pending", 1, "idle", 0, "inactive", 199],
+    ["name", "second", "pending", 4, "idle", 0, "inactive", 0],
+  ]);
+});
+
+it.each([
+  ["'BLPOP', 'q', 0", "not allowed from script"],
+  ["'BLMPOP', 0, 1, 'q', 'LEFT'", "not allowed with BLOCK option"],
+  ["'XREADGROUP', 'GROUP', 'g', 'c', 'BLOCK', 1, 'CLAIM', 1, 'STREAMS', 's', '>'", "syntax error"],
+])("Below feature level 10, a script that calls %s fails as in release 0.1.0", (words, error) => {
+  const old = new Asked();
+  old.evaluator.featureLevel = 9;
+  expect(old.send(["EVAL", `return redis.call(${words})`, "0"])).toContain(error);
+});

@@ -1,0 +1,158 @@
+/** The newer commands and `announce-redis-version` on a cluster of three, in which one node announces 8.6. */
+import { readFileSync } from "node:fs";
+import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
+import {
+  comparableReply,
+  parseTranscript,
+} from "../../packages/node/test/engine/commands/transcript.ts";
+import { RawClient } from "../../packages/node/test/server/redis/support/raw-client.ts";
+import { TestCluster, until } from "../e2e/harness/cluster.ts";
+import { freePorts } from "../e2e/harness/free-ports.ts";
+import { missingRedis8, startRedis8 } from "./redis-server.ts";
+import { SocketTarget } from "./socket-target.ts";
+
+const TRANSCRIPT = new URL(
+  "../../packages/node/test/engine/commands/transcripts/redis-8.txt",
+  import.meta.url,
+);
+
+let cluster: TestCluster;
+/** Both are followers. */
+let plain: number;
+let newer: number;
+
+beforeAll(async () => {
+  cluster = await TestCluster.start();
+  await cluster.newestLevel();
+  const leader = await cluster.leader();
+  [plain, newer] = [(leader + 1) % 3, (leader + 2) % 3];
+  await cluster.call(newer, "CONFIG", "SET", "announce-redis-version", "8.6");
+});
+afterAll(() => cluster.close());
+
+const call = (index: number, line: string) => cluster.call(index, ...line.split(" "));
+
+async function connect(port: number): Promise<RawClient> {
+  const client = await RawClient.connect(port);
+  onTestFinished(() => client.destroy());
+  return client;
+}
+
+test("a follower with the default settings replies as Redis 8 was recorded to", async () => {
+  const { host, port } = cluster.nodes[plain];
+  const session = await new SocketTarget("follower", { host, port }).open(2);
+  onTestFinished(() => session.close());
+  for (const { exchanges } of parseTranscript(readFileSync(TRANSCRIPT, "latin1")).cases) {
+    await session.clear();
+    const replies = await session.exchange(exchanges.map(({ request }) => request));
+    expect(exchanges.map((each, index) => comparableReply(each, replies[index]))).toEqual(
+      exchanges.map(({ resp2 }) => resp2),
+    );
+  }
+});
+
+test("all nodes apply a write with the version of the node that took it", async () => {
+  const script =
+    "while os.clock() < 0.001 do end return redis.call('RPUSH', 'seen', redis.REDIS_VERSION, 0.1, os.clock())";
+  const client = await connect(cluster.nodes[newer].port);
+  await client.ask("SELECT", "1");
+  expect(await client.ask("EVAL", script, "0")).toBe(":3\r\n");
+  await client.ask("MULTI");
+  await client.ask("EVAL", script, "0");
+  await client.ask("MOVE", "seen", "0");
+  expect(await client.ask("EXEC")).toBe("*2\r\n:6\r\n:1\r\n");
+  await call(plain, "XGROUP CREATE empty g 0 MKSTREAM");
+  await call(plain, "XREADGROUP GROUP g old BLOCK 1 STREAMS empty >");
+  await call(newer, "XREADGROUP GROUP g new BLOCK 1 STREAMS empty >");
+  expect(await cluster.call(plain, "EVAL", "return redis.REDIS_VERSION", "0")).toBe("7.0.15");
+  const seen = await call(newer, "LRANGE seen 0 -1");
+  const once = ["8.6.0", "0.1", expect.stringMatching(/^0\.001/)];
+  expect(seen).toEqual([...once, ...once]);
+  expect(await call(plain, "LRANGE seen 0 -1")).toEqual(seen);
+  const consumer = ["name", "new", "pending", 0, "idle", expect.any(Number)];
+  expect(await call(plain, "XINFO CONSUMERS empty g")).toEqual([consumer]);
+  expect(await call(newer, "XINFO CONSUMERS empty g")).toEqual([[...consumer, "inactive", -1]]);
+});
+
+/** A tracking client sends the first request. If there is a second, the first blocks and another client sends it. */
+const CONVERSATION: readonly (readonly [string, string?])[] = [
+  ["FLUSHALL"],
+  ["CLIENT TRACKING ON"],
+  ["GET k"],
+  ["SET k 1"],
+  ["MGET k j"],
+  ["MULTI"],
+  ["INCR k"],
+  ["INCR j"],
+  ["EXEC"],
+  ["EVAL return(redis.call('GET','j')) 1 k"],
+  ["INCR k"],
+  ["EVAL return(redis.call('INCR','j')) 0"],
+  ["LLEN to"],
+  ["BLMOVE from to LEFT LEFT 0", "RPUSH from a"],
+  ["XREAD BLOCK 0 STREAMS s $", "XADD s 1 a 1"],
+  ["XADD s 2 a 2"],
+  ["XGROUP CREATE s g $"],
+  ["XREADGROUP GROUP g c BLOCK 0 CLAIM 900000 STREAMS s >", "XADD s 3 a 3"],
+  ...["XGROUP DESTROY s g", "DEL s", "SET s text"].flatMap(
+    (change) =>
+      [
+        ["XGROUP CREATE s g $ MKSTREAM"],
+        ["XREADGROUP GROUP g c BLOCK 0 STREAMS s >", change],
+      ] as const,
+  ),
+  ["EVAL return(redis.call('XREAD','BLOCK',0,'STREAMS','none','$')) 0"],
+  ["EVAL_RO return(type(os.clock())) 0"],
+  ["ZINCRBY z 0.1 m"],
+  ["WATCH a b"],
+];
+
+async function converse(port: number): Promise<string[]> {
+  const [client, other] = [await connect(port), await connect(port)];
+  await client.ask("HELLO", "3");
+  const heard: string[] = [];
+  for (const [request, change] of CONVERSATION) {
+    let reply = client.ask(...request.split(" "));
+    if (change !== undefined) {
+      await until("the client blocks", async () =>
+        (await other.ask("INFO", "clients")).includes("blocked_clients:1"),
+      );
+      await other.ask(...change.split(" "));
+    }
+    for (; (await reply).startsWith(">"); reply = client.reply()) heard.push(await reply);
+    heard.push(`${request}: ${await reply}`);
+  }
+  return [...heard, ...(await client.ask("CLIENT", "INFO")).match(/ (watch=\d|[a-z-]+=)/g)!];
+}
+
+test.skipIf(missingRedis8("announced version") !== null)(
+  "blocked clients, invalidations, scripts and CLIENT INFO follow the announced version",
+  async () => {
+    const [port] = await freePorts(1);
+    const redis = await startRedis8(port);
+    onTestFinished(() => redis.stop());
+    expect(await converse(cluster.nodes[newer].port)).toEqual(await converse(port));
+  },
+);
+
+test("a consumer that blocks with CLAIM gets an entry once it is idle, and does not flood the log", async () => {
+  await call(plain, "XGROUP CREATE jobs g 0 MKSTREAM");
+  const applied = async () => Number((await cluster.status(plain)).get("applied_index"));
+  const before = await applied();
+  expect(await call(plain, "XREADGROUP GROUP g c BLOCK 500 CLAIM 0 STREAMS jobs >")).toBeNull();
+  expect((await applied()) - before).toBeLessThan(20);
+  await call(newer, "XADD jobs 1 a 1");
+  await call(newer, "XREADGROUP GROUP g crashed STREAMS jobs >");
+  expect(await call(plain, "XREADGROUP GROUP g c BLOCK 0 CLAIM 400 STREAMS jobs >")).toEqual([
+    ["jobs", [["1-0", ["a", "1"], expect.toSatisfy((idleMs: number) => idleMs >= 400), 1]]],
+  ]);
+});
+
+test("a retried XADD adds nothing after the leader was killed", async () => {
+  const leader = await cluster.leader();
+  const id = await call(leader, "XADD orders IDMP shop 17 * item book");
+  await cluster.end(leader, "SIGKILL");
+  const next = await cluster.leader();
+  expect(await call(next, "XADD orders IDMP shop 17 * item book")).toBe(id);
+  expect(await call(next, "XLEN orders")).toBe(1);
+});

@@ -1,0 +1,42 @@
+/** What came with release 0.2.0: idempotent IDs, active times of consumers, version marks in the log, and flushed keys in a snapshot. */
+import type { Redis } from "ioredis";
+
+async function runAsRedis8(client: Redis, lines: readonly string[]): Promise<void> {
+  await client.config("SET", "announce-redis-version", "8.6");
+  for (const line of lines) {
+    const [command, ...words] = line.split(" ");
+    await client.call(command, ...words);
+  }
+  await client.config("SET", "announce-redis-version", "7.0");
+}
+
+export function writeNewerStreams(client: Redis): Promise<void> {
+  return runAsRedis8(client, [
+    "XGROUP CREATE idempotent g 0 MKSTREAM",
+    "XREADGROUP GROUP g never-active STREAMS idempotent >",
+    "XCFGSET idempotent IDMP-DURATION 86400 IDMP-MAXSIZE 7",
+    "XADD idempotent 1 n 0",
+    "XADD idempotent IDMP shop first * n 1",
+    "XADD idempotent IDMPAUTO shop * n 2",
+    "XREADGROUP GROUP g worker STREAMS idempotent >",
+  ]);
+}
+
+/** When the log is replayed, the first two writes add nothing only if the IDs in the snapshot were read correctly. */
+export function changeNewerStreams(client: Redis): Promise<void> {
+  return runAsRedis8(client, [
+    "XADD idempotent IDMP shop first * n 1",
+    "XADD idempotent IDMPAUTO shop * n 2",
+    "XADD idempotent IDMP shop third * n 3",
+    "XREADGROUP GROUP g other CLAIM 0 STREAMS idempotent >",
+    "XACKDEL idempotent g ACKED IDS 1 1",
+    "EVAL redis.call('SET','announced',redis.REDIS_VERSION) 0",
+  ]);
+}
+
+export async function saveDuringFlush(client: Redis): Promise<void> {
+  await client.select(3);
+  await client.eval("for i = 1, 3000 do redis.call('SET', i, '') end", 0);
+  await Promise.all([client.flushdb("ASYNC"), client.save()]);
+  await client.select(0);
+}
