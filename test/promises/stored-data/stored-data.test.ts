@@ -28,6 +28,7 @@ const FORMATS: readonly string[] = [
   "7bc11e5",
   "a2e2220",
   "dbcab7a",
+  "a21a92e",
 ];
 
 /** An expired user is removed by the cluster some moments after the start. */
