@@ -8,7 +8,7 @@
  * claim that comes before its turn stands for CLAIM_STANDS_MS.
  */
 import { NameSet } from "../commands/registry/name-map.ts";
-import { ValueType, type Keyspace } from "@ferrite/storage";
+import { DATABASES, ValueType, type Keyspace } from "@ferrite/storage";
 import type { WaitingWrite, WriteCommand } from "../commands/command.ts";
 import { databaseOfName, nameIn } from "../commands/arguments/database.ts";
 import {
@@ -299,7 +299,8 @@ export class WaitingService implements WaitingLine, AwaitedLines {
     if (command === null) return;
     serving.reply = this.#silent;
     serving.nowMs = asking.nowMs;
-    keyspace.database = database;
+    // Higher numbers would reach the hidden databases of flushed keys.
+    keyspace.database = database & (DATABASES - 1);
     commands.runForNode(command, serving, listener);
     keyspace.database = 0;
   }
