@@ -26,7 +26,7 @@ import { PeerError } from "./errors.ts";
 import { Formation } from "./bootstrap/formation.ts";
 import { GROUP_ID } from "./codec/frame.ts";
 import { clusterTokenHash } from "./bootstrap/genesis.ts";
-import type { Hello, HintedMember } from "./codec/hello.ts";
+import type { Hello, HintedMember, SentinelPorts } from "./codec/hello.ts";
 import { Introductions } from "./bootstrap/introductions.ts";
 import type { LinkServices, PeerLink } from "./link/link.ts";
 import { DialTargets } from "./dialing/dial-targets.ts";
@@ -209,6 +209,11 @@ export class PeerNetwork implements Transport, MemberLinks, GossipIntroductions,
   featureLevelOf(id: NodeId): number | null {
     if (id === this.#options.identity.id) return this.#options.featureLevel;
     return this.#links.facts.helloOf(id)?.featureLevel ?? null;
+  }
+
+  /** The Sentinel ports that a peer has announced. */
+  sentinelPortsOf(id: NodeId): SentinelPorts | undefined {
+    return this.#links.facts.helloOf(id)?.sentinelPorts;
   }
 
   /** Whether the node said, on a link that is open, that it lends snapshots and takes lent ones. */
@@ -424,6 +429,7 @@ export class PeerNetwork implements Transport, MemberLinks, GossipIntroductions,
       featureLevel: this.#options.featureLevel,
       version: this.#options.version,
       tlsAddress: this.#options.tlsAddress,
+      sentinelPorts: this.#options.sentinelPorts,
       lendsSnapshots: true,
       relaysMessages: true,
       comparesClocks: true,

@@ -1,5 +1,6 @@
 /** What a peer network is made from. */
 import { parseHostPort } from "../../config/host-port.ts";
+import type { SentinelPorts } from "./codec/hello.ts";
 import type { HostPort } from "../../config/host-port.ts";
 import type { LiveCredentials } from "../../platform/tls/live-credentials.ts";
 import { PeerError } from "./errors.ts";
@@ -39,6 +40,7 @@ export interface PeerNetworkOptions {
   readonly clientAnnounce: string;
   /** host:port told to clients that speak TLS; null: none. */
   readonly tlsAddress: string | null;
+  readonly sentinelPorts?: SentinelPorts;
   /** The highest feature level that this version supports, and its name. */
   readonly featureLevel: number;
   readonly version: string;

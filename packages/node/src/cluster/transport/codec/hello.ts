@@ -60,6 +60,8 @@ export interface Hello {
   readonly version: string;
   /** host:port where clients reach it over TLS; null when it offers none. */
   readonly tlsAddress: string | null;
+  /** Absent in versions without Sentinel ports. */
+  readonly sentinelPorts?: SentinelPorts | undefined;
   /** Lends its snapshots to others and takes lent ones: it knows the frames for that. */
   readonly lendsSnapshots: boolean;
   /** Gives its clients what is published at others, and knows the frames for that. */
@@ -77,6 +79,12 @@ export interface Hello {
   readonly gossip: GossipIntroduction | null;
 }
 
+/** Null means that the node has no such port. */
+export interface SentinelPorts {
+  readonly plain: number | null;
+  readonly tls: number | null;
+}
+
 /** A member as another one sees it. */
 export type HintedMember = Pick<Member, "id" | "name" | "peerAddress">;
 
@@ -87,6 +95,7 @@ const name = z
   .max(NAME_LENGTH_MAX)
   .regex(/^[\x21-\x7e]+$/);
 const address = z.string().max(ADDRESS_LENGTH_MAX);
+const optionalPort = z.int().min(1).max(0xffff).nullable();
 
 const memberSchema: z.ZodType<Member> = z.strictObject({
   id: uuid,
@@ -145,6 +154,7 @@ const helloSchema: z.ZodType<Hello> = z
       .regex(/^[\x20-\x7e]*$/)
       .default(""),
     tlsAddress: address.nullable().default(null),
+    sentinelPorts: z.object({ plain: optionalPort, tls: optionalPort }).optional(),
     lendsSnapshots: z.boolean().default(false),
     relaysMessages: z.boolean().default(false),
     comparesClocks: z.boolean().default(false),
