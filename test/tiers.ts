@@ -59,7 +59,7 @@ export const MOVED: Readonly<Record<"ci" | "long", readonly string[]>> = {
     "packages/node/test/engine/vectors/vector-graph",
     "packages/storage/test/keyspace/compaction",
     "test/sim/{simulator,canaries,restored-state}",
-    "test/compat/{leaving,moving,cluster-tools,libraries/bullmq}",
+    "test/compat/{leaving,moving,cluster-tools,libraries/bullmq,sentinel/other-languages}",
     "test/e2e/{clients,held-memory,lagging-follower,large-values,long-log,small-heap}",
     "test/security/{three-nodes/auth-flood,tls-rotation/rotation}",
     // These wait for timeouts under load.

@@ -39,5 +39,7 @@ function portSetting(config: NodeConfig, port: number | undefined): string {
   if (port === config.httpPort) return "http-port";
   if (port === config.answersPort) return "answers-port";
   if (port === config.tlsPort) return "tls-port";
+  if (port === config.sentinelPort) return "sentinel-port";
+  if (port === config.sentinelTlsPort) return "sentinel-tls-port";
   return port === config.peerPort ? "peer-port" : "port";
 }

@@ -103,6 +103,14 @@ describe("the plan of a development cluster", () => {
     });
   });
 
+  it.each(["sentinel-port", "sentinel-tls-port"])("gives each node its own %s", (name) => {
+    const nodes = planCluster(options());
+    const settings = [{ name, value: "26379", flag: `--set ${name}` }];
+    expect(configText(nodes[2], { nodes, certificates: null, settings })).toContain(
+      `${name} 26579`,
+    );
+  });
+
   it.each(["semantic-cache-port", "answers-port"])("gives each node its own %s", (name) => {
     const plan = planCluster(options());
     const settings = [

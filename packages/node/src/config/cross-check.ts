@@ -135,10 +135,18 @@ function checkPorts(config: NodeConfig, report: Report): void {
     ["httpPort", config.httpPort],
     ["answersPort", config.answersPort],
     ["tlsPort", config.tlsPort],
+    ["sentinelPort", config.sentinelPort],
+    ["sentinelTlsPort", config.sentinelTlsPort],
     ["peerPort", hasPeerPort(config) ? config.peerPort : null],
   ];
   if (config.answersPort !== null && config.httpPort === null) {
     report("answersPort", "needs http-port, which serves the same requests");
+  }
+  if (config.sentinelTlsPort !== null && (config.tlsPort ?? 0) === 0) {
+    report("sentinelTlsPort", "needs a fixed tls-port, to which it sends clients");
+  }
+  if (config.sentinelPort !== null && parseHostPort(config.clientAnnounce)?.port === 0) {
+    report("sentinelPort", "needs a fixed port or client-announce, to which it sends clients");
   }
   const taken = new Map<number, SettingField>();
   for (const [field, port] of ports) {

@@ -10,6 +10,13 @@ import type { Seed } from "./seed.ts";
 import type { AgreedSettings } from "../engine/commands/agreed-settings.ts";
 import type { Consistency } from "../engine/commands/arguments/consistency-levels.ts";
 
+/** The Sentinel ports; null means none. */
+export interface SentinelConfig {
+  readonly sentinelPort: number | null;
+  readonly sentinelTlsPort: number | null;
+  readonly sentinelMasterName: string;
+}
+
 /** How certificates are used. Which files each port ends up with: tls-files.ts. Paths are absolute, null is none. */
 export interface TlsConfig {
   /** tls-port: RESP over TLS; null = none; 0 picks a free one. Default 6380 with a certificate. */
@@ -126,6 +133,7 @@ export interface NodeConfig
   extends
     AuditSettings,
     TlsConfig,
+    SentinelConfig,
     AtRestConfig,
     Omit<AgreedSettings, "keyspaceEvents">,
     WatchingConfig {

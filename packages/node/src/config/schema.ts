@@ -15,6 +15,7 @@ import { OBSERVABILITY_SETTINGS } from "./table/observability-settings.ts";
 import { PEER_TLS_SETTINGS } from "./table/peer-tls-settings.ts";
 import { READ_WRITE_SETTINGS } from "./table/read-write-settings.ts";
 import { SECURITY_SETTINGS } from "./table/security-settings.ts";
+import { SENTINEL_SETTINGS } from "./table/sentinel-settings.ts";
 import { DISCOVERY_SETTINGS } from "./table/discovery-settings.ts";
 import { GOSSIP_SETTINGS } from "./table/gossip-settings.ts";
 import type { Setting, SettingGroup } from "./table/setting.ts";
@@ -29,6 +30,7 @@ export const SETTINGS: { readonly [Field in SettingField]: Setting<SettingValues
   ...NODE_SETTINGS,
   ...CLIENT_SETTINGS,
   ...LISTENING_SETTINGS,
+  ...SENTINEL_SETTINGS,
   ...AGREED_SETTINGS,
   ...TLS_SETTINGS,
   ...PEER_TLS_SETTINGS,

@@ -67,13 +67,18 @@ function clientPorts(config: NodeConfig): ListenPort[] {
     port: number | null,
     hosts: Pick<ListenPort, "hosts" | "optionalHosts">,
   ): void => {
-    const bindSetting = setting.replace("port", "bind");
+    const bindSetting = setting.replace("sentinel-", "").replace("port", "bind");
     if (port !== null) ports.push({ setting, bindSetting, port, ...hosts, ipv6Only: true });
   };
   const { bind, bindOptional = [], tlsBind, tlsBindOptional = [] } = config;
   add("port", config.port, { hosts: bind, optionalHosts: bindOptional });
+  add("sentinel-port", config.sentinelPort, { hosts: bind, optionalHosts: bindOptional });
   if (clientTlsFiles(config) === null) return ports;
   add("tls-port", config.tlsPort, { hosts: tlsBind, optionalHosts: tlsBindOptional });
+  add("sentinel-tls-port", config.sentinelTlsPort, {
+    hosts: tlsBind,
+    optionalHosts: tlsBindOptional,
+  });
   return ports;
 }
 

@@ -129,7 +129,10 @@ export async function serveNode(core: NodeCore, parts: Parts): Promise<ServedNod
   running.replica.findElementsWith(elements);
   const server: RespServer = new RespServer({
     config,
-    checkup: createCheckup(core, () => answers.searchRefusal),
+    checkup: createCheckup(core, () => ({
+      answersRefusal: answers.searchRefusal,
+      externalSentinels: server.sentinel.externalMonitors,
+    })),
     ending: core.ending,
     readiness,
     guard: access.access.guard,
@@ -144,6 +147,7 @@ export async function serveNode(core: NodeCore, parts: Parts): Promise<ServedNod
     clock: systemClock,
     logger,
     messages: running.replica.messages,
+    sentinelPortOf: (id, isTls) => links.sentinelPortsOf(id)?.[isTls ? "tls" : "plain"] ?? null,
     firstClientId: randomInt(1, FIRST_CLIENT_ID_END),
     ...clientTls(certificates, access),
   });

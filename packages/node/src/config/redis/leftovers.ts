@@ -17,7 +17,10 @@ type Refusal = { readonly refusal: string; readonly name: string | null };
 /** Why these can not be passed over, and what to do. */
 const REFUSED_DIRECTIVES: ReadonlyMap<string, string> = new Map([
   ["loadmodule", "Ferrite cannot load modules; remove the line if nothing depends on it"],
-  ["sentinel", "this is a Redis Sentinel file; Ferrite has built-in failover, see peers"],
+  [
+    "sentinel",
+    "this is a Redis Sentinel file; Ferrite has built-in failover, see peers and sentinel-port",
+  ],
   ["tls-key-file-pass", "a passphrase is read from a separate file; set tls-key-passphrase-file"],
   [
     "tls-client-key-file-pass",

@@ -32,6 +32,8 @@ export interface LiveNode {
   readonly clockOffsetMs: number;
   /** Why answers of language models are not searched by meaning; null: they are. */
   readonly answersRefusal: string | null;
+  /** How many Redis Sentinel processes monitor the node. */
+  readonly externalSentinels: number;
   readonly nowMs: number;
 }
 

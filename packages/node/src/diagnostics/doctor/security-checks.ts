@@ -61,8 +61,10 @@ const MANUAL: readonly CheckResult[] = [
 ];
 
 /** Clients from other machines reach a port where nothing is encrypted. */
-function plainAddress({ port, bind }: NodeConfig): string | undefined {
-  return port === null ? undefined : bind.find((address) => !isThisMachine(address));
+function plainAddress({ port, sentinelPort, bind }: NodeConfig): string | undefined {
+  return (port ?? sentinelPort) === null
+    ? undefined
+    : bind.find((address) => !isThisMachine(address));
 }
 
 function isOpen(config: NodeConfig): boolean {

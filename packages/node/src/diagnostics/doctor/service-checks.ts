@@ -1,10 +1,25 @@
 /** What a running node needs of others: keys for its disk, receivers of its trail. */
 import type { CheckResult } from "../../engine/commands/views/checkup-view.ts";
-import { redisCli, type CheckedNode } from "./checked-node.ts";
-import { error, good, unknown } from "./results.ts";
+import { redisCli, toSet, type CheckedNode } from "./checked-node.ts";
+import { error, good, unknown, warning } from "./results.ts";
 
 export function serviceChecks(node: CheckedNode): readonly CheckResult[] {
-  return [...keyChecks(node), ...trailChecks(node), ...answerChecks(node)];
+  return [...keyChecks(node), ...trailChecks(node), ...answerChecks(node), ...sentinelChecks(node)];
+}
+
+function sentinelChecks(node: CheckedNode): readonly CheckResult[] {
+  if (node.live === null || node.live.externalSentinels === 0) return [];
+  const hasPort = (node.config.sentinelPort ?? node.config.sentinelTlsPort) !== null;
+  return [
+    warning("sentinel", {
+      symptom: "a Redis Sentinel monitors this node, and its clients will not fail over",
+      cause:
+        "Redis Sentinel cannot promote a Ferrite node; stop it and point its clients at the sentinel-port of each node",
+      command: hasPort
+        ? `${redisCli(node.config)} client list type pubsub`
+        : toSet(node, "sentinelPort", "26379"),
+    }),
+  ];
 }
 
 /** Most nodes have no answers: nothing is said of what is well. */

@@ -16,6 +16,7 @@ import type { WritePath } from "../../cluster/replica/write-path.ts";
 import type { ServerClock } from "./clock.ts";
 import type { ProcessFacts } from "../../engine/commands/views/server-view.ts";
 import type { SettingsView } from "../../engine/commands/views/settings-view.ts";
+import type { SentinelPortOf } from "./sentinel/topology.ts";
 import type { ConnectionLimits } from "./limits.ts";
 import type { ServerLogger } from "../../platform/logging/server-logger.ts";
 import type { TlsServiceOptions } from "./listeners/tls-service.ts";
@@ -48,6 +49,8 @@ export interface RespServerOptions {
   readonly processFacts?: ProcessFacts;
   /** How messages get to the clients of other nodes; absent: there are none. */
   readonly messages?: Post;
+  /** Absent: no other member has a Sentinel port. */
+  readonly sentinelPortOf?: SentinelPortOf;
   /** 40 hex digits; drawn when not given. */
   readonly runId?: string;
   /** 1 when not given. */

@@ -65,6 +65,7 @@ import type { Tracking } from "../tracking/tracking.ts";
 import { FERRITE_VERSION } from "../../engine/commands/ferrite-version.ts";
 import type { FlushedClient } from "./output/flush-round.ts";
 import { ClientTurns } from "./client/client-turns.ts";
+import { Sentinel } from "./sentinel/sentinel.ts";
 import { QueuedWork } from "./queued-work.ts";
 import type { RespServerOptions } from "./server-options.ts";
 import { sha1 } from "../../platform/os/sha1.ts";
@@ -93,6 +94,7 @@ export class RespServer implements ServerView, ConnectionHost {
   readonly ferriteVersion: string = FERRITE_VERSION;
 
   readonly table: CommandTable;
+  readonly sentinel: Sentinel;
   readonly writePath: WritePath;
   readonly elements: ElementIndex | null;
   readonly guard: AccessControl;
@@ -142,7 +144,6 @@ export class RespServer implements ServerView, ConnectionHost {
     this.atRest = options.atRest ?? AT_REST_OFF;
     this.checkup = options.checkup ?? CHECKUP_OFF;
     this.ending = options.ending ?? NEVER_ENDING;
-    this.audited = auditedCommands(options.table);
     this.admissionControl = new AdmissionControl({
       guests: () => this.#clients.byId,
       config: () => this.#config,
@@ -203,6 +204,21 @@ export class RespServer implements ServerView, ConnectionHost {
     this.decoderLimits.bulkBytesMax = options.config.protoMaxBulkBytes;
     this.#tcpPort = options.config.port ?? options.config.tlsPort ?? 0;
     this.#clients = new ConnectedClients(this);
+    this.sentinel = new Sentinel({
+      server: this,
+      config: options.config,
+      dataTable: this.table,
+      guard: this.guard,
+      logger: this.logger,
+      portOf: options.sentinelPortOf ?? (() => null),
+      closeClients: () => {
+        for (const client of this.#clients.present()) if (!client.isOverHttp) client.close(false);
+      },
+    });
+    this.audited = new Set([
+      ...auditedCommands(this.table),
+      ...auditedCommands(this.sentinel.table),
+    ]);
     this.#cutOffClients = new CutOffClients({
       nowMs: () => this.clock.nowMs(),
       isCutOff: () => options.readiness.isCutOff(),
@@ -281,7 +297,7 @@ export class RespServer implements ServerView, ConnectionHost {
   }
 
   parted(connection: ClientView): void {
-    this.pubsub.forget(connection);
+    (connection.sentinel ?? this.pubsub).forget(connection);
     this.tracking.end(connection);
     this.watch.monitors.remove(connection);
     this.pause.left(connection);
@@ -337,6 +353,7 @@ export class RespServer implements ServerView, ConnectionHost {
 
   /** Sends the replies that applying has produced, one socket write per client. To be called after each apply round. */
   flush(): void {
+    this.sentinel.checkLeader();
     this.#flushRound.end();
   }
 
@@ -347,6 +364,7 @@ export class RespServer implements ServerView, ConnectionHost {
     this.process.usedBytes();
     this.#clients.closeOverdue();
     this.#cutOffClients.look();
+    this.sentinel.runMaintenance(HOUSEKEEPING_INTERVAL_MS);
     this.pubsub.runMaintenance();
     this.#acceptor.runMaintenance();
   }

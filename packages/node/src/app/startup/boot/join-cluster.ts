@@ -46,6 +46,7 @@ export interface ClusterLinks {
   /** Who may gossip, and with which key. */
   readonly gossip: GossipIntroductions;
   readonly probes: ProbeLinks;
+  readonly sentinelPortsOf: PeerNetwork["sentinelPortsOf"];
   /** The policy has changed. */
   reviewLinks(): void;
   /** Payloads flow from now on. */
@@ -95,6 +96,7 @@ export async function joinCluster(options: JoinClusterOptions): Promise<ClusterL
       announce: (config.peerPort ?? 0) === 0 ? null : config.peerAnnounce,
       clientAnnounce: config.clientAnnounce,
       tlsAddress: tlsAddressOf(config),
+      sentinelPorts: { plain: config.sentinelPort, tls: config.sentinelTlsPort },
       featureLevel: FEATURE_LEVEL_MAX,
       version: FERRITE_VERSION,
       peers: config.peers,
@@ -136,6 +138,7 @@ export async function joinCluster(options: JoinClusterOptions): Promise<ClusterL
       members: network,
       gossip: network,
       probes: network,
+      sentinelPortsOf: (id) => network.sentinelPortsOf(id),
       listenHost: listen.host,
       reviewLinks: () => network.reviewLinks(),
       address: options.credentials === null ? null : network.address,

@@ -56,7 +56,8 @@ export async function listenWithNotice(
     tls: credentials === null ? null : tls,
     accept: (socket) => accept(socket, null),
   });
-  await listeners.open(config);
+  // A closed Sentinel port makes clients ask another node.
+  await listeners.open({ ...config, sentinelPort: null, sentinelTlsPort: null });
   return async () => {
     await listeners.close();
     for (const socket of sockets) socket.destroy();

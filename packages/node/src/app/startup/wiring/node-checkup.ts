@@ -1,5 +1,6 @@
 /** What FERRITE.DOCTOR looks at of this node. */
 import { AT_REST_OFF } from "../../../security/encryption-at-rest/at-rest-off.ts";
+import type { LiveNode } from "../../../diagnostics/doctor/checked-node.ts";
 import { NodeCheckup } from "../../../diagnostics/doctor/checkup.ts";
 import { ClockSteps } from "../../../platform/os/clock-steps.ts";
 import { systemClock } from "../../../server/redis/clock.ts";
@@ -20,7 +21,7 @@ export interface ExaminedNode {
 
 export function createCheckup(
   node: ExaminedNode,
-  answersRefusal: () => string | null,
+  services: () => Pick<LiveNode, "answersRefusal" | "externalSentinels">,
 ): NodeCheckup {
   const { settings, view, atRest, audit, certificates } = node;
   const clockSteps = new ClockSteps();
@@ -36,7 +37,7 @@ export function createCheckup(
       residentBytes: process.memoryUsage.rss(),
       clockStepMs: clockSteps.sumMs(),
       clockOffsetMs: view.clockOffsetMs(),
-      answersRefusal: answersRefusal(),
+      ...services(),
       nowMs: systemClock.nowMs(),
     }),
   );

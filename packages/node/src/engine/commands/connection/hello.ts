@@ -137,7 +137,7 @@ function greet({ client, server }: LaterContext, reply: Reply, version: 2 | 3): 
     return;
   }
   client.protocol = version;
-  reply.map(7);
+  reply.map(client.sentinel === null ? 7 : 6);
   reply.bulkText("server");
   reply.bulkText("redis");
   reply.bulkText("version");
@@ -147,9 +147,13 @@ function greet({ client, server }: LaterContext, reply: Reply, version: 2 | 3): 
   reply.bulkText("id");
   reply.integer(client.id);
   reply.bulkText("mode");
-  reply.bulkText("standalone");
-  reply.bulkText("role");
-  reply.bulkText(server.replica.role() === "leader" ? "master" : "replica");
+  if (client.sentinel === null) {
+    reply.bulkText("standalone");
+    reply.bulkText("role");
+    reply.bulkText(server.replica.role() === "leader" ? "master" : "replica");
+  } else {
+    reply.bulkText("sentinel");
+  }
   reply.bulkText("modules");
   reply.array(0);
 }

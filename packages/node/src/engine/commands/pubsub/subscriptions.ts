@@ -18,7 +18,7 @@ export function runSubscribe(context: EdgeContext, kind: SubscriptionKind): void
   }
   for (let index = 1; index < argv.count; index++) {
     const name = argv.latin1(index);
-    server.pubsub.subscribe(client, kind, name);
+    (client.sentinel ?? server.pubsub).subscribe(client, kind, name);
     confirm(context, BEGUN, kind, name);
   }
 }
@@ -28,7 +28,7 @@ export function runUnsubscribe(context: EdgeContext, kind: SubscriptionKind): vo
   const given = Array.from({ length: argv.count - 1 }, (_, index) => argv.latin1(index + 1));
   const names = given.length > 0 ? given : [...(client.subscriptions?.[kind] ?? [])];
   for (const name of names) {
-    server.pubsub.unsubscribe(client, kind, name);
+    (client.sentinel ?? server.pubsub).unsubscribe(client, kind, name);
     confirm(context, ENDED, kind, name);
   }
   if (names.length === 0) confirm(context, ENDED, kind, null);

@@ -21,7 +21,13 @@ export const role: EdgeCommand = {
   run: runRole,
 };
 
-function runRole({ reply, server: { replica } }: EdgeContext): void {
+function runRole({ reply, client, server: { replica } }: EdgeContext): void {
+  if (client.sentinel !== null) {
+    reply.array(2);
+    reply.bulkText("sentinel");
+    reply.array(1);
+    return reply.bulkText(client.sentinel.masterName);
+  }
   const members = replica.members();
   if (replica.role() === "leader") {
     const others = members.filter(({ isSelf, connected }) => !isSelf && connected);

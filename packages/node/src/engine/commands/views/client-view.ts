@@ -1,8 +1,9 @@
 import type { User, UserTable } from "@ferrite/acl";
 import type { ClientTls } from "../../../platform/tls/client-tls.ts";
 import type { Consistency } from "../arguments/consistency-levels.ts";
-import type { ClientSubscriptions } from "./client-subscriptions.ts";
+import type { ClientSubscriptions, SubscriptionKind } from "./client-subscriptions.ts";
 import type { ClientTracking } from "./client-tracking.ts";
+import type { SentinelView } from "./sentinel-view.ts";
 import type { TransactionView } from "./transaction-view.ts";
 
 /** Whether a client connected from this machine, and how. */
@@ -16,6 +17,13 @@ export type Unblock = (how: "timeout" | "error", done: (hasEnded: boolean) => vo
 /** Of a blocked client over which CLIENT UNBLOCK has no power. */
 export const staysBlocked: Unblock = (_how, done) => done(false);
 
+/** A Sentinel port has its own channels. The methods are those of PubSubView. */
+export interface SentinelPort extends SentinelView {
+  subscribe(client: ClientView, kind: SubscriptionKind, name: string): void;
+  unsubscribe(client: ClientView, kind: SubscriptionKind, name: string): void;
+  forget(client: ClientView): void;
+}
+
 /** One connected client, as CLIENT LIST shows it. */
 export interface ClientView {
   readonly id: number;
@@ -25,6 +33,8 @@ export interface ClientView {
   readonly origin: ClientOrigin;
   /** Null: it came without TLS. */
   readonly tls: ClientTls | null;
+  /** The Sentinel port that it is connected to; null on a data port. */
+  readonly sentinel: SentinelPort | null;
   name: string;
   libraryName: string;
   libraryVersion: string;

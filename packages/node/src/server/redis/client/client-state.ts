@@ -12,6 +12,7 @@ import type { Consistency } from "../../../engine/commands/arguments/consistency
 import type {
   ClientOrigin,
   ClientView,
+  SentinelPort,
   Unblock,
 } from "../../../engine/commands/views/client-view.ts";
 import type { ClientSubscriptions } from "../../../engine/commands/views/client-subscriptions.ts";
@@ -193,6 +194,7 @@ export abstract class ClientState implements ClientView {
     this.#muted = SILENT;
   }
 
+  abstract readonly sentinel: SentinelPort | null;
   abstract isMonitor: boolean;
   abstract readonly isBlocked: boolean;
   abstract readonly transaction: TransactionView;

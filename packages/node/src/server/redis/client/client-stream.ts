@@ -8,7 +8,8 @@
 import type { User, UserTable } from "@ferrite/acl";
 import type { LateAnswer } from "../../../engine/commands/command.ts";
 import { Decoder } from "../../../engine/resp/decoder.ts";
-import type { Unblock } from "../../../engine/commands/views/client-view.ts";
+import type { CommandTable } from "../../../engine/commands/registry/table.ts";
+import type { SentinelPort, Unblock } from "../../../engine/commands/views/client-view.ts";
 import type { ImplicitDefault } from "../../../security/authorization/client-access.ts";
 import { ClientState } from "./client-state.ts";
 import type { ByteStream } from "../sockets/byte-stream.ts";
@@ -27,6 +28,9 @@ export type Withdraw = (mayBeGone: boolean) => void;
 
 export abstract class ClientStream extends ClientState implements Guest, ToldClient {
   readonly host: ConnectionHost;
+  readonly sentinel: SentinelPort | null;
+  /** The commands of its port. */
+  readonly table: CommandTable;
   readonly scriptGrowth: ScriptGrowth;
   /** Bytes that are not decoded yet. */
   protected readonly input: InputBuffer = new InputBuffer();
@@ -82,6 +86,8 @@ export abstract class ClientStream extends ClientState implements Guest, ToldCli
       },
     );
     this.host = host;
+    this.sentinel = host.sentinel.endpointAt(identity.localAddress);
+    this.table = this.sentinel === null ? host.table : host.sentinel.table;
     this.scriptGrowth = new ScriptGrowth(host.limits.writeBytesInFlightMax);
     this.#stream = stream;
     this.uptake = new ReplyUptake(stream, host.limits);

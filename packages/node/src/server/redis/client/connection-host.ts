@@ -19,6 +19,7 @@ import type { LevelGate } from "./level-gate.ts";
 import type { ConnectionLimits } from "../limits.ts";
 import type { ServerLogger } from "../../../platform/logging/server-logger.ts";
 import type { ClientTurns } from "./client-turns.ts";
+import type { Sentinel } from "../sentinel/sentinel.ts";
 import type { QueuedWork } from "../queued-work.ts";
 import type { Statistics } from "../monitoring/statistics.ts";
 import type { ClientPause } from "../monitoring/client-pause.ts";
@@ -41,6 +42,7 @@ export interface ConnectionHost {
   /** Commands that are in the audit trail whenever they run. */
   readonly audited: ReadonlySet<RunnableCommand>;
   readonly table: CommandTable;
+  readonly sentinel: Sentinel;
   readonly writePath: WritePath;
   /** Null: reads look at every element. */
   readonly elements: ElementIndex | null;

@@ -90,8 +90,13 @@ export class Connection extends ClientStream implements WriteClient, TurnTaker {
       pipeline: this.#pipeline,
       reads: this.#reads,
     });
-    this.decoder.gate = new UnreadRequestGate(host.table, (command) =>
-      this.mustUseTls ? TLS_REQUIRED : host.guard.nameRefusal(command, this),
+    this.decoder.gate = new UnreadRequestGate(this.table, (command) =>
+      this.mustUseTls
+        ? TLS_REQUIRED
+        : host.guard.nameRefusal(
+            this.sentinel === null ? command : host.sentinel.authorizedAs(command),
+            this,
+          ),
     );
   }
 
@@ -304,8 +309,8 @@ export class Connection extends ClientStream implements WriteClient, TurnTaker {
 
   /** With the request that was decoded, behind `takenBytes` of what came with it, for which `sentBytes` have left. */
   #waitsForTurn(takenBytes: number, sentBytes: number): boolean {
-    const { table, statistics, turns } = this.host;
-    const command = table.lookup(sharedArgv);
+    const { statistics, turns } = this.host;
+    const command = this.table.lookup(sharedArgv);
     const answeredBytes = sentBytes + this.output.reply.pendingBytes;
     const before = {
       takenBytes,
@@ -320,7 +325,7 @@ export class Connection extends ClientStream implements WriteClient, TurnTaker {
 
   /** With the request that was decoded, the first of `inputBytes`. Plain writes do not: a client may send them and hang up. */
   #waitsForClient(inputBytes: number): boolean {
-    const command = this.host.table.lookup(sharedArgv);
+    const command = this.table.lookup(sharedArgv);
     if (command?.kind === "write" && command.asRead === undefined) return false;
     if (!this.#isWaitedFor(inputBytes)) return false;
     this.#stall = Stall.Unread;

@@ -99,7 +99,10 @@ export function refusalFor(
   database: number = client.database,
 ): string | null {
   const { host } = client;
-  const denial = host.guard.refusal(command, argv, client, undefined, followsWrite, database);
+  const denial =
+    client.sentinel === null
+      ? host.guard.refusal(command, argv, client, undefined, followsWrite, database)
+      : host.sentinel.refusal(command, argv, client);
   if (denial !== null) return denial;
   const tooEarly = host.levels.refusal(command);
   if (tooEarly !== null) return tooEarly;

@@ -90,7 +90,7 @@ export class Dispatcher {
       if (!this.#pipeline.isEmpty) return 0;
       transactions.holdsBack = false;
     }
-    const command = host.table.lookup(argv);
+    const command = client.table.lookup(argv);
     if (command === null) return this.#dispatchUnknown(argv, buffer, start, end);
     // Also when it is refused, as in Redis: ACL LOG shows the client as it asked.
     client.lastCommand = command;
@@ -108,7 +108,11 @@ export class Dispatcher {
     if (client.subscriptions !== null && client.protocol === 2 && !isForSubscribers(command)) {
       return this.#reject(command, argv, subscriberText(command));
     }
-    if (host.pause.isOn && host.pause.holds(command, neverWrites(command, argv, client))) {
+    if (
+      host.pause.isOn &&
+      client.sentinel === null &&
+      host.pause.holds(command, neverWrites(command, argv, client))
+    ) {
       return PAUSED;
     }
     if (client.holdsMany(1)) return HELD_UP;
@@ -171,7 +175,7 @@ export class Dispatcher {
 
   #dispatchUnknown(argv: Argv, buffer: Buffer, start: number, end: number): number {
     const client = this.#client;
-    const { table } = client.host;
+    const { table } = client;
     if (looksLikeHttp(argv)) {
       noteHttp(client.host, client);
       // Nothing after its first line may run.

@@ -1,4 +1,4 @@
-/** Where clients come in: the plain port, the TLS port and the Unix socket, opened together or not at all. */
+/** Where clients come in: the plain, TLS and Sentinel ports and the Unix socket, opened together or not at all. */
 import type { Socket } from "node:net";
 import type { NodeConfig } from "../../../config/node-config.ts";
 import { ServerError } from "../errors.ts";
@@ -22,7 +22,7 @@ export interface ListenersParts {
 export class Listeners {
   readonly #parts: ListenersParts;
   #wasOpened = false;
-  #plain: Listener | null = null;
+  readonly #plain: Listener[] = [];
   #unix: UnixListener | null = null;
   #tlsAddresses: readonly ListenAddress[] = [];
 
@@ -41,8 +41,9 @@ export class Listeners {
       throw new ServerError("ALREADY_STARTED", "the server was started already");
     }
     this.#wasOpened = true;
-    const addresses = await this.#openPlain(config);
+    const addresses = await this.#openPlain(config, config.port);
     try {
+      await this.#openPlain(config, config.sentinelPort);
       await this.#openTls(config);
       await this.#openUnix(config);
     } catch (error) {
@@ -55,25 +56,28 @@ export class Listeners {
   /** Nobody comes in any more; who is in stays. */
   async close(): Promise<void> {
     this.#unix?.stop();
-    await this.#plain?.stop();
+    await Promise.all(this.#plain.map((listener) => listener.stop()));
     await this.#parts.tls?.stop();
   }
 
-  async #openPlain(config: NodeConfig): Promise<readonly ListenAddress[]> {
-    const { bind, bindOptional, port } = config;
+  async #openPlain(config: NodeConfig, port: number | null): Promise<readonly ListenAddress[]> {
+    const { bind, bindOptional } = config;
     if (port === null) return [];
     const options = listenOptions(bind, bindOptional, port, config);
-    this.#plain = new Listener(options, this.#parts.logger, (socket) => {
+    const listener = new Listener(options, this.#parts.logger, (socket) => {
       this.#parts.accept(socket, "tcp");
     });
-    return await this.#plain.start();
+    this.#plain.push(listener);
+    return await listener.start();
   }
 
   async #openTls(config: NodeConfig): Promise<void> {
-    const { tlsBind, tlsBindOptional, tlsPort } = config;
+    const { tlsBind, tlsBindOptional, tlsPort, sentinelTlsPort } = config;
     const { tls } = this.#parts;
     if (tls === null || tlsPort === null) return;
     this.#tlsAddresses = await tls.start(listenOptions(tlsBind, tlsBindOptional, tlsPort, config));
+    if (sentinelTlsPort === null) return;
+    await tls.start(listenOptions(tlsBind, tlsBindOptional, sentinelTlsPort, config));
   }
 
   async #openUnix(config: NodeConfig): Promise<void> {

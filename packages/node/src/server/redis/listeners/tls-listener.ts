@@ -61,7 +61,7 @@ export class TlsListener<T extends TlsConnection> {
   readonly #parts: TlsListenerParts<T>;
   readonly #handshakes: TlsHandshakes;
   readonly #review: CertificateReview<T>;
-  #listener: Listener | null = null;
+  readonly #listeners: Listener[] = [];
   #endListening: () => void = () => undefined;
   /** Sessions live as long as these: thrown away with every change of who is trusted. */
   #ticketKeys: Buffer = randomBytes(TICKET_KEY_BYTES);
@@ -87,19 +87,21 @@ export class TlsListener<T extends TlsConnection> {
     });
   }
 
-  /** See Listener.start. `options.port` and hosts are tls-port and tls-bind. */
+  /** See Listener.start. It is called once for each port; the ports share certificates and handshake limits. */
   async start(options: ListenOptions): Promise<readonly ListenAddress[]> {
     this.#use();
+    this.#endListening();
     this.#endListening = this.#parts.credentials.onChange((_now, change) => this.#changed(change));
-    this.#listener = new Listener(options, this.#parts.logger, (socket) => this.#accept(socket));
-    return await this.#listener.start();
+    const listener = new Listener(options, this.#parts.logger, (socket) => this.#accept(socket));
+    this.#listeners.push(listener);
+    return await listener.start();
   }
 
   /** Stops accepting, and ends handshakes. Clients that are served are not touched. */
   async stop(): Promise<void> {
     this.#endListening();
     this.#review.stop();
-    await this.#listener?.stop();
+    await Promise.all(this.#listeners.map((listener) => listener.stop()));
     this.#handshakes.stop();
   }
 

@@ -31,6 +31,7 @@ export function running(
     clockStepMs: 0,
     clockOffsetMs: 0,
     answersRefusal: null,
+    externalSentinels: 0,
     nowMs: 1_700_000_000_000,
     ...live,
   };

@@ -25,14 +25,19 @@ export const leaderTransfer: EdgeCommand = {
 };
 
 function runTransfer(context: LaterContext): void {
-  const { argv, reply, server } = context;
+  const { argv, reply } = context;
   if (argv.count > 3) return reply.error("ERR syntax error");
   const target = argv.count === 3 ? memberNamed(context, argv.latin1(2)) : null;
   if (target === undefined) return reply.error("ERR no member has this name");
   if (target?.isLeader === true) return reply.ok();
+  runTransferTo(context, target?.id ?? null);
+}
+
+/** `target` is a node ID, or null for the most up-to-date voter. */
+export function runTransferTo(context: LaterContext, target: string | null): void {
   const answer = answerLater(context);
-  server.replica.leadership.ask(
-    { kind: "transfer", target: target?.id ?? null },
+  context.server.replica.leadership.ask(
+    { kind: "transfer", target },
     { until: "moved", timeoutMs: TIMEOUT_MS },
     (outcome) => answer((later) => replyOutcome(later, outcome)),
   );

@@ -6,7 +6,7 @@ const SECONDS_PER_DAY = 86_400;
 /** Redis' LRU clock: seconds in 24 bits. */
 const LRU_CLOCK_MASK = 0xffffff;
 
-export function serverLines(server: ServerView): readonly InfoLine[] {
+export function serverLines(server: ServerView, mode = "standalone"): readonly InfoLine[] {
   const nowMs = server.nowMs();
   const uptimeSeconds = Math.max(0, Math.floor((nowMs - server.startedAtMs) / 1000));
   const facts = server.process;
@@ -15,7 +15,7 @@ export function serverLines(server: ServerView): readonly InfoLine[] {
     ["redis_git_sha1", "00000000"],
     ["redis_git_dirty", 0],
     ["redis_build_id", "0"],
-    ["redis_mode", "standalone"],
+    ["redis_mode", mode],
     ["os", facts.operatingSystem],
     ["arch_bits", facts.architectureBits],
     ["monotonic_clock", "POSIX clock_gettime"],

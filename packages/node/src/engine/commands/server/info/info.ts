@@ -3,6 +3,7 @@ import { BASE_LEVEL, INFO_IN_SCRIPTS_LEVEL } from "../../../feature-level.ts";
 import type { EdgeCommand, EdgeContext } from "../../command.ts";
 import { SECTIONS_IN_SCRIPTS } from "./info-in-scripts.ts";
 import { INFO_SECTIONS } from "./info-sections.ts";
+import { sentinelSections } from "./info-sentinel.ts";
 import type { InfoSection } from "./info-sections.ts";
 
 /** INFO [section [section ...]] */
@@ -24,7 +25,10 @@ export const info: EdgeCommand = {
   arguments: [{ name: "section", type: "string", flags: ["optional", "multiple"] }],
   history: [["7.0.0", "Accepts multiple sections."]],
   tips: ["nondeterministic_output", "request_policy:all_shards", "response_policy:special"],
-  run: (context) => answer(context, INFO_SECTIONS, context.server),
+  run: (context) => {
+    const { sentinel } = context.client;
+    answer(context, sentinel === null ? INFO_SECTIONS : sentinelSections(sentinel), context.server);
+  },
   runInScript: (context) => answer(context, SECTIONS_IN_SCRIPTS, context),
   scriptsNeedLevel: INFO_IN_SCRIPTS_LEVEL,
 };

@@ -1,0 +1,54 @@
+/** The settings of the Sentinel ports: a part of the table in schema.ts. */
+import { isNodeName, listenPort, nodeName } from "../kinds/network-kinds.ts";
+import { accept, refuse, type ValueKind } from "../kinds/value-kinds.ts";
+import type { SentinelConfig } from "../node-config.ts";
+import type { Setting } from "./setting.ts";
+
+const anyPort = listenPort("none", "0");
+
+/** A node announces these ports to its peers before it opens them, so the system cannot pick them. */
+const fixedPort: ValueKind<number | null> = {
+  ...anyPort,
+  range: "1 to 65535, 0 for none",
+  parse: (value) =>
+    value.toLowerCase() === "auto" ? refuse("argument must be a fixed port") : anyPort.parse(value),
+};
+
+const masterName: ValueKind<string> = {
+  ...nodeName,
+  parse: (value) =>
+    isNodeName(value)
+      ? accept(value)
+      : refuse("argument must be a name of letters, digits, '.', '_' and '-'"),
+};
+
+export const SENTINEL_SETTINGS: {
+  readonly [Field in keyof SentinelConfig]: Setting<SentinelConfig[Field]>;
+} = {
+  sentinelPort: {
+    name: "sentinel-port",
+    group: "clients",
+    kind: fixedPort,
+    defaultText: "0",
+    about:
+      "TCP port for the Redis Sentinel protocol, usually 26379. It listens on the addresses of " +
+      "`bind` and names the leader's `client-announce` address as the master. A node with a " +
+      "Sentinel port closes all its client connections when it loses the quorum.",
+  },
+  sentinelTlsPort: {
+    name: "sentinel-tls-port",
+    group: "clients",
+    kind: fixedPort,
+    defaultText: "0",
+    about:
+      "TLS port for the Redis Sentinel protocol, usually 26380. It uses the addresses and " +
+      "certificates of `tls-port` and names the leader's TLS port as the master.",
+  },
+  sentinelMasterName: {
+    name: "sentinel-master-name",
+    group: "clients",
+    kind: masterName,
+    defaultText: "mymaster",
+    about: "Master name that Sentinel clients ask for. Set the same name on every node.",
+  },
+};

@@ -1,0 +1,116 @@
+/** The cluster in Sentinel's terms, with the addresses for either plaintext or TLS clients. */
+import type { NodeId } from "@ferrite/raft";
+import type { NodeConfig } from "../../../config/node-config.ts";
+import { splitAddress } from "../../../engine/commands/arguments/host-and-port.ts";
+import type { MemberView } from "../../../engine/commands/views/replica-view.ts";
+import type { SentinelView } from "../../../engine/commands/views/sentinel-view.ts";
+import type { ServerView } from "../../../engine/commands/views/server-view.ts";
+import type { LeaderWatch } from "./leader-watch.ts";
+
+export type SentinelRecord = Readonly<Record<string, string | number>>;
+
+/** The Sentinel port that a connected member has announced, or null. */
+export type SentinelPortOf = (member: NodeId, isTls: boolean) => number | null;
+
+export interface TopologyParts {
+  readonly server: ServerView;
+  readonly config: NodeConfig;
+  readonly leader: LeaderWatch;
+  readonly portOf: SentinelPortOf;
+}
+
+export class Topology implements SentinelView {
+  readonly masterName: string;
+  readonly leader: LeaderWatch;
+  readonly #parts: TopologyParts;
+  readonly #isTls: boolean;
+
+  constructor(parts: TopologyParts, isTls: boolean) {
+    this.masterName = parts.config.sentinelMasterName;
+    this.leader = parts.leader;
+    this.#parts = parts;
+    this.#isTls = isTls;
+  }
+
+  /** Where a member serves data. Redis writes an unknown address as `?` and 0. */
+  addressOf(member: MemberView | undefined): { readonly ip: string; readonly port: number } {
+    if (member === undefined) return { ip: "?", port: 0 };
+    const { server, config } = this.#parts;
+    // Without a plaintext port, client-announce is the TLS address, including any port mapping.
+    const tlsAddress =
+      this.#isTls && config.port !== null
+        ? server.replica.membership.all().find(({ id }) => id === member.id)?.tlsAddress
+        : null;
+    const { host, port } = splitAddress(tlsAddress ?? member.clientAddress);
+    return { ip: host, port };
+  }
+
+  /** A node ID in the form of a Redis run ID: 40 hexadecimal digits. */
+  runIdOf(id: NodeId): string {
+    return id.replaceAll("-", "").padEnd(40, "0");
+  }
+
+  master(): SentinelRecord {
+    const { server, config } = this.#parts;
+    const members = server.replica.members();
+    const master = this.leader.master();
+    return {
+      name: this.masterName,
+      ...this.addressOf(master),
+      runid: master === undefined ? "" : this.runIdOf(master.id),
+      flags: flagsOf("master", master !== undefined),
+      "role-reported": "master",
+      "down-after-milliseconds": config.electionTimeoutMs,
+      "config-epoch": server.replica.term(),
+      "num-slaves": members.length - 1,
+      "num-other-sentinels": members.length - 1,
+      quorum: Math.floor(members.filter(({ learner }) => !learner).length / 2) + 1,
+    };
+  }
+
+  replicas(): SentinelRecord[] {
+    const { replica } = this.#parts.server;
+    const master = this.leader.master();
+    const masterAddress = this.addressOf(master);
+    const others = replica.members().filter(({ id }) => id !== master?.id);
+    return others.map((member) => {
+      const { ip, port } = this.addressOf(member);
+      const isUp = member.connected && master !== undefined;
+      return {
+        name: `${ip}:${port}`,
+        ip,
+        port,
+        runid: this.runIdOf(member.id),
+        flags: flagsOf("slave", isUp),
+        "role-reported": "slave",
+        "master-link-status": isUp ? "ok" : "err",
+        "master-host": masterAddress.ip,
+        "master-port": masterAddress.port,
+        "slave-priority": member.learner ? 0 : 100,
+        "slave-repl-offset": member.isSelf ? replica.appliedIndex() : (member.matchIndex ?? 0),
+      };
+    });
+  }
+
+  sentinels(): SentinelRecord[] {
+    return this.#parts.server.replica.members().flatMap((member) => {
+      const port = member.isSelf ? null : this.#parts.portOf(member.id, this.#isTls);
+      if (port === null) return [];
+      const runid = this.runIdOf(member.id);
+      const { ip } = this.addressOf(member);
+      return [{ name: runid, ip, port, runid, flags: flagsOf("sentinel", member.connected) }];
+    });
+  }
+
+  masterSummary(): string {
+    const master = this.leader.master();
+    const { ip, port } = this.addressOf(master);
+    const { length } = this.#parts.server.replica.members();
+    const status = master === undefined ? "sdown" : "ok";
+    return `name=${this.masterName},status=${status},address=${ip}:${port},slaves=${length - 1},sentinels=${length}`;
+  }
+}
+
+function flagsOf(role: string, isUp: boolean): string {
+  return isUp ? role : `s_down,${role},disconnected`;
+}
