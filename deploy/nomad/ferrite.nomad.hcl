@@ -23,6 +23,18 @@ variable "port" {
   default     = 6380
 }
 
+variable "sentinel_port" {
+  description = "TLS port for Sentinel clients on every machine, usually 26380. 0 disables it."
+  type        = number
+  default     = 0
+}
+
+variable "sentinel_master_name" {
+  description = "Master name that Sentinel clients ask for."
+  type        = string
+  default     = "mymaster"
+}
+
 variable "one_node_per_machine" {
   description = "Place each node on a different machine. Set this to false only for experiments."
   type        = bool
@@ -135,6 +147,14 @@ job "ferrite" {
       port "peer" {}
       port "gossip" {}
       port "http" {}
+
+      dynamic "port" {
+        for_each = var.sentinel_port == 0 ? [] : [var.sentinel_port]
+        labels   = ["sentinel"]
+        content {
+          static = port.value
+        }
+      }
     }
 
     service {
@@ -273,6 +293,8 @@ job "ferrite" {
           tls-ca-cert-file {{ env "NOMAD_SECRETS_DIR" }}/ca.pem
           tls-crl-file {{ env "NOMAD_SECRETS_DIR" }}/crl.pem
           tls-auth-clients-user CN
+          ${var.sentinel_port == 0 ? "" : "sentinel-tls-port ${var.sentinel_port}"}
+          ${var.sentinel_port == 0 ? "" : "sentinel-master-name ${var.sentinel_master_name}"}
           # The initial users of a new cluster. `admin` has no password and can log in only with a certificate.
           user default off
           user admin on ~* &* +@all

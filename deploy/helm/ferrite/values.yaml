@@ -45,6 +45,11 @@ semanticCache:
 answers:
   enabled: false
 
+sentinel:
+  # Serves the Sentinel protocol on ports 26379 and 26380 (TLS). Nodes then announce their DNS names to clients.
+  enabled: false
+  masterName: mymaster
+
 storage:
   size: 10Gi
   # If empty, the default storage class is used.

@@ -17,6 +17,7 @@ const COMPLETE = [
   "atRest.existingSecret=ferrite-at-rest",
   "http.tokensSecret=ferrite-http",
   "answers.enabled=true",
+  "sentinel.enabled=true",
   "monitoring.enabled=true",
 ];
 
@@ -77,6 +78,11 @@ describe.skipIf(canNotRun)("The manifests for Kubernetes", () => {
     expect(Object.keys(fromFolder).length).toBeGreaterThan(7);
     expect(comparable(renderChart(...values))).toEqual(fromFolder);
   });
+
+  test("the Sentinel component defines its variables before the address that uses them", () => {
+const names = containerOf(renderFolder("overlays/complete")).env.map(({ name }) => name);
+expect(names.slice(0, names.indexOf("FERRITE_CLIENT_ANNOUNCE"))).toEqual(expect.arrayContaining(["POD_NAME", "POD_NAMESPACE"]));
+});
 
   test("settings come to the node as they are written, whatever YAML takes them for", () => {
     const chart = renderChart("settings.lease-reads=true", "settings.log-cache-bytes=134217728");

@@ -14,7 +14,17 @@
 - name: FERRITE_PASSWORD
   valueFrom: { secretKeyRef: { name: {{ include "ferrite.authSecret" . }}, key: password } }
 - { name: FERRITE_PEER_BIND, value: $(POD_IP) }
+{{- if (.Values.sentinel).enabled }}
+- { name: POD_NAME, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
+- { name: POD_NAMESPACE, valueFrom: { fieldRef: { fieldPath: metadata.namespace } } }
+# Unlike the pod's IP address, this name survives a restart and is in the certificate.
+- { name: FERRITE_CLIENT_ANNOUNCE, value: "$(POD_NAME).{{ $name }}-nodes.$(POD_NAMESPACE).svc.cluster.local:6379" }
+- { name: FERRITE_SENTINEL_PORT, value: "26379" }
+- { name: FERRITE_SENTINEL_TLS_PORT, value: "26380" }
+- { name: FERRITE_SENTINEL_MASTER_NAME, value: {{ .Values.sentinel.masterName | default "mymaster" | quote }} }
+{{- else }}
 - { name: FERRITE_CLIENT_ANNOUNCE, value: "$(POD_IP):6379" }
+{{- end }}
 - { name: FERRITE_TLS_CERT_FILE, value: /etc/ferrite/tls/tls.crt }
 - { name: FERRITE_TLS_KEY_FILE, value: /etc/ferrite/tls/tls.key }
 - { name: FERRITE_TLS_CA_CERT_FILE, value: /etc/ferrite/tls/ca.crt }

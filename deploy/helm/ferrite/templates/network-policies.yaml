@@ -14,7 +14,16 @@ spec:
         {{- with .Values.networkPolicy.clientNamespaces }}
         - namespaceSelector: { matchLabels: {{ toJson . }} }
         {{- end }}
-      ports: [{ port: redis }, { port: rediss }{{ if include "ferrite.hasAnswers" . }}, { port: answers }{{ end }}]
+      ports:
+        - port: redis
+        - port: rediss
+        {{- if include "ferrite.hasAnswers" . }}
+        - port: answers
+        {{- end }}
+        {{- if (.Values.sentinel).enabled }}
+        - port: sentinel
+        - port: sentinel-tls
+        {{- end }}
 ---
 # Traffic between the nodes.
 apiVersion: networking.k8s.io/v1

@@ -21,6 +21,10 @@ spec:
   ports:
     - { name: redis, port: 6379, targetPort: redis }
     - { name: rediss, port: 6380, targetPort: rediss }
+    {{- if (.Values.sentinel).enabled }}
+    - { name: sentinel, port: 26379, targetPort: sentinel }
+    - { name: sentinel-tls, port: 26380, targetPort: sentinel-tls }
+    {{- end }}
     {{- if include "ferrite.hasAnswers" . }}
     - { name: answers, port: 3000, targetPort: answers }
     {{- end }}

@@ -70,6 +70,10 @@ spec:
           ports:
             - { name: redis, containerPort: 6379 }
             - { name: rediss, containerPort: 6380 }
+            {{- if (.Values.sentinel).enabled }}
+            - { name: sentinel, containerPort: 26379 }
+            - { name: sentinel-tls, containerPort: 26380 }
+            {{- end }}
             - { name: http, containerPort: 8080 }
             {{- if include "ferrite.hasAnswers" . }}
             - { name: answers, containerPort: 3000 }
