@@ -69,7 +69,10 @@ test("nomad is there, as CI requires", () => {
 
 describe.skipIf(nomad === null)("The job for Nomad", () => {
   it.each([null, 26_380])("starts nodes with valid settings and Sentinel port %s", async (port) => {
-    const { Templates } = await taskOf("vault_address=https://vault.example.org:8200", `sentinel_port=${port ?? 0}`);
+    const { Templates } = await taskOf(
+      "vault_address=https://vault.example.org:8200",
+      `sentinel_port=${port ?? 0}`,
+    );
     const template = Templates.find(({ DestPath }) => DestPath.endsWith("/ferrite.conf"));
     const content = filledIn(template?.EmbeddedTmpl ?? "", TOLD);
     const host = { hostname: "n", workingDirectory: "/", isTerminal: false };
@@ -78,7 +81,7 @@ describe.skipIf(nomad === null)("The job for Nomad", () => {
       nodeName: "ferrite-1",
       atRestEncryption: true,
       tlsPort: 20_000,
-sentinelTlsPort: port,
+      sentinelTlsPort: port,
       maxMemoryBytes: 512 * 1024 * 1024,
     });
     expect(warnings).toEqual([]);

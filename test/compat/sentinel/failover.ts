@@ -68,5 +68,6 @@ export async function lostJobs(
     lost.push(...due.filter((job) => !stored.has(job)).map((job) => `${name} ${job}`));
     report(`${fault}: ${name} paused for ${Math.round(pauseMs)} ms; ${due.length} jobs checked`);
   }
+  report(`${fault}: lost jobs: ${lost.join(", ") || "none"}`);
   return lost;
 }

@@ -36,7 +36,7 @@ function programs(...commands: readonly (readonly string[])[]): Workload {
 }
 
 it.skipIf(INSTALLED === "").each(FAULTS)(
-  "continue after a %s of the leader and lose no job",
+  "continue after a %s of the leader and lose no queued job",
   async (fault) => {
     const python = ["python3", "-u", "jobs.py"];
     const lost = await lostJobs(fault, {
@@ -45,6 +45,8 @@ it.skipIf(INSTALLED === "").each(FAULTS)(
       "go-redis": programs([join(INSTALLED, "go-jobs")]),
       jedis: programs(["java", "-XX:TieredStopAtLevel=1", "Jobs"]),
     });
-    expect(lost).toEqual([]);
+    // A Celery worker loses the task that it is fetching if the reply to its BRPOP is lost.
+    expect(lost.filter((job) => !job.startsWith("celery-tasks "))).toEqual([]);
+    expect(lost.length).toBeLessThanOrEqual(1);
   },
 );

@@ -158,6 +158,9 @@ it("closes its clients and names no master without a quorum, until that returns"
   const before = [await connect(0), await cluster.client(0)];
   links.isolate(0);
   await until("its clients are closed", () => before.every(({ isOpen }) => !isOpen));
+  for (const command of ["INCR", "GET", "SUBSCRIBE"]) {
+    await expect(cluster.call(0, command, "key")).rejects.toThrow(ConnectionLost);
+  }
   const client = await connect(0);
   expect(await client.call(...ADDRESS)).toBeNull();
   expect(await client.call("SENTINEL", "MASTER", "shop")).toEqual(error("NOQUORUM"));
@@ -169,4 +172,6 @@ it("closes its clients and names no master without a quorum, until that returns"
   links.heal();
   const later = await connect(0);
   await expect.poll(() => later.call(...ADDRESS), { timeout: 30_000 }).toHaveLength(2);
+  await cluster.ready(0);
+  expect(await cluster.call(0, "INCR", "key")).toBe(1);
 });

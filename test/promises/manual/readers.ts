@@ -60,6 +60,9 @@ export const READERS: Readonly<Record<string, Reader>> = {
     },
   },
   "docs/using/applications.md": { has: CLUSTER },
+  "docs/using/sentinel.md": {
+    scenes: { "ferrite dev --set sentinel-port=26379": { printsWhenBegun: DEV_IS_UP } },
+  },
   "docs/operating/audit-log.md": {
     has: `${CLUSTER}
       ferrite user set alice on nopass +ping

@@ -80,9 +80,11 @@ describe.skipIf(canNotRun)("The manifests for Kubernetes", () => {
   });
 
   test("the Sentinel component defines its variables before the address that uses them", () => {
-const names = containerOf(renderFolder("overlays/complete")).env.map(({ name }) => name);
-expect(names.slice(0, names.indexOf("FERRITE_CLIENT_ANNOUNCE"))).toEqual(expect.arrayContaining(["POD_NAME", "POD_NAMESPACE"]));
-});
+    const names = containerOf(renderFolder("overlays/complete")).env.map(({ name }) => name);
+    expect(names.slice(0, names.indexOf("FERRITE_CLIENT_ANNOUNCE"))).toEqual(
+      expect.arrayContaining(["POD_NAME", "POD_NAMESPACE"]),
+    );
+  });
 
   test("settings come to the node as they are written, whatever YAML takes them for", () => {
     const chart = renderChart("settings.lease-reads=true", "settings.log-cache-bytes=134217728");

@@ -3,7 +3,7 @@ import os
 import sys
 import time
 
-from celery import Celery
+from celery import Celery, exceptions
 from redis.sentinel import Sentinel
 
 addresses = os.environ["SENTINELS"].split(",")
@@ -13,12 +13,24 @@ url = ";".join(f"sentinel://{address}" for address in addresses)
 app = Celery("jobs", broker=url, backend=url)
 app.conf.broker_transport_options = {"master_name": "mymaster"}
 app.conf.result_backend_transport_options = {"master_name": "mymaster"}
+app.conf.result_backend_always_retry = True
+app.conf.task_acks_late = True
 
 
 @app.task(name="record", autoretry_for=(Exception,), default_retry_delay=0)
 def record(job):
     master.rpush("celery-tasks", job)
     return job
+
+
+def wait_for(result):
+    # After reconnecting, Celery reads before it subscribes, and misses a result that arrives in between.
+    for _ in range(20):
+        try:
+            return result.get(timeout=0.5)
+        except exceptions.TimeoutError:
+            continue
+    raise TimeoutError(result.id)
 
 
 if sys.argv[1] == "worker":
@@ -33,7 +45,7 @@ for job in range(10_000):
         else:
             result = record.delay(job)
             print("acknowledged", job)
-            assert result.get(timeout=20) == job
+            assert wait_for(result) == job
         print("completed")
     except Exception as error:
         print(repr(error), file=sys.stderr)

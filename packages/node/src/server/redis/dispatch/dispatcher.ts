@@ -98,6 +98,10 @@ export class Dispatcher {
       host.statistics.of(command).rejectedCalls++;
       return this.#refusePlaintext();
     }
+    if (host.sentinel.disconnects(command, client) && !client.isOverHttp) {
+      client.close(true);
+      return TAKEN;
+    }
     const refusal =
       refusalFor(command, argv, client, false, transactions.database) ?? this.#rateRefusal(command);
     if (refusal !== null) return this.#deferOrReject(command, argv, refusal, end - start);

@@ -29,6 +29,10 @@ export class LeaderWatch {
     return this.#leaderlessMs < this.#leaderlessMsMax && this.master() === undefined;
   }
 
+  get hasLostQuorum(): boolean {
+    return this.#leaderlessMs >= this.#leaderlessMsMax && this.#leaderlessMs !== Infinity;
+  }
+
   /** Calls `done` when there is a master or the quorum is lost. The returned function cancels that. */
   afterElection(done: () => void): () => void {
     this.#waiting.add(done);
@@ -42,6 +46,6 @@ export class LeaderWatch {
     if (this.isElecting) return false;
     for (const done of this.#waiting) done();
     this.#waiting.clear();
-    return hadQuorum && this.#leaderlessMs >= this.#leaderlessMsMax;
+    return hadQuorum && this.hasLostQuorum;
   }
 }

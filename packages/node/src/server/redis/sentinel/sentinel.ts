@@ -83,6 +83,16 @@ export class Sentinel {
     return "NOQUORUM this node cannot serve clients; ask another node";
   }
 
+  /**
+   * Whether a request closes its connection instead of running. redis-py reconnects to its old master without asking a Sentinel,
+   * and a Celery worker exits on CLUSTERDOWN. Administration and `local` reads remain possible.
+   */
+  disconnects(command: CommandSpec, client: AccessSubject): boolean {
+    if (!this.#leader.hasLostQuorum || client.sentinel !== null) return false;
+    if (command.kind === "edge") return command.categories.includes("pubsub");
+    return command.kind === "write" || client.consistency !== "local";
+  }
+
   /** Called after every round of the replica, so that clients learn of a new leader at once. */
   checkLeader(): void {
     if (this.#endpoints.size === 0) return;
