@@ -14,6 +14,7 @@ export const USAGE = `usage: pnpm chaos [options]
   --clients N       clients per node (default 10)
   --think MS        middle of a client's pause between two requests (default 30)
   --canary NAME     break a promise on purpose, so that the run has to fail: ${Object.keys(CANARIES).join(", ")}
+  --leases          serve the linearizable reads from leases
   --keep            keep logs and data of a run that found nothing as well
   --list            print the kinds of faults and end`;
 
@@ -26,6 +27,7 @@ export interface ChaosOptions {
   readonly clientsPerNode: number;
   readonly thinkMs: number;
   readonly canary: Canary | null;
+  readonly leases: boolean;
   readonly keep: boolean;
 }
 
@@ -45,6 +47,7 @@ export function parseOptions(
       clients: { type: "string", default: "10" },
       think: { type: "string", default: "30" },
       canary: { type: "string" },
+      leases: { type: "boolean", default: false },
       keep: { type: "boolean", default: false },
       list: { type: "boolean", default: false },
       help: { type: "boolean", default: false },
@@ -62,6 +65,7 @@ export function parseOptions(
     clientsPerNode: number("clients", values.clients, { above: 0 }),
     thinkMs: number("think", values.think, { above: -1 }),
     canary: canaryNamed(values.canary),
+    leases: values.leases,
     keep: values.keep,
   };
 }

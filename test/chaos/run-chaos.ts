@@ -55,7 +55,7 @@ export class ChaosRun {
     const network = await this.#network();
     const machines = await Machines.start(network, {
       nodes: this.#options.nodes,
-      settings: SETTINGS,
+      settings: { ...SETTINGS, "lease-reads": this.#options.leases ? "yes" : "no" },
       smallDisks: this.#smallDisks(),
     });
     let isGood = false;

@@ -125,6 +125,13 @@ export interface RaftCoreApi {
    * whose clock jumped, has to look at its clocks before it believes this.
    */
   leaseTicksLeft(): number;
+  /**
+   * Shares the leader's lease with `peer`. Until `removeLeaseHolder`, the leader commits only entries that `peer` has stored, commits
+   * no configuration and sends no TimeoutNow. Returns false without a lease, or if `peer` has not stored `requiredIndex`.
+   */
+  addLeaseHolder(peer: NodeId, requiredIndex: Index): boolean;
+  /** The driver calls this when `peer` has released its lease or the lease has certainly expired. */
+  removeLeaseHolder(peer: NodeId): void;
   /** Tell followers a commit index they have not been told yet (all, or one), without waiting for the next append. */
   pushCommit(to?: NodeId): void;
   /**
@@ -191,5 +198,6 @@ export interface RaftCoreApi {
   leader(): NodeId | null;
   term(): Term;
   commitIndex(): Index;
+  durableIndex(): Index;
   lastIndex(): Index;
 }

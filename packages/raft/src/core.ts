@@ -68,6 +68,14 @@ export class RaftCore implements RaftCoreApi {
     return this.#roles.leader?.lease.ticksLeft() ?? 0;
   }
 
+  addLeaseHolder(peer: NodeId, requiredIndex: Index): boolean {
+    return this.#roles.leader?.lease.addHolder(peer, requiredIndex) ?? false;
+  }
+
+  removeLeaseHolder(peer: NodeId): void {
+    this.#roles.leader?.removeLeaseHolder(peer);
+  }
+
   pushCommit(to?: NodeId): void {
     this.#roles.leader?.replicator.pushCommit(to);
   }
@@ -235,6 +243,10 @@ export class RaftCore implements RaftCoreApi {
 
   commitIndex(): Index {
     return this.#state.commitIndex;
+  }
+
+  durableIndex(): Index {
+    return this.#state.durability.durableIndex;
   }
 
   lastIndex(): Index {

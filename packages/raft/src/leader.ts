@@ -167,6 +167,16 @@ export class Leader implements RoleBehaviour {
     this.#advanceCommit();
   }
 
+  removeLeaseHolder(peer: NodeId): void {
+    if (!this.#state.leaseHolders.delete(peer)) {
+      return;
+    }
+    if (this.transfer.target !== null) {
+      this.transfer.proceed(this.transfer.target);
+    }
+    this.#advanceCommit();
+  }
+
   hasWork(): boolean {
     return this.replicator.hasWork() || this.#canBeginRound();
   }
@@ -179,6 +189,7 @@ export class Leader implements RoleBehaviour {
   }
 
   leave(): void {
+    this.lease.leave();
     for (const request of this.#reads.drain()) {
       this.#answerRead(request, 0);
     }
@@ -214,7 +225,8 @@ export class Leader implements RoleBehaviour {
   /** Entries of this term are committed by counting; all before them with them (paper, section 5.4.2). */
   #advanceCommit(): void {
     const { log, term, configuration } = this.#state;
-    const agreed = quorumIndex(configuration, (voter) => this.replicator.matchOf(voter));
+    const stored = quorumIndex(configuration, (voter) => this.replicator.matchOf(voter));
+    const agreed = Math.min(stored, this.lease.commitIndexMax());
     const before = this.#state.commitIndex;
     if (agreed <= before || !commitRule.allows(log, agreed, term)) {
       return;

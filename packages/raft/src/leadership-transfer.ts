@@ -79,6 +79,10 @@ export class LeadershipTransfer {
   }
 
   sendTimeoutNow(to: NodeId): void {
+    // The election would ignore the promises on which the holders rely.
+    if (this.#state.leaseHolders.size > 0) {
+      return;
+    }
     const { outbox, id, term } = this.#state;
     this.#hasAsked = true;
     outbox.send({ kind: "timeoutNow", from: id, to, term });

@@ -19,7 +19,7 @@ import { quorumIndex } from "./quorum.ts";
 import type { LeadershipTransfer } from "./leadership-transfer.ts";
 import type { Replicator } from "./replicator.ts";
 import type { RaftState } from "./state.ts";
-import type { LeaseOffer } from "./types.ts";
+import type { Index, LeaseOffer, NodeId } from "./types.ts";
 
 /** The part of the promise by which the lease is shorter: so much may clocks differ in speed and in jumps together. */
 const MARGIN_DIVISOR = 5;
@@ -27,6 +27,8 @@ const MARGIN_DIVISOR = 5;
 const PARTIAL_TICKS = 2;
 /** After the last read that asked for a lease it is kept up for so many election timeouts. */
 const WANTED_ELECTION_TIMEOUTS = 20;
+/** With fewer voters, one change could leave a single voter, which elects itself regardless of promises. */
+const SHARING_VOTERS_MIN = 3;
 
 /**
  * How long a lease lasts from the tick at which its heartbeat was sent, in ticks; 0: timeouts are too short for leases.
@@ -80,6 +82,43 @@ export class LeaderLease {
     if (progress !== undefined && tick <= this.#now) {
       progress.promisedTick = Math.max(progress.promisedTick, tick);
     }
+  }
+
+  /** See `RaftCoreApi.addLeaseHolder`. */
+  addHolder(peer: NodeId, requiredIndex: Index): boolean {
+    const { configuration, leaseHolders } = this.#state;
+    const progress = this.#replicator.get(peer);
+    const keepsUp = progress?.state === "replicate" && progress.matchIndex >= requiredIndex;
+    if (!keepsUp || configuration.voters.length < SHARING_VOTERS_MIN || this.ticksLeft() === 0) {
+      return false;
+    }
+    leaseHolders.add(peer);
+    this.#replicator.hurry(peer);
+    return true;
+  }
+
+  /** The highest index that the lease holders allow to be committed. */
+  commitIndexMax(): Index {
+    const { leaseHolders, configurations, commitIndex } = this.#state;
+    if (leaseHolders.size === 0) {
+      return Infinity;
+    }
+    // After a membership change, a quorum might not include any voter that has promised.
+    const changeIndex = configurations.currentIndex();
+    let indexMax = changeIndex > commitIndex ? changeIndex - 1 : Infinity;
+    for (const holder of leaseHolders) {
+      indexMax = Math.min(indexMax, this.#replicator.matchOf(holder));
+    }
+    return indexMax;
+  }
+
+  /** The leader counted itself among the voters that promised, and the holders still rely on that after it steps down. */
+  leave(): void {
+    const { leaseHolders, clock, options } = this.#state;
+    if (leaseHolders.size > 0) {
+      clock.promise(options.electionTimeoutTicks);
+    }
+    leaseHolders.clear();
   }
 
   /** For how many ticks from now nobody else can lead; 0 without a lease. */

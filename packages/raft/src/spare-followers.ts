@@ -64,6 +64,7 @@ export class SpareFollowers {
       count <= (options.waitingEntriesMax ?? 0) &&
       state === "replicate" &&
       !isJoint(configuration) &&
+      !this.#state.leaseHolders.has(follower.id) &&
       this.#isSpare(follower) &&
       log.dataBytesOf(nextIndex, log.lastIndex) <= waitingBytesMax
     );

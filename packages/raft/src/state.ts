@@ -45,6 +45,8 @@ export class RaftState {
   leader: NodeId | null = null;
   /** Who leads rather; who is not in it has the default (priorities.ts). */
   priorities: ReadonlyMap<NodeId, number> = new Map();
+  /** Leader only: the members that may be serving reads under a part of its lease (lease.ts). */
+  readonly leaseHolders: Set<NodeId> = new Set();
   /** Ticks since the start. */
   ticks = 0;
   /** How often in a row leadership was handed over for a priority's sake, and when last (preferred-leader.ts). */

@@ -33,6 +33,8 @@ export interface ClientPlan {
   readonly role: Role;
   /** Between a reply and the next request, drawn up to twice as much. */
   readonly thinkMs: number;
+  /** Linearizable reads use the `lease` level, and are checked by the same rules. */
+  readonly leases?: boolean;
 }
 
 export interface ClientWorld {
@@ -81,7 +83,10 @@ export class ChaosClient {
   async #use(client: RespClient): Promise<void> {
     const connection = this.#world.nextConnection();
     try {
-      const agreed = await inTime(client.call("FERRITE.CONSISTENCY", this.plan.role.consistency));
+      const { consistency } = this.plan.role;
+      const level =
+        this.plan.leases === true && consistency === "linearizable" ? "lease" : consistency;
+      const agreed = await inTime(client.call("FERRITE.CONSISTENCY", level));
       // A node that is only just there does not know yet who may ask.
       if (agreed !== "OK") return await pause(this.#reconnectMs());
       while (client.isOpen && !this.#stopping) {

@@ -9,6 +9,7 @@ export interface PopulationOptions {
   readonly clientsPerNode: number;
   /** Middle of a client's pause between two requests. */
   readonly thinkMs: number;
+  readonly leases: boolean;
 }
 
 /** Short against any gap that is worth a word. */
@@ -34,7 +35,7 @@ export class Population {
     const numbers = Array.from({ length: nodes * options.clientsPerNode }, (_, number) => number);
     this.clients = numbers.map((number) => {
       const plan = { number, node: number % nodes, role: workloads.of(Math.floor(number / nodes)) };
-      return new ChaosClient({ ...plan, thinkMs: options.thinkMs }, world);
+      return new ChaosClient({ ...plan, thinkMs: options.thinkMs, leases: options.leases }, world);
     });
     this.probes = machines.nodeIndexes.map((node) => {
       const plan = { number: numbers.length + node, node, role: workloads.probe() };

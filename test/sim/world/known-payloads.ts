@@ -6,6 +6,7 @@ const LENDS_SINCE_LEVEL = 1;
 const EVICTS_SINCE_LEVEL = 2;
 const RELAYS_MESSAGES_SINCE_LEVEL = 3;
 const COMPARES_CLOCKS_SINCE_LEVEL = 7;
+const GRANTS_LEASES_SINCE_LEVEL = 10;
 
 export function lendsSnapshotsAt(level: number | null): boolean {
   return level !== null && level >= LENDS_SINCE_LEVEL;
@@ -36,6 +37,9 @@ export function isKnownAt(level: number, { kind }: PeerPayload): boolean {
     case "subscriptionsAsk":
     case "subscriptionsTell":
       return relaysMessagesAt(level);
+    case "leaseRequest":
+    case "leaseGrant":
+      return level >= GRANTS_LEASES_SINCE_LEVEL;
     case "wallClock":
       return comparesClocksAt(level);
     default:

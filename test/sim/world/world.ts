@@ -101,7 +101,7 @@ class World {
     this.#telling = new Telling(this.#scheduler, options.onTrace);
     this.#prng = new Prng(options.seed);
     this.#atRestPrng = new Prng(AT_REST_STREAM * 0x100000000 + (options.seed >>> 0));
-    this.#shape = drawShape(this.#prng, this.#canary.commitOldTerm);
+    this.#shape = drawShape(this.#prng, this.#canary.commitOldTerm, options.seed);
     const safetyMs = this.#prng.between(SAFETY_MS.low, SAFETY_MS.high);
     this.#safetyMs = options.safetyMs ?? safetyMs;
     this.#network = new VirtualNetwork(this.#scheduler, this.#prng.fork());

@@ -80,6 +80,9 @@ export const SKETCH_ARITHMETIC_LEVEL = 9;
 /** A member of the version before would give a script the bytes of an empty hash. */
 export const EXPIRED_HASH_DUMPS_LEVEL = 9;
 
+/** A leader that supports this level grants read leases to followers. */
+export const FOLLOWER_LEASES_LEVEL = 10;
+
 /** Requests have a budget. A member of an earlier version would run a command that this one refuses. */
 export const BUDGET_LEVEL = 10;
 

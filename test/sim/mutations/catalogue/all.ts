@@ -6,6 +6,7 @@ import { configurations } from "./configurations.ts";
 import { crashLoops } from "./crash-loops.ts";
 import { disk } from "./disk.ts";
 import { elections } from "./elections.ts";
+import { followerLeases } from "./follower-leases.ts";
 import { members } from "./members.ts";
 import { messages } from "./messages.ts";
 import { leadership } from "./leadership.ts";
@@ -27,6 +28,7 @@ export const MUTATIONS: readonly Mutation[] = [
   ...crashLoops,
   ...disk,
   ...configurations,
+  ...followerLeases,
   ...members,
   ...messages,
   ...leadership,

@@ -78,9 +78,9 @@ export const configurations: readonly Mutation[] = [
     patches: [
       {
         file: LEADER,
-        find: "    const agreed = quorumIndex(configuration, (voter) => this.replicator.matchOf(voter));\n",
+        find: "    const stored = quorumIndex(configuration, (voter) => this.replicator.matchOf(voter));\n",
         replace:
-          "    const all = { ...configuration, voters: [...configuration.voters, ...configuration.learners] };\n    const agreed = quorumIndex(all, (voter) => this.replicator.matchOf(voter));\n",
+          "    const all = { ...configuration, voters: [...configuration.voters, ...configuration.learners] };\n    const stored = quorumIndex(all, (voter) => this.replicator.matchOf(voter));\n",
       },
     ],
     hunts: [inScenario("learners-do-not-count")],

@@ -44,8 +44,8 @@ export const leadership: readonly Mutation[] = [
     patches: [
       {
         file: LEASES,
-        find: "    return elapsedMs < this.#lengthMs && Math.abs(wallElapsedMs - elapsedMs) <= this.#jumpMsMax;",
-        replace: "    return elapsedMs < Infinity && wallElapsedMs < Infinity;",
+        find: "    return Math.max(0, this.#lengthMs - elapsedMs);",
+        replace: "    return this.#lengthMs;",
       },
     ],
     hunts: [inScenario("lease-after-pause")],

@@ -3,6 +3,7 @@ import { commitScenarios } from "./commits.ts";
 import { configurationScenarios } from "./configurations.ts";
 import { crashLoopScenarios } from "./crash-loops.ts";
 import { electionScenarios } from "./elections.ts";
+import { followerLeaseScenarios } from "./follower-leases.ts";
 import { memberScenarios } from "./members.ts";
 import { messageScenarios } from "./messages.ts";
 import { leadershipScenarios } from "./leadership.ts";
@@ -19,6 +20,7 @@ const ALL: readonly Scenario[] = [
   ...configurationScenarios,
   ...crashLoopScenarios,
   ...electionScenarios,
+  ...followerLeaseScenarios,
   ...memberScenarios,
   ...messageScenarios,
   ...leadershipScenarios,

@@ -244,6 +244,7 @@ export async function serveNode(core: NodeCore, parts: Parts): Promise<ServedNod
   });
   const handOver = (): Promise<void> => draining.handOver(running.replica, config);
   parts.add("leadership", handOver, HANDOVER_TIMEOUT_MS);
+  parts.add("read lease", () => running.replica.followerLease.stop());
   if (gossip !== null) {
     gossip.beginAfter(booted);
     parts.add("farewell", () => gossip.leave());

@@ -13,6 +13,7 @@ const QUIET_HEARTBEATS = 1.25;
 /** The first tick from now, counted from 1, at which there may be something to do. */
 export function ticksUntilDue(parts: ReplicaParts, tickMs: number): number {
   if (!isAtRest(parts) || parts.busy.pausesApply(parts.monotonicMs())) return 1;
+  if (!parts.followerLease.isIdle || !parts.leaseGrants.isIdle) return 1;
   const { core, machine, blockedWrites, blockedReads } = parts;
   const expires = core.role() === "leader" && hasWork(machine.keyspace);
   const timeoutMs = Math.min(blockedWrites.dueAtMs, blockedReads.dueAtMs) - parts.monotonicMs();

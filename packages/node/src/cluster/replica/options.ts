@@ -80,6 +80,8 @@ export interface ReplicaLimits extends ProposalLimits {
   readonly serveStaleData: boolean;
   /** Promise leaders to elect nobody else, and serve reads by such promises (lease-reads). The same on all nodes. */
   readonly leaseReads: boolean;
+  /** The longest read lease of a follower, which bounds the write pause when a holder fails. 0 leaves leases to the leader. */
+  readonly followerLeaseMsMax: number;
   /** Memory for keys and values, 0 = no limit; and how many keys are looked at for each that is evicted. */
   readonly maxMemoryBytes: number;
   readonly memory: NodeMemory;
@@ -115,6 +117,7 @@ export const DEFAULT_REPLICA_LIMITS: ReplicaLimits = {
   maxStalenessMs: 10_000,
   serveStaleData: true,
   leaseReads: false,
+  followerLeaseMsMax: 300,
   maxMemoryBytes: 0,
   memory: { processBytes: Infinity, heapBytes: Infinity },
   maxMemorySamples: 5,

@@ -3,6 +3,8 @@ import type { NodeId } from "@ferrite/raft";
 import type { CopyCounts } from "./copy-counts.ts";
 import type { Evictor } from "./eviction/evictor.ts";
 import type { EntryWriter } from "./writes/entry-writer.ts";
+import type { FollowerLease } from "./reads/follower-lease.ts";
+import type { LeaseGrants } from "./reads/lease-grants.ts";
 import type { Handovers } from "./handovers.ts";
 import type { MajorityClock } from "./majority-clock.ts";
 import type { Proposals } from "./writes/proposals.ts";
@@ -21,6 +23,8 @@ export interface PeerMailReceivers {
   readonly access: UsersAccess;
   readonly leadership: Handovers;
   readonly eviction: Evictor;
+  readonly leaseGrants: LeaseGrants;
+  readonly followerLease: FollowerLease;
   readonly clocks: MajorityClock;
   readonly safeMode: SafeMode | undefined;
   snapshots(): SnapshotKeeper;
@@ -63,6 +67,10 @@ export class PeerMail {
         return this.#receivers.eviction.receive(from, payload);
       case "skipState":
         return this.#receivers.safeMode?.receive(from, payload);
+      case "leaseRequest":
+        return this.#receivers.leaseGrants.receive(from, payload);
+      case "leaseGrant":
+        return this.#receivers.followerLease.receive(payload);
       case "wallClock":
         return this.#receivers.clocks.heard(from, payload.wallMs);
       default:

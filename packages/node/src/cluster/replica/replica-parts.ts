@@ -23,6 +23,9 @@ import { DiskStepDowns } from "./disk/disk-step-downs.ts";
 import { DiskWatch, diskWatchOptions } from "./disk/disk-watch.ts";
 import { EntryWriter } from "./writes/entry-writer.ts";
 import { Handovers } from "./handovers.ts";
+import { FOLLOWER_LEASES_LEVEL } from "../../engine/feature-level.ts";
+import { FollowerLease } from "./reads/follower-lease.ts";
+import { LeaseGrants } from "./reads/lease-grants.ts";
 import { LeaseReads } from "./reads/lease-reads.ts";
 import { LogicalClock } from "./logical-clock.ts";
 import { MajorityClock } from "./majority-clock.ts";
@@ -90,6 +93,8 @@ export class ReplicaParts {
   // Reads.
   readonly reads: LinearizableReads;
   readonly leases: LeaseReads;
+  readonly leaseGrants: LeaseGrants;
+  readonly followerLease: FollowerLease;
   readonly readRunner: ReadRunner;
   // Clients that wait for keys.
   readonly blockedWrites: BlockedWrites;
@@ -287,6 +292,21 @@ export class ReplicaParts {
       this.outgoing.send(to, payload);
       plan();
     };
+    const followerLeaseMs = Math.min(limits.followerLeaseMsMax, this.leases.lengthMs);
+    this.leaseGrants = new LeaseGrants(
+      { core: this.core, monotonicMs, leaderLeaseMs: () => this.leases.remainingMs(), send },
+      followerLeaseMs,
+    );
+    this.followerLease = new FollowerLease(
+      {
+        core: this.core,
+        clock: ports.clock,
+        incarnation: options.incarnation,
+        grantsLeases: (leader) => (ports.featureLevelOf(leader) ?? 0) >= FOLLOWER_LEASES_LEVEL,
+        send,
+      },
+      followerLeaseMs,
+    );
     this.leadership = new Handovers(
       { nodeId: this.nodeId, core: this.core, monotonicMs, send, plan },
       firstRequestId,
@@ -325,6 +345,8 @@ export class ReplicaParts {
       leadership: this.leadership,
       eviction: this.eviction,
       clocks: this.clocks,
+      leaseGrants: this.leaseGrants,
+      followerLease: this.followerLease,
       snapshots: () => this.snapshots,
       monotonicMs,
     });

@@ -65,6 +65,7 @@ export class Replica implements WritePath, TransportEvents {
   readonly snapshots: ReplicaParts["snapshots"];
   readonly copies: ReplicaParts["copies"];
   readonly messages: ReplicaParts["messages"];
+  readonly followerLease: ReplicaParts["followerLease"];
   readonly #ports: ReplicaPorts;
   readonly #parts: ReplicaParts;
   readonly #work: RoundWork;
@@ -106,6 +107,7 @@ export class Replica implements WritePath, TransportEvents {
     this.snapshots = parts.snapshots;
     this.copies = parts.copies;
     this.messages = parts.messages;
+    this.followerLease = parts.followerLease;
     this.#rounds = parts.rounds;
     this.#proposals = parts.proposals;
     this.#applied = parts.applied;
@@ -180,10 +182,17 @@ export class Replica implements WritePath, TransportEvents {
 
   // ---- Read path --------------------------------------------------------------------------------------------
 
-  confirmRead(done: (errorText: string | null) => void): void {
+  confirmRead(done: (errorText: string | null) => void, level?: Consistency): void {
     if (this.service.isStopped) return done("CLUSTERDOWN this node is stopping");
-    this.#reads.add(done, this.#ports.clock.monotonicMs());
+    const index = level === "lease" ? this.#leasedReadIndex() : Infinity;
+    if (index === Infinity) this.#reads.add(done, this.#ports.clock.monotonicMs());
+    else this.#reads.addLeased(done, index, this.#ports.clock.monotonicMs());
     this.#plan();
+  }
+
+  /** Infinity on the leader, and on a follower without a lease. */
+  #leasedReadIndex(): number {
+    return this.core.role() === "leader" ? Infinity : this.followerLease.readIndex();
   }
 
   agreedTimeMs(): number | null {
@@ -201,6 +210,7 @@ export class Replica implements WritePath, TransportEvents {
   }
 
   mayReadNow(level: Consistency, boundMs: number): boolean {
+    if (level === "lease" && this.#leasedReadIndex() <= this.machine.appliedIndex) return true;
     return this.#leases.mayReadNow(level, this.#reads.freshAsOfMs + boundMs);
   }
 
@@ -298,6 +308,8 @@ export class Replica implements WritePath, TransportEvents {
     this.#postponeTimeouts(nowMs);
     this.#proposals.tick(nowMs, this.service.writeRefusal());
     this.#reads.tick(nowMs);
+    this.followerLease.tick(nowMs);
+    this.#parts.leaseGrants.tick(nowMs);
     this.access.tick();
     this.members.tick();
     this.checks.tick();

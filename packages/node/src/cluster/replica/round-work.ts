@@ -54,6 +54,7 @@ export class RoundWork {
       looksAgain = entries.work();
     }
     access.work();
+    this.#parts.leaseGrants.revokeIfNeeded();
     // Not sent at once: the clients that are answered now write again, and that goes along.
     looksAgain = entries.tellCommit() || proposals.hasGathered(nowMs) || looksAgain;
     while (core.hasReady()) this.#carryOut(core.ready());

@@ -60,10 +60,31 @@ export type PeerPayload =
     }
   /** What the sender's wall clock shows (majority-clock.ts). Only to those that say that they know it. */
   | { readonly kind: "wallClock"; readonly wallMs: number }
+  | LeaseRequest
+  | LeaseGrant
   | SkipMessage
   | SnapshotLoan
   | EvictionWord
   | MessageWord;
+
+/** A follower requests or releases a read lease (reads/DESIGN.md). Incarnation and sequence order its requests. */
+export interface LeaseRequest {
+  readonly kind: "leaseRequest";
+  readonly incarnation: number;
+  readonly sequence: number;
+  readonly isRelease: boolean;
+}
+
+/** The leader's reply to the request with this incarnation and sequence. */
+export interface LeaseGrant {
+  readonly kind: "leaseGrant";
+  readonly incarnation: number;
+  readonly sequence: number;
+  /** The holder must apply this index before it reads. */
+  readonly index: Index;
+  /** Counted from the request. 0 refuses or revokes the lease. */
+  readonly durationMs: number;
+}
 
 /** About what clients publish (pubsub/): it does not go through the log. Only to those that say that they know it. */
 export interface MessageWord {

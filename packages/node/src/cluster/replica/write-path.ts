@@ -84,8 +84,8 @@ export interface WritePath {
     client: BlockedClient,
     timeoutMs: number,
   ): BlockedRequest | null;
-  /** Calls `done(null)` when a read started now on this node is linearizable, or with an error text. */
-  confirmRead(done: (errorText: string | null) => void): void;
+  /** Calls `done(null)` when a read started now on this node is linearizable, or with an error text. Only `lease` relies on clocks. */
+  confirmRead(done: (errorText: string | null) => void, level?: Consistency): void;
   /** The time of the last entry that was applied: what has expired by then is gone for good. Null: `confirmTime` can not be had. */
   agreedTimeMs(): number | null;
   /** `confirmRead` by a write that changes nothing, so that `agreedTimeMs` is no older than the call either. */

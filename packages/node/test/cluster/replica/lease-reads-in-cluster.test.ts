@@ -1,5 +1,6 @@
 /** Lease reads and bounded reads over whole replicas: when a node answers by itself, and when it no longer does. */
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
+import { LEASE_IDLE_MS_MAX } from "../../../src/cluster/replica/reads/follower-lease.ts";
 import { TestCluster, type TestNode } from "./cluster.ts";
 
 function settled(leaseReads = true): {
@@ -24,6 +25,98 @@ function readAllTheTime(cluster: TestCluster, node: TestNode): { atOnce: number;
   read();
   return counts;
 }
+
+function withHolder(limits = {}): { cluster: TestCluster; leader: TestNode; holder: TestNode } {
+  const cluster = new TestCluster(3, { leaseReads: true, ...limits });
+  cluster.settle();
+  const [holder] = cluster.followers();
+  cluster.runUntil("a lease", () => holder.replica.mayReadNow("lease", 0), 1000);
+  return { cluster, leader: cluster.leader(), holder };
+}
+
+function writeDurationMs(cluster: TestCluster, node: TestNode): number {
+  const startMs = cluster.nowMs;
+  const write = node.write(0, "SET", "key", "value");
+  cluster.runUntil("the write", () => write.outcome === "+OK\r\n");
+  return cluster.nowMs - startMs;
+}
+
+describe("a follower's lease", () => {
+  it("is renewed without a gap, and never serves linearizable reads", () => {
+    const { cluster, holder } = withHolder();
+    const counts = readAllTheTime(cluster, holder);
+    cluster.run(2000);
+    expect(counts.refused).toBe(0);
+    expect(holder.replica.mayReadNow("linearizable", 0)).toBe(false);
+  });
+
+  it("lets a read wait for a stored write without asking for a read index", () => {
+    const { cluster, leader, holder } = withHolder();
+    leader.write(0, "SET", "key", "value");
+    cluster.runUntil("the stored write", () => !holder.replica.mayReadNow("lease", 0));
+    const readIndex = vi.spyOn(holder.replica.core, "readIndex");
+    const seen: (string | number)[] = [];
+    holder.replica.confirmRead(
+      (error) => seen.push(error ?? holder.replica.keyspace.size),
+      "lease",
+    );
+    cluster.runUntil("the read", () => seen.length > 0);
+    expect(seen).toEqual([1]);
+    expect(readIndex).not.toHaveBeenCalled();
+  });
+
+  it.each([500, 5000])(
+    "pauses writes once when its holder dies, with an election timeout of %i ms",
+    (electionTimeoutMs) => {
+      const { cluster, leader, holder } = withHolder({ electionTimeoutMs });
+      holder.kill();
+      const pauseMs = writeDurationMs(cluster, leader);
+      expect(pauseMs).toBeGreaterThan(300);
+      expect(pauseMs).toBeLessThan(400);
+      expect(writeDurationMs(cluster, leader)).toBeLessThan(20);
+    },
+  );
+
+  it("does not pause writes after a planned stop", () => {
+    const { cluster, leader, holder } = withHolder();
+    holder.replica.followerLease.stop();
+    expect(holder.replica.mayReadNow("lease", 0)).toBe(false);
+    cluster.run(5);
+    holder.kill();
+    expect(writeDurationMs(cluster, leader)).toBeLessThan(20);
+  });
+
+  it("is revoked for a leadership transfer, which does not wait for it to expire", () => {
+    const { cluster, leader, holder } = withHolder();
+    const term = leader.replica.core.term();
+    leader.replica.handOver();
+    expect(writeDurationMs(cluster, holder)).toBeLessThan(100);
+    expect(holder.replica.core.term()).toBe(term + 1);
+  });
+
+  it("lapses when no client uses it", () => {
+    const { cluster, leader, holder } = withHolder();
+    cluster.run(LEASE_IDLE_MS_MAX + 400);
+    holder.kill();
+    expect(writeDurationMs(cluster, leader)).toBeLessThan(20);
+  });
+
+  it("is not requested from a leader of release 0.1.0", () => {
+    const { cluster, leader, followers } = settled();
+    leader.supportedLevel = 9;
+    const counts = readAllTheTime(cluster, followers[0]);
+    cluster.run(1000);
+    expect(counts.atOnce).toBe(0);
+  });
+
+  it("is not granted with fewer than three voters", () => {
+    const cluster = new TestCluster(2, { leaseReads: true });
+    cluster.settle();
+    const counts = readAllTheTime(cluster, cluster.followers()[0]);
+    cluster.run(1000);
+    expect(counts.atOnce).toBe(0);
+  });
+});
 
 describe("reads by lease", () => {
   it("are answered at once by a leader, once it has been asked for some", () => {

@@ -325,6 +325,25 @@ export const anyPayload: fc.Arbitrary<LinkPayload> = fc.oneof(
       members: ids,
     }),
   },
+  {
+    weight: 1,
+    arbitrary: fc.record({
+      kind: fc.constant("leaseRequest" as const),
+      incarnation: count,
+      sequence: count,
+      isRelease: fc.boolean(),
+    }),
+  },
+  {
+    weight: 1,
+    arbitrary: fc.record({
+      kind: fc.constant("leaseGrant" as const),
+      incarnation: count,
+      sequence: count,
+      index: count,
+      durationMs: count,
+    }),
+  },
   { weight: 1, arbitrary: fc.record({ kind: fc.constant("wallClock" as const), wallMs: count }) },
   {
     weight: 1,

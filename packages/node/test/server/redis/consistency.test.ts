@@ -214,6 +214,19 @@ describe("FERRITE.CONSISTENCY", () => {
     },
   );
 
+  it("does not reuse the lease check of a pipeline for a read that arrives later", async () => {
+    const test = await startTestServer();
+    const client = await test.connect();
+    await client.ask("FERRITE.CONSISTENCY", "lease");
+    test.replica.readsNow = () => true;
+    client.send("GET a", "GET b");
+    await client.expectBytes("$-1\r\n$-1\r\n");
+    test.replica.readsNow = () => false;
+    client.send("GET a");
+    await until(() => test.replica.confirmations.length === 1);
+    expect(client.receivedBytes).toBe(0);
+  });
+
   it("never reads past a write of its own that waits, lease or not", async () => {
     const test = await startTestServer();
     test.replica.autoCommit = false;

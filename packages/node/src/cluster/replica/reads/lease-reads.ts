@@ -49,6 +49,11 @@ export class LeaseReads {
     this.#wallMs = new Float64Array(this.#lengthTicks + 1);
   }
 
+  /** The full length of the leader's lease; 0 when leases are off. */
+  get lengthMs(): number {
+    return this.#enabled ? this.#lengthMs : 0;
+  }
+
   /** To be called right before each tick of the core: what that sends is sent later than the clocks say here. */
   ticks(): void {
     const before = this.#ticks % this.#monotonicMs.length;
@@ -80,21 +85,27 @@ export class LeaseReads {
    * when there is none: the next reads may find one.
    */
   holds(): boolean {
-    const { core } = this.#ports;
-    if (!this.#enabled || core.role() !== "leader") return false;
-    core.wantLease();
-    const leftTicks = core.leaseTicksLeft();
     // Another node may have answered a write that is committed and not applied here yet.
-    if (leftTicks === 0 || this.#ports.appliedIndex() < core.commitIndex()) return false;
-    const askedAt = this.#ticks - (this.#lengthTicks - leftTicks);
-    return askedAt > 0 && this.#isTrue(askedAt % this.#monotonicMs.length);
+    return this.remainingMs() > 0 && this.#ports.appliedIndex() >= this.#ports.core.commitIndex();
   }
 
-  /** Does time agree that the lease which was asked for then still holds? */
-  #isTrue(at: number): boolean {
+  /** The time left of the leader's lease. Without a lease it is 0, and one is requested. */
+  remainingMs(): number {
+    const { core } = this.#ports;
+    if (!this.#enabled || core.role() !== "leader") return 0;
+    core.wantLease();
+    const leftTicks = core.leaseTicksLeft();
+    if (leftTicks === 0) return 0;
+    const askedAt = this.#ticks - (this.#lengthTicks - leftTicks);
+    return askedAt > 0 ? this.#remainingMsSince(askedAt % this.#monotonicMs.length) : 0;
+  }
+
+  /** What the clocks leave of a lease that was requested at that tick. */
+  #remainingMsSince(at: number): number {
     const { clock } = this.#ports;
     const elapsedMs = clock.monotonicMs() - this.#monotonicMs[at];
     const wallElapsedMs = clock.nowMs() - this.#wallMs[at];
-    return elapsedMs < this.#lengthMs && Math.abs(wallElapsedMs - elapsedMs) <= this.#jumpMsMax;
+    if (Math.abs(wallElapsedMs - elapsedMs) > this.#jumpMsMax) return 0;
+    return Math.max(0, this.#lengthMs - elapsedMs);
   }
 }

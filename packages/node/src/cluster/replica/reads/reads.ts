@@ -17,6 +17,8 @@ interface Round {
   readonly waiting: Done[];
   /** 0 until the quorum has confirmed it. */
   index: number;
+  /** The index comes from a lease, so it may be uncommitted and may never be reached. */
+  readonly isLeased: boolean;
 }
 
 export class LinearizableReads {
@@ -49,6 +51,21 @@ export class LinearizableReads {
     this.#gathering.push(done);
   }
 
+  /** Adds a read whose index is already known from a lease. */
+  addLeased(done: Done, index: number, nowMs: number): void {
+    const last = this.#rounds.at(-1);
+    if (last?.isLeased === true && last.index === index) return void last.waiting.push(done);
+    this.#rounds.push({
+      requestId: this.#nextRequestId++,
+      sinceMs: nowMs,
+      askedAtMs: nowMs,
+      busyMs: 0,
+      waiting: [done],
+      index,
+      isLeased: true,
+    });
+  }
+
   /** Asks for one read index for all that came since the last call. */
   pump(readIndex: (requestId: number) => void, nowMs: number): void {
     if (this.#gathering.length === 0) return;
@@ -59,6 +76,7 @@ export class LinearizableReads {
       busyMs: 0,
       waiting: this.#gathering,
       index: 0,
+      isLeased: false,
     };
     this.#gathering = [];
     this.#rounds.push(round);
@@ -103,7 +121,7 @@ export class LinearizableReads {
         continue;
       }
       this.#rounds.splice(at, 1);
-      if (round.askedAtMs >= this.#distrustedUntilMs) {
+      if (!round.isLeased && round.askedAtMs >= this.#distrustedUntilMs) {
         this.#freshAsOfMs = Math.max(this.#freshAsOfMs, round.askedAtMs);
       }
       for (const done of round.waiting) done(null);
@@ -149,7 +167,8 @@ export class LinearizableReads {
     }
     const lost = this.#rounds.filter(
       (round) =>
-        round.index === 0 && nowMs - round.askedAtMs - round.busyMs >= this.#askAgainAfterMs,
+        (round.index === 0 || round.isLeased) &&
+        nowMs - round.askedAtMs - round.busyMs >= this.#askAgainAfterMs,
     );
     for (const round of lost) this.failed(round.requestId);
   }

@@ -86,6 +86,8 @@ export const FrameKind = {
   SubscriptionsTell: 70,
   WallClock: 71,
   SkipState: 80,
+  LeaseRequest: 81,
+  LeaseGrant: 82,
 } as const;
 export type FrameKind = (typeof FrameKind)[keyof typeof FrameKind];
 

@@ -13,6 +13,8 @@
  *   leadership answer  requestId f64 | answer u8
  *   probe key        term f64 | serial f64 | secret 32 bytes
  *   wall clock       wallMs f64
+ *   lease request    incarnation f64 | sequence f64 | is release u8
+ *   lease grant      incarnation f64 | sequence f64 | index f64 | durationMs f64
  *   skip state       index f64 | command f64 | state u8 | wants reply u8 | members, 16 bytes each, to the end of the frame
  *   of lent snapshots  see snapshot-codec.ts
  *   of evictions       see eviction-codec.ts
@@ -67,6 +69,8 @@ const FIXED_BODY_BYTES = {
   leadershipAnswer: 9,
   wallClock: 8,
   skipState: 18,
+  leaseRequest: 17,
+  leaseGrant: 32,
   probeKey: 16 + PROBE_SECRET_BYTES,
 } as const;
 
@@ -169,6 +173,19 @@ export function writePayload(
       writer.u8(payload.wantsReply ? 1 : 0);
       for (const id of payload.members) writer.nodeId(id);
       return;
+    case "leaseRequest":
+      writer.begin(FrameKind.LeaseRequest, GROUP_ID, senderTimeMs, bodyBytes, bodyBytes);
+      writer.f64(payload.incarnation);
+      writer.f64(payload.sequence);
+      writer.u8(payload.isRelease ? 1 : 0);
+      return;
+    case "leaseGrant":
+      writer.begin(FrameKind.LeaseGrant, GROUP_ID, senderTimeMs, bodyBytes, bodyBytes);
+      writer.f64(payload.incarnation);
+      writer.f64(payload.sequence);
+      writer.f64(payload.index);
+      writer.f64(payload.durationMs);
+      return;
     case "wallClock":
       writer.begin(FrameKind.WallClock, GROUP_ID, senderTimeMs, bodyBytes, bodyBytes);
       writer.f64(payload.wallMs);
@@ -269,6 +286,21 @@ function readOther(kind: number, reader: FrameReader): LinkPayload {
         members: Array.from({ length: reader.remainingBytes / NODE_ID_BYTES }, () =>
           reader.nodeId(),
         ),
+      };
+    case FrameKind.LeaseRequest:
+      return {
+        kind: "leaseRequest",
+        incarnation: reader.count(),
+        sequence: reader.count(),
+        isRelease: reader.boolean(),
+      };
+    case FrameKind.LeaseGrant:
+      return {
+        kind: "leaseGrant",
+        incarnation: reader.count(),
+        sequence: reader.count(),
+        index: reader.count(),
+        durationMs: reader.count(),
       };
     case FrameKind.WallClock:
       return { kind: "wallClock", wallMs: reader.count() };

@@ -368,7 +368,7 @@ export class Connection extends ClientStream implements WriteClient, TurnTaker {
       this.#resumeDecoding();
     };
     if (this.#reads.wantsTime) writePath.confirmTime(done);
-    else writePath.confirmRead(done);
+    else writePath.confirmRead(done, this.consistency);
   }
 
   readonly unblock: Unblock = (how, done) => {

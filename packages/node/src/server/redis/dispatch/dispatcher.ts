@@ -138,7 +138,7 @@ export class Dispatcher {
       }
       case "read":
         if (needsConfirmation(client.consistency)) {
-          return this.#readConfirmed(command, argv, end - start);
+          return this.#readConfirmed(command, argv, end - start, lastReadMs);
         }
         if (!this.#pipeline.isEmpty || mayWait(command, argv)) break;
         return this.#read(command, argv, lastReadMs);
@@ -244,8 +244,13 @@ export class Dispatcher {
     return TAKEN;
   }
 
-  #readConfirmed(command: RunnableCommand, argv: Argv, sizeBytes: number): number {
-    const confirmation = this.#confirmation(sizeBytes, { command, argv });
+  #readConfirmed(
+    command: RunnableCommand,
+    argv: Argv,
+    sizeBytes: number,
+    lastReadMs?: number,
+  ): number {
+    const confirmation = this.#confirmation(sizeBytes, { command, argv }, lastReadMs);
     if (confirmation === null) return this.#run(command, argv);
     return typeof confirmation === "string"
       ? this.#reject(command, argv, confirmation)
@@ -253,22 +258,26 @@ export class Dispatcher {
   }
 
   /** Null when a linearizable read may run now; an error when it can not; else why it stays. */
-  #confirmation(sizeBytes: number, reading: Reading): string | number | null {
+  #confirmation(sizeBytes: number, reading: Reading, lastReadMs?: number): string | number | null {
     if (!this.#pipeline.isEmpty) return 0;
     const { host, consistency, readBoundMs } = this.#client;
     const reads = this.#reads;
-    if (reads.wantsTime || !host.writePath.mayReadNow(consistency, readBoundMs)) {
+    // Consecutive reads share one check of the lease, because they had all arrived before it.
+    this.#followsRead =
+      !reads.wantsTime &&
+      (lastReadMs !== undefined || host.writePath.mayReadNow(consistency, readBoundMs));
+    if (!this.#followsRead) {
       if (!reads.coversNext(sizeBytes)) return UNCONFIRMED;
       if (reads.errorText !== null) return reads.errorText;
     }
-    return consistency === "bounded" ? null : this.#fixTime(reading);
+    return consistency === "bounded" ? null : this.#fixTime(reading, lastReadMs);
   }
 
   /** A read that is confirmed gets the time at which it runs. It stays, once, when it names what has just expired. */
-  #fixTime(reading: Reading): number | null {
+  #fixTime(reading: Reading, lastReadMs: number | undefined): number | null {
     const client = this.#client;
     const agreedMs = client.host.writePath.agreedTimeMs();
-    const nowMs = client.host.view.replica.logicalNowMs();
+    const nowMs = lastReadMs ?? client.host.view.replica.logicalNowMs();
     if (agreedMs === null || !namesExpiring(client, reading, { agreedMs, nowMs })) {
       client.readsAtMs = nowMs;
     } else if (this.#reads.wantsTime) {

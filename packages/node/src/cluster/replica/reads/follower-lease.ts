@@ -1,0 +1,96 @@
+/** A follower's read lease: it requests, renews and releases it. DESIGN.md in this folder explains why that is safe. */
+import type { Index, NodeId, RaftCoreApi } from "@ferrite/raft";
+import type { Clock } from "../logical-clock.ts";
+import type { LeaseGrant, LeaseRequest } from "../transport.ts";
+
+/** Writes wait for every holder, so a follower stops renewing this long after its last lease read. */
+export const LEASE_IDLE_MS_MAX = 10_000;
+const RENEWALS_PER_LEASE = 4;
+
+export interface FollowerLeasePorts {
+  readonly core: RaftCoreApi;
+  readonly clock: Clock;
+  readonly incarnation: number;
+  /** False for an older version, which would close the link on a request. */
+  grantsLeases(leader: NodeId): boolean;
+  send(to: NodeId, request: LeaseRequest): void;
+}
+
+export class FollowerLease {
+  readonly #ports: FollowerLeasePorts;
+  readonly #durationMsMax: number;
+  #isEnabled: boolean;
+  #wantedUntilMs = -Infinity;
+  #sequence = 0;
+  #isAwaitingGrant = false;
+  #requestedAtMs = -Infinity;
+  #requestedAtWallMs = 0;
+  #expiresAtMs = -Infinity;
+  /** The wall clock reveals a suspension that the monotonic clock has not counted yet. */
+  #expiresAtWallMs = 0;
+  #grantIndex: Index = 0;
+
+  constructor(ports: FollowerLeasePorts, durationMsMax: number) {
+    this.#ports = ports;
+    this.#durationMsMax = durationMsMax;
+    this.#isEnabled = durationMsMax > 0;
+  }
+
+  get isIdle(): boolean {
+    return this.#wantedUntilMs === -Infinity;
+  }
+
+  /** An index that covers everything committed so far on any node. Without a lease it is Infinity, and one is requested. */
+  readIndex(): Index {
+    if (!this.#isEnabled) return Infinity;
+    const { core, clock } = this.#ports;
+    const nowMs = clock.monotonicMs();
+    this.#wantedUntilMs = nowMs + LEASE_IDLE_MS_MAX;
+    if (nowMs >= this.#expiresAtMs || clock.nowMs() >= this.#expiresAtWallMs) return Infinity;
+    return Math.max(this.#grantIndex, core.durableIndex(), core.commitIndex());
+  }
+
+  tick(nowMs: number): void {
+    if (nowMs >= this.#wantedUntilMs) this.#wantedUntilMs = -Infinity;
+    if (this.isIdle) return;
+    const intervalMs = this.#durationMsMax / (this.#isAwaitingGrant ? 1 : RENEWALS_PER_LEASE);
+    if (nowMs - this.#requestedAtMs < intervalMs) return;
+    this.#requestedAtMs = nowMs;
+    this.#requestedAtWallMs = this.#ports.clock.nowMs();
+    this.#isAwaitingGrant = this.#send(false);
+  }
+
+  receive({ incarnation, sequence, index, durationMs }: LeaseGrant): void {
+    if (incarnation !== this.#ports.incarnation || sequence !== this.#sequence) return;
+    this.#isAwaitingGrant = false;
+    if (durationMs > 0) {
+      this.#expiresAtMs = this.#requestedAtMs + durationMs;
+      this.#expiresAtWallMs = this.#requestedAtWallMs + durationMs;
+      this.#grantIndex = index;
+    } else if (this.#expiresAtMs > -Infinity) {
+      this.#release();
+    }
+  }
+
+  /** Releases the lease permanently, so that writes do not wait for a node that is stopping. */
+  stop(): void {
+    if (this.#isEnabled && this.#sequence > 0) this.#release();
+    this.#isEnabled = false;
+    this.#wantedUntilMs = -Infinity;
+  }
+
+  #release(): void {
+    this.#expiresAtMs = -Infinity;
+    this.#send(true);
+  }
+
+  /** The new sequence number invalidates any grant that is still in flight. */
+  #send(isRelease: boolean): boolean {
+    const { core, incarnation } = this.#ports;
+    const sequence = ++this.#sequence;
+    const leader = core.role() === "leader" ? null : core.leader();
+    if (leader === null || !this.#ports.grantsLeases(leader)) return false;
+    this.#ports.send(leader, { kind: "leaseRequest", incarnation, sequence, isRelease });
+    return true;
+  }
+}
