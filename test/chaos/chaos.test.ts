@@ -103,6 +103,14 @@ it(`${MINUTES} minutes of every kind of fault on three nodes break no promise`, 
   expect(code).toBe(0);
 });
 
+it("lease reads stay linearizable through partitions, pauses and crashes", async () => {
+  const { output, ended } = chaos("--minutes", "0.5", "--leases", "--faults", "partition,pause,kill");
+  const code = await ended;
+  keptDirectory(output());
+  expect(output(), gistOf(output())).toContain("chaos: nothing found");
+  expect(code).toBe(0);
+});
+
 describe("a promise broken on purpose is found", () => {
   it.each([
     ["lost-write", /lists? .*: /],

@@ -32,7 +32,7 @@ export const READ_WRITE_SETTINGS: {
     about:
       "Default read consistency, which each connection can override. session: a connection sees " +
       "its own writes and never goes back in time. linearizable: a read sees every write " +
-      "acknowledged before it began. lease: the same, but a leader that holds a lease does not " +
+      "acknowledged before it began. lease: the same, but a node that holds a lease does not " +
       "contact the other nodes (lease-reads). bounded: data is at most read-bound-ms old. " +
       "local: whatever this node has, as long as its ACL state is not stale " +
       "(acl-max-staleness-ms).",
@@ -55,8 +55,9 @@ export const READ_WRITE_SETTINGS: {
     kind: yesNo,
     defaultText: "no",
     about:
-      "Whether followers grant the leader a lease for one election timeout, so that it can " +
-      "serve lease reads without contacting them. This relies on clocks: their rates may differ " +
+      "Whether the leader and its followers hold leases, so that they can serve lease reads " +
+      "without contacting other nodes. Writes wait for every follower that holds a lease, for " +
+      "about 360 ms if it fails. This relies on clocks: their rates may differ " +
       "by at most a tenth, and they may jump by at most a tenth of the election timeout. While " +
       "lease reads are in use, failover takes at least the full election timeout. Use the same " +
       "value, and the same election-timeout-ms, on all nodes. When this is off, lease reads are " +
