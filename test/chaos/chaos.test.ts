@@ -104,7 +104,13 @@ it(`${MINUTES} minutes of every kind of fault on three nodes break no promise`, 
 });
 
 it("lease reads stay linearizable through partitions, pauses and crashes", async () => {
-  const { output, ended } = chaos("--minutes", "0.5", "--leases", "--faults", "partition,pause,kill");
+  const { output, ended } = chaos(
+    "--minutes",
+    "0.5",
+    "--leases",
+    "--faults",
+    "partition,pause,kill",
+  );
   const code = await ended;
   keptDirectory(output());
   expect(output(), gistOf(output())).toContain("chaos: nothing found");

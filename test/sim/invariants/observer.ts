@@ -38,6 +38,7 @@ export interface NodeFacts {
   readonly lastIndex: number;
   /** Whether a client's read would be answered now. */
   readonly servesReads: boolean;
+  readonly followerLease?: { readIndex(): number };
 }
 
 export interface Invariant {

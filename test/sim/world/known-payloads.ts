@@ -6,7 +6,7 @@ const LENDS_SINCE_LEVEL = 1;
 const EVICTS_SINCE_LEVEL = 2;
 const RELAYS_MESSAGES_SINCE_LEVEL = 3;
 const COMPARES_CLOCKS_SINCE_LEVEL = 7;
-const GRANTS_LEASES_SINCE_LEVEL = 10;
+export const GRANTS_LEASES_SINCE_LEVEL = 10;
 
 export function lendsSnapshotsAt(level: number | null): boolean {
   return level !== null && level >= LENDS_SINCE_LEVEL;

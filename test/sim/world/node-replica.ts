@@ -11,7 +11,12 @@ import {
 } from "@ferrite/node/simulation";
 import { FileLogCursor, ScheduledFileSystem, StorageError } from "@ferrite/storage";
 import { settlingEarly } from "./canary.ts";
-import { comparesClocksAt, lendsSnapshotsAt, relaysMessagesAt } from "./known-payloads.ts";
+import {
+  comparesClocksAt,
+  lendsSnapshotsAt,
+  relaysMessagesAt,
+  GRANTS_LEASES_SINCE_LEVEL,
+} from "./known-payloads.ts";
 import type { OpenedDisk } from "./disk-opening.ts";
 import type { MachineClock } from "./life-clock.ts";
 import { isDiskFault, type ObservedMachine } from "./node-life.ts";
@@ -114,7 +119,10 @@ export function newReplica(life: ReplicaLife): Replica {
       nodeId: id,
       genesis: options.genesis,
       incarnation: life.incarnation,
-      limits: replicaLimits(options),
+      limits: {
+        ...replicaLimits(options),
+        ...(node.featureLevel < GRANTS_LEASES_SINCE_LEVEL ? { followerLeaseMsMax: 0 } : {}),
+      },
       recovered: {
         ...opened.recovered,
         snapshot: opened.snapshots.latest(),

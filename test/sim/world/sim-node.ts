@@ -110,6 +110,7 @@ export class SimNode {
       commitIndex: core.commitIndex(),
       appliedIndex: this.replica!.machine.appliedIndex,
       lastIndex: core.lastIndex(),
+      followerLease: this.replica!.followerLease,
       servesReads: this.replica!.readRefusal() === null,
     };
   }

@@ -2,6 +2,7 @@
 import { CommittedEntries } from "../invariants/committed-entries.ts";
 import { ElectionSafety } from "../invariants/election-safety.ts";
 import { LeaderAppendOnly } from "../invariants/leader-append-only.ts";
+import { LeaseCoversCommits } from "../invariants/lease-covers-commits.ts";
 import { LogMatching } from "../invariants/log-matching.ts";
 import { NoWayBack } from "../invariants/no-way-back.ts";
 import { OneChangeAtATime } from "../invariants/one-change-at-a-time.ts";
@@ -27,6 +28,7 @@ export class Watch {
     new CommittedEntries(),
     new SaneIndexes(),
     new NoWayBack(),
+    new LeaseCoversCommits(),
     new OneChangeAtATime(),
   ];
   readonly #stepInvariants: readonly Invariant[];

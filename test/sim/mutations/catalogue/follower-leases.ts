@@ -19,7 +19,7 @@ export const followerLeases: readonly Mutation[] = [
         replace: "Math.min(indexMax, Infinity)",
       },
     ],
-    hunts: [inScenario("holder-partitioned")],
+    hunts: [{ in: "faults", firstSeed: 420, seedsMax: 20 }],
   },
   {
     ...ORIGIN,

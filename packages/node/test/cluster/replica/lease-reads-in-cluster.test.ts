@@ -83,6 +83,7 @@ describe("a follower's lease", () => {
     expect(holder.replica.mayReadNow("lease", 0)).toBe(false);
     cluster.run(5);
     holder.kill();
+    cluster.run(5);
     expect(writeDurationMs(cluster, leader)).toBeLessThan(20);
   });
 
@@ -98,6 +99,7 @@ describe("a follower's lease", () => {
     const { cluster, leader, holder } = withHolder();
     cluster.run(LEASE_IDLE_MS_MAX + 400);
     holder.kill();
+    cluster.run(5);
     expect(writeDurationMs(cluster, leader)).toBeLessThan(20);
   });
 
