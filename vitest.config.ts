@@ -2,6 +2,7 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { defineConfig } from "vitest/config";
 
+import { NO_METADATA_LOOKUP } from "./test/child-environment.ts";
 import { testFiles, type SuiteName } from "./test/tiers.ts";
 
 /**
@@ -41,6 +42,7 @@ function project(name: SuiteName, timeoutMs: number) {
       name,
       include: testFiles(name, tier),
       setupFiles: ["test/property-defaults.ts", "test/stalls.ts"].map((file) => join(root, file)),
+      env: NO_METADATA_LOOKUP,
       pool: "forks" as const,
       // Worker threads started by the code under test inherit this and so find sources too.
       execArgv: [`--conditions=${sourceCondition}`, "--disable-warning=ExperimentalWarning"],

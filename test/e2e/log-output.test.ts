@@ -4,6 +4,7 @@ import { closeSync, mkdtempSync, openSync, readFileSync, rmSync } from "node:fs"
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, it, onTestFinished } from "vitest";
+import { CHILD_ENVIRONMENT } from "../child-environment.ts";
 import { FERRITE, until } from "./harness/cluster.ts";
 import { FreezableDisk } from "./harness/freezable-disk.ts";
 import { freePorts } from "./harness/free-ports.ts";
@@ -31,7 +32,7 @@ async function run(
   const child = spawn(process.execPath, [FERRITE, ...words({ port, httpPort })], {
     stdio: output,
     cwd: directory,
-    env: { PATH: process.env["PATH"] ?? "", HOME: directory },
+    env: { ...CHILD_ENVIRONMENT, HOME: directory },
   });
   const exited = new Promise((resolve) => child.once("exit", resolve));
   onTestFinished(async () => {

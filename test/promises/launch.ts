@@ -5,6 +5,7 @@
 import { spawn, type ChildProcess } from "node:child_process";
 import { closeSync, openSync, readFileSync } from "node:fs";
 import { join } from "node:path";
+import { CHILD_ENVIRONMENT } from "../child-environment.ts";
 import { freePortBase } from "../bench/peers/free-ports.ts";
 import { until } from "../e2e/harness/cluster.ts";
 import { clientOffsets, clusterOffsets, HTTP_OFFSET } from "../e2e/harness/dev-ports.ts";
@@ -67,7 +68,7 @@ export class LaunchedFerrite {
     const output = openSync(this.#outputFile, "a", 0o600);
     this.#child = spawn(process.execPath, [program, ...words], {
       cwd: folder,
-      env: { PATH: process.env["PATH"] ?? "", HOME: folder },
+      env: { ...CHILD_ENVIRONMENT, HOME: folder },
       stdio: ["ignore", output, output],
     });
     closeSync(output);

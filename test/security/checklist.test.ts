@@ -8,6 +8,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
+import { CHILD_ENVIRONMENT } from "../child-environment.ts";
 import { FERRITE, TestCluster } from "../e2e/harness/cluster.ts";
 import { freePorts } from "../e2e/harness/free-ports.ts";
 import { RawClient } from "../e2e/harness/raw-client.ts";
@@ -258,7 +259,7 @@ describe("Around the node", () => {
     const { status, stderr, stdout } = spawnSync(process.execPath, [FERRITE, "start", ...words], {
       encoding: "utf8",
       timeout: 200_000,
-      env: { PATH: process.env["PATH"] ?? "" },
+      env: CHILD_ENVIRONMENT,
     });
     rmSync(directory, { recursive: true });
     expect(status).not.toBe(0);

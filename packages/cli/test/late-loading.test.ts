@@ -24,7 +24,7 @@ function loadedBy(...words: readonly string[]): readonly string[] {
     const flags = ["--conditions=@ferrite/source", "--import", PRELOAD];
     const { error } = spawnSync(process.execPath, [...flags, PROGRAM, ...words], {
       cwd: folder,
-      env: { LOADED_FILE: file },
+      env: { LOADED_FILE: file, AWS_EC2_METADATA_DISABLED: "true" },
       // Right after a look at a pipe Node.js follows no link to a package, and takes no types out of files below node_modules.
       stdio: "ignore",
       timeout: TIMEOUT_MS,

@@ -7,6 +7,7 @@ import { createWriteStream, existsSync, mkdtempSync, readFileSync, rmSync } from
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { ensureDevelopmentCertificates, type PeerCertificateFiles } from "@ferrite/cli";
+import { CHILD_ENVIRONMENT } from "../../child-environment.ts";
 import { FEATURE_LEVEL_MAX } from "../../../packages/node/src/engine/feature-level.ts";
 import { ferriteProgram } from "./ferrite-program.ts";
 import { freePorts } from "./free-ports.ts";
@@ -157,7 +158,7 @@ export class TestCluster {
       // The channel is for `ENDS_WITH_PARENT`.
       stdio: ["ignore", "pipe", "pipe", "ipc"],
       env: {
-        PATH: process.env["PATH"] ?? "",
+        ...CHILD_ENVIRONMENT,
         HOME: this.directory,
         ...this.#options.environment,
         ...this.#options.environmentOf?.(node.name),

@@ -2,6 +2,7 @@
 import { spawn } from "node:child_process";
 import { accessSync, constants } from "node:fs";
 import { delimiter, join } from "node:path";
+import { CHILD_ENVIRONMENT } from "../../child-environment.ts";
 
 const TIMEOUT_DEFAULT_MS = 180_000;
 
@@ -29,7 +30,7 @@ export function runProgram(
   return new Promise((resolve, reject) => {
     const child = spawn(program, words, {
       cwd: options.directory,
-      env: { PATH: process.env["PATH"] ?? "", ...options.environment },
+      env: { ...CHILD_ENVIRONMENT, ...options.environment },
       timeout: options.timeoutMs ?? TIMEOUT_DEFAULT_MS,
       killSignal: "SIGKILL",
     });

@@ -3,6 +3,7 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { afterAll, describe, expect, it } from "vitest";
+import { NO_METADATA_LOOKUP } from "../../child-environment.ts";
 import { FERRITE } from "../../e2e/harness/cluster.ts";
 import { pathWithFerrite } from "../ferrite-command.ts";
 import { canHaveMachine, Machine } from "./machine.ts";
@@ -23,6 +24,7 @@ afterAll(() => rmSync(programs, { recursive: true, force: true }));
 
 async function problemsOf(text: string, reader: Reader, page = ""): Promise<string[]> {
   const machine = new Machine(ROOT, {
+    ...NO_METADATA_LOOKUP,
     PATH: path,
     HOME: "/srv/reader",
     CHECKOUT: ROOT,

@@ -12,6 +12,7 @@ import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { Redis } from "ioredis";
+import { CHILD_ENVIRONMENT } from "../../child-environment.ts";
 import { FERRITE, until } from "../../e2e/harness/cluster.ts";
 import { runProgram } from "../../e2e/harness/program.ts";
 import { freeClusterPorts, LaunchedFerrite } from "../launch.ts";
@@ -93,7 +94,7 @@ function countParts(place: string): number {
 async function archive(): Promise<void> {
   const place = join(target, "archive/");
   const child = spawn(process.execPath, [program, "backup", place, "--archive", "1s", ...to], {
-    env: { PATH: process.env["PATH"] ?? "", ...environment },
+    env: { ...CHILD_ENVIRONMENT, ...environment },
     stdio: "inherit",
   });
   const ended = new Promise((done) => child.once("exit", done));
