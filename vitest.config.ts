@@ -14,7 +14,8 @@ import { testFiles, type SuiteName } from "./test/tiers.ts";
  */
 const root = fileURLToPath(new URL(".", import.meta.url));
 const sourceCondition = "@ferrite/source";
-const conditions = [sourceCondition, "node", "module", "import", "default"];
+// Not "module": it selects files that only a bundler can load, as in the AWS SDK.
+const conditions = [sourceCondition, "node", "import", "default"];
 
 /** What every project shares: how packages are found and how many processes may run at once. */
 const shared = {

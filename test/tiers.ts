@@ -36,6 +36,7 @@ export const MOVED: Readonly<Record<"ci" | "long", readonly string[]>> = {
   ci: [
     // These start processes or wait for real timeouts.
     "packages/cli/test/{audit/audit,export/export,import/write-in-parts}",
+    "packages/cli/test/backup/{s3-credentials,s3-faults}",
     "packages/cli/test/{late-loading,member/change-membership}",
     "packages/node/test/{app/startup/node-access,platform/tls/presented-chain}",
     "packages/node/test/cluster/gossip/{libp2p-network,hostile-member}",
@@ -66,6 +67,8 @@ export const MOVED: Readonly<Record<"ci" | "long", readonly string[]>> = {
     "packages/cli/test/backup/archive",
     "test/e2e/{broken-output,liveness,log-output,resting-memory,slow-writes}",
     "test/security/three-nodes/revocation-partition",
+    // It needs SeaweedFS.
+    "test/e2e/backup-s3",
     // These start or restart many processes.
     "test/{e2e/safe-mode,promises/releases/crash-loop}",
     "packages/cli/test/dev/{run-cluster,drill-control}",

@@ -2,6 +2,7 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { expectAwsSdk } from "../e2e/harness/aws-sdk.ts";
 import { devWords, freeClusterPorts, LaunchedFerrite } from "../promises/launch.ts";
 import { until } from "../e2e/harness/cluster.ts";
 import { RespClient } from "../e2e/harness/resp-client.ts";
@@ -71,6 +72,7 @@ async function expectItWorks(folder: string): Promise<void> {
   const { stdout, stderr } = await outside.run(folder, process.execPath, "program.mjs");
   expect({ stdout, stderr }).toEqual({ stdout: "+OK\n+OK\n+OK\n:3\n:3\n:3\n", stderr: "" });
   expect((await outside.run(folder, "npx", "ferrite", "--version")).stdout).toMatch(/^\d+\.\d+/);
+  await expectAwsSdk(join(folder, "node_modules/.bin/ferrite"));
 }
 
 describe("the package", () => {

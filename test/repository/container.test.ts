@@ -8,6 +8,7 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { expect, onTestFinished, test } from "vitest";
 import { parse } from "yaml";
+import { expectAwsSdk } from "../e2e/harness/aws-sdk.ts";
 import { isServed } from "../../scripts/package/assemble.mjs";
 import { freePorts } from "../e2e/harness/free-ports.ts";
 
@@ -53,12 +54,13 @@ function makeImage(): string {
   return image;
 }
 
-test.runIf(isRoot)("the program runs with nothing but what is in the image", () => {
+test.runIf(isRoot)("the program runs with nothing but what is in the image", async () => {
   const image = makeImage();
   const printed = execFileSync("chroot", [image, "/usr/local/bin/ferrite", "--version"], {
     encoding: "utf8",
   });
   expect(printed.trim()).toBe(version);
+  await expectAwsSdk("chroot", image, "/usr/local/bin/ferrite");
 });
 
 test.runIf(isRoot)("a node of the image's files serves all of the console", async () => {

@@ -44,6 +44,7 @@ test("a command loads no more of the server than its settings before it has a us
   const loaded = loadedBy("status", "--help");
   expect(loaded).toContainEqual(expect.stringContaining("/restore-command.ts"));
   expect(slowAmong(loaded)).toEqual([]);
+  expect(loaded).not.toContainEqual(expect.stringContaining("/@aws-sdk/"));
 });
 
 test("a node is seen to load all of it, once, and no client for WebSockets with `node:http`", () => {
@@ -55,6 +56,7 @@ test("a node is seen to load all of it, once, and no client for WebSockets with 
   for (const user of ["/http-post.ts", "/vault-request.ts"]) {
     expect(loaded).toContainEqual(expect.stringContaining(user));
   }
+  expect(loaded).not.toContainEqual(expect.stringContaining("/@aws-sdk/"));
   expect(loaded).toContain("node:https");
   expect(loaded).not.toContain("node:http");
 });

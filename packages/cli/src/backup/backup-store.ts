@@ -9,8 +9,8 @@ export interface BackupStore {
   /** With the name: what a person types to name the file. */
   pathOf(name: string): string;
   list(): Promise<readonly StoredFile[]>;
-  /** The name is there when everything is, and not before. Returns how many bytes that were. */
-  write(name: string, pieces: AsyncIterable<Buffer>): Promise<number>;
+  /** The file appears only when it is complete. Returns its size. S3 chooses its part size from `expectedBytes`. */
+  write(name: string, pieces: AsyncIterable<Buffer>, expectedBytes?: number): Promise<number>;
   read(name: string): AsyncIterable<Buffer>;
   remove(name: string): Promise<void>;
 }

@@ -88,7 +88,10 @@ async function write(
 ): Promise<Pick<TakenBackup, "path" | "sizeBytes">> {
   if (place.kind === "stream") return { path: null, sizeBytes: await world.writeBytes(bytes) };
   const name = place.name ?? backupName(held.clusterId, held.index, Date.now());
-  return { path: place.store.pathOf(name), sizeBytes: await place.store.write(name, bytes) };
+  return {
+    path: place.store.pathOf(name),
+    sizeBytes: await place.store.write(name, bytes, held.sizeBytes),
+  };
 }
 
 /** Only now that there is a newer one. The log goes with the last backup on which it stands. */

@@ -1,7 +1,4 @@
-/**
- * What a backup needs of S3, in memory. It checks each signature by the published rules (Signature Version 4), worked out here
- * anew, and the digest of each body. Against a real server: FERRITE_S3_ENDPOINT.
- */
+/** The S3 requests that backups use, served from memory. It verifies signatures (Signature Version 4) and body digests. */
 import { createHash, createHmac } from "node:crypto";
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
@@ -11,16 +8,28 @@ export const ACCESS_KEY = "ferrite-test";
 export const SECRET_KEY = "made-up-secret-key";
 const PAGE = 2;
 
+/** A reply that replaces the real one for the next `count` matching requests. */
+interface Fault {
+  /** Matched against the method, a space and the URL. */
+  readonly request: RegExp;
+  count: number;
+  readonly status: number;
+  readonly body: string;
+  /** The connection closes in the middle of the body. */
+  readonly breaksOff?: boolean;
+}
+
+export function errorXml(code: string): string {
+  return `<Error><Code>${code}</Code><Message>no &amp; no</Message></Error>`;
+}
+
 export class S3StandIn {
   readonly objects = new Map<string, Buffer>();
   readonly #uploads = new Map<string, Map<number, Buffer>>();
   readonly #server: Server;
-  /** So many of the next requests are answered with 503. */
-  failures = 0;
-  /** So many of the next answers end in their middle, with this status. */
-  cut = { count: 0, status: 200 };
-  /** Half of an object comes, and then nothing. */
-  breaksOff = false;
+  readonly puts: { readonly sizeBytes: number; readonly hasChecksum: boolean }[] = [];
+  lastHeaders: IncomingMessage["headers"] = {};
+  fault: Fault | null = null;
 
   private constructor() {
     this.#server = createServer((request, response) => {
@@ -52,18 +61,10 @@ export class S3StandIn {
     for await (const piece of request) pieces.push(piece as Buffer);
     const body = Buffer.concat(pieces);
     const refuse = (status: number, code: string): void => {
-      response
-        .writeHead(status)
-        .end(`<Error><Code>${code}</Code><Message>no &amp; no</Message></Error>`);
+      response.writeHead(status).end(errorXml(code));
     };
-    if (this.failures > 0) {
-      this.failures--;
-      return refuse(503, "SlowDown");
-    }
-    if (this.cut.count > 0) {
-      this.cut.count--;
-      return breakOff(response, Buffer.from("<Answer></Answer>\n"), this.cut.status);
-    }
+    this.lastHeaders = request.headers;
+    if (this.#injectFault(request, response)) return;
     const url = new URL(request.url ?? "", this.endpoint);
     if (!isSigned(request, url, body)) return refuse(403, "SignatureDoesNotMatch");
     const [, bucket, ...path] = decodeURIComponent(url.pathname).split("/");
@@ -75,9 +76,13 @@ export class S3StandIn {
       case "GET":
         if (key === "") return void response.end(this.#list(query));
         if (!this.objects.has(key)) return refuse(404, "NoSuchKey");
-        if (this.breaksOff) return breakOff(response, this.objects.get(key) ?? Buffer.alloc(0));
         return void response.end(this.objects.get(key));
       case "PUT":
+        this.puts.push({
+          sizeBytes: body.length,
+          hasChecksum:
+            request.headers["content-md5"] === createHash("md5").update(body).digest("base64"),
+        });
         if (upload === null) this.objects.set(key, body);
         else this.#uploads.get(upload)?.set(Number(query.get("partNumber")), body);
         return void response.writeHead(200, { etag: `"${body.length}"` }).end();
@@ -89,12 +94,26 @@ export class S3StandIn {
         }
         this.objects.set(key, Buffer.concat([...(this.#uploads.get(upload)?.values() ?? [])]));
         this.#uploads.delete(upload);
-        return void response.end("<CompleteMultipartUploadResult/>");
+        return void response.end(
+          "<CompleteMultipartUploadResult><ETag>1</ETag></CompleteMultipartUploadResult>",
+        );
       default:
         if (upload === null) this.objects.delete(key);
         else this.#uploads.delete(upload);
         return void response.writeHead(204).end();
     }
+  }
+
+  #injectFault({ method, url }: IncomingMessage, response: ServerResponse): boolean {
+    const { fault } = this;
+    if (fault === null || fault.count === 0 || !fault.request.test(`${method} ${url}`))
+      return false;
+    fault.count--;
+    const { status, body, breaksOff = false } = fault;
+    response.writeHead(status, { "content-length": body.length });
+    if (breaksOff) response.write(body.slice(0, body.length / 2), () => response.destroy());
+    else response.end(body);
+    return true;
   }
 
   /** A page at a time, as a bucket with thousands does. */
@@ -115,11 +134,6 @@ export class S3StandIn {
         : "";
     return `<ListBucketResult>${contents.join("")}${more}</ListBucketResult>`;
   }
-}
-
-function breakOff(response: ServerResponse, bytes: Buffer, status = 200): void {
-  response.writeHead(status, { "content-length": bytes.length });
-  response.write(bytes.subarray(0, bytes.length / 2), () => response.destroy());
 }
 
 function isSigned(request: IncomingMessage, url: URL, body: Buffer): boolean {

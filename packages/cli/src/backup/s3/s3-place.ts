@@ -2,13 +2,16 @@
 import { CliError } from "../../errors.ts";
 import type { World } from "../../world.ts";
 import type { BackupStore } from "../backup-store.ts";
-import { S3Bucket } from "./s3-bucket.ts";
+import { createS3Client, describeSdkError } from "./s3-client.ts";
 import { readS3Settings } from "./s3-settings.ts";
 import { S3Store } from "./s3-store.ts";
 
 const ADDRESS = /^s3:\/\/([a-z0-9][a-z0-9.-]{1,61}[a-z0-9])(?:\/(.*))?$/;
 
-/** What ends with a slash, or names no more than a bucket, is a folder. @throws CliError badArgument */
+/** Missing credentials end a command at its start. Once it has had some, they are an outage that a schedule retries. */
+const hadCredentials = new WeakSet<World>();
+
+/** A bare bucket, or a path that ends with a slash, is a folder. @throws CliError badArgument, unreachable */
 export async function s3Place(
   world: World,
   text: string,
@@ -23,6 +26,15 @@ export async function s3Place(
   const [, bucket = "", path = ""] = match;
   const end = path.lastIndexOf("/") + 1;
   const settings = await readS3Settings(world);
-  const store = new S3Store(bucket, new S3Bucket(bucket, settings), path.slice(0, end));
+  const { advice, hasFixedKeys } = settings;
+  const client = createS3Client(settings);
+  try {
+    await client.config.credentials();
+  } catch (error) {
+    const code = hadCredentials.has(world) ? "unreachable" : "badArgument";
+    throw new CliError(code, `no credentials for S3: ${advice} (${describeSdkError(error)})`);
+  }
+  hadCredentials.add(world);
+  const store = new S3Store(client, { bucket, prefix: path.slice(0, end), hasFixedKeys });
   return { store, name: path.slice(end) || null };
 }

@@ -1,82 +1,124 @@
-/**
- * Where a bucket is, and who asks, as the tools of AWS are told it: variables, then the profile in `~/.aws/credentials` and
- * `~/.aws/config`. Nothing of it is ever an argument.
- */
-import { isThere, readTextFile } from "@ferrite/node/text-files";
+/** The endpoint, region and credentials for S3, from the standard AWS variables and files. None of them is ever an argument. */
+import type { S3ClientConfig } from "@aws-sdk/client-s3";
+import { fromIni } from "@aws-sdk/credential-provider-ini";
+import { defaultProvider } from "@aws-sdk/credential-provider-node";
 import { CliError } from "../../errors.ts";
 import type { World } from "../../world.ts";
+import { readProfile } from "./aws-profile.ts";
 
-export interface S3Settings {
-  readonly accessKeyId: string;
-  readonly secretAccessKey: string;
-  /** Of credentials that were lent for a time. */
-  readonly sessionToken: string | null;
+interface CredentialSource {
+  readonly credentials: NonNullable<S3ClientConfig["credentials"]>;
+  /** What to do if the source provides no credentials. */
+  readonly advice: string;
+}
+
+export interface S3Settings extends CredentialSource {
+  /** Keys in variables cannot be renewed while the process runs. */
+  readonly hasFixedKeys: boolean;
+  readonly profile: string;
   readonly region: string;
-  /** Null: that of AWS in the region. */
+  /** Null for AWS itself. */
   readonly endpoint: string | null;
+  readonly maxAttempts: number;
 }
 
 const REGION_DEFAULT = "us-east-1";
-const FILE_BYTES_MAX: number = 1024 * 1024;
+/** The SDK's default of three would abandon a long upload after an outage of less than a second. */
+const ATTEMPTS_DEFAULT = "10";
+const PROVIDER_KEYS = [
+  "role_arn",
+  "credential_process",
+  "sso_session",
+  "sso_start_url",
+  "login_session",
+];
 
-type Section = ReadonlyMap<string, string>;
+type Lookup = (name: string) => string | undefined;
 
-/** @throws CliError badArgument when nobody says who asks */
-export async function readS3Settings(world: World): Promise<S3Settings> {
-  const { environment } = world;
+/** @throws CliError badArgument */
+export async function readS3Settings({ environment }: World): Promise<S3Settings> {
   const variable = (...names: readonly string[]): string | undefined =>
     names
       .map((name) => environment[name]?.trim())
       .find((text) => text !== undefined && text !== "");
   const home = `${environment["HOME"] ?? ""}/.aws`;
   const profile = variable("AWS_PROFILE", "AWS_DEFAULT_PROFILE") ?? "default";
-  const credentialsFile = variable("AWS_SHARED_CREDENTIALS_FILE") ?? `${home}/credentials`;
-  const configFile = variable("AWS_CONFIG_FILE") ?? `${home}/config`;
-  const config = await readSection(
-    configFile,
-    profile === "default" ? "default" : `profile ${profile}`,
-  );
-  const login = await readSection(credentialsFile, profile);
-  const stored = (name: string): string | undefined => login.get(name) ?? config.get(name);
-  // A key from one place never goes with a secret from another.
-  const isGiven = variable("AWS_ACCESS_KEY_ID") !== undefined;
-  const [accessKeyId, secretAccessKey, sessionToken] = isGiven
-    ? [
-        variable("AWS_ACCESS_KEY_ID"),
-        variable("AWS_SECRET_ACCESS_KEY"),
-        variable("AWS_SESSION_TOKEN"),
-      ]
-    : [stored("aws_access_key_id"), stored("aws_secret_access_key"), stored("aws_session_token")];
-  if (accessKeyId === undefined || secretAccessKey === undefined) {
-    throw new CliError(
-      "badArgument",
-      `no credentials for S3: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or write them into ${credentialsFile} ` +
-        `(profile ${profile})`,
-    );
-  }
+  const filepath = variable("AWS_SHARED_CREDENTIALS_FILE") ?? `${home}/credentials`;
+  const configFilepath = variable("AWS_CONFIG_FILE") ?? `${home}/config`;
+  const isDefault = profile === "default";
+  const config = await readProfile(configFilepath, [
+    `profile ${profile}`,
+    ...(isDefault ? [profile] : []),
+  ]);
+  const login = await readProfile(filepath, [profile]);
+  const stored: Lookup = (name) => login?.get(name) ?? config?.get(name);
+  const hasFixedKeys = variable("AWS_ACCESS_KEY_ID") !== undefined;
+
+  const chooseSource = (): CredentialSource => {
+    const advice =
+      `set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, write them into ${filepath} (profile ${profile}), ` +
+      "or check the role of this pod or machine";
+    // A key from one source never goes with a secret from another.
+    const keys = hasFixedKeys
+      ? staticKeys(variable, "the environment")
+      : staticKeys((name) => stored(name.toLowerCase()), `the profile ${profile}`);
+    if (keys !== null) return { credentials: keys, advice };
+    // With a missing or failing profile, the SDK's chain would silently use the machine's role instead.
+    if (!isDefault && config === null && login === null) {
+      throw new CliError(
+        "badArgument",
+        `no credentials for S3: the profile ${profile} is in neither ${filepath} nor ${configFilepath}`,
+      );
+    }
+    const options = { profile, filepath, configFilepath, ignoreCache: true };
+    if (PROVIDER_KEYS.every((key) => stored(key) === undefined)) {
+      return { credentials: defaultProvider(options), advice };
+    }
+    return {
+      credentials: fromIni(options),
+      advice: `check the profile ${profile}; it and any source profile need "key = value" lines`,
+    };
+  };
+
   return {
-    accessKeyId,
-    secretAccessKey,
-    sessionToken: sessionToken ?? null,
+    ...chooseSource(),
+    hasFixedKeys,
+    profile,
     region: variable("AWS_REGION", "AWS_DEFAULT_REGION") ?? stored("region") ?? REGION_DEFAULT,
-    endpoint: variable("AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL") ?? stored("endpoint_url") ?? null,
+    endpoint: readEndpoint(
+      variable("AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL") ?? stored("endpoint_url"),
+    ),
+    maxAttempts: readAttempts(variable("AWS_MAX_ATTEMPTS") ?? stored("max_attempts")),
   };
 }
 
-async function readSection(path: string, section: string): Promise<Section> {
-  if (!isThere(path)) return new Map();
-  return sectionOf(await readTextFile(path, { bytesMax: FILE_BYTES_MAX }), section);
+function staticKeys(lookup: Lookup, source: string): CredentialSource["credentials"] | null {
+  const accessKeyId = lookup("AWS_ACCESS_KEY_ID");
+  const secretAccessKey = lookup("AWS_SECRET_ACCESS_KEY");
+  const sessionToken = lookup("AWS_SESSION_TOKEN");
+  if (accessKeyId === undefined) return null;
+  if (secretAccessKey === undefined) {
+    throw new CliError(
+      "badArgument",
+      `no credentials for S3: ${source} has AWS_ACCESS_KEY_ID but no AWS_SECRET_ACCESS_KEY`,
+    );
+  }
+  return { accessKeyId, secretAccessKey, ...(sessionToken === undefined ? {} : { sessionToken }) };
 }
 
-/** Of a file with `[section]` lines and `name = value` below them. Nested values are indented, and no business of ours. */
-export function sectionOf(text: string, section: string): Section {
-  const values = new Map<string, string>();
-  let isWanted = false;
-  for (const line of text.split(/\r?\n/)) {
-    const title = /^\s*\[([^\]]*)\]/.exec(line)?.[1].trim();
-    if (title !== undefined) isWanted = title === section;
-    const [, name = "", value = ""] = /^([\w-]+)\s*=(.*)/.exec(line) ?? [];
-    if (isWanted && name !== "") values.set(name.toLowerCase(), value.trim());
-  }
-  return values;
+function readEndpoint(text: string | undefined): string | null {
+  if (text === undefined) return null;
+  if (/^https?:\/\/[^@]+$/i.test(text) && URL.canParse(text))
+    return text.replace(/(?<!\/)\/+$/, "");
+  // The value is not quoted, because it may contain a password.
+  throw new CliError(
+    "badArgument",
+    "the S3 endpoint (AWS_ENDPOINT_URL_S3, AWS_ENDPOINT_URL or endpoint_url) must be an http:// or https:// URL " +
+      "without a user name or password",
+  );
+}
+
+function readAttempts(text: string = ATTEMPTS_DEFAULT): number {
+  if (/^[1-9]\d*$/.test(text)) return Number(text);
+  throw new CliError("badArgument", "AWS_MAX_ATTEMPTS or max_attempts must be a positive integer");
 }

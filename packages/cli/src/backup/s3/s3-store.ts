@@ -1,158 +1,165 @@
-/** Backups in a bucket of S3, or of what speaks its protocol. */
+/** Backups under one prefix of a bucket in S3 or a compatible store. */
+import {
+  AbortMultipartUploadCommand,
+  DeleteObjectCommand,
+  GetObjectCommand,
+  ListObjectsV2Command,
+  S3ServiceException,
+  type S3Client,
+} from "@aws-sdk/client-s3";
+import { Upload } from "@aws-sdk/lib-storage";
 import { CliError } from "../../errors.ts";
 import type { BackupStore, StoredFile } from "../backup-store.ts";
-import { elementsOf, firstText } from "./s3-answer.ts";
-import type { S3Bucket } from "./s3-bucket.ts";
+import { describeSdkError } from "./s3-client.ts";
 
-/** The smallest part that all stores take is 5 MiB. */
-export const PART_BYTES: number = 8 * 1024 * 1024;
-/** S3 takes 10,000 parts: they double in size after each thousand, which makes 8 TB. */
-const PARTS_OF_ONE_SIZE = 1000;
+export const PART_BYTES_MIN: number = 8 * 1024 * 1024;
+/** Half of the 10,000 parts that S3 allows, so a file may be twice as large as expected. */
+const PARTS_PLANNED = 5000;
+const EXPECTED_BYTES_DEFAULT: number = 256 * 1024 ** 3;
+
+export interface S3StoreOptions {
+  readonly bucket: string;
+  /** Empty, or ending with a slash. */
+  readonly prefix: string;
+  readonly hasFixedKeys: boolean;
+}
 
 export class S3Store implements BackupStore {
-  readonly #bucket: S3Bucket;
-  readonly #name: string;
-  /** Empty, or with a slash at its end. */
-  readonly #prefix: string;
+  readonly #client: S3Client;
+  readonly #options: S3StoreOptions;
 
-  constructor(name: string, bucket: S3Bucket, prefix: string) {
-    this.#name = name;
-    this.#bucket = bucket;
-    this.#prefix = prefix;
+  constructor(client: S3Client, options: S3StoreOptions) {
+    this.#client = client;
+    this.#options = options;
   }
 
   pathOf(name: string): string {
-    return `s3://${this.#name}/${this.#prefix}${name}`;
+    return `s3://${this.#options.bucket}/${this.#options.prefix}${name}`;
   }
 
   async list(): Promise<readonly StoredFile[]> {
+    const { bucket, prefix } = this.#options;
     const files: StoredFile[] = [];
-    let token: string | null = null;
-    do {
-      const { text } = await this.#bucket.ask({
-        method: "GET",
-        key: "",
-        query: {
-          "list-type": "2",
-          prefix: this.#prefix,
-          delimiter: "/",
-          ...(token === null ? {} : { "continuation-token": token }),
-        },
+    const usedTokens = new Set<string>();
+    let token: string | undefined;
+    for (;;) {
+      const command = new ListObjectsV2Command({
+        Bucket: bucket,
+        Prefix: prefix,
+        Delimiter: "/",
+        ContinuationToken: token,
       });
-      for (const contents of elementsOf(text, "Contents")) {
-        const name = (firstText(contents, "Key") ?? "").slice(this.#prefix.length);
-        files.push({ name, sizeBytes: Number(firstText(contents, "Size")) });
+      const page = await this.#reply("", this.#client.send(command));
+      for (const { Key = "", Size = 0 } of page.Contents ?? []) {
+        files.push({ name: Key.slice(prefix.length), sizeBytes: Size });
       }
-      token = firstText(text, "NextContinuationToken");
-    } while (token !== null);
-    return files;
+      token = page.NextContinuationToken ?? "";
+      if (!(page.IsTruncated ?? token !== "")) return files;
+      // With a partial listing, a restore would take an old backup for the newest.
+      if (token === "" || usedTokens.has(token)) {
+        throw new CliError(
+          "unreachable",
+          `${this.pathOf("")}: S3 returned an incomplete listing without a new continuation token`,
+        );
+      }
+      usedTokens.add(token);
+    }
   }
 
-  /** An object is there when it is complete, and not before. */
-  async write(name: string, pieces: AsyncIterable<Buffer>): Promise<number> {
-    const key = `${this.#prefix}${name}`;
-    const upload = new Upload(this.#bucket, key);
-    try {
-      let waiting: Buffer[] = [];
-      let waitingBytes = 0;
-      for await (const piece of pieces) {
-        waiting.push(piece);
-        waitingBytes += piece.length;
-        if (waitingBytes < upload.nextPartBytes) continue;
-        await upload.add(Buffer.concat(waiting));
-        waiting = [];
-        waitingBytes = 0;
+  async write(
+    name: string,
+    pieces: AsyncIterable<Buffer>,
+    expectedBytes: number = EXPECTED_BYTES_DEFAULT,
+  ): Promise<number> {
+    let sizeBytes = 0;
+    let sourceError: unknown;
+    const source = (async function* (): AsyncGenerator<Buffer, void> {
+      try {
+        for await (const piece of pieces) {
+          sizeBytes += piece.length;
+          yield piece;
+        }
+      } catch (error) {
+        sourceError = error;
+        throw error;
       }
-      return await upload.finish(Buffer.concat(waiting));
+    })();
+    const upload = new Upload({
+      client: this.#client,
+      // Nothing reads ahead, so no request to the node is pending when an upload fails.
+      params: { ...this.#object(name), Body: ReadableStream.from(source) },
+      queueSize: 1,
+      // Cloudflare R2 requires parts of one size.
+      partSize: Math.max(PART_BYTES_MIN, Math.ceil(expectedBytes / PARTS_PLANNED)),
+      // If the SDK's own cleanup failed, its error would replace the original one.
+      leavePartsOnError: true,
+    });
+    try {
+      await upload.done();
+      return sizeBytes;
     } catch (error) {
-      await upload.abort();
-      throw error;
+      const failure = sourceError instanceof Error ? sourceError : this.#failure(name, error);
+      failure.message += await this.#abort(name, upload.uploadId);
+      throw failure;
+    } finally {
+      await source.return();
     }
   }
 
   async *read(name: string): AsyncGenerator<Buffer> {
-    const answer = await this.#bucket.open({ method: "GET", key: `${this.#prefix}${name}` });
+    const { Body } = await this.#reply(
+      name,
+      this.#client.send(new GetObjectCommand(this.#object(name))),
+    );
     try {
-      for await (const piece of answer.body ?? []) yield Buffer.from(piece);
+      yield* Body as AsyncIterable<Buffer>;
     } catch (error) {
-      const why = error instanceof Error ? error.message : String(error);
       throw new CliError(
         "unreachable",
-        `${this.pathOf(name)}: the transfer from S3 was interrupted: ${why}`,
-        {
-          cause: error,
-        },
+        `${this.pathOf(name)}: the transfer from S3 was interrupted: ${describeSdkError(error)}`,
       );
     }
   }
 
   async remove(name: string): Promise<void> {
-    await this.#bucket.ask({ method: "DELETE", key: `${this.#prefix}${name}` });
-  }
-}
-
-/** One object, in one request when it is small, else in parts. */
-class Upload {
-  readonly #bucket: S3Bucket;
-  readonly #key: string;
-  readonly #tags: string[] = [];
-  #id: string | null = null;
-  #sizeBytes = 0;
-
-  constructor(bucket: S3Bucket, key: string) {
-    this.#bucket = bucket;
-    this.#key = key;
+    await this.#reply(name, this.#client.send(new DeleteObjectCommand(this.#object(name))));
   }
 
-  get nextPartBytes(): number {
-    return PART_BYTES * 2 ** Math.floor(this.#tags.length / PARTS_OF_ONE_SIZE);
+  #object(name: string): { readonly Bucket: string; readonly Key: string } {
+    return { Bucket: this.#options.bucket, Key: `${this.#options.prefix}${name}` };
   }
 
-  async add(body: Buffer): Promise<void> {
-    this.#id ??= await this.#begin();
-    const query = { partNumber: String(this.#tags.length + 1), uploadId: this.#id };
-    const answer = await this.#bucket.ask({ method: "PUT", key: this.#key, query, body });
-    this.#tags.push(answer.headers.get("etag") ?? "");
-    this.#sizeBytes += body.length;
-  }
-
-  async finish(rest: Buffer): Promise<number> {
-    if (this.#id === null) {
-      await this.#bucket.ask({ method: "PUT", key: this.#key, body: rest });
-      return rest.length;
+  /** Deletes the parts of a failed upload, which would be billed. Returns a note for the error message if they may remain. */
+  async #abort(name: string, uploadId: string | undefined): Promise<string> {
+    if (uploadId === undefined) return "";
+    try {
+      await this.#client.send(
+        new AbortMultipartUploadCommand({ ...this.#object(name), UploadId: uploadId }),
+      );
+      return "";
+    } catch (error) {
+      return `; the uploaded parts could not be deleted: ${describeSdkError(error)}`;
     }
-    if (rest.length > 0) await this.add(rest);
-    const parts = this.#tags.map(
-      (tag, at) => `<Part><PartNumber>${at + 1}</PartNumber><ETag>${tag}</ETag></Part>`,
-    );
-    const body = Buffer.from(
-      `<CompleteMultipartUpload>${parts.join("")}</CompleteMultipartUpload>`,
-    );
-    const query = { uploadId: this.#id };
-    const { text } = await this.#bucket.ask({ method: "POST", key: this.#key, query, body });
-    // It may say 200 before it knows, and tell a failure behind that.
-    if (!text.includes("<Error>")) return this.#sizeBytes;
-    throw new CliError("refused", `${this.#key}: ${firstText(text, "Message") ?? "not stored"}`);
   }
 
-  /** What is there of it would be paid for. */
-  async abort(): Promise<void> {
-    if (this.#id === null) return;
-    const query = { uploadId: this.#id };
-    await this.#bucket.ask({ method: "DELETE", key: this.#key, query }).catch((error: unknown) => {
-      // What made the upload fail is told; buckets have rules for parts that stay.
-      if (!(error instanceof CliError)) throw error;
-    });
+  async #reply<Reply>(name: string, request: Promise<Reply>): Promise<Reply> {
+    try {
+      return await request;
+    } catch (error) {
+      throw this.#failure(name, error);
+    }
   }
 
-  async #begin(): Promise<string> {
-    const answer = await this.#bucket.ask({
-      method: "POST",
-      key: this.#key,
-      query: { uploads: "" },
-    });
-    const id = firstText(answer.text, "UploadId");
-    if (id !== null) return id;
-    throw new CliError("refused", `${this.#key}: S3 did not start a multipart upload`);
+  #failure(name: string, error: unknown): CliError {
+    const text = `${this.pathOf(name)}: ${describeSdkError(error)}`;
+    if (!(error instanceof S3ServiceException)) return new CliError("unreachable", text);
+    if (error.name === "ExpiredToken" && this.#options.hasFixedKeys) {
+      // This code ends `--every` and `--archive`, whose retries could never succeed.
+      return new CliError(
+        "badArgument",
+        `${text}; credentials in environment variables cannot be renewed, so use a role or a profile`,
+      );
+    }
+    return new CliError(error.$metadata.httpStatusCode === 404 ? "notFound" : "refused", text);
   }
 }

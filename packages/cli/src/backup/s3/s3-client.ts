@@ -1,0 +1,89 @@
+/** The AWS SDK's client, configured to work with other providers too and to accept only confirmed uploads. */
+import { createHash } from "node:crypto";
+import { globalAgent as httpAgent } from "node:http";
+import { globalAgent as httpsAgent } from "node:https";
+import { S3Client, type S3ServiceException } from "@aws-sdk/client-s3";
+import { printable } from "../../terminal/table.ts";
+import type { S3Settings } from "./s3-settings.ts";
+
+const CONNECT_TIMEOUT_MS = 10_000;
+const SILENCE_TIMEOUT_MS = 300_000;
+
+/** The field that proves the success of each request. */
+const CONFIRMATIONS: ReadonlyMap<string | undefined, string> = new Map([
+  ["PutObjectCommand", "ETag"],
+  ["CreateMultipartUploadCommand", "UploadId"],
+  ["UploadPartCommand", "ETag"],
+  ["CompleteMultipartUploadCommand", "ETag"],
+]);
+
+type SdkError = Error & Partial<S3ServiceException> & { readonly code?: string };
+
+export function createS3Client(settings: S3Settings): S3Client {
+  const { credentials, profile, region, endpoint, maxAttempts } = settings;
+  // The store receives all data, and the credential providers open connections whose options we cannot set.
+  delete process.env["NODE_TLS_REJECT_UNAUTHORIZED"];
+  const client = new S3Client({
+    credentials,
+    profile,
+    region,
+    maxAttempts,
+    ...(endpoint === null ? {} : { endpoint, forcePathStyle: true }),
+    // Not every provider knows the SDK's CRC headers. Content-MD5, added below, also satisfies Object Lock.
+    requestChecksumCalculation: "WHEN_REQUIRED",
+    responseChecksumValidation: "WHEN_REQUIRED",
+    expectContinueHeader: false,
+    requestHandler: {
+      // Every scheduled backup creates a client. With shared agents, none leaves connections open.
+      httpAgent,
+      httpsAgent,
+      connectionTimeout: CONNECT_TIMEOUT_MS,
+      socketTimeout: SILENCE_TIMEOUT_MS,
+    },
+  });
+  client.middlewareStack.add(
+    (next) => (args) => {
+      const { input } = args;
+      if (!("Body" in input && input.Body instanceof Uint8Array)) return next(args);
+      const digest = createHash("md5").update(input.Body).digest("base64");
+      return next({ ...args, input: { ...input, ContentMD5: digest } });
+    },
+    { step: "initialize" },
+  );
+  // S3 sends status 200 before it knows the outcome. The SDK notices a failure only if the body is empty or ends exactly
+  // with `</Error>`. This step runs inside the SDK's retry loop.
+  client.middlewareStack.add(
+    (next, context) => async (args) => {
+      const result = await next(args).catch((error: unknown) => {
+        throw isTemporary(error as SdkError) ? retryable(error as SdkError) : error;
+      });
+      const field = CONFIRMATIONS.get(context.commandName);
+      if (field === undefined || Reflect.get(result.output, field) !== undefined) return result;
+      throw retryable(new Error(`S3 did not confirm the upload: its reply has no ${field}`));
+    },
+    { step: "finalizeRequest", priority: "low" },
+  );
+  return client;
+}
+
+/** An error with status 200 is a truncated reply. The SDK retries neither that nor statuses such as Cloudflare's 520. */
+function isTemporary({ $metadata }: SdkError): boolean {
+  const status = $metadata?.httpStatusCode ?? 0;
+  return status === 200 || status >= 500;
+}
+
+function retryable(error: Error): Error {
+  return Object.assign(error, { $retryable: {} });
+}
+
+/** One line that is safe to print. The SDK's error itself holds the request and the reply, so it is never kept as a cause. */
+export function describeSdkError(error: unknown): string {
+  const { name, message, code, $metadata } = error as SdkError;
+  // These two messages quote a reply or a command line, which may contain a secret.
+  if (message.includes("JSON")) return "the credential source returned invalid JSON";
+  if (message.startsWith("Command failed")) return "credential_process failed";
+  const text = message.split("\n")[0] || (code ?? name);
+  const status = $metadata?.httpStatusCode;
+  if (status === undefined) return printable(text);
+  return printable(`${name === "Error" ? "" : `${name}: `}${text} (status ${status})`);
+}

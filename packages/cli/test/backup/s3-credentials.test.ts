@@ -1,0 +1,179 @@
+/** The sources of S3 credentials. STS, the Pod Identity agent and the metadata service are one mock on loopback. */
+import { once } from "node:events";
+import { mkdirSync, writeFileSync } from "node:fs";
+import { createServer, type IncomingMessage } from "node:http";
+import type { AddressInfo } from "node:net";
+import { join } from "node:path";
+import { text } from "node:stream/consumers";
+import { expect, it, onTestFinished, vi } from "vitest";
+import { KEYS, setVariables, startS3 } from "./s3-fixture.ts";
+import { ACCESS_KEY, SECRET_KEY } from "./s3-stand-in.ts";
+
+const HOUR_MS = 3_600_000;
+const ROLE = "arn:aws:iam::123456789012:role/backups";
+const KEY_LINES = `aws_access_key_id = ${ACCESS_KEY}\naws_secret_access_key = ${SECRET_KEY}\n`;
+const PROFILE = `[default]\n${KEY_LINES}`;
+
+interface Issuer {
+  url: string;
+  sessions: number;
+  /** The authorization header and body of the last request for credentials. */
+  proof: string;
+  isBroken: boolean;
+}
+
+function issue(issuer: Issuer, request: IncomingMessage, body: string): string {
+  if (request.url === "/latest/api/token") return "metadata-token";
+  if (request.url === "/latest/meta-data/iam/security-credentials/") return "backups";
+  if (issuer.isBroken) return SECRET_KEY;
+  issuer.proof = `${request.headers.authorization ?? ""} ${body}`;
+  const action = new URLSearchParams(body).get("Action");
+  const fields = {
+    AccessKeyId: ACCESS_KEY,
+    SecretAccessKey: SECRET_KEY,
+    [action === null ? "Token" : "SessionToken"]: `session-${++issuer.sessions}`,
+    Expiration: new Date(Date.now() + HOUR_MS).toISOString(),
+  };
+  if (action === null) return JSON.stringify(fields);
+  const xml = Object.entries(fields).map(([name, value]) => `<${name}>${value}</${name}>`);
+  return `<${action}Response><${action}Result><Credentials>${xml.join("")}</Credentials></${action}Result></${action}Response>`;
+}
+
+async function startIssuer(): Promise<Issuer> {
+  const issuer = { url: "", sessions: 0, proof: "", isBroken: false };
+  const server = createServer((request, response) => {
+    void text(request).then((body) => response.end(issue(issuer, request, body)));
+  });
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  onTestFinished(() => server.close().closeAllConnections());
+  issuer.url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  setVariables({ AWS_ENDPOINT_URL_STS: issuer.url, AWS_EC2_METADATA_SERVICE_ENDPOINT: issuer.url });
+  return issuer;
+}
+
+/** Each sets up a source, or rotates the identity that the source presents. */
+const ROLES: Record<string, (home: string, url: string, identity: string) => void> = {
+  "EKS web identity": (home, _, identity) => {
+    writeFileSync(join(home, "token"), identity);
+    setVariables({ AWS_ROLE_ARN: ROLE, AWS_WEB_IDENTITY_TOKEN_FILE: join(home, "token") });
+  },
+  "EKS Pod Identity": (home, url, identity) => {
+    writeFileSync(join(home, "token"), identity);
+    setVariables({
+      AWS_CONTAINER_CREDENTIALS_FULL_URI: `${url}/v1/credentials`,
+      AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE: join(home, "token"),
+    });
+  },
+  "a profile's role": (home, _, identity) => {
+    writeFileSync(
+      join(home, "config"),
+      `[default]\nrole_arn = ${ROLE}\nsource_profile = base\nrole_session_name = ${identity}\n`,
+    );
+    writeFileSync(join(home, "credentials"), `[base]\n${KEY_LINES}`);
+  },
+  "an instance role": (_, url) => {
+    setVariables({ AWS_EC2_METADATA_SERVICE_ENDPOINT: url, AWS_EC2_METADATA_DISABLED: "false" });
+  },
+};
+
+it.each(Object.keys(ROLES))(
+  "uses %s and renews its credentials when they expire",
+  async (source) => {
+    const { s3, home, open } = await startS3({});
+    const issuer = await startIssuer();
+    vi.useFakeTimers({ toFake: ["Date", "performance"] });
+    onTestFinished(() => void vi.useRealTimers());
+    ROLES[source](home, issuer.url, "first");
+    const store = await open();
+    await store.list();
+    expect(s3.lastHeaders["x-amz-security-token"]).toBe("session-1");
+    ROLES[source](home, issuer.url, "rotated");
+    vi.advanceTimersByTime(2 * HOUR_MS);
+    await store.list();
+    expect(s3.lastHeaders["x-amz-security-token"]).toBe("session-2");
+    expect(issuer.proof.includes("rotated")).toBe(source !== "an instance role");
+  },
+);
+
+it("asks no metadata service in the test environment", async () => {
+  const { open } = await startS3({});
+  const issuer = await startIssuer();
+  await expect(open()).rejects.toThrow("no credentials for S3: set AWS_ACCESS_KEY_ID");
+  expect(issuer.sessions).toBe(0);
+});
+
+it.each(Object.keys(ROLES))(
+  "treats a failure of %s as fatal only at startup, and never quotes the reply",
+  async (source) => {
+    const { home, open } = await startS3({});
+    const issuer = await startIssuer();
+    ROLES[source](home, issuer.url, "first");
+    const message: unknown = expect.not.stringContaining(SECRET_KEY.slice(0, 7));
+    issuer.isBroken = true;
+    await expect(open()).rejects.toMatchObject({ code: "badArgument", message });
+    issuer.isBroken = false;
+    await open();
+    issuer.isBroken = true;
+    await expect(open()).rejects.toMatchObject({ code: "unreachable", message });
+  },
+);
+
+it("runs credential_process, and does not quote its command line when it fails", async () => {
+  const { home, open } = await startS3({});
+  const json = JSON.stringify({ Version: 1, AccessKeyId: ACCESS_KEY, SecretAccessKey: SECRET_KEY });
+  writeFileSync(join(home, "config"), `[default]\ncredential_process = echo '${json}'\n`);
+  expect(await (await open()).list()).toEqual([]);
+  writeFileSync(join(home, "config"), `[default]\ncredential_process = false ${SECRET_KEY}\n`);
+  await expect(open()).rejects.toThrow(/\(credential_process failed\)$/);
+});
+
+it.each([
+  ["indented keys", PROFILE.replaceAll("aws_", "  aws_")],
+  ["colons", PROFILE.replaceAll(" =", ":")],
+  ["upper-case keys and CRLF", PROFILE.replaceAll("aws_", "AWS_").replaceAll("\n", "\r\n")],
+  ["a Windows-1252 comment", Buffer.from(`# Schlüssel\n${PROFILE}`, "latin1")],
+  ["UTF-16", Buffer.from(`\ufeff${PROFILE}`, "utf16le")],
+  ["nested settings", `[default]\nsts =\n  region = nested\n${KEY_LINES}[other]\nregion = other\n`],
+])("reads a credentials file with %s", async (_, contents) => {
+  const { s3, home, open } = await startS3({});
+  writeFileSync(join(home, "credentials"), contents);
+  expect(await (await open()).list()).toEqual([]);
+  expect(s3.lastHeaders.authorization).toContain("/us-east-1/s3/");
+});
+
+it.each(["AWS_PROFILE", "AWS_DEFAULT_PROFILE"])(
+  "prefers variables to the profile in %s",
+  async (name) => {
+    const { s3, home, open } = await startS3({ ...KEYS, [name]: "shop" });
+    writeFileSync(
+      join(home, "config"),
+      `[profile  shop]\nregion: auto\n${KEY_LINES.replace(SECRET_KEY, "wrong")}`,
+    );
+    await (await open()).list();
+    expect(s3.lastHeaders.authorization).toContain("/auto/s3/");
+    setVariables({ AWS_DEFAULT_REGION: "eu-west-1" });
+    await (await open()).list();
+    expect(s3.lastHeaders.authorization).toContain("/eu-west-1/s3/");
+  },
+);
+
+it.each([
+  [{ AWS_ACCESS_KEY_ID: ACCESS_KEY }, "but no AWS_SECRET_ACCESS_KEY"],
+  [{ AWS_PROFILE: "typo" }, "the profile typo is in neither"],
+  [{ ...KEYS, AWS_ENDPOINT_URL_S3: "localhost:22000" }, "must be an http:// or https:// URL"],
+  [
+    { ...KEYS, AWS_ENDPOINT_URL_S3: "http://a:b@127.0.0.1:22000" },
+    "without a user name or password",
+  ],
+  [{ ...KEYS, AWS_MAX_ATTEMPTS: "many" }, "must be a positive integer"],
+])("rejects the settings %j", async (variables, message) => {
+  const { open } = await startS3(variables);
+  await expect(open()).rejects.toThrow(message);
+});
+
+it("names a credentials file that cannot be read", async () => {
+  const { home, open } = await startS3({});
+  mkdirSync(join(home, "credentials"));
+  const message: unknown = expect.stringContaining(`${home}/credentials cannot be read`);
+  await expect(open()).rejects.toMatchObject({ name: "CliError", code: "badArgument", message });
+});

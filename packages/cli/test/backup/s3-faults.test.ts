@@ -1,0 +1,148 @@
+/** What S3 and compatible stores demand, and the ways in which they fail. */
+import { randomBytes } from "node:crypto";
+import { once } from "node:events";
+import { createServer } from "node:https";
+import type { AddressInfo } from "node:net";
+import { buffer } from "node:stream/consumers";
+import { expect, it, onTestFinished } from "vitest";
+import type { BackupStore } from "../../src/backup/backup-store.ts";
+import { PART_BYTES_MIN } from "../../src/backup/s3/s3-store.ts";
+import { createAuthority, issueNodeCertificate } from "../../src/certs/index.ts";
+import { KEYS, piecesOf, setVariables, startS3 } from "./s3-fixture.ts";
+import { errorXml } from "./s3-stand-in.ts";
+
+const THREE_PARTS = randomBytes(2 * PART_BYTES_MIN + 123);
+const TWO_PARTS = THREE_PARTS.subarray(0, PART_BYTES_MIN + 1);
+const SMALL = THREE_PARTS.subarray(0, 1000);
+const COMPLETE = /^POST .*uploadId/;
+const DECLARATION = '<?xml version="1.0" encoding="UTF-8"?>\n';
+
+function write(store: BackupStore, bytes: Buffer): Promise<number> {
+  return store.write("file", piecesOf(bytes), bytes.length);
+}
+
+it.each([
+  [THREE_PARTS.length, [PART_BYTES_MIN, PART_BYTES_MIN, 123]],
+  [10_000 * PART_BYTES_MIN, [2 * PART_BYTES_MIN, 123]],
+])("uploads parts of one size, large enough for %i bytes", async (expectedBytes, sizes) => {
+  const { s3, open } = await startS3();
+  const store = await open();
+  expect(await store.write("file", piecesOf(THREE_PARTS), expectedBytes)).toBe(THREE_PARTS.length);
+  expect(s3.puts.map(({ sizeBytes }) => sizeBytes)).toEqual(sizes);
+  expect((await buffer(store.read("file"))).equals(THREE_PARTS)).toBe(true);
+});
+
+it("sends the checksum that Object Lock requires with every object and part", async () => {
+  const { s3, open } = await startS3();
+  for (const bytes of [SMALL, TWO_PARTS]) await write(await open(), bytes);
+  expect(s3.puts.map(({ hasChecksum }) => hasChecksum)).toEqual([true, true, true]);
+});
+
+it.each([
+  ["an empty 200 reply to the completion", COMPLETE, 200, ""],
+  ["a 200 reply with only padding", COMPLETE, 200, "   "],
+  ["a 200 reply that ends after the XML declaration", COMPLETE, 200, `${DECLARATION}  `],
+  ["a 200 reply with InternalError", COMPLETE, 200, errorXml("InternalError")],
+  ["a 200 reply with InternalError and a newline", COMPLETE, 200, `${errorXml("InternalError")}\n`],
+  ["400 RequestTimeout", /^PUT .*partNumber=2/, 400, errorXml("RequestTimeout")],
+  ["a reply without an upload ID", /^POST .*uploads/, 200, ""],
+  ["503 SlowDown", /^POST .*uploads/, 503, errorXml("SlowDown")],
+  ["a proxy's error page", /^POST .*uploads/, 520, "<html><hr>Unknown error</html>"],
+])("retries after %s, and fails if that persists", async (_, request, status, body) => {
+  const { s3, open } = await startS3();
+  const store = await open();
+  s3.fault = { request, status, body, count: 3 };
+  await expect(write(store, TWO_PARTS)).rejects.toMatchObject({ name: "CliError" });
+  expect([s3.objects.size, s3.openUploads, s3.fault.count]).toEqual([0, 0, 1]);
+  await write(store, TWO_PARTS);
+  expect((await buffer(store.read("file"))).equals(TWO_PARTS)).toBe(true);
+});
+
+it("does not take a web page for the confirmation of a small upload", async () => {
+  const { s3, open } = await startS3();
+  s3.fault = { request: /^PUT/, status: 200, body: "<html></html>", count: Infinity };
+  await expect(write(await open(), SMALL)).rejects.toThrow("S3 did not confirm the upload");
+});
+
+async function* failingSource(): AsyncGenerator<Buffer> {
+  yield* piecesOf(TWO_PARTS);
+  throw new Error("the node is gone");
+}
+
+it("deletes the parts when the source fails, and reports both errors if it cannot", async () => {
+  const { s3, open } = await startS3();
+  const store = await open();
+  await expect(store.write("file", failingSource(), 0)).rejects.toThrow(/^the node is gone$/);
+  expect([s3.puts.length, s3.objects.size, s3.openUploads]).toEqual([1, 0, 0]);
+  s3.fault = { request: /^DELETE/, status: 403, body: errorXml("AccessDenied"), count: 1 };
+  await expect(store.write("file", failingSource(), 0)).rejects.toThrow(
+    "the node is gone; the uploaded parts could not be deleted: AccessDenied",
+  );
+});
+
+function listing(truncated: string, token: string): string {
+  const flag = truncated === "" ? "" : `<IsTruncated>${truncated}</IsTruncated>`;
+  return `<ListBucketResult>${flag}<NextContinuationToken>${token}</NextContinuationToken></ListBucketResult>`;
+}
+
+it.each(["false", ""])(
+  "ends a listing at an empty token when IsTruncated is %j",
+  async (truncated) => {
+    const { s3, open } = await startS3();
+    s3.fault = { request: /^GET/, status: 200, body: listing(truncated, ""), count: 10 };
+    expect(await (await open()).list()).toEqual([]);
+    expect(s3.fault.count).toBe(9);
+  },
+);
+
+it.each(["", "same"])("rejects a truncated listing whose token is always %j", async (token) => {
+  const { s3, open } = await startS3();
+  s3.fault = { request: /^GET/, status: 200, body: listing("true", token), count: 10 };
+  await expect((await open()).list()).rejects.toThrow("incomplete listing");
+});
+
+it.each([200, 503])("retries when the connection breaks within a %i reply", async (status) => {
+  const { s3, open } = await startS3();
+  const store = await open();
+  await write(store, SMALL);
+  s3.fault = { request: /^GET/, status, body: listing("", ""), count: 3, breaksOff: true };
+  // Any other error would end `--every` and `--archive`.
+  await expect(store.list()).rejects.toMatchObject({ name: "CliError", code: "unreachable" });
+  expect(await store.list()).toEqual([{ name: "file", sizeBytes: SMALL.length }]);
+});
+
+it("reports an interrupted download as such, and not as a corrupt backup", async () => {
+  const { s3, open } = await startS3();
+  s3.fault = { request: /^GET/, status: 200, body: "contents", count: 1, breaksOff: true };
+  await expect(buffer((await open()).read("file"))).rejects.toThrow(
+    "file: the transfer from S3 was interrupted",
+  );
+});
+
+it("reports the store's own error", async () => {
+  const { open } = await startS3();
+  await expect(buffer((await open()).read("nothing"))).rejects.toMatchObject({ code: "notFound" });
+  setVariables({ AWS_SECRET_ACCESS_KEY: "wrong" });
+  await expect((await open()).list()).rejects.toThrow("SignatureDoesNotMatch: no & no");
+});
+
+it("sends nothing to a store whose certificate is not trusted, whatever the environment says", async () => {
+  const issued = await issueNodeCertificate(await createAuthority(), { name: "store" });
+  let requestCount = 0;
+  const impostor = createServer(
+    { cert: issued.certificatePem, key: issued.privateKeyPem },
+    (_, response) => {
+      requestCount++;
+      response.end();
+    },
+  );
+  await once(impostor.listen(0, "127.0.0.1"), "listening");
+  onTestFinished(() => void impostor.close());
+  const { open } = await startS3({
+    ...KEYS,
+    NODE_TLS_REJECT_UNAUTHORIZED: "0",
+    AWS_ENDPOINT_URL: `https://127.0.0.1:${(impostor.address() as AddressInfo).port}`,
+  });
+  await expect(write(await open(), SMALL)).rejects.toThrow("certificate");
+  expect(requestCount).toBe(0);
+});

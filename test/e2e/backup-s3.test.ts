@@ -1,0 +1,107 @@
+/** The bundled program against SeaweedFS, a real S3-compatible server. */
+import { spawn } from "node:child_process";
+import { randomBytes } from "node:crypto";
+import { once } from "node:events";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { expect, it, onTestFinished } from "vitest";
+import { CHILD_ENVIRONMENT } from "../child-environment.ts";
+import { FERRITE, TestCluster } from "./harness/cluster.ts";
+import { freePorts } from "./harness/free-ports.ts";
+import { findProgram, runProgram, type ProgramResult } from "./harness/program.ts";
+
+const maySkip = findProgram("weed") === null && process.env["CI"] !== "true";
+const KEYS = { accessKey: "ferrite-test", secretKey: "made-up-secret-key" };
+const LOCATION = "s3://backups/shop/a b+c/";
+const SERVICES = ["s3", "master", "volume", "filer"];
+const MIB = 1024 * 1024;
+
+/** Returns the endpoint of a server that has the bucket `backups`, with Object Lock enabled. */
+async function startSeaweed(): Promise<string> {
+  const folder = mkdtempSync(join(tmpdir(), "ferrite-seaweed-"));
+  const identities = [{ name: "test", credentials: [KEYS], actions: ["Admin"] }];
+  writeFileSync(join(folder, "s3.json"), JSON.stringify({ identities }));
+  const ports = await freePorts(8);
+  const flags = [
+    "-dir=. -ip=127.0.0.1 -master.telemetry=false -master.peers=none -volume.max=32".split(" "),
+    "-s3 -s3.config=s3.json -s3.port.iceberg=0".split(" "),
+    ["s3", "filer"].map((name) => `-${name}.localSocket=${folder}/${name}.sock`),
+    SERVICES.flatMap((name, at) => [
+      `-${name}.port=${ports[2 * at]}`,
+      `-${name}.port.grpc=${ports[2 * at + 1]}`,
+    ]),
+  ].flat();
+  const server = spawn("weed", ["server", ...flags], {
+    cwd: folder,
+    env: CHILD_ENVIRONMENT,
+    stdio: "ignore",
+  });
+  await once(server, "spawn");
+  const exited = once(server, "exit");
+  onTestFinished(async () => {
+    server.kill("SIGKILL");
+    await exited;
+    rmSync(folder, { recursive: true });
+    // No flag moves these sockets.
+    for (const [at, name] of SERVICES.entries()) {
+      rmSync(join(tmpdir(), `seaweedfs-${name}-grpc-${ports[2 * at + 1]}.sock`), { force: true });
+    }
+  });
+  const endpoint = `http://127.0.0.1:${ports[0]}`;
+  const createBucket = [
+    ["-sS", "--fail-with-body", "-X", "PUT", `${endpoint}/backups`],
+    ["--aws-sigv4", "aws:amz:us-east-1:s3", "--user", `${KEYS.accessKey}:${KEYS.secretKey}`],
+    ["-H", "x-amz-bucket-object-lock-enabled: true"],
+  ].flat();
+  await expect
+    .poll(() => runProgram("curl", createBucket), { interval: 500 })
+    .toMatchObject({ exitCode: 0, output: "", errorOutput: "" });
+  return endpoint;
+}
+
+it.skipIf(maySkip)("stores, prunes and restores backups in SeaweedFS", async () => {
+  const endpoint = await startSeaweed();
+  const cluster = await TestCluster.start({ nodes: 1 });
+  onTestFinished(() => cluster.close());
+  const ferrite = (words: readonly string[], secret = KEYS.secretKey): Promise<ProgramResult> =>
+    runProgram(process.execPath, [FERRITE, ...words], {
+      directory: cluster.directory,
+      environment: {
+        HOME: cluster.directory,
+        AWS_ENDPOINT_URL: endpoint,
+        AWS_ACCESS_KEY_ID: KEYS.accessKey,
+        AWS_SECRET_ACCESS_KEY: secret,
+      },
+    });
+  const backup = [
+    "backup",
+    LOCATION,
+    "--keep",
+    "1",
+    "--json",
+    "--port",
+    `${cluster.nodes[0].port}`,
+  ];
+  const backUp = async (): Promise<{ path: string; size_bytes: number; removed: string[] }> => {
+    const { output, errorOutput } = await ferrite(backup);
+    expect(errorOutput).toBe("");
+    return JSON.parse(output);
+  };
+
+  const small = await backUp();
+  const client = await cluster.client(0);
+  for (let key = 0; key < 40; key++) {
+    await client.call("SET", `key:${key}`, randomBytes(MIB / 2).toString("base64"));
+  }
+  client.close();
+  const large = await backUp();
+  // It takes at least three parts.
+  expect(large.size_bytes).toBeGreaterThan(16 * MIB);
+  expect(large.removed).toEqual([small.path.slice(LOCATION.length)]);
+  expect((await ferrite(["backup", "verify", small.path])).errorOutput).toContain("NoSuchKey");
+  expect(
+    await ferrite(["restore", LOCATION, "--dir", "restored", "--node-name", "n1"]),
+  ).toMatchObject({ exitCode: 0, output: expect.stringContaining("40 keys") });
+  expect((await ferrite(backup, "wrong")).errorOutput).toContain("SignatureDoesNotMatch");
+});
