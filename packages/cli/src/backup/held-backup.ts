@@ -3,6 +3,7 @@ import type { BackupFacts } from "@ferrite/node/backup";
 import type { NodeSession } from "../connection/node-session.ts";
 import { CliError } from "../errors.ts";
 import { number, readFields, text } from "../status/status-fields.ts";
+import type { World } from "../world.ts";
 
 const PART_BYTES: number = 1024 * 1024;
 
@@ -36,6 +37,24 @@ export async function letGo(session: NodeSession, name: string): Promise<void> {
   await session.askOne("FERRITE.BACKUP", "END", name).catch((error: unknown) => {
     if (!(error instanceof CliError)) throw error;
   });
+}
+
+/** Updates the node's backup metric. The backup is good even if this fails, so a failure is only a warning. */
+export async function reportStored(
+  world: World,
+  session: NodeSession,
+  name: string,
+): Promise<void> {
+  try {
+    await session.askOne("FERRITE.BACKUP", "STORED", name);
+  } catch (error) {
+    if (!(error instanceof CliError)) throw error;
+    // Release 0.1.0 has neither the command nor the metric.
+    if (error.message.includes("unknown subcommand")) return;
+    world.complain(
+      `warning: the backup is stored, but the node's metric does not show it: ${error.message}`,
+    );
+  }
 }
 
 async function holdBackup(session: NodeSession, isStale: boolean): Promise<HeldBackup> {

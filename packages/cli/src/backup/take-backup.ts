@@ -13,7 +13,7 @@ import type { World } from "../world.ts";
 import { backupName, namedBackups } from "./backup-names.ts";
 import type { BackupPlace } from "./backup-place.ts";
 import type { BackupSources } from "./backup-source.ts";
-import { readHeldBackup, withHeldBackup, type HeldBackup } from "./held-backup.ts";
+import { readHeldBackup, reportStored, withHeldBackup, type HeldBackup } from "./held-backup.ts";
 import { namedParts } from "./log-names.ts";
 import { outdatedBackups, type Retention } from "./retention.ts";
 
@@ -75,6 +75,7 @@ async function readFrom(
       retention === null || place.kind === "stream"
         ? []
         : await removeOutdated(place, held, retention);
+    if (place.kind === "store" && !request.stale) await reportStored(world, session, held.name);
     return { ...written, facts, isEncrypted: secret !== null, removed };
   } finally {
     progress.clear();

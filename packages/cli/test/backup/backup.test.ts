@@ -1,3 +1,4 @@
+import { execFileSync } from "node:child_process";
 import {
   mkdtempSync,
   readFileSync,
@@ -32,7 +33,7 @@ async function command(args: readonly string[], person: Person = {}): Promise<An
 
 beforeAll(async () => {
   folder = mkdtempSync(join(tmpdir(), "ferrite-cli-backup-"));
-  node = await OneNode.start();
+  node = await OneNode.start(() => Promise.resolve({ "http-port": "auto" }));
   const writes = Array.from({ length: KEYS }, (_, at) => ["SET", `key:${at}`, `value ${at}`]);
   await askNode(
     node.port,
@@ -214,5 +215,38 @@ describe("what is no whole backup is refused by name", () => {
     });
     expect(answer.errors).toContain("is not empty: restore a backup into an empty directory");
     expect(readdirSync(folder)).toContain("sealed.backup");
+  });
+});
+
+describe("the metric for the last backup", () => {
+  const storedSeconds = async (): Promise<number> =>
+    Number(/^ferrite_backup_last_success_timestamp_seconds (.+)$/m.exec(await node.metrics())![1]);
+  const backUp = (...words: string[]): Promise<Answer> =>
+    command(["backup", ...words, "--port", node.port]);
+
+  it("advances only when a current backup has been stored", async () => {
+    const before = await storedSeconds();
+    // The destination is refused only after the node has supplied its snapshot.
+    execFileSync("mkfifo", [join(folder, "pipe")]);
+    expect((await backUp("pipe")).code).not.toBe(0);
+    expect((await backUp("metric-stale.backup", "--stale")).code).toBe(0);
+    expect((await backUp("-")).code).toBe(0);
+    await askNode(node.port, ["FERRITE.BACKUP", "STORED", "unknown"]);
+    expect(await storedSeconds()).toBe(before);
+
+    const startSeconds = Date.now() / 1000;
+    expect(await backUp("metric.backup")).toMatchObject({ code: 0, errors: "" });
+    expect(await storedSeconds()).toBeGreaterThan(Math.max(before, startSeconds - 1));
+    expect(await storedSeconds()).toBeLessThan(Date.now() / 1000 + 1);
+  });
+
+  it("causes only a warning if the user may not update it", async () => {
+    const rules = ["on", ">secret", "~*", "+@all", "-ferrite.backup|stored"];
+    await askNode(node.port, ["ACL", "SETUSER", "narrow", ...rules]);
+    const words = ["backup", "narrow.backup", "--port", node.port, "--user", "narrow"];
+    expect(await command(words, { environment: { FERRITE_PASSWORD: "secret" } })).toMatchObject({
+      code: 0,
+      errors: expect.stringContaining("the backup is stored, but"),
+    });
   });
 });

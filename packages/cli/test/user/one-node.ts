@@ -59,6 +59,12 @@ export class OneNode {
     return this.#node.addresses.resp[0]?.split(":").at(-1) ?? "";
   }
 
+  /** Needs the setting `http-port`. */
+  async metrics(): Promise<string> {
+    const response = await fetch(`http://${this.#node.addresses.http}/metrics`);
+    return await response.text();
+  }
+
   get tlsPort(): string {
     return this.#node.addresses.tls[0]?.split(":").at(-1) ?? "";
   }

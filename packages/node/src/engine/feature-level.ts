@@ -89,5 +89,8 @@ export const BUDGET_LEVEL = 10;
 /** Commands, options and corrections from Redis 7.2 to 8.6 and from Valkey. */
 export const REDIS_8_LEVEL = 10;
 
+/** FERRITE.BACKUP STORED exists and can be named in ACL rules. */
+export const BACKUP_STORED_LEVEL = 10;
+
 /** The lowest level of a cluster that this version can still be a member of. */
 export const FEATURE_LEVEL_MIN = 0;

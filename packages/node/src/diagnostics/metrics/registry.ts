@@ -12,6 +12,7 @@ import type { AnswerCounts } from "../../server/http/semantic-cache/answer-count
 import { registerAtRestMetrics, type AtRestMetricsSource } from "./at-rest-metrics.ts";
 import { registerAuditMetrics, type AuditMetricsSource } from "./audit-metrics.ts";
 import { registerAuthMetrics, type AuthMetricsSource } from "./auth-metrics.ts";
+import { registerBackupMetrics, type BackupMetricsSource } from "./backup-metrics.ts";
 import type { CertificatesView } from "../../engine/commands/views/certificates-view.ts";
 import { registerCertificateMetrics } from "./certificate-metrics.ts";
 import { registerDiskMetrics, type DiskMetricsSource } from "./disk-metrics.ts";
@@ -37,6 +38,7 @@ export interface MetricsSources {
   readonly http: HttpMetricsSource;
   readonly latency: LatencyMetricsSource;
   readonly disk: DiskMetricsSource;
+  readonly backups: BackupMetricsSource;
   readonly answers: AnswersMetricsSource;
   readonly answerCounts: AnswerCounts;
   /** Absent where searches look at every element. */
@@ -66,6 +68,7 @@ export function createMetricsRegistry(sources: MetricsSources): Registry {
   registerHttpMetrics(registry, sources.http);
   registerLatencyMetrics(registry, sources.latency);
   registerDiskMetrics(registry, sources.disk);
+  registerBackupMetrics(registry, sources.backups);
   registerAnswersMetrics(registry, sources.answers);
   registerAnswerQueriesMetrics(registry, sources.answerCounts);
   registerAtRestMetrics(registry, sources.atRest ?? AT_REST_OFF);

@@ -25,6 +25,7 @@ const NOT_BY_CATEGORY: ReadonlySet<string> = new Set([
   "ferrite.atrest|status",
   // A backup is one record, that of its beginning, however many parts it is read in.
   "ferrite.backup|read",
+  "ferrite.backup|stored",
   "ferrite.backup|end",
   "ferrite.backup|log",
 ]);

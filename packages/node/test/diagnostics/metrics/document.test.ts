@@ -18,6 +18,7 @@ const STANDARD = /^ferrite_(process|nodejs)_/;
 const SECTIONS: readonly (readonly [title: string, pattern: RegExp])[] = [
   ["Raft and membership", /^(raft|state|clock)_/],
   ["Disk", /^(disk|damage)_/],
+  ["Backups", /^backup_/],
   ["Peer connections", /^peer_/],
   ["Failure detection and gossip", /^(probe|gossip)_/],
   ["Keyspace and memory", /^(keyspace|memory|keys)(_|$)/],

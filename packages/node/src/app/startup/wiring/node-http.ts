@@ -181,6 +181,7 @@ export async function startHttp(parts: {
         space: () => diskSpace(config.dataDir),
         isShort: () => running.replica.service.isDiskFull,
       },
+      backups: running.replica.snapshots.backups,
       answers: parts.answers,
       answerCounts,
       ...(server.elements === null ? {} : { elements: server.elements }),

@@ -46,6 +46,7 @@ export class Backups implements BackupsView {
   readonly #followers: Map<string, Place> = new Map();
   /** Those whose snapshot is still being written. */
   #beginning = 0;
+  #lastStoredMs = 0;
 
   constructor(ports: BackupsPorts) {
     this.#ports = ports;
@@ -95,6 +96,17 @@ export class Backups implements BackupsView {
     this.#ports.store.read(held.meta, range, (error, bytes) => {
       done(error === null ? bytes : `ERR the snapshot cannot be read: ${error.message}`);
     });
+  }
+
+  markStored(name: string, nowMs: number): string | null {
+    if (!this.#held.has(name)) return GONE;
+    this.#lastStoredMs = nowMs;
+    return null;
+  }
+
+  /** Unix time, or 0 if no backup was stored since this node started. */
+  lastStoredMs(): number {
+    return this.#lastStoredMs;
   }
 
   end(name: string): void {

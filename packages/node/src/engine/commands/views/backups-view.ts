@@ -23,6 +23,8 @@ export interface BackupsView {
     range: { readonly offsetBytes: number; readonly lengthBytes: number },
     done: (bytes: Uint8Array | string) => void,
   ): void;
+  /** Records that the client has stored this backup. Returns an error if it is not held, otherwise null. */
+  markStored(name: string, nowMs: number): string | null;
   /** It has been read. */
   end(name: string): void;
   /** From now on `log` answers to this name. An error, or null. */

@@ -8,6 +8,8 @@ const LINES: readonly string[] = [
   "    STALE: use this node's local state, even if there is no leader.",
   "READ <backup> <offset> <length>",
   "    Return a byte range of the snapshot.",
+  "STORED <backup>",
+  "    Report that the snapshot was stored. This updates the metric for the last backup.",
   "END <backup>",
   "    Release the snapshot. It is released automatically after ten minutes without a read.",
   "FOLLOW",

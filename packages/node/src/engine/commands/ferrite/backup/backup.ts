@@ -6,6 +6,7 @@ import { backupFollow } from "./backup-follow.ts";
 import { backupHelp } from "./backup-help.ts";
 import { backupLog } from "./backup-log.ts";
 import { backupRead } from "./backup-read.ts";
+import { backupStored } from "./backup-stored.ts";
 
 /** FERRITE.BACKUP: all data of this node at one position of the log, read in parts (`ferrite backup`). */
 export const ferriteBackup: ContainerCommand = {
@@ -21,5 +22,13 @@ export const ferriteBackup: ContainerCommand = {
   categories: ["slow"],
   keySpecs: [],
   arguments: [],
-  subcommands: [backupBegin, backupRead, backupEnd, backupFollow, backupLog, backupHelp],
+  subcommands: [
+    backupBegin,
+    backupRead,
+    backupStored,
+    backupEnd,
+    backupFollow,
+    backupLog,
+    backupHelp,
+  ],
 };
