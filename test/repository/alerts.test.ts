@@ -11,14 +11,16 @@ const root = fileURLToPath(new URL("../..", import.meta.url));
 const folder = join(root, "deploy/prometheus");
 const rules = readFileSync(join(folder, "ferrite-alerts.yaml"), "utf8");
 const tests = readFileSync(join(folder, "ferrite-alerts-tests.yaml"), "utf8");
+const BACKUP_TESTS = "ferrite-backup-alerts-tests.yaml";
+const backupTests = readFileSync(join(folder, BACKUP_TESTS), "utf8");
 const alerts = [...rules.matchAll(/^ +- alert: (\w+)$/gm)].map(([, name = ""]) => name);
 
 /** Debian's package prometheus has it. In CI it must be there: a test that is always skipped proves nothing. */
 const isMissing = spawnSync("promtool", ["--version"]).error !== undefined;
 const mayBeSkipped = process.env["CI"] !== "true";
 
-function testRules(directory: string): string {
-  const { stdout, stderr } = spawnSync("promtool", ["test", "rules", "ferrite-alerts-tests.yaml"], {
+function testRules(directory: string, file = "ferrite-alerts-tests.yaml"): string {
+  const { stdout, stderr } = spawnSync("promtool", ["test", "rules", file], {
     cwd: directory,
     encoding: "utf8",
   });
@@ -26,6 +28,7 @@ function testRules(directory: string): string {
 }
 
 test.skipIf(isMissing && mayBeSkipped)("promtool finds the rules as their tests want them", () => {
+  expect(testRules(folder, BACKUP_TESTS)).toMatch(/SUCCESS\s*$/);
   expect(testRules(folder)).toMatch(/SUCCESS\s*$/);
 });
 
@@ -40,7 +43,7 @@ test("every alert is tested, and explained in the manual", () => {
   const manual = readFileSync(join(root, "docs/operating/monitoring.md"), "utf8");
   expect(alerts.length).toBeGreaterThan(15);
   const untested = alerts.filter(
-    (name) => !new RegExp(`alertname: ${name}\\n +exp_alerts:`).test(tests),
+    (name) => !new RegExp(`alertname: ${name}\\n +exp_alerts:`).test(tests + backupTests),
   );
   const unexplained = alerts.filter((name) => !manual.includes(`\`${name}\``));
   expect({ untested, unexplained }).toEqual({ untested: [], unexplained: [] });

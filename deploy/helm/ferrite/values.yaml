@@ -85,6 +85,38 @@ monitoring:
   # Creates a ServiceMonitor and a PrometheusRule for the Prometheus operator.
   enabled: false
   interval: 15s
+  # Labels by which Prometheus selects both. kube-prometheus-stack needs {release: <the name of its own Helm release>}.
+  labels: {}
+
+backup:
+  # Creates a CronJob that writes backups to either s3Url or existingClaim.
+  enabled: false
+  # For example, s3://bucket/prefix/
+  s3Url: ""
+  # The name of a PersistentVolumeClaim.
+  existingClaim: ""
+  schedule: "0 */6 * * *"
+  keep: 28
+  timeoutSeconds: 18000
+  # Secret with environment variables: FERRITE_BACKUP_KEY to encrypt the backups, and AWS_* for S3.
+  existingSecret: ""
+  # A user whose password is FERRITE_PASSWORD in that Secret. If empty, auth.user is used.
+  user: ""
+  # An existing service account, such as one with a role for S3.
+  serviceAccountName: ""
+  # If empty, the job requests 100m of CPU and 256Mi of memory, and is limited to 512Mi.
+  resources: {}
+
+rolloutGuard:
+  # Pauses a rollout while a pod is down. Recommended; it needs Kubernetes 1.30 and permission to create admission policies.
+  enabled: false
+# With OnDelete, a pod is updated only when you delete it.
+updateStrategy: RollingUpdate
+
+# With `required`, two nodes never share a machine. With `preferred`, they can, as in a development cluster.
+podAntiAffinity: preferred
+# Lets the platform assign the user and group, as OpenShift requires.
+arbitraryUser: false
 
 podLabels: {}
 podAnnotations: {}

@@ -6,7 +6,8 @@ spec:
   replicas: 3
   # Start all pods in parallel, because none is ready until a quorum has formed.
   podManagementPolicy: Parallel
-  updateStrategy: { type: RollingUpdate }
+  # Without an explicit partition, a pod that is deleted during a rollout can come back with the old template.
+  updateStrategy: { type: RollingUpdate, rollingUpdate: { partition: 0 } }
   # Keep the volumes: deleting data is the operator's decision.
   persistentVolumeClaimRetentionPolicy: { whenDeleted: Retain, whenScaled: Retain }
   selector:
@@ -38,6 +39,12 @@ spec:
           maxSkew: 1
           whenUnsatisfiable: ScheduleAnyway
           labelSelector: *nodes
+      # The scheduler skips both spread constraints on machines without a zone label.
+      affinity:
+        podAntiAffinity:
+          preferredDuringSchedulingIgnoredDuringExecution:
+            - weight: 100
+              podAffinityTerm: { topologyKey: kubernetes.io/hostname, labelSelector: *nodes }
       containers:
         - name: ferrite
           image: ferrite

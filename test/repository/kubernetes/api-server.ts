@@ -1,10 +1,14 @@
-/** An API server of Kubernetes with nothing behind it: it says of each manifest whether a cluster would take it. */
+/** A real Kubernetes API server, optionally with the StatefulSet controller and the scheduler. No kubelet runs the pods. */
 import { execFile, spawn, type ChildProcess } from "node:child_process";
 import { randomBytes } from "node:crypto";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import type { IncomingMessage } from "node:http";
+import { request } from "node:https";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { text } from "node:stream/consumers";
 import { setTimeout as pause } from "node:timers/promises";
+import { promisify } from "node:util";
 import { freePorts } from "../../e2e/harness/free-ports.ts";
 import type { Manifest } from "./programs.ts";
 
@@ -13,6 +17,8 @@ const START_TIMEOUT_MS = 250_000;
 export class ApiServer {
   readonly #folder = mkdtempSync(join(tmpdir(), "ferrite-kubernetes-"));
   readonly #processes: ChildProcess[] = [];
+  readonly #token = randomBytes(16).toString("hex");
+  #url = "";
 
   /** Resolves when it answers. */
   static async start(): Promise<ApiServer> {
@@ -42,6 +48,42 @@ export class ApiServer {
     await this.#kubectl("create", "--filename", file);
   }
 
+  startControllers(): void {
+    const flags = {
+      kubeconfig: join(this.#folder, "kubeconfig"),
+      "leader-elect": "false",
+      "secure-port": "0",
+    };
+    this.#run("kube-scheduler", flags);
+    this.#run("kube-controller-manager", {
+      ...flags,
+      controllers: "statefulset",
+      "use-service-account-credentials": "true",
+    });
+  }
+
+  /** Rejects with Helm's error output. */
+  async helm(...args: readonly string[]): Promise<void> {
+    await promisify(execFile)("helm", ["--kubeconfig", join(this.#folder, "kubeconfig"), ...args]);
+  }
+
+  /** Calls the API directly, because polling with kubectl is expensive. Rejects unless the call succeeds. */
+  async call<T>(method: string, path: string, body?: object): Promise<T> {
+    const headers = {
+      authorization: `Bearer ${this.#token}`,
+      "content-type": method === "PATCH" ? "application/merge-patch+json" : "application/json",
+    };
+    const ca = readFileSync(join(this.#folder, "api/apiserver.crt"));
+    const response = await new Promise<IncomingMessage>((resolve, reject) => {
+      request(this.#url + path, { method, headers, ca }, resolve)
+        .on("error", reject)
+        .end(JSON.stringify(body));
+    });
+    const content = await text(response);
+    if (response.statusCode! >= 300) throw new Error(`${method} ${path}: ${content}`);
+    return JSON.parse(content) as T;
+  }
+
   async close(): Promise<void> {
     for (const child of this.#processes.toReversed()) {
       const ended = new Promise((resolve) => child.once("exit", resolve));
@@ -53,9 +95,10 @@ export class ApiServer {
   async #start(): Promise<void> {
     const [clients, peers, port] = await freePorts(3);
     const at = (name: string): string => join(this.#folder, name);
-    const token = randomBytes(16).toString("hex");
+    const token = this.#token;
     writeFileSync(at("tokens.csv"), `${token},test,test,system:masters\n`, { mode: 0o600 });
     const server = `https://127.0.0.1:${port}`;
+    this.#url = server;
     const name = "test";
     const kubeconfig = {
       apiVersion: "v1",
@@ -92,8 +135,8 @@ export class ApiServer {
       "service-account-key-file": key,
       "service-account-signing-key-file": key,
       "endpoint-reconciler-type": "none",
-      // Nobody makes the accounts that it would look up.
-      "disable-admission-plugins": "ServiceAccount",
+      // No controller creates service accounts or removes the taint of a new machine.
+      "disable-admission-plugins": "ServiceAccount,TaintNodesByCondition",
     });
     await this.#ready();
   }

@@ -1,4 +1,5 @@
 /** Both ways to install Ferrite on Kubernetes give the same, and a real API server takes it. */
+import { readFileSync } from "node:fs";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { ApiServer } from "./api-server.ts";
 import { canNotRun, renderChart, renderFolder, type Manifest } from "./programs.ts";
@@ -11,8 +12,12 @@ const ELSEWHERE = /cert-manager\.io|monitoring\.coreos\.com/;
 
 /** With the Secrets that people bring. */
 const BASE = ["auth.existingSecret=ferrite-auth", "tls.existingSecret=ferrite-tls"];
+const STANDARD = ["auth.existingSecret=ferrite-auth", "rolloutGuard.enabled=true"];
 const COMPLETE = [
-  "auth.existingSecret=ferrite-auth",
+  ...STANDARD,
+  "backup.enabled=true",
+  "backup.existingClaim=ferrite-backups",
+  "backup.existingSecret=ferrite-backup",
   "auth.aclSecret=ferrite-acl",
   "atRest.existingSecret=ferrite-at-rest",
   "http.tokensSecret=ferrite-http",
@@ -35,6 +40,22 @@ function comparable(manifests: readonly Manifest[]): Readonly<Record<string, unk
     return [`${kind} ${metadata.name}`, sorted({ ...manifest, metadata: named })] as const;
   });
   return Object.fromEntries(entries);
+}
+
+/** Only Helm knows the namespace to which it can limit the rollout guard, and only Helm needs to be told to keep it. */
+function withoutReleaseScope(manifest: Manifest): Manifest {
+  if (!manifest.kind.startsWith("ValidatingAdmissionPolicy")) return manifest;
+  return JSON.parse(JSON.stringify(manifest), (key, value: unknown) =>
+    key === "namespaceSelector" || key === "annotations" ? undefined : value,
+  ) as Manifest;
+}
+
+function backupPodOf(manifests: readonly Manifest[]): Manifest {
+  const { jobTemplate } = manifests.find(({ kind }) => kind === "CronJob")!.spec as {
+    jobTemplate: { spec: { template: { spec: unknown } } };
+  };
+  const metadata = { name: "backup", namespace: NAMESPACE };
+  return { apiVersion: "v1", kind: "Pod", metadata, spec: jobTemplate.spec.template.spec };
 }
 
 function sorted(value: unknown): unknown {
@@ -71,12 +92,71 @@ function containerOf(manifests: readonly Manifest[]): Container {
 describe.skipIf(canNotRun)("The manifests for Kubernetes", () => {
   test.each([
     ["base", BASE],
-    ["overlays/standard", ["auth.existingSecret=ferrite-auth"]],
+    ["overlays/standard", STANDARD],
+    ["overlays/openshift", [...STANDARD, "arbitraryUser=true"]],
     ["overlays/complete", COMPLETE],
   ])("say the same as the chart: %s", (folder, values) => {
     const fromFolder = comparable(renderFolder(folder));
     expect(Object.keys(fromFolder).length).toBeGreaterThan(7);
-    expect(comparable(renderChart(...values))).toEqual(fromFolder);
+    expect(comparable(renderChart(...values).map(withoutReleaseScope))).toEqual(fromFolder);
+  });
+
+  test("monitoring.labels reach the objects that Prometheus selects", () => {
+    const chart = renderChart("monitoring.enabled=true", "monitoring.labels.release=stack");
+    const selected = chart.filter(({ metadata }) => metadata.labels?.["release"] === "stack");
+    expect(selected.map(({ kind }) => kind).toSorted()).toEqual([
+      "PrometheusRule",
+      "ServiceMonitor",
+    ]);
+  });
+
+  test("arbitraryUser leaves every user and group ID to the platform", () => {
+    const ids = /"(?:runAsUser|runAsGroup|fsGroup)"/;
+    expect(JSON.stringify(renderChart(...COMPLETE))).toMatch(ids);
+    expect(JSON.stringify(renderChart(...COMPLETE, "arbitraryUser=true"))).not.toMatch(ids);
+  });
+
+  test("anti-affinity is added to the rules in `affinity`", () => {
+    const key = "requiredDuringSchedulingIgnoredDuringExecution";
+    const chart = renderChart(
+      "podAntiAffinity=required",
+      `affinity.podAntiAffinity.${key}[0].topologyKey=rack`,
+    );
+    expect(podOf(chart).spec["affinity"]).toMatchObject({
+      podAntiAffinity: {
+        [key]: [{ topologyKey: "rack" }, { topologyKey: "kubernetes.io/hostname" }],
+      },
+    });
+  });
+
+  test("the password is fixed when a container starts, so the guide restarts the pods", () => {
+    expect(containerOf(renderChart()).env).toContainEqual({
+      name: "FERRITE_PASSWORD",
+      valueFrom: { secretKeyRef: { name: "ferrite-auth", key: "password" } },
+    });
+    const guide = readFileSync(
+      new URL("../../../docs/operating/kubernetes.md", import.meta.url),
+      "utf8",
+    );
+    expect(guide).toMatch(/### Changing the password[\s\S]*rollout restart[\s\S]*## Upgrading/);
+  });
+
+  test("a backup job with its own user gets neither the main password nor the nodes' key", () => {
+    const values = ["enabled=true", "s3Url=s3://bucket/shop", "user=backup", "existingSecret=own"];
+    const { spec } = backupPodOf(renderChart(...values.map((value) => `backup.${value}`)));
+    expect(spec).toMatchObject({
+      containers: [
+        {
+          args: expect.arrayContaining([
+            "s3://bucket/shop/",
+            "--host=rediss://backup@ferrite:6380",
+          ]),
+          envFrom: [{ secretRef: { name: "own" } }],
+        },
+      ],
+      volumes: [{ secret: { items: [{ key: "ca.crt" }] } }],
+    });
+    expect(JSON.stringify(spec)).not.toContain("ferrite-auth");
   });
 
   test("the Sentinel component defines its variables before the address that uses them", () => {
@@ -176,6 +256,9 @@ describe.skipIf(canNotRun)("The manifests for Kubernetes", () => {
   test.each([
     ["answers.enabled=true", "needs http.tokensSecret"],
     ["semanticCache.enabled=true", "needs http.tokensSecret"],
+    ["backup.enabled=true", "exactly one of"],
+    ["backup.enabled=true,backup.s3Url=s3://b,backup.user=backup", "needs backup.existingSecret"],
+    ["backup.s3Url=/backups", "s3Url"],
     ["replica=5", "replica"],
     ["replicas=many", "replicas"],
     ["resources.limits.memory=plenty", "specify it in Gi or Mi"],
@@ -211,6 +294,9 @@ describe.skipIf(canNotRun)("The manifests for Kubernetes", () => {
     test("make pods that keep to the restricted standard", async () => {
       const pod = podOf(renderChart(...COMPLETE));
       expect(await server.judge(pod)).toBe("pod/ferrite-0 serverside-applied (server dry run)");
+      expect(await server.judge(backupPodOf(renderChart(...COMPLETE)))).toBe(
+        "pod/backup serverside-applied (server dry run)",
+      );
       const asRoot = { ...pod, spec: { ...pod.spec, securityContext: { runAsUser: 0 } } };
       expect(await server.judge(asRoot)).toContain('violates PodSecurity "restricted');
     });

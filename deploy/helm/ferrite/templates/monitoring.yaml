@@ -1,9 +1,10 @@
 {{- if .Values.monitoring.enabled }}
+{{- $labels := merge (include "ferrite.labels" . | fromYaml) (.Values.monitoring.labels | default dict) }}
 apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor
 metadata:
   name: {{ include "ferrite.name" . }}
-  labels: {{- include "ferrite.labels" . | nindent 4 }}
+  labels: {{- toYaml $labels | nindent 4 }}
 spec:
   selector:
     matchLabels:
@@ -30,6 +31,6 @@ apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
 metadata:
   name: {{ include "ferrite.name" . }}
-  labels: {{- include "ferrite.labels" . | nindent 4 }}
+  labels: {{- toYaml $labels | nindent 4 }}
 spec: {{- .Files.Get "files/ferrite-alerts.yaml" | fromYaml | toYaml | nindent 2 }}
 {{- end }}

@@ -25,16 +25,13 @@ spec:
       {{- with .Values.imagePullSecrets }}
       imagePullSecrets: {{- toYaml . | nindent 8 }}
       {{- end }}
-      securityContext:
-        runAsNonRoot: true
-        runAsUser: 65532
-        runAsGroup: 65532
-        fsGroup: 65532
-        seccompProfile: { type: RuntimeDefault }
+      securityContext: {{- include "ferrite.podSecurityContext" . | nindent 8 }}
       containers:
         - name: shrink
           # Use the running image, because the new one may not be available yet.
           image: {{ (first $running.spec.template.spec.containers).image }}
+          # Only the image's own user can enter its default directory.
+          workingDir: /
           # Pods are reached by IP address, which their certificates do not cover.
           args:
             - member

@@ -10,7 +10,13 @@ spec:
   replicas: {{ .Values.replicas }}
   # Start all pods in parallel, because none is ready until a quorum has formed.
   podManagementPolicy: Parallel
-  updateStrategy: { type: RollingUpdate }
+  {{- if eq (.Values.updateStrategy | default "") "OnDelete" }}
+  updateStrategy: { type: OnDelete }
+  {{- else }}
+  {{- include "ferrite.checkRollout" . }}
+  # Without an explicit partition, a pod that is deleted during a rollout can come back with the old template.
+  updateStrategy: { type: RollingUpdate, rollingUpdate: { partition: 0 } }
+  {{- end }}
   # Keep the volumes: deleting data is the operator's decision.
   persistentVolumeClaimRetentionPolicy: { whenDeleted: Retain, whenScaled: Retain }
   selector:
@@ -42,16 +48,8 @@ spec:
       {{- with .Values.tolerations }}
       tolerations: {{- toYaml . | nindent 8 }}
       {{- end }}
-      {{- with .Values.affinity }}
-      affinity: {{- toYaml . | nindent 8 }}
-      {{- end }}
-      securityContext:
-        runAsNonRoot: true
-        runAsUser: 65532
-        runAsGroup: 65532
-        fsGroup: 65532
-        fsGroupChangePolicy: OnRootMismatch
-        seccompProfile: { type: RuntimeDefault }
+      affinity: {{- include "ferrite.affinity" . | nindent 8 }}
+      securityContext: {{- include "ferrite.podSecurityContext" . | nindent 8 }}
       topologySpreadConstraints:
         {{- range list "topology.kubernetes.io/zone" "kubernetes.io/hostname" }}
         - topologyKey: {{ . }}

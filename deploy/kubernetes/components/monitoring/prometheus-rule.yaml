@@ -206,3 +206,20 @@ spec:
           annotations:
             summary: The audit log of {{ $labels.instance }} cannot be written
             description: Records are being queued. With audit-on-failure block, commands that must be audited are rejected.
+    # Any node can serve a backup and forgets it on restart, so these rules search the history of the whole cluster.
+    - name: ferrite-backups
+      rules:
+        - alert: FerriteBackupOld
+          expr: time() - (max by (job) (max_over_time(ferrite_backup_last_success_timestamp_seconds[7d])) > 0) > 26 * 3600 and on (job) ferrite_backup_last_success_timestamp_seconds
+          labels:
+            severity: warning
+          annotations:
+            summary: "The last backup of {{ $labels.job }} is {{ $value | humanizeDuration }} old"
+            description: Check the log of the backup job. A restore would lose all writes since the last backup.
+        - alert: FerriteBackupMissing
+          expr: max by (job) (max_over_time(ferrite_backup_last_success_timestamp_seconds[7d])) == 0 and on (job) ferrite_backup_last_success_timestamp_seconds offset 26h and on (job) ferrite_backup_last_success_timestamp_seconds
+          labels:
+            severity: warning
+          annotations:
+            summary: "No backup of {{ $labels.job }} has been recorded"
+            description: Schedule backups or repair the backup job. Silence this alert for a cluster that needs no backups.

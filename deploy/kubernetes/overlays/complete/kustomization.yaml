@@ -1,5 +1,5 @@
-# Enables every component: copy it and remove what you do not need. Besides ferrite-auth, it needs the Secrets that are
-# named in the files of the components.
+# Enables every component except arbitrary-user: copy it and remove what you do not need. Besides ferrite-auth, it needs
+# the Secrets and the volume claim that are named in the files of the components.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 namespace: ferrite
@@ -12,3 +12,5 @@ components:
   - ../../components/at-rest
   - ../../components/http-tokens
   - ../../components/acl-file
+  - ../../components/rollout-guard
+  - ../../components/backup

@@ -1,0 +1,51 @@
+{{- define "ferrite.podSecurityContext" -}}
+runAsNonRoot: true
+{{- if not .Values.arbitraryUser }}
+runAsUser: 65532
+runAsGroup: 65532
+fsGroup: 65532
+{{- end }}
+fsGroupChangePolicy: OnRootMismatch
+seccompProfile: { type: RuntimeDefault }
+{{- end }}
+
+{{- /* Adds anti-affinity to `affinity`, because the scheduler skips both spread constraints on machines without a zone label. */ -}}
+{{- define "ferrite.affinity" -}}
+{{- $affinity := .Values.affinity | default dict | deepCopy }}
+{{- $rules := $affinity.podAntiAffinity | default dict }}
+{{- $mode := .Values.podAntiAffinity | default "preferred" }}
+{{- $term := dict "topologyKey" "kubernetes.io/hostname" "labelSelector" (dict "matchLabels" (dict "app.kubernetes.io/name" "ferrite" "app.kubernetes.io/instance" .Release.Name)) }}
+{{- if eq $mode "preferred" }}{{ $term = dict "weight" 100 "podAffinityTerm" $term }}{{ end }}
+{{- $key := printf "%sDuringSchedulingIgnoredDuringExecution" $mode }}
+{{- $_ := set $rules $key (append (get $rules $key | default list) $term) }}
+{{- set $affinity "podAntiAffinity" $rules | toYaml }}
+{{- end }}
+
+{{- /* The guard is cluster-scoped, so its name includes the namespace. */ -}}
+{{- define "ferrite.rolloutGuard" -}}
+{{ include "ferrite.name" . }}-rollout.{{ .Release.Namespace }}
+{{- end }}
+
+{{- /* A rollout begins by deleting the last pod. Unless the guard is already installed, refuse that while another pod is down. */ -}}
+{{- define "ferrite.checkRollout" -}}
+{{- $name := include "ferrite.name" . }}
+{{- $running := lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
+{{- $count := min (dig "spec" "replicas" 0 $running) .Values.replicas | int }}
+{{- $isGuarded := false }}
+{{- if (.Values.rolloutGuard).enabled }}
+{{- $isGuarded = lookup "admissionregistration.k8s.io/v1" "ValidatingAdmissionPolicyBinding" "" (include "ferrite.rolloutGuard" .) }}
+{{- end }}
+{{- $down := list }}
+{{- range until $count }}
+{{- $podName := printf "%s-%d" $name . }}
+{{- $pod := lookup "v1" "Pod" $.Release.Namespace $podName }}
+{{- $isReady := false }}
+{{- range dig "status" "conditions" list $pod }}
+{{- if and (eq .type "Ready") (eq .status "True") }}{{ $isReady = true }}{{ end }}
+{{- end }}
+{{- if or (not $isReady) (dig "metadata" "deletionTimestamp" "" $pod) }}{{ $down = append $down $podName }}{{ end }}
+{{- end }}
+{{- if and $down (not $isGuarded) (not (has (printf "%s-%d" $name (sub $count 1)) $down)) }}
+{{- fail (printf "not ready: %s. A rollout would stop another pod and could lose the quorum. Upgrade with --set updateStrategy=OnDelete and delete the pods that are not ready. When all are ready, upgrade with --set updateStrategy=RollingUpdate." (join ", " $down)) }}
+{{- end }}
+{{- end }}

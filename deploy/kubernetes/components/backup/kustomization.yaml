@@ -1,0 +1,13 @@
+# Writes a backup every six hours to the PersistentVolumeClaim ferrite-backups. The Secret ferrite-backup supplies
+# environment variables, such as FERRITE_BACKUP_KEY.
+apiVersion: kustomize.config.k8s.io/v1alpha1
+kind: Component
+resources: [cron-job.yaml]
+labels:
+  - pairs: { app.kubernetes.io/name: ferrite, app.kubernetes.io/instance: ferrite }
+# The base sets its image before this component is added.
+replacements:
+  - source: { kind: StatefulSet, name: ferrite, fieldPath: "spec.template.spec.containers.[name=ferrite].image" }
+    targets:
+      - select: { kind: CronJob, name: ferrite-backup }
+        fieldPaths: [spec.jobTemplate.spec.template.spec.containers.0.image]

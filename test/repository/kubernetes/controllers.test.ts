@@ -1,0 +1,197 @@
+/** The chart under the real StatefulSet controller and scheduler. The tests report pod readiness in place of a kubelet. */
+import { execFileSync } from "node:child_process";
+import { join } from "node:path";
+import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
+import { PlantedTree } from "../planted-tree.ts";
+import { ApiServer } from "./api-server.ts";
+import { canNotRun, renderChart } from "./programs.ts";
+
+const ROOT = join(import.meta.dirname, "../../..");
+const CHART = "deploy/helm/ferrite";
+/** Release 0.1.0. */
+const RELEASE = "3a89860";
+const WAIT = { timeout: 60_000, interval: 100 };
+
+interface Pod {
+  readonly spec: { readonly nodeName?: string; readonly containers: [{ readonly image: string }] };
+  readonly status: { readonly conditions?: readonly unknown[] };
+}
+
+let server: ApiServer;
+
+async function list<T>(namespace: string, kind: string): Promise<readonly T[]> {
+  return (await server.call<{ items: T[] }>("GET", `/api/v1/namespaces/${namespace}/${kind}`))
+    .items;
+}
+
+class Release {
+  readonly #namespace: string;
+
+  constructor(namespace: string) {
+    this.#namespace = namespace;
+  }
+
+  /** Installs three pods with the image tag `old`, of which ferrite-0 is down. */
+  async install(root: string, ...values: readonly string[]): Promise<void> {
+    await server.makeNamespace(this.#namespace);
+    await this.#helm(["install"], root, ["tls.existingSecret=tls", "image.tag=old", ...values]);
+    await this.expectTags("old", "old", "old");
+    await this.setReady(1);
+    await this.setReady(2);
+  }
+
+  upgrade(...values: readonly string[]): Promise<void> {
+    return this.#helm(["upgrade", "--reuse-values"], ROOT, values);
+  }
+
+  async setReady(ordinal: number, isReady = true): Promise<void> {
+    const conditions = [{ type: "Ready", status: isReady ? "True" : "False" }];
+    await server.call("PATCH", `${this.#pod(ordinal)}/status`, {
+      status: { phase: "Running", conditions },
+    });
+  }
+
+  async deletePod(ordinal: number): Promise<void> {
+    await server.call("DELETE", this.#pod(ordinal));
+  }
+
+  async expectTags(...tags: readonly string[]): Promise<void> {
+    await vi.waitFor(async () => {
+      const pods = await list<Pod>(this.#namespace, "pods");
+      expect(pods.map(({ spec }) => spec.containers[0].image.split(":")[1])).toEqual(tags);
+    }, WAIT);
+  }
+
+  /** Waits until the controller reports that the guard has kept it from deleting the pod. */
+  async expectRefusal(ordinal: number): Promise<void> {
+    await vi.waitFor(async () => {
+      const events = await list<{ message: string }>(this.#namespace, "events");
+      expect(events.map(({ message }) => message).join("\n")).toMatch(
+        new RegExp(`Pod ferrite-${ordinal} .*The rollout waits`),
+      );
+    }, WAIT);
+  }
+
+  #pod(ordinal: number): string {
+    return `/api/v1/namespaces/${this.#namespace}/pods/ferrite-${ordinal}`;
+  }
+
+  #helm(command: readonly string[], root: string, values: readonly string[]): Promise<void> {
+    return server.helm(
+      ...command,
+      "ferrite",
+      join(root, CHART),
+      "-n",
+      this.#namespace,
+      "--set",
+      values.join(","),
+    );
+  }
+}
+
+describe.skipIf(canNotRun)("Kubernetes controllers", () => {
+  const guarded = new Release("guarded");
+  beforeAll(async () => {
+    server = await ApiServer.start();
+    server.startControllers();
+    // The API server loads policies once a second, so this release is installed well before its test.
+    await guarded.install(ROOT, "rolloutGuard.enabled=true");
+    // The machines have no zone labels, and the scheduler favours the large one.
+    for (const [name, size] of Object.entries({ large: 256, small: 4, tiny: 3 })) {
+      await server.call("POST", "/api/v1/nodes", {
+        metadata: { name, labels: { "kubernetes.io/hostname": name } },
+        status: { capacity: { cpu: `${size}`, memory: `${2 * size}Gi`, pods: "100" } },
+      });
+    }
+  });
+  afterAll(() => server.close());
+
+  test("canary: without a guard, the controller deletes a ready pod while another is down", async () => {
+    const release = new Release("unguarded");
+    await release.install(ROOT);
+    await server.call("PATCH", "/apis/apps/v1/namespaces/unguarded/statefulsets/ferrite", {
+      spec: { template: { metadata: { annotations: { restarted: "now" } } } },
+    });
+    const readyPods = async (): Promise<number> =>
+      (await list<{ status: { phase: string } }>("unguarded", "pods")).filter(
+        ({ status }) => status.phase === "Running",
+      ).length;
+    await expect.poll(readyPods, WAIT).toBe(1);
+  });
+
+  test("Helm refuses to roll the previous release while a pod is down, and its advice works", async () => {
+    const { root } = new PlantedTree();
+    const input = execFileSync("git", ["archive", RELEASE, CHART, "deploy/prometheus"], {
+      cwd: ROOT,
+    });
+    execFileSync("tar", ["-x", "-C", root], { input });
+    const release = new Release("previous");
+    await release.install(root);
+    await expect(release.upgrade("image.tag=new")).rejects.toThrow("not ready: ferrite-0.");
+    await release.upgrade(
+      "image.tag=new",
+      "updateStrategy=OnDelete",
+      "backup.enabled=true",
+      "backup.s3Url=s3://bucket",
+    );
+    await release.deletePod(0);
+    await release.expectTags("new", "old", "old");
+    await release.setReady(0);
+    await release.upgrade("updateStrategy=RollingUpdate");
+    await release.expectTags("new", "old", "new");
+    // A rollout that is stuck at its first pod can be corrected.
+    await release.upgrade("image.tag=fixed");
+    await release.expectTags("new", "old", "fixed");
+    await release.upgrade("updateStrategy=OnDelete");
+  });
+
+  test("the guard pauses a rollout whenever a pod is down, but allows repairs and scaling", async () => {
+    await guarded.upgrade("image.tag=new");
+    await guarded.expectRefusal(2);
+    await guarded.expectTags("old", "old", "old");
+    await guarded.deletePod(0);
+    await guarded.expectTags("new", "old", "old");
+    await guarded.setReady(0);
+    await guarded.expectTags("new", "old", "new");
+
+    // A pod fails in the middle of the rollout. The controller limits its events, so its status shows that it has reacted.
+    await guarded.setReady(0, false);
+    const set = (): Promise<unknown> =>
+      server.call("GET", "/apis/apps/v1/namespaces/guarded/statefulsets/ferrite");
+    await expect.poll(set, WAIT).toMatchObject({ status: { readyReplicas: 1 } });
+    await guarded.setReady(2);
+    await expect.poll(set, WAIT).toMatchObject({ status: { readyReplicas: 2 } });
+    await guarded.expectTags("new", "old", "new");
+    await guarded.setReady(0);
+    await guarded.expectTags("new", "new", "new");
+
+    await guarded.upgrade("replicas=0");
+    await guarded.expectTags();
+  });
+
+  const oneMachine = { nodeSelector: { "kubernetes.io/hostname": "large" } };
+  test.each([
+    ["canary-without-affinity", "preferred", { affinity: {} }, ["large", "large", "large"]],
+    ["three-machines", "preferred", {}, ["large", "small", "tiny"]],
+    ["one-machine", "preferred", oneMachine, ["large", "large", "large"]],
+    ["too-few-machines", "required", oneMachine, ["large", "none", "none"]],
+  ])("the scheduler places pods: %s, %s", async (namespace, mode, changes, machines) => {
+    await server.makeNamespace(namespace);
+    const set = renderChart(`podAntiAffinity=${mode}`).find(({ kind }) => kind === "StatefulSet");
+    const { metadata, spec } = (
+      set!.spec as { template: { metadata: object; spec: { volumes: object[] } } }
+    ).template;
+    for (const name of ["a", "b", "c"]) {
+      await server.call("POST", `/api/v1/namespaces/${namespace}/pods`, {
+        metadata: { ...metadata, name },
+        spec: { ...spec, ...changes, volumes: [...spec.volumes, { name: "data", emptyDir: {} }] },
+      });
+    }
+    const placed = async (): Promise<string[]> =>
+      (await list<Pod>(namespace, "pods"))
+        .filter(({ status }) => status.conditions !== undefined)
+        .map((pod) => pod.spec.nodeName ?? "none")
+        .toSorted();
+    await expect.poll(placed, WAIT).toEqual(machines);
+  });
+});
