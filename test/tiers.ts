@@ -47,7 +47,7 @@ export const MOVED: Readonly<Record<"ci" | "long", readonly string[]>> = {
     "test/repository/{container,suites}",
     "test/sim/mutations/mutations",
     // These need promtool, Helm, Kubernetes or Nomad.
-    "test/repository/{alerts,nomad-job,kubernetes/*}",
+    "test/repository/{alerts,nomad-job,kubernetes/manifests}",
     // It counts objects on the heap, which takes minutes in a process that has run many other files.
     "packages/cli/test/backup/backup-schedule",
   ],
@@ -70,6 +70,7 @@ export const MOVED: Readonly<Record<"ci" | "long", readonly string[]>> = {
     // It needs SeaweedFS.
     "test/e2e/backup-s3",
     // These start or restart many processes.
+    "test/repository/{nomad-outage,kubernetes/controllers}",
     "test/{e2e/safe-mode,promises/releases/crash-loop}",
     "packages/cli/test/dev/{run-cluster,drill-control}",
     "packages/node/test/cluster/gossip/gossip-service",

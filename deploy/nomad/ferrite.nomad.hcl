@@ -1,4 +1,5 @@
 # Three Ferrite nodes with certificates and keys from Vault. For requirements and usage, see docs/operating/nomad.md.
+# The Nomad clients need client.hcl. Without it, an outage of Vault or of the Nomad servers stops every node.
 
 variable "count" {
   description = "Number of nodes. Raise it to grow the cluster; docs/operating/nomad.md describes how to shrink it."
@@ -276,6 +277,8 @@ job "ferrite" {
         EOF
       }
 
+      # Keep the default change_mode here. If every template were "noop", a Nomad client that runs out of retries would leave
+      # the node running but stop renewing its certificate and revocation lists.
       template {
         destination = "${NOMAD_TASK_DIR}/ferrite.conf"
         data        = <<-EOF

@@ -11,7 +11,7 @@ usage() {
 Usage: prepare-vault.sh CLIENT...
 
 Each CLIENT is a Ferrite user name. The script creates a role `client-NAME` and a policy `ferrite-client-NAME` that can
-issue certificates for that name only.
+issue certificates for that name only. The client `backup` also gets a login for ferrite-backup.nomad.hcl.
 
 VAULT_ADDR, VAULT_TOKEN   as for the program `vault`; the token must be allowed to change mounts, policies and roles
 NOMAD_JWKS_URL            where Vault finds Nomad's public keys. Default: $NOMAD_ADDR/.well-known/jwks.json
@@ -127,17 +127,25 @@ fi
 vault write auth/jwt-nomad/config "${config[@]}" >/dev/null
 say "set       auth/jwt-nomad, with the keys at $jwks_url"
 
-vault write auth/jwt-nomad/role/ferrite-node - >/dev/null <<ROLE
+# task_role ROLE JOB TASK POLICY: lets one task of one job log in.
+task_role() {
+  vault write "auth/jwt-nomad/role/$1" - >/dev/null <<ROLE
 {
   "role_type": "jwt",
   "bound_audiences": ["vault.io"],
-  "bound_claims": { "nomad_namespace": "$namespace", "nomad_job_id": "ferrite", "nomad_task": "ferrite" },
+  "bound_claims": { "nomad_namespace": "$namespace", "nomad_job_id": "$2", "nomad_task": "$3" },
   "user_claim": "/nomad_job_id",
   "user_claim_json_pointer": true,
   "token_type": "service",
-  "token_policies": ["ferrite-node"],
+  "token_policies": ["$4"],
   "token_period": "30m",
   "token_explicit_max_ttl": 0
 }
 ROLE
-say "set       auth/jwt-nomad/role/ferrite-node, for the task ferrite of the job ferrite in the namespace $namespace"
+  say "set       auth/jwt-nomad/role/$1, for the task $3 of the job $2 in the namespace $namespace"
+}
+
+task_role ferrite-node ferrite ferrite ferrite-node
+if [[ " $* " == *" backup "* ]]; then
+  task_role ferrite-backup ferrite-backup backup ferrite-client-backup
+fi

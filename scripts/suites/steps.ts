@@ -108,7 +108,7 @@ export const tiers: ReadonlyMap<string, Plan> = new Map<Tier, Plan>([
           long("fuzz"),
           long("chaos"),
         ],
-        nice(LOW, [long("unit"), long("compat"), long("upgrade")]),
+        nice(LOW, [long("unit"), long("compat"), long("upgrade"), long("repository")]),
         nice(BACKGROUND, [mutations, manySeeds, long("sim")]),
       ],
       // The benchmark runs alone, because other suites would distort its figures.

@@ -8,6 +8,7 @@ import { describe, expect, it, onTestFinished, test } from "vitest";
 import { findProgram, runProgram } from "../e2e/harness/program.ts";
 
 const JOB = fileURLToPath(new URL("../../deploy/nomad/ferrite.nomad.hcl", import.meta.url));
+const BACKUP_JOB = join(JOB, "../ferrite-backup.nomad.hcl");
 const SCRIPTS = ["prepare-vault.sh", "create-volumes.sh"].map((name) =>
   fileURLToPath(new URL(`../../deploy/nomad/${name}`, import.meta.url)),
 );
@@ -103,8 +104,24 @@ describe.skipIf(nomad === null)("The job for Nomad", () => {
     expect(lists?.EmbeddedTmpl).toMatch(/range secrets "ferrite-pki\/issuers"/);
   });
 
+  it("schedules backups to S3, and refuses a path that would vanish with the allocation", async () => {
+    const words = ["job", "run", "-output", "-var"];
+    const { output } = await runProgram(nomad!, [...words, "s3_url=s3://bucket/", BACKUP_JOB]);
+    const args: unknown = expect.arrayContaining(["backup", "s3://bucket/", "--keep=28"]);
+    expect(JSON.parse(output)).toMatchObject({
+      Job: {
+        Periodic: { Specs: ["0 */6 * * *"], ProhibitOverlap: true },
+        TaskGroups: [{ Tasks: [{ Config: { args } }] }],
+      },
+    });
+    const { errorOutput } = await runProgram(nomad!, [...words, "s3_url=/backups/", BACKUP_JOB]);
+    expect(errorOutput).toContain("must start with s3://");
+  });
+
   it("is written as `nomad fmt` writes it", async () => {
-    expect(await runProgram(nomad!, ["fmt", "-check", JOB])).toMatchObject({ exitCode: 0 });
+    expect(await runProgram(nomad!, ["fmt", "-check", JOB, BACKUP_JOB])).toMatchObject({
+      exitCode: 0,
+    });
   });
 });
 

@@ -48,7 +48,7 @@ export class Site {
     await until("Vault answers", async () => (await this.#try("vault", ["status"])) !== null);
     const config = join(this.folder, "agent.hcl");
     writeFileSync(config, this.#agentConfig());
-    this.#begin("nomad", ["agent", "-config", config]);
+    this.#begin("nomad", ["agent", "-config", config, "-config", join(SCRIPTS, "client.hcl")]);
     await until("Nomad is ready", async () => {
       const nodes = await this.#try("nomad", ["node", "status", "-json"]);
       return nodes !== null && /"Status": "ready"/.test(nodes);
