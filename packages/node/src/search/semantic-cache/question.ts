@@ -1,4 +1,4 @@
-/** Questions that differ in blanks and capitals only are the same one. */
+/** Questions match exactly if they differ only in white space, letter case or Unicode composition. */
 import { hash } from "node:crypto";
 import { readQuestion } from "./answer-record.ts";
 
@@ -6,7 +6,7 @@ import { readQuestion } from "./answer-record.ts";
 const OTHER_BLANKS = /\s{2,}|[^\S ]/g;
 
 export function plainQuestion(question: string): string {
-  return question.trim().toLowerCase().replaceAll(OTHER_BLANKS, " ");
+  return question.trim().toLowerCase().normalize("NFC").replaceAll(OTHER_BLANKS, " ");
 }
 
 /** Of an answer as it is stored. Null: these bytes are none, or the question is longer. */

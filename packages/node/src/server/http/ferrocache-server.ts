@@ -20,6 +20,7 @@ export interface FerrocacheServerOptions extends ListenOptions {
 }
 
 const STATS = /^\/stats(?=$|\?)/;
+const STATUS = /^(\/cluster\/status)(\?.*)?$/;
 
 /** Rejects with Node's own error (EADDRINUSE, EACCES) when it can not listen. */
 export async function startFerrocacheServer(
@@ -39,7 +40,8 @@ export async function startFerrocacheServer(
   handOver(server, {
     load: options.loadApi,
     onError: options.onError,
-    pathOf: (url) => url.replace(STATS, FERROCACHE_STATS_PATH),
+    pathOf: (url) =>
+      url.replace(STATS, FERROCACHE_STATS_PATH).replace(STATUS, "$1?ferrocache=true"),
   });
   return await listen(server, options);
 }

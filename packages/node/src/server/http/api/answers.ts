@@ -37,7 +37,7 @@ const QUERY = z.object({ local: IGNORED, repair: IGNORED });
 
 /** Millions of answers take minutes. */
 const INVALIDATION_TIMEOUT_MS = 3_600_000;
-const UNPROCESSABLE = "A field is missing or has the wrong type.";
+const UNPROCESSABLE = "A field is missing, is misspelt or has the wrong type.";
 const SHARED = {
   runsCommands: true,
   bodyBytesMax: HTTP_LIMITS.answerBodyBytesMax,

@@ -13,11 +13,12 @@ import { addConsolePage } from "../console/page-files.ts";
 import type { Caller } from "./caller.ts";
 import { Gate, type GateOptions } from "./gate.ts";
 import { DirectRoutes } from "./direct-routes.ts";
+import { spellingProblem } from "./field-spelling.ts";
 import { HttpError } from "../http-error.ts";
 import type { HttpNode } from "./http-node.ts";
 import { PROBES } from "./probe-documents.ts";
 import { readBody } from "./read-body.ts";
-import { inputProblem, parsedBody, utf8Body } from "./request-problem.ts";
+import { inputProblem, jsonProblem, parsedBody, utf8Body } from "./request-problem.ts";
 import type { HttpRoute } from "./route.ts";
 import { ROUTES } from "./routes.ts";
 import { toldAnswer, toldError, type Told } from "./told.ts";
@@ -69,10 +70,11 @@ export async function createApi(options: ApiOptions): Promise<HandleRequest> {
     const bytes = await readBody(request.raw, bodyLimit);
     if (bytes === null) throw new HttpError(400, "the request body is incomplete");
     const byHand = config.route?.bodyByHand;
-    if (byHand !== undefined) return parsedBody(byHand.parse, bytes);
+    if (byHand !== undefined) return parsedBody(byHand, bytes);
+    const json = utf8Body(bytes).toString();
     return await new Promise((resolve, reject) => {
-      void parseJson(request, utf8Body(bytes).toString(), (error, parsed) => {
-        const problem = error ?? nullProblem(parsed);
+      void parseJson(request, json, (error, parsed) => {
+        const problem = error === null ? nullProblem(parsed) : jsonProblem(json);
         if (problem === null) resolve(parsed);
         else reject(problem);
       });
@@ -194,6 +196,8 @@ function nullProblem(body: unknown): HttpError | null {
 
 function checkWith(schema: ZodType) {
   return (input: unknown): { readonly value: unknown } | { readonly error: Error } => {
+    const error = spellingProblem(schema, input, 400);
+    if (error !== null) return { error };
     const parsed = schema.safeParse(input ?? undefined);
     return parsed.success ? { value: parsed.data } : { error: inputProblem(parsed.error) };
   };

@@ -51,7 +51,9 @@ const STATUS = z.object({
     .optional()
     .describe("Health of the other members, by ID."),
   dead_nodes: z.array(z.string()).optional(),
-  read_repair_enabled: z.boolean().describe("Always false: every member stores all data."),
+  read_repair_enabled: z
+    .boolean()
+    .describe("True in ferrocache's format and false otherwise. Every member stores all data."),
   name: z.string(),
   cluster_id: z.string(),
   version: z.string(),
@@ -75,11 +77,17 @@ export const clusterStatusRoute: HttpRoute = route({
   description: "The information that `ferrite status` and FERRITE.STATUS show for this node.",
   scopes: ["read", "admin"],
   command: "ferrite.status",
+  query: z.object({
+    ferrocache: z
+      .enum(["true", "false"])
+      .optional()
+      .describe("Selects ferrocache's format, which `semantic-cache-port` always uses."),
+  }),
   answer: STATUS,
-  run: ({ node }) => clusterStatus(node),
+  run: ({ node, query }) => clusterStatus(node, query.ferrocache === "true"),
 });
 
-function clusterStatus(node: HttpNode): z.infer<typeof STATUS> {
+function clusterStatus(node: HttpNode, isFerrocache: boolean): z.infer<typeof STATUS> {
   const { replica, ferriteVersion } = node.server;
   const members = replica.members();
   const others = members.filter(({ isSelf }) => !isSelf);
@@ -95,7 +103,7 @@ function clusterStatus(node: HttpNode): z.infer<typeof STATUS> {
     node_count: members.length,
     ...(health.length === 0 ? {} : { peer_health: Object.fromEntries(health) }),
     ...(dead.length === 0 ? {} : { dead_nodes: dead }),
-    read_repair_enabled: false,
+    read_repair_enabled: isFerrocache,
     name: replica.nodeName,
     cluster_id: replica.clusterId,
     version: ferriteVersion,

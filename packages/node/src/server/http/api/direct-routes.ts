@@ -8,7 +8,7 @@ import type { Gate } from "./gate.ts";
 import type { HttpNode } from "./http-node.ts";
 import { readBody } from "./read-body.ts";
 import { parsedBody } from "./request-problem.ts";
-import type { HttpRoute } from "./route.ts";
+import type { BodyByHand, HttpRoute } from "./route.ts";
 import { toldAnswer, toldError, type Told } from "./told.ts";
 
 export interface DirectRoutesOptions {
@@ -18,7 +18,6 @@ export interface DirectRoutesOptions {
   readonly onError: (error: Error) => void;
 }
 
-type BodyByHand = NonNullable<HttpRoute["bodyByHand"]>;
 type DirectRoute = HttpRoute & { readonly bodyByHand: BodyByHand };
 
 const JSON_TYPE = /^application\/json(; ?charset=utf-8)?$/i;
@@ -70,8 +69,7 @@ export class DirectRoutes {
     const caller = await gate.admit(request, response, route);
     const bytes = await readBody(request, bodyBytesMax(route));
     if (bytes === null) return null;
-    const { parse, read } = route.bodyByHand;
-    const body = read(parsedBody(parse, bytes));
+    const body = route.bodyByHand.read(parsedBody(route.bodyByHand, bytes));
     const answer = await route.run({
       node,
       caller,

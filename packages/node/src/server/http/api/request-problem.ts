@@ -4,8 +4,10 @@ import type { ZodError } from "zod";
 import { AnswersError } from "../../../search/semantic-cache/errors.ts";
 import { HttpError } from "../http-error.ts";
 import { checkShape } from "./body-shape.ts";
+import { spellingProblem } from "./field-spelling.ts";
+import { jsonErrorPosition } from "./json-error.ts";
+import type { BodyByHand } from "./route.ts";
 
-const NOT_JSON = "the body is not JSON";
 const NOT_UTF8 = "the body has to be JSON in UTF-8, not compressed";
 const BYTE_ORDER_MARK = Buffer.from("\u{feff}");
 /** What Python and JavaScript write for numbers that JSON lacks. */
@@ -28,29 +30,38 @@ export function requestProblem(error: Error): HttpError | null {
     readonly code?: string;
     readonly statusCode?: number;
   };
-  switch (code) {
-    case "FST_ERR_CTP_INVALID_MEDIA_TYPE":
-      return new HttpError(415, "the body has to be JSON, with Content-Type: application/json");
-    case "FST_ERR_CTP_INVALID_JSON_BODY":
-    case "FST_ERR_CTP_EMPTY_JSON_BODY":
-      return new HttpError(400, NOT_JSON);
-    default:
-      return statusCode < 500 ? new HttpError(statusCode, "bad request") : null;
+  if (code === "FST_ERR_CTP_INVALID_MEDIA_TYPE") {
+    return new HttpError(415, "the body has to be JSON, with Content-Type: application/json");
   }
+  return statusCode < 500 ? new HttpError(statusCode, "bad request") : null;
 }
 
-/** The body as `parse` reads it. @throws HttpError for what is no JSON */
-export function parsedBody(parse: (bytes: Buffer) => unknown, bytes: Buffer): unknown {
+/** The body as the route parses it. @throws HttpError for invalid JSON or a misspelt field */
+export function parsedBody({ parse, schema }: BodyByHand, bytes: Buffer): unknown {
+  const body = parsedJson(parse, bytes);
+  const problem = spellingProblem(schema, body, 422);
+  if (problem !== null) throw problem;
+  return body;
+}
+
+function parsedJson(parse: BodyByHand["parse"], bytes: Buffer): unknown {
   const json = utf8Body(bytes);
   checkShape(json);
   try {
     return parse(json);
   } catch (error) {
     if (!(error instanceof SyntaxError)) throw error;
-    const number = NO_NUMBER.exec(json.toString())?.[1];
-    const text = number === undefined ? NOT_JSON : `${NOT_JSON}, which has no ${number}`;
-    throw new HttpError(400, text, { connection: "close" });
+    throw jsonProblem(json.toString());
   }
+}
+
+/** The error for a body that the parser rejected. */
+export function jsonProblem(json: string): HttpError {
+  const number = NO_NUMBER.exec(json)?.[1];
+  const position = jsonErrorPosition(json);
+  const cause = number === undefined ? "" : `, which has no ${number}`;
+  const where = position === null ? "" : ` (${position})`;
+  return new HttpError(400, `the body is not JSON${cause}${where}`, { connection: "close" });
 }
 
 /**

@@ -91,6 +91,8 @@ export type HttpRoute = Omit<RouteDefinition<unknown, unknown, unknown>, "run"> 
   run(call: Call<never, never>): unknown;
 };
 
+export type BodyByHand = NonNullable<HttpRoute["bodyByHand"]>;
+
 export function route<Query = undefined, Body = undefined, Answer = never>(
   definition: RouteDefinition<Query, Body, Answer>,
 ): HttpRoute {

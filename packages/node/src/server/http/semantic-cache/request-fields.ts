@@ -18,7 +18,13 @@ export function fieldsOf(body: unknown): Fields {
 }
 
 export function textField(fields: Fields, name: string): string {
-  return textOf(fields[name], name);
+  return textOf(required(fields, name), name);
+}
+
+function required(fields: Fields, name: string): unknown {
+  const value = fields[name];
+  if (value === undefined) throw wrong(name, "is required");
+  return value;
 }
 
 function textOf(value: unknown, name: string): string {
@@ -57,7 +63,7 @@ export function numberField(fields: Fields, name: string): number {
 }
 
 export function numbersField(fields: Fields, name: string): readonly number[] | Float32Array {
-  const value = fields[name];
+  const value = required(fields, name);
   if (value instanceof Float32Array) return value;
   if (!Array.isArray(value)) throw wrong(name, "has to be an array of numbers");
   for (const number of value) {

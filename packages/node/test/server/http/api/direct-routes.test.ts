@@ -65,7 +65,9 @@ it("so are refusals", async () => {
   expect((await both("/query", question({ threshold: 2 }))).status).toBe(400);
   expect((await both("/query", {})).status).toBe(422);
   expect((await both("/query", "null")).status).toBe(422);
-  expect((await both("/query", '{"embedding":[1,')).body).toBe('{"error":"the body is not JSON"}');
+  expect((await both("/query", '{"embedding":[1,')).body).toBe(
+    '{"error":"the body is not JSON (line 1, column 17)"}',
+  );
   expect((await both("/query", "")).status).toBe(422);
   expect((await both("/query", question(), { "content-type": "text/plain" })).status).toBe(415);
   const large = "x".repeat(HTTP_LIMITS.answerBodyBytesMax);

@@ -44,10 +44,11 @@ describe.each(ROUTES)("%s", (path, good) => {
   });
 
   it("refuses what is no JSON, no object, or no body", async () => {
-    const notJson = error(400, "the body is not JSON");
-    expect(await client.send(path, JSON.stringify(good).slice(0, -9))).toBe(notJson);
+    expect(await client.send(path, '{"embedding":[0.125,\n0.25], "stream":True}')).toBe(
+      error(400, "the body is not JSON (line 2, column 17)"),
+    );
     expect(await client.send(path, '{"embedding":[1, NaN]}')).toBe(
-      error(400, "the body is not JSON, which has no NaN"),
+      error(400, "the body is not JSON, which has no NaN (line 1, column 18)"),
     );
     expect(await client.send(path, "[]")).toMatch(/^422 /);
     expect(await client.send(path, "null")).toMatch(/^422 /);
@@ -85,6 +86,25 @@ describe.each(ROUTES)("%s", (path, good) => {
     }
     expect(await send({ model_id: 5 })).toMatch(/^422 /);
     expect(await send({ cache_scope: 5 })).toMatch(/^422 /);
+  });
+
+  it("names a missing embedding as missing", async () => {
+    expect(await send({ embedding: undefined })).toBe(error(422, "embedding: is required"));
+  });
+
+  it("refuses a misspelt scope, and accepts other unknown fields", async () => {
+    for (const name of [
+      "cacheScope",
+      "cache-scope",
+      "CACHE_SCOPE",
+      "cache scope",
+      "cache_scope ",
+    ]) {
+      const refusal = error(422, `${name}: has to be spelled cache_scope`);
+      expect(await send({ [name]: "A" })).toBe(refusal);
+      expect(await client.send(`${path}?local=true`, { ...good, [name]: "A" })).toBe(refusal);
+    }
+    expect(await send({ cache_scope: "café", trace_id: 1, constructor: 2 })).toMatch(/^200 /);
   });
 
   it("looks at the embedding first, then at the model", async () => {

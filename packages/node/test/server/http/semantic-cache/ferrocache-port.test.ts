@@ -96,3 +96,11 @@ it("answers all other routes as the port of Ferrite does", async () => {
   expect((await get("/nothing")).status).toBe(404);
   expect(room.answerCounts).toMatchObject({ savedTokens: 100, savedMilliseconds: 3000 });
 });
+
+it("reports read repair as enabled on this port only", async () => {
+  for (const path of ["/cluster/status", "/cluster/status?local=true"]) {
+    expect(await (await get(path)).json()).toMatchObject({ read_repair_enabled: true });
+  }
+  const own = await room.fetch("/cluster/status", { token: TOKEN });
+  expect(await own.json()).toMatchObject({ read_repair_enabled: false });
+});

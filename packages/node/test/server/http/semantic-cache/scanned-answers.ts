@@ -12,6 +12,7 @@ import type {
   PlaceFacts,
   PlaceMember,
 } from "../../../../src/search/semantic-cache/answers-view.ts";
+import { plainQuestion } from "../../../../src/search/semantic-cache/question.ts";
 
 interface Stored {
   readonly key: string;
@@ -62,7 +63,7 @@ export class ScannedAnswers implements AnswersView {
       return all.map((own) => {
         const others = all.filter(
           ({ answer, question }) =>
-            answer !== own.answer && plain(question) !== plain(own.question),
+            answer !== own.answer && plainQuestion(question) !== plainQuestion(own.question),
         );
         return Math.max(...others.map(({ embedding }) => cosine(own.embedding, embedding)));
       });
@@ -71,7 +72,9 @@ export class ScannedAnswers implements AnswersView {
   }
 
   toQuestion(place: AnswerPlace, question: string): string | null {
-    const same = this.#in(place).filter(({ answer }) => plain(answer.question) === plain(question));
+    const same = this.#in(place).filter(
+      ({ answer }) => plainQuestion(answer.question) === plainQuestion(question),
+    );
     return same.toSorted((one, other) => (one.id < other.id ? 1 : -1)).at(0)?.key ?? null;
   }
 
@@ -126,10 +129,6 @@ export class ScannedAnswers implements AnswersView {
     });
     return found;
   }
-}
-
-function plain(question: string): string {
-  return question.trim().toLowerCase().split(/\s+/).join(" ");
 }
 
 function cosine(one: Float32Array, other: Float32Array): number {
