@@ -2,7 +2,7 @@
 import { randomBytes } from "node:crypto";
 import { setTimeout as pause } from "node:timers/promises";
 import { RPC } from "@chainsafe/libp2p-gossipsub/message";
-import { afterEach, beforeEach, expect, it } from "vitest";
+import { afterEach, beforeEach, expect, it, onTestFinished, vi } from "vitest";
 import { nameOf } from "../../../src/cluster/gossip/libp2p/gossipsub-options.ts";
 import { Libp2pNetwork } from "../../../src/cluster/gossip/libp2p/libp2p-network.ts";
 import { peerOf } from "../../../src/cluster/gossip/libp2p/peer-keys.ts";
@@ -107,6 +107,28 @@ it("what it says in another's name, without a signature or on a topic of its own
   await send(messages.map((message) => RPC.encode({ messages: [message] })));
   await until(() => victim.network.counters.messagesReceived >= before + messages.length);
   await expectOnlyFriend();
+});
+
+it("peer records that it offers never reach the peer store", async () => {
+  const consume = vi.spyOn(hostile.peerStorePrototype, "consumePeerRecord");
+  onTestFinished(() => consume.mockRestore());
+  const absent = await HostileMember.open();
+  await absent.close();
+  const peers = [
+    { peerID: peerOf(absent.key).toMultihash().bytes, signedPeerRecord: randomBytes(99) },
+  ];
+  const control = {
+    ihave: [],
+    iwant: [],
+    graft: [],
+    prune: [{ topicID: FACTS, peers }],
+    idontwant: [],
+  };
+  const before = victim.network.counters.messagesReceived;
+  await send([RPC.encode({ control }), RPC.encode({ messages: [forged(hostile.key)] })]);
+  await until(() => victim.network.counters.messagesReceived > before);
+  await expectOnlyFriend();
+  expect(consume).not.toHaveBeenCalled();
 });
 
 it.each([

@@ -22,6 +22,8 @@ export const GOSSIPSUB_OPTIONS: Partial<GossipsubOpts> = {
   fallbackToFloodsub: false,
   tagMeshPeers: false,
   doPX: false,
+  // Peer exchange is the only caller of the peer store's `consumePeerRecord`, which accepts forged records: see SECURITY.md.
+  scoreThresholds: { acceptPXThreshold: Infinity },
   D: MESH_DEGREE - 1,
   Dlo: MESH_DEGREE - 1,
   Dhi: MESH_DEGREE,

@@ -30,6 +30,11 @@ export class HostileMember {
     this.key = keyOf(node.peerId) ?? "";
   }
 
+  /** Shared by all peer stores in this process. */
+  get peerStorePrototype(): Libp2p["peerStore"] {
+    return Object.getPrototypeOf(this.#node.peerStore) as Libp2p["peerStore"];
+  }
+
   async connect(port: number, key: string): Promise<Connection> {
     const peer = peerOf(key).toString();
     return await this.#node.dial(multiaddr(`/ip4/127.0.0.1/tcp/${port}/p2p/${peer}`));
