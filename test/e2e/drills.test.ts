@@ -1,6 +1,6 @@
 /** `ferrite drill` on the cluster that `ferrite dev` runs, as users type both. */
 import { execFile, spawn } from "node:child_process";
-import { mkdtempSync, rmSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest";
@@ -21,6 +21,7 @@ let port: number;
 let end: () => Promise<void>;
 
 const ATTEMPTS_MAX = 5;
+const TOKEN = "a-token-from-the-environment";
 
 beforeAll(async () => {
   folder = mkdtempSync(join(tmpdir(), "ferrite-drills-"));
@@ -39,6 +40,7 @@ async function startDev(basePort: number): Promise<boolean> {
   const words = ["dev", "--base-port", String(basePort), "--set", "log-segment-bytes=1mb"];
   const dev = spawn(process.execPath, [FERRITE, ...words], {
     cwd: folder,
+    env: { ...process.env, FERRITE_AUTH_TOKEN: TOKEN },
     // Warnings of nodes that miss each other are what is wanted here.
     stdio: ["ignore", "pipe", "ignore"],
   });
@@ -67,6 +69,16 @@ async function drill(name: string): Promise<Report> {
   });
   return JSON.parse(printed) as Report;
 }
+
+it("protects every node with FERRITE_AUTH_TOKEN, which is written to no configuration file", async () => {
+  for (const name of ["node1", "node2", "node3"]) {
+    const config = readFileSync(join(folder, ".ferrite", `${name}.conf`), "utf8");
+    expect(config).not.toContain(TOKEN);
+    const url = `http://127.0.0.1:${/^http-port (.+)$/m.exec(config)![1]}/cluster/status`;
+    expect((await fetch(url)).status).toBe(401);
+    expect((await fetch(url, { headers: { authorization: `Bearer ${TOKEN}` } })).status).toBe(200);
+  }
+});
 
 it.each(["partition", "wipe-node"])(
   "%s: clients of one node are hit, the others only wait, and nothing that was acknowledged is lost",

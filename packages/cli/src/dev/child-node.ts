@@ -13,6 +13,9 @@ export interface ChildNodeEvents {
   onExit(node: ChildNode): void;
 }
 
+/** The program, directory and environment with which nodes are started. */
+export type Launch = Pick<World, "self" | "workingDirectory" | "environment">;
+
 /** A node that does not answer in this time is busy with something long. */
 const STATUS_TIMEOUT_MS = 1000;
 
@@ -33,7 +36,7 @@ export class ChildNode {
   #statusWaiters: ((status: NodeStatus | null) => void)[] = [];
 
   /** Starts the process. Its output goes straight into its log file, which outlives this process. */
-  constructor(plan: PlannedNode, world: World, events: ChildNodeEvents) {
+  constructor(plan: PlannedNode, world: Launch, events: ChildNodeEvents) {
     this.plan = plan;
     this.#events = events;
     const log = openSync(plan.logFile, "a", 0o600);
@@ -44,7 +47,7 @@ export class ChildNode {
       [...threads, ...args, "start", "--config", plan.configFile, "--supervised"],
       {
         stdio: ["ignore", log, log, "ipc"],
-        env: nodeEnvironment(world.environment),
+        env: withHugePages(world.environment) ?? world.environment,
         cwd: world.workingDirectory,
       },
     );
@@ -131,16 +134,4 @@ export class ChildNode {
     resolve();
     this.#events.onExit(this);
   }
-}
-
-/** Everything a node of ours is told stands in its file: settings of the surroundings would be meant for another node. */
-function nodeEnvironment(
-  environment: Readonly<Record<string, string | undefined>>,
-): Record<string, string | undefined> {
-  const own = Object.fromEntries(
-    Object.entries(environment).filter(
-      ([name]) => !name.startsWith("FERRITE_") && !/^TLS_(CERT|KEY|CA)_FILE$/.test(name),
-    ),
-  );
-  return withHugePages(own) ?? own;
 }

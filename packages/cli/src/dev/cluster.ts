@@ -1,8 +1,7 @@
 /** The nodes of a development cluster together: starting, watching who leads, stopping in order. */
 import type { NodeStatus } from "../start/supervision.ts";
-import type { World } from "../world.ts";
 import { CliError } from "../errors.ts";
-import { ChildNode, type ChildNodeEvents } from "./child-node.ts";
+import { ChildNode, type ChildNodeEvents, type Launch } from "./child-node.ts";
 import type { PlannedNode } from "./plan.ts";
 
 /** From the last work of a node at its own start to a leader that all of them know. */
@@ -23,7 +22,7 @@ export class DevCluster {
   readonly #start: (plan: PlannedNode) => ChildNode;
   #nodes: readonly ChildNode[];
 
-  constructor(plan: readonly PlannedNode[], world: World, events: ChildNodeEvents) {
+  constructor(plan: readonly PlannedNode[], world: Launch, events: ChildNodeEvents) {
     const { promise, resolve } = Promise.withResolvers<void>();
     this.allGone = promise;
     const watching: ChildNodeEvents = {

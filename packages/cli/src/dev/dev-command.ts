@@ -12,6 +12,9 @@ Node 1 serves Redis clients on the base port, node 2 on the base port + 100, and
 port + 1, and its peer port is its Redis port + 10000. HTTP is on 8080 for port 6379 and shifts with it. Certificates are
 created at the first start and renewed before they expire. Clients can use certs/client-dev.crt in the data directory.
 
+FERRITE_* variables apply to every node, and --set overrides them. Variables that identify one node (its name, directory,
+main ports, peers or certificates) are ignored and listed at startup.
+
 Examples:
   $ ferrite dev                                  three nodes on 6379, 6479 and 6579
   $ ferrite dev --nodes 1                        one node

@@ -19,7 +19,7 @@ const HTTP_OFFSET = 1701;
 const PORT_MAX = 65_535;
 
 /** Those that a cluster gets only when somebody sets them: one number for all nodes would serve the first alone. */
-const FURTHER_PORTS = new Set([
+export const FURTHER_PORTS: ReadonlySet<string> = new Set([
   "semantic-cache-port",
   "answers-port",
   "gossip-port",

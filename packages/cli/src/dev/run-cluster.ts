@@ -5,13 +5,14 @@ import { shortPath } from "../terminal/short-path.ts";
 import { typedCommand } from "../terminal/typed-command.ts";
 import type { World } from "../world.ts";
 import { announcementLines } from "./announcement.ts";
-import type { ChildNode, ChildNodeEvents } from "./child-node.ts";
+import type { ChildNode, ChildNodeEvents, Launch } from "./child-node.ts";
 import { DevCluster } from "./cluster.ts";
 import { controlPath } from "./control-messages.ts";
 import { ControlSocket } from "./control-socket.ts";
 import { prepareDataDirectory } from "./data-directory.ts";
 import { DrillHandler } from "./drill-handler.ts";
 import { lastLogLines, shortLogLine } from "./log-lines.ts";
+import { nodeEnvironment } from "./node-environment.ts";
 import { configText, planCluster, type DevOptions, type PlannedNode } from "./plan.ts";
 import { requireRoom } from "./room-check.ts";
 
@@ -20,15 +21,23 @@ const WATCH_INTERVAL_MS = 1000;
 const LAST_LINES = 5;
 
 /** Resolves with the exit status when all nodes have ended. Throws CliError when the cluster does not come up. */
-export async function runCluster(options: DevOptions, world: World): Promise<number> {
+export async function runCluster(given: DevOptions, world: World): Promise<number> {
+  const { environment, ports, ignored } = nodeEnvironment(world.environment, given.settings);
+  if (ignored.length > 0) {
+    world.complain(
+      `ferrite: ignoring ${ignored.join(", ")}. Only settings that all nodes can share are passed on, and --set overrides them.`,
+    );
+  }
+  const options = { ...given, settings: [...ports, ...given.settings] };
+  const launch = { self: world.self, workingDirectory: world.workingDirectory, environment };
   const plan = planCluster(options);
-  const { httpTls } = checkedSettings(options, plan, world);
+  const { httpTls } = checkedSettings(options, plan, launch);
   await requireRoom(options, plan, world);
   await prepareDataDirectory(options, plan);
 
   await world.outliveOutput();
   const reporter = new Reporter(world);
-  const cluster = new DevCluster(plan, world, reporter);
+  const cluster = new DevCluster(plan, launch, reporter);
   const signals = listenForStop(world.process, {
     ignoreInterrupt: false,
     beforeExit: () => cluster.kill(),
@@ -115,14 +124,14 @@ async function untilLedUnlessStopped(
 function checkedSettings(
   options: DevOptions,
   nodes: readonly PlannedNode[],
-  world: World,
+  { environment, workingDirectory }: Launch,
 ): NodeConfig {
   const [first] = nodes;
   const certificates = { certFile: "node.crt", keyFile: "node.key", caFile: "ca.crt" };
   const content = configText(first, { nodes, certificates, settings: [] });
   return parseConfig(
-    { file: { path: first.configFile, content }, flags: options.settings },
-    { hostname: first.name, workingDirectory: world.workingDirectory, isTerminal: false },
+    { file: { path: first.configFile, content }, environment, flags: options.settings },
+    { hostname: first.name, workingDirectory, isTerminal: false },
   ).config;
 }
 

@@ -13,6 +13,7 @@ export { parseConfig, type ParsedConfig } from "./parse-config.ts";
 export { readConfigFile } from "./file/read-config-file.ts";
 export { REDIS_DIRECTIVES } from "./redis/leftovers.ts";
 export {
+  fieldOfName,
   listedNames,
   SETTING_FIELDS,
   SETTINGS,
