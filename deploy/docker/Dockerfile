@@ -2,8 +2,8 @@
 #
 #   docker build -f deploy/docker/Dockerfile -t ferrite:0.2.0 .
 #
-# Any base image with npm, Node.js 20 or newer and glibc works: the build installs the Node.js version that Ferrite is tested with.
-ARG BUILD_IMAGE=docker.io/library/node:22-bookworm-slim
+# Any base image with npm, Node.js 20 or newer and glibc works: the build replaces an unsuitable Node.js with the tested one.
+ARG BUILD_IMAGE=docker.io/library/node:24-bookworm-slim
 
 FROM ${BUILD_IMAGE} AS build
 WORKDIR /src

@@ -1,37 +1,17 @@
 // @ts-check
 import { createHash } from "node:crypto";
 import { existsSync, readFileSync, readdirSync, writeFileSync } from "node:fs";
-import { delimiter, dirname, join } from "node:path";
+import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 
-import { progress, runQuietly, SetupError } from "./child.mjs";
-import {
-  installedTool,
-  isUsableRelease,
-  packagedNodeName,
-  toolchainVersions,
-} from "./node-release.mjs";
+import { progress, runQuietly } from "./child.mjs";
 import { isProgramNew } from "./program.mjs";
+import { bringToolchain, RETRY_SETTINGS } from "./toolchain.mjs";
 
-/**
- * npm and pnpm wait minutes for a registry that is not there; a person wants to hear it in seconds.
- * A slow registry is not hit by this: it bounds the waiting between attempts.
- */
-const RETRY_SETTINGS = {
-  npm_config_fetch_retries: "2",
-  npm_config_fetch_retry_mintimeout: "1000",
-  npm_config_fetch_retry_maxtimeout: "4000",
-};
+/** @typedef {import("./toolchain.mjs").Toolchain} Toolchain */
 
 /** Folder of the repository. */
 export const root = dirname(dirname(dirname(fileURLToPath(import.meta.url))));
-
-/**
- * @typedef {object} Toolchain
- * @property {string} node path of the Node.js binary to use
- * @property {string} pnpm path of pnpm's JavaScript
- * @property {NodeJS.ProcessEnv} env environment in which `node` means that binary
- */
 
 /**
  * Makes the checkout ready to run: Node.js and pnpm, packages as locked, the program `ferrite`. Every step
@@ -39,7 +19,7 @@ export const root = dirname(dirname(dirname(fileURLToPath(import.meta.url))));
  * @returns {Promise<Toolchain>}
  */
 export async function prepare() {
-  const toolchain = await bringToolchain();
+  const toolchain = await bringToolchain(root);
   await installPackages(toolchain);
   if (!isProgramNew(root)) {
     const what = "building the program";
@@ -47,71 +27,6 @@ export async function prepare() {
     await runQuietly(toolchain.node, args, { cwd: root, env: toolchain.env, what });
   }
   return toolchain;
-}
-
-/** @returns {Promise<Toolchain>} */
-async function bringToolchain() {
-  const { nodeVersion, pnpmVersion } = toolchainVersions(root);
-  const ownNodeServes = isUsableRelease(process.versions.node);
-  const packageName = packagedNodeName(root);
-  if (!ownNodeServes && packageName === null) {
-    throw new SetupError(
-      `Ferrite needs Node.js 22.18 or newer (not 24.18 to 24.21); this is ${process.versions.node}, ` +
-        `and there is no packaged Node.js for ${process.platform}-${process.arch}. ` +
-        `Please install Node.js ${nodeVersion} and run this again.`,
-    );
-  }
-  const find = () => ({
-    node: ownNodeServes
-      ? process.execPath
-      : installedTool(root, /** @type {string} */ (packageName), nodeVersion, "bin/node"),
-    pnpm: installedTool(root, "pnpm", pnpmVersion, "bin/pnpm.cjs"),
-  });
-  let found = find();
-  if (found.node === null || found.pnpm === null) {
-    await installToolchain(ownNodeServes, nodeVersion, pnpmVersion);
-    found = find();
-  }
-  if (found.node === null || found.pnpm === null) {
-    throw new SetupError("npm ci succeeded, but toolchain/node_modules is incomplete.");
-  }
-  const path = `${dirname(found.node)}${delimiter}${process.env["PATH"] ?? ""}`;
-  return { node: found.node, pnpm: found.pnpm, env: { ...process.env, PATH: path } };
-}
-
-/**
- * @param {boolean} ownNodeServes
- * @param {string} nodeVersion
- * @param {string} pnpmVersion
- * @returns {Promise<void>}
- */
-async function installToolchain(ownNodeServes, nodeVersion, pnpmVersion) {
-  const what = ownNodeServes
-    ? `installing pnpm ${pnpmVersion}`
-    : `installing Node.js ${nodeVersion} and pnpm ${pnpmVersion}`;
-  progress(`${what} (once, from the npm registry)`);
-  const args = ["ci", "--ignore-scripts", "--no-audit", "--no-fund", "--loglevel=error"];
-  if (ownNodeServes) {
-    args.push("--omit=optional");
-  }
-  const npm = findNpm();
-  const folder = join(root, "toolchain");
-  // `npm start` exports the folder of its own package; npm must not take it for the one to fill.
-  const env = { ...process.env, ...RETRY_SETTINGS, npm_config_local_prefix: folder };
-  await runQuietly(npm.command, [...npm.args, ...args], { cwd: folder, env, what });
-}
-
-/**
- * npm by its own JavaScript where we can see it: a shell shim would swallow signals.
- * @returns {{ command: string, args: string[] }}
- */
-function findNpm() {
-  const beside = join(dirname(dirname(process.execPath)), "lib/node_modules/npm/bin/npm-cli.js");
-  const candidates = [process.env["npm_execpath"] ?? "", beside];
-  const script = candidates.find((path) => path.endsWith("npm-cli.js") && existsSync(path));
-  return script === undefined
-    ? { command: "npm", args: [] }
-    : { command: process.execPath, args: [script] };
 }
 
 /**

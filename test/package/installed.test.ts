@@ -116,6 +116,34 @@ describe("the package", () => {
     }
   });
 
+  test("downloads a runtime once on Node.js 20, and runs `ferrite dev` on it", async () => {
+    const program = join(await installed.npmFile.folder, "node_modules/.bin/ferrite");
+    const node = await outside.node("20.20.2");
+    const folder = outside.folder("old-runtime");
+    const words = [`XDG_CACHE_HOME=${folder}/.cache`, node, program, "--version"];
+    const offline = ["npm_config_offline=true", `npm_config_cache=${folder}/empty`];
+    expect(await outside.refusal(folder, "env", ...offline, ...words)).toContain(
+      "without a download",
+    );
+    const first = await outside.run(folder, "env", ...words);
+    expect(first.stderr).toMatch(/20\.20\.2 is too old.*\n.*installing Node\.js \d+/);
+    expect(first.stdout).toMatch(/^\d+\.\d+/);
+    expect(await outside.run(folder, "env", ...offline, ...words)).toEqual({
+      ...first,
+      stderr: "",
+    });
+    const ports = await freeClusterPorts(3);
+    const ferrite = await LaunchedFerrite.start({
+      program,
+      node,
+      folder,
+      words: devWords(ports),
+      httpPorts: ports.http,
+    });
+    await ferrite.end("SIGTERM");
+    await expect(RespClient.connect(ports.base)).rejects.toThrow("ECONNREFUSED");
+  });
+
   test("runs the manual's examples in both languages, and the compiler knows its types", async () => {
     const folder = await installed.npmFile.folder;
     lendTools(folder);

@@ -55,6 +55,22 @@ export class Outside {
     }
   }
 
+  /** The binary of another Node.js release. */
+  async node(version: string): Promise<string> {
+    const folder = this.folder(`node-${version}`);
+    const name = `node-${process.platform}-${process.arch}`;
+    await this.run(
+      folder,
+      "npm",
+      "install",
+      "--prefix",
+      folder,
+      "--ignore-scripts",
+      `${name}@${version}`,
+    );
+    return join(folder, "node_modules", name, "bin/node");
+  }
+
   /** The `.tgz`, as `npm run package` makes it from what is compiled. */
   async pack(): Promise<string> {
     await this.run(repository, process.execPath, "scripts/package/build.mjs");

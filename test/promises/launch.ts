@@ -35,6 +35,8 @@ export function devWords({ base }: Ports): readonly string[] {
 export interface LaunchOptions {
   /** The JavaScript file that is `ferrite`. */
   readonly program: string;
+  /** The Node.js binary; by default, that of the test. */
+  readonly node?: string;
   /** Where it is started; what it prints goes into `output.txt` there. */
   readonly folder: string;
   readonly words: readonly string[];
@@ -63,10 +65,10 @@ export class LaunchedFerrite {
     }
   }
 
-  private constructor({ program, folder, words }: LaunchOptions) {
+  private constructor({ program, node = process.execPath, folder, words }: LaunchOptions) {
     this.#outputFile = join(folder, "output.txt");
     const output = openSync(this.#outputFile, "a", 0o600);
-    this.#child = spawn(process.execPath, [program, ...words], {
+    this.#child = spawn(node, [program, ...words], {
       cwd: folder,
       env: { ...CHILD_ENVIRONMENT, HOME: folder },
       stdio: ["ignore", output, output],

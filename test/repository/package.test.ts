@@ -74,7 +74,7 @@ describe("The package", () => {
 describe("The program of the package", () => {
   const program = join(repository, "scripts/package/ferrite.cjs");
 
-  test.each(["0.12.18", "18.20.8", "22.11.0"])("says what to do on Node.js %s", (version) => {
+  test.each(["0.12.18", "18.20.8"])("says what to do on Node.js %s", (version) => {
     const pretend = `Object.defineProperty(process.versions, "node", { value: "${version}" });`;
     const script = `${pretend} require(${JSON.stringify(program)});`;
     const { status, stderr } = spawnSync(process.execPath, ["-e", script], { encoding: "utf8" });
