@@ -348,6 +348,8 @@ const OTHERWISE: ReadonlySet<string> = new Set([
   "slaveof",
   "slowlog|get",
   "slowlog|len",
+  // Ferrite serves it only to `redis-cli --rdb`.
+  "sync",
   "memory|help",
   "object|help",
 ]);

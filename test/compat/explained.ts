@@ -158,7 +158,7 @@ function explainDistances(theirs: ReplyNode, ours: ReplyNode): string | null {
 
 function coarseText(node: ReplyNode): string {
   if (node.kind === "aggregate") return `[${node.items?.map(coarseText).join()}]`;
-  const isFraction = node.text !== null && /^\d+\.\d+$/.test(node.text);
+  const isFraction = node.text !== null && /^\d+\.\d+(e[+-]\d+)?$/.test(node.text);
   return isFraction ? Number(node.text).toPrecision(13) : JSON.stringify(node.text);
 }
 

@@ -31,6 +31,8 @@ const SHARED: readonly Profile[] = [
 function isLeftOut(words: readonly string[]): boolean {
   // Later versions cut the index to 32 bits, and so overwrite an element that was not meant.
   if (/^lset$/i.test(words[0])) return Math.abs(Number(words[2])) >= 2 ** 31;
+  // Later versions refuse the one count that they cannot negate.
+  if (/^lrem$/i.test(words[0])) return words[2] === "-9223372036854775808";
   // Redis 8 no longer reads hexadecimal floats, or those with leading spaces.
   return /^(z|geo)/i.test(words[0]) && words.some((word) => /0x|^\(? /i.test(word));
 }

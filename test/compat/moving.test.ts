@@ -415,6 +415,6 @@ describe.skipIf(missing !== null)("ferrite import --from a redis-server", () => 
     const world = new FakeWorld();
     const from = `redis://127.0.0.1:${node.port}`;
     expect(await run(["import", "--from", from, "--port", node.port], world)).toBe(1);
-    expect(world.errors).toMatch(/does not accept replicas \(unknown command 'REPLCONF'.*--scan/);
+    expect(world.errors).toMatch(/does not accept replicas \(unknown command 'PSYNC'.*--scan/);
   });
 });

@@ -241,6 +241,10 @@ it(
     // A follower may never hear that it was agreed.
     const leader = await cluster.leader();
     const old = String((await cluster.status(leader)).get("cluster_id"));
+    // The default work limit would refuse the command.
+    expect(await cluster.call(leader, "CONFIG", "SET", "busy-reply-threshold", "3600000")).toBe(
+      "OK",
+    );
     await cluster.call(leader, "SETRANGE", "long", "10000000", "x");
     const held = await digest(cluster, leader);
     const client = await cluster.client(leader);

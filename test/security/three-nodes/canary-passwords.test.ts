@@ -377,10 +377,13 @@ describe("afterwards", () => {
         found.push(...canaries.in(bytes, `the heap of ${name} of ${node.name}`));
       }
     }
+    // This thread starts on demand.
+    kinds.delete("busy-worker.js.heapsnapshot");
     expect([...kinds].sort()).toEqual([
       "hashing-worker.js.heapsnapshot",
       "log-worker.js.heapsnapshot",
       "main.heapsnapshot",
+      "progress-worker.js.heapsnapshot",
     ]);
     expect(found.filter((each) => !OWN_CONFIGURATION.test(each))).toEqual([]);
   });

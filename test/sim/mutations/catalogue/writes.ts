@@ -68,7 +68,7 @@ export const writes: readonly Mutation[] = [
         file: PROPOSALS,
         find: "    this.#beginIncarnation();\n  }\n\n  #untaken(",
         replace:
-          "    for (const batch of this.#batches) Object.assign(batch, { clients: [], sinceMs: Infinity });\n    this.#beginIncarnation();\n  }\n\n  #untaken(",
+          "    for (const batch of this.#batches) Object.assign(batch, { clients: [], timedFromMs: Infinity });\n    this.#beginIncarnation();\n  }\n\n  #untaken(",
       },
     ],
     hunts: [inScenario("given-up")],
