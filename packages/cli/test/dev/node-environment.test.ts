@@ -3,7 +3,7 @@ import { nodeEnvironment } from "../../src/dev/node-environment.ts";
 import { startDev } from "./started-dev.ts";
 
 it("passes on shared settings and lists every other variable", () => {
-  const shared = { HOME: "/home/a", FERRITE_AUTH_TOKEN: "t", FERRITE_TLS_AUTH_CLIENTS: "yes" };
+  const shared = { LANG: "C", FERRITE_AUTH_TOKEN: "t", FERRITE_TLS_AUTH_CLIENTS: "yes" };
   const ignored = [
     "FERRITE_AUTH_TOKN",
     "FERRITE_CONFIG",
