@@ -1,6 +1,6 @@
 /** The flags of `ferrite start`: one per setting, from the table of settings. */
 import {
-  listedNames,
+  acceptedNames,
   REDIS_DIRECTIVES,
   SETTING_FIELDS,
   SETTINGS,
@@ -29,8 +29,8 @@ export function addSettingOptions(command: Command): void {
     const flags = second === undefined ? flag : `${second}, ${flag}`;
     const option = new Option(`${flags} <${placeholder(setting.kind.label)}>`, help(field));
     command.addOption(setting.common ? option : option.hideHelp());
-    if (setting.preferredName !== undefined) {
-      command.addOption(new Option(`--${setting.preferredName} <value>`, help(field)).hideHelp());
+    for (const alias of acceptedNames(field).filter((name) => name !== setting.name)) {
+      command.addOption(new Option(`--${alias} <value>`, help(field)).hideHelp());
     }
   }
   // As in the start lines of Redis: what they mean here is said as for those of a file.
@@ -62,7 +62,7 @@ export function givenFlags(options: Readonly<Record<string, unknown>>): FlagValu
   const sets = (options["set"] as readonly FlagValue[] | undefined) ?? [];
   const flags: FlagValue[] = [...sets];
   // The preferred name comes last, so it wins if both names of a setting are given.
-  for (const name of SETTING_FIELDS.flatMap((field) => listedNames(field).toReversed())) {
+  for (const name of SETTING_FIELDS.flatMap((field) => acceptedNames(field).toReversed())) {
     const value = options[new Option(`--${name} <value>`).attributeName()];
     if (typeof value === "string") flags.push({ name, value, flag: `--${name}` });
   }

@@ -13,8 +13,8 @@ export { parseConfig, type ParsedConfig } from "./parse-config.ts";
 export { readConfigFile } from "./file/read-config-file.ts";
 export { REDIS_DIRECTIVES } from "./redis/leftovers.ts";
 export {
+  acceptedNames,
   fieldOfName,
-  listedNames,
   SETTING_FIELDS,
   SETTINGS,
   type Setting,

@@ -50,7 +50,7 @@ export const SETTINGS: { readonly [Field in SettingField]: Setting<SettingValues
 /** All fields, in the order of the table. */
 export const SETTING_FIELDS: readonly SettingField[] = Object.keys(SETTINGS) as SettingField[];
 
-/** The names that flags, CONFIG GET and the manual list for a setting, the preferred one first. */
+/** The names that CONFIG GET and the manual list for a setting, the preferred one first. */
 export function listedNames(field: SettingField): string[] {
   const { name, preferredName } = SETTINGS[field];
   return preferredName === undefined ? [name] : [preferredName, name];

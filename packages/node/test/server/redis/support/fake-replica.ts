@@ -297,7 +297,7 @@ export class FakeReplica implements WritePath, ReplicaView {
   readonly checks: FakeStateChecks = new FakeStateChecks();
   readonly sendRdb: ReplicaView["sendRdb"] = (_, done) => done("ERR there are no snapshots here");
   readonly backups: ReplicaView["backups"] = {
-    markStored: (): void => undefined,
+    markStored: () => "ERR there are no snapshots here",
     begin: (_name, _how, done) => done("ERR there are no snapshots here"),
     read: (_name, _range, done) => done("ERR there are no snapshots here"),
     end: () => undefined,
