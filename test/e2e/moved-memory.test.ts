@@ -5,7 +5,8 @@ import { TestCluster } from "./harness/cluster.ts";
 const TELL =
   "import{setFlagsFromString}from'node:v8';setFlagsFromString('--trace-protector-invalidation');";
 const MOVE = "new(ArrayBuffer)(8).transfer()";
-const GIVEN_UP = /Invalidating protector cell \w+/g;
+/** Node.js 24 itself invalidates the excluded cell with the first Buffer that its native code creates, such as a hash digest. */
+const GIVEN_UP = /Invalidating protector cell (?!TypedArrayLengthLookupChain)\w+/g;
 const LARGE_VALUE_BYTES = 3_000_000;
 
 /** What V8 has given up in a node that ran `preload`, and was asked what goes through other threads or WebAssembly. */
