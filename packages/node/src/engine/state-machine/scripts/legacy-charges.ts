@@ -105,7 +105,7 @@ function sizeOf(keyspace: KeyspaceApi, ref: EntryRef): number {
 
 /** Each may be an element that is stored, and `unpack` gives it for one step. */
 const ARGUMENT_WORK = 64;
-/** To begin a keyspace anew. */
+/** The fixed cost of FLUSHDB or FLUSHALL. */
 const FLUSH_WORK = 16_384;
 /** Bytes that are hashed, compared or decoded in a step. */
 const READ_BYTES_PER_STEP = 8;
