@@ -67,5 +67,6 @@ function verdict(row: RowResult): string {
 
 function amount(value: number, unit: string): string {
   if (unit === "op/s") return `${Math.round(value).toLocaleString("en-US")}/s`;
-  return unit === "ms" ? `${value.toFixed(2)} ms` : `${value.toFixed(1)} B`;
+  if (unit === "B/key") return `${value.toFixed(1)} B`;
+  return `${value.toFixed(unit === "ms" ? 2 : 1)} ${unit}`;
 }

@@ -3,7 +3,7 @@ import type { BenchSettings } from "../settings.ts";
 
 /** One side of a row, measured once. */
 export interface Measurement {
-  /** Operations per second; bytes per key in the memory row; ms where a latency is measured. */
+  /** In the row's unit. */
   readonly value: number;
   /** What else was seen, for the JSON file. */
   readonly details: Readonly<Record<string, number>>;
@@ -26,7 +26,7 @@ export interface Side {
 export interface Row {
   readonly id: string;
   readonly title: string;
-  readonly unit: "op/s" | "B/key" | "ms";
+  readonly unit: "op/s" | "B/key" | "ms" | "µs" | "MiB" | "MB";
   readonly ours: Side;
   readonly theirs: Side;
   /** The ratio ours / theirs that the design asks for and the one it aims at. */
