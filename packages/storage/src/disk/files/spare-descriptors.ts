@@ -24,8 +24,8 @@ export class SpareDescriptors {
         this.#refill();
         return opened;
       } catch (error) {
-        const spare = this.#held.pop();
-        if (shortageOf(error) !== "openFiles" || spare === undefined) {
+        const spare = shortageOf(error) === "openFiles" ? this.#held.pop() : undefined;
+        if (spare === undefined) {
           throw error;
         }
         closeSync(spare);
