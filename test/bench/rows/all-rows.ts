@@ -4,6 +4,7 @@ import { bareRows } from "./bare-rows.ts";
 import { collectionRows } from "./collection-rows.ts";
 import { gapRows } from "./gap-rows.ts";
 import { handoverRows } from "./handover-rows.ts";
+import { largeValueRows } from "./large-value-rows.ts";
 import { memoryRows } from "./memory-rows.ts";
 import { messageRows } from "./message-rows.ts";
 import { readRowsOf } from "./read-rows.ts";
@@ -13,6 +14,7 @@ import { writeRows } from "./write-rows.ts";
 
 export const allRows: readonly Row[] = [
   ...writeRows,
+  ...largeValueRows,
   ...readRowsOf("ferrite"),
   ...bareRows,
   ...messageRows,
