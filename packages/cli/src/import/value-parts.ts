@@ -41,8 +41,8 @@ class Parts implements ValueVisitor {
     this.#command = "RPUSH";
   }
 
-  element(element: Buffer): void {
-    this.#add(element);
+  element(buffer: Buffer, start: number, end: number): void {
+    this.#add(Buffer.from(buffer.subarray(start, end)));
   }
 
   set(): void {

@@ -4,7 +4,9 @@
  */
 const POLYNOMIAL_HIGH = 0x95ac9329;
 const POLYNOMIAL_LOW = 0xac4bc9b5;
+const SLICES = 8;
 
+/** Entry `256 * n + byte` is the checksum of that byte followed by n zero bytes. */
 const { high: HIGH, low: LOW } = makeTables();
 
 export class Crc64 {
@@ -14,7 +16,17 @@ export class Crc64 {
   update(bytes: Uint8Array, start: number, end: number): void {
     let high = this.#high;
     let low = this.#low;
-    for (let at = start; at < end; at++) {
+    let at = start;
+    // Eight bytes at a time ("slicing by 8"): their table lookups do not depend on each other.
+    const words = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
+    for (; at + SLICES <= end; at += SLICES) {
+      low ^= words.getInt32(at, true);
+      high ^= words.getInt32(at + 4, true);
+      const nextLow = lookUp(LOW, 4, low) ^ lookUp(LOW, 0, high);
+      high = lookUp(HIGH, 4, low) ^ lookUp(HIGH, 0, high);
+      low = nextLow;
+    }
+    for (; at < end; at++) {
       const index = (low ^ bytes[at]) & 0xff;
       low = ((low >>> 8) | (high << 24)) ^ LOW[index];
       high = (high >>> 8) ^ HIGH[index];
@@ -32,8 +44,19 @@ export class Crc64 {
   }
 }
 
+/** For the four bytes of a word that is followed by `behind` more. */
+function lookUp(table: Int32Array, behind: number, word: number): number {
+  const first = behind << 8;
+  return (
+    table[first + 768 + (word & 0xff)] ^
+    table[first + 512 + ((word >>> 8) & 0xff)] ^
+    table[first + 256 + ((word >>> 16) & 0xff)] ^
+    table[first + (word >>> 24)]
+  );
+}
+
 function makeTables(): { readonly high: Int32Array; readonly low: Int32Array } {
-  const tables = { high: new Int32Array(256), low: new Int32Array(256) };
+  const tables = { high: new Int32Array(256 * SLICES), low: new Int32Array(256 * SLICES) };
   for (let byte = 0; byte < 256; byte++) {
     let high = 0;
     let low = byte;
@@ -48,6 +71,12 @@ function makeTables(): { readonly high: Int32Array; readonly low: Int32Array } {
     }
     tables.high[byte] = high;
     tables.low[byte] = low;
+  }
+  for (let at = 256; at < 256 * SLICES; at++) {
+    const high = tables.high[at - 256];
+    const low = tables.low[at - 256];
+    tables.low[at] = ((low >>> 8) | (high << 24)) ^ tables.low[low & 0xff];
+    tables.high[at] = (high >>> 8) ^ tables.high[low & 0xff];
   }
   return tables;
 }

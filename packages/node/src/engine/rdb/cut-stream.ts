@@ -1,4 +1,5 @@
 /** A stream as its entries and all the rest: RESTORE can take the rest, and XADD the entries a few at a time. */
+import type { EntryFields } from "./entry-fields.ts";
 import { RdbValueError } from "./errors.ts";
 import { readFacts, readGroups, readNode, STREAM_VERSIONS } from "./stream-reader.ts";
 import { ValueInput } from "./value-input.ts";
@@ -34,11 +35,11 @@ export function cutStream(encoded: Buffer): CutStream | null {
   const bytes = encoded.subarray(1);
   const input = new ValueInput(bytes, Infinity);
   let count = 0;
-  let topId: StreamId = NO_ID;
+  const topId: StreamId = Buffer.from(NO_ID);
   let refusedCount = 0;
-  const entry = (id: StreamId, fields: readonly Buffer[]): void => {
-    if (id.compare(topId) <= 0 || fields.length === 0) refusedCount += 1;
-    topId = id;
+  const entry = (id: StreamId, fields: EntryFields): void => {
+    if (id.compare(topId) <= 0 || fields.count === 0) refusedCount += 1;
+    topId.set(id);
   };
   for (let left = input.count(); left > 0; left -= 1) count += readNode(input, { entry });
   const facts = readFacts(input, version, count);
@@ -69,7 +70,9 @@ function* entriesOf(bytes: Buffer): Generator<StreamEntry> {
   const input = new ValueInput(bytes, Infinity);
   for (let left = input.count(); left > 0; left -= 1) {
     const entries: StreamEntry[] = [];
-    readNode(input, { entry: (id, fields) => void entries.push({ id, fields }) });
+    readNode(input, {
+      entry: (id, fields) => void entries.push({ id: Buffer.from(id), fields: fields.toBuffers() }),
+    });
     yield* entries;
   }
 }

@@ -16,50 +16,66 @@ export type PackedRow = (bytes: Buffer) => Generator<Buffer>;
 /**
  *   bytes u32 | strings u16 | ( head, string or integer | its own length, 7 bits a byte, to be read backwards ) ... | 255
  */
-export function listpack(bytes: Buffer): Generator<Buffer> {
-  return cellsOf(bytes, textOf);
+export function* listpack(bytes: Buffer): Generator<Buffer> {
+  const cells = new ListpackCursor(bytes);
+  while (cells.next()) {
+    yield cells.integer === null ? bytes.subarray(cells.start, cells.end) : text(cells.integer);
+  }
 }
 
-/** A string, or an integer: that is a number unless it takes eight bytes. */
-export type ListpackCell = Buffer | number | bigint;
+/** Walks over a listpack without creating an object for each cell. */
+export class ListpackCursor {
+  readonly buffer: Buffer;
+  /** Where the current cell's string lies, if `integer` is null. */
+  start = 0;
+  end = 0;
+  /** A number unless it takes eight bytes. */
+  integer: number | bigint | null = null;
+  readonly #row: Row;
+  /** The length of the current cell, which is skipped on the way to the next. */
+  #trailingBytes = 0;
+  #count = 0;
 
-/** The same for who wants integers as they are. */
-export function listpackCells(bytes: Buffer): Generator<ListpackCell> {
-  return cellsOf(bytes, (integer) => integer);
-}
+  constructor(bytes: Buffer) {
+    this.buffer = bytes;
+    this.#row = new Row(bytes, LISTPACK_HEADER_BYTES);
+    demand(bytes.readUInt32LE(0) === bytes.length);
+  }
 
-function* cellsOf<Cell>(
-  bytes: Buffer,
-  ofInteger: (integer: number | bigint) => Cell,
-): Generator<Buffer | Cell> {
-  const row = new Row(bytes, LISTPACK_HEADER_BYTES);
-  demand(bytes.readUInt32LE(0) === bytes.length);
-  let count = 0;
-  while (row.peek() !== END) {
+  /** False behind the last cell. */
+  next(): boolean {
+    const row = this.#row;
+    row.skip(this.#trailingBytes);
     const start = row.at;
-    const cell = listpackCell(row);
-    yield typeof cell === "object" ? cell : ofInteger(cell);
-    row.skip(reverseLengthBytes(row.at - start));
-    count += 1;
+    const head = row.byte();
+    if (head === END) {
+      const announced = this.buffer.readUInt16LE(4);
+      demand(row.at === this.buffer.length && (announced === this.#count || announced === 0xffff));
+      return false;
+    }
+    if (head < 0x80) this.integer = head;
+    else if (head < 0xc0) this.#string(head & 0x3f);
+    else if (head < 0xe0) this.integer = ((((head & 0x1f) << 8) | row.byte()) << 19) >> 19;
+    else this.#longCell(head);
+    this.#trailingBytes = reverseLengthBytes(row.at - start);
+    this.#count += 1;
+    return true;
   }
-  row.finish();
-  const announced = bytes.readUInt16LE(4);
-  demand(announced === count || announced === 0xffff);
-}
 
-function listpackCell(row: Row): ListpackCell {
-  const head = row.byte();
-  if (head < 0x80) return head;
-  if (head < 0xc0) return row.take(head & 0x3f);
-  if (head < 0xe0) {
-    const value = ((head & 0x1f) << 8) | row.byte();
-    return value >= 1 << 12 ? value - (1 << 13) : value;
+  #longCell(head: number): void {
+    const row = this.#row;
+    demand(head <= 0xf4);
+    if (head < 0xf0) this.#string(((head & 0x0f) << 8) | row.byte());
+    else if (head === 0xf0) this.#string(this.buffer.readUInt32LE(row.skip(4)));
+    else if (head < 0xf4) this.integer = row.integer(head - 0xef);
+    else this.integer = this.buffer.readBigInt64LE(row.skip(8));
   }
-  if (head < 0xf0) return row.take(((head & 0x0f) << 8) | row.byte());
-  if (head === 0xf0) return row.take(row.take(4).readUInt32LE(0));
-  if (head <= 0xf3) return row.integer(head - 0xef);
-  demand(head === 0xf4);
-  return row.take(8).readBigInt64LE(0);
+
+  #string(length: number): void {
+    this.integer = null;
+    this.start = this.#row.skip(length);
+    this.end = this.#row.at;
+  }
 }
 
 export function reverseLengthBytes(length: number): number {
@@ -171,10 +187,6 @@ class Row {
   finish(): void {
     demand(this.at === this.#bytes.length - 1);
   }
-}
-
-export function textOf(cell: ListpackCell): Buffer {
-  return typeof cell === "object" ? cell : text(cell);
 }
 
 function text(value: number | bigint): Buffer {

@@ -4,8 +4,9 @@
  *   a node: entries | deleted ones | fields | their names ... | 0 | entries ...
  *   an entry: flags | ms and sequence above those of the node | (fields) | names and values, or values alone | strings in it
  */
+import { EntryFields } from "./entry-fields.ts";
 import { RdbValueError } from "./errors.ts";
-import { listpackCells, textOf, type ListpackCell } from "./packed-rows.ts";
+import { ListpackCursor } from "./packed-rows.ts";
 import type { ValueInput } from "./value-input.ts";
 import type { StreamFacts, StreamId, ValueVisitor } from "./value-visitor.ts";
 
@@ -54,39 +55,36 @@ export function readGroups(input: ValueInput, visitor: GroupVisitor, version: nu
 export function readNode(input: ValueInput, visitor: EntryVisitor): number {
   const base = input.string();
   if (base.length !== ID_BYTES) throw new RdbValueError("an id has not 16 bytes");
-  const cells = listpackCells(input.string());
-  const next = (): ListpackCell => {
-    const cell = cells.next();
-    if (cell.done === true) throw new RdbValueError("a part of a stream is cut");
-    return cell.value;
-  };
-  const text = (): Buffer => textOf(next());
-  const count = (): number => {
-    const number = Number(integerOf(next()));
-    if (number < 0 || number > COUNT_MAX) throw new RdbValueError("a stream counts wrongly");
-    return number;
-  };
-  const living = count();
-  const deleted = count();
-  const names = Array.from({ length: count() }, text);
-  next();
+  const cells = new ListpackCursor(input.string());
+  const living = nextCount(cells);
+  const deleted = nextCount(cells);
+  const nameCount = nextCount(cells);
+  const fields = new EntryFields();
+  for (let left = nameCount; left > 0; left -= 1) fields.addNodeName(next(cells));
+  next(cells);
+  const id = Buffer.allocUnsafe(ID_BYTES);
+  const idWords = new DataView(id.buffer, id.byteOffset, ID_BYTES);
+  const baseWords = new DataView(base.buffer, base.byteOffset, ID_BYTES);
   let seen = 0;
   for (let left = living + deleted; left > 0; left -= 1) {
-    const flags = count();
-    const id = idAbove(base, integerOf(next()), integerOf(next()));
-    const fields: Buffer[] = [];
+    const flags = nextCount(cells);
+    writeSum(idWords, baseWords, 0, nextInteger(cells));
+    writeSum(idWords, baseWords, 8, nextInteger(cells));
+    fields.clear();
     if ((flags & FLAG_SAME_FIELDS) !== 0) {
-      for (const name of names) fields.push(name, text());
+      for (let place = 0; place < nameCount; place += 1) {
+        fields.useNodeName(place);
+        fields.add(next(cells));
+      }
     } else {
-      for (let pairs = count(); pairs > 0; pairs -= 1) fields.push(text(), text());
+      for (let strings = 2 * nextCount(cells); strings > 0; strings -= 1) fields.add(next(cells));
     }
-    next();
+    next(cells);
     if ((flags & FLAG_DELETED) !== 0) continue;
     visitor.entry(id, fields);
     seen += 1;
   }
-  if (seen !== living || cells.next().done !== true)
-    throw new RdbValueError("a stream counts wrongly");
+  if (seen !== living || cells.next()) throw new RdbValueError("a stream counts wrongly");
   return seen;
 }
 
@@ -97,12 +95,12 @@ function readGroup(input: ValueInput, visitor: GroupVisitor, version: number): v
   visitor.group({ name, lastId, entriesRead });
   for (let left = input.count(); left > 0; left -= 1) {
     const id = input.take(ID_BYTES);
-    const deliveredAtMs = Number(input.take(8).readBigInt64LE(0));
+    const deliveredAtMs = input.int64();
     visitor.pending({ id, deliveredAtMs, deliveries: input.length() });
   }
   for (let left = input.count(); left > 0; left -= 1) {
     const consumer = input.string();
-    const seenAtMs = Number(input.take(8).readBigInt64LE(0));
+    const seenAtMs = input.int64();
     if (version >= WITH_ACTIVE_TIME) input.take(8);
     visitor.consumer({ name: consumer, seenAtMs });
     for (let owned = input.count(); owned > 0; owned -= 1) {
@@ -122,27 +120,33 @@ function idOf(ms: bigint, sequence: bigint): StreamId {
   return id;
 }
 
-function idAbove(base: StreamId, ms: number | bigint, sequence: number | bigint): StreamId {
-  const id = Buffer.allocUnsafe(ID_BYTES);
-  writeSum(id, base, 0, ms);
-  writeSum(id, base, 8, sequence);
-  return id;
-}
-
 /** Of the 64 bits at `at`. Sums wrap round, as those of Redis do. */
-function writeSum(id: StreamId, base: StreamId, at: number, added: number | bigint): void {
+function writeSum(id: DataView, base: DataView, at: number, added: number | bigint): void {
   if (typeof added === "bigint") {
-    id.writeBigUInt64BE(BigInt.asUintN(64, base.readBigUInt64BE(at) + added), at);
+    id.setBigUint64(at, base.getBigUint64(at) + added);
     return;
   }
-  const low = base.readUInt32BE(at + 4) + added;
-  id.writeUInt32BE((base.readUInt32BE(at) + Math.floor(low / 2 ** 32)) >>> 0, at);
-  id.writeUInt32BE(low >>> 0, at + 4);
+  const low = base.getUint32(at + 4) + added;
+  id.setUint32(at, base.getUint32(at) + Math.floor(low / 2 ** 32));
+  id.setUint32(at + 4, low);
 }
 
-function integerOf(cell: ListpackCell): number | bigint {
-  if (typeof cell !== "object") return cell;
-  const text = cell.toString("latin1");
+function next(cells: ListpackCursor): ListpackCursor {
+  if (!cells.next()) throw new RdbValueError("a part of a stream is cut");
+  return cells;
+}
+
+function nextCount(cells: ListpackCursor): number {
+  const count = Number(nextInteger(cells));
+  if (count < 0 || count > COUNT_MAX) throw new RdbValueError("a stream counts wrongly");
+  return count;
+}
+
+function nextInteger(cells: ListpackCursor): number | bigint {
+  return next(cells).integer ?? integerOf(cells.buffer.toString("latin1", cells.start, cells.end));
+}
+
+function integerOf(text: string): bigint {
   if (!/^-?\d{1,20}$/u.test(text)) throw new RdbValueError("a number of a stream is none");
   return BigInt(text);
 }

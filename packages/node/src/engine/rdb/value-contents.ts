@@ -1,4 +1,5 @@
 /** What a value holds, as a list that is the same for equal values, however each of them is written. */
+import type { EntryFields } from "./entry-fields.ts";
 import { RdbValueError } from "./errors.ts";
 import { ValueInput } from "./value-input.ts";
 import { readValue } from "./value-reader.ts";
@@ -36,8 +37,8 @@ class Contents implements ValueVisitor {
     this.lines.push("list");
   }
 
-  element(element: Buffer): void {
-    this.#add("", element);
+  element(buffer: Buffer, start: number, end: number): void {
+    this.#add("", buffer.subarray(start, end));
   }
 
   set(): void {
@@ -68,8 +69,8 @@ class Contents implements ValueVisitor {
     this.lines.push("stream");
   }
 
-  entry(id: Buffer, fields: readonly Buffer[]): void {
-    this.#add("entry", id, ...fields);
+  entry(id: Buffer, fields: EntryFields): void {
+    this.#add("entry", id, ...fields.toBuffers());
   }
 
   streamFacts({ length, lastId }: StreamFacts): void {

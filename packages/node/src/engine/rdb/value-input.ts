@@ -3,7 +3,9 @@
  * `value-output.ts`). Nothing is believed: a string is only as long as what there is of it, or as what that unpacks to.
  */
 import { RdbValueError } from "./errors.ts";
+import { visitInteger } from "./integer-text.ts";
 import { undoLzf, LZF_GROWTH_MAX } from "./lzf.ts";
+import type { ValueVisitor } from "./value-visitor.ts";
 
 const LENGTH_32 = 0x80;
 const LENGTH_64 = 0x81;
@@ -51,6 +53,27 @@ export class ValueInput {
 
   wideLength(): bigint {
     return BigInt(this.#anyLength());
+  }
+
+  /** A signed little-endian integer, rounded if it needs more than 53 bits. */
+  int64(): number {
+    const at = this.#skip(8);
+    return this.#bytes.readInt32LE(at + 4) * 2 ** 32 + this.#bytes.readUInt32LE(at);
+  }
+
+  /** Passes the next string on as a list element, without creating a buffer for it unless it is compressed. */
+  element(visitor: Pick<ValueVisitor, "element">): void {
+    const first = this.#bytes[this.#at];
+    if (first >>> 6 !== IN_PLACE_OF_STRING) {
+      const start = this.#skip(this.#checked(Number(this.#anyLength())));
+      visitor.element(this.#bytes, start, this.#at);
+    } else if ((first & 0x3f) < 3) {
+      const width = 1 << (first & 0x3f);
+      visitInteger(this.#bytes.readIntLE(this.#skip(1 + width) + 1, width), visitor);
+    } else {
+      const text = this.string();
+      visitor.element(text, 0, text.length);
+    }
   }
 
   string(): Buffer {

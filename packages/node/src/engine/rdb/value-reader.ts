@@ -3,6 +3,7 @@
  * those of `rdbLoadObject` in Redis 3.2 to 8.
  */
 import { RdbValueError } from "./errors.ts";
+import { visitInteger } from "./integer-text.ts";
 import {
   MODULE_VALUE,
   moduleOf,
@@ -10,7 +11,14 @@ import {
   VERSION_BITS,
   type ReadModuleValue,
 } from "./module-value.ts";
-import { integerSet, listpack, ziplist, zipmap, type PackedRow } from "./packed-rows.ts";
+import {
+  integerSet,
+  listpack,
+  ListpackCursor,
+  ziplist,
+  zipmap,
+  type PackedRow,
+} from "./packed-rows.ts";
 import { readStream, STREAM_VERSIONS } from "./stream-reader.ts";
 import type { ValueInput } from "./value-input.ts";
 import type { ValueVisitor } from "./value-visitor.ts";
@@ -84,7 +92,7 @@ function readModuleValue(input: ValueInput, visitor: ValueVisitor): void {
 
 function readList(input: ValueInput, visitor: ValueVisitor): void {
   visitor.list();
-  for (let left = input.count(); left > 0; left -= 1) visitor.element(input.string());
+  for (let left = input.count(); left > 0; left -= 1) input.element(visitor);
 }
 
 function readSet(input: ValueInput, visitor: ValueVisitor): void {
@@ -135,7 +143,7 @@ function numberOf(text: Buffer): number {
 function packedList(row: PackedRow): ReadValue {
   return (input, visitor) => {
     visitor.list();
-    for (const element of row(input.string())) visitor.element(element);
+    for (const element of row(input.string())) visitor.element(element, 0, element.length);
   };
 }
 
@@ -169,7 +177,7 @@ function stream(version: number): ReadValue {
 function readOldNodes(input: ValueInput, visitor: ValueVisitor): void {
   visitor.list();
   for (let left = input.count(); left > 0; left -= 1) {
-    for (const element of ziplist(input.string())) visitor.element(element);
+    for (const element of ziplist(input.string())) visitor.element(element, 0, element.length);
   }
 }
 
@@ -178,9 +186,17 @@ function readNodes(input: ValueInput, visitor: ValueVisitor): void {
   for (let left = input.count(); left > 0; left -= 1) {
     const kind = input.length();
     const node = input.string();
-    if (kind === NODE_PLAIN) visitor.element(node);
-    else if (kind === NODE_PACKED) for (const element of listpack(node)) visitor.element(element);
+    if (kind === NODE_PLAIN) visitor.element(node, 0, node.length);
+    else if (kind === NODE_PACKED) readPackedNode(node, visitor);
     else throw new RdbValueError("a part of a list is of an unknown kind");
+  }
+}
+
+function readPackedNode(node: Buffer, visitor: ValueVisitor): void {
+  const cells = new ListpackCursor(node);
+  while (cells.next()) {
+    if (cells.integer === null) visitor.element(node, cells.start, cells.end);
+    else visitInteger(cells.integer, visitor);
   }
 }
 

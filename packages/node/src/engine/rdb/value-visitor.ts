@@ -1,4 +1,5 @@
 /** Who wants to know what is in a value. Buffers are parts of what is being read, or made for the call. */
+import type { EntryFields } from "./entry-fields.ts";
 
 /** 64 bits of ms, 64 bits of sequence, highest byte first: so ids are in the order of their bytes. */
 export type StreamId = Buffer;
@@ -55,7 +56,8 @@ export interface ValueVisitor {
   string(value: Buffer): void;
   /** Elements, members and fields follow. */
   list(): void;
-  element(element: Buffer): void;
+  /** The bytes are valid during the call. */
+  element(buffer: Buffer, start: number, end: number): void;
   set(): void;
   member(member: Buffer): void;
   sortedSet(): void;
@@ -65,7 +67,8 @@ export interface ValueVisitor {
   field(name: Buffer, value: Buffer, expireAtMs: number): void;
   /** Entries follow, then what is known of all, then groups with what is pending in them. */
   stream(): void;
-  entry(id: StreamId, fields: readonly Buffer[]): void;
+  /** Both are reused for the next entry. */
+  entry(id: StreamId, fields: EntryFields): void;
   streamFacts(facts: StreamFacts): void;
   group(group: StreamGroup): void;
   /** Of the group before; its consumers follow. */

@@ -54,6 +54,12 @@ export class PageTree {
     return this.at.toKey(root, key, start, end);
   }
 
+  /** `find` in a tree that mostly grows at its end. */
+  findNearEnd(root: TreeRoot, { buffer, start, end }: ByteRange): boolean {
+    if (root.height === 0) return this.find(root, buffer, start, end);
+    return this.at.toKeyNearEnd(root, buffer, start, end);
+  }
+
   /** Lets `at` stand on the element of this rank, which has to be there. */
   seek(root: TreeRoot, rank: number): void {
     this.at.toRank(root, rank);

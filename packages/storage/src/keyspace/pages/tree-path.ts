@@ -108,6 +108,18 @@ export class TreePath {
     return this.#toKeyInLeaf(head, key, start, end);
   }
 
+  /** `toKey` for a key that is likely to belong into the last leaf, which is found without comparing any separator. */
+  toKeyNearEnd(root: TreeRoot, key: Uint8Array, start: number, end: number): boolean {
+    this.toLeaf(root, root.count - 1);
+    const { buffer, leafStart } = this;
+    const first = startAt(buffer, leafStart);
+    if (compareBytes(buffer, first, endAt(buffer, leafStart), key, start, end) > 0) {
+      return this.toKey(root, key, start, end);
+    }
+    this.#isAlikeSought = false;
+    return this.#toKeyInLeaf(headOf(key, start, end), key, start, end);
+  }
+
   /** Nearly all keys are told apart by what they begin with. */
   #toKeyInLeaf(head: number, key: Uint8Array, start: number, end: number): boolean {
     const { buffer } = this;

@@ -125,11 +125,15 @@ function restoredBytes(argv: Argv): number {
 
 /** False when the value is damaged, or has nothing in it. */
 function build(context: WriteContext, key: ByteRange, content: Buffer): boolean {
-  const input = new ValueInput(content.subarray(1), STRING_BYTES_MAX, unpackingCharge(context));
   const value =
     context.featureLevel >= BUILT_COLLECTIONS_LEVEL
       ? new BuiltValue(context, key)
       : new RestoredValue(context, key);
+  const charge = unpackingCharge(context);
+  const input = new ValueInput(content.subarray(1), STRING_BYTES_MAX, (length) => {
+    value.beforeCharge(length);
+    charge(length);
+  });
   try {
     readValue(content[0], input, value);
     return value.end();

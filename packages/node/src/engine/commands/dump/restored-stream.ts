@@ -1,7 +1,9 @@
 /** Puts a stream under a key, as it is read from a payload. */
 import { StreamId, type ByteRange, type Streams } from "@ferrite/storage";
+import type { EntryFields } from "../../rdb/entry-fields.ts";
 import { RdbValueError } from "../../rdb/errors.ts";
 import { readUpTo } from "../stream/stream-lag.ts";
+import { RestoredPending } from "./restored-pending.ts";
 import type {
   StreamConsumer,
   StreamFacts,
@@ -15,8 +17,7 @@ export class RestoredStream {
   readonly #mayStem: boolean;
   readonly #id: StreamId = new StreamId();
   #group: ByteRange | null = null;
-  /** Of the group: what no consumer was named for yet, by id. */
-  readonly #pending: Map<string, StreamPending> = new Map();
+  #pending: RestoredPending = new RestoredPending();
 
   /** `countsRead`: how far groups have read is found out where the payload does not say it. */
   constructor(
@@ -30,25 +31,22 @@ export class RestoredStream {
     streams.make(key, options.nowMs);
   }
 
-  entry(id: Buffer, fields: readonly Buffer[]): void {
+  entry(id: Buffer, fields: EntryFields): void {
     const { head, rows } = this.#streams;
     this.#id.copy(id, 0);
     if (this.#id.compare(head.lastId) <= 0 && (head.length > 0 || !this.#id.isFirst)) {
       throw new RdbValueError("the entries of a stream are out of order");
     }
-    const starts: number[] = [];
-    const ends: number[] = [];
-    let at = 0;
-    for (const field of fields) {
-      starts.push(at);
-      at += field.length;
-      ends.push(at);
-    }
-    const source = { buffer: Buffer.concat(fields), starts, ends };
-    rows.append(this.#id, source, 0, fields.length, this.#mayStem);
+    rows.appendBuffered(this.#id, fields, fields.count, this.#mayStem);
+  }
+
+  /** Writes the entries that wait in the buffer. */
+  flush(): void {
+    this.#streams.rows.flush();
   }
 
   facts({ lastId, maxDeletedId, entriesAdded }: StreamFacts): void {
+    this.flush();
     const { head } = this.#streams;
     if (this.#id.copy(lastId, 0).compare(head.lastId) < 0) {
       throw new RdbValueError("a stream has an entry behind its last one");
@@ -64,6 +62,7 @@ export class RestoredStream {
     const range = wholeOf(Buffer.from(name));
     if (group.open(range)) throw new RdbValueError("a stream has a group twice");
     this.#group = range;
+    this.#pending = new RestoredPending();
     group.record.clear();
     group.record.lastId.copy(lastId, 0);
     if (entriesRead !== null) group.record.entriesRead = counterOf(entriesRead);
@@ -72,9 +71,7 @@ export class RestoredStream {
   }
 
   pending(pending: StreamPending): void {
-    const id = pending.id.toString("latin1");
-    if (this.#pending.has(id)) throw new RdbValueError("a group waits twice for an entry");
-    this.#pending.set(id, pending);
+    if (!this.#pending.add(pending)) throw new RdbValueError("a group waits twice for an entry");
   }
 
   consumer({ name, seenAtMs }: StreamConsumer): void {
@@ -84,28 +81,27 @@ export class RestoredStream {
   }
 
   consumerPending(id: Buffer): void {
-    const text = id.toString("latin1");
-    const pending = this.#pending.get(text);
-    if (pending === undefined) throw new RdbValueError("a consumer has what its group has not");
-    this.#pending.delete(text);
+    const pending = this.#pending;
+    if (!pending.claim(id)) throw new RdbValueError("a consumer has what its group has not");
     const { group } = this.#streams;
     const at = timeOf(pending.deliveredAtMs);
     group.deliver(this.#id.copy(id, 0), group.consumer.number, at, pending.deliveries);
   }
 
   end(): void {
+    this.flush();
     this.#endGroup();
     this.#streams.close();
   }
 
   /** After an error: writes down what there is, so that it can be removed as a whole. */
   abandon(): void {
-    this.#pending.clear();
+    this.#pending = new RestoredPending();
     this.end();
   }
 
   #endGroup(): void {
-    if (this.#pending.size > 0) throw new RdbValueError("a group waits for what nobody has");
+    if (this.#pending.unclaimed > 0) throw new RdbValueError("a group waits for what nobody has");
     if (this.#group !== null) this.#streams.group.close(this.#group);
     this.#group = null;
   }

@@ -1,5 +1,6 @@
 /** Puts what a payload holds under a key, as it is read. */
 import type { ByteRange, EntryRef, KeyspaceApi } from "@ferrite/storage";
+import type { EntryFields } from "../../rdb/entry-fields.ts";
 import { RdbValueError } from "../../rdb/errors.ts";
 import type {
   StreamConsumer,
@@ -23,6 +24,9 @@ const DEADLINE_END_MS = 2 ** 48;
 /** For each consumer group, consumer, pending entry and vector. */
 const RECORD_NS = 5000;
 const RECORD_BYTES = 256;
+
+/** More than the keyspace can grow by when the buffered entries of a stream are written. */
+const BUFFERED_BYTES_MAX: number = 64 * 1024;
 
 export class RestoredValue implements ValueVisitor {
   protected readonly keyspace: KeyspaceApi;
@@ -66,6 +70,12 @@ export class RestoredValue implements ValueVisitor {
     else this.#stream.abandon();
   }
 
+  /** Whether a charge is refused depends on the size of the keyspace, so near the limit no stream entry may wait in a buffer. */
+  beforeCharge(bytes: number): void {
+    if (this.#stream === null || this.budget === undefined || bytes === 0) return;
+    if (this.budget.memoryLeftBytes - bytes < BUFFERED_BYTES_MAX) this.#stream.flush();
+  }
+
   string(value: Buffer): void {
     const times = { expireAtMs: 0, nowMs: this.nowMs };
     this.keyspace.setString(this.key, wholeOf(value), times);
@@ -78,9 +88,9 @@ export class RestoredValue implements ValueVisitor {
     this.#finish = () => writer.end();
   }
 
-  element(element: Buffer): void {
-    this.budget?.require(2 * WALK_NS, element.length + 2);
-    this.keyspace.lists.writer.bulkRange(element, 0, element.length);
+  element(buffer: Buffer, start: number, end: number): void {
+    this.budget?.require(2 * WALK_NS, end - start + 2);
+    this.keyspace.lists.writer.bulkRange(buffer, start, end);
     this.#parts += 1;
   }
 
@@ -120,9 +130,10 @@ export class RestoredValue implements ValueVisitor {
     this.#parts = 1;
   }
 
-  entry(id: Buffer, fields: readonly Buffer[]): void {
-    const bytes = fields.reduce((sum, field) => sum + field.length + 2, 0);
-    this.budget?.require(SEEK_NS + fields.length * 2 * WALK_NS + bytes * READ_NS, bytes);
+  entry(id: Buffer, fields: EntryFields): void {
+    const bytes = fields.bytes + 2 * fields.count;
+    this.beforeCharge(bytes);
+    this.budget?.require(SEEK_NS + fields.count * 2 * WALK_NS + bytes * READ_NS, bytes);
     this.#stream?.entry(id, fields);
   }
 

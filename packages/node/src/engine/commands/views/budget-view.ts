@@ -46,6 +46,8 @@ export type Cost = (estimate: Estimate) => void;
 
 /** What a running command sees of its request's budget. */
 export interface BudgetView {
+  /** The temporary memory that `require` would still accept. */
+  readonly memoryLeftBytes: number;
   /**
    * Charges a cost that depends on the contents of values, such as those that SORT looks up. It refuses the command by throwing, so
    * a write may call it only while it can still leave everything unchanged.

@@ -16,7 +16,6 @@ import type { FieldsAndValues } from "./row-writer.ts";
 import { STREAM_ID_HALF_BYTES, type StreamId } from "./stream-id.ts";
 
 export const ROW_SIZE_BYTES = 12;
-const TWO_32 = 0x100000000;
 
 export class RowSize implements ByteRange {
   readonly buffer: Buffer = Buffer.alloc(ROW_SIZE_BYTES);
@@ -67,8 +66,8 @@ export class RowSize implements ByteRange {
     this.entries += 1;
     this.#bytes +=
       listpackIntegerBytes(0) +
-      listpackIntegerBytes(distance(id, first, 0)) +
-      listpackIntegerBytes(distance(id, first, STREAM_ID_HALF_BYTES)) +
+      listpackIntegerBytes(id.distanceFrom(first, 0)) +
+      listpackIntegerBytes(id.distanceFrom(first, STREAM_ID_HALF_BYTES)) +
       listpackIntegerBytes(hasOwnFields ? 2 * fields + 4 : fields + 3);
     if (hasOwnFields) this.#bytes += listpackIntegerBytes(fields);
     for (let place = from; place < to; place += 2) {
@@ -80,11 +79,4 @@ export class RowSize implements ByteRange {
   #addString({ buffer, starts, ends }: FieldsAndValues, place: number): void {
     this.#bytes += listpackStringBytes(buffer, starts[place], ends[place]);
   }
-}
-
-/** Between two 64-bit halves of ids, as a signed number that wraps around; not exact when it is large. */
-function distance(id: StreamId, first: StreamId, half: number): number {
-  const low = id.buffer.readUInt32BE(half + 4) - first.buffer.readUInt32BE(half + 4);
-  const high = id.buffer.readUInt32BE(half) - first.buffer.readUInt32BE(half);
-  return ((high - (low < 0 ? 1 : 0)) | 0) * TWO_32 + (low >>> 0);
 }

@@ -1,7 +1,7 @@
 /** Writes what a row of a stream consists of (see `stream-row.ts`) into memory of its own, from where it goes into a page. */
 import { copyBytes } from "../../entries/copy-bytes.ts";
 import type { ByteRange } from "../../entries/ports.ts";
-import { compareBytes } from "../../pages/byte-order.ts";
+import { startsWith } from "../../pages/byte-order.ts";
 import { digitsMark, packDigits } from "../../pages/digits.ts";
 import {
   DIGITS_MARKED_BYTES,
@@ -153,9 +153,7 @@ export class RowWriter implements ByteRange {
     const end = ends[place];
     const digits = start + stems[stem];
     if (digits === start || digits >= end) return false;
-    if (compareBytes(stems, stem + 1, stem + 1 + stems[stem], buffer, start, digits) !== 0) {
-      return false;
-    }
+    if (!startsWith(buffer, start, stems, stem + 1, stem + 1 + stems[stem])) return false;
     const mark = stemmedMark(buffer, digits, end);
     if (mark === 0) return false;
     const at = this.#addMark(mark);

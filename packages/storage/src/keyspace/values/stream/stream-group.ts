@@ -203,7 +203,8 @@ export class StreamGroup {
   deliver(id: StreamId, consumer: number, deliveredAtMs: number, deliveries: Counter): void {
     const { record, pending } = this;
     const { pending: tree, owned } = this.#trees;
-    const isPending = this.findPending(id);
+    const isPending = tree.findNearEnd(record.pending, id);
+    if (isPending) this.#readPending();
     const owner = isPending ? pending.consumer : 0;
     pending.consumer = consumer;
     pending.deliveredAtMs = deliveredAtMs;
@@ -213,7 +214,8 @@ export class StreamGroup {
     if (owner === consumer) return;
     if (owner !== 0) this.#disown(id, owner);
     this.#setOwned(consumer, id);
-    owned.put(record.owned, this.#ownedRange, null);
+    const key = this.#ownedRange;
+    if (!owned.findNearEnd(record.owned, key)) owned.addKey(record.owned, key, null);
   }
 
   /** Takes an entry off the lists; true when it was there. */

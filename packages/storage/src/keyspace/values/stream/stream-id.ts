@@ -81,18 +81,21 @@ export class StreamId implements ByteRange {
 
   /** Bytes of the time, from the first one on in which it differs from that of the other. */
   timeBytesBeside(other: StreamId): number {
-    const { buffer } = this;
-    let place = 0;
-    while (place < STREAM_ID_HALF_BYTES && buffer[place] === other.buffer[place]) place += 1;
-    return STREAM_ID_HALF_BYTES - place;
+    const words = this.#words;
+    const high = words.getInt32(0) ^ other.#words.getInt32(0);
+    return significantBytes(high, words.getInt32(4) ^ other.#words.getInt32(4));
   }
 
   /** Bytes of the number, without leading zeros. */
   get numberBytes(): number {
-    const { buffer } = this;
-    let place = STREAM_ID_HALF_BYTES;
-    while (place < STREAM_ID_BYTES && buffer[place] === 0) place += 1;
-    return STREAM_ID_BYTES - place;
+    return significantBytes(this.#words.getInt32(8), this.#words.getInt32(12));
+  }
+
+  /** Between the 64-bit halves of two ids at this offset, as a signed number that wraps around; not exact when it is large. */
+  distanceFrom(first: StreamId, half: number): number {
+    const low = this.#words.getUint32(half + 4) - first.#words.getUint32(half + 4);
+    const high = this.#words.getUint32(half) - first.#words.getUint32(half);
+    return ((high - (low < 0 ? 1 : 0)) | 0) * TWO_32 + (low >>> 0);
   }
 
   /** Below 0, 0 or above 0. */
@@ -139,6 +142,11 @@ export class StreamId implements ByteRange {
     }
     return false;
   }
+}
+
+/** Of a 64-bit number, without leading zeros. */
+function significantBytes(high: number, low: number): number {
+  return high === 0 ? 4 - (Math.clz32(low) >>> 3) : 8 - (Math.clz32(high) >>> 3);
 }
 
 function copyId(source: DataView, start: number, target: DataView, at: number): void {

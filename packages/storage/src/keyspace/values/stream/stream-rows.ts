@@ -1,4 +1,5 @@
 /** The entries of a stream, as rows in trees (`stream-head.ts`): finding, adding, deleting and trimming them. */
+import { NARROW_CONTENT_BYTES_MAX } from "../../entries/entry-layout.ts";
 import { compareBytes } from "../../pages/byte-order.ts";
 import { lengthAt, startAt } from "../../pages/prefixed.ts";
 import type { CollectionLimits } from "../collection-limits.ts";
@@ -12,6 +13,8 @@ import type { StreamTrees } from "./stream-trees.ts";
 
 /** Bytes of a row, where the settings leave it open. With the longest entry it still fits a page. */
 const ROW_BYTES_MAX: number = 64 * 1024 * 1024;
+/** More than the head of an entry, a length prefix or the key of a page takes. */
+const OVERHEAD_BYTES_MAX = 24;
 /** Fields and values of one entry, together. */
 export const STREAM_ENTRY_BYTES_MAX: number = 400 * 1024 * 1024;
 
@@ -35,6 +38,8 @@ export class StreamRows {
   readonly #writer: RowWriter = new RowWriter();
   readonly #size: RowSize = new RowSize();
   readonly #first: StreamId = new StreamId();
+  /** How much the writer may collect for the last row; 0 outside of `appendBuffered`. */
+  #bufferBytesMax = 0;
 
   constructor(trees: StreamTrees, head: StreamHead, limits: CollectionLimits) {
     this.#trees = trees;
@@ -49,13 +54,12 @@ export class StreamRows {
     const writer = this.#writer.clear();
     const size = this.#size;
     const last = head.sizes.count - 1;
-    if (last >= 0 && this.#hasRoom(last, bytesOf(source, from, to))) {
-      const hasOwnFields = !this.#hasFieldsOfRow(last, source, from, to);
+    if (last >= 0) this.#seekRow(last);
+    if (last >= 0 && this.#fits(bytesOf(source, from, to))) {
+      const hasOwnFields = !this.#hasFieldsOfRow(source, from, to);
       writer.addEntry(this.#first, id, { source, from, to, hasOwnFields });
       size.addEntry(this.#first, id, source, { from, to, hasOwnFields });
-      // A size keeps its length, so nothing moves: both trees still stand on the last row.
-      sizes.replace(head.sizes, size.write());
-      rows.spliceValue(head.rows, rows.at.valueEnd - rows.at.valueStart, 0, writer);
+      this.#extendRow();
     } else {
       writer.addFields(source, from, to);
       if (mayStem) writer.addStems(source, from, to);
@@ -66,6 +70,54 @@ export class StreamRows {
       rows.put(head.rows, id, writer);
       sizes.put(head.sizes, id, size.write());
     }
+    this.#countAdded(id);
+  }
+
+  /**
+   * Like `append`, with the same pages as the result, but collects the entries of a row and writes them together. Until `flush`
+   * nothing else may be done with the keyspace.
+   */
+  appendBuffered(id: StreamId, source: FieldsAndValues, count: number, mayStem: boolean): void {
+    const bytes = bytesOf(source, 0, count);
+    const writer = this.#writer;
+    const bytesMax = writer.end + bytes + (count + 1) * OVERHEAD_BYTES_MAX;
+    if (count > 0 && bytesMax <= this.#bufferBytesMax && this.#fits(bytes)) {
+      const hasOwnFields = !this.#hasFieldsOfRow(source, 0, count);
+      const content = { source, from: 0, to: count, hasOwnFields };
+      writer.addEntry(this.#first, id, content);
+      this.#size.addEntry(this.#first, id, source, content);
+      this.#countAdded(id);
+      return;
+    }
+    this.flush();
+    this.append(id, source, 0, count, mayStem);
+    this.#seekRow(this.#head.sizes.count - 1);
+    writer.clear();
+    // A write to a wide page counts toward the work of a script, so those are still made one entry at a time.
+    const { at } = this.#trees.rows;
+    this.#bufferBytesMax =
+      NARROW_CONTENT_BYTES_MAX - OVERHEAD_BYTES_MAX - (at.leafEnd - at.leafStart);
+  }
+
+  /** Writes what `appendBuffered` has collected. */
+  flush(): void {
+    if (this.#bufferBytesMax > 0 && this.#writer.end > 0) this.#extendRow();
+    this.discardBuffered();
+  }
+
+  discardBuffered(): void {
+    this.#bufferBytesMax = 0;
+  }
+
+  /** Adds what was written to the row on which both trees stand. A size keeps its length, so neither change moves the other. */
+  #extendRow(): void {
+    const { rows, sizes } = this.#trees;
+    sizes.replace(this.#head.sizes, this.#size.write());
+    rows.spliceValue(this.#head.rows, rows.at.valueEnd - rows.at.valueStart, 0, this.#writer);
+  }
+
+  #countAdded(id: StreamId): void {
+    const head = this.#head;
     head.length += 1;
     head.added = addCounters(head.added, 1);
     head.lastId.copyOf(id);
@@ -197,22 +249,26 @@ export class StreamRows {
     return this.#size.read(sizes.at.buffer, sizes.at.valueStart);
   }
 
-  /** Whether an entry of so many bytes still goes into the last row; its size and first id are read then. */
-  #hasRoom(rank: number, bytes: number): boolean {
+  /** Lets both trees stand on a row, and reads its size and first id. */
+  #seekRow(rank: number): void {
+    const { rows, sizes } = this.#trees;
+    this.sizeAt(rank);
+    this.#first.copy(sizes.at.buffer, sizes.at.keyStart);
+    rows.seek(this.#head.rows, rank);
+  }
+
+  /** Whether an entry of so many bytes still goes into that row. */
+  #fits(bytes: number): boolean {
     const { streamNodeBytesMax, streamNodeEntriesMax } = this.#limits;
-    const size = this.sizeAt(rank);
-    const { at } = this.#trees.sizes;
-    this.#first.copy(at.buffer, at.keyStart);
+    const size = this.#size;
     const bytesMax = streamNodeBytesMax === 0 ? ROW_BYTES_MAX : streamNodeBytesMax;
     if (size.listpackBytes + bytes >= Math.min(bytesMax, ROW_BYTES_MAX)) return false;
     return streamNodeEntriesMax === 0 || size.entries + size.deleted < streamNodeEntriesMax;
   }
 
-  /** Lets the tree of rows stand on the row; if so, the writer has its stems. */
-  #hasFieldsOfRow(rank: number, source: FieldsAndValues, from: number, to: number): boolean {
-    const { rows } = this.#trees;
-    rows.seek(this.#head.rows, rank);
-    const { buffer, valueStart } = rows.at;
+  /** Whether the entry has the fields of that row; if so, the writer has its stems. */
+  #hasFieldsOfRow(source: FieldsAndValues, from: number, to: number): boolean {
+    const { buffer, valueStart } = this.#trees.rows.at;
     if (lengthAt(buffer, valueStart) !== (to - from) / 2) return false;
     let at = startAt(buffer, valueStart);
     for (let place = from; place < to; place += 2) {

@@ -43,6 +43,8 @@ export class Streams {
 
   /** Makes a stream without entries, and opens it. */
   make(key: ByteRange, nowMs: number): void {
+    // A command that threw may have left some.
+    this.rows.discardBuffered();
     this.head.clear();
     this.head.ref = this.#entries.make(key, STREAM_TYPE_BYTE, STREAM_HEAD_BYTES, nowMs);
     this.close();

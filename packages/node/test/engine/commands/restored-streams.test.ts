@@ -1,0 +1,87 @@
+/** RESTORE writes a stream a row at a time. Older nodes apply the same entry one by one, so the pages have to come out the same. */
+import * as fc from "fast-check";
+import { describe, expect, it, vi } from "vitest";
+import { scaled } from "../../../../../test/depth.ts";
+import { RestoredPending } from "../../../src/engine/commands/dump/restored-pending.ts";
+import { MEMORY_ROOM_BYTES_MIN } from "../../../src/engine/state-machine/budget/budget.ts";
+import { Asked } from "./asked.ts";
+
+const value = fc.oneof(
+  { weight: 9, arbitrary: fc.nat().map((number) => `value:${number}`) },
+  { weight: 3, arbitrary: fc.bigInt({ min: -(2n ** 40n), max: 2n ** 40n }).map(String) },
+  { weight: 1, arbitrary: fc.nat(9000).map((length) => "x".repeat(length)) },
+);
+const entry = fc.tuple(fc.constantFrom("usual", "usual", "usual", "other"), value);
+
+function payloadOf(entries: readonly (readonly string[])[]): Buffer {
+  const asked = new Asked();
+  for (const fields of entries) asked.send(["XADD", "stream", "*", ...fields]);
+  return Buffer.from(asked.ask("DUMP stream") as string, "latin1");
+}
+
+function expectSameAsOneByOne(payload: Buffer, prepare: (asked: Asked) => void): unknown {
+  const [buffered, oneByOne] = [false, true].map((isOneByOne) => {
+    const asked = new Asked();
+    const { keyspace } = asked.evaluator;
+    const { rows } = keyspace.streams;
+    if (isOneByOne) {
+      rows.appendBuffered = (id, source, count, mayStem) =>
+        rows.append(id, source, 0, count, mayStem);
+    }
+    prepare(asked);
+    const reply = asked.send(["RESTORE", "stream", "0", payload]);
+    keyspace.checkInvariants();
+    const { totalBytes, writtenBytes } = keyspace.sizes;
+    return { reply, hash: keyspace.stateHash(), totalBytes, writtenBytes };
+  });
+  expect(buffered).toEqual(oneByOne);
+  return buffered.reply;
+}
+
+describe("A restored stream", () => {
+  it("has the pages and sizes of one whose entries were appended one by one", () => {
+    const entries = fc.array(entry, { minLength: 1, maxLength: 300, size: "max" });
+    const property = fc.property(entries, fc.constantFrom(0, 100, 4096), (all, rowBytes) => {
+      const reply = expectSameAsOneByOne(payloadOf(all), ({ evaluator }) => {
+        evaluator.keyspace.limits.streamNodeBytesMax = rowBytes;
+      });
+      expect(reply).toBe("OK");
+    });
+    fc.assert(property, { numRuns: scaled(20) });
+  });
+
+  it("is refused at the same entry when memory runs out", () => {
+    const payload = payloadOf(Array.from({ length: 90 }, () => ["field", "x".repeat(30)]));
+    const replies = [3000, 5000, 100_000].map((roomBytes) =>
+      expectSameAsOneByOne(payload, ({ evaluator }) => {
+        const { sizes } = evaluator.keyspace;
+        evaluator.ceilingBytes = 0;
+        // Leaves only this much room once the first page exists.
+        vi.spyOn(sizes, "extraBytes", "get").mockImplementation(() =>
+          sizes.writtenBytes === 0 ? 0 : MEMORY_ROOM_BYTES_MIN - roomBytes,
+        );
+      }),
+    );
+    expect(replies).toEqual([expect.stringMatching(/^-OOM/), expect.stringMatching(/^-OOM/), "OK"]);
+  });
+});
+
+it("Each pending entry of a payload is added once and claimed once, in any order", () => {
+  const numbers = fc.array(fc.nat(60), { maxLength: 80, size: "max" });
+  const idOf = (number: number): Buffer => Buffer.alloc(16, number);
+  const property = fc.property(numbers, numbers, fc.boolean(), (added, claimed, isSorted) => {
+    const pending = new RestoredPending();
+    const expected = new Set<number>();
+    for (const number of isSorted ? [...new Set(added)].toSorted((a, b) => a - b) : added) {
+      const isNew = pending.add({ id: idOf(number), deliveredAtMs: number, deliveries: number });
+      expect(isNew).toBe(!expected.has(number));
+      expected.add(number);
+    }
+    for (const number of claimed) {
+      const deliveries = pending.claim(idOf(number)) ? pending.deliveries : null;
+      expect(deliveries).toBe(expected.delete(number) ? number : null);
+    }
+    expect(pending.unclaimed).toBe(expected.size);
+  });
+  fc.assert(property, { numRuns: scaled(50) });
+});
