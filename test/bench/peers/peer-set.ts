@@ -77,12 +77,17 @@ export class PeerSet {
       await running.followLeader?.();
       return running;
     }
-    const folder = join(this.#folder, `${name}-${this.#startCount++}`);
-    mkdirSync(folder, { recursive: true, mode: 0o700 });
-    const peer = await this.#starters[name](folder);
+    const peer = await this.#starters[name](this.newFolder(name));
     this.#running.set(name, peer);
     this.#versions.set(peer.name, peer.version);
     return peer;
+  }
+
+  /** An empty folder on the disk that is measured. */
+  newFolder(name: string): string {
+    const folder = join(this.#folder, `${name}-${this.#startCount++}`);
+    mkdirSync(folder, { recursive: true, mode: 0o700 });
+    return folder;
   }
 
   /** Stops all but the named ones, so that idle servers take nothing from those measured. */

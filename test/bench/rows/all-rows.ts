@@ -8,7 +8,9 @@ import { largeValueRows } from "./large-value-rows.ts";
 import { memoryRows } from "./memory-rows.ts";
 import { messageRows } from "./message-rows.ts";
 import { readRowsOf } from "./read-rows.ts";
+import { restoreRows } from "./restore-rows.ts";
 import type { Row } from "./row.ts";
+import { startRows } from "./start-rows.ts";
 import { tlsRows } from "./tls-rows.ts";
 import { writeRows } from "./write-rows.ts";
 
@@ -19,6 +21,8 @@ export const allRows: readonly Row[] = [
   ...bareRows,
   ...messageRows,
   ...collectionRows,
+  ...restoreRows,
+  ...startRows,
   ...handoverRows,
   ...accessRows,
   ...tlsRows,

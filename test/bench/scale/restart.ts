@@ -14,7 +14,7 @@ import { fill } from "./sizes.ts";
 const START_TIMEOUT_MS = 300_000;
 const LOOK_MS = 5;
 
-interface Restarted {
+export interface Restarted {
   readonly name: string;
   readonly port: number;
   readonly start: () => ServerProcess;
@@ -27,30 +27,32 @@ export async function measureRestarts(
   rounds: number,
 ): Promise<ReadonlyMap<string, number>> {
   const servers = [
-    await ferrite(folder),
-    await redis(folder, "redis, AOF as it rewrites it", []),
-    await redis(folder, "redis, AOF of commands", ["--auto-aof-rewrite-percentage", "0"]),
+    await restartedFerrite(folder),
+    await restartedRedis(folder, "redis, AOF as it rewrites it", []),
+    await restartedRedis(folder, "redis, AOF of commands", ["--auto-aof-rewrite-percentage", "0"]),
   ];
-  for (const server of servers) {
-    await whileRunning(server, 0, async () => {
-      await fill(server.port, { keyCount, valueBytes: fullSettings.valueBytes });
-      // A child of redis-server would outlive it.
-      await waitUntil("the end of a rewrite", START_TIMEOUT_MS, async () => {
-        return (await infoField(server.port, "persistence", "aof_rewrite_in_progress")) !== "1";
-      });
-    });
-  }
+  for (const server of servers) await fillAndKill(server, keyCount);
   const times = servers.map((): number[] => []);
   for (let round = 0; round < rounds; round++) {
     for (const [at, server] of servers.entries()) {
-      times[at].push(await whileRunning(server, keyCount));
+      times[at].push(await timeRestart(server, keyCount));
     }
   }
   return new Map(servers.map(({ name }, at) => [name, median(times[at])]));
 }
 
+export async function fillAndKill(server: Restarted, keyCount: number): Promise<void> {
+  await timeRestart(server, 0, async () => {
+    await fill(server.port, { keyCount, valueBytes: fullSettings.valueBytes });
+    // A child of redis-server would outlive it.
+    await waitUntil("the end of a rewrite", START_TIMEOUT_MS, async () => {
+      return (await infoField(server.port, "persistence", "aof_rewrite_in_progress")) !== "1";
+    });
+  });
+}
+
 /** Resolves to the time that it took to have so many keys. It is killed at the end. */
-async function whileRunning(
+export async function timeRestart(
   { name, port, start }: Restarted,
   keyCount: number,
   work?: () => Promise<void>,
@@ -74,7 +76,7 @@ async function whileRunning(
   }
 }
 
-async function ferrite(folder: string): Promise<Restarted> {
+export async function restartedFerrite(folder: string): Promise<Restarted> {
   const port = await freePortBase([0, 1]);
   const args = [await ferriteProgram(), "start", "--data-dir", join(folder, "restarted")];
   args.push("--port", String(port), "--http-port", String(port + 1));
@@ -83,7 +85,11 @@ async function ferrite(folder: string): Promise<Restarted> {
   return { name: "ferrite", port, start };
 }
 
-async function redis(folder: string, name: string, more: readonly string[]): Promise<Restarted> {
+export async function restartedRedis(
+  folder: string,
+  name: string,
+  more: readonly string[],
+): Promise<Restarted> {
   const port = await freePortBase([0]);
   const data = join(folder, `restarted-${port}`);
   mkdirSync(data, { mode: 0o700 });
