@@ -135,6 +135,7 @@ export function newReplica(life: ReplicaLife): Replica {
       clock: new ContinuousClock(clock, () => undefined),
       random: () => random.next(),
       defer: (run) => schedule.after(options.roundAfterMs ?? ROUND_AFTER_MS, () => ticker.run(run)),
+      after: (delayMs, run) => schedule.after(delayMs, run),
       log: life.writer,
       logCursor: logCursorOf(life),
       snapshots: opened.snapshots,

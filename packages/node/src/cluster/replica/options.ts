@@ -165,6 +165,8 @@ export interface ReplicaPorts {
   random(): number;
   /** Runs soon, after the I/O that is ready now. */
   defer(run: () => void): void;
+  /** A timer for delays shorter than a tick. */
+  after(delayMs: number, run: () => void): void;
   /** For the log's cache, as for the keyspace. */
   readonly touchMemory?: TouchMemory;
   readonly log: LogWriter;

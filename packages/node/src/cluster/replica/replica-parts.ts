@@ -232,6 +232,9 @@ export class ReplicaParts {
       holds: (sizeBytes, appendedBytes) => this.eviction.holds(sizeBytes, appendedBytes),
       random: () => ports.random(),
       send: (to, payload) => ports.transport.send(to, payload),
+      monotonicMs: () => ports.clock.monotonicMs(),
+      after: (delayMs, run) => ports.after(delayMs, run),
+      planRound: () => this.rounds.plan(),
     });
     const firstRequestId = 1 + Math.floor(ports.random() * REQUEST_ID_START_MAX);
     this.eviction = new Evictor(

@@ -106,6 +106,8 @@ export class RoundWork {
     const { outgoing, writes, applied, reads, snapshots } = this.#parts;
     if (ready.roleChange !== null) this.#changeRole(ready.roleChange);
     for (const message of ready.messages) outgoing.message(message);
+    // Waking the log thread can preempt this one, and the followers' path to the commit is longer than the local disk's.
+    if (ready.entries.length > 0 && ready.messages.length > 0) this.#ports.transport.flush();
     writes.persist(ready);
     applied.push(ready.committed);
     for (const read of ready.reads) reads.confirmed(read);

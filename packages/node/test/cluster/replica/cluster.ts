@@ -113,6 +113,7 @@ export class TestNode {
           },
           random: () => cluster.random(),
           defer: (run) => cluster.after(0.01, () => life === this.life && ticker.run(run)),
+          after: (delayMs, run) => cluster.after(delayMs, () => life === this.life && run()),
           log: this.disk.log(later),
           logCursor: (index, termAt) => this.disk.cursor(index, termAt, later),
           snapshots,

@@ -154,6 +154,7 @@ export async function openReplica(options: OpenReplicaOptions): Promise<RunningR
       clock: new ContinuousClock(machineTime, (suspendedMs) => signals.suspended(suspendedMs)),
       random: () => Math.random(),
       defer: (run) => void setImmediate(() => failStop.run(() => ticker.run(run))),
+      after: (delayMs, run) => void setTimeout(run, delayMs),
       touchMemory,
       log: signals.delays.ofLog(failStop.log(writer)),
       logCursor: (index, termAt) => writer.cursor(index, termAt),

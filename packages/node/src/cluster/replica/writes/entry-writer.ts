@@ -13,6 +13,7 @@ import {
   type BatchKind,
   stampMemoryCeiling,
 } from "../../../engine/state-machine/batch.ts";
+import { CommitPush, type CommitPushPorts } from "./commit-push.ts";
 import { EntryRoom } from "./entry-room.ts";
 import { ExpiryCycle, UserExpiryCycle } from "./expiry-cycle.ts";
 import { ForwardedWrites } from "./forwarding.ts";
@@ -22,7 +23,7 @@ import { WaitingWrites } from "./waiting-writes.ts";
 import type { StateMachine } from "../../../engine/state-machine/state-machine.ts";
 import type { PeerPayload } from "../transport.ts";
 
-export interface EntryWriterPorts {
+export interface EntryWriterPorts extends Omit<CommitPushPorts, "push"> {
   readonly nodeId: NodeId;
   readonly core: RaftCoreApi;
   readonly clock: LogicalClock;
@@ -46,6 +47,7 @@ export class EntryWriter {
   /** Of those that have written: made once, as every batch is compared with it. */
   readonly #nodeKeys: Map<NodeId, string> = new Map();
   readonly #forwarded: ForwardedWrites;
+  readonly #commitPush: CommitPush;
   readonly #room: EntryRoom;
   readonly #waiting: WaitingWrites;
   /** Leader only: whether keys whose time is up are looked for. */
@@ -58,6 +60,7 @@ export class EntryWriter {
   constructor(ports: EntryWriterPorts) {
     this.#ports = ports;
     this.ownKey = keyOf(ports.nodeId);
+    this.#commitPush = new CommitPush({ ...ports, push: () => ports.core.pushCommit() });
     this.#room = new EntryRoom(() => ports.machine());
     this.#waiting = new WaitingWrites({
       holds: (sizeBytes) => ports.holds(sizeBytes, this.#room.appendedSizeBytes),
@@ -68,7 +71,7 @@ export class EntryWriter {
       hasSpace: () => ports.hasSpace(),
       appliedSequence: (originKey, incarnation) =>
         ports.machine().sessions.sequenceOf(originKey, incarnation),
-      propose: (batch, writes) => this.#append(batch, writes),
+      propose: (batch, writes, origin) => this.#append(batch, writes, origin),
       timeMs: () => ports.clock.nowMs(),
       seed: () => this.#seed(),
       hurry: (node) => ports.core.pushCommit(node),
@@ -102,9 +105,7 @@ export class EntryWriter {
   /** Leader only: the others hear of it when no append follows. True when a round is to follow. */
   tellCommit(): boolean {
     const { core } = this.#ports;
-    if (core.role() !== "leader") return false;
-    const ends = { commitIndex: core.commitIndex(), lastIndex: core.lastIndex() };
-    return this.#forwarded.tellCommit(ends, () => core.pushCommit());
+    return core.role() === "leader" && this.#commitPush.check(core.commitIndex(), core.lastIndex());
   }
 
   /** Hands one of this node's batches to the leader. False when it can not be taken now. */
@@ -119,7 +120,7 @@ export class EntryWriter {
     // Bytes that went to a log or to another node once must not change: the new stamp goes on a copy.
     const bytes = batch.attempts > 0 || batch.logged ? Buffer.from(batch.bytes) : batch.bytes;
     stamp(bytes, { timeMs: clock.nowMs(), seed: this.#seed() });
-    const { accepted } = this.#append(bytes, batch.clients.length);
+    const { accepted } = this.#append(bytes, batch.clients.length, nodeId);
     if (accepted) {
       batch.logged = true;
       batch.placedInTerm = core.term();
@@ -177,7 +178,7 @@ export class EntryWriter {
   }
 
   /** Appends what clients write. */
-  #append(batch: Buffer, writes: number): ProposeResult {
+  #append(batch: Buffer, writes: number, origin: NodeId): ProposeResult {
     const { core } = this.#ports;
     const { length } = batch;
     if (!this.#room.isFor(writes, length)) {
@@ -185,7 +186,9 @@ export class EntryWriter {
     }
     stampMemoryCeiling(batch, this.#ports.memoryCeilingBytes());
     const result = core.propose(batch);
-    if (result.accepted) this.#room.appended(result.index, writes, batch.length);
+    if (!result.accepted) return result;
+    this.#room.appended(result.index, writes, batch.length);
+    this.#commitPush.appended(origin);
     return result;
   }
 

@@ -13,7 +13,7 @@ export interface ForwardTarget {
   /** The newest batch of this stream that this node has applied; 0 when none of this incarnation was. */
   appliedSequence(originKey: string, incarnation: number): number;
   /** Appends stamped bytes that hold so many writes. */
-  propose(batch: Buffer, writes: number): ProposeResult;
+  propose(batch: Buffer, writes: number, origin: NodeId): ProposeResult;
   timeMs(): number;
   seed(): number;
   /** The node is to have what was appended, and the commit index, at once: clients of it wait. */
@@ -38,10 +38,6 @@ export class ForwardedWrites {
 
   /** Per node, the newest index that clients of it wait for. */
   readonly #awaited: Map<NodeId, number> = new Map();
-  /** The newest commit index that all nodes were told without being asked. */
-  #told = 0;
-  /** The newest commit index behind which there was nothing when it was looked at. */
-  #drainedAt = 0;
 
   constructor(target: ForwardTarget) {
     this.#target = target;
@@ -59,27 +55,6 @@ export class ForwardedWrites {
       this.#target.hurry(node);
       if (commitIndex >= index) this.#awaited.delete(node);
     }
-  }
-
-  /**
-   * The other nodes hear of a new commit index with the next append. When none is on its
-   * way by the next round they hear of it then: who writes here and then reads there should not find the past for the
-   * rest of a tick. A round later, because the clients that were answered meanwhile write again: with the next append the
-   * news costs nobody a message of its own. True when there is to be a next round for that.
-   */
-  tellCommit(
-    log: { readonly commitIndex: number; readonly lastIndex: number },
-    push: () => void,
-  ): boolean {
-    const { commitIndex } = log;
-    if (commitIndex < log.lastIndex || commitIndex === this.#told) return false;
-    if (commitIndex !== this.#drainedAt) {
-      this.#drainedAt = commitIndex;
-      return true;
-    }
-    this.#told = commitIndex;
-    push();
-    return false;
   }
 
   /**
@@ -108,7 +83,7 @@ export class ForwardedWrites {
     // Its predecessor was refused or lost: apply would only drop this one.
     if (run !== undefined && sequence > run.next) return refusal("gap");
     stamp(bytes, { timeMs: this.#target.timeMs(), seed: this.#target.seed() });
-    const result = this.#target.propose(bytes, this.#reader.count);
+    const result = this.#target.propose(bytes, this.#reader.count, from);
     if (!result.accepted) return refusal(result.reason === "notLeader" ? "notLeader" : "busy");
     const first = run !== undefined && sequence === run.next ? run.first : sequence;
     this.#appended.set(from, { incarnation, first, next: sequence + 1 });
