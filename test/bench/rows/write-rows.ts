@@ -1,6 +1,7 @@
 import type { LoadKind } from "../load/job.ts";
 import { runLoad } from "../load/run-load.ts";
 import type { PeerName } from "../peers/peer-set.ts";
+import { costOf } from "../scale/server-cost.ts";
 import type { Measurement, Round, Row, Side } from "./row.ts";
 
 /** What is written, and how. */
@@ -56,7 +57,7 @@ function againstRedis(
   const load = { connections, pipeline, port: 0 };
   return {
     id,
-    title: `SET, ${connections} clients${pipelined}`,
+    title: `SET, ${connections} client${connections > 1 ? "s" : ""}${pipelined}`,
     unit: "op/s",
     ours: writeSide(peer, peer, { kind: "set", ...load }),
     theirs: writeSide("redis, AOF always, SET + WAIT 1", "replicatedRedis", {
@@ -123,8 +124,41 @@ const throughFollower = (peer: PeerName): Row => ({
   once: false,
 });
 
+const oneClientAtFollower = (peer: PeerName): Row => ({
+  ...againstRedis(peer, "set-1-follower", 1, 1, { floor: 0.5, goal: 0.75 }),
+  title: "SET through a follower, 1 client",
+  ours: writeSide(peer, peer, { kind: "set", connections: 1, pipeline: 1, port: 1 }),
+});
+
+/** The CPU time of all three servers per SET. */
+function cpuTimeRow(id: string, pipeline: number, bars: Pick<Row, "floor" | "goal">): Row {
+  const side = (label: string, peer: PeerName, kind: LoadKind): Side => ({
+    label,
+    peer,
+    measure: async (round) => {
+      const { warmupMs, durationMs, keyCount, valueBytes } = round.settings;
+      const sizes = { warmupMs, durationMs, keyCount, valueBytes };
+      const job = { kind, connections: 50, pipeline, seed: round.number + 1, ...sizes };
+      const { requestUs, load } = await costOf(await round.peers.get(peer), job);
+      return { value: requestUs, details: { operationsPerSecond: load.operationsPerSecond } };
+    },
+  });
+  return {
+    id,
+    title: `CPU time per SET, 50 clients${pipeline > 1 ? `, pipeline ${pipeline}` : ""}`,
+    unit: "µs",
+    ours: side("ferrite", "ferrite", "set"),
+    theirs: side("redis, AOF always, SET + WAIT 1", "replicatedRedis", "setWait"),
+    ...bars,
+    moreIsBetter: false,
+    once: false,
+  };
+}
+
 export const setRowsOf = (peer: PeerName): readonly Row[] => [
   throughFollower(peer),
+  againstRedis(peer, "set-1", 1, 1, { floor: 0.63, goal: 1 }),
+  oneClientAtFollower(peer),
   againstRedis(peer, "set-50", 50, 1, { floor: 1.25, goal: 1.7 }),
   againstRedis(peer, "set-200", 200, 1, { floor: 1.5, goal: 2.2 }),
   againstRedis(peer, "set-50-p16", 50, 16, { floor: 1.5, goal: 2.3 }),
@@ -133,6 +167,8 @@ export const setRowsOf = (peer: PeerName): readonly Row[] => [
 /** In groups by the other side, so that each is started once. */
 export const writeRows: readonly Row[] = [
   ...setRowsOf("ferrite"),
+  cpuTimeRow("set-50-cpu", 1, { floor: 1.25, goal: 0.9 }),
+  cpuTimeRow("set-50-p16-cpu", 16, { floor: 1.25, goal: 0.9 }),
   transactions,
   againstEtcd("set-etcd-50", 50, { floor: 4, goal: 7 }),
   againstEtcd("set-etcd-200", 200, { floor: 5, goal: 8 }),
