@@ -1,8 +1,10 @@
 #!/usr/bin/env node
 /** The program `ferrite`: what has to happen before the rest of it is loaded. */
+import { setFlagsFromString } from "node:v8";
 import { releaseProblem } from "./node-release.ts";
 import { beginAnew } from "./start/begin-anew.ts";
 import { useCompiledCode } from "./start/compiled-code.ts";
+import { resetYoungGenerationOption } from "./start/young-generation.ts";
 
 const problem = releaseProblem(process.versions.node);
 if (problem !== null) {
@@ -10,7 +12,10 @@ if (problem !== null) {
   process.exit(1);
 }
 
-if (process.argv[2] === "start") beginAnew(process);
+if (process.argv[2] === "start") {
+  beginAnew(process);
+  resetYoungGenerationOption(process.execArgv, setFlagsFromString);
+}
 useCompiledCode(import.meta.dirname);
 
 await import("./main.ts");

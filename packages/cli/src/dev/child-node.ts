@@ -4,6 +4,7 @@ import { closeSync, openSync } from "node:fs";
 import { availableParallelism } from "node:os";
 import { engineThreadWords } from "../start/engine-threads.ts";
 import { withHugePages } from "../start/huge-pages.ts";
+import { youngGenerationOptions } from "../start/young-generation.ts";
 import type { FromNode, NodeStatus, ToNode } from "../start/supervision.ts";
 import type { World } from "../world.ts";
 import type { PlannedNode } from "./plan.ts";
@@ -42,9 +43,10 @@ export class ChildNode {
     const log = openSync(plan.logFile, "a", 0o600);
     const { executable, args } = world.self;
     const threads = engineThreadWords(availableParallelism(), args, world.environment);
+    const heap = youngGenerationOptions(args, world.environment);
     this.#process = spawn(
       executable,
-      [...threads, ...args, "start", "--config", plan.configFile, "--supervised"],
+      [...threads, ...heap, ...args, "start", "--config", plan.configFile, "--supervised"],
       {
         stdio: ["ignore", log, log, "ipc"],
         env: withHugePages(world.environment) ?? world.environment,

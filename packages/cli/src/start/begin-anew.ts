@@ -3,6 +3,7 @@ import { availableParallelism } from "node:os";
 import { canExecve, type ExecveFacts } from "../execve-support.ts";
 import { engineThreadWords } from "./engine-threads.ts";
 import { hasToAskForHugePages, withHugePages, type Environment } from "./huge-pages.ts";
+import { youngGenerationOptions } from "./young-generation.ts";
 
 export interface Replaceable extends ExecveFacts {
   readonly env: Environment;
@@ -24,7 +25,10 @@ export function beginAnew(process: Replaceable, machine: Machine = thisMachine()
   if (process.connected === true || !canExecve(process)) return;
   const { env, execPath, execArgv, argv } = process;
   const environment = machine.asksForHugePages ? withHugePages(env) : null;
-  const words = engineThreadWords(machine.cores, execArgv, env);
+  const words = [
+    ...engineThreadWords(machine.cores, execArgv, env),
+    ...youngGenerationOptions(execArgv, env),
+  ];
   if (environment === null && words.length === 0) return;
   process.execve?.(
     execPath,

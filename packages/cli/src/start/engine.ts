@@ -36,7 +36,7 @@ export const ENGINE_FLAGS: readonly string[] = [
    */
   "--no-allocation-site-pretenuring",
   /*
-   * In a quiet moment V8 shrinks the young generation from 16 MiB to one, and doubles it whenever as much as it holds has survived. Of
+   * In a quiet moment V8 shrinks the young generation to 1 MiB, and doubles it whenever as much as it holds has survived. Of
    * requests next to nothing does: a node under load stayed at 2 MiB for minutes, and pauses each time that is full. So it grows in one step.
    */
   "--semi-space-growth-factor=16",

@@ -1,8 +1,10 @@
 import { expect, it, vi } from "vitest";
 import { beginAnew, type Replaceable } from "../../src/start/begin-anew.ts";
 import { hasToAskForHugePages, withHugePages } from "../../src/start/huge-pages.ts";
+import { resetYoungGenerationOption } from "../../src/start/young-generation.ts";
 
 const MADVISE = { cores: 8, asksForHugePages: hasToAskForHugePages("always [madvise] never\n") };
+const YOUNG = "--max-semi-space-size=8";
 const SMALL = { cores: 2, asksForHugePages: false };
 
 function aProcess(
@@ -12,7 +14,7 @@ function aProcess(
     platform: "linux",
     env: { LANG: "C" },
     execPath: "/usr/bin/node",
-    execArgv: ["--enable-source-maps"],
+    execArgv: [YOUNG],
     argv: ["node", "/opt/ferrite/bin.js", "start", "--port", "7000"],
     execve: vi.fn(),
     ...more,
@@ -24,7 +26,7 @@ it("begins a node anew with the same words, in an environment that asks for larg
   beginAnew(process, MADVISE);
   expect(process.execve).toHaveBeenCalledExactlyOnceWith(
     "/usr/bin/node",
-    ["/usr/bin/node", "--enable-source-maps", "/opt/ferrite/bin.js", "start", "--port", "7000"],
+    ["/usr/bin/node", YOUNG, "/opt/ferrite/bin.js", "start", "--port", "7000"],
     { LANG: "C", GLIBC_TUNABLES: "glibc.malloc.hugetlb=1" },
   );
 });
@@ -61,20 +63,35 @@ it.each([
   beginAnew(process, { ...SMALL, cores });
   expect(process.execve).toHaveBeenCalledExactlyOnceWith(
     "/usr/bin/node",
-    ["/usr/bin/node", `--v8-pool-size=${threads}`, ...process.argv.slice(1)],
+    ["/usr/bin/node", `--v8-pool-size=${threads}`, YOUNG, ...process.argv.slice(1)],
     { LANG: "C" },
   );
 });
 
 it("says how many threads once, and not against what somebody has set", () => {
   for (const process of [
-    aProcess({ execArgv: ["--v8-pool-size=1"] }),
-    aProcess({ execArgv: ["--v8_pool_size", "6"] }),
+    aProcess({ execArgv: ["--v8-pool-size=1", YOUNG] }),
+    aProcess({ execArgv: ["--v8_pool_size", "6", YOUNG] }),
     aProcess({ env: { NODE_OPTIONS: "--max-old-space-size=512 --v8-pool-size=4" } }),
   ]) {
     beginAnew(process, SMALL);
     expect(process.execve).not.toHaveBeenCalled();
   }
+});
+
+it("limits the young generation on any machine, unless the operator has", () => {
+  const large = { cores: 8, asksForHugePages: false };
+  const plain = aProcess({ execArgv: [] });
+  const limited = aProcess({ execArgv: [], env: { NODE_OPTIONS: "--max_semi_space_size=32" } });
+  for (const process of [plain, limited]) beginAnew(process, large);
+  expect(plain.execve.mock.calls[0][1]).toContain(YOUNG);
+  expect(limited.execve).not.toHaveBeenCalled();
+});
+
+it("keeps the limit of the young generation from worker threads", () => {
+  const setFlags = vi.fn();
+  for (const execArgv of [[], [YOUNG]]) resetYoungGenerationOption(execArgv, setFlags);
+  expect(setFlags).toHaveBeenCalledExactlyOnceWith("--max-semi-space-size=0");
 });
 
 it.each([
