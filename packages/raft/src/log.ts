@@ -231,7 +231,7 @@ export class RaftLog {
       const one = this.#entries[index - this.firstIndex];
       if (one instanceof EntryPack) return this.#packed.forgetBefore(one.startOf(index));
     }
-    return this.#packed.forgetBefore(this.#packed.end);
+    return this.#packed.clear();
   }
 }
 

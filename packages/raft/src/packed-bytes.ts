@@ -75,4 +75,10 @@ export class PackedBytes {
     for (const chunk of this.#chunks.splice(0, count)) this.#memory.giveBack(chunk);
     this.#start += count * chunkBytes;
   }
+
+  /** Gives back all chunks, including the partly filled one. */
+  clear(): void {
+    this.#end = this.#start + this.#chunks.length * this.#memory.chunkBytes;
+    this.forgetBefore(this.#end);
+  }
 }

@@ -10,7 +10,8 @@ export const EXTRA_CHUNKS = 4;
 
 export class CacheMemory implements LogMemory {
   readonly chunkBytes: number = CHUNK_BYTES;
-  readonly #supply: ChunkSupply;
+  readonly #touch: TouchMemory | undefined;
+  #supply: ChunkSupply;
   readonly #keptChunksMax: number;
   readonly #spare: Buffer[] = [];
   /** In the log or spare. */
@@ -20,7 +21,8 @@ export class CacheMemory implements LogMemory {
   constructor(cacheBytesMax: number, touch: TouchMemory | undefined) {
     this.#keptChunksMax = Math.ceil(cacheBytesMax / CHUNK_BYTES) + EXTRA_CHUNKS;
     // A small cache has all its chunks soon, and would leave most of a region unused.
-    this.#supply = new ChunkSupply(this.#keptChunksMax < REGION_CHUNKS ? undefined : touch);
+    this.#touch = this.#keptChunksMax < REGION_CHUNKS ? undefined : touch;
+    this.#supply = new ChunkSupply(this.#touch);
   }
 
   take(): Buffer {
@@ -37,5 +39,13 @@ export class CacheMemory implements LogMemory {
     }
     this.#chunkCount -= 1;
     this.#supply.giveBack(chunk);
+  }
+
+  /** Leaves all memory to the garbage collector, unless the log still uses a chunk. */
+  release(): void {
+    if (this.#spare.length < this.#chunkCount) return;
+    this.#spare.length = 0;
+    this.#chunkCount = 0;
+    this.#supply = new ChunkSupply(this.#touch);
   }
 }

@@ -389,6 +389,7 @@ export class ReplicaParts {
       core: this.core,
       log: ports.log,
       cacheBytesMax: limits.logCacheBytesMax,
+      memory,
       snapshotLogBytes: () => this.snapshots.thresholdBytes,
       isDiskFull: () => this.service.isDiskFull,
     });

@@ -316,6 +316,7 @@ export class Replica implements WritePath, TransportEvents {
     this.#ports.safeMode?.tick();
     this.snapshots.tick();
     this.#parts.stored.tick();
+    this.#parts.retention.releaseIdleCache(this.machine.appliedIndex, nowMs);
     this.#parts.retention.trimDisk();
     this.copies.check();
     this.#parts.blockedWrites.tick();

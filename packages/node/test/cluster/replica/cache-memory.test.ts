@@ -17,3 +17,14 @@ it.each([
   expect(new Set(second).size).toBe(count);
   expect(second.filter((chunk) => first.includes(chunk)).length).toBe(again);
 });
+
+it("lets go of its chunks only when the log uses none", () => {
+  const memory = new CacheMemory(CACHE_CHUNKS * CHUNK_BYTES, undefined);
+  const [first, second] = [memory.take(), memory.take()];
+  memory.giveBack(first);
+  memory.release();
+  expect(memory.take() === first).toBe(true);
+  for (const chunk of [first, second]) memory.giveBack(chunk);
+  memory.release();
+  expect([first, second].includes(memory.take())).toBe(false);
+});

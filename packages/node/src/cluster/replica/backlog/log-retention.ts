@@ -10,10 +10,18 @@ import type { LogWriter } from "@ferrite/storage";
 /** For a follower that answers: so many times the log between two snapshots, as one may have to be taken, sent and read meanwhile. */
 export const BACKLOG_SNAPSHOTS_MAX = 4;
 
+/** The cache is released when no entry has been applied for this long. */
+export const CACHE_IDLE_MS = 10_000;
+/** A smaller cache is not worth the garbage collection that frees it. */
+export const RELEASED_BYTES_MIN: number = 8 * 1024 * 1024;
+/** The default limit. An operator raises it so that an archiver can catch up after an outage, so a larger cache is never released. */
+export const RELEASED_CACHE_BYTES_MAX: number = 64 * 1024 * 1024;
+
 export interface LogRetentionPorts {
   readonly core: Pick<RaftCoreApi, "status" | "logBytes" | "compact">;
   readonly log: Pick<LogWriter, "compact">;
   readonly cacheBytesMax: number;
+  readonly memory: { release(): void };
   /** Of log, after which the next snapshot is due. */
   snapshotLogBytes(): number;
   isDiskFull(): boolean;
@@ -22,7 +30,11 @@ export interface LogRetentionPorts {
 export class LogRetention {
   /** Up to here the disk may have nothing. */
   removedIndex: Index = 0;
+  /** An archiver has read this node's log. It can catch up only from the cache, which is therefore kept. */
+  isArchived = false;
   readonly #ports: LogRetentionPorts;
+  #idleIndex: Index = 0;
+  #idleSinceMs = 0;
   #snapshotIndex: Index = 0;
   /** What has left memory and not the disk, oldest first. */
   #stretches: { readonly lastIndex: Index; readonly sizeBytes: number }[] = [];
@@ -34,11 +46,31 @@ export class LogRetention {
   /** Keeps the entries held in memory within their limit. */
   trimCache(appliedIndex: Index): void {
     const { core, cacheBytesMax } = this.#ports;
-    const heldBytes = core.logBytes();
-    if (heldBytes <= cacheBytesMax) return;
+    if (core.logBytes() <= cacheBytesMax) return;
     const { firstIndex } = core.status();
     const lastIndex = firstIndex + Math.floor((appliedIndex - firstIndex) / 2);
-    if (lastIndex < firstIndex) return;
+    if (lastIndex >= firstIndex) this.#evictTo(lastIndex);
+  }
+
+  /** Once a tick. Empties the cache of an idle node, unless a follower or an archiver may need it. */
+  releaseIdleCache(appliedIndex: Index, nowMs: number): void {
+    if (appliedIndex !== this.#idleIndex) {
+      this.#idleIndex = appliedIndex;
+      this.#idleSinceMs = nowMs;
+    }
+    if (nowMs - this.#idleSinceMs < CACHE_IDLE_MS || this.isArchived) return;
+    const { core, cacheBytesMax, memory } = this.#ports;
+    if (core.logBytes() < RELEASED_BYTES_MIN || cacheBytesMax > RELEASED_CACHE_BYTES_MAX) return;
+    for (const { matchIndex } of core.status().progress.values()) {
+      if (matchIndex < appliedIndex) return;
+    }
+    this.#evictTo(appliedIndex);
+    memory.release();
+  }
+
+  #evictTo(lastIndex: Index): void {
+    const { core } = this.#ports;
+    const heldBytes = core.logBytes();
     core.compact(lastIndex);
     const sizeBytes = heldBytes - core.logBytes();
     if (sizeBytes > 0) this.#stretches.push({ lastIndex, sizeBytes });

@@ -137,6 +137,7 @@ export class SnapshotKeeper {
       monotonicMs: () => clock.monotonicMs(),
       confirm: (done) => options.confirmRead(done),
       appliedEntries: (after, bytesMax) => {
+        options.retention.isArchived = true;
         const entries = this.#core.appliedEntries(after, bytesMax);
         return entries && (safeMode?.admitAll(entries) ?? entries);
       },

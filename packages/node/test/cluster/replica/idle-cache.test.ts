@@ -1,0 +1,73 @@
+/** An idle node releases its log cache, unless a follower or an archiver may need it. */
+import { expect, it } from "vitest";
+import {
+  CACHE_IDLE_MS,
+  RELEASED_BYTES_MIN,
+  RELEASED_CACHE_BYTES_MAX,
+} from "../../../src/cluster/replica/backlog/log-retention.ts";
+import { TestCluster, type TestNode } from "./cluster.ts";
+
+const VALUE_BYTES = 512 * 1024;
+
+function scene(logCacheBytesMax = RELEASED_CACHE_BYTES_MAX) {
+  const cluster = new TestCluster(3, { logCacheBytesMax, snapshotLogBytes: 2 ** 30 });
+  cluster.settle();
+  const leader = cluster.leader();
+  const write = (bytes: number): void => {
+    for (let done = 0; done < bytes; done += VALUE_BYTES) {
+      const pending = leader.write(0, "SET", "key", `${done}`.padEnd(VALUE_BYTES));
+      cluster.runUntil("a write", () => pending.outcome !== null);
+      expect(pending.outcome).toBe("+OK\r\n");
+    }
+  };
+  const idle = (): void => cluster.run(CACHE_IDLE_MS + 1000);
+  return { cluster, leader, followers: cluster.followers(), write, idle };
+}
+
+const isCached = ({ replica }: TestNode): boolean => replica.core.logBytes() >= VALUE_BYTES;
+
+it("releases the cache on every idle node, and fills it again", () => {
+  const { cluster, leader, followers, write, idle } = scene();
+  const nodes = [leader, ...followers];
+  for (let round = 0; round < 2; round++) {
+    write(RELEASED_BYTES_MIN);
+    cluster.run(CACHE_IDLE_MS - 1000);
+    expect(nodes.map(isCached)).toEqual([true, true, true]);
+    idle();
+    expect(nodes.map(isCached)).toEqual([false, false, false]);
+  }
+  expect(new Set(nodes.map(({ replica }) => replica.machine.stateHash())).size).toBe(1);
+});
+
+it.each([
+  ["a small cache", RELEASED_BYTES_MIN / 2, RELEASED_CACHE_BYTES_MAX],
+  ["a cache whose limit was raised", RELEASED_BYTES_MIN, RELEASED_CACHE_BYTES_MAX + 1],
+])("keeps %s", (_, bytes, limit) => {
+  const { leader, write, idle } = scene(limit);
+  write(bytes);
+  idle();
+  expect(isCached(leader)).toBe(true);
+});
+
+it("keeps the leader's cache until a partitioned follower has caught up", () => {
+  const { cluster, leader, followers, write, idle } = scene();
+  cluster.isolate(followers[0]);
+  write(RELEASED_BYTES_MIN);
+  idle();
+  expect(isCached(leader)).toBe(true);
+  cluster.heal();
+  idle();
+  expect(followers[0].appliedIndex).toBe(leader.appliedIndex);
+  expect(isCached(leader)).toBe(false);
+});
+
+it("keeps the cache of a node whose log an archiver has read", () => {
+  const { leader, followers, write, idle } = scene();
+  const { backups } = followers[0].replica.snapshots;
+  backups.follow("archiver", { hasGone: () => false });
+  backups.log("archiver", followers[0].appliedIndex);
+  backups.end("archiver");
+  write(RELEASED_BYTES_MIN);
+  idle();
+  expect([leader, followers[0]].map(isCached)).toEqual([false, true]);
+});
