@@ -362,6 +362,8 @@ describe("afterwards", () => {
   });
 
   it("none of them is in the heap of the log's thread, nor in that of any other but for the configuration (F101)", async () => {
+    // The hashing thread runs only for a while after a job.
+    await ok("ACL", "SETUSER", "hashed", ">a password that is no canary");
     for (const node of NODES) process.kill(cluster.pid(node), "SIGUSR2");
     await until("heap snapshots are written", () =>
       cluster.nodes.every(({ name }) => existsSync(join(heaps, name, "main.heapsnapshot"))),
@@ -377,8 +379,6 @@ describe("afterwards", () => {
         found.push(...canaries.in(bytes, `the heap of ${name} of ${node.name}`));
       }
     }
-    // This thread starts on demand.
-    kinds.delete("busy-worker.js.heapsnapshot");
     expect([...kinds].sort()).toEqual([
       "hashing-worker.js.heapsnapshot",
       "log-worker.js.heapsnapshot",

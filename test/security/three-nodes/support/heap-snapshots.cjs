@@ -25,7 +25,10 @@ if (threads.isMainThread) {
     renameSync(`${path}.part`, `${path}.heapsnapshot`);
   };
   process.on("SIGUSR2", async () => {
-    for (const { name, worker } of workers) await write(name, await worker.getHeapSnapshot());
+    for (const { name, worker } of workers) {
+      // An idle hashing thread exits.
+      if (worker.threadId !== -1) await write(name, await worker.getHeapSnapshot());
+    }
     await write("main", getHeapSnapshot());
   });
 }

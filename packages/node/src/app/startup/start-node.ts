@@ -206,7 +206,7 @@ async function assemble(starting: Starting, parts: Parts): Promise<NodeHandle> {
     { config, hasPeerCertificates, nodeId: identity.id, genesis: links.genesis },
     { isAlone: isAlone(running, identity.id), isRestored },
   );
-  const probes = await startProbes({ config, links, running, logger });
+  const probes = await startProbes({ config, links, running, thread: safeMode.recorder, logger });
   if (probes !== null) parts.add("pings", () => probes.stop());
   const view = new LiveReplicaView({
     logger,
@@ -267,7 +267,7 @@ async function assemble(starting: Starting, parts: Parts): Promise<NodeHandle> {
   );
   if (starting.ownsProcess) {
     const endCollecting = collectWhenIdle(
-      () => view.keyspace.usedBytes,
+      () => view.keyspace.usedBytes + running.replica.core.logBytes(),
       (err) =>
         logger.warn({ err }, "idle garbage collection is unavailable, so memory is returned later"),
     );

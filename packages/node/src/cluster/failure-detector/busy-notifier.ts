@@ -1,6 +1,6 @@
-/** Controls the thread that sends busy notices while commands block this node's event loop (busy-worker.ts). */
+/** Controls the busy notices that another thread sends while commands block this node's event loop (busy-watch.ts). */
 import type { KeyObject } from "node:crypto";
-import { Worker } from "node:worker_threads";
+import { MessageChannel, type MessagePort } from "node:worker_threads";
 import type { NodeId } from "@ferrite/raft";
 import type { HostPort } from "../../config/host-port.ts";
 import type { ServerLogger } from "../../platform/logging/server-logger.ts";
@@ -15,9 +15,17 @@ interface NoticeSender {
   readonly counter: BigUint64Array;
 }
 
-export interface BusyThreadData extends NoticeSender {
+export interface BusyWatchData extends NoticeSender {
   /** The number of the turn that is running commands, or 0 between such turns. */
   readonly turn: Int32Array;
+  /** Plans go to the thread, and errors come back. */
+  readonly port: MessagePort;
+}
+
+/** A thread whose event loop runs while the main one is blocked. */
+export interface BusyThread {
+  /** Transfers `data.port`, and calls `watchTurns` there. */
+  watchTurns(data: BusyWatchData): void;
 }
 
 /** What the thread has to know before the main thread blocks. */
@@ -31,26 +39,28 @@ export interface NoticePlan {
 export class BusyNotifier {
   /** The leader in the latest plan. */
   leader: NodeId | null = null;
-  readonly #data: BusyThreadData;
+  readonly #data: Omit<BusyWatchData, "port">;
+  readonly #thread: BusyThread;
   readonly #logger: ServerLogger;
-  #worker: Worker | null = null;
+  #port: MessagePort | null = null;
   #planText = "";
   #turnNumber = 0;
   #isStopped = false;
 
-  constructor(sender: NoticeSender, logger: ServerLogger) {
+  constructor(sender: NoticeSender, thread: BusyThread, logger: ServerLogger) {
     this.#data = { ...sender, turn: new Int32Array(new SharedArrayBuffer(4)) };
+    this.#thread = thread;
     this.#logger = logger;
   }
 
-  /** The thread starts with the first plan that has a receiver. */
+  /** The watch starts with the first plan that has a receiver. */
   plan(plan: NoticePlan): void {
     this.leader = plan.leader;
     const text = JSON.stringify([plan.leader, plan.keys.map(({ id }) => id), plan.receivers]);
     if (text === this.#planText || this.#isStopped) return;
     this.#planText = text;
-    if (plan.receivers.length > 0) this.#worker ??= this.#start();
-    this.#worker?.postMessage(plan, []);
+    if (plan.receivers.length > 0) this.#port ??= this.#start();
+    this.#port?.postMessage(plan, []);
   }
 
   turnBegins(): void {
@@ -65,33 +75,19 @@ export class BusyNotifier {
 
   stop(): void {
     this.#isStopped = true;
-    void this.#worker?.terminate();
+    this.#port?.close();
   }
 
-  #start(): Worker | null {
-    const file = import.meta.url.endsWith(".ts") ? "./busy-worker.ts" : "./busy-worker.js";
-    try {
-      const worker = new Worker(new URL(file, import.meta.url), {
-        execArgv: [],
-        env: {},
-        name: "ferrite-busy",
-        workerData: this.#data,
-        resourceLimits: { maxYoungGenerationSizeMb: 1 },
-      });
-      worker.on("error", (error) => this.#failed(error)).unref();
-      return worker;
-    } catch (error) {
-      this.#failed(error);
-      return null;
-    }
-  }
-
-  #failed(error: unknown): void {
-    this.#worker = null;
-    this.#logger.warn(
-      { err: error },
-      "The thread that sends busy notices failed, so a slow command can cause an election. " +
-        "It restarts with the next leader or within an hour",
-    );
+  #start(): MessagePort {
+    const { port1, port2 } = new MessageChannel();
+    port1.on("message", (err: unknown) => {
+      this.#logger.warn(
+        { err },
+        "cannot send busy notices, so a slow command can cause an election",
+      );
+    });
+    port1.unref();
+    this.#thread.watchTurns({ ...this.#data, port: port2 });
+    return port1;
   }
 }

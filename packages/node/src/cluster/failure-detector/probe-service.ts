@@ -11,7 +11,7 @@ import type { ServerLogger } from "../../platform/logging/server-logger.ts";
 import type { ProbeContact, ProbeLinks } from "../../engine/membership/probe-links.ts";
 import { AddressBook } from "./address-book.ts";
 import { BlockedMembers } from "./blocked-members.ts";
-import { BusyNotifier } from "./busy-notifier.ts";
+import { BusyNotifier, type BusyThread } from "./busy-notifier.ts";
 import { createProbeCounters, type ProbeCounters } from "./counters.ts";
 import { DatagramPort } from "./datagram-port.ts";
 import { KeyRotation } from "./key-rotation.ts";
@@ -52,6 +52,7 @@ export interface ProbedReplica {
 export interface ProbeServicePorts {
   readonly links: ProbeLinks;
   readonly replica: ProbedReplica;
+  readonly thread: BusyThread;
   readonly logger: ServerLogger;
   randomBytes(count: number): Buffer;
   /** The address of a host name. */
@@ -88,7 +89,7 @@ export class ProbeService implements LivenessView {
     this.#sealer = new Sealer(options.self, this.#session);
     const { self, host } = options;
     const sender = { self, host, session: this.#session, counter: this.#sealer.counter };
-    this.#notifier = new BusyNotifier(sender, ports.logger);
+    this.#notifier = new BusyNotifier(sender, ports.thread, ports.logger);
     this.#opener = new Opener(options.self, this.#keys, (id) => this.#contactOf(id));
     this.#rotation = new KeyRotation(this.#keys, ports);
     this.#addresses = new AddressBook((host) => ports.lookup(host));

@@ -34,9 +34,9 @@ const TELL_MEMBERS_MS = 20;
 const UNHEARD_MS_DEFAULT = 15_000;
 const RESTART_MS_MIN = 1000;
 const RESTART_MS_MAX = 60_000;
-/** The thread can have so much memory, and ends when it wants more. It uses about 40 MiB. */
+/** The thread can have so much memory, and ends when it wants more. It uses about 25 MiB. */
 const THREAD_HEAP_MIB_MAX = 128;
-const THREAD_YOUNG_HEAP_MIB_MAX = 8;
+const THREAD_YOUNG_HEAP_MIB_MAX = 2;
 
 export interface GossipServiceOptions extends GossipThreadData {
   /** host:port told to the others; null: `announceHost`, and the port that was opened. */

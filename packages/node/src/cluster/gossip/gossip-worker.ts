@@ -1,6 +1,7 @@
 /** The gossip thread: the agent of this node on libp2p. Started by gossip-service.ts only. */
 import { parentPort, workerData } from "node:worker_threads";
 import { listenProblem } from "../../platform/os/listen-trial.ts";
+import { shrinkHeapAfterLoading } from "../../platform/os/thread-memory.ts";
 import { lowerThreadPriority } from "../../platform/os/thread-priority.ts";
 import { GossipAgent } from "./gossip-agent.ts";
 import { IntroductionProofs, provenText } from "./introduction-proof.ts";
@@ -125,3 +126,4 @@ async function begin(): Promise<void> {
 }
 
 await begin();
+shrinkHeapAfterLoading();

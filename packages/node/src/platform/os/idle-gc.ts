@@ -17,7 +17,7 @@ export const GARBAGE_BYTES_MIN: number = 4 * 1024 * 1024;
 export interface Moment {
   /** The part of it in which the event loop worked. */
   readonly utilization: number;
-  /** What the process holds at its end besides keys and values. */
+  /** What the process holds at its end besides keys, values and cached log entries. */
   readonly overheadBytes: number;
 }
 

@@ -1,9 +1,16 @@
 /** Nodes that ping each other on real sockets; what their links would say is said by the test. */
+import { execFileSync } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { createSocket, type Socket } from "node:dgram";
+import { closeSync, mkdtempSync, openSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { NodeFileSystem } from "@ferrite/storage";
 import { pino } from "pino";
 import { Registry } from "prom-client";
 import { expect, it, onTestFinished, vi } from "vitest";
+import { ProgressRecorder } from "../../../src/app/startup/safe-mode/progress-recorder.ts";
+import type { BusyThread } from "../../../src/cluster/failure-detector/busy-notifier.ts";
 import type { ProbeContact, ProbeKey } from "../../../src/engine/membership/probe-links.ts";
 import { registerProbeMetrics } from "../../../src/diagnostics/metrics/probe-metrics.ts";
 import { KeyRing } from "../../../src/cluster/failure-detector/key-ring.ts";
@@ -36,6 +43,7 @@ class Node {
     members: readonly { readonly id: string; readonly name: string }[],
     nodes: readonly Node[],
     port: number,
+    thread: BusyThread,
   ) {
     this.id = id;
     const nodeOf = (of: string): Node | undefined => nodes.find((each) => each.id === of);
@@ -75,6 +83,7 @@ class Node {
           peerBusy: (peer, leader) => this.busyPeers.push(`${peer} under ${leader}`) > 0,
           suspectLeader: (leader) => this.givenUp.push(leader),
         },
+        thread,
         logger,
         randomBytes,
         lookup: (host) => Promise.resolve(host),
@@ -83,12 +92,40 @@ class Node {
   }
 }
 
-function startNodes(names: readonly string[], port = 0, running = names.length): readonly Node[] {
+const NO_THREAD: BusyThread = { watchTurns: () => undefined };
+
+/** The thread of a real node, whose disk never replies: it opens a pipe that has no reader. */
+function threadWithStalledDisk(): BusyThread {
+  const dataDir = mkdtempSync(join(tmpdir(), "ferrite-busy-"));
+  const file = join(dataDir, "apply-progress.json");
+  const directory = { fileSystem: new NodeFileSystem(), dataDir, clusterId: "cluster" };
+  // The recorder reads an ordinary file, and its thread finds the pipe.
+  writeFileSync(file, "{}");
+  vi.spyOn(directory.fileSystem, "open").mockReturnValue(new NodeFileSystem().open(file, "read"));
+  rmSync(file);
+  execFileSync("mkfifo", [file]);
+  const recorder = new ProgressRecorder(directory, { warn: () => undefined });
+  onTestFinished(async () => {
+    const reader = openSync(file, "r+");
+    await recorder.started;
+    await recorder.close();
+    closeSync(reader);
+    rmSync(dataDir, { recursive: true });
+  });
+  return recorder;
+}
+
+function startNodes(
+  names: readonly string[],
+  port = 0,
+  running = names.length,
+  thread = NO_THREAD,
+): readonly Node[] {
   const members = names.map((name, at) => {
     return { id: `0000000${at}-0000-4000-8000-00000000000a`, name };
   });
   const nodes: Node[] = [];
-  for (const { id } of members) nodes.push(new Node(id, members, nodes, port));
+  for (const { id } of members) nodes.push(new Node(id, members, nodes, port, thread));
   for (const { service } of nodes.slice(0, running)) {
     const ticks = setInterval(() => service.look(), TICKS_MS);
     onTestFinished(() => {
@@ -136,8 +173,8 @@ async function openSocket(): Promise<Socket> {
   return socket;
 }
 
-it("A thread sends sealed busy notices during a long turn, without reusing a nonce", async () => {
-  const [leader, follower] = startNodes(["n1", "n2"]);
+it("A thread sends sealed busy notices during a long turn, despite a stalled disk and without reusing a nonce", async () => {
+  const [leader, follower] = startNodes(["n1", "n2"], 0, 2, threadWithStalledDisk());
   await settled([leader, follower]);
   expect(leader.busyPeers).toEqual([]);
   await until(() => {

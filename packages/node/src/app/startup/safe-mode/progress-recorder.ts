@@ -4,12 +4,14 @@ import { setTimeout as pause } from "node:timers/promises";
 import { Worker } from "node:worker_threads";
 import type { LogPosition } from "@ferrite/raft";
 import type { Logger } from "pino";
+import type { BusyThread, BusyWatchData } from "../../../cluster/failure-detector/busy-notifier.ts";
 import {
   afterRestart,
   type ApplyProgress,
 } from "../../../cluster/replica/safe-mode/apply-progress.ts";
 import { comparePlaces, type LogPlace } from "../../../cluster/replica/safe-mode/log-place.ts";
 import type { CommandObserver } from "../../../engine/state-machine/state-machine.ts";
+import { SMALL_THREAD_LIMITS } from "../../../platform/os/thread-memory.ts";
 import {
   CLOSING,
   INDEX,
@@ -29,10 +31,11 @@ const TRACING_MS_MAX = 1000;
 /** A stalled disk delays the shutdown by no more than this. */
 const CLOSE_WAIT_MS_MAX = 1000;
 
-export class ProgressRecorder implements CommandObserver {
+export class ProgressRecorder implements CommandObserver, BusyThread {
   readonly atStart: ApplyProgress;
   /** Resolves when commands are being recorded. */
   readonly started: Promise<unknown>;
+  readonly #worker: Worker;
   readonly #exited: Promise<unknown>;
   readonly #entry = new Float64Array(new SharedArrayBuffer(8 * (TERM + 1)));
   readonly #cells = new Int32Array(new SharedArrayBuffer(4 * (CLOSING + 1)));
@@ -55,7 +58,7 @@ export class ProgressRecorder implements CommandObserver {
       execArgv: [],
       env: {},
       name: "ferrite-progress",
-      resourceLimits: { maxYoungGenerationSizeMb: 1 },
+      resourceLimits: SMALL_THREAD_LIMITS,
     });
     const report = (err: Error | null): void => {
       if (err === null) return;
@@ -65,8 +68,14 @@ export class ProgressRecorder implements CommandObserver {
       );
     };
     worker.on("message", report).on("error", report);
+    this.#worker = worker;
     this.#exited = new Promise((resolve) => worker.once("exit", resolve));
     this.started = once(worker, "message");
+  }
+
+  /** Busy notices share the thread, because another one would take about 10 MiB. */
+  watchTurns(data: BusyWatchData): void {
+    this.#worker.postMessage(data, [data.port]);
   }
 
   commandStarts({ index, term }: LogPosition, command: number): void {
@@ -117,6 +126,6 @@ export class ProgressRecorder implements CommandObserver {
 
   #request(): void {
     Atomics.add(this.#cells, REQUESTED, 1);
-    Atomics.notify(this.#cells, REQUESTED);
+    this.#worker.postMessage(null, []);
   }
 }

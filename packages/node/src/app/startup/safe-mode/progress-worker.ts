@@ -1,10 +1,15 @@
 /**
  * Samples the position of apply and writes it to disk. It has its own thread, because the main thread may never return from a command.
  * It posts null when it has started, and an error when writes begin to fail.
+ *
+ * The thread also sends busy notices. A slow disk must not delay them, so periodic writes and all syncs are asynchronous.
  */
-import { closeSync, constants, fdatasyncSync, openSync, writeSync } from "node:fs";
+import { constants, writeSync } from "node:fs";
+import { open, type FileHandle } from "node:fs/promises";
 import { parentPort, workerData } from "node:worker_threads";
+import type { BusyWatchData } from "../../../cluster/failure-detector/busy-notifier.ts";
 import { afterFinishing } from "../../../cluster/replica/safe-mode/apply-progress.ts";
+import { shrinkHeapAfterLoading } from "../../../platform/os/thread-memory.ts";
 import {
   CLOSING,
   INDEX,
@@ -25,11 +30,12 @@ const FILE_BYTES = 512;
 const { entry, cells, path, header, progress: initial } = workerData as SharedProgress;
 let progress = initial;
 let previous = { index: 0, step: 0 };
-let descriptor: number | null = null;
+let file = null as FileHandle | null;
 let writtenText = "";
 let syncedText = "";
 let syncedAtMs = performance.now();
 let isFailing = false;
+let wake = (): void => undefined;
 
 function sample(isRequested: boolean): void {
   const index = entry[INDEX];
@@ -47,42 +53,65 @@ function sample(isRequested: boolean): void {
   if (isRunning) progress = { ...progress, running: { index, term, command: finished + 1 } };
 }
 
-function write(): void {
+async function write(isRequested: boolean): Promise<void> {
   const text = JSON.stringify({ ...header, ...progress });
   if (text === writtenText) return;
-  descriptor ??= openSync(path, constants.O_WRONLY | constants.O_CREAT, 0o600);
-  writeSync(descriptor, `${text.padEnd(FILE_BYTES - 1)}\n`, 0);
+  file ??= await open(path, constants.O_WRONLY | constants.O_CREAT, 0o600);
+  const sector = `${text.padEnd(FILE_BYTES - 1)}\n`;
+  // The main thread waits for a requested write, which therefore must not queue in the thread pool.
+  if (isRequested) writeSync(file.fd, sector, 0);
+  else await file.write(sector, 0);
   writtenText = text;
 }
 
-function sync(): void {
-  if (descriptor === null || syncedText === writtenText) return;
+async function sync(): Promise<void> {
+  if (file === null || syncedText === writtenText) return;
   syncedAtMs = performance.now();
-  fdatasyncSync(descriptor);
+  await file.datasync();
   syncedText = writtenText;
   isFailing = false;
 }
 
-function attempt(work: () => void): void {
-  try {
-    work();
-  } catch (error) {
-    if (!isFailing) parentPort!.postMessage(error, []);
-    isFailing = true;
-  }
+function report(error: unknown): void {
+  if (!isFailing) parentPort!.postMessage(error, []);
+  isFailing = true;
 }
 
-attempt(write);
+/** Loaded on demand: a single node has no use for it, and the start waits for this thread. */
+async function sendBusyNotices(data: BusyWatchData): Promise<void> {
+  const { watchTurns } = await import("../../../cluster/failure-detector/busy-watch.ts");
+  await watchTurns(data);
+}
+
+function nextSample(): Promise<void> {
+  timer.refresh();
+  return new Promise((resolve) => (wake = resolve));
+}
+
+const timer = setTimeout(() => wake(), SAMPLE_INTERVAL_MS);
+let served = 0;
+const hasRequest = (): boolean => Atomics.load(cells, REQUESTED) !== served;
+// Null announces a request. If that has been served already, an early sample would blame a command that is merely passing by.
+parentPort!.on("message", (message: BusyWatchData | null) => {
+  if (message !== null) void sendBusyNotices(message).catch(report);
+  else if (hasRequest()) wake();
+});
+shrinkHeapAfterLoading();
+
+await write(false).catch(report);
 parentPort!.postMessage(null, []);
-for (let isClosing = false, served = 0; !isClosing;) {
-  Atomics.wait(cells, REQUESTED, served, SAMPLE_INTERVAL_MS);
+for (let isClosing = false; !isClosing;) {
+  if (!hasRequest()) await nextSample();
   const requested = Atomics.load(cells, REQUESTED);
   isClosing = Atomics.load(cells, CLOSING) === 1;
-  sample(isClosing || requested !== served);
+  const isRequested = isClosing || requested !== served;
+  sample(isRequested);
   if (isClosing) progress = { ...progress, hasAdvanced: true };
-  attempt(write);
+  await write(isRequested).catch(report);
   served = Atomics.store(cells, WRITTEN, requested);
   Atomics.notify(cells, WRITTEN);
-  if (isClosing || performance.now() - syncedAtMs >= SYNC_INTERVAL_MS) attempt(sync);
+  if (isClosing || performance.now() - syncedAtMs >= SYNC_INTERVAL_MS) await sync().catch(report);
 }
-if (descriptor !== null) closeSync(descriptor);
+await file?.close();
+// In a worker, this ends only the thread.
+process.exit(0);

@@ -94,7 +94,6 @@ export class NodeAccess {
       logger,
       cacheEntriesMax: config().authCacheEntriesMax,
     });
-    this.hashing.start();
     const hasher = new PasswordHasher(this.hashing, policyIterations);
     this.#catalogue = commandCatalogue(options.table);
     this.#passwords = passwordWork(hasher, () => replica.logicalNowMs());

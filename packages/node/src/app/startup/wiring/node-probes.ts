@@ -6,6 +6,7 @@ import { restingHeartbeatInterval } from "@ferrite/raft";
 import type { Logger } from "pino";
 import { parseHostPort } from "../../../config/host-port.ts";
 import type { NodeConfig } from "../../../config/node-config.ts";
+import type { BusyThread } from "../../../cluster/failure-detector/busy-notifier.ts";
 import {
   ELECTION_TIMEOUT_PART,
   LINK_QUIET_HEARTBEATS,
@@ -19,6 +20,7 @@ export async function startProbes(parts: {
   readonly config: NodeConfig;
   readonly links: ClusterLinks;
   readonly running: RunningReplica;
+  readonly thread: BusyThread;
   readonly logger: Logger;
 }): Promise<ProbeService | null> {
   const { config, links, running, logger } = parts;
@@ -53,6 +55,7 @@ export async function startProbes(parts: {
         suspectLeader: (leader) => void setImmediate(() => running.suspectLeader(leader)),
         peerBusy: (peer, leader, busyMs) => replica.peerBusy(peer, leader, busyMs),
       },
+      thread: parts.thread,
       logger,
       randomBytes,
       lookup: addressOf,

@@ -12,6 +12,7 @@
  */
 import { Worker } from "node:worker_threads";
 import type { ServerLogger } from "../../../platform/logging/server-logger.ts";
+import { SMALL_THREAD_LIMITS } from "../../../platform/os/thread-memory.ts";
 import { FairQueue } from "./fair-queue.ts";
 import type { HashingAnswer, HashingJob } from "./hashing-job.ts";
 import type { HashingReport, HashingRequest } from "./hashing-worker.ts";
@@ -66,6 +67,8 @@ const JOBS_AT_ONCE_MAX = 2;
 /** So many wrong passwords without a pause of `CALM_MS` between two of them are guesses. */
 export const GUESSES_MIN = 3;
 export const CALM_MS = 10_000;
+/** The thread takes about 10 MiB, so it exits after this long without a job. The next job starts another. */
+export const THREAD_IDLE_MS = 60_000;
 
 export class HashingService implements Hashing {
   readonly #options: HashingOptions;
@@ -73,6 +76,7 @@ export class HashingService implements Hashing {
   readonly #inWorker = new Map<number, Pending>();
   #worker: Worker | null = null;
   #restart: NodeJS.Timeout | null = null;
+  #idle: NodeJS.Timeout | null = null;
   #restartDelayMs: number;
   #nextId = 1;
   #localIsNext = true;
@@ -149,6 +153,7 @@ export class HashingService implements Hashing {
     this.#isClosed = true;
     if (this.#restart !== null) clearTimeout(this.#restart);
     this.#restart = null;
+    if (this.#idle !== null) clearTimeout(this.#idle);
     const worker = this.#worker;
     this.#worker = null;
     this.#failAll();
@@ -158,7 +163,11 @@ export class HashingService implements Hashing {
   #forgetGuessesWhenCalm(): void {
     if (this.waiting > 0 || this.#nowMs() - this.#lastWrongAtMs < CALM_MS) return;
     this.#wrongPasswords = 0;
-    if (!this.#hasLowPriority) return;
+    if (this.#hasLowPriority) this.#stopIdleThread();
+  }
+
+  #stopIdleThread(): void {
+    if (this.waiting > 0) return;
     const worker = this.#worker;
     this.#worker = null;
     void worker?.terminate();
@@ -189,6 +198,8 @@ export class HashingService implements Hashing {
     // The process does not end while somebody waits for an answer, and is not held by an idle thread.
     if (this.#inWorker.size > 0) worker.ref();
     else worker.unref();
+    if (this.#idle !== null) clearTimeout(this.#idle);
+    this.#idle = setTimeout(() => this.#stopIdleThread(), THREAD_IDLE_MS).unref();
   }
 
   #next(): Pending | undefined {
@@ -257,5 +268,6 @@ function startHashingWorker(): Worker {
     // Passwords can be given by the environment; this thread has no use for it.
     env: {},
     name: "ferrite-hashing",
+    resourceLimits: SMALL_THREAD_LIMITS,
   });
 }

@@ -1,7 +1,7 @@
 import { EventEmitter } from "node:events";
 import { pbkdf2Sync } from "node:crypto";
 import type { Worker } from "node:worker_threads";
-import { afterEach, describe, expect, it } from "vitest";
+import { afterEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { fastDigest, parseStoredPassword, verifyPassword } from "@ferrite/acl";
 import { runHashingJob } from "../../../../src/security/authentication/hashing/hashing-job.ts";
 import type { HashingJob } from "../../../../src/security/authentication/hashing/hashing-job.ts";
@@ -9,6 +9,7 @@ import {
   CALM_MS,
   GUESSES_MIN,
   HashingService,
+  THREAD_IDLE_MS,
 } from "../../../../src/security/authentication/hashing/hashing-service.ts";
 import type {
   HashingOptions,
@@ -282,6 +283,24 @@ describe("A hashing service", () => {
     service.start();
     void service.run(job(), REMOTE);
     expect(workers.length).toBe(1);
+  });
+
+  it("stops an idle thread but not a working one, and starts another for the next job", async () => {
+    vi.useFakeTimers();
+    onTestFinished(() => void vi.useRealTimers());
+    const { service, workers, messages } = withFakes();
+    const first = service.run(job(), REMOTE);
+    const terminate = vi.spyOn(workers[0], "terminate");
+    vi.advanceTimersByTime(2 * THREAD_IDLE_MS);
+    workers[0].answer();
+    expect((await first).kind).not.toBe("failed");
+    vi.advanceTimersByTime(THREAD_IDLE_MS - 1);
+    expect(terminate).not.toHaveBeenCalled();
+    vi.advanceTimersByTime(1);
+    expect(terminate).toHaveBeenCalledOnce();
+    workers[0].emit("exit", 1);
+    void service.run(job(), REMOTE);
+    expect([workers.length, service.restarts, messages]).toEqual([2, 0, []]);
   });
 
   it("waits longer each time the thread is lost, and not after it has worked again", async () => {
