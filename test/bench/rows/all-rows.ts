@@ -2,6 +2,7 @@ import { accessRows } from "./access-rows.ts";
 import { atRestRows } from "./at-rest-rows.ts";
 import { bareRows } from "./bare-rows.ts";
 import { collectionRows } from "./collection-rows.ts";
+import { footprintRows } from "./footprint-rows.ts";
 import { gapRows } from "./gap-rows.ts";
 import { handoverRows } from "./handover-rows.ts";
 import { largeValueRows } from "./large-value-rows.ts";
@@ -29,4 +30,5 @@ export const allRows: readonly Row[] = [
   ...atRestRows,
   ...gapRows,
   ...memoryRows,
+  ...footprintRows,
 ];

@@ -1,0 +1,72 @@
+/** The resident memory of one server process, which includes the pages of its executable. */
+import { readFileSync } from "node:fs";
+import { setTimeout as delay } from "node:timers/promises";
+
+import { runLoad } from "../load/run-load.ts";
+import { infoField } from "../peers/peer.ts";
+import type { PeerName } from "../peers/peer-set.ts";
+import type { Measurement, Round, Row, Side } from "./row.ts";
+
+const FILL_BOUND_MS = 300_000;
+/** In a full run, a node has loaded gossip and its HTTP API by then, and V8 has shrunk its heap. */
+const IDLE_SETTLE_PERIODS = 15;
+const UNIT_BYTES = { MiB: 1024 * 1024, MB: 1_000_000 } as const;
+
+type Unit = keyof typeof UNIT_BYTES;
+
+function statusBytes(processId: string, field: string): number {
+  const status = readFileSync(`/proc/${processId}/status`, "utf8");
+  return Number(new RegExp(`^${field}:\\s+(\\d+) kB$`, "m").exec(status)?.[1]) * 1024;
+}
+
+/** Starts the servers afresh, optionally loads keys, and measures the leader after it has been idle. */
+function residentSide(label: string, name: PeerName, unit: Unit, hasKeys: boolean): Side {
+  return {
+    label,
+    peer: name,
+    measure: async ({ peers, settings }: Round): Promise<Measurement> => {
+      await peers.stopAllBut([]);
+      const [port] = (await peers.get(name)).ports;
+      const processId = await infoField(port, "server", "process_id");
+      if (hasKeys) {
+        await runLoad({
+          kind: "fill",
+          ports: [port],
+          connections: 50,
+          pipeline: 16,
+          keyCount: settings.memoryKeyCount,
+          valueBytes: settings.valueBytes,
+          warmupMs: 0,
+          durationMs: FILL_BOUND_MS,
+          seed: 1,
+        });
+      }
+      await delay(IDLE_SETTLE_PERIODS * settings.settleMs);
+      const read = (field: string): number => statusBytes(processId, field) / UNIT_BYTES[unit];
+      return {
+        value: read("VmRSS"),
+        details: { peak: read("VmHWM"), anonymous: read("RssAnon"), fileBacked: read("RssFile") },
+      };
+    },
+  };
+}
+
+function residentRow(id: string, title: string, unit: Unit, hasKeys: boolean, goal: number): Row {
+  return {
+    id,
+    title: `resident memory, ${title}`,
+    unit,
+    ours: residentSide("ferrite", "ferrite", unit, hasKeys),
+    theirs: residentSide("redis", "replicatedRedis", unit, hasKeys),
+    floor: goal,
+    goal,
+    moreIsBetter: false,
+    once: true,
+  };
+}
+
+/** The goals are 110 MiB against 12 MiB for Redis, and 280 MB against 217 MB. */
+export const footprintRows: readonly Row[] = [
+  residentRow("resident-idle", "idle and empty", "MiB", false, 9.2),
+  residentRow("resident-keys", "idle after loading small keys", "MB", true, 1.3),
+];
