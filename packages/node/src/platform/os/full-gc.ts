@@ -11,16 +11,11 @@ let collect: Collect | null = null;
  * returns its free pages to the system, which takes several times as long.
  */
 export function collectGarbage({ shrinks = false }: { readonly shrinks?: boolean } = {}): void {
-  if (shrinks) collector()(SHRINKING);
-  else collector()();
-}
-
-/** V8's `gc` function. */
-export function collector(): Collect {
   if (collect === null) {
     // V8 offers the function only to contexts that are created after this flag is set.
     setFlagsFromString("--expose-gc");
     collect = runInNewContext("gc") as Collect;
   }
-  return collect;
+  if (shrinks) collect(SHRINKING);
+  else collect();
 }

@@ -9,7 +9,6 @@
  */
 import type { TLSSocket } from "node:tls";
 import { readTlsIntoStaticBuffer } from "../../../platform/os/tls-static-read.ts";
-import { countReceivedBytes } from "../../../platform/os/young-gc.ts";
 import { PeerError } from "../errors.ts";
 import {
   FRAGMENT_BYTES,
@@ -324,7 +323,6 @@ export class PeerLink implements FrameSink {
   #received(chunk: Buffer): void {
     this.#services.counters.bytesReceived += chunk.length;
     this.receivedBytes += chunk.length;
-    countReceivedBytes(chunk.length);
     if (this.#ending) {
       return;
     }

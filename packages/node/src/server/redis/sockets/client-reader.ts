@@ -5,7 +5,6 @@ import type { ByteStream } from "./byte-stream.ts";
 import type { ServerLogger } from "../../../platform/logging/server-logger.ts";
 import { readIntoStaticBuffer } from "./static-read.ts";
 import { readTlsIntoStaticBuffer } from "../../../platform/os/tls-static-read.ts";
-import { countReceivedBytes } from "../../../platform/os/young-gc.ts";
 
 /** What takes bytes: they may be overwritten as soon as `receive` returns. */
 export interface ByteReceiver {
@@ -14,11 +13,6 @@ export interface ByteReceiver {
 
 /** Bytes read from a socket at a time, by all connections of the server in turn. */
 const READ_BUFFER_BYTES = 64 * 1024;
-
-function deliver(receiver: ByteReceiver, bytes: Buffer, length: number): void {
-  countReceivedBytes(length);
-  receiver.receive(bytes, length);
-}
 
 export class ClientReader {
   #staticBuffer: Buffer | null = null;
@@ -59,7 +53,7 @@ export class ClientReader {
   readTls(socket: TLSSocket, receiver: ByteReceiver): void {
     const buffer = this.#buffer;
     if (this.#isTlsStatic && socket.readableLength === 0) {
-      const receive = (length: number): void => deliver(receiver, buffer, length);
+      const receive = (length: number): void => receiver.receive(buffer, length);
       if (readTlsIntoStaticBuffer(socket, buffer, receive)) return;
       this.#isTlsStatic = false;
       this.#tell("TLS");
@@ -68,7 +62,7 @@ export class ClientReader {
   }
 
   readByEvents(stream: ByteStream, receiver: ByteReceiver): void {
-    stream.on("data", (bytes: Buffer) => deliver(receiver, bytes, bytes.length));
+    stream.on("data", (bytes: Buffer) => receiver.receive(bytes, bytes.length));
     stream.resume();
   }
 
@@ -77,7 +71,7 @@ export class ClientReader {
     // Reading may begin before there is a connection.
     let receiver: ByteReceiver | null = null;
     const stream = readIntoStaticBuffer(accepted, buffer, (_socket, length) => {
-      if (receiver !== null) deliver(receiver, buffer, length);
+      receiver?.receive(buffer, length);
     });
     if (stream === null) {
       this.#isStatic = false;
