@@ -8,8 +8,8 @@ import type { PeerName } from "../peers/peer-set.ts";
 import type { Measurement, Round, Row, Side } from "./row.ts";
 
 const FILL_BOUND_MS = 300_000;
-/** In a full run, a node has loaded gossip and its HTTP API by then, and V8 has shrunk its heap. */
-const IDLE_SETTLE_PERIODS = 15;
+/** Two minutes in a full run: V8 may take that long to shrink the heap of an idle node. Redis needs one period. */
+const NODE_SETTLE_PERIODS = 30;
 const UNIT_BYTES = { MiB: 1024 * 1024, MB: 1_000_000 } as const;
 
 type Unit = keyof typeof UNIT_BYTES;
@@ -41,7 +41,7 @@ function residentSide(label: string, name: PeerName, unit: Unit, hasKeys: boolea
           seed: 1,
         });
       }
-      await delay(IDLE_SETTLE_PERIODS * settings.settleMs);
+      await delay((name === "ferrite" ? NODE_SETTLE_PERIODS : 1) * settings.settleMs);
       const read = (field: string): number => statusBytes(processId, field) / UNIT_BYTES[unit];
       return {
         value: read("VmRSS"),

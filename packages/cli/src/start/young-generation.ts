@@ -8,7 +8,8 @@ import type { Environment } from "./huge-pages.ts";
 const OPTION = "--max-semi-space-size";
 /** V8 accepts both spellings. */
 const GIVEN = /--max[-_]semi[-_]space[-_]size/;
-const SEMI_SPACE_MIB = 8;
+/** With half of this, pipelined writes took about 4% more CPU time. */
+const SEMI_SPACE_MIB = 16;
 
 /** The options to add to `execArgv`; none when the operator has set a limit. */
 export function youngGenerationOptions(

@@ -4,7 +4,7 @@ import { hasToAskForHugePages, withHugePages } from "../../src/start/huge-pages.
 import { resetYoungGenerationOption } from "../../src/start/young-generation.ts";
 
 const MADVISE = { cores: 8, asksForHugePages: hasToAskForHugePages("always [madvise] never\n") };
-const YOUNG = "--max-semi-space-size=8";
+const YOUNG = "--max-semi-space-size=16";
 const SMALL = { cores: 2, asksForHugePages: false };
 
 function aProcess(
