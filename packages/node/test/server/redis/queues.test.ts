@@ -1,7 +1,7 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { Deferred, DeferredQueue } from "../../../src/server/redis/dispatch/deferred-queue.ts";
-import { InputBuffer } from "../../../src/server/redis/sockets/input-buffer.ts";
+import { InputBuffer, SPARE_BYTES_MAX } from "../../../src/server/redis/sockets/input-buffer.ts";
 import { QueuedWork } from "../../../src/server/redis/queued-work.ts";
 import { CommandCounts } from "../../../src/server/redis/monitoring/command-counts.ts";
 import { WritesInFlight } from "../../../src/server/redis/dispatch/writes-in-flight.ts";
@@ -57,6 +57,27 @@ describe("the input buffer", () => {
     buffer.append(Buffer.alloc(100_000), { from: 0, to: 100_000 }, 0);
     buffer.consumeTo(buffer.end);
     expect(buffer.capacityBytes).toBe(0);
+  });
+
+  it("passes a consumed large buffer to one other client, if its size fits", () => {
+    const filled = (length: number): InputBuffer => {
+      const buffer = new InputBuffer();
+      buffer.append(Buffer.alloc(length), { from: 0, to: length }, 0);
+      return buffer;
+    };
+    const isReused = (length: number, nextLength: number): boolean => {
+      const first = filled(length);
+      const { bytes } = first;
+      first.consumeTo(first.end);
+      const next = filled(nextLength);
+      expect(filled(nextLength).bytes === next.bytes).toBe(false);
+      return next.bytes === bytes;
+    };
+    expect(isReused(100_000, 50_000)).toBe(true);
+    expect(isReused(100_000, 49_999)).toBe(false);
+    expect(isReused(100_000, 100_001)).toBe(false);
+    expect(isReused(SPARE_BYTES_MAX, SPARE_BYTES_MAX)).toBe(true);
+    expect(isReused(SPARE_BYTES_MAX + 1, SPARE_BYTES_MAX + 1)).toBe(false);
   });
 
   it("does not take memory for bytes that are only announced", () => {

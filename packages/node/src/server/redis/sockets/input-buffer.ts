@@ -5,7 +5,8 @@
  *   | consumed | waiting to be decoded | room |
  *   0        start                    end    capacity
  *
- * An idle client holds none: the memory goes with the last byte.
+ * An idle client holds none: the memory goes with the last byte. One large buffer is kept for the next client that needs it, because
+ * V8 collects the whole heap whenever buffers have grown by 64 MB.
  */
 export class InputBuffer {
   bytes: Buffer = EMPTY;
@@ -35,7 +36,11 @@ export class InputBuffer {
   /** Forgets the bytes before `position`, an offset in `bytes`. */
   consumeTo(position: number): void {
     this.start = position;
-    if (position === this.end) this.clear();
+    if (position !== this.end) return;
+    // Not in `clear`, which may be called while the bytes are being decoded.
+    const { length } = this.bytes;
+    if (length > EXPECTED_BYTES_TRUSTED && length <= SPARE_BYTES_MAX) spare = this.bytes;
+    this.clear();
   }
 
   clear(): void {
@@ -50,7 +55,7 @@ export class InputBuffer {
     if (needed <= this.bytes.length && this.start >= this.bytes.length / 2) {
       this.bytes.copy(this.bytes, 0, this.start, this.end);
     } else {
-      const next = Buffer.allocUnsafe(grownSize(length, needed, expectedBytes));
+      const next = takeBuffer(grownSize(length, needed, expectedBytes));
       this.bytes.copy(next, 0, this.start, this.end);
       this.bytes = next;
     }
@@ -68,7 +73,18 @@ function grownSize(keptBytes: number, neededBytes: number, expectedBytes: number
   return Math.max(neededBytes, trusted, Math.ceil(keptBytes * 1.5), CAPACITY_BYTES_MIN);
 }
 
+/** The spare buffer, unless it is too small or more than twice as large. */
+function takeBuffer(sizeBytes: number): Buffer {
+  const taken = spare;
+  if (taken.length < sizeBytes || taken.length > 2 * sizeBytes)
+    return Buffer.allocUnsafe(sizeBytes);
+  spare = EMPTY;
+  return taken;
+}
+
 const EMPTY: Buffer = Buffer.alloc(0);
+export const SPARE_BYTES_MAX: number = 2 * 1024 * 1024;
+let spare: Buffer = EMPTY;
 const CAPACITY_BYTES_MIN = 512;
 /** Up to here memory is given on a client's word. */
 const EXPECTED_BYTES_TRUSTED = 32 * 1024;
