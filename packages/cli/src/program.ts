@@ -1,26 +1,12 @@
 /** The command line: which commands there are, and how their failures are told. */
 import { ConfigError } from "@ferrite/node/config";
 import { Command, CommanderError } from "commander";
-import { auditCommand } from "./audit/audit-command.ts";
-import { backupCommand } from "./backup/backup-command.ts";
-import { recoverCommand } from "./backup/recover-command.ts";
-import { restoreCommand } from "./backup/restore-command.ts";
 import { CertificateError } from "./certs/errors.ts";
-import { completionCommand } from "./completion/completion-command.ts";
 import { isNodeLeftOpen, useLocalCluster } from "./dev/local-cluster.ts";
-import { devCommand } from "./dev/dev-command.ts";
-import { doctorCommand } from "./doctor/doctor-command.ts";
-import { drillCommand } from "./drill/drill-command.ts";
 import { CliError } from "./errors.ts";
-import { exportCommand } from "./export/export-command.ts";
-import { importCommand } from "./import/import-command.ts";
-import { memberCommand } from "./member/member-command.ts";
-import { safeModeCommand } from "./safe-mode/safe-mode-command.ts";
 import { startCommand } from "./start/start-command.ts";
-import { statusCommand } from "./status/status-command.ts";
 import { configureOutput } from "./terminal/command-output.ts";
 import { pathProblem } from "./terminal/path-problem.ts";
-import { userCommand } from "./user/user-command.ts";
 import { SIGNAL_EXIT_CODES, type World } from "./world.ts";
 
 const EXAMPLES = `
@@ -77,29 +63,11 @@ async function createProgram(
     )
     .version(world.version, "-V, --version")
     .addHelpText("after", EXAMPLES);
-  const commands = [
-    devCommand(world, finish),
-    startCommand(world, finish),
-    statusCommand(world, finish),
-    doctorCommand(world, finish),
-    drillCommand(world, finish),
-    memberCommand(world),
-    userCommand(world, finish),
-    auditCommand(world, finish),
-    importCommand(world, finish),
-    exportCommand(world, finish),
-    backupCommand(world, finish),
-    restoreCommand(world),
-    recoverCommand(world),
-    safeModeCommand(world),
-  ];
-  if (!commands.some((command) => command.name() === args[0])) {
-    // Slow to load, so that commands which have no use for it do without.
-    const { certsCommand } = await import("./certs/index.ts");
-    commands.push(certsCommand(world, finish));
-  }
-  // Behind all others: it is about them.
-  commands.push(completionCommand(world, program));
+  // A node loads no other command, which saves time at each start and memory for as long as it runs.
+  const commands =
+    args[0] === "start"
+      ? [startCommand(world, finish)]
+      : await (await import("./all-commands.ts")).allCommands(program, args, world, finish);
   for (const command of commands) program.addCommand(command);
   configureOutput(program, world);
   return program;
