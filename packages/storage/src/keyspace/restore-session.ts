@@ -82,8 +82,12 @@ export class RestoreSession {
 
 /** False when the key is there already. */
 function add(live: LiveEntries, record: SnapshotRecord): boolean {
-  const { database } = record;
-  return database === 0 ? put(live, record) : live.inDatabase(database, () => put(live, record));
+  return record.database === 0 ? put(live, record) : putInDatabase(live, record);
+}
+
+/** Separate from `add`, where the closure would cost an allocation for every record. */
+function putInDatabase(live: LiveEntries, record: SnapshotRecord): boolean {
+  return live.inDatabase(record.database, () => put(live, record));
 }
 
 function put(live: LiveEntries, record: SnapshotRecord): boolean {

@@ -87,6 +87,10 @@ export class SnapshotReader {
       if (this.#state === "end") {
         throw malformed("there are bytes behind its end");
       }
+      if (this.#partBytes === 0 && this.#state === "header") {
+        at = this.#takeRecords(piece, at);
+        if (at === piece.length) return;
+      }
       if (this.#partBytes === 0 && piece.length - at >= this.#needBytes) {
         const start = at;
         at += this.#needBytes;
@@ -105,6 +109,23 @@ export class SnapshotReader {
     if (this.#state !== "end") {
       throw malformed("it ends too early");
     }
+  }
+
+  /** The usual case in one loop: records that lie in the piece completely. Returns where it has stopped. */
+  #takeRecords(piece: Buffer, from: number): number {
+    let at = from;
+    while (piece.length - at >= RECORD_HEADER_BYTES_MAX && piece[at] !== KIND_END) {
+      const headerBytes = this.#takeKind(piece[at]);
+      this.#takeEntryHeader(piece, at, headerBytes === RECORD_HEADER_BYTES_MAX);
+      at += headerBytes;
+      // A record without key and value has been taken with its header.
+      if (this.#state !== "content") continue;
+      const start = at;
+      if (piece.length - start < this.#needBytes) break;
+      at += this.#needBytes;
+      this.#takeContent(piece, start);
+    }
+    return at;
   }
 
   /** Copies what the piece has of the bytes needed, up to the need; returns how many. */
@@ -180,21 +201,26 @@ export class SnapshotReader {
       this.#takeEnd();
       return 0;
     }
-    const kind = buffer[start] & KIND_MASK;
-    const database = databaseOfKind(buffer[start]);
-    const isKnown = kind === KIND_ENTRY || kind === KIND_ENTRY_WITH_EXPIRY;
-    if (!isKnown || database >= this.#databaseCount) {
-      throw malformed(`it has a record of unknown kind ${buffer[start]}`);
-    }
-    this.#record.database = database;
-    const headerBytes = kind === KIND_ENTRY ? RECORD_HEADER_BYTES : RECORD_HEADER_BYTES_MAX;
+    const headerBytes = this.#takeKind(buffer[start]);
     if (this.#needBytes < headerBytes) {
       const given = this.#needBytes;
       this.#needBytes = headerBytes;
       return given;
     }
-    this.#takeEntryHeader(buffer, start, kind === KIND_ENTRY_WITH_EXPIRY);
+    this.#takeEntryHeader(buffer, start, headerBytes === RECORD_HEADER_BYTES_MAX);
     return 0;
+  }
+
+  /** Returns the length of the header that begins with this byte. */
+  #takeKind(byte: number): number {
+    const kind = byte & KIND_MASK;
+    const database = databaseOfKind(byte);
+    const isKnown = kind === KIND_ENTRY || kind === KIND_ENTRY_WITH_EXPIRY;
+    if (!isKnown || database >= this.#databaseCount) {
+      throw malformed(`it has a record of unknown kind ${byte}`);
+    }
+    this.#record.database = database;
+    return kind === KIND_ENTRY ? RECORD_HEADER_BYTES : RECORD_HEADER_BYTES_MAX;
   }
 
   #takeEntryHeader(buffer: Buffer, start: number, hasExpiry: boolean): void {

@@ -35,7 +35,9 @@ const DIRECTORY_PLACE_BYTES = 8;
 export const SHARE_BYTES_MAX = 16;
 /** While entries are expected, a segment has about this many in the end... */
 const EXPECTED_COUNT_MAX = 1500;
-/** ...grows by this factor until then... */
+/** ...gets that size at once while the index takes at most this much for each entry that has arrived... */
+const EXPECTED_BYTES_PER_ENTRY = 64;
+/** ...and otherwise grows by this factor... */
 const EXPECTED_GROWTH = 8;
 /** ...and so many segments are made beforehand at most (about 9 MiB), as what announces them may lie. */
 const EXPECTED_DEPTH_MAX = 14;
@@ -351,7 +353,10 @@ export class HashIndex implements KeyOrder {
     if (segment.count >= SPLIT_COUNT && this.#maySplit(segment)) {
       this.#split(segment);
     } else {
-      const expected = Math.min(this.#expectedCount, segment.count * EXPECTED_GROWTH);
+      // A segment below its final size is crowded at its lower end, which makes every search in it long.
+      const isBacked = this.#segmentBytes < this.#size * EXPECTED_BYTES_PER_ENTRY;
+      const countMax = isBacked ? Infinity : segment.count * EXPECTED_GROWTH;
+      const expected = Math.min(this.#expectedCount, countMax);
       this.#rebuild(segment, capacityFor(Math.max(segment.count, expected)));
     }
   }
