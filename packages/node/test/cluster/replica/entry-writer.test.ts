@@ -61,6 +61,9 @@ beforeEach(() => {
     holds: () => false,
     memoryCeilingBytes: () => Infinity,
     random: () => 0.5,
+    monotonicMs: () => 0,
+    after: () => undefined,
+    planRound: () => undefined,
     send: (_to: string, payload: PeerPayload) => {
       if (payload.kind === "forward") forwarded.push(payload.batch);
       return true;
