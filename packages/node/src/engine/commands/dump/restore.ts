@@ -129,11 +129,7 @@ function build(context: WriteContext, key: ByteRange, content: Buffer): boolean 
     context.featureLevel >= BUILT_COLLECTIONS_LEVEL
       ? new BuiltValue(context, key)
       : new RestoredValue(context, key);
-  const charge = unpackingCharge(context);
-  const input = new ValueInput(content.subarray(1), STRING_BYTES_MAX, (length) => {
-    value.beforeCharge(length);
-    charge(length);
-  });
+  const input = new ValueInput(content.subarray(1), STRING_BYTES_MAX, unpackingCharge(context));
   try {
     readValue(content[0], input, value);
     return value.end();

@@ -40,13 +40,8 @@ export class RestoredStream {
     rows.appendBuffered(this.#id, fields, fields.count, this.#mayStem);
   }
 
-  /** Writes the entries that wait in the buffer. */
-  flush(): void {
-    this.#streams.rows.flush();
-  }
-
   facts({ lastId, maxDeletedId, entriesAdded }: StreamFacts): void {
-    this.flush();
+    this.#streams.rows.flush();
     const { head } = this.#streams;
     if (this.#id.copy(lastId, 0).compare(head.lastId) < 0) {
       throw new RdbValueError("a stream has an entry behind its last one");
@@ -89,7 +84,7 @@ export class RestoredStream {
   }
 
   end(): void {
-    this.flush();
+    this.#streams.rows.flush();
     this.#endGroup();
     this.#streams.close();
   }

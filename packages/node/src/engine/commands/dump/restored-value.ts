@@ -25,8 +25,8 @@ const DEADLINE_END_MS = 2 ** 48;
 const RECORD_NS = 5000;
 const RECORD_BYTES = 256;
 
-/** More than the keyspace can grow by when the buffered entries of a stream are written. */
-const BUFFERED_BYTES_MAX: number = 64 * 1024;
+/** List elements and stream entries are charged in steps of this size, because a charge costs as much as a small element. */
+const CHARGE_STEP_BYTES = 4096;
 
 export class RestoredValue implements ValueVisitor {
   protected readonly keyspace: KeyspaceApi;
@@ -40,6 +40,8 @@ export class RestoredValue implements ValueVisitor {
   #finish: () => void = () => undefined;
   /** Elements, members, fields. */
   #parts = 0;
+  #unchargedNs = 0;
+  #unchargedBytes = 0;
 
   /** The key has no value. */
   constructor(
@@ -60,6 +62,7 @@ export class RestoredValue implements ValueVisitor {
 
   /** After all was read. False when there is nothing: Redis has no empty collections. */
   end(): boolean {
+    this.#charge(0, 0, 1);
     this.#finish();
     return this.#parts > 0;
   }
@@ -70,10 +73,13 @@ export class RestoredValue implements ValueVisitor {
     else this.#stream.abandon();
   }
 
-  /** Whether a charge is refused depends on the size of the keyspace, so near the limit no stream entry may wait in a buffer. */
-  beforeCharge(bytes: number): void {
-    if (this.#stream === null || this.budget === undefined || bytes === 0) return;
-    if (this.budget.memoryLeftBytes - bytes < BUFFERED_BYTES_MAX) this.#stream.flush();
+  #charge(workNs: number, bytes: number, stepBytes: number = CHARGE_STEP_BYTES): void {
+    this.#unchargedNs += workNs;
+    this.#unchargedBytes += bytes;
+    if (this.#unchargedBytes < stepBytes) return;
+    this.budget?.require(this.#unchargedNs, this.#unchargedBytes);
+    this.#unchargedNs = 0;
+    this.#unchargedBytes = 0;
   }
 
   string(value: Buffer): void {
@@ -89,7 +95,7 @@ export class RestoredValue implements ValueVisitor {
   }
 
   element(buffer: Buffer, start: number, end: number): void {
-    this.budget?.require(2 * WALK_NS, end - start + 2);
+    this.#charge(2 * WALK_NS, end - start + 2);
     this.keyspace.lists.writer.bulkRange(buffer, start, end);
     this.#parts += 1;
   }
@@ -132,8 +138,7 @@ export class RestoredValue implements ValueVisitor {
 
   entry(id: Buffer, fields: EntryFields): void {
     const bytes = fields.bytes + 2 * fields.count;
-    this.beforeCharge(bytes);
-    this.budget?.require(SEEK_NS + fields.count * 2 * WALK_NS + bytes * READ_NS, bytes);
+    this.#charge(SEEK_NS + fields.count * 2 * WALK_NS + bytes * READ_NS, bytes);
     this.#stream?.entry(id, fields);
   }
 
