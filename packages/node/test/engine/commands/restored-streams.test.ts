@@ -50,18 +50,21 @@ describe("A restored stream", () => {
     fc.assert(property, { numRuns: scaled(20) });
   });
 
-  it("is refused at the same entry when memory runs out", () => {
-    const payload = payloadOf(Array.from({ length: 90 }, () => ["field", "x".repeat(30)]));
-    const replies = [3000, 5000, 100_000].map((roomBytes) =>
-      expectSameAsOneByOne(payload, ({ evaluator }) => {
-        const { sizes } = evaluator.keyspace;
-        evaluator.ceilingBytes = 0;
-        // Leaves only this much room once the first page exists.
-        vi.spyOn(sizes, "extraBytes", "get").mockImplementation(() =>
-          sizes.writtenBytes === 0 ? 0 : MEMORY_ROOM_BYTES_MIN - roomBytes,
-        );
-      }),
-    );
+  it("is refused and removed when memory runs out", () => {
+    const payload = payloadOf(Array.from({ length: 900 }, () => ["field", "x".repeat(30)]));
+    const replies = [3000, 50_000, 1_000_000].map((roomBytes) => {
+      const asked = new Asked();
+      const { keyspace } = asked.evaluator;
+      asked.evaluator.ceilingBytes = 0;
+      // Leaves only this much room once the first page exists.
+      vi.spyOn(keyspace.sizes, "extraBytes", "get").mockImplementation(() =>
+        keyspace.sizes.writtenBytes === 0 ? 0 : MEMORY_ROOM_BYTES_MIN - roomBytes,
+      );
+      const reply = asked.send(["RESTORE", "stream", "0", payload]);
+      keyspace.checkInvariants();
+      expect(keyspace.size).toBe(reply === "OK" ? 1 : 0);
+      return reply;
+    });
     expect(replies).toEqual([expect.stringMatching(/^-OOM/), expect.stringMatching(/^-OOM/), "OK"]);
   });
 });
