@@ -56,9 +56,9 @@ describe("A restored stream", () => {
       const asked = new Asked();
       const { keyspace } = asked.evaluator;
       asked.evaluator.ceilingBytes = 0;
-      // Leaves only this much room once the first page exists.
+      // Leaves only this much room once the first pages exist.
       vi.spyOn(keyspace.sizes, "extraBytes", "get").mockImplementation(() =>
-        keyspace.sizes.writtenBytes === 0 ? 0 : MEMORY_ROOM_BYTES_MIN - roomBytes,
+        keyspace.sizes.writtenBytes < 8192 ? 0 : MEMORY_ROOM_BYTES_MIN - roomBytes,
       );
       const reply = asked.send(["RESTORE", "stream", "0", payload]);
       keyspace.checkInvariants();
