@@ -3,7 +3,7 @@ import { inAnswers, type Mutation } from "../mutation.ts";
 
 const INDEX = "packages/node/src/search/semantic-cache/answer-index.ts";
 const FEEDER = "packages/node/src/search/semantic-cache/vector-feeder.ts";
-const FOLLOWER = "packages/node/src/search/semantic-cache/key-follower.ts";
+const FOLLOWER = "packages/node/src/search/follower/key-follower.ts";
 const SEARCH = "packages/node/src/search/semantic-cache/answer-search.ts";
 const PLACE = "packages/node/src/search/semantic-cache/answer-place.ts";
 const SERVICE = "packages/node/src/server/http/semantic-cache/answer-service.ts";

@@ -21,13 +21,14 @@ import type {
   PlaceFacts,
   PlaceMember,
 } from "./answers-view.ts";
-import { KeyFollower, type KeyEvents } from "./key-follower.ts";
+import { KeyFollower, type KeyEvents } from "../follower/key-follower.ts";
+import { AnswersError } from "./errors.ts";
 import { DEFAULT_ANSWER_LIMITS, type AnswerLimits } from "./limits.ts";
 import { NearestOthers } from "./nearest-others.ts";
 import { plainQuestion, plainQuestionIn } from "./question.ts";
 import { NO_ROW } from "./word-rows.ts";
 import { hasDirection } from "./similarity.ts";
-import { StoredAnswers, type StoredState } from "./stored-answers.ts";
+import { changedAnswerKey, StoredAnswers, type StoredState } from "./stored-answers.ts";
 import { VectorFeeder } from "./vector-feeder.ts";
 import { VectorsThread } from "../worker/vectors-thread.ts";
 
@@ -79,9 +80,17 @@ export class AnswerIndex implements AnswersView, AnswersFacts {
     this.#feeder = new VectorFeeder({ ...parts, limits, loop });
     this.#follower = new KeyFollower({
       news: options.news,
-      stored: this.#stored,
-      limits,
       loop,
+      sliceMs: limits.sliceMs,
+      waitingKeysMax: limits.answersMax,
+      nameOf: changedAnswerKey,
+      follows: (database) => database === 0,
+      walk: (cursor, visit) => this.#stored.walk(cursor, visit),
+      closedError: () =>
+        new AnswersError(
+          "CLOSED",
+          "this node is stopping and no longer searches the semantic cache",
+        ),
       look: (key) => this.#look(key),
       forget: () => this.#forget(),
       paused: (hasMore) => this.#feeder.work(hasMore ? READING_SHARE : 1),

@@ -11,7 +11,7 @@ import type { AnswerSpace } from "./answer-space.ts";
 import type { AnswerTable } from "./answer-table.ts";
 import type { FoundAnswer } from "./answers-view.ts";
 import { AnswersError } from "./errors.ts";
-import type { KeyFollower } from "./key-follower.ts";
+import type { KeyFollower } from "../follower/key-follower.ts";
 import type { AnswerLimits } from "./limits.ts";
 import { SearchLimit, type Deadline } from "./search-limit.ts";
 import { cosine, hasDirection } from "./similarity.ts";

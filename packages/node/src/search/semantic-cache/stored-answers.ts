@@ -13,6 +13,8 @@ export interface StoredState {
 const NEVER_MS = 0;
 /** Where names are written that are looked for; longer ones get memory of their own. */
 const NAME = Buffer.alloc(1024);
+/** These events leave the value as it is. */
+const KEEPING: ReadonlySet<string> = new Set(["new", "expire", "persist"]);
 const PREFIX = Buffer.from(ANSWER_PREFIX);
 /** Keys that are looked at without looking at the clock. */
 const KEYS_AT_ONCE = 64;
@@ -67,8 +69,20 @@ export class StoredAnswers {
   }
 }
 
+/** The key of a cache entry whose value an event may have changed, or null. */
+export function changedAnswerKey(
+  buffer: Uint8Array,
+  start: number,
+  end: number,
+  event: string,
+  database: number,
+): string | null {
+  if (database !== 0 || !mayBeAnswerKey(buffer, start, end) || KEEPING.has(event)) return null;
+  return byteString(buffer, start, end);
+}
+
 /** Whether `buffer[start, end)` begins as keys of answers do. */
-export function mayBeAnswerKey(buffer: Uint8Array, start: number, end: number): boolean {
+function mayBeAnswerKey(buffer: Uint8Array, start: number, end: number): boolean {
   if (end - start <= PREFIX.length) return false;
   for (let place = 0; place < PREFIX.length; place++) {
     if (buffer[start + place] !== PREFIX[place]) return false;

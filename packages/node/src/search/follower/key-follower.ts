@@ -1,14 +1,10 @@
 /**
- * Follows the keys of answers: hears of those that change, and at first walks through all. Each is looked at in the keyspace later, when
- * no command is at work there, in slices of a turn of the event loop.
+ * Keeps an index in step with the keyspace. It walks through all keys once and then listens for changes. A change only names its key:
+ * the index reads the key later, outside apply, in slices of the event loop's time.
  */
 import type { KeyEvent } from "../../engine/commands/key-event.ts";
 import type { EventLoop } from "../../platform/os/event-loop.ts";
-import { byteString } from "../../engine/resp/byte-strings.ts";
 import type { KeyHearer } from "../../engine/state-machine/key-changes.ts";
-import { AnswersError } from "./errors.ts";
-import type { AnswerLimits } from "./limits.ts";
-import { mayBeAnswerKey, type StoredAnswers } from "./stored-answers.ts";
 import { WaitingKeys } from "./waiting-keys.ts";
 
 /** What is heard of keys; see KeyHearer. */
@@ -22,9 +18,25 @@ export interface KeyEvents {
 
 export interface FollowerPorts {
   readonly news: KeyEvents;
-  readonly stored: StoredAnswers;
-  readonly limits: AnswerLimits;
   readonly loop: EventLoop;
+  /** The time that one turn of the event loop gives to reading keys. */
+  readonly sliceMs: number;
+  /** With more changed keys than this, the index is rebuilt instead. */
+  readonly waitingKeysMax: number;
+  /** The name that `look` gets for the changed key `buffer[start, end)`. Null: the event does not affect the index. */
+  nameOf(
+    buffer: Uint8Array,
+    start: number,
+    end: number,
+    event: string,
+    database: number,
+  ): string | null;
+  /** Whether the index has keys of this database. */
+  follows(database: number): boolean;
+  /** Visits some of the index's keys and returns the next cursor, or 0 at the end. */
+  walk(cursor: bigint, visit: (key: string) => void): bigint;
+  /** Rejects `caughtUp` once the follower is closed. */
+  closedError(): Error;
   /** The key may have another value, or none. */
   look(key: string): void;
   /** All keys are gone, or are others. */
@@ -37,11 +49,8 @@ interface Waiter {
   /** So many keys are to be taken before. */
   readonly heard: number;
   readonly resolve: () => void;
-  readonly reject: (error: AnswersError) => void;
+  readonly reject: (error: Error) => void;
 }
-
-/** These leave the value as it is. */
-const KEEPING: ReadonlySet<string> = new Set(["new", "expire", "persist"]);
 
 export class KeyFollower implements KeyListener {
   /** Of what it has heard. */
@@ -64,6 +73,15 @@ export class KeyFollower implements KeyListener {
     return this.#cursor !== null || this.#waiting.count > 0;
   }
 
+  /** The first walk has not finished. */
+  get isWalking(): boolean {
+    return this.#cursor !== null || !this.#hasBegun;
+  }
+
+  get waitingCount(): number {
+    return this.#waiting.count;
+  }
+
   /** Listens from now on. */
   begin(): void {
     if (this.#hasBegun || this.#isClosed) return;
@@ -84,9 +102,17 @@ export class KeyFollower implements KeyListener {
     if (this.#waiting.count > 0) this.#work();
   }
 
+  /** Reads every changed key now. `beforeEach` may throw to stop that. */
+  drain(beforeEach: () => void): void {
+    while (this.#waiting.count > 0) {
+      beforeEach();
+      this.#step();
+    }
+  }
+
   /** Resolves when everything was looked at that has changed up to now. */
   caughtUp(): Promise<void> {
-    if (this.#isClosed) return Promise.reject(closedError());
+    if (this.#isClosed) return Promise.reject(this.#ports.closedError());
     this.look();
     const { heard } = this.#waiting;
     if (this.#hasTaken(heard)) return Promise.resolve();
@@ -98,7 +124,7 @@ export class KeyFollower implements KeyListener {
     this.#ports.news.leave(this);
     this.#waiting.clear();
     this.#cursor = null;
-    for (const { reject } of this.#waiters.splice(0)) reject(closedError());
+    for (const { reject } of this.#waiters.splice(0)) reject(this.#ports.closedError());
   }
 
   // ---- changes --------------------------------------------------------------------------------------------------
@@ -115,16 +141,16 @@ export class KeyFollower implements KeyListener {
     event: string,
     database: number,
   ): void {
-    if (database !== 0) return;
-    if (!mayBeAnswerKey(buffer, start, end) || KEEPING.has(event)) return;
-    if (this.#waiting.count === this.#ports.limits.answersMax) this.stateReplaced();
+    const name = this.#ports.nameOf(buffer, start, end, event, database);
+    if (name === null) return;
+    if (this.#waiting.count === this.#ports.waitingKeysMax) this.stateReplaced();
     this.changeCount++;
-    this.#waiting.add(byteString(buffer, start, end));
+    this.#waiting.add(name);
     this.#plan();
   }
 
   allChanged(database: number | null): void {
-    if ((database ?? 0) === 0) this.stateReplaced();
+    if (database === null || this.#ports.follows(database)) this.stateReplaced();
   }
 
   stateReplaced(): void {
@@ -150,8 +176,8 @@ export class KeyFollower implements KeyListener {
   }
 
   #work(): void {
-    const { limits, loop } = this.#ports;
-    const endsAtMs = loop.nowMs() + limits.sliceMs;
+    const { sliceMs, loop } = this.#ports;
+    const endsAtMs = loop.nowMs() + sliceMs;
     // One step at least: the machine may stand still for the whole slice.
     let hasMore = this.#step();
     while (hasMore && loop.nowMs() < endsAtMs) hasMore = this.#step();
@@ -168,7 +194,7 @@ export class KeyFollower implements KeyListener {
       return true;
     }
     if (this.#cursor === null) return false;
-    const next = this.#ports.stored.walk(this.#cursor, (found) => this.#ports.look(found));
+    const next = this.#ports.walk(this.#cursor, (found) => this.#ports.look(found));
     this.#cursor = next === 0n ? null : next;
     return true;
   }
@@ -183,11 +209,4 @@ export class KeyFollower implements KeyListener {
     this.#waiters = waiters.filter(({ heard }) => !this.#hasTaken(heard));
     for (const { heard, resolve } of waiters) if (this.#hasTaken(heard)) resolve();
   }
-}
-
-function closedError(): AnswersError {
-  return new AnswersError(
-    "CLOSED",
-    "this node is stopping and no longer searches the semantic cache",
-  );
 }
