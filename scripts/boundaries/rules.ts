@@ -70,7 +70,10 @@ export const modules: Readonly<Record<string, Layers>> = {
   diagnostics: [["metrics"], ["doctor"]],
   server: [["redis"], ["http", "pubsub", "tracking"]],
   cluster: [["disk-repair"], ["discovery", "transport", "failure-detector", "gossip"], ["replica"]],
-  search: [["semantic-cache", "vector-set-index"], ["worker"]],
+  search: [
+    ["semantic-cache", "vector-set-index", "document-index"],
+    ["worker", "follower"],
+  ],
   security: [
     ["user-recovery"],
     ["authorization", "encryption-at-rest"],
@@ -81,7 +84,7 @@ export const modules: Readonly<Record<string, Layers>> = {
     ["state-machine"],
     ["commands"],
     ["membership"],
-    ["resp", "rdb", "lua", "vectors", "feature-level.ts"],
+    ["resp", "rdb", "lua", "vectors", "json", "search", "feature-level.ts"],
   ],
   platform: [["tls"], ["files", "logging", "os"]],
 };
@@ -94,10 +97,12 @@ export const folderRules: readonly FolderRule[] = [
   { ...NOTHING, folder: "packages/storage/src/keyspace" },
   { ...NOTHING, folder: `${ENGINE}/resp`, builtins: ["node:buffer"] },
   { ...NOTHING, folder: `${ENGINE}/rdb`, builtins: ["node:buffer"] },
+  { ...NOTHING, folder: `${ENGINE}/json`, builtins: ["node:buffer"] },
+  { ...NOTHING, folder: `${ENGINE}/search`, builtins: ["node:buffer"] },
   {
     ...NOTHING,
     folder: `${ENGINE}/commands`,
-    values: ["resp", "rdb", "lua", "vectors", "membership", "feature-level.ts"],
+    values: ["resp", "rdb", "lua", "vectors", "json", "search", "membership", "feature-level.ts"],
     types: ["../platform/tls"],
     builtins: ["node:buffer"],
     packages: ["storage", "acl", "raft"],
@@ -112,7 +117,7 @@ export const folderRules: readonly FolderRule[] = [
   {
     ...NOTHING,
     folder: `${ENGINE}/state-machine`,
-    values: ["resp", "lua", "membership", "commands", "feature-level.ts"],
+    values: ["resp", "lua", "search", "membership", "commands", "feature-level.ts"],
     builtins: ["node:buffer"],
     packages: ["storage", "acl", "raft"],
   },

@@ -89,6 +89,9 @@ export const BUDGET_LEVEL = 10;
 /** Commands, options and corrections from Redis 7.2 to 8.6 and from Valkey. */
 export const REDIS_8_LEVEL = 10;
 
+/** The JSON value type, its commands, and the definitions of search indexes. */
+export const DOCUMENTS_LEVEL = 10;
+
 /** FERRITE.BACKUP STORED exists and can be named in ACL rules. */
 export const BACKUP_STORED_LEVEL = 10;
 

@@ -12,6 +12,7 @@ import type { KeyEvent } from "./key-event.ts";
 import type { AudienceView, ScriptAsker, ScriptOutlet, ScriptsView } from "./views/scripts-view.ts";
 import type { SecretsOf } from "./secret-arguments.ts";
 import type { ClientView, Unblock } from "./views/client-view.ts";
+import type { DocumentSearchView } from "./views/document-search-view.ts";
 import type { ElementSearchView } from "./views/element-search-view.ts";
 import type { ServerView } from "./views/server-view.ts";
 import type { WaitingLine } from "./waiting-line.ts";
@@ -142,6 +143,8 @@ export type CommandGroup =
   | "geo"
   | "probabilistic"
   | "vector-set"
+  | "json"
+  | "search"
   | "connection"
   | "server"
   | "cluster"
@@ -247,6 +250,8 @@ export interface KeyContext {
   readonly budget?: BudgetView | undefined;
   /** Where a read that says `searches` can have near elements found; absent in writes and scripts. */
   readonly elements?: ElementSearchView | undefined;
+  /** The contents of the FT indexes; absent in writes and scripts. */
+  readonly documents?: DocumentSearchView | undefined;
 }
 
 /**
