@@ -17,6 +17,7 @@ import type { ElementSearchView } from "./views/element-search-view.ts";
 import type { ServerView } from "./views/server-view.ts";
 import type { WaitingLine } from "./waiting-line.ts";
 import type { BudgetView, Cost } from "./views/budget-view.ts";
+import type { SearchIndexes } from "./search/search-indexes.ts";
 
 /** Redis' command flags, as COMMAND INFO prints them. */
 export type CommandFlag =
@@ -250,6 +251,8 @@ export interface KeyContext {
   readonly budget?: BudgetView | undefined;
   /** Where a read that says `searches` can have near elements found; absent in writes and scripts. */
   readonly elements?: ElementSearchView | undefined;
+  /** The definitions of the FT indexes. Only writes change them. */
+  readonly searchIndexes: SearchIndexes;
   /** The contents of the FT indexes; absent in writes and scripts. */
   readonly documents?: DocumentSearchView | undefined;
 }

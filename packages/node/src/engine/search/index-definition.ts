@@ -11,6 +11,8 @@ interface FieldBase {
   readonly isIndexed: boolean;
   /** INDEXMISSING: queries may use `ismissing`. */
   readonly indexesMissing: boolean;
+  /** UNF and WITHSUFFIXTRIE, which are only reported. */
+  readonly hints?: readonly string[];
 }
 
 export interface TagField extends FieldBase {

@@ -20,6 +20,7 @@ import type { WriteClient } from "./write-client.ts";
 import type { Budget } from "./budget/budget.ts";
 import { BUDGET_LEVEL } from "../feature-level.ts";
 import { REDIS_7_0 } from "../resp/redis-versions.ts";
+import type { SearchIndexes } from "../commands/search/search-indexes.ts";
 
 /** Small and fast, and the same everywhere: mulberry32, seeded per batch by the leader. */
 class EntryRandom {
@@ -44,6 +45,7 @@ export class ApplyContext implements WriteContext {
   readonly changes: KeyChanges;
   readonly scripts: ScriptsView;
   readonly computations: Computations;
+  readonly searchIndexes: SearchIndexes;
   readonly #budget: Budget;
   readonly #members: { readonly level: number };
   reply: Reply;
@@ -63,7 +65,7 @@ export class ApplyContext implements WriteContext {
   constructor(
     keyspace: KeyspaceApi,
     reply: Reply,
-    parts: Pick<ApplyContext, "changes" | "scripts" | "computations"> & {
+    parts: Pick<ApplyContext, "changes" | "scripts" | "computations" | "searchIndexes"> & {
       readonly budget: Budget;
       readonly members: { readonly level: number };
     },
@@ -75,6 +77,7 @@ export class ApplyContext implements WriteContext {
     this.changes = parts.changes;
     this.scripts = parts.scripts;
     this.computations = parts.computations;
+    this.searchIndexes = parts.searchIndexes;
   }
 
   get featureLevel(): number {

@@ -14,7 +14,8 @@ const FORMAT = 2;
 const FORMAT_WITH_MEMBERS = 3;
 /**
  * A header holds a few lines per node, the users (of which apply takes no more than 8 MiB, AclLimits.tableBytesMax, which are at most
- * twice as many bytes here), and scripts and functions of 20 MiB (scripts/). More than this is not one of ours.
+ * twice as many bytes here), scripts and functions of 20 MiB (scripts/), and 8 MiB of index definitions (at most 16 MiB here).
+ * More than this is not one of ours.
  */
 export const SNAPSHOT_HEADER_BYTES_MAX: number = 64 * 1024 * 1024;
 
@@ -79,7 +80,7 @@ function checkHeader(value: unknown): StateHeader {
     );
   }
   const { sessions, timeMs, users, anchors, members, settings, hashSeed } = header;
-  const { waiting, scripts, computations, changes } = header;
+  const { waiting, scripts, computations, searchIndexes, changes } = header;
   if (!Array.isArray(sessions) || typeof timeMs !== "number" || !Number.isFinite(timeMs)) {
     throw new ReplicaError("BAD_SNAPSHOT", "the snapshot's header lacks sessions or time");
   }
@@ -109,6 +110,7 @@ function checkHeader(value: unknown): StateHeader {
     ...(waiting === undefined ? {} : { waiting }),
     ...(scripts === undefined ? {} : { scripts }),
     ...(computations === undefined ? {} : { computations }),
+    ...(searchIndexes === undefined ? {} : { searchIndexes }),
     ...(hashSeed === undefined ? {} : { hashSeed }),
     ...(changes === undefined ? {} : { changes }),
   };

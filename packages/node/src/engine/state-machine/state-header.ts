@@ -16,6 +16,7 @@ import type { Scripts, ScriptsRecord } from "./scripts/scripts.ts";
 import type { Sessions } from "./sessions.ts";
 import type { WaitingClientsRecord } from "./waiting-clients.ts";
 import type { WaitingService } from "./waiting-service.ts";
+import type { SearchIndexes, SearchIndexesRecord } from "../commands/search/search-indexes.ts";
 
 export interface StateHeader {
   readonly sessions: ReturnType<Sessions["records"]>;
@@ -34,6 +35,8 @@ export interface StateHeader {
   readonly hashSeed?: number;
   /** Values that clients compute. Absent as long as there are none. */
   readonly computations?: readonly ComputationRecord[];
+  /** Absent as long as there are none. */
+  readonly searchIndexes?: SearchIndexesRecord;
   /** When keys changed last. Absent below the feature level that needs it. */
   readonly changes?: ChangeStampsRecord;
 }
@@ -50,6 +53,7 @@ export interface StateParts {
   readonly waiting: WaitingService;
   readonly scripts: Scripts;
   readonly computations: Computations;
+  readonly searchIndexes: SearchIndexes;
   readonly supportedLevel: number;
   readonly timeMs: number;
 }
@@ -59,6 +63,7 @@ export function headerOf(parts: StateParts): StateHeader {
   const waiting = parts.waiting.clients.record();
   const scripts = parts.scripts.record();
   const computations = parts.computations.record();
+  const searchIndexes = parts.searchIndexes.record();
   return {
     sessions: parts.sessions.records(),
     timeMs: parts.timeMs,
@@ -69,6 +74,7 @@ export function headerOf(parts: StateParts): StateHeader {
     ...(waiting === null ? {} : { waiting }),
     ...(scripts === null ? {} : { scripts }),
     ...(computations === null ? {} : { computations }),
+    ...(searchIndexes === null ? {} : { searchIndexes }),
     ...(parts.members.level < COLLECTIONS_LEVEL ? {} : { hashSeed: parts.keyspace.hashSeed }),
     ...(parts.members.level < APPLICATIONS_LEVEL ? {} : { changes: parts.changes.stamps.record() }),
   };
@@ -86,6 +92,7 @@ export function restoreParts(parts: StateParts, header: StateHeader): void {
   readable("waiting clients", () => parts.waiting.clients.restore(header.waiting ?? null));
   readable("scripts", () => parts.scripts.restore(header.scripts ?? null));
   readable("computations", () => parts.computations.restore(header.computations ?? null));
+  readable("search indexes", () => parts.searchIndexes.restore(header.searchIndexes ?? null));
   const { level, levelVersion: version } = parts.members;
   checkLevel({ level, version, supportedLevel: parts.supportedLevel }, "BAD_SNAPSHOT");
   if (header.hashSeed !== undefined) parts.keyspace.hashSeed = header.hashSeed;
@@ -98,6 +105,7 @@ export function partsHash(parts: StateParts): string {
   const waiting = parts.waiting.clients.record();
   const scripts = parts.scripts.digest();
   const computations = parts.computations.record();
+  const searchIndexes = parts.searchIndexes.digest();
   const small = canonicalJson([
     parts.sessions.records(),
     parts.anchors.records(),
@@ -108,6 +116,7 @@ export function partsHash(parts: StateParts): string {
     ...(waiting === null ? [] : [waiting]),
     ...(scripts === null ? [] : [scripts]),
     ...(computations === null ? [] : [computations]),
+    ...(searchIndexes === null ? [] : [{ searchIndexes }]),
   ]);
   return `${parts.timeMs}-${parts.users.stateHash()}-${small}`;
 }

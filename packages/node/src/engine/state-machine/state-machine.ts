@@ -45,6 +45,7 @@ import type { ApplyListener } from "./apply-listener.ts";
 import type { ApplyPace } from "./apply-pace.ts";
 import type { Sha1 } from "../commands/views/sha1.ts";
 import { Budget, type BudgetParts } from "./budget/budget.ts";
+import { SearchIndexes } from "../commands/search/search-indexes.ts";
 
 /** Follows the records of a batch, counted from 1. It never influences their outcome. */
 export interface CommandObserver {
@@ -100,6 +101,7 @@ export class StateMachine {
   readonly waiting: WaitingService;
   readonly scripts: Scripts;
   readonly computations: Computations = new Computations();
+  readonly searchIndexes: SearchIndexes;
   readonly supportedLevel: number;
   readonly #membership: MembersInApply;
   readonly #commands: CommandsInApply;
@@ -128,6 +130,7 @@ export class StateMachine {
       ceilingBytes: () => this.#reader.memoryCeilingBytes,
       collectGarbage: options.collectGarbage,
     });
+    this.searchIndexes = new SearchIndexes(options.sha1);
     this.users = options.access.newUsers();
     this.members = new MembersTable(options.members);
     this.supportedLevel = options.supportedLevel ?? FEATURE_LEVEL_MAX;
@@ -157,6 +160,7 @@ export class StateMachine {
       sha1: options.sha1,
       changes: this.changes,
       computations: this.computations,
+      searchIndexes: this.searchIndexes,
       settings: this.settings,
     });
     this.#configuration = options.configuration;

@@ -22,6 +22,9 @@ import type { Scripts } from "../../../src/engine/state-machine/scripts/scripts.
 import { scriptsOver } from "./own-scripts.ts";
 import { Budget } from "../../../src/engine/state-machine/budget/budget.ts";
 import { OverBudget } from "../../../src/engine/commands/views/budget-view.ts";
+import { SearchIndexes } from "../../../src/engine/commands/search/search-indexes.ts";
+import { sha1 } from "../../../src/platform/os/sha1.ts";
+import type { DocumentSearchView } from "../../../src/engine/commands/views/document-search-view.ts";
 
 export interface EvaluatorOptions {
   readonly nowMs: () => number;
@@ -42,6 +45,7 @@ export class Evaluator {
   keyspace: Keyspace = new Keyspace({ hashSeed: 0x5eed });
   readonly reply = new RespReply();
   readonly computations = new Computations();
+  readonly searchIndexes = new SearchIndexes(sha1);
   changeNumber = 0;
   readonly lookups = { hits: 0, misses: 0 };
   readonly users: UserTable = createUserTable(commandCatalogue(this.table));
@@ -50,6 +54,7 @@ export class Evaluator {
 
   /** What finds near elements of large vector sets. */
   elements: ElementSearchView | undefined = undefined;
+  documents: DocumentSearchView | undefined = undefined;
 
   #scripts: Scripts | null = null;
   /** That of the cluster. */
@@ -70,9 +75,10 @@ export class Evaluator {
     this.keyspace.observer = this.changes;
   }
 
-  /** Forgets all keys. */
+  /** Forgets all keys and indexes. */
   clear(): void {
     this.keyspace.clear();
+    this.searchIndexes.clear();
   }
 
   /** Runs the one request that `request` is, and returns its reply as it would go to the client. */
@@ -134,10 +140,12 @@ export class Evaluator {
       scripts: this.scripts,
       outlet: null,
       computations: this.computations,
+      searchIndexes: this.searchIndexes,
       changeNumber: ++this.changeNumber,
       featureLevel: this.featureLevel,
       redisVersion: this.reply.redisVersion,
       elements: this.elements,
+      documents: this.documents,
     };
   }
 }

@@ -13,9 +13,11 @@ import { Scripts } from "../../../src/engine/state-machine/scripts/scripts.ts";
 import { FEATURE_LEVEL_MAX } from "../../../src/engine/feature-level.ts";
 import { WriteCheck } from "../../../src/engine/state-machine/write-check.ts";
 import { sha1 } from "../../../src/platform/os/sha1.ts";
+import { SearchIndexes } from "../../../src/engine/commands/search/search-indexes.ts";
 
 interface OwnScriptsParts {
   readonly changes?: KeyChanges;
+  readonly searchIndexes?: SearchIndexes;
   readonly users?: UserTable;
   readonly featureLevel?: number;
   readonly settings?: { readonly current: AgreedSettings };
@@ -35,6 +37,7 @@ export function scriptsOver(
     check: new WriteCheck(users ?? access.newUsers(), access, keyspace),
     changes,
     computations: new Computations(),
+    searchIndexes: parts.searchIndexes ?? new SearchIndexes(sha1),
     settings: parts.settings ?? { current: defaultAgreedSettings() },
     level: () => parts.featureLevel ?? FEATURE_LEVEL_MAX,
   });

@@ -25,6 +25,8 @@ import { Computations } from "../../../src/engine/commands/computations.ts";
 import { Argv } from "../../../src/engine/resp/argv.ts";
 import { RespReply } from "../../../src/engine/resp/encoder.ts";
 import { scriptsOver } from "../../engine/commands/own-scripts.ts";
+import { SearchIndexes } from "../../../src/engine/commands/search/search-indexes.ts";
+import { sha1 } from "../../../src/platform/os/sha1.ts";
 
 type KeyCommand = ReadCommand | WriteCommand;
 
@@ -205,6 +207,7 @@ function run(command: KeyCommand, argv: Argv): { touched: WatchedKeyspace; reply
     },
     outlet: null,
     computations: new Computations(),
+    searchIndexes: new SearchIndexes(sha1),
     changeNumber: 1,
   };
   command.run(context);

@@ -19,11 +19,13 @@ import { SilentReply, RespReply } from "../../../engine/resp/encoder.ts";
 import { OverBudget } from "../../../engine/commands/views/budget-view.ts";
 import type { Budget } from "../../../engine/state-machine/budget/budget.ts";
 import type { StateMachine } from "../../../engine/state-machine/state-machine.ts";
+import type { SearchIndexes } from "../../../engine/commands/search/search-indexes.ts";
 
 class ReadContext implements KeyContext {
   argv: Argv = new ArgvClass();
   reply: Reply = new SilentReply();
   keyspace: KeyspaceApi;
+  searchIndexes: SearchIndexes;
   budget: Budget;
   nowMs = 0;
   leavesNoTrace = false;
@@ -32,8 +34,9 @@ class ReadContext implements KeyContext {
   elements: ElementSearchView | undefined = undefined;
   readonly #random: () => number;
 
-  constructor(keyspace: KeyspaceApi, budget: Budget, random: () => number) {
-    this.keyspace = keyspace;
+  constructor(machine: StateMachine, budget: Budget, random: () => number) {
+    this.keyspace = machine.keyspace;
+    this.searchIndexes = machine.searchIndexes;
     this.budget = budget;
     this.#random = random;
   }
@@ -64,11 +67,7 @@ export class ReadRunner {
 
   constructor(machine: StateMachine, random: () => number, ceilingBytes: () => number) {
     this.#ceilingBytes = ceilingBytes;
-    this.#context = new ReadContext(
-      machine.keyspace,
-      machine.budget.withCeiling(ceilingBytes),
-      random,
-    );
+    this.#context = new ReadContext(machine, machine.budget.withCeiling(ceilingBytes), random);
   }
 
   set lookups(counters: LookupCounters) {
@@ -82,6 +81,7 @@ export class ReadRunner {
   /** A received snapshot brought another keyspace. */
   set machine(machine: StateMachine) {
     this.#context.keyspace = machine.keyspace;
+    this.#context.searchIndexes = machine.searchIndexes;
     this.#context.budget = machine.budget.withCeiling(this.#ceilingBytes);
   }
 

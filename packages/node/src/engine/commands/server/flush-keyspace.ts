@@ -15,6 +15,7 @@ export function flushKeyspace(context: WriteContext, database: number | null): v
   if (database === null) keyspace.clear();
   else if (isAsync && (context.featureLevel ?? 0) >= BUDGET_LEVEL) keyspace.clearDatabaseLazily();
   else keyspace.clearDatabase();
+  if (database === null || database === 0) context.searchIndexes.clear();
   context.allChanged(database);
   reply.ok();
 }

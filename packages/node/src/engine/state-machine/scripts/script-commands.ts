@@ -48,6 +48,7 @@ import { scriptAbort, type ScriptBudget } from "./script-budget.ts";
 import { OverBudget } from "../../commands/views/budget-view.ts";
 import { costOf } from "../budget/transaction-cost.ts";
 import { REDIS_7_2 } from "../../resp/redis-versions.ts";
+import type { SearchIndexes } from "../../commands/search/search-indexes.ts";
 
 /** What each command costs a script besides its answer, in steps of the engine: they take about as long. */
 const COMMAND_STEPS = 64;
@@ -76,6 +77,7 @@ export interface ScriptCommandsParts {
   readonly check: WriteCheck;
   readonly changes: KeyChanges;
   readonly computations: Computations;
+  readonly searchIndexes: SearchIndexes;
   readonly settings: { readonly current: AgreedSettings };
 }
 
@@ -363,11 +365,13 @@ class NestedContext implements ScriptContext {
   readonly #settings: ScriptCommandsParts["settings"];
   readonly #changes: KeyChanges;
   readonly computations: Computations;
+  readonly searchIndexes: SearchIndexes;
   #caller: ScriptCaller | null = null;
 
   constructor(reply: Reply, parts: ScriptCommandsParts) {
     const { keyspace, scripts, changes, computations } = parts;
     this.computations = computations;
+    this.searchIndexes = parts.searchIndexes;
     this.reply = reply;
     this.keyspace = keyspace;
     this.scripts = scripts;

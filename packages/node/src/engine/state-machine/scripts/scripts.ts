@@ -14,6 +14,7 @@ import { Runtimes } from "./runtimes.ts";
 import { ScriptCache, type ScriptCacheRecord } from "./script-cache.ts";
 import { ScriptCommands } from "./script-commands.ts";
 import type { Sha1 } from "../../commands/views/sha1.ts";
+import type { SearchIndexes } from "../../commands/search/search-indexes.ts";
 
 export interface ScriptsParts {
   readonly keyspace: Keyspace;
@@ -22,6 +23,7 @@ export interface ScriptsParts {
   readonly sha1: Sha1;
   readonly changes: KeyChanges;
   readonly computations: Computations;
+  readonly searchIndexes: SearchIndexes;
   readonly settings: { readonly current: AgreedSettings };
   /** That the cluster has reached. */
   readonly level: () => number;

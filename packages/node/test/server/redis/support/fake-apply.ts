@@ -18,6 +18,8 @@ import type { Scripts } from "../../../../src/engine/state-machine/scripts/scrip
 import { scriptsOver } from "../../../engine/commands/own-scripts.ts";
 import { Budget } from "../../../../src/engine/state-machine/budget/budget.ts";
 import { defaultAgreedSettings } from "../../../../src/engine/commands/agreed-settings.ts";
+import { SearchIndexes } from "../../../../src/engine/commands/search/search-indexes.ts";
+import { sha1 } from "../../../../src/platform/os/sha1.ts";
 
 const LISTENER: ApplyListener = {
   batch: () => null,
@@ -32,6 +34,7 @@ const LISTENER: ApplyListener = {
 export class FakeApply {
   readonly changes: KeyChanges;
   readonly scripts: Scripts;
+  readonly searchIndexes = new SearchIndexes(sha1);
   readonly #reader = new BatchReader();
   readonly #context: ApplyContext;
   readonly #commands: CommandsInApply;
@@ -42,12 +45,13 @@ export class FakeApply {
     this.changes = new KeyChanges(keyspace);
     this.changes.isCounting = true;
     keyspace.observer = this.changes;
-    const { changes } = this;
-    this.scripts = scriptsOver(table, keyspace, { changes });
+    const { changes, searchIndexes } = this;
+    this.scripts = scriptsOver(table, keyspace, { changes, searchIndexes });
     this.#context = new ApplyContext(keyspace, new SilentReply(), {
       changes,
       scripts: this.scripts,
       computations: new Computations(),
+      searchIndexes,
       budget: new Budget({
         keyspace,
         settings: { current: defaultAgreedSettings() },

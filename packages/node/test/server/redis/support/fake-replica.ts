@@ -187,6 +187,7 @@ export class FakeReplica implements WritePath, ReplicaView {
       keyspace: this.keyspace,
       nowMs,
       random: () => 0,
+      searchIndexes: this.#apply.searchIndexes,
       elements: this.elements,
     });
     this.keyspace.database = before;

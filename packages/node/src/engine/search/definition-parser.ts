@@ -1,0 +1,177 @@
+/**
+ * Parses the arguments of FT.CREATE. The log and snapshots hold those arguments, so whatever a release has accepted must keep its
+ * meaning, and accepting more needs a new feature level.
+ */
+import { ArgumentReader } from "./argument-reader.ts";
+import { quoted, SearchError, unsupported } from "./errors.ts";
+import type { IndexDefinition, IndexField, VectorField } from "./index-definition.ts";
+import { foldCase } from "./terms.ts";
+
+/** Of all arguments together, each counted with one more byte. */
+export const DEFINITION_BYTES_MAX: number = 64 * 1024;
+export const FIELDS_MAX = 256;
+export const PREFIXES_MAX = 64;
+export const DIMENSIONS_MAX = 32_768;
+
+/** They save memory in Redis, or concern ranking and highlighting. */
+const IGNORED_INDEX_FLAGS = new Set(["MAXTEXTFIELDS", "NOOFFSETS", "NOHL", "NOFIELDS", "NOFREQS"]);
+const UNSUPPORTED_INDEX_OPTIONS = new Set([
+  "FILTER",
+  "LANGUAGE_FIELD",
+  "PAYLOAD_FIELD",
+  "TEMPORARY",
+  "SKIPINITIALSCAN",
+  "INDEXALL",
+]);
+
+const COMMON_OPTIONS = ["SORTABLE", "UNF", "NOINDEX", "INDEXMISSING"];
+const TERM_OPTIONS = [...COMMON_OPTIONS, "INDEXEMPTY", "WITHSUFFIXTRIE"];
+const FIELD_OPTIONS: Readonly<Record<IndexField["type"], ReadonlySet<string>>> = {
+  TAG: new Set([...TERM_OPTIONS, "SEPARATOR", "CASESENSITIVE"]),
+  TEXT: new Set([...TERM_OPTIONS, "WEIGHT", "NOSTEM", "PHONETIC"]),
+  NUMERIC: new Set(COMMON_OPTIONS),
+  VECTOR: new Set(["INDEXMISSING"]),
+};
+const TUNING: Readonly<Record<VectorField["algorithm"], ReadonlySet<string>>> = {
+  FLAT: new Set(["INITIAL_CAP", "BLOCK_SIZE"]),
+  HNSW: new Set(["INITIAL_CAP", "BLOCK_SIZE", "M", "EF_CONSTRUCTION", "EF_RUNTIME", "EPSILON"]),
+};
+
+/**
+ * `words` begin with the name of the index. JSONPaths are not checked here.
+ * @throws SearchError
+ */
+export function parseDefinition(words: readonly string[]): IndexDefinition {
+  if (words.reduce((bytes, word) => bytes + word.length + 1, 0) > DEFINITION_BYTES_MAX) {
+    throw new SearchError(`ERR an index definition can have at most ${DEFINITION_BYTES_MAX} bytes`);
+  }
+  const reader = new ArgumentReader(words);
+  const name = reader.text("the index name");
+  const options = readIndexOptions(reader);
+  const fields = new Map<string, IndexField>();
+  while (!reader.isDone) {
+    if (fields.size === FIELDS_MAX) {
+      throw new SearchError(`ERR an index can have at most ${FIELDS_MAX} fields`);
+    }
+    const field = readField(reader, options.keyType);
+    if (fields.has(field.name)) {
+      throw new SearchError(`ERR Duplicate field in schema - ${quoted(field.name)}`);
+    }
+    fields.set(field.name, field);
+  }
+  if (fields.size === 0) throw new SearchError("ERR SCHEMA needs at least one field");
+  return { name, ...options, fields: [...fields.values()] };
+}
+
+function readIndexOptions(reader: ArgumentReader): Omit<IndexDefinition, "name" | "fields"> {
+  let keyType: IndexDefinition["keyType"] = "HASH";
+  let prefixes: readonly string[] = [];
+  let defaultScore = 1;
+  let stopWords: readonly string[] | null = null;
+  while (!reader.accept("SCHEMA")) {
+    if (reader.isDone) throw new SearchError("ERR No schema found");
+    const option = reader.keyword("FT.CREATE");
+    if (option === "ON") keyType = readChoice(reader, option, ["HASH", "JSON"]);
+    else if (option === "PREFIX") prefixes = reader.list(option);
+    else if (option === "SCORE") defaultScore = reader.number(option);
+    else if (option === "STOPWORDS") stopWords = reader.list(option).map(foldCase);
+    else if (option === "SCORE_FIELD") reader.text(option);
+    else if (option === "LANGUAGE") skipLanguage(reader);
+    else if (UNSUPPORTED_INDEX_OPTIONS.has(option)) throw unsupported(`FT.CREATE ${option}`);
+    else if (!IGNORED_INDEX_FLAGS.has(option)) {
+      throw new SearchError(`ERR Unknown argument ${quoted(option)} for FT.CREATE`);
+    }
+  }
+  if (defaultScore > 1) throw new SearchError("ERR SCORE must be between 0 and 1");
+  if (prefixes.length > PREFIXES_MAX) {
+    throw new SearchError(`ERR an index can have at most ${PREFIXES_MAX} prefixes`);
+  }
+  return { keyType, prefixes: prefixes.length === 0 ? [""] : prefixes, defaultScore, stopWords };
+}
+
+/** In Redis a language selects the stemmer, which Ferrite lacks. Only Chinese also changes how text is split into words. */
+export function skipLanguage(reader: ArgumentReader): void {
+  if (reader.keyword("LANGUAGE") === "CHINESE") throw unsupported("LANGUAGE chinese");
+}
+
+function readField(reader: ArgumentReader, keyType: IndexDefinition["keyType"]): IndexField {
+  const identifier = reader.text("SCHEMA");
+  const name = reader.accept("AS") ? reader.text("AS") : identifier;
+  const type = readChoice(reader, "field type", ["TAG", "TEXT", "NUMERIC", "VECTOR"]);
+  const vector = type === "VECTOR" ? readVectorOptions(reader) : null;
+  const flags = new Set<string>();
+  let separator = keyType === "HASH" ? "," : "";
+  let weight = 1;
+  while (FIELD_OPTIONS[type].has(reader.peek())) {
+    const option = reader.keyword(type);
+    if (option === "PHONETIC") throw unsupported(option);
+    if (option === "WEIGHT") weight = reader.number(option);
+    else if (option === "SEPARATOR") separator = readSeparator(reader);
+    else flags.add(option);
+  }
+  const base = {
+    identifier,
+    name,
+    isSortable: flags.has("SORTABLE"),
+    isIndexed: !flags.has("NOINDEX"),
+    indexesMissing: flags.has("INDEXMISSING"),
+    hints: ["UNF", "WITHSUFFIXTRIE"].filter((flag) => flags.has(flag)),
+  };
+  if (vector !== null) return { ...base, type: "VECTOR", ...vector };
+  const indexesEmpty = flags.has("INDEXEMPTY");
+  if (type === "TAG") {
+    return { ...base, type, separator, isCaseSensitive: flags.has("CASESENSITIVE"), indexesEmpty };
+  }
+  if (type === "TEXT") {
+    return { ...base, type, weight, isUnstemmed: flags.has("NOSTEM"), indexesEmpty };
+  }
+  return { ...base, type: "NUMERIC" };
+}
+
+function readSeparator(reader: ArgumentReader): string {
+  const separator = reader.text("SEPARATOR");
+  if (separator.length <= 1) return separator;
+  throw new SearchError(`ERR SEPARATOR must be a single character, not ${quoted(separator)}`);
+}
+
+function readVectorOptions(
+  outer: ArgumentReader,
+): Pick<VectorField, "algorithm" | "dataType" | "dimensions" | "metric" | "tuning"> {
+  const algorithm = readChoice(outer, "vector algorithm", ["FLAT", "HNSW"]);
+  const reader = new ArgumentReader(outer.list(algorithm));
+  let dataType: VectorField["dataType"] | undefined;
+  let metric: VectorField["metric"] | undefined;
+  let dimensions: number | undefined;
+  const tuning: Record<string, number> = {};
+  while (!reader.isDone) {
+    const option = reader.keyword(algorithm);
+    if (option === "TYPE") dataType = readChoice(reader, "vector TYPE", ["FLOAT32", "FLOAT64"]);
+    else if (option === "DIM") dimensions = reader.wholeNumber(option);
+    else if (option === "DISTANCE_METRIC") {
+      metric = readChoice(reader, option, ["COSINE", "IP", "L2"]);
+    } else if (TUNING[algorithm].has(option)) {
+      const value = option === "EPSILON" ? reader.number(option) : reader.wholeNumber(option);
+      tuning[option.toLowerCase()] = value;
+    } else throw new SearchError(`ERR Unknown argument ${quoted(option)} for ${algorithm}`);
+  }
+  if (dataType === undefined || dimensions === undefined || metric === undefined) {
+    throw new SearchError("ERR a VECTOR field needs TYPE, DIM and DISTANCE_METRIC");
+  }
+  if (dimensions < 1 || dimensions > DIMENSIONS_MAX) {
+    throw new SearchError(`ERR DIM must be between 1 and ${DIMENSIONS_MAX}`);
+  }
+  return { algorithm, dataType, dimensions, metric, tuning };
+}
+
+function readChoice<const Choice extends string>(
+  reader: ArgumentReader,
+  what: string,
+  choices: readonly Choice[],
+): Choice {
+  const given = reader.keyword(what);
+  const choice = choices.find((known) => known === given);
+  if (choice !== undefined) return choice;
+  throw new SearchError(
+    `ERR ${what} ${quoted(given)} is not supported; use one of ${choices.join(", ")}`,
+  );
+}
