@@ -4,6 +4,7 @@
  */
 import { ValueType } from "@ferrite/storage";
 import { hashType } from "./hash/value-type.ts";
+import { jsonType } from "./json/value-type.ts";
 import { listType } from "./list/value-type.ts";
 import { setType } from "./set/value-type.ts";
 import { sketchType } from "./sketch/value-type.ts";
@@ -26,6 +27,7 @@ export const VALUE_TYPES: Readonly<Record<ValueType, ValueTypeSpec>> = {
   [ValueType.TopK]: sketchType("TopK-TYPE", ["top-k list", "top-k lists"]),
   [ValueType.TDigest]: sketchType("TDIS-TYPE", ["t-digest", "t-digests"]),
   [ValueType.VectorSet]: vectorSetType,
+  [ValueType.Json]: jsonType,
 };
 
 /** As TYPE answers and SCAN's TYPE option compares. */

@@ -23,6 +23,7 @@ const SAMPLES: Readonly<Record<ValueType, string>> = {
   [ValueType.TopK]: "TOPK.RESERVE k 3",
   [ValueType.TDigest]: "TDIGEST.CREATE k",
   [ValueType.VectorSet]: "VADD k VALUES 2 1 2 a",
+  [ValueType.Json]: "JSON.SET k $ [1,2.0,{}]",
 };
 
 function digestOf({ evaluator: { keyspace } }: Asked, key: string): string {

@@ -1,12 +1,12 @@
 /**
- * Probabilistic structures: a value is bytes that only the commands of its type understand. They lie as those of a string do, and
- * are read and written in place.
+ * Probabilistic structures and JSON documents: a value is bytes that only the commands of its type understand. They are stored like
+ * those of a string, and are read and written in place.
  */
 import type { ByteRange, EntryRef } from "../entries/ports.ts";
 import type { CollectionEntries } from "./collection-entries.ts";
 import type { ValueType } from "./value-type.ts";
 
-export type SketchType = Extract<ValueType, 6 | 7 | 8 | 9 | 10>;
+export type SketchType = Extract<ValueType, 6 | 7 | 8 | 9 | 10 | 12>;
 
 export class Sketches {
   readonly #entries: CollectionEntries;

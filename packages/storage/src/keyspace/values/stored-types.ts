@@ -68,6 +68,7 @@ const STORED_TYPES: Readonly<Record<ValueType, StoredType>> = {
     isWellPacked: null,
     paged: ({ vectorSets }) => vectorSets.paged,
   },
+  [ValueType.Json]: SKETCH,
 };
 
 /** Undefined for a type that this version does not know. */

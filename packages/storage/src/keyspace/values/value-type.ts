@@ -12,6 +12,7 @@ export const ValueType = {
   TopK: 9,
   TDigest: 10,
   VectorSet: 11,
+  Json: 12,
 } as const;
 export type ValueType = (typeof ValueType)[keyof typeof ValueType];
 
