@@ -56,9 +56,9 @@ describe("A restored stream", () => {
       const asked = new Asked();
       const { keyspace } = asked.evaluator;
       asked.evaluator.ceilingBytes = 0;
-      // Leaves only this much room once the first pages exist.
+      // Leaves only this much room once a third of the entries are stored.
       vi.spyOn(keyspace.sizes, "extraBytes", "get").mockImplementation(() =>
-        keyspace.sizes.writtenBytes < 8192 ? 0 : MEMORY_ROOM_BYTES_MIN - roomBytes,
+        keyspace.streams.head.length < 300 ? 0 : MEMORY_ROOM_BYTES_MIN - roomBytes,
       );
       const reply = asked.send(["RESTORE", "stream", "0", payload]);
       keyspace.checkInvariants();
