@@ -1,0 +1,309 @@
+/** The contents of all FT indexes on this node. It builds them from the replicated definitions and decides when a search may run. */
+import type { Worker } from "node:worker_threads";
+import type { KeyspaceApi } from "@ferrite/storage";
+import { withDatabase } from "../../engine/commands/arguments/database.ts";
+import type {
+  DocumentSearchView,
+  IndexFacts,
+  SearchContext,
+} from "../../engine/commands/views/document-search-view.ts";
+import type { IndexDefinition } from "../../engine/search/index-definition.ts";
+import type { SearchRequest } from "../../engine/search/query.ts";
+import type { ServerLogger } from "../../platform/logging/server-logger.ts";
+import { DurationCounts } from "../../platform/os/duration-counts.ts";
+import { eventLoop, type EventLoop } from "../../platform/os/event-loop.ts";
+import type { KeyEvents } from "../follower/key-follower.ts";
+import { VectorsThread } from "../worker/vectors-thread.ts";
+import type { FieldVectors } from "./field-vectors.ts";
+import { FollowedIndex } from "./followed-index.ts";
+import type { IndexContents } from "./index-contents.ts";
+import { DEFAULT_DOCUMENT_INDEX_LIMITS, type DocumentIndexLimits } from "./limits.ts";
+import { runSearch } from "./run-search.ts";
+import { AwaitedReply, SearchScope, type ThreadReply } from "./search-scope.ts";
+
+/** Charged for each step of catching up that a search takes itself. */
+const CATCH_UP_STEP_NS = 50_000;
+const OUT_OF_MEMORY =
+  "OOM the index does not fit into this node's memory; raise maxmemory, delete keys or drop an index";
+
+type SearchOutcome = ReturnType<DocumentSearchView["search"]>;
+
+export interface DocumentIndexesOptions {
+  readonly state: {
+    readonly keyspace: KeyspaceApi;
+    definitions(): readonly IndexDefinition[];
+    /** What the data and the indexes may take together. */
+    ceilingBytes(): number;
+    /** The event loop may be blocked for a while, which peers must not take for a failure. */
+    mayBlock(): void;
+  };
+  readonly news: KeyEvents;
+  readonly logger: ServerLogger;
+  readonly limits?: Partial<DocumentIndexLimits>;
+  /** Tests replace the event loop and the thread. */
+  readonly loop?: EventLoop;
+  readonly startWorker?: () => Worker;
+}
+
+/** What a search keeps between its runs. */
+export interface SearchProgress {
+  readonly sinceMs: number;
+  /** The contents whose IDs are in `replies`. */
+  contents: IndexContents | null;
+  readonly replies: Map<string, ThreadReply>;
+  /** Set by a run that has not replied. */
+  awaited: Promise<unknown> | null;
+}
+
+export class DocumentIndexes implements DocumentSearchView {
+  readonly searchDurations: DurationCounts = new DurationCounts();
+  readonly #options: DocumentIndexesOptions;
+  readonly #limits: DocumentIndexLimits;
+  readonly #loop: EventLoop;
+  readonly #thread: VectorsThread;
+  readonly #indexes = new Map<IndexDefinition, FollowedIndex>();
+  /** When each index was given up for lack of memory. */
+  readonly #abandonedAtMs = new WeakMap<IndexDefinition, number>();
+  #offered: { readonly progress: SearchProgress; readonly isFirstRun: boolean } | null = null;
+  #lastSpace = 0;
+  #isSendPlanned = false;
+  #isClosed = false;
+
+  constructor(options: DocumentIndexesOptions) {
+    this.#options = options;
+    this.#limits = { ...DEFAULT_DOCUMENT_INDEX_LIMITS, ...options.limits };
+    this.#loop = options.loop ?? eventLoop;
+    this.#thread = new VectorsThread({
+      owners: "documents",
+      logger: options.logger,
+      limits: this.#limits,
+      loop: this.#loop,
+      startWorker: options.startWorker,
+      lost: () => {
+        for (const vectors of this.#vectorFields()) vectors.sendAllAgain();
+      },
+      roomMade: () => this.#sendVectors(),
+    });
+  }
+
+  get indexCount(): number {
+    return this.#indexes.size;
+  }
+
+  get documentCount(): number {
+    return this.#sum(({ documentCount }) => documentCount);
+  }
+
+  get usedBytes(): number {
+    if (this.#indexes.size === 0) return 0;
+    return this.#thread.usedBytes + this.#sum(({ usedBytes }) => usedBytes);
+  }
+
+  /** Frees dropped indexes and starts to build new ones, one at a time. It is called periodically and before each search. */
+  refresh(): void {
+    const definitions = this.#isClosed ? [] : this.#options.state.definitions();
+    let isBuilding = false;
+    for (const [definition, index] of this.#indexes) {
+      if (!definitions.includes(definition)) this.#remove(definition);
+      else isBuilding ||= index.follower.isWalking;
+    }
+    const next = definitions.find((one) => !this.#indexes.has(one) && !this.#abandonedAtMs.has(one));
+    if (next !== undefined && !isBuilding) this.#add(next);
+  }
+
+  /** Runs a command that may search. Null: it has replied. Otherwise it is to run again with what the result resolves to. */
+  offer(run: () => void, earlier: SearchProgress | null = null): Promise<SearchProgress> | null {
+    const sinceMs = this.#loop.nowMs();
+    const progress = earlier ?? { sinceMs, contents: null, replies: new Map(), awaited: null };
+    progress.awaited = null;
+    this.#offered = { progress, isFirstRun: earlier === null };
+    try {
+      run();
+    } finally {
+      this.#offered = null;
+    }
+    const awaited = progress.awaited as Promise<unknown> | null;
+    if (awaited !== null) return awaited.then(() => progress);
+    this.searchDurations.add((this.#loop.nowMs() - progress.sinceMs) / 1000);
+    return null;
+  }
+
+  search(context: SearchContext, definition: IndexDefinition, request: SearchRequest): SearchOutcome {
+    const index = this.#indexOf(definition);
+    if (index === null) return { errorText: OUT_OF_MEMORY };
+    return withDatabase(
+      context.keyspace,
+      0,
+      () => this.#catchUp(context, index) ?? this.#search(context, index, request),
+    );
+  }
+
+  facts(definition: IndexDefinition, context?: SearchContext): IndexFacts {
+    const index = this.#indexOf(definition);
+    if (index === null) {
+      const lastFailure = { key: null, reason: OUT_OF_MEMORY };
+      return { documentCount: 0, failureCount: 0, lastFailure, builtShare: 0, usedBytes: 0 };
+    }
+    if (this.#backlog(index) <= this.#limits.inlineKeysMax) {
+      withDatabase(this.#options.state.keyspace, 0, () => index.follower.drain(() => undefined));
+    }
+    const { documentCount, failureCount, lastFailure, usedBytes } = index.contents;
+    const mayRead = readableKeys(context, definition);
+    const isHidden = lastFailure !== null && mayRead !== null && !mayRead(lastFailure.key);
+    return {
+      documentCount,
+      failureCount,
+      lastFailure: isHidden ? { ...lastFailure, key: null } : lastFailure,
+      builtShare: index.builtShare,
+      usedBytes,
+    };
+  }
+
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    this.refresh();
+    await this.#thread.close();
+  }
+
+  /** Null: the index reflects every applied write now. */
+  #catchUp(context: SearchContext, index: FollowedIndex): SearchOutcome | null {
+    const { follower } = index;
+    const { inlineKeysMax, inlineBuildKeysMax, waitMsMax } = this.#limits;
+    const offered = this.#offered;
+    const backlog = this.#backlog(index);
+    // A search that has waited once reads the keys that changed meanwhile itself, or constant writes would starve it.
+    const mayWait = offered !== null && (offered.isFirstRun || follower.isWalking);
+    const isTooMuch = mayWait
+      ? backlog > inlineKeysMax
+      : follower.isWalking && backlog > inlineBuildKeysMax;
+    if (!isTooMuch) {
+      follower.drain(() => context.budget?.require(CATCH_UP_STEP_NS, 0));
+      return null;
+    }
+    const leftMs = mayWait ? offered.progress.sinceMs + waitMsMax - this.#loop.nowMs() : 0;
+    if (offered === null || leftMs <= 0) {
+      const percent = Math.floor(100 * index.builtShare);
+      return { errorText: `TRYAGAIN this node is still building the index (${percent}% done)` };
+    }
+    offered.progress.awaited = new Promise<void>((resolve) => {
+      const timer = this.#loop.after(leftMs, resolve);
+      const resume = (): void => {
+        timer.close();
+        resolve();
+      };
+      // If the index is dropped meanwhile, the next run reports that.
+      follower.caughtUp().then(resume, resume);
+    });
+    return "later";
+  }
+
+  #search(context: SearchContext, index: FollowedIndex, request: SearchRequest): SearchOutcome {
+    const { contents, reader } = index;
+    const progress = this.#offered?.progress;
+    if (progress !== undefined && progress.contents !== contents) {
+      progress.contents = contents;
+      progress.replies.clear();
+    }
+    const mayRead = readableKeys(context, contents.definition);
+    const replies = progress?.replies ?? null;
+    try {
+      return runSearch(new SearchScope({ context, contents, reader, mayRead, replies }), request);
+    } catch (error) {
+      if (!(error instanceof AwaitedReply)) throw error;
+      progress!.awaited = error.replied;
+      return "later";
+    }
+  }
+
+  /** At most this many keys are still to be read. */
+  #backlog({ follower }: FollowedIndex): number {
+    return follower.waitingCount + (follower.isWalking ? this.#options.state.keyspace.size : 0);
+  }
+
+  /** Null: it did not fit into memory a short while ago. */
+  #indexOf(definition: IndexDefinition): FollowedIndex | null {
+    const known = this.#indexes.get(definition);
+    if (known !== undefined) return known;
+    const abandonedMs = this.#loop.nowMs() - (this.#abandonedAtMs.get(definition) ?? -Infinity);
+    if (this.#isClosed || abandonedMs < this.#limits.rebuildDelayMs) return null;
+    this.refresh();
+    return this.#indexes.get(definition) ?? this.#add(definition);
+  }
+
+  #add(definition: IndexDefinition): FollowedIndex {
+    const { state, news } = this.#options;
+    const { scannedNumbersMax } = this.#limits;
+    const index = new FollowedIndex(definition, {
+      news,
+      loop: this.#loop,
+      limits: this.#limits,
+      vectors: { thread: this.#thread, scannedNumbersMax, newSpace: () => ++this.#lastSpace },
+      keyspace: () => state.keyspace,
+      reading: () => state.mayBlock(),
+      paused: () => {
+        this.#checkMemory();
+        this.#sendVectors();
+        this.refresh();
+      },
+    });
+    this.#indexes.set(definition, index);
+    index.follower.begin();
+    return index;
+  }
+
+  #remove(definition: IndexDefinition): void {
+    this.#indexes.get(definition)?.close();
+    this.#indexes.delete(definition);
+  }
+
+  /** Writes are refused before the ceiling, so an index that is being built is the likely cause. */
+  #checkMemory(): void {
+    const { state, logger } = this.#options;
+    const { usedBytes } = this;
+    const roomBytes = state.ceilingBytes() - state.keyspace.dataBytes;
+    if (usedBytes <= Math.max(roomBytes, this.#limits.guaranteedBytes)) return;
+    const [{ contents }] = [...this.#indexes.values()].toSorted(
+      (one, other) =>
+        Number(other.follower.isWalking) - Number(one.follower.isWalking) ||
+        other.contents.usedBytes - one.contents.usedBytes,
+    );
+    this.#remove(contents.definition);
+    this.#abandonedAtMs.set(contents.definition, this.#loop.nowMs());
+    logger.error(
+      { usedBytes, roomBytes },
+      "a search index does not fit into memory, so its searches fail: raise maxmemory, delete keys or drop an index",
+    );
+  }
+
+  #sendVectors(): void {
+    const endMs = this.#loop.nowMs() + this.#limits.sliceMs;
+    const mayContinue = (): boolean => this.#thread.hasRoom && this.#loop.nowMs() < endMs;
+    const hasMore = this.#vectorFields().some((vectors) => vectors.send(mayContinue));
+    this.#thread.send();
+    if (!hasMore || !this.#thread.hasRoom || this.#isSendPlanned) return;
+    this.#isSendPlanned = true;
+    this.#loop.soon(() => {
+      this.#isSendPlanned = false;
+      this.#sendVectors();
+    });
+  }
+
+  #vectorFields(): FieldVectors[] {
+    return [...this.#indexes.values()].flatMap(({ contents }) => [...contents.vectors.values()]);
+  }
+
+  #sum(amountOf: (contents: IndexContents) => number): number {
+    let sum = 0;
+    for (const { contents } of this.#indexes.values()) sum += amountOf(contents);
+    return sum;
+  }
+}
+
+/** Null: every key. A context that names no user may read none. */
+function readableKeys(
+  context: SearchContext | undefined,
+  { name }: IndexDefinition,
+): ((key: string) => boolean) | null {
+  const reader = context?.reader;
+  return reader?.searchableKeys === undefined ? () => false : reader.searchableKeys(name);
+}

@@ -1,0 +1,95 @@
+/** One index that follows the keyspace: it is built by a walk through all keys, and updated for each key that changes. */
+import type { KeyspaceApi } from "@ferrite/storage";
+import { byteString } from "../../engine/resp/byte-strings.ts";
+import type { IndexDefinition } from "../../engine/search/index-definition.ts";
+import type { EventLoop } from "../../platform/os/event-loop.ts";
+import { KeyFollower, type KeyEvents } from "../follower/key-follower.ts";
+import { DocumentReader } from "./document-reader.ts";
+import type { VectorPorts } from "./field-vectors.ts";
+import { IndexContents } from "./index-contents.ts";
+import type { DocumentIndexLimits } from "./limits.ts";
+
+/** An index holds expired keys and fields until they are removed, because only a removal is announced. */
+const BEFORE_ALL_TIME_MS = 0;
+const KEYS_PER_STEP = 16;
+
+export interface FollowedIndexPorts {
+  readonly news: KeyEvents;
+  readonly loop: EventLoop;
+  readonly limits: DocumentIndexLimits;
+  readonly vectors: VectorPorts;
+  keyspace(): KeyspaceApi;
+  /** Called before each document is read. */
+  reading(): void;
+  /** Called after each slice of work. */
+  paused(): void;
+}
+
+export class FollowedIndex {
+  readonly reader: DocumentReader;
+  readonly follower: KeyFollower;
+  contents: IndexContents;
+  readonly #ports: FollowedIndexPorts;
+  readonly #prefixes: readonly Buffer[];
+  #walkedKeys = 0;
+
+  constructor(definition: IndexDefinition, ports: FollowedIndexPorts) {
+    const { news, loop, limits } = ports;
+    this.#ports = ports;
+    this.#prefixes = definition.prefixes.map((prefix) => Buffer.from(prefix, "latin1"));
+    this.reader = new DocumentReader(definition, limits);
+    this.contents = new IndexContents(definition, ports.vectors);
+    this.follower = new KeyFollower({
+      news,
+      loop,
+      sliceMs: limits.sliceMs,
+      waitingKeysMax: limits.waitingKeysMax,
+      nameOf: (buffer, start, end, _event, database) =>
+        database === 0 ? this.#coveredKey(buffer, start, end) : null,
+      follows: (database) => database === 0,
+      walk: (cursor, visit) => this.#walk(cursor, visit),
+      closedError: () => new Error("the index was dropped"),
+      look: (key) => {
+        ports.reading();
+        this.contents.update(key, this.reader.read(ports.keyspace(), key, BEFORE_ALL_TIME_MS));
+      },
+      forget: () => {
+        this.contents.close();
+        this.contents = new IndexContents(definition, ports.vectors);
+        this.#walkedKeys = 0;
+      },
+      paused: () => ports.paused(),
+    });
+  }
+
+  /** From 0 to 1. */
+  get builtShare(): number {
+    if (!this.follower.isWalking) return 1;
+    return Math.min(this.#walkedKeys / (this.#ports.keyspace().sizeOf(0) || 1), 0.99);
+  }
+
+  close(): void {
+    this.follower.close();
+    this.contents.close();
+  }
+
+  #walk(cursor: bigint, visit: (key: string) => void): bigint {
+    const keyspace = this.#ports.keyspace();
+    return keyspace.scan(cursor, KEYS_PER_STEP, BEFORE_ALL_TIME_MS, (ref) => {
+      this.#walkedKeys++;
+      const start = keyspace.keyStart(ref);
+      const key = this.#coveredKey(keyspace.keyBuffer(ref), start, start + keyspace.keyLength(ref));
+      if (key !== null) visit(key);
+    });
+  }
+
+  #coveredKey(buffer: Uint8Array, start: number, end: number): string | null {
+    for (const prefix of this.#prefixes) {
+      if (prefix.length > end - start) continue;
+      let at = 0;
+      while (at < prefix.length && buffer[start + at] === prefix[at]) at++;
+      if (at === prefix.length) return byteString(buffer, start, end);
+    }
+    return null;
+  }
+}

@@ -1,0 +1,44 @@
+import type { ThreadLimits } from "../worker/limits.ts";
+
+/** Every limit of the contents of FT indexes. */
+export interface DocumentIndexLimits extends ThreadLimits {
+  /** The time that one turn of the event loop gives to an index for reading documents. */
+  readonly sliceMs: number;
+  /** With more changed keys than this waiting, an index is rebuilt instead. */
+  readonly waitingKeysMax: number;
+  /** A search reads up to this many changed keys itself, and waits if there are more. */
+  readonly inlineKeysMax: number;
+  /** A search that cannot wait builds the index itself if the database has at most this many keys. */
+  readonly inlineBuildKeysMax: number;
+  /** A search waits this long for an index that is being built. */
+  readonly waitMsMax: number;
+  /** The TAG, TEXT and NUMERIC values of one document. A larger document is not indexed. */
+  readonly documentBytesMax: number;
+  /** The steps of all JSONPaths over one document. A document that needs more is not indexed. */
+  readonly pathStepsMax: number;
+  /** Vectors times dimensions, up to which a search compares every matching vector instead of asking the thread. */
+  readonly scannedNumbersMax: number;
+  /** Indexes may take this much memory together even on a node that is above its ceiling. */
+  readonly guaranteedBytes: number;
+  /** An index that did not fit into memory is built again by a search that comes at least this much later. */
+  readonly rebuildDelayMs: number;
+}
+
+export const DEFAULT_DOCUMENT_INDEX_LIMITS: DocumentIndexLimits = {
+  sliceMs: 2,
+  waitingKeysMax: 2 ** 22,
+  inlineKeysMax: 256,
+  inlineBuildKeysMax: 10_000,
+  waitMsMax: 10_000,
+  documentBytesMax: 4 * 1024 * 1024,
+  pathStepsMax: 10_000_000,
+  // 2,730 vectors of 384 dimensions, which take about as long as a search of the graph.
+  scannedNumbersMax: 2 ** 20,
+  guaranteedBytes: 16 * 1024 * 1024,
+  rebuildDelayMs: 60_000,
+  // Small fields are scanned by the search itself.
+  nearNumbersMax: 0,
+  sentBytesMax: 8 * 1024 * 1024,
+  restartDelayMs: 100,
+  restartDelayMsMax: 60_000,
+};
