@@ -56,7 +56,7 @@ export class OrderedMap {
   delete(key: string): boolean {
     if (!this.#tree.delete(this.#root, bytesOf(key), 0, key.length)) return false;
     this.#pages.digest(DIGESTED_PAGES);
-    this.#pages.live.tidy();
+    this.#pages.live.makeRoom();
     return true;
   }
 

@@ -12,6 +12,8 @@ import { AGREED_FIELDS } from "../../engine/commands/agreed-settings.ts";
 import type { EndingView } from "../../engine/commands/views/ending-view.ts";
 import type { CommandTable } from "../../engine/commands/registry/table.ts";
 import { ElementIndex } from "../../search/vector-set-index/element-index.ts";
+import { startDocumentIndexes } from "./wiring/node-documents.ts";
+import { KeyEvents } from "../../server/redis/key-events.ts";
 import { formatHostPort } from "../../config/host-port.ts";
 import type { NodeConfig } from "../../config/node-config.ts";
 import type { Settings } from "../../config/settings.ts";
@@ -126,7 +128,9 @@ export async function serveNode(core: NodeCore, parts: Parts): Promise<ServedNod
   });
   const elements = new ElementIndex({ state: view, logger });
   parts.add("vector set index", () => elements.close());
-  running.replica.findElementsWith(elements);
+  const keyEvents = new KeyEvents();
+  const documents = startDocumentIndexes(running.replica, keyEvents, logger, parts);
+  running.replica.searchWith(elements, documents);
   const server: RespServer = new RespServer({
     config,
     checkup: createCheckup(core, () => ({
@@ -140,6 +144,8 @@ export async function serveNode(core: NodeCore, parts: Parts): Promise<ServedNod
     audit,
     ...clientCommands(table, running.replica, core.newNames),
     elements,
+    documents,
+    keyEvents,
     replica: view,
     certificates,
     ...(atRest === null ? {} : { atRest }),

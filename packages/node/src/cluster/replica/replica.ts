@@ -14,7 +14,6 @@ import type { KeyspaceApi, Shortage } from "@ferrite/storage";
 import type { LookupCounters, ReadRun } from "../../engine/commands/command.ts";
 import type { Consistency } from "../../engine/commands/arguments/consistency-levels.ts";
 import type { DiskAnswers } from "../../engine/commands/views/disk-facts.ts";
-import type { ElementSearchView } from "../../engine/commands/views/element-search-view.ts";
 import { APPLICATIONS_LEVEL } from "../../engine/feature-level.ts";
 import type { Argv } from "../../engine/resp/argv.ts";
 import type { Reply } from "../../engine/resp/reply.ts";
@@ -237,9 +236,9 @@ export class Replica implements WritePath, TransportEvents {
     this.#readRunner.lookups = counters;
   }
 
-  /** What finds near elements of large vector sets. */
-  findElementsWith(elements: ElementSearchView): void {
-    this.#readRunner.elements = elements;
+  /** Gives reads the indexes that this node derives from its keyspace. */
+  searchWith(...indexes: Parameters<ReadRunner["searchWith"]>): void {
+    this.#readRunner.searchWith(...indexes);
   }
 
   readRefusal(): string | null {

@@ -12,7 +12,7 @@ import type { KeyEvent } from "./key-event.ts";
 import type { AudienceView, ScriptAsker, ScriptOutlet, ScriptsView } from "./views/scripts-view.ts";
 import type { SecretsOf } from "./secret-arguments.ts";
 import type { ClientView, Unblock } from "./views/client-view.ts";
-import type { DocumentSearchView } from "./views/document-search-view.ts";
+import type { DocumentSearchView, SearchReader } from "./views/document-search-view.ts";
 import type { ElementSearchView } from "./views/element-search-view.ts";
 import type { ServerView } from "./views/server-view.ts";
 import type { WaitingLine } from "./waiting-line.ts";
@@ -255,6 +255,7 @@ export interface KeyContext {
   readonly searchIndexes: SearchIndexes;
   /** The contents of the FT indexes; absent in writes and scripts. */
   readonly documents?: DocumentSearchView | undefined;
+  readonly reader?: SearchReader | undefined;
 }
 
 /**
@@ -385,7 +386,7 @@ export interface ReadCommand extends CommandFacts {
   readonly cost: Cost;
   run(context: KeyContext): void;
   readonly waits?: WaitingRead;
-  /** It may have to wait until near elements are found: it runs when all before it is answered, and may run twice. */
+  /** It may have to wait for an index: it runs when all before it is answered, and may run twice. */
   readonly searches?: true;
 }
 

@@ -107,7 +107,9 @@ export class DocumentIndexes implements DocumentSearchView {
       if (!definitions.includes(definition)) this.#remove(definition);
       else isBuilding ||= index.follower.isWalking;
     }
-    const next = definitions.find((one) => !this.#indexes.has(one) && !this.#abandonedAtMs.has(one));
+    const next = definitions.find(
+      (one) => !this.#indexes.has(one) && !this.#abandonedAtMs.has(one),
+    );
     if (next !== undefined && !isBuilding) this.#add(next);
   }
 
@@ -128,7 +130,11 @@ export class DocumentIndexes implements DocumentSearchView {
     return null;
   }
 
-  search(context: SearchContext, definition: IndexDefinition, request: SearchRequest): SearchOutcome {
+  search(
+    context: SearchContext,
+    definition: IndexDefinition,
+    request: SearchRequest,
+  ): SearchOutcome {
     const index = this.#indexOf(definition);
     if (index === null) return { errorText: OUT_OF_MEMORY };
     return withDatabase(

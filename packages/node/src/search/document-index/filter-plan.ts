@@ -57,11 +57,16 @@ export class FilterPlan {
         return planOfRun(contents.postings[query.field].withTerm(query.term, query.match), true);
       case "range": {
         const { field, min, max, excludesMin, excludesMax } = query;
-        return planOfRun(contents.postings[field].between(min, max, excludesMin, excludesMax), true);
+        return planOfRun(
+          contents.postings[field].between(min, max, excludesMin, excludesMax),
+          true,
+        );
       }
       case "phrase": {
         const postings = contents.postings[query.field];
-        return smallest(query.words.map((word) => planOfRun(postings.withTerm(word, "exact"), false)));
+        return smallest(
+          query.words.map((word) => planOfRun(postings.withTerm(word, "exact"), false)),
+        );
       }
       case "and": {
         const plans = query.operands.map((operand) => this.#planOf(operand));

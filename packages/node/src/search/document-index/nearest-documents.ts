@@ -42,7 +42,8 @@ function fromThread(
 ): readonly Match[] | null {
   const near = fromGraph(scope, filter, query);
   const vectors = scope.contents.vectors.get(query.field)!;
-  if (near === null || (vectors.field.algorithm === "HNSW" && vectors.isOrderedByAngle)) return near;
+  if (near === null || (vectors.field.algorithm === "HNSW" && vectors.isOrderedByAngle))
+    return near;
   const bound = near.at(-1)!.value as number;
   const rivals = scope.askWithin("rivals", query, bound);
   if (rivals === null) return null;

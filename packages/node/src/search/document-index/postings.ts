@@ -95,7 +95,10 @@ export class Postings {
     let last = prefix.length - 1;
     while (last >= 0 && prefix.charCodeAt(last) === 0xff) last--;
     if (last < 0) return { map, start: map.rank(prefix), end: map.size };
-    return this.#run(prefix, prefix.slice(0, last) + String.fromCharCode(prefix.charCodeAt(last) + 1));
+    return this.#run(
+      prefix,
+      prefix.slice(0, last) + String.fromCharCode(prefix.charCodeAt(last) + 1),
+    );
   }
 
   #run(from: string, to: string): IdRun {
@@ -114,9 +117,11 @@ export function visitRun(
   let rejected = "";
   let rejectedCount = 0;
   let entry = map.at(start);
-  for (let rank = start; rank < end && entry !== null; ) {
+  for (let rank = start; rank < end && entry !== null;) {
     const prefix =
-      accepts === undefined ? "" : byteString(entry.buffer, entry.keyStart, entry.keyEnd - ID_BYTES);
+      accepts === undefined
+        ? ""
+        : byteString(entry.buffer, entry.keyStart, entry.keyEnd - ID_BYTES);
     step(prefix.length);
     if (accepts === undefined || accepts(unescaped(prefix.slice(0, -1)))) visit(idOf(entry));
     else if (prefix !== rejected) [rejected, rejectedCount] = [prefix, 1];

@@ -126,7 +126,11 @@ export class SearchScope {
     const { terms } = this.#last!;
     if (terms[field] === undefined) {
       for (const value of values) this.chargeText(value);
-      terms[field] = termsOf(this.contents.definition.fields[field], values, this.contents.stopWords);
+      terms[field] = termsOf(
+        this.contents.definition.fields[field],
+        values,
+        this.contents.stopWords,
+      );
     }
     this.charge(terms[field].length * TEXT_NS);
     return terms[field];

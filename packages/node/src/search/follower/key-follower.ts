@@ -102,9 +102,9 @@ export class KeyFollower implements KeyListener {
     if (this.#waiting.count > 0) this.#work();
   }
 
-  /** Reads every changed key now. `beforeEach` may throw to stop that. */
+  /** Catches up now. `beforeEach` may throw to stop that. */
   drain(beforeEach: () => void): void {
-    while (this.#waiting.count > 0) {
+    while (this.isBehind) {
       beforeEach();
       this.#step();
     }

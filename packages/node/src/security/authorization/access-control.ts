@@ -147,6 +147,25 @@ export class AccessControl {
     return user.isUnrestricted || user.mayRun(this.#parts.catalogue.idOf(command));
   }
 
+  /** See SearchReader. A key counts as an argument that FT.SEARCH reads, so one selector must allow the command and the key. */
+  searchableKeys(client: AccessSubject, index: string): ((key: string) => boolean) | null {
+    const user = client.access.userIn(this.#parts.state.users());
+    if (user === null) return () => false;
+    if (user.isUnrestricted) return null;
+    const request = newAccessRequest();
+    request.commandId = this.#parts.catalogue.find("ft.search")!.id;
+    request.databases = 1;
+    request.keyCount = 1;
+    request.firstArgumentEnd = request.keyStarts[0] = index.length;
+    const allows = (key: string, access: KeyAccess): boolean => {
+      request.buffer = Buffer.from(index + key, "latin1");
+      request.keyEnds[0] = request.buffer.length;
+      request.keyAccess[0] = access;
+      return user.check(request) === Verdict.Allowed;
+    };
+    return allows("", KeyAccess.ReadAll) ? null : (key) => allows(key, KeyAccess.Read);
+  }
+
   /** The same of a user, by the command's own name. */
   allows(user: User, command: string): boolean {
     if (user.isUnrestricted) return true;

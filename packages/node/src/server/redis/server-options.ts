@@ -7,6 +7,8 @@ import type { CertificatesView } from "../../engine/commands/views/certificates-
 import type { EndingView } from "../../engine/commands/views/ending-view.ts";
 import type { CheckupView } from "../../engine/commands/views/checkup-view.ts";
 import type { CommandTable } from "../../engine/commands/registry/table.ts";
+import type { DocumentIndexes } from "../../search/document-index/document-indexes.ts";
+import type { KeyEvents } from "./key-events.ts";
 import type { ElementIndex } from "../../search/vector-set-index/element-index.ts";
 import type { NodeConfig } from "../../config/node-config.ts";
 import type { ReplicaView } from "../../engine/commands/views/replica-view.ts";
@@ -27,6 +29,9 @@ export interface RespServerOptions {
   readonly writePath: WritePath;
   /** Absent: reads look at every element of a vector set. */
   readonly elements?: ElementIndex;
+  readonly documents?: DocumentIndexes;
+  /** For listeners that exist before the server. */
+  readonly keyEvents?: KeyEvents;
   readonly replica: ReplicaView;
   readonly settings: SettingsView;
   readonly guard: AccessControl;

@@ -14,6 +14,7 @@ import type { CertificatesView } from "../../engine/commands/views/certificates-
 import { NEVER_ENDING, type EndingView } from "../../engine/commands/views/ending-view.ts";
 import { CHECKUP_OFF, type CheckupView } from "../../engine/commands/views/checkup-view.ts";
 import type { CommandTable } from "../../engine/commands/registry/table.ts";
+import type { DocumentIndexes } from "../../search/document-index/document-indexes.ts";
 import type { ElementIndex } from "../../search/vector-set-index/element-index.ts";
 import type { NodeConfig } from "../../config/node-config.ts";
 import type { ReplicaView } from "../../engine/commands/views/replica-view.ts";
@@ -97,6 +98,7 @@ export class RespServer implements ServerView, ConnectionHost {
   readonly sentinel: Sentinel;
   readonly writePath: WritePath;
   readonly elements: ElementIndex | null;
+  readonly documents: DocumentIndexes | null;
   readonly guard: AccessControl;
   readonly admissionControl: AdmissionControl;
   readonly access: AccessView;
@@ -106,7 +108,7 @@ export class RespServer implements ServerView, ConnectionHost {
   readonly checkup: CheckupView;
   readonly ending: EndingView;
   readonly levels: LevelGate;
-  readonly keyEvents: KeyEvents = new KeyEvents();
+  readonly keyEvents: KeyEvents;
   readonly pubsub: PubSub;
   readonly lookups: KeyspaceLookups;
   readonly tracking: Tracking;
@@ -137,6 +139,8 @@ export class RespServer implements ServerView, ConnectionHost {
     this.table = options.table;
     this.writePath = options.writePath;
     this.elements = options.elements ?? null;
+    this.documents = options.documents ?? null;
+    this.keyEvents = options.keyEvents ?? new KeyEvents();
     this.guard = options.guard;
     this.access = options.access;
     this.audit = options.audit;

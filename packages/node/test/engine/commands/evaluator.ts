@@ -24,7 +24,10 @@ import { Budget } from "../../../src/engine/state-machine/budget/budget.ts";
 import { OverBudget } from "../../../src/engine/commands/views/budget-view.ts";
 import { SearchIndexes } from "../../../src/engine/commands/search/search-indexes.ts";
 import { sha1 } from "../../../src/platform/os/sha1.ts";
-import type { DocumentSearchView } from "../../../src/engine/commands/views/document-search-view.ts";
+import type {
+  DocumentSearchView,
+  SearchReader,
+} from "../../../src/engine/commands/views/document-search-view.ts";
 
 export interface EvaluatorOptions {
   readonly nowMs: () => number;
@@ -55,6 +58,7 @@ export class Evaluator {
   /** What finds near elements of large vector sets. */
   elements: ElementSearchView | undefined = undefined;
   documents: DocumentSearchView | undefined = undefined;
+  reader: SearchReader = { searchableKeys: () => null };
 
   #scripts: Scripts | null = null;
   /** That of the cluster. */
@@ -146,6 +150,7 @@ export class Evaluator {
       redisVersion: this.reply.redisVersion,
       elements: this.elements,
       documents: this.documents,
+      reader: this.reader,
     };
   }
 }

@@ -8,6 +8,7 @@ import type {
   ReadRun,
 } from "../../../engine/commands/command.ts";
 import type { Reader } from "../write-path.ts";
+import type { DocumentSearchView } from "../../../engine/commands/views/document-search-view.ts";
 import type { ElementSearchView } from "../../../engine/commands/views/element-search-view.ts";
 import type { WaitingLine } from "../../../engine/commands/waiting-line.ts";
 import { withDatabase } from "../../../engine/commands/arguments/database.ts";
@@ -32,6 +33,8 @@ class ReadContext implements KeyContext {
   lookups: LookupCounters = { hits: 0, misses: 0 };
   line: WaitingLine | undefined = undefined;
   elements: ElementSearchView | undefined = undefined;
+  documents: DocumentSearchView | undefined = undefined;
+  reader: Reader | undefined = undefined;
   readonly #random: () => number;
 
   constructor(machine: StateMachine, budget: Budget, random: () => number) {
@@ -74,8 +77,9 @@ export class ReadRunner {
     this.#context.lookups = counters;
   }
 
-  set elements(elements: ElementSearchView) {
+  searchWith(elements: ElementSearchView, documents: DocumentSearchView): void {
     this.#context.elements = elements;
+    this.#context.documents = documents;
   }
 
   /** A received snapshot brought another keyspace. */
@@ -94,6 +98,7 @@ export class ReadRunner {
     context.reply = reply;
     context.nowMs = nowMs;
     context.leavesNoTrace = reader.noTouch;
+    context.reader = reader;
     const output = reply instanceof RespReply ? reply : null;
     const mark = output?.mark() ?? 0;
     const { database, queuedRead } = reader;
@@ -111,6 +116,7 @@ export class ReadRunner {
     } finally {
       if (output !== null) output.budget = null;
       if (database !== before) keyspace.database = before;
+      context.reader = undefined;
       budget.release();
     }
   }

@@ -9,6 +9,13 @@ export interface SearchContext {
   readonly keyspace: KeyspaceApi;
   readonly nowMs: number;
   readonly budget?: BudgetView | undefined;
+  readonly reader?: SearchReader | undefined;
+}
+
+/** The client of a read. A search for a client without `searchableKeys` finds nothing. */
+export interface SearchReader {
+  /** Tests whether the user may read a key, given as a byte string, through this index. Null: it may read every key. */
+  searchableKeys?(index: string): ((key: string) => boolean) | null;
 }
 
 export interface SearchHit {
@@ -42,5 +49,5 @@ export interface DocumentSearchView {
     index: IndexDefinition,
     request: SearchRequest,
   ): SearchResult | "later" | { readonly errorText: string };
-  facts(index: IndexDefinition): IndexFacts;
+  facts(index: IndexDefinition, context?: SearchContext): IndexFacts;
 }

@@ -101,6 +101,10 @@ export abstract class ClientStream extends ClientState implements Guest, ToldCli
     stream.on("close", () => this.#dispose());
   }
 
+  searchableKeys(index: string): ((key: string) => boolean) | null {
+    return this.host.guard.searchableKeys(this, index);
+  }
+
   /** See Guest. */
   abstract readonly waitsInCommand: boolean;
   /** No request is waiting for an earlier one. */

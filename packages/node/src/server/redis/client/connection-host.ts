@@ -2,6 +2,7 @@
 import type { AccessControl } from "../../../security/authorization/access-control.ts";
 import type { LookupCounters, RunnableCommand } from "../../../engine/commands/command.ts";
 import type { CommandTable } from "../../../engine/commands/registry/table.ts";
+import type { DocumentIndexes } from "../../../search/document-index/document-indexes.ts";
 import type { ElementIndex } from "../../../search/vector-set-index/element-index.ts";
 import type { TurnQueue } from "../../../platform/os/turn-queue.ts";
 import type { NodeConfig } from "../../../config/node-config.ts";
@@ -46,6 +47,7 @@ export interface ConnectionHost {
   readonly writePath: WritePath;
   /** Null: reads look at every element. */
   readonly elements: ElementIndex | null;
+  readonly documents: DocumentIndexes | null;
   readonly statistics: Statistics;
   readonly watch: CommandWatch;
   readonly pause: ClientPause<FlushedClient>;

@@ -291,10 +291,9 @@ export class Dispatcher {
 
   #run(command: RunnableCommand, argv: Argv): number {
     const timeoutMs = timeoutMsOfRead(command, argv);
-    const { elements } = this.#client.host;
     if (timeoutMs !== null) blockOnRead(this.#client, command as ReadCommand, argv, timeoutMs);
-    else if (elements !== null && command.kind === "read" && command.searches === true) {
-      runSearch(this.#context, command, argv, elements);
+    else if (command.kind === "read" && command.searches === true) {
+      runSearch(this.#context, command, argv);
     } else runCommand(this.#context, command, argv);
     return TAKEN;
   }

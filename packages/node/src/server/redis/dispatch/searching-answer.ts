@@ -1,33 +1,33 @@
 /**
- * A read that looks for near elements of a large vector set (VSIM): another thread names some, and then it runs again and answers. Its
- * connection takes nothing else meanwhile, so that what was written behind it is not found.
+ * A read that may have to wait for an index (VSIM, FT.SEARCH). It runs again when the index has what it asked for. Its connection takes
+ * no other request meanwhile, so that it does not find what the client wrote after it.
  */
 import type { ReadCommand } from "../../../engine/commands/command.ts";
-import type {
-  ElementIndex,
-  FoundElements,
-} from "../../../search/vector-set-index/element-index.ts";
 import { Argv } from "../../../engine/resp/argv.ts";
 import { Decoder } from "../../../engine/resp/decoder.ts";
 import { LOG_LIMITS } from "../../../engine/resp/limits.ts";
 import { encodeMultibulk } from "../../../engine/resp/multibulk.ts";
+import { commandThrew } from "./command-defect.ts";
 import { lateRefusal, runCommand, type ConnectionContext } from "./command-runner.ts";
+
+/** Runs a command that may ask the index. Null: it has replied. Otherwise it is to run again with what the result resolves to. */
+interface Index {
+  offer(run: () => void, found?: unknown): Promise<unknown> | null;
+}
 
 interface SearchRequest {
   readonly command: ReadCommand;
   readonly argv: Argv;
-  readonly index: ElementIndex;
+  readonly index: Index;
   /** CLIENT CACHING was said before it. */
   readonly isCachingGiven: boolean;
 }
 
 /** Runs it, now or when there are candidates. */
-export function runSearch(
-  context: ConnectionContext,
-  command: ReadCommand,
-  argv: Argv,
-  index: ElementIndex,
-): void {
+export function runSearch(context: ConnectionContext, command: ReadCommand, argv: Argv): void {
+  const { documents, elements } = context.client.host;
+  const index: Index | null = command.group === "search" ? documents : elements;
+  if (index === null) return runCommand(context, command, argv);
   const isCachingGiven = context.client.tracking?.isCachingGiven === true;
   const search = index.offer(() => runCommand(context, command, argv));
   if (search === null) return;
@@ -37,7 +37,7 @@ export function runSearch(
 async function answerLater(
   { client }: ConnectionContext,
   request: SearchRequest,
-  begun: Promise<FoundElements | null>,
+  begun: Promise<unknown>,
 ): Promise<void> {
   const { command, argv, index } = request;
   const { guard, writePath, statistics, tracking } = client.host;
@@ -51,7 +51,13 @@ async function answerLater(
     client.beforeAnswer();
     const refusal = lateRefusal(command, argv, client, aclRevision);
     if (refusal !== null) return reply.error(refusal);
-    writePath.runRead(command, argv, reply, client, client.readsAtMs);
+    // Keys may have expired while it waited.
+    const nowMs = Math.max(client.readsAtMs ?? 0, client.host.view.replica.logicalNowMs());
+    try {
+      writePath.runRead(command, argv, reply, client, nowMs);
+    } catch (error) {
+      commandThrew(client, command, error);
+    }
     if (client.tracking === null) return;
     // The set may have changed since it was remembered, which the client was told then, and not of what it reads now.
     client.tracking.isCachingGiven = request.isCachingGiven;
