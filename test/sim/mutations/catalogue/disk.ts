@@ -32,8 +32,8 @@ export const disk: readonly Mutation[] = [
     patches: [
       {
         file: ACTIVE,
-        find: "    this.#handle.sync();\n    this.#unfinished = null;",
-        replace: "    this.#unfinished = null;",
+        find: "    this.#handle.write(bytes, this.#endBytes);\n    this.#handle.sync();",
+        replace: "    this.#handle.write(bytes, this.#endBytes);",
       },
     ],
     hunts: [inFaults(30)],

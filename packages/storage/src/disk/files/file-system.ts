@@ -21,13 +21,6 @@ export interface FileHandle {
    * writes can not fail with ENOSPC. After ENOSPC it may be called again and goes on where it stopped. Not yet durable.
    */
   reserve(sizeBytes: number): void;
-  /**
-   * Makes the file `sizeBytes` long with a hole, which reads as zeros and reserves no space. False, with nothing changed, where that
-   * is not safe. Not yet durable. A file system that has this also has `append`.
-   */
-  extendSparsely?(sizeBytes: number): boolean;
-  /** `write` for bytes that have only zeros behind them. It is the only way to write into a hole. */
-  append?(bytes: Uint8Array, position: number): void;
   truncate(sizeBytes: number): void;
   sizeBytes(): number;
   close(): void;

@@ -18,7 +18,6 @@ import { systemErrorCode } from "../errors.ts";
 import type { FileHandle, FileSystem } from "./file-system.ts";
 import type { GradualRemoval } from "./gradual-removal.ts";
 import type { SpareDescriptors } from "./spare-descriptors.ts";
-import { DirectAppender, directBlockBytes, mayBeSparse, sizeIfSparse } from "./sparse-file.ts";
 
 const fileMode = 0o600;
 
@@ -26,19 +25,11 @@ const fileMode = 0o600;
 const zeroBlockBytes = 1024 * 1024;
 let zeroBlock: Uint8Array | null = null;
 
-type Opening = <T>(open: () => T) => T;
-
 class NodeFileHandle implements FileHandle {
   readonly #descriptor: number;
-  readonly #path: string;
-  readonly #opening: Opening;
-  /** Null when the file has no holes; undefined until the first append. */
-  #direct: DirectAppender | null | undefined;
 
-  constructor(descriptor: number, path: string, opening: Opening) {
+  constructor(descriptor: number) {
     this.#descriptor = descriptor;
-    this.#path = path;
-    this.#opening = opening;
   }
 
   write(bytes: Uint8Array, position: number): void {
@@ -47,34 +38,6 @@ class NodeFileHandle implements FileHandle {
     while (done < bytes.length) {
       done += writeSync(this.#descriptor, bytes, done, bytes.length - done, position + done);
     }
-  }
-
-  append(bytes: Uint8Array, position: number): void {
-    if (this.#direct === undefined) {
-      const sizeBytes = sizeIfSparse(this.#descriptor);
-      this.#direct =
-        sizeBytes === null ? null : this.#opening(() => DirectAppender.open(this.#path, sizeBytes));
-    }
-    if (this.#direct === null) {
-      this.write(bytes, position);
-      return;
-    }
-    // The first block is never written as a whole, because `rewrapFile` may be changing the key in it.
-    const headBytes = Math.max(0, directBlockBytes - position);
-    this.write(bytes.subarray(0, headBytes), position);
-    if (headBytes < bytes.length) {
-      this.#direct.append(bytes.subarray(headBytes), position + headBytes);
-    }
-  }
-
-  extendSparsely(sizeBytes: number): boolean {
-    const isSafe =
-      this.sizeBytes() >= directBlockBytes &&
-      this.#opening(() => mayBeSparse(this.#path, sizeBytes));
-    if (isSafe) {
-      this.truncate(sizeBytes);
-    }
-    return isSafe;
   }
 
   read(into: Uint8Array, position: number): number {
@@ -112,7 +75,6 @@ class NodeFileHandle implements FileHandle {
   }
 
   close(): void {
-    this.#direct?.close();
     closeSync(this.#descriptor);
   }
 }
@@ -137,8 +99,6 @@ export class NodeFileSystem implements FileSystem {
           : constants.O_RDWR;
     return new NodeFileHandle(
       this.#opening(() => openSync(path, flags | constants.O_NOFOLLOW, fileMode)),
-      path,
-      (open) => this.#opening(open),
     );
   }
 

@@ -31,9 +31,6 @@ export interface Beginning {
   readonly randomBytes: RandomBytes;
 }
 
-/** From this size on, filling a record's space with zeros first costs more than a sync that has to allocate the space. */
-const largeRecordBytes: number = 64 * 1024;
-
 export class ActiveSegment {
   readonly number: number;
   readonly sizeBytes: number;
@@ -44,8 +41,6 @@ export class ActiveSegment {
   #endBytes: number;
   #sequence: number;
   #previousChecksum: number;
-  /** Where this process began to write it. */
-  readonly #start: SegmentEnd;
   /** Its header, while that is not known to be on the disk. */
   #header: Uint8Array | null = null;
   /**
@@ -62,7 +57,6 @@ export class ActiveSegment {
     this.#salt = end.salt;
     this.#key = end.key;
     this.#sealer = end.key === null ? null : new RecordSealer(end.key, randomBytes);
-    this.#start = end;
     this.#endBytes = end.endBytes;
     this.#sequence = end.sequence;
     this.#previousChecksum = end.previousChecksum;
@@ -121,12 +115,6 @@ export class ActiveSegment {
     return this.#endBytes;
   }
 
-  /** Whether the records that were written since it was opened are large on average. */
-  get hasLargeRecords(): boolean {
-    const count = this.#sequence - this.#start.sequence;
-    return count > 0 && this.#endBytes - this.#start.endBytes >= count * largeRecordBytes;
-  }
-
   /** Whether a record fits before the place of the seal. */
   fits(builder: RecordBuilder): boolean {
     const extentBytes = builder.extentBytes(this.isEncrypted);
@@ -183,11 +171,7 @@ export class ActiveSegment {
   }
 
   #append({ bytes, checksum }: { readonly bytes: Uint8Array; readonly checksum: number }): void {
-    if (this.#handle.append === undefined) {
-      this.#handle.write(bytes, this.#endBytes);
-    } else {
-      this.#handle.append(bytes, this.#endBytes);
-    }
+    this.#handle.write(bytes, this.#endBytes);
     this.#handle.sync();
     this.#unfinished = null;
     this.#endBytes += bytes.length;

@@ -3,7 +3,7 @@
  * hold up every write behind it. The file has its final name from the start; without a header it holds nothing.
  *
  * Old segments are not reused: their bytes would have to be overwritten with durable zeros first (a torn write is
- * recognised by the zeros it left), which is all the work there is. For large records the file is left sparse instead.
+ * recognised by the zeros it left), which is all the work there is.
  */
 import type { FileHandle, FileSystem } from "../files/file-system.ts";
 import { segmentFileName } from "../formats/segment-format.ts";
@@ -58,24 +58,6 @@ export class SegmentReserve {
       this.#reservedBytes = sizeBytes;
     }
     return this.#reservedBytes >= targetBytes;
-  }
-
-  /** Completes the file with a hole behind its first slice, if the file system allows that. Errors as those of `step`. */
-  extendSparsely(targetBytes: number): void {
-    const handle = this.#open();
-    if (handle.extendSparsely === undefined) {
-      return;
-    }
-    if (this.#reservedBytes === 0) {
-      this.step(targetBytes, 0);
-    }
-    if (this.#reservedBytes < targetBytes) {
-      this.#cutUncertain(handle);
-      if (handle.extendSparsely(targetBytes)) {
-        handle.sync();
-        this.#reservedBytes = targetBytes;
-      }
-    }
   }
 
   /** Hands the completely reserved file over. */

@@ -220,7 +220,6 @@ export class SegmentedLog {
       this.#beginAnew();
       // The slice keeps up with what was written: what lacks at the end holds up one write.
       if (this.#reserve.reservedBytes < this.#reserveDueBytes()) {
-        this.#skipZeros(this.#nextBytes);
         this.#reserve.step(this.#nextBytes, this.#writtenBytes * this.#reservePace);
       }
       this.#writtenBytes = 0;
@@ -398,7 +397,6 @@ export class SegmentedLog {
 
   /** Reserves what is missing of the next segment; to begin it is the next step. */
   #beginSegment(sizeBytes: number, base: Position & { readonly beginsAnew: boolean }): void {
-    this.#skipZeros(sizeBytes);
     const next = prepareSegment(this.#options, this.#reserve, {
       sizeBytes,
       end: this.#active.end,
@@ -418,13 +416,6 @@ export class SegmentedLog {
         this.#reserve = new SegmentReserve(this.#fileSystem, directory, next.number + 1);
       },
     );
-  }
-
-  /** The next segment will probably get records like those of the active one. */
-  #skipZeros(sizeBytes: number): void {
-    if (this.#active.hasLargeRecords) {
-      this.#reserve.extendSparsely(sizeBytes);
-    }
   }
 
   /** The log goes on without it. */
