@@ -27,7 +27,7 @@ export class Asked {
 }
 
 /** Errors keep their minus; doubles of RESP3 are texts with a comma. */
-function answerOf(node: ReplyNode): Answer {
+export function answerOf(node: ReplyNode): Answer {
   if (node.kind === "bulk") return node.text;
   if (node.kind === "aggregate") return node.items?.map(answerOf) ?? null;
   if (node.type === ":") return Number(node.text);

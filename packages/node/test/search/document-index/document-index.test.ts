@@ -1,0 +1,243 @@
+import { setImmediate as nextTurn } from "node:timers/promises";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
+import { SlowLoop } from "../../platform/os/counted-loops.ts";
+import { blob, SearchedDocuments } from "./searched-documents.ts";
+
+function indexed(schema: string, ...given: ConstructorParameters<typeof SearchedDocuments>) {
+  const node = new SearchedDocuments(...given);
+  onTestFinished(() => node.indexes.close());
+  expect(node.ask(`FT.CREATE i ${schema}`)).toBe("OK");
+  return node;
+}
+
+function fill(node: SearchedDocuments, count: number): void {
+  for (let n = 0; n < count; n++) node.ask(`HSET d:${n} n ${n} t tag${n}`);
+}
+
+const factsOf = (node: SearchedDocuments) =>
+  node.indexes.facts(node.evaluator.searchIndexes.get("i")!, node.evaluator.context());
+
+describe("An index that is being built", () => {
+  it("makes a search wait for all documents", async () => {
+    const node = indexed("SCHEMA n NUMERIC");
+    fill(node, 2000);
+    expect(factsOf(node).builtShare).toBeLessThan(1);
+    expect(await node.keys("*", "LIMIT", "0", "0")).toEqual([2000]);
+    expect(factsOf(node)).toMatchObject({ builtShare: 1, documentCount: 2000 });
+  });
+
+  it("gives an error to a search that has waited too long", async () => {
+    const loop = new SlowLoop();
+    const node = indexed("SCHEMA n NUMERIC", {}, loop);
+    fill(node, 2000);
+    const search = node.keys("*");
+    loop.pass(10_000);
+    expect(await search).toMatch(/^-TRYAGAIN this node is still building the index \(\d+% done\)/);
+  });
+
+  it("gives an error to a search that cannot wait, unless the database is small", () => {
+    const node = indexed("SCHEMA n NUMERIC", { inlineBuildKeysMax: 500 });
+    fill(node, 501);
+    expect(node.ask("FT.SEARCH i * LIMIT 0 0")).toMatch(/^-TRYAGAIN/);
+    node.ask("DEL d:0");
+    node.ask("DEL d:1");
+    node.ask("DEL d:2");
+    node.ask("DEL d:3");
+    node.ask("FT.DROPINDEX i");
+    node.ask("FT.CREATE i SCHEMA n NUMERIC");
+    expect(node.ask("FT.SEARCH i * LIMIT 0 0")).toEqual([497]);
+  });
+
+  it("reports that it was dropped while a search waited", async () => {
+    const node = indexed("SCHEMA n NUMERIC");
+    fill(node, 2000);
+    const search = node.keys("*");
+    node.ask("FT.DROPINDEX i");
+    node.indexes.refresh();
+    expect(await search).toMatch(/Unknown index name/);
+    expect(node.indexes.usedBytes).toBe(0);
+  });
+
+  it("is built again when more keys have changed than may wait", async () => {
+    const node = indexed("SCHEMA n NUMERIC", { waitingKeysMax: 10 });
+    await node.keys("*");
+    fill(node, 300);
+    expect(await node.keys("*", "LIMIT", "0", "0")).toEqual([300]);
+  });
+});
+
+describe("A document is left out and reported", () => {
+  const vector = "VECTOR FLAT 6 TYPE FLOAT32 DIM 2 DISTANCE_METRIC L2";
+  it.each([
+    ["SCHEMA f NUMERIC", "HSET d f seven", /field f is not a number/],
+    [`SCHEMA f ${vector}`, "HSET d f short", /field f is not a vector/],
+    [`ON JSON SCHEMA $.f AS f ${vector}`, 'JSON.SET d $ {"f":[1,1e300]}', /not a vector/],
+    ["ON JSON SCHEMA $.f AS f TAG", 'JSON.SET d $ {"f":{}}', /field f is not a string/],
+    ["SCHEMA f TEXT", `HSET d f ${"x".repeat(101)}`, /larger than 100 bytes/],
+    ["ON JSON SCHEMA $..f AS f TAG", `JSON.SET d $ [${"[],".repeat(99)}[]]`, /more than 50 steps/],
+  ])("with %s after %s", async (schema, write, reason) => {
+    const node = indexed(schema, { documentBytesMax: 100, pathStepsMax: 50 });
+    node.ask(write);
+    expect(await node.keys("*")).toEqual([0]);
+    const lastFailure = { key: "d", reason: expect.stringMatching(reason) };
+    expect(factsOf(node)).toMatchObject({ failureCount: 1, lastFailure });
+    node.evaluator.reader = { searchableKeys: () => () => false };
+    expect(factsOf(node).lastFailure?.key).toBeNull();
+    node.ask("DEL d");
+    expect(factsOf(node).failureCount).toBe(0);
+  });
+});
+
+describe("A search", () => {
+  it("finds nothing for a client whose permissions are unknown", async () => {
+    const node = indexed("SCHEMA n NUMERIC");
+    fill(node, 3);
+    node.evaluator.reader = {};
+    expect(await node.keys("*")).toEqual([0]);
+  });
+
+  it("tells binary tags apart", async () => {
+    const node = indexed("SCHEMA t TAG");
+    const tags = ["x", "x\0", "x\0y", "x\u0001", "x\u0001\u0001", "x\u00fe", "x\u00ff"];
+    const bytes = tags.map((tag) => Buffer.from(tag, "latin1"));
+    for (const [n, tag] of bytes.entries()) node.send(["HSET", `d:${n}`, "t", tag]);
+    for (const [n, tag] of bytes.entries()) {
+      expect(await node.keys("@t:{$t}", "PARAMS", "2", "t", tag)).toEqual([1, `d:${n}`]);
+    }
+  });
+
+  it("finds a suffix behind many postings of other terms", async () => {
+    const node = indexed("SCHEMA t TAG");
+    for (let n = 0; n < 300; n++) node.ask(`HSET d:${n} t ${["ant", "bee", "cat"][n % 3]}`);
+    expect(await node.keys("@t:{*ee}", "LIMIT", "0", "0")).toEqual([100]);
+    expect(await node.keys("@t:{*at}", "LIMIT", "0", "0")).toEqual([100]);
+  });
+
+  it("is charged for its matches, not for the size of the index, and stops at the work limit", async () => {
+    const node = indexed("SCHEMA n NUMERIC t TAG");
+    fill(node, 5000);
+    node.evaluator.settings.current = { ...node.evaluator.settings.current, workMsMax: 1 };
+    expect(await node.keys("@n:[10 19] -@t:{tag12}", "LIMIT", "0", "1")).toEqual([9, "d:10"]);
+    expect(await node.keys("-@t:{tag12}")).toMatch(/^-ERR the request exceeds the work limit/);
+  });
+
+  it("follows a database that is swapped in", async () => {
+    const node = indexed("SCHEMA n NUMERIC");
+    fill(node, 3);
+    node.ask("MOVE d:1 1");
+    expect(await node.keys("*")).toEqual([2, "d:0", "d:2"]);
+    node.ask("SWAPDB 0 1");
+    expect(await node.keys("*")).toEqual([1, "d:1"]);
+  });
+});
+
+describe("The memory of an index", () => {
+  it("falls when documents are deleted", async () => {
+    const node = indexed("SCHEMA n NUMERIC t TAG");
+    fill(node, 5000);
+    await node.keys("*");
+    const fullBytes = node.indexes.usedBytes;
+    for (let n = 0; n < 5000; n++) node.ask(`DEL d:${n}`);
+    await node.keys("*");
+    expect(node.indexes.usedBytes).toBeLessThan(fullBytes / 5);
+  });
+
+  it("is given up at the node's ceiling, and the index is built again later", async () => {
+    const loop = new SlowLoop();
+    const node = indexed("SCHEMA n NUMERIC", { guaranteedBytes: 10_000, sliceMs: 50 }, loop);
+    fill(node, 3000);
+    node.ceilingBytes = node.evaluator.keyspace.dataBytes;
+    expect(await node.keys("*")).toMatch(/^-OOM the index does not fit/);
+    expect(node.indexes.usedBytes).toBe(0);
+    node.ceilingBytes = Infinity;
+    expect(await node.keys("*")).toMatch(/^-OOM/);
+    loop.pass(60_000);
+    expect(await node.keys("*", "LIMIT", "0", "0")).toEqual([3000]);
+  });
+});
+
+describe("A large vector field", () => {
+  const DIMENSIONS = 24;
+  const COUNT = 1500;
+  let seed = 1;
+  const random = (): number => (seed = (seed * 48_271) % 2_147_483_647) / 2 ** 30 - 1;
+  const randomVector = (): Buffer => {
+    const scale = 2 + random();
+    return blob(Array.from({ length: DIMENSIONS }, () => scale * random()));
+  };
+
+  async function filled(algorithm: string, metric: string, sentBytesMax = 2 ** 20) {
+    const options = `${algorithm} 6 TYPE FLOAT32 DIM ${DIMENSIONS} DISTANCE_METRIC ${metric}`;
+    const limits = { scannedNumbersMax: 50 * DIMENSIONS, sentBytesMax, restartDelayMs: 1 };
+    const node = indexed(`SCHEMA n NUMERIC v VECTOR ${options}`, limits);
+    for (let n = 0; n < COUNT; n++) node.send(["HSET", `d:${n}`, "n", `${n}`, "v", randomVector()]);
+    await node.keys("*");
+    return node;
+  }
+
+  /** A search that cannot wait compares every vector. */
+  async function expectExact(node: SearchedDocuments, filter: string): Promise<void> {
+    const words = [
+      "i",
+      `${filter}=>[KNN 5 @v $v AS d]`,
+      "RETURN",
+      "1",
+      "d",
+      "PARAMS",
+      "2",
+      "v",
+      randomVector(),
+    ];
+    const exact = node.send(["FT.SEARCH", ...words]);
+    expect(exact).toHaveLength(11);
+    expect(await node.search(...words)).toEqual(exact);
+  }
+
+  it.each([
+    ["HNSW", "COSINE"],
+    ["HNSW", "IP"],
+    ["FLAT", "L2"],
+  ])("of %s and %s is searched through the thread", async (algorithm, metric) => {
+    const node = await filled(algorithm, metric);
+    for (let round = 0; round < 5; round++) {
+      await expectExact(node, "*");
+      await expectExact(node, "@n:[0 300]");
+      await expectExact(node, "(-@n:[20 +inf])");
+    }
+    expect(node.vectors.searches).toBeGreaterThanOrEqual(15);
+  });
+
+  it("is searched completely while the thread lags behind", async () => {
+    const node = await filled("HNSW", "COSINE", 1000);
+    await expectExact(node, "*");
+    expect(node.vectors.spaces.sizeOf(1)).toBeLessThan(COUNT);
+  });
+
+  it("is searched completely when the thread is lost, and is sent again", async () => {
+    const node = await filled("HNSW", "COSINE");
+    const lost = node.vectors;
+    lost.isHeld = true;
+    const search = expectExact(node, "*");
+    lost.emit("error", new Error("out of memory"));
+    await search;
+    await vi.waitFor(() =>
+      expect([node.vectors === lost, node.vectors.spaces.sizeOf(1)]).toEqual([false, COUNT]),
+    );
+    await expectExact(node, "*");
+  });
+
+  it("omits a document that was deleted while the thread was searching", async () => {
+    const node = await filled("HNSW", "COSINE");
+    const vector = randomVector();
+    node.send(["HSET", "nearest", "v", vector]);
+    const search = () => node.keys("*=>[KNN 1 @v $v]", "PARAMS", "2", "v", vector);
+    expect(await search()).toEqual([1, "nearest"]);
+    node.vectors.isHeld = true;
+    const waiting = search();
+    await nextTurn();
+    node.ask("DEL nearest");
+    node.vectors.isHeld = false;
+    node.vectors.answer();
+    expect(await waiting).toEqual([1, expect.stringMatching(/^d:/)]);
+  });
+});

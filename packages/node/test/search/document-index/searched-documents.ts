@@ -1,0 +1,66 @@
+/** Documents that real commands change and search, with the indexes beside them, as on a node. */
+import { encodeRequest } from "../../../src/engine/resp/multibulk.ts";
+import { silentLogger } from "../../../src/platform/logging/server-logger.ts";
+import type { EventLoop } from "../../../src/platform/os/event-loop.ts";
+import { DocumentIndexes } from "../../../src/search/document-index/document-indexes.ts";
+import type { DocumentIndexLimits } from "../../../src/search/document-index/limits.ts";
+import { KeyEvents } from "../../../src/server/redis/key-events.ts";
+import { answerOf, Asked, type Answer } from "../../engine/commands/asked.ts";
+import { readReply } from "../../engine/commands/reply-tree.ts";
+import { countedLoop } from "../../platform/os/counted-loops.ts";
+import { LocalVectors } from "../worker/local-vectors.ts";
+
+export type Words = readonly (string | Buffer)[];
+
+export class SearchedDocuments extends Asked {
+  readonly clock: { nowMs: number };
+  readonly indexes: DocumentIndexes;
+  /** Stands in for the vector thread. */
+  vectors = new LocalVectors();
+  ceilingBytes = Infinity;
+
+  constructor(limits: Partial<DocumentIndexLimits> = {}, loop: EventLoop = countedLoop()) {
+    const clock = { nowMs: 1_800_000_000_000 };
+    super({ nowMs: () => clock.nowMs });
+    this.clock = clock;
+    const { evaluator } = this;
+    const news = new KeyEvents();
+    evaluator.changes.hearer = news;
+    this.indexes = new DocumentIndexes({
+      state: {
+        keyspace: evaluator.keyspace,
+        definitions: () => evaluator.searchIndexes.all(),
+        ceilingBytes: () => this.ceilingBytes,
+        mayBlock: () => undefined,
+      },
+      news,
+      logger: silentLogger,
+      limits,
+      loop,
+      startWorker: () => (this.vectors = new LocalVectors()).worker,
+    });
+    evaluator.documents = this.indexes;
+  }
+
+  /** FT.SEARCH as a client that may wait. `send` is a client that may not, as in a transaction. */
+  async search(...words: Words): Promise<Answer> {
+    let reply: Buffer = Buffer.alloc(0);
+    const run = (): void => {
+      reply = this.evaluator.run(encodeRequest(["FT.SEARCH", ...words]));
+    };
+    for (let waiting = this.indexes.offer(run); waiting !== null;) {
+      if (reply.length > 0) throw new Error("a search that waits has replied");
+      waiting = this.indexes.offer(run, await waiting);
+    }
+    return answerOf(readReply(reply)!.node);
+  }
+
+  /** The total, followed by the keys. */
+  keys(query: string, ...words: Words): Promise<Answer> {
+    return this.search("i", query, "NOCONTENT", ...words, "DIALECT", "2");
+  }
+}
+
+export function blob(numbers: ArrayLike<number>): Buffer {
+  return Buffer.from(Float32Array.from(numbers).buffer);
+}
