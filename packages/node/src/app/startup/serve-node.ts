@@ -126,7 +126,14 @@ export async function serveNode(core: NodeCore, parts: Parts): Promise<ServedNod
     delaysRequests: () => running.replica.access.credentialsDelay() !== null,
     certificateWarnings: () => certificates.warnings(),
   });
-  const elements = new ElementIndex({ state: view, logger });
+  const elements: ElementIndex = new ElementIndex({
+    state: view,
+    news: {
+      listen: (listener) => server.keyEvents.listen(listener),
+      leave: (listener) => server.keyEvents.leave(listener),
+    },
+    logger,
+  });
   parts.add("vector set index", () => elements.close());
   const keyEvents = new KeyEvents();
   const documents = startDocumentIndexes(running.replica, keyEvents, logger, parts);

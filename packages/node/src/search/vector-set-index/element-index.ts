@@ -15,6 +15,7 @@ import type {
 import type { ServerLogger } from "../../platform/logging/server-logger.ts";
 import { DurationCounts } from "../../platform/os/duration-counts.ts";
 import { eventLoop, type EventLoop } from "../../platform/os/event-loop.ts";
+import type { KeyEvents } from "../follower/key-follower.ts";
 import { VectorsThread } from "../worker/vectors-thread.ts";
 import { DIMENSIONS_MAX } from "../../engine/vectors/memory-map.ts";
 import { ElementSearch, type AskedQuestion, type FoundElements } from "./element-search.ts";
@@ -29,6 +30,7 @@ export type { FoundElements } from "./element-search.ts";
 
 export interface ElementIndexOptions {
   readonly state: StoredState;
+  readonly news: KeyEvents;
   readonly logger: ServerLogger;
   readonly limits?: Partial<ElementIndexLimits>;
   /** The system's own when not given. */
@@ -69,7 +71,7 @@ export class ElementIndex implements ElementSearchView {
       roomMade: () => this.#sets.plan(),
     });
     const thread = this.#thread;
-    this.#sets = new IndexedSets({ stored, loop, limits, thread });
+    this.#sets = new IndexedSets({ stored, news: options.news, loop, limits, thread });
     const { sliceMs, costAtOnceMax } = limits;
     this.#costAtOnceMax = costAtOnceMax;
     const indexed = (question: AskedQuestion): IndexedSet | null => this.#indexed(question);

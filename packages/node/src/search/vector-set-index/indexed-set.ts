@@ -1,4 +1,5 @@
 /** What is known of a set whose vectors a thread has. */
+import type { PlannedCall } from "../../platform/os/event-loop.ts";
 
 /** The thread knows vectors by numbers of 32 bits. */
 const NUMBERS = 2 ** 32;
@@ -17,6 +18,8 @@ export class IndexedSet {
   askedAtMs = 0;
   /** Since when `key` does not have it. */
   missingSinceMs: number = Infinity;
+  /** Drops the index once the set has been missing or idle for too long. */
+  expiry: PlannedCall | null = null;
 
   constructor(uid: number, parts: { readonly space: number; readonly firstId: number }) {
     this.uid = uid;

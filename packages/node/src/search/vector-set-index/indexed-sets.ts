@@ -1,9 +1,11 @@
 /**
- * The sets whose vectors a thread has. Nobody tells of elements that come: their ids rise, and so what is new is read from the set, at each
- * search and now and then. Of elements that go the keyspace tells, from the first set on that has an index.
+ * The sets whose vectors a thread has. The key follower reports that a set has changed. Element IDs rise, so the new elements are those
+ * after the last one that was sent. The keyspace reports each removed element.
  */
 import type { VectorSets } from "@ferrite/storage";
-import type { EventLoop, PlannedCall } from "../../platform/os/event-loop.ts";
+import { byteString } from "../../engine/resp/byte-strings.ts";
+import type { EventLoop } from "../../platform/os/event-loop.ts";
+import { KeyFollower, type KeyEvents } from "../follower/key-follower.ts";
 import type { VectorsThread } from "../worker/vectors-thread.ts";
 import { IndexedSet } from "./indexed-set.ts";
 import type { ElementIndexLimits } from "./limits.ts";
@@ -12,6 +14,7 @@ import type { StoredSets } from "./stored-sets.ts";
 
 export interface IndexedSetsPorts {
   readonly stored: StoredSets;
+  readonly news: KeyEvents;
   readonly loop: EventLoop;
   readonly limits: ElementIndexLimits;
   readonly thread: VectorsThread;
@@ -23,11 +26,17 @@ const ELEMENTS_AT_ONCE = 16;
 export class IndexedSets {
   readonly #ports: IndexedSetsPorts;
   readonly #byUid = new Map<number, IndexedSet>();
+  /** Sets that may have elements which the thread lacks. */
+  readonly #behind = new Set<IndexedSet>();
+  /** The keys of the sets as byte strings. Their lengths rule out most other keys without making a string. */
+  #byKey = new Map<string, IndexedSet[]>();
+  #keyLengths = new Set<number>();
+  /** Null while no set is indexed, so that writes cost nothing more. */
+  #follower: KeyFollower | null = null;
   /** Of the state that they are read from. */
   #sets: VectorSets | null = null;
   #lastSpace = 0;
   #isPlanned = false;
-  #look: PlannedCall | null = null;
 
   constructor(ports: IndexedSetsPorts) {
     this.#ports = ports;
@@ -43,19 +52,28 @@ export class IndexedSets {
     place: { readonly key: Buffer; readonly database: number },
   ): IndexedSet | null {
     if (sets !== this.#sets) this.#listenTo(sets);
-    const set = this.#byUid.get(sets.uid) ?? this.#add(sets);
+    const known = this.#byUid.get(sets.uid);
+    const set = known ?? this.#add(sets);
     if (set === null) return null;
-    set.key = place.key;
+    if (known === undefined || !set.key.equals(place.key)) {
+      set.key = place.key;
+      this.#listKeys();
+    }
     set.database = place.database;
     set.missingSinceMs = Infinity;
     set.askedAtMs = this.#ports.loop.nowMs();
+    if (known === undefined) this.#planExpiry(set);
+    this.#behind.add(set);
     this.#send();
     return set;
   }
 
   /** The thread has lost all vectors. */
   beginAnew(): void {
-    for (const set of this.#byUid.values()) set.beginAnew();
+    for (const set of this.#byUid.values()) {
+      set.beginAnew();
+      this.#behind.add(set);
+    }
     this.plan();
   }
 
@@ -90,10 +108,11 @@ export class IndexedSets {
   }
 
   #forgetAll(): void {
-    this.#look?.close();
-    this.#look = null;
+    for (const set of this.#byUid.values()) set.expiry?.close();
     if (this.#byUid.size > 0) this.#ports.thread.clear();
     this.#byUid.clear();
+    this.#behind.clear();
+    this.#listKeys();
   }
 
   #add(sets: VectorSets): IndexedSet | null {
@@ -102,12 +121,14 @@ export class IndexedSets {
     if (!sets.next()) return null;
     const set = new IndexedSet(sets.uid, { space: ++this.#lastSpace, firstId: sets.id });
     this.#byUid.set(set.uid, set);
-    this.#planLook();
     return set;
   }
 
   #remove(set: IndexedSet): void {
+    set.expiry?.close();
     this.#byUid.delete(set.uid);
+    this.#behind.delete(set);
+    this.#listKeys();
     this.#ports.thread.drop(set.space);
   }
 
@@ -117,9 +138,10 @@ export class IndexedSets {
     const { thread, loop, limits } = this.#ports;
     const endsAtMs = loop.nowMs() + limits.sliceMs;
     let hasMore = false;
-    for (const set of this.#byUid.values()) {
+    for (const set of this.#behind) {
       hasMore = this.#sendNew(set, endsAtMs);
       if (hasMore) break;
+      this.#behind.delete(set);
     }
     thread.send();
     if (hasMore && thread.hasRoom) this.plan();
@@ -147,27 +169,68 @@ export class IndexedSets {
     return true;
   }
 
-  // ---- what is gone ---------------------------------------------------------------------------------------------
+  // ---- changed keys ---------------------------------------------------------------------------------------------
 
-  #planLook(): void {
-    const { loop, limits } = this.#ports;
-    this.#look ??= loop.after(limits.lookIntervalMs, () => {
-      this.#look = null;
-      for (const set of this.#byUid.values()) this.#lookAt(set);
-      if (this.#byUid.size > 0) this.#planLook();
-      this.plan();
+  #listKeys(): void {
+    const sets = [...this.#byUid.values()];
+    this.#byKey = Map.groupBy(sets, ({ key }) => byteString(key, 0, key.length));
+    this.#keyLengths = new Set(sets.map(({ key }) => key.length));
+    if (sets.length > 0) return (this.#follower ??= this.#newFollower()).begin();
+    this.#follower?.close();
+    this.#follower = null;
+  }
+
+  #newFollower(): KeyFollower {
+    const { news, loop, limits, stored } = this.#ports;
+    return new KeyFollower({
+      news,
+      loop,
+      sliceMs: limits.sliceMs,
+      waitingKeysMax: limits.setsMax + 1,
+      nameOf: (buffer, start, end) => {
+        if (!this.#keyLengths.has(end - start)) return null;
+        const key = byteString(buffer, start, end);
+        return this.#byKey.has(key) ? key : null;
+      },
+      follows: () => true,
+      walk: (_cursor, visit) => {
+        if (stored.all !== this.#sets) this.close();
+        for (const key of this.#byKey.keys()) visit(key);
+        return 0n;
+      },
+      look: (key) => {
+        for (const set of this.#byKey.get(key) ?? []) this.#lookAt(set);
+      },
+      // A set keeps its index after SWAPDB. The walk that follows finds the sets that are gone.
+      forget: () => {},
+      paused: () => this.plan(),
+      closedError: () => new Error("no vector set is indexed"),
     });
   }
 
   #lookAt(set: IndexedSet): void {
-    const { stored, loop, limits } = this.#ports;
-    const nowMs = loop.nowMs();
+    const { stored, loop } = this.#ports;
     const sets = stored.open(set);
-    if (sets !== null) set.missingSinceMs = Infinity;
-    else set.missingSinceMs = Math.min(set.missingSinceMs, nowMs);
-    const isMissing = nowMs - set.missingSinceMs >= limits.missingMsMax;
-    if (isMissing || nowMs - set.askedAtMs >= limits.idleMsMax) this.#remove(set);
-    else if (sets !== null && !set.takes(sets.newestId)) this.#renumber(set, sets);
+    if (sets !== null) {
+      set.missingSinceMs = Infinity;
+      this.#behind.add(set);
+      if (!set.takes(sets.newestId)) this.#renumber(set, sets);
+    } else if (set.missingSinceMs === Infinity) {
+      set.missingSinceMs = loop.nowMs();
+      this.#planExpiry(set);
+    }
+  }
+
+  #planExpiry(set: IndexedSet): void {
+    const { loop, limits } = this.#ports;
+    const leftMs = (): number =>
+      Math.min(set.missingSinceMs + limits.missingMsMax, set.askedAtMs + limits.idleMsMax) -
+      loop.nowMs();
+    set.expiry?.close();
+    set.expiry = loop.after(Math.max(leftMs(), 0), () => {
+      if (leftMs() > 0) this.#planExpiry(set);
+      else this.#remove(set);
+    });
   }
 
   /** Its numbers are used up. The next search begins with lower ones, if the oldest elements are gone. */

@@ -8,8 +8,6 @@ export interface ElementIndexLimits extends ThreadLimits {
   readonly costAtOnceMax: number;
   /** Sets that have an index at a time. Others are looked through. A graph takes 10 GB of addresses, and a process has some 13,000 times that. */
   readonly setsMax: number;
-  /** What has come and gone is looked for so often, besides at each search. */
-  readonly lookIntervalMs: number;
   /** A set keeps its index for so long when its key is gone: another key may have it, which is known when that is searched. */
   readonly missingMsMax: number;
   /** And for so long when nobody searches it. */
@@ -20,7 +18,6 @@ export const DEFAULT_ELEMENT_INDEX_LIMITS: ElementIndexLimits = {
   sliceMs: 1,
   costAtOnceMax: 2 ** 20,
   setsMax: 4096,
-  lookIntervalMs: 1000,
   missingMsMax: 10_000,
   idleMsMax: 3_600_000,
   // Small sets are looked through by the command itself.

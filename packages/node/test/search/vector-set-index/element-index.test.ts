@@ -1,3 +1,4 @@
+import { setImmediate as nextTurn } from "node:timers/promises";
 import { afterEach, describe, expect, test } from "vitest";
 import { SlowLoop } from "../../platform/os/counted-loops.ts";
 import { RandomVectors } from "../../engine/vectors/random-vectors.ts";
@@ -105,6 +106,31 @@ describe("A search of a large vector set", () => {
   });
 });
 
+describe("The index follows the keyspace", () => {
+  test("and sends new elements to the thread without another search", async () => {
+    sets = new SearchedSets();
+    fill(40);
+    await nearestToRight();
+    const before = sets.vectors.spaces.usedBytes;
+    fill(4000);
+    await expect.poll(() => sets.vectors.spaces.usedBytes).toBeGreaterThan(before);
+    expect(sets.vectors.searches).toBe(1);
+  });
+
+  test("only while a set is indexed", async () => {
+    sets = new SearchedSets({ missingMsMax: 0 });
+    for (const remove of [() => sets.run("DEL", "set"), () => sets.replaceState()]) {
+      fill(40);
+      expect(sets.news.listens).toBe(false);
+      await nearestToRight();
+      expect(sets.news.listens).toBe(true);
+      remove();
+      await expect.poll(() => sets.index.setCount).toBe(0);
+      expect(sets.news.listens).toBe(false);
+    }
+  });
+});
+
 describe("The limits of the index of elements", () => {
   test("`sliceMs`: looking at every element is left off and gone on with", async () => {
     const loop = new SlowLoop();
@@ -135,7 +161,7 @@ describe("The limits of the index of elements", () => {
 
   test("`missingMsMax`, `idleMsMax`: a set that is gone, or that nobody searches, gives up its vectors", async () => {
     const loop = new SlowLoop();
-    const limits = { lookIntervalMs: 100, missingMsMax: 10_000, idleMsMax: 100_000 };
+    const limits = { missingMsMax: 10_000, idleMsMax: 100_000 };
     sets = new SearchedSets(limits, loop);
     fill(400);
     await nearestToRight();
@@ -146,6 +172,7 @@ describe("The limits of the index of elements", () => {
     loop.pass(50_000);
     expect(sets.index.setCount).toBe(1);
     sets.run("DEL", "other");
+    await nextTurn();
     loop.pass(200);
     expect(sets.index.setCount).toBe(1);
     loop.pass(10_100);

@@ -8,6 +8,7 @@ import type { ElementIndexLimits } from "../../../src/search/vector-set-index/li
 import type { EventLoop } from "../../../src/platform/os/event-loop.ts";
 import { silentLogger } from "../../../src/platform/logging/server-logger.ts";
 import { encodeRequest } from "../../../src/engine/resp/multibulk.ts";
+import { KeyEvents } from "../../../src/server/redis/key-events.ts";
 import { Evaluator } from "../../engine/commands/evaluator.ts";
 import { countedLoop } from "../../platform/os/counted-loops.ts";
 import { LocalVectors } from "../worker/local-vectors.ts";
@@ -16,19 +17,22 @@ export class SearchedSets {
   readonly evaluator: Evaluator = new Evaluator({ nowMs: () => 1 });
   /** In the place of the thread that runs. */
   vectors: LocalVectors = new LocalVectors();
+  readonly news: KeyEvents = new KeyEvents();
   readonly index: ElementIndex;
 
   constructor(limits: Partial<ElementIndexLimits> = {}, loop: EventLoop = countedLoop()) {
     this.index = new ElementIndex({
       state: this,
+      news: this.news,
       logger: silentLogger,
-      limits: { costAtOnceMax: 0, lookIntervalMs: 5, ...limits },
+      limits: { costAtOnceMax: 0, ...limits },
       loop,
       startWorker: () => {
         this.vectors = new LocalVectors();
         return this.vectors.worker;
       },
     });
+    this.evaluator.changes.hearer = this.news;
     this.evaluator.elements = this.index;
   }
 
@@ -58,6 +62,7 @@ export class SearchedSets {
   /** A snapshot takes the place of the state, without any key. */
   replaceState(): void {
     this.evaluator.keyspace = new Keyspace({ hashSeed: 7 });
+    this.news.stateReplaced();
   }
 }
 

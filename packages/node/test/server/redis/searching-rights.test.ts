@@ -3,6 +3,7 @@ import {
   ElementIndex,
   type FoundElements,
 } from "../../../src/search/vector-set-index/element-index.ts";
+import { KeyEvents } from "../../../src/server/redis/key-events.ts";
 import { collectingLogger } from "./support/test-logger.ts";
 import { startTestServer, type TestServer } from "./support/test-server.ts";
 
@@ -28,7 +29,9 @@ async function startHeld(): Promise<{ readonly test: TestServer; readonly index:
     elementsOf: (state) => {
       // No set is so small that it is looked through at once.
       const limits = { costAtOnceMax: 0 };
-      made.push(new HeldIndex({ state, limits, logger: collectingLogger([]) }));
+      made.push(
+        new HeldIndex({ state, news: new KeyEvents(), limits, logger: collectingLogger([]) }),
+      );
       return made[0];
     },
   });
