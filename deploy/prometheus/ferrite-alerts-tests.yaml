@@ -178,7 +178,8 @@ tests:
       - { series: 'ferrite_disk_short{job="kv", instance="a"}', values: 1x30 }
       - { series: 'ferrite_disk_stalled_seconds{job="kv", instance="a"}', values: 0+30x30 }
       - { series: 'ferrite_damage_open{job="kv", instance="a"}', values: 1x30 }
-      - { series: 'ferrite_keyspace_used_bytes{job="kv", instance="a"}', values: 95x30 }
+      - { series: 'ferrite_keyspace_used_bytes{job="kv", instance="a"}', values: 60x30 }
+      - { series: 'ferrite_search_index_bytes{job="kv", instance="a"}', values: 35x30 }
       - { series: 'ferrite_keyspace_limit_bytes{job="kv", instance="a"}', values: 100x30 }
     alert_rule_test:
       - eval_time: 12m

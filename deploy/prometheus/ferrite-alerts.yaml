@@ -116,7 +116,7 @@ groups:
           summary: "{{ $labels.instance }} is missing log entries after disk corruption"
           description: The node fetches them from the other members automatically. Check that it can reach them.
       - alert: FerriteMemoryNearlyFull
-        expr: ferrite_keyspace_filled_ratio > 0.8 or ferrite_keyspace_used_bytes / (ferrite_keyspace_limit_bytes > 0) > 0.9 unless ferrite_keyspace_evicts == 1
+        expr: ferrite_keyspace_filled_ratio > 0.8 or (ferrite_keyspace_used_bytes + ferrite_search_index_bytes or ferrite_keyspace_used_bytes) / (ferrite_keyspace_limit_bytes > 0) > 0.9 unless ferrite_keyspace_evicts == 1
         for: 5m
         labels:
           severity: warning

@@ -169,9 +169,9 @@ export const CLIENT_SETTINGS: {
     kind: bytes({ min: 0, max: Number.MAX_SAFE_INTEGER }),
     defaultText: "0",
     about:
-      "Memory limit for keys and values. At the limit, keys are evicted according to " +
-      "`maxmemory-policy`, or writes that need more memory fail with OOM. 0 means no limit. All " +
-      "members store the same keys, so eviction uses the lowest limit of any member.",
+      "Memory limit for keys, values and search indexes. At the limit, keys are evicted " +
+      "according to `maxmemory-policy`, or writes that need more memory fail with OOM. 0 means " +
+      "no limit. All members store the same keys, so eviction uses the lowest limit of any member.",
     live: true,
   },
   maxMemorySamples: {

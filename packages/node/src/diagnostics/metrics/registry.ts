@@ -25,6 +25,7 @@ import { registerProbeMetrics, type ProbeMetricsSource } from "./probe-metrics.t
 import { registerProcessMetrics } from "./process-metrics.ts";
 import { registerPubSubMetrics, type PubSubMetricsSource } from "./pubsub-metrics.ts";
 import { registerRaftMetrics, type RaftMetricsSource } from "./raft-metrics.ts";
+import { registerSearchMetrics, type SearchMetricsSource } from "./search-metrics.ts";
 import { registerServerMetrics, type ServerMetricsSource } from "./server-metrics.ts";
 
 export interface MetricsSources {
@@ -43,6 +44,8 @@ export interface MetricsSources {
   readonly answerCounts: AnswerCounts;
   /** Absent where searches look at every element. */
   readonly elements?: ElementIndexMetricsSource;
+  /** Absent where there are no search indexes. */
+  readonly search?: SearchMetricsSource;
   /** Absent: nothing is encrypted on disk. */
   readonly atRest?: AtRestMetricsSource;
   /** Absent where there are no links to other nodes. */
@@ -73,6 +76,7 @@ export function createMetricsRegistry(sources: MetricsSources): Registry {
   registerAnswerQueriesMetrics(registry, sources.answerCounts);
   registerAtRestMetrics(registry, sources.atRest ?? AT_REST_OFF);
   if (sources.elements !== undefined) registerElementIndexMetrics(registry, sources.elements);
+  if (sources.search !== undefined) registerSearchMetrics(registry, sources.search);
   if (sources.peers !== undefined) registerPeerMetrics(registry, sources.peers);
   if (sources.gossip !== undefined) registerGossipMetrics(registry, sources.gossip);
   if (sources.probes !== undefined) registerProbeMetrics(registry, sources.probes);

@@ -162,6 +162,38 @@ it("goes by the lowest limit of the members", () => {
   agree(LIMIT_BYTES / 2);
 });
 
+/** Gives every node an index that is as large as its data was at most `lagMs` ago. */
+function addIndexes(lagMs: number): void {
+  for (const { replica } of cluster.nodes) {
+    let bytes = 0;
+    replica.eviction.indexBytes = () => bytes;
+    const follow = (): void => {
+      bytes = replica.keyspace.dataBytes;
+      cluster.after(lagMs, follow);
+    };
+    follow();
+  }
+}
+
+it("makes room for a new search index, and no more although the index shrinks late", () => {
+  started("allkeys-lru");
+  fill(0, 1200);
+  addIndexes(300);
+  cluster.run(5000);
+  agree(LIMIT_BYTES / 2);
+  expect(leader().replica.keyspace.dataBytes).toBeGreaterThan(LIMIT_BYTES * 0.45);
+});
+
+it("goes by the limit of a follower that only its search indexes bring near to it", () => {
+  started("allkeys-lru", [0, 0, 0]);
+  cluster.nodes.find((node) => node !== leader())!.replica.eviction.limits.own = LIMIT_BYTES;
+  fill(0, 720);
+  expect(leader().replica.keyspace.size).toBe(720);
+  addIndexes(10);
+  cluster.run(5000);
+  agree(LIMIT_BYTES / 2);
+});
+
 it("evicts nothing after the cluster has agreed not to, whatever was on its way", () => {
   started("allkeys-lru");
   fill(0, 600);

@@ -29,6 +29,7 @@ const SECTIONS: readonly (readonly [title: string, pattern: RegExp])[] = [
   ["Encryption at rest", /^at_rest_/],
   ["Semantic cache", /^answers_/],
   ["Vector sets", /^vector_/],
+  ["Search", /^search_/],
   ["Clients, commands and the node", /./],
 ];
 
@@ -75,6 +76,7 @@ function metricsMarkdown(): string {
   const unread = {} as never;
   const optional = {
     elements: unread,
+    search: unread,
     atRest: unread,
     peers: unread,
     gossip: unread,

@@ -22,6 +22,22 @@ describe("INFO", () => {
     expect(counted).toBe(test.replica.keyspace.dataBytes);
   });
 
+  it("counts search indexes towards maxmemory", async () => {
+    const test = await startTestServer();
+    const client = await test.connect();
+    const limitBytes = 2 ** 40;
+    test.change({ maxMemoryBytes: limitBytes });
+    expect(await client.ask("SET", "a", "1")).toBe("+OK\r\n");
+    test.replica.indexBytes = limitBytes;
+    expect(await client.ask("SET", "b", "1")).toMatch(/^-OOM/);
+    const info = await infoOf(test, "memory");
+    expect(Number(info.get("used_memory_search_indexes"))).toBe(limitBytes);
+    const counted = Number(info.get("used_memory")) - Number(info.get("mem_not_counted_for_evict"));
+    expect(counted).toBe(test.replica.keyspace.dataBytes + limitBytes);
+    test.replica.indexBytes = 0;
+    expect(await client.ask("SET", "b", "1")).toBe("+OK\r\n");
+  });
+
   it("counts scripts and functions", async () => {
     const test = await startTestServer();
     const client = await test.connect();

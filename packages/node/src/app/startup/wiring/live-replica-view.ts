@@ -114,6 +114,10 @@ export class LiveReplicaView implements ReplicaView {
     return this.#replica.machine.changes.stamps.count;
   }
 
+  searchIndexBytes(): number {
+    return this.#replica.eviction.indexBytes();
+  }
+
   role(): Role {
     return this.#replica.role();
   }

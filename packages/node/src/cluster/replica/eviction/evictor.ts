@@ -18,6 +18,7 @@ import {
 import type { StateMachine } from "../../../engine/state-machine/state-machine.ts";
 import type { EvictionWord } from "../transport.ts";
 import { Candidates, chooseVictims, goesByUse, type Candidate } from "./candidates.ts";
+import { IndexRatio } from "./index-ratio.ts";
 import { MemoryLimits } from "./memory-limits.ts";
 import { answerQuestion, isAskedAbout, takeAnswer, writeQuestion } from "./use-question.ts";
 
@@ -63,7 +64,10 @@ export class Evictor {
   readonly limits: MemoryLimits;
   /** maxmemory-samples */
   samples: number;
+  /** The memory of this node's search indexes, which counts towards the limit. */
+  indexBytes: () => number = () => 0;
   readonly #ports: EvictorPorts;
+  readonly #indexRatio: IndexRatio = new IndexRatio();
   readonly #candidates: Candidates = new Candidates();
   readonly #builder: BatchBuilder = new BatchBuilder(BatchKind.Eviction);
   /** Entries that are not applied yet, and what they will give. */
@@ -144,7 +148,7 @@ export class Evictor {
     const leader = this.#ports.leader();
     if (leader === null || leader === this.#ports.nodeId || this.#policy === "noeviction") return;
     const { dataBytes } = this.#ports.machine().keyspace;
-    if (this.limits.isDue(dataBytes, this.#ports.monotonicMs())) {
+    if (this.limits.isDue(dataBytes + this.indexBytes(), this.#ports.monotonicMs())) {
       this.#ports.send(leader, { kind: "memoryLimit", bytes: this.limits.own });
     }
   }
@@ -168,9 +172,14 @@ export class Evictor {
     return this.#ports.machine().settings.current.maxMemoryPolicy;
   }
 
-  /** Infinity: nothing is ever evicted. */
+  /** The part of the limit that the search indexes leave to the data. Infinity: nothing is ever evicted. */
   #limit(): number {
-    return this.#policy === "noeviction" ? Infinity : this.limits.lowest(this.#ports.monotonicMs());
+    if (this.#policy === "noeviction") return Infinity;
+    const nowMs = this.#ports.monotonicMs();
+    const limit = this.limits.lowest(nowMs);
+    if (limit === Infinity) return limit;
+    const { dataBytes } = this.#ports.machine().keyspace;
+    return limit / (1 + this.#indexRatio.update(this.indexBytes(), dataBytes, nowMs));
   }
 
   /** How much more has to go than is on its way. */

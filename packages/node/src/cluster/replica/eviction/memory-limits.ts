@@ -35,8 +35,8 @@ export class MemoryLimits {
   }
 
   /** Whether the leader is to be told now. */
-  isDue(dataBytes: number, nowMs: number): boolean {
-    if (this.own === 0 || dataBytes < this.own * NEAR || nowMs < this.#nextTellMs) return false;
+  isDue(usedBytes: number, nowMs: number): boolean {
+    if (this.own === 0 || usedBytes < this.own * NEAR || nowMs < this.#nextTellMs) return false;
     this.#nextTellMs = nowMs + TELL_INTERVAL_MS;
     return true;
   }

@@ -75,6 +75,8 @@ export interface ReplicaView {
   readonly scripts: ScriptsView;
   /** How many changes of keys this node has applied: a moment, for who watches keys. */
   keyChanges(): number;
+  /** The memory of this node's search indexes. It counts towards `maxmemory`. */
+  searchIndexBytes(): number;
   /** The users, to be asked and changed. */
   readonly access: AccessState;
   readonly anchors: AuditAnchors;

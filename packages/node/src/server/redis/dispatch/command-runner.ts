@@ -131,8 +131,9 @@ export function memoryRefusal(host: ConnectionHost): string | null {
 export function outOfMemory(host: ConnectionHost): string | null {
   const { maxMemoryBytes } = host.config();
   if (maxMemoryBytes === 0) return null;
-  const { keyspace, settings } = host.view.replica;
-  if (keyspace.dataBytes <= maxMemoryBytes) return null;
+  const { replica } = host.view;
+  const { keyspace, settings } = replica;
+  if (keyspace.dataBytes + replica.searchIndexBytes() <= maxMemoryBytes) return null;
   return hasEvictable(settings.current.maxMemoryPolicy, keyspace) ? null : OOM;
 }
 

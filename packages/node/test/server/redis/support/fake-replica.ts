@@ -59,6 +59,7 @@ export class FakeReplica implements WritePath, ReplicaView {
   roleNow: Role = "leader";
   nowMs = 1_700_000_000_000;
   copies = 0;
+  indexBytes = 0;
   index = 10;
   pending: PendingWrite[] = [];
   longWrites = 0;
@@ -110,6 +111,10 @@ export class FakeReplica implements WritePath, ReplicaView {
 
   get scripts(): Scripts {
     return this.#apply.scripts;
+  }
+
+  searchIndexBytes(): number {
+    return this.indexBytes;
   }
 
   keyChanges(): number {

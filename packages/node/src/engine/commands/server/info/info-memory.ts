@@ -6,7 +6,7 @@ import type { InfoLine } from "./info-line.ts";
 import { memoryFigures } from "../memory/memory-figures.ts";
 
 export function memoryLines(server: ServerView): readonly InfoLine[] {
-  const { used, peak, resident, dataset, clients } = memoryFigures(server);
+  const { used, peak, resident, dataset, searchIndexes, counted, clients } = memoryFigures(server);
   const limit = Number(server.settings.get("maxmemory") ?? 0);
   return [
     ["used_memory", used],
@@ -19,6 +19,7 @@ export function memoryLines(server: ServerView): readonly InfoLine[] {
     ["used_memory_overhead", Math.max(0, used - dataset)],
     ["used_memory_dataset", dataset],
     ["used_memory_dataset_perc", percent(dataset, used)],
+    ["used_memory_search_indexes", searchIndexes],
     ["total_system_memory", server.process.totalSystemBytes],
     ["total_system_memory_human", humanBytes(server.process.totalSystemBytes)],
     ...scriptLines(server.replica.scripts),
@@ -26,7 +27,7 @@ export function memoryLines(server: ServerView): readonly InfoLine[] {
     ["maxmemory_human", humanBytes(limit)],
     ["maxmemory_policy", server.replica.settings.current.maxMemoryPolicy],
     // What `maxmemory` is held against is `used_memory` without this, as in Redis.
-    ["mem_not_counted_for_evict", Math.max(0, used - server.replica.keyspace.dataBytes)],
+    ["mem_not_counted_for_evict", Math.max(0, used - counted)],
     ["mem_replication_backlog", 0],
     ["mem_total_replication_buffers", 0],
     ["mem_cluster_links", 0],

@@ -9,6 +9,9 @@ export interface MemoryFigures {
   readonly resident: number;
   /** The part of `used` that is keys and values. */
   readonly dataset: number;
+  readonly searchIndexes: number;
+  /** What is compared with `maxmemory`. */
+  readonly counted: number;
   /** What clients have sent and not yet read. */
   readonly clients: number;
 }
@@ -18,11 +21,17 @@ export function memoryFigures(server: ServerView): MemoryFigures {
   for (const client of server.clients()) {
     clients += client.queryBufferBytes() + client.outputBufferBytes();
   }
+  const { keyspace } = server.replica;
+  const searchIndexes = server.replica.searchIndexBytes();
+  // The process figure leaves out worker threads, which hold the vectors of the indexes.
+  const used = Math.max(server.process.usedBytes(), keyspace.usedBytes + searchIndexes);
   return {
-    used: server.process.usedBytes(),
-    peak: server.process.peakUsedBytes(),
+    used,
+    peak: Math.max(server.process.peakUsedBytes(), used),
     resident: server.process.residentBytes(),
-    dataset: server.replica.keyspace.usedBytes,
+    dataset: keyspace.usedBytes,
+    searchIndexes,
+    counted: keyspace.dataBytes + searchIndexes,
     clients,
   };
 }

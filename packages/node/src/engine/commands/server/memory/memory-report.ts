@@ -12,13 +12,14 @@ const IDLE_PART = 0.5;
 const SMALL_BYTES = 64 * 1024 * 1024;
 
 export function memoryReport(server: ServerView): string {
-  const { used, peak, clients } = memoryFigures(server);
+  const { used, peak, searchIndexes, counted, clients } = memoryFigures(server);
   const { dataBytes, usedBytes } = server.replica.keyspace;
   const limit = Number(server.settings.get("maxmemory") ?? 0);
   const found: string[] = [];
-  if (limit > 0 && dataBytes > limit * NEARLY_FULL) {
+  if (limit > 0 && counted > limit * NEARLY_FULL) {
+    const users = searchIndexes === 0 ? "Keys" : "Keys and search indexes";
     found.push(
-      `Keys use ${humanBytes(dataBytes)} of maxmemory (${humanBytes(limit)}). At the limit, the ` +
+      `${users} use ${humanBytes(counted)} of maxmemory (${humanBytes(limit)}). At the limit, the ` +
         "node evicts keys or rejects writes, depending on maxmemory-policy.",
     );
   }
