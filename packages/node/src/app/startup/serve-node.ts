@@ -126,18 +126,12 @@ export async function serveNode(core: NodeCore, parts: Parts): Promise<ServedNod
     delaysRequests: () => running.replica.access.credentialsDelay() !== null,
     certificateWarnings: () => certificates.warnings(),
   });
-  const elements: ElementIndex = new ElementIndex({
-    state: view,
-    news: {
-      listen: (listener) => server.keyEvents.listen(listener),
-      leave: (listener) => server.keyEvents.leave(listener),
-    },
-    logger,
-  });
-  parts.add("vector set index", () => elements.close());
   const keyEvents = new KeyEvents();
+  const elements = new ElementIndex({ state: view, news: keyEvents, logger });
+  parts.add("vector set index", () => elements.close());
   const documents = startDocumentIndexes(running.replica, keyEvents, logger, parts);
   running.replica.searchWith(elements, documents);
+  running.replica.eviction.indexBytes = () => documents.usedBytes;
   const server: RespServer = new RespServer({
     config,
     checkup: createCheckup(core, () => ({

@@ -185,6 +185,7 @@ export async function startHttp(parts: {
       answers: parts.answers,
       answerCounts,
       ...(server.elements === null ? {} : { elements: server.elements }),
+      ...(server.documents === null ? {} : { search: server.documents }),
       ...(parts.atRest === null ? {} : { atRest: parts.atRest }),
       peers: parts.peers,
       ...(parts.gossip === null ? {} : { gossip: parts.gossip }),
