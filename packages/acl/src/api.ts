@@ -2,7 +2,7 @@
  * What the server uses of this package. Names, patterns and rules are byte strings: one character is one byte (latin1),
  * so that nothing a client can send is lost or changed.
  */
-import type { AccessRequest, Verdict } from "./access-request.ts";
+import type { AccessRequest, KeyAccess, Verdict } from "./access-request.ts";
 
 /** One user as of one revision. Never changes: a change makes a new object. */
 export interface User {
@@ -35,6 +35,8 @@ export interface User {
   check(request: AccessRequest): Verdict;
   /** Whether the command may be run with some arguments at all (its bit is set in some selector). */
   mayRun(commandId: number): boolean;
+  /** Whether one selector allows the command and this access to every possible key of database 0 with one of these prefixes. */
+  mayUsePrefixes(commandId: number, prefixes: readonly string[], access: KeyAccess): boolean;
   /** Whether a subscription to this channel (or, literally, pattern) is allowed. */
   maySubscribe(channel: Uint8Array, isPattern: boolean): boolean;
 }

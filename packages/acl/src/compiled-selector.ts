@@ -14,6 +14,8 @@ export class CompiledSelector {
   readonly #allowsAllKeys: boolean;
   readonly #keys: readonly Glob[];
   readonly #keyAccess: Uint8Array;
+  /** Whether each key pattern ends in a wildcard, so that it also matches every extension of a key that it matches. */
+  readonly #isOpenEnded: readonly boolean[];
   /** The first pattern by which every key may be read; -1 when there is none. */
   readonly #readAllRule: number;
   readonly #allowsAllChannels: boolean;
@@ -37,6 +39,7 @@ export class CompiledSelector {
     this.#allowsAllKeys = definition.allowsAllKeys;
     this.#keys = definition.keys.map(({ pattern }) => ruleGlob(pattern));
     this.#keyAccess = Uint8Array.from(definition.keys, ({ access }) => access);
+    this.#isOpenEnded = definition.keys.map(({ pattern }) => endsInWildcard(pattern));
     this.#readAllRule = definition.keys.findIndex(({ pattern, access }) => {
       return pattern === "*" && (access & KeyAccess.Read) !== 0;
     });
@@ -80,6 +83,19 @@ export class CompiledSelector {
   /** Whether the command may be run with some arguments. */
   mayRun(commandId: number): boolean {
     return this.#hasBit(commandId) || this.#firstArguments?.[commandId] !== undefined;
+  }
+
+  /** Whether one pattern gives this access to every possible key of database 0 that starts with `prefix`. */
+  coversPrefix(prefix: string, access: KeyAccess): boolean {
+    if ((this.#deniedDatabases & 1) !== 0) return false;
+    if (this.#allowsAllKeys) return true;
+    const bytes = Buffer.from(prefix, "latin1");
+    return this.#keys.some(
+      (glob, rule) =>
+        this.#isOpenEnded[rule] &&
+        (this.#keyAccess[rule] & access) === access &&
+        (glob.matchesAll || glob.matches(bytes, 0, bytes.length)),
+    );
   }
 
   maySubscribe(channel: Uint8Array, isPattern: boolean): boolean {
@@ -139,6 +155,12 @@ export class CompiledSelector {
 /** `pattern` is a byte string whose length `AclLimits` has limited. */
 export function ruleGlob(pattern: string): Glob {
   return new Glob(Buffer.from(pattern, "latin1"), { bytesMax: Infinity, countsLooks: false });
+}
+
+/** False where the last star may be escaped or inside an unclosed character class. */
+function endsInWildcard(pattern: string): boolean {
+  if (!pattern.endsWith("*") || pattern.endsWith("\\*") || pattern.includes("\\]")) return false;
+  return pattern.lastIndexOf("[") <= pattern.lastIndexOf("]");
 }
 
 function firstArgumentsOf(

@@ -1,6 +1,6 @@
 /** A user as the server sees it: what it is, and the check. */
 import { Verdict } from "./access-request.ts";
-import type { AccessRequest } from "./access-request.ts";
+import type { AccessRequest, KeyAccess } from "./access-request.ts";
 import type { SelectorDescription, User } from "./api.ts";
 import type { CatalogueIndex } from "./catalogue-index.ts";
 import { CompiledSelector } from "./compiled-selector.ts";
@@ -81,6 +81,14 @@ export class CompiledUser implements User {
 
   mayRun(commandId: number): boolean {
     return this.compiled.some((selector) => selector.mayRun(commandId));
+  }
+
+  mayUsePrefixes(commandId: number, prefixes: readonly string[], access: KeyAccess): boolean {
+    return this.compiled.some(
+      (selector) =>
+        selector.mayRun(commandId) &&
+        prefixes.every((prefix) => selector.coversPrefix(prefix, access)),
+    );
   }
 
   maySubscribe(channel: Uint8Array, isPattern: boolean): boolean {

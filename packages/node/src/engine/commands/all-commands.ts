@@ -22,6 +22,7 @@ import { listCommands } from "./list/index.ts";
 import { moduleCommands } from "./module/index.ts";
 import { pubsubCommands } from "./pubsub/index.ts";
 import { scriptingCommands } from "./scripting/index.ts";
+import { searchCommands } from "./search/index.ts";
 import { serverCommands } from "./server/index.ts";
 import { setCommands } from "./set/index.ts";
 import { slowlogCommands } from "./slowlog/index.ts";
@@ -59,6 +60,7 @@ const FAMILIES: readonly (readonly CommandSpec[])[] = [
   topKCommands,
   tDigestCommands,
   vectorSetCommands,
+  searchCommands,
   genericCommands,
   transactionCommands,
   dumpCommands,

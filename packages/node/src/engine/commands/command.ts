@@ -18,6 +18,7 @@ import type { ServerView } from "./views/server-view.ts";
 import type { WaitingLine } from "./waiting-line.ts";
 import type { BudgetView, Cost } from "./views/budget-view.ts";
 import type { SearchIndexes } from "./search/search-indexes.ts";
+import type { UnnamedKeysView } from "./views/unnamed-keys-view.ts";
 
 /** Redis' command flags, as COMMAND INFO prints them. */
 export type CommandFlag =
@@ -62,7 +63,9 @@ export type AclCategory =
   | "dangerous"
   | "connection"
   | "transaction"
-  | "scripting";
+  | "scripting"
+  | "json"
+  | "search";
 
 /** What is done to a key. */
 export type KeyFlag =
@@ -274,6 +277,8 @@ export interface WriteContext extends KeyContext {
   readonly audience?: AudienceView | null;
   readonly scripts: ScriptsView;
   readonly computations: Computations;
+  /** Only for a command without key specifications, and absent in scripts. */
+  readonly unnamedKeys?: UnnamedKeysView | undefined;
   /** Where a script speaks to others than its client. Null on the nodes that do not have that. */
   readonly outlet: ScriptOutlet | null;
   /** Of the newest change of a key. Each has a higher one than those before it, over all keys and for good. */

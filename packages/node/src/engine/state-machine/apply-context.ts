@@ -21,6 +21,7 @@ import type { Budget } from "./budget/budget.ts";
 import { BUDGET_LEVEL } from "../feature-level.ts";
 import { REDIS_7_0 } from "../resp/redis-versions.ts";
 import type { SearchIndexes } from "../commands/search/search-indexes.ts";
+import type { UnnamedKeysView } from "../commands/views/unnamed-keys-view.ts";
 
 /** Small and fast, and the same everywhere: mulberry32, seeded per batch by the leader. */
 class EntryRandom {
@@ -51,6 +52,7 @@ export class ApplyContext implements WriteContext {
   reply: Reply;
   nowMs = 0;
   line: WaitingLine | undefined = undefined;
+  unnamedKeys: UnnamedKeysView | undefined = undefined;
   userId = 0;
   /** In which the record runs. */
   database = 0;

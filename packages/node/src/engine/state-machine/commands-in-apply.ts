@@ -14,6 +14,7 @@ import type { Waiter } from "./waiter.ts";
 import type { Asker, WriteCheck } from "./write-check.ts";
 import type { WriteClient, WriteLookup } from "./write-client.ts";
 import { OverBudget } from "../commands/views/budget-view.ts";
+import type { UnnamedKeysView } from "../commands/views/unnamed-keys-view.ts";
 
 export interface CommandsInApplyParts {
   readonly keyspace: Keyspace;
@@ -54,6 +55,8 @@ export class CommandsInApply {
     const { argv, reply, nowMs, budget } = context;
     context.userId = asker.recordUserId;
     context.client = client;
+    context.unnamedKeys =
+      command.keySpecs.length === 0 ? unnamedKeysOf(command, context, check) : undefined;
     const refusal = check.refusal(asker, nowMs, command, argv);
     if (refusal !== null) {
       client?.writeDenied?.(command, refusal);
@@ -108,6 +111,21 @@ export class CommandsInApply {
       threw(command, error, reply, listener);
     }
   }
+}
+
+function unnamedKeysOf(
+  command: WriteCommand,
+  { changes, client, userId }: ApplyContext,
+  check: WriteCheck,
+): UnnamedKeysView {
+  return {
+    refusal: (prefixes, access) => {
+      const refusal = check.prefixRefusal(userId, command, prefixes, access);
+      if (refusal !== null) client?.writeDenied?.(command, refusal);
+      return refusal;
+    },
+    changed: (key, kind, event) => changes.changed(key, 0, key.length, kind, event),
+  };
 }
 
 /** @throws ReplicaError when it is the trouble of this node alone */

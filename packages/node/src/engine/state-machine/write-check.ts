@@ -7,7 +7,7 @@
  * The revision names the state of the users, which is the same on every node at one log position, so that all of them decide
  * alike; when it is the one of the batch nothing can have changed since the edge looked, and the check costs one comparison.
  */
-import { Verdict, type User, type UserTable } from "@ferrite/acl";
+import { KeyAccess, Verdict, type User, type UserTable } from "@ferrite/acl";
 import { denialText } from "../commands/denial.ts";
 import type { CommandSpec } from "../commands/command.ts";
 import type { Argv } from "../resp/argv.ts";
@@ -22,6 +22,13 @@ export interface AccessPorts {
   judge(user: User, command: CommandSpec, argv: Argv, database: number): Verdict;
   /** Whether the user may give this command ("acl|setuser", "ferrite.member|add"), with any arguments. */
   mayGive(user: User, command: string): boolean;
+  /** Whether the user may give this command for every possible key of database 0 with one of these prefixes. */
+  mayUsePrefixes(
+    user: User,
+    command: CommandSpec,
+    prefixes: readonly string[],
+    access: KeyAccess,
+  ): boolean;
 }
 
 /** Whose rights count, and under which users the edge has checked them. */
@@ -68,6 +75,20 @@ export class WriteCheck {
     const verdict = this.verdict(user!, command, argv);
     if (verdict === Verdict.Allowed) return null;
     return (asker.denialText ?? denialText)(verdict, command.name);
+  }
+
+  /** Null when the user has this access to all keys with these prefixes. No edge has checked that. */
+  prefixRefusal(
+    userId: number,
+    command: CommandSpec,
+    prefixes: readonly string[],
+    access: KeyAccess,
+  ): string | null {
+    const user = this.#users.byId(userId);
+    if (user === undefined) return GONE;
+    if (this.#ports.mayUsePrefixes(user, command, prefixes, access)) return null;
+    const verb = access === KeyAccess.Read ? "read" : "read and write";
+    return `NOPERM this user has no permissions to ${verb} all keys with the prefixes of the index`;
   }
 
   /** Who asks for a command; undefined: nobody any more. */

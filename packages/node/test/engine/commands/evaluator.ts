@@ -143,6 +143,10 @@ export class Evaluator {
       userId: this.userId,
       scripts: this.scripts,
       outlet: null,
+      unnamedKeys: {
+        refusal: () => null,
+        changed: (key, kind, event) => this.changes.changed(key, 0, key.length, kind, event),
+      },
       computations: this.computations,
       searchIndexes: this.searchIndexes,
       changeNumber: ++this.changeNumber,

@@ -18,6 +18,8 @@ export function accessPorts(table: CommandTable): AccessPorts {
       filler.fill(command, argv, database, request);
       return user.check(request);
     },
+    mayUsePrefixes: (user, command, prefixes, access) =>
+      user.mayUsePrefixes(catalogue.idOf(command), prefixes, access),
     mayGive: (user, name) => {
       const command = catalogue.find(name);
       return command === undefined ? user.isUnrestricted : user.mayRun(command.id);

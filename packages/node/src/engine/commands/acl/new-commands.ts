@@ -4,10 +4,12 @@
  */
 import type { CommandCatalogue } from "@ferrite/acl";
 import type { UsersProposal } from "../views/access-state.ts";
-import { REDIS_8_LEVEL } from "../../feature-level.ts";
+import { DOCUMENTS_LEVEL, REDIS_8_LEVEL } from "../../feature-level.ts";
 
 /** What follows `+` or `-` at the beginning of a rule, also of one in a selector. */
 const NAMED = /(?:^|[\s(])[+-]([a-z][^\s)]*)/gi;
+
+const DOCUMENTS_CATEGORY = /(?:^|[\s("'])[+-](@json|@search)/i;
 
 const DATABASE_RULE = /(?:^|[\s("'])(?:db=|alldbs|resetdbs)/i;
 
@@ -22,6 +24,13 @@ export function newCommandRefusal(
       return (
         "REFUSED ACL rules cannot name databases until all members run a version that supports " +
         `them: the cluster is at feature level ${level()}, it needs ${REDIS_8_LEVEL}`
+      );
+    }
+    const category = DOCUMENTS_CATEGORY.exec(text)?.[1];
+    if (category !== undefined && level() < DOCUMENTS_LEVEL) {
+      return (
+        `REFUSED ACL rules cannot name ${category.toLowerCase()} until all members run a version ` +
+        `that supports it: the cluster is at feature level ${level()}, it needs ${DOCUMENTS_LEVEL}`
       );
     }
     for (const [, name = ""] of text.matchAll(NAMED)) {

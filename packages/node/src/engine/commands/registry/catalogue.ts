@@ -28,6 +28,8 @@ export const ACL_CATEGORIES: readonly AclCategory[] = [
   "connection",
   "transaction",
   "scripting",
+  "json",
+  "search",
 ];
 
 /** The catalogue with the way back from a command to its number. */

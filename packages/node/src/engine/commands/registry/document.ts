@@ -15,6 +15,8 @@ const GROUP_TITLES: Readonly<Record<CommandGroup, string>> = {
   geo: "Geo",
   probabilistic: "Probabilistic structures",
   "vector-set": "Vector sets",
+  json: "JSON",
+  search: "Search",
   generic: "Keys",
   transactions: "Transactions",
   pubsub: "Publish and subscribe",
@@ -49,6 +51,7 @@ const LATER_VERSION = /^(7\.[1-9]|[89]\.|\d\d)/;
 const LIKENESS: Readonly<Partial<Record<CommandGroup, string>>> = {
   probabilistic: "RedisBloom 2.6",
   "vector-set": "Redis 8.6",
+  search: "Redis 8",
 };
 
 interface Row {

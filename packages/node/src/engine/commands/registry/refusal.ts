@@ -9,6 +9,8 @@ import { FORESEEN_COMMANDS } from "./foreseen-commands.ts";
 /** Bytes of the client's own words that an error repeats. */
 const QUOTED_BYTES_MAX = 128;
 
+const ONLY_BASIC_SEARCH =
+  "the search commands of Ferrite are FT.CREATE, FT.SEARCH, FT.INFO, FT.DROPINDEX and FT._LIST";
 const REASONS = new Map(FORESEEN_COMMANDS.map(([name, , reason]) => [name, reason]));
 
 /** "ERR unknown command 'foo', with args beginning with: 'a' 'b' " */
@@ -16,6 +18,8 @@ export function unknownCommandText(argv: Argv): string {
   const name = argv.count === 0 ? "" : quotable(argv, 0, QUOTED_BYTES_MAX);
   const reason = REASONS.get(name.toLowerCase());
   if (reason !== undefined) return `ERR unknown command '${name}': ${reason}`;
+  if (name.toLowerCase().startsWith("ft."))
+    return `ERR unknown command '${name}': ${ONLY_BASIC_SEARCH}`;
   let beginning = "";
   for (let index = 1; index < argv.count && beginning.length < QUOTED_BYTES_MAX; index++) {
     beginning += `'${quotable(argv, index, QUOTED_BYTES_MAX - beginning.length)}' `;

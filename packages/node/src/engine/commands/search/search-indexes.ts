@@ -1,7 +1,8 @@
 /** The definitions of the FT indexes, which are part of the replicated state. Only apply changes them. */
 import { Buffer } from "node:buffer";
+import { JsonError, parsePath } from "../../json/index.ts";
 import { parseDefinition } from "../../search/definition-parser.ts";
-import { SearchError } from "../../search/errors.ts";
+import { quoted, SearchError } from "../../search/errors.ts";
 import type { IndexDefinition } from "../../search/index-definition.ts";
 import type { Sha1 } from "../views/sha1.ts";
 
@@ -40,6 +41,8 @@ export class SearchIndexes {
    */
   create(words: readonly string[], check?: (definition: IndexDefinition) => void): IndexDefinition {
     const definition = parseDefinition(words);
+    if (definition.keyType === "JSON")
+      for (const field of definition.fields) checkPath(field.identifier);
     check?.(definition);
     if (this.#byName.has(definition.name)) throw new SearchError("Index already exists");
     if (this.#byName.size === INDEXES_MAX) {
@@ -80,6 +83,15 @@ export class SearchIndexes {
       throw new RangeError("they are not lists of arguments");
     }
     for (const words of record) this.create(words);
+  }
+}
+
+function checkPath(path: string): void {
+  try {
+    parsePath(path);
+  } catch (error) {
+    if (!(error instanceof JsonError)) throw error;
+    throw new SearchError(`ERR Invalid JSONPath ${quoted(path)}: ${error.message}`);
   }
 }
 

@@ -59,7 +59,7 @@ export class FakeApply {
       }),
       members: { level: FEATURE_LEVEL_MAX },
     });
-    const check = { refusal: () => null } as unknown as WriteCheck;
+    const check = { refusal: () => null, prefixRefusal: () => null } as unknown as WriteCheck;
     this.#commands = new CommandsInApply({
       keyspace,
       commands: table,

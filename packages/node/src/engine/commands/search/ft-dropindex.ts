@@ -1,0 +1,107 @@
+import { Buffer } from "node:buffer";
+import { KeyAccess } from "@ferrite/acl";
+import { ValueType } from "@ferrite/storage";
+import { byteString } from "../../resp/byte-strings.ts";
+import { SearchError } from "../../search/errors.ts";
+import type { IndexDefinition } from "../../search/index-definition.ts";
+import type { WriteCommand, WriteContext } from "../command.ts";
+import { READ_NS, SEEK_NS } from "../costs.ts";
+import { SYNTAX_ERROR } from "../error-texts.ts";
+import { KeyEvent } from "../key-event.ts";
+import {
+  INDEX_ARGUMENT,
+  namedIndex,
+  refusing,
+  requireAccess,
+  SEARCH_FACTS,
+} from "./search-command.ts";
+
+/** For each key that a walk over the keyspace passes. */
+const KEY_NS = 100;
+const PREFIX_NS = 20;
+/** For each key in the list of documents, beside its bytes. */
+const LISTED_BYTES = 64;
+
+/** FT.DROPINDEX index [DD] */
+export const ftDropindex: WriteCommand = {
+  ...SEARCH_FACTS,
+  kind: "write",
+  name: "ft.dropindex",
+  summary: "Deletes a search index, and with DD its documents",
+  differs: "`DD` also deletes the documents that could not be indexed",
+  complexity: "O(1), or with DD O(N) where N is the number of keys",
+  arity: -2,
+  flags: ["write", "noscript"],
+  categories: ["write", "slow", "dangerous", "search"],
+  arguments: [
+    INDEX_ARGUMENT,
+    { name: "delete_documents", type: "pure-token", token: "DD", flags: ["optional"] },
+  ],
+  cost: (estimate) => {
+    const { argv, keyspace } = estimate;
+    estimate.work(10_000);
+    if (argv.count === 3 && argv.isWord(2, "DD")) estimate.work(2 * keyspace.size * KEY_NS);
+  },
+  run: refusing(runDropindex),
+};
+
+function runDropindex(context: WriteContext): void {
+  const { argv, keyspace, nowMs, reply, searchIndexes } = context;
+  const deletes = argv.count === 3 && argv.isWord(2, "DD");
+  // Without DD, redis-py before version 6 sends an empty argument.
+  const keeps = argv.count === 2 || (argv.count === 3 && argv.length(2) === 0);
+  if (!deletes && !keeps) throw new SearchError(SYNTAX_ERROR);
+  const index = namedIndex(context);
+  requireAccess(context, index, deletes ? KeyAccess.ReadWrite : KeyAccess.Read);
+  const documents = deletes ? documentKeys(context, index) : [];
+  searchIndexes.drop(index.name);
+  for (const name of documents) {
+    const key = Buffer.from(name, "latin1");
+    keyspace.remove(key, 0, key.length, nowMs);
+    context.unnamedKeys?.changed(key, KeyEvent.Generic, "del");
+  }
+  reply.ok();
+}
+
+/**
+ * Each node's own index may be incomplete, so this scans the keyspace. The order of that scan differs between nodes: the charge is
+ * therefore one sum, and the keys are sorted because their changes are numbered.
+ */
+function documentKeys(context: WriteContext, index: IndexDefinition): string[] {
+  const { budget, keyspace } = context;
+  const prefixesNs = index.prefixes.reduce((sum, { length }) => sum + PREFIX_NS + length, 0);
+  budget?.require(2 * keyspace.sizeOf(0) * prefixesNs, 0);
+  let count = 0;
+  let bytes = 0;
+  visitDocuments(context, index, (_buffer, start, end) => {
+    count++;
+    bytes += end - start;
+  });
+  budget?.require(count * 2 * SEEK_NS + bytes * 4 * READ_NS, count * LISTED_BYTES + 2 * bytes);
+  const keys: string[] = [];
+  visitDocuments(context, index, (buffer, start, end) => keys.push(byteString(buffer, start, end)));
+  return keys.sort();
+}
+
+function visitDocuments(
+  { keyspace, nowMs }: WriteContext,
+  { keyType, prefixes }: IndexDefinition,
+  visit: (buffer: Uint8Array, start: number, end: number) => void,
+): void {
+  const type = keyType === "HASH" ? ValueType.Hash : ValueType.Json;
+  keyspace.forEach(nowMs, (ref) => {
+    if (keyspace.type(ref) !== type) return;
+    const buffer = keyspace.keyBuffer(ref);
+    const start = keyspace.keyStart(ref);
+    const end = start + keyspace.keyLength(ref);
+    if (prefixes.some((prefix) => hasPrefix(buffer, start, end, prefix))) visit(buffer, start, end);
+  });
+}
+
+function hasPrefix(buffer: Uint8Array, start: number, end: number, prefix: string): boolean {
+  if (prefix.length > end - start) return false;
+  for (let at = 0; at < prefix.length; at++) {
+    if (buffer[start + at] !== prefix.charCodeAt(at)) return false;
+  }
+  return true;
+}

@@ -1,0 +1,107 @@
+import { parseSearch } from "../../search/search-parser.ts";
+import { QUERY_BYTES_MAX } from "../../search/query-scanner.ts";
+import type { CommandArgument, KeyContext, ReadCommand } from "../command.ts";
+import { READ_NS } from "../costs.ts";
+import { ResultWriter } from "./result-writer.ts";
+import {
+  argumentBytes,
+  argumentsFrom,
+  documentsOf,
+  INDEX_ARGUMENT,
+  namedIndex,
+  refusing,
+  SEARCH_FACTS,
+} from "./search-command.ts";
+
+const QUERY_BYTE_NS = 150;
+const TERM_NS = 100;
+const TERM_BYTES = 96;
+
+function counted(token: string, name: string): CommandArgument {
+  return {
+    name: token.toLowerCase(),
+    type: "block",
+    token,
+    flags: ["optional"],
+    arguments: [
+      { name: "count", type: "integer" },
+      { name, type: "string", flags: ["multiple"] },
+    ],
+  };
+}
+
+/** FT.SEARCH index query [NOCONTENT] [RETURN count field ...] [SORTBY field [ASC | DESC]] [LIMIT offset count] [PARAMS count ...] */
+export const ftSearch: ReadCommand = {
+  ...SEARCH_FACTS,
+  kind: "read",
+  name: "ft.search",
+  summary: "Finds the documents of a search index that match a query",
+  differs:
+    "only dialect 2 exists, and results are neither ranked nor stemmed; see [search](../using/search.md)",
+  complexity: "O(N) where N is the number of matches, or of vectors that are compared",
+  arity: -3,
+  flags: ["readonly", "noscript"],
+  categories: ["read", "slow", "search"],
+  arguments: [
+    INDEX_ARGUMENT,
+    { name: "query", type: "string" },
+    { name: "nocontent", type: "pure-token", token: "NOCONTENT", flags: ["optional"] },
+    counted("RETURN", "field"),
+    {
+      name: "sortby",
+      type: "block",
+      token: "SORTBY",
+      flags: ["optional"],
+      arguments: [
+        { name: "field", type: "string" },
+        {
+          name: "order",
+          type: "oneof",
+          flags: ["optional"],
+          arguments: [
+            { name: "asc", type: "pure-token", token: "ASC" },
+            { name: "desc", type: "pure-token", token: "DESC" },
+          ],
+        },
+      ],
+    },
+    {
+      name: "limit",
+      type: "block",
+      token: "LIMIT",
+      flags: ["optional"],
+      arguments: [
+        { name: "offset", type: "integer" },
+        { name: "count", type: "integer" },
+      ],
+    },
+    counted("PARAMS", "name_or_value"),
+    { name: "dialect", type: "integer", token: "DIALECT", flags: ["optional"] },
+  ],
+  // What the terms of the query, the search and the reply cost is charged as the command runs.
+  cost: (estimate) => {
+    const { argv } = estimate;
+    const queryBytes = argv.count > 2 ? Math.min(argv.length(2), QUERY_BYTES_MAX) : 0;
+    const bytes = argumentBytes(argv);
+    estimate.work(20_000 + argv.count * 300 + bytes * READ_NS + queryBytes * QUERY_BYTE_NS);
+    estimate.temporary(bytes + argv.count * 96 + queryBytes * 16);
+  },
+  run: refusing(runSearch),
+  searches: true,
+};
+
+function runSearch(context: KeyContext): void {
+  const index = namedIndex(context);
+  const search = parseSearch(argumentsFrom(context.argv, 2), index);
+  const { termCount, bytes } = search.query;
+  context.budget?.require(
+    termCount * TERM_NS + bytes * 4 * READ_NS,
+    termCount * TERM_BYTES + bytes * 2,
+  );
+  // An invalid path in RETURN is an error even if nothing matches.
+  const writer = new ResultWriter(context, index, search);
+  const result = documentsOf(context).search(context, index, search.request);
+  if (result === "later") return;
+  if ("errorText" in result) context.reply.error(result.errorText);
+  else writer.write(result);
+}

@@ -1,0 +1,14 @@
+/** The FT commands. */
+import type { CommandSpec } from "../command.ts";
+import { ftCreate } from "./ft-create.ts";
+import { ftDropindex } from "./ft-dropindex.ts";
+import { ftInfo, ftList } from "./ft-info.ts";
+import { ftSearch } from "./ft-search.ts";
+
+export const searchCommands: readonly CommandSpec[] = [
+  ftCreate,
+  ftDropindex,
+  ftInfo,
+  ftList,
+  ftSearch,
+];

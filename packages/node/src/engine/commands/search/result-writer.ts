@@ -1,0 +1,190 @@
+/** Writes the reply of FT.SEARCH. The index yields only keys and distances; all fields are read from the keyspace. */
+import { Buffer } from "node:buffer";
+import type { EntryRef } from "@ferrite/storage";
+import {
+  parseJson,
+  parsePath,
+  printJson,
+  selectValues,
+  STEP_NS,
+  type JsonPath,
+  type JsonValue,
+} from "../../json/index.ts";
+import { formatDouble } from "../../resp/double.ts";
+import type { IndexDefinition } from "../../search/index-definition.ts";
+import type { ParsedSearch } from "../../search/search-parser.ts";
+import type { KeyContext } from "../command.ts";
+import { COPY_NS, SEEK_NS, WALK_NS } from "../costs.ts";
+import type { SearchHit, SearchResult } from "../views/document-search-view.ts";
+import { replyBytes } from "./search-command.ts";
+
+/** As in Redis. */
+const DISTANCE_DIGITS = 12;
+const VALUE_BYTES = 128;
+
+/** A field of the reply, with its name there. */
+type Column = { readonly name: Buffer } & (
+  | { readonly distance: string }
+  | { readonly hashField: Buffer }
+  | { readonly path: JsonPath }
+);
+
+type Field = readonly [name: Uint8Array, value: Uint8Array | null];
+
+export class ResultWriter {
+  readonly #context: KeyContext;
+  readonly #hasContent: boolean;
+  /** Every field of a hash follows the columns. */
+  readonly #hasWholeHash: boolean;
+  readonly #columns: Column[] = [];
+
+  /** @throws JsonError for an invalid path */
+  constructor(context: KeyContext, index: IndexDefinition, search: ParsedSearch) {
+    this.#context = context;
+    this.#hasContent = search.hasContent;
+    this.#hasWholeHash = search.returned === null && index.keyType === "HASH";
+    for (const [label, source] of search.returned ?? defaultColumns(index, search)) {
+      const name = Buffer.from(label, "latin1");
+      const identifier = index.fields.find((field) => field.name === source)?.identifier;
+      const place = identifier ?? source;
+      if (search.query.distanceNames.includes(source)) {
+        this.#columns.push({ name, distance: source });
+      } else if (index.keyType === "HASH") {
+        this.#columns.push({ name, hashField: Buffer.from(place, "latin1") });
+      } else if (identifier !== undefined || source.startsWith("$")) {
+        this.#charge(place.length * 4, place.length * 64);
+        this.#columns.push({ name, path: parsePath(place) });
+      }
+    }
+  }
+
+  /** @throws JsonError, before anything is written, if a path cannot be evaluated */
+  write({ total, hits }: SearchResult): void {
+    const { reply } = this.#context;
+    const contents = this.#hasContent ? hits.map((hit) => this.#fieldsOf(hit)) : null;
+    if (reply.protocol === 2) {
+      reply.array(1 + hits.length * (contents === null ? 1 : 2));
+      reply.integer(total);
+      for (const [at, hit] of hits.entries()) {
+        replyBytes(reply, hit.key);
+        if (contents !== null) this.#writeFields(hit, contents[at]);
+      }
+      return;
+    }
+    reply.map(5);
+    reply.simple("attributes");
+    reply.array(0);
+    reply.simple("format");
+    reply.simple("STRING");
+    reply.simple("results");
+    reply.array(hits.length);
+    for (const [at, hit] of hits.entries()) {
+      reply.map(contents === null ? 2 : 3);
+      reply.simple("id");
+      replyBytes(reply, hit.key);
+      if (contents !== null) {
+        reply.simple("extra_attributes");
+        this.#writeFields(hit, contents[at]);
+      }
+      reply.simple("values");
+      reply.array(0);
+    }
+    reply.simple("total_results");
+    reply.integer(total);
+    reply.simple("warning");
+    reply.array(0);
+  }
+
+  /** The columns that the document has. Values may be views of the keyspace, which does not change during a read. */
+  #fieldsOf(hit: SearchHit): Field[] {
+    const { budget, keyspace, nowMs } = this.#context;
+    const { hashes } = keyspace;
+    const columns = this.#columns;
+    budget?.require((columns.length + 1) * SEEK_NS, (columns.length + 1) * VALUE_BYTES);
+    const ref = this.#find(hit);
+    const fields: Field[] = [];
+    let document: JsonValue | undefined;
+    for (const column of columns) {
+      if ("distance" in column) {
+        const distance = hit.distances.get(column.distance);
+        if (distance !== undefined) fields.push([column.name, Buffer.from(distanceText(distance))]);
+      } else if ("hashField" in column) {
+        hashes.open(ref, nowMs);
+        if (!hashes.find(column.hashField, 0, column.hashField.length)) continue;
+        fields.push([column.name, hashes.buffer.subarray(hashes.valueStart, hashes.valueEnd)]);
+      } else {
+        const start = keyspace.valueStart(ref);
+        const text = keyspace.valueBuffer(ref).subarray(start, start + keyspace.valueLength(ref));
+        // The stored text of an object or array is the reply for the root, so it need not be parsed.
+        if (column.path.segments.length === 0 && (text[0] === 0x7b || text[0] === 0x5b)) {
+          fields.push([column.name, text]);
+          continue;
+        }
+        if (document === undefined) document = parseJson(text, this.#charge);
+        const value = selectValues(column.path, document, this.#charge).at(0);
+        if (value !== undefined) fields.push([column.name, this.#jsonBytes(value)]);
+      }
+    }
+    return fields;
+  }
+
+  #writeFields(hit: SearchHit, fields: readonly Field[]): void {
+    const { budget, keyspace, nowMs, reply } = this.#context;
+    const { hashes } = keyspace;
+    let own = fields;
+    if (this.#hasWholeHash) {
+      hashes.open(this.#find(hit), nowMs);
+      // A field of the hash hides a distance of the same name, because a map cannot have a name twice.
+      own = fields.filter(([name]) => !hashes.find(name, 0, name.length));
+      budget?.require(hashes.length * WALK_NS, 0);
+    }
+    reply.map(own.length + (this.#hasWholeHash ? hashes.length : 0));
+    for (const [name, value] of own) {
+      budget?.require((name.length + (value?.length ?? 0)) * COPY_NS, 0);
+      reply.bulk(name);
+      if (value === null) reply.nullBulk();
+      else reply.bulk(value);
+    }
+    if (!this.#hasWholeHash) return;
+    hashes.begin();
+    while (hashes.next()) {
+      reply.bulkRange(hashes.buffer, hashes.fieldStart, hashes.fieldEnd);
+      reply.bulkRange(hashes.buffer, hashes.valueStart, hashes.valueEnd);
+    }
+  }
+
+  #find({ key }: SearchHit): EntryRef {
+    const { keyspace, nowMs } = this.#context;
+    const ref = keyspace.find(Buffer.from(key, "latin1"), 0, key.length, nowMs);
+    if (ref === 0) throw new Error("invariant: a search returns only keys that exist");
+    return ref;
+  }
+
+  /** As in Redis, a string has no quotes and a boolean is 1 or 0. */
+  #jsonBytes(value: JsonValue): Uint8Array | null {
+    if (value === null) return null;
+    if (typeof value === "boolean") return Buffer.from(value ? "1" : "0");
+    if (typeof value !== "string") return printJson(value, this.#charge);
+    this.#context.budget?.require(value.length * COPY_NS, value.length);
+    return Buffer.from(value, "latin1");
+  }
+
+  readonly #charge = (steps: number, bytes = 0): void =>
+    this.#context.budget?.require(steps * STEP_NS, bytes);
+}
+
+/** Without RETURN, Redis replies with the distances, and for JSON with the sort field and the whole document. */
+function defaultColumns(index: IndexDefinition, search: ParsedSearch): Map<string, string> {
+  const names = [...search.query.distanceNames];
+  if (index.keyType === "JSON") {
+    const by = search.request.order?.by;
+    if (typeof by === "number") names.push(index.fields[by].name);
+    names.push("$");
+  }
+  return new Map(names.map((name) => [name, name]));
+}
+
+function distanceText(distance: number): string {
+  if (!Number.isFinite(distance)) return formatDouble(distance);
+  return String(Number(distance.toPrecision(DISTANCE_DIGITS)));
+}

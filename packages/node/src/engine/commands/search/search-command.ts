@@ -1,0 +1,77 @@
+/** What the FT commands have in common. */
+import { Buffer } from "node:buffer";
+import type { KeyAccess } from "@ferrite/acl";
+import { DOCUMENTS_LEVEL } from "../../feature-level.ts";
+import { JsonError } from "../../json/index.ts";
+import type { Argv } from "../../resp/argv.ts";
+import type { Reply } from "../../resp/reply.ts";
+import { SearchError } from "../../search/errors.ts";
+import type { IndexDefinition } from "../../search/index-definition.ts";
+import type { CommandArgument, CommandFacts, KeyContext, WriteContext } from "../command.ts";
+import type { DocumentSearchView } from "../views/document-search-view.ts";
+
+export const SEARCH_FACTS: Pick<
+  CommandFacts,
+  "since" | "group" | "needsLevel" | "keySpecs" | "databasesOf"
+> = {
+  since: "8.0.0",
+  group: "search",
+  needsLevel: DOCUMENTS_LEVEL,
+  keySpecs: [],
+  // Indexes cover only database 0.
+  databasesOf: () => 1,
+};
+
+export const INDEX_ARGUMENT: CommandArgument = { name: "index", type: "string" };
+
+/** Turns a refusal into an error reply. `run` must not have replied or changed anything by then. */
+export function refusing<Context extends KeyContext>(
+  run: (context: Context) => void,
+): (context: Context) => void {
+  return (context) => {
+    try {
+      run(context);
+    } catch (error) {
+      if (error instanceof SearchError) context.reply.error(error.message);
+      else if (error instanceof JsonError) context.reply.error(`ERR ${error.message}`);
+      else throw error;
+    }
+  };
+}
+
+/** The index that argument 1 names. Clients look for this very error text. */
+export function namedIndex({ argv, keyspace, searchIndexes }: KeyContext): IndexDefinition {
+  const index = keyspace.database === 0 ? searchIndexes.get(argv.latin1(1)) : undefined;
+  if (index === undefined) throw new SearchError("Unknown index name");
+  return index;
+}
+
+export function documentsOf({ documents }: KeyContext): DocumentSearchView {
+  if (documents !== undefined) return documents;
+  throw new SearchError("ERR search indexes are not available on this node");
+}
+
+export function requireAccess(
+  { unnamedKeys }: WriteContext,
+  { prefixes }: IndexDefinition,
+  access: KeyAccess,
+): void {
+  if (unnamedKeys === undefined) throw new Error("invariant: scripts cannot call FT commands");
+  const refusal = unnamedKeys.refusal(prefixes, access);
+  if (refusal !== null) throw new SearchError(refusal);
+}
+
+/** As byte strings. */
+export function argumentsFrom(argv: Argv, first: number): string[] {
+  const words: string[] = [];
+  for (let index = first; index < argv.count; index++) words.push(argv.latin1(index));
+  return words;
+}
+
+export function argumentBytes({ starts, ends, count }: Argv): number {
+  return ends[count - 1] - starts[0];
+}
+
+export function replyBytes(reply: Reply, text: string): void {
+  reply.bulk(Buffer.from(text, "latin1"));
+}
