@@ -82,8 +82,8 @@ export class SearchScope {
     };
     const step = (bytes: number): void => this.charge(WALK_NS + bytes * TEXT_NS);
     for (const source of sources) {
-      if ("map" in source) visitRun(source, add, step);
-      else for (const id of source) add(id);
+      if (Symbol.iterator in source) for (const id of source) add(id);
+      else visitRun(source, add, step);
     }
     const sorted = ids.subarray(0, count).sort();
     let unique = 0;
