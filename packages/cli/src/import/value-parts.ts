@@ -86,6 +86,10 @@ class Parts implements ValueVisitor {
     this.commands.push(["VADD", this.#name, "FP32", bytes, name, ...options, ...attributes]);
   }
 
+  json(text: Buffer): void {
+    this.commands.push(["JSON.SET", this.#name, "$", text]);
+  }
+
   #add(...words: readonly Word[]): void {
     let last = this.commands.at(-1);
     if (last === undefined || last.length > PART_WORDS || this.#bytes > PART_BYTES) {

@@ -17,6 +17,7 @@ import { hashCommands } from "./hash/index.ts";
 import { hyperLogLogCommands } from "./hyperloglog/index.ts";
 import { commandCommand } from "./introspection/index.ts";
 import type { TableView } from "./introspection/table-view.ts";
+import { jsonCommands } from "./json/index.ts";
 import { latencyCommands } from "./latency/index.ts";
 import { listCommands } from "./list/index.ts";
 import { moduleCommands } from "./module/index.ts";
@@ -60,6 +61,7 @@ const FAMILIES: readonly (readonly CommandSpec[])[] = [
   topKCommands,
   tDigestCommands,
   vectorSetCommands,
+  jsonCommands,
   searchCommands,
   genericCommands,
   transactionCommands,

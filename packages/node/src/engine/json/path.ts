@@ -18,7 +18,7 @@ export type Segment =
   | { readonly kind: "slice"; readonly start: number; readonly end: number; readonly step: number }
   | { readonly kind: "filter"; readonly filter: Filter }
   | { readonly kind: "children" }
-  /** The value itself and everything in it. */
+  /** The value itself and everything in it, as far as they are arrays or objects. */
   | { readonly kind: "descendants" };
 
 const OPERATORS = ["==", "!=", "<=", ">=", "=~", "<", ">"] as const;

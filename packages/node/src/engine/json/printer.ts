@@ -65,7 +65,7 @@ class Printer {
   }
 
   print(value: JsonValue): Buffer {
-    this.#charge(8);
+    this.#charge(8, 384);
     this.#value(value, 0);
     return this.#buffer.subarray(0, this.#length);
   }

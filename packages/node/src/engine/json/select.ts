@@ -2,7 +2,7 @@
 import { BYTES_PER_STEP, type Charge } from "./limits.ts";
 import type { Filter, JsonPath, Operator, Segment, Term } from "./path.ts";
 import { Regex } from "./regex.ts";
-import { compareNumbers, isEqual, isNumber, type JsonValue } from "./value.ts";
+import { compareNumbers, isEqual, isNumber, type JsonObject, type JsonValue } from "./value.ts";
 
 /** A value and its position in the document. */
 export interface Match {
@@ -88,12 +88,18 @@ class Selection {
       case "children":
         return visitChildren(parent, add);
       case "descendants":
+        this.#charge(1);
+        if (!isContainer(value)) return;
         add(parent);
         return visitChildren(parent, (child) => this.#apply(segment, child, add));
       case "filter":
-        return visitChildren(parent, (child) => {
-          if (this.#holds(segment.filter, child.value)) add(child);
-        });
+      {
+        const test: Visit = (match) => {
+          if (this.#holds(segment.filter, match.value)) add(match);
+        };
+        // Unlike RFC 9535, RedisJSON tests a scalar itself.
+        return isContainer(value) ? visitChildren(parent, test) : test(parent);
+      }
     }
   }
 
@@ -152,9 +158,13 @@ export function clampIndex(index: number, length: number): number {
   return index < 0 ? Math.max(length + index, 0) : Math.min(index, length);
 }
 
+function isContainer(value: JsonValue): value is JsonValue[] | JsonObject {
+  return Array.isArray(value) || value instanceof Map;
+}
+
 function visitChildren(parent: Match, visit: Visit): void {
   const container = parent.value;
-  if (Array.isArray(container) || container instanceof Map) {
+  if (isContainer(container)) {
     container.forEach((value: JsonValue, key: number | string) => visit({ value, parent, key }));
   }
 }

@@ -101,6 +101,10 @@ class Contents implements ValueVisitor {
     this.#add(`${norm} ${range}`, name, attribute, vector);
   }
 
+  json(text: Buffer): void {
+    this.#add("json", text);
+  }
+
   #unordered(kind: string): void {
     this.lines.push(kind);
     this.isOrdered = false;

@@ -4,6 +4,7 @@
  */
 import { RdbValueError } from "./errors.ts";
 import { visitInteger } from "./integer-text.ts";
+import { JSON_MODULE, readJson } from "./json-value.ts";
 import {
   MODULE_VALUE,
   moduleOf,
@@ -38,6 +39,7 @@ const NODE_PACKED = 2;
 /** By the ID of the module type, without its version. */
 const MODULE_READERS: ReadonlyMap<bigint | null, ReadModuleValue> = new Map([
   [VECTOR_SET_MODULE, readVectorSet],
+  [JSON_MODULE, readJson],
 ]);
 
 const READERS: Readonly<Record<number, ReadValue>> = {

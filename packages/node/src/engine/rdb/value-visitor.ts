@@ -79,4 +79,6 @@ export interface ValueVisitor {
   /** Elements follow. */
   vectorSet(facts: VectorSetFacts): void;
   vectorElement(element: VectorElement): void;
+  /** The text of a JSON document, not yet validated. */
+  json(text: Buffer): void;
 }

@@ -13,6 +13,7 @@ import type {
 } from "../../rdb/value-visitor.ts";
 import { CORRECTIONS_LEVEL, STREAM_STEMS_LEVEL, VECTOR_SETS_LEVEL } from "../../feature-level.ts";
 import type { WriteContext } from "../command.ts";
+import { restoreJson } from "../json/value-type.ts";
 import { RestoredStream } from "./restored-stream.ts";
 import { RestoredVectorSet } from "../vector-set/restored-vector-set.ts";
 import type { BudgetView } from "../views/budget-view.ts";
@@ -175,6 +176,12 @@ export class RestoredValue implements ValueVisitor {
   vectorElement(element: VectorElement): void {
     this.budget?.require(RECORD_NS, RECORD_BYTES);
     this.#add(this.#vectorSet!.add(element));
+  }
+
+  json(text: Buffer): void {
+    const { keyspace, nowMs, budget } = this;
+    restoreJson({ keyspace, nowMs, budget, featureLevel: this.#featureLevel }, this.key, text);
+    this.#parts = 1;
   }
 
   protected putMember(member: ByteRange): void {

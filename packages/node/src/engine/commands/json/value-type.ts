@@ -1,10 +1,42 @@
+import type { ByteRange } from "@ferrite/storage";
+import { DOCUMENTS_LEVEL } from "../../feature-level.ts";
+import { JsonError, parseJson, printJson } from "../../json/index.ts";
+import { RdbValueError } from "../../rdb/errors.ts";
+import { writeJson } from "../../rdb/json-value.ts";
+import { MODULE_VALUE } from "../../rdb/module-value.ts";
+import type { WriteContext } from "../command.ts";
 import { PLAIN_BYTES, REDIS_MODULE_TYPE, type ValueTypeSpec } from "../value-type-spec.ts";
+import { Meter, storedText, storeText } from "./stored-document.ts";
 
 export const jsonType: ValueTypeSpec = {
   name: "ReJSON-RL",
   redisType: REDIS_MODULE_TYPE,
   encoding: () => "raw",
   ...PLAIN_BYTES,
-  rdb: null,
+  rdb: {
+    forms: { [MODULE_VALUE]: 800 },
+    dump: (keyspace, ref, output) => writeJson(storedText(keyspace, ref), output),
+    newExporter: null,
+  },
   nouns: ["JSON document", "JSON documents"],
 };
+
+/** Stores the text of a RESTORE payload, validated and in compact form. @throws RdbValueError */
+export function restoreJson(
+  context: Pick<WriteContext, "keyspace" | "nowMs" | "featureLevel" | "budget">,
+  key: ByteRange,
+  text: Buffer,
+): void {
+  // Older members have no such type and refuse the payload as corrupt.
+  if (context.featureLevel < DOCUMENTS_LEVEL) throw new RdbValueError("its type is not known");
+  const meter = new Meter(context.budget);
+  let compact: Buffer;
+  try {
+    compact = printJson(parseJson(text, meter.charge), meter.charge);
+  } catch (error) {
+    throw error instanceof JsonError ? new RdbValueError(error.message) : error;
+  }
+  meter.charge(0, compact.length);
+  meter.flush();
+  storeText(context.keyspace, key, compact, context.nowMs);
+}

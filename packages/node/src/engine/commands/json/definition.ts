@@ -1,0 +1,120 @@
+/**
+ * Builds the specification of a JSON command. Its behaviour is a function that returns the whole reply or throws, so a refusal
+ * always precedes both the first change and the first byte of the reply.
+ */
+import { DOCUMENTS_LEVEL } from "../../feature-level.ts";
+import { isInteger, numberOf, type JsonNumber } from "../../json/value.ts";
+import type { Argv } from "../../resp/argv.ts";
+import type { Reply } from "../../resp/reply.ts";
+import { INT64_MAX } from "../arguments/integer.ts";
+import type { CommandArgument, CommandFacts, ReadCommand, WriteCommand } from "../command.ts";
+import { basicCost } from "../costs.ts";
+import { CHANGED_KEY, READ_KEY } from "../sketch/key-specs.ts";
+import type { Cost, Estimate } from "../views/budget-view.ts";
+import { DECLARED_BYTE_NS, JsonRequest, JsonWrite, refusalText } from "./request.ts";
+
+/** A `string` is a byte string and is sent as a bulk string. */
+export type Result =
+  | null
+  | JsonNumber
+  | string
+  | Uint8Array
+  | { readonly simple: string }
+  | Result[];
+
+export const OK: Result = { simple: "OK" };
+
+export const PATH: CommandArgument = { name: "path", type: "string" };
+export const OPTIONAL_PATH: CommandArgument = { ...PATH, flags: ["optional"] };
+export const JSON_VALUE: CommandArgument = { name: "json", type: "string" };
+
+type Facts = Pick<CommandFacts, "name" | "summary" | "arity" | "arguments"> & Partial<CommandFacts>;
+
+export const JSON_FACTS: Pick<CommandFacts, "complexity" | "since" | "group" | "needsLevel"> = {
+  complexity: "O(N) for a document of N bytes, plus the values that the path visits",
+  since: "8.0.0",
+  group: "json",
+  needsLevel: DOCUMENTS_LEVEL,
+};
+
+export function jsonRead(facts: Facts, run: (request: JsonRequest) => Result): ReadCommand {
+  return {
+    kind: "read",
+    ...JSON_FACTS,
+    flags: ["readonly"],
+    categories: ["read", "slow", "json"],
+    keySpecs: READ_KEY,
+    ...facts,
+    cost: basicCost,
+    run: (context) => execute(new JsonRequest(context), run),
+  };
+}
+
+export function jsonWrite(
+  facts: Facts & { readonly cost?: Cost; readonly event?: string },
+  run: (request: JsonWrite) => Result,
+): WriteCommand {
+  const { event = facts.name, ...rest } = facts;
+  return {
+    kind: "write",
+    ...JSON_FACTS,
+    flags: ["write", "denyoom"],
+    categories: ["write", "slow", "json"],
+    keySpecs: CHANGED_KEY,
+    cost: (estimate) => addEditCost(estimate, 1, estimate.argv.count, estimate.valueBytes(1)),
+    ...rest,
+    run: (context) => execute(new JsonWrite(context, event), run),
+  };
+}
+
+/** The arguments between the key at `index` and `end` are worked into a document of `keptBytes`. */
+export function addEditCost(
+  estimate: Estimate,
+  index: number,
+  end: number,
+  keptBytes: number,
+): void {
+  const { ends } = estimate.argv;
+  const bytes = keptBytes + ends[end - 1] - ends[index];
+  estimate.work(bytes * DECLARED_BYTE_NS);
+  estimate.expect(index, { elements: 0, bytes });
+}
+
+/** Whether the argument is missing or is the usual spelling of the root. */
+export function isRootAt(argv: Argv, index: number): boolean {
+  return index >= argv.count || (argv.length(index) === 1 && "$.".includes(argv.latin1(index)));
+}
+
+function execute<Request extends JsonRequest>(
+  request: Request,
+  run: (request: Request) => Result,
+): void {
+  const { reply } = request.context;
+  let result: Result;
+  try {
+    request.charge(40);
+    result = run(request);
+  } catch (error) {
+    const text = refusalText(error);
+    request.abandon();
+    return reply.error(text);
+  }
+  request.finish();
+  send(reply, result);
+}
+
+function send(reply: Reply, result: Result): void {
+  if (result === null) return reply.nullBulk();
+  if (typeof result === "string") return reply.bulk(Buffer.from(result, "latin1"));
+  if (result instanceof Uint8Array) return reply.bulk(result);
+  if (Array.isArray(result)) {
+    reply.array(result.length);
+    for (const element of result) send(reply, element);
+  } else if (typeof result === "object" && "simple" in result) {
+    reply.simple(result.simple);
+  } else if (isInteger(result) && result <= INT64_MAX) {
+    reply.integer(result);
+  } else {
+    reply.double(numberOf(result)!);
+  }
+}

@@ -1,0 +1,180 @@
+/** The commands that set, merge, delete and clear values of any type. */
+import { numberOf, type JsonPath, type JsonValue } from "../../json/index.ts";
+import type { CommandSpec } from "../command.ts";
+import { wrongArityText } from "../registry/refusal.ts";
+import { CHANGED_KEY, KEY } from "../sketch/key-specs.ts";
+import type { Estimate } from "../views/budget-view.ts";
+import {
+  addEditCost,
+  isRootAt,
+  JSON_VALUE,
+  jsonWrite,
+  OK,
+  OPTIONAL_PATH,
+  PATH,
+  type Result,
+} from "./definition.ts";
+import { Refusal, type JsonWrite } from "./request.ts";
+
+type Mode = "always" | "NX" | "XX" | "merge";
+
+/** `key path json` begins at argument `index`. Returns whether anything was written. */
+function write(request: JsonWrite, index: number, mode: Mode): boolean {
+  const path = request.path(index + 1);
+  const exists = request.text(index) !== null;
+  const value = request.json(index + 2);
+  if (exists && (path.segments.length > 0 || mode === "merge")) {
+    return writeInto(request, index, path, value, mode);
+  }
+  if (mode === (exists ? "NX" : "XX")) return false;
+  if (path.segments.length > 0) throw new Refusal("ERR new objects must be created at the root");
+  request.put(index, value);
+  return true;
+}
+
+function writeInto(
+  request: JsonWrite,
+  index: number,
+  path: JsonPath,
+  value: JsonValue,
+  mode: Mode,
+): boolean {
+  return request.edit(index, (editor) => {
+    const matches = editor.select(path);
+    if (mode === (matches.length > 0 ? "NX" : "XX")) return false;
+    if (matches.length === 0) editor.add(path, value);
+    else if (mode === "merge") editor.merge(matches, value);
+    else for (const match of matches) editor.replace(match, value);
+    return editor.isChanged;
+  });
+}
+
+/** Replacing or deleting the root does not parse the old document. */
+function addReplacementCost(estimate: Estimate, index: number): void {
+  const { argv } = estimate;
+  const keptBytes = isRootAt(argv, index + 1) ? 0 : estimate.valueBytes(index);
+  addEditCost(estimate, index, Math.min(index + 3, argv.count), keptBytes);
+}
+
+const set = jsonWrite(
+  {
+    name: "json.set",
+    summary: "Sets the values at a path, or creates a document",
+    differs: "the FORMAT and FPHA options are refused",
+    arity: -4,
+    arguments: [
+      KEY,
+      PATH,
+      JSON_VALUE,
+      {
+        name: "condition",
+        type: "oneof",
+        flags: ["optional"],
+        arguments: [
+          { name: "nx", type: "pure-token", token: "NX" },
+          { name: "xx", type: "pure-token", token: "XX" },
+        ],
+      },
+    ],
+    cost: (estimate) => addReplacementCost(estimate, 1),
+  },
+  (request) => {
+    const { argv } = request;
+    const condition = (["NX", "XX"] as const).find((word) => argv.count > 4 && argv.isWord(4, word));
+    request.expectEnd(condition === undefined ? 4 : 5);
+    return write(request, 1, condition ?? "always") ? OK : null;
+  },
+);
+
+const mset: CommandSpec = jsonWrite(
+  {
+    name: "json.mset",
+    summary: "Sets values in one or more documents, all or none",
+    arity: -4,
+    keySpecs: [
+      { ...CHANGED_KEY[0], findKeys: { kind: "range", lastKey: -1, keyStep: 3, limit: 0 } },
+    ],
+    arguments: [
+      { name: "triplet", type: "block", flags: ["multiple"], arguments: [KEY, PATH, JSON_VALUE] },
+    ],
+    cost: (estimate) => {
+      for (let at = 1; at < estimate.argv.count; at += 3) addReplacementCost(estimate, at);
+    },
+  },
+  (request) => {
+    const { count } = request.argv;
+    if (count % 3 !== 1) throw new Refusal(wrongArityText(mset));
+    for (let index = 1; index < count; index += 3) write(request, index, "always");
+    return OK;
+  },
+);
+
+const merge = jsonWrite(
+  {
+    name: "json.merge",
+    summary: "Applies a merge patch to the values at a path",
+    arity: -4,
+    arguments: [KEY, PATH, JSON_VALUE],
+  },
+  (request) => {
+    request.expectEnd(4);
+    return write(request, 1, "merge") ? OK : null;
+  },
+);
+
+function runDelete(request: JsonWrite): Result {
+  request.expectEnd(3);
+  const path = request.path(2);
+  if (request.text(1) === null) return 0;
+  if (path.segments.length === 0) {
+    request.delete(1);
+    return 1;
+  }
+  const { count, root } = request.edit(1, (editor) => ({
+    count: editor.remove(editor.select(path)),
+    root: editor.root,
+  }));
+  if (count > 0 && sizeOf(root) === 0) request.delete(1);
+  return count;
+}
+
+const REMOVAL = { arity: -2, flags: ["write"], arguments: [KEY, OPTIONAL_PATH] } as const;
+
+const deletions = [
+  { name: "json.del", summary: "Deletes the values at a path" },
+  { name: "json.forget", summary: "Deletes the values at a path, like JSON.DEL" },
+].map((facts) =>
+  jsonWrite(
+    { ...facts, ...REMOVAL, event: "json.del", cost: (estimate) => addReplacementCost(estimate, 1) },
+    runDelete,
+  ),
+);
+
+/** 0 for a value that is not an array or object. */
+function sizeOf(value: JsonValue): number {
+  if (Array.isArray(value)) return value.length;
+  return value instanceof Map ? value.size : 0;
+}
+
+const clear = jsonWrite(
+  {
+    name: "json.clear",
+    summary: "Empties the arrays and objects at a path, and sets the numbers to 0",
+    ...REMOVAL,
+  },
+  (request) => {
+    request.expectEnd(3);
+    const path = request.path(2);
+    return request.edit(1, (editor) => {
+      const filled = editor.select(path).filter(({ value }) => (numberOf(value) ?? sizeOf(value)) !== 0);
+      const matches = editor.outermost(filled);
+      for (const match of matches) {
+        const { value } = match;
+        editor.replace(match, Array.isArray(value) ? [] : value instanceof Map ? new Map() : 0);
+      }
+      return matches.length;
+    });
+  },
+);
+
+export const writeCommands: readonly CommandSpec[] = [set, mset, merge, ...deletions, clear];
