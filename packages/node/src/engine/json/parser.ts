@@ -152,7 +152,7 @@ class Parser {
   #string(): string {
     const bytes = this.#bytes;
     let result = "";
-    for (let start = this.#at + 1; ; ) {
+    for (let start = this.#at + 1; ;) {
       let at = start;
       while (at < bytes.length) {
         const byte = bytes[at];

@@ -45,7 +45,7 @@ export class Regex {
     const text = decode(subject);
     const visitedAt = new Int32Array(states.length).fill(-1);
     let pending: number[] = [];
-    for (let at = 0; ; ) {
+    for (let at = 0; ;) {
       const point = text.codePointAt(at) ?? -1;
       const other = this.#ignoresCase ? otherCaseOf(point) : point;
       const next: number[] = [];

@@ -92,8 +92,7 @@ class Selection {
         if (!isContainer(value)) return;
         add(parent);
         return visitChildren(parent, (child) => this.#apply(segment, child, add));
-      case "filter":
-      {
+      case "filter": {
         const test: Visit = (match) => {
           if (this.#holds(segment.filter, match.value)) add(match);
         };

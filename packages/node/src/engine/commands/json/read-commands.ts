@@ -193,7 +193,12 @@ const debugMemory = jsonRead(
   },
   (request) => {
     const path = onlyPath(request, 2);
-    const sizes = describeEach(request, path, 2, (value) => printJson(value, request.charge).length);
+    const sizes = describeEach(
+      request,
+      path,
+      2,
+      (value) => printJson(value, request.charge).length,
+    );
     return sizes ?? (path.isLegacy ? 0 : []);
   },
 );

@@ -2,7 +2,13 @@
 import { numberOf, printJson } from "../../json/index.ts";
 import { DOCUMENT_BYTES_MAX } from "../../json/limits.ts";
 import { TOO_LARGE } from "../../json/parser.ts";
-import { floatValue, integerValue, isInteger, isNumber, type JsonNumber } from "../../json/value.ts";
+import {
+  floatValue,
+  integerValue,
+  isInteger,
+  isNumber,
+  type JsonNumber,
+} from "../../json/value.ts";
 import type { CommandSpec } from "../command.ts";
 import { KEY } from "../sketch/key-specs.ts";
 import { JSON_VALUE, jsonRead, jsonWrite, OPTIONAL_PATH, PATH, type Result } from "./definition.ts";
@@ -47,7 +53,10 @@ function runArithmetic(request: JsonWrite, operation: Operation): Result {
   return request.context.reply.protocol === 3 ? numbers : text;
 }
 
-const ARITHMETIC = { arity: 4, arguments: [KEY, PATH, { name: "number", type: "double" }] } as const;
+const ARITHMETIC = {
+  arity: 4,
+  arguments: [KEY, PATH, { name: "number", type: "double" }],
+} as const;
 
 const numincrby = jsonWrite(
   { name: "json.numincrby", summary: "Adds to the numbers at a path", ...ARITHMETIC },

@@ -80,7 +80,9 @@ const set = jsonWrite(
   },
   (request) => {
     const { argv } = request;
-    const condition = (["NX", "XX"] as const).find((word) => argv.count > 4 && argv.isWord(4, word));
+    const condition = (["NX", "XX"] as const).find(
+      (word) => argv.count > 4 && argv.isWord(4, word),
+    );
     request.expectEnd(condition === undefined ? 4 : 5);
     return write(request, 1, condition ?? "always") ? OK : null;
   },
@@ -145,7 +147,12 @@ const deletions = [
   { name: "json.forget", summary: "Deletes the values at a path, like JSON.DEL" },
 ].map((facts) =>
   jsonWrite(
-    { ...facts, ...REMOVAL, event: "json.del", cost: (estimate) => addReplacementCost(estimate, 1) },
+    {
+      ...facts,
+      ...REMOVAL,
+      event: "json.del",
+      cost: (estimate) => addReplacementCost(estimate, 1),
+    },
     runDelete,
   ),
 );
@@ -166,7 +173,9 @@ const clear = jsonWrite(
     request.expectEnd(3);
     const path = request.path(2);
     return request.edit(1, (editor) => {
-      const filled = editor.select(path).filter(({ value }) => (numberOf(value) ?? sizeOf(value)) !== 0);
+      const filled = editor
+        .select(path)
+        .filter(({ value }) => (numberOf(value) ?? sizeOf(value)) !== 0);
       const matches = editor.outermost(filled);
       for (const match of matches) {
         const { value } = match;

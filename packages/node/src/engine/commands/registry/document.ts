@@ -51,6 +51,7 @@ const LATER_VERSION = /^(7\.[1-9]|[89]\.|\d\d)/;
 const LIKENESS: Readonly<Partial<Record<CommandGroup, string>>> = {
   probabilistic: "RedisBloom 2.6",
   "vector-set": "Redis 8.6",
+  json: "RedisJSON in Redis 8",
   search: "Redis 8",
 };
 

@@ -1,0 +1,246 @@
+import { describe, expect, it } from "vitest";
+import { DOCUMENTS_LEVEL } from "../../../src/engine/feature-level.ts";
+import { payloadFooter } from "../../../src/engine/rdb/payload.ts";
+import { Asked, type Answer } from "./asked.ts";
+
+const DOCUMENT = '{"a":[1,2,3],"n":2,"s":"xy","t":true,"o":{"a":[],"n":1.5,"s":null}}';
+const NO_KEY = "-ERR could not perform this operation on a key that doesn't exist";
+
+function withDocument(text = DOCUMENT): Asked {
+  const asked = new Asked();
+  expect(asked.send(["JSON.SET", "k", "$", text])).toBe("OK");
+  return asked;
+}
+
+/** A request and its reply, and for a write the parts of the document that it replaces. */
+type Case = readonly [request: string, reply: Answer, ...changes: (readonly [string, string])[]];
+
+const CASES: readonly Case[] = [
+  ["GET k", DOCUMENT],
+  ["GET k $", `[${DOCUMENT}]`],
+  ["GET k NOESCAPE ..n", "2"],
+  ["GET k $..n", "[2,1.5]"],
+  ["GET k $.x", "[]"],
+  ["GET k x", "-ERR Path '$.x' does not exist"],
+  ["GET k n .s", '{"n":2,".s":"xy"}'],
+  ["GET k n $.x", '{"n":[2],"$.x":[]}'],
+  ["GET k n x", "-ERR Path '$.x' does not exist"],
+  ["GET k INDENT _ NEWLINE / SPACE ~ $.o", '[/_{/__"a":~[],/__"n":~1.5,/__"s":~null/_}/]'],
+  ["GET k INDENT", "-ERR syntax error"],
+  ["GET k FORMAT EXPAND $", "-ERR the FORMAT option is not supported"],
+  ["GET none $", null],
+  ["MGET k none k $.n", ["[2]", null, "[2]"]],
+  ["MGET k x", [null]],
+  ["TYPE k", "object"],
+  ["TYPE k $.*", ["array", "integer", "string", "boolean", "object"]],
+  ["TYPE k $.o.*", ["array", "number", "null"]],
+  ["TYPE k x", null],
+  ["TYPE none $", null],
+  ["RESP k o", ["{", "a", ["["], "n", "1.5", "s", null]],
+  ["RESP k $['a','t']", [["[", 1, 2, 3], "true"]],
+  ["OBJKEYS k $['o','n']", [["a", "n", "s"], null]],
+  ["OBJKEYS k x", null],
+  ["OBJLEN k", 5],
+  ["OBJLEN k a", "-WRONGTYPE wrong type of path value - expected object but found array"],
+  ["OBJLEN none", null],
+  ["STRLEN k $..s", [2, null]],
+  ["STRLEN k x", "-ERR Path '$.x' does not exist"],
+  ["ARRLEN k $..a", [3, 0]],
+  ["ARRLEN none $", NO_KEY],
+  ["ARRINDEX k $..a 3", [2, -1]],
+  ["ARRINDEX k a 3.0", -1],
+  ["ARRINDEX k a 3 0 -1", -1],
+  ["ARRINDEX k a 1 -2", -1],
+  ["ARRINDEX k a 1 x", "-ERR value is not an integer or out of range"],
+  ["DEBUG MEMORY k", DOCUMENT.length],
+  ["DEBUG MEMORY k $..a", [7, 2]],
+  ["DEBUG MEMORY none", 0],
+  ["SET k $..n 7", "OK", ['"n":2', '"n":7'], ["1.5", "7"]],
+  ["SET k o.x {} NX", "OK", ["null", 'null,"x":{}']],
+  ["SET k $.a[?(@>1)] 0 XX", "OK", ["2,3", "0,0"]],
+  ["SET k $.n 7 NX", null],
+  ["SET k $ 7 NX", null],
+  ["SET k $.x 7 XX", null],
+  ["SET none $ 7 XX", null],
+  ["SET k $.x.y 7", null],
+  ["SET k $.a[3] 7", "-ERR array index out of range"],
+  ["SET k $..x 7", "-ERR wrong static path"],
+  ["SET none $.x 7", "-ERR new objects must be created at the root"],
+  ["SET k $ 7 NX XX", "-ERR syntax error"],
+  ["SET k $ [1,]", "-ERR expected value at line 1 column 4"],
+  ['MSET k $..a {"x":1} k $.a.x 2', "OK", ["[1,2,3]", '{"x":2}'], ["[]", '{"x":1}']],
+  ["MSET k $.n 7 none $.n 7", "-ERR new objects must be created at the root"],
+  ["MSET k $.n 7 k", "-ERR wrong number of arguments for 'json.mset' command"],
+  ['MERGE k $ {"n":null,"o":{"s":{"x":null,"y":1}}}', "OK", ['"n":2,', ""], ["null", '{"y":1}']],
+  ["MERGE k $.a [null]", "OK", ["1,2,3", "null"]],
+  ["MERGE k $.o.x 1", "OK", ["null", 'null,"x":1']],
+  ["DEL k $.a[0,2,0]", 2, ["1,2,3", "2"]],
+  ["FORGET k $.o..*", 3, ['"a":[],"n":1.5,"s":null', ""]],
+  ["DEL k $.x", 0],
+  ["DEL none", 0],
+  ["CLEAR k $..*", 3, ["1,2,3", ""], ['"n":2', '"n":0'], ['"a":[],"n":1.5,"s":null', ""]],
+  ["CLEAR k", 1, [DOCUMENT, "{}"]],
+  ["CLEAR k $.o.a", 0],
+  ["TOGGLE k $['t','n']", [0, null], ["true", "false"]],
+  ["TOGGLE k t", "false", ["true", "false"]],
+  ["TOGGLE k n", "-ERR Path '$.n' does not exist or not a bool"],
+  ["NUMINCRBY k $..n 0.5", "[2.5,2.0]", ['"n":2', '"n":2.5'], ["1.5", "2.0"]],
+  ["NUMINCRBY k $['n','s','n'] 1", "[3,null,4]", ['"n":2', '"n":4']],
+  ["NUMINCRBY k n 9007199254740993", "9007199254740995", ['"n":2', '"n":9007199254740995']],
+  ["NUMMULTBY k ..n 2", "3.0", ['"n":2', '"n":4'], ["1.5", "3.0"]],
+  ["NUMMULTBY k $.a[*] 9223372036854775807", "-ERR numeric overflow"],
+  ["NUMMULTBY k n 1e308", "-ERR result is not a number"],
+  ["NUMINCRBY k n true", "-ERR bad input number"],
+  ["NUMINCRBY k s 1", "-ERR Path '$.s' does not exist or not a number"],
+  ['STRAPPEND k $..s "\\n"', [3, null], ["xy", "xy\\n"]],
+  ['STRAPPEND k "z"', "-ERR Path '$' does not exist or not a string"],
+  ["STRAPPEND k s 1", "-WRONGTYPE the value must be a JSON string"],
+  ["ARRAPPEND k $..a 4 5", [5, 2], ["3]", "3,4,5]"], ["[]", "[4,5]"]],
+  ["ARRAPPEND k n 4", "-ERR Path '$.n' does not exist or not an array"],
+  ["ARRAPPEND none $ 4", NO_KEY],
+  ["ARRINSERT k a -1 8 9", 5, ["3]", "8,9,3]"]],
+  ["ARRINSERT k $..a 1 8", "-ERR index out of bounds"],
+  ["ARRPOP k $..a", ["3", null], [",3", ""]],
+  ["ARRPOP k a -9", "1", ["[1,", "["]],
+  ["ARRPOP k o.a", null],
+  ["ARRTRIM k $..a 1 99", [2, 0], ["[1,", "["]],
+  ["ARRTRIM k a -3 -2", 2, [",3", ""]],
+  ["ARRTRIM k a 2 1", 0, ["1,2,3", ""]],
+  ["ARRTRIM k a 3 9", 0, ["1,2,3", ""]],
+];
+
+describe("the JSON commands", () => {
+  const asked = new Asked();
+  const events: string[] = [];
+  asked.evaluator.changes.hearer = {
+    listens: true,
+    keyChanged: () => undefined,
+    keyEvent: (_buffer, _start, _end, _kind, event) => events.push(event),
+    allChanged: () => undefined,
+    stateReplaced: () => undefined,
+  };
+
+  it.each(CASES)("JSON.%s", (request, reply, ...changes) => {
+    asked.ask(`JSON.SET k . ${DOCUMENT}`);
+    events.length = 0;
+    expect(asked.ask(`JSON.${request}`)).toEqual(reply);
+    const expected = changes.reduce((text, [old, now]) => text.replace(old, now), DOCUMENT);
+    expect(asked.ask("JSON.GET k")).toBe(expected);
+    const event = `json.${request.split(" ")[0].toLowerCase().replace("forget", "del")}`;
+    expect(events).toEqual(changes.length > 0 ? [event] : []);
+    expect(asked.ask("DBSIZE")).toBe(1);
+  });
+});
+
+it("replies with numbers and nested types in RESP3", () => {
+  const asked = withDocument();
+  asked.protocol = 3;
+  expect(asked.ask("JSON.NUMINCRBY k $['n','s'] 1")).toEqual([3, null]);
+  expect(asked.ask("JSON.NUMMULTBY k o.n 3")).toEqual([",4.5"]);
+  expect(asked.ask("JSON.TYPE k $.n")).toEqual([["integer"]]);
+  expect(asked.ask("JSON.TYPE none")).toEqual([null]);
+  expect(asked.ask("JSON.GET k $.n")).toBe("[3]");
+});
+
+it.each(["JSON.DEL k", "JSON.DEL k $", "JSON.DEL k $.*"])("%s deletes the key", (request) => {
+  const asked = withDocument('{"a":1}');
+  expect(asked.ask(request)).toBe(1);
+  expect(asked.ask("EXISTS k")).toBe(0);
+});
+
+it("keeps the expiry, also when the root is replaced", () => {
+  const asked = withDocument();
+  asked.ask("EXPIRE k 100");
+  asked.ask(`JSON.SET k $ ["${"x".repeat(100_000)}"]`);
+  asked.ask("JSON.ARRPOP k");
+  expect([asked.ask("TTL k"), asked.ask("JSON.GET k")]).toEqual([100, "[]"]);
+});
+
+it("does not mix with other types", () => {
+  const asked = withDocument();
+  asked.ask("SET string 1");
+  for (const request of ["GET k", "JSON.GET string", "JSON.MSET k $ 1 string $ 1"]) {
+    expect(asked.ask(request)).toMatch(/^-WRONGTYPE Operation/);
+  }
+  expect(asked.ask("JSON.MGET k string n")).toEqual(["2", null]);
+  expect(asked.ask("SCAN 0 TYPE ReJSON-RL")).toEqual(["0", ["k"]]);
+});
+
+it("runs in scripts", () => {
+  const script = `redis.call('JSON.ARRAPPEND', KEYS[1], 'a', 4)
+    return {redis.call('JSON.GET', KEYS[1], 'a'), redis.pcall('JSON.GET', KEYS[1], 'x').err}`;
+  expect(withDocument().send(["EVAL", script, "1", "k"])).toEqual([
+    "[1,2,3,4]",
+    "ERR Path '$.x' does not exist",
+  ]);
+});
+
+describe("limits", () => {
+  const nested = (depth: number): string => "[".repeat(depth) + "]".repeat(depth);
+
+  it("count the depth at which a value is inserted", () => {
+    const asked = withDocument("[]");
+    expect(asked.ask(`JSON.ARRAPPEND k . ${nested(128)}`)).toMatch(/at most 128 levels/);
+    expect(asked.ask(`JSON.ARRAPPEND k . ${nested(127)}`)).toBe(1);
+    expect(asked.ask("JSON.GET k $ $.x")).toBe(`{"$":[${nested(128)}],"$.x":[]}`);
+  });
+
+  it("refuse a document that grows beyond 64 MiB, and a member name that a path adds", () => {
+    const text = JSON.stringify({ a: [0] });
+    const asked = withDocument(text);
+    expect(
+      asked.ask(`JSON.ARRAPPEND k $[${"'a',".repeat(63)}'a'] "${"x".repeat(2 ** 20)}"`),
+    ).toMatch(/limit of 64 MiB/);
+    expect(asked.ask(`JSON.SET k $.${"x".repeat(16_384)} 1`)).toMatch(/limit of 16383 bytes/);
+    expect(asked.ask("JSON.GET k")).toBe(text);
+  });
+
+  it.each([
+    `JSON.DEL k $${"..*".repeat(12)}`,
+    `JSON.GET k $${"[0,0,0,0,0,0,0,0]".repeat(12)}`,
+    `JSON.CLEAR k $${"..[?(@".repeat(12)}${")]".repeat(12)}`,
+  ])("stop a path whose work multiplies: %s", (request) => {
+    const asked = withDocument(nested(100));
+    const { settings } = asked.evaluator;
+    settings.current = { ...settings.current, workMsMax: 20 };
+    expect(asked.ask(request)).toMatch(/^-ERR the request exceeds the work limit/);
+    expect(asked.ask("JSON.GET k")).toBe(nested(100));
+  });
+});
+
+describe("RESTORE", () => {
+  /** The module ID of ReJSON-RL, then the parts. */
+  function payload(version: number, text: string, rest = "00"): Buffer {
+    const value = Buffer.concat([
+      Buffer.from(`078145e25238df912c0${version}05`, "hex"),
+      Buffer.of(text.length),
+      Buffer.from(text),
+      Buffer.from(rest, "hex"),
+    ]);
+    return Buffer.concat([value, payloadFooter(value)]);
+  }
+
+  it.each([payload(3, "[1, 2.50]"), payload(2, "[1,2.5]", "020105016105016200")])(
+    "reads RedisJSON's format, which DUMP writes (%#)",
+    (bytes) => {
+      const asked = new Asked();
+      expect(asked.send(["RESTORE", "k", "0", bytes])).toBe("OK");
+      expect(asked.ask("DUMP k")).toBe(payload(3, "[1,2.5]").toString("latin1"));
+    },
+  );
+
+  it.each([payload(3, "[1,"), payload(0, "1"), payload(3, "1", "0200")])(
+    "keeps the old value if the payload is invalid (%#)",
+    (bytes) => {
+      const asked = withDocument();
+      expect(asked.send(["RESTORE", "k", "0", bytes, "REPLACE"])).toBe("-ERR Bad data format");
+      expect(asked.ask("JSON.GET k")).toBe(DOCUMENT);
+    },
+  );
+
+  it("refuses a document until all members know the type", () => {
+    const asked = new Asked();
+    asked.evaluator.featureLevel = DOCUMENTS_LEVEL - 1;
+    expect(asked.send(["RESTORE", "k", "0", payload(3, "1")])).toBe("-ERR Bad data format");
+  });
+});
