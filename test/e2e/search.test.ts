@@ -1,0 +1,133 @@
+/** Search indexes on three real nodes: what a client sees of its writes and permissions, and what survives a snapshot and a crash. */
+import { afterAll, beforeAll, expect, it } from "vitest";
+import { TestCluster, until } from "./harness/cluster.ts";
+import { RespError } from "./harness/resp-client.ts";
+
+const NODES = [0, 1, 2];
+/** Together enough for the vector thread. */
+const DOCUMENTS = 1500;
+const DIMENSIONS = 768;
+
+let cluster: TestCluster;
+beforeAll(async () => {
+  cluster = await TestCluster.start({
+    settings: {
+      "log-segment-bytes": "1mb",
+      "snapshot-log-bytes": "64kb",
+      "log-cache-bytes": "1mb",
+    },
+  });
+  await cluster.newestLevel();
+  const schema = "FT.CREATE notes PREFIX 1 note: SCHEMA topic TAG".split(" ");
+  expect(await cluster.call(0, ...schema)).toBe("OK");
+});
+afterAll(() => cluster?.close());
+
+const search = (query: string): string[] => ["FT.SEARCH", "notes", query, "NOCONTENT"];
+
+async function follower(): Promise<number> {
+  return ((await cluster.leader()) + 1) % NODES.length;
+}
+
+it("A search sees the writes before it and none behind it, in a pipeline and in a transaction", async () => {
+  const client = await cluster.client(await follower());
+  const commands = [
+    ["HSET", "note:1", "topic", "a"],
+    search("@topic:{a}"),
+    ["DEL", "note:1"],
+    search("@topic:{a}"),
+  ];
+  const expected = [1, [1, "note:1"], 1, [0]];
+  await client.call("SET", "after-the-index", "1");
+  expect(await Promise.all(client.pipeline(commands))).toEqual(expected);
+  const replies = await Promise.all(client.pipeline([["MULTI"], ...commands, ["EXEC"]]));
+  expect(replies.at(-1)).toEqual(expected);
+  client.close();
+});
+
+it("A search returns and counts only the keys that the user may read", async () => {
+  const node = await follower();
+  const client = await cluster.client(node);
+  for (const owner of ["ann", "bob", "eve"])
+    await client.call("HSET", `note:${owner}`, "topic", "b");
+  const setUser = (...rules: string[]) => cluster.call(node, "ACL", "SETUSER", "ann", ...rules);
+  // The selector allows the key, but not for FT.SEARCH.
+  await setUser(
+    "on",
+    ">a-long-password",
+    "+@search",
+    "+@transaction",
+    "%R~note:ann",
+    "%W~note:bob",
+    "(+get ~note:eve)",
+  );
+  expect(await client.call("AUTH", "ann", "a-long-password")).toBe("OK");
+  expect(await client.call(...search("@topic:{b}"))).toEqual([1, "note:ann"]);
+  const replies = await Promise.all(client.pipeline([["MULTI"], search("@topic:{b}"), ["EXEC"]]));
+  expect(replies.at(-1)).toEqual([[1, "note:ann"]]);
+  await setUser("%R~*");
+  expect(await client.call(...search("@topic:{b}"))).toEqual([
+    3,
+    "note:ann",
+    "note:bob",
+    "note:eve",
+  ]);
+  client.close();
+});
+
+it("Every node rebuilds an index after a received snapshot and after a crash", async () => {
+  const vectorOf = (n: number): number[] =>
+    Array.from({ length: DIMENSIONS }, (_, at) =>
+      Math.round(99 * Math.sin((at + 1) * (n + 1) ** 1.5)),
+    );
+  const nearest = [
+    "FT.SEARCH",
+    "items",
+    "(@n:[0 +inf])=>[KNN 1 @v $v]",
+    "RETURN",
+    "1",
+    "n",
+    "PARAMS",
+    "2",
+    "v",
+    Buffer.from(Float32Array.from(vectorOf(1234)).buffer),
+  ];
+  const expectEverywhere = async (): Promise<void> => {
+    for (const node of NODES) {
+      const client = await cluster.client(node);
+      await client.call("FERRITE.CONSISTENCY", "linearizable");
+      expect(await client.call(...nearest)).toEqual([1, "item:1234", ["n", "1234"]]);
+      expect(await client.call("FT.SEARCH", "items", "*", "LIMIT", "0", "0")).toEqual([DOCUMENTS]);
+      client.close();
+    }
+  };
+
+  const away = await follower();
+  await cluster.end(away, "SIGKILL");
+  const client = await cluster.client((away + 1) % NODES.length);
+  const create = `FT.CREATE items ON JSON PREFIX 1 item: SCHEMA $.n AS n NUMERIC $.v AS v VECTOR HNSW 6 TYPE FLOAT32 DIM ${DIMENSIONS} DISTANCE_METRIC COSINE`;
+  expect(await client.call(...create.split(" "))).toBe("OK");
+  for (let n = 0; n < DOCUMENTS; n += 50) {
+    const writes = Array.from({ length: 50 }, (_, at) => [
+      "JSON.SET",
+      `item:${n + at}`,
+      "$",
+      JSON.stringify({ n: n + at, v: vectorOf(n + at) }),
+    ]);
+    const replies = await Promise.all(client.pipeline(writes));
+    expect(replies.filter((reply) => reply instanceof RespError)).toEqual([]);
+  }
+  client.close();
+  cluster.spawn(away);
+  await cluster.ready(away);
+  await until("a snapshot was sent", async () => {
+    const infos = await Promise.all(NODES.map((node) => cluster.info(node, "raft")));
+    return infos.some((info) => Number(info.get("raft_snapshot_bytes_sent")) > 0);
+  });
+  await expectEverywhere();
+
+  await Promise.all(NODES.map((node) => cluster.end(node, "SIGKILL")));
+  for (const node of NODES) cluster.spawn(node);
+  await Promise.all(NODES.map((node) => cluster.ready(node)));
+  await expectEverywhere();
+}, 300_000);
