@@ -70,6 +70,8 @@ it.each([
   ["GEOADD map 13 38 a", "GEOSEARCH map FROMLONLAT 13 38 BYRADIUS 1 km", ["a"]],
   ["BF.ADD bloom a", "BF.EXISTS bloom a", 1],
   ["VADD vectors VALUES 2 1 0 a", "VSIM vectors VALUES 2 1 1", ["a"]],
+  [`JSON.SET json $ {"a":[1,2]}`, "JSON.GET json $.a[1]", "[2]"],
+  ["FT.CREATE index PREFIX 1 no-such: SCHEMA t TAG", "FT.SEARCH index *", [0]],
 ])("replicates %s to every node", async (write, read, expected) => {
   await cluster.call(0, ...write.split(" "));
   for (const node of NODES) expect(await cluster.call(node, ...read.split(" "))).toEqual(expected);
