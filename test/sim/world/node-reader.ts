@@ -7,8 +7,9 @@ const table = createCommandTable();
 
 /** An empty answer when the node is down. */
 export function askNode(node: SimNode, words: readonly string[]): SimReply {
-  const keyspace = node.replica?.machine.keyspace;
-  if (keyspace === undefined) return { kind: "bulk", text: null };
+  const machine = node.replica?.machine;
+  if (machine === undefined) return { kind: "bulk", text: null };
+  const { keyspace, searchIndexes } = machine;
   const argv = new Argv();
   argv.reset(Buffer.from(words.join(""), "latin1"));
   let at = 0;
@@ -18,6 +19,6 @@ export function askNode(node: SimNode, words: readonly string[]): SimReply {
   }
   const reply = new RespReply();
   const command = table.lookup(argv) as ReadCommand;
-  command.run({ argv, reply, keyspace, nowMs: 0, random: () => 0 });
+  command.run({ argv, reply, keyspace, searchIndexes, nowMs: 0, random: () => 0 });
   return new ReplyReader().push(reply.takePending())[0];
 }

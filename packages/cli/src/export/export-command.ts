@@ -8,6 +8,7 @@ import { bytesText } from "../terminal/progress-line.ts";
 import type { World } from "../world.ts";
 import type { Exported } from "./export-keys.ts";
 import { redisVersion, WIDESPREAD_REDIS, type RedisVersion } from "./redis-version.ts";
+import { searchIndexesText } from "../terminal/search-indexes-text.ts";
 
 const FILE_DEFAULT = "dump.rdb";
 
@@ -90,9 +91,13 @@ async function text(
 ): Promise<string> {
   // It loads the value type registry, which other commands must not wait for.
   const { leftOutText } = await import("./left-out-text.ts");
-  const { keys, index, sizeBytes, redis, leftOutTypes } = exported;
+  const { keys, index, sizeBytes, redis, leftOutTypes, leftOutSearchIndexes } = exported;
   const count = keys === 1 ? "1 key" : `${keys} keys`;
-  const missing = leftOutTypes === undefined ? "" : `; left out: ${leftOutText(leftOutTypes)}`;
+  const leftOut = [
+    ...(leftOutTypes === undefined ? [] : [leftOutText(leftOutTypes)]),
+    ...(leftOutSearchIndexes === undefined ? [] : [searchIndexesText(leftOutSearchIndexes)]),
+  ];
+  const missing = leftOut.length === 0 ? "" : `; left out: ${leftOut.join(", ")}`;
   // Older ones are in use everywhere.
   const isNew = wanted === null && redisVersion(redis) > WIDESPREAD_REDIS;
   const older = isNew ? " (--for 7.0 writes one for an older Redis)" : "";

@@ -26,6 +26,8 @@ export interface Exported {
   readonly leftOut?: number;
   /** The same by what TYPE answers. */
   readonly leftOutTypes?: Readonly<Record<string, number>>;
+  /** The number of index definitions, which are never exported; absent when there are none. */
+  readonly leftOutSearchIndexes?: number;
 }
 
 export interface ExportOptions {
@@ -102,7 +104,9 @@ async function exportState(
       yield piece;
     }
   };
+  let leftOutSearchIndexes = 0;
   const reading = {
+    onSearchIndexes: (count: number) => (leftOutSearchIndexes = count),
     redisMax: redis ?? Infinity,
     onProgress: (elements: number, noun: string) => show(`, ${elements} elements of a ${noun}`),
   };
@@ -120,7 +124,8 @@ async function exportState(
     const { keys, since, leftOut: leftOutTypes } = choice;
     const leftOut = Object.values(leftOutTypes).reduce((sum, count) => sum + count, 0);
     const missing = leftOut === 0 ? {} : { leftOut, leftOutTypes };
-    return { keys, index, sizeBytes, redis: versionText(since), ...missing };
+    const indexes = leftOutSearchIndexes === 0 ? {} : { leftOutSearchIndexes };
+    return { keys, index, sizeBytes, redis: versionText(since), ...missing, ...indexes };
   } finally {
     line.clear();
   }

@@ -22,5 +22,6 @@ export async function importKeys(
     else if (key.kind === "string") report.leaveOut("tooLong", key.name);
     else report.leaveOut("type", key.name, key.kind);
   }
+  report.leftOutSearchIndexes = reader.searchIndexes;
   return reader.libraries;
 }

@@ -1,5 +1,6 @@
 /** What became of the keys, for people and for programs. */
 import { keyText } from "../terminal/key-text.ts";
+import { searchIndexesText } from "../terminal/search-indexes-text.ts";
 
 /** In the order in which they are told. The detail is the type, or the database. */
 const REASONS = {
@@ -33,6 +34,8 @@ export class ImportReport {
   changed = 0;
   /** Of functions, written. */
   libraries = 0;
+  /** Their definitions are never imported. */
+  leftOutSearchIndexes = 0;
   readonly #leftOutLibraries: string[] = [];
   readonly #namesMax: number;
   readonly #groups = new Map<string, Group>();
@@ -73,7 +76,7 @@ export class ImportReport {
   /** Whether something is missing now that lives where it came from. */
   get isComplete(): boolean {
     const isKept = this.#sorted().some(({ reason }) => reason !== "expired");
-    return !isKept && this.#leftOutLibraries.length === 0;
+    return !isKept && this.#leftOutLibraries.length === 0 && this.leftOutSearchIndexes === 0;
   }
 
   lines(isDryRun = false): string[] {
@@ -85,6 +88,7 @@ export class ImportReport {
       ...(this.libraries === 0 ? [] : [`Function libraries ${verb}: ${this.libraries}`]),
       ...this.#sorted().map(groupLine),
       ...this.#leftOutLibraries.map((text) => `Left out: ${text}`),
+      ...(this.leftOutSearchIndexes === 0 ? [] : [`Left out: ${searchIndexesText(this.leftOutSearchIndexes)}`]),
     ];
   }
 
@@ -97,7 +101,9 @@ export class ImportReport {
       count,
       keys: names,
     }));
-    return { written, unchanged, changed, leftOut, libraries, functions };
+    const { leftOutSearchIndexes } = this;
+    const indexes = leftOutSearchIndexes === 0 ? {} : { leftOutSearchIndexes };
+    return { written, unchanged, changed, leftOut, libraries, functions, ...indexes };
   }
 
   #sorted(): readonly Group[] {

@@ -147,13 +147,17 @@ export async function skipModuleValue(input: RdbInput): Promise<void> {
   await skipModuleParts(input);
 }
 
-export async function skipModuleParts(input: RdbInput): Promise<void> {
+/** Returns the first of the integers among them, or null. */
+export async function skipModuleParts(input: RdbInput): Promise<number | null> {
+  let first: number | null = null;
   for (;;) {
     const { offset } = input.source;
     const mark = await input.length();
-    if (mark === MODULE_END) return;
-    if (mark < MODULE_FLOAT) await input.skipLengths(1);
-    else if (mark === MODULE_FLOAT) await input.source.skip(4);
+    if (mark === MODULE_END) return first;
+    if (mark < MODULE_FLOAT) {
+      const integer = await input.length();
+      first ??= integer;
+    } else if (mark === MODULE_FLOAT) await input.source.skip(4);
     else if (mark === MODULE_DOUBLE) await input.source.skip(8);
     else if (mark === MODULE_STRING) await input.skipString();
     else throw new RdbError(offset, `module data contains the unknown opcode ${mark}`);

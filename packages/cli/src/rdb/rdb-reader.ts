@@ -21,6 +21,9 @@ import { RdbInput } from "./rdb-input.ts";
 
 const CHECKSUM_BYTES = 8;
 
+/** The ID of the module type `ft_index0`, without the ten bits of its version. Its data begins with the number of indexes. */
+const SEARCH_MODULE = 0x1fb7f8a775ec74n;
+
 /** No fact that Redis writes of a file is longer. */
 const FACT_BYTES_MAX = 4096;
 
@@ -42,6 +45,8 @@ export class RdbReader {
   /** What the file says of itself: redis-ver, ctime and the like. */
   readonly facts: Map<string, string> = new Map();
   version = 0;
+  /** The number of search index definitions until here, which are skipped. */
+  searchIndexes = 0;
   readonly #input: RdbInput;
   readonly #valueBytesMax: number;
   #types = OBJECT_TYPES;
@@ -118,9 +123,7 @@ export class RdbReader {
       case Part.Function:
         return this.#takeLibrary(offset);
       case Part.ModuleFacts:
-        // Which module, and that a number follows: whether this stands before or behind the keys.
-        await input.skipLengths(3);
-        return skipModuleParts(input);
+        return this.#skipModuleFacts();
       case Part.EarlyFunction:
         throw new RdbError(
           offset,
@@ -129,6 +132,18 @@ export class RdbReader {
       default:
         throw new RdbError(offset, `unknown opcode ${part}`);
     }
+  }
+
+  async #skipModuleFacts(): Promise<void> {
+    const input = this.#input;
+    input.source.keep();
+    await input.skipLengths(1);
+    const id = input.source.keptBytes();
+    const isSearch = id.length === 9 && id.readBigUInt64BE(1) >> 10n === SEARCH_MODULE;
+    // That a number follows: whether this stands before or behind the keys.
+    await input.skipLengths(2);
+    const first = await skipModuleParts(input);
+    if (isSearch) this.searchIndexes += first ?? 0;
   }
 
   async #takeLibrary(offset: number): Promise<void> {

@@ -52,6 +52,9 @@ export async function scanRedis(
   }
   const libraries = await readLibraries(source.first, report);
   await writeLibraries(cluster.first, libraries, { report, onConflict });
+  // A source without the search module replies with an error.
+  const [indexes = null] = await source.first.ask([["FT._LIST"]]);
+  if (Array.isArray(indexes)) report.leftOutSearchIndexes = indexes.length;
   return report;
 }
 

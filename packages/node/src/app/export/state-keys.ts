@@ -30,6 +30,8 @@ export interface KeyReading {
   readonly redisMax?: number;
   /** Called now and then while a value takes long to encode, with its finished elements and the noun for its type. */
   readonly onProgress?: (elements: number, noun: string) => void;
+  /** Called with the number of search indexes, whose definitions are not among the keys. */
+  readonly onSearchIndexes?: (count: number) => void;
 }
 
 /** What to call `count` keys of the type with this name, when an export skips them. */
@@ -61,7 +63,8 @@ export async function* readStateKeys(
       expireAtMs: expireAtMs === 0 ? null : expireAtMs,
     });
   });
-  const onHeader = ({ hashSeed = 0 }: StateHeader): void => {
+  const onHeader = ({ hashSeed = 0, searchIndexes = [] }: StateHeader): void => {
+    reading.onSearchIndexes?.(searchIndexes.length);
     keyspace.hashSeed = hashSeed;
   };
   for await (const piece of withoutHeader(pieces, onHeader)) {

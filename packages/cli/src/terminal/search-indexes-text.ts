@@ -1,0 +1,6 @@
+/** What `ferrite import` and `ferrite export` say of the index definitions that they leave out. */
+export function searchIndexesText(count: number): string {
+  return count === 1
+    ? "the definition of 1 search index (create it again with FT.CREATE)"
+    : `the definitions of ${count} search indexes (create them again with FT.CREATE)`;
+}
