@@ -46,10 +46,12 @@ export class CommandLaws {
     node.computations.restore(null);
     for (const request of first) this.#judge(request);
     follower.computations.restore(node.computations.record());
+    const indexes = node.searchIndexes.record();
     const hash = node.keyspace.stateHash();
     const snapshot = node.keyspace.beginSnapshot();
     const replies = second.map((request) => this.#judge(request));
     follower.clear();
+    follower.searchIndexes.restore(indexes);
     const restoring = follower.keyspace.restore();
     restoring.write(finish(snapshot, new CollectedBytes()));
     restoring.end();
@@ -83,6 +85,7 @@ export class CommandLaws {
     const hash = command.kind === "read" ? keyspace.stateHash() : null;
     const before = this.#values(atMs);
     this.#heard.take();
+    this.node.askedPrefixes = [];
     const reply = this.#run(this.node, request);
     const { changed: told, events } = this.#heard.take();
     const after = this.#values(atMs);
@@ -114,11 +117,12 @@ export class CommandLaws {
   /** Those of the last request for which access rules are asked whether they may be written. */
   #writtenKeys(command: RunnableCommand): string[] {
     const asked = newAccessRequest();
-    const { argv } = this.node;
+    const { argv, askedPrefixes } = this.node;
     this.#filler.fill(command, argv, 0, asked);
     return Array.from({ length: asked.keyCount }, (_, at) => at)
       .filter((at) => (asked.keyAccess[at] & KeyAccess.Write) !== 0)
-      .map((at) => argv.buffer.toString("latin1", asked.keyStarts[at], asked.keyEnds[at]));
+      .map((at) => argv.buffer.toString("latin1", asked.keyStarts[at], asked.keyEnds[at]))
+      .concat(KEYS.filter((key) => askedPrefixes.some((prefix) => key.startsWith(prefix))));
   }
 
   #breaks({ words }: LawfulRequest, law: string): void {

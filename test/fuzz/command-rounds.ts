@@ -25,6 +25,7 @@ const VALUES: Readonly<Record<string, readonly string[]>> = {
   topk: ["topk.reserve @ 2", "topk.add @ x"],
   tdigest: ["tdigest.create @ COMPRESSION 1", "tdigest.add @ 1 2 3"],
   "vector-set": ["vadd @ VALUES 2 1 0.5 x", "vadd @ VALUES 2 0 1 y"],
+  search: ["hset @ x 1", "ft.create x SCHEMA x TAG"],
   ferrite: ["lock @ x 100"],
 };
 

@@ -299,6 +299,7 @@ done`]: { notRun: NO_KUBERNETES },
       "node --experimental-strip-types stream.mts": { before: savedAs("ts", "stream.mts") },
     },
   },
+  "docs/using/search.md": { has: CLUSTER },
   "docs/using/vector-sets.md": {
     has: CLUSTER,
     scenes: { "redis-cli -p 6479 vsim films ele Alien count 2 withscores": caughtUp(6479) },

@@ -88,7 +88,9 @@ export class ImportReport {
       ...(this.libraries === 0 ? [] : [`Function libraries ${verb}: ${this.libraries}`]),
       ...this.#sorted().map(groupLine),
       ...this.#leftOutLibraries.map((text) => `Left out: ${text}`),
-      ...(this.leftOutSearchIndexes === 0 ? [] : [`Left out: ${searchIndexesText(this.leftOutSearchIndexes)}`]),
+      ...(this.leftOutSearchIndexes === 0
+        ? []
+        : [`Left out: ${searchIndexesText(this.leftOutSearchIndexes)}`]),
     ];
   }
 

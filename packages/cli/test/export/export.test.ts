@@ -107,4 +107,24 @@ describe("ferrite export", () => {
     expect((await node.run(words)).errors).toContain("is not a Ferrite backup");
     expect(readFileSync(path("kept.rdb"), "utf8")).toBe("before");
   });
+
+  it("says that it leaves out the definitions of search indexes, which a backup has", async () => {
+    const session = new NodeSession(
+      { host: "127.0.0.1", port: Number(node.port) },
+      { tls: null, timeoutMs: 60_000 },
+    );
+    await session.askOne("FT.CREATE", "i", "SCHEMA", "a", "TAG");
+    await node.run(["backup", path("indexed.backup"), "--port", node.port]);
+    await session.askOne("FT.DROPINDEX", "i");
+    session.close();
+    const { printed } = await node.run([
+      "export",
+      path("e.rdb"),
+      "--backup",
+      path("indexed.backup"),
+    ]);
+    expect(printed.join("\n")).toContain(
+      "left out: 1 Bloom filter, the definition of 1 search index (create it again with FT.CREATE)",
+    );
+  });
 });

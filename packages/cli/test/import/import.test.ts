@@ -78,6 +78,32 @@ describe("ferrite import", () => {
     );
   }, 10_000);
 
+  it("writes the keys of a file with search indexes, and says that it leaves those out", async () => {
+    const path = join(node.directory, "indexed.rdb");
+    const fileWith = (indexes: number): Buffer => {
+      // The data of the module type ft_index0, version 24: when it was written, the number of indexes, a name, and the end.
+      const search = Buffer.from(`f7817edfe29dd7b1d0180201020${indexes}05016900`, "hex");
+      const key = Buffer.from("\0\u0001k\u0001v");
+      return Buffer.concat([
+        Buffer.from("REDIS0012"),
+        search,
+        key,
+        Buffer.of(255),
+        Buffer.alloc(8),
+      ]);
+    };
+    writeFileSync(path, fileWith(2));
+    expect(await bring(path)).toMatchObject({
+      code: 2,
+      printed: [
+        "1 key written",
+        "Left out: the definitions of 2 search indexes (create them again with FT.CREATE)",
+      ],
+    });
+    writeFileSync(path, fileWith(0));
+    expect(await bring(path)).toMatchObject({ code: 0 });
+  });
+
   it("brings functions along, and names those that would replace others", async () => {
     await session.askOne("FUNCTION", "FLUSH");
     const first = await bring(FIXTURE);

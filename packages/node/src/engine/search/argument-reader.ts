@@ -49,9 +49,9 @@ export class ArgumentReader {
     return keywordOf(this.text(what));
   }
 
-  /** The next argument in uppercase, without consuming it; empty at the end. */
-  peek(): string {
-    return this.isDone ? "" : keywordOf(this.#words[this.#at]);
+  /** The next argument, or one that is `ahead` of it, in uppercase and without consuming it; empty at the end. */
+  peek(ahead = 0): string {
+    return keywordOf(this.#words.at(this.#at + ahead) ?? "");
   }
 
   /** Consumes the next argument if it is this keyword. */

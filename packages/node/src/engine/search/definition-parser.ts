@@ -102,7 +102,7 @@ function readField(reader: ArgumentReader, keyType: IndexDefinition["keyType"]):
   const flags = new Set<string>();
   let separator = keyType === "HASH" ? "," : "";
   let weight = 1;
-  while (FIELD_OPTIONS[type].has(reader.peek())) {
+  while (FIELD_OPTIONS[type].has(reader.peek()) && !startsField(reader)) {
     const option = reader.keyword(type);
     if (option === "PHONETIC") throw unsupported(option);
     if (option === "WEIGHT") weight = reader.number(option);
@@ -126,6 +126,13 @@ function readField(reader: ArgumentReader, keyType: IndexDefinition["keyType"]):
     return { ...base, type, weight, isUnstemmed: flags.has("NOSTEM"), indexesEmpty };
   }
   return { ...base, type: "NUMERIC" };
+}
+
+/** Tells a field that is named "weight" or "separator" from the option. */
+function startsField(reader: ArgumentReader): boolean {
+  const second = reader.peek(1);
+  const hasValue = ["WEIGHT", "SEPARATOR"].includes(reader.peek());
+  return hasValue && (second === "AS" || Object.hasOwn(FIELD_OPTIONS, second));
 }
 
 function readSeparator(reader: ArgumentReader): string {

@@ -49,6 +49,8 @@ export class Evaluator {
   readonly reply = new RespReply();
   readonly computations = new Computations();
   readonly searchIndexes = new SearchIndexes(sha1);
+  /** The key prefixes that a write last asked access to. */
+  askedPrefixes: readonly string[] = [];
   changeNumber = 0;
   readonly lookups = { hits: 0, misses: 0 };
   readonly users: UserTable = createUserTable(commandCatalogue(this.table));
@@ -144,7 +146,10 @@ export class Evaluator {
       scripts: this.scripts,
       outlet: null,
       unnamedKeys: {
-        refusal: () => null,
+        refusal: (prefixes) => {
+          this.askedPrefixes = prefixes;
+          return null;
+        },
         changed: (key, kind, event) => this.changes.changed(key, 0, key.length, kind, event),
       },
       computations: this.computations,

@@ -1,6 +1,6 @@
 import { DEFAULT_ACL_LIMITS, type UsersChange } from "@ferrite/acl";
 import { EntryKind, encodeConfiguration, type Entry } from "@ferrite/raft";
-import { beforeEach, describe, expect, it } from "vitest";
+import { beforeEach, describe, expect, it, vi } from "vitest";
 import { createCommandTable } from "../../../src/engine/commands/all-commands.ts";
 import { encodeAnchor } from "../../../src/engine/state-machine/anchors.ts";
 import {
@@ -22,6 +22,7 @@ import type { UsersProposal } from "../../../src/engine/commands/views/access-st
 import { RespReply } from "../../../src/engine/resp/encoder.ts";
 import { accessPorts } from "../../../src/app/startup/boot/access-ports.ts";
 import { sha1 } from "../../../src/platform/os/sha1.ts";
+import { KeyEvent } from "../../../src/engine/commands/key-event.ts";
 
 const NODES = ["00000000-0000-4000-8000-000000000001", "00000000-0000-4000-8000-000000000002"];
 const CONFIGURATION = { voters: NODES, votersOutgoing: [], learners: [], learnersNext: [] };
@@ -406,5 +407,64 @@ describe("a snapshot's header", () => {
     expect(bytes.readUInt32LE(0)).toBeGreaterThan(2 * tableBytesMax);
     expect(bytes.readUInt32LE(0)).toBeLessThan(SNAPSHOT_HEADER_BYTES_MAX);
     expect(read(bytes).users.size).toBe(users.length + 1);
+  });
+});
+
+describe("search indexes", () => {
+  const ask = (userId: number, line: string): string =>
+    apply([command(userId, ...line.split(" "))]);
+  const create = (userId: number, prefixes: string): string =>
+    ask(userId, `FT.CREATE i PREFIX ${prefixes.split(" ").length} ${prefixes} SCHEMA g TAG`);
+
+  it.each([
+    [["~a:*"], "a: a:b", true],
+    [["%R~?:*", "~b*"], "a: b", true],
+    [["~*"], "", true],
+    [["~a:*"], "a", false],
+    [["~a:*"], "a: b:", false],
+    [["~a:"], "a:", false],
+    [["~a:*x"], "a:x", false],
+    [["~a\\*"], "a*", false],
+    [["~a[b*"], "ab", false],
+    [["%W~a:*"], "a:", false],
+    [["(+get ~a:*)"], "a:", false],
+  ])(
+    "with the rules %j, an index of the prefixes '%s' is allowed: %s",
+    (rules, prefixes, isAllowed) => {
+      const reply = create(makeBob("+@search", ...rules), prefixes);
+      expect(reply).toMatch(isAllowed ? /^\+OK/ : /^-NOPERM .* read all keys with the prefixes/);
+      expect(machine.searchIndexes.all()).toHaveLength(Number(isAllowed));
+      expect(denials).toHaveLength(Number(!isAllowed));
+    },
+  );
+
+  it("are dropped only by a user who may read their keys, and with DD also write them", () => {
+    create(0, "a:");
+    ask(0, "HSET a:1 g x");
+    expect(ask(makeBob("+@search"), "FT.DROPINDEX i")).toMatch(/^-NOPERM/);
+    expect(ask(makeBob("%R~a:*"), "FT.DROPINDEX i DD")).toMatch(/^-NOPERM .* read and write/);
+    expect([machine.keyspace.size, machine.searchIndexes.all().length]).toEqual([1, 1]);
+    const changed = vi.spyOn(machine.changes, "changed");
+    expect(ask(makeBob("~a:*"), "FT.DROPINDEX i DD")).toBe("+OK\r\n");
+    expect([machine.keyspace.size, machine.searchIndexes.all().length]).toEqual([0, 0]);
+    expect(changed.mock.calls).toEqual([[Buffer.from("a:1"), 0, 3, KeyEvent.Generic, "del"]]);
+  });
+
+  it("are in the snapshot and the state hash, and are validated when they are restored", () => {
+    expect(machine.header()).not.toHaveProperty("searchIndexes");
+    create(0, "\u007f:");
+    const copy = newMachine();
+    const at = { index: machine.appliedIndex, term: 1, configuration: CONFIGURATION };
+    new SnapshotReader(copy.keyspace, (header) => copy.restoreHeader(header, at)).write(
+      encodeHeader(machine.header()),
+    );
+    expect(copy.searchIndexes.all()).toEqual(machine.searchIndexes.all());
+    expect(copy.restHash()).toBe(machine.restHash());
+    copy.searchIndexes.drop("i");
+    expect(copy.restHash()).not.toBe(machine.restHash());
+    for (const damaged of [[["i", "SCHEMA", "g", "GEO"]], [[1]], "text"]) {
+      const header = { ...machine.header(), searchIndexes: damaged as string[][] };
+      expect(() => copy.restoreHeader(header, at)).toThrow("the search indexes in the snapshot");
+    }
   });
 });

@@ -46,7 +46,7 @@ export class SearchedDocuments extends Asked {
   async search(...words: Words): Promise<Answer> {
     let reply: Buffer = Buffer.alloc(0);
     const run = (): void => {
-      reply = this.evaluator.run(encodeRequest(["FT.SEARCH", ...words]));
+      reply = this.evaluator.run(encodeRequest(["FT.SEARCH", ...words]), this.protocol);
     };
     for (let waiting = this.indexes.offer(run); waiting !== null;) {
       if (reply.length > 0) throw new Error("a search that waits has replied");

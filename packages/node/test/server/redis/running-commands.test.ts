@@ -114,10 +114,12 @@ describe("what is only read by people", () => {
     expect(await client.ask("MEMORY", "MALLOC-STATS")).toMatch(/resident: [1-9]\d+\n/);
   });
 
-  it("MODULE has none, and loads none", async () => {
+  it("MODULE lists the built-in modules, and loads none", async () => {
     const test = await startTestServer();
     const client = await test.connect();
-    expect(await client.ask("MODULE", "LIST")).toBe("*0\r\n");
+    expect(await client.ask("MODULE", "LIST")).toMatch(
+      /^\*2\r\n.*\nsearch\r\n.*\n:21005\r\n.*\nReJSON\r\n/s,
+    );
     for (let time = 0; time < 3; time++) {
       expect(await client.ask("MODULE", "LOAD", "/x.so")).toBe(
         "-ERR Error loading the extension. Please check the server logs.\r\n",

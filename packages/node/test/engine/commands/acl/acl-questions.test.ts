@@ -18,10 +18,10 @@ describe("ACL WHOAMI", () => {
 describe("ACL CAT", () => {
   test("lists the categories in Redis' order", async () => {
     const reply = await new AclWorld().ask(["ACL", "CAT"]);
-    expect(reply.startsWith(`*21\r\n${bulk("keyspace")}${bulk("read")}${bulk("write")}`)).toBe(
+    expect(reply.startsWith(`*23\r\n${bulk("keyspace")}${bulk("read")}${bulk("write")}`)).toBe(
       true,
     );
-    expect(reply.endsWith(`${bulk("transaction")}${bulk("scripting")}`)).toBe(true);
+    expect(reply.endsWith(`${bulk("scripting")}${bulk("json")}${bulk("search")}`)).toBe(true);
   });
 
   test("lists commands and sub-commands of a category, in any case", async () => {

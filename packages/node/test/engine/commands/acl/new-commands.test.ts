@@ -2,7 +2,7 @@ import { expect, it } from "vitest";
 import { newCommandRefusal } from "../../../../src/engine/commands/acl/new-commands.ts";
 import { createCommandTable } from "../../../../src/engine/commands/all-commands.ts";
 import { commandCatalogue } from "../../../../src/engine/commands/registry/catalogue.ts";
-import { VECTOR_SETS_LEVEL } from "../../../../src/engine/feature-level.ts";
+import { DOCUMENTS_LEVEL, VECTOR_SETS_LEVEL } from "../../../../src/engine/feature-level.ts";
 
 const catalogue = commandCatalogue(createCommandTable());
 
@@ -21,6 +21,13 @@ it("Rules do not name a command that older members would refuse", () => {
   }
   const lines = ["user default on nopass ~* +@all", "user alice on +get +vadd"];
   expect(newCommandRefusal({ kind: "replace", lines }, catalogue, () => before)).toEqual(refusal);
+});
+
+it("Rules do not name a category or search command that older members would refuse", () => {
+  for (const rule of ["+@search", "-@JSON", "(~a* +@search)", "+ft._list"]) {
+    expect(refusalAt(DOCUMENTS_LEVEL - 1, rule), rule).toMatch(/^REFUSED ACL rules cannot name/);
+    expect(refusalAt(DOCUMENTS_LEVEL, rule), rule).toBeNull();
+  }
 });
 
 it("All other rules are as good as ever, also those that name commands of Redis 7.0", () => {

@@ -154,6 +154,46 @@ export class RequestMaker {
   }
 }
 
+const many = (count: number, make: (at: number) => string): string[] =>
+  Array.from({ length: count }, (_, at) => make(at))
+    .join(" ")
+    .split(" ");
+const SCHEMA = ["SCHEMA", ...many(250, (at) => `f${at} TEXT`), "g", "TAG", "n", "NUMERIC"];
+
+/** Makes the documents and indexes of `SEARCH_REQUESTS`. */
+export const SEARCH_SETUP: readonly string[][] = [
+  ["EVAL", each(20_000, "'HSET', 'doc:' .. i, 'g', i"), "0"],
+  ["FT.DROPINDEX", "new"],
+  ["FT.CREATE", "i", "PREFIX", "64", "doc:", ...many(63, (at) => "m".repeat(at) + "x"), ...SCHEMA],
+];
+
+/** The arguments of the FT commands depend on each other too much to be generated. */
+export const SEARCH_REQUESTS: Readonly<Record<string, readonly string[][]>> = {
+  "ft.create": [
+    ["new", ...SCHEMA],
+    ["new", "STOPWORDS", "15000", ...many(15_000, () => "\u00c3\u0089"), ...SCHEMA],
+    ["new", "ON", "JSON", "SCHEMA", `$${".a".repeat(30_000)}`, "TAG"],
+    ["new", ...many(100_000, () => "NOHL"), ...SCHEMA],
+  ],
+  "ft.dropindex": [["i"], ["i", "DD"]],
+  "ft.info": [["i"]],
+  "ft._list": [[]],
+  "ft.search": [
+    ["i", "*"],
+    ["i", "*", "RETURN", "1000", ...many(1000, String)],
+    ...[
+      "x ".repeat(250),
+      "a ".repeat(200_000),
+      "\u00c3\u0089\\.".repeat(100_000),
+      `@g:{${"x|".repeat(60_000)}x}`,
+      `@g:{${"x ".repeat(200_000)}}`,
+      `@f1:"${"x ".repeat(60_000)}"`,
+      "@n>1 ".repeat(60_000),
+    ].map((query) => ["i", query, "NOCONTENT"]),
+    ["i", "*", "NOCONTENT", "PARAMS", "100000", ...many(100_000, String)],
+  ],
+};
+
 const keep = (value: string, before = ""): string =>
   `${before} local t = {} for i = 1, 1e9 do t[i] = ${value} end`;
 const repeat = (body: string, before = ""): string => `${before} for i = 1, 1e9 do ${body} end`;

@@ -15,7 +15,14 @@ import { CommandEstimate } from "../../../../src/engine/state-machine/budget/com
 import { readCommandRecord } from "../../../../src/engine/state-machine/command-record.ts";
 import { collectGarbage } from "../../../../src/platform/os/full-gc.ts";
 import { Evaluator } from "../../commands/evaluator.ts";
-import { ENDLESS_SCRIPTS, FILLERS, keysOf, RequestMaker } from "./expensive-requests.ts";
+import {
+  ENDLESS_SCRIPTS,
+  FILLERS,
+  keysOf,
+  RequestMaker,
+  SEARCH_REQUESTS,
+  SEARCH_SETUP,
+} from "./expensive-requests.ts";
 
 export interface Finding {
   readonly name: string;
@@ -79,9 +86,26 @@ const maker = new RequestMaker(random, {
   "cf.loadchunk data": [bulk("CF.SCANDUMP", "cf:1", "0")],
 });
 
+// The index charges for its own work. This measures the parsers and the reply, for the largest hashes.
+node.documents = {
+  search: () => ({ total: 1, hits: keysOf("hash").map((key) => ({ key, distances: new Map() })) }),
+  facts: () => ({
+    documentCount: 1,
+    failureCount: 0,
+    lastFailure: null,
+    builtShare: 1,
+    usedBytes: 0,
+  }),
+};
+
+function prepareSearch(): void {
+  for (const words of SEARCH_SETUP) call(...words);
+}
+
 /** Undoes a write. */
 function reset(words: readonly string[]): void {
   if (words[0] === "swapdb") call(...words);
+  if (words[0].startsWith("ft.")) prepareSearch();
   if (words[0] === "function") call("FUNCTION", "LOAD", "REPLACE", LIBRARY);
   if (keyspace.size === 0 || keyspace.sizeOf(0) === 0) {
     keyspace.clear();
@@ -221,6 +245,11 @@ for (const command of node.table.commands.flatMap((spec) =>
 )) {
   if (command.kind !== "read" && command.kind !== "write") continue;
   report(command.name, (finding) => {
+    if (command.group === "search") {
+      prepareSearch();
+      for (const words of SEARCH_REQUESTS[command.name]) examine(finding, [command.name, ...words]);
+      return;
+    }
     const enough = command.name.startsWith("flush") ? 1 : requestsEach;
     for (
       let tried = 0;
