@@ -26,6 +26,7 @@ const VALUES: Readonly<Record<string, readonly string[]>> = {
   tdigest: ["tdigest.create @ COMPRESSION 1", "tdigest.add @ 1 2 3"],
   "vector-set": ["vadd @ VALUES 2 1 0.5 x", "vadd @ VALUES 2 0 1 y"],
   search: ["hset @ x 1", "ft.create x SCHEMA x TAG"],
+  json: ['json.set @ $ {"n":1,"s":"x","t":true,"a":[1,{"n":2.5,"a":[]}]}'],
   ferrite: ["lock @ x 100"],
 };
 

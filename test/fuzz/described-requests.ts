@@ -16,6 +16,8 @@ const FORMS: readonly (readonly [name: RegExp, texts: readonly string[]])[] = [
   [/^(start|end|stop|min|max)$/, ["-", "+", "0", "-1", "(1", "[x"]],
   [/^operation$/, ["AND", "XOR", "NOT"]],
   [/^encoding$/, ["u8", "i64"]],
+  [/^path$/, ["$", ".", "n", "a", "$.s", "$.t", "$.x", "$..*", "$..a", "$.a[0,0]", "$..[?(@.n)]"]],
+  [/^json_value$/, ["1", '"x"', "[]", '{"n":null,"a":{"x":1}}']],
   [/json|attr/, ['{"n":1}', "{}", ""]],
   [/expression/, [".n > 0"]],
 ];

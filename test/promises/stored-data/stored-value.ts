@@ -44,6 +44,8 @@ export async function readValue(
       return ask("TDIGEST.QUANTILE", name, "0", "0.1", "0.25", "0.5", "0.75", "0.9", "1");
     case "vectorset":
       return readVectors(ask, name);
+    case "ReJSON-RL":
+      return ask("JSON.GET", name);
     default:
       return null;
   }

@@ -22,7 +22,7 @@ export const COMPACT: Layout = { indent: "", newline: "", space: "" };
 
 /** A reply may wrap documents in an object and an array, and may hold several of them. */
 const REPLY_DEPTH_MAX = DEPTH_MAX + 2;
-const REPLY_BYTES_MAX = 8 * DOCUMENT_BYTES_MAX;
+const REPLY_BYTES_MAX = 4 * DOCUMENT_BYTES_MAX;
 /** Shorter texts are copied faster by a loop than by a native call. */
 const NATIVE_COPY_MIN = 32;
 

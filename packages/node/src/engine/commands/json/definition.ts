@@ -26,7 +26,7 @@ export const OK: Result = { simple: "OK" };
 
 export const PATH: CommandArgument = { name: "path", type: "string" };
 export const OPTIONAL_PATH: CommandArgument = { ...PATH, flags: ["optional"] };
-export const JSON_VALUE: CommandArgument = { name: "json", type: "string" };
+export const JSON_VALUE: CommandArgument = { name: "json_value", type: "string" };
 
 type Facts = Pick<CommandFacts, "name" | "summary" | "arity" | "arguments"> & Partial<CommandFacts>;
 

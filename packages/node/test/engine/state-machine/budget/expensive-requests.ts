@@ -44,6 +44,14 @@ export const FILLERS: Readonly<Record<string, readonly string[]>> = {
   "vector-set": [
     each(20_000, `'VADD', key, 'FP32', string.rep('AAA' .. i % 9, 64), i, 'SETATTR', '{"a":1}'`),
   ],
+  json: [
+    ...["{}", "1", "true", "0.12345678901234567", `{"a":[1],"b":"x"}`].map(
+      (element) => `call('JSON.SET', key, '$', '[' .. string.rep('${element},', 2e4) .. '1]')`,
+    ),
+    `local t = {} for i = 1, 2e4 do t[i] = '"' .. i .. '":1' end call('JSON.SET', key, '$', '{' .. table.concat(t, ',') .. '}')`,
+    `call('JSON.SET', key, '$', '["' .. ${LONG} .. '"]')`,
+    `call('JSON.SET', key, '$', cjson.encode(string.rep('\\n', 1e5)))`,
+  ],
   bf: [
     "call('BF.RESERVE', key, 1e-200, 1e4)",
     `call('BF.RESERVE', key, 0.1, 2, 'EXPANSION', 1) ${each(600, "'BF.ADD', key, i")}`,
@@ -87,6 +95,8 @@ const VALUES: readonly (readonly [RegExp, readonly string[]])[] = [
   [/^sort.* pattern$/, ["#", "nosort", "string:*", "hash:1->*"]],
   [/ pattern$/, ["*", `*${"m".repeat(200)}x`]],
   [/ vector(_or_element)?$/, [VECTOR]],
+  [/^json.* path$/, ["$", ".", "$[0]", "$.*", "$..*", "$..[?(@.a[0] == 1)]", "$[?(@ =~ 'm+x')]"]],
+  [/ json_value$/, ["1", '"x"', '{"a":{"b":null}}']],
   [/ (json|attributes?)$/, ["{}"]],
   [/ expression$/, [".a", `.a${" + .a ** 1.5".repeat(20)}`]],
 ];
