@@ -106,7 +106,10 @@ test("a path selects only parts of the document, charges for each and changes no
       JsonError,
     );
     if (values instanceof Error) continue;
-    expect(values.filter((value) => !parts.has(value)), roundName(round)).toEqual([]);
+    expect(
+      values.filter((value) => !parts.has(value)),
+      roundName(round),
+    ).toEqual([]);
     expect(steps, roundName(round)).toBeGreaterThanOrEqual(values.length - 1);
     if (values.length > 0) matched += 1;
   }

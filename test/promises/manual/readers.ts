@@ -300,6 +300,7 @@ done`]: { notRun: NO_KUBERNETES },
     },
   },
   "docs/using/search.md": { has: CLUSTER },
+  "docs/using/json.md": { has: CLUSTER },
   "docs/using/vector-sets.md": {
     has: CLUSTER,
     scenes: { "redis-cli -p 6479 vsim films ele Alien count 2 withscores": caughtUp(6479) },

@@ -61,7 +61,7 @@ const RELEASES: readonly Release[] = [
     hasCollections: true,
     hasAnswers: true,
     lacksSettings: [],
-    lacks: [],
+    lacks: [["JSON.SET", "document", "$", "{}"]],
     writes: [
       ["HSETEX", "expiring", "EX", "100000", "FIELDS", "1", "field", "value"],
       ["RPUSH", "list", "a", "b"],

@@ -10,7 +10,13 @@ import { changeCollections, writeCollections } from "./collections-life.ts";
 import { changeDatabases, writeDatabases } from "./databases-life.ts";
 import { FAR_MS, SOON_MS } from "./moments.ts";
 import { changeVectors, writeVectors } from "./vector-life.ts";
-import { changeNewerStreams, saveDuringFlush, writeNewerStreams } from "./redis-8-life.ts";
+import {
+  changeDocuments,
+  changeNewerStreams,
+  writeDocuments,
+  saveDuringFlush,
+  writeNewerStreams,
+} from "./redis-8-life.ts";
 
 /** Made up; each opens nothing but the directories of this test. */
 export const TEST_PASSWORDS: Readonly<Record<string, string>> = {
@@ -28,6 +34,7 @@ export async function liveUntilSnapshot(client: Redis, http: HttpAccess): Promis
   await writeVectors(client);
   await writeDatabases(client);
   await writeNewerStreams(client);
+  await writeDocuments(client);
   await keepAnswers(http);
   await makeUsers(client);
   await client.config("SET", "acl-new-commands", "deny");
@@ -86,6 +93,7 @@ export async function liveOn(client: Redis, http: HttpAccess): Promise<void> {
   await changeVectors(client);
   await changeDatabases(client);
   await changeNewerStreams(client);
+  await changeDocuments(client);
   await changeAnswers(http);
   await client.set("behind", "written behind the snapshot", "PXAT", FAR_MS + 2);
   await client.call("ACL", "SETUSER", "shop", "~stock:*", "-getdel");

@@ -1,4 +1,4 @@
-/** What came with release 0.2.0: idempotent IDs, active times of consumers, version marks in the log, and flushed keys in a snapshot. */
+/** What came with release 0.2.0: idempotent IDs, active times of consumers, version marks in the log, flushed keys in a snapshot, and JSON. */
 import type { Redis } from "ioredis";
 
 async function runAsRedis8(client: Redis, lines: readonly string[]): Promise<void> {
@@ -32,6 +32,22 @@ export function changeNewerStreams(client: Redis): Promise<void> {
     "XACKDEL idempotent g ACKED IDS 1 1",
     "EVAL redis.call('SET','announced',redis.REDIS_VERSION) 0",
   ]);
+}
+
+export async function writeDocuments(client: Redis): Promise<void> {
+  await client.call(
+    "JSON.SET",
+    "json:small",
+    "$",
+    '{"2":1.0,"1":[18446744073709551615,"é"],"n":1}',
+  );
+  await client.call("JSON.SET", "json:large", "$", JSON.stringify(["x".repeat(5000), null]));
+}
+
+export async function changeDocuments(client: Redis): Promise<void> {
+  await client.call("JSON.NUMINCRBY", "json:small", "$.n", "0.5");
+  await client.call("JSON.DEL", "json:large", "$[?(@ == null)]");
+  await client.call("JSON.MSET", "json:new", "$", "{}", "json:new", "$.a", "true");
 }
 
 export async function saveDuringFlush(client: Redis): Promise<void> {

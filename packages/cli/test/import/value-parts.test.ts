@@ -37,6 +37,15 @@ it.each(["Q8", "NOQUANT", "BIN"])("A large vector set comes element by element (
   expect(target.send(search)).toEqual(source.send(search));
 });
 
+it("A large JSON document is written with one command", () => {
+  const source = new Asked();
+  const text = JSON.stringify({ text: "x".repeat(600_000) });
+  source.send(["JSON.SET", "j", "$", text]);
+  const encoded = payloadContent(Buffer.from(source.ask("DUMP j") as string, "latin1"))!;
+  const parts = valueParts(Buffer.from("j"), encoded);
+  expect(parts.map((words) => words.map(String))).toEqual([["JSON.SET", "j", "$", text]]);
+});
+
 it("Vectors that were reduced come whole, however many: nobody knows those that were sent", () => {
   const asked = new Asked();
   const long = "x".repeat(300_000);

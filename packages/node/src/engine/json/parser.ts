@@ -17,9 +17,9 @@ import {
   type JsonValue,
 } from "./value.ts";
 
-export const TOO_DEEP = `recursion limit exceeded: JSON may be nested at most ${DEPTH_MAX} levels deep`;
-export const TOO_LARGE = `the JSON text exceeds the limit of ${DOCUMENT_BYTES_MAX / 2 ** 20} MiB`;
-export const NAME_TOO_LONG = `a member name exceeds the limit of ${MEMBER_NAME_BYTES_MAX} bytes`;
+export const TOO_DEEP: string = `recursion limit exceeded: JSON may be nested at most ${DEPTH_MAX} levels deep`;
+export const TOO_LARGE: string = `the JSON text exceeds the limit of ${DOCUMENT_BYTES_MAX / 2 ** 20} MiB`;
+export const NAME_TOO_LONG: string = `a member name exceeds the limit of ${MEMBER_NAME_BYTES_MAX} bytes`;
 
 const QUOTE = 0x22;
 const PLUS = 0x2b;

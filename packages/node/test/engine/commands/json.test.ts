@@ -120,7 +120,7 @@ describe("the JSON commands", () => {
     stateReplaced: () => undefined,
   };
 
-  it.each(CASES)("JSON.%s", (request, reply, ...changes) => {
+  it.for(CASES)("JSON.%s", ([request, reply, ...changes]) => {
     asked.ask(`JSON.SET k . ${DOCUMENT}`);
     events.length = 0;
     expect(asked.ask(`JSON.${request}`)).toEqual(reply);
