@@ -13,7 +13,7 @@ import {
   SEARCH_FACTS,
 } from "./search-command.ts";
 
-const QUERY_BYTE_NS = 150;
+const QUERY_BYTE_NS = 300;
 const TERM_NS = 100;
 const TERM_BYTES = 96;
 
