@@ -1,10 +1,28 @@
 /** A vector set at a server, filled and searched over one connection. Elements are named by their places. */
+import { encodeRequest } from "../../../packages/node/src/engine/resp/multibulk.ts";
 import { RawClient } from "../../../packages/node/test/server/redis/support/raw-client.ts";
 import { embeddingAt, type Embeddings } from "../answers/made-embeddings.ts";
 import { infoField } from "../peers/peer.ts";
 
 const KEY = "vectors";
 const AT_ONCE = 100;
+
+export type Words = readonly (string | Uint8Array)[];
+
+export function bytesOf({ buffer, byteOffset, byteLength }: Float32Array): Uint8Array {
+  return new Uint8Array(buffer, byteOffset, byteLength);
+}
+
+export function vsim(query: Float32Array): Words {
+  return ["VSIM", KEY, "FP32", bytesOf(query), "COUNT", "10"];
+}
+
+/** The CPU time that the server's process has used so far. */
+export async function processorMsAt(port: number): Promise<number> {
+  const user = await infoField(port, "cpu", "used_cpu_user");
+  const system = await infoField(port, "cpu", "used_cpu_sys");
+  return (Number(user) + Number(system)) * 1000;
+}
 
 export interface Searches {
   readonly medianMs: number;
@@ -29,13 +47,17 @@ export class SearchedSet {
   }
 
   /** Adds what is not there yet. Returns how many that were a second. */
-  async fill(embeddings: Embeddings): Promise<number> {
+  async fill(
+    embeddings: Embeddings,
+    optionsOf: (place: number) => Words = () => [],
+  ): Promise<number> {
     const present = Number((await this.#client.ask("VCARD", KEY)).slice(1));
     const startedMs = performance.now();
     for (let first = present; first < embeddings.count; first += AT_ONCE) {
       const end = Math.min(first + AT_ONCE, embeddings.count);
       for (let place = first; place < end; place++) {
-        this.#send("VADD", embeddingAt(embeddings, place), `e${place}`);
+        const vector = bytesOf(embeddingAt(embeddings, place));
+        this.#send(["VADD", KEY, "FP32", vector, `e${place}`, ...optionsOf(place)]);
       }
       for (let place = first; place < end; place++) {
         const reply = await this.#client.reply();
@@ -46,15 +68,20 @@ export class SearchedSet {
   }
 
   /** `nearest`: of each query, the places of those that should be found. */
-  async search(queries: Embeddings, nearest: readonly ReadonlySet<number>[]): Promise<Searches> {
+  async search(
+    queries: Embeddings,
+    nearest: readonly ReadonlySet<number>[],
+    requestOf: (query: Float32Array) => Words = vsim,
+  ): Promise<Searches> {
     const times: number[] = [];
     let found = 0;
     let wanted = 0;
     const before = await this.processorMs();
     for (let place = 0; place < queries.count; place++) {
       const startedMs = performance.now();
-      this.#send("VSIM", embeddingAt(queries, place), "COUNT", "10");
+      this.#send(requestOf(embeddingAt(queries, place)));
       const reply = await this.#client.reply();
+      if (reply.startsWith("-")) throw new Error(`a search failed: ${reply}`);
       times.push(performance.now() - startedMs);
       const places = Array.from(reply.matchAll(/^e(\d+)\r$/gm), ([, digits]) => Number(digits));
       found += places.filter((one) => nearest[place].has(one)).length;
@@ -66,27 +93,15 @@ export class SearchedSet {
     return { medianMs: at(0.5), p99Ms: at(0.99), processorMs, recall: found / wanted };
   }
 
-  /** What the server's process has taken up to now. */
-  async processorMs(): Promise<number> {
-    const [user, system] = [
-      await infoField(this.#port, "cpu", "used_cpu_user"),
-      await infoField(this.#port, "cpu", "used_cpu_sys"),
-    ];
-    return (Number(user) + Number(system)) * 1000;
+  processorMs(): Promise<number> {
+    return processorMsAt(this.#port);
   }
 
   close(): void {
     this.#client.destroy();
   }
 
-  #send(
-    command: string,
-    { buffer, byteOffset, byteLength }: Float32Array,
-    ...more: string[]
-  ): void {
-    const words = [command, KEY, "FP32", Buffer.from(buffer, byteOffset, byteLength), ...more];
-    const parts = words.flatMap((word) => [`$${word.length}\r\n`, word, "\r\n"]);
-    const bytes = [`*${words.length}\r\n`, ...parts].map((part) => Buffer.from(part as string));
-    this.#client.write(Buffer.concat(bytes));
+  #send(words: Words): void {
+    this.#client.write(encodeRequest(words));
   }
 }

@@ -6,15 +6,17 @@ const COUNT = 10;
 export function trueNearestTen(
   stored: Embeddings,
   queries: Embeddings,
+  /** Only every `step`-th embedding is considered. */
+  step = 1,
 ): readonly ReadonlySet<number>[] {
   return Array.from({ length: queries.count }, (_, place) =>
-    nearestTo(embeddingAt(queries, place), stored),
+    nearestTo(embeddingAt(queries, place), stored, step),
   );
 }
 
-function nearestTo(query: Float32Array, stored: Embeddings): ReadonlySet<number> {
+function nearestTo(query: Float32Array, stored: Embeddings, step: number): ReadonlySet<number> {
   const best: { readonly place: number; readonly product: number }[] = [];
-  for (let place = 0; place < stored.count; place++) {
+  for (let place = 0; place < stored.count; place += step) {
     const product = dot(query, stored.numbers, place * stored.dimensions);
     if (best.length === COUNT && product <= best[COUNT - 1].product) continue;
     best.push({ place, product });
