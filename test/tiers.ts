@@ -61,6 +61,7 @@ export const MOVED: Readonly<Record<"ci" | "long", readonly string[]>> = {
     "packages/storage/test/keyspace/compaction",
     "test/sim/{simulator,canaries,restored-state}",
     "test/compat/{leaving,moving,cluster-tools,libraries/bullmq,sentinel/other-languages}",
+    "test/compat/ai-libraries/ai-libraries",
     "test/e2e/{clients,held-memory,lagging-follower,large-values,long-log,small-heap}",
     "test/security/{three-nodes/auth-flood,tls-rotation/rotation}",
     // These wait for timeouts under load.

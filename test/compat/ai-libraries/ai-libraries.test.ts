@@ -1,0 +1,91 @@
+/** Unmodified Python AI libraries across a failover. AI_LIBRARIES names the folder that clients/install.sh has filled. */
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { connect, createServer, type AddressInfo } from "node:net";
+import { join } from "node:path";
+import { createInterface } from "node:readline";
+import { pipeline } from "node:stream";
+import { expect, it, onTestFinished } from "vitest";
+import { CHILD_ENVIRONMENT } from "../../child-environment.ts";
+import { report, TestCluster, until } from "../../e2e/harness/cluster.ts";
+
+const INSTALLED = process.env["AI_LIBRARIES"] ?? "";
+if (INSTALLED === "") process.stderr.write("skipped: AI_LIBRARIES is not set\n");
+
+/** Rounds of writes that must be acknowledged before the failover, and again after it. */
+const ROUNDS_PER_PHASE = 15;
+const PHASE_TIMEOUT_MS = 120_000;
+
+const NO_REMOTE_LOOKUPS = {
+  LITELLM_LOCAL_MODEL_COST_MAP: "True",
+  LITELLM_LOCAL_ANTHROPIC_BETA_HEADERS: "True",
+  LITELLM_LOCAL_AUTOROUTER_PRESETS: "True",
+  LITELLM_LOCAL_BLOG_POSTS: "True",
+  LITELLM_LOCAL_POLICY_TEMPLATES: "True",
+  LANGSMITH_TRACING: "false",
+  HF_HUB_OFFLINE: "1",
+  DO_NOT_TRACK: "1",
+};
+
+/** Stands in for a load balancer, and returns its port. */
+async function startBalancer(targetPort: () => number): Promise<number> {
+  const server = createServer({ noDelay: true }, (client) => {
+    const node = connect({ host: "127.0.0.1", port: targetPort(), noDelay: true });
+    pipeline(client, node, client, () => client.destroy());
+  });
+  onTestFinished(() => void server.close());
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  return (server.address() as AddressInfo).port;
+}
+
+it.skipIf(INSTALLED === "").each([
+  ["redisvl", "current"],
+  ["langchain", "current"],
+  ["langgraph", "current"],
+  ["litellm", "current"],
+  ["llamaindex", "llamaindex"],
+])(
+  "%s works and loses no acknowledged write when the leader is killed",
+  { timeout: 4 * PHASE_TIMEOUT_MS },
+  async (library, environment) => {
+    // A client that reconnects has a new session, so only this level shows it its earlier writes.
+    const cluster = await TestCluster.start({ settings: { "read-consistency": "linearizable" } });
+    onTestFinished(() => cluster.close());
+    await cluster.newestLevel();
+    const leader = await cluster.leader();
+    let target = leader;
+    const port = await startBalancer(() => cluster.nodes[target].port);
+
+    const child = spawn(join(INSTALLED, environment, "bin/python"), ["-u", `use_${library}.py`], {
+      cwd: join(import.meta.dirname, "clients"),
+      env: {
+        ...CHILD_ENVIRONMENT,
+        ...NO_REMOTE_LOOKUPS,
+        PYTHONPYCACHEPREFIX: join(INSTALLED, "bytecode"),
+        REDIS_URL: `redis://127.0.0.1:${port}`,
+      },
+    });
+    onTestFinished(() => void child.kill("SIGKILL"));
+    const closed = once(child, "close");
+    let errors = "";
+    child.stderr.on("data", (bytes: Buffer) => (errors += bytes.toString()));
+    const lines: string[] = [];
+    createInterface(child.stdout).on("line", (line) => lines.push(line));
+    const rounds = (): number => lines.filter((line) => line === "acknowledged").length;
+    const acknowledgeMore = async (): Promise<void> => {
+      const wanted = rounds() + ROUNDS_PER_PHASE;
+      await until(library, () => rounds() >= wanted || child.exitCode !== null, PHASE_TIMEOUT_MS);
+      expect(child.exitCode, errors).toBeNull();
+    };
+
+    await acknowledgeMore();
+    await cluster.end(leader, "SIGKILL");
+    target = (leader + 1) % cluster.nodes.length;
+    await acknowledgeMore();
+    child.stdin.end();
+    await closed;
+    expect(child.exitCode, errors).toBe(0);
+    expect(lines.at(-1)).toBe(`verified ${rounds()}`);
+    report(`${library}: ${rounds()} rounds of writes verified`);
+  },
+);
