@@ -42,9 +42,16 @@ export async function writeDocuments(client: Redis): Promise<void> {
     '{"2":1.0,"1":[18446744073709551615,"é"],"n":1}',
   );
   await client.call("JSON.SET", "json:large", "$", JSON.stringify(["x".repeat(5000), null]));
+  await client.call("JSON.SET", "indexed:1", "$", '{"n":1}');
+  await client.call(
+    "FT.CREATE",
+    ..."i ON JSON PREFIX 1 indexed: SCHEMA $.n AS n NUMERIC".split(" "),
+  );
 }
 
+/** When the log is replayed, the first write deletes a key only if the index definition in the snapshot was read correctly. */
 export async function changeDocuments(client: Redis): Promise<void> {
+  await client.call("FT.DROPINDEX", "i", "DD");
   await client.call("JSON.NUMINCRBY", "json:small", "$.n", "0.5");
   await client.call("JSON.DEL", "json:large", "$[?(@ == null)]");
   await client.call("JSON.MSET", "json:new", "$", "{}", "json:new", "$.a", "true");

@@ -108,6 +108,21 @@ describe("ferrite export", () => {
     expect(readFileSync(path("kept.rdb"), "utf8")).toBe("before");
   });
 
+  it("carries a JSON document through a backup, an export and an import", async () => {
+    const address = { host: "127.0.0.1", port: Number(node.port) };
+    const session = new NodeSession(address, { tls: null, timeoutMs: 60_000 });
+    const text = '{"2":1.0,"1":[18446744073709551615,"é"]}';
+    await session.askOne("JSON.SET", "json", "$", text);
+    await node.run(["backup", path("json.backup"), "--port", node.port]);
+    await session.askOne("DEL", "json");
+    const { printed } = await node.run(["export", path("j.rdb"), "--backup", path("json.backup")]);
+    expect(printed.join("\n")).toContain("for Redis 8.0 and later");
+    await node.run(["import", path("j.rdb"), "--port", node.port, "--on-conflict", "skip"]);
+    expect(String(await session.askOne("JSON.GET", "json"))).toBe(text);
+    await session.askOne("DEL", "json");
+    session.close();
+  });
+
   it("says that it leaves out the definitions of search indexes, which a backup has", async () => {
     const session = new NodeSession(
       { host: "127.0.0.1", port: Number(node.port) },

@@ -44,6 +44,10 @@ const INTEGER_DIGITS_MAX = 20;
 /** V8 copies a slice of a string up to this length. A longer slice would keep the whole text alive. */
 const COPIED_SLICE_MAX = 12;
 
+/** The rest of an array that has only numbers and begins with a decimal fraction. */
+const FRACTIONS = /-?\d\.[-+\d.eE, ]*\]/y;
+const FRACTIONS_BYTES_MIN = 64;
+
 const ESCAPES: Readonly<Record<string, string>> = {
   '"': '"',
   "\\": "\\",
@@ -117,12 +121,34 @@ class Parser {
       if (depth === DEPTH_MAX) this.#fail(TOO_DEEP);
       this.#charge(8, 224);
       this.#at += 1;
-      return byte === OPEN_ARRAY ? this.#array(depth + 1) : this.#object(depth + 1);
+      if (byte === OPEN_OBJECT) return this.#object(depth + 1);
+      return this.#fractions() ?? this.#array(depth + 1);
     }
     if (this.#takeWord("true")) return true;
     if (this.#takeWord("false")) return false;
     if (this.#takeWord("null")) return null;
     return this.#fail(byte === END ? "EOF while parsing a value" : "expected value");
+  }
+
+  /** Reads an embedding with `JSON.parse`, which is exact if every number has a fraction. Null leaves the array to `#array`. */
+  #fractions(): number[] | null {
+    FRACTIONS.lastIndex = this.#at;
+    if (!FRACTIONS.test(this.#text)) return null;
+    const end = FRACTIONS.lastIndex;
+    const length = end - this.#at;
+    if (length < FRACTIONS_BYTES_MIN) return null;
+    this.#charge(length / 4, 6 * length);
+    let numbers: number[];
+    try {
+      numbers = JSON.parse(this.#text.slice(this.#at - 1, end)) as number[];
+    } catch (error) {
+      // The general code reports the position.
+      if (error instanceof SyntaxError) return null;
+      throw error;
+    }
+    if (!numbers.every((number) => Math.abs(number % 1) > 0)) return null;
+    this.#at = end;
+    return numbers;
   }
 
   #array(depth: number): JsonValue[] {

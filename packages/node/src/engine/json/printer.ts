@@ -25,6 +25,7 @@ const REPLY_DEPTH_MAX = DEPTH_MAX + 2;
 const REPLY_BYTES_MAX = 4 * DOCUMENT_BYTES_MAX;
 /** Shorter texts are copied faster by a loop than by a native call. */
 const NATIVE_COPY_MIN = 32;
+const NUMBER_RUN_MAX = 512;
 
 /** By byte; empty if the byte stands for itself. */
 const ESCAPED: readonly string[] = Array.from({ length: 256 }, (_, byte) => {
@@ -47,8 +48,22 @@ function numberText(value: JsonNumber): string {
     if (Math.abs(value.value) >= 1e16) return value.value.toExponential().replace("+", "");
     return Object.is(value.value, -0) ? "-0.0" : `${value.value}.0`;
   }
-  const isTiny = typeof value === "number" && value !== 0 && Math.abs(value) < 1e-5;
-  return isTiny ? value.toExponential() : String(value);
+  return typeof value === "number" && isTiny(value) ? value.toExponential() : String(value);
+}
+
+function isTiny(value: number): boolean {
+  return value !== 0 && Math.abs(value) < 1e-5;
+}
+
+/** `JSON.stringify` prints a run of these numbers in the same form as `numberText`, and several times faster. */
+function endOfPlainNumbers(elements: readonly JsonValue[], start: number): number {
+  const last = Math.min(start + NUMBER_RUN_MAX, elements.length);
+  let end = start;
+  for (; end < last; end++) {
+    const element = elements[end];
+    if (typeof element !== "number" || isTiny(element)) break;
+  }
+  return end;
 }
 
 class Printer {
@@ -83,9 +98,12 @@ class Printer {
     let count = 0;
     this.#write(isArray ? "[" : "{");
     if (isArray) {
-      for (const element of value) {
-        this.#separate(count++ > 0, depth + 1);
-        this.#value(element, depth + 1);
+      while (count < value.length) {
+        this.#separate(count > 0, depth + 1);
+        const end = this.#layout === COMPACT ? endOfPlainNumbers(value, count) : count;
+        if (end > count + 1) this.#numbers(value.slice(count, end));
+        else this.#value(value[count], depth + 1);
+        count = Math.max(end, count + 1);
       }
     } else {
       for (const [name, member] of value) {
@@ -96,6 +114,12 @@ class Printer {
     }
     if (count > 0) this.#separate(false, depth);
     this.#write(isArray ? "]" : "}");
+  }
+
+  #numbers(numbers: readonly JsonValue[]): void {
+    const text = JSON.stringify(numbers).slice(1, -1);
+    this.#charge(4 + numbers.length + text.length / 4);
+    this.#write(text);
   }
 
   #name(name: string): void {

@@ -41,7 +41,7 @@ export class Regex {
   /** Whether the pattern matches anywhere in a byte string. */
   test(subject: string, charge: Charge): boolean {
     const states = this.#states;
-    charge(10 + (states.length + subject.length) / 4);
+    charge(10 + (states.length + subject.length) / 4, 3 * subject.length);
     const text = decode(subject);
     const visitedAt = new Int32Array(states.length).fill(-1);
     let pending: number[] = [];

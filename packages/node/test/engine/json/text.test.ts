@@ -45,6 +45,18 @@ describe("JSON text", () => {
     expect(() => compact(text)).toThrow(reason);
   });
 
+  it.each(["0.5", "1.0", "1", "-0.0", "2e-6", "9007199254740993"])(
+    "is preserved with %s in an embedding",
+    (number) => {
+      const text = `[${"-0.125,".repeat(600)}${number},0.25]`;
+      expect(compact(text)).toBe(text);
+    },
+  );
+
+  it.each(["1e999", "1..2", ""])("is refused with '%s' in an embedding", (number) => {
+    expect(() => compact(`[${"0.125,".repeat(20)}${number}]`)).toThrow(JsonError);
+  });
+
   it("has a size limit, as has a reply", () => {
     expect(() => parseJson(Buffer.alloc(DOCUMENT_BYTES_MAX + 1))).toThrow("limit of 64 MiB");
     const layout = { indent: "", space: "", newline: "x".repeat(2 ** 28) };
