@@ -146,7 +146,8 @@ class Parser {
       if (error instanceof SyntaxError) return null;
       throw error;
     }
-    if (!numbers.every((number) => Math.abs(number % 1) > 0)) return null;
+    if (!numbers.every((number) => Number.isFinite(number) && !Number.isInteger(number)))
+      return null;
     this.#at = end;
     return numbers;
   }
