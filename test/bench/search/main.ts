@@ -42,17 +42,19 @@ async function withNode(measure: (port: number) => Promise<void>): Promise<void>
   const folder = mkdtempSync(join(tmpdir(), "ferrite-search-"));
   try {
     const node = await startSingleFerrite(folder);
-    await measure(node.ports[0]).finally(() => node.stop());
+    try {
+      await measure(node.ports[0]);
+    } finally {
+      await node.stop();
+    }
   } finally {
     rmSync(folder, { recursive: true, force: true });
   }
 }
 
 function knn(filter: string): (query: Float32Array) => Words {
-  return (query) => [
-    ...["FT.SEARCH", "index", `${filter}=>[KNN 10 @vector $query]`, "NOCONTENT"],
-    ...["PARAMS", "2", "query", bytesOf(query), "DIALECT", "2"],
-  ];
+  const words = ["FT.SEARCH", "index", `${filter}=>[KNN 10 @vector $query]`, "NOCONTENT"];
+  return (query) => [...words, "PARAMS", "2", "query", bytesOf(query), "DIALECT", "2"];
 }
 
 async function measureVectors(port: number, count: number, dimensions: number): Promise<void> {
@@ -67,7 +69,7 @@ async function measureVectors(port: number, count: number, dimensions: number): 
   const nearestInGroup = trueNearestTen(stored, queries, GROUPS);
 
   const index = await SearchedIndex.at(port);
-  await index.fill(count, (at) => {
+  await index.load(count, (at) => {
     return ["group", `g${at % GROUPS}`, "vector", bytesOf(embeddingAt(stored, at))];
   });
   const vector = `VECTOR HNSW 6 TYPE FLOAT32 DIM ${dimensions} DISTANCE_METRIC COSINE`;
@@ -78,7 +80,7 @@ async function measureVectors(port: number, count: number, dimensions: number): 
   );
 
   const set = await SearchedSet.at(port);
-  await set.fill(stored, (at) => ["SETATTR", `{"group":${at % GROUPS}}`]);
+  await set.load(stored, (at) => ["SETATTR", `{"group":${at % GROUPS}}`]);
   // The first search of a vector set starts its index.
   await set.search({ ...queries, count: 1 }, nearest);
   await untilAtRest(() => set.processorMs());
@@ -103,7 +105,7 @@ async function measureVectors(port: number, count: number, dimensions: number): 
 async function measureFilters(port: number, count: number): Promise<void> {
   const sizes = MATCHES.filter((matches) => matches <= count);
   const index = await SearchedIndex.at(port);
-  await index.fill(count, (at) => {
+  await index.load(count, (at) => {
     // The prime scatters the matches of a query over the documents.
     const rank = (at * 7919) % count;
     const tags = sizes.filter((matches) => rank < matches).map((matches) => `top${matches}`);

@@ -23,7 +23,7 @@ export class SearchedIndex {
     return new SearchedIndex(await RawClient.connect(port), port);
   }
 
-  async fill(count: number, fieldsOf: (at: number) => Words): Promise<void> {
+  async load(count: number, fieldsOf: (at: number) => Words): Promise<void> {
     for (let first = 0; first < count; first += WRITES_AT_ONCE) {
       const length = Math.min(WRITES_AT_ONCE, count - first);
       const writes = Array.from({ length }, (_, more) =>

@@ -47,7 +47,7 @@ function row(name: string, { medianMs, p99Ms, processorMs, recall }: Searches): 
 
 async function measure(name: string, port: number): Promise<void> {
   const set = await SearchedSet.at(port);
-  const added = await set.fill(stored);
+  const added = await set.load(stored);
   console.log(row(`${name}, at once`, await set.search(queries, nearest)));
   await untilAtRest(() => set.processorMs());
   console.log(row(`${name}, at rest`, await set.search(queries, nearest)));

@@ -47,7 +47,7 @@ export class SearchedSet {
   }
 
   /** Adds what is not there yet. Returns how many that were a second. */
-  async fill(
+  async load(
     embeddings: Embeddings,
     optionsOf: (place: number) => Words = () => [],
   ): Promise<number> {
