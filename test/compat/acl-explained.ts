@@ -25,11 +25,6 @@ const MASKS: readonly Mask[] = [
     reason: "ages, sockets and buffers are each server's own; a login waits for its hash here",
   },
   {
-    request: /^ACL CAT$/,
-    hide: hideModuleCategories,
-    reason: "JSON and search are built in, and have the categories that Redis 8 gives them",
-  },
-  {
     request: /^ACL SETUSER /,
     hide: (reply) => mapTexts(reply, hideSecretModifier),
     reason: "a rule that may hold a password is not repeated",
@@ -51,14 +46,6 @@ export function explainAclDifference(
     return theirs === ours ? mask.reason : null;
   }
   return explainClusterDifference(words, redis, ferrite);
-}
-
-function hideModuleCategories(reply: ReplyNode): ReplyNode {
-  if (reply.kind !== "aggregate" || reply.items === null) return reply;
-  const items = reply.items.filter(
-    (item) => item.kind !== "bulk" || (item.text !== "json" && item.text !== "search"),
-  );
-  return { ...reply, items };
 }
 
 /** The words that Redis repeats, when they begin as a password or its hash does; Ferrite's stand for it. */

@@ -41,6 +41,16 @@ const MASKS: readonly Mask[] = [
     reason: "sockets and buffers are each server's own; lib-name and lib-ver are from Redis 7.2",
   },
   {
+    request: /^ACL CAT$/,
+    hide: (text) => text.replace(/^\*\d+/, "*N").replace("$4\r\njson\r\n$6\r\nsearch\r\n", ""),
+    reason: "JSON and search are built in, and have the categories that Redis 8 gives them",
+  },
+  {
+    request: /^MODULE LIST$/,
+    hide: (text) => text.replace(/^\*[^]*/, "M"),
+    reason: "JSON and search are built in, and are listed so that clients detect them",
+  },
+  {
     request: /^TIME$/,
     hide: (text) => text.replace(/\$\d+\r\n\d+/g, "T"),
     reason: "the two were asked at different moments",

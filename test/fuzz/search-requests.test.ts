@@ -4,7 +4,7 @@
  */
 import { expect, test, vi } from "vitest";
 import type { ReadCommand } from "../../packages/node/src/engine/commands/command.ts";
-import { SearchIndexes } from "../../packages/node/src/engine/commands/search/search-indexes.ts";
+import { SearchIndexes } from "../../packages/node/src/engine/commands/search-indexes.ts";
 import { sha1 } from "../../packages/node/src/platform/os/sha1.ts";
 import type { Answer } from "../../packages/node/test/engine/commands/asked.ts";
 import {
@@ -66,8 +66,9 @@ function mutated(words: readonly string[], others: readonly string[], random: Pr
   const result: Buffer[] = words.map((word) => Buffer.from(word, "latin1"));
   for (let left = random.below(3); left > 0 && result.length > 0; left--) {
     const at = random.below(result.length);
-    if (random.oneIn(3)) result[at] = mutateStream(result[at], random);
-    else if (random.oneIn(3)) result.splice(at, 1);
+    const change = random.below(4);
+    if (change === 0) result[at] = mutateStream(result[at], random);
+    else if (change === 1) result.splice(at, 1);
     else result.splice(at, random.below(2), Buffer.from(random.pick(others), "latin1"));
   }
   return result;

@@ -17,7 +17,7 @@ import type { ElementSearchView } from "./views/element-search-view.ts";
 import type { ServerView } from "./views/server-view.ts";
 import type { WaitingLine } from "./waiting-line.ts";
 import type { BudgetView, Cost } from "./views/budget-view.ts";
-import type { SearchIndexes } from "./search/search-indexes.ts";
+import type { SearchIndexes } from "./search-indexes.ts";
 import type { UnnamedKeysView } from "./views/unnamed-keys-view.ts";
 
 /** Redis' command flags, as COMMAND INFO prints them. */

@@ -20,7 +20,7 @@ import type { WriteClient } from "./write-client.ts";
 import type { Budget } from "./budget/budget.ts";
 import { BUDGET_LEVEL } from "../feature-level.ts";
 import { REDIS_7_0 } from "../resp/redis-versions.ts";
-import type { SearchIndexes } from "../commands/search/search-indexes.ts";
+import type { SearchIndexes } from "../commands/search-indexes.ts";
 import type { UnnamedKeysView } from "../commands/views/unnamed-keys-view.ts";
 
 /** Small and fast, and the same everywhere: mulberry32, seeded per batch by the leader. */

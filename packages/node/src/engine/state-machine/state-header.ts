@@ -16,7 +16,7 @@ import type { Scripts, ScriptsRecord } from "./scripts/scripts.ts";
 import type { Sessions } from "./sessions.ts";
 import type { WaitingClientsRecord } from "./waiting-clients.ts";
 import type { WaitingService } from "./waiting-service.ts";
-import type { SearchIndexes, SearchIndexesRecord } from "../commands/search/search-indexes.ts";
+import type { SearchIndexes, SearchIndexesRecord } from "../commands/search-indexes.ts";
 
 export interface StateHeader {
   readonly sessions: ReturnType<Sessions["records"]>;

@@ -45,7 +45,7 @@ import type { ApplyListener } from "./apply-listener.ts";
 import type { ApplyPace } from "./apply-pace.ts";
 import type { Sha1 } from "../commands/views/sha1.ts";
 import { Budget, type BudgetParts } from "./budget/budget.ts";
-import { SearchIndexes } from "../commands/search/search-indexes.ts";
+import { SearchIndexes } from "../commands/search-indexes.ts";
 
 /** Follows the records of a batch, counted from 1. It never influences their outcome. */
 export interface CommandObserver {

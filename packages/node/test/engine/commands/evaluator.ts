@@ -22,7 +22,7 @@ import type { Scripts } from "../../../src/engine/state-machine/scripts/scripts.
 import { scriptsOver } from "./own-scripts.ts";
 import { Budget } from "../../../src/engine/state-machine/budget/budget.ts";
 import { OverBudget } from "../../../src/engine/commands/views/budget-view.ts";
-import { SearchIndexes } from "../../../src/engine/commands/search/search-indexes.ts";
+import { SearchIndexes } from "../../../src/engine/commands/search-indexes.ts";
 import { sha1 } from "../../../src/platform/os/sha1.ts";
 import type {
   DocumentSearchView,

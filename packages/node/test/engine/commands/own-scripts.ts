@@ -13,7 +13,7 @@ import { Scripts } from "../../../src/engine/state-machine/scripts/scripts.ts";
 import { FEATURE_LEVEL_MAX } from "../../../src/engine/feature-level.ts";
 import { WriteCheck } from "../../../src/engine/state-machine/write-check.ts";
 import { sha1 } from "../../../src/platform/os/sha1.ts";
-import { SearchIndexes } from "../../../src/engine/commands/search/search-indexes.ts";
+import { SearchIndexes } from "../../../src/engine/commands/search-indexes.ts";
 
 interface OwnScriptsParts {
   readonly changes?: KeyChanges;

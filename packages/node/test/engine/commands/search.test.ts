@@ -1,5 +1,5 @@
 import { beforeEach, describe, expect, it } from "vitest";
-import { INDEXES_MAX } from "../../../src/engine/commands/search/search-indexes.ts";
+import { INDEXES_MAX } from "../../../src/engine/commands/search-indexes.ts";
 import {
   DEFINITION_BYTES_MAX,
   FIELDS_MAX,
@@ -218,8 +218,16 @@ describe("FT.SEARCH on hashes", () => {
   it("replies with a map in RESP3", async () => {
     node.protocol = 3;
     const replyWith = (...result: Answer[]): Answer => [
-      ...["attributes", [], "format", "STRING", "results", [result]],
-      ...["total_results", 1, "warning", []],
+      "attributes",
+      [],
+      "format",
+      "STRING",
+      "results",
+      [result],
+      "total_results",
+      1,
+      "warning",
+      [],
     ];
     expect(await search("@g:{x}", "RETURN 1 n")).toEqual(
       replyWith("id", "a", "extra_attributes", ["n", "2"], "values", []),

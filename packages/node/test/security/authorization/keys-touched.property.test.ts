@@ -25,7 +25,7 @@ import { Computations } from "../../../src/engine/commands/computations.ts";
 import { Argv } from "../../../src/engine/resp/argv.ts";
 import { RespReply } from "../../../src/engine/resp/encoder.ts";
 import { scriptsOver } from "../../engine/commands/own-scripts.ts";
-import { SearchIndexes } from "../../../src/engine/commands/search/search-indexes.ts";
+import { SearchIndexes } from "../../../src/engine/commands/search-indexes.ts";
 import { sha1 } from "../../../src/platform/os/sha1.ts";
 
 type KeyCommand = ReadCommand | WriteCommand;

@@ -20,7 +20,7 @@ import { SilentReply, RespReply } from "../../../engine/resp/encoder.ts";
 import { OverBudget } from "../../../engine/commands/views/budget-view.ts";
 import type { Budget } from "../../../engine/state-machine/budget/budget.ts";
 import type { StateMachine } from "../../../engine/state-machine/state-machine.ts";
-import type { SearchIndexes } from "../../../engine/commands/search/search-indexes.ts";
+import type { SearchIndexes } from "../../../engine/commands/search-indexes.ts";
 
 class ReadContext implements KeyContext {
   argv: Argv = new ArgvClass();

@@ -12,7 +12,7 @@ import {
   replyBytes,
   SEARCH_FACTS,
 } from "./search-command.ts";
-import { INDEXES_MAX } from "./search-indexes.ts";
+import { INDEXES_MAX } from "../search-indexes.ts";
 
 /** FT.INFO index */
 export const ftInfo: ReadCommand = {

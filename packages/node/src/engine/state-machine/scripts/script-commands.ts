@@ -48,7 +48,7 @@ import { scriptAbort, type ScriptBudget } from "./script-budget.ts";
 import { OverBudget } from "../../commands/views/budget-view.ts";
 import { costOf } from "../budget/transaction-cost.ts";
 import { REDIS_7_2 } from "../../resp/redis-versions.ts";
-import type { SearchIndexes } from "../../commands/search/search-indexes.ts";
+import type { SearchIndexes } from "../../commands/search-indexes.ts";
 
 /** What each command costs a script besides its answer, in steps of the engine: they take about as long. */
 const COMMAND_STEPS = 64;

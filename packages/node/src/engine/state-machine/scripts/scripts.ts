@@ -14,7 +14,7 @@ import { Runtimes } from "./runtimes.ts";
 import { ScriptCache, type ScriptCacheRecord } from "./script-cache.ts";
 import { ScriptCommands } from "./script-commands.ts";
 import type { Sha1 } from "../../commands/views/sha1.ts";
-import type { SearchIndexes } from "../../commands/search/search-indexes.ts";
+import type { SearchIndexes } from "../../commands/search-indexes.ts";
 
 export interface ScriptsParts {
   readonly keyspace: Keyspace;

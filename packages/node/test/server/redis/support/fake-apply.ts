@@ -18,7 +18,7 @@ import type { Scripts } from "../../../../src/engine/state-machine/scripts/scrip
 import { scriptsOver } from "../../../engine/commands/own-scripts.ts";
 import { Budget } from "../../../../src/engine/state-machine/budget/budget.ts";
 import { defaultAgreedSettings } from "../../../../src/engine/commands/agreed-settings.ts";
-import { SearchIndexes } from "../../../../src/engine/commands/search/search-indexes.ts";
+import { SearchIndexes } from "../../../../src/engine/commands/search-indexes.ts";
 import { sha1 } from "../../../../src/platform/os/sha1.ts";
 
 const LISTENER: ApplyListener = {

@@ -1,10 +1,10 @@
 /** The definitions of the FT indexes, which are part of the replicated state. Only apply changes them. */
 import { Buffer } from "node:buffer";
-import { JsonError, parsePath } from "../../json/index.ts";
-import { parseDefinition } from "../../search/definition-parser.ts";
-import { quoted, SearchError } from "../../search/errors.ts";
-import type { IndexDefinition } from "../../search/index-definition.ts";
-import type { Sha1 } from "../views/sha1.ts";
+import { JsonError, parsePath } from "../json/index.ts";
+import { parseDefinition } from "../search/definition-parser.ts";
+import { quoted, SearchError } from "../search/errors.ts";
+import type { IndexDefinition } from "../search/index-definition.ts";
+import type { Sha1 } from "./views/sha1.ts";
 
 export const INDEXES_MAX = 128;
 
