@@ -29,6 +29,7 @@ const FORMATS: readonly string[] = [
   "a2e2220",
   "dbcab7a",
   "a21a92e",
+  "b023535",
 ];
 
 /** An expired user is removed by the cluster some moments after the start. */
