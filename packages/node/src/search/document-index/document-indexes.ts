@@ -177,19 +177,16 @@ export class DocumentIndexes implements DocumentSearchView {
     const { inlineKeysMax, inlineBuildKeysMax, waitMsMax } = this.#limits;
     const offered = this.#offered;
     const backlog = this.#backlog(index);
-    // A search that has waited once reads the keys that changed meanwhile itself, or constant writes would starve it.
-    const mayWait = offered !== null && (offered.isFirstRun || follower.isWalking);
-    const isTooMuch = mayWait
-      ? backlog > inlineKeysMax
-      : follower.isWalking && backlog > inlineBuildKeysMax;
-    if (!isTooMuch) {
+    // A search that has waited reads more keys itself, or constant writes would starve it.
+    if (backlog <= (offered?.isFirstRun === true ? inlineKeysMax : inlineBuildKeysMax)) {
       follower.drain(() => context.budget?.require(CATCH_UP_STEP_NS, 0));
       return null;
     }
-    const leftMs = mayWait ? offered.progress.sinceMs + waitMsMax - this.#loop.nowMs() : 0;
+    const leftMs = (offered?.progress.sinceMs ?? 0) + waitMsMax - this.#loop.nowMs();
     if (offered === null || leftMs <= 0) {
       const percent = Math.floor(100 * index.builtShare);
-      return { errorText: `TRYAGAIN this node is still building the index (${percent}% done)` };
+      const left = follower.isWalking ? `${percent}% done` : `${backlog} changed keys left`;
+      return { errorText: `TRYAGAIN this node is still building the index (${left})` };
     }
     offered.progress.awaited = new Promise<void>((resolve) => {
       const timer = this.#loop.after(leftMs, resolve);

@@ -8,7 +8,7 @@ export interface DocumentIndexLimits extends ThreadLimits {
   readonly waitingKeysMax: number;
   /** A search reads up to this many changed keys itself, and waits if there are more. */
   readonly inlineKeysMax: number;
-  /** A search that cannot wait builds the index itself if the database has at most this many keys. */
+  /** The same for a search that has already waited, or that cannot wait. For a new index, all keys of the database count. */
   readonly inlineBuildKeysMax: number;
   /** A search waits this long for an index that is being built. */
   readonly waitMsMax: number;

@@ -142,6 +142,7 @@ function prefixOf(term: string | number): string {
 }
 
 function escaped(term: string): string {
+  if (!term.includes("\0") && !term.includes("\u0001")) return term;
   return term.replaceAll("\u0001", "\u0001\u0002").replaceAll("\0", "\u0001\u0001");
 }
 

@@ -80,7 +80,7 @@ export class SearchScope {
       }
       ids[count++] = id;
     };
-    const step = (bytes: number): void => this.charge(WALK_NS + bytes * TEXT_NS);
+    const step = (bytes: number): void => this.charge(2 * WALK_NS + bytes * 2 * TEXT_NS);
     for (const source of sources) {
       if (Symbol.iterator in source) for (const id of source) add(id);
       else visitRun(source, add, step);

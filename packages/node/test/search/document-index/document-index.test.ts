@@ -29,7 +29,7 @@ describe("An index that is being built", () => {
   it("gives an error to a search that has waited too long", async () => {
     const loop = new SlowLoop();
     const node = indexed("SCHEMA n NUMERIC", {}, loop);
-    fill(node, 2000);
+    fill(node, 11_000);
     const search = node.keys("*");
     loop.pass(10_000);
     expect(await search).toMatch(/^-TRYAGAIN this node is still building the index \(\d+% done\)/);
@@ -46,6 +46,8 @@ describe("An index that is being built", () => {
     node.ask("FT.DROPINDEX i");
     node.ask("FT.CREATE i SCHEMA n NUMERIC");
     expect(node.ask("FT.SEARCH i * LIMIT 0 0")).toEqual([497]);
+    fill(node, 501);
+    expect(node.ask("FT.SEARCH i * LIMIT 0 0")).toMatch(/^-TRYAGAIN.*501 changed keys left/);
   });
 
   it("reports that it was dropped while a search waited", async () => {
