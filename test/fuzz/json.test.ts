@@ -19,7 +19,7 @@ const TEXTS = [
   '"text"',
   "12.5",
 ];
-const TEXT_TOKENS = [...'{}[]",:\\-+.e019 \n', "null", "\\u", "\\udc00", "1e308", "[[[["];
+const TEXT_TOKENS = [...'{}[]",:\\-+.e019 \n'.split(""), "null", "\\u", "\\udc00", "1e308", "[[[["];
 
 const PATHS = [
   "$.a[0,-1]..a",
@@ -28,7 +28,15 @@ const PATHS = [
   "$..[?(@.a == 'x' || !(@ > $.a[0] && @ != null))]",
   String.raw`$..[?(@ =~ "(?i)^(x|[^a-c\d]{1,3})+.*$")]`,
 ];
-const PATH_TOKENS = [..."$@.*[]()?!:,'\"\\|-019{}", "..", "&&", "=~", "<=", "[?(@", "{9999}"];
+const PATH_TOKENS = [
+  ..."$@.*[]()?!:,'\"\\|-019{}".split(""),
+  "..",
+  "&&",
+  "=~",
+  "<=",
+  "[?(@",
+  "{9999}",
+];
 const STEPS_MAX = 1_000_000;
 
 /** Valid JSON that Ferrite refuses: unpaired surrogates, numbers beyond a double and crossed limits. */

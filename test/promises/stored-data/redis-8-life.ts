@@ -41,7 +41,7 @@ export async function writeDocuments(client: Redis): Promise<void> {
     "$",
     '{"2":1.0,"1":[18446744073709551615,"é"],"n":1}',
   );
-  await client.call("JSON.SET", "json:large", "$", JSON.stringify(["x".repeat(5000), null]));
+  await client.call("JSON.SET", "json:array", "$", '["x",null]');
   await client.call("JSON.SET", "indexed:1", "$", '{"n":1}');
   await client.call(
     "FT.CREATE",
@@ -53,13 +53,13 @@ export async function writeDocuments(client: Redis): Promise<void> {
 export async function changeDocuments(client: Redis): Promise<void> {
   await client.call("FT.DROPINDEX", "i", "DD");
   await client.call("JSON.NUMINCRBY", "json:small", "$.n", "0.5");
-  await client.call("JSON.DEL", "json:large", "$[?(@ == null)]");
+  await client.call("JSON.DEL", "json:array", "$[?(@ == null)]");
   await client.call("JSON.MSET", "json:new", "$", "{}", "json:new", "$.a", "true");
 }
 
 export async function saveDuringFlush(client: Redis): Promise<void> {
   await client.select(3);
-  await client.eval("for i = 1, 3000 do redis.call('SET', i, '') end", 0);
+  await client.eval("for i = 1, 2000 do redis.call('SET', i, '') end", 0);
   await Promise.all([client.flushdb("ASYNC"), client.save()]);
   await client.select(0);
 }

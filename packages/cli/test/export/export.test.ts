@@ -118,7 +118,7 @@ describe("ferrite export", () => {
     const { printed } = await node.run(["export", path("j.rdb"), "--backup", path("json.backup")]);
     expect(printed.join("\n")).toContain("for Redis 8.0 and later");
     await node.run(["import", path("j.rdb"), "--port", node.port, "--on-conflict", "skip"]);
-    expect(String(await session.askOne("JSON.GET", "json"))).toBe(text);
+    expect(await session.askOne("JSON.GET", "json")).toBe(text);
     await session.askOne("DEL", "json");
     session.close();
   });

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { scaled } from "../../../../../test/depth.ts";
 import { parseJson, parsePath, printJson, selectValues } from "../../../src/engine/json/index.ts";
@@ -99,7 +99,7 @@ describe("a regular expression", () => {
       ),
       pattern: fc.array(tie("piece"), { maxLength: 4 }).map((pieces) => pieces.join("")),
     }));
-    const subject = fc.string({ unit: fc.constantFrom(..."aabB1é. \n"), maxLength: 6 });
+    const subject = fc.string({ unit: fc.constantFrom(..."aabB1é. \n".split("")), maxLength: 6 });
     const property = fc.property(pattern, subject, fc.boolean(), (source, text, ignoresCase) => {
       const regex = new Regex(bytesOf(ignoresCase ? `(?i)${source}` : source), NO_CHARGE);
       const expected = new RegExp(source, ignoresCase ? "i" : "").test(text);
