@@ -88,8 +88,9 @@ export class FilterPlan {
       case "missing":
         return planOfRun(contents.all(), false);
       case "vectorRange":
-        return this.#planOfRange(query);
+        break;
     }
+    return this.#planOfRange(query);
   }
 
   #planOfRange(range: VectorRange): Plan {
@@ -136,8 +137,9 @@ export class FilterPlan {
           return isAbove && (query.excludesMax ? number < query.max : number <= query.max);
         });
       case "vectorRange":
-        return (scope.distance(id, query) ?? NaN) <= query.radius;
+        break;
     }
+    return (scope.distance(id, query) ?? NaN) <= query.radius;
   }
 
   #has(text: string, phrase: readonly string[]): boolean {

@@ -182,7 +182,7 @@ function change(
     model.set(next.key, { document: null });
   } else if (entry === undefined) return;
   else if (next.kind === "del" || next.kind === "rename") {
-    node.ask(next.kind === "del" ? `DEL ${next.key}` : `RENAME ${next.key} ${next.to}`);
+    node.ask(next.kind === "rename" ? `RENAME ${next.key} ${next.to}` : `DEL ${next.key}`);
     model.delete(next.key);
     if (next.kind === "rename") model.set(next.to, entry);
   } else if (next.kind !== "expireField") {
