@@ -79,7 +79,7 @@ variable "memory" {
 }
 
 variable "maxmemory" {
-  description = "Memory limit for keys and values, such as 512mb. If empty, half of `memory`. With 0, data can grow until Nomad kills all nodes at once."
+  description = "Memory limit for keys, values and search indexes, such as 512mb. If empty, half of `memory`. With 0, data can grow until Nomad kills all nodes at once."
   type        = string
   default     = ""
 }
