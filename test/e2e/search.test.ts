@@ -45,6 +45,22 @@ it("A search sees the writes before it and none behind it, in a pipeline and in 
   client.close();
 });
 
+it("JSON commands run in a transaction, and a change of a watched document aborts it", async () => {
+  const client = await cluster.client(await follower());
+  const increment = [
+    ["MULTI"],
+    ["JSON.NUMINCRBY", "counter", "$.n", "1"],
+    ["JSON.GET", "counter"],
+    ["EXEC"],
+  ];
+  await client.call("JSON.SET", "counter", "$", '{"n":1}');
+  expect((await Promise.all(client.pipeline(increment))).at(-1)).toEqual(["[2]", '{"n":2}']);
+  await client.call("WATCH", "counter");
+  await cluster.call(await cluster.leader(), "JSON.SET", "counter", "$.n", "7");
+  expect((await Promise.all(client.pipeline(increment))).at(-1)).toBeNull();
+  client.close();
+});
+
 it("A search returns and counts only the keys that the user may read", async () => {
   const node = await follower();
   const client = await cluster.client(node);

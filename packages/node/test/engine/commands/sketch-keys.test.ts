@@ -72,7 +72,7 @@ describe.each(STRUCTURES)("A value of the type %s", (type, make, read) => {
       words[search.index] = "k";
       return !/^-(WRONGTYPE|ERR)/.test(String(asked.send(words)));
     });
-    expect(taken.map(({ name }) => name)).toEqual(["mget", "msetnx", "setnx"]);
+    expect(taken.map(({ name }) => name)).toEqual(["json.mget", "mget", "msetnx", "setnx"]);
     expect(asked.ask(read)).toEqual(facts);
   });
 });
