@@ -51,8 +51,8 @@ it.each(KINDS)("has keys of every type in the newest format, $name", ({ name }) 
   const { keys } = JSON.parse(readFileSync(path, "utf8")) as RecordedContents;
   const types = new Set(Object.values(keys).map(({ type }) => type));
   const collections = ["hash", "list", "set", "stream", "string", "zset"];
-  const sketches = ["CMSk-TYPE", "MBbloom--", "MBbloomCF", "TDIS-TYPE", "TopK-TYPE"];
-  expect([...types].toSorted()).toEqual([...sketches, ...collections, "vectorset"].toSorted());
+  const modules = ["CMSk-TYPE", "MBbloom--", "MBbloomCF", "ReJSON-RL", "TDIS-TYPE", "TopK-TYPE"];
+  expect([...types].toSorted()).toEqual([...modules, ...collections, "vectorset"].toSorted());
 });
 
 it.each(KINDS)("has packed answers in the newest format, $name", ({ name }) => {
