@@ -17,7 +17,7 @@ export const STEP_NS = 50;
 /** The number of bytes that are scanned, compared or copied in one step. */
 export const BYTES_PER_STEP = 16;
 
-/** Is told of work and of temporary memory in bytes. It stops the operation by throwing. */
+/** Receives the work in steps and the temporary memory in bytes. It may stop the operation by throwing. */
 export type Charge = (steps: number, bytes?: number) => void;
 
 export const NO_CHARGE: Charge = () => undefined;
