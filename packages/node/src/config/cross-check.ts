@@ -52,6 +52,15 @@ export function crossCheck(
   if (seeksOthers(config)) checkPeers(config, report);
   if (config.expectedMembers !== null) checkExpectedMembers(config, report);
   if (hasPeerPort(config)) checkPeerTls(config, report);
+  if (config.shardId !== 0 && config.firstShard.length === 0) {
+    report("shardId", "needs first-shard, the nodes that this group asks to join");
+  }
+  if ((config.shardId !== 0 || config.shards > 1) && !hasPeerPort(config)) {
+    report(
+      config.shardId === 0 ? "shards" : "shardId",
+      "needs a peer port and peer-tls-cert-file, because shards use mutual TLS",
+    );
+  }
   return problems;
 }
 

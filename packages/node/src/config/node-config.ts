@@ -175,6 +175,12 @@ export interface NodeConfig
   readonly expectedMembers: number | readonly string[] | null;
   /** join-token: whoever has it is let in; empty = none. Secret. */
   readonly joinToken: string;
+  /** shard-id; 0 is the first shard, or an unsharded cluster. */
+  readonly shardId: number;
+  /** first-shard: where a group with another shard-id asks to join. */
+  readonly firstShard: readonly { readonly name: string; readonly address: string }[];
+  /** shards: among how many shards the first one divides the slots. */
+  readonly shards: number;
   /** gossip-port, TCP and UDP; null = none, 0 picks a free one, "derived": 7946, or a free one where that is taken. */
   readonly gossipPort: number | null | "derived";
   /** gossip-announce host:port; null: the host of peerAnnounce and the port that is listened on. */

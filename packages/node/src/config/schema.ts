@@ -18,6 +18,7 @@ import { SECURITY_SETTINGS } from "./table/security-settings.ts";
 import { SENTINEL_SETTINGS } from "./table/sentinel-settings.ts";
 import { DISCOVERY_SETTINGS } from "./table/discovery-settings.ts";
 import { GOSSIP_SETTINGS } from "./table/gossip-settings.ts";
+import { SHARD_SETTINGS } from "./table/shard-settings.ts";
 import type { Setting, SettingGroup } from "./table/setting.ts";
 import { STORAGE_SETTINGS } from "./table/storage-settings.ts";
 import { TLS_SETTINGS } from "./table/tls-settings.ts";
@@ -40,6 +41,7 @@ export const SETTINGS: { readonly [Field in SettingField]: Setting<SettingValues
   ...CLUSTER_SETTINGS,
   ...DISCOVERY_SETTINGS,
   ...GOSSIP_SETTINGS,
+  ...SHARD_SETTINGS,
   ...READ_WRITE_SETTINGS,
   ...STORAGE_SETTINGS,
   ...AT_REST_SETTINGS,

@@ -92,6 +92,9 @@ export const REDIS_8_LEVEL = 10;
 /** The JSON value type, its commands, and the definitions of search indexes. */
 export const DOCUMENTS_LEVEL = 10;
 
+/** Shards: slot ownership in the replicated state, moves of slots, and their commands. */
+export const SHARDS_LEVEL = 10;
+
 /** FERRITE.BACKUP STORED exists and can be named in ACL rules. */
 export const BACKUP_STORED_LEVEL = 10;
 

@@ -6,6 +6,7 @@
 import type { KeyspaceApi } from "@ferrite/storage";
 import type { Argv } from "../resp/argv.ts";
 import type { Reply } from "../resp/reply.ts";
+import type { SlotOwnership } from "../shards/shard-state.ts";
 import type { AgreedSettings } from "./agreed-settings.ts";
 import type { Computations } from "./computations.ts";
 import type { KeyEvent } from "./key-event.ts";
@@ -259,6 +260,8 @@ export interface KeyContext {
   /** The contents of the FT indexes; absent in writes and scripts. */
   readonly documents?: DocumentSearchView | undefined;
   readonly reader?: SearchReader | undefined;
+  /** Which keys belong to this shard. */
+  readonly slots?: SlotOwnership | undefined;
 }
 
 /**

@@ -17,6 +17,7 @@ import type { Readiness } from "../../cluster/replica/readiness.ts";
 import type { WritePath } from "../../cluster/replica/write-path.ts";
 import type { ServerClock } from "./clock.ts";
 import type { ProcessFacts } from "../../engine/commands/views/server-view.ts";
+import type { ShardsView } from "../../engine/commands/views/shards-view.ts";
 import type { SettingsView } from "../../engine/commands/views/settings-view.ts";
 import type { SentinelPortOf } from "./sentinel/topology.ts";
 import type { ConnectionLimits } from "./limits.ts";
@@ -33,6 +34,8 @@ export interface RespServerOptions {
   /** For listeners that exist before the server. */
   readonly keyEvents?: KeyEvents;
   readonly replica: ReplicaView;
+  /** Absent: the node cannot be part of a sharded cluster. */
+  readonly shards?: ShardsView;
   readonly settings: SettingsView;
   readonly guard: AccessControl;
   readonly access: AccessView;

@@ -70,6 +70,7 @@ import { Sentinel } from "./sentinel/sentinel.ts";
 import { QueuedWork } from "./queued-work.ts";
 import type { RespServerOptions } from "./server-options.ts";
 import { sha1 } from "../../platform/os/sha1.ts";
+import { NO_SHARDS, type ShardsView } from "../../engine/commands/views/shards-view.ts";
 import type { Sha1 } from "../../engine/commands/views/sha1.ts";
 
 /** Idle clients, closing clients and rates are looked at this often. */
@@ -92,6 +93,7 @@ export class RespServer implements ServerView, ConnectionHost {
   readonly process: ProcessFacts;
   readonly settings: SettingsView;
   readonly replica: ReplicaView;
+  readonly shards: ShardsView;
   readonly ferriteVersion: string = FERRITE_VERSION;
 
   readonly table: CommandTable;
@@ -158,6 +160,7 @@ export class RespServer implements ServerView, ConnectionHost {
       nowMs: () => this.clock.nowMs(),
     });
     this.replica = options.replica;
+    this.shards = options.shards ?? NO_SHARDS;
     this.watchedKeys = new WatchedKeys(this.keyEvents, this.replica);
     this.levels = new LevelGate(() => this.replica.membership.featureLevel());
     this.#readiness = options.readiness;

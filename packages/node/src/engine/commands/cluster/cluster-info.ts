@@ -1,7 +1,7 @@
 import { BASE_LEVEL } from "../../feature-level.ts";
 import type { EdgeCommand } from "../command.ts";
 import type { ReplicaView } from "../views/replica-view.ts";
-import { SLOT_COUNT } from "./slots.ts";
+import { SLOT_COUNT } from "../../shards/slots.ts";
 
 /** CLUSTER INFO: state, in the terms of Redis Cluster, for tools that only read. */
 export const clusterInfo: EdgeCommand = {

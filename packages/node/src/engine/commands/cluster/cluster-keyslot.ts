@@ -1,6 +1,6 @@
 import { BASE_LEVEL } from "../../feature-level.ts";
 import type { EdgeCommand } from "../command.ts";
-import { slotOfKey } from "./key-slot.ts";
+import { slotOf } from "../../shards/slots.ts";
 
 /** CLUSTER KEYSLOT key */
 export const clusterKeyslot: EdgeCommand = {
@@ -16,5 +16,5 @@ export const clusterKeyslot: EdgeCommand = {
   categories: ["slow"],
   keySpecs: [],
   arguments: [{ name: "key", type: "string" }],
-  run: ({ argv, reply }) => reply.integer(slotOfKey(argv.bytes(2))),
+  run: ({ argv, reply }) => reply.integer(slotOf(argv.bytes(2))),
 };

@@ -3,7 +3,7 @@ import type { EdgeCommand } from "../command.ts";
 import type { MemberView } from "../views/replica-view.ts";
 import type { Reply } from "../../resp/reply.ts";
 import { splitAddress } from "../arguments/host-and-port.ts";
-import { SLOT_LAST } from "./slots.ts";
+import { SLOT_LAST } from "../../shards/slots.ts";
 import { toolNodeId } from "./tool-node-id.ts";
 
 /** CLUSTER SHARDS: one shard of all members. */

@@ -2,8 +2,11 @@
 import type { MemberHealth } from "../views/liveness-view.ts";
 import type { MemberView, ReplicaView } from "../views/replica-view.ts";
 import { splitAddress } from "../arguments/host-and-port.ts";
-import { SLOT_LAST, TOOL_BUS_PORT_OFFSET } from "./slots.ts";
+import { SLOT_LAST } from "../../shards/slots.ts";
 import { toolNodeId } from "./tool-node-id.ts";
+
+/** Tools expect the cluster bus at the client port plus this. */
+const TOOL_BUS_PORT_OFFSET = 10_000;
 
 /** What Redis calls a node that does not answer the one that is asked, and one that does not answer others either. */
 const FAILURE_FLAGS: Readonly<Record<MemberHealth, string>> = {

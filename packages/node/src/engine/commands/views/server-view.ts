@@ -9,6 +9,7 @@ import type { ReplicaView } from "./replica-view.ts";
 import type { Consistency } from "../arguments/consistency-levels.ts";
 import type { ClientView } from "./client-view.ts";
 import type { PubSubView } from "./pubsub-view.ts";
+import type { ShardsView } from "./shards-view.ts";
 import type { SettingsView } from "./settings-view.ts";
 import type { TrackingView } from "./tracking-view.ts";
 import type {
@@ -131,6 +132,7 @@ export interface ServerView {
   /** CONFIG GET and SET; see config/. */
   readonly settings: SettingsView;
   readonly replica: ReplicaView;
+  readonly shards: ShardsView;
   readonly ending: EndingView;
   /** Says in the node's log why MODULE LOAD failed: the error, which clients know word by word, refers to it. */
   explainModules(): void;

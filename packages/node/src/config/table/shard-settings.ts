@@ -1,0 +1,43 @@
+/** The settings that make a Raft group one shard of a larger cluster: a part of the table in schema.ts. */
+import { SHARDS_MAX } from "../../engine/shards/slot-map.ts";
+import { peerList } from "../kinds/network-kinds.ts";
+import { integer } from "../kinds/value-kinds.ts";
+import type { SettingValues } from "../setting-values.ts";
+import type { Setting } from "./setting.ts";
+
+type ShardField = "shardId" | "firstShard" | "shards";
+
+export const SHARD_SETTINGS: {
+  readonly [Field in ShardField]: Setting<SettingValues[Field]>;
+} = {
+  shardId: {
+    name: "shard-id",
+    group: "cluster",
+    kind: integer({ min: 0, max: SHARDS_MAX - 1 }),
+    defaultText: "0",
+    about:
+      "The shard that this node's group forms. 0 is the first shard, or an unsharded cluster. " +
+      "Any other group needs `first-shard` and serves no client until it has joined.",
+  },
+  firstShard: {
+    name: "first-shard",
+    group: "cluster",
+    kind: peerList,
+    defaultText: "",
+    defaultMeaning: "none",
+    about:
+      "Names and peer addresses of nodes of the first shard, which a group with a `shard-id` " +
+      "asks to join. The first shard admits it as it admits a member: by invitation, " +
+      "`join-token` or `member-join auto`.",
+  },
+  shards: {
+    name: "shards",
+    group: "cluster",
+    kind: integer({ min: 1, max: SHARDS_MAX }),
+    defaultText: "1",
+    about:
+      "On the first shard, a value above 1 turns sharding on. Once so many shards have joined, " +
+      "the slots are divided evenly among them. That happens once for each higher value; a " +
+      "lower value removes no shard.",
+  },
+};

@@ -1,0 +1,77 @@
+/** What commands, HTTP routes and metrics see of the other shards. */
+import { ShardState, type SlotOwnership } from "../../shards/shard-state.ts";
+import type { ShardChange, ShardMember } from "../../shards/slot-map.ts";
+
+/** A user, and the revision of the user table under which a node has checked the request. Both mean the same on all shards. */
+export interface ShardActor {
+  readonly userId: number;
+  readonly aclRevision: number;
+}
+
+/** `errorText` is a reply for a client. `isSent` is false if the other node cannot have received the request. */
+export type CallOutcome =
+  | { readonly ok: true; readonly body: unknown }
+  | { readonly ok: false; readonly errorText: string; readonly isSent: boolean };
+
+/** A request to another shard. Bodies are MessagePack values, and their receiver must validate them. */
+export interface ShardCall {
+  readonly kind: string;
+  readonly body: unknown;
+  readonly timeoutMs: number;
+}
+
+/** A member of a joined shard, whose name its certificate has proved. */
+export interface ShardCaller {
+  readonly shardId: number;
+  readonly name: string;
+}
+
+export type CallHandler = (
+  body: unknown,
+  reply: (outcome: CallOutcome) => void,
+  from: ShardCaller,
+) => void;
+
+/** Requests between shards. `done` is called exactly once, and never before the method returns. */
+export interface ShardCalls {
+  /**
+   * Asks one node of a shard: this node for its own shard, otherwise the one that answered last. A request that was not sent goes to
+   * the next member, and so does the next request after a timeout or a `CLUSTERDOWN` or `LOADING` error.
+   */
+  call(shardId: number, call: ShardCall, done: (outcome: CallOutcome) => void): void;
+  /** Requests to one member arrive in order, unless they fail. */
+  callMember(
+    shardId: number,
+    member: ShardMember,
+    call: ShardCall,
+    done: (outcome: CallOutcome) => void,
+  ): void;
+  /** Registers the handler of a kind of request. */
+  serve(kind: string, handler: CallHandler): void;
+}
+
+export interface ShardsView {
+  readonly isSharded: boolean;
+  /** As of what this node has applied. It is another object after a received snapshot, so ask again for every use. */
+  readonly slots: SlotOwnership;
+  readonly calls: ShardCalls;
+  /** Has the first shard make a change, from any node. Without an error, this node's copy of the map shows it. */
+  change(change: ShardChange, actor: ShardActor, done: (errorText: string | null) => void): void;
+  /** Tells of every change of `slots.record` as it is applied, also during a replay. Returns the function that unsubscribes. */
+  onChanged(listener: () => void): () => void;
+}
+
+const NOT_SHARDED = "ERR this node cannot be part of a sharded cluster";
+
+function refuse(): never {
+  throw new Error("invariant: an unsharded cluster calls no other shard");
+}
+
+/** For a server without links to other nodes. */
+export const NO_SHARDS: ShardsView = {
+  isSharded: false,
+  slots: new ShardState(),
+  calls: { call: refuse, callMember: refuse, serve: () => undefined },
+  change: (_change, _actor, done) => done(NOT_SHARDED),
+  onChanged: () => () => undefined,
+};

@@ -1,0 +1,156 @@
+/** What a Raft group's log says about its place in a sharded cluster. Only apply changes it. DESIGN.md describes a move. */
+import { FIRST_SHARD, hasEnded, type SlotMap } from "./slot-map.ts";
+import { isSlotRanges, SLOT_COUNT, slotOf, type SlotRanges } from "./slots.ts";
+
+export const SlotState = {
+  Owned: 0,
+  /** Owned, and being copied to another shard. */
+  Copying: 1,
+  /** Owned, but writes wait for the decision of its move. */
+  Frozen: 2,
+  /** Copied here completely; requests wait for the source's decision. */
+  Prepared: 3,
+  Importing: 4,
+  Elsewhere: 5,
+} as const;
+export type SlotState = (typeof SlotState)[keyof typeof SlotState];
+
+/** One try at a move. `attempt` is the index of the entry with which the source began it. */
+export interface MoveAttempt {
+  readonly moveId: number;
+  readonly attempt: number;
+}
+
+/** The latest attempt at the source. */
+export interface OutgoingMove extends MoveAttempt {
+  readonly to: number;
+  readonly slots: SlotRanges;
+  /** After `aborted` another attempt may follow; `given` and `failed` are final. */
+  readonly phase: "copying" | "frozen" | "aborted" | "given" | "failed";
+  /** The source's time and its number of key changes when it gave the slots away. */
+  readonly timeMs: number;
+  readonly changeCount: number;
+  readonly failure: string | null;
+}
+
+/** The latest attempt at the target. */
+export interface IncomingMove extends MoveAttempt {
+  readonly slots: SlotRanges;
+  readonly phase: "importing" | "prepared" | "owned" | "discarded";
+  /** How many batches of keys were stored, and their running checksum. */
+  readonly batches: number;
+  readonly checksum: string;
+}
+
+export interface ShardRecord {
+  readonly id: number;
+  /** The group's cluster ID when it joined. A group that was restored since has another one and must join again. */
+  readonly clusterId: string;
+  /** The original on the first shard, and a copy elsewhere. */
+  readonly map: SlotMap;
+  /** Counts the first shard's changes of function libraries and index definitions. */
+  readonly definitionsRevision: number;
+  readonly owned: SlotRanges;
+  readonly outgoing: OutgoingMove | null;
+  readonly incoming: IncomingMove | null;
+  /** While keys of other shards' slots remain to be deleted, the index of the entry that left them; else 0. */
+  readonly cleanupIndex: number;
+  /** How many stored keys belong to slots that are not owned. It is too high by those that expired or were evicted since. */
+  readonly hiddenKeys: number;
+}
+
+/** What commands may ask. In an unsharded cluster every slot is owned. */
+export interface SlotOwnership {
+  readonly isSharded: boolean;
+  readonly record: ShardRecord | null;
+  /** Whether keys of other shards' slots are stored here, so that walks over the keyspace must ask `hides`. */
+  readonly hasHiddenKeys: boolean;
+  stateOf(slot: number): SlotState;
+  /** Whether the key `buffer[start, end)` is in a slot that this shard does not own. */
+  hides(buffer: Uint8Array, start: number, end: number): boolean;
+  /** The shard to which this node redirects requests for a slot. Its own log overrides its copy of the map. */
+  ownerOf(slot: number): number;
+}
+
+export class ShardState implements SlotOwnership {
+  isSharded = false;
+  hasHiddenKeys = false;
+  /** On the node that copies slots: is told of every key in them that may have changed. It never affects apply. */
+  onCopiedKeyChanged: ((key: string) => void) | null = null;
+  #record: ShardRecord | null = null;
+  #states = new Uint8Array(0);
+  #owners = new Uint8Array(0);
+
+  get record(): ShardRecord | null {
+    return this.#record;
+  }
+
+  /** Users, function libraries and index definitions are copies of the first shard's. */
+  get isSecondary(): boolean {
+    return this.#record !== null && this.#record.id !== FIRST_SHARD;
+  }
+
+  stateOf(slot: number): SlotState {
+    return this.isSharded ? (this.#states[slot] as SlotState) : SlotState.Owned;
+  }
+
+  hides(buffer: Uint8Array, start: number, end: number): boolean {
+    return this.hasHiddenKeys && this.#states[slotOf(buffer, start, end)] > SlotState.Frozen;
+  }
+
+  ownerOf(slot: number): number {
+    return this.isSharded ? this.#owners[slot] : FIRST_SHARD;
+  }
+
+  /** Only in a sharded cluster. */
+  update(changes: Partial<ShardRecord>): void {
+    this.restore({ ...this.#record!, ...changes });
+  }
+
+  /** @throws RangeError if the record is malformed */
+  restore(record: ShardRecord | null): void {
+    if (record !== null && !isWellFormed(record)) throw new RangeError("its slots are malformed");
+    this.#record = record;
+    this.isSharded = record !== null;
+    this.hasHiddenKeys = false;
+    if (record === null) return;
+    const { id, map, owned, outgoing, incoming } = record;
+    if (this.#states.length === 0) {
+      this.#states = new Uint8Array(SLOT_COUNT);
+      this.#owners = new Uint8Array(SLOT_COUNT);
+    }
+    const states = this.#states.fill(SlotState.Elsewhere);
+    fill(states, owned, SlotState.Owned);
+    if (outgoing?.phase === "copying") fill(states, outgoing.slots, SlotState.Copying);
+    if (outgoing?.phase === "frozen") fill(states, outgoing.slots, SlotState.Frozen);
+    if (incoming?.phase === "importing") fill(states, incoming.slots, SlotState.Importing);
+    if (incoming?.phase === "prepared") fill(states, incoming.slots, SlotState.Prepared);
+    this.hasHiddenKeys = record.cleanupIndex !== 0 || isReceiving(incoming);
+    for (const shard of map.shards) fill(this.#owners, shard.slots, shard.id);
+    if (outgoing?.phase === "given" && !hasEnded(map, outgoing.moveId)) {
+      fill(this.#owners, outgoing.slots, outgoing.to);
+    }
+    fill(this.#owners, owned, id);
+  }
+}
+
+export function isSending(
+  outgoing: OutgoingMove | null,
+): outgoing is OutgoingMove & { phase: "copying" | "frozen" } {
+  return outgoing?.phase === "copying" || outgoing?.phase === "frozen";
+}
+
+export function isReceiving(
+  incoming: IncomingMove | null,
+): incoming is IncomingMove & { phase: "importing" | "prepared" } {
+  return incoming?.phase === "importing" || incoming?.phase === "prepared";
+}
+
+function fill(table: Uint8Array, ranges: SlotRanges, value: number): void {
+  for (const [first, last] of ranges) table.fill(value, first, last + 1);
+}
+
+function isWellFormed({ map, owned, outgoing, incoming }: ShardRecord): boolean {
+  const parts = [...map.shards, ...map.moves, outgoing, incoming];
+  return isSlotRanges(owned) && parts.every((part) => part === null || isSlotRanges(part.slots));
+}
