@@ -62,6 +62,8 @@ export interface TestClusterOptions {
   readonly peerAddress?: (node: TestNode) => Promise<string>;
   /** Where a node keeps its data; default: a directory of its own below the cluster's. */
   readonly dataDir?: (name: string) => string | null;
+  /** For a shard of a `ShardedCluster`: its nodes have their own names and the common CA, and a single node has a peer port too. */
+  readonly shard?: { readonly namePrefix: string; readonly certificateDirectory: string };
 }
 
 type PeerFiles = Pick<PeerCertificateFiles, "certFile" | "keyFile" | "caFile">;
@@ -102,7 +104,7 @@ export class TestCluster {
     const count = options.nodes ?? 3;
     const ports = await freePorts(count * 3);
     const nodes = Array.from({ length: count }, (_, index): TestNode => {
-      const name = `node${index + 1}`;
+      const name = `${options.shard?.namePrefix ?? "node"}${index + 1}`;
       return {
         index,
         name,
@@ -115,7 +117,7 @@ export class TestCluster {
       };
     });
     const certificates = await ensureDevelopmentCertificates({
-      directory: join(directory, "certs"),
+      directory: options.shard?.certificateDirectory ?? join(directory, "certs"),
       nodeNames: nodes.map((node) => node.name),
     });
     const peerAddresses = new Map<string, string>();
@@ -192,6 +194,12 @@ export class TestCluster {
     return Object.entries(settings)
       .filter(([name]) => !unknown.includes(name))
       .flatMap(([name, value]) => ["--set", `${name}=${value}`]);
+  }
+
+  /** The founders as a value of `peers` or `first-shard`. */
+  peers(): string {
+    const founders = this.nodes.slice(0, this.#options.founders);
+    return founders.map(({ name }) => `${name}=${this.#peerAddresses.get(name)}`).join(",");
   }
 
   /** Waits until the node says that it is ready; rejects with its log when it does not, or ended. */
@@ -378,10 +386,10 @@ export class TestCluster {
       // Logging in is not what most tests are about.
       "password-hash-iterations": "1000",
     };
-    if (peers.length === 0) return common;
+    if (peers.length === 0 && this.#options.shard === undefined) return common;
     return {
       ...common,
-      peers: peers.join(","),
+      ...(peers.length === 0 ? {} : { peers: peers.join(",") }),
       "peer-port": String(node.peerPort),
       "peer-announce": this.#peerAddresses.get(node.name)!,
       "peer-tls-cert-file": files.certFile,

@@ -12,7 +12,7 @@ import {
 import type { NodeSession } from "../connection/node-session.ts";
 import { withSession } from "../connection/operator-login.ts";
 import { CliError } from "../errors.ts";
-import { number, readFields, text } from "../status/status-fields.ts";
+import { number, readFields, text } from "../connection/reply-fields.ts";
 import type { World } from "../world.ts";
 import type { ArchiveBackups } from "./archive-backups.ts";
 import { ArchiveContents } from "./archive-contents.ts";

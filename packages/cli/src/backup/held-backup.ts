@@ -2,7 +2,7 @@
 import type { BackupFacts } from "@ferrite/node/backup";
 import type { NodeSession } from "../connection/node-session.ts";
 import { CliError } from "../errors.ts";
-import { number, readFields, text } from "../status/status-fields.ts";
+import { number, readFields, text } from "../connection/reply-fields.ts";
 import type { World } from "../world.ts";
 
 const PART_BYTES: number = 1024 * 1024;

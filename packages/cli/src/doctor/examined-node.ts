@@ -5,7 +5,7 @@ import { RespError, type RespValue } from "../connection/resp-value.ts";
 import { CliError } from "../errors.ts";
 import { decodeMembership, type MembershipReport } from "../member/member-report.ts";
 import { decodeStatus, type NodeReport } from "../status/node-report.ts";
-import { readFields, text } from "../status/status-fields.ts";
+import { readFields, text } from "../connection/reply-fields.ts";
 
 /** A node's clock against ours. */
 export interface ClockOffset {

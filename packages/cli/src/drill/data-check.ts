@@ -3,7 +3,7 @@ import type { ConnectionFlags } from "../connection/connection-options.ts";
 import { refused } from "../connection/node-session.ts";
 import { withSession } from "../connection/operator-login.ts";
 import { RespError, type RespValue } from "../connection/resp-value.ts";
-import { readFields, text } from "../status/status-fields.ts";
+import { readFields, text } from "../connection/reply-fields.ts";
 import type { World } from "../world.ts";
 import { valueOf } from "./drill-client.ts";
 

@@ -2,7 +2,7 @@
 import { CliError } from "../errors.ts";
 import type { NodeSession } from "../connection/node-session.ts";
 import type { RespValue } from "../connection/resp-value.ts";
-import { number, readFields, text, truth, type Fields } from "../status/status-fields.ts";
+import { number, readFields, text, truth, type Fields } from "../connection/reply-fields.ts";
 
 export interface MemberReport {
   readonly name: string;

@@ -1,6 +1,6 @@
 /** What a node says of its certificates, and what a person should know of it. */
 import type { RespValue } from "../connection/resp-value.ts";
-import { number, readFields, text } from "./status-fields.ts";
+import { number, readFields, text } from "../connection/reply-fields.ts";
 
 export interface CertificateReport {
   /** clients, peers or syslog. */

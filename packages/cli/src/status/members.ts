@@ -1,12 +1,8 @@
 /** Asks every member of a cluster the same, at the same time. */
 import { CliError } from "../errors.ts";
-import { decodeStatus, ownAddress, type MemberReport, type NodeReport } from "./node-report.ts";
-import {
-  resolveFlags,
-  type ConnectionFlags,
-  type ResolvedFlags,
-} from "../connection/connection-options.ts";
-import { memberAddress } from "../connection/member-address.ts";
+import { decodeStatus, ownAddress, type NodeReport } from "./node-report.ts";
+import { resolveFlags, type ConnectionFlags } from "../connection/connection-options.ts";
+import { memberFlags } from "../connection/member-address.ts";
 import type { NodeSession } from "../connection/node-session.ts";
 import { withSession } from "../connection/operator-login.ts";
 import type { World } from "../world.ts";
@@ -36,7 +32,10 @@ export function membersOf(seen: NodeReport, flags: ConnectionFlags): Member[] {
     clusterId: seen.clusterId,
     isLearner: member.learner,
     announced: member.clientAddress,
-    flags: member.id === seen.nodeId ? first : memberFlags(member, seen, first),
+    flags:
+      member.id === seen.nodeId
+        ? first
+        : memberFlags(member, { ...first, announced: ownAddress(seen) }),
   }));
 }
 
@@ -48,20 +47,6 @@ export async function readStatus(session: NodeSession): Promise<NodeReport> {
     "unreachable",
     `${session.where}: this is not a Ferrite node of a compatible version`,
   );
-}
-
-function memberFlags(
-  member: MemberReport,
-  seen: NodeReport,
-  first: ResolvedFlags,
-): ConnectionFlags {
-  const { port, tls } = first;
-  const address = memberAddress(member.clientAddress, { port, tls, announced: ownAddress(seen) });
-  // The name of --sni is that of the node which was asked first.
-  const { unixsocket: _socket, sni: _sni, ...rest } = first;
-  // A member without an address is asked at a port where nobody listens, and is reported as silent.
-  const { host, port: memberPort } = address ?? { host: "0.0.0.0", port: 0 };
-  return { ...rest, host, port: memberPort, memberName: member.name };
 }
 
 export interface Answers<T> {

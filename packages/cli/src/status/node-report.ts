@@ -1,7 +1,7 @@
 /** What FERRITE.STATUS says, read with care: it comes from another machine and maybe from another version. */
 import type { RespValue } from "../connection/resp-value.ts";
 import { decodeCertificates, type CertificateReport } from "./certificate-report.ts";
-import { number, readFields, text, texts, truth } from "./status-fields.ts";
+import { number, readFields, text, texts, truth } from "../connection/reply-fields.ts";
 
 export interface MemberReport {
   readonly id: string;

@@ -15,7 +15,7 @@ const ALWAYS = `
   command command|count command|docs command|getkeys command|getkeysandflags command|info command|list
   multi exec discard watch unwatch
   subscribe unsubscribe psubscribe punsubscribe ssubscribe sunsubscribe
-  info ferrite.gossip ferrite.member|list ferrite.status`;
+  info ferrite.gossip ferrite.member|list ferrite.shard|list ferrite.status`;
 
 const WHEN_CUT_OFF = `
   cluster|info cluster|keyslot cluster|myid cluster|myshardid cluster|nodes cluster|shards cluster|slots

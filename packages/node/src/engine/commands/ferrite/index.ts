@@ -8,6 +8,7 @@ import { ferriteDoctor } from "./doctor.ts";
 import { ferriteGossip } from "./gossip.ts";
 import { ferriteLeader } from "./leader/leader.ts";
 import { ferriteMember } from "./member/member.ts";
+import { ferriteShard } from "./shard/shard.ts";
 import { ferriteState } from "./state/state.ts";
 import { ferriteStatus } from "./status.ts";
 
@@ -20,6 +21,7 @@ export const ferriteCommands: readonly CommandSpec[] = [
   ferriteGossip,
   ferriteLeader,
   ferriteMember,
+  ferriteShard,
   ferriteState,
   ferriteStatus,
 ];

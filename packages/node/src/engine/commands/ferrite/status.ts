@@ -35,6 +35,7 @@ function runStatus({ reply, server }: EdgeContext): void {
   const { replica } = server;
   const members = replica.members();
   const { stalledMs, stalls, damages, missingUpTo } = replica.disk();
+  const { record } = server.shards.slots;
   const facts: readonly (readonly [string, string | number | null])[] = [
     ["name", replica.nodeName],
     ["id", replica.nodeId],
@@ -61,6 +62,7 @@ function runStatus({ reply, server }: EdgeContext): void {
     ["keys", replica.keyspace.size],
     ["at_rest", atRestWord(server.atRest.status())],
     ["gossip_problem", replica.gossip.problem],
+    ...(record === null ? [] : [["shard_id", record.id] as const]),
   ];
   reply.map(facts.length + 2);
   for (const [name, value] of facts) replyFact(reply, name, value);

@@ -1,4 +1,5 @@
 /** A RespServer on a free port with a fake replica behind it. */
+import type { ShardsView } from "../../../../src/engine/commands/views/shards-view.ts";
 import type { ConnectionOptions } from "node:tls";
 import { onTestFinished } from "vitest";
 import { requirepassRules } from "../../../../src/security/authorization/access-service.ts";
@@ -37,6 +38,7 @@ export interface TestServerOptions {
   readonly elementsOf?: (state: FakeReplica) => ElementIndex;
   /** How messages get to other nodes. */
   readonly messages?: Post;
+  readonly shards?: ShardsView;
 }
 
 export class ManualClock implements ServerClock {
@@ -152,6 +154,7 @@ export async function openTestServer(options: TestServerOptions = {}): Promise<T
     ...(options.certificates === undefined ? {} : { certificates: options.certificates }),
     ...(elements === undefined ? {} : { elements }),
     ...(options.messages === undefined ? {} : { messages: options.messages }),
+    ...(options.shards === undefined ? {} : { shards: options.shards }),
     ...(credentials === undefined ? {} : { tls: { credentials, logins: access.certificates } }),
   });
   replica.onRoundDone = () => server.flush();

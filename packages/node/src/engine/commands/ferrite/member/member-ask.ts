@@ -13,7 +13,7 @@ const WAIT_MAX_MS = 86_400_000;
 
 const NAME: RegExp = /^[\x21-\x7e]{1,253}$/;
 export const NOT_A_NAME = "ERR the name must be 1 to 253 printable characters";
-const USER_GONE = "NOPERM your user was deleted; nothing was changed";
+export const USER_GONE = "NOPERM your user was deleted; nothing was changed";
 
 /** Words behind the member's name: each option at most once, with as many words as it has. */
 export interface MemberOptions {

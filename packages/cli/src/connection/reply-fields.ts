@@ -1,5 +1,5 @@
 /** Fields of a map that came from another machine and maybe from another version. */
-import type { RespValue } from "../connection/resp-value.ts";
+import type { RespValue } from "./resp-value.ts";
 
 export type Fields = ReadonlyMap<string, RespValue>;
 

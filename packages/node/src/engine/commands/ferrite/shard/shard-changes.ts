@@ -1,0 +1,144 @@
+/** The subcommands of FERRITE.SHARD that change the slot map. They reply once the first shard has accepted the change. */
+import { SHARDS_LEVEL } from "../../../feature-level.ts";
+import { planRebalance } from "../../../shards/move-plan.ts";
+import {
+  FIRST_SHARD,
+  shardOf,
+  SHARDS_MAX,
+  type ShardChange,
+  type SlotMap,
+} from "../../../shards/slot-map.ts";
+import { answerLater } from "../../acl/answer-later.ts";
+import type { CommandArgument, EdgeCommand, LaterContext } from "../../command.ts";
+import { readName, readOptions, USER_GONE } from "../member/member-ask.ts";
+import { replyMoves } from "./shard-list.ts";
+
+/** Of one invitation. It is far more than a Raft group has members. */
+export const INVITED_NAMES_MAX = 64;
+
+const NOT_AN_ID = `ERR the shard ID must be a whole number from 0 to ${SHARDS_MAX - 1}`;
+const ID: CommandArgument = { name: "id", type: "integer" };
+const DRY_RUN: CommandArgument = {
+  name: "dryrun",
+  type: "pure-token",
+  token: "DRYRUN",
+  flags: ["optional"],
+};
+
+const CHANGE = {
+  kind: "edge",
+  answersLater: true,
+  complexity: "O(N) where N is the number of shards and slot ranges",
+  since: "0.2.0",
+  group: "ferrite",
+  needsLevel: SHARDS_LEVEL,
+  flags: ["admin", "noscript", "stale"],
+  categories: ["admin", "slow", "dangerous"],
+  keySpecs: [],
+} as const;
+
+/** FERRITE.SHARD ADD id name [name ...] */
+export const shardAdd: EdgeCommand = {
+  ...CHANGE,
+  name: "ferrite.shard|add",
+  summary: "Invites a group of nodes to join as a shard",
+  arity: -4,
+  arguments: [ID, { name: "name", type: "string", flags: ["multiple"] }],
+  run: runAdd,
+};
+
+/** FERRITE.SHARD REBALANCE [DRYRUN] */
+export const shardRebalance: EdgeCommand = {
+  ...CHANGE,
+  name: "ferrite.shard|rebalance",
+  summary: "Starts to divide the slots evenly among the shards",
+  arity: -2,
+  arguments: [DRY_RUN],
+  run: (context: LaterContext) => plan(context, null),
+};
+
+/** FERRITE.SHARD REMOVE id [DRYRUN] */
+export const shardRemove: EdgeCommand = {
+  ...CHANGE,
+  name: "ferrite.shard|remove",
+  summary: "Starts to move a shard's slots to the other shards, and then removes it",
+  arity: -3,
+  arguments: [ID, DRY_RUN],
+  run: (context: LaterContext) => {
+    const id = readId(context);
+    if (id !== null) plan(context, id);
+  },
+};
+
+/** FERRITE.SHARD CANCEL */
+export const shardCancel: EdgeCommand = {
+  ...CHANGE,
+  name: "ferrite.shard|cancel",
+  summary: "Cancels the planned moves of slots",
+  arity: 2,
+  arguments: [],
+  run: (context: LaterContext) => propose(context, { kind: "cancel" }),
+};
+
+function runAdd(context: LaterContext): void {
+  const { argv, reply } = context;
+  const id = readId(context);
+  if (id === null) return;
+  if (argv.count - 3 > INVITED_NAMES_MAX) {
+    return reply.error(`ERR an invitation can name at most ${INVITED_NAMES_MAX} nodes`);
+  }
+  const names = new Set<string>();
+  for (let at = 3; at < argv.count; at++) {
+    const name = readName(context, at);
+    if (name === null) return;
+    names.add(name);
+  }
+  propose(context, { kind: "add", id, names: [...names] });
+}
+
+/** Null after an error was replied. */
+function readId({ argv, reply }: LaterContext): number | null {
+  const text = argv.latin1(2);
+  if (/^\d{1,3}$/.test(text) && Number(text) < SHARDS_MAX) return Number(text);
+  reply.error(NOT_AN_ID);
+  return null;
+}
+
+function plan(context: LaterContext, leavingId: number | null): void {
+  const startAt = leavingId === null ? 2 : 3;
+  const options = readOptions(context, { known: { DRYRUN: "flag" }, startAt });
+  if (options === null) return;
+  if (!options.has("DRYRUN")) {
+    return propose(
+      context,
+      leavingId === null ? { kind: "rebalance" } : { kind: "remove", id: leavingId },
+    );
+  }
+  const { reply, server } = context;
+  const map = server.shards.slots.record?.map;
+  if (map === undefined) return reply.error("REFUSED this cluster is not sharded");
+  const refusal = planRefusal(map, leavingId);
+  if (refusal === null) replyMoves(reply, planRebalance(map, leavingId));
+  else reply.error(`REFUSED ${refusal}`);
+}
+
+function planRefusal(map: SlotMap, leavingId: number | null): string | null {
+  if (leavingId === FIRST_SHARD) return "the first shard cannot be removed";
+  if (leavingId !== null && shardOf(map, leavingId) === undefined) {
+    return `there is no shard ${leavingId}`;
+  }
+  return map.moves.length > 0 ? "slots are moving; wait for the end, or cancel the moves" : null;
+}
+
+function propose(context: LaterContext, change: ShardChange): void {
+  const { server, client, reply } = context;
+  const blocked = server.audit.refusal();
+  if (blocked !== null) return reply.error(blocked);
+  const users = server.access.users();
+  const user = client.user === null ? undefined : users.get(client.user);
+  if (user === undefined) return reply.error(USER_GONE);
+  const answer = answerLater(context);
+  server.shards.change(change, { userId: user.id, aclRevision: users.revision }, (errorText) => {
+    answer((later) => (errorText === null ? later.ok() : later.error(errorText)));
+  });
+}

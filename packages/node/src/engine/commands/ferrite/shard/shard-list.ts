@@ -1,0 +1,110 @@
+import { SHARDS_LEVEL } from "../../../feature-level.ts";
+import type { Reply } from "../../../resp/reply.ts";
+import type { PlannedMove, Shard } from "../../../shards/slot-map.ts";
+import type { SlotRanges } from "../../../shards/slots.ts";
+import type { EdgeCommand, EdgeContext } from "../../command.ts";
+import { replyFacts } from "../facts-reply.ts";
+
+/** FERRITE.SHARD LIST: this node's copy of the slot map, and what its own shard owns. Null in an unsharded cluster. */
+export const shardList: EdgeCommand = {
+  kind: "edge",
+  name: "ferrite.shard|list",
+  summary: "Lists the shards, their slots and the planned moves",
+  complexity: "O(N) where N is the number of nodes and slot ranges",
+  since: "0.2.0",
+  group: "ferrite",
+  arity: 2,
+  needsLevel: SHARDS_LEVEL,
+  flags: ["loading", "stale"],
+  categories: ["slow"],
+  keySpecs: [],
+  arguments: [],
+  tips: ["nondeterministic_output"],
+  run: runList,
+};
+
+function runList({ reply, server }: EdgeContext): void {
+  const { record } = server.shards.slots;
+  if (record === null) return reply.nullBulk();
+  const { map, outgoing } = record;
+  const isRunningHere = outgoing !== null && outgoing.moveId === map.moves.at(0)?.id;
+  replyFacts(
+    reply,
+    [
+      ["shard_id", record.id],
+      ["cleaning", record.cleanupIndex !== 0],
+      ["hidden_keys", record.hiddenKeys],
+      ["move_phase", isRunningHere ? outgoing.phase : null],
+      ["lineage", map.lineage],
+      ["revision", map.revision],
+      ["next_move_id", map.nextMoveId],
+      ["planned_slots", map.plannedSlots],
+      ["cancelling", map.isCancelling],
+      ["failure", map.failure],
+      ["declared_count", map.declaredCount],
+      ["removed", map.removed],
+    ],
+    3,
+  );
+  replySlots(reply, "owned_slots", record.owned);
+  reply.bulkText("shards");
+  reply.array(map.shards.length);
+  for (const shard of map.shards) replyShard(reply, shard);
+  reply.bulkText("moves");
+  replyMoves(reply, map.moves);
+}
+
+/** The moves of a dry run have no ID. */
+export function replyMoves(
+  reply: Reply,
+  moves: readonly (PlannedMove & { readonly id?: number })[],
+): void {
+  reply.array(moves.length);
+  for (const { id, from, to, slots } of moves) {
+    replyFacts(
+      reply,
+      [
+        ["id", id ?? null],
+        ["from", from],
+        ["to", to],
+      ],
+      1,
+    );
+    replySlots(reply, "slots", slots);
+  }
+}
+
+function replyShard(reply: Reply, shard: Shard): void {
+  replyFacts(
+    reply,
+    [
+      ["id", shard.id],
+      ["cluster_id", shard.clusterId],
+      ["members_index", shard.membersIndex],
+      ["invited", shard.invited],
+      ["leaving", shard.isLeaving],
+    ],
+    2,
+  );
+  replySlots(reply, "slots", shard.slots);
+  reply.bulkText("members");
+  reply.array(shard.members.length);
+  for (const { name, id, peerAddress, clientAddress } of shard.members) {
+    replyFacts(reply, [
+      ["name", name],
+      ["id", id],
+      ["peer_address", peerAddress],
+      ["client_address", clientAddress],
+    ]);
+  }
+}
+
+function replySlots(reply: Reply, name: string, ranges: SlotRanges): void {
+  reply.bulkText(name);
+  reply.array(ranges.length);
+  for (const [first, last] of ranges) {
+    reply.array(2);
+    reply.integer(first);
+    reply.integer(last);
+  }
+}

@@ -1,0 +1,50 @@
+import { SHARDS_LEVEL } from "../../../feature-level.ts";
+import type { ContainerCommand, EdgeCommand } from "../../command.ts";
+import { replyHelp } from "../../registry/help.ts";
+import { shardAdd, shardCancel, shardRebalance, shardRemove } from "./shard-changes.ts";
+import { shardList } from "./shard-list.ts";
+
+const HELP_LINES: readonly string[] = [
+  "ADD <id> <name> [<name> ...]",
+  "    Invite the group of these nodes as a shard. The first invitation turns sharding on.",
+  "CANCEL",
+  "    Drop the planned moves. Slots that have moved stay where they are.",
+  "LIST",
+  "    Return the shards, their slots and the planned moves.",
+  "REBALANCE [DRYRUN]",
+  "    Start to divide the slots evenly among the shards. DRYRUN only returns the moves.",
+  "REMOVE <id> [DRYRUN]",
+  "    Start to move a shard's slots to the others, then remove it. DRYRUN only returns the moves.",
+];
+
+const shardHelp: EdgeCommand = {
+  kind: "edge",
+  name: "ferrite.shard|help",
+  summary: "Returns help text for the subcommands",
+  complexity: "O(1)",
+  since: "0.2.0",
+  group: "ferrite",
+  arity: 2,
+  needsLevel: SHARDS_LEVEL,
+  flags: ["loading", "stale"],
+  categories: ["slow"],
+  keySpecs: [],
+  arguments: [],
+  run: (context) => replyHelp(context, "FERRITE.SHARD", HELP_LINES),
+};
+
+export const ferriteShard: ContainerCommand = {
+  kind: "container",
+  name: "ferrite.shard",
+  summary: "A container for commands about the shards of the cluster",
+  complexity: "Depends on the subcommand",
+  since: "0.2.0",
+  group: "ferrite",
+  arity: -2,
+  needsLevel: SHARDS_LEVEL,
+  flags: [],
+  categories: ["slow"],
+  keySpecs: [],
+  arguments: [],
+  subcommands: [shardAdd, shardCancel, shardHelp, shardList, shardRebalance, shardRemove],
+};

@@ -1,0 +1,117 @@
+import { beforeEach, describe, expect, it } from "vitest";
+import { INVITED_NAMES_MAX } from "../../../src/engine/commands/ferrite/shard/shard-changes.ts";
+import { NO_SHARDS } from "../../../src/engine/commands/views/shards-view.ts";
+import { ShardState } from "../../../src/engine/shards/shard-state.ts";
+import type { Shard, ShardChange, SlotMove } from "../../../src/engine/shards/slot-map.ts";
+import type { SlotRanges } from "../../../src/engine/shards/slots.ts";
+import type { RawClient } from "../../server/redis/support/raw-client.ts";
+import { startTestServer } from "../../server/redis/support/test-server.ts";
+
+let client: RawClient;
+let slots: ShardState;
+let changes: ShardChange[];
+let refusal: string | null;
+
+beforeEach(async () => {
+  slots = new ShardState();
+  changes = [];
+  refusal = null;
+  const test = await startTestServer({
+    shards: {
+      ...NO_SHARDS,
+      slots,
+      change: (change, _actor, done) => {
+        changes.push(change);
+        setImmediate(done, refusal);
+      },
+    },
+  });
+  client = await test.connect();
+});
+
+function shard(id: number, ranges: SlotRanges): Shard {
+  const rest = { members: [], membersIndex: 1, invited: [], isLeaving: false };
+  return { id, clusterId: `c${id}`, slots: ranges, ...rest };
+}
+
+/** The first shard has 1,000 slots too many. */
+function becomeSharded(moves: readonly SlotMove[] = []): void {
+  slots.restore({
+    id: 0,
+    clusterId: "c0",
+    map: {
+      lineage: "c0",
+      revision: 3,
+      shards: [shard(0, [[0, 9191]]), shard(1, [[9192, 16_383]])],
+      moves,
+      nextMoveId: 2,
+      plannedSlots: 0,
+      isCancelling: false,
+      failure: null,
+      declaredCount: 2,
+      removed: [],
+    },
+    definitionsRevision: 0,
+    owned: [[0, 9191]],
+    outgoing: null,
+    incoming: null,
+    cleanupIndex: 0,
+    hiddenKeys: 0,
+  });
+}
+
+/** The strings and numbers of a reply. */
+async function ask(...words: string[]): Promise<string> {
+  const lines = (await client.ask("FERRITE.SHARD", ...words)).trimEnd().split("\r\n");
+  return lines.filter((line) => !/^[*$]\d/.test(line)).join(" ");
+}
+
+describe("FERRITE.SHARD", () => {
+  it.each([
+    [["ADD", "1", "a", "b", "a"], { kind: "add", id: 1, names: ["a", "b"] }],
+    [["rebalance"], { kind: "rebalance" }],
+    [["REMOVE", "255"], { kind: "remove", id: 255 }],
+    [["CANCEL"], { kind: "cancel" }],
+  ])("%j asks the first shard and replies with its decision", async (words, change) => {
+    expect(await ask(...words)).toBe("+OK");
+    refusal = "REFUSED not now";
+    expect(await ask(...words)).toBe("-REFUSED not now");
+    expect(changes).toEqual([change, change]);
+  });
+
+  it.each([
+    [["ADD", "256", "a"], "shard ID"],
+    [["ADD", "-1", "a"], "shard ID"],
+    [["ADD", "1", "a b"], "printable"],
+    [["ADD", "1", ...Array.from({ length: INVITED_NAMES_MAX + 1 }, (_, n) => `n${n}`)], "at most"],
+    [["REBALANCE", "DRY"], "syntax"],
+    [["REMOVE", "1", "DRYRUN", "DRYRUN"], "syntax"],
+    [["REMOVE", "0", "DRYRUN"], "first shard"],
+    [["REMOVE", "2", "DRYRUN"], "no shard 2"],
+  ])("refuses bad request %# and changes nothing", async (words, reason) => {
+    becomeSharded();
+    expect(await ask(...words)).toMatch(new RegExp(`^-.*${reason}`));
+    expect(changes).toEqual([]);
+  });
+
+  it("returns the moves of a dry run, unless slots are moving or there are no shards", async () => {
+    expect(await ask("REBALANCE", "DRYRUN")).toContain("not sharded");
+    becomeSharded();
+    expect(await ask("REBALANCE", "DRYRUN")).toBe("id $-1 from :0 to :1 slots :8192 :9191");
+    expect(await ask("REMOVE", "1", "DRYRUN")).toContain("from :1 to :0 slots :15360 :16383");
+    becomeSharded([{ id: 1, from: 0, to: 1, slots: [[5, 5]] }]);
+    expect(await ask("REBALANCE", "DRYRUN")).toContain("moving");
+    expect(changes).toEqual([]);
+  });
+
+  it("lists the map and this node's own slots, or nothing in an unsharded cluster", async () => {
+    expect(await ask("LIST")).toBe("$-1");
+    expect(await client.ask("FERRITE.STATUS")).not.toContain("shard_id");
+    becomeSharded([{ id: 1, from: 0, to: 1, slots: [[5, 5]] }]);
+    const list = await ask("LIST");
+    expect(list).toContain("shard_id :0 cleaning :0");
+    expect(list).toContain("owned_slots :0 :9191 shards id :0 cluster_id c0");
+    expect(list).toContain("moves id :1 from :0 to :1 slots :5 :5");
+    expect(await client.ask("FERRITE.STATUS")).toContain("shard_id\r\n:0");
+  });
+});
