@@ -45,6 +45,12 @@ export interface PeerLimits {
   readonly searchDelayMaxMs: number;
   /** Addresses of the seeds that are asked at the same time. */
   readonly inquiriesMax: number;
+  /** A link to another shard is closed, and its requests fail, when the other node has sent nothing for this long. */
+  readonly shardSilenceMs: number;
+  /** A link between shards is closed after this time without a request. */
+  readonly shardIdleMs: number;
+  /** Nodes of other shards that may have a link to this node; more are refused. */
+  readonly shardLinksMax: number;
   /** The same complaint is logged at most once in this time. */
   readonly repeatedLogIntervalMs: number;
 }
@@ -67,6 +73,9 @@ export const DEFAULT_PEER_LIMITS: PeerLimits = {
   searchDelayMinMs: 100,
   searchDelayMaxMs: 5000,
   inquiriesMax: 8,
+  shardSilenceMs: 4000,
+  shardIdleMs: 60_000,
+  shardLinksMax: 4096,
   repeatedLogIntervalMs: 5000,
 };
 

@@ -19,6 +19,7 @@ import type {
 } from "../../engine/membership/membership-ports.ts";
 import type { ProbeContact, ProbeKey, ProbeLinks } from "../../engine/membership/probe-links.ts";
 import type { PeerPayload, Transport, TransportEvents } from "../replica/transport.ts";
+import type { ShardLinks } from "../shards/shard-links.ts";
 import type { PeerRefusalReason } from "./connection-refusal.ts";
 import { createPeerCounters } from "./counters.ts";
 import type { PeerCounters } from "./counters.ts";
@@ -42,6 +43,7 @@ import { PeerGate } from "./handshake/peer-gate.ts";
 import { PeerLinks } from "./peers/peer-links.ts";
 import { systemPeerClock } from "./ports.ts";
 import type { PeerPorts } from "./ports.ts";
+import { NO_SHARD_LINKS, TlsShardLinks } from "./shards/tls-shard-links.ts";
 
 export class PeerNetwork implements Transport, MemberLinks, GossipIntroductions, ProbeLinks {
   readonly counters: PeerCounters = createPeerCounters();
@@ -64,6 +66,7 @@ export class PeerNetwork implements Transport, MemberLinks, GossipIntroductions,
   readonly #unflushed: PeerLink[] = [];
   readonly #gate: PeerGate | null;
   readonly #links: PeerLinks;
+  readonly #shardLinks: TlsShardLinks | null;
   #announce: string;
   #active = false;
   #stopped = false;
@@ -113,6 +116,7 @@ export class PeerNetwork implements Transport, MemberLinks, GossipIntroductions,
       ports: this.#ports,
       events,
       gate: this.#gate,
+      shardLinks: () => this.#shardLinks,
       formation: () => this.#formation,
       currentHello: () => this.#currentHello(),
       isOutside: () =>
@@ -132,6 +136,16 @@ export class PeerNetwork implements Transport, MemberLinks, GossipIntroductions,
         this.#wasRemoved(text);
       },
     });
+    this.#shardLinks =
+      this.#gate &&
+      new TlsShardLinks({
+        selfName: identity.name,
+        clusterToken: options.clusterToken,
+        joinToken: () => options.discovery?.joinToken() ?? "",
+        gate: this.#gate,
+        services: this.#services,
+        refusals: this.#links.refusals,
+      });
     this.#formation = new Formation(options, () => this.#self(), this.#ports, {
       announce: () => {
         this.#links.announceHello();
@@ -275,6 +289,11 @@ export class PeerNetwork implements Transport, MemberLinks, GossipIntroductions,
     this.#links.review();
   }
 
+  /** Requests to and from nodes of other shards. */
+  get shards(): ShardLinks {
+    return this.#shardLinks ?? NO_SHARD_LINKS;
+  }
+
   /** host:port that other nodes dial. */
   get address(): string {
     return this.#announce;
@@ -358,6 +377,7 @@ export class PeerNetwork implements Transport, MemberLinks, GossipIntroductions,
     this.#active = false;
     this.#cancelAsking();
     this.#formation.stop();
+    this.#shardLinks?.stop();
     await this.#links.close();
   }
 

@@ -23,6 +23,7 @@ import { PeerNetwork } from "../../../cluster/transport/network.ts";
 import type { PeerPolicy } from "../../../cluster/transport/options.ts";
 import type { PeerMetricsSource } from "../../../diagnostics/metrics/peer-metrics.ts";
 import type { Transport, TransportEvents } from "../../../cluster/replica/transport.ts";
+import type { ShardLinks } from "../../../cluster/shards/shard-links.ts";
 import { FERRITE_VERSION } from "../../../engine/commands/ferrite-version.ts";
 import { loadGenesis, persistGenesis } from "../identity/genesis-file.ts";
 import { checkGenesisFits } from "../identity/settings-fit.ts";
@@ -46,6 +47,8 @@ export interface ClusterLinks {
   /** Who may gossip, and with which key. */
   readonly gossip: GossipIntroductions;
   readonly probes: ProbeLinks;
+  /** Requests to and from nodes of other shards. */
+  readonly shards: ShardLinks;
   readonly sentinelPortsOf: PeerNetwork["sentinelPortsOf"];
   /** The policy has changed. */
   reviewLinks(): void;
@@ -138,6 +141,7 @@ export async function joinCluster(options: JoinClusterOptions): Promise<ClusterL
       members: network,
       gossip: network,
       probes: network,
+      shards: network.shards,
       sentinelPortsOf: (id) => network.sentinelPortsOf(id),
       listenHost: listen.host,
       reviewLinks: () => network.reviewLinks(),

@@ -26,6 +26,8 @@ interface DialTarget {
   readonly address: string;
   /** For the TCP connection alone; null: there is time until the handshake has to be done. */
   readonly connectTimeoutMs: number | null;
+  /** The ALPN protocol to offer. */
+  readonly protocol?: string;
 }
 
 /** Told once, and not at all after `cancel`. */
@@ -73,12 +75,13 @@ export class DialAttempt {
   }
 
   #connect(host: string, port: number): void {
-    const { name } = this.#target;
+    const { name, protocol } = this.#target;
     const socket = connect({
       host,
       port,
       secureContext: this.#gate.secureContext(),
       ...(name !== null && isIP(name) === 0 ? { servername: name } : {}),
+      ...(protocol === undefined ? {} : { ALPNProtocols: [protocol] }),
       // The gate judges: it knows the reason, and has the certificate for the trail.
       rejectUnauthorized: false,
       checkServerIdentity: () => undefined,

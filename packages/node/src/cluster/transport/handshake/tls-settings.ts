@@ -9,6 +9,9 @@ import type { LoadedCredentials } from "../../../platform/tls/live-credentials.t
  */
 const CIPHERS = "TLS_AES_128_GCM_SHA256:TLS_AES_256_GCM_SHA384:TLS_CHACHA20_POLY1305_SHA256";
 
+/** The ALPN name of a link between two shards. Members of one group negotiate no protocol. */
+export const SHARD_PROTOCOL = "ferrite-shard/1";
+
 /** What TLS is made with from one generation of certificates. */
 export function secureContextOptions(credentials: LoadedCredentials): SecureContextOptions {
   return {

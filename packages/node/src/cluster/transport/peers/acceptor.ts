@@ -16,7 +16,8 @@ import type { ConnectionRefusal } from "../connection-refusal.ts";
 import { PeerError } from "../errors.ts";
 import { PeerLink } from "../link/link.ts";
 import type { LinkHandlers, LinkServices } from "../link/link.ts";
-import type { PeerGate } from "../handshake/peer-gate.ts";
+import type { LinkCertificates, PeerGate } from "../handshake/peer-gate.ts";
+import { SHARD_PROTOCOL } from "../handshake/tls-settings.ts";
 
 export interface AcceptorHandlers extends LinkHandlers {
   /** A connection that did not become a link, and not because this node refused it. */
@@ -27,6 +28,8 @@ export interface AcceptorHandlers extends LinkHandlers {
     refusal: ConnectionRefusal,
     certificate: X509Certificate | null,
   ): void;
+  /** Takes over a connection from another shard. It counts as a stranger until `onAuthenticated` is called. */
+  onShardLink(socket: TLSSocket, certificates: LinkCertificates, onAuthenticated: () => void): void;
 }
 
 export class PeerAcceptor {
@@ -37,6 +40,8 @@ export class PeerAcceptor {
   readonly #tcp: TcpServer;
   readonly #connections = new Set<Socket>();
   readonly #links = new Set<PeerLink>();
+  /** Authenticated links from other shards, by remote address. */
+  readonly #shardLinks = new Set<string>();
   #openLinks = 0;
 
   constructor(gate: PeerGate, services: LinkServices, handlers: AcceptorHandlers) {
@@ -46,6 +51,7 @@ export class PeerAcceptor {
     this.#tls = createTlsServer({
       ...gate.serverOptions(),
       requestCert: true,
+      ALPNProtocols: [SHARD_PROTOCOL],
       // The gate judges: it knows the reason, and has the certificate for the trail.
       rejectUnauthorized: false,
       handshakeTimeout: services.limits.handshakeTimeoutMs,
@@ -128,7 +134,8 @@ export class PeerAcceptor {
 
   #accepted(socket: Socket): void {
     const { counters, limits } = this.#services;
-    if (this.#connections.size - this.#openLinks >= limits.pendingHandshakesMax) {
+    const strangers = this.#connections.size - this.#openLinks - this.#shardLinks.size;
+    if (strangers >= limits.pendingHandshakesMax) {
       counters.handshakesRefused++;
       const ended = this.#displacedBy(socket) ?? socket;
       this.#connections.delete(ended);
@@ -148,9 +155,8 @@ export class PeerAcceptor {
    * every member out that has to connect anew.
    */
   #displacedBy(newcomer: Socket): Socket | null {
-    const open = new Set(
-      [...this.#links].filter((link) => link.wasOpen).map((link) => link.remote),
-    );
+    const members = [...this.#links].filter((link) => link.wasOpen).map((link) => link.remote);
+    const open = new Set([...members, ...this.#shardLinks]);
     const strangers = [...this.#connections].filter((socket) => !open.has(remoteOf(socket)));
     const byAddress = Map.groupBy(strangers, (socket) => addressGroup(socket.remoteAddress));
     const ownCount = byAddress.get(addressGroup(newcomer.remoteAddress))?.length ?? 0;
@@ -166,6 +172,13 @@ export class PeerAcceptor {
       socket.on("error", () => undefined);
       socket.destroy();
       this.#handlers.onConnectionRefused(remote, judged.refusal, judged.certificate);
+      return;
+    }
+    if (socket.alpnProtocol === SHARD_PROTOCOL) {
+      this.#handlers.onShardLink(socket, judged.certificates, () => {
+        this.#shardLinks.add(remote);
+        socket.once("close", () => this.#shardLinks.delete(remote));
+      });
       return;
     }
     const options = { certificates: judged.certificates, receivesPayload: true };

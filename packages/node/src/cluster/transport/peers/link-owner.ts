@@ -1,4 +1,5 @@
 /** What the links need of the network they belong to. */
+import type { TLSSocket } from "node:tls";
 import type { NodeId } from "@ferrite/raft";
 import type { PeerNetworkOptions } from "../options.ts";
 import type { NodeIdentity } from "../../../engine/membership/member.ts";
@@ -6,11 +7,17 @@ import type { DialTargets } from "../dialing/dial-targets.ts";
 import type { LinkServices } from "../link/link.ts";
 import type { PeerPorts } from "../ports.ts";
 import type { TransportEvents } from "../../replica/transport.ts";
-import type { PeerGate } from "../handshake/peer-gate.ts";
+import type { LinkCertificates, PeerGate } from "../handshake/peer-gate.ts";
 import type { Formation } from "../bootstrap/formation.ts";
 import type { Hello } from "../codec/hello.ts";
 import type { JoinRequest } from "../../../engine/membership/membership-ports.ts";
 import type { ProbeKey } from "../../../engine/membership/probe-links.ts";
+
+/** The links to other shards use the same port and certificates as those to members. */
+interface ShardLinkOwner {
+  accept(socket: TLSSocket, certificates: LinkCertificates, onAuthenticated: () => void): void;
+  review(): void;
+}
 
 export interface LinkOwner {
   readonly options: PeerNetworkOptions;
@@ -22,6 +29,8 @@ export interface LinkOwner {
   readonly events: TransportEvents;
   /** Null without certificates: then there is nobody to talk to. */
   readonly gate: PeerGate | null;
+  /** Null without certificates. */
+  shardLinks(): ShardLinkOwner | null;
   formation(): Formation;
   currentHello(): Hello;
   /** Is this node in no cluster, or in one that does not list it yet? */

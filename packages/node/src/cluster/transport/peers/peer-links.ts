@@ -96,6 +96,7 @@ export class PeerLinks {
       onConnectionRefused: (remote, refusal, certificate) => {
         this.refusals.tell(refusal, { side: "accepted", remote, peer: null, certificate });
       },
+      onShardLink: (...accepted) => this.#owner.shardLinks()?.accept(...accepted),
     });
     const opened = await this.#acceptor.listen(address.host, address.port);
     this.#endListening = gate.onChange((now, change) => {
@@ -113,6 +114,7 @@ export class PeerLinks {
 
   /** The policy has changed: links that it does not allow any more are ended. */
   review(): void {
+    this.#owner.shardLinks()?.review();
     this.#watch?.review();
     this.#watch?.look();
   }
@@ -365,8 +367,8 @@ export class PeerLinks {
       "The certificates for peers have changed",
     );
     if (change.identity) this.announceHello();
-    if (change.trust || change.revocations) this.#watch?.review();
-    this.#watch?.look();
+    if (change.trust || change.revocations) this.review();
+    else this.#watch?.look();
   }
 
   /** A certificate is not good any more: nothing is taken from the peer and nothing sent to it from here on. */

@@ -1,0 +1,296 @@
+/** Requests between nodes of different shards, over real TLS. */
+import { once } from "node:events";
+import { readFileSync } from "node:fs";
+import { connect } from "node:tls";
+import type { TLSSocket } from "node:tls";
+import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
+import { createAuthority, issueNodeCertificate } from "../../../packages/cli/src/certs/index.ts";
+import type { LinkedNode } from "../../../packages/node/src/cluster/shards/shard-links.ts";
+import { SHARD_PROTOCOL } from "../../../packages/node/src/cluster/transport/handshake/tls-settings.ts";
+import {
+  encodeMessage,
+  HELLO_BYTES_MAX,
+} from "../../../packages/node/src/cluster/transport/shards/shard-socket.ts";
+import type { CallOutcome } from "../../../packages/node/src/engine/commands/views/shards-view.ts";
+import type { TlsFiles } from "../../../packages/node/src/platform/tls/source.ts";
+import { withList, writeList, writeOwn } from "./changing-files.ts";
+import { PeerRoom } from "./peer-fixture.ts";
+import type { NodeChanges, TestNode } from "./peer-fixture.ts";
+import { TcpProxy } from "./tcp-proxy.ts";
+
+const FRAME_BYTES = 128 * 1024;
+let room: PeerRoom;
+let heard: { readonly body: unknown; readonly from: LinkedNode }[];
+
+beforeEach(() => {
+  room = new PeerRoom();
+  heard = [];
+});
+afterEach(() => {
+  vi.useRealTimers();
+  return room.close();
+});
+
+/** A group of one. It echoes a body, except that it ignores "ignore" and replies to a number with so many bytes. */
+async function start(name: string, changes: NodeChanges = {}, files?: TlsFiles): Promise<TestNode> {
+  const node = await room.node(name, files ?? (await room.nodeFiles(name)), {}, changes);
+  await node.network.start();
+  node.network.shards.listen(({ body }, from, reply) => {
+    heard.push({ body, from });
+    room.happenings.happened();
+    if (body === "ignore") return;
+    reply({ ok: true, body: typeof body === "number" ? Buffer.alloc(body) : body });
+  });
+  return node;
+}
+
+function ask(
+  from: TestNode,
+  to: TestNode,
+  body: unknown,
+  { name = to.identity.name, peerAddress = to.network.address, timeoutMs = 20_000 } = {},
+): Promise<CallOutcome> {
+  const request = { kind: "test", shardId: 1, clusterId: "one", to: null, body };
+  return new Promise((done) => {
+    from.network.shards.send({ name, peerAddress }, request, timeoutMs, done);
+  });
+}
+
+function failure(text: RegExp, isSent: boolean): unknown {
+  return { ok: false, errorText: expect.stringMatching(text), isSent };
+}
+
+function withJoinToken(joinToken: () => string): NodeChanges {
+  return { discovery: { founders: null, seeds: null, joinToken } };
+}
+
+async function rawLink(to: TestNode, files: TlsFiles): Promise<TLSSocket> {
+  const socket = connect({
+    host: "127.0.0.1",
+    port: Number(to.network.address.split(":")[1]),
+    servername: to.identity.name,
+    ca: readFileSync(files.caFile!),
+    cert: readFileSync(files.certFile),
+    key: readFileSync(files.keyFile),
+    ALPNProtocols: [SHARD_PROTOCOL],
+  });
+  socket.on("error", () => undefined).resume();
+  await once(socket, "secureConnect");
+  return socket;
+}
+
+function framed(message: Buffer, length = message.length): Buffer {
+  const header = Buffer.alloc(4);
+  header.writeUInt32BE(length);
+  return Buffer.concat([header, message]);
+}
+
+describe("requests between shards", () => {
+  it("arrive in order on one link, with their bytes and the sender's name", async () => {
+    const [a, b] = [await start("a"), await start("b")];
+    const bodies = Array.from({ length: 200 }, (_, i) => ({ i, bytes: Buffer.alloc(i * 300, i) }));
+    const outcomes = await Promise.all(bodies.map((body) => ask(a, b, body)));
+    const digest = (body: unknown): string => {
+      const { i, bytes } = body as (typeof bodies)[number];
+      return `${i} ${bytes.toString("latin1")}`;
+    };
+    expect(heard.map(({ body }) => digest(body))).toEqual(bodies.map(digest));
+    expect(outcomes.map((each) => each.ok && digest(each.body))).toEqual(bodies.map(digest));
+    expect(heard[0]!.from).toEqual({ name: "a", hasJoinToken: false });
+    expect(a.network.counters.dials).toBe(1);
+  });
+
+  it("show the join token only if both nodes have the same one now", async () => {
+    let token = "secret";
+    const b = await start(
+      "b",
+      withJoinToken(() => token),
+    );
+    const a = await start(
+      "a",
+      withJoinToken(() => "secret"),
+    );
+    await ask(a, b, "right");
+    await ask(
+      await start(
+        "c",
+        withJoinToken(() => "guess"),
+      ),
+      b,
+      "wrong",
+    );
+    token = "";
+    await ask(a, b, "withdrawn");
+    expect(heard.map(({ from }) => from.hasJoinToken)).toEqual([true, false, false]);
+  });
+
+  it("fail after their timeout, and the link goes on", async () => {
+    const [a, b] = [await start("a"), await start("b")];
+    await ask(a, b, "open");
+    expect(await ask(a, b, "ignore", { timeoutMs: 20 })).toEqual(
+      failure(/^CLUSTERDOWN .* no reply within 20 ms/, true),
+    );
+    expect(await ask(a, b, "next")).toEqual({ ok: true, body: "next" });
+    expect(a.network.counters.dials).toBe(1);
+  });
+
+  it("are not sent without certificates, to a node that does not listen, or to one that has stopped", async () => {
+    const a = await start("a");
+    const b = await room.node("b", await room.nodeFiles("b"), {});
+    await b.network.start();
+    expect(await ask(await room.node("c", null, {}), a, "x")).toEqual(
+      failure(/^CLUSTERDOWN .*no peer certificates/, false),
+    );
+    expect(await ask(a, b, "x")).toEqual(failure(/^CLUSTERDOWN .*does not serve/, false));
+    await b.network.stop();
+    expect(await ask(await start("d"), b, "x")).toEqual(failure(/ECONNREFUSED/, false));
+  });
+
+  it("fail long before their timeout when the other node falls silent", async () => {
+    const [a, b] = [await start("a", { limits: { shardSilenceMs: 500 } }), await start("b")];
+    const proxy = await TcpProxy.to(b.network.address);
+    const route = { peerAddress: proxy.address, timeoutMs: 600_000 };
+    await ask(a, b, "open", route);
+    proxy.hold();
+    expect(await ask(a, b, "lost", route)).toEqual(failure(/silent for 500 ms/, true));
+    await proxy.close();
+  });
+
+  it("are refused above the frame limit, as are replies, and so is a full queue", async () => {
+    const limits = { frameBytesMax: FRAME_BYTES, queueBytesMax: 1000 };
+    const [a, b] = [await start("a", { limits }), await start("b", { limits })];
+    const tooLarge = /exceeds peer-frame-bytes-max/;
+    expect(await ask(a, b, Buffer.alloc(FRAME_BYTES))).toEqual(failure(tooLarge, false));
+    expect(await ask(a, b, FRAME_BYTES)).toEqual(failure(tooLarge, true));
+    const requests = await Promise.all([ask(a, b, Buffer.alloc(1000)), ask(a, b, "x")]);
+    expect(requests).toMatchObject([{ ok: true }, failure(/too many bytes are queued/, false)]);
+    const c = await start("c");
+    const replies = await Promise.all(Array.from({ length: 20 }, () => ask(c, b, 1000)));
+    expect(replies).toContainEqual(failure(/too many replies are queued/, true));
+    expect(await ask(c, b, Buffer.alloc(FRAME_BYTES))).toMatchObject({ ok: false });
+    expect((await b.refused("badFrame")).text).toMatch(/exceeds the limit of 131072/);
+  });
+
+  it("use a new link after an idle time or a certificate renewal", async () => {
+    const files = await room.nodeFiles("b");
+    const b = await start("b", {}, files);
+    const [a, c] = [await start("a", { limits: { shardIdleMs: 1 } }), await start("c")];
+    await Promise.all([ask(a, b, "first"), ask(c, b, "first")]);
+    writeOwn(files, await issueNodeCertificate(await room.authority(), { name: "b" }));
+    const dialsAfterRequest = (node: TestNode) => async (): Promise<number> => {
+      expect(await ask(node, b, "next")).toMatchObject({ ok: true });
+      return node.network.counters.dials;
+    };
+    await expect.poll(dialsAfterRequest(a), { timeout: 10_000 }).toBe(2);
+    expect(c.network.counters.dials).toBe(1);
+    await b.reload();
+    await expect.poll(dialsAfterRequest(c), { timeout: 10_000 }).toBe(2);
+  });
+});
+
+describe("a link between shards is refused", () => {
+  afterEach(() => {
+    expect(heard.filter(({ body }) => body === "refused")).toEqual([]);
+  });
+
+  it("S31: if the dialed node has the certificate of another", async () => {
+    const [a, b] = [await start("a"), await start("b")];
+    expect(await ask(a, b, "refused", { name: "c" })).toEqual(failure(/^CLUSTERDOWN/, false));
+    expect(await a.refused("wrongIdentity")).toMatchObject({ side: "dialed", peer: "c" });
+  });
+
+  it("S31: if the dialer claims the name of another", async () => {
+    const b = await start("b");
+    const a = await start("a", { identity: { id: crypto.randomUUID(), name: "c" } });
+    expect(await ask(a, b, "refused")).toEqual(failure(/it refused the link/, false));
+    expect(await b.refused("wrongIdentity")).toMatchObject({ side: "accepted", peer: "c" });
+  });
+
+  it("if two nodes have one name", async () => {
+    const pair = await issueNodeCertificate(await room.authority(), { name: "a" });
+    const twin = await start("a", {}, await room.files("twin", pair));
+    expect(await ask(twin, await start("a"), "refused")).toEqual(failure(/must be unique/, false));
+  });
+
+  it("S31: by either side if the certificate is from another CA", async () => {
+    const other = await createAuthority();
+    const files = await room.files("c", await issueNodeCertificate(other, { name: "c" }), other);
+    const [b, c] = [await start("b"), await start("c", {}, files)];
+    expect(await ask(b, c, "refused")).toEqual(failure(/^CLUSTERDOWN/, false));
+    await rawLink(b, { ...files, caFile: (await room.nodeFiles("d")).caFile });
+    await room.happenings.until(() => b.refusals.length === 2);
+    expect(b.refusals).toMatchObject([
+      { reason: "untrusted", side: "dialed" },
+      { reason: "untrusted", side: "accepted" },
+    ]);
+  });
+
+  it.each(["other", ""])("with the cluster token %j", async (clusterToken) => {
+    const [a, b] = [await start("a", { clusterToken }), await start("b")];
+    expect(await ask(a, b, "refused")).toEqual(failure(/cluster tokens .* differ/, false));
+    expect(b.network.refusals.wrongToken).toBe(1);
+  });
+
+  it("S34: in both directions, even if it is open, once the certificate is revoked", async () => {
+    const authority = await room.authority();
+    const pair = await issueNodeCertificate(authority, { name: "a" });
+    const files = await withList(room.directory, await room.nodeFiles("b"), authority);
+    const [a, b] = [await start("a", {}, await room.files("a", pair)), await start("b", {}, files)];
+    const waiting = Promise.all([ask(a, b, "ignore"), ask(b, a, "ignore")]);
+    await room.happenings.until(() => heard.length === 2);
+    await writeList(files, authority, [pair]);
+    await b.reload();
+    expect(await waiting).toEqual([failure(/^CLUSTERDOWN/, true), failure(/revoked/, true)]);
+    expect(await ask(a, b, "refused")).toEqual(failure(/^CLUSTERDOWN/, false));
+    expect(b.network.refusals.revoked).toBe(3);
+  });
+
+  it("even if it is open, once peer-allowed-san excludes the node", async () => {
+    let allowedSan = ["*.example.org"];
+    const policy = () => ({ allowedSan, closeExpired: true });
+    const pair = await issueNodeCertificate(await room.authority(), { name: "pod.example.org" });
+    const a = await start("a", { policy }, await room.files("a", pair));
+    const b = await start("b", { policy });
+    const waiting = ask(a, b, "ignore");
+    await room.happenings.until(() => heard.length === 1);
+    allowedSan = [];
+    b.network.reviewLinks();
+    expect(b.network.refusals.wrongIdentity).toBe(1);
+    expect(await waiting).toEqual(failure(/^CLUSTERDOWN/, true));
+  });
+
+  it("S33: even if it is open, once the certificate expires", async () => {
+    const b = await start("b");
+    const a = await start("a");
+    const waiting = ask(a, b, "ignore");
+    await room.happenings.until(() => heard.length === 1);
+    vi.useFakeTimers({ toFake: ["Date"], now: Date.now() + 10 * 366 * 86_400_000 });
+    expect(await waiting).toEqual(failure(/^CLUSTERDOWN/, true));
+    expect(a.network.refusals.expired + b.network.refusals.expired).toBeGreaterThan(0);
+  });
+
+  it("beyond the limit of links, which do not count as pending handshakes", async () => {
+    const b = await start("b", { limits: { shardLinksMax: 2, pendingHandshakesMax: 1 } });
+    expect(await ask(await start("a"), b, "x")).toMatchObject({ ok: true });
+    expect(await ask(await start("c"), b, "x")).toMatchObject({ ok: true });
+    expect(await ask(await start("d"), b, "refused")).toMatchObject({ ok: false, isSent: false });
+    await b.refused("tooManyAsking");
+  });
+
+  it.each([
+    ["an oversized hello", framed(Buffer.alloc(0), HELLO_BYTES_MAX + 1), "badFrame"],
+    ["an empty frame", framed(Buffer.alloc(0)), "badFrame"],
+    ["truncated MessagePack", framed(Buffer.from([0xdd, 0xff, 0xff, 0xff, 0xff])), "badFrame"],
+    ["a request first", framed(encodeMessage([2, 0, "k", 1, "c", null, "refused"])), "badFrame"],
+    ["a false proof", framed(encodeMessage([0, "a", "0".repeat(64), null])), "wrongToken"],
+    ["silence", Buffer.alloc(0), "handshakeTimeout"],
+  ] as const)("after %s", async (_what, bytes, reason) => {
+    const limits = reason === "handshakeTimeout" ? { handshakeTimeoutMs: 1000 } : {};
+    const b = await start("b", { limits });
+    const socket = await rawLink(b, await room.nodeFiles("a"));
+    const closed = new Promise((resolve) => socket.once("close", resolve));
+    socket.write(bytes);
+    await closed;
+    expect(b.refusals).toMatchObject([{ reason, side: "accepted" }]);
+  });
+});
