@@ -26,6 +26,7 @@ import { Readiness } from "../../cluster/replica/readiness.ts";
 import { DEFAULT_USER_NAME } from "../../security/authentication/protected-mode.ts";
 import { RECOVERY_POLL_INTERVAL_MS } from "../../security/user-recovery/recovery-service.ts";
 import { systemClock } from "../../server/redis/clock.ts";
+import { serveGatheredReads } from "../../server/redis/dispatch/gathered-read.ts";
 import { RespServer } from "../../server/redis/server.ts";
 import { placesProblem } from "./wiring/client-places.ts";
 import { clientTls } from "./wiring/client-tls.ts";
@@ -42,6 +43,7 @@ import { CERTIFICATE_FIELDS, type NodeCertificates } from "./wiring/node-certifi
 import { createCheckup } from "./wiring/node-checkup.ts";
 import { createGossip } from "./wiring/node-gossip.ts";
 import { startHttp } from "./wiring/node-http.ts";
+import { serveAnswerParts } from "./wiring/semantic-cache-backend.ts";
 import type { RunningReplica } from "./boot/open-replica.ts";
 import type { Parts } from "./shutdown/parts.ts";
 import type { StartProgress } from "./boot/start-progress.ts";
@@ -174,7 +176,14 @@ export async function serveNode(core: NodeCore, parts: Parts): Promise<ServedNod
   });
   running.onDelay((cause, tookMs) => server.watch.delayed(cause, tookMs));
   followSettings(core, { server, access });
-  const answers: AnswerIndex = new AnswerIndex({ state: view, news: server.keyEvents, logger });
+  serveGatheredReads(server, table);
+  const answers: AnswerIndex = new AnswerIndex({
+    state: view,
+    shards: server.shards,
+    news: server.keyEvents,
+    logger,
+  });
+  serveAnswerParts(server, answers);
   parts.add("semantic cache index", () => answers.close());
   parts.add("return of popped elements", async () => {
     if (await elementsGoBack(running.replica)) return;

@@ -15,13 +15,14 @@ import {
   SLOT_COUNT,
   type SlotRanges,
 } from "../../engine/shards/slots.ts";
+import { eventLoop } from "../../platform/os/event-loop.ts";
 
 /** How long a query is repeated. That outlasts a shard's failover and the pause of a move. */
 export const QUERY_RETRY_MS = 5000;
 const RETRY_DELAY_MS_MIN = 5;
 const RETRY_DELAY_MS_MAX = 250;
 /** Errors after which another node of the shard, or the same one a little later, may reply. */
-const UNAVAILABLE = /^(?:CLUSTERDOWN|LOADING) /;
+export const UNAVAILABLE: RegExp = /^(?:CLUSTERDOWN|LOADING) /;
 
 export interface QueryPorts {
   readonly shards: Pick<ShardsView, "slots" | "calls">;
@@ -41,6 +42,17 @@ export interface ShardPart {
 export type QueryOutcome =
   | { readonly ok: true; readonly parts: readonly ShardPart[] }
   | { readonly ok: false; readonly errorText: string };
+
+/** With the machine's timers. */
+export function queryPorts(shards: QueryPorts["shards"]): QueryPorts {
+  return {
+    shards,
+    after: (delayMs, run) => {
+      const timer = eventLoop.after(delayMs, run);
+      return () => timer.close();
+    },
+  };
+}
 
 /** A handler's reply. Call it in the synchronous step that computed `body`, which must leave out hidden keys. */
 export function shardPart(slots: SlotOwnership, body: unknown): CallOutcome {

@@ -396,6 +396,15 @@ export interface ReadCommand extends CommandFacts {
   readonly waits?: WaitingRead;
   /** It may have to wait for an index: it runs when all before it is answered, and may run twice. */
   readonly searches?: true;
+  readonly acrossShards?: GatheredRead;
+}
+
+/** How a read that covers the whole keyspace runs in a sharded cluster. */
+export interface GatheredRead {
+  /** Runs on each shard and returns a MessagePack value. Undefined: it has replied with an error, or waits for an index. */
+  part(context: KeyContext): unknown;
+  /** Writes the reply on the client's node. */
+  merge(context: KeyContext, parts: readonly unknown[]): void;
 }
 
 /** Runs at the connection or server that was asked (PING, CLIENT, INFO). */

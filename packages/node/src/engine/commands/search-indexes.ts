@@ -35,6 +35,11 @@ export class SearchIndexes {
     return this.#byName.get(name)?.definition;
   }
 
+  /** It is the same on every shard that has the same definition. */
+  digestOf(name: string): string | undefined {
+    return this.#byName.get(name)?.digest;
+  }
+
   /**
    * `words` are the arguments of FT.CREATE. `check` can refuse the definition by throwing.
    * @throws SearchError

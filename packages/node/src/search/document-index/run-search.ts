@@ -39,7 +39,11 @@ export function runSearch(scope: SearchScope, request: SearchRequest): SearchRes
   const hits = page.sorted().slice(offset);
   return {
     total,
-    hits: hits.map((match) => ({ key: page.keyOf(match), distances: distancesOf(match.id) })),
+    hits: hits.map((match) => ({
+      key: page.keyOf(match),
+      distances: distancesOf(match.id),
+      value: match.value,
+    })),
   };
 }
 

@@ -7,6 +7,7 @@
  *   search ─▶ vectors-thread: candidates ─▶ compared again as the keyspace has them now
  */
 import type { Worker } from "node:worker_threads";
+import type { ShardsView } from "../../engine/commands/views/shards-view.ts";
 import type { ServerLogger } from "../../platform/logging/server-logger.ts";
 import { DurationCounts } from "../../platform/os/duration-counts.ts";
 import { eventLoop, type EventLoop } from "../../platform/os/event-loop.ts";
@@ -37,6 +38,8 @@ const READING_SHARE = 1 / 4;
 
 export interface AnswerIndexOptions {
   readonly state: StoredState;
+  /** Searches skip the keys that it hides. Counts include them. */
+  readonly shards?: Pick<ShardsView, "slots">;
   readonly news: KeyEvents;
   readonly logger: ServerLogger;
   readonly limits?: Partial<AnswerLimits>;
@@ -48,6 +51,7 @@ export interface AnswerIndexOptions {
 
 export class AnswerIndex implements AnswersView, AnswersFacts {
   readonly searchDurations: DurationCounts = new DurationCounts();
+  readonly others: NearestOthers;
   readonly #limits: AnswerLimits;
   readonly #logger: ServerLogger;
   readonly #stored: StoredAnswers;
@@ -55,7 +59,6 @@ export class AnswerIndex implements AnswersView, AnswersFacts {
   readonly #thread: VectorsThread;
   readonly #feeder: VectorFeeder;
   readonly #search: AnswerSearch;
-  readonly #others: NearestOthers;
   /** The embedding that is being looked at. */
   readonly #embedding = new Float32Array(DIMENSIONS_MAX);
   #table = new AnswerTable();
@@ -66,7 +69,7 @@ export class AnswerIndex implements AnswersView, AnswersFacts {
     const loop = options.loop ?? eventLoop;
     this.#limits = limits;
     this.#logger = options.logger;
-    this.#stored = new StoredAnswers(options.state);
+    this.#stored = new StoredAnswers(options.state, options.shards);
     this.#thread = new VectorsThread({
       owners: "answers",
       logger: options.logger,
@@ -103,7 +106,7 @@ export class AnswerIndex implements AnswersView, AnswersFacts {
       limits,
       loop,
     });
-    this.#others = new NearestOthers({ search: this.#search, stored: this.#stored, limits, loop });
+    this.others = new NearestOthers({ search: this.#search, stored: this.#stored, limits, loop });
   }
 
   /** To be called when the node has its state: to read many answers takes long, so that it is done before somebody asks. */
@@ -141,7 +144,7 @@ export class AnswerIndex implements AnswersView, AnswersFacts {
   }
 
   nearestOthers(places: readonly AnswerPlace[]): Promise<readonly number[]> {
-    return this.#others.find(places);
+    return this.others.find(places);
   }
 
   toQuestion(place: AnswerPlace, question: string): string | null {

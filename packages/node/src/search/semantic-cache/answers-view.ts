@@ -2,6 +2,9 @@
 import type { DurationCounts } from "../../platform/os/duration-counts.ts";
 import type { AnswerPlace } from "./answer-place.ts";
 
+/** Statistics and reports consider this many of the largest namespaces. */
+export const PLACES_LOOKED_AT_MAX = 10_000;
+
 export interface FoundAnswer {
   /** Its key, as `answerKey` writes it. */
   readonly key: string;

@@ -8,7 +8,7 @@ import { readAnswer } from "./answer-record.ts";
 import type { AnswerSearch } from "./answer-search.ts";
 import { AnswersError } from "./errors.ts";
 import type { AnswerLimits } from "./limits.ts";
-import { plainQuestionIn } from "./question.ts";
+import { plainQuestionIn, textHash } from "./question.ts";
 import type { StoredAnswers } from "./stored-answers.ts";
 
 export interface NearestOthersPorts {
@@ -16,6 +16,14 @@ export interface NearestOthersPorts {
   readonly stored: StoredAnswers;
   readonly limits: AnswerLimits;
   readonly loop: EventLoop;
+}
+
+/** A stored entry. Its response and its normalized question are given as hashes. */
+export interface Sample {
+  readonly place: AnswerPlace;
+  readonly embedding: Float32Array;
+  readonly text: number;
+  readonly question: number;
 }
 
 /** The nearest is the answer itself; the next ones may say the same. */
@@ -31,8 +39,35 @@ export class NearestOthers {
     this.#ports = ports;
   }
 
-  /** See AnswersView. One at a time: it takes hundreds of searches, for which those of others would have to wait. */
-  async find(places: readonly AnswerPlace[]): Promise<readonly number[]> {
+  /** See AnswersView. */
+  find(places: readonly AnswerPlace[]): Promise<readonly number[]> {
+    return this.#alone(() => this.#compare(places));
+  }
+
+  /** One shard's share of the entries that `find` would compare in an unsharded cluster. */
+  async samples(places: readonly AnswerPlace[], shardCount: number): Promise<Sample[]> {
+    const { search, limits } = this.#ports;
+    const samples: Sample[] = [];
+    const count = Math.ceil(limits.comparedMax / shardCount);
+    for (const [at, place] of places.toReversed().entries()) {
+      const share = Math.floor((count - samples.length) / (places.length - at));
+      for (const key of await search.some(place, share)) {
+        const sample = this.#read(key, place);
+        if (sample !== null) samples.push(sample);
+      }
+    }
+    return samples;
+  }
+
+  /** The similarity of this node's nearest other entry to each sample, or null. The list is shorter if time runs out. */
+  nearestTo(samples: readonly Sample[]): Promise<readonly (number | null)[]> {
+    const { limits, loop } = this.#ports;
+    const endsAtMs = loop.nowMs() + limits.comparingMsMax;
+    return this.#alone(() => this.#compareEach(samples, (sample) => sample, endsAtMs));
+  }
+
+  /** One comparison runs at a time, because other searches would have to wait for its hundreds. */
+  async #alone<Result>(compare: () => Promise<Result>): Promise<Result> {
     if (this.#isAtWork) {
       const text =
         "semantic cache entries are being compared for another request; try again in a moment";
@@ -40,7 +75,7 @@ export class NearestOthers {
     }
     this.#isAtWork = true;
     try {
-      return await this.#compare(places);
+      return await compare();
     } finally {
       this.#isAtWork = false;
     }
@@ -55,37 +90,47 @@ export class NearestOthers {
     for (const [at, place] of places.toReversed().entries()) {
       const keys = await search.some(place, Math.floor(left / (places.length - at)));
       left -= keys.length;
-      for (let first = 0; first < keys.length; first += SEARCHES) {
-        if (loop.nowMs() >= endsAtMs) return found;
-        const some = keys.slice(first, first + SEARCHES);
-        const near = await Promise.all(some.map((key) => this.#nearestTo(key, place)));
-        found.push(...near.filter((similarity) => similarity !== null));
-        // Small places are searched in this thread.
-        await new Promise<void>((resolve) => loop.soon(resolve));
-      }
+      const near = await this.#compareEach(keys, (key) => this.#read(key, place), endsAtMs);
+      found.push(...near.filter((similarity) => similarity !== null));
+      if (near.length < keys.length) break;
+    }
+    return found;
+  }
+
+  async #compareEach<Item>(
+    items: readonly Item[],
+    sampleOf: (item: Item) => Sample | null,
+    endsAtMs: number,
+  ): Promise<(number | null)[]> {
+    const { loop } = this.#ports;
+    const found: (number | null)[] = [];
+    for (let first = 0; first < items.length && loop.nowMs() < endsAtMs; first += SEARCHES) {
+      const some = items.slice(first, first + SEARCHES);
+      found.push(...(await Promise.all(some.map((item) => this.#nearestOther(sampleOf(item))))));
+      // Small places are searched in this thread.
+      await new Promise<void>((resolve) => loop.soon(resolve));
     }
     return found;
   }
 
   /** Null: it is gone, or there is no other one near. */
-  async #nearestTo(key: string, place: AnswerPlace): Promise<number | null> {
-    const own = this.#read(key);
+  async #nearestOther(own: Sample | null): Promise<number | null> {
     if (own === null) return null;
-    const near = await this.#ports.search.nearest(place, own.embedding, LOOKED_AT);
-    const other = near.find((found) => {
-      const answer = found.key === key ? null : this.#read(found.key);
+    const near = await this.#ports.search.nearest(own.place, own.embedding, LOOKED_AT);
+    const other = near.find(({ key }) => {
+      const answer = this.#read(key, own.place);
       return answer !== null && answer.text !== own.text && answer.question !== own.question;
     });
     return other?.similarity ?? null;
   }
 
-  #read(key: string) {
+  #read(key: string, place: AnswerPlace): Sample | null {
     const { stored, limits } = this.#ports;
     const value = stored.living(key);
     const answer = value === null ? null : readAnswer(value);
     if (value === null || answer === null) return null;
     // One that is too long to be looked for is the same as no other.
-    const question = plainQuestionIn(value, limits.questionBytesMax) ?? key;
-    return { embedding: answer.embedding, text: answer.answer, question };
+    const question = textHash(plainQuestionIn(value, limits.questionBytesMax) ?? key);
+    return { place, embedding: answer.embedding, text: textHash(answer.answer), question };
   }
 }

@@ -29,3 +29,10 @@ export function squaredLength(embedding: Float32Array): number {
   }
   return squares;
 }
+
+/** Similarities are compared and reported with the digits of a 32-bit float, so that an entry's similarity to itself is 1. */
+export const SIMILARITY_STEPS = 1e7;
+
+export function rounded(similarity: number): number {
+  return Math.round(similarity * SIMILARITY_STEPS) / SIMILARITY_STEPS;
+}

@@ -1,5 +1,6 @@
 /** Answers as the keyspace has them now. Bytes are valid until it changes. */
 import { ValueType, type EntryRef, type KeyspaceApi } from "@ferrite/storage";
+import type { ShardsView } from "../../engine/commands/views/shards-view.ts";
 import { byteString, writeByteString } from "../../engine/resp/byte-strings.ts";
 import { ANSWER_PREFIX } from "./answer-place.ts";
 
@@ -23,13 +24,17 @@ const SAMPLED_KEYS = 500;
 
 export class StoredAnswers {
   readonly #state: StoredState;
+  readonly #shards: Pick<ShardsView, "slots"> | undefined;
 
-  constructor(state: StoredState) {
+  constructor(state: StoredState, shards?: Pick<ShardsView, "slots">) {
     this.#state = state;
+    this.#shards = shards;
   }
 
-  /** Null: there is none, or its time is up. */
+  /** Null: there is none, it has expired, or its slot belongs to another shard. */
   living(key: string): Buffer | null {
+    const slots = this.#shards?.slots;
+    if (slots?.hasHiddenKeys && slots.hides(Buffer.from(key, "latin1"), 0, key.length)) return null;
     return this.#value(key, this.#state.logicalNowMs());
   }
 

@@ -12,6 +12,7 @@ import { commandDenied } from "../audit/events.ts";
 import type { NumberedCatalogue } from "../../engine/commands/registry/catalogue.ts";
 import type { CommandSpec } from "../../engine/commands/command.ts";
 import type { AccessState } from "../../engine/commands/views/access-state.ts";
+import type { ShardActor } from "../../engine/commands/views/shards-view.ts";
 import type { Argv } from "../../engine/resp/argv.ts";
 import type { ClientView } from "../../engine/commands/views/client-view.ts";
 import type {
@@ -150,7 +151,10 @@ export class AccessControl {
   /** See SearchReader. A key counts as an argument that FT.SEARCH reads, so one selector must allow the command and the key. */
   searchableKeys(client: AccessSubject, index: string): ((key: string) => boolean) | null {
     const user = client.access.userIn(this.#parts.state.users());
-    if (user === null) return () => false;
+    return user === null ? () => false : this.searchableKeysOf(user, index);
+  }
+
+  searchableKeysOf(user: User, index: string): ((key: string) => boolean) | null {
     if (user.isUnrestricted) return null;
     const request = newAccessRequest();
     request.commandId = this.#parts.catalogue.find("ft.search")!.id;
@@ -164,6 +168,21 @@ export class AccessControl {
       return user.check(request) === Verdict.Allowed;
     };
     return allows("", KeyAccess.ReadAll) ? null : (key) => allows(key, KeyAccess.Read);
+  }
+
+  /** The user for whom another node asks for a part of a read, or the error. That node has counted and logged the request. */
+  userOfActor(actor: ShardActor, command: CommandSpec, argv: Argv): User | string {
+    const { state } = this.#parts;
+    const refusal = state.credentialsRefusal();
+    if (refusal !== null) return refusal;
+    if (state.users().revision < actor.aclRevision) {
+      return "CLUSTERDOWN it does not have the latest ACL changes yet";
+    }
+    const user = state.users().byId(actor.userId);
+    if (user?.isEnabled !== true) return NOAUTH;
+    if (user.expiresAtMs > 0 && user.expiresAtMs <= this.#parts.logicalNowMs()) return NOAUTH;
+    const verdict = this.verdictOn(user, command, argv, 0);
+    return verdict === Verdict.Allowed ? user : denialText(verdict, command.name);
   }
 
   /** The same of a user, by the command's own name. */

@@ -30,7 +30,7 @@ function query(replies: CallOutcome[][], map: { slots?: SlotRanges[]; moves?: ob
           ...NO_SHARDS.calls,
           call: (id, _call, done) => {
             asked.push(id);
-            setTimeout(done, 1, replies[id].length > 1 ? replies[id].shift() : replies[id][0]);
+            setTimeout(done, 1, replies[id].length > 1 ? replies[id].shift()! : replies[id][0]);
           },
         },
       },

@@ -3,7 +3,12 @@ import { Verdict } from "@ferrite/acl";
 import { scopedUser } from "../../../security/authorization/scoped-user.ts";
 import { ANSWER_PREFIX } from "../../../search/semantic-cache/answer-place.ts";
 import { needsConfirmation } from "../../../engine/commands/arguments/consistency-levels.ts";
-import type { SemanticCacheBackend } from "../../../server/http/semantic-cache/semantic-cache-backend.ts";
+import type { AnswerIndex } from "../../../search/semantic-cache/answer-index.ts";
+import type { AnswerParts } from "../../../server/http/semantic-cache/answer-parts.ts";
+import {
+  ANSWERS_CALL,
+  type SemanticCacheBackend,
+} from "../../../server/http/semantic-cache/semantic-cache-backend.ts";
 import { HttpError } from "../../../server/http/http-error.ts";
 import type { TokenScope } from "../../../server/http/tokens/token.ts";
 import { APPLICATIONS_LEVEL, PACKED_ANSWERS_LEVEL } from "../../../engine/feature-level.ts";
@@ -67,5 +72,27 @@ export function semanticCacheBackend(server: RespServer): SemanticCacheBackend {
     mayCatchUp: () => server.defaultConsistency !== "local" && server.replica.leaderId() !== null,
     spread: () =>
       new Promise((resolve) => server.pubsub.whenOthersApplied(null, Infinity, resolve)),
+    shards: server.shards,
+    isLocal: () => server.defaultConsistency === "local",
   };
+}
+
+/** Every node serves the semantic cache requests of other shards, also without an HTTP port. The first request loads the handler. */
+export function serveAnswerParts(server: RespServer, index: AnswerIndex): void {
+  let parts: Promise<AnswerParts> | null = null;
+  server.shards.calls.serve(ANSWERS_CALL, (body, reply) => {
+    parts ??= import("../../../server/http/semantic-cache/answer-parts.ts").then(
+      (module) => new module.AnswerParts(index, semanticCacheBackend(server), server.shards),
+    );
+    parts
+      .then((handler) => handler.handle(body))
+      .then(reply, (error: unknown) => {
+        server.logger.error({ err: error }, "a semantic cache request of another shard failed");
+        reply({
+          ok: false,
+          errorText: "ERR the request failed on a shard; see its log",
+          isSent: true,
+        });
+      });
+  });
 }

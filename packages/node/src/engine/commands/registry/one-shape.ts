@@ -23,6 +23,7 @@ export function inOneShape(spec: CommandSpec): CommandSpec {
     asRead: given.asRead,
     grows: given.grows,
     searches: given.searches,
+    acrossShards: given.acrossShards,
     name: given.name,
     channels: given.channels,
     answersLater: given.answersLater,

@@ -5,6 +5,8 @@ import type { IndexDefinition, IndexField } from "../../search/index-definition.
 import type { KeyContext, ReadCommand } from "../command.ts";
 import type { IndexFacts } from "../views/document-search-view.ts";
 import {
+  checkedParts,
+  definitionDigest,
   documentsOf,
   INDEX_ARGUMENT,
   namedIndex,
@@ -20,7 +22,8 @@ export const ftInfo: ReadCommand = {
   kind: "read",
   name: "ft.info",
   summary: "Returns the definition and the state of a search index",
-  differs: "most statistics are absent, and the others describe the node that replies",
+  differs:
+    "most statistics are absent, and the others describe the node that replies, or one node of each shard",
   complexity: "O(N) where N is the length of the definition",
   arity: 2,
   flags: ["readonly", "noscript"],
@@ -29,6 +32,7 @@ export const ftInfo: ReadCommand = {
   tips: ["nondeterministic_output"],
   cost: (estimate) => estimate.work(DEFINITION_BYTES_MAX * 20),
   run: refusing(runInfo),
+  acrossShards: { part: refusing(infoPart), merge: refusing(mergeInfo) },
 };
 
 /** FT._LIST */
@@ -59,6 +63,32 @@ interface Pairs {
 function runInfo(context: KeyContext): void {
   const index = namedIndex(context);
   const facts = documentsOf(context).facts(index, context);
+  write(context.reply, infoOf(index, facts, context.reply.protocol));
+}
+
+interface InfoPart extends IndexFacts {
+  readonly digest: string | undefined;
+}
+
+function infoPart(context: KeyContext): InfoPart {
+  const facts = documentsOf(context).facts(namedIndex(context), context);
+  return { ...facts, digest: definitionDigest(context) };
+}
+
+function mergeInfo(context: KeyContext, given: readonly unknown[]): void {
+  const index = namedIndex(context);
+  const parts = checkedParts<InfoPart>(context, given, (part) =>
+    [part.documentCount, part.failureCount, part.builtShare, part.usedBytes].every(Number.isFinite),
+  );
+  const sum = (name: "documentCount" | "failureCount" | "usedBytes"): number =>
+    parts.reduce((total, part) => total + part[name], 0);
+  const facts = {
+    documentCount: sum("documentCount"),
+    failureCount: sum("failureCount"),
+    usedBytes: sum("usedBytes"),
+    builtShare: Math.min(...parts.map(({ builtShare }) => builtShare)),
+    lastFailure: parts.find(({ lastFailure }) => lastFailure !== null)?.lastFailure ?? null,
+  };
   write(context.reply, infoOf(index, facts, context.reply.protocol));
 }
 

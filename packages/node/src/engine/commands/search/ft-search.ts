@@ -1,7 +1,11 @@
-import { parseSearch } from "../../search/search-parser.ts";
+import { SearchError } from "../../search/errors.ts";
+import type { IndexDefinition } from "../../search/index-definition.ts";
+import type { SearchRequest } from "../../search/query.ts";
+import { parseSearch, type ParsedSearch } from "../../search/search-parser.ts";
 import { QUERY_BYTES_MAX } from "../../search/query-scanner.ts";
 import type { CommandArgument, KeyContext, ReadCommand } from "../command.ts";
 import { READ_NS } from "../costs.ts";
+import type { SearchResult } from "../views/document-search-view.ts";
 import { ResultWriter } from "./result-writer.ts";
 import {
   argumentBytes,
@@ -12,6 +16,7 @@ import {
   refusing,
   SEARCH_FACTS,
 } from "./search-command.ts";
+import { partOf, partRequest, writeMerged, type SearchPart } from "./search-parts.ts";
 
 const QUERY_BYTE_NS = 300;
 const TERM_NS = 100;
@@ -88,9 +93,29 @@ export const ftSearch: ReadCommand = {
   },
   run: refusing(runSearch),
   searches: true,
+  acrossShards: { part: refusing(searchPart), merge: refusing(mergeParts) },
 };
 
 function runSearch(context: KeyContext): void {
+  const { index, search } = parsed(context);
+  // An invalid path in RETURN is an error even if nothing matches.
+  const writer = new ResultWriter(context, index, search);
+  const result = resultOf(context, index, search.request);
+  if (result !== undefined) writer.write(result);
+}
+
+function searchPart(context: KeyContext): SearchPart | undefined {
+  const { index, search } = parsed(context);
+  const writer = new ResultWriter(context, index, search);
+  const result = resultOf(context, index, partRequest(search.request));
+  return result && partOf(context, search.request, result, writer);
+}
+
+function mergeParts(context: KeyContext, parts: readonly unknown[]): void {
+  writeMerged(context, parsed(context).search, parts);
+}
+
+function parsed(context: KeyContext): { index: IndexDefinition; search: ParsedSearch } {
   const index = namedIndex(context);
   const search = parseSearch(argumentsFrom(context.argv, 2), index);
   const { termCount, bytes } = search.query;
@@ -98,10 +123,17 @@ function runSearch(context: KeyContext): void {
     termCount * TERM_NS + bytes * 4 * READ_NS,
     termCount * TERM_BYTES + bytes * 2,
   );
-  // An invalid path in RETURN is an error even if nothing matches.
-  const writer = new ResultWriter(context, index, search);
-  const result = documentsOf(context).search(context, index, search.request);
-  if (result === "later") return;
-  if ("errorText" in result) context.reply.error(result.errorText);
-  else writer.write(result);
+  return { index, search };
+}
+
+/** Undefined: the command runs again when the index is ready. */
+function resultOf(
+  context: KeyContext,
+  index: IndexDefinition,
+  request: SearchRequest,
+): SearchResult | undefined {
+  const result = documentsOf(context).search(context, index, request);
+  if (result === "later") return undefined;
+  if ("errorText" in result) throw new SearchError(result.errorText);
+  return result;
 }

@@ -11,6 +11,7 @@ import {
   type JsonValue,
 } from "../../json/index.ts";
 import { formatDouble } from "../../resp/double.ts";
+import type { Reply } from "../../resp/reply.ts";
 import type { IndexDefinition } from "../../search/index-definition.ts";
 import type { ParsedSearch } from "../../search/search-parser.ts";
 import type { KeyContext } from "../command.ts";
@@ -29,7 +30,7 @@ type Column = { readonly name: Buffer } & (
   | { readonly path: JsonPath }
 );
 
-type Field = readonly [name: Uint8Array, value: Uint8Array | null];
+export type Field = readonly [name: Uint8Array, value: Uint8Array | null];
 
 export class ResultWriter {
   readonly #context: KeyContext;
@@ -60,39 +61,30 @@ export class ResultWriter {
 
   /** @throws JsonError, before anything is written, if a path cannot be evaluated */
   write({ total, hits }: SearchResult): void {
-    const { reply } = this.#context;
     const contents = this.#hasContent ? hits.map((hit) => this.#fieldsOf(hit)) : null;
-    if (reply.protocol === 2) {
-      reply.array(1 + hits.length * (contents === null ? 1 : 2));
-      reply.integer(total);
-      for (const [at, hit] of hits.entries()) {
-        replyBytes(reply, hit.key);
-        if (contents !== null) this.#writeFields(hit, contents[at]);
-      }
-      return;
+    const writeFields = contents && ((at: number) => this.#writeFields(hits[at], contents[at]));
+    writeResult(this.#context.reply, total, hits, writeFields);
+  }
+
+  /** The fields that `write` would send for a hit, copied out of the keyspace. @throws JsonError */
+  copyFields(hit: SearchHit): Field[] {
+    if (!this.#hasContent) return [];
+    const { budget, keyspace } = this.#context;
+    const { hashes } = keyspace;
+    const copies: Field[] = [];
+    const add = (name: Uint8Array, value: Uint8Array | null): void => {
+      const bytes = name.length + (value?.length ?? 0);
+      budget?.require(WALK_NS + 2 * bytes * COPY_NS, 2 * (VALUE_BYTES + bytes));
+      copies.push([Buffer.from(name), value && Buffer.from(value)]);
+    };
+    for (const [name, value] of this.#besideHash(hit, this.#fieldsOf(hit))) add(name, value);
+    if (!this.#hasWholeHash) return copies;
+    hashes.begin();
+    while (hashes.next()) {
+      const { buffer, fieldStart, fieldEnd, valueStart, valueEnd } = hashes;
+      add(buffer.subarray(fieldStart, fieldEnd), buffer.subarray(valueStart, valueEnd));
     }
-    reply.map(5);
-    reply.simple("attributes");
-    reply.array(0);
-    reply.simple("format");
-    reply.simple("STRING");
-    reply.simple("results");
-    reply.array(hits.length);
-    for (const [at, hit] of hits.entries()) {
-      reply.map(contents === null ? 2 : 3);
-      reply.simple("id");
-      replyBytes(reply, hit.key);
-      if (contents !== null) {
-        reply.simple("extra_attributes");
-        this.#writeFields(hit, contents[at]);
-      }
-      reply.simple("values");
-      reply.array(0);
-    }
-    reply.simple("total_results");
-    reply.integer(total);
-    reply.simple("warning");
-    reply.array(0);
+    return copies;
   }
 
   /** The columns that the document has. Values may be views of the keyspace, which does not change during a read. */
@@ -128,23 +120,23 @@ export class ResultWriter {
     return fields;
   }
 
-  #writeFields(hit: SearchHit, fields: readonly Field[]): void {
-    const { budget, keyspace, nowMs, reply } = this.#context;
+  /** If the whole hash follows, this opens it. Its fields hide distances of the same name, because a map cannot have a name twice. */
+  #besideHash(hit: SearchHit, fields: readonly Field[]): readonly Field[] {
+    if (!this.#hasWholeHash) return fields;
+    const { budget, keyspace, nowMs } = this.#context;
     const { hashes } = keyspace;
-    let own = fields;
-    if (this.#hasWholeHash) {
-      hashes.open(this.#find(hit), nowMs);
-      // A field of the hash hides a distance of the same name, because a map cannot have a name twice.
-      own = fields.filter(([name]) => !hashes.find(name, 0, name.length));
-      budget?.require(hashes.length * WALK_NS, 0);
-    }
+    hashes.open(this.#find(hit), nowMs);
+    const own = fields.filter(([name]) => !hashes.find(name, 0, name.length));
+    budget?.require(hashes.length * WALK_NS, 0);
+    return own;
+  }
+
+  #writeFields(hit: SearchHit, fields: readonly Field[]): void {
+    const { keyspace, reply } = this.#context;
+    const { hashes } = keyspace;
+    const own = this.#besideHash(hit, fields);
     reply.map(own.length + (this.#hasWholeHash ? hashes.length : 0));
-    for (const [name, value] of own) {
-      budget?.require((name.length + (value?.length ?? 0)) * COPY_NS, 0);
-      reply.bulk(name);
-      if (value === null) reply.nullBulk();
-      else reply.bulk(value);
-    }
+    writePairs(this.#context, own);
     if (!this.#hasWholeHash) return;
     hashes.begin();
     while (hashes.next()) {
@@ -171,6 +163,55 @@ export class ResultWriter {
 
   readonly #charge = (steps: number, bytes = 0): void =>
     this.#context.budget?.require(steps * STEP_NS, bytes);
+}
+
+/** `writeFields` writes the map of the hit at a position. Null: the reply has only keys. */
+export function writeResult(
+  reply: Reply,
+  total: number,
+  hits: readonly { readonly key: string }[],
+  writeFields: ((at: number) => void) | null,
+): void {
+  if (reply.protocol === 2) {
+    reply.array(1 + hits.length * (writeFields === null ? 1 : 2));
+    reply.integer(total);
+    for (const [at, hit] of hits.entries()) {
+      replyBytes(reply, hit.key);
+      writeFields?.(at);
+    }
+    return;
+  }
+  reply.map(5);
+  reply.simple("attributes");
+  reply.array(0);
+  reply.simple("format");
+  reply.simple("STRING");
+  reply.simple("results");
+  reply.array(hits.length);
+  for (const [at, hit] of hits.entries()) {
+    reply.map(writeFields === null ? 2 : 3);
+    reply.simple("id");
+    replyBytes(reply, hit.key);
+    if (writeFields !== null) {
+      reply.simple("extra_attributes");
+      writeFields(at);
+    }
+    reply.simple("values");
+    reply.array(0);
+  }
+  reply.simple("total_results");
+  reply.integer(total);
+  reply.simple("warning");
+  reply.array(0);
+}
+
+export function writePairs({ budget, reply }: KeyContext, fields: readonly Field[]): void {
+  for (const [name, value] of fields) {
+    budget?.require((name.length + (value?.length ?? 0)) * COPY_NS, 0);
+    reply.bulk(name);
+    if (value === null) reply.nullBulk();
+    else reply.bulk(value);
+  }
 }
 
 /** Without RETURN, Redis replies with the distances, and for JSON with the sort field and the whole document. */

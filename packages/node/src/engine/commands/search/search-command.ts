@@ -25,18 +25,40 @@ export const SEARCH_FACTS: Pick<
 export const INDEX_ARGUMENT: CommandArgument = { name: "index", type: "string" };
 
 /** Turns a refusal into an error reply. `run` must not have replied or changed anything by then. */
-export function refusing<Context extends KeyContext>(
-  run: (context: Context) => void,
-): (context: Context) => void {
-  return (context) => {
+export function refusing<Context extends KeyContext, More extends unknown[], Result>(
+  run: (context: Context, ...more: More) => Result,
+): (context: Context, ...more: More) => Result | undefined {
+  return (context, ...more) => {
     try {
-      run(context);
+      return run(context, ...more);
     } catch (error) {
       if (error instanceof SearchError) context.reply.error(error.message);
       else if (error instanceof JsonError) context.reply.error(`ERR ${error.message}`);
       else throw error;
+      return undefined;
     }
   };
+}
+
+/** What a shard adds to its part, so that parts of an index that was dropped and created again are not mixed. */
+export function definitionDigest({ argv, searchIndexes }: KeyContext): string | undefined {
+  return searchIndexes.digestOf(argv.latin1(1));
+}
+
+/** @throws SearchError unless all parts are well-formed and come from the definition that this node has */
+export function checkedParts<Part extends { readonly digest: string | undefined }>(
+  context: KeyContext,
+  parts: readonly unknown[],
+  isWellFormed: (part: Part) => boolean,
+): readonly Part[] {
+  const digest = definitionDigest(context);
+  for (const part of parts as readonly (Part | null)[]) {
+    if (part?.digest !== digest) {
+      throw new SearchError("TRYAGAIN the shards have different definitions of this index");
+    }
+    if (!isWellFormed(part!)) throw new SearchError("ERR a shard's reply is malformed");
+  }
+  return parts as readonly Part[];
 }
 
 /** The index that argument 1 names. Clients look for this very error text. */

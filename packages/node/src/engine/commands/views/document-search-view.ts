@@ -23,6 +23,8 @@ export interface SearchHit {
   readonly key: string;
   /** By the `distanceName` of each vector query that the document matches. */
   readonly distances: ReadonlyMap<string, number>;
+  /** What it was sorted by; null comes last. */
+  readonly value: number | string | null;
 }
 
 export interface SearchResult {

@@ -72,15 +72,15 @@ export const answersStatsRoute: HttpRoute = route({
   run: ({ node, caller }) => stats(node, caller),
 });
 
-function stats(node: HttpNode, caller: Caller): z.infer<typeof STATS> {
+async function stats(node: HttpNode, caller: Caller): Promise<z.infer<typeof STATS>> {
   const { answers, server } = node;
   const { counts } = answers;
-  const places = answers.places(askerOf(caller), SHOWN_PLACES_MAX);
+  const { count, places } = await answers.census(askerOf(caller), SHOWN_PLACES_MAX);
   const dimensions = new Set(places.map((place) => place.dimensions));
   const [dimension = null] = dimensions.size === 1 ? dimensions : [];
   const queries = counts.hits + counts.misses;
   return {
-    entry_count: answers.count,
+    entry_count: count,
     wal_path: node.dataDirectory,
     hnsw: { max_nb_connection: 0, ef_construction: 0, ef_search: 0, dimension },
     namespaces: namespacesOf(places, answers.uses.byPlace()),

@@ -5,6 +5,8 @@
  *   found    GET of the answer        nothing there    GET of a key that never is: who may not read a place is not told
  *   insert   SET                                       whether something is there
  *   delete   DEL
+ *
+ * In a sharded cluster, the indexes of all shards are asked, and each command runs on the shard that owns its key (sharded-answers.ts).
  */
 import {
   answerKey,
@@ -17,13 +19,14 @@ import {
   writeAnswer,
   type Answer,
 } from "../../../search/semantic-cache/answer-record.ts";
-import type {
-  AnswersView,
-  FoundAnswer,
-  PlaceFacts,
+import {
+  PLACES_LOOKED_AT_MAX,
+  type AnswersView,
+  type FoundAnswer,
+  type PlaceFacts,
 } from "../../../search/semantic-cache/answers-view.ts";
 import { AnswersError } from "../../../search/semantic-cache/errors.ts";
-import { cosine } from "../../../search/semantic-cache/similarity.ts";
+import { cosine, rounded, SIMILARITY_STEPS } from "../../../search/semantic-cache/similarity.ts";
 import { eventLoop, type EventLoop } from "../../../platform/os/event-loop.ts";
 import type { ReplyValue } from "../../../engine/resp/reply-reader.ts";
 import type { WriteCondition } from "../../../engine/state-machine/conditional-write.ts";
@@ -33,9 +36,14 @@ import type { Neighbourhood, NewAnswer, Question } from "./answer-requests.ts";
 import { AnswerUses } from "./answer-uses.ts";
 import type { SemanticCacheBackend, Asker } from "./semantic-cache-backend.ts";
 import { AskedPlaces, type Nearness } from "./asked-places.ts";
-import { DimensionAgreement } from "./dimension-agreement.ts";
+import {
+  CHANGING_TOO_QUICKLY,
+  DimensionAgreement,
+  dimensionProblem,
+} from "./dimension-agreement.ts";
 import { CommandClients } from "./command-clients.ts";
-import { withoutError } from "./reply-errors.ts";
+import { isLostToAclChange, withoutError } from "./reply-errors.ts";
+import type { ShardedAnswers } from "./sharded-answers.ts";
 import { TimeOrderedIds } from "./time-ordered-id.ts";
 
 /** What is invalidated is deleted by so many at a time: nobody else waits for long where that is applied. */
@@ -44,11 +52,6 @@ export const DELETED_AT_ONCE_MAX = 5_000;
 const CATCH_UP_MS_MAX = 250;
 /** One may have ended since the index was asked, and stand before another that is there. */
 const CANDIDATES = 3;
-const PLACES_LOOKED_AT_MAX = 10_000;
-/** Similarities are compared, and told, with as many digits as a number of 32 bits has: an answer is wholly similar to itself. */
-const SIMILARITY_STEPS = 1e7;
-/** Of a user that has changed between the check of a write and its turn in the log. It was not done. */
-const NOT_APPLIED = "before the command was applied; it was not applied";
 
 export interface Hit {
   readonly id: string;
@@ -86,6 +89,7 @@ export class AnswerService {
   readonly #clients: CommandClients;
   readonly #ids: TimeOrderedIds;
   readonly #dimensions: DimensionAgreement;
+  #shardedAnswers: Promise<ShardedAnswers> | null = null;
 
   constructor({ view, backend, nowMs, counts, loop = eventLoop, newUuid }: AnswerServiceParts) {
     this.counts = counts;
@@ -103,7 +107,7 @@ export class AnswerService {
     const sinceMs = performance.now();
     const { changeCount } = this.#view;
     let looks = await this.#lookAround(asker, question);
-    if (hitOf(looks) === null && !this.#backend.confirmsReads) {
+    if (hitOf(looks) === null && !this.#backend.confirmsReads && this.#sharded === null) {
       await this.#catchUp();
       if (this.#view.changeCount !== changeCount) looks = await this.#lookAround(asker, question);
     }
@@ -123,11 +127,13 @@ export class AnswerService {
     const expiry = ttlSeconds === null ? [] : ["PX", String(Math.max(ttlSeconds * 1000, 1))];
     const record = writeAnswer(answer, this.#backend.mayPack());
     const words = ["SET", answerKey(place, id), record, ...expiry] as const;
-    const problem = await this.#dimensions.insert(
-      place,
-      answer.embedding.length,
-      async (condition) => (await this.#write(asker, words, condition)).kind !== "nil",
-    );
+    const insert = async (condition: WriteCondition | null): Promise<boolean> =>
+      (await this.#write(asker, words, condition)).kind !== "nil";
+    const dimensions = answer.embedding.length;
+    const problem =
+      this.#sharded === null
+        ? await this.#dimensions.insert(place, dimensions, insert)
+        : await this.#insertInShards(await this.#sharded, place, dimensions, insert);
     if (problem !== null) {
       // XX: it is not there, so nothing is written; but who may not write there is told that, and nothing of what is there.
       await this.#write(asker, [...words, "XX"]);
@@ -140,20 +146,23 @@ export class AnswerService {
 
   /** False: there is none with this id. */
   async remove(asker: Asker, id: string): Promise<boolean> {
-    let key = this.#view.byId(id);
-    if (key === null) {
+    const sharded = this.#sharded;
+    let key = sharded === null ? this.#view.byId(id) : await (await sharded).byId(id);
+    if (key === null && sharded === null) {
       // Another node may have taken it in a moment ago.
       await this.#confirm();
       key = this.#view.byId(id);
     }
     const deleted = key === null ? 0 : await this.#delete(asker, [key]);
     this.counts.deletions += deleted;
-    if (deleted > 0) await this.#backend.spread();
+    if (deleted > 0 && sharded === null) await this.#backend.spread();
     return deleted > 0;
   }
 
   /** Deletes all that are so similar, in the whole cluster. Resolves to their ids. */
   async invalidate(asker: Asker, wanted: Neighbourhood): Promise<readonly string[]> {
+    if (this.#sharded !== null)
+      return await this.#invalidateInShards(await this.#sharded, asker, wanted);
     const { place, embedding, similarityMin } = wanted;
     await this.#confirm();
     const problem = this.#dimensions.problem(place, embedding.length);
@@ -175,10 +184,51 @@ export class AnswerService {
     return ids;
   }
 
+  /** Each shard names a limited number of entries at a time, so the search is repeated until all have named their last. */
+  async #invalidateInShards(
+    shards: ShardedAnswers,
+    asker: Asker,
+    wanted: Neighbourhood,
+  ): Promise<readonly string[]> {
+    const ids: string[] = [];
+    let problem: HttpError | null = null;
+    for (let hasMore = true; hasMore;) {
+      const near = await shards.within(wanted);
+      if (ids.length === 0) problem = dimensionProblem(near.dimensions, wanted.embedding.length);
+      const found = near.ids.map((id) => ({ id, key: answerKey(wanted.place, id) }));
+      for (let at = 0; at < found.length; at += DELETED_AT_ONCE_MAX) {
+        const part = found.slice(at, at + DELETED_AT_ONCE_MAX);
+        await this.#invalidatePart(asker, part, ids.length);
+        for (const { id } of part) ids.push(id);
+      }
+      hasMore = near.hasMore;
+    }
+    if (ids.length === 0) await this.#delete(asker, [answerKey(wanted.place, NOBODYS_ID)]);
+    if (problem !== null) throw problem;
+    return ids;
+  }
+
+  /**
+   * No log orders the inserts of different shards. So concurrent first inserts into a namespace can give it two dimensions, which the
+   * index keeps apart. Any later insert must have one of them.
+   */
+  async #insertInShards(
+    shards: ShardedAnswers,
+    place: AnswerPlace,
+    dimensions: number,
+    insert: (condition: null) => Promise<boolean>,
+  ): Promise<HttpError | null> {
+    const isKnown = this.#view.dimensionsOf(place) === dimensions;
+    const expected = isKnown ? dimensions : await shards.dimensions(place, dimensions);
+    const problem = dimensionProblem(expected, dimensions);
+    if (problem === null) await insert(null);
+    return problem;
+  }
+
   /** `before`: how many are deleted already, which is said when these can not be. */
   async #invalidatePart(
     asker: Asker,
-    found: readonly FoundAnswer[],
+    found: readonly Pick<FoundAnswer, "key">[],
     before: number,
   ): Promise<void> {
     if (found.length === 0) return;
@@ -192,21 +242,20 @@ export class AnswerService {
     }
   }
 
-  /** Answers that this node has. */
-  get count(): number {
-    return this.#view.count;
-  }
-
-  /** Places that the asker may read, the largest first. Small ones are not found behind very many that are larger and not to be read. */
-  places(asker: Asker, countMax: number): readonly PlaceFacts[] {
+  /**
+   * The number of all entries, and the namespaces that the asker may read, the largest first. A small one is not found behind very many
+   * larger ones that the asker may not read.
+   */
+  async census(asker: Asker, countMax: number): Promise<{ count: number; places: PlaceFacts[] }> {
+    const all = await this.#sharded?.then((shards) => shards.census());
     const found: PlaceFacts[] = [];
     let left = PLACES_LOOKED_AT_MAX;
-    for (const facts of this.#view.places()) {
+    for (const facts of all?.places ?? this.#view.places()) {
       if (found.length === countMax || left === 0) break;
       left--;
       if (this.mayRead(asker, facts.place)) found.push(facts);
     }
-    return found;
+    return { count: all?.count ?? this.#view.count, places: found };
   }
 
   /** Nobody is told of it. */
@@ -223,12 +272,16 @@ export class AnswerService {
 
   /** See AnswersView. */
   nearestOthers(places: readonly AnswerPlace[]): Promise<readonly number[]> {
-    return this.#view.nearestOthers(places);
+    return (
+      this.#sharded?.then((shards) => shards.nearestOthers(places)) ??
+      this.#view.nearestOthers(places)
+    );
   }
 
   /** What stands at `key`; null: nothing, or no answer. @throws HttpError when the asker may not read it */
   async read(asker: Asker, key: string): Promise<Answer | null> {
-    const reply = await this.#clients.of(asker, "reads").ask(["GET", key]);
+    const reply = await (this.#sharded?.then((shards) => shards.runOne(asker, ["GET", key])) ??
+      this.#clients.of(asker, "reads").ask(["GET", key]));
     // Somebody has written something else there.
     if (reply.kind === "error" && reply.text.startsWith("WRONGTYPE ")) return null;
     const value = withoutError(reply);
@@ -258,6 +311,8 @@ export class AnswerService {
   }
 
   async #findIn(place: AnswerPlace, asker: Asker, question: Question): Promise<Look> {
+    if (this.#sharded !== null)
+      return await this.#findInShards(await this.#sharded, place, asker, question);
     const wasLate = this.#backend.isCatchingUp();
     let look = await this.#look(place, asker, question);
     if (look.hit === null) {
@@ -272,6 +327,36 @@ export class AnswerService {
     // It was read after all: so the node has caught up meanwhile, perhaps with the answer to this very question.
     if (wasLate && look.hit?.isExact !== true) look = await this.#look(place, asker, question);
     return look;
+  }
+
+  /** An entry may be deleted between the search and its read. Then the shards search again. */
+  async #findInShards(
+    shards: ShardedAnswers,
+    place: AnswerPlace,
+    asker: Asker,
+    question: Question,
+  ): Promise<Look> {
+    const { embedding, similarityMin } = question;
+    for (let left = CANDIDATES; left > 0; left--) {
+      const { sameText, nearest, dimensions } = await shards.look(place, question);
+      if (sameText !== null) {
+        const same = await this.#take(asker, sameText);
+        if (same === null) continue;
+        const hit = { ...same, similarity: 1, isExact: true, place };
+        return { hit, outcome: "sameText", similarity: nearness(embedding, same.answer.embedding) };
+      }
+      if (nearest !== null && nearest.similarity >= similarityMin) {
+        const { key, similarity } = nearest;
+        const found = await this.#take(asker, key);
+        if (found === null) continue;
+        return { hit: { ...found, similarity, isExact: false, place }, outcome: "hit", similarity };
+      }
+      await this.checkRead(asker, place);
+      const problem = dimensionProblem(dimensions, embedding.length);
+      if (problem !== null) throw problem;
+      return { hit: null, outcome: "miss", similarity: nearest?.similarity ?? null };
+    }
+    throw new HttpError(503, CHANGING_TOO_QUICKLY);
   }
 
   async #look(place: AnswerPlace, asker: Asker, question: Question): Promise<Look> {
@@ -326,9 +411,17 @@ export class AnswerService {
 
   async #delete(asker: Asker, keys: readonly string[]): Promise<number> {
     const [first, ...others] = keys;
-    const reply = await this.#write(asker, ["DEL", first, ...others]);
+    // One DEL cannot name keys of several slots.
+    const replies = await (this.#sharded?.then((shards) =>
+      shards.run(
+        asker,
+        keys.map((key) => ["DEL", key]),
+      ),
+    ) ?? this.#write(asker, ["DEL", first, ...others]).then((reply) => [reply]));
     for (const key of keys) this.uses.forget(key);
-    return reply.kind === "integer" ? Number(reply.text) : 0;
+    return replies
+      .map(withoutError)
+      .reduce((sum, reply) => sum + (reply.kind === "integer" ? Number(reply.text) : 0), 0);
   }
 
   /** "nil": the condition does not hold any more. */
@@ -337,14 +430,23 @@ export class AnswerService {
     words: readonly [command: string, key: string, ...(string | Uint8Array)[]],
     condition: WriteCondition | null = null,
   ): Promise<ReplyValue> {
+    if (this.#sharded !== null && condition === null) {
+      return withoutError(await (await this.#sharded).runOne(asker, words));
+    }
     const client = this.#clients.of(asker, "writes");
     const ask = (): Promise<ReplyValue> =>
       condition === null ? client.ask(words) : client.askIf(condition, words);
     const reply = await ask();
-    // The log knows users only. A token with scopes is none, so that any change of the users at this moment looks like its end.
-    const isLost = reply.kind === "error" && reply.text.includes(NOT_APPLIED);
-    const isAgain = isLost && asker.rights.kind === "scopes";
-    return withoutError(isAgain ? await ask() : reply);
+    return withoutError(isLostToAclChange(asker, reply) ? await ask() : reply);
+  }
+
+  /** Null in an unsharded cluster, which never loads that module. */
+  get #sharded(): Promise<ShardedAnswers> | null {
+    const { shards, isLocal } = this.#backend;
+    if (shards?.isSharded !== true) return null;
+    return (this.#shardedAnswers ??= import("./sharded-answers.ts").then(
+      ({ ShardedAnswers }) => new ShardedAnswers(shards, () => isLocal?.() === true),
+    ));
   }
 
   /** All that was agreed before is here, and in the index. */
@@ -364,8 +466,4 @@ function hitOf(looks: readonly Look[]): Hit | null {
 /** Null: they can not be compared. */
 function nearness(one: Float32Array, other: Float32Array): number | null {
   return one.length === other.length ? rounded(cosine(one, other)) : null;
-}
-
-function rounded(similarity: number): number {
-  return Math.round(similarity * SIMILARITY_STEPS) / SIMILARITY_STEPS;
 }

@@ -29,6 +29,9 @@ const MEMBER_ATTEMPTS_MAX = 2;
 const BEGUN = NOBODYS_ID;
 const CONTINUED = `${NOBODYS_ID}-continued`;
 
+export const CHANGING_TOO_QUICKLY =
+  "entries in this namespace are changing too quickly; try again in a moment";
+
 export class DimensionAgreement {
   readonly #view: AnswersView;
   readonly #backend: Pick<SemanticCacheBackend, "keyChanges">;
@@ -40,9 +43,7 @@ export class DimensionAgreement {
 
   /** What is wrong with as many dimensions as far as this node knows, or null. */
   problem(place: AnswerPlace, dimensions: number): HttpError | null {
-    const expected = this.#view.dimensionsOf(place);
-    if (expected === null || expected === dimensions) return null;
-    return new HttpError(400, `dimension mismatch: expected ${expected}, got ${dimensions}`);
+    return dimensionProblem(this.#view.dimensionsOf(place), dimensions);
   }
 
   /** `insert` is called until it has not come too late. Resolves to what is wrong, or to null. */
@@ -68,11 +69,14 @@ export class DimensionAgreement {
       if (condition === null) await this.#view.ready();
       else if (await insert(condition)) return null;
     }
-    throw new HttpError(
-      503,
-      "entries in this namespace are changing too quickly; try again in a moment",
-    );
+    throw new HttpError(503, CHANGING_TOO_QUICKLY);
   }
+}
+
+/** `expected` is null for a namespace without entries. */
+export function dimensionProblem(expected: number | null, dimensions: number): HttpError | null {
+  if (expected === null || expected === dimensions) return null;
+  return new HttpError(400, `dimension mismatch: expected ${expected}, got ${dimensions}`);
 }
 
 function whileThereIs(member: string, changes: number): WriteCondition {

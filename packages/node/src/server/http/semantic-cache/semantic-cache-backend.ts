@@ -1,9 +1,13 @@
 /** How requests for answers become clients of the node: put together above, where the server is known. */
 import type { Visitor } from "../console/console-backend.ts";
 import type { InnerStream } from "../console/inner-stream.ts";
+import type { ShardsView } from "../../../engine/commands/views/shards-view.ts";
 import type { WriteConditions } from "../../../engine/state-machine/conditional-write.ts";
 import type { HttpError } from "../http-error.ts";
 import type { TokenRights } from "../tokens/token.ts";
+
+/** The kind of the requests between shards. */
+export const ANSWERS_CALL = "semantic-cache";
 
 /** Who asks, as the gate has found out. */
 export interface Asker {
@@ -37,4 +41,8 @@ export interface SemanticCacheBackend {
   mayCatchUp(): boolean;
   /** Resolves when the other nodes have applied what this one has, as far as they answer within a second. */
   spread(): Promise<void>;
+  /** Both are absent where the cluster cannot be sharded. */
+  readonly shards?: ShardsView;
+  /** Whether `read-consistency` is `local`, so that shards search without a read index. */
+  readonly isLocal?: () => boolean;
 }

@@ -46,7 +46,9 @@ export async function thresholdReport(
       : [service.asked.of(place)];
   const stored =
     place === null
-      ? service.places(asker, HTTP_LIMITS.comparedPlacesMax).map((facts) => facts.place)
+      ? (await service.census(asker, HTTP_LIMITS.comparedPlacesMax)).places.map(
+          (facts) => facts.place,
+        )
       : [place];
   const near = new SimilarityCounts();
   for (const similarity of await service.nearestOthers(stored)) near.add(similarity);

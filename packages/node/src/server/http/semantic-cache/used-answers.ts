@@ -23,7 +23,7 @@ type Namespaces = Record<string, { readonly top_entries: readonly UsedAnswer[] }
 
 export async function usedAnswers(service: AnswerService, asker: Asker): Promise<Namespaces> {
   const uses = service.uses.byPlace();
-  const places = service.places(asker, SHOWN_PLACES_MAX).map((facts) => facts.place);
+  const places = (await service.census(asker, SHOWN_PLACES_MAX)).places.map((facts) => facts.place);
   const named = Map.groupBy(places, placeName);
   const shown = Array.from(named, async ([name, ofName]) => {
     const most = ofName

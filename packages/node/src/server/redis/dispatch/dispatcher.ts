@@ -29,6 +29,7 @@ import {
 import { conditionalWrite } from "../../../engine/state-machine/conditional-write.ts";
 import { looksLikeHttp } from "./cross-protocol.ts";
 import { namesExpiring, type Reading } from "./expiring-keys.ts";
+import { isGathered, runGathered } from "./gathered-read.ts";
 import { DEFERRED, HELD_UP, PAUSED, TAKEN, TLS_HANDSHAKE, UNCONFIRMED } from "./outcomes.ts";
 import { neverWrites } from "./never-writes.ts";
 import type { Pipeline } from "./pipeline.ts";
@@ -292,6 +293,7 @@ export class Dispatcher {
   #run(command: RunnableCommand, argv: Argv): number {
     const timeoutMs = timeoutMsOfRead(command, argv);
     if (timeoutMs !== null) blockOnRead(this.#client, command as ReadCommand, argv, timeoutMs);
+    else if (isGathered(command, this.#client.host)) runGathered(this.#context, command, argv);
     else if (command.kind === "read" && command.searches === true) {
       runSearch(this.#context, command, argv);
     } else runCommand(this.#context, command, argv);
@@ -331,7 +333,8 @@ export class Dispatcher {
 /** Whether a read may hold up its connection. */
 function mayWait(command: RunnableCommand, argv: Argv): boolean {
   if (command.kind !== "read") return false;
-  return command.searches === true || timeoutMsOfRead(command, argv) !== null;
+  const usesIndex = command.searches === true || command.acrossShards !== undefined;
+  return usesIndex || timeoutMsOfRead(command, argv) !== null;
 }
 
 /** How long a read waits that finds nothing; null: it does not wait. */

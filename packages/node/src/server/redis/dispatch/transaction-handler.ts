@@ -10,6 +10,7 @@ import { needsConfirmation } from "../../../engine/commands/arguments/consistenc
 import type { Argv } from "../../../engine/resp/argv.ts";
 import type { ClientStream } from "../client/client-stream.ts";
 import { isConfirmed, letsWritesPass, memoryRefusal, outOfMemory } from "./command-runner.ts";
+import { isGathered, notInTransaction } from "./gathered-read.ts";
 import { runsScript, trailRefusal } from "./trail-refusal.ts";
 import { PAUSED, TAKEN } from "./outcomes.ts";
 import { neverWrites } from "./never-writes.ts";
@@ -111,6 +112,7 @@ export class TransactionHandler {
   #queue(command: RunnableCommand, argv: Argv, buffer: Buffer, start: number, end: number): number {
     const { client, transaction, pipeline } = this.#parts;
     const { host } = client;
+    if (isGathered(command, host)) return this.#refuse(command, argv, notInTransaction(command));
     const refusal = answersLater(command, argv) ? NOT_INSIDE : outOfMemory(host);
     if (refusal !== null) return this.#refuse(command, argv, refusal);
     const { revision } = host.guard.users();

@@ -88,7 +88,10 @@ const maker = new RequestMaker(random, {
 
 // The index charges for its own work. This measures the parsers and the reply, for the largest hashes.
 node.documents = {
-  search: () => ({ total: 1, hits: keysOf("hash").map((key) => ({ key, distances: new Map() })) }),
+  search: () => ({
+    total: 1,
+    hits: keysOf("hash").map((key) => ({ key, distances: new Map(), value: null })),
+  }),
   facts: () => ({
     documentCount: 1,
     failureCount: 0,

@@ -1,0 +1,107 @@
+/** FT.SEARCH in a sharded cluster. Each shard sends the hits that could be on the requested page, and the client's node merges them. */
+import type { SearchRequest } from "../../search/query.ts";
+import type { ParsedSearch } from "../../search/search-parser.ts";
+import type { KeyContext } from "../command.ts";
+import type { SearchHit, SearchResult } from "../views/document-search-view.ts";
+import { writePairs, writeResult, type Field, type ResultWriter } from "./result-writer.ts";
+import { checkedParts, definitionDigest } from "./search-command.ts";
+
+/** The name of a KNN distance that the query leaves unnamed. It is not a byte string, so no client can use it. */
+const UNNAMED_DISTANCE = "\u0100";
+/** For sorting one hit in. */
+const HIT_NS = 2000;
+const HIT_BYTES = 128;
+
+type SortValue = SearchHit["value"];
+/** `distance` is that of KNN, or null. */
+type PartHit = readonly [key: string, value: SortValue, distance: SortValue, fields: Field[]];
+
+export interface SearchPart {
+  readonly digest: string | undefined;
+  readonly total: number;
+  readonly hits: readonly PartHit[];
+}
+
+/** What one shard has to find. */
+export function partRequest(request: SearchRequest): SearchRequest {
+  const { nearest, order, offset, limit } = request;
+  const pageEnd = limit === 0 ? 0 : offset + limit;
+  if (nearest === null) return { ...request, offset: 0, limit: pageEnd };
+  const isByDistance = order === null || (order.by === nearest.distanceName && !order.isDescending);
+  return {
+    ...request,
+    nearest: { ...nearest, distanceName: nearest.distanceName ?? UNNAMED_DISTANCE },
+    offset: 0,
+    // In any other order, a shard cannot know which of its neighbours the other shards displace.
+    limit: isByDistance || pageEnd === 0 ? pageEnd : nearest.count,
+  };
+}
+
+export function partOf(
+  context: KeyContext,
+  { nearest }: SearchRequest,
+  { total, hits }: SearchResult,
+  writer: ResultWriter,
+): SearchPart {
+  const distanceName = nearest?.distanceName ?? UNNAMED_DISTANCE;
+  return {
+    digest: definitionDigest(context),
+    total,
+    hits: hits.map((hit) => {
+      context.budget?.require(HIT_NS, HIT_BYTES + hit.key.length);
+      return [hit.key, hit.value, hit.distances.get(distanceName) ?? null, writer.copyFields(hit)];
+    }),
+  };
+}
+
+/** @throws SearchError */
+export function writeMerged(
+  context: KeyContext,
+  { request, hasContent }: ParsedSearch,
+  given: readonly unknown[],
+): void {
+  const { nearest, order, offset, limit } = request;
+  const parts = checkedParts(context, given, isWellFormed);
+  const hitCount = parts.reduce((count, part) => count + part.hits.length, 0);
+  context.budget?.require(hitCount * HIT_NS, hitCount * HIT_BYTES);
+  let hits = parts.flatMap((part) =>
+    part.hits.map(([key, value, distance, fields]) => ({ key, value, distance, fields })),
+  );
+  let total = parts.reduce((count, part) => count + part.total, 0);
+  if (nearest !== null) {
+    total = Math.min(total, nearest.count);
+    hits = hits.sort(inOrderOf("distance", false)).slice(0, nearest.count);
+  }
+  hits.sort(inOrderOf("value", order?.isDescending === true));
+  const page = hits.slice(offset, offset + limit);
+  const writeFields = (at: number): void => {
+    context.reply.map(page[at].fields.length);
+    writePairs(context, page[at].fields);
+  };
+  writeResult(context.reply, total, page, hasContent ? writeFields : null);
+}
+
+/** The order of one node's index: a missing value comes last, and keys break ties. */
+function inOrderOf<Name extends string>(name: Name, isDescending: boolean) {
+  type Sorted = Record<Name, SortValue> & { readonly key: string };
+  return (one: Sorted, other: Sorted): number => {
+    const first: SortValue = one[name];
+    const second: SortValue = other[name];
+    if (first === second) return one.key < other.key ? -1 : 1;
+    if (first === null || second === null) return first === null ? 1 : -1;
+    return first < second === isDescending ? 1 : -1;
+  };
+}
+
+function isWellFormed({ total, hits }: SearchPart): boolean {
+  const isField = (field: Field): boolean =>
+    Array.isArray(field) &&
+    field[0] instanceof Uint8Array &&
+    (field[1] === null || field[1] instanceof Uint8Array);
+  const isHit = (hit: PartHit): boolean =>
+    Array.isArray(hit) &&
+    typeof hit[0] === "string" &&
+    Array.isArray(hit[3]) &&
+    hit[3].every(isField);
+  return Number.isSafeInteger(total) && Array.isArray(hits) && hits.every(isHit);
+}
