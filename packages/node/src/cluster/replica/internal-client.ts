@@ -5,16 +5,21 @@ import type { Reply } from "../../engine/resp/reply.ts";
 import type { WriteClient } from "../../engine/state-machine/write-client.ts";
 
 export type InternalOutcome =
-  | { readonly ok: true; readonly index: Index; readonly count: number }
+  | { readonly ok: true; readonly index: Index; readonly count: number; readonly text: string | null }
   | { readonly ok: false; readonly errorText: string };
 
-/** What apply answers to an internal write: an error, or how many it concerned. */
+/** What apply answers to an internal write: an error, a count or a text. */
 class CapturedReply extends SilentReply {
   errorText: string | null = null;
   count = 0;
+  text: string | null = null;
 
   override error(text: string): void {
     this.errorText = text;
+  }
+
+  override bulkText(text: string): void {
+    this.text = text;
   }
 
   override integer(value: number | bigint): void {
@@ -36,8 +41,8 @@ export class InternalClient implements WriteClient {
   }
 
   writeApplied(index: Index): void {
-    const { errorText, count } = this.#reply;
-    this.#done(errorText === null ? { ok: true, index, count } : { ok: false, errorText });
+    const { errorText, count, text } = this.#reply;
+    this.#done(errorText === null ? { ok: true, index, count, text } : { ok: false, errorText });
   }
 
   writeFailed(errorText: string): void {

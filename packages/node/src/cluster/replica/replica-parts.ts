@@ -54,6 +54,7 @@ import type { StateChecks } from "./checks/state-checks.ts";
 import type { PeerPayload } from "./transport.ts";
 import { UsersAccess } from "./users/users-access.ts";
 import { readCeiling, writeCeiling } from "../../engine/state-machine/budget/memory-ceiling.ts";
+import { ReplicatedShards } from "./replicated-shards.ts";
 
 /** What parts ask of the replica as a whole. */
 export interface ReplicaCalls {
@@ -117,6 +118,7 @@ export class ReplicaParts {
   readonly access: UsersAccess;
   readonly members: ReplicatedMembers;
   readonly settings: ReplicatedSettings;
+  readonly shards: ReplicatedShards;
   readonly anchors: ReplicatedAnchors;
   readonly checks: StateChecks;
 
@@ -202,6 +204,7 @@ export class ReplicaParts {
       stateWrite: (words, origin, index) => this.checks.applied(words, origin, index),
       doubtState: () => this.checks.doubt(),
       membersChanged: () => this.members.changed(),
+      stateAdvanced: () => this.shards.stateAdvanced(),
       waiting: this.blockedWrites,
       keyspaceReplaced: () => {
         this.readRunner.machine = this.machine;
@@ -377,6 +380,11 @@ export class ReplicaParts {
       submit,
     });
     this.settings = new ReplicatedSettings({ machine: () => this.machine, submit });
+    this.shards = new ReplicatedShards({
+      machine: () => this.machine,
+      submit,
+      expectLongWrite: () => this.proposals.expectLongWrite(),
+    });
     this.stored = new StoredEntries({
       core: this.core,
       logCursor: ports.logCursor,

@@ -58,6 +58,7 @@ export class Replica implements WritePath, TransportEvents {
   readonly anchors: ReplicaParts["anchors"];
   readonly members: ReplicaParts["members"];
   readonly settings: ReplicaParts["settings"];
+  readonly shards: ReplicaParts["shards"];
   readonly eviction: ReplicaParts["eviction"];
   readonly checks: ReplicaParts["checks"];
   readonly leadership: ReplicaParts["leadership"];
@@ -100,6 +101,7 @@ export class Replica implements WritePath, TransportEvents {
     this.anchors = parts.anchors;
     this.members = parts.members;
     this.settings = parts.settings;
+    this.shards = parts.shards;
     this.eviction = parts.eviction;
     this.checks = parts.checks;
     this.leadership = parts.leadership;

@@ -18,6 +18,8 @@ export const KeyEvent = {
   New: 1024,
   /** A read found none. */
   Missed: 2048,
+  /** A key came from another shard or went there. No subscriber is told. */
+  Transferred: 0,
 } as const;
 export type KeyEvent = (typeof KeyEvent)[keyof typeof KeyEvent];
 

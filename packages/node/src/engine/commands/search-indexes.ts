@@ -80,14 +80,22 @@ export class SearchIndexes {
     return this.#all.length === 0 ? null : [...this.#byName.values()].map(({ digest }) => digest);
   }
 
-  /** @throws Error if the record is malformed or holds a definition that FT.CREATE would refuse */
+  /**
+   * A definition that was there before stays the same object, so that its index is not built again.
+   * @throws Error if the record is malformed or holds a definition that FT.CREATE would refuse
+   */
   restore(record: SearchIndexesRecord | null): void {
+    const before = new Map(this.#byName);
     this.clear();
     if (record === null) return;
     if (!isListOf(record, (words) => isListOf(words, (word) => typeof word === "string"))) {
       throw new RangeError("they are not lists of arguments");
     }
     for (const words of record) this.create(words);
+    for (const [name, index] of before) {
+      if (this.#byName.get(name)?.digest === index.digest) this.#byName.set(name, index);
+    }
+    this.#all = [...this.#byName.values()].map(({ definition }) => definition);
   }
 }
 

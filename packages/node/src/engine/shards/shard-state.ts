@@ -62,6 +62,8 @@ export interface ShardRecord {
 /** What commands may ask. In an unsharded cluster every slot is owned. */
 export interface SlotOwnership {
   readonly isSharded: boolean;
+  /** Users, function libraries and index definitions are copies of the first shard's. */
+  readonly isSecondary: boolean;
   readonly record: ShardRecord | null;
   /** Whether keys of other shards' slots are stored here, so that walks over the keyspace must ask `hides`. */
   readonly hasHiddenKeys: boolean;
@@ -85,7 +87,6 @@ export class ShardState implements SlotOwnership {
     return this.#record;
   }
 
-  /** Users, function libraries and index definitions are copies of the first shard's. */
   get isSecondary(): boolean {
     return this.#record !== null && this.#record.id !== FIRST_SHARD;
   }
@@ -107,9 +108,9 @@ export class ShardState implements SlotOwnership {
     this.restore({ ...this.#record!, ...changes });
   }
 
-  /** @throws RangeError if the record is malformed */
+  /** @throws TypeError if the record is malformed */
   restore(record: ShardRecord | null): void {
-    if (record !== null && !isWellFormed(record)) throw new RangeError("its slots are malformed");
+    if (record !== null && !isWellFormed(record)) throw new TypeError("its slots are malformed");
     this.#record = record;
     this.isSharded = record !== null;
     this.hasHiddenKeys = false;

@@ -22,6 +22,7 @@ import { BUDGET_LEVEL } from "../feature-level.ts";
 import { REDIS_7_0 } from "../resp/redis-versions.ts";
 import type { SearchIndexes } from "../commands/search-indexes.ts";
 import type { UnnamedKeysView } from "../commands/views/unnamed-keys-view.ts";
+import type { SlotOwnership } from "../shards/shard-state.ts";
 
 /** Small and fast, and the same everywhere: mulberry32, seeded per batch by the leader. */
 class EntryRandom {
@@ -47,6 +48,7 @@ export class ApplyContext implements WriteContext {
   readonly scripts: ScriptsView;
   readonly computations: Computations;
   readonly searchIndexes: SearchIndexes;
+  readonly slots: SlotOwnership;
   readonly #budget: Budget;
   readonly #members: { readonly level: number };
   reply: Reply;
@@ -69,6 +71,7 @@ export class ApplyContext implements WriteContext {
     reply: Reply,
     parts: Pick<ApplyContext, "changes" | "scripts" | "computations" | "searchIndexes"> & {
       readonly budget: Budget;
+      readonly shards: SlotOwnership;
       readonly members: { readonly level: number };
     },
   ) {
@@ -80,6 +83,7 @@ export class ApplyContext implements WriteContext {
     this.scripts = parts.scripts;
     this.computations = parts.computations;
     this.searchIndexes = parts.searchIndexes;
+    this.slots = parts.shards;
   }
 
   get featureLevel(): number {

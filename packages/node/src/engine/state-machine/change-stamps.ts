@@ -41,6 +41,11 @@ export class ChangeStamps {
     stamps[secondPlace(hash)] = count;
   }
 
+  /** Later changes get higher numbers than this one, which comes from another shard. */
+  advanceTo(count: number): void {
+    this.#count = Math.max(this.#count, count);
+  }
+
   /** Any key may have changed. */
   noteAll(): void {
     const stamps = (this.#stamps ??= new Float64Array(2 * PLACES));

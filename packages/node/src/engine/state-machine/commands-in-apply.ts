@@ -15,11 +15,14 @@ import type { Asker, WriteCheck } from "./write-check.ts";
 import type { WriteClient, WriteLookup } from "./write-client.ts";
 import { OverBudget } from "../commands/views/budget-view.ts";
 import type { UnnamedKeysView } from "../commands/views/unnamed-keys-view.ts";
+import type { ShardState } from "../shards/shard-state.ts";
+import { admitWrite, refuseSlot } from "./shards/slot-check.ts";
 
 export interface CommandsInApplyParts {
   readonly keyspace: Keyspace;
   readonly commands: WriteLookup;
   readonly check: WriteCheck;
+  readonly shards: ShardState;
   /** At the record that is applied now: it says who asks. */
   readonly reader: BatchReader;
   /** Whether commands that need room get none in a full keyspace. */
@@ -51,7 +54,7 @@ export class CommandsInApply {
     client: WriteClient | undefined,
     asker: Asker,
   ): void {
-    const { keyspace, check } = this.#parts;
+    const { keyspace, check, shards } = this.#parts;
     const { argv, reply, nowMs, budget } = context;
     context.userId = asker.recordUserId;
     context.client = client;
@@ -63,6 +66,8 @@ export class CommandsInApply {
       reply.error(refusal);
       return;
     }
+    const misplaced = shards.isSharded ? admitWrite(shards, command, argv, keyspace.database) : null;
+    if (misplaced !== null) return refuseSlot(misplaced, reply, client);
     keyspace.makeRoom();
     // The edge refuses these too; here it is exact, whatever was on its way.
     if (isFull(keyspace) && command.flags.includes("denyoom") && this.#parts.refusesWhenFull()) {
@@ -80,14 +85,19 @@ export class CommandsInApply {
     }
   }
 
-  /** What a node puts right by itself: nobody's rights count, and what it brings was there a moment ago. */
-  runForNode(command: WriteCommand, context: ApplyContext, listener: ApplyListener): void {
-    this.#parts.keyspace.makeRoom();
+  /** What a node puts right by itself: nobody's rights count, and what it brings was there a moment ago. False if its slot has moved. */
+  runForNode(command: WriteCommand, context: ApplyContext, listener: ApplyListener): boolean {
+    const { keyspace, shards } = this.#parts;
+    if (shards.isSharded && admitWrite(shards, command, context.argv, keyspace.database) !== null) {
+      return false;
+    }
+    keyspace.makeRoom();
     try {
       command.run(context);
     } catch (error) {
       threw(command, error, context.reply, listener);
     }
+    return true;
   }
 
   /** Serves somebody who has waited; his request is that of `context`. */
@@ -97,10 +107,12 @@ export class CommandsInApply {
     { command, index }: { readonly command: WriteCommand; readonly index: number },
     listener: ApplyListener,
   ): void {
-    const { keyspace, check } = this.#parts;
+    const { keyspace, check, shards } = this.#parts;
     const { argv, reply, nowMs, budget } = context;
     const refusal = check.refusal({ recordUserId: userId, aclRevision }, nowMs, command, argv);
     if (refusal !== null) return reply.error(refusal);
+    const misplaced = shards.isSharded ? admitWrite(shards, command, argv, keyspace.database) : null;
+    if (misplaced !== null) return refuseSlot(misplaced, reply, undefined);
     keyspace.makeRoom();
     if (isFull(keyspace) && command.flags.includes("denyoom")) return reply.error(KEYSPACE_FULL);
     try {

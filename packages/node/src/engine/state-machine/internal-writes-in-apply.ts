@@ -17,7 +17,8 @@ import type { MembersInApply } from "./members-in-apply.ts";
 import { applyUsersWrite, usersWriteKind, type UsersWriteKind } from "./users-writes.ts";
 import type { WaitingService } from "./waiting-service.ts";
 import { applyWaitingWrite } from "./waiting-writes.ts";
-import type { WriteCheck } from "./write-check.ts";
+import { NODE_ONLY, type WriteCheck } from "./write-check.ts";
+import { applyShardWrite, type ShardParts } from "./shards/shards-in-apply.ts";
 
 export interface InternalWritesParts {
   readonly users: UserTable;
@@ -27,6 +28,7 @@ export interface InternalWritesParts {
   readonly keyspace: Pick<KeyspaceApi, "size">;
   readonly check: WriteCheck;
   readonly waiting: WaitingService;
+  readonly shardParts: ShardParts;
 }
 
 /** Where in the log a write has its turn, and what holds there. */
@@ -63,6 +65,9 @@ export class InternalWritesInApply {
     if (words[0] === InternalWrite.ChangeSettings || words[0] === InternalWrite.FirstSettings) {
       return this.#changeSettings(place, words, reply);
     }
+    if (words[0] === InternalWrite.Shard || words[0] === InternalWrite.CopyShared) {
+      return replyCount(reply, this.#changeShards(place, words[1] ?? "", listener));
+    }
     if (isStateWrite(words) && reader.recordUserId === NODE_ACTOR_ID) {
       listener.stateWrite?.(words, uuidText(reader.originKey), place.index);
       return reply.ok();
@@ -70,7 +75,7 @@ export class InternalWritesInApply {
     if (reader.recordUserId === NODE_ACTOR_ID) {
       const { waiting } = this.#parts;
       const waiters = applyWaitingWrite(waiting, words, reader.originKey, listener);
-      if (waiters !== null) return reply.integer(waiters);
+      if (waiters !== null) return replyCount(reply, waiters);
     }
     if (words[0] !== InternalWrite.Anchor || reader.recordUserId !== NODE_ACTOR_ID) {
       return reply.error("ERR unknown internal write in the log");
@@ -84,13 +89,23 @@ export class InternalWritesInApply {
     reply: Reply,
     listener: ApplyListener,
   ): void {
-    const { users, check } = this.#parts;
+    const { users, check, shardParts } = this.#parts;
+    if (shardParts.shards.isSecondary) return reply.error("ERR only the first shard changes users");
     const refusal = check.actorRefusal(this.#reader, write.timeMs, write.kind);
     if (refusal !== null) return reply.error(refusal);
     const outcome = applyUsersWrite(users, write.kind, write.words, write.timeMs);
     if (!outcome.ok) return reply.error(outcome.errorText);
     if (outcome.change !== null) listener.usersChanged(outcome.change, write.index);
     return reply.integer(outcome.count);
+  }
+
+  #changeShards({ index, timeMs }: WritePlace, word: string, listener: ApplyListener): number | string {
+    const { shardParts, check } = this.#parts;
+    const refusal = (command: string | null): string | null => {
+      if (command !== null) return check.commandRefusal(this.#reader, timeMs, command);
+      return this.#reader.recordUserId === NODE_ACTOR_ID ? null : NODE_ONLY;
+    };
+    return applyShardWrite(shardParts, word, { index, listener, refusal });
   }
 
   #changeSettings(
@@ -102,7 +117,7 @@ export class InternalWritesInApply {
     const isFirst = name === InternalWrite.FirstSettings;
     const refusal =
       isFirst && this.#reader.recordUserId !== NODE_ACTOR_ID
-        ? "NOPERM only a node itself may write this"
+        ? NODE_ONLY
         : check.commandRefusal(this.#reader, timeMs, "config|set");
     const error =
       refusal ?? (isFirst ? settings.begin(changes, keyspace.size > 0) : settings.change(changes));
@@ -152,6 +167,11 @@ export class InternalWritesInApply {
     listener.membersChanged(index);
     return records;
   }
+}
+
+function replyCount(reply: Reply, outcome: number | string): void {
+  if (typeof outcome === "string") reply.error(outcome);
+  else reply.integer(outcome);
 }
 
 function isStateWrite(words: readonly string[]): boolean {

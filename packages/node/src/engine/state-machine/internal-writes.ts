@@ -35,6 +35,9 @@ export const InternalWrite = {
   CancelWaiter: "waiting.cancel",
   DropWaiters: "waiting.drop",
   GiveBack: "waiting.return",
+  /** Of a sharded cluster (shards/shard-writes.ts). */
+  Shard: "shard",
+  CopyShared: "shard.copy",
   /** Replaces a command that was skipped in safe mode. It needs no feature level: earlier versions also only reply with an error. */
   Skipped: "skipped",
   /** Of the membership, by any node (engine/membership/member-writes.ts). */

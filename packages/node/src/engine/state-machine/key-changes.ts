@@ -112,6 +112,15 @@ export class KeyChanges implements KeyObserver {
     }
   }
 
+  /** A move of slots has stored or deleted a hidden key. Indexes follow it, and no blocked client is served. */
+  transferred(buffer: Uint8Array, start: number, end: number, event: "restore" | "del"): void {
+    this.stamps.note(buffer, start, end);
+    const { hearer } = this;
+    if (hearer === null || !hearer.listens) return;
+    hearer.keyChanged(buffer, start, end, KeyEvent.Transferred, 0);
+    hearer.keyEvent(buffer, start, end, KeyEvent.Transferred, event, 0);
+  }
+
   keyMade(buffer: Uint8Array, start: number, end: number): void {
     this.happened(buffer, start, end, KeyEvent.New, "new");
   }

@@ -8,6 +8,8 @@ import { isVolatileOnly } from "../commands/memory-refusals.ts";
 import { KeyEvent } from "../commands/key-event.ts";
 import type { BatchReader } from "./batch.ts";
 import type { KeyChanges } from "./key-changes.ts";
+import { SlotState, type ShardState } from "../shards/shard-state.ts";
+import { slotOf } from "../shards/slots.ts";
 
 /**
  * Removes keys, and fields of hashes, that have expired at the entry's time: what was written again meanwhile stays. Each entry also frees some of
@@ -45,10 +47,12 @@ export function applyEviction(
     policy,
     timeMs,
     changes,
+    shards,
   }: {
     readonly policy: EvictionPolicy;
     readonly timeMs: number;
     readonly changes: KeyChanges;
+    readonly shards: ShardState;
   },
 ): number {
   let removed = 0;
@@ -60,6 +64,11 @@ export function applyEviction(
     // Somebody may have made it a key that stays.
     const stays = ref !== 0 && isVolatileOnly(policy) && keyspace.expireAtMs(ref) === 0;
     if (policy === "noeviction" || stays) continue;
+    const state = shards.isSharded ? shards.stateOf(slotOf(buffer, recordStart, recordEnd)) : null;
+    if (state === SlotState.Frozen) continue;
+    if (state === SlotState.Copying) {
+      shards.onCopiedKeyChanged?.(buffer.toString("latin1", recordStart, recordEnd));
+    }
     if (!keyspace.remove(buffer, recordStart, recordEnd, timeMs)) continue;
     removed++;
     changes.changed(buffer, recordStart, recordEnd, KeyEvent.Evicted, "evicted");

@@ -80,7 +80,7 @@ function checkHeader(value: unknown): StateHeader {
     );
   }
   const { sessions, timeMs, users, anchors, members, settings, hashSeed } = header;
-  const { waiting, scripts, computations, searchIndexes, changes } = header;
+  const { waiting, scripts, computations, searchIndexes, shard, changes } = header;
   if (!Array.isArray(sessions) || typeof timeMs !== "number" || !Number.isFinite(timeMs)) {
     throw new ReplicaError("BAD_SNAPSHOT", "the snapshot's header lacks sessions or time");
   }
@@ -111,6 +111,7 @@ function checkHeader(value: unknown): StateHeader {
     ...(scripts === undefined ? {} : { scripts }),
     ...(computations === undefined ? {} : { computations }),
     ...(searchIndexes === undefined ? {} : { searchIndexes }),
+    ...(shard === undefined ? {} : { shard }),
     ...(hashSeed === undefined ? {} : { hashSeed }),
     ...(changes === undefined ? {} : { changes }),
   };

@@ -17,6 +17,7 @@ import type { Sessions } from "./sessions.ts";
 import type { WaitingClientsRecord } from "./waiting-clients.ts";
 import type { WaitingService } from "./waiting-service.ts";
 import type { SearchIndexes, SearchIndexesRecord } from "../commands/search-indexes.ts";
+import type { ShardRecord, ShardState } from "../shards/shard-state.ts";
 
 export interface StateHeader {
   readonly sessions: ReturnType<Sessions["records"]>;
@@ -37,6 +38,8 @@ export interface StateHeader {
   readonly computations?: readonly ComputationRecord[];
   /** Absent as long as there are none. */
   readonly searchIndexes?: SearchIndexesRecord;
+  /** Absent in an unsharded cluster. */
+  readonly shard?: ShardRecord;
   /** When keys changed last. Absent below the feature level that needs it. */
   readonly changes?: ChangeStampsRecord;
 }
@@ -54,6 +57,7 @@ export interface StateParts {
   readonly scripts: Scripts;
   readonly computations: Computations;
   readonly searchIndexes: SearchIndexes;
+  readonly shards: ShardState;
   readonly supportedLevel: number;
   readonly timeMs: number;
 }
@@ -75,6 +79,7 @@ export function headerOf(parts: StateParts): StateHeader {
     ...(scripts === null ? {} : { scripts }),
     ...(computations === null ? {} : { computations }),
     ...(searchIndexes === null ? {} : { searchIndexes }),
+    ...(parts.shards.record === null ? {} : { shard: parts.shards.record }),
     ...(parts.members.level < COLLECTIONS_LEVEL ? {} : { hashSeed: parts.keyspace.hashSeed }),
     ...(parts.members.level < APPLICATIONS_LEVEL ? {} : { changes: parts.changes.stamps.record() }),
   };
@@ -93,6 +98,7 @@ export function restoreParts(parts: StateParts, header: StateHeader): void {
   readable("scripts", () => parts.scripts.restore(header.scripts ?? null));
   readable("computations", () => parts.computations.restore(header.computations ?? null));
   readable("search indexes", () => parts.searchIndexes.restore(header.searchIndexes ?? null));
+  readable("slots", () => parts.shards.restore(header.shard ?? null));
   const { level, levelVersion: version } = parts.members;
   checkLevel({ level, version, supportedLevel: parts.supportedLevel }, "BAD_SNAPSHOT");
   if (header.hashSeed !== undefined) parts.keyspace.hashSeed = header.hashSeed;
@@ -117,6 +123,7 @@ export function partsHash(parts: StateParts): string {
     ...(scripts === null ? [] : [scripts]),
     ...(computations === null ? [] : [computations]),
     ...(searchIndexes === null ? [] : [{ searchIndexes }]),
+    ...(parts.shards.record === null ? [] : [{ shard: parts.shards.record }]),
   ]);
   return `${parts.timeMs}-${parts.users.stateHash()}-${small}`;
 }

@@ -46,6 +46,7 @@ import type { ApplyPace } from "./apply-pace.ts";
 import type { Sha1 } from "../commands/views/sha1.ts";
 import { Budget, type BudgetParts } from "./budget/budget.ts";
 import { SearchIndexes } from "../commands/search-indexes.ts";
+import { ShardState } from "../shards/shard-state.ts";
 
 /** Follows the records of a batch, counted from 1. It never influences their outcome. */
 export interface CommandObserver {
@@ -102,6 +103,7 @@ export class StateMachine {
   readonly scripts: Scripts;
   readonly computations: Computations = new Computations();
   readonly searchIndexes: SearchIndexes;
+  readonly shards: ShardState = new ShardState();
   readonly supportedLevel: number;
   readonly #membership: MembersInApply;
   readonly #commands: CommandsInApply;
@@ -140,6 +142,7 @@ export class StateMachine {
       keyspace: this.keyspace,
       commands: options.commands,
       check,
+      shards: this.shards,
       reader: this.#reader,
       refusesWhenFull: () => this.refusesWhenFull,
     });
@@ -149,6 +152,7 @@ export class StateMachine {
       lookup: options.commands,
       commands: this.#commands,
       check,
+      shards: this.shards,
       reader: this.#reader,
     });
     const level = (): number => this.members.level;
@@ -161,6 +165,7 @@ export class StateMachine {
       changes: this.changes,
       computations: this.computations,
       searchIndexes: this.searchIndexes,
+      shards: this.shards,
       settings: this.settings,
     });
     this.#configuration = options.configuration;
@@ -184,6 +189,7 @@ export class StateMachine {
         keyspace: this.keyspace,
         check,
         waiting: this.waiting,
+        shardParts: this,
       },
       this.#reader,
       this.#context.argv,
@@ -211,6 +217,12 @@ export class StateMachine {
   /** Time of the newest applied batch, in Unix ms. */
   get timeMs(): number {
     return this.#timeMs;
+  }
+
+  /** Only in apply: this shard takes over slots from one whose clock is ahead. */
+  advanceTime(timeMs: number): void {
+    this.#timeMs = Math.max(this.#timeMs, timeMs);
+    this.#context.nowMs = this.#timeMs;
   }
 
   /** Some commands of the next entry have run, and others have not: `apply` goes on with it. The state belongs to no index until then. */
@@ -387,6 +399,7 @@ export class StateMachine {
 
   /** Users whose time is up at the entry's time. */
   #expireUsers(index: Index, listener: ApplyListener): void {
+    if (this.shards.isSecondary) return;
     const outcome = this.users.expire(this.#timeMs);
     if (outcome.ok && outcome.change !== null) listener.usersChanged(outcome.change, index);
   }
@@ -404,6 +417,7 @@ export class StateMachine {
       policy,
       timeMs: this.#timeMs,
       changes: this.changes,
+      shards: this.shards,
     });
     listener.removing?.(null);
     if (removed > 0) listener.evicted?.(removed);

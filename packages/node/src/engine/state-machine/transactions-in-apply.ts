@@ -15,6 +15,8 @@ import { TransactionReader } from "./transaction-record.ts";
 import type { WriteCheck } from "./write-check.ts";
 import type { WriteClient, WriteLookup } from "./write-client.ts";
 import { transactionRefusal } from "./budget/transaction-cost.ts";
+import type { ShardState } from "../shards/shard-state.ts";
+import { refuseSlot, slotOfTransaction, slotRefusal } from "./shards/slot-check.ts";
 
 export interface TransactionsInApplyParts {
   readonly keyspace: Keyspace;
@@ -22,6 +24,7 @@ export interface TransactionsInApplyParts {
   readonly lookup: WriteLookup;
   readonly commands: CommandsInApply;
   readonly check: WriteCheck;
+  readonly shards: ShardState;
   /** At the record that is applied now. */
   readonly reader: BatchReader;
 }
@@ -44,12 +47,17 @@ export class TransactionsInApply {
   }
 
   #run(context: ApplyContext, listener: ApplyListener, client: WriteClient | undefined): void {
-    const { keyspace, reader, lookup, commands } = this.#parts;
+    const { keyspace, reader, lookup, commands, shards } = this.#parts;
     const { reply, argv, nowMs } = context;
     const transaction = this.#transaction;
     const asker = this.#asker;
     if (!transaction.open(reader.buffer, reader.recordStart, reader.recordEnd)) {
       return reply.error("ERR Protocol error: the record is not a transaction");
+    }
+    if (shards.isSharded) {
+      const slot = slotOfTransaction(lookup, reader.buffer, reader.recordStart, reader.recordEnd);
+      const misplaced = slotRefusal(shards, slot);
+      if (misplaced !== null) return refuseSlot(misplaced, reply, client);
     }
     if (this.#isOvertaken(nowMs)) return reply.nullArray();
     asker.recordUserId = reader.recordUserId;

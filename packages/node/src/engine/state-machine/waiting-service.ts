@@ -281,28 +281,34 @@ export class WaitingService implements WaitingLine, AwaitedLines {
 
   /** Clients of this node wait no more, those that have come behind `lastId` excepted. */
   drop(node: string, lastId: number, listener: ApplyListener): void {
+    this.dropWhere((waiter) => waiter.node === node && waiter.id <= lastId, listener);
+  }
+
+  /** The nodes of these clients submit their requests again. */
+  dropWhere(isDropped: (waiter: Waiter) => boolean, listener: ApplyListener): void {
     for (const waiter of this.clients.all()) {
-      if (waiter.node !== node || waiter.id > lastId) continue;
+      if (!isDropped(waiter)) continue;
       this.cancel(waiter);
       listener.waiting?.dropped(waiter);
     }
   }
 
-  /** Runs the command that puts back what a client was given who had left. */
-  giveBack(database: number, words: readonly string[], listener: ApplyListener): void {
+  /** Runs the command that puts back what a client was given who had left. False if its slot has moved. */
+  giveBack(database: number, words: readonly string[], listener: ApplyListener): boolean {
     const { keyspace, serving, asking, lookup, commands } = this.#parts;
     const request = encodeRequest(words.map((word) => Buffer.from(word, "latin1")));
     const argv = new Argv();
     readCommandRecord(request, 0, request.length, argv);
     serving.argv.show(argv);
     const command = lookup.lookupWrite(serving.argv);
-    if (command === null) return;
+    if (command === null) return true;
     serving.reply = this.#silent;
     serving.nowMs = asking.nowMs;
     // Higher numbers would reach the hidden databases of flushed keys.
     keyspace.database = database & (DATABASES - 1);
-    commands.runForNode(command, serving, listener);
+    const hasRun = commands.runForNode(command, serving, listener);
     keyspace.database = 0;
+    return hasRun;
   }
 }
 

@@ -31,19 +31,21 @@ export function encodeGiveBack(words: readonly string[], database: number): Buff
 
 /**
  * Carries one out that `node` has written. Returns how many waiters it was about: 0 when the one that is meant waits no more. Null:
- * these words are something else.
+ * these words are something else. A string is an error.
  */
 export function applyWaitingWrite(
   service: WaitingService,
   [name, ...words]: readonly string[],
   node: string,
   listener: ApplyListener,
-): number | null {
+): number | string | null {
   const [first, second] = words;
   if (name === InternalWrite.GiveBack) {
-    if (first === IN_DATABASE) service.giveBack(Number(second), words.slice(2), listener);
-    else service.giveBack(0, words, listener);
-    return 1;
+    const isBack =
+      first === IN_DATABASE
+        ? service.giveBack(Number(second), words.slice(2), listener)
+        : service.giveBack(0, words, listener);
+    return isBack ? 1 : "ERR the slot of the key is moving to another shard";
   }
   if (name === InternalWrite.DropWaiters) {
     const before = service.clients.count;

@@ -42,7 +42,7 @@ export interface Asker {
 const GONE =
   "NOPERM this user was deleted or disabled before the command was applied; it was not applied";
 const EXPIRED = "NOPERM this user has expired before the command was applied; it was not applied";
-const NODE_ONLY = "NOPERM only a node itself may write this";
+export const NODE_ONLY = "NOPERM only a node itself may write this";
 
 /** The command that makes a change, and so the one that its actor has to be allowed to run. */
 export const USERS_COMMANDS: Readonly<Record<UsersWriteKind, string>> = {

@@ -82,6 +82,10 @@ export class BlockedWrite implements WriteClient, BlockedWriteRequest {
     this.client.writeDenied?.(command, errorText);
   }
 
+  writeRedirected(slot: number): void {
+    if (!this.hasLeft) this.client.writeRedirected?.(slot);
+  }
+
   writeApplied(index: number): void {
     this.#finish();
     if (!this.hasLeft) this.client.writeApplied(index);

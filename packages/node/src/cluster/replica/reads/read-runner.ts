@@ -21,12 +21,14 @@ import { OverBudget } from "../../../engine/commands/views/budget-view.ts";
 import type { Budget } from "../../../engine/state-machine/budget/budget.ts";
 import type { StateMachine } from "../../../engine/state-machine/state-machine.ts";
 import type { SearchIndexes } from "../../../engine/commands/search-indexes.ts";
+import type { SlotOwnership } from "../../../engine/shards/shard-state.ts";
 
 class ReadContext implements KeyContext {
   argv: Argv = new ArgvClass();
   reply: Reply = new SilentReply();
   keyspace: KeyspaceApi;
   searchIndexes: SearchIndexes;
+  slots: SlotOwnership;
   budget: Budget;
   nowMs = 0;
   leavesNoTrace = false;
@@ -40,6 +42,7 @@ class ReadContext implements KeyContext {
   constructor(machine: StateMachine, budget: Budget, random: () => number) {
     this.keyspace = machine.keyspace;
     this.searchIndexes = machine.searchIndexes;
+    this.slots = machine.shards;
     this.budget = budget;
     this.#random = random;
   }
@@ -86,6 +89,7 @@ export class ReadRunner {
   set machine(machine: StateMachine) {
     this.#context.keyspace = machine.keyspace;
     this.#context.searchIndexes = machine.searchIndexes;
+    this.#context.slots = machine.shards;
     this.#context.budget = machine.budget.withCeiling(this.#ceilingBytes);
   }
 

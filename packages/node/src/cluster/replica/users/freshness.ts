@@ -25,6 +25,8 @@ export interface FreshnessPorts {
   isAlone(): boolean;
   /** A leader is heard: what is missing is its answer, or this node's own progress (its disk is full, say). */
   hearsLeader(): boolean;
+  /** The first shard must confirm the users too. */
+  isSecondary?(): boolean;
   /** Runs soon, after the I/O that is ready now. */
   defer(run: () => void): void;
 }
@@ -87,7 +89,7 @@ export class Freshness {
     }
     const { stalenessMs } = this;
     if (stalenessMs >= this.#maxStalenessMs) {
-      return refusalText(stalenessMs, this.#ports.hearsLeader());
+      return refusalText(stalenessMs, this.#ports);
     }
     this.#asksLeft = ASKS_PER_CLOCK_READ - 1;
     if (!this.#turnEndPlanned) {
@@ -129,6 +131,7 @@ export class Freshness {
   /** Nothing is honoured from now on until a question that is yet to be asked has been answered. */
   forget(): void {
     this.#freshAsOfMs = -Infinity;
+    this.#isAlone = this.#isAlone && this.#ports.isAlone();
     this.#asksLeft = 0;
     this.#question = null;
   }
@@ -169,12 +172,16 @@ export class Freshness {
   }
 }
 
-function refusalText(stalenessMs: number, hearsLeader: boolean): string {
+function refusalText(stalenessMs: number, ports: FreshnessPorts): string {
   const since = Number.isFinite(stalenessMs)
     ? `for ${Math.floor(stalenessMs)} ms`
     : "since it was started";
-  const what = hearsLeader
-    ? `hears the leader, but has not been confirmed up to date ${since}`
+  const unconfirmed =
+    ports.isSecondary?.() === true
+      ? "has had no confirmation from the first shard"
+      : "hears the leader, but has not been confirmed up to date";
+  const what = ports.hearsLeader()
+    ? `${unconfirmed} ${since}`
     : `has had no contact with a majority of the cluster ${since}`;
   return `CLUSTERDOWN this node ${what}, so its ACL state may be stale (acl-max-staleness-ms)`;
 }

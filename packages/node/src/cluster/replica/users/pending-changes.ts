@@ -16,6 +16,7 @@ const UNRELATED_WRITES: ReadonlySet<string | undefined> = new Set([
   InternalWrite.CancelWaiter,
   InternalWrite.DropWaiters,
   InternalWrite.GiveBack,
+  InternalWrite.Shard,
 ]);
 
 export function mayChangeUsers({ kind, data }: Entry): boolean {

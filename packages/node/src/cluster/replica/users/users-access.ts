@@ -19,9 +19,13 @@ import { Settlements } from "./settlements.ts";
 import type { PeerPayload } from "../transport.ts";
 import { encodeUsersWrite } from "../../../engine/state-machine/users-writes.ts";
 import type { WriteClient } from "../../../engine/state-machine/write-client.ts";
+import type { ShardActor } from "../../../engine/commands/views/shards-view.ts";
 
 /** Clocks of nodes may run apart by this part of what they count. */
 const CLOCK_DRIFT = 0.01;
+
+export const STOPPED_BEFORE_SETTLED =
+  "UNKNOWNOUTCOME the change was applied, but this node is stopping before all others have confirmed it";
 
 type SettlePayload = Extract<
   PeerPayload,
@@ -47,8 +51,18 @@ export interface UsersAccessPorts {
   /** Calls done(null) when a read that began now is linearizable here. */
   confirm(done: (errorText: string | null) => void): void;
   /** Takes an internal write; an error text when it can not be taken. */
-  submit(bytes: Buffer, userId: number, client: WriteClient): string | null;
+  submit(bytes: Buffer, userId: number, client: WriteClient, aclRevision: number): string | null;
   send(to: NodeId, payload: PeerPayload): void;
+}
+
+/** The other shards of a sharded cluster, which all have the first one's users. */
+export interface SharedUsers {
+  /** This group's users are a copy, or will be once it has joined. */
+  readonly isSecondary: boolean;
+  /** Calls `done(null)` when this node has applied everything that the first shard had committed before the call. */
+  refresh(done: Confirmation): void;
+  /** Calls `done` when no shard in contact goes by the users of before. */
+  propose(proposal: UsersProposal, actor: ShardActor, done: (outcome: UsersOutcome) => void): void;
 }
 
 export class UsersAccess implements AccessState {
@@ -61,6 +75,8 @@ export class UsersAccess implements AccessState {
   /** What was applied last, until its proposer, if that is here, is answered in the same step. */
   #last: { readonly change: UsersChange | null; readonly index: Index } | null = null;
   #isStopped = false;
+  /** Set before the first tick, on a node that can be part of a sharded cluster. */
+  shared: SharedUsers | null = null;
 
   constructor(
     ports: UsersAccessPorts,
@@ -71,9 +87,13 @@ export class UsersAccess implements AccessState {
       {
         monotonicMs: () => ports.checkedMs(),
         busyMs: () => ports.busyMs(),
-        confirm: (done) => ports.confirm(done),
-        isAlone: () => ports.isAlone(),
+        confirm: (done) => {
+          if (this.shared?.isSecondary !== true) return ports.confirm(done);
+          this.shared.refresh((errorText) => (errorText === null ? ports.confirm(done) : done(errorText)));
+        },
+        isAlone: () => ports.isAlone() && this.shared?.isSecondary !== true,
         hearsLeader: () => ports.core.leader() !== null,
+        isSecondary: () => this.shared?.isSecondary === true,
         defer: (run) => ports.defer(run),
       },
       options.maxStalenessMs,
@@ -139,10 +159,37 @@ export class UsersAccess implements AccessState {
     actorId: number | null,
     done: (outcome: UsersOutcome) => void,
   ): void {
+    const actor = { userId: actorId ?? NODE_ACTOR_ID, aclRevision: this.users().revision };
+    if (this.shared === null) this.proposeHere(proposal, actor, done);
+    else this.shared.propose(proposal, actor, done);
+  }
+
+  /** `propose` within this Raft group. */
+  proposeHere(proposal: UsersProposal, actor: ShardActor, done: (outcome: UsersOutcome) => void): void {
     const client = new InternalClient((outcome) => this.#applied(proposal, outcome, done));
     const bytes = encodeUsersWrite(proposal);
-    const errorText = this.#ports.submit(bytes, actorId ?? NODE_ACTOR_ID, client);
+    const errorText = this.#ports.submit(bytes, actor.userId, client, actor.aclRevision);
     if (errorText !== null) done({ ok: false, errorText });
+  }
+
+  /** After so long, a node that has not applied a change honours no credentials (freshness.ts). */
+  get staleAfterMs(): number {
+    return this.#freshness.maxStalenessMs * (1 + CLOCK_DRIFT);
+  }
+
+  /** Calls `done(null)` when every member in contact with the leader has applied `index`, which this node has applied. */
+  settle(index: Index, done: Confirmation): void {
+    this.#waiters.add({
+      index,
+      deadlineMs: this.#ports.monotonicMs() + this.staleAfterMs,
+      done: () => done(null),
+      stopped: () => done(STOPPED_BEFORE_SETTLED),
+    });
+  }
+
+  /** See `Freshness.forget`. */
+  distrust(): void {
+    this.#freshness.forget();
   }
 
   onUsersChanged(listener: (change: UsersChange | null, index: Index) => void): () => void {
@@ -225,19 +272,8 @@ export class UsersAccess implements AccessState {
     this.#last = null;
     // The same entry may have let users expire.
     const change = last?.index === outcome.index && last.change?.kind === kind ? last.change : null;
-    const staleMs = this.#freshness.maxStalenessMs * (1 + CLOCK_DRIFT);
-    return this.#waiters.add({
-      index: outcome.index,
-      // Whoever has not applied it by then honours no credentials any more (freshness.ts).
-      deadlineMs: this.#ports.monotonicMs() + staleMs,
-      done: () => done({ ...outcome, change }),
-      stopped: () =>
-        done({
-          ok: false,
-          errorText:
-            "UNKNOWNOUTCOME the change was applied, but this node is stopping before all others " +
-            "have confirmed it",
-        }),
-    });
+    return this.settle(outcome.index, (errorText) =>
+      done(errorText === null ? { ...outcome, change } : { ok: false, errorText }),
+    );
   }
 }

@@ -33,6 +33,8 @@ export interface AppliedSidePorts {
   usersChanged(change: UsersChange | null, index: number): void;
   /** The members have changed, or were replaced by a snapshot's. */
   membersChanged(): void;
+  /** Entries were applied, or a snapshot was installed. Apply is not running. */
+  stateAdvanced(): void;
   /** A comparison of states begins, or a node says what its state was. */
   stateWrite(words: readonly string[], origin: NodeId, index: Index): void;
   /** Something went wrong in apply, perhaps on this node alone. */
@@ -142,6 +144,7 @@ export class AppliedSide {
     if (this.#machine.appliedIndex > 0) core.applied(this.#machine.appliedIndex);
     if (this.#ownIndex > 0) core.ownEntryCommitted(this.#ownIndex);
     this.#ownIndex = 0;
+    this.#ports.stateAdvanced();
   }
 
   /** See ServiceState. */
@@ -186,6 +189,7 @@ export class AppliedSide {
     proposals.jumpTo(machine.sessions.sequenceOf(this.#ports.ownKey(), incarnation));
     this.#ports.waiting.stateReplaced();
     changes.reads?.serve(null);
+    this.#ports.stateAdvanced();
     events.snapshotInstalled(meta);
     this.#ports.plan();
   }

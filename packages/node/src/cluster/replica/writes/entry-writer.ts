@@ -160,6 +160,8 @@ export class EntryWriter {
       ? this.#keyExpiry.tick(keyspace, clock.nowMs(), monotonicMs, changes.stamps.count)
       : [];
     for (const entry of keys) this.#propose(entry);
+    // The first shard removes expired users for all.
+    if (this.#ports.machine().shards.isSecondary) return;
     const expired = this.#userExpiry.tick(users.nextExpiryMs, clock.nowMs(), monotonicMs);
     if (expired !== null) this.#propose(expired);
   }

@@ -28,3 +28,10 @@ export function replyKey(context: KeyContext, ref: EntryRef): void {
   const start = keyspace.keyStart(ref);
   context.reply.bulkRange(keyspace.keyBuffer(ref), start, start + keyspace.keyLength(ref));
 }
+
+/** Whether the key belongs to another shard, and is only here because its slot is being moved. */
+export function isHidden({ keyspace, slots }: KeyContext, ref: EntryRef): boolean {
+  if (slots?.hasHiddenKeys !== true) return false;
+  const start = keyspace.keyStart(ref);
+  return slots.hides(keyspace.keyBuffer(ref), start, start + keyspace.keyLength(ref));
+}

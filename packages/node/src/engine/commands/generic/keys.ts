@@ -2,7 +2,7 @@ import { Glob, GLOB_BYTES_MAX, PATTERN_TOO_LONG } from "@ferrite/acl";
 import { BASE_LEVEL } from "../../feature-level.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import type { EntryRef } from "@ferrite/storage";
-import { entryMatches, replyKeys } from "./key-list.ts";
+import { entryMatches, isHidden, replyKeys } from "./key-list.ts";
 import { WALK_NS } from "../costs.ts";
 import { keysCost } from "./costs.ts";
 
@@ -42,6 +42,7 @@ function runKeys(context: KeyContext): void {
   const glob = new Glob(argv.bytes(1));
   const found: EntryRef[] = [];
   keyspace.forEach(nowMs, (ref) => {
+    if (isHidden(context, ref)) return;
     if (!glob.matchesAll && !entryMatches(context, ref, glob)) return;
     context.budget?.require(WALK_NS, FOUND_BYTES);
     found.push(ref);

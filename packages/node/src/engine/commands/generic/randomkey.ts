@@ -1,6 +1,6 @@
 import { BASE_LEVEL } from "../../feature-level.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
-import { replyKey } from "./key-list.ts";
+import { isHidden, replyKey } from "./key-list.ts";
 import { randomKeyCost } from "./costs.ts";
 
 /** RANDOMKEY */
@@ -22,8 +22,14 @@ export const randomkey: ReadCommand = {
   run: runRandomKey,
 };
 
+/** While nearly all keys are hidden because slots are being moved, the reply may be nil. */
+const DRAWS_MAX = 100;
+
 function runRandomKey(context: KeyContext): void {
-  const ref = context.keyspace.randomKey(() => context.random(), context.nowMs);
-  if (ref === 0) context.reply.nullBulk();
-  else replyKey(context, ref);
+  for (let draws = 0; draws < DRAWS_MAX; draws++) {
+    const ref = context.keyspace.randomKey(() => context.random(), context.nowMs);
+    if (ref === 0) break;
+    if (!isHidden(context, ref)) return replyKey(context, ref);
+  }
+  context.reply.nullBulk();
 }

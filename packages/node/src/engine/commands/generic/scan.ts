@@ -3,7 +3,7 @@ import type { KeyContext, ReadCommand } from "../command.ts";
 import type { EntryRef } from "@ferrite/storage";
 import { INVALID_CURSOR, parseCursor, parseScanOptions } from "../arguments/scan-options.ts";
 import { typeName } from "../value-types.ts";
-import { entryMatches, replyKeys } from "./key-list.ts";
+import { entryMatches, isHidden, replyKeys } from "./key-list.ts";
 import { scanCost } from "./costs.ts";
 
 /** SCAN cursor [MATCH pattern] [COUNT count] [TYPE type] */
@@ -49,6 +49,7 @@ function runScan(context: KeyContext): void {
   const { count, glob, type } = options;
   const found: EntryRef[] = [];
   const next = keyspace.scan(cursor, count, nowMs, (ref) => {
+    if (isHidden(context, ref)) return;
     if (glob !== null && !entryMatches(context, ref, glob)) return;
     if (type !== null && typeName(keyspace.type(ref)).toLowerCase() !== type) return;
     found.push(ref);

@@ -18,8 +18,9 @@ export const functionDelete: WriteCommand = {
   tips: ["request_policy:all_shards", "response_policy:all_succeeded"],
   needsLevel: APPLICATIONS_LEVEL,
   cost: basicCost,
-  run: ({ argv, reply, scripts }) => {
-    if (scripts.libraries.delete(argv.latin1(2))) reply.ok();
+  run: ({ argv, reply, scripts, slots }) => {
+    // Cluster clients send the command to every shard, and the first call deletes it for all of them.
+    if (scripts.libraries.delete(argv.latin1(2)) || slots?.isSharded === true) reply.ok();
     else reply.error("ERR Library not found");
   },
 };

@@ -22,13 +22,16 @@ export const functionLoad: WriteCommand = {
   tips: ["request_policy:all_shards", "response_policy:all_succeeded"],
   needsLevel: APPLICATIONS_LEVEL,
   cost: scriptCost,
-  run: ({ argv, reply, scripts, budget }) => {
+  run: ({ argv, reply, scripts, budget, slots }) => {
     const last = argv.count - 1;
     for (let index = 2; index < last; index++) {
       if (argv.isWord(index, "REPLACE")) continue;
       return reply.error(`ERR Unknown option given: ${quotedArgument(argv, index)}`);
     }
-    const library = scripts.libraries.load(argv.latin1(last), last > 2, budget);
+    const code = argv.latin1(last);
+    // Cluster clients send the command to every shard, and the first call loads it for all of them.
+    const isRepeated = slots?.isSharded === true && scripts.libraries.all.some((one) => one.code === code);
+    const library = scripts.libraries.load(code, last > 2 || isRepeated, budget);
     if (typeof library === "string") reply.error(library);
     else reply.bulkText(library.name);
   },

@@ -18,5 +18,6 @@ export const dbsize: ReadCommand = {
   arguments: [],
   tips: ["request_policy:all_shards", "response_policy:agg_sum"],
   cost: basicCost,
-  run: ({ reply, keyspace }) => reply.integer(keyspace.sizeOf(keyspace.database)),
+  run: ({ reply, keyspace, slots }) =>
+    reply.integer(Math.max(keyspace.sizeOf(keyspace.database) - (slots?.record?.hiddenKeys ?? 0), 0)),
 };

@@ -15,7 +15,8 @@ export function flushKeyspace(context: WriteContext, database: number | null): v
   if (database === null) keyspace.clear();
   else if (isAsync && (context.featureLevel ?? 0) >= BUDGET_LEVEL) keyspace.clearDatabaseLazily();
   else keyspace.clearDatabase();
-  if (database === null || database === 0) context.searchIndexes.clear();
+  // The other shards keep the definitions until the first one is flushed.
+  if ((database ?? 0) === 0 && context.slots?.isSecondary !== true) context.searchIndexes.clear();
   context.allChanged(database);
   reply.ok();
 }

@@ -49,6 +49,10 @@ import { OverBudget } from "../../commands/views/budget-view.ts";
 import { costOf } from "../budget/transaction-cost.ts";
 import { REDIS_7_2 } from "../../resp/redis-versions.ts";
 import type { SearchIndexes } from "../../commands/search-indexes.ts";
+import { NO_SLOT, sameSlot, slotOfRequest, type RequestSlot } from "../../commands/cluster/request-slot.ts";
+import type { ShardState } from "../../shards/shard-state.ts";
+import { slotOf } from "../../shards/slots.ts";
+import { admitWrite, scriptRefusal } from "../shards/slot-check.ts";
 
 /** What each command costs a script besides its answer, in steps of the engine: they take about as long. */
 const COMMAND_STEPS = 64;
@@ -59,6 +63,8 @@ const FRACTION_WORK = 32;
 const EXPONENT_WORK = 512;
 /** More than any command charges. */
 const AMPLE = 2 ** 50;
+/** Behind the command, the script and the number of keys. */
+const FIRST_KEY = 3;
 const BUFFER_BYTES = 4096;
 /** A larger buffer is given back when the script has ended. */
 const BUFFER_BYTES_KEPT_MAX = 1024 * 1024;
@@ -78,6 +84,7 @@ export interface ScriptCommandsParts {
   readonly changes: KeyChanges;
   readonly computations: Computations;
   readonly searchIndexes: SearchIndexes;
+  readonly shards: ShardState;
   readonly settings: { readonly current: AgreedSettings };
 }
 
@@ -95,6 +102,8 @@ export class ScriptCommands {
   #lacksMemory = false;
   /** In which the script was called: SELECT holds until it ends. */
   #database = 0;
+  /** In a sharded cluster, the one slot whose keys the script may use. */
+  #slot: RequestSlot = NO_SLOT;
   /** Of the last command. */
   #steps = 0;
   #bytes = 0;
@@ -114,6 +123,8 @@ export class ScriptCommands {
     this.#budget = budget;
     this.#isRunning = true;
     this.#database = caller.keyspace.database;
+    const hasSlot = this.#parts.shards.isSharded && call.keyCount > 0;
+    this.#slot = hasSlot ? slotOf(caller.argv.bytes(FIRST_KEY)) : NO_SLOT;
     this.#context.begin(caller, call);
     call.outlet?.began(caller.argv, call.keyCount);
     this.answer.protocol = 2;
@@ -209,6 +220,8 @@ export class ScriptCommands {
     }
     const isWrite = command.kind === "write";
     if (this.#context.isReadOnly && (isWrite || command.mayReplicate === true)) return READ_ONLY;
+    const misplaced = this.#parts.shards.isSharded ? this.#slotRefusal(command) : null;
+    if (misplaced !== null) return misplaced;
     if (!isWrite) return null;
     if (flags.includes("denyoom")) {
       if (this.#lacksMemory) return OOM;
@@ -216,6 +229,17 @@ export class ScriptCommands {
     }
     // What has begun to write goes on: it could not be stopped at a place that its author has foreseen.
     this.#lacksMemory = false;
+    return null;
+  }
+
+  #slotRefusal(command: RunnableCommand): string | null {
+    const { shards, keyspace } = this.#parts;
+    const { argv } = this.#context;
+    const slot = sameSlot(this.#slot, slotOfRequest(command, argv, keyspace.database));
+    const refusal = scriptRefusal(shards, slot);
+    if (refusal !== null) return refusal;
+    this.#slot = slot;
+    if (command.kind === "write") admitWrite(shards, command, argv, keyspace.database);
     return null;
   }
 
@@ -366,12 +390,14 @@ class NestedContext implements ScriptContext {
   readonly #changes: KeyChanges;
   readonly computations: Computations;
   readonly searchIndexes: SearchIndexes;
+  readonly slots: ShardState;
   #caller: ScriptCaller | null = null;
 
   constructor(reply: Reply, parts: ScriptCommandsParts) {
     const { keyspace, scripts, changes, computations } = parts;
     this.computations = computations;
     this.searchIndexes = parts.searchIndexes;
+    this.slots = parts.shards;
     this.reply = reply;
     this.keyspace = keyspace;
     this.scripts = scripts;

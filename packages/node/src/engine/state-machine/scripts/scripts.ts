@@ -15,6 +15,7 @@ import { ScriptCache, type ScriptCacheRecord } from "./script-cache.ts";
 import { ScriptCommands } from "./script-commands.ts";
 import type { Sha1 } from "../../commands/views/sha1.ts";
 import type { SearchIndexes } from "../../commands/search-indexes.ts";
+import type { ShardState } from "../../shards/shard-state.ts";
 
 export interface ScriptsParts {
   readonly keyspace: Keyspace;
@@ -24,6 +25,7 @@ export interface ScriptsParts {
   readonly changes: KeyChanges;
   readonly computations: Computations;
   readonly searchIndexes: SearchIndexes;
+  readonly shards: ShardState;
   readonly settings: { readonly current: AgreedSettings };
   /** That the cluster has reached. */
   readonly level: () => number;

@@ -107,6 +107,21 @@ export class IdempotentIds {
     this.#save({ ...summary, added: summary.added + 1 });
   }
 
+  /** Copies of all records, for moving the stream to another keyspace. */
+  records(): (readonly [key: Buffer, value: Buffer])[] {
+    return Array.from({ length: this.#root.count }, (_, rank) => {
+      this.#tree.seek(this.#root, rank);
+      const { buffer, keyStart, keyEnd } = this.#tree.at;
+      const key = Buffer.from(buffer.subarray(keyStart, keyEnd));
+      return [key, this.#get(key)!];
+    });
+  }
+
+  /** Stores what `records` returned. */
+  restore(records: readonly (readonly [key: Buffer, value: Buffer])[]): void {
+    for (const [key, value] of records) this.#put([key], value);
+  }
+
   /** Throws TREE_BROKEN unless the records agree with each other. */
   check(): void {
     if (this.#root.count === 0) return;

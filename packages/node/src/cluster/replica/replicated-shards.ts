@@ -1,0 +1,40 @@
+/** How cluster/shards/ reaches this group's log: it proposes writes, and hears when the group's shard state has changed. */
+import type { ShardActor } from "../../engine/commands/views/shards-view.ts";
+import type { ShardRecord } from "../../engine/shards/shard-state.ts";
+import { NODE_ACTOR_ID } from "../../engine/state-machine/batch.ts";
+import type { StateMachine } from "../../engine/state-machine/state-machine.ts";
+import type { WriteClient } from "../../engine/state-machine/write-client.ts";
+import { InternalClient, type InternalOutcome } from "./internal-client.ts";
+
+export interface ReplicatedShardsPorts {
+  machine(): StateMachine;
+  submit(bytes: Buffer, userId: number, client: WriteClient, aclRevision?: number): string | null;
+  expectLongWrite(): void;
+}
+
+export class ReplicatedShards {
+  /** Called between rounds of apply. */
+  onChanged: () => void = () => undefined;
+  readonly #ports: ReplicatedShardsPorts;
+  #told: ShardRecord | null = null;
+
+  constructor(ports: ReplicatedShardsPorts) {
+    this.#ports = ports;
+  }
+
+  /** Without an actor, the node itself writes. `done` may run inside apply, or before this returns. */
+  propose(record: Buffer, actor: ShardActor | null, done: (outcome: InternalOutcome) => void): void {
+    const userId = actor?.userId ?? NODE_ACTOR_ID;
+    const errorText = this.#ports.submit(record, userId, new InternalClient(done), actor?.aclRevision);
+    if (errorText !== null) done({ ok: false, errorText });
+    // Clients of every member may wait for it, so all should hear of its commit at once.
+    else this.#ports.expectLongWrite();
+  }
+
+  stateAdvanced(): void {
+    const { record } = this.#ports.machine().shards;
+    if (record === this.#told) return;
+    this.#told = record;
+    this.onChanged();
+  }
+}

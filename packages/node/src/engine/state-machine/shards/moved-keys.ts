@@ -1,0 +1,133 @@
+/**
+ * A batch of keys on its way to another shard. Each record replaces or deletes one key:
+ *
+ *   u32 key length | u32 value length | f64 expiry in Unix ms, or 0 | u8 value type | key | value
+ *
+ * The type 255 deletes the key. Strings and probabilistic structures are their own bytes, and other values are as DUMP writes them,
+ * without its footer. A stream begins with its idempotent IDs, which DUMP omits. Numbers are little-endian.
+ */
+import { ValueType, type ByteRange, type EntryRef, type Keyspace, type SketchType } from "@ferrite/storage";
+import { BuiltValue } from "../../commands/dump/built-value.ts";
+import { wholeOf } from "../../commands/dump/restored-value.ts";
+import { VALUE_TYPES } from "../../commands/value-types.ts";
+import { Crc64 } from "../../rdb/crc64.ts";
+import { RdbValueError } from "../../rdb/errors.ts";
+import { ValueInput } from "../../rdb/value-input.ts";
+import { ValueOutput } from "../../rdb/value-output.ts";
+import { readValue } from "../../rdb/value-reader.ts";
+
+const HEADER_BYTES = 17;
+const DELETED = 255;
+
+/** The record of a key as it is now. */
+export function movedKey(keyspace: Keyspace, key: Buffer, nowMs: number): Buffer {
+  const ref = keyspace.find(key, 0, key.length, nowMs);
+  const header = Buffer.alloc(HEADER_BYTES);
+  header.writeUInt32LE(key.length, 0);
+  header[16] = DELETED;
+  if (ref === 0) return Buffer.concat([header, key]);
+  const type = keyspace.type(ref);
+  if (type === ValueType.Hash) {
+    keyspace.hashes.open(ref, nowMs);
+    // All its fields have expired.
+    if (keyspace.hashes.length === 0) return Buffer.concat([header, key]);
+  }
+  const { rdb } = VALUE_TYPES[type];
+  let value: Buffer;
+  if (type === ValueType.String || rdb === null) {
+    const start = keyspace.valueStart(ref);
+    value = keyspace.valueBuffer(ref).subarray(start, start + keyspace.valueLength(ref));
+  } else {
+    const output = new ValueOutput();
+    if (type === ValueType.Stream) writeIdempotentIds(keyspace, ref, output);
+    rdb.dump(keyspace, ref, output, nowMs);
+    value = output.bytes;
+  }
+  header.writeUInt32LE(value.length, 4);
+  header.writeDoubleLE(keyspace.expireAtMs(ref), 8);
+  header[16] = type;
+  return Buffer.concat([header, key, value]);
+}
+
+function writeIdempotentIds({ streams }: Keyspace, ref: EntryRef, output: ValueOutput): void {
+  streams.open(ref);
+  const parts = streams.idempotentIds.records().flat();
+  output.length(parts.length / 2);
+  for (const part of parts) {
+    output.length(part.length);
+    output.raw(part);
+  }
+}
+
+/** The checksum of all batches so far. */
+export function chainedChecksum(previous: string, batch: Uint8Array): string {
+  const checksum = new Crc64();
+  checksum.update(Buffer.from(previous, "hex"), 0, previous.length / 2);
+  checksum.update(batch, 0, batch.length);
+  return checksum.digest().toString("hex");
+}
+
+export interface MovedKey {
+  readonly key: ByteRange;
+  /** Null deletes the key. */
+  readonly type: ValueType | null;
+  readonly value: Buffer;
+  readonly expireAtMs: number;
+}
+
+/** @throws RdbValueError */
+export function* readMovedKeys(buffer: Buffer): Generator<MovedKey> {
+  for (let at = 0; at < buffer.length;) {
+    const start = at + HEADER_BYTES;
+    if (start > buffer.length) throw new RdbValueError("a record is cut off");
+    const end = start + buffer.readUInt32LE(at);
+    const next = end + buffer.readUInt32LE(at + 4);
+    const expireAtMs = buffer.readDoubleLE(at + 8);
+    const type = buffer[at + 16];
+    const isKnown = type === DELETED || type in VALUE_TYPES;
+    if (next > buffer.length || !isKnown || !(expireAtMs >= 0)) {
+      throw new RdbValueError("a record is malformed");
+    }
+    const key = { buffer, start, end };
+    yield { key, type: type === DELETED ? null : (type as ValueType), value: buffer.subarray(end, next), expireAtMs };
+    at = next;
+  }
+}
+
+/**
+ * Stores a value under a key that has none.
+ * @throws RdbValueError, and then the key still has none
+ */
+export function storeMovedKey(
+  keyspace: Keyspace,
+  { key, value, expireAtMs }: MovedKey,
+  { type, nowMs, featureLevel }: { readonly type: ValueType; readonly nowMs: number; readonly featureLevel: number },
+): void {
+  keyspace.exchange(0, key, () => {
+    if (type === ValueType.String) {
+      keyspace.setString(key, wholeOf(value), { expireAtMs: 0, nowMs });
+    } else if (VALUE_TYPES[type].rdb === null) {
+      const made = keyspace.sketches.make(key, type as SketchType, value.length, nowMs);
+      value.copy(keyspace.valueBuffer(made), keyspace.valueStart(made));
+    } else {
+      const built = new BuiltValue({ keyspace, nowMs, featureLevel, budget: undefined }, key);
+      const input = new ValueInput(value, value.length);
+      const length = type === ValueType.Stream ? input.count() : 0;
+      const idempotentIds = Array.from({ length }, () => [input.string(), input.string()] as const);
+      try {
+        readValue(input.take(1)[0], input, built);
+        if (!built.end()) throw new RdbValueError("a collection is empty");
+      } catch (error) {
+        built.abandon();
+        throw error;
+      }
+      if (idempotentIds.length > 0) {
+        keyspace.streams.idempotentIds.restore(idempotentIds);
+        keyspace.streams.close();
+      }
+    }
+    return true;
+  });
+  const ref = expireAtMs === 0 ? 0 : keyspace.find(key.buffer, key.start, key.end, nowMs);
+  if (ref !== 0) keyspace.setExpireAt(ref, expireAtMs);
+}

@@ -1,0 +1,184 @@
+/** The steps of a move in the logs of its source and its target. engine/shards/DESIGN.md describes the protocol. */
+import type { Keyspace } from "@ferrite/storage";
+import { isFull, KEYSPACE_FULL } from "../../commands/memory-refusals.ts";
+import { RdbValueError } from "../../rdb/errors.ts";
+import {
+  isReceiving,
+  isSending,
+  SlotState,
+  type IncomingMove,
+  type MoveAttempt,
+  type ShardRecord,
+  type ShardState,
+} from "../../shards/shard-state.ts";
+import { hasEnded } from "../../shards/slot-map.ts";
+import { commonSlots, isSlotRanges, joinSlots, slotOf, withoutSlots } from "../../shards/slots.ts";
+import { asBuffer } from "../batch.ts";
+import type { KeyChanges } from "../key-changes.ts";
+import { chainedChecksum, readMovedKeys, storeMovedKey } from "./moved-keys.ts";
+import type { PurgeWrite, SourceWrite, TargetWrite } from "./shard-writes.ts";
+
+export interface MoveParts {
+  readonly shards: ShardState;
+  readonly keyspace: Keyspace;
+  readonly changes: KeyChanges;
+  readonly members: { readonly level: number };
+  readonly timeMs: number;
+  advanceTime(timeMs: number): void;
+}
+
+/** An error reply, or a count. Errors that begin with `RETRY` end only the attempt; all others end the move. */
+export type StepOutcome = string | number;
+
+const OUTDATED = "RETRY this attempt to move slots has ended";
+const CLEANING = "RETRY the target still deletes keys of an earlier move";
+
+export function applySourceWrite(parts: MoveParts, write: SourceWrite, index: number): StepOutcome {
+  const { shards } = parts;
+  const { id, map, owned, outgoing, hiddenKeys } = shards.record!;
+  if (write.kind === "begin" || write.kind === "fail") {
+    const move = map.moves.at(0);
+    if (move?.id !== write.moveId || move.from !== id) return OUTDATED;
+    const isDecided = outgoing?.phase === "given" || outgoing?.phase === "failed";
+    if (isDecided && outgoing.moveId === move.id) return OUTDATED;
+    const { to, slots } = move;
+    let failure = write.kind === "fail" ? write.failure : null;
+    if (withoutSlots(slots, owned).length > 0) failure ??= "the source does not own the slots";
+    const phase = failure === null ? "copying" : "failed";
+    const begun = { moveId: move.id, attempt: index, to, slots, timeMs: 0, changeCount: 0 };
+    shards.update({ outgoing: { ...begun, phase, failure } });
+    return failure === null ? index : OUTDATED;
+  }
+  if (!isSending(outgoing) || outgoing.attempt !== write.attempt) return OUTDATED;
+  if (write.kind !== "give") {
+    shards.update({ outgoing: { ...outgoing, phase: write.kind === "freeze" ? "frozen" : "aborted" } });
+    return 0;
+  }
+  if (outgoing.phase !== "frozen") return OUTDATED;
+  const handover = { timeMs: parts.timeMs, changeCount: parts.changes.stamps.count };
+  shards.update({
+    owned: withoutSlots(owned, outgoing.slots),
+    outgoing: { ...outgoing, ...handover, phase: "given" },
+    cleanupIndex: index,
+    hiddenKeys: hiddenKeys + write.keyCount,
+  });
+  return 0;
+}
+
+export function applyTargetWrite(parts: MoveParts, write: TargetWrite, index: number): StepOutcome {
+  if (write.kind === "open") return open(parts, write, index);
+  const { shards } = parts;
+  const { owned, incoming } = shards.record!;
+  if (incoming === null) return OUTDATED;
+  const order = compareAttempts(write, incoming);
+  if (write.kind === "import") {
+    const isNext = order === 0 && incoming.phase === "importing" && write.batch === incoming.batches + 1;
+    return isNext ? importBatch(parts, incoming, write, index) : OUTDATED;
+  }
+  if (order === 0 && incoming.phase === "owned") return 0;
+  if (order !== 0 || incoming.phase !== "prepared") return OUTDATED;
+  // Keys that have expired at the source stay expired, and fencing tokens keep rising.
+  parts.advanceTime(write.timeMs);
+  parts.changes.stamps.advanceTo(write.changeCount);
+  shards.update({
+    owned: joinSlots(owned, incoming.slots),
+    incoming: { ...incoming, phase: "owned" },
+    hiddenKeys: 0,
+  });
+  return 0;
+}
+
+function open(parts: MoveParts, write: TargetWrite & { kind: "open" }, index: number): StepOutcome {
+  const { shards } = parts;
+  const { map, owned, incoming } = shards.record!;
+  const { moveId, attempt, slots } = write;
+  if (hasEnded(map, moveId) || (incoming !== null && compareAttempts(write, incoming) <= 0)) {
+    return OUTDATED;
+  }
+  if (write.featureLevel > parts.members.level) {
+    return "ERR the target runs an older version than the source; finish the upgrade first";
+  }
+  if (!isSlotRanges(slots) || commonSlots(owned, slots).length > 0) {
+    return "ERR the target already owns some of the slots";
+  }
+  // The source begins another attempt only after the earlier one can no longer succeed.
+  shards.update(withoutImport(shards.record!, index));
+  if (shards.record!.cleanupIndex !== 0) return CLEANING;
+  shards.update({ incoming: { moveId, attempt, slots, phase: "importing", batches: 0, checksum: "" } });
+  return 0;
+}
+
+/** Returns the number of imported keys. */
+function importBatch(
+  parts: MoveParts,
+  incoming: IncomingMove,
+  write: TargetWrite & { kind: "import" },
+  index: number,
+): StepOutcome {
+  const { shards } = parts;
+  const checksum = chainedChecksum(incoming.checksum, write.keys);
+  const isIntact = write.checksum === null || write.checksum === checksum;
+  const added = isIntact ? storeKeys(parts, asBuffer(write.keys)) : "ERR the target has received other keys than the source has sent";
+  const phase = write.checksum === null ? "importing" : "prepared";
+  shards.update({ incoming: { ...incoming, phase, batches: write.batch, checksum } });
+  if (typeof added === "string") {
+    shards.update(withoutImport(shards.record!, index));
+    return added;
+  }
+  const hiddenKeys = shards.record!.hiddenKeys + added;
+  shards.update({ hiddenKeys });
+  return hiddenKeys;
+}
+
+/** By how many the keys have grown, or an error. */
+function storeKeys(parts: MoveParts, batch: Buffer): StepOutcome {
+  const { shards, keyspace, changes, timeMs: nowMs } = parts;
+  const sizeBefore = keyspace.size;
+  try {
+    for (const moved of readMovedKeys(batch)) {
+      const { buffer, start, end } = moved.key;
+      if (shards.stateOf(slotOf(buffer, start, end)) !== SlotState.Importing) {
+        throw new RdbValueError("it is in a slot that is not being moved");
+      }
+      keyspace.makeRoom();
+      if (isFull(keyspace)) return KEYSPACE_FULL;
+      keyspace.remove(buffer, start, end, nowMs);
+      changes.transferred(buffer, start, end, "del");
+      const { type, expireAtMs } = moved;
+      if (type === null || (expireAtMs !== 0 && expireAtMs <= nowMs)) continue;
+      storeMovedKey(keyspace, moved, { type, nowMs, featureLevel: parts.members.level });
+      changes.transferred(buffer, start, end, "restore");
+    }
+  } catch (error) {
+    if (!(error instanceof RdbValueError)) throw error;
+    return `ERR the target cannot store a key: ${error.message}`;
+  }
+  return keyspace.size - sizeBefore;
+}
+
+/** Gives up the import, if there is one. Its keys stay hidden until they are deleted. */
+export function withoutImport({ incoming }: ShardRecord, index: number): Partial<ShardRecord> {
+  if (!isReceiving(incoming)) return {};
+  const cleanup = incoming.batches === 0 ? {} : { cleanupIndex: index };
+  return { incoming: { ...incoming, phase: "discarded" }, ...cleanup };
+}
+
+export function applyPurge(parts: MoveParts, { keys, endsCleanup }: PurgeWrite): StepOutcome {
+  const { shards, keyspace, changes, timeMs } = parts;
+  const { cleanupIndex, hiddenKeys } = shards.record!;
+  if (cleanupIndex === 0) return OUTDATED;
+  const sizeBefore = keyspace.size;
+  for (const name of keys) {
+    const key = Buffer.from(name, "latin1");
+    if (shards.stateOf(slotOf(key)) !== SlotState.Elsewhere) continue;
+    keyspace.makeRoom();
+    if (keyspace.remove(key, 0, key.length, timeMs)) changes.transferred(key, 0, key.length, "del");
+  }
+  const left = Math.max(hiddenKeys - sizeBefore + keyspace.size, 0);
+  shards.update(endsCleanup === cleanupIndex ? { cleanupIndex: 0, hiddenKeys: 0 } : { hiddenKeys: left });
+  return 0;
+}
+
+function compareAttempts(one: MoveAttempt, other: MoveAttempt): number {
+  return one.moveId - other.moveId || one.attempt - other.attempt;
+}

@@ -1,0 +1,76 @@
+/** The internal writes of a sharded cluster. Each is one MessagePack value; the names of kinds and fields are stored in logs. */
+import type { UserTableRecord } from "@ferrite/acl";
+import { decodeMessagePack, encodeMessagePack } from "@ferrite/storage";
+import type { SearchIndexesRecord } from "../../commands/search-indexes.ts";
+import type { GroupReport } from "../../shards/map-changes.ts";
+import type { MoveAttempt } from "../../shards/shard-state.ts";
+import type { ShardChange, SlotMap } from "../../shards/slot-map.ts";
+import type { SlotRanges } from "../../shards/slots.ts";
+import { encodeInternalWrite, InternalWrite } from "../internal-writes.ts";
+import type { LibraryRecord } from "../scripts/libraries.ts";
+
+/** What the first shard shares with the others. A part is absent if the receiver has it already. */
+export interface SharedParts {
+  readonly map?: SlotMap;
+  readonly users?: UserTableRecord;
+  readonly definitions?: {
+    readonly revision: number;
+    readonly libraries: readonly LibraryRecord[];
+    readonly searchIndexes: SearchIndexesRecord | null;
+  };
+}
+
+/** In the first shard's log. `first` turns sharding on if it is off. */
+export type MapWrite =
+  | { readonly kind: "first"; readonly first: GroupReport }
+  | { readonly kind: "change"; readonly first: GroupReport; readonly change: ShardChange }
+  | { readonly kind: "group"; readonly group: GroupReport; readonly isInvited: boolean }
+  | { readonly kind: "declare"; readonly count: number }
+  | { readonly kind: "ended"; readonly moveId: number; readonly failure: string | null };
+
+/** In another shard's log. */
+export interface CopyWrite {
+  readonly kind: "copy";
+  readonly id: number;
+  readonly clusterId: string;
+  /** The cluster IDs of the first shard that the proposer knew (null: none), and of the one that answered it. */
+  readonly knownFirst: string | null;
+  readonly first: string;
+  readonly parts: SharedParts;
+}
+
+/** In the log of a move's source. */
+export type SourceWrite =
+  | { readonly kind: "begin"; readonly moveId: number }
+  | { readonly kind: "freeze" | "abort"; readonly attempt: number }
+  | { readonly kind: "give"; readonly attempt: number; readonly keyCount: number }
+  | { readonly kind: "fail"; readonly moveId: number; readonly failure: string };
+
+/** In the log of its target. */
+export type TargetWrite = MoveAttempt &
+  (
+    | { readonly kind: "open"; readonly slots: SlotRanges; readonly featureLevel: number }
+    /** `checksum` covers all batches and is sent with the last one. Batches are numbered from 1. */
+    | { readonly kind: "import"; readonly batch: number; readonly keys: Uint8Array; readonly checksum: string | null }
+    | { readonly kind: "own"; readonly timeMs: number; readonly changeCount: number }
+  );
+
+/** Deletes hidden keys. The last write of a cleanup names it. */
+export interface PurgeWrite {
+  readonly kind: "purge";
+  readonly keys: readonly string[];
+  readonly endsCleanup: number | null;
+}
+
+export type ShardWrite = MapWrite | CopyWrite | SourceWrite | TargetWrite | PurgeWrite;
+
+export function encodeShardWrite(write: ShardWrite): Buffer {
+  // A copy has its own name, because it is the only one that can change the users.
+  const name = write.kind === "copy" ? InternalWrite.CopyShared : InternalWrite.Shard;
+  return encodeInternalWrite(name, [encodeMessagePack(write).toString("latin1")]);
+}
+
+/** @throws Error if the word is not MessagePack */
+export function decodeShardWrite(word: string): ShardWrite {
+  return decodeMessagePack(Buffer.from(word, "latin1")) as ShardWrite;
+}

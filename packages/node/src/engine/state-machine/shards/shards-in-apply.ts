@@ -1,0 +1,216 @@
+/** Applies the internal writes of a sharded cluster: changes of the slot map, copies of the shared state, and the steps of moves. */
+import type { User, UsersChange, UserTable, UserTableRecord } from "@ferrite/acl";
+import type { SearchIndexes } from "../../commands/search-indexes.ts";
+import { SHARDS_LEVEL } from "../../feature-level.ts";
+import {
+  firstMap,
+  restoredMap,
+  withChange,
+  withDeclaration,
+  withEndedMove,
+  withGroup,
+  type GroupReport,
+} from "../../shards/map-changes.ts";
+import { SlotState, type ShardRecord } from "../../shards/shard-state.ts";
+import { FIRST_SHARD, hasEnded, shardOf, type SlotMap } from "../../shards/slot-map.ts";
+import { ALL_SLOTS, formatSlots, slotOf } from "../../shards/slots.ts";
+import type { ApplyListener } from "../apply-listener.ts";
+import { ownMemoryError } from "../errors.ts";
+import type { Scripts } from "../scripts/scripts.ts";
+import type { WaitingService } from "../waiting-service.ts";
+import {
+  applyPurge,
+  applySourceWrite,
+  applyTargetWrite,
+  withoutImport,
+  type MoveParts,
+  type StepOutcome,
+} from "./moves-in-apply.ts";
+import { decodeShardWrite, type CopyWrite, type MapWrite, type ShardWrite } from "./shard-writes.ts";
+
+export interface ShardParts extends MoveParts {
+  readonly users: UserTable;
+  readonly scripts: Scripts;
+  readonly searchIndexes: SearchIndexes;
+  readonly waiting: WaitingService;
+}
+
+export interface ShardWritePlace {
+  readonly index: number;
+  readonly listener: ApplyListener;
+  /** Why the author of the record may not run this command, or null. Without a command, only a node may write the record. */
+  refusal(command: string | null): string | null;
+}
+
+export const NOT_SHARDED = "ERR this cluster is not sharded; FERRITE.SHARD ADD adds a shard";
+export const NOT_EMPTY =
+  "ERR a new shard must have no keys and no users of its own; start it with empty data directories";
+const UNUSED = { definitionsRevision: 0, outgoing: null, incoming: null, cleanupIndex: 0, hiddenKeys: 0 };
+
+export function applyShardWrite(parts: ShardParts, word: string, place: ShardWritePlace): StepOutcome {
+  if (parts.members.level < SHARDS_LEVEL) return "ERR all members must be upgraded before sharding";
+  try {
+    return run(parts, decodeShardWrite(word), place);
+  } catch (error) {
+    const own = ownMemoryError("shard write", error);
+    if (own !== null) throw own;
+    place.listener.commandThrew("shard write", error);
+    return "ERR internal error in a write of the shards";
+  }
+}
+
+function run(parts: ShardParts, write: ShardWrite, place: ShardWritePlace): StepOutcome {
+  const { shards, waiting } = parts;
+  const { index, listener } = place;
+  const refusal = place.refusal(commandOf(write));
+  if (refusal !== null) return refusal;
+  if (write.kind === "copy") return copy(parts, write, place);
+  if (write.kind === "first" || write.kind === "change") {
+    if (!shards.isSharded) return enable(parts, write, listener);
+  } else if (!shards.isSharded) return NOT_SHARDED;
+  switch (write.kind) {
+    case "freeze": {
+      const outcome = applySourceWrite(parts, write, index);
+      // Serving a blocked client would change a frozen key. Its node submits the request again and is redirected.
+      const isFrozen = (key: string): boolean => shards.stateOf(slotOf(Buffer.from(key, "latin1"))) === SlotState.Frozen;
+      waiting.dropWhere(({ keys }) => keys.some(isFrozen), listener);
+      return outcome;
+    }
+    case "begin":
+    case "abort":
+    case "give":
+    case "fail":
+      return applySourceWrite(parts, write, index);
+    case "open":
+    case "import":
+    case "own":
+      return applyTargetWrite(parts, write, index);
+    case "purge":
+      return applyPurge(parts, write);
+    default:
+      return shards.isSecondary ? "ERR this is not the first shard" : changeMap(parts, write, index);
+  }
+}
+
+function commandOf(write: ShardWrite): string | null {
+  if (write.kind !== "change") return null;
+  return write.change.kind === "move" ? "cluster|migrateslots" : `ferrite.shard|${write.change.kind}`;
+}
+
+function enable(
+  { shards, keyspace, waiting }: ShardParts,
+  write: MapWrite & { readonly first: GroupReport },
+  listener: ApplyListener,
+): StepOutcome {
+  if (write.kind === "change" && write.change.kind !== "add") return NOT_SHARDED;
+  if (keyspace.sizeOf(0) !== keyspace.size) {
+    return "ERR a sharded cluster has only database 0, and other databases hold keys";
+  }
+  const first = firstMap(write.first);
+  const map = write.kind === "change" ? withChange(first, write.change) : first;
+  if (typeof map === "string") return map;
+  shards.restore({ id: FIRST_SHARD, clusterId: map.lineage, map, owned: ALL_SLOTS, ...UNUSED });
+  // Their requests may span slots, so they must be checked again.
+  waiting.dropWhere(() => true, listener);
+  return 0;
+}
+
+function changeMap(parts: ShardParts, write: MapWrite, index: number): StepOutcome {
+  const { shards } = parts;
+  const record = shards.record!;
+  if (write.kind === "first" && write.first.clusterId !== record.clusterId) {
+    const map = restoredMap(record.map, { ...write.first, owned: record.owned });
+    shards.update({ ...withoutMoves(record, index), clusterId: write.first.clusterId, map });
+    return 0;
+  }
+  const map = changedMap(record.map, write);
+  if (typeof map === "string") return map;
+  if (map !== record.map) adoptMap(parts, map, index);
+  return 0;
+}
+
+function changedMap(map: SlotMap, write: MapWrite): SlotMap | string {
+  switch (write.kind) {
+    case "first":
+      return withGroup(map, write.first, false);
+    case "group":
+      return withGroup(map, write.group, write.isInvited);
+    case "change":
+      return withChange(map, write.change);
+    case "declare":
+      return withDeclaration(map, write.count);
+    case "ended":
+      return withEndedMove(map, write.moveId, write.failure);
+    default:
+      return "ERR unknown write of the shards";
+  }
+}
+
+/** A move ends only when its target owns the slots or never will, so an import of an ended move can be deleted. */
+function adoptMap({ shards }: ShardParts, map: SlotMap, index: number): void {
+  const record = shards.record!;
+  const isAbandoned = record.incoming !== null && hasEnded(map, record.incoming.moveId);
+  shards.update({ map, ...(isAbandoned ? withoutImport(record, index) : {}) });
+}
+
+/** After a restore, move IDs and log indexes may be used again. */
+function withoutMoves(record: ShardRecord, index: number): Partial<ShardRecord> {
+  return { ...withoutImport(record, index), outgoing: null, incoming: null };
+}
+
+function copy(parts: ShardParts, write: CopyWrite, { index, listener }: ShardWritePlace): StepOutcome {
+  const { shards, users } = parts;
+  const { id, clusterId, parts: shared } = write;
+  const { record } = shards;
+  const knownFirst = record?.map.shards[0].clusterId ?? null;
+  const joins = record?.clusterId !== clusterId || knownFirst !== write.first;
+  if (joins) {
+    if (knownFirst !== write.knownFirst) return "RETRY the first shard has changed";
+    const refusal = joinRefusal(parts, write);
+    if (refusal !== null) return refusal;
+    const before = record === null ? { ...UNUSED, owned: [] } : { ...record, ...withoutMoves(record, index) };
+    shards.restore({ ...before, id, clusterId, map: shared.map! });
+  } else if (shared.map !== undefined && shared.map.revision > record.map.revision) {
+    adoptMap(parts, shared.map, index);
+  }
+  const { definitions } = shared;
+  if (definitions !== undefined && (joins || definitions.revision > shards.record!.definitionsRevision)) {
+    parts.scripts.libraries.restoreRecord(definitions.libraries);
+    parts.searchIndexes.restore(definitions.searchIndexes);
+    shards.update({ definitionsRevision: definitions.revision });
+  }
+  if (shared.users !== undefined && (joins || shared.users.revision > users.revision)) {
+    listener.usersChanged(copyUsers(users, shared.users), index);
+  }
+  return 0;
+}
+
+function joinRefusal({ shards: { record }, keyspace, users }: ShardParts, { id, parts }: CopyWrite): string | null {
+  const { map } = parts;
+  if (map === undefined || parts.users === undefined || parts.definitions === undefined) {
+    return "RETRY the first shard has changed";
+  }
+  if (record === null && (keyspace.size > 0 || users.revision > 0)) return NOT_EMPTY;
+  const slots = shardOf(map, id)?.slots;
+  const isSame = record === null || (record.id === id && record.map.lineage === map.lineage);
+  return isSame && slots !== undefined && formatSlots(slots) === formatSlots(record?.owned ?? [])
+    ? null
+    : "ERR this group's data does not match the first shard's slot map";
+}
+
+/** The copy is exact, so user IDs and revisions mean the same on all shards. */
+function copyUsers(users: UserTable, record: UserTableRecord): UsersChange {
+  const before = users.all();
+  users.restore(record);
+  return usersDifference(before, users, "replace");
+}
+
+export function usersDifference(before: readonly User[], users: UserTable, kind: UsersChange["kind"]): UsersChange {
+  const former = new Map(before.map((user) => [user.id, user]));
+  const changed = users
+    .all()
+    .map((after) => ({ before: former.get(after.id) ?? null, after }))
+    .filter((pair) => pair.before?.describe() !== pair.after.describe());
+  const removed = before.filter(({ id }) => users.byId(id) === undefined);
+  return { revision: users.revision, kind, changed, removed };
+}

@@ -1,0 +1,101 @@
+/** Whether this shard owns the keys of a write when its turn in the log has come. The receiving node's check may be outdated by then. */
+import {
+  CROSSSLOT,
+  keyIndexes,
+  NO_SLOT,
+  sameSlot,
+  SHARED,
+  slotOfRequest,
+  type RequestSlot,
+} from "../../commands/cluster/request-slot.ts";
+import type { CommandSpec } from "../../commands/command.ts";
+import { Argv } from "../../resp/argv.ts";
+import { isSending, SlotState, type ShardState } from "../../shards/shard-state.ts";
+import { slotOf } from "../../shards/slots.ts";
+import { TransactionReader } from "../transaction-record.ts";
+import type { Reply } from "../../resp/reply.ts";
+import type { WriteClient, WriteLookup } from "../write-client.ts";
+
+const ONLY_FIRST_SHARD = "ERR only the first shard changes functions and search indexes";
+const SHARED_IN_TRANSACTION =
+  "ERR a sharded cluster cannot change functions or search indexes inside a transaction";
+
+/** Null if the request may run, its error, or its slot if the client must be redirected. */
+export type SlotRefusal = string | number | null;
+
+export function slotRefusal(shards: ShardState, slot: RequestSlot): SlotRefusal {
+  if (typeof slot === "string") return slot;
+  if (slot === NO_SLOT) return null;
+  if (slot === SHARED) return shards.isSecondary ? ONLY_FIRST_SHARD : null;
+  return shards.stateOf(slot) <= SlotState.Copying ? null : slot;
+}
+
+export function refuseSlot(refusal: string | number, reply: Reply, client: WriteClient | undefined): void {
+  if (typeof refusal === "string") reply.error(refusal);
+  else if (client?.writeRedirected === undefined) reply.error("CLUSTERDOWN Hash slot not served");
+  else client.writeRedirected(refusal);
+}
+
+/** Checks a write of a sharded cluster. If it may run, records what it means for a move and for the other shards. */
+export function admitWrite(shards: ShardState, command: CommandSpec, argv: Argv, database: number): SlotRefusal {
+  const slot = slotOfRequest(command, argv, database);
+  const refusal = slotRefusal(shards, slot);
+  if (refusal !== null) return refusal;
+  if (slot === SHARED) definitionsChange(shards);
+  else if (slot === NO_SLOT) {
+    if (command.name === "flushall" || command.name === "flushdb") flush(shards);
+  } else if (shards.onCopiedKeyChanged !== null && shards.stateOf(slot as number) === SlotState.Copying) {
+    // Key events would miss writes such as XACK, so every named key counts as changed.
+    for (const index of keyIndexes(command, argv)) shards.onCopiedKeyChanged(argv.latin1(index));
+  }
+  return null;
+}
+
+/** The error of a command in a script, whose commands have had `slot` so far including this one, or null. */
+export function scriptRefusal(shards: ShardState, slot: RequestSlot): string | null {
+  if (slot === CROSSSLOT) return "ERR Script attempted to access keys that do not hash to the same slot";
+  const refusal = slotRefusal(shards, slot);
+  return typeof refusal === "number"
+    ? "ERR Script attempted to access a non local key in a cluster node script"
+    : refusal;
+}
+
+function definitionsChange(shards: ShardState): void {
+  shards.update({ definitionsRevision: shards.record!.definitionsRevision + 1 });
+}
+
+/**
+ * A flush ends an undecided attempt to move slots. A prepared import cannot end, because the source may have given the slots away; its
+ * keys are flushed as if they had already arrived.
+ */
+function flush(shards: ShardState): void {
+  const { outgoing, incoming } = shards.record!;
+  shards.update({
+    outgoing: isSending(outgoing) ? { ...outgoing, phase: "aborted" } : outgoing,
+    incoming: incoming?.phase === "importing" ? { ...incoming, phase: "discarded" } : incoming,
+    hiddenKeys: 0,
+  });
+  // It also drops the search indexes.
+  if (!shards.isSecondary) definitionsChange(shards);
+}
+
+const reader = new TransactionReader();
+const queued = new Argv();
+
+/** The one slot of all keys that the valid transaction in `record[start, end)` watches or uses. */
+export function slotOfTransaction(
+  commands: Pick<WriteLookup, "lookup">,
+  record: Buffer,
+  start: number,
+  end: number,
+): RequestSlot {
+  let slot: RequestSlot = NO_SLOT;
+  reader.open(record, start, end);
+  while (reader.nextWatched()) slot = sameSlot(slot, slotOf(record, reader.keyStart, reader.keyEnd));
+  while (reader.nextCommand(queued)) {
+    const command = commands.lookup(queued);
+    const next = command === null ? NO_SLOT : slotOfRequest(command, queued, reader.database);
+    slot = sameSlot(slot, next === SHARED ? SHARED_IN_TRANSACTION : next);
+  }
+  return slot;
+}
