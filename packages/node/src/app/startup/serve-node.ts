@@ -49,6 +49,8 @@ import type { Parts } from "./shutdown/parts.ts";
 import type { StartProgress } from "./boot/start-progress.ts";
 import { clientCommands, type namesForClients } from "./renamed-commands.ts";
 import { printEventClasses } from "../../engine/commands/key-event.ts";
+import { createShards } from "./wiring/node-shards.ts";
+import { memoryRefusal } from "../../server/redis/dispatch/command-runner.ts";
 
 /** Both come to their end by themselves (draining.ts, server/redis/limits.ts); this is for when they do not. */
 const HANDOVER_TIMEOUT_MS = 10_000;
@@ -94,6 +96,8 @@ export interface ServedNode {
 export async function serveNode(core: NodeCore, parts: Parts): Promise<ServedNode> {
   const { config, settings, certificates, links, running, view, audit, atRest, draining } = core;
   const { table, logger } = core;
+  const shards = createShards(core, () => memoryRefusal(server));
+  parts.add("shards", () => shards.stop());
   const access = new NodeAccess({
     config: () => settings.current(),
     replica: view,
@@ -150,6 +154,7 @@ export async function serveNode(core: NodeCore, parts: Parts): Promise<ServedNod
     documents,
     keyEvents,
     replica: view,
+    shards,
     certificates,
     ...(atRest === null ? {} : { atRest }),
     settings,
@@ -249,6 +254,7 @@ export async function serveNode(core: NodeCore, parts: Parts): Promise<ServedNod
       logger,
       signal,
     });
+    if (!signal.aborted) await new Promise<void>((resolve) => shards.start(resolve));
   };
   const booted = access.boot(booting.signal, clusterReady).then(
     () => null,

@@ -276,7 +276,8 @@ async function assemble(starting: Starting, parts: Parts): Promise<NodeHandle> {
   parts.add("start progress", followReplay(running.replica, progress));
   const refusal = (): string | null => readiness.refusal();
   parts.add("serving notice", announceServing({ booted, refusal, logger }));
-  if (isAlone(running, identity.id)) {
+  const waitsForFirstShard = config.shardId !== 0 || running.replica.machine.shards.isSecondary;
+  if (isAlone(running, identity.id) && !waitsForFirstShard) {
     await caughtUp(running, ending.ended);
     const problem = await booted;
     if (problem !== null) throw problem;

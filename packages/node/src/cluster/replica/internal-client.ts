@@ -5,7 +5,12 @@ import type { Reply } from "../../engine/resp/reply.ts";
 import type { WriteClient } from "../../engine/state-machine/write-client.ts";
 
 export type InternalOutcome =
-  | { readonly ok: true; readonly index: Index; readonly count: number; readonly text: string | null }
+  | {
+      readonly ok: true;
+      readonly index: Index;
+      readonly count: number;
+      readonly text: string | null;
+    }
   | { readonly ok: false; readonly errorText: string };
 
 /** What apply answers to an internal write: an error, a count or a text. */

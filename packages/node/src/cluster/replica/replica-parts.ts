@@ -339,6 +339,7 @@ export class ReplicaParts {
         confirm: (done) => calls.confirmRead(done),
         submit,
         send,
+        plan,
       },
       { maxStalenessMs: limits.aclMaxStalenessMs, firstRequestId },
     );
@@ -383,6 +384,10 @@ export class ReplicaParts {
     this.shards = new ReplicatedShards({
       machine: () => this.machine,
       submit,
+      wakeReads: () => {
+        this.blockedReads.allChanged();
+        this.blockedReads.serve(null);
+      },
       expectLongWrite: () => this.proposals.expectLongWrite(),
     });
     this.stored = new StoredEntries({

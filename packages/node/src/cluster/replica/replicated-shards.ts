@@ -10,6 +10,8 @@ export interface ReplicatedShardsPorts {
   machine(): StateMachine;
   submit(bytes: Buffer, userId: number, client: WriteClient, aclRevision?: number): string | null;
   expectLongWrite(): void;
+  /** Checks every blocked read again. */
+  wakeReads(): void;
 }
 
 export class ReplicatedShards {
@@ -23,9 +25,18 @@ export class ReplicatedShards {
   }
 
   /** Without an actor, the node itself writes. `done` may run inside apply, or before this returns. */
-  propose(record: Buffer, actor: ShardActor | null, done: (outcome: InternalOutcome) => void): void {
+  propose(
+    record: Buffer,
+    actor: ShardActor | null,
+    done: (outcome: InternalOutcome) => void,
+  ): void {
     const userId = actor?.userId ?? NODE_ACTOR_ID;
-    const errorText = this.#ports.submit(record, userId, new InternalClient(done), actor?.aclRevision);
+    const errorText = this.#ports.submit(
+      record,
+      userId,
+      new InternalClient(done),
+      actor?.aclRevision,
+    );
     if (errorText !== null) done({ ok: false, errorText });
     // Clients of every member may wait for it, so all should hear of its commit at once.
     else this.#ports.expectLongWrite();
@@ -34,7 +45,9 @@ export class ReplicatedShards {
   stateAdvanced(): void {
     const { record } = this.#ports.machine().shards;
     if (record === this.#told) return;
+    const haveSlotsChanged = record?.owned !== this.#told?.owned;
     this.#told = record;
     this.onChanged();
+    if (haveSlotsChanged) this.#ports.wakeReads();
   }
 }

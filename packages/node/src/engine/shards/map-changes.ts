@@ -79,7 +79,11 @@ export function withGroup(map: SlotMap, group: GroupReport, isInvited: boolean):
   if (isKnown && (membersIndex <= shard.membersIndex || haveSameMembers(shard, group))) return map;
   const refusal =
     (isKnown ? null : joinRefusal(map, shard, group, isInvited)) ??
-    nameConflict(map, id, members.map(({ name }) => name));
+    nameConflict(
+      map,
+      id,
+      members.map(({ name }) => name),
+    );
   return refusal ?? withShard(map, { ...shard, clusterId, members, membersIndex, invited: [] });
 }
 
@@ -122,7 +126,8 @@ function joinRefusal(
 
 function nameConflict(map: SlotMap, id: number, names: readonly string[]): string | null {
   for (const other of map.shards) {
-    const taken = other.id === id ? undefined : other.members.find((one) => names.includes(one.name));
+    const taken =
+      other.id === id ? undefined : other.members.find((one) => names.includes(one.name));
     if (taken !== undefined) {
       return `ERR shard ${other.id} has a node named ${taken.name}; names must differ across shards`;
     }
@@ -140,7 +145,8 @@ export function withChange(map: SlotMap, change: ShardChange): SlotMap | string 
   const shard = shardOf(map, change.kind === "move" ? change.to : change.id);
   if (shard === undefined) return "ERR there is no such shard";
   if (change.kind === "remove") {
-    if (shard.id === FIRST_SHARD) return "ERR the first shard holds the slot map and cannot be removed";
+    if (shard.id === FIRST_SHARD)
+      return "ERR the first shard holds the slot map and cannot be removed";
     const plan = shard.slots.length === 0 ? [] : planRebalance(map, shard.id);
     return withPlan(withShard(map, { ...shard, isLeaving: true }), plan);
   }

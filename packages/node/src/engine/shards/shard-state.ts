@@ -135,6 +135,11 @@ export class ShardState implements SlotOwnership {
   }
 }
 
+/** Requests for the slot wait for the decision of its move. */
+export function isPaused(state: SlotState): boolean {
+  return state === SlotState.Frozen || state === SlotState.Prepared;
+}
+
 export function isSending(
   outgoing: OutgoingMove | null,
 ): outgoing is OutgoingMove & { phase: "copying" | "frozen" } {

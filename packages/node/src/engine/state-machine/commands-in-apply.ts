@@ -66,7 +66,9 @@ export class CommandsInApply {
       reply.error(refusal);
       return;
     }
-    const misplaced = shards.isSharded ? admitWrite(shards, command, argv, keyspace.database) : null;
+    const misplaced = shards.isSharded
+      ? admitWrite(shards, command, argv, keyspace.database)
+      : null;
     if (misplaced !== null) return refuseSlot(misplaced, reply, client);
     keyspace.makeRoom();
     // The edge refuses these too; here it is exact, whatever was on its way.
@@ -111,7 +113,9 @@ export class CommandsInApply {
     const { argv, reply, nowMs, budget } = context;
     const refusal = check.refusal({ recordUserId: userId, aclRevision }, nowMs, command, argv);
     if (refusal !== null) return reply.error(refusal);
-    const misplaced = shards.isSharded ? admitWrite(shards, command, argv, keyspace.database) : null;
+    const misplaced = shards.isSharded
+      ? admitWrite(shards, command, argv, keyspace.database)
+      : null;
     if (misplaced !== null) return refuseSlot(misplaced, reply, undefined);
     keyspace.makeRoom();
     if (isFull(keyspace) && command.flags.includes("denyoom")) return reply.error(KEYSPACE_FULL);

@@ -99,7 +99,11 @@ export class InternalWritesInApply {
     return reply.integer(outcome.count);
   }
 
-  #changeShards({ index, timeMs }: WritePlace, word: string, listener: ApplyListener): number | string {
+  #changeShards(
+    { index, timeMs }: WritePlace,
+    word: string,
+    listener: ApplyListener,
+  ): number | string {
     const { shardParts, check } = this.#parts;
     const refusal = (command: string | null): string | null => {
       if (command !== null) return check.commandRefusal(this.#reader, timeMs, command);

@@ -53,6 +53,8 @@ export interface UsersAccessPorts {
   /** Takes an internal write; an error text when it can not be taken. */
   submit(bytes: Buffer, userId: number, client: WriteClient, aclRevision: number): string | null;
   send(to: NodeId, payload: PeerPayload): void;
+  /** Asks for a round. */
+  plan(): void;
 }
 
 /** The other shards of a sharded cluster, which all have the first one's users. */
@@ -89,7 +91,9 @@ export class UsersAccess implements AccessState {
         busyMs: () => ports.busyMs(),
         confirm: (done) => {
           if (this.shared?.isSecondary !== true) return ports.confirm(done);
-          this.shared.refresh((errorText) => (errorText === null ? ports.confirm(done) : done(errorText)));
+          this.shared.refresh((errorText) =>
+            errorText === null ? ports.confirm(done) : done(errorText),
+          );
         },
         isAlone: () => ports.isAlone() && this.shared?.isSecondary !== true,
         hearsLeader: () => ports.core.leader() !== null,
@@ -165,7 +169,11 @@ export class UsersAccess implements AccessState {
   }
 
   /** `propose` within this Raft group. */
-  proposeHere(proposal: UsersProposal, actor: ShardActor, done: (outcome: UsersOutcome) => void): void {
+  proposeHere(
+    proposal: UsersProposal,
+    actor: ShardActor,
+    done: (outcome: UsersOutcome) => void,
+  ): void {
     const client = new InternalClient((outcome) => this.#applied(proposal, outcome, done));
     const bytes = encodeUsersWrite(proposal);
     const errorText = this.#ports.submit(bytes, actor.userId, client, actor.aclRevision);
@@ -179,12 +187,14 @@ export class UsersAccess implements AccessState {
 
   /** Calls `done(null)` when every member in contact with the leader has applied `index`, which this node has applied. */
   settle(index: Index, done: Confirmation): void {
+    if (this.#isStopped) return done(STOPPED_BEFORE_SETTLED);
     this.#waiters.add({
       index,
       deadlineMs: this.#ports.monotonicMs() + this.staleAfterMs,
       done: () => done(null),
       stopped: () => done(STOPPED_BEFORE_SETTLED),
     });
+    this.#ports.plan();
   }
 
   /** See `Freshness.forget`. */

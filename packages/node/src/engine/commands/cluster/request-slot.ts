@@ -44,7 +44,9 @@ export function sameSlot(slot: RequestSlot, next: RequestSlot): RequestSlot {
 /** The arguments that are keys or shard channels. A request that contradicts its key specifications fails by itself. */
 export function keyIndexes(command: CommandSpec, argv: Argv): readonly number[] {
   const isChannel = command.keySpecs.some(({ flags }) => flags.includes("not_key"));
-  const asKeys = isChannel ? { ...command, keySpecs: [{ ...command.keySpecs[0], flags: [] }] } : command;
+  const asKeys = isChannel
+    ? { ...command, keySpecs: [{ ...command.keySpecs[0], flags: [] }] }
+    : command;
   return extractKeys(asKeys, argv)?.map(({ index }) => index) ?? [];
 }
 
@@ -99,7 +101,10 @@ const sortRestriction: Restriction = (argv, command) =>
 
 /** Requests that would reach other databases, or keys that they do not name. */
 const RESTRICTIONS: ReadonlyMap<string, Restriction> = new Map<string, Restriction>([
-  ["select", (argv) => (isOtherDatabase(argv, 1) ? "ERR SELECT is not allowed in cluster mode" : null)],
+  [
+    "select",
+    (argv) => (isOtherDatabase(argv, 1) ? "ERR SELECT is not allowed in cluster mode" : null),
+  ],
   ["move", () => "ERR MOVE is not allowed in cluster mode"],
   ["swapdb", () => "ERR SWAPDB is not allowed in cluster mode"],
   ["copy", copyRestriction],

@@ -30,7 +30,8 @@ export const functionLoad: WriteCommand = {
     }
     const code = argv.latin1(last);
     // Cluster clients send the command to every shard, and the first call loads it for all of them.
-    const isRepeated = slots?.isSharded === true && scripts.libraries.all.some((one) => one.code === code);
+    const isRepeated =
+      slots?.isSharded === true && scripts.libraries.all.some((one) => one.code === code);
     const library = scripts.libraries.load(code, last > 2 || isRepeated, budget);
     if (typeof library === "string") reply.error(library);
     else reply.bulkText(library.name);

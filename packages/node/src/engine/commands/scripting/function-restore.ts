@@ -50,7 +50,8 @@ function runRestore(context: WriteContext): void {
   const codes = readLibraries(argv.bytes(2), payloadVersionMax(context), unpackingCharge(context));
   if (typeof codes === "string") return reply.error(codes);
   // Cluster clients send the command to every shard, and the first call loads it for all of them.
-  const loaded = context.slots?.isSharded === true && policy === "append" ? scripts.libraries.all : [];
+  const loaded =
+    context.slots?.isSharded === true && policy === "append" ? scripts.libraries.all : [];
   const added = codes.filter((code) => !loaded.some((library) => library.code === code));
   const error = scripts.libraries.restore(added, policy, context.budget);
   if (error === null) reply.ok();

@@ -19,5 +19,7 @@ export const dbsize: ReadCommand = {
   tips: ["request_policy:all_shards", "response_policy:agg_sum"],
   cost: basicCost,
   run: ({ reply, keyspace, slots }) =>
-    reply.integer(Math.max(keyspace.sizeOf(keyspace.database) - (slots?.record?.hiddenKeys ?? 0), 0)),
+    reply.integer(
+      Math.max(keyspace.sizeOf(keyspace.database) - (slots?.record?.hiddenKeys ?? 0), 0),
+    ),
 };

@@ -8,6 +8,18 @@ export interface ShardActor {
   readonly aclRevision: number;
 }
 
+/** One of `SHARED_COMMANDS`, by its own name. */
+export interface SharedCommand {
+  readonly name: string;
+  readonly arguments: readonly Uint8Array[];
+  readonly redisVersion: number;
+}
+
+/** `text` is the reply, or null for OK. */
+export type SharedReply =
+  | { readonly ok: true; readonly text: string | null }
+  | { readonly ok: false; readonly errorText: string };
+
 /** `errorText` is a reply for a client. `isSent` is false if the other node cannot have received the request. */
 export type CallOutcome =
   | { readonly ok: true; readonly body: unknown }
@@ -57,7 +69,13 @@ export interface ShardsView {
   readonly calls: ShardCalls;
   /** Has the first shard make a change, from any node. Without an error, this node's copy of the map shows it. */
   change(change: ShardChange, actor: ShardActor, done: (errorText: string | null) => void): void;
-  /** Tells of every change of `slots.record` as it is applied, also during a replay. Returns the function that unsubscribes. */
+  /** Has the first shard run a command. Without an error, every shard in contact has the change. */
+  runShared(command: SharedCommand, actor: ShardActor, done: (reply: SharedReply) => void): void;
+  /** For a paused slot: calls `done(null)` when its move is decided, or with an error when that takes too long. */
+  afterPause(slot: number, done: (errorText: string | null) => void): void;
+  /** On a further shard, why the latest request to the first one has failed; otherwise null. */
+  readonly problem: string | null;
+  /** Tells of changes of `slots.record` after each round of apply, also during a replay. Returns the function that unsubscribes. */
   onChanged(listener: () => void): () => void;
 }
 
@@ -73,5 +91,8 @@ export const NO_SHARDS: ShardsView = {
   slots: new ShardState(),
   calls: { call: refuse, callMember: refuse, serve: () => undefined },
   change: (_change, _actor, done) => done(NOT_SHARDED),
+  runShared: refuse,
+  afterPause: refuse,
+  problem: null,
   onChanged: () => () => undefined,
 };

@@ -49,7 +49,12 @@ import { OverBudget } from "../../commands/views/budget-view.ts";
 import { costOf } from "../budget/transaction-cost.ts";
 import { REDIS_7_2 } from "../../resp/redis-versions.ts";
 import type { SearchIndexes } from "../../commands/search-indexes.ts";
-import { NO_SLOT, sameSlot, slotOfRequest, type RequestSlot } from "../../commands/cluster/request-slot.ts";
+import {
+  NO_SLOT,
+  sameSlot,
+  slotOfRequest,
+  type RequestSlot,
+} from "../../commands/cluster/request-slot.ts";
 import type { ShardState } from "../../shards/shard-state.ts";
 import { slotOf } from "../../shards/slots.ts";
 import { admitWrite, scriptRefusal } from "../shards/slot-check.ts";

@@ -6,7 +6,13 @@
  * The type 255 deletes the key. Strings and probabilistic structures are their own bytes, and other values are as DUMP writes them,
  * without its footer. A stream begins with its idempotent IDs, which DUMP omits. Numbers are little-endian.
  */
-import { ValueType, type ByteRange, type EntryRef, type Keyspace, type SketchType } from "@ferrite/storage";
+import {
+  ValueType,
+  type ByteRange,
+  type EntryRef,
+  type Keyspace,
+  type SketchType,
+} from "@ferrite/storage";
 import { BuiltValue } from "../../commands/dump/built-value.ts";
 import { wholeOf } from "../../commands/dump/restored-value.ts";
 import { VALUE_TYPES } from "../../commands/value-types.ts";
@@ -89,7 +95,12 @@ export function* readMovedKeys(buffer: Buffer): Generator<MovedKey> {
       throw new RdbValueError("a record is malformed");
     }
     const key = { buffer, start, end };
-    yield { key, type: type === DELETED ? null : (type as ValueType), value: buffer.subarray(end, next), expireAtMs };
+    yield {
+      key,
+      type: type === DELETED ? null : (type as ValueType),
+      value: buffer.subarray(end, next),
+      expireAtMs,
+    };
     at = next;
   }
 }
@@ -101,7 +112,11 @@ export function* readMovedKeys(buffer: Buffer): Generator<MovedKey> {
 export function storeMovedKey(
   keyspace: Keyspace,
   { key, value, expireAtMs }: MovedKey,
-  { type, nowMs, featureLevel }: { readonly type: ValueType; readonly nowMs: number; readonly featureLevel: number },
+  {
+    type,
+    nowMs,
+    featureLevel,
+  }: { readonly type: ValueType; readonly nowMs: number; readonly featureLevel: number },
 ): void {
   keyspace.exchange(0, key, () => {
     if (type === ValueType.String) {

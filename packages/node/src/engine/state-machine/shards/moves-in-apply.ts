@@ -51,7 +51,9 @@ export function applySourceWrite(parts: MoveParts, write: SourceWrite, index: nu
   }
   if (!isSending(outgoing) || outgoing.attempt !== write.attempt) return OUTDATED;
   if (write.kind !== "give") {
-    shards.update({ outgoing: { ...outgoing, phase: write.kind === "freeze" ? "frozen" : "aborted" } });
+    shards.update({
+      outgoing: { ...outgoing, phase: write.kind === "freeze" ? "frozen" : "aborted" },
+    });
     return 0;
   }
   if (outgoing.phase !== "frozen") return OUTDATED;
@@ -72,7 +74,8 @@ export function applyTargetWrite(parts: MoveParts, write: TargetWrite, index: nu
   if (incoming === null) return OUTDATED;
   const order = compareAttempts(write, incoming);
   if (write.kind === "import") {
-    const isNext = order === 0 && incoming.phase === "importing" && write.batch === incoming.batches + 1;
+    const isNext =
+      order === 0 && incoming.phase === "importing" && write.batch === incoming.batches + 1;
     return isNext ? importBatch(parts, incoming, write, index) : OUTDATED;
   }
   if (order === 0 && incoming.phase === "owned") return 0;
@@ -104,7 +107,9 @@ function open(parts: MoveParts, write: TargetWrite & { kind: "open" }, index: nu
   // The source begins another attempt only after the earlier one can no longer succeed.
   shards.update(withoutImport(shards.record!, index));
   if (shards.record!.cleanupIndex !== 0) return CLEANING;
-  shards.update({ incoming: { moveId, attempt, slots, phase: "importing", batches: 0, checksum: "" } });
+  shards.update({
+    incoming: { moveId, attempt, slots, phase: "importing", batches: 0, checksum: "" },
+  });
   return 0;
 }
 
@@ -118,7 +123,9 @@ function importBatch(
   const { shards } = parts;
   const checksum = chainedChecksum(incoming.checksum, write.keys);
   const isIntact = write.checksum === null || write.checksum === checksum;
-  const added = isIntact ? storeKeys(parts, asBuffer(write.keys)) : "ERR the target has received other keys than the source has sent";
+  const added = isIntact
+    ? storeKeys(parts, asBuffer(write.keys))
+    : "ERR the target has received other keys than the source has sent";
   const phase = write.checksum === null ? "importing" : "prepared";
   shards.update({ incoming: { ...incoming, phase, batches: write.batch, checksum } });
   if (typeof added === "string") {
@@ -175,7 +182,9 @@ export function applyPurge(parts: MoveParts, { keys, endsCleanup }: PurgeWrite):
     if (keyspace.remove(key, 0, key.length, timeMs)) changes.transferred(key, 0, key.length, "del");
   }
   const left = Math.max(hiddenKeys - sizeBefore + keyspace.size, 0);
-  shards.update(endsCleanup === cleanupIndex ? { cleanupIndex: 0, hiddenKeys: 0 } : { hiddenKeys: left });
+  shards.update(
+    endsCleanup === cleanupIndex ? { cleanupIndex: 0, hiddenKeys: 0 } : { hiddenKeys: left },
+  );
   return 0;
 }
 

@@ -51,7 +51,12 @@ export type TargetWrite = MoveAttempt &
   (
     | { readonly kind: "open"; readonly slots: SlotRanges; readonly featureLevel: number }
     /** `checksum` covers all batches and is sent with the last one. Batches are numbered from 1. */
-    | { readonly kind: "import"; readonly batch: number; readonly keys: Uint8Array; readonly checksum: string | null }
+    | {
+        readonly kind: "import";
+        readonly batch: number;
+        readonly keys: Uint8Array;
+        readonly checksum: string | null;
+      }
     | { readonly kind: "own"; readonly timeMs: number; readonly changeCount: number }
   );
 

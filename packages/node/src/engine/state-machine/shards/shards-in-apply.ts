@@ -26,7 +26,12 @@ import {
   type MoveParts,
   type StepOutcome,
 } from "./moves-in-apply.ts";
-import { decodeShardWrite, type CopyWrite, type MapWrite, type ShardWrite } from "./shard-writes.ts";
+import {
+  decodeShardWrite,
+  type CopyWrite,
+  type MapWrite,
+  type ShardWrite,
+} from "./shard-writes.ts";
 
 export interface ShardParts extends MoveParts {
   readonly users: UserTable;
@@ -45,9 +50,19 @@ export interface ShardWritePlace {
 export const NOT_SHARDED = "ERR this cluster is not sharded; FERRITE.SHARD ADD adds a shard";
 export const NOT_EMPTY =
   "ERR a new shard must have no keys and no users of its own; start it with empty data directories";
-const UNUSED = { definitionsRevision: 0, outgoing: null, incoming: null, cleanupIndex: 0, hiddenKeys: 0 };
+const UNUSED = {
+  definitionsRevision: 0,
+  outgoing: null,
+  incoming: null,
+  cleanupIndex: 0,
+  hiddenKeys: 0,
+};
 
-export function applyShardWrite(parts: ShardParts, word: string, place: ShardWritePlace): StepOutcome {
+export function applyShardWrite(
+  parts: ShardParts,
+  word: string,
+  place: ShardWritePlace,
+): StepOutcome {
   if (parts.members.level < SHARDS_LEVEL) return "ERR all members must be upgraded before sharding";
   try {
     return run(parts, decodeShardWrite(word), place);
@@ -72,7 +87,8 @@ function run(parts: ShardParts, write: ShardWrite, place: ShardWritePlace): Step
     case "freeze": {
       const outcome = applySourceWrite(parts, write, index);
       // Serving a blocked client would change a frozen key. Its node submits the request again and is redirected.
-      const isFrozen = (key: string): boolean => shards.stateOf(slotOf(Buffer.from(key, "latin1"))) === SlotState.Frozen;
+      const isFrozen = (key: string): boolean =>
+        shards.stateOf(slotOf(Buffer.from(key, "latin1"))) === SlotState.Frozen;
       waiting.dropWhere(({ keys }) => keys.some(isFrozen), listener);
       return outcome;
     }
@@ -88,13 +104,17 @@ function run(parts: ShardParts, write: ShardWrite, place: ShardWritePlace): Step
     case "purge":
       return applyPurge(parts, write);
     default:
-      return shards.isSecondary ? "ERR this is not the first shard" : changeMap(parts, write, index);
+      return shards.isSecondary
+        ? "ERR this is not the first shard"
+        : changeMap(parts, write, index);
   }
 }
 
 function commandOf(write: ShardWrite): string | null {
   if (write.kind !== "change") return null;
-  return write.change.kind === "move" ? "cluster|migrateslots" : `ferrite.shard|${write.change.kind}`;
+  return write.change.kind === "move"
+    ? "cluster|migrateslots"
+    : `ferrite.shard|${write.change.kind}`;
 }
 
 function enable(
@@ -158,7 +178,11 @@ function withoutMoves(record: ShardRecord, index: number): Partial<ShardRecord> 
   return { ...withoutImport(record, index), outgoing: null, incoming: null };
 }
 
-function copy(parts: ShardParts, write: CopyWrite, { index, listener }: ShardWritePlace): StepOutcome {
+function copy(
+  parts: ShardParts,
+  write: CopyWrite,
+  { index, listener }: ShardWritePlace,
+): StepOutcome {
   const { shards, users } = parts;
   const { id, clusterId, parts: shared } = write;
   const { record } = shards;
@@ -168,13 +192,17 @@ function copy(parts: ShardParts, write: CopyWrite, { index, listener }: ShardWri
     if (knownFirst !== write.knownFirst) return "RETRY the first shard has changed";
     const refusal = joinRefusal(parts, write);
     if (refusal !== null) return refusal;
-    const before = record === null ? { ...UNUSED, owned: [] } : { ...record, ...withoutMoves(record, index) };
+    const before =
+      record === null ? { ...UNUSED, owned: [] } : { ...record, ...withoutMoves(record, index) };
     shards.restore({ ...before, id, clusterId, map: shared.map! });
   } else if (shared.map !== undefined && shared.map.revision > record.map.revision) {
     adoptMap(parts, shared.map, index);
   }
   const { definitions } = shared;
-  if (definitions !== undefined && (joins || definitions.revision > shards.record!.definitionsRevision)) {
+  if (
+    definitions !== undefined &&
+    (joins || definitions.revision > shards.record!.definitionsRevision)
+  ) {
     parts.scripts.libraries.restoreRecord(definitions.libraries);
     parts.searchIndexes.restore(definitions.searchIndexes);
     shards.update({ definitionsRevision: definitions.revision });
@@ -185,7 +213,10 @@ function copy(parts: ShardParts, write: CopyWrite, { index, listener }: ShardWri
   return 0;
 }
 
-function joinRefusal({ shards: { record }, keyspace, users }: ShardParts, { id, parts }: CopyWrite): string | null {
+function joinRefusal(
+  { shards: { record }, keyspace, users }: ShardParts,
+  { id, parts }: CopyWrite,
+): string | null {
   const { map } = parts;
   if (map === undefined || parts.users === undefined || parts.definitions === undefined) {
     return "RETRY the first shard has changed";
@@ -205,7 +236,11 @@ function copyUsers(users: UserTable, record: UserTableRecord): UsersChange {
   return usersDifference(before, users, "replace");
 }
 
-export function usersDifference(before: readonly User[], users: UserTable, kind: UsersChange["kind"]): UsersChange {
+export function usersDifference(
+  before: readonly User[],
+  users: UserTable,
+  kind: UsersChange["kind"],
+): UsersChange {
   const former = new Map(before.map((user) => [user.id, user]));
   const changed = users
     .all()

@@ -17,7 +17,7 @@ import type { Reply } from "../../resp/reply.ts";
 import type { WriteClient, WriteLookup } from "../write-client.ts";
 
 const ONLY_FIRST_SHARD = "ERR only the first shard changes functions and search indexes";
-const SHARED_IN_TRANSACTION =
+export const SHARED_IN_TRANSACTION =
   "ERR a sharded cluster cannot change functions or search indexes inside a transaction";
 
 /** Null if the request may run, its error, or its slot if the client must be redirected. */
@@ -30,21 +30,33 @@ export function slotRefusal(shards: ShardState, slot: RequestSlot): SlotRefusal 
   return shards.stateOf(slot) <= SlotState.Copying ? null : slot;
 }
 
-export function refuseSlot(refusal: string | number, reply: Reply, client: WriteClient | undefined): void {
+export function refuseSlot(
+  refusal: string | number,
+  reply: Reply,
+  client: WriteClient | undefined,
+): void {
   if (typeof refusal === "string") reply.error(refusal);
   else if (client?.writeRedirected === undefined) reply.error("CLUSTERDOWN Hash slot not served");
   else client.writeRedirected(refusal);
 }
 
 /** Checks a write of a sharded cluster. If it may run, records what it means for a move and for the other shards. */
-export function admitWrite(shards: ShardState, command: CommandSpec, argv: Argv, database: number): SlotRefusal {
+export function admitWrite(
+  shards: ShardState,
+  command: CommandSpec,
+  argv: Argv,
+  database: number,
+): SlotRefusal {
   const slot = slotOfRequest(command, argv, database);
   const refusal = slotRefusal(shards, slot);
   if (refusal !== null) return refusal;
   if (slot === SHARED) definitionsChange(shards);
   else if (slot === NO_SLOT) {
     if (command.name === "flushall" || command.name === "flushdb") flush(shards);
-  } else if (shards.onCopiedKeyChanged !== null && shards.stateOf(slot as number) === SlotState.Copying) {
+  } else if (
+    shards.onCopiedKeyChanged !== null &&
+    shards.stateOf(slot as number) === SlotState.Copying
+  ) {
     // Key events would miss writes such as XACK, so every named key counts as changed.
     for (const index of keyIndexes(command, argv)) shards.onCopiedKeyChanged(argv.latin1(index));
   }
@@ -53,7 +65,8 @@ export function admitWrite(shards: ShardState, command: CommandSpec, argv: Argv,
 
 /** The error of a command in a script, whose commands have had `slot` so far including this one, or null. */
 export function scriptRefusal(shards: ShardState, slot: RequestSlot): string | null {
-  if (slot === CROSSSLOT) return "ERR Script attempted to access keys that do not hash to the same slot";
+  if (slot === CROSSSLOT)
+    return "ERR Script attempted to access keys that do not hash to the same slot";
   const refusal = slotRefusal(shards, slot);
   return typeof refusal === "number"
     ? "ERR Script attempted to access a non local key in a cluster node script"
@@ -91,7 +104,8 @@ export function slotOfTransaction(
 ): RequestSlot {
   let slot: RequestSlot = NO_SLOT;
   reader.open(record, start, end);
-  while (reader.nextWatched()) slot = sameSlot(slot, slotOf(record, reader.keyStart, reader.keyEnd));
+  while (reader.nextWatched())
+    slot = sameSlot(slot, slotOf(record, reader.keyStart, reader.keyEnd));
   while (reader.nextCommand(queued)) {
     const command = commands.lookup(queued);
     const next = command === null ? NO_SLOT : slotOfRequest(command, queued, reader.database);

@@ -43,6 +43,7 @@ import {
 import { PASSING_STALLS, Stall } from "./stall.ts";
 import { Transaction } from "../transactions/transaction.ts";
 import { ANNOUNCED_VERSIONS } from "../../../engine/commands/redis-version.ts";
+import { redirect } from "../dispatch/slot-routing.ts";
 
 /** Shared by all connections: arguments are used up before another request is decoded. */
 const sharedArgv = new Argv();
@@ -345,10 +346,16 @@ export class Connection extends ClientStream implements WriteClient, TurnTaker {
   }
 
   retryAfter(turn: Promise<void>): void {
+    void turn.finally(this.holdRequest());
+  }
+
+  holdRequest(): () => void {
     this.#stall = Stall.Start;
-    void turn.finally(() => {
-      if (!this.isGone && this.#stall === Stall.Start) this.#resumeDecoding();
-    });
+    return () => {
+      if (this.isGone || this.#stall !== Stall.Start) return;
+      this.#stall = Stall.Event;
+      this.host.markDirty(this);
+    };
   }
 
   takeTurn(): void {
@@ -440,6 +447,10 @@ export class Connection extends ClientStream implements WriteClient, TurnTaker {
   writeDenied(command: WriteCommand, errorText: string): void {
     this.host.guard.deniedLate(command, errorText, this, this.#pipeline.isInTransaction);
     this.#pipeline.denied(command);
+  }
+
+  writeRedirected(slot: number): void {
+    redirect(this, slot);
   }
 
   writeFailed(errorText: string): void {

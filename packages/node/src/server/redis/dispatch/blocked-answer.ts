@@ -20,6 +20,7 @@ import { countCommand, lateRefusal } from "./command-runner.ts";
 import { loggedVersion } from "./logged-version.ts";
 import { REDIS_7_2 } from "../../../engine/resp/redis-versions.ts";
 import { encodeMultibulk } from "../../../engine/resp/multibulk.ts";
+import { redirect } from "./slot-routing.ts";
 
 const NOBODY: Reply = new SilentReply();
 /** Of a request that is looked at again. */
@@ -108,6 +109,10 @@ class BlockedAnswer implements BlockedClient {
 
   writeDenied(command: WriteCommand, errorText: string): void {
     this.#client.host.guard.deniedLate(command, errorText, this.#client);
+  }
+
+  writeRedirected(slot: number): void {
+    if (!this.#isOver) redirect(this.#client, slot);
   }
 
   writeFailed(errorText: string): void {

@@ -26,6 +26,7 @@ import { commandThrew } from "./command-defect.ts";
 import type { ConnectionHost } from "../client/connection-host.ts";
 import type { ServerView } from "../../../engine/commands/views/server-view.ts";
 import { trailRefusal } from "./trail-refusal.ts";
+import { lateRedirection } from "./slot-routing.ts";
 
 /** What an edge command sees of the connection that runs it. One per connection, filled anew for each command. */
 export class ConnectionContext implements LaterContext {
@@ -119,7 +120,9 @@ export function lateRefusal(
   aclRevision: number,
 ): string | null {
   const isAsBefore = client.host.guard.users().revision === aclRevision;
-  return isAsBefore ? null : refusalFor(command, argv, client);
+  const refusal = isAsBefore ? null : refusalFor(command, argv, client);
+  if (refusal !== null || !client.host.view.shards.isSharded) return refusal;
+  return lateRedirection(client, command, argv);
 }
 
 /** The error of a write that needs memory when there is none, or null. */

@@ -41,6 +41,10 @@ import { isForSubscribers, subscriberText } from "./subscriber-mode.ts";
 import type { Transaction } from "../transactions/transaction.ts";
 import { TransactionHandler } from "./transaction-handler.ts";
 import { noteHttp, notePlaintext } from "../client/unwelcome.ts";
+import { SHARED, slotOfRequest } from "../../../engine/commands/cluster/request-slot.ts";
+import { SHARED_IN_TRANSACTION } from "../../../engine/state-machine/shards/slot-check.ts";
+import { runSharedWrite } from "./shared-write.ts";
+import { SlotRouter } from "./slot-routing.ts";
 
 export interface DispatcherParts {
   readonly client: ClientStream;
@@ -60,6 +64,7 @@ export class Dispatcher {
   readonly #transactions: TransactionHandler;
   /** Few clients ask for scripts. */
   #scripts: ScriptHandler | null = null;
+  #router: SlotRouter | null = null;
   /** The last request was a read that ran at `client.readsAtMs`, and nothing else has happened since. */
   #followsRead = false;
 
@@ -121,6 +126,10 @@ export class Dispatcher {
       return PAUSED;
     }
     if (client.holdsMany(1)) return HELD_UP;
+    if (host.view.shards.isSharded) {
+      const outcome = this.#route(command, argv);
+      if (outcome !== null) return outcome;
+    }
     if (transactions.takes(command)) {
       if (!this.#decoder.isInline) return transactions.take(command, argv, buffer, start, end);
       const request = encodeMultibulk(argv);
@@ -152,6 +161,26 @@ export class Dispatcher {
     if (this.#pipeline.isEmpty) return this.#run(command, argv);
     if (!letsWritesPass(command) || mayWait(command, argv)) return 0;
     return this.#putAside(command, argv, buffer, start, end);
+  }
+
+  /** Null: this shard serves the request now. */
+  #route(command: RunnableCommand, argv: Argv): number | null {
+    const client = this.#client;
+    const transactions = this.#transactions;
+    const isExec = command.name === "exec" && transactions.isRunnable;
+    const slot = isExec ? transactions.slot() : slotOfRequest(command, argv, client.database);
+    if (slot === SHARED) {
+      if (transactions.takes(command)) return this.#reject(command, argv, SHARED_IN_TRANSACTION);
+      if (!this.#pipeline.isEmpty) return 0;
+      runSharedWrite(client, command as WriteCommand, argv);
+      return TAKEN;
+    }
+    const route = (this.#router ??= new SlotRouter(client)).route(slot);
+    if (route === null) return null;
+    if (route === true) return DEFERRED;
+    return isExec
+      ? transactions.redirected(command, argv, route)
+      : this.#reject(command, argv, route);
   }
 
   #deferOrReject(command: RunnableCommand, argv: Argv, refusal: string, sizeBytes: number): number {

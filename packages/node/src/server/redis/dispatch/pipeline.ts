@@ -33,6 +33,7 @@ import { WritesInFlight } from "./writes-in-flight.ts";
 import { loggedVersion } from "./logged-version.ts";
 import { REDIS_7_0 } from "../../../engine/resp/redis-versions.ts";
 import { stampRedisVersion } from "../../../engine/state-machine/transaction-record.ts";
+import { redirectsPutAside } from "./slot-routing.ts";
 
 /** With more any write may take long: some ten thousand members fit into it. */
 const SHORT_WRITE_BYTES_MAX = 128 * 1024;
@@ -359,8 +360,10 @@ export class Pipeline {
     }
     // What was allowed when it came may not be any more when it runs.
     const refusal = refusalFor(command, deferredArgv, this.#client, true);
-    if (refusal === null) runCommand(this.#context, command, deferredArgv);
-    else this.#client.nextReply().error(refusal);
+    if (refusal !== null) return this.#client.nextReply().error(refusal);
+    const { isSharded } = this.#client.host.view.shards.slots;
+    if (isSharded && redirectsPutAside(this.#client, command, deferredArgv)) return undefined;
+    return runCommand(this.#context, command, deferredArgv);
   }
 
   /** Nobody waits for what was put aside. */

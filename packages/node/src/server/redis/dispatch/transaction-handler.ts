@@ -19,6 +19,8 @@ import { execSpelling } from "../monitoring/exec-spelling.ts";
 import { TOO_LARGE, type Transaction } from "../transactions/transaction.ts";
 import { usableDatabase } from "../../../engine/commands/arguments/database.ts";
 import { DATABASES_LEVEL } from "../../../engine/feature-level.ts";
+import type { RequestSlot } from "../../../engine/commands/cluster/request-slot.ts";
+import { slotOfTransaction } from "../../../engine/state-machine/shards/slot-check.ts";
 
 const NOT_INSIDE = "ERR Command not allowed inside a transaction";
 const FAILED_BEFORE = "EXECABORT Transaction discarded because of previous errors.";
@@ -46,6 +48,24 @@ export class TransactionHandler {
   get database(): number {
     const { client, transaction } = this.#parts;
     return transaction.isOpen ? (this.#selected ?? client.database) : client.database;
+  }
+
+  /** A transaction is open, and none of its commands was refused. */
+  get isRunnable(): boolean {
+    return this.#parts.transaction.isOpen && !this.#parts.transaction.isFailed;
+  }
+
+  /** Of the open transaction, in a sharded cluster. */
+  slot(): RequestSlot {
+    const { client, transaction } = this.#parts;
+    const length = transaction.write(0, client.database);
+    return slotOfTransaction(client.host.table, transaction.bytes, 0, length);
+  }
+
+  /** EXEC gets this error unchanged, so that cluster clients follow it. */
+  redirected(command: RunnableCommand, argv: Argv, errorText: string): number {
+    this.#parts.client.host.statistics.of(command).rejectedCalls++;
+    return this.#end(argv, errorText);
   }
 
   /** Whether the request is one for this desk; all others go their way. */
@@ -158,7 +178,10 @@ export class TransactionHandler {
     const isOfSession = transaction.hasReads && client.consistency === "session";
     const refusal = isOfSession ? host.writePath.readRefusal() : null;
     if (refusal !== null) return this.#refuse(command, argv, refusal);
-    if (!pipeline.isEmpty && (transaction.changesConnection || transaction.isWatching)) return 0;
+    // In a sharded cluster, its slot could move while it waits behind writes.
+    const runsAlone =
+      transaction.changesConnection || transaction.isWatching || host.view.shards.isSharded;
+    if (!pipeline.isEmpty && runsAlone) return 0;
     if (transaction.hasExpired()) return this.#endWithout(command, argv, null);
     const length = transaction.write(0, client.database);
     const spelling = execSpelling(argv);

@@ -1,0 +1,38 @@
+/** Gives the shard service the real clock, timers and links. */
+import type { Logger } from "pino";
+import type { Replica } from "../../../cluster/replica/replica.ts";
+import { ShardService } from "../../../cluster/shards/shard-service.ts";
+import type { Settings } from "../../../config/settings.ts";
+import { PEER_FRAME_OVERHEAD_BYTES } from "../../../config/table/cluster-settings.ts";
+import type { ClusterLinks } from "../boot/join-cluster.ts";
+
+export interface ShardedNode {
+  readonly settings: Settings;
+  readonly links: ClusterLinks;
+  readonly running: { readonly replica: Replica };
+  readonly logger: Logger;
+}
+
+export function createShards(
+  { settings, links, running, logger }: ShardedNode,
+  memoryRefusal: () => string | null,
+): ShardService {
+  const { shardId, firstShard, shards, peerFrameBytesMax } = settings.current();
+  const recordBytesMax = peerFrameBytesMax - PEER_FRAME_OVERHEAD_BYTES;
+  return new ShardService(
+    running.replica,
+    { clusterId: links.genesis.clusterId, shardId, firstShard, shards, recordBytesMax },
+    {
+      links: links.address === null ? null : links.shards,
+      logger,
+      after: (delayMs, run) => {
+        const timer = setTimeout(run, delayMs).unref();
+        return () => clearTimeout(timer);
+      },
+      defer: (run) => void setImmediate(run),
+      monotonicMs: () => performance.now(),
+      joinsAnybody: () => settings.current().memberJoin === "auto",
+      memoryRefusal,
+    },
+  );
+}

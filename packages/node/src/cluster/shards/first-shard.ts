@@ -1,0 +1,221 @@
+/** A node of the first shard: it admits groups, gives them the shared state, and makes changes of that state hold on all shards. */
+import type { UsersOutcome, UsersProposal } from "../../engine/commands/views/access-state.ts";
+import type {
+  CallOutcome,
+  ShardActor,
+  SharedCommand,
+} from "../../engine/commands/views/shards-view.ts";
+import { SHARDS_LEVEL } from "../../engine/feature-level.ts";
+import { encodeRequest } from "../../engine/resp/multibulk.ts";
+import { haveSameMembers, isDeclarationDue, withGroup } from "../../engine/shards/map-changes.ts";
+import { FIRST_SHARD, joinedShards, shardOf } from "../../engine/shards/slot-map.ts";
+import { withRedisVersion } from "../../engine/state-machine/command-record.ts";
+import type { SharedParts } from "../../engine/state-machine/shards/shard-writes.ts";
+import type { InternalOutcome } from "../replica/internal-client.ts";
+import { STOPPED_BEFORE_SETTLED } from "../replica/users/users-access.ts";
+import { refused, unsent, type LinkedCalls } from "./linked-calls.ts";
+import type { LinkedNode, ShardRequest } from "./shard-links.ts";
+import { errorOf, type ShardNode } from "./shard-node.ts";
+import {
+  isSyncRequest,
+  MALFORMED,
+  Request,
+  type SharedChange,
+  type SharedOutcome,
+  type SyncReply,
+  type SyncRequest,
+} from "./shard-requests.ts";
+import { wait, type Task } from "./task.ts";
+
+/** For one request to another shard to take over a change. Then the next member is asked. */
+const SETTLE_TIMEOUT_MS = 3000;
+const SETTLE_RETRY_MS = 50;
+
+export class FirstShard {
+  readonly #node: ShardNode;
+  readonly #calls: LinkedCalls;
+
+  constructor(node: ShardNode, calls: LinkedCalls) {
+    this.#node = node;
+    this.#calls = calls;
+  }
+
+  /** Turns sharding on, claims a restored map, and keeps this shard's members and the `shards` setting in the map. Returns an error. */
+  *maintain(): Task<string | null> {
+    const node = this.#node;
+    const { shards } = node.options;
+    const map = node.linkedRecord?.map;
+    const first = node.report();
+    if (
+      node.record === null &&
+      (shards === 1 || node.replica.members.featureLevel() < SHARDS_LEVEL)
+    ) {
+      return null;
+    }
+    if (map === undefined || !haveSameMembers(map.shards[0], first)) {
+      return errorOf(yield* node.propose({ kind: "first", first }));
+    }
+    if (!isDeclarationDue(map, shards)) return null;
+    return errorOf(yield* node.propose({ kind: "declare", count: shards }));
+  }
+
+  /** Asks the other shards to fetch the shared state now. A shard that misses this fetches it within a second anyway. */
+  announce(): void {
+    for (const id of this.#otherShards()) {
+      this.#calls.call(
+        id,
+        { kind: Request.Settle, body: null, timeoutMs: SETTLE_TIMEOUT_MS },
+        () => undefined,
+      );
+    }
+  }
+
+  *sync(request: ShardRequest, from: LinkedNode): Task<CallOutcome> {
+    const node = this.#node;
+    const { body } = request;
+    if (!isSyncRequest(body)) return refused(MALFORMED);
+    const unconfirmed = yield* wait<string | null>((done) => node.replica.confirmRead(done));
+    if (unconfirmed !== null) return refused(unconfirmed);
+    if (node.shardId !== FIRST_SHARD) return unsent("this is not the first shard");
+    const refusal = yield* this.#admit(request, body, from);
+    if (refusal !== null) return refused(refusal);
+    const reply: SyncReply = { first: node.options.clusterId, parts: this.#partsFor(body) };
+    return { ok: true, body: reply };
+  }
+
+  /** A group receives the password hashes and may receive keys, so it is admitted by the same rules as a new member. */
+  *#admit(request: ShardRequest, { group }: SyncRequest, from: LinkedNode): Task<string | null> {
+    const node = this.#node;
+    const map = node.linkedRecord?.map;
+    const invitation = `run FERRITE.SHARD ADD ${group.id} ${from.name} there`;
+    if (map === undefined) return `ERR the cluster in first-shard is not sharded; ${invitation}`;
+    const isItsOwn = group.id === request.shardId && group.clusterId === request.clusterId;
+    if (!isItsOwn || !group.members.some(({ name }) => name === from.name)) {
+      return "ERR the node is not yet a member of its own group";
+    }
+    const isInvited = shardOf(map, group.id)?.invited.includes(from.name) === true;
+    const isKnown = this.#calls.isKnown(request, from);
+    const isAdmitted = isKnown || isInvited || from.hasJoinToken || node.ports.joinsAnybody();
+    if (!isAdmitted && !map.removed.includes(group.clusterId)) {
+      return `ERR the first shard has not invited this node; ${invitation}`;
+    }
+    const changed = withGroup(map, group, isInvited);
+    if (typeof changed === "string") return changed;
+    if (changed === map) return null;
+    const error = errorOf(yield* node.propose({ kind: "group", group, isInvited }));
+    if (error === null && shardOf(map, group.id)?.clusterId !== group.clusterId) {
+      node.ports.logger.info({ shard: group.id, node: from.name }, "a shard has joined");
+    }
+    return error;
+  }
+
+  #partsFor({ known: claimed }: SyncRequest): SharedParts {
+    const { users, scripts, searchIndexes } = this.#node.replica.machine;
+    const { map, definitionsRevision: revision, clusterId } = this.#node.record!;
+    const known = claimed?.first === clusterId ? claimed : { map: -1, users: -1, definitions: -1 };
+    return {
+      ...(map.revision > known.map ? { map } : {}),
+      ...(users.revision > known.users ? { users: users.record() } : {}),
+      ...(revision > known.definitions
+        ? {
+            definitions: {
+              revision,
+              libraries: scripts.libraries.record(),
+              searchIndexes: searchIndexes.record(),
+            },
+          }
+        : {}),
+    };
+  }
+
+  *change(change: SharedChange): Task<SharedOutcome> {
+    const node = this.#node;
+    if (change.kind === "command") return yield* this.#runCommand(change.command, change.actor);
+    if (change.kind === "users") {
+      const outcome = yield* wait<UsersOutcome>((done) =>
+        this.changeUsers(change.proposal, change.actor, done),
+      );
+      return outcome.ok ? { ok: true, count: outcome.count, text: null } : outcome;
+    }
+    if (change.kind === "ended") {
+      return yield* node.propose({ kind: "ended", moveId: change.moveId, failure: change.failure });
+    }
+    if (node.ports.links === null) {
+      return {
+        ok: false,
+        errorText: "ERR shards use mutual TLS; set peer-tls-cert-file on this node",
+      };
+    }
+    return yield* node.propose(
+      { kind: "change", first: node.report(), change: change.change },
+      change.actor,
+    );
+  }
+
+  changeUsers(
+    proposal: UsersProposal,
+    actor: ShardActor,
+    done: (outcome: UsersOutcome) => void,
+  ): void {
+    this.#node.replica.access.proposeHere(proposal, actor, (outcome) => {
+      if (!outcome.ok) return done(outcome);
+      // Also if nothing has changed: an earlier try may have made the change and then lost its reply.
+      return this.#spread((errorText) =>
+        done(errorText === null ? outcome : { ok: false, errorText }),
+      );
+    });
+  }
+
+  *#runCommand(command: SharedCommand, actor: ShardActor): Task<SharedOutcome> {
+    const { shards, access } = this.#node.replica;
+    const request = encodeRequest([...command.name.split("|"), ...command.arguments]);
+    const record = withRedisVersion(command.redisVersion, request);
+    const outcome = yield* wait<InternalOutcome>((done) => shards.propose(record, actor, done));
+    if (!outcome.ok) return outcome;
+    const errorText =
+      (yield* wait<string | null>((done) => access.settle(outcome.index, done))) ??
+      (yield* wait<string | null>((done) => this.#spread(done)));
+    return errorText === null ? outcome : { ok: false, errorText };
+  }
+
+  /** Calls `done(null)` when each other shard has the shared state of now, or can no longer serve without it. */
+  #spread(done: (errorText: string | null) => void): void {
+    const node = this.#node;
+    const others = this.#otherShards();
+    let left = others.length;
+    if (left === 0) return done(null);
+    const deadlineMs = node.ports.monotonicMs() + node.replica.access.staleAfterMs;
+    let isSettled = true;
+    for (const id of others) {
+      node.run(this.#settle(id, deadlineMs), (hasIt) => {
+        isSettled &&= hasIt;
+        if (--left === 0) done(isSettled ? null : STOPPED_BEFORE_SETTLED);
+      });
+    }
+    return undefined;
+  }
+
+  /** False if this node stops first. */
+  *#settle(shardId: number, deadlineMs: number): Task<boolean> {
+    const node = this.#node;
+    while (!node.isStopped) {
+      const timeoutMs = Math.min(
+        SETTLE_TIMEOUT_MS,
+        Math.ceil(deadlineMs - node.ports.monotonicMs()),
+      );
+      if (timeoutMs <= 0) return true;
+      const call = { kind: Request.Settle, body: null, timeoutMs };
+      const outcome = yield* wait<CallOutcome>((done) => this.#calls.call(shardId, call, done));
+      if (outcome.ok) return true;
+      yield* node.sleep(SETTLE_RETRY_MS);
+    }
+    return false;
+  }
+
+  #otherShards(): readonly number[] {
+    const map = this.#node.linkedRecord?.map;
+    return map === undefined
+      ? []
+      : joinedShards(map).flatMap(({ id }) => (id === FIRST_SHARD ? [] : id));
+  }
+}

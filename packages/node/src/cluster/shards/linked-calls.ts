@@ -1,0 +1,136 @@
+/** Requests between shards: which node is asked, and whose requests are accepted. */
+import type {
+  CallHandler,
+  CallOutcome,
+  ShardCall,
+  ShardCalls,
+} from "../../engine/commands/views/shards-view.ts";
+import { shardOf, type ShardMember } from "../../engine/shards/slot-map.ts";
+import type { LinkedNode, RequestHandler, ShardRequest } from "./shard-links.ts";
+import type { ShardNode } from "./shard-node.ts";
+
+/** The one request that nodes outside the slot map may send. Its handler decides whether they are admitted. */
+export const SYNC = "sync";
+
+/** Errors after which the next request goes to another member. */
+const UNAVAILABLE = /^(?:CLUSTERDOWN|LOADING) /;
+
+export class LinkedCalls implements ShardCalls {
+  onSync: RequestHandler = (_request, _from, reply) => reply(unsent("this is not the first shard"));
+  readonly #node: ShardNode;
+  readonly #handlers = new Map<string, CallHandler>();
+  /** By shard, the name of the member that is asked first. */
+  readonly #preferred = new Map<number, string>();
+
+  constructor(node: ShardNode) {
+    this.#node = node;
+    node.ports.links?.listen((request, from, reply) => this.#receive(request, from, reply));
+  }
+
+  serve(kind: string, handler: CallHandler): void {
+    this.#handlers.set(kind, handler);
+  }
+
+  /** The next request to the shard goes to this member. */
+  prefer(shardId: number, name: string): void {
+    this.#preferred.set(shardId, name);
+  }
+
+  call(shardId: number, call: ShardCall, done: (outcome: CallOutcome) => void): void {
+    const node = this.#node;
+    if (shardId === node.shardId) {
+      const from = {
+        shardId,
+        name: node.replica.members.table.get(node.replica.nodeId)?.record.name ?? "",
+      };
+      return node.ports.defer(() => this.#handle(call, done, from));
+    }
+    const map = node.linkedRecord?.map;
+    const members = (map === undefined ? undefined : shardOf(map, shardId))?.members ?? [];
+    if (members.length === 0)
+      return node.ports.defer(() => done(unsent(`shard ${shardId} has not joined`)));
+    const first = Math.max(
+      members.findIndex(({ name }) => name === this.#preferred.get(shardId)),
+      0,
+    );
+    const ask = (tried: number): void => {
+      const at = (first + tried) % members.length;
+      this.callMember(shardId, members[at], call, (outcome) => {
+        if (outcome.ok || !UNAVAILABLE.test(outcome.errorText)) return done(outcome);
+        this.prefer(shardId, members[(at + 1) % members.length].name);
+        if (outcome.isSent || tried + 1 === members.length) done(outcome);
+        else ask(tried + 1);
+      });
+    };
+    return ask(0);
+  }
+
+  callMember(
+    shardId: number,
+    member: ShardMember,
+    call: ShardCall,
+    done: (outcome: CallOutcome) => void,
+  ): void {
+    const map = this.#node.linkedRecord?.map;
+    const to = (map === undefined ? undefined : shardOf(map, shardId))?.clusterId ?? null;
+    if (to === null) this.#node.ports.defer(() => done(unsent(`shard ${shardId} has not joined`)));
+    else this.send(member, to, call, done);
+  }
+
+  /** `to` is the cluster ID of the group that is meant, or null for any. */
+  send(
+    member: Pick<ShardMember, "name" | "peerAddress">,
+    to: string | null,
+    { kind, body, timeoutMs }: ShardCall,
+    done: (outcome: CallOutcome) => void,
+  ): void {
+    const { ports, shardId, options } = this.#node;
+    if (ports.links === null) ports.defer(() => done(unsent("this node has no peer certificate")));
+    else
+      ports.links.send(
+        member,
+        { kind, shardId, clusterId: options.clusterId, to, body },
+        timeoutMs,
+        done,
+      );
+  }
+
+  /** Whether the slot map lists this node as a member of the group that it claims to be in. */
+  isKnown({ shardId, clusterId }: ShardRequest, from: LinkedNode): boolean {
+    const map = this.#node.linkedRecord?.map;
+    const shard = map === undefined ? undefined : shardOf(map, shardId);
+    return shard?.clusterId === clusterId && shard.members.some(({ name }) => name === from.name);
+  }
+
+  #receive(request: ShardRequest, from: LinkedNode, reply: (outcome: CallOutcome) => void): void {
+    const node = this.#node;
+    if (!node.isServing || node.isStopped) return reply(unsent("the node is starting or stopping"));
+    if (request.to !== null && request.to !== node.options.clusterId) {
+      return reply(unsent("the node at this address belongs to another group"));
+    }
+    if (request.kind === SYNC) return this.onSync(request, from, reply);
+    if (!this.isKnown(request, from)) {
+      return reply(unsent(`the node does not know ${from.name} as a member of a shard`));
+    }
+    return this.#handle(request, reply, { shardId: request.shardId, name: from.name });
+  }
+
+  #handle(
+    { kind, body }: Pick<ShardCall, "kind" | "body">,
+    reply: (outcome: CallOutcome) => void,
+    from: Parameters<CallHandler>[2],
+  ): void {
+    const handler = this.#handlers.get(kind);
+    if (handler === undefined) reply(refused("ERR the node does not know this request of a shard"));
+    else handler(body, reply, from);
+  }
+}
+
+/** The request had no effect, and another member may accept it. */
+export function unsent(reason: string): CallOutcome {
+  return { ok: false, errorText: `CLUSTERDOWN ${reason}`, isSent: false };
+}
+
+export function refused(errorText: string): CallOutcome {
+  return { ok: false, errorText, isSent: true };
+}

@@ -1,0 +1,115 @@
+/** This node as a member of a shard: what all parts of the shard service need of its replica and its surroundings. */
+import type { ShardActor } from "../../engine/commands/views/shards-view.ts";
+import type { GroupReport } from "../../engine/shards/map-changes.ts";
+import type { ShardRecord } from "../../engine/shards/shard-state.ts";
+import { FIRST_SHARD } from "../../engine/shards/slot-map.ts";
+import {
+  encodeShardWrite,
+  type ShardWrite,
+} from "../../engine/state-machine/shards/shard-writes.ts";
+import type { ServerLogger } from "../../platform/logging/server-logger.ts";
+import type { InternalOutcome } from "../replica/internal-client.ts";
+import type { Replica } from "../replica/replica.ts";
+import type { ShardLinks } from "./shard-links.ts";
+import { runTask, wait, type Task } from "./task.ts";
+
+export interface ShardOptions {
+  /** Of this Raft group. */
+  readonly clusterId: string;
+  /** The settings `shard-id`, `first-shard` and `shards`. */
+  readonly shardId: number;
+  readonly firstShard: readonly { readonly name: string; readonly address: string }[];
+  readonly shards: number;
+  /** The largest record that fits into a log entry and into a frame between nodes. */
+  readonly recordBytesMax: number;
+}
+
+export interface ShardPorts {
+  /** Null without peer certificates. */
+  readonly links: ShardLinks | null;
+  readonly logger: ServerLogger;
+  /** Returns the function that cancels it. */
+  after(delayMs: number, run: () => void): () => void;
+  defer(run: () => void): void;
+  monotonicMs(): number;
+  /** `member-join auto` */
+  joinsAnybody(): boolean;
+  /** The error of a write that needs memory, or null. */
+  memoryRefusal(): string | null;
+}
+
+export class ShardNode {
+  readonly replica: Replica;
+  readonly options: ShardOptions;
+  readonly ports: ShardPorts;
+  /** The node has its first users and has caught up once. Until then it replies to no other shard. */
+  isServing = false;
+
+  constructor(replica: Replica, options: ShardOptions, ports: ShardPorts) {
+    this.replica = replica;
+    this.options = options;
+    this.ports = ports;
+  }
+
+  get record(): ShardRecord | null {
+    return this.replica.machine.shards.record;
+  }
+
+  /** The record, unless the group was restored and has not taken its place again. */
+  get linkedRecord(): ShardRecord | null {
+    const { record } = this;
+    return record?.clusterId === this.options.clusterId ? record : null;
+  }
+
+  /** The log overrides the setting, but a node that is configured as a further shard never serves as the first one. */
+  get shardId(): number {
+    const id = this.record?.id ?? FIRST_SHARD;
+    return id === FIRST_SHARD ? this.options.shardId : id;
+  }
+
+  get isStopped(): boolean {
+    return this.replica.service.isStopped;
+  }
+
+  get isLeader(): boolean {
+    return !this.isStopped && this.replica.role() === "leader";
+  }
+
+  report(): GroupReport {
+    const { record, replica } = this;
+    const members = replica.members.table
+      .all()
+      .map(({ record: { id, name, peerAddress, clientAddress } }) => ({
+        id,
+        name,
+        peerAddress,
+        clientAddress,
+      }));
+    return {
+      id: this.shardId,
+      clusterId: this.options.clusterId,
+      members,
+      membersIndex: replica.machine.appliedIndex,
+      lineage: record?.map.lineage ?? null,
+      owned: record?.owned ?? [],
+    };
+  }
+
+  run<Result>(task: Task<Result>, done: (result: Result) => void = () => undefined): void {
+    runTask(task, (run) => this.ports.defer(run), done);
+  }
+
+  propose(write: ShardWrite, actor: ShardActor | null = null): Task<InternalOutcome> {
+    return wait((done) => this.replica.shards.propose(encodeShardWrite(write), actor, done));
+  }
+
+  sleep(delayMs: number): Task {
+    return wait((done) => this.ports.after(delayMs, done));
+  }
+}
+
+export function errorOf(
+  outcome: { readonly ok: true } | { readonly ok: false; readonly errorText: string },
+): string | null {
+  return outcome.ok ? null : outcome.errorText;
+}

@@ -1,0 +1,144 @@
+/** The bodies of the requests that keep shards in step, and their validation. Each kind has one handler on the receiving node. */
+import type { UsersProposal } from "../../engine/commands/views/access-state.ts";
+import type { ShardActor, SharedCommand } from "../../engine/commands/views/shards-view.ts";
+import { SHARED_COMMANDS } from "../../engine/commands/cluster/request-slot.ts";
+import { SHARD_NAMES_MAX, type GroupReport } from "../../engine/shards/map-changes.ts";
+import { SHARDS_MAX, type ShardChange } from "../../engine/shards/slot-map.ts";
+import { isSlotRanges } from "../../engine/shards/slots.ts";
+import type { SharedParts, TargetWrite } from "../../engine/state-machine/shards/shard-writes.ts";
+
+/** To the first shard: admit this group, and send what it lacks. */
+export interface SyncRequest {
+  readonly group: GroupReport;
+  /** The first shard's cluster ID and the revisions that the sender has of it; null asks for everything. */
+  readonly known: {
+    readonly first: string;
+    readonly map: number;
+    readonly users: number;
+    readonly definitions: number;
+  } | null;
+}
+
+export interface SyncReply {
+  readonly first: string;
+  readonly parts: SharedParts;
+}
+
+/** To the first shard: change what all shards share. */
+export type SharedChange =
+  | { readonly kind: "users"; readonly actor: ShardActor; readonly proposal: UsersProposal }
+  | { readonly kind: "command"; readonly actor: ShardActor; readonly command: SharedCommand }
+  | { readonly kind: "map"; readonly actor: ShardActor; readonly change: ShardChange }
+  | { readonly kind: "ended"; readonly moveId: number; readonly failure: string | null };
+
+export type SharedOutcome =
+  | { readonly ok: true; readonly count: number; readonly text: string | null }
+  | { readonly ok: false; readonly errorText: string };
+
+/** The reply to a `TargetWrite`. */
+export interface StepReply {
+  readonly count: number;
+  readonly nowMs: number;
+}
+
+export const Request = {
+  /** `SharedChange` */
+  Change: "change",
+  /** From the first shard, without a body: fetch the shared state, and reply when your members have it. */
+  Settle: "settle",
+  /** `TargetWrite` */
+  Step: "step",
+} as const;
+
+export const MALFORMED = "ERR the request of another shard is malformed";
+
+type Check = (value: unknown) => boolean;
+
+const isText: Check = (value) => typeof value === "string";
+const isCount: Check = (value) => Number.isSafeInteger(value) && (value as number) >= 0;
+const isBytes: Check = (value) => value instanceof Uint8Array;
+const isByteString: Check = (value) => typeof value === "string" && !/[\u0100-\uffff]/.test(value);
+
+const orNull =
+  (check: Check): Check =>
+  (value) =>
+    value === null || check(value);
+
+const listOf =
+  (check: Check, lengthMax = Infinity): Check =>
+  (value) =>
+    Array.isArray(value) && value.length <= lengthMax && value.every((element) => check(element));
+
+const withFields =
+  (checks: Readonly<Record<string, Check>>): Check =>
+  (value) =>
+    typeof value === "object" &&
+    value !== null &&
+    Object.entries(checks).every(([name, check]) =>
+      check((value as Record<string, unknown>)[name]),
+    );
+
+const ofKind =
+  (kinds: Readonly<Record<string, Readonly<Record<string, Check>>>>): Check =>
+  (value) =>
+    Object.entries(kinds).some(([kind, checks]) =>
+      withFields({ kind: (it) => it === kind, ...checks })(value),
+    );
+
+const words = listOf(isByteString);
+const actor = withFields({
+  userId: (id) => isCount(id) && (id as number) < 2 ** 32,
+  aclRevision: isCount,
+});
+const member = withFields({ id: isText, name: isText, peerAddress: isText, clientAddress: isText });
+const attempt = { moveId: isCount, attempt: isCount };
+
+export const isSyncRequest = withFields({
+  group: withFields({
+    id: (id) => isCount(id) && id !== 0 && (id as number) < SHARDS_MAX,
+    clusterId: isText,
+    members: listOf(member, SHARD_NAMES_MAX),
+    membersIndex: isCount,
+    lineage: orNull(isText),
+    owned: isSlotRanges,
+  }),
+  known: orNull(withFields({ first: isText, map: isCount, users: isCount, definitions: isCount })),
+}) as (value: unknown) => value is SyncRequest;
+
+export const isSharedChange = ofKind({
+  users: {
+    actor,
+    proposal: ofKind({
+      set: { name: isByteString, rules: words },
+      delete: { names: words },
+      replace: { lines: words },
+      seed: { lines: words },
+      policy: { policy: isByteString, known: words },
+    }),
+  },
+  command: {
+    actor,
+    command: withFields({
+      name: (name) => SHARED_COMMANDS.has(name as string),
+      arguments: listOf(isBytes),
+      redisVersion: (version) => isCount(version) && (version as number) < 2 ** 16,
+    }),
+  },
+  map: {
+    actor,
+    change: ofKind({
+      add: { id: Number.isFinite, names: listOf(isText) },
+      rebalance: {},
+      move: { slots: isSlotRanges, to: isCount },
+      remove: { id: Number.isFinite },
+      cancel: {},
+    }),
+  },
+  ended: { moveId: isCount, failure: orNull(isText) },
+}) as (value: unknown) => value is SharedChange;
+
+export const isTargetWrite = ofKind({
+  open: { ...attempt, slots: isSlotRanges, featureLevel: isCount },
+  import: { ...attempt, batch: isCount, keys: isBytes, checksum: orNull(isText) },
+  own: { ...attempt, timeMs: Number.isFinite, changeCount: isCount },
+}) as (value: unknown) => value is TargetWrite;

@@ -1,0 +1,207 @@
+/** A node's part in a sharded cluster. In an unsharded one it runs no timer and sends nothing. */
+import type { UsersOutcome, UsersProposal } from "../../engine/commands/views/access-state.ts";
+import type {
+  ShardActor,
+  SharedCommand,
+  ShardsView,
+} from "../../engine/commands/views/shards-view.ts";
+import { isPaused, type SlotOwnership } from "../../engine/shards/shard-state.ts";
+import { FIRST_SHARD, type ShardChange } from "../../engine/shards/slot-map.ts";
+import type { Replica } from "../replica/replica.ts";
+import type { Confirmation } from "../replica/users/freshness.ts";
+import type { SharedUsers } from "../replica/users/users-access.ts";
+import { FirstShard } from "./first-shard.ts";
+import { LinkedCalls, refused } from "./linked-calls.ts";
+import { SecondaryShard } from "./secondary-shard.ts";
+import { errorOf, ShardNode, type ShardOptions, type ShardPorts } from "./shard-node.ts";
+import {
+  isSharedChange,
+  MALFORMED,
+  Request,
+  type SharedChange,
+  type SharedOutcome,
+} from "./shard-requests.ts";
+import { SlotMover } from "./slot-mover.ts";
+import type { Task } from "./task.ts";
+
+/** How soon a new leader continues a move. */
+const TICK_MS = 100;
+/** After the first shard has refused to turn sharding on or to divide the slots. */
+const MAINTENANCE_RETRY_MS = 10_000;
+/** How long a request waits for the decision of a move. Only a shard without a quorum or a partition takes that long. */
+export const PAUSE_MS_MAX = 10_000;
+const UNDECIDED = "CLUSTERDOWN the move of this slot is undecided; the request did not run";
+
+interface PausedRequest {
+  readonly slot: number;
+  readonly deadlineMs: number;
+  readonly done: (errorText: string | null) => void;
+}
+
+export class ShardService implements ShardsView, SharedUsers {
+  isSharded = false;
+  readonly calls: LinkedCalls;
+  readonly mover: SlotMover;
+  readonly #node: ShardNode;
+  readonly #first: FirstShard;
+  readonly #secondary: SecondaryShard;
+  readonly #listeners = new Set<() => void>();
+  #paused: PausedRequest[] = [];
+  #cancelTick: (() => void) | null = null;
+  #wasSecondary: boolean;
+  #maintainAtMs = 0;
+  /** The sum of the revisions that the other shards were last told to fetch. */
+  #announced = 0;
+
+  /** Before the replica's first tick. */
+  constructor(replica: Replica, options: ShardOptions, ports: ShardPorts) {
+    const node = new ShardNode(replica, options, ports);
+    this.#node = node;
+    this.calls = new LinkedCalls(node);
+    this.#first = new FirstShard(node, this.calls);
+    this.#secondary = new SecondaryShard(node, this.calls);
+    this.mover = new SlotMover(node, this.calls, (change) => this.#changeShared(change));
+    this.#wasSecondary = this.isSecondary;
+    this.calls.onSync = (request, from, reply) => node.run(this.#first.sync(request, from), reply);
+    this.calls.serve(Request.Settle, (_body, reply) =>
+      this.isSecondary ? node.run(this.#secondary.settle(), reply) : reply(refused(MALFORMED)),
+    );
+    this.calls.serve(Request.Change, (change, reply) => {
+      if (this.isSecondary || !isSharedChange(change)) return reply(refused(MALFORMED));
+      return node.run(this.#first.change(change), (body) => reply({ ok: true, body }));
+    });
+    replica.access.shared = this;
+    replica.shards.onChanged = () => this.#changed();
+    this.#changed();
+  }
+
+  get slots(): SlotOwnership {
+    return this.#node.replica.machine.shards;
+  }
+
+  get isSecondary(): boolean {
+    return this.#node.shardId !== FIRST_SHARD;
+  }
+
+  get problem(): string | null {
+    return this.#secondary.problem;
+  }
+
+  /** Once the node has its first users. Calls `done` when clients may be served. */
+  start(done: () => void): void {
+    const node = this.#node;
+    const serve = (): void => {
+      node.isServing = true;
+      if (this.isSharded || node.options.shards > 1) this.#planTick();
+      done();
+    };
+    if (this.isSecondary || (node.record === null && node.options.shards === 1)) serve();
+    else node.run(this.#becomeFirst(), serve);
+  }
+
+  /** A restored first shard would redirect its clients to the original cluster. */
+  *#becomeFirst(): Task {
+    const node = this.#node;
+    while (node.linkedRecord === null && !node.isStopped) {
+      const error = yield* this.#first.maintain();
+      if (error === null || error.startsWith("ERR ")) return;
+      yield* node.sleep(TICK_MS);
+    }
+  }
+
+  stop(): void {
+    this.#node.isServing = false;
+    this.#cancelTick?.();
+    for (const { done } of this.#paused.splice(0)) done(UNDECIDED);
+  }
+
+  onChanged(listener: () => void): () => void {
+    this.#listeners.add(listener);
+    return () => void this.#listeners.delete(listener);
+  }
+
+  afterPause(slot: number, done: (errorText: string | null) => void): void {
+    this.#paused.push({ slot, done, deadlineMs: this.#node.ports.monotonicMs() + PAUSE_MS_MAX });
+  }
+
+  change(change: ShardChange, actor: ShardActor, done: (errorText: string | null) => void): void {
+    this.#node.run(this.#changeShared({ kind: "map", actor, change }), (outcome) =>
+      done(errorOf(outcome)),
+    );
+  }
+
+  runShared(
+    command: SharedCommand,
+    actor: ShardActor,
+    done: (outcome: SharedOutcome) => void,
+  ): void {
+    this.#node.run(this.#changeShared({ kind: "command", actor, command }), done);
+  }
+
+  refresh(done: Confirmation): void {
+    this.#secondary.refresh(done);
+  }
+
+  propose(proposal: UsersProposal, actor: ShardActor, done: (outcome: UsersOutcome) => void): void {
+    (this.isSecondary ? this.#secondary : this.#first).changeUsers(proposal, actor, done);
+  }
+
+  #changeShared(change: SharedChange): Task<SharedOutcome> {
+    return (this.isSecondary ? this.#secondary : this.#first).change(change);
+  }
+
+  #changed(): void {
+    const node = this.#node;
+    this.isSharded = node.record !== null;
+    // The replayed log has revealed what the settings did not say, and only this group had confirmed the users.
+    if (this.isSecondary && !this.#wasSecondary) node.replica.access.distrust();
+    this.#wasSecondary = this.isSecondary;
+    for (const listener of this.#listeners) listener();
+    if (!this.isSharded || !node.isServing) return;
+    this.#planTick();
+    // Clients that continue run commands, which must not happen in the middle of the replica's round.
+    if (this.#paused.length > 0) node.ports.defer(() => this.#resume());
+    this.#lead();
+  }
+
+  #planTick(): void {
+    this.#cancelTick ??= this.#node.ports.after(TICK_MS, () => {
+      this.#cancelTick = null;
+      if (this.#node.isStopped) return this.stop();
+      this.#resume();
+      this.#lead();
+      return this.#planTick();
+    });
+  }
+
+  #resume(): void {
+    const nowMs = this.#node.ports.monotonicMs();
+    const paused = this.#paused;
+    this.#paused = [];
+    for (const request of paused) {
+      if (!isPaused(this.slots.stateOf(request.slot))) request.done(null);
+      else if (nowMs >= request.deadlineMs) request.done(UNDECIDED);
+      else this.#paused.push(request);
+    }
+  }
+
+  #lead(): void {
+    const node = this.#node;
+    if (!node.isLeader) return;
+    this.mover.wake();
+    if (this.isSecondary) return;
+    const record = node.linkedRecord;
+    const revisions = record === null ? 0 : record.map.revision + record.definitionsRevision;
+    if (revisions !== this.#announced) this.#first.announce();
+    this.#announced = revisions;
+    if (node.ports.monotonicMs() < this.#maintainAtMs) return;
+    this.#maintainAtMs = Infinity;
+    node.run(this.#first.maintain(), (reason) => {
+      const isRefused = reason?.startsWith("ERR ") === true;
+      this.#maintainAtMs =
+        node.ports.monotonicMs() + (isRefused ? MAINTENANCE_RETRY_MS : TICK_MS / 2);
+      if (isRefused)
+        node.ports.logger.warn({ reason }, "the slot map cannot be brought up to date");
+    });
+  }
+}

@@ -1,0 +1,216 @@
+/** One attempt to move slots, up to the entry that gives them away. The source's leader runs it. engine/shards/DESIGN.md has the protocol. */
+import { NameSet } from "../../engine/commands/registry/name-map.ts";
+import { CANCELLED } from "../../engine/shards/map-changes.ts";
+import { isSending, SlotState, type MoveAttempt } from "../../engine/shards/shard-state.ts";
+import type { SlotMove } from "../../engine/shards/slot-map.ts";
+import { slotOf } from "../../engine/shards/slots.ts";
+import { asBuffer } from "../../engine/state-machine/batch.ts";
+import { chainedChecksum, movedKey } from "../../engine/state-machine/shards/moved-keys.ts";
+import type { TargetWrite } from "../../engine/state-machine/shards/shard-writes.ts";
+import type { StateMachine } from "../../engine/state-machine/state-machine.ts";
+import type { CallOutcome, ShardCalls } from "../../engine/commands/views/shards-view.ts";
+import { errorOf, type ShardNode } from "./shard-node.ts";
+import { Request, type StepReply } from "./shard-requests.ts";
+import { wait, type Task } from "./task.ts";
+
+/** Keys that one step of a scan looks at: about a millisecond. */
+const SCAN_KEYS = 4096;
+/** A batch ends at either limit, so that storing it blocks the target for a few milliseconds. */
+export const BATCH_KEYS_MAX = 1024;
+export const BATCH_BYTES_MAX: number = 256 * 1024;
+/** The slots are frozen when fewer changed keys are left than one batch holds, or after this many passes over them. */
+const PASSES_MAX = 10;
+/** With more changed keys waiting, clients write faster than the move copies. */
+export const CHANGED_KEYS_MAX = 4_000_000;
+/** Keys would expire early or late by the difference between the shards' clocks. */
+export const CLOCK_SKEW_MS_MAX = 2000;
+const STEP_TIMEOUT_MS = 10_000;
+/** While the slots are frozen, plus a millisecond for every 10 KB. */
+const FROZEN_STEP_TIMEOUT_MS = 1000;
+/** For the rest of a batch's record and frame. */
+const RECORD_OVERHEAD_BYTES = 4096;
+/** A value that takes this many times the record limit in memory is not even serialized. */
+const MEMORY_RATIO_MAX = 4;
+
+const INTERRUPTED = "RETRY the attempt was interrupted";
+
+/** The keys of one step of a scan whose slots are in this state, as byte strings. Returns the next cursor, which is 0 at the end. */
+export function scanSlots(
+  { keyspace, shards, timeMs }: StateMachine,
+  cursor: bigint,
+  state: SlotState,
+  visit: (key: string) => void,
+): bigint {
+  return keyspace.scanAll(cursor, SCAN_KEYS, timeMs, (ref) => {
+    const buffer = keyspace.keyBuffer(ref);
+    const start = keyspace.keyStart(ref);
+    const end = start + keyspace.keyLength(ref);
+    if (shards.stateOf(slotOf(buffer, start, end)) === state)
+      visit(asBuffer(buffer).toString("latin1", start, end));
+  });
+}
+
+export function sendStep(
+  calls: ShardCalls,
+  to: number,
+  body: TargetWrite,
+  timeoutMs: number,
+): Task<CallOutcome> {
+  return wait((done) => calls.call(to, { kind: Request.Step, body, timeoutMs }, done));
+}
+
+export class SlotCopy {
+  /** When the slots were frozen, by the monotonic clock. */
+  frozenAtMs: number | null = null;
+  /** At the target. */
+  keyCount = 0;
+  readonly #node: ShardNode;
+  readonly #calls: ShardCalls;
+  readonly #move: SlotMove;
+  /** A received snapshot replaces it, and the changes in between are unknown. */
+  readonly #machine: StateMachine;
+  /** Keys whose current value the target lacks. */
+  readonly #pending = new NameSet();
+  #attempt: MoveAttempt;
+  #batches = 0;
+  #checksum = "";
+
+  constructor(node: ShardNode, calls: ShardCalls, move: SlotMove) {
+    this.#node = node;
+    this.#calls = calls;
+    this.#move = move;
+    this.#machine = node.replica.machine;
+    this.#attempt = { moveId: move.id, attempt: 0 };
+  }
+
+  /** Null when the slots are given away; else the error. */
+  *run(): Task<string | null> {
+    const { shards } = this.#machine;
+    shards.onCopiedKeyChanged = (key) => {
+      if (this.#pending.size <= CHANGED_KEYS_MAX) this.#pending.add(key);
+    };
+    const error = (yield* this.#open()) ?? (yield* this.#copy()) ?? (yield* this.#finish());
+    shards.onCopiedKeyChanged = null;
+    return error;
+  }
+
+  *#open(): Task<string | null> {
+    const { replica } = this.#node;
+    const { id: moveId, slots, to } = this.#move;
+    const begun = yield* this.#node.propose({ kind: "begin", moveId });
+    if (!begun.ok) return begun.errorText;
+    this.#attempt = { moveId, attempt: begun.count };
+    const featureLevel = replica.members.featureLevel();
+    const sentAtMs = replica.logicalNowMs();
+    const opened = yield* sendStep(
+      this.#calls,
+      to,
+      { kind: "open", ...this.#attempt, slots, featureLevel },
+      STEP_TIMEOUT_MS,
+    );
+    if (!opened.ok) return opened.errorText;
+    const { nowMs } = opened.body as StepReply;
+    const skewMs = Math.round(Math.max(sentAtMs - nowMs, nowMs - replica.logicalNowMs()));
+    if (skewMs <= CLOCK_SKEW_MS_MAX) return null;
+    return `ERR the clocks of the two shards differ by ${skewMs} ms, and the limit is ${CLOCK_SKEW_MS_MAX} ms`;
+  }
+
+  *#copy(): Task<string | null> {
+    const pending = this.#pending;
+    let cursor = 0n;
+    do {
+      cursor = scanSlots(this.#machine, cursor, SlotState.Copying, (key) => pending.add(key));
+      yield* wait<void>((done) => done());
+      const error = this.#interruption() ?? (yield* this.#sendFullBatches());
+      if (error !== null) return error;
+    } while (cursor !== 0n);
+    for (let pass = 0; pass < PASSES_MAX; pass++) {
+      const batchesBefore = this.#batches;
+      for (let left = pending.size; left > 0;) {
+        const sent = yield* this.#sendBatch();
+        if (typeof sent === "string") return sent;
+        left -= sent;
+      }
+      if (this.#batches - batchesBefore <= 1) break;
+    }
+    return null;
+  }
+
+  /** Of the keys that wait now; those that change meanwhile must not hold up the scan. */
+  *#sendFullBatches(): Task<string | null> {
+    for (let left = this.#pending.size; left >= BATCH_KEYS_MAX;) {
+      const sent = yield* this.#sendBatch();
+      if (typeof sent === "string") return sent;
+      left -= sent;
+    }
+    return null;
+  }
+
+  *#finish(): Task<string | null> {
+    const node = this.#node;
+    const { attempt } = this.#attempt;
+    this.frozenAtMs = node.ports.monotonicMs();
+    const frozen = yield* node.propose({ kind: "freeze", attempt });
+    if (!frozen.ok) return frozen.errorText;
+    do {
+      const sent = yield* this.#sendBatch();
+      if (typeof sent === "string") return sent;
+    } while (this.#pending.size > 0);
+    return errorOf(yield* node.propose({ kind: "give", attempt, keyCount: this.keyCount }));
+  }
+
+  /** Returns the number of keys, or an error. Once the slots are frozen, the batch that empties the queue is the last one. */
+  *#sendBatch(): Task<number | string> {
+    const records = this.#interruption() ?? this.#takeRecords();
+    if (typeof records === "string") return records;
+    const keys = Buffer.concat(records);
+    const isFrozen = this.frozenAtMs !== null;
+    this.#checksum = chainedChecksum(this.#checksum, keys);
+    const checksum = isFrozen && this.#pending.size === 0 ? this.#checksum : null;
+    const write = {
+      kind: "import",
+      ...this.#attempt,
+      batch: ++this.#batches,
+      keys,
+      checksum,
+    } as const;
+    const timeoutMs =
+      (isFrozen ? FROZEN_STEP_TIMEOUT_MS : STEP_TIMEOUT_MS) + Math.ceil(keys.length / 10_000);
+    const outcome = yield* sendStep(this.#calls, this.#move.to, write, timeoutMs);
+    if (!outcome.ok) return outcome.errorText;
+    this.keyCount = (outcome.body as StepReply).count;
+    return records.length;
+  }
+
+  #takeRecords(): Buffer[] | string {
+    const { keyspace, timeMs } = this.#machine;
+    const bytesMax = this.#node.options.recordBytesMax - BATCH_BYTES_MAX - RECORD_OVERHEAD_BYTES;
+    const records: Buffer[] = [];
+    let sizeBytes = 0;
+    for (const name of this.#pending) {
+      const key = Buffer.from(name, "latin1");
+      const ref = keyspace.find(key, 0, key.length, timeMs);
+      const isHuge = ref !== 0 && keyspace.entryBytes(ref) > MEMORY_RATIO_MAX * bytesMax;
+      const record = isHuge ? null : movedKey(keyspace, key, timeMs);
+      if (record === null || record.length > bytesMax) {
+        return `ERR a value in slot ${slotOf(key)} is too large to move; peer-frame-bytes-max allows ${bytesMax} bytes`;
+      }
+      this.#pending.delete(name);
+      records.push(record);
+      sizeBytes += record.length;
+      if (sizeBytes >= BATCH_BYTES_MAX || records.length === BATCH_KEYS_MAX) break;
+    }
+    return records;
+  }
+
+  #interruption(): string | null {
+    const { record, replica, isLeader } = this.#node;
+    const { map, outgoing } = record!;
+    const isCurrent = isSending(outgoing) && outgoing.attempt === this.#attempt.attempt;
+    if (!isLeader || !isCurrent || replica.machine !== this.#machine) return INTERRUPTED;
+    if (map.isCancelling) return `ERR ${CANCELLED}`;
+    return this.#pending.size > CHANGED_KEYS_MAX
+      ? "ERR clients change the slots faster than they can be copied"
+      : null;
+  }
+}

@@ -1,0 +1,201 @@
+/**
+ * The leader's work on moves. What comes next follows from the group's replicated state alone, so a new leader continues where the
+ * previous one stopped.
+ */
+import type { CallOutcome, ShardCalls } from "../../engine/commands/views/shards-view.ts";
+import { CANCELLED } from "../../engine/shards/map-changes.ts";
+import { isSending, SlotState, type OutgoingMove } from "../../engine/shards/shard-state.ts";
+import type { SlotMove } from "../../engine/shards/slot-map.ts";
+import { countSlots } from "../../engine/shards/slots.ts";
+import { DurationCounts } from "../../platform/os/duration-counts.ts";
+import { refused } from "./linked-calls.ts";
+import { errorOf, type ShardNode } from "./shard-node.ts";
+import {
+  isTargetWrite,
+  MALFORMED,
+  Request,
+  type SharedChange,
+  type SharedOutcome,
+  type StepReply,
+} from "./shard-requests.ts";
+import { BATCH_BYTES_MAX, BATCH_KEYS_MAX, scanSlots, sendStep, SlotCopy } from "./slot-copy.ts";
+import { wait, type Task } from "./task.ts";
+
+const HANDOVER_TIMEOUT_MS = 1000;
+const RETRY_MS_MIN = 20;
+const RETRY_MS_MAX = 2000;
+const WARNING_INTERVAL_MS = 60_000;
+/** Errors that another attempt would meet again. */
+const PERMANENT = /^(?:ERR|OOM) /;
+
+export class SlotMover {
+  /** Keys that this node has moved to other shards. */
+  movedKeys = 0;
+  /** For each move that this node has led, from the proposal to freeze until the target owned the slots. */
+  readonly pauseDurations: DurationCounts = new DurationCounts();
+  readonly #node: ShardNode;
+  readonly #calls: ShardCalls;
+  readonly #tellFirst: (change: SharedChange) => Task<SharedOutcome>;
+  #isRunning = false;
+  /** This node's copy for the move that is being handed over. */
+  #given: SlotCopy | null = null;
+  #warnAtMs = 0;
+
+  constructor(
+    node: ShardNode,
+    calls: ShardCalls,
+    tellFirst: (change: SharedChange) => Task<SharedOutcome>,
+  ) {
+    this.#node = node;
+    this.#calls = calls;
+    this.#tellFirst = tellFirst;
+    calls.serve(Request.Step, (body, reply) => node.run(this.#receiveStep(body), reply));
+  }
+
+  /** At the target, on any member. */
+  *#receiveStep(write: unknown): Task<CallOutcome> {
+    const node = this.#node;
+    if (!isTargetWrite(write)) return refused(MALFORMED);
+    const isOutOfMemory = write.kind === "import" && node.ports.memoryRefusal() !== null;
+    if (isOutOfMemory) return refused("OOM the target has reached its memory limit");
+    const outcome = yield* node.propose(write);
+    if (!outcome.ok) return refused(outcome.errorText);
+    const reply: StepReply = { count: outcome.count, nowMs: node.replica.logicalNowMs() };
+    return { ok: true, body: reply };
+  }
+
+  wake(): void {
+    if (this.#isRunning || this.#nextStep() === null) return;
+    this.#isRunning = true;
+    this.#node.run(this.#work());
+  }
+
+  *#work(): Task {
+    const { ports } = this.#node;
+    let delayMs = RETRY_MS_MIN;
+    for (let step = this.#nextStep(); step !== null; step = this.#nextStep()) {
+      const reason = yield* step;
+      if (reason === null) {
+        delayMs = RETRY_MS_MIN;
+        continue;
+      }
+      if (delayMs === RETRY_MS_MAX && ports.monotonicMs() >= this.#warnAtMs) {
+        this.#warnAtMs = ports.monotonicMs() + WARNING_INTERVAL_MS;
+        ports.logger.warn({ reason }, "a move of slots keeps failing and is retried");
+      }
+      yield* this.#node.sleep(delayMs);
+      delayMs = Math.min(2 * delayMs, RETRY_MS_MAX);
+    }
+    this.#isRunning = false;
+  }
+
+  /** Each step returns null, or an error after which the work is retried. */
+  #nextStep(): Task<string | null> | null {
+    const { linkedRecord: record, isLeader, isServing } = this.#node;
+    if (record === null || !isLeader || !isServing) return null;
+    const { id, map, outgoing, cleanupIndex } = record;
+    // Only the node that began an attempt knows which keys have changed since.
+    if (isSending(outgoing)) return this.#abort(outgoing);
+    const move = map.moves.at(0);
+    const isDecided =
+      outgoing !== null && outgoing.moveId === move?.id && outgoing.phase !== "aborted";
+    if (isDecided) return this.#conclude(outgoing);
+    if (cleanupIndex !== 0) return this.#cleanUp(cleanupIndex);
+    return move?.from === id ? this.#attempt(move) : null;
+  }
+
+  *#abort({ attempt }: OutgoingMove): Task<string | null> {
+    return errorOf(yield* this.#node.propose({ kind: "abort", attempt }));
+  }
+
+  *#attempt(move: SlotMove): Task<string | null> {
+    const node = this.#node;
+    const copy = new SlotCopy(node, this.#calls, move);
+    const error = node.record!.map.isCancelling ? `ERR ${CANCELLED}` : yield* copy.run();
+    this.#given = error === null ? copy : null;
+    if (error === null) return null;
+    if (PERMANENT.test(error)) {
+      const failure = error.replace(PERMANENT, "");
+      node.ports.logger.warn(
+        { move: move.id, to: move.to, reason: failure },
+        "a move of slots has stopped; this shard keeps them",
+      );
+      return errorOf(yield* node.propose({ kind: "fail", moveId: move.id, failure }));
+    }
+    const { outgoing } = node.record!;
+    // Frozen slots must not wait for the delay before the next attempt.
+    if (node.isLeader && isSending(outgoing)) yield* this.#abort(outgoing);
+    return error;
+  }
+
+  /** Tells the target and then the first shard what this shard's log has decided. */
+  *#conclude(outgoing: OutgoingMove): Task<string | null> {
+    const { moveId, attempt, to, timeMs, changeCount, failure } = outgoing;
+    if (outgoing.phase === "given") {
+      const write = { kind: "own", moveId, attempt, timeMs, changeCount } as const;
+      const owned = yield* sendStep(this.#calls, to, write, HANDOVER_TIMEOUT_MS);
+      if (owned.ok) this.#count(outgoing);
+      else return owned.errorText;
+    }
+    const error = errorOf(yield* this.#tellFirst({ kind: "ended", moveId, failure }));
+    return (
+      error ??
+      (this.#node.record!.map.moves.at(0)?.id === moveId
+        ? "RETRY the map is not updated yet"
+        : null)
+    );
+  }
+
+  #count({ moveId: move, to, slots }: OutgoingMove): void {
+    const { ports } = this.#node;
+    const copy = this.#given;
+    this.#given = null;
+    if (copy === null) return;
+    const pauseMs = ports.monotonicMs() - copy.frozenAtMs!;
+    this.movedKeys += copy.keyCount;
+    this.pauseDurations.add(pauseMs / 1000);
+    const facts = {
+      move,
+      to,
+      slots: countSlots(slots),
+      keys: copy.keyCount,
+      pauseMs: Math.round(pauseMs),
+    };
+    ports.logger.info(facts, "slots have moved to another shard");
+  }
+
+  /** Deletes the keys of slots that this shard does not own. */
+  *#cleanUp(cleanupIndex: number): Task<string | null> {
+    const node = this.#node;
+    const found: string[] = [];
+    let cursor = 0n;
+    do {
+      cursor = scanSlots(node.replica.machine, cursor, SlotState.Elsewhere, (key) =>
+        found.push(key),
+      );
+      const isLast = cursor === 0n;
+      while (found.length >= (isLast ? 1 : BATCH_KEYS_MAX)) {
+        const error = errorOf(
+          yield* node.propose({ kind: "purge", keys: takeBatch(found), endsCleanup: null }),
+        );
+        if (error !== null) return error;
+      }
+      yield* wait<void>((done) => done());
+      if (!node.isLeader || node.replica.service.lacksKeys)
+        return "RETRY the cleanup was interrupted";
+    } while (cursor !== 0n);
+    return errorOf(yield* node.propose({ kind: "purge", keys: [], endsCleanup: cleanupIndex }));
+  }
+}
+
+function takeBatch(keys: string[]): string[] {
+  let count = 0;
+  for (
+    let sizeBytes = 0;
+    count < Math.min(keys.length, BATCH_KEYS_MAX) && sizeBytes < BATCH_BYTES_MAX;
+    count++
+  ) {
+    sizeBytes += keys[count].length;
+  }
+  return keys.splice(0, count);
+}

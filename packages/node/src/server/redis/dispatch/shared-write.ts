@@ -1,0 +1,37 @@
+/** FUNCTION LOAD, FT.CREATE and the like in a sharded cluster: the first shard runs them, and the reply waits for all shards. */
+import type { WriteCommand } from "../../../engine/commands/command.ts";
+import type { Argv } from "../../../engine/resp/argv.ts";
+import type { ClientStream } from "../client/client-stream.ts";
+import { countCommand, countFailure } from "./command-runner.ts";
+import { loggedVersion } from "./logged-version.ts";
+
+/** Only when nothing else of the connection is unanswered. */
+export function runSharedWrite(client: ClientStream, command: WriteCommand, argv: Argv): void {
+  const { view, guard, statistics, watch, tracking } = client.host;
+  const { name } = command;
+  countCommand(client, command);
+  statistics.of(command).calls++;
+  if (watch.monitors.count > 0) watch.show(command, argv, client);
+  if (client.tracking !== null) tracking.ended(client, command);
+  const first = name.split("|").length;
+  const words = Array.from({ length: argv.count - first }, (_, index) =>
+    Buffer.from(argv.bytes(first + index)),
+  );
+  const shared = { name, arguments: words, redisVersion: loggedVersion(client, command) };
+  const actor = { userId: client.access.user!.id, aclRevision: guard.users().revision };
+  const reply = client.nextReply();
+  let isGone = false;
+  const waiting = client.deferCommand(() => {
+    isGone = true;
+  });
+  view.shards.runShared(shared, actor, (outcome) => {
+    if (isGone) return;
+    client.beforeAnswer();
+    if (!outcome.ok) {
+      reply.error(outcome.errorText);
+      countFailure(client, command);
+    } else if (outcome.text === null) reply.ok();
+    else reply.bulkText(outcome.text);
+    waiting.resume();
+  });
+}

@@ -1,0 +1,97 @@
+/** What a node of a sharded cluster does with a request whose slot it cannot serve now, and with one that changes all shards. */
+import {
+  NO_SLOT,
+  slotOfRequest,
+  type RequestSlot,
+} from "../../../engine/commands/cluster/request-slot.ts";
+import type { RunnableCommand } from "../../../engine/commands/command.ts";
+import type { Argv } from "../../../engine/resp/argv.ts";
+import { isPaused, SlotState } from "../../../engine/shards/shard-state.ts";
+import { shardOf } from "../../../engine/shards/slot-map.ts";
+import type { ClientStream } from "../client/client-stream.ts";
+
+export function redirectText(client: ClientStream, slot: number): string {
+  const { slots } = client.host.view.shards;
+  const address = shardOf(slots.record!.map, slots.ownerOf(slot))?.members.at(0)?.clientAddress;
+  return address === undefined ? "CLUSTERDOWN Hash slot not served" : `MOVED ${slot} ${address}`;
+}
+
+/** Holds back one connection's next request until its slot can be served here or has another owner. */
+export class SlotRouter {
+  readonly #client: ClientStream;
+  /** How the wait of the request that is dispatched again has ended: with an error, or (null) well. */
+  #waited: string | null | undefined = undefined;
+
+  constructor(client: ClientStream) {
+    this.#client = client;
+  }
+
+  /** Null if the request runs here, its error, or true if it is held and will be dispatched again. */
+  route(slot: RequestSlot): string | true | null {
+    const waited = this.#waited;
+    this.#waited = undefined;
+    if (typeof slot === "string") return slot;
+    const client = this.#client;
+    const { view, writePath } = client.host;
+    const state = slot <= NO_SLOT ? SlotState.Owned : view.shards.slots.stateOf(slot);
+    if (state <= SlotState.Copying) return null;
+    if (typeof waited === "string") return waited;
+    if (isPaused(state)) view.shards.afterPause(slot, this.#hold());
+    // The source may have sent the client here because this shard owns the slot by now. Catching up avoids sending it back.
+    else if (state === SlotState.Importing && waited === undefined)
+      writePath.confirmRead(this.#hold());
+    else return redirectText(client, slot);
+    return true;
+  }
+
+  #hold(): (errorText: string | null) => void {
+    const resume = this.#client.holdRequest();
+    return (errorText) => {
+      this.#waited = errorText;
+      resume();
+    };
+  }
+}
+
+/**
+ * Replies to a request that was accepted earlier and then could not run. The redirection waits for the end of the pause, so that a
+ * pipeline's requests are redirected together and keep their order.
+ */
+export function redirect(client: ClientStream, slot: number): void {
+  const { shards } = client.host.view;
+  if (!isPaused(shards.slots.stateOf(slot)))
+    return client.currentReply.error(redirectText(client, slot));
+  const answer = client.answerLater();
+  return shards.afterPause(slot, (errorText) =>
+    answer((reply) => reply.error(errorText ?? redirectText(client, slot))),
+  );
+}
+
+/** For a read that waited behind writes. True if it must not run and has its reply. */
+export function redirectsPutAside(
+  client: ClientStream,
+  command: RunnableCommand,
+  argv: Argv,
+): boolean {
+  const slot = slotOfRequest(command, argv, client.database);
+  if (typeof slot === "string") client.nextReply().error(slot);
+  else if (slot <= NO_SLOT || client.host.view.shards.slots.stateOf(slot) <= SlotState.Copying)
+    return false;
+  else {
+    client.nextReply();
+    redirect(client, slot);
+  }
+  return true;
+}
+
+/** For a read that waited for data or an index. Frozen keys are still this shard's and do not change. */
+export function lateRedirection(
+  client: ClientStream,
+  command: RunnableCommand,
+  argv: Argv,
+): string | null {
+  const slot = slotOfRequest(command, argv, client.database);
+  if (typeof slot === "string") return slot;
+  const isHere = slot <= NO_SLOT || client.host.view.shards.slots.stateOf(slot) <= SlotState.Frozen;
+  return isHere ? null : redirectText(client, slot);
+}
