@@ -78,6 +78,8 @@ export class KeyChanges implements KeyObserver {
   /** When keys changed last. Part of the state, from the feature level on at which somebody needs it. */
   readonly stamps: ChangeStamps = new ChangeStamps();
   isCounting = false;
+  /** Is told when all keys of database 0 are gone. */
+  onFlush: (() => void) | null = null;
   #expiredCount = 0;
 
   constructor(place: { readonly database: number }) {
@@ -143,6 +145,7 @@ export class KeyChanges implements KeyObserver {
 
   allChanged(database: number | null): void {
     const { hearer, waiting, reads } = this;
+    if ((database ?? 0) === 0) this.onFlush?.();
     if (waiting !== null) waiting.allChanged();
     if (reads !== null) reads.allChanged();
     if (hearer !== null && hearer.listens) hearer.allChanged(database);

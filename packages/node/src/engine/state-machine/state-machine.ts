@@ -47,6 +47,7 @@ import type { Sha1 } from "../commands/views/sha1.ts";
 import { Budget, type BudgetParts } from "./budget/budget.ts";
 import { SearchIndexes } from "../commands/search-indexes.ts";
 import { ShardState } from "../shards/shard-state.ts";
+import { noteFlush } from "./shards/slot-check.ts";
 
 /** Follows the records of a batch, counted from 1. It never influences their outcome. */
 export interface CommandObserver {
@@ -125,6 +126,9 @@ export class StateMachine {
     this.#observer = options.observer;
     this.changes = new KeyChanges(this.keyspace);
     this.keyspace.observer = this.changes;
+    this.changes.onFlush = () => {
+      if (this.shards.isSharded) noteFlush(this.shards);
+    };
     this.settings = new ClusterSettings(this.keyspace);
     this.budget = new Budget({
       keyspace: this.keyspace,

@@ -14,6 +14,7 @@ import { FEATURE_LEVEL_MAX } from "../../../src/engine/feature-level.ts";
 import { WriteCheck } from "../../../src/engine/state-machine/write-check.ts";
 import { sha1 } from "../../../src/platform/os/sha1.ts";
 import { SearchIndexes } from "../../../src/engine/commands/search-indexes.ts";
+import { ShardState } from "../../../src/engine/shards/shard-state.ts";
 
 interface OwnScriptsParts {
   readonly changes?: KeyChanges;
@@ -36,6 +37,7 @@ export function scriptsOver(
     sha1,
     check: new WriteCheck(users ?? access.newUsers(), access, keyspace),
     changes,
+    shards: new ShardState(),
     computations: new Computations(),
     searchIndexes: parts.searchIndexes ?? new SearchIndexes(sha1),
     settings: parts.settings ?? { current: defaultAgreedSettings() },

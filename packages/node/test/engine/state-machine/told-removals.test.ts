@@ -8,6 +8,7 @@ import {
 } from "../../../src/engine/state-machine/batch.ts";
 import { applyEviction, applyExpiry } from "../../../src/engine/state-machine/removals-in-apply.ts";
 import { Evaluator } from "../commands/evaluator.ts";
+import { ShardState } from "../../../src/engine/shards/shard-state.ts";
 
 const BEGIN_MS = 1_800_000_000_000;
 
@@ -121,6 +122,6 @@ it("of keys that go because memory is short is told that they were evicted", () 
   const { keyspace, changes } = evaluator;
   const reader = removals(BatchKind.Eviction, "k", "old", "never");
   const options = { policy: "allkeys-lru", timeMs: nowMs, changes } as const;
-  expect(applyEviction(keyspace, reader, options)).toBe(1);
+  expect(applyEviction(keyspace, reader, { ...options, shards: new ShardState() })).toBe(1);
   expect(told).toEqual(["changed k", "evicted k", "changed old", "expired old"]);
 });

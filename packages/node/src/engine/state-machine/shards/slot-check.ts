@@ -50,10 +50,9 @@ export function admitWrite(
   const slot = slotOfRequest(command, argv, database);
   const refusal = slotRefusal(shards, slot);
   if (refusal !== null) return refusal;
+  if (slot === NO_SLOT) return null;
   if (slot === SHARED) definitionsChange(shards);
-  else if (slot === NO_SLOT) {
-    if (command.name === "flushall" || command.name === "flushdb") flush(shards);
-  } else if (
+  else if (
     shards.onCopiedKeyChanged !== null &&
     shards.stateOf(slot as number) === SlotState.Copying
   ) {
@@ -81,7 +80,7 @@ function definitionsChange(shards: ShardState): void {
  * A flush ends an undecided attempt to move slots. A prepared import cannot end, because the source may have given the slots away; its
  * keys are flushed as if they had already arrived.
  */
-function flush(shards: ShardState): void {
+export function noteFlush(shards: ShardState): void {
   const { outgoing, incoming } = shards.record!;
   shards.update({
     outgoing: isSending(outgoing) ? { ...outgoing, phase: "aborted" } : outgoing,

@@ -134,8 +134,6 @@ export abstract class ClientStream extends ClientState implements Guest, ToldCli
     withdraw?: Withdraw,
   ): { resume(): void };
   /** The request that is being dispatched is taken anew then, also when the client has ended its side: the wait is short. */
-  abstract retryAfter(turn: Promise<void>): void;
-  /** The same, until the returned function is called. */
   abstract holdRequest(): () => void;
   /** See EdgeContext.answerLater. */
   abstract answerLater(requestBytes?: number): LateAnswer;

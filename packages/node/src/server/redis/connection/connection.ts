@@ -345,10 +345,6 @@ export class Connection extends ClientStream implements WriteClient, TurnTaker {
     this.host.turns.wait(this);
   }
 
-  retryAfter(turn: Promise<void>): void {
-    void turn.finally(this.holdRequest());
-  }
-
   holdRequest(): () => void {
     this.#stall = Stall.Start;
     return () => {

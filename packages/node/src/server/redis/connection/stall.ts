@@ -20,7 +20,7 @@ export const Stall = {
   Turn: 8,
   /** Until it has taken its replies (reply-uptake.ts). */
   Unread: 9,
-  /** Until a node that starts knows the users (`retryAfter`). */
+  /** Until a node that starts knows the users, or a move of slots is decided (`holdRequest`). */
   Start: 10,
   /** A command waits for as long as its client likes (WAIT, BLPOP). */
   Blocked: 11,

@@ -187,7 +187,7 @@ export class Dispatcher {
     const client = this.#client;
     const turn = client.host.guard.secondChance(command, refusal, sizeBytes);
     if (turn === null) return this.#reject(command, argv, refusal);
-    client.retryAfter(turn);
+    void turn.finally(client.holdRequest());
     return DEFERRED;
   }
 

@@ -11,5 +11,5 @@ export const TLS_HANDSHAKE = -3;
 export const PAUSED = -4;
 /** It stays until fewer answers are held. */
 export const HELD_UP = -5;
-/** It stays until the waiting is over that was begun for it (`retryAfter`). */
+/** It stays until the waiting is over that was begun for it (`holdRequest`). */
 export const DEFERRED = -6;

@@ -20,6 +20,7 @@ import { Budget } from "../../../../src/engine/state-machine/budget/budget.ts";
 import { defaultAgreedSettings } from "../../../../src/engine/commands/agreed-settings.ts";
 import { SearchIndexes } from "../../../../src/engine/commands/search-indexes.ts";
 import { sha1 } from "../../../../src/platform/os/sha1.ts";
+import { ShardState } from "../../../../src/engine/shards/shard-state.ts";
 
 const LISTENER: ApplyListener = {
   batch: () => null,
@@ -47,9 +48,11 @@ export class FakeApply {
     keyspace.observer = this.changes;
     const { changes, searchIndexes } = this;
     this.scripts = scriptsOver(table, keyspace, { changes, searchIndexes });
+    const shards = new ShardState();
     this.#context = new ApplyContext(keyspace, new SilentReply(), {
       changes,
       scripts: this.scripts,
+      shards,
       computations: new Computations(),
       searchIndexes,
       budget: new Budget({
@@ -64,6 +67,7 @@ export class FakeApply {
       keyspace,
       commands: table,
       check,
+      shards,
       reader,
       refusesWhenFull: () => false,
     });
@@ -75,6 +79,7 @@ export class FakeApply {
       lookup: table,
       commands,
       check,
+      shards,
       reader,
     });
   }
