@@ -133,7 +133,7 @@ export abstract class ClientStream extends ClientState implements Guest, ToldCli
     unblock?: Unblock,
     withdraw?: Withdraw,
   ): { resume(): void };
-  /** The request that is being dispatched is taken anew then, also when the client has ended its side: the wait is short. */
+  /** The request that is being dispatched is taken anew when the result is called, also when the client has ended its side: the wait is short. */
   abstract holdRequest(): () => void;
   /** See EdgeContext.answerLater. */
   abstract answerLater(requestBytes?: number): LateAnswer;
