@@ -32,7 +32,7 @@ export const FIXED_SETTINGS: readonly FixedSetting[] = [
     "Ferrite runs in the foreground, and notifies systemd if the unit has Type=notify",
   ),
   immutable("logfile", "", "logs go to standard output"),
-  required("cluster-enabled", "no", "every node serves every key, so there are no slots to move"),
+  required("cluster-enabled", "no", "sharding is configured with shards, shard-id and first-shard"),
   required("replicaof", "", "cluster members are configured with peers"),
   required("slaveof", "", "cluster members are configured with peers"),
 ];

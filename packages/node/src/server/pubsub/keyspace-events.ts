@@ -1,13 +1,20 @@
 /** What happens to keys on this node, as messages to its clients (notify-keyspace-events). */
 import { EventChannels, KeyEvent } from "../../engine/commands/key-event.ts";
 import type { Publication } from "../../engine/commands/views/pubsub-view.ts";
+import type { ShardsView } from "../../engine/commands/views/shards-view.ts";
 
 export class KeyspaceEvents {
   /** Which are told, and how: bits of KeyEvent and EventChannels. */
   readonly #classes: () => number;
+  readonly #shards: Pick<ShardsView, "slots">;
   readonly #deliver: (publication: Publication) => void;
 
-  constructor(classes: () => number, deliver: (publication: Publication) => void) {
+  constructor(
+    classes: () => number,
+    shards: Pick<ShardsView, "slots">,
+    deliver: (publication: Publication) => void,
+  ) {
+    this.#shards = shards;
     this.#classes = classes;
     this.#deliver = deliver;
   }
@@ -27,6 +34,8 @@ export class KeyspaceEvents {
   ): void {
     const classes = this.#classes();
     if ((classes & kind) === 0) return;
+    // The copy of a key that is being moved expires too, but only its owner reports that.
+    if (this.#shards.slots.hides(buffer, start, end)) return;
     const key = Buffer.from(buffer.subarray(start, end));
     const name = Buffer.from(event, "latin1");
     if ((classes & EventChannels.Keyspace) !== 0) {

@@ -2,6 +2,8 @@
 export const ANSWER_MS_MAX = 1_000;
 /** What is large takes longer: so many bytes get a millisecond more. */
 export const ANSWER_BYTES_PER_MS: number = 10 * 1024;
+/** A batch that has not reached a node of another shard by then is dropped. It covers the time to dial. */
+export const SHARD_BATCH_TIMEOUT_MS = 5_000;
 /** Messages are gathered until the event loop has taken in what has come, or until they are this large. */
 export const BATCH_BYTES_MAX: number = 1024 * 1024;
 /** From so many messages at a time on, those who have published them are waited for. */

@@ -64,6 +64,13 @@ export class PeerQuestions {
     for (const [requestId, open] of this.#open) this.#waitNoMore(requestId, open, peer);
   }
 
+  /** The request has failed, so the node is not waited for until it replies to another. */
+  failed(peer: NodeId, requestId: number): void {
+    this.#mute.add(peer);
+    const open = this.#open.get(requestId);
+    if (open !== undefined) this.#waitNoMore(requestId, open, peer);
+  }
+
   /** To be called now and then. */
   giveUpLate(): void {
     const nowMs = this.#nowMs();

@@ -3,6 +3,9 @@ import type { NodeId } from "@ferrite/raft";
 import type { ClientView } from "../../engine/commands/views/client-view.ts";
 import type { SubscriptionKind } from "../../engine/commands/views/client-subscriptions.ts";
 import type { Publication, PubSubView } from "../../engine/commands/views/pubsub-view.ts";
+import type { ShardsView } from "../../engine/commands/views/shards-view.ts";
+import { encodeReply } from "../../engine/resp/encoded-reply.ts";
+import { hasSlot, slotOf, type SlotRanges } from "../../engine/shards/slots.ts";
 import type { MessageReceiver } from "../../cluster/replica/message-post.ts";
 import type { MessageWord } from "../../cluster/replica/transport.ts";
 import { Deliveries } from "./deliveries.ts";
@@ -10,6 +13,7 @@ import { DueBatches } from "./due-batches.ts";
 import { Inbox } from "./inbox.ts";
 import { ANSWER_MS_MAX } from "./limits.ts";
 import { emptyBatch } from "./message-batch.ts";
+import { OtherShards } from "./other-shards.ts";
 import { Outbox } from "./outbox.ts";
 import { PeerQuestions } from "./peer-questions.ts";
 import type { Post } from "./post.ts";
@@ -32,6 +36,7 @@ export interface PubSubCounters {
 
 export interface PubSubPorts {
   readonly post: Post;
+  readonly shards: ShardsView;
   nowMs(): number;
   after(milliseconds: number, run: () => void): void;
   publicationBytesMax(): number;
@@ -62,6 +67,7 @@ export class PubSub implements PubSubView, MessageReceiver {
   readonly #outbox: Outbox;
   readonly #due: DueBatches;
   readonly #inbox: Inbox;
+  readonly #otherShards: OtherShards;
 
   constructor(ports: PubSubPorts) {
     const { post } = ports;
@@ -69,23 +75,20 @@ export class PubSub implements PubSubView, MessageReceiver {
     const nowMs = (): number => ports.nowMs();
     this.#questions = new PeerQuestions(post, nowMs);
     this.#survey = new Survey(this.#subscriptions, this.#questions);
-    this.#outbox = new Outbox({
-      post,
-      questions: this.#questions,
-      after: (milliseconds, run) => ports.after(milliseconds, run),
-      unconfirmed: (count) => void (this.counters.unconfirmed += count),
-    });
+    const after: PubSubPorts["after"] = (milliseconds, run) => ports.after(milliseconds, run);
+    const soon = (run: () => void): void => post.soon(run);
+    const unconfirmed = (count: number): void => void (this.counters.unconfirmed += count);
+    const delivered = (count: number): void => void (this.counters.delivered += count);
+    this.#outbox = new Outbox({ post, questions: this.#questions, after, unconfirmed });
     this.#due = new DueBatches({
       deliverRun: (publications, receivers) => this.#deliveries.deliverRun(publications, receivers),
       isSendingBehind: () => ports.isSendingBehind(),
-      soon: (run) => post.soon(run),
+      soon,
     });
-    this.#inbox = new Inbox({
-      post,
-      nowMs,
-      due: this.#due,
-      delivered: (count) => void (this.counters.delivered += count),
-    });
+    const inbound = { nowMs, due: this.#due, delivered };
+    this.#inbox = new Inbox({ post, ...inbound });
+    const { shards } = ports;
+    this.#otherShards = new OtherShards({ shards, soon, after, unconfirmed, ...inbound });
     post.receiver = this;
   }
 
@@ -103,6 +106,24 @@ export class PubSub implements PubSubView, MessageReceiver {
 
   forget(client: ClientView): void {
     if (client.subscriptions !== null) this.#less(() => this.#subscriptions.removeAll(client));
+  }
+
+  /** Ends the subscriptions to shard channels in slots that have moved. Cluster clients then subscribe at the new owner. */
+  slotsLeft(slots: SlotRanges): void {
+    for (const name of this.#subscriptions.names("shard", null)) {
+      const channel = Buffer.from(name, "latin1");
+      if (!hasSlot(slots, slotOf(channel))) continue;
+      for (const client of this.#subscriptions.clientsOf("shard", name)) {
+        this.unsubscribe(client, "shard", name);
+        const notice = encodeReply(client.protocol, (reply) => {
+          reply.push(3);
+          reply.bulkText("sunsubscribe");
+          reply.bulk(channel);
+          reply.integer(client.subscriptions?.shard.size ?? 0);
+        });
+        client.push(notice);
+      }
+    }
   }
 
   dropped(client: ClientView): void {
@@ -154,7 +175,16 @@ export class PubSub implements PubSubView, MessageReceiver {
     done: (receivers: number) => void,
   ): void {
     this.counters.published++;
-    this.#outbox.add(publication, afterIndex, done);
+    if (publication.isShard || !this.#ports.shards.isSharded) {
+      return this.#outbox.add(publication, afterIndex, done);
+    }
+    let first: number | null = null;
+    const add = (receivers: number): void => {
+      if (first === null) first = receivers;
+      else done(first + receivers);
+    };
+    this.#outbox.add(publication, afterIndex, add);
+    this.#otherShards.relay(publication, add);
   }
 
   /** See Outbox.accompany. */
@@ -216,6 +246,7 @@ export class PubSub implements PubSubView, MessageReceiver {
   runMaintenance(): void {
     this.#questions.giveUpLate();
     this.#inbox.releaseLate();
+    this.#otherShards.runMaintenance();
   }
 
   #tell(from: NodeId, { requestId, bytes }: MessageWord): void {

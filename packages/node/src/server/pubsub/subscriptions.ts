@@ -116,6 +116,10 @@ export class Subscriptions {
     });
   }
 
+  clientsOf(kind: SubscriptionKind, name: string): readonly ClientView[] {
+    return [...(this.#listened[kind].get(name)?.clients ?? [])];
+  }
+
   count(kind: SubscriptionKind, name: string): number {
     return this.#listened[kind].get(name)?.clients.size ?? 0;
   }

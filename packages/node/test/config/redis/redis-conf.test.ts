@@ -197,7 +197,7 @@ unixsocketperm 0770`;
 
   it.each([
     ["replicaof 10.0.0.1 6379", "cluster members are configured with peers"],
-    ["cluster-enabled yes", "there are no slots to move"],
+    ["cluster-enabled yes", "sharding is configured with shards"],
     ["loadmodule /x.so", "cannot load modules"],
     ["sentinel monitor m h 1 2", "a Redis Sentinel file"],
     ["tls-key-file-pass hush", "set tls-key-passphrase-file"],

@@ -1,12 +1,13 @@
 import { BASE_LEVEL } from "../../feature-level.ts";
 import type { EdgeCommand } from "../command.ts";
 
-/** ASKING: every node serves every key, so clients that speak to a cluster just go on. */
+/** ASKING: slots move atomically and no ASK is ever sent, so cluster clients just go on. */
 export const asking: EdgeCommand = {
   kind: "edge",
   name: "asking",
   summary: "Signals that the next command follows an ASK redirect",
-  differs: "has no effect and always returns `OK`, because every node serves every key",
+  differs:
+    "has no effect and always returns `OK`, because slots move atomically and no `ASK` is ever sent",
   complexity: "O(1)",
   since: "3.0.0",
   group: "cluster",

@@ -7,6 +7,8 @@ const LINES: readonly string[] = [
   "    Return information about the cluster.",
   "KEYSLOT <key>",
   "    Return the hash slot for <key>.",
+  "MIGRATESLOTS SLOTSRANGE <start> <end> [<start> <end> ...] NODE <node-id>",
+  "    Move slots to the shard of <node-id>.",
   "MYID",
   "    Return the node id.",
   "NODES",

@@ -1,16 +1,16 @@
 import { BASE_LEVEL } from "../../feature-level.ts";
-import type { EdgeCommand } from "../command.ts";
-import type { ReplicaView } from "../views/replica-view.ts";
-import { SLOT_COUNT } from "../../shards/slots.ts";
+import type { EdgeCommand, EdgeContext } from "../command.ts";
+import { countSlots } from "../../shards/slots.ts";
+import { listShards, type ListedShard } from "./topology.ts";
 
-/** CLUSTER INFO: state, in the terms of Redis Cluster, for tools that only read. */
+/** CLUSTER INFO: as with `cluster-require-full-coverage no`, the failure of another shard leaves the state `ok`. */
 export const clusterInfo: EdgeCommand = {
   kind: "edge",
   name: "cluster|info",
   summary: "Returns information about the state of the cluster",
   differs:
-    "reports all nodes as one shard that owns every slot, for tools that display nodes; clients " +
-    "do not need it",
+    "`cluster_state` says whether this node's shard accepts writes; an unsharded cluster is " +
+    "reported as one shard that owns every slot",
   complexity: "O(1)",
   since: "3.0.0",
   group: "cluster",
@@ -21,24 +21,30 @@ export const clusterInfo: EdgeCommand = {
   keySpecs: [],
   arguments: [],
   tips: ["nondeterministic_output"],
-  run: ({ reply, server }) => {
-    const lines = infoLines(server.replica).map(([name, value]) => `${name}:${value}\r\n`);
-    reply.verbatim("txt", lines.join(""));
+  run: (context) => {
+    const lines = infoLines(context).map(([name, value]) => `${name}:${value}\r\n`);
+    context.reply.verbatim("txt", lines.join(""));
   },
 };
 
-function infoLines(replica: ReplicaView): readonly (readonly [string, string | number])[] {
-  const members = replica.members();
+function infoLines(context: EdgeContext): readonly (readonly [string, string | number])[] {
+  const { replica, shards: view } = context.server;
+  const shards = listShards(context);
   const writable = replica.writeRefusal() === null;
+  const slotsOf = (some: readonly ListedShard[]): number =>
+    countSlots(some.flatMap(({ slots }) => slots));
+  const own = shards.filter(({ nodes }) => !view.isSharded || nodes.some(({ isSelf }) => isSelf));
+  const suspected = slotsOf(shards.filter((shard) => !shard.isInContact && !own.includes(shard)));
+  const failed = writable ? 0 : slotsOf(own);
   return [
     ["cluster_state", writable ? "ok" : "fail"],
-    ["cluster_slots_assigned", SLOT_COUNT],
-    ["cluster_slots_ok", writable ? SLOT_COUNT : 0],
-    ["cluster_slots_pfail", 0],
-    ["cluster_slots_fail", writable ? 0 : SLOT_COUNT],
-    ["cluster_known_nodes", members.length],
-    ["cluster_size", 1],
-    ["cluster_current_epoch", replica.term()],
+    ["cluster_slots_assigned", slotsOf(shards)],
+    ["cluster_slots_ok", slotsOf(shards) - suspected - failed],
+    ["cluster_slots_pfail", suspected],
+    ["cluster_slots_fail", failed],
+    ["cluster_known_nodes", shards.flatMap(({ nodes }) => nodes).length],
+    ["cluster_size", shards.filter(({ slots }) => slots.length > 0).length],
+    ["cluster_current_epoch", Math.max(replica.term(), ...shards.map(({ epoch }) => epoch))],
     ["cluster_my_epoch", replica.term()],
     ["cluster_stats_messages_sent", 0],
     ["cluster_stats_messages_received", 0],

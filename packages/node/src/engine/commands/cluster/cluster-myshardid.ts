@@ -6,7 +6,7 @@ import { toolNodeId } from "./tool-node-id.ts";
 export const clusterMyshardid: EdgeCommand = {
   kind: "edge",
   name: "cluster|myshardid",
-  summary: "Returns the ID of the one shard, which is equal on all nodes",
+  summary: "Returns the ID of this node's shard",
   complexity: "O(1)",
   since: "7.2.0",
   group: "cluster",

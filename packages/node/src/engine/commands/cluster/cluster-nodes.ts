@@ -1,13 +1,14 @@
 import { BASE_LEVEL } from "../../feature-level.ts";
 import type { EdgeCommand } from "../command.ts";
 import { nodeLine } from "./node-line.ts";
+import { listShards } from "./topology.ts";
 
-/** CLUSTER NODES: a line per member; the leader is the master that has all slots. */
+/** CLUSTER NODES: a line per member; the leader of a shard is the master that has its slots. */
 export const clusterNodes: EdgeCommand = {
   kind: "edge",
   name: "cluster|nodes",
   summary: "Returns the cluster configuration, one line per node",
-  differs: "the leader is the master of every slot, the others are its replicas",
+  differs: "a shard's leader is the master of its slots, and the other members are its replicas",
   complexity: "O(N) where N is the number of nodes",
   since: "3.0.0",
   group: "cluster",
@@ -18,9 +19,10 @@ export const clusterNodes: EdgeCommand = {
   keySpecs: [],
   arguments: [],
   tips: ["nondeterministic_output"],
-  run: ({ reply, server }) => {
-    const { replica } = server;
-    const lines = replica.members().map((member) => `${nodeLine(member, replica)}\n`);
-    reply.verbatim("txt", lines.join(""));
+  run: (context) => {
+    const lines = listShards(context).flatMap((shard) =>
+      shard.nodes.map((node) => `${nodeLine(node, shard)}\n`),
+    );
+    context.reply.verbatim("txt", lines.join(""));
   },
 };

@@ -7,7 +7,7 @@ export const clusterReplicas: EdgeCommand = {
   kind: "edge",
   name: "cluster|replicas",
   summary: "Returns information about the replicas of a node",
-  differs: "all other nodes are replicas of the leader",
+  differs: "a shard's other members are the replicas of its leader",
   complexity: "O(N) where N is the number of nodes",
   since: "5.0.0",
   group: "cluster",

@@ -1,17 +1,16 @@
 import { BASE_LEVEL } from "../../feature-level.ts";
 import type { EdgeCommand } from "../command.ts";
-import type { MemberView } from "../views/replica-view.ts";
 import type { Reply } from "../../resp/reply.ts";
 import { splitAddress } from "../arguments/host-and-port.ts";
-import { SLOT_LAST } from "../../shards/slots.ts";
 import { toolNodeId } from "./tool-node-id.ts";
+import { listShards, type ListedNode } from "./topology.ts";
 
-/** CLUSTER SLOTS: one range, the leader first. Empty while nobody leads. */
+/** CLUSTER SLOTS: in an unsharded cluster it is empty while there is no leader. */
 export const clusterSlots: EdgeCommand = {
   kind: "edge",
   name: "cluster|slots",
   summary: "Returns the mapping of hash slot ranges to nodes",
-  differs: "returns one range, with the leader first",
+  differs: "a shard's leader comes first; an unsharded cluster has one range",
   complexity: "O(N) where N is the number of nodes",
   since: "3.0.0",
   group: "cluster",
@@ -29,27 +28,32 @@ export const clusterSlots: EdgeCommand = {
   docFlags: ["deprecated"],
   deprecatedSince: "7.0.0",
   replacedBy: "`CLUSTER SHARDS`",
-  run: ({ reply, server }) => {
-    const members = server.replica.members();
-    const leader = members.find((member) => member.isLeader);
-    if (leader === undefined) {
-      reply.array(0);
-      return;
+  run: (context) => {
+    const { reply, server } = context;
+    const rows = listShards(context).flatMap(({ slots, nodes, masterId }) => {
+      const master = nodes.find(({ id }) => id === masterId);
+      if (master === undefined) return [];
+      // Cluster clients connect to the replicas that are listed, so Redis leaves out those that have failed.
+      const replicas = nodes.filter(
+        (node) => node !== master && (node.isConnected || !server.shards.isSharded),
+      );
+      return slots.map(([first, last]) => ({ first, last, nodes: [master, ...replicas] }));
+    });
+    reply.array(rows.length);
+    for (const { first, last, nodes } of rows.toSorted((one, other) => one.first - other.first)) {
+      reply.array(nodes.length + 2);
+      reply.integer(first);
+      reply.integer(last);
+      for (const node of nodes) replyNode(reply, node);
     }
-    reply.array(1);
-    reply.array(members.length + 2);
-    reply.integer(0);
-    reply.integer(SLOT_LAST);
-    replyNode(reply, leader);
-    for (const member of members) if (member !== leader) replyNode(reply, member);
   },
 };
 
-function replyNode(reply: Reply, member: MemberView): void {
-  const { host, port } = splitAddress(member.clientAddress);
+function replyNode(reply: Reply, node: ListedNode): void {
+  const { host, port } = splitAddress(node.address);
   reply.array(4);
   reply.bulkText(host);
   reply.integer(port);
-  reply.bulkText(toolNodeId(member.id));
+  reply.bulkText(toolNodeId(node.id));
   reply.array(0);
 }

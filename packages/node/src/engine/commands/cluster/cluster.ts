@@ -3,6 +3,7 @@ import type { ContainerCommand } from "../command.ts";
 import { clusterHelp } from "./cluster-help.ts";
 import { clusterInfo } from "./cluster-info.ts";
 import { clusterKeyslot } from "./cluster-keyslot.ts";
+import { clusterMigrateslots } from "./cluster-migrateslots.ts";
 import { clusterMyid } from "./cluster-myid.ts";
 import { clusterNodes } from "./cluster-nodes.ts";
 import { clusterReplicas } from "./cluster-replicas.ts";
@@ -11,7 +12,7 @@ import { clusterSlaves } from "./cluster-slaves.ts";
 import { clusterSlots } from "./cluster-slots.ts";
 import { clusterMyshardid } from "./cluster-myshardid.ts";
 
-/** CLUSTER: what Redis tools read to draw a picture. INFO says cluster_enabled:0, so that clients do not redirect. */
+/** CLUSTER: the topology for cluster clients and tools. Without shards INFO says cluster_enabled:0, so that clients do not look for slots. */
 export const cluster: ContainerCommand = {
   kind: "container",
   name: "cluster",
@@ -29,6 +30,7 @@ export const cluster: ContainerCommand = {
     clusterHelp,
     clusterInfo,
     clusterKeyslot,
+    clusterMigrateslots,
     clusterMyid,
     clusterMyshardid,
     clusterNodes,

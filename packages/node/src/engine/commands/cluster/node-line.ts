@@ -1,9 +1,9 @@
 /** One node as CLUSTER NODES describes it. */
 import type { MemberHealth } from "../views/liveness-view.ts";
-import type { MemberView, ReplicaView } from "../views/replica-view.ts";
 import { splitAddress } from "../arguments/host-and-port.ts";
-import { SLOT_LAST } from "../../shards/slots.ts";
+import { formatSlots } from "../../shards/slots.ts";
 import { toolNodeId } from "./tool-node-id.ts";
+import type { ListedNode, ListedShard } from "./topology.ts";
 
 /** Tools expect the cluster bus at the client port plus this. */
 const TOOL_BUS_PORT_OFFSET = 10_000;
@@ -21,21 +21,21 @@ const FAILURE_FLAGS: Readonly<Record<MemberHealth, string>> = {
  *
  * Without the names of members: behind `cport` there can be a hostname, which clients prefer to the address.
  */
-export function nodeLine(member: MemberView, replica: ReplicaView): string {
-  const { host, port } = splitAddress(member.clientAddress);
-  const leaderId = replica.leaderId();
-  const role = member.isLeader ? "master" : "slave";
-  const { health, pingSentMs, pongReceivedMs } = replica.liveness.of(member.id);
+export function nodeLine(node: ListedNode, { masterId, epoch, slots }: ListedShard): string {
+  const { host, port } = splitAddress(node.address);
+  const isMaster = node.id === masterId;
+  const role = isMaster ? "master" : "slave";
+  const { health, pingSentMs, pongReceivedMs } = node.liveness;
   const fields = [
-    toolNodeId(member.id),
+    toolNodeId(node.id),
     `${host}:${port}@${port === 0 ? 0 : port + TOOL_BUS_PORT_OFFSET}`,
-    member.isSelf ? `myself,${role}` : `${role}${FAILURE_FLAGS[health]}`,
-    member.isLeader || leaderId === null ? "-" : toolNodeId(leaderId),
+    node.isSelf ? `myself,${role}` : `${role}${FAILURE_FLAGS[health]}`,
+    isMaster || masterId === null ? "-" : toolNodeId(masterId),
     pingSentMs ?? 0,
     pongReceivedMs ?? 0,
-    replica.term(),
-    member.connected ? "connected" : "disconnected",
+    epoch,
+    node.isConnected ? "connected" : "disconnected",
   ];
-  if (member.isLeader) fields.push(`0-${SLOT_LAST}`);
+  if (isMaster && slots.length > 0) fields.push(formatSlots(slots));
   return fields.join(" ");
 }

@@ -1,12 +1,12 @@
 import { BASE_LEVEL } from "../../feature-level.ts";
 import type { EdgeCommand } from "../command.ts";
 
-/** READWRITE: every node serves every key, so clients that speak to a cluster just go on. */
+/** READWRITE: every node serves all keys of its shard, so cluster clients just go on. */
 export const readwrite: EdgeCommand = {
   kind: "edge",
   name: "readwrite",
   summary: "Reverts READONLY for the connection",
-  differs: "has no effect and always returns `OK`, because every node serves every key",
+  differs: "has no effect and always returns `OK`, because every node serves all keys of its shard",
   complexity: "O(1)",
   since: "3.0.0",
   group: "cluster",

@@ -3,14 +3,17 @@ import type { EdgeContext } from "../command.ts";
 import { quotedArgument } from "../registry/refusal.ts";
 import { nodeLine } from "./node-line.ts";
 import { toolNodeId } from "./tool-node-id.ts";
+import { listShards } from "./topology.ts";
 
-export function replyReplicas({ argv, reply, server }: EdgeContext): void {
-  const { replica } = server;
-  const members = replica.members();
-  const asked = members.find(({ id }) => toolNodeId(id) === argv.latin1(2));
-  if (asked === undefined) return reply.error(`ERR Unknown node ${quotedArgument(argv, 2)}`);
-  if (!asked.isLeader) return reply.error("ERR The specified node is not a master");
-  const others = members.filter((member) => member !== asked);
-  reply.array(others.length);
-  for (const member of others) reply.bulkText(nodeLine(member, replica));
+export function replyReplicas(context: EdgeContext): void {
+  const { argv, reply } = context;
+  for (const shard of listShards(context)) {
+    const asked = shard.nodes.find(({ id }) => toolNodeId(id) === argv.latin1(2));
+    if (asked === undefined) continue;
+    if (asked.id !== shard.masterId) return reply.error("ERR The specified node is not a master");
+    reply.array(shard.nodes.length - 1);
+    for (const node of shard.nodes) if (node !== asked) reply.bulkText(nodeLine(node, shard));
+    return;
+  }
+  reply.error(`ERR Unknown node ${quotedArgument(argv, 2)}`);
 }

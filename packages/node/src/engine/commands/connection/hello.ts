@@ -148,7 +148,7 @@ function greet({ client, server }: LaterContext, reply: Reply, version: 2 | 3): 
   reply.integer(client.id);
   reply.bulkText("mode");
   if (client.sentinel === null) {
-    reply.bulkText("standalone");
+    reply.bulkText(server.shards.isSharded ? "cluster" : "standalone");
     reply.bulkText("role");
     reply.bulkText(server.replica.role() === "leader" ? "master" : "replica");
   } else {

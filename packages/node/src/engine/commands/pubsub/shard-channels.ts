@@ -1,4 +1,4 @@
-/** Redis finds the node of a shard channel like that of a key. Here all have all of them. */
+/** A shard channel belongs to a slot, as a key does. */
 import type { KeySpec } from "../command.ts";
 
 export const SHARD_CHANNELS: KeySpec = {

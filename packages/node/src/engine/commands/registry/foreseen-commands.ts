@@ -6,9 +6,11 @@ import type { CommandGroup } from "../command.ts";
 
 export type ForeseenCommand = readonly [name: string, categories: string, refused: string];
 
-const NO_SLOTS = "there are no slots: every node serves every key";
+const OTHER_RESHARDING = "slots move as a whole, by `ferrite shard` or `CLUSTER MIGRATESLOTS`";
+const MAP_IN_LOG = "the slot map is kept in the Raft log, and epochs are Raft terms";
 const NO_SLOT_INDEX = "keys are not filed by slots; `SCAN` goes through all of them";
-const OTHER_MEMBERS = "members are changed by `FERRITE.MEMBER`, and leaders by `FERRITE.LEADER`";
+const OTHER_MEMBERS =
+  "members are changed by `FERRITE.MEMBER`, and leaders by `FERRITE.LEADER`";
 const NO_REPLICAS_OF_REDIS =
   "nodes follow the log of their cluster; `ferrite export` has the data for a Redis";
 const OTHER_WAY = "`ferrite export` and `ferrite import` take keys from one server to another";
@@ -21,27 +23,27 @@ export const FORESEEN_BY_GROUP: Readonly<
   generic: [["migrate", "keyspace write slow dangerous", OTHER_WAY]],
   server: [
     ["psync", "admin slow dangerous", NO_REPLICAS_OF_REDIS],
-    ["restore-asking", "keyspace write slow dangerous", NO_SLOTS],
+    ["restore-asking", "keyspace write slow dangerous", OTHER_RESHARDING],
   ],
   cluster: [
-    ["cluster|addslots", "admin slow dangerous", NO_SLOTS],
-    ["cluster|addslotsrange", "admin slow dangerous", NO_SLOTS],
-    ["cluster|bumpepoch", "admin slow dangerous", NO_SLOTS],
+    ["cluster|addslots", "admin slow dangerous", OTHER_RESHARDING],
+    ["cluster|addslotsrange", "admin slow dangerous", OTHER_RESHARDING],
+    ["cluster|bumpepoch", "admin slow dangerous", MAP_IN_LOG],
     ["cluster|count-failure-reports", "admin slow dangerous", GOSSIP],
     ["cluster|countkeysinslot", "slow", NO_SLOT_INDEX],
-    ["cluster|delslots", "admin slow dangerous", NO_SLOTS],
-    ["cluster|delslotsrange", "admin slow dangerous", NO_SLOTS],
+    ["cluster|delslots", "admin slow dangerous", OTHER_RESHARDING],
+    ["cluster|delslotsrange", "admin slow dangerous", OTHER_RESHARDING],
     ["cluster|failover", "admin slow dangerous", OTHER_FAILOVER],
-    ["cluster|flushslots", "admin slow dangerous", NO_SLOTS],
+    ["cluster|flushslots", "admin slow dangerous", OTHER_RESHARDING],
     ["cluster|forget", "admin slow dangerous", OTHER_MEMBERS],
     ["cluster|getkeysinslot", "slow", NO_SLOT_INDEX],
     ["cluster|links", "slow", GOSSIP],
     ["cluster|meet", "admin slow dangerous", OTHER_MEMBERS],
     ["cluster|replicate", "admin slow dangerous", OTHER_MEMBERS],
     ["cluster|reset", "admin slow dangerous", OTHER_MEMBERS],
-    ["cluster|saveconfig", "admin slow dangerous", NO_SLOTS],
-    ["cluster|set-config-epoch", "admin slow dangerous", NO_SLOTS],
-    ["cluster|setslot", "admin slow dangerous", NO_SLOTS],
+    ["cluster|saveconfig", "admin slow dangerous", MAP_IN_LOG],
+    ["cluster|set-config-epoch", "admin slow dangerous", MAP_IN_LOG],
+    ["cluster|setslot", "admin slow dangerous", OTHER_RESHARDING],
   ],
 };
 

@@ -62,11 +62,37 @@ export interface ShardCalls {
   serve(kind: string, handler: CallHandler): void;
 }
 
+/** A node of any shard. Other shards' nodes are known by gossip, so all of this is a hint. */
+export interface ShardNode {
+  readonly id: string;
+  readonly name: string;
+  readonly clientAddress: string;
+  /** Null if it has no TLS port, if `clientAddress` is that port, or if it is not known yet. */
+  readonly tlsAddress: string | null;
+  readonly httpAddress: string | null;
+  readonly isUp: boolean;
+  readonly appliedIndex: number;
+}
+
+export interface ShardStatus {
+  readonly term: number;
+  /** Whether it is known to have had a leader a moment ago. */
+  readonly isInContact: boolean;
+  /** Clients are sent to the first: the leader, or without one a member that is up. Empty if no group has joined as this shard. */
+  readonly nodes: readonly ShardNode[];
+}
+
+/** Where a client reaches a node. */
+export function addressFor(node: ShardNode, isTls: boolean): string {
+  return (isTls ? node.tlsAddress : null) ?? node.clientAddress;
+}
+
 export interface ShardsView {
   readonly isSharded: boolean;
   /** As of what this node has applied. It is another object after a received snapshot, so ask again for every use. */
   readonly slots: SlotOwnership;
   readonly calls: ShardCalls;
+  statusOf(shardId: number): ShardStatus;
   /** Has the first shard make a change, from any node. Without an error, this node's copy of the map shows it. */
   change(change: ShardChange, actor: ShardActor, done: (errorText: string | null) => void): void;
   /** Has the first shard run a command. Without an error, every shard in contact has the change. */
@@ -90,6 +116,7 @@ export const NO_SHARDS: ShardsView = {
   isSharded: false,
   slots: new ShardState(),
   calls: { call: refuse, callMember: refuse, serve: () => undefined },
+  statusOf: () => ({ term: 0, isInContact: false, nodes: [] }),
   change: (_change, _actor, done) => done(NOT_SHARDED),
   runShared: refuse,
   afterPause: refuse,

@@ -1,5 +1,6 @@
 /** What clients are told without asking: messages, events of keys, changes of what they cache. Each listens only while it has somebody. */
 import { PEER_FRAME_OVERHEAD_BYTES } from "../../../config/table/cluster-settings.ts";
+import { ALL_SLOTS, withoutSlots } from "../../../engine/shards/slots.ts";
 import { KeyspaceEvents } from "../../pubsub/keyspace-events.ts";
 import type { Post } from "../../pubsub/post.ts";
 import { PubSub } from "../../pubsub/pubsub.ts";
@@ -17,15 +18,17 @@ export function listeningOf(
   post: Post,
   after: (milliseconds: number, run: () => void) => void,
 ): Listening {
+  const { shards } = host.view;
   const knowsUsers = (): boolean => host.guard.credentialsRefusal() === null;
   const classes = (): number =>
     host.view.replica.settings.current.keyspaceEvents ?? host.config().notifyKeyspaceEvents;
-  const keyspaceEvents = new KeyspaceEvents(classes, (publication) => {
+  const keyspaceEvents = new KeyspaceEvents(classes, shards, (publication) => {
     // What a node applies anew after its start has happened long ago.
     if (!host.view.replica.isCatchingUp()) pubsub.deliver(publication);
   });
   const pubsub: PubSub = new PubSub({
     post,
+    shards,
     nowMs: () => host.clock.nowMs(),
     after,
     publicationBytesMax: () => host.config().peerFrameBytesMax - PEER_FRAME_OVERHEAD_BYTES,
@@ -45,6 +48,16 @@ export function listeningOf(
       if (isAnybody) host.keyEvents.listen(tracking);
       else host.keyEvents.leave(tracking);
     },
+  });
+  let owned = shards.slots.record?.owned ?? ALL_SLOTS;
+  shards.onChanged(() => {
+    const before = owned;
+    owned = shards.slots.record?.owned ?? ALL_SLOTS;
+    const left = withoutSlots(before, owned);
+    if (left.length === 0) return;
+    pubsub.slotsLeft(left);
+    // This node will not see the next changes of those keys.
+    tracking.allChanged();
   });
   return { pubsub, keyspaceEvents, tracking };
 }

@@ -13,6 +13,8 @@ const SHARED_SUBCOMMAND = /^client\|(?:getname|id|info|setinfo|setname)$/;
 
 const UNKNOWN_MASTER = "ERR No such master with that name";
 const NO_QUORUM = "NOQUORUM this node is not in contact with a leader; ask another node";
+const SHARDED =
+  "ERR this cluster is sharded and has no single master; connect with a Redis Cluster client";
 const NOT_CONFIGURABLE =
   "ERR Ferrite's Sentinel port only reports the cluster's leader; change members with FERRITE.MEMBER";
 
@@ -57,7 +59,8 @@ export function sentinelTable(
       name: `sentinel|${name}`,
       run: (context) => {
         const topology = topologyOf(context);
-        if (facts.arity !== 3 || context.argv.latin1(2) === topology.masterName)
+        if (context.server.shards.isSharded && name !== "help") context.reply.error(SHARDED);
+        else if (facts.arity !== 3 || context.argv.latin1(2) === topology.masterName)
           run(context, topology);
         else if (name === "get-master-addr-by-name") context.reply.nullArray();
         else context.reply.error(UNKNOWN_MASTER);

@@ -122,7 +122,7 @@ export class Sentinel {
     }
     const master = guard.credentialsRefusal() === null ? this.#leader.master() : undefined;
     this.#announcedLeader = master?.id ?? null;
-    if (master !== undefined)
+    if (master !== undefined && !this.#parts.server.shards.isSharded)
       for (const endpoint of this.#endpoints.values()) endpoint.announce(master);
   }
 }

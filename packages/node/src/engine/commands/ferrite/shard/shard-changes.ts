@@ -77,7 +77,7 @@ export const shardCancel: EdgeCommand = {
   summary: "Cancels the planned moves of slots",
   arity: 2,
   arguments: [],
-  run: (context: LaterContext) => propose(context, { kind: "cancel" }),
+  run: (context: LaterContext) => proposeShardChange(context, { kind: "cancel" }),
 };
 
 function runAdd(context: LaterContext): void {
@@ -93,7 +93,7 @@ function runAdd(context: LaterContext): void {
     if (name === null) return;
     names.add(name);
   }
-  propose(context, { kind: "add", id, names: [...names] });
+  proposeShardChange(context, { kind: "add", id, names: [...names] });
 }
 
 /** Null after an error was replied. */
@@ -109,7 +109,7 @@ function plan(context: LaterContext, leavingId: number | null): void {
   const options = readOptions(context, { known: { DRYRUN: "flag" }, startAt });
   if (options === null) return;
   if (!options.has("DRYRUN")) {
-    return propose(
+    return proposeShardChange(
       context,
       leavingId === null ? { kind: "rebalance" } : { kind: "remove", id: leavingId },
     );
@@ -130,7 +130,7 @@ function planRefusal(map: SlotMap, leavingId: number | null): string | null {
   return map.moves.length > 0 ? "slots are moving; wait for the end, or cancel the moves" : null;
 }
 
-function propose(context: LaterContext, change: ShardChange): void {
+export function proposeShardChange(context: LaterContext, change: ShardChange): void {
   const { server, client, reply } = context;
   const blocked = server.audit.refusal();
   if (blocked !== null) return reply.error(blocked);

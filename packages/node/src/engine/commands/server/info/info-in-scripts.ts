@@ -8,14 +8,14 @@ import { databaseLines } from "./info-keyspace.ts";
 import { section, type InfoSection } from "./info-sections.ts";
 
 export const SECTIONS_IN_SCRIPTS: readonly InfoSection<ScriptContext>[] = [
-  section("Server", ({ nowMs, redisVersion }) => [
+  section("Server", ({ nowMs, redisVersion, slots }) => [
     ["redis_version", versionText(redisVersion)],
-    ["redis_mode", "standalone"],
+    ["redis_mode", slots?.isSharded === true ? "cluster" : "standalone"],
     ["server_time_usec", Math.floor(nowMs) * 1000],
   ]),
   section("Memory", ({ settings }) => [["maxmemory_policy", settings.maxMemoryPolicy]]),
   // Scripts ask for it to be sure of the newest data. One that only reads may run at a node that is behind.
   section("Replication", ({ isReadOnly }) => (isReadOnly ? [] : [["role", "master"]])),
-  section("Cluster", () => [["cluster_enabled", 0]]),
+  section("Cluster", ({ slots }) => [["cluster_enabled", Number(slots?.isSharded === true)]]),
   section("Keyspace", ({ keyspace }) => databaseLines(keyspace, () => 0)),
 ];

@@ -37,8 +37,8 @@ export const INFO_SECTIONS: readonly InfoSection[] = [
   { ...section("Commandstats", commandLines), isDefault: false },
   { ...section("Errorstats", errorLines), encoding: "latin1" },
   { ...section("Latencystats", latencyLines), isDefault: false },
-  // Clients must not look for slots and redirections: every node serves every key.
-  section("Cluster", () => [["cluster_enabled", 0]]),
+  // Without shards, clients must not look for slots and redirections.
+  section("Cluster", ({ shards }) => [["cluster_enabled", Number(shards.isSharded)]]),
   section("Raft", raftLines),
   section("Security", securityLines),
   section("Certificates", certificateLines),

@@ -6,7 +6,10 @@ const SECONDS_PER_DAY = 86_400;
 /** Redis' LRU clock: seconds in 24 bits. */
 const LRU_CLOCK_MASK = 0xffffff;
 
-export function serverLines(server: ServerView, mode = "standalone"): readonly InfoLine[] {
+export function serverLines(
+  server: ServerView,
+  mode: string = server.shards.isSharded ? "cluster" : "standalone",
+): readonly InfoLine[] {
   const nowMs = server.nowMs();
   const uptimeSeconds = Math.max(0, Math.floor((nowMs - server.startedAtMs) / 1000));
   const facts = server.process;

@@ -1,0 +1,89 @@
+/** The nodes and slots as the CLUSTER commands list them. An unsharded cluster is one shard that owns every slot. */
+import type { SlotOwnership, ShardRecord } from "../../shards/shard-state.ts";
+import { ALL_SLOTS, SLOT_COUNT, type SlotRanges } from "../../shards/slots.ts";
+import type { EdgeContext } from "../command.ts";
+import { UNWATCHED, type MemberLiveness } from "../views/liveness-view.ts";
+import type { ReplicaView } from "../views/replica-view.ts";
+import { addressFor } from "../views/shards-view.ts";
+
+export interface ListedNode {
+  readonly id: string;
+  /** For the client that asks: the TLS address if it uses TLS. */
+  readonly address: string;
+  readonly clientAddress: string;
+  readonly tlsAddress: string | null;
+  readonly isSelf: boolean;
+  readonly isConnected: boolean;
+  readonly liveness: MemberLiveness;
+  readonly offset: number;
+}
+
+export interface ListedShard {
+  /** The Raft term. */
+  readonly epoch: number;
+  readonly slots: SlotRanges;
+  /** In a sharded cluster a member stands in for a missing leader, because clients do not start unless every slot has a master. */
+  readonly masterId: string | null;
+  readonly isInContact: boolean;
+  readonly nodes: readonly ListedNode[];
+}
+
+/** A record is replaced whenever it changes. */
+const slotsByRecord = new WeakMap<ShardRecord, ReadonlyMap<number, SlotRanges>>();
+
+export function listShards({ server, client }: EdgeContext): readonly ListedShard[] {
+  const { replica, shards } = server;
+  const { record } = shards.slots;
+  if (record === null) return [unsharded(replica)];
+  const slots = slotsByShard(shards.slots, record);
+  return record.map.shards.flatMap(({ id }): ListedShard[] => {
+    const { term, isInContact, nodes } = shards.statusOf(id);
+    if (nodes.length === 0) return [];
+    const listed = nodes.map((node): ListedNode => {
+      const health = node.isUp ? "alive" : isInContact ? "failed" : "suspected";
+      return {
+        id: node.id,
+        address: addressFor(node, client.tls !== null),
+        clientAddress: node.clientAddress,
+        tlsAddress: node.tlsAddress,
+        isSelf: node.id === replica.nodeId,
+        isConnected: node.isUp,
+        liveness: id === record.id ? replica.liveness.of(node.id) : { ...UNWATCHED, health },
+        offset: node.appliedIndex,
+      };
+    });
+    const masterId = nodes[0].id;
+    return [{ epoch: term, slots: slots.get(id) ?? [], masterId, isInContact, nodes: listed }];
+  });
+}
+
+function unsharded(replica: ReplicaView): ListedShard {
+  const nodes = replica
+    .members()
+    .map(({ id, clientAddress, isSelf, connected, matchIndex }): ListedNode => ({
+      id,
+      address: clientAddress,
+      clientAddress,
+      tlsAddress: null,
+      isSelf,
+      isConnected: connected,
+      liveness: replica.liveness.of(id),
+      offset: matchIndex ?? replica.commitIndex(),
+    }));
+  const masterId = replica.leaderId();
+  return { epoch: replica.term(), slots: ALL_SLOTS, masterId, isInContact: true, nodes };
+}
+
+function slotsByShard(slots: SlotOwnership, record: ShardRecord): ReadonlyMap<number, SlotRanges> {
+  const known = slotsByRecord.get(record);
+  if (known !== undefined) return known;
+  const byShard = new Map<number, [number, number][]>();
+  for (let first = 0, last = 0; first < SLOT_COUNT; first = ++last) {
+    const owner = slots.ownerOf(first);
+    while (last + 1 < SLOT_COUNT && slots.ownerOf(last + 1) === owner) last++;
+    if (!byShard.has(owner)) byShard.set(owner, []);
+    byShard.get(owner)!.push([first, last]);
+  }
+  slotsByRecord.set(record, byShard);
+  return byShard;
+}

@@ -1,0 +1,89 @@
+/**
+ * PUBLISH between shards. Every batch goes to every node of the other shards, as it does to the members of this one, and each replies
+ * with its receivers. The log position in a batch means nothing in another shard, so it is delivered at once.
+ */
+import type { Publication } from "../../engine/commands/views/pubsub-view.ts";
+import type { ShardsView } from "../../engine/commands/views/shards-view.ts";
+import { joinedShards, type ShardMember, type SlotMap } from "../../engine/shards/slot-map.ts";
+import type { DueBatches } from "./due-batches.ts";
+import { ANSWER_BYTES_PER_MS, SHARD_BATCH_TIMEOUT_MS } from "./limits.ts";
+import { countsOf, Outbox, type OutboxPorts } from "./outbox.ts";
+import { PeerQuestions } from "./peer-questions.ts";
+import { postOfNobody, type Post } from "./post.ts";
+
+const KIND = "publish";
+
+export interface OtherShardsPorts extends Pick<OutboxPorts, "after" | "unconfirmed"> {
+  readonly shards: ShardsView;
+  readonly due: DueBatches;
+  readonly soon: Post["soon"];
+  readonly nowMs: () => number;
+  /** A message from another shard was given to so many clients of this node. */
+  delivered(count: number): void;
+}
+
+export class OtherShards {
+  readonly #shards: ShardsView;
+  readonly #questions: PeerQuestions;
+  readonly #outbox: Outbox;
+  /** The nodes of the other shards by name, according to `#map`. */
+  #nodes = new Map<string, { readonly shardId: number; readonly member: ShardMember }>();
+  #map: SlotMap | null = null;
+
+  constructor(ports: OtherShardsPorts) {
+    const { shards, due, soon, after, unconfirmed } = ports;
+    this.#shards = shards;
+    const post: Post = {
+      ...postOfNobody(),
+      soon,
+      peers: () => [...this.#currentNodes().keys()],
+      othersCount: () => this.#currentNodes().size,
+      send: (name, word) => this.#send(name, word.requestId, word.bytes),
+    };
+    this.#questions = new PeerQuestions(post, ports.nowMs);
+    this.#outbox = new Outbox({ post, questions: this.#questions, after, unconfirmed });
+    shards.calls.serve(KIND, (body, reply) => {
+      if (!(body instanceof Uint8Array)) {
+        return reply({ ok: false, errorText: "ERR malformed batch of messages", isSent: true });
+      }
+      due.add(Buffer.from(body.buffer, body.byteOffset, body.length), (receivers) => {
+        for (const count of receivers) ports.delivered(count);
+        reply({ ok: true, body: countsOf(receivers) });
+      });
+    });
+  }
+
+  /** `done` is told the number of receivers in the other shards, maybe at once. */
+  relay(publication: Publication, done: (receivers: number) => void): void {
+    this.#outbox.add(publication, 0, done);
+  }
+
+  runMaintenance(): void {
+    this.#questions.giveUpLate();
+  }
+
+  #currentNodes(): ReadonlyMap<string, { shardId: number; member: ShardMember }> {
+    const { id, map } = this.#shards.slots.record!;
+    if (map !== this.#map) {
+      this.#map = map;
+      this.#nodes = new Map();
+      for (const { id: shardId, members } of joinedShards(map)) {
+        if (shardId === id) continue;
+        for (const member of members) this.#nodes.set(member.name, { shardId, member });
+      }
+    }
+    return this.#nodes;
+  }
+
+  #send(name: string, requestId: number, batch: Uint8Array): boolean {
+    const { shardId, member } = this.#nodes.get(name)!;
+    const timeoutMs = SHARD_BATCH_TIMEOUT_MS + Math.ceil(batch.length / ANSWER_BYTES_PER_MS);
+    const call = { kind: KIND, body: batch, timeoutMs };
+    this.#shards.calls.callMember(shardId, member, call, (outcome) => {
+      if (outcome.ok && outcome.body instanceof Uint8Array) {
+        this.#questions.answered(name, { kind: "receivers", requestId, bytes: outcome.body });
+      } else this.#questions.failed(name, requestId);
+    });
+    return true;
+  }
+}

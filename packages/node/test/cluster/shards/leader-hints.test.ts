@@ -1,0 +1,167 @@
+import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
+import {
+  CONTACT_TIMEOUT_MS,
+  EXCHANGE_INTERVAL_MS,
+  LeaderHints,
+  type HintPorts,
+} from "../../../src/cluster/shards/leader-hints.ts";
+import { GOSSIP_OFF } from "../../../src/engine/commands/views/gossip-view.ts";
+import { LIVENESS_OFF } from "../../../src/engine/commands/views/liveness-view.ts";
+import { FakeShards, memberNamed, shardIdOf } from "./fake-shards.ts";
+
+beforeEach(() => void vi.useFakeTimers());
+afterEach(() => void vi.useRealTimers());
+
+/** The first node of each shard leads term 1. */
+function start(names: readonly string[]) {
+  const network = new FakeShards(names);
+  const beliefs = new Map(names.map((name) => [name, { leader: `${name[0]}1`, term: 1 }]));
+  let seed = 1;
+  const nodes = names.map((name) => {
+    const belief = beliefs.get(name)!;
+    const { members } = network.map.shards[shardIdOf(name)];
+    const replica = {
+      nodeId: name,
+      term: () => belief.term,
+      leaderId: () => belief.leader,
+      leaderSilenceMs: () => 0,
+      appliedIndex: () => 42,
+      members: () =>
+        members.map((member) => ({
+          ...member,
+          isSelf: member.name === name,
+          connected: !network.dead.has(member.name),
+          matchIndex: null,
+        })),
+      membership: { all: () => members.map(({ id }) => ({ id, tlsAddress: `${id}:6380` })) },
+      gossip: GOSSIP_OFF,
+      liveness: LIVENESS_OFF,
+    } as unknown as HintPorts["replica"];
+    const shards = network.node(name);
+    const hints = new LeaderHints({
+      shards,
+      replica,
+      hasPlaintextPort: true,
+      nowMs: () => Date.now(),
+      after: (delayMs, run) => {
+        const timer = setTimeout(run, delayMs);
+        return () => clearTimeout(timer);
+      },
+      random: () => (seed = (seed * 48_271) % 0x7fff_ffff) / 0x7fff_ffff,
+    });
+    return { name, shards, hints };
+  });
+  const node = (name: string) => nodes.find((each) => each.name === name)!;
+  const round = (milliseconds = 5): void => {
+    for (const { hints } of nodes) hints.check();
+    vi.advanceTimersByTime(milliseconds);
+  };
+  const elect = (leader: string, term: number, believers: readonly string[]): void => {
+    for (const name of believers) Object.assign(beliefs.get(name)!, { leader, term });
+  };
+  const masterOf = (shardId: number, at: string): string =>
+    node(at).hints.statusOf(shardId).nodes[0].name;
+  return { network, nodes, node, round, elect, masterOf };
+}
+
+const SIX = ["a1", "a2", "a3", "b1", "b2", "b3"];
+
+describe("leader hints", () => {
+  it("come from the map at first, and then carry the addresses that it lacks", () => {
+    const { node, round } = start(["a1", "b1"]);
+    expect(node("a1").hints.statusOf(1)).toMatchObject({
+      isInContact: false,
+      nodes: [{ clientAddress: "host:7011", tlsAddress: null, isUp: false }],
+    });
+    round();
+    expect(node("a1").hints.statusOf(1)).toMatchObject({
+      term: 1,
+      isInContact: true,
+      nodes: [{ name: "b1", tlsAddress: "b1:6380", isUp: true, appliedIndex: 42 }],
+    });
+    expect(node("a1").hints.statusOf(7).nodes).toEqual([]);
+  });
+
+  it("reach all nodes at once from a new leader, and a deposed one cannot undo that", () => {
+    const { round, elect, masterOf } = start(SIX);
+    round();
+    elect("b3", 2, ["b2", "b3"]);
+    for (let step = 0; step < 20; step++) {
+      round(step === 0 ? 5 : EXCHANGE_INTERVAL_MS);
+      expect(["a1", "a2", "a3"].map((name) => masterOf(1, name))).toEqual(["b3", "b3", "b3"]);
+    }
+  });
+
+  it("reach a node by gossip that has missed the announcement", () => {
+    const { network, round, elect, masterOf } = start(SIX);
+    round();
+    network.dead.add("a2");
+    elect("b2", 2, ["b1", "b2", "b3"]);
+    round();
+    expect(masterOf(1, "a2")).toBe("b1");
+    network.dead.clear();
+    round(EXCHANGE_INTERVAL_MS);
+    expect(masterOf(1, "a2")).toBe("b2");
+  });
+
+  it("expire without a leader, however often they are passed on, and then name a node that is up", () => {
+    const { network, node, round, masterOf } = start([...SIX, "c1"]);
+    round();
+    network.dead.add("b1").add("b2");
+    expect(masterOf(1, "b3")).toBe("b3");
+    round(CONTACT_TIMEOUT_MS - 100);
+    expect(node("a1").hints.statusOf(1).isInContact).toBe(true);
+    round(200);
+    expect(node("a1").hints.statusOf(1).isInContact).toBe(false);
+    round(CONTACT_TIMEOUT_MS);
+    expect(masterOf(1, "a1")).toBe("b3");
+    expect(node("a1").hints.statusOf(2).isInContact).toBe(true);
+  });
+
+  it("keep 20 shards in contact with about one call per node and second", () => {
+    const letters = "a b c d e f g h i j k l m n o p q r s t".split(" ");
+    const { network, nodes, round } = start(letters.flatMap((each) => [`${each}1`, `${each}2`]));
+    round();
+    network.callCount = 0;
+    round(20 * EXCHANGE_INTERVAL_MS);
+    expect(network.callCount / 20 / nodes.length).toBeLessThan(1.2);
+    for (const { hints } of nodes) {
+      expect(letters.filter((_, id) => !hints.statusOf(id).isInContact)).toEqual([]);
+    }
+  });
+
+  it("are ignored if they are malformed or describe another group", () => {
+    const { node, round, masterOf } = start(["a1", "b1"]);
+    round();
+    const [valid] = node("b1").hints.statusOf(1).nodes;
+    const hint = {
+      shardId: 1,
+      clusterId: "c1",
+      term: 9,
+      ageMs: 0,
+      nodes: [{ ...valid, name: "x" }],
+    };
+    const send = (body: unknown): void => {
+      const call = { kind: "hints", body, timeoutMs: 100 };
+      node("b1").shards.calls.callMember(0, memberNamed("a1"), call, () => undefined);
+      round();
+    };
+    send(null);
+    send([null, 5, { ...hint, nodes: [] }, { ...hint, clusterId: "restored" }]);
+    send([{ ...hint, ageMs: Number.NaN }]);
+    send([{ ...hint, nodes: [{ ...hint.nodes[0], clientAddress: "host:1\r\n+OK" }] }]);
+    expect(masterOf(1, "a1")).toBe("b1");
+    send([hint]);
+    expect(masterOf(1, "a1")).toBe("x");
+  });
+
+  it("set no timer in an unsharded cluster or after the stop", () => {
+    const { node, round } = start(["a1", "b1"]);
+    node("a1").shards.slots.restore(null);
+    round();
+    expect(vi.getTimerCount()).toBe(1);
+    node("b1").hints.stop();
+    round();
+    expect(vi.getTimerCount()).toBe(0);
+  });
+});

@@ -1,0 +1,84 @@
+import { beforeEach, describe, expect, it } from "vitest";
+import { KeyEvent, readEventClasses } from "../../../src/engine/commands/key-event.ts";
+import { ANSWER_MS_MAX } from "../../../src/server/pubsub/limits.ts";
+import { postOfNobody } from "../../../src/server/pubsub/post.ts";
+import { FakeShards } from "../../cluster/shards/fake-shards.ts";
+import { request, type RawClient } from "../redis/support/raw-client.ts";
+import { startTestServer } from "../redis/support/test-server.ts";
+
+/** With two shards, the slots of "low" and "high" belong to the first and the second. */
+const [LOW, HIGH] = ["{b}low", "{a}high"];
+let network: FakeShards;
+
+beforeEach(() => {
+  network = new FakeShards(["a1", "b1", "b2"]);
+});
+
+async function start(name: string) {
+  const shards = network.node(name);
+  const config = { notifyKeyspaceEvents: readEventClasses("EA")! };
+  const messages = { ...postOfNobody(), soon: (run: () => void) => void setImmediate(run) };
+  const test = await startTestServer({ shards, config, messages });
+  const clientAfter = async (...words: string[]): Promise<RawClient> => {
+    const client = await test.connect();
+    await client.ask(...words);
+    return client;
+  };
+  return { shards, test, clientAfter };
+}
+
+describe("In a sharded cluster", () => {
+  it("PUBLISH reaches every node in order and counts all receivers", async () => {
+    const [a1, b1, b2] = [await start("a1"), await start("b1"), await start("b2")];
+    const listeners = await Promise.all([a1, b1, b2].map((n) => n.clientAfter("SUBSCRIBE", "c")));
+    const publisher = await a1.test.connect();
+    const texts = Array.from({ length: 300 }, (_, index) => String(index));
+    publisher.write(texts.map((text) => request("PUBLISH", "c", text)).join(""));
+    expect(await publisher.read(4 * texts.length)).toBe(":3\r\n".repeat(texts.length));
+    const expected = texts.map((text) => request("message", "c", text)).join("");
+    for (const listener of listeners) expect(await listener.read(expected.length)).toBe(expected);
+    expect(network.callCount).toBeLessThan(texts.length / 10);
+  });
+
+  it("SPUBLISH stays in its shard", async () => {
+    const client = await (await start("a1")).test.connect();
+    expect(await client.ask("SPUBLISH", LOW, "x")).toBe(":0\r\n");
+    expect(network.callCount).toBe(0);
+  });
+
+  it("PUBLISH does not wait for a dead node, waits once for a stalled one, and counts both", async () => {
+    const { test } = await start("a1");
+    network.stalled.add("b2");
+    const client = await test.connect();
+    const first = client.ask("PUBLISH", "c", "x");
+    await expect.poll(() => network.callCount).toBe(2);
+    test.clock.time += ANSWER_MS_MAX + 1;
+    test.server.runMaintenance();
+    expect(await first).toBe(":0\r\n");
+    expect(await client.ask("PUBLISH", "c", "x")).toBe(":0\r\n");
+    expect(test.server.pubsub.counters.unconfirmed).toBe(4);
+  });
+
+  it("slots that leave end their subscriptions and invalidate client caches", async () => {
+    const { shards, clientAfter } = await start("a1");
+    const subscriber = await clientAfter("SSUBSCRIBE", LOW);
+    await subscriber.ask("SSUBSCRIBE", "{f}stays");
+    const caching = await clientAfter("HELLO", "3");
+    await caching.ask("CLIENT", "TRACKING", "ON");
+    shards.update({ owned: [[0, 9000]] });
+    expect(await caching.ask("PING")).toBe("+PONG\r\n");
+    shards.update({ owned: [[0, 3200]] });
+    expect(await subscriber.reply()).toBe(`*3\r\n$12\r\nsunsubscribe\r\n$6\r\n${LOW}\r\n:1\r\n`);
+    expect(await caching.reply()).toBe(">2\r\n$10\r\ninvalidate\r\n_\r\n");
+  });
+
+  it("hidden keys cause no keyspace events", async () => {
+    const { shards, test, clientAfter } = await start("a1");
+    const listener = await clientAfter("SUBSCRIBE", "__keyevent@0__:expired");
+    shards.update({ cleanupIndex: 5 });
+    for (const key of [HIGH, LOW]) {
+      test.replica.changes.changed(Buffer.from(key), 0, key.length, KeyEvent.Expired, "expired");
+    }
+    expect(await listener.reply()).toBe(request("message", "__keyevent@0__:expired", LOW));
+  });
+});
