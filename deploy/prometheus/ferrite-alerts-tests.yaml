@@ -308,3 +308,17 @@ tests:
             exp_annotations:
               summary: The audit log of a cannot be written
               description: Records are being queued. With audit-on-failure block, commands that must be audited are rejected.
+
+  - name: one shard is out of contact
+    interval: 30s
+    input_series:
+      - { series: 'ferrite_shard_in_contact{job="kv", instance="a", shard_id="0"}', values: 1x10 }
+      - { series: 'ferrite_shard_in_contact{job="kv", instance="a", shard_id="1"}', values: 0x10 }
+    alert_rule_test:
+      - eval_time: 3m
+        alertname: FerriteShardOutOfContact
+        exp_alerts:
+          - exp_labels: { severity: critical, job: kv, shard_id: "1" }
+            exp_annotations:
+              summary: Shard 1 of kv is out of contact with at least one node
+              description: The shard has no leader, or a network partition separates it from other shards.

@@ -54,6 +54,14 @@ spec:
           annotations:
             summary: "{{ $labels.member }} of {{ $labels.job }} does not respond to pings"
             description: The member is hung or down, or its UDP traffic is being dropped. Run `ferrite status` for details.
+        - alert: FerriteShardOutOfContact
+          expr: min by (job, shard_id) (ferrite_shard_in_contact) == 0
+          for: 1m
+          labels:
+            severity: critical
+          annotations:
+            summary: Shard {{ $labels.shard_id }} of {{ $labels.job }} is out of contact with at least one node
+            description: The shard has no leader, or a network partition separates it from other shards.
         - alert: FerriteDataDiffers
           expr: max by (job) (ferrite_state_check_members{state="different"}) > 0
           labels:

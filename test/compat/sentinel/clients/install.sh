@@ -1,5 +1,5 @@
 #!/bin/sh
-# Installs the clients of ../other-languages.test.ts into a folder. It needs Python, Go, a JDK and Maven.
+# Installs the clients of ../other-languages.test.ts and ../../shards/clients.test.ts into a folder. It needs Python, Go, a JDK and Maven.
 set -eu
 sources=$(cd "$(dirname "$0")" && pwd)
 mkdir -p "${1:?Usage: install.sh FOLDER}"
@@ -11,6 +11,8 @@ cp "$sources/jobs.go" .
 [ -f go.mod ] || go mod init jobs
 go get github.com/redis/go-redis/v9@v9.24.1
 go build -o go-jobs jobs.go
+cp "$sources/../../shards/clients/cluster.go" .
+go build -o go-cluster cluster.go
 
 cat > pom.xml <<POM
 <project>
@@ -22,4 +24,4 @@ cat > pom.xml <<POM
 </project>
 POM
 mvn --quiet dependency:copy-dependencies -DoutputDirectory=jars
-javac -cp 'jars/*' -d . "$sources/Jobs.java"
+javac -cp 'jars/*' -d . "$sources/Jobs.java" "$sources/../../shards/clients/Cluster.java"

@@ -212,6 +212,7 @@ export async function serveNode(core: NodeCore, parts: Parts): Promise<ServedNod
     gossip,
     probes: core.probes,
     server,
+    shards,
     access,
     audit,
     certificates,

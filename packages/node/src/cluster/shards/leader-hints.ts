@@ -49,8 +49,9 @@ export interface HintPorts {
     | "gossip"
     | "liveness"
   >;
-  /** Without a plaintext port, `client-announce` is the TLS address, including any port mapping. */
+  /** See ShardPorts. */
   readonly hasPlaintextPort: boolean;
+  onNewLeader(shardId: number, name: string): void;
   /** A monotonic clock. */
   nowMs(): number;
   /** Runs `run` once after `delayMs`, and returns the function that cancels it. */
@@ -77,7 +78,7 @@ export class LeaderHints {
     });
   }
 
-  /** To be called after every round of the replica. It starts the gossip once the cluster is sharded, and announces a new leader. */
+  /** To be called several times a second. It starts the gossip once the cluster is sharded, and announces a new leader. */
   check(): void {
     const { shards, replica } = this.#ports;
     if (!shards.slots.isSharded || this.#isStopped) return;
@@ -201,7 +202,9 @@ export class LeaderHints {
         known === null ||
         hint.term > known.term ||
         (hint.term === known.term && this.#ports.nowMs() - heardAtMs <= known.ageMs);
-      if (isNewer) this.#hints.set(shard.id, { hint, heardAtMs });
+      if (!isNewer) continue;
+      this.#hints.set(shard.id, { hint, heardAtMs });
+      if (hint.term !== known?.term) this.#ports.onNewLeader(shard.id, hint.nodes[0].name);
     }
   }
 }

@@ -10,6 +10,7 @@ import {
 import type { ServerLogger } from "../../platform/logging/server-logger.ts";
 import type { InternalOutcome } from "../replica/internal-client.ts";
 import type { Replica } from "../replica/replica.ts";
+import type { HintPorts } from "./leader-hints.ts";
 import type { ShardLinks } from "./shard-links.ts";
 import { runTask, wait, type Task } from "./task.ts";
 
@@ -28,6 +29,10 @@ export interface ShardPorts {
   /** Null without peer certificates. */
   readonly links: ShardLinks | null;
   readonly logger: ServerLogger;
+  readonly view: HintPorts["replica"];
+  /** Without a plaintext port, `client-announce` is the TLS address, including any port mapping. */
+  readonly hasPlaintextPort: boolean;
+  random(): number;
   /** Returns the function that cancels it. */
   after(delayMs: number, run: () => void): () => void;
   defer(run: () => void): void;
@@ -79,11 +84,12 @@ export class ShardNode {
     const { record, replica } = this;
     const members = replica.members.table
       .all()
-      .map(({ record: { id, name, peerAddress, clientAddress } }) => ({
+      .map(({ record: { id, name, peerAddress, clientAddress, tlsAddress } }) => ({
         id,
         name,
         peerAddress,
         clientAddress,
+        ...(this.ports.hasPlaintextPort && tlsAddress !== null ? { tlsAddress } : {}),
       }));
     return {
       id: this.shardId,

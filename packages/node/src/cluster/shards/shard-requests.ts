@@ -90,7 +90,13 @@ const actor = withFields({
   userId: (id) => isCount(id) && (id as number) < 2 ** 32,
   aclRevision: isCount,
 });
-const member = withFields({ id: isText, name: isText, peerAddress: isText, clientAddress: isText });
+const member = withFields({
+  id: isText,
+  name: isText,
+  peerAddress: isText,
+  clientAddress: isText,
+  tlsAddress: (address) => address === undefined || isText(address),
+});
 const attempt = { moveId: isCount, attempt: isCount };
 
 export const isSyncRequest = withFields({

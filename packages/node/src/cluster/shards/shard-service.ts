@@ -3,6 +3,7 @@ import type { UsersOutcome, UsersProposal } from "../../engine/commands/views/ac
 import type {
   ShardActor,
   SharedCommand,
+  ShardStatus,
   ShardsView,
 } from "../../engine/commands/views/shards-view.ts";
 import { isPaused, type SlotOwnership } from "../../engine/shards/shard-state.ts";
@@ -11,6 +12,7 @@ import type { Replica } from "../replica/replica.ts";
 import type { Confirmation } from "../replica/users/freshness.ts";
 import type { SharedUsers } from "../replica/users/users-access.ts";
 import { FirstShard } from "./first-shard.ts";
+import { LeaderHints } from "./leader-hints.ts";
 import { LinkedCalls, refused } from "./linked-calls.ts";
 import { SecondaryShard } from "./secondary-shard.ts";
 import { errorOf, ShardNode, type ShardOptions, type ShardPorts } from "./shard-node.ts";
@@ -45,6 +47,7 @@ export class ShardService implements ShardsView, SharedUsers {
   readonly #node: ShardNode;
   readonly #first: FirstShard;
   readonly #secondary: SecondaryShard;
+  readonly #hints: LeaderHints;
   readonly #listeners = new Set<() => void>();
   #paused: PausedRequest[] = [];
   #cancelTick: (() => void) | null = null;
@@ -61,6 +64,15 @@ export class ShardService implements ShardsView, SharedUsers {
     this.#first = new FirstShard(node, this.calls);
     this.#secondary = new SecondaryShard(node, this.calls);
     this.mover = new SlotMover(node, this.calls, (change) => this.#changeShared(change));
+    this.#hints = new LeaderHints({
+      shards: this,
+      replica: ports.view,
+      hasPlaintextPort: ports.hasPlaintextPort,
+      onNewLeader: (shardId, name) => this.calls.prefer(shardId, name),
+      nowMs: () => ports.monotonicMs(),
+      after: (delayMs, run) => ports.after(delayMs, run),
+      random: () => ports.random(),
+    });
     this.#wasSecondary = this.isSecondary;
     this.calls.onSync = (request, from, reply) => node.run(this.#first.sync(request, from), reply);
     this.calls.serve(Request.Settle, (_body, reply) =>
@@ -112,7 +124,12 @@ export class ShardService implements ShardsView, SharedUsers {
   stop(): void {
     this.#node.isServing = false;
     this.#cancelTick?.();
+    this.#hints.stop();
     for (const { done } of this.#paused.splice(0)) done(UNDECIDED);
+  }
+
+  statusOf(shardId: number): ShardStatus {
+    return this.#hints.statusOf(shardId);
   }
 
   onChanged(listener: () => void): () => void {
@@ -169,6 +186,7 @@ export class ShardService implements ShardsView, SharedUsers {
       this.#cancelTick = null;
       if (this.#node.isStopped) return this.stop();
       this.#resume();
+      this.#hints.check();
       this.#lead();
       return this.#planTick();
     });

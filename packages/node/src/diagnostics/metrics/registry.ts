@@ -27,6 +27,7 @@ import { registerPubSubMetrics, type PubSubMetricsSource } from "./pubsub-metric
 import { registerRaftMetrics, type RaftMetricsSource } from "./raft-metrics.ts";
 import { registerSearchMetrics, type SearchMetricsSource } from "./search-metrics.ts";
 import { registerServerMetrics, type ServerMetricsSource } from "./server-metrics.ts";
+import { registerShardMetrics, type ShardMetricsSource } from "./shard-metrics.ts";
 
 export interface MetricsSources {
   readonly replica: RaftMetricsSource;
@@ -54,6 +55,8 @@ export interface MetricsSources {
   readonly gossip?: GossipMetricsSource;
   /** Absent where nobody is pinged. */
   readonly probes?: ProbeMetricsSource;
+  /** Absent for a server that cannot be part of a sharded cluster. */
+  readonly shards?: ShardMetricsSource;
 }
 
 /** A registry with everything a node measures. Values are read when it is scraped. */
@@ -80,5 +83,6 @@ export function createMetricsRegistry(sources: MetricsSources): Registry {
   if (sources.peers !== undefined) registerPeerMetrics(registry, sources.peers);
   if (sources.gossip !== undefined) registerGossipMetrics(registry, sources.gossip);
   if (sources.probes !== undefined) registerProbeMetrics(registry, sources.probes);
+  if (sources.shards !== undefined) registerShardMetrics(registry, sources.shards);
   return registry;
 }

@@ -89,7 +89,11 @@ export function withGroup(map: SlotMap, group: GroupReport, isInvited: boolean):
 
 export function haveSameMembers(shard: Shard, { members }: GroupReport): boolean {
   const textOf = (all: readonly ShardMember[]): string =>
-    all.map((one) => [one.id, one.name, one.peerAddress, one.clientAddress].join(" ")).join();
+    all
+      .map((one) =>
+        [one.id, one.name, one.peerAddress, one.clientAddress, one.tlsAddress].join(" "),
+      )
+      .join();
   return textOf(shard.members) === textOf(members);
 }
 

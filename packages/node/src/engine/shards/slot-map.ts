@@ -14,6 +14,8 @@ export interface ShardMember {
   readonly name: string;
   readonly peerAddress: string;
   readonly clientAddress: string;
+  /** Absent if the node has no TLS port, or if `clientAddress` is that port. */
+  readonly tlsAddress?: string;
 }
 
 export interface Shard {

@@ -38,10 +38,12 @@ function start(names: readonly string[]) {
       liveness: LIVENESS_OFF,
     } as unknown as HintPorts["replica"];
     const shards = network.node(name);
+    const leaders: string[] = [];
     const hints = new LeaderHints({
       shards,
       replica,
       hasPlaintextPort: true,
+      onNewLeader: (_shardId, leader) => void leaders.push(leader),
       nowMs: () => Date.now(),
       after: (delayMs, run) => {
         const timer = setTimeout(run, delayMs);
@@ -49,7 +51,7 @@ function start(names: readonly string[]) {
       },
       random: () => (seed = (seed * 48_271) % 0x7fff_ffff) / 0x7fff_ffff,
     });
-    return { name, shards, hints };
+    return { name, shards, hints, leaders };
   });
   const node = (name: string) => nodes.find((each) => each.name === name)!;
   const round = (milliseconds = 5): void => {
@@ -83,13 +85,14 @@ describe("leader hints", () => {
   });
 
   it("reach all nodes at once from a new leader, and a deposed one cannot undo that", () => {
-    const { round, elect, masterOf } = start(SIX);
+    const { node, round, elect, masterOf } = start(SIX);
     round();
     elect("b3", 2, ["b2", "b3"]);
     for (let step = 0; step < 20; step++) {
       round(step === 0 ? 5 : EXCHANGE_INTERVAL_MS);
       expect(["a1", "a2", "a3"].map((name) => masterOf(1, name))).toEqual(["b3", "b3", "b3"]);
     }
+    expect(node("a2").leaders).toEqual(["b1", "b3"]);
   });
 
   it("reach a node by gossip that has missed the announcement", () => {

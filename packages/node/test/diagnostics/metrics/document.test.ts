@@ -17,6 +17,7 @@ const STANDARD = /^ferrite_(process|nodejs)_/;
 /** A metric belongs to the first section whose pattern matches its name after `ferrite_`. */
 const SECTIONS: readonly (readonly [title: string, pattern: RegExp])[] = [
   ["Raft and membership", /^(raft|state|clock)_/],
+  ["Shards", /^shard_/],
   ["Disk", /^(disk|damage)_/],
   ["Backups", /^backup_/],
   ["Peer connections", /^peer_/],
@@ -81,6 +82,7 @@ function metricsMarkdown(): string {
     peers: unread,
     gossip: unread,
     probes: unread,
+    shards: unread,
   };
   const sources: Required<MetricsSources> = { ...new FakeNode().sources(), ...optional };
   const own = described(createMetricsRegistry(sources)).filter(({ name }) => !STANDARD.test(name));

@@ -21,6 +21,7 @@ import type { GossipMetricsSource } from "../../../diagnostics/metrics/gossip-me
 import type { PeerMetricsSource } from "../../../diagnostics/metrics/peer-metrics.ts";
 import type { ProbeMetricsSource } from "../../../diagnostics/metrics/probe-metrics.ts";
 import type { Readiness } from "../../../cluster/replica/readiness.ts";
+import type { ShardMetricsSource } from "../../../diagnostics/metrics/shard-metrics.ts";
 import type { RespServer } from "../../../server/redis/server.ts";
 import { httpPlaces } from "./client-places.ts";
 import { httpTls } from "./client-tls.ts";
@@ -92,6 +93,7 @@ export async function startHttp(parts: {
   readonly gossip: GossipMetricsSource | null;
   readonly probes: ProbeMetricsSource | null;
   readonly server: RespServer;
+  readonly shards: ShardMetricsSource;
   readonly access: NodeAccess;
   readonly audit: AuditService;
   readonly certificates: NodeCertificates;
@@ -184,6 +186,7 @@ export async function startHttp(parts: {
       backups: running.replica.snapshots.backups,
       answers: parts.answers,
       answerCounts,
+      shards: parts.shards,
       ...(server.elements === null ? {} : { elements: server.elements }),
       ...(server.documents === null ? {} : { search: server.documents }),
       ...(parts.atRest === null ? {} : { atRest: parts.atRest }),

@@ -4,20 +4,22 @@ import type { Replica } from "../../../cluster/replica/replica.ts";
 import { ShardService } from "../../../cluster/shards/shard-service.ts";
 import type { Settings } from "../../../config/settings.ts";
 import { PEER_FRAME_OVERHEAD_BYTES } from "../../../config/table/cluster-settings.ts";
+import type { ReplicaView } from "../../../engine/commands/views/replica-view.ts";
 import type { ClusterLinks } from "../boot/join-cluster.ts";
 
 export interface ShardedNode {
   readonly settings: Settings;
   readonly links: ClusterLinks;
   readonly running: { readonly replica: Replica };
+  readonly view: ReplicaView;
   readonly logger: Logger;
 }
 
 export function createShards(
-  { settings, links, running, logger }: ShardedNode,
+  { settings, links, running, view, logger }: ShardedNode,
   memoryRefusal: () => string | null,
 ): ShardService {
-  const { shardId, firstShard, shards, peerFrameBytesMax } = settings.current();
+  const { shardId, firstShard, shards, peerFrameBytesMax, port } = settings.current();
   const recordBytesMax = peerFrameBytesMax - PEER_FRAME_OVERHEAD_BYTES;
   return new ShardService(
     running.replica,
@@ -25,6 +27,9 @@ export function createShards(
     {
       links: links.address === null ? null : links.shards,
       logger,
+      view,
+      hasPlaintextPort: port !== null,
+      random: Math.random,
       after: (delayMs, run) => {
         const timer = setTimeout(run, delayMs).unref();
         return () => clearTimeout(timer);

@@ -67,7 +67,7 @@ export interface ShardNode {
   readonly id: string;
   readonly name: string;
   readonly clientAddress: string;
-  /** Null if it has no TLS port, if `clientAddress` is that port, or if it is not known yet. */
+  /** Null if it has no TLS port, or if `clientAddress` is that port. */
   readonly tlsAddress: string | null;
   readonly httpAddress: string | null;
   readonly isUp: boolean;

@@ -5,15 +5,16 @@ import {
   type RequestSlot,
 } from "../../../engine/commands/cluster/request-slot.ts";
 import type { RunnableCommand } from "../../../engine/commands/command.ts";
+import { addressFor } from "../../../engine/commands/views/shards-view.ts";
 import type { Argv } from "../../../engine/resp/argv.ts";
 import { isPaused, SlotState } from "../../../engine/shards/shard-state.ts";
-import { shardOf } from "../../../engine/shards/slot-map.ts";
 import type { ClientStream } from "../client/client-stream.ts";
 
 export function redirectText(client: ClientStream, slot: number): string {
-  const { slots } = client.host.view.shards;
-  const address = shardOf(slots.record!.map, slots.ownerOf(slot))?.members.at(0)?.clientAddress;
-  return address === undefined ? "CLUSTERDOWN Hash slot not served" : `MOVED ${slot} ${address}`;
+  const { shards } = client.host.view;
+  const node = shards.statusOf(shards.slots.ownerOf(slot)).nodes.at(0);
+  if (node === undefined) return "CLUSTERDOWN Hash slot not served";
+  return `MOVED ${slot} ${addressFor(node, client.tls !== null)}`;
 }
 
 /** Holds back one connection's next request until its slot can be served here or has another owner. */
