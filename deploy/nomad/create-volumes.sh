@@ -9,6 +9,7 @@ Usage: create-volumes.sh MACHINE...
 The first MACHINE (a Nomad client ID or ID prefix, see `nomad node status`) gets the volume ferrite-data[0], the
 second one ferrite-data[1], and so on. To grow the cluster, list the existing machines in their original order, then the new ones.
 
+SHARD              the shard's ID. Shard 1 gets ferrite-data-s1[0] and so on. Default: 0
 VOLUME             name of the volumes. Default: ferrite-data
 OWNER              uid and gid of the tasks' user. Default: 65534 (nobody), which the exec driver uses
 NOMAD_ADDR, ...    as for the program `nomad`
@@ -25,6 +26,9 @@ esac
 command -v nomad >/dev/null || { echo "create-volumes.sh: the program nomad is not on the PATH" >&2; exit 1; }
 
 volume=${VOLUME:-ferrite-data}
+shard=${SHARD:-0}
+[[ $shard =~ ^(0|[1-9][0-9]{0,2})$ ]] || { echo "create-volumes.sh: SHARD must be a shard's ID, such as 1" >&2; exit 1; }
+[ "$shard" = 0 ] || volume="$volume-s$shard"
 owner=${OWNER:-65534}
 there=$(nomad volume status -type=host -verbose)
 

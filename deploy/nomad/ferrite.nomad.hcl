@@ -1,8 +1,19 @@
 # Three Ferrite nodes with certificates and keys from Vault. For requirements and usage, see docs/operating/nomad.md.
 # The Nomad clients need client.hcl. Without it, an outage of Vault or of the Nomad servers stops every node.
 
+variable "shards" {
+  description = "Number of shards, each a task group. Above 1, clients need cluster mode. Run `ferrite shard remove` before you lower it."
+  type        = number
+  default     = 1
+
+  validation {
+    condition     = var.shards >= 1 && var.shards <= 256 && floor(var.shards) == var.shards
+    error_message = "The number of shards must be a whole number from 1 to 256."
+  }
+}
+
 variable "count" {
-  description = "Number of nodes. Raise it to grow the cluster; docs/operating/nomad.md describes how to shrink it."
+  description = "Number of nodes in each shard. Raise it to grow the cluster; docs/operating/nomad.md describes how to shrink it."
   type        = number
   default     = 3
 }
@@ -19,13 +30,13 @@ variable "datacenters" {
 }
 
 variable "port" {
-  description = "TLS port for Redis clients on every machine. 0 lets Nomad pick a free port and publish it in the service `ferrite`."
+  description = "TLS port for Redis clients on every machine, plus the shard's ID. 0 lets Nomad pick a free port and publish it in the service `ferrite`."
   type        = number
   default     = 6380
 }
 
 variable "sentinel_port" {
-  description = "TLS port for Sentinel clients on every machine, usually 26380. 0 disables it."
+  description = "TLS port for Sentinel clients on every machine, usually 26380. 0 disables it, and so does sharding."
   type        = number
   default     = 0
 }
@@ -49,7 +60,7 @@ variable "command" {
 }
 
 variable "volume" {
-  description = "Base name of the data volumes. Node 0 uses this name followed by [0], and so on."
+  description = "Base name of the data volumes. Node 0 uses this name followed by [0], and node 0 of shard 1 this name followed by -s1[0]."
   type        = string
   default     = "ferrite-data"
 }
@@ -84,6 +95,11 @@ variable "maxmemory" {
   default     = ""
 }
 
+locals {
+  # The first shard has the names of an unsharded cluster, so raising `shards` keeps its allocations and volumes.
+  suffixes = [for id in range(var.shards) : id == 0 ? "" : "-s${id}"]
+}
+
 job "ferrite" {
   datacenters = var.datacenters
 
@@ -96,7 +112,8 @@ job "ferrite" {
     # Longer than healthy_deadline.
     progress_deadline = "20m"
     # A failed update is rolled back the same way. The previous version can still read the data: docs/operating/upgrading.md.
-    auto_revert = true
+    # With shards it is not, because the previous job may lack a shard that already owns slots.
+    auto_revert = var.shards == 1
   }
 
   # Drain machines one node at a time too.
@@ -107,219 +124,242 @@ job "ferrite" {
     healthy_deadline = "10m"
   }
 
-  group "ferrite" {
-    count = var.count
+  dynamic "group" {
+    for_each = local.suffixes
+    iterator = shard
+    labels   = ["ferrite${shard.value}"]
 
-    constraint {
-      distinct_hosts = var.one_node_per_machine
-    }
+    content {
+      count = var.count
 
-    # A stopping node is deregistered first. Clients have this long to move to another node.
-    shutdown_delay = "5s"
-
-    # Keep restarting a failed node, with increasing delays, because its data is on its volume.
-    restart {
-      attempts = 3
-      interval = "5m"
-      delay    = "5s"
-      mode     = "fail"
-    }
-    reschedule {
-      delay          = "10s"
-      delay_function = "exponential"
-      max_delay      = "5m"
-      unlimited      = true
-    }
-
-    volume "data" {
-      type      = "host"
-      source    = var.volume
-      per_alloc = true
-      # Nomad plans the replacement while the old allocation still runs, and would deny it a single-writer volume. The replacement
-      # starts only after the old one has exited, and a node also locks its data directory.
-      access_mode     = "single-node-multi-writer"
-      attachment_mode = "file-system"
-    }
-
-    network {
-      port "redis" {
-        static = var.port
+      constraint {
+        distinct_hosts = var.one_node_per_machine
       }
-      port "peer" {}
-      port "gossip" {}
-      port "http" {}
 
-      dynamic "port" {
-        for_each = var.sentinel_port == 0 ? [] : [var.sentinel_port]
-        labels   = ["sentinel"]
-        content {
-          static = port.value
+      # A stopping node is deregistered first. Clients have this long to move to another node.
+      shutdown_delay = "5s"
+
+      # Keep restarting a failed node, with increasing delays, because its data is on its volume.
+      restart {
+        attempts = 3
+        interval = "5m"
+        delay    = "5s"
+        mode     = "fail"
+      }
+      reschedule {
+        delay          = "10s"
+        delay_function = "exponential"
+        max_delay      = "5m"
+        unlimited      = true
+      }
+
+      volume "data" {
+        type      = "host"
+        source    = "${var.volume}${shard.value}"
+        per_alloc = true
+        # Nomad plans the replacement while the old allocation still runs, and would deny it a single-writer volume. The replacement
+        # starts only after the old one has exited, and a node also locks its data directory.
+        access_mode     = "single-node-multi-writer"
+        attachment_mode = "file-system"
+      }
+
+      network {
+        port "redis" {
+          static = var.port == 0 ? 0 : var.port + shard.key
+        }
+        # Shards remember each other's peer addresses, so these must survive a restart of a whole shard.
+        port "peer" {
+          static = var.shards == 1 || var.port == 0 ? 0 : var.port + 10000 + shard.key
+        }
+        port "gossip" {}
+        port "http" {}
+
+        dynamic "port" {
+          for_each = var.sentinel_port == 0 || var.shards > 1 ? [] : [var.sentinel_port]
+          labels   = ["sentinel"]
+          content {
+            static = port.value
+          }
         }
       }
-    }
 
-    service {
-      name     = "ferrite"
-      provider = "nomad"
-      port     = "redis"
-      tags     = ["${NOMAD_ALLOC_INDEX}"]
+      service {
+        name     = "ferrite${shard.value}"
+        provider = "nomad"
+        port     = "redis"
+        tags     = ["${NOMAD_ALLOC_INDEX}"]
 
-      check {
-        name     = "serves clients"
-        type     = "http"
+        check {
+          name     = "serves clients"
+          type     = "http"
+          port     = "http"
+          path     = "/readyz"
+          interval = "5s"
+          timeout  = "10s"
+        }
+      }
+
+      # Peer discovery, which includes nodes that are not ready yet.
+      service {
+        name     = "ferrite${shard.value}-peer"
+        provider = "nomad"
+        port     = "peer"
+        tags     = var.shards == 1 ? null : ["${NOMAD_ALLOC_INDEX}"]
+      }
+
+      service {
+        name     = "ferrite${shard.value}-http"
+        provider = "nomad"
         port     = "http"
-        path     = "/readyz"
-        interval = "5s"
-        timeout  = "10s"
-      }
-    }
 
-    # Peer discovery, which includes nodes that are not ready yet.
-    service {
-      name     = "ferrite-peer"
-      provider = "nomad"
-      port     = "peer"
-    }
+        check {
+          name     = "is alive"
+          type     = "http"
+          path     = "/livez"
+          interval = "10s"
+          timeout  = "20s"
 
-    service {
-      name     = "ferrite-http"
-      provider = "nomad"
-      port     = "http"
-
-      check {
-        name     = "is alive"
-        type     = "http"
-        path     = "/livez"
-        interval = "10s"
-        timeout  = "20s"
-
-        check_restart {
-          limit = 3
-          grace = "5m"
+          check_restart {
+            limit = 3
+            grace = "5m"
+          }
         }
       }
-    }
 
-    task "ferrite" {
-      driver = "exec"
-      user   = "nobody"
+      task "ferrite" {
+        driver = "exec"
+        user   = "nobody"
 
-      config {
-        command = var.command
-        args    = ["start", "${NOMAD_TASK_DIR}/ferrite.conf"]
-        # The node needs no capabilities.
-        cap_drop = ["all"]
-      }
+        config {
+          command = var.command
+          args    = ["start", "${NOMAD_TASK_DIR}/ferrite.conf"]
+          # The node needs no capabilities.
+          cap_drop = ["all"]
+        }
 
-      resources {
-        cpu    = 500
-        memory = var.memory
-      }
+        resources {
+          cpu    = 500
+          memory = var.memory
+        }
 
-      # A shutdown takes at most 25 s, and usually half a second.
-      kill_timeout = "30s"
+        # A shutdown takes at most 25 s, and usually half a second.
+        kill_timeout = "30s"
 
-      volume_mount {
-        volume      = "data"
-        destination = "/data"
-      }
+        volume_mount {
+          volume      = "data"
+          destination = "/data"
+        }
 
-      # Nomad writes and renews the Vault token in secrets/vault_token; the node reads it at every use.
-      vault {
-        role        = "ferrite-node"
-        env         = false
-        change_mode = "noop"
-      }
+        # Nomad writes and renews the Vault token in secrets/vault_token; the node reads it at every use.
+        vault {
+          role        = "ferrite-node"
+          env         = false
+          change_mode = "noop"
+        }
 
-      # The certificate and key come from one Vault response and share one file. The node reloads it automatically.
-      template {
-        destination = "${NOMAD_SECRETS_DIR}/node.pem"
-        perms       = "0400"
-        # The user nobody, which the task runs as.
-        uid         = 65534
-        change_mode = "noop"
-        data        = <<-EOF
-          {{ with pkiCert "ferrite-pki/issue/node" (env "NOMAD_ALLOC_INDEX" | printf "common_name=ferrite-%s") (env "NOMAD_IP_redis" | printf "ip_sans=%s") "ttl=${var.certificate_ttl}" }}
-          {{ .Cert }}
-          {{ .CA }}
-          {{ .Key }}
-          {{ end }}
-        EOF
-      }
+        # The certificate and key come from one Vault response and share one file. The node reloads it automatically.
+        template {
+          destination = "${NOMAD_SECRETS_DIR}/node.pem"
+          perms       = "0400"
+          # The user nobody, which the task runs as.
+          uid         = 65534
+          change_mode = "noop"
+          data        = <<-EOF
+            {{ with pkiCert "ferrite-pki/issue/node" (env "NOMAD_ALLOC_INDEX" | printf "common_name=ferrite${shard.value}-%s") (env "NOMAD_IP_redis" | printf "ip_sans=%s") "ttl=${var.certificate_ttl}" }}
+            {{ .Cert }}
+            {{ .CA }}
+            {{ .Key }}
+            {{ end }}
+          EOF
+        }
 
-      # The CAs for verifying nodes and clients. If the chain contains a second CA, both are trusted.
-      template {
-        destination = "${NOMAD_SECRETS_DIR}/ca.pem"
-        change_mode = "noop"
-        data        = <<-EOF
-          {{ with secret "ferrite-pki/cert/ca_chain" }}{{ .Data.ca_chain }}{{ end }}
-        EOF
-      }
+        # The CAs for verifying nodes and clients. If the chain contains a second CA, both are trusted.
+        template {
+          destination = "${NOMAD_SECRETS_DIR}/ca.pem"
+          change_mode = "noop"
+          data        = <<-EOF
+            {{ with secret "ferrite-pki/cert/ca_chain" }}{{ .Data.ca_chain }}{{ end }}
+          EOF
+        }
 
-      # The revocation list of each CA.
-      template {
-        destination = "${NOMAD_SECRETS_DIR}/crl.pem"
-        change_mode = "noop"
-        data        = <<-EOF
-          {{ range secrets "ferrite-pki/issuers" }}
-          {{ with secret (printf "ferrite-pki/issuer/%s/crl" .) }}{{ .Data.crl }}{{ end }}
-          {{ end }}
-        EOF
-      }
+        # The revocation list of each CA.
+        template {
+          destination = "${NOMAD_SECRETS_DIR}/crl.pem"
+          change_mode = "noop"
+          data        = <<-EOF
+            {{ range secrets "ferrite-pki/issuers" }}
+            {{ with secret (printf "ferrite-pki/issuer/%s/crl" .) }}{{ .Data.crl }}{{ end }}
+            {{ end }}
+          EOF
+        }
 
-      template {
-        destination = "${NOMAD_TASK_DIR}/seeds"
-        change_mode = "noop"
-        data        = <<-EOF
-          {{ range nomadService "ferrite-peer" }}
-          {{ .Address }}:{{ .Port }}
-          {{ end }}
-        EOF
-      }
+        template {
+          destination = "${NOMAD_TASK_DIR}/seeds"
+          change_mode = "noop"
+          data        = <<-EOF
+            {{ range nomadService "ferrite${shard.value}-peer" }}
+            {{ .Address }}:{{ .Port }}
+            {{ end }}
+          EOF
+        }
 
-      # Keep the default change_mode here. If every template were "noop", a Nomad client that runs out of retries would leave
-      # the node running but stop renewing its certificate and revocation lists.
-      template {
-        destination = "${NOMAD_TASK_DIR}/ferrite.conf"
-        data        = <<-EOF
-          node-name ferrite-{{ env "NOMAD_ALLOC_INDEX" }}
-          dir /data
-          maxmemory ${var.maxmemory == "" ? format("%dmb", floor(var.memory / 2)) : var.maxmemory}
+        # Where a further shard asks to join. It is not in ferrite.conf, because a change there restarts the node.
+        dynamic "template" {
+          for_each = shard.key == 0 ? [] : [shard.key]
+          content {
+            destination = "${NOMAD_TASK_DIR}/first-shard.env"
+            env         = true
+            change_mode = "noop"
+            data        = <<-EOF
+              FERRITE_FIRST_SHARD={{ range $node := nomadService "ferrite-peer" }}{{ range .Tags }}ferrite-{{ . }}={{ $node.Address }}:{{ $node.Port }},{{ end }}{{ end }}
+            EOF
+          }
+        }
 
-          # Clients connect only over TLS and authenticate with certificates.
-          port 0
-          tls-port {{ env "NOMAD_PORT_redis" }}
-          tls-bind {{ env "NOMAD_IP_redis" }}
-          client-announce {{ env "NOMAD_ADDR_redis" }}
-          tls-cert-file {{ env "NOMAD_SECRETS_DIR" }}/node.pem
-          tls-key-file {{ env "NOMAD_SECRETS_DIR" }}/node.pem
-          tls-ca-cert-file {{ env "NOMAD_SECRETS_DIR" }}/ca.pem
-          tls-crl-file {{ env "NOMAD_SECRETS_DIR" }}/crl.pem
-          tls-auth-clients-user CN
-          ${var.sentinel_port == 0 ? "" : "sentinel-tls-port ${var.sentinel_port}"}
-          ${var.sentinel_port == 0 ? "" : "sentinel-master-name ${var.sentinel_master_name}"}
-          # The initial users of a new cluster. `admin` has no password and can log in only with a certificate.
-          user default off
-          user admin on ~* &* +@all
+        # Keep the default change_mode here. If every template were "noop", a Nomad client that runs out of retries would leave
+        # the node running but stop renewing its certificate and revocation lists.
+        template {
+          destination = "${NOMAD_TASK_DIR}/ferrite.conf"
+          data        = <<-EOF
+            node-name ferrite${shard.value}-{{ env "NOMAD_ALLOC_INDEX" }}
+            dir /data
+            maxmemory ${var.maxmemory == "" ? format("%dmb", floor(var.memory / 2)) : var.maxmemory}
 
-          # Peer connections.
-          peer-bind {{ env "NOMAD_IP_peer" }}
-          peer-port {{ env "NOMAD_PORT_peer" }}
-          gossip-port {{ env "NOMAD_PORT_gossip" }}
-          seeds-file {{ env "NOMAD_TASK_DIR" }}/seeds
-          expected-members ${var.founders}
-          member-join auto
-          cluster-token {{ env "NOMAD_NAMESPACE" }}/{{ env "NOMAD_JOB_NAME" }}
+            # Clients connect only over TLS and authenticate with certificates.
+            port 0
+            tls-port {{ env "NOMAD_PORT_redis" }}
+            tls-bind {{ env "NOMAD_IP_redis" }}
+            client-announce {{ env "NOMAD_ADDR_redis" }}
+            tls-cert-file {{ env "NOMAD_SECRETS_DIR" }}/node.pem
+            tls-key-file {{ env "NOMAD_SECRETS_DIR" }}/node.pem
+            tls-ca-cert-file {{ env "NOMAD_SECRETS_DIR" }}/ca.pem
+            tls-crl-file {{ env "NOMAD_SECRETS_DIR" }}/crl.pem
+            tls-auth-clients-user CN
+            ${var.sentinel_port == 0 || var.shards > 1 ? "" : "sentinel-tls-port ${var.sentinel_port}"}
+            ${var.sentinel_port == 0 || var.shards > 1 ? "" : "sentinel-master-name ${var.sentinel_master_name}"}
+            # The initial users of a new cluster. `admin` has no password and can log in only with a certificate.
+            user default off
+            user admin on ~* &* +@all
 
-          http-bind {{ env "NOMAD_IP_http" }}
-          http-port {{ env "NOMAD_PORT_http" }}
+            # Peer connections.
+            peer-bind {{ env "NOMAD_IP_peer" }}
+            peer-port {{ env "NOMAD_PORT_peer" }}
+            gossip-port {{ env "NOMAD_PORT_gossip" }}
+            seeds-file {{ env "NOMAD_TASK_DIR" }}/seeds
+            expected-members ${var.founders}
+            member-join auto${shard.key > 0 ? "\nshard-id ${shard.key}" : var.shards > 1 ? "\nshards ${var.shards}" : ""}
+            cluster-token {{ env "NOMAD_NAMESPACE" }}/{{ env "NOMAD_JOB_NAME" }}
 
-          at-rest-encryption yes
-          at-rest-vault-address ${var.vault_address}
-          at-rest-vault-transit-key ferrite
-          at-rest-vault-token-file {{ env "NOMAD_SECRETS_DIR" }}/vault_token
-          at-rest-vault-ca-cert-file "${var.vault_ca_file}"
-        EOF
+            http-bind {{ env "NOMAD_IP_http" }}
+            http-port {{ env "NOMAD_PORT_http" }}
+
+            at-rest-encryption yes
+            at-rest-vault-address ${var.vault_address}
+            at-rest-vault-transit-key ferrite
+            at-rest-vault-token-file {{ env "NOMAD_SECRETS_DIR" }}/vault_token
+            at-rest-vault-ca-cert-file "${var.vault_ca_file}"
+          EOF
+        }
       }
     }
   }

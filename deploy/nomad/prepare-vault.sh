@@ -34,7 +34,7 @@ namespace=${NOMAD_NAMESPACE:-default}
 max_ttl=${MAX_TTL:-720h}
 
 for name in "$@"; do
-  if [[ ! $name =~ ^[A-Za-z0-9][A-Za-z0-9._-]*$ || $name =~ ^ferrite-[0-9]+$ ]]; then
+  if [[ ! $name =~ ^[A-Za-z0-9][A-Za-z0-9._-]*$ || $name =~ ^ferrite-(s[0-9]+-)?[0-9]+$ ]]; then
     echo "prepare-vault.sh: \"$name\" can not be the name of a client: letters, digits, . _ and -, and no name of a node" >&2
     exit 1
   fi

@@ -25,8 +25,17 @@ interface Task {
   readonly Templates: readonly Template[];
 }
 
-/** The job as Nomad would be given it. Nothing is asked of an agent. */
+interface Group {
+  readonly Name: string;
+  readonly Tasks: [Task];
+}
+
 async function taskOf(...variables: readonly string[]): Promise<Task> {
+  return (await groupsOf(...variables))[0].Tasks[0];
+}
+
+/** The job as Nomad would be given it. Nothing is asked of an agent. */
+async function groupsOf(...variables: readonly string[]): Promise<readonly Group[]> {
   const words = variables.flatMap((each) => ["-var", each]);
   const { exitCode, output, errorOutput } = await runProgram(nomad!, [
     "job",
@@ -36,8 +45,8 @@ async function taskOf(...variables: readonly string[]): Promise<Task> {
     JOB,
   ]);
   if (exitCode !== 0) throw new Error(errorOutput);
-  const { Job } = JSON.parse(output) as { Job: { TaskGroups: [{ Tasks: [Task] }] } };
-  return Job.TaskGroups[0].Tasks[0];
+  const { Job } = JSON.parse(output) as { Job: { TaskGroups: readonly Group[] } };
+  return Job.TaskGroups;
 }
 
 /** A template with what Nomad tells a task in the places where it asks for it. */
@@ -88,6 +97,43 @@ describe.skipIf(nomad === null)("The job for Nomad", () => {
     expect(warnings).toEqual([]);
   });
 
+  it("gives each shard its own group, volumes, ports, names and peers", async () => {
+    const groups = await groupsOf("shards=2");
+    const ports = (redis: number, peer: number): unknown => [
+      { ReservedPorts: [{ Value: redis }, { Value: peer }] },
+    ];
+    expect(groups).toMatchObject([
+      {
+        Name: "ferrite",
+        Volumes: { data: { Source: "ferrite-data" } },
+        Networks: ports(6380, 16_380),
+      },
+      {
+        Name: "ferrite-s1",
+        Volumes: { data: { Source: "ferrite-data-s1" } },
+        Networks: ports(6381, 16_381),
+      },
+    ]);
+    const template = (id: number, file: string): Template | undefined =>
+      groups[id].Tasks[0].Templates.find(({ DestPath }) => DestPath.endsWith(file));
+    const configOf = (id: number, environment: Record<string, string>): unknown => {
+      const content = filledIn(template(id, "/ferrite.conf")!.EmbeddedTmpl, TOLD);
+      const host = { hostname: "n", workingDirectory: "/", isTerminal: false };
+      return parseConfig({ file: { path: "ferrite.conf", content }, environment }, host).config;
+    };
+    expect(configOf(0, {})).toMatchObject({ nodeName: "ferrite-1", shardId: 0, shards: 2 });
+    expect(configOf(1, { FERRITE_FIRST_SHARD: "ferrite-0=10.0.0.1:16380," })).toMatchObject({
+      nodeName: "ferrite-s1-1",
+      shardId: 1,
+      firstShard: [{ name: "ferrite-0" }],
+    });
+    expect(template(1, "/node.pem")?.EmbeddedTmpl).toContain("common_name=ferrite-s1-%s");
+    expect(template(1, "/seeds")?.EmbeddedTmpl).toContain('"ferrite-s1-peer"');
+    // A restart in the first shard must not restart all nodes of the others at once.
+    expect(template(1, "/first-shard.env")).toMatchObject({ Envvars: true, ChangeMode: "noop" });
+    await expect(groupsOf("shards=0")).rejects.toThrow("from 1 to 256");
+  });
+
   it("restarts no node for a certificate, and has certificate and key from one answer", async () => {
     const { Templates } = await taskOf();
     const secrets = Templates.filter(({ DestPath }) => DestPath.includes("SECRETS"));
@@ -132,11 +178,11 @@ describe("The scripts for Vault and volumes", () => {
     expect(await runProgram(script, [])).toMatchObject({ exitCode: 1, output: asked.output });
   });
 
-  it("refuse a client with the name of a node", async () => {
+  it.each(["ferrite-1", "ferrite-s1-0"])("refuse a client named like the node %s", async (name) => {
     const environment = { VAULT_ADDR: "https://vault.example.org:8200" };
-    const { exitCode, errorOutput } = await runProgram(SCRIPTS[0], ["ferrite-1"], { environment });
+    const { exitCode, errorOutput } = await runProgram(SCRIPTS[0], [name], { environment });
     expect(exitCode).toBe(1);
-    expect(errorOutput).toContain('"ferrite-1" can not be the name of a client');
+    expect(errorOutput).toContain(`"${name}" can not be the name of a client`);
   });
 });
 

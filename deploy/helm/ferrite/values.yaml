@@ -7,7 +7,9 @@ image:
   pullPolicy: IfNotPresent
 imagePullSecrets: []
 
-# Number of nodes. Use an odd number: 3 tolerate one failure, 5 tolerate two.
+# Number of shards, each with its own StatefulSet. Above 1, clients need cluster mode, and sharding cannot be turned off again.
+shards: 1
+# Number of nodes in each shard. Use an odd number: 3 tolerate one failure, 5 tolerate two.
 replicas: 3
 # Number of nodes that form a new cluster. Do not change it when `replicas` changes.
 foundingMembers: 3

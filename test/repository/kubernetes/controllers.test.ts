@@ -169,6 +169,34 @@ describe.skipIf(canNotRun)("Kubernetes controllers", () => {
     await guarded.expectTags();
   });
 
+  test("raising `shards` keeps the first StatefulSet, and lowering it is refused while a shard is installed", async () => {
+    const release = new Release("sharded");
+    await release.install(ROOT, "updateStrategy=OnDelete");
+    const sets = "/apis/apps/v1/namespaces/sharded/statefulsets";
+    const { metadata } = await server.call<{ metadata: { uid: string } }>("GET", `${sets}/ferrite`);
+    await release.upgrade("shards=3");
+    await release.expectTags(...Array.from({ length: 9 }, () => "old"));
+    expect(await server.call("GET", `${sets}/ferrite`)).toMatchObject({
+      metadata: { uid: metadata.uid },
+    });
+    await server.call("DELETE", `${sets}/ferrite-s1`);
+    await expect(release.upgrade("shards=1")).rejects.toThrow("ferrite shard remove 2");
+    await server.call("DELETE", `${sets}/ferrite-s2`);
+    await release.upgrade("shards=2");
+
+    // No kubelet runs the jobs, so Helm stops at the first of them.
+    const flags = ["-n", "sharded", "--reuse-values", "--set", "replicas=1", "--timeout", "1s"];
+    await server.call("PATCH", `${sets}/ferrite`, { spec: { replicas: 1 } });
+    await expect(server.helm("upgrade", "ferrite", join(ROOT, CHART), ...flags)).rejects.toThrow(
+      "pre-upgrade",
+    );
+    const job = await server.call(
+      "GET",
+      "/apis/batch/v1/namespaces/sharded/jobs/ferrite-s1-shrink",
+    );
+    expect(JSON.stringify(job)).toContain("rediss://default@ferrite-s1:6380");
+  });
+
   const oneMachine = { nodeSelector: { "kubernetes.io/hostname": "large" } };
   test.each([
     ["canary-without-affinity", "preferred", { affinity: {} }, ["large", "large", "large"]],

@@ -1,5 +1,6 @@
 /** Both ways to install Ferrite on Kubernetes give the same, and a real API server takes it. */
 import { readFileSync } from "node:fs";
+import { parseConfig, type NodeConfig } from "@ferrite/node/config";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { ApiServer } from "./api-server.ts";
 import { canNotRun, renderChart, renderFolder, type Manifest } from "./programs.ts";
@@ -82,11 +83,30 @@ function podOf(manifests: readonly Manifest[]): Manifest & { spec: Record<string
 }
 
 interface Container {
-  readonly env: readonly { readonly name: string }[];
+  readonly env: readonly { readonly name: string; readonly value?: string }[];
 }
 
 function containerOf(manifests: readonly Manifest[]): Container {
   return (podOf(manifests).spec["containers"] as [Container])[0];
+}
+
+/** The settings of a StatefulSet's first pod, with the variables filled in as the kubelet would. */
+function configOf(set: Manifest): NodeConfig {
+  const pod = `${set.metadata.name}-0`;
+  const known: Record<string, string> = {
+    POD_IP: "10.0.0.1",
+    POD_NAME: pod,
+    POD_NAMESPACE: NAMESPACE,
+    FERRITE_NODE_NAME: pod,
+  };
+  const variables = containerOf([set]).env.map(({ name, value }): [string, string] => [
+    name,
+    value?.replaceAll(/\$\((\w+)\)/g, (_, used: string) => known[used]) ??
+      known[name] ??
+      "a-value-from-the-secret-of-the-release",
+  ]);
+  const host = { hostname: pod, workingDirectory: "/", isTerminal: false };
+  return parseConfig({ environment: Object.fromEntries(variables) }, host).config;
 }
 
 describe.skipIf(canNotRun)("The manifests for Kubernetes", () => {
@@ -259,11 +279,75 @@ describe.skipIf(canNotRun)("The manifests for Kubernetes", () => {
     ["backup.enabled=true", "exactly one of"],
     ["backup.enabled=true,backup.s3Url=s3://b,backup.user=backup", "needs backup.existingSecret"],
     ["backup.s3Url=/backups", "s3Url"],
+    ["shards=0", "shards"],
+    ["shards=2,sentinel.enabled=true", "cannot be combined with shards"],
+    ["settings.shard-id=1", "use the value shards"],
     ["replica=5", "replica"],
     ["replicas=many", "replicas"],
     ["resources.limits.memory=plenty", "specify it in Gi or Mi"],
   ])("values that make no sense are refused by name: %s", (value, name) => {
     expect(() => renderChart(value)).toThrow(name);
+  });
+
+  describe("with shards", () => {
+    const values = [...STANDARD, "monitoring.enabled=true"];
+
+    test("each shard's objects select only its pods, and shared objects select all", () => {
+      const chart = renderChart(...values, "shards=2");
+      const byName = comparable(chart);
+      for (const name of ["ferrite", "ferrite-s1"]) {
+        const matchLabels = { "app.kubernetes.io/name": name };
+        const set = { selector: { matchLabels }, template: { metadata: { labels: matchLabels } } };
+        expect(byName).toMatchObject({
+          [`StatefulSet ${name}`]: { spec: { ...set, serviceName: `${name}-nodes` } },
+          [`PodDisruptionBudget ${name}`]: { spec: { selector: { matchLabels } } },
+          [`Service ${name}`]: { spec: { selector: matchLabels } },
+          // A further shard is not ready before it has found its peers and the first shard.
+          [`Service ${name}-nodes`]: {
+            spec: { selector: matchLabels, publishNotReadyAddresses: true },
+          },
+          [`ValidatingAdmissionPolicyBinding ${name}-rollout.ferrite`]: {
+            spec: { paramRef: { name } },
+          },
+        });
+      }
+      const all = { matchExpressions: [{ values: ["ferrite", "ferrite-s1"] }] };
+      expect(byName).toMatchObject({
+        "NetworkPolicy ferrite-clients": { spec: { podSelector: all } },
+        "NetworkPolicy ferrite-metrics": { spec: { podSelector: all } },
+        "NetworkPolicy ferrite-peers": {
+          spec: { podSelector: all, ingress: [{ from: [{ podSelector: all }] }] },
+        },
+        "ServiceMonitor ferrite": { spec: { selector: all } },
+        "Certificate ferrite": {
+          spec: {
+            dnsNames: expect.arrayContaining([
+              "ferrite-s1-4",
+              "*.ferrite-s1-nodes.ferrite.svc.cluster.local",
+            ]),
+          },
+        },
+      });
+    });
+
+    test("the nodes understand their environment, and a higher count restarts no further shard", () => {
+      const setsOf = (count: number): Manifest[] =>
+        renderChart(...values, `shards=${count}`).filter(({ kind }) => kind === "StatefulSet");
+      const [first, further] = setsOf(2);
+      expect(configOf(first)).toMatchObject({ shards: 2, shardId: 0, clusterToken: "ferrite" });
+      expect(configOf(further)).toMatchObject({
+        shardId: 1,
+        clusterToken: "ferrite",
+        seeds: [{ host: "ferrite-s1-nodes" }],
+        clientAnnounce: "ferrite-s1-0.ferrite-s1-nodes.ferrite.svc.cluster.local:6379",
+        firstShard: [{ name: "ferrite-0", address: "ferrite-0.ferrite-nodes:16379" }, {}, {}],
+      });
+      expect(setsOf(3)[1]).toEqual(further);
+    });
+
+    test("the values of a release that had no shards give one", () => {
+      expect(renderChart(...BASE, "shards=null")).toEqual(renderChart(...BASE));
+    });
   });
 
   describe("before an API server", () => {
@@ -279,6 +363,7 @@ describe.skipIf(canNotRun)("The manifests for Kubernetes", () => {
       ["the chart with all that it makes itself", () => renderChart("service.type=LoadBalancer")],
       ["the chart with settings that it has too", () => renderChart(...OWN_SETTINGS)],
       ["the chart without resources", () => renderChart("resources=null")],
+      ["the chart with shards", () => renderChart(...STANDARD, "shards=3")],
       ["the folder", () => renderFolder("overlays/complete")],
     ])("are taken: %s", async (_name, render) => {
       const known = render().filter(({ apiVersion }) => !ELSEWHERE.test(apiVersion));

@@ -1,9 +1,10 @@
 {{- /* The environment variables that the chart sets. */ -}}
 {{- define "ferrite.ownEnvironment" -}}
 {{- $name := include "ferrite.name" . }}
+{{- $shard := include "ferrite.shardName" . }}
 - { name: POD_IP, valueFrom: { fieldRef: { fieldPath: status.podIP } } }
 - { name: FERRITE_NODE_NAME, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
-- { name: FERRITE_SEEDS, value: "{{ $name }}-nodes:16379" }
+- { name: FERRITE_SEEDS, value: "{{ $shard }}-nodes:16379" }
 - { name: FERRITE_EXPECTED_MEMBERS, value: {{ .Values.foundingMembers | quote }} }
 - { name: FERRITE_CLUSTER_TOKEN, value: {{ $name }} }
 - name: FERRITE_JOIN_TOKEN
@@ -14,16 +15,29 @@
 - name: FERRITE_PASSWORD
   valueFrom: { secretKeyRef: { name: {{ include "ferrite.authSecret" . }}, key: password } }
 - { name: FERRITE_PEER_BIND, value: $(POD_IP) }
-{{- if (.Values.sentinel).enabled }}
+{{- if .Shard }}
+{{- $first := list }}
+{{- range until (int .Values.foundingMembers) }}
+{{- $first = append $first (printf "%s-%d=%s-%d.%s-nodes:16379" $name . $name . $name) }}
+{{- end }}
+- { name: FERRITE_SHARD_ID, value: {{ quote .Shard }} }
+- { name: FERRITE_FIRST_SHARD, value: {{ join "," $first | quote }} }
+{{- else if include "ferrite.isSharded" . }}
+# Only the first shard has the count, so that raising it restarts no other shard.
+- { name: FERRITE_SHARDS, value: {{ include "ferrite.shards" . | quote }} }
+{{- end }}
+{{- if or (include "ferrite.isSharded" .) (.Values.sentinel).enabled }}
 - { name: POD_NAME, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
 - { name: POD_NAMESPACE, valueFrom: { fieldRef: { fieldPath: metadata.namespace } } }
 # Unlike the pod's IP address, this name survives a restart and is in the certificate.
-- { name: FERRITE_CLIENT_ANNOUNCE, value: "$(POD_NAME).{{ $name }}-nodes.$(POD_NAMESPACE).svc.cluster.local:6379" }
+- { name: FERRITE_CLIENT_ANNOUNCE, value: "$(POD_NAME).{{ $shard }}-nodes.$(POD_NAMESPACE).svc.cluster.local:6379" }
+{{- else }}
+- { name: FERRITE_CLIENT_ANNOUNCE, value: "$(POD_IP):6379" }
+{{- end }}
+{{- if (.Values.sentinel).enabled }}
 - { name: FERRITE_SENTINEL_PORT, value: "26379" }
 - { name: FERRITE_SENTINEL_TLS_PORT, value: "26380" }
 - { name: FERRITE_SENTINEL_MASTER_NAME, value: {{ .Values.sentinel.masterName | default "mymaster" | quote }} }
-{{- else }}
-- { name: FERRITE_CLIENT_ANNOUNCE, value: "$(POD_IP):6379" }
 {{- end }}
 - { name: FERRITE_TLS_CERT_FILE, value: /etc/ferrite/tls/tls.crt }
 - { name: FERRITE_TLS_KEY_FILE, value: /etc/ferrite/tls/tls.key }

@@ -2,9 +2,48 @@
 {{- if contains "ferrite" .Release.Name }}{{ .Release.Name | trunc 40 | trimSuffix "-" }}{{ else }}{{ printf "%s-ferrite" (.Release.Name | trunc 32 | trimSuffix "-") }}{{ end }}
 {{- end }}
 
+{{- /* With --reuse-values from an older release, the value is missing. */ -}}
+{{- define "ferrite.shards" -}}
+{{ .Values.shards | default 1 | int }}
+{{- end }}
+
+{{- /* An empty result means false. */ -}}
+{{- define "ferrite.isSharded" -}}
+{{- if gt (include "ferrite.shards" . | int) 1 }}
+{{- if (.Values.sentinel).enabled }}{{ fail "sentinel.enabled cannot be combined with shards: Sentinel clients do not follow MOVED" }}{{ end }}yes
+{{- end }}
+{{- end }}
+
+{{- /* Templates for one shard get its ID as .Shard. The first shard has the names and labels of an unsharded cluster. */ -}}
+{{- define "ferrite.shardSuffix" -}}
+{{ if .Shard }}-s{{ .Shard }}{{ end }}
+{{- end }}
+
+{{- define "ferrite.shardName" -}}
+{{ include "ferrite.name" . }}{{ include "ferrite.shardSuffix" . }}
+{{- end }}
+
+{{- /* A StatefulSet's selector cannot be narrowed later, so further shards must not match that of the first. */ -}}
 {{- define "ferrite.selector" -}}
-app.kubernetes.io/name: ferrite
+app.kubernetes.io/name: ferrite{{ include "ferrite.shardSuffix" . }}
 app.kubernetes.io/instance: {{ .Release.Name }}
+{{- end }}
+
+{{- /* A label selector for all shards, which ends in its matchLabels. */ -}}
+{{- define "ferrite.allShards" -}}
+{{- if include "ferrite.isSharded" . -}}
+matchExpressions:
+  - key: app.kubernetes.io/name
+    operator: In
+    values:
+      {{- range until (include "ferrite.shards" . | int) }}
+      - ferrite{{ include "ferrite.shardSuffix" (dict "Shard" .) }}
+      {{- end }}
+matchLabels:
+  app.kubernetes.io/instance: {{ .Release.Name }}
+{{- else -}}
+matchLabels: {{- include "ferrite.selector" . | nindent 2 }}
+{{- end }}
 {{- end }}
 
 {{- define "ferrite.labels" -}}

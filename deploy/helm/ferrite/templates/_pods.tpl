@@ -14,7 +14,7 @@ seccompProfile: { type: RuntimeDefault }
 {{- $affinity := .Values.affinity | default dict | deepCopy }}
 {{- $rules := $affinity.podAntiAffinity | default dict }}
 {{- $mode := .Values.podAntiAffinity | default "preferred" }}
-{{- $term := dict "topologyKey" "kubernetes.io/hostname" "labelSelector" (dict "matchLabels" (dict "app.kubernetes.io/name" "ferrite" "app.kubernetes.io/instance" .Release.Name)) }}
+{{- $term := dict "topologyKey" "kubernetes.io/hostname" "labelSelector" (dict "matchLabels" (dict "app.kubernetes.io/name" (print "ferrite" (include "ferrite.shardSuffix" .)) "app.kubernetes.io/instance" .Release.Name)) }}
 {{- if eq $mode "preferred" }}{{ $term = dict "weight" 100 "podAffinityTerm" $term }}{{ end }}
 {{- $key := printf "%sDuringSchedulingIgnoredDuringExecution" $mode }}
 {{- $_ := set $rules $key (append (get $rules $key | default list) $term) }}
@@ -23,12 +23,12 @@ seccompProfile: { type: RuntimeDefault }
 
 {{- /* The guard is cluster-scoped, so its name includes the namespace. */ -}}
 {{- define "ferrite.rolloutGuard" -}}
-{{ include "ferrite.name" . }}-rollout.{{ .Release.Namespace }}
+{{ include "ferrite.shardName" . }}-rollout.{{ .Release.Namespace }}
 {{- end }}
 
 {{- /* A rollout begins by deleting the last pod. Unless the guard is already installed, refuse that while another pod is down. */ -}}
 {{- define "ferrite.checkRollout" -}}
-{{- $name := include "ferrite.name" . }}
+{{- $name := include "ferrite.shardName" . }}
 {{- $running := lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
 {{- $count := min (dig "spec" "replicas" 0 $running) .Values.replicas | int }}
 {{- $isGuarded := false }}
@@ -47,5 +47,21 @@ seccompProfile: { type: RuntimeDefault }
 {{- end }}
 {{- if and $down (not $isGuarded) (not (has (printf "%s-%d" $name (sub $count 1)) $down)) }}
 {{- fail (printf "not ready: %s. A rollout would stop another pod and could lose the quorum. Upgrade with --set updateStrategy=OnDelete and delete the pods that are not ready. When all are ready, upgrade with --set updateStrategy=RollingUpdate." (join ", " $down)) }}
+{{- end }}
+{{- end }}
+
+{{- /* The chart cannot see who owns the slots, so it never deletes the StatefulSet of a shard. */ -}}
+{{- define "ferrite.checkShards" -}}
+{{- $name := include "ferrite.name" . }}
+{{- $first := lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
+{{- $before := dig "metadata" "annotations" "ferrite/shards" "1" $first | int }}
+{{- range untilStep (include "ferrite.shards" . | int) $before 1 }}
+{{- $set := printf "%s-s%d" $name . }}
+{{- if lookup "apps/v1" "StatefulSet" $.Release.Namespace $set }}
+{{- fail (printf "shards is %s, but shard %d is installed and may own slots. Run `ferrite shard remove %d` in a pod, then `kubectl delete statefulset %s`, and upgrade again." (include "ferrite.shards" $) . . $set) }}
+{{- end }}
+{{- end }}
+{{- range list "shards" "shard-id" "first-shard" }}
+{{- if hasKey ($.Values.settings | default dict) . }}{{ fail (printf "settings.%s is set by the chart: use the value shards" .) }}{{ end }}
 {{- end }}
 {{- end }}

@@ -54,4 +54,10 @@ spec:
     - {{ $name }}.{{ $namespace }}.svc
     - {{ $name }}.{{ $namespace }}.svc.cluster.local
     - "*.{{ $name }}-nodes.{{ $namespace }}.svc.cluster.local"
+    {{- range $id := untilStep 1 (include "ferrite.shards" . | int) 1 }}
+    {{- range until (max (int $.Values.tls.nodesMax) (int $.Values.replicas) | int) }}
+    - {{ $name }}-s{{ $id }}-{{ . }}
+    {{- end }}
+    - "*.{{ $name }}-s{{ $id }}-nodes.{{ $namespace }}.svc.cluster.local"
+    {{- end }}
 {{- end }}

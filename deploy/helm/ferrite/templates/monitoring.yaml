@@ -7,8 +7,7 @@ metadata:
   labels: {{- toYaml $labels | nindent 4 }}
 spec:
   selector:
-    matchLabels:
-      {{- include "ferrite.selector" . | nindent 6 }}
+    {{- include "ferrite.allShards" . | nindent 4 }}
       app.kubernetes.io/component: nodes
   endpoints:
     - port: http
@@ -22,6 +21,7 @@ spec:
       {{- end }}
       interval: {{ .Values.monitoring.interval }}
       relabelings:
+        {{- /* Each shard has its own Service, and so its own job. */}}
         # The alerts treat each job as one cluster.
         - sourceLabels: [__meta_kubernetes_namespace, __meta_kubernetes_service_name]
           separator: /

@@ -5,8 +5,7 @@ metadata:
   name: {{ include "ferrite.name" . }}-clients
   labels: {{- include "ferrite.labels" . | nindent 4 }}
 spec:
-  podSelector:
-    matchLabels: {{- include "ferrite.selector" . | nindent 6 }}
+  podSelector: {{- include "ferrite.allShards" . | nindent 4 }}
   policyTypes: [Ingress]
   ingress:
     - from:
@@ -32,13 +31,11 @@ metadata:
   name: {{ include "ferrite.name" . }}-peers
   labels: {{- include "ferrite.labels" . | nindent 4 }}
 spec:
-  podSelector:
-    matchLabels: {{- include "ferrite.selector" . | nindent 6 }}
+  podSelector: {{- include "ferrite.allShards" . | nindent 4 }}
   policyTypes: [Ingress]
   ingress:
     - from:
-        - podSelector:
-            matchLabels: {{- include "ferrite.selector" . | nindent 14 }}
+        - podSelector: {{- include "ferrite.allShards" . | nindent 12 }}
       ports: [{ port: peer }, { port: gossip }, { port: pings, protocol: UDP }]
 {{- /* An empty selector would match all namespaces. */}}
 {{- if .Values.networkPolicy.metricsNamespaces }}
@@ -50,8 +47,7 @@ metadata:
   name: {{ include "ferrite.name" . }}-metrics
   labels: {{- include "ferrite.labels" . | nindent 4 }}
 spec:
-  podSelector:
-    matchLabels: {{- include "ferrite.selector" . | nindent 6 }}
+  podSelector: {{- include "ferrite.allShards" . | nindent 4 }}
   policyTypes: [Ingress]
   ingress:
     - from:

@@ -1,4 +1,9 @@
 {{- if (.Values.rolloutGuard).enabled }}
+{{- range $id := until (include "ferrite.shards" . | int) }}
+{{- with dict "Values" $.Values "Release" $.Release "Chart" $.Chart "Shard" $id }}
+{{- if $id }}
+---
+{{- end }}
 {{- /* Both objects outlive the release: once the last such policy is deleted, an API server stops watching StatefulSets for policies until it restarts. */}}
 # With parallel pod management, the StatefulSet controller replaces a pod even while another is down, and it ignores the
 # disruption budget. This policy refuses that deletion; the controller retries when the other pod is ready.
@@ -48,5 +53,7 @@ spec:
   policyName: {{ include "ferrite.rolloutGuard" . }}
   validationActions: [Deny]
   # The StatefulSet in the pod's namespace.
-  paramRef: { name: {{ include "ferrite.name" . }}, parameterNotFoundAction: Allow }
+  paramRef: { name: {{ include "ferrite.shardName" . }}, parameterNotFoundAction: Allow }
+{{- end }}
+{{- end }}
 {{- end }}

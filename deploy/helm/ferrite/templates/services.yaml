@@ -1,14 +1,20 @@
+{{- range $id := until (include "ferrite.shards" . | int) }}
+{{- with dict "Values" $.Values "Release" $.Release "Chart" $.Chart "Shard" $id }}
+{{- if $id }}
+---
+{{- end }}
 # The Service for clients. It contains the ready nodes, each of which accepts reads and writes.
 apiVersion: v1
 kind: Service
 metadata:
-  name: {{ include "ferrite.name" . }}
+  name: {{ include "ferrite.shardName" . }}
   labels: {{- include "ferrite.labels" . | nindent 4 }}
-  {{- with .Values.service.annotations }}
-  annotations: {{- toYaml . | nindent 4 }}
+  {{- /* Cluster clients need only one entry point, so further shards get no load balancer. */}}
+  {{- if and .Values.service.annotations (not $id) }}
+  annotations: {{- toYaml .Values.service.annotations | nindent 4 }}
   {{- end }}
 spec:
-  {{- if ne .Values.service.type "ClusterIP" }}
+  {{- if and (ne .Values.service.type "ClusterIP") (not $id) }}
   type: {{ .Values.service.type }}
   {{- end }}
   {{- /* Some load balancers do not support session affinity. */}}
@@ -33,7 +39,7 @@ spec:
 apiVersion: v1
 kind: Service
 metadata:
-  name: {{ include "ferrite.name" . }}-nodes
+  name: {{ include "ferrite.shardName" . }}-nodes
   labels:
     {{- include "ferrite.labels" . | nindent 4 }}
     app.kubernetes.io/component: nodes
@@ -44,3 +50,5 @@ spec:
   ports:
     - { name: peer, port: 16379, targetPort: peer }
     - { name: http, port: 8080, targetPort: http }
+{{- end }}
+{{- end }}

@@ -1,8 +1,13 @@
-{{- $name := include "ferrite.name" . }}
+{{- range $id := until (include "ferrite.shards" . | int) }}
+{{- with dict "Values" $.Values "Release" $.Release "Chart" $.Chart "Shard" $id }}
+{{- $name := include "ferrite.shardName" . }}
 {{- $running := lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
 {{- $before := dig "spec" "replicas" 0 ($running | default dict) | int }}
 {{- $now := .Values.replicas | int }}
 {{- if and (gt $before $now) (gt $now 0) }}
+{{- if $id }}
+---
+{{- end }}
 # Removes members before their pods are deleted, because a stopped node still counts as a voter.
 apiVersion: batch/v1
 kind: Job
@@ -39,7 +44,7 @@ spec:
             - "{{ $now }}"
             - --host=rediss://{{ .Values.auth.user }}@{{ $name }}:6380
             - --cacert=/etc/ferrite/tls/ca.crt
-            - --sni={{ $name }}
+            - --sni={{ include "ferrite.name" . }}
           env:
             - name: FERRITE_PASSWORD
               valueFrom: { secretKeyRef: { name: {{ include "ferrite.authSecret" . }}, key: password } }
@@ -55,4 +60,6 @@ spec:
       volumes:
         - name: tls
           secret: { secretName: {{ include "ferrite.tlsSecret" . }}, defaultMode: 0440 }
+{{- end }}
+{{- end }}
 {{- end }}

@@ -1,10 +1,23 @@
-{{- $name := include "ferrite.name" . }}
+{{- include "ferrite.checkShards" . }}
+{{- range $id := until (include "ferrite.shards" . | int) }}
+{{- with dict "Values" $.Values "Release" $.Release "Chart" $.Chart "Shard" $id }}
+{{- if $id }}
+---
+{{- end }}
+{{- $shard := . }}
+{{- $name := include "ferrite.shardName" . }}
 {{- $scheme := empty (include "ferrite.hasHttpTls" .) | ternary "" ", scheme: HTTPS" }}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   name: {{ $name }}
   labels: {{- include "ferrite.labels" . | nindent 4 }}
+  {{- if $id }}
+  # Argo CD cannot run the chart's check for a lowered `shards`.
+  annotations: { argocd.argoproj.io/sync-options: Prune=false }
+  {{- else if include "ferrite.isSharded" . }}
+  annotations: { ferrite/shards: {{ include "ferrite.shards" . | quote }} }
+  {{- end }}
 spec:
   serviceName: {{ $name }}-nodes
   replicas: {{ .Values.replicas }}
@@ -30,7 +43,7 @@ spec:
       annotations: {{- toYaml . | nindent 8 }}
       {{- end }}
     spec:
-      serviceAccountName: {{ $name }}
+      serviceAccountName: {{ include "ferrite.name" . }}
       automountServiceAccountToken: false
       enableServiceLinks: false
       # After SIGTERM a node keeps serving for shutdown-delay-ms and then exits within 30 s, so no preStop
@@ -56,7 +69,7 @@ spec:
           maxSkew: 1
           whenUnsatisfiable: ScheduleAnyway
           labelSelector:
-            matchLabels: {{- include "ferrite.selector" $ | nindent 14 }}
+            matchLabels: {{- include "ferrite.selector" $shard | nindent 14 }}
         {{- end }}
       containers:
         - name: ferrite
@@ -138,3 +151,5 @@ spec:
         storageClassName: {{ . }}
         {{- end }}
         resources: { requests: { storage: {{ .Values.storage.size }} } }
+{{- end }}
+{{- end }}
