@@ -37,7 +37,7 @@ export const MOVED: Readonly<Record<"ci" | "long", readonly string[]>> = {
     // These start processes or wait for real timeouts.
     "packages/cli/test/{audit/audit,export/export,import/write-in-parts}",
     "packages/cli/test/backup/{s3-credentials,s3-faults}",
-    "packages/cli/test/{late-loading,member/change-membership}",
+    "packages/cli/test/{late-loading,member/change-membership,shard/shard-command}",
     "packages/node/test/{app/startup/node-access,platform/tls/presented-chain}",
     "packages/node/test/cluster/gossip/{libp2p-network,hostile-member}",
     "packages/node/test/server/{http/request-pace,redis/reply-uptake}",
@@ -77,6 +77,7 @@ export const MOVED: Readonly<Record<"ci" | "long", readonly string[]>> = {
     "packages/node/test/cluster/gossip/gossip-service",
     "test/e2e/{archive-cut-off,backup,damage,disk-full,disk-stall,drills,membership}",
     "test/e2e/{bench-leader,planned-stop,refusals,restarts,state-check,embedding/cluster}",
+    "test/e2e/shards/{operating,local-clusters}",
     "test/e2e/peers/{discovery,joining-node,peer-rotation}",
     "test/security/tls/{bad-files-boot,bad-files-reload,expiry,handshakes}",
     "test/security/{at-rest/rotation,at-rest/canaries,three-nodes/acl-file,three-nodes/canary-passwords}",

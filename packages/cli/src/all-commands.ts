@@ -12,6 +12,7 @@ import { exportCommand } from "./export/export-command.ts";
 import { importCommand } from "./import/import-command.ts";
 import { memberCommand } from "./member/member-command.ts";
 import { safeModeCommand } from "./safe-mode/safe-mode-command.ts";
+import { shardCommand } from "./shard/shard-command.ts";
 import { startCommand } from "./start/start-command.ts";
 import { statusCommand } from "./status/status-command.ts";
 import { userCommand } from "./user/user-command.ts";
@@ -30,6 +31,7 @@ export async function allCommands(
     doctorCommand(world, finish),
     drillCommand(world, finish),
     memberCommand(world),
+    shardCommand(world),
     userCommand(world, finish),
     auditCommand(world, finish),
     importCommand(world, finish),

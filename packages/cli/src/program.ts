@@ -17,6 +17,7 @@ Examples:
   $ ferrite doctor                     diagnose problems and suggest fixes
   $ ferrite drill kill-leader          simulate a failure on a development cluster
   $ ferrite member list                the members of the cluster
+  $ ferrite shard list                 the shards and their slots
   $ ferrite user list                  the users and their permissions
   $ ferrite import dump.rdb            import Redis data; \`ferrite export\` does the reverse
   $ ferrite backup                     all keys and users in one file

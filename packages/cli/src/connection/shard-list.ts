@@ -1,5 +1,5 @@
 /** Reads FERRITE.SHARD LIST: one node's copy of the slot map, and what that node's own shard owns. */
-import { isSlotRanges, type SlotRanges } from "@ferrite/node/slots";
+import { countSlots, isSlotRanges, type SlotRanges } from "@ferrite/node/slots";
 import { CliError } from "../errors.ts";
 import type { Requester } from "./node-session.ts";
 import { number, readFields, text, texts, truth, type Fields } from "./reply-fields.ts";
@@ -23,8 +23,7 @@ export interface ListedShard {
 }
 
 export interface ListedMove {
-  /** Null in a dry run. */
-  readonly id: number | null;
+  readonly id: number;
   readonly from: number;
   readonly to: number;
   readonly slots: SlotRanges;
@@ -54,7 +53,16 @@ export interface ShardList {
 
 /** Null if the node is in no sharded cluster, or has not joined one yet. @throws CliError */
 export async function readShardList(session: Requester): Promise<ShardList | null> {
-  const reply = await session.askOne("FERRITE.SHARD", "LIST");
+  return decodeShardList(await session.askOne("FERRITE.SHARD", "LIST"));
+}
+
+/** How many slots these moves have together. */
+export function movingSlots(moves: readonly ListedMove[]): number {
+  return moves.reduce((sum, move) => sum + countSlots(move.slots), 0);
+}
+
+/** @throws CliError */
+export function decodeShardList(reply: RespValue): ShardList | null {
   if (reply === null) return null;
   const fields = required(readFields(reply));
   return {
@@ -78,7 +86,7 @@ export async function readShardList(session: Requester): Promise<ShardList | nul
 /** @throws CliError */
 export function decodeMoves(value: RespValue | undefined): ListedMove[] {
   return maps(value).map((fields) => ({
-    id: number(fields, "id"),
+    id: required(number(fields, "id")),
     from: required(number(fields, "from")),
     to: required(number(fields, "to")),
     slots: slots(fields, "slots"),

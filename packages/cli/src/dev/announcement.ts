@@ -1,7 +1,7 @@
 /** What `ferrite dev` prints once the cluster is up. */
 import { shortPath } from "../terminal/short-path.ts";
 import { renderTable, type Column } from "../terminal/table.ts";
-import { shellWord } from "../terminal/typed-command.ts";
+import { shellWord, typedCommand } from "../terminal/typed-command.ts";
 import type { World } from "../world.ts";
 import type { ChildNode } from "./child-node.ts";
 import type { Leadership } from "./cluster.ts";
@@ -10,6 +10,11 @@ import { clientCertificateFlags } from "./data-directory.ts";
 const TLS_COLUMN: Column<ChildNode> = {
   title: "TLS",
   cell: ({ plan }) => (plan.tlsPort === null ? "-" : `127.0.0.1:${plan.tlsPort}`),
+};
+
+const SHARD_COLUMN: Column<ChildNode> = {
+  title: "SHARD",
+  cell: ({ plan }) => String(plan.shardId),
 };
 
 const INDENT = "  ";
@@ -23,23 +28,26 @@ interface Context {
 /** The lines: who leads, where everything listens, and what to paste. */
 export function announcementLines(
   nodes: readonly ChildNode[],
-  leadership: Leadership,
+  leaderships: readonly Leadership[],
   context: Context,
 ): string[] {
   const { world, dataDirectory } = context;
   const { style } = world;
-  const { leader, term } = leadership;
+  const [{ leader, term }] = leaderships;
+  const isSharded = leaderships.length > 1;
+  const leads = (node: ChildNode): boolean => leaderships[node.plan.shardId].leader === node;
   const running = nodes.filter((node) => node.isRunning).length;
   const some = running < nodes.length ? `${running} of ` : "";
   const count = nodes.length === 1 ? "one node is up" : `${some}${nodes.length} nodes are up`;
   const rows = renderTable<ChildNode>(
     [
       { title: "NODE", cell: (node) => node.plan.name },
+      ...(isSharded ? [SHARD_COLUMN] : []),
       {
         title: "ROLE",
-        cell: (node) => (node === leader ? "leader" : node.isRunning ? "follower" : "down"),
+        cell: (node) => (leads(node) ? "leader" : node.isRunning ? "follower" : "down"),
         paint: (text, node) =>
-          node === leader ? style.good(text) : node.isRunning ? text : style.bad(text),
+          leads(node) ? style.good(text) : node.isRunning ? text : style.bad(text),
       },
       { title: "REDIS", cell: (node) => `127.0.0.1:${node.plan.port}` },
       ...(nodes.some((node) => node.plan.tlsPort !== null) ? [TLS_COLUMN] : []),
@@ -53,14 +61,19 @@ export function announcementLines(
     nodes,
     { ...style, columns: style.columns - INDENT.length },
   );
+  const who = isSharded
+    ? ` in ${leaderships.length} shards`
+    : `, ${style.bold(leader.plan.name)} is the leader (term ${term})`;
+  const invitation = isSharded
+    ? "Try it; clients need cluster mode, because each shard serves only its own keys:"
+    : "Try it; every node accepts reads and writes:";
   return [
     "",
-    `${style.bold(`Ferrite ${world.version}`)}: ${count}, ${style.bold(leader.plan.name)} is ` +
-      `the leader (term ${term})`,
+    `${style.bold(`Ferrite ${world.version}`)}: ${count}${who}`,
     "",
     ...rows.map((row) => `${INDENT}${row}`),
     "",
-    nodes.length === 1 ? "Try it:" : "Try it; every node accepts reads and writes:",
+    nodes.length === 1 ? "Try it:" : invitation,
     ...tryLines(nodes, context).map((line) => `  ${line}`),
     ...tlsLines(nodes, context).map((line) => `  ${line}`),
     "",
@@ -92,11 +105,15 @@ function tryLines(nodes: readonly ChildNode[], context: Context): string[] {
   const ports = nodes.filter((node) => node.isRunning).map((node) => node.plan.port);
   const at = (index: number): number => ports[index % ports.length] ?? 0;
   const [http] = nodes.filter((node) => node.isRunning).map((node) => node.plan.httpPort);
+  const isSharded = nodes.some(({ plan }) => plan.shardId > 0);
+  const cli = isSharded ? "redis-cli -c" : "redis-cli";
   return [
-    `redis-cli -p ${at(0)} set greeting hello`,
-    `redis-cli -p ${at(1)} get greeting`,
-    `redis-cli -p ${at(2)} ferrite.status`,
-    `redis-benchmark -p ${at(1)} -t set,get -n 100000 -q`,
+    `${cli} -p ${at(0)} set greeting hello`,
+    `${cli} -p ${at(1)} get greeting`,
+    isSharded
+      ? typedCommand(context.world, ["shard", "list", "--port", String(at(2))])
+      : `redis-cli -p ${at(2)} ferrite.status`,
+    `redis-benchmark${isSharded ? " --cluster" : ""} -p ${at(1)} -t set,get -n 100000 -q`,
     `curl ${context.httpTls ? `${certificateWords(context)[0]} ` : ""}'${httpUrl(http, context)}/readyz?verbose'`,
   ];
 }

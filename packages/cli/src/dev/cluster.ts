@@ -1,4 +1,5 @@
 /** The nodes of a development cluster together: starting, watching who leads, stopping in order. */
+import { BALANCE_STALL_MS_MAX, untilBalanced, type ShardBalance } from "../start/shard-balance.ts";
 import type { NodeStatus } from "../start/supervision.ts";
 import { CliError } from "../errors.ts";
 import { ChildNode, type ChildNodeEvents, type Launch } from "./child-node.ts";
@@ -52,19 +53,28 @@ export class DevCluster {
   }
 
   get hasMajority(): boolean {
-    return this.running.length * 2 > this.nodes.filter((node) => !node.isRemoved).length;
+    return this.#shards.every(
+      (nodes) =>
+        nodes.filter((node) => node.isRunning).length * 2 >
+        nodes.filter((node) => !node.isRemoved).length,
+    );
+  }
+
+  /** The nodes of each shard, in the order of the IDs. */
+  get #shards(): readonly (readonly ChildNode[])[] {
+    return [...Map.groupBy(this.#nodes, ({ plan }) => plan.shardId).values()];
   }
 
   /**
-   * Waits until every node that lives serves and knows the same leader. Throws CliError when too few live for that
+   * Waits until every node that lives serves and knows the leader of its shard. Throws CliError when too few live for that
    * or it takes too long.
    */
-  async untilLed(signal: AbortSignal): Promise<Leadership> {
+  async untilLed(signal: AbortSignal): Promise<readonly Leadership[]> {
     const someStart = (): boolean => this.running.some((node) => !node.started);
     while (!signal.aborted && !this.#isLate() && someStart()) await pause(POLL_INTERVAL_MS);
     while (!signal.aborted && !this.#isLate() && this.hasMajority) {
-      const leadership = await this.leadership();
-      if (leadership !== null) return leadership;
+      const leaderships = await this.leaderships();
+      if (leaderships.every((each) => each !== null)) return leaderships;
       await pause(POLL_INTERVAL_MS);
     }
     if (!this.hasMajority) {
@@ -73,7 +83,27 @@ export class DevCluster {
         `only ${this.running.length} of ${this.nodes.length} nodes are running`,
       );
     }
-    throw new CliError("startFailed", `no leader within ${START_TIMEOUT_MS / 1000} s`);
+    const seconds = START_TIMEOUT_MS / 1000;
+    if (this.#shards.length === 1)
+      throw new CliError("startFailed", `no leader within ${seconds} s`);
+    const reasons = [...(await this.#statuses())].flatMap(([{ plan }, { notReady }]) =>
+      notReady === null ? [] : [`\n${plan.name}: ${notReady}`],
+    );
+    throw new CliError("startFailed", `not all shards serve after ${seconds} s${reasons.join("")}`);
+  }
+
+  /** For a sharded cluster: waits until every node that lives knows how the slots are divided. Throws CliError. */
+  async untilBalanced(signal: AbortSignal): Promise<ShardBalance> {
+    const balance = await untilBalanced(this.#shards.length, async () => {
+      const statuses = await this.#statuses();
+      if (signal.aborted || !this.hasMajority) return null;
+      return this.running.map((node) => statuses.get(node)?.balance ?? null);
+    });
+    if (balance !== null) return balance;
+    const reason = this.hasMajority
+      ? `no slot has moved for ${BALANCE_STALL_MS_MAX / 1000} s`
+      : "a shard has lost its quorum";
+    throw new CliError("startFailed", `the slots were not divided among the shards: ${reason}`);
   }
 
   /** A node that reads much data, on a busy machine, takes as long as it takes. */
@@ -82,18 +112,19 @@ export class DevCluster {
     return performance.now() - workedAtMs > START_TIMEOUT_MS;
   }
 
-  /** Null unless all nodes that run name the same leader and serve clients. */
-  async leadership(): Promise<Leadership | null> {
+  /** By shard. Null unless all of its nodes that run name the same leader and serve clients. */
+  async leaderships(): Promise<readonly (Leadership | null)[]> {
     const statuses = await this.#statuses();
-    const answers = [...statuses.values()];
-    if (answers.length < this.running.length) return null;
-    const leader = [...statuses].find(([, status]) => status.role === "leader");
-    if (leader === undefined) return null;
-    const [node, { nodeId, term }] = leader;
-    const agreed = answers.every(
-      (status) => status.leaderId === nodeId && status.notReady === null,
-    );
-    return agreed ? { leader: node, term } : null;
+    return this.#shards.map((nodes) => {
+      const running = nodes.filter((node) => node.isRunning);
+      const leader = running.find((node) => statuses.get(node)?.role === "leader");
+      if (leader === undefined) return null;
+      const { nodeId, term } = statuses.get(leader)!;
+      const agreed = running
+        .map((node) => statuses.get(node))
+        .every((status) => status?.leaderId === nodeId && status.notReady === null);
+      return agreed ? { leader, term } : null;
+    });
   }
 
   /** Stops the followers first and the leader last, so that leadership does not wander through the cluster. */

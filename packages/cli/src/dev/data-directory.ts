@@ -1,11 +1,14 @@
 /** The folder of a development cluster: checked, made, and filled with certificates and configuration files. */
-import { mkdir, readdir, rename, stat, writeFile } from "node:fs/promises";
+import { randomBytes } from "node:crypto";
+import { mkdir, readdir, readFile, rename, stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { CliError } from "../errors.ts";
 import { configText, type CertificatePaths, type DevOptions, type PlannedNode } from "./plan.ts";
 
 /** A log file beyond this is set aside at the next start; one older one is kept. */
 export const LOG_FILE_BYTES_MAX: number = 16 * 1024 * 1024;
+
+const JOIN_TOKEN_BYTES = 32;
 
 /** The client whose certificate is made with those of the nodes. */
 const DEVELOPMENT_CLIENT = "dev";
@@ -17,14 +20,16 @@ export async function prepareDataDirectory(
 ): Promise<void> {
   const { dataDirectory, settings } = options;
   await mkdir(dataDirectory, { recursive: true, mode: 0o700 });
-  await refuseOtherSize(dataDirectory, nodes);
+  await refuseOtherSize(options);
   const needed = options.tls || nodes.length > 1;
   const certificates = needed ? await makeCertificates(dataDirectory, nodes) : null;
+  const joinToken = randomBytes(JOIN_TOKEN_BYTES).toString("hex");
   for (const node of nodes) {
     const text = configText(node, {
       nodes,
       certificates: certificates?.get(node.name) ?? null,
       settings,
+      joinToken,
     });
     // Settings may hold a password.
     await writeFile(node.configFile, text, { mode: 0o600 });
@@ -63,17 +68,31 @@ export function clientCertificateFlags(
   ];
 }
 
-/** Members are fixed when a cluster is formed: with other members its data would be of no use. */
-async function refuseOtherSize(directory: string, nodes: readonly PlannedNode[]): Promise<void> {
-  const names = await readdir(directory);
-  const present = names.filter((name) => /^node\d+$/.test(name)).length;
+/** Members are fixed when a cluster is formed, and a shard that is left out would take its keys with it. */
+async function refuseOtherSize({ dataDirectory, nodes, shards }: DevOptions): Promise<void> {
+  const names = await readdir(dataDirectory);
+  const shardIds = new Map<string, number>();
+  for (const file of names.filter((name) => /^node\d+\.conf$/.test(name))) {
+    const text = await readFile(join(dataDirectory, file), "utf8");
+    shardIds.set(file.slice(0, -".conf".length), Number(/^shard-id (\d+)$/m.exec(text)?.[1] ?? 0));
+  }
+  const present = names
+    .filter((name) => /^node\d+$/.test(name))
+    .map((name) => shardIds.get(name) ?? 0);
+  if (present.length === 0) return;
+  const inFirst = present.filter((id) => id === 0).length;
   // The data of one may have been deleted, to see it come back.
-  const size = Math.max(present, names.filter((name) => /^node\d+\.conf$/.test(name)).length);
-  if (present === 0 || present === nodes.length || size === nodes.length) return;
+  const size = Math.max(inFirst, [...shardIds.values()].filter((id) => id === 0).length);
+  const count = Math.max(...present) + 1;
+  const isSameSize = size === nodes || (count === 1 && inFirst === nodes);
+  if (isSameSize && count <= shards) return;
+  const group = `${size} node${size === 1 ? "" : "s"}`;
   throw new CliError(
     "dataDirectory",
-    `${directory} contains a cluster of ${size} node${size === 1 ? "" : "s"}. Start it with ` +
-      `--nodes ${size}, or give the new one another --data-dir.`,
+    count === 1
+      ? `${dataDirectory} contains a cluster of ${group}. Start it with --nodes ${size}, or give the new one another --data-dir.`
+      : `${dataDirectory} contains ${count} shards of ${group}. Start it with --nodes ${size} ` +
+          `--shards ${count} or more shards, or give the new one another --data-dir.`,
   );
 }
 

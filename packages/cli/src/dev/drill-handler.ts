@@ -17,6 +17,7 @@ export class DrillHandler {
   describe(): readonly DescribedNode[] {
     return this.#cluster.nodes.map(({ plan, isRunning }) => ({
       name: plan.name,
+      shardId: plan.shardId,
       port: plan.port,
       isRunning,
       logFile: plan.logFile,

@@ -6,7 +6,7 @@ import { planCluster, type DevOptions, type PlannedNode } from "./plan.ts";
 /** Where nodes listen: clients may come over IPv4 and IPv6, peers and HTTP over IPv4 only. */
 const CLIENT_ADDRESSES = ["127.0.0.1", "::1"];
 const INNER_ADDRESSES = ["127.0.0.1"];
-/** From one base port that is offered to the next: no cluster of five reaches so far. */
+/** From one base port that is offered to the next. */
 const OFFER_STEP = 1000;
 
 interface PlannedPort {

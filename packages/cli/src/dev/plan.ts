@@ -7,6 +7,8 @@ export const BASE_PORT_DEFAULT = 6379;
 export const DATA_DIRECTORY_DEFAULT = ".ferrite";
 export const NODE_COUNTS: readonly number[] = [1, 3, 5];
 export const NODES_DEFAULT = 3;
+/** In all shards together. Beyond 17 nodes, a TLS port would be the HTTP port of the first node. */
+export const LOCAL_NODES_MAX = 15;
 
 /** Between the nodes of one cluster. */
 const PORT_STEP = 100;
@@ -28,7 +30,10 @@ export const FURTHER_PORTS: ReadonlySet<string> = new Set([
 ]);
 
 export interface DevOptions {
+  /** In each shard. */
   readonly nodes: number;
+  /** 1 is an unsharded cluster. */
+  readonly shards: number;
   readonly basePort: number;
   /** Absolute, or relative to where the program runs. */
   readonly dataDirectory: string;
@@ -40,6 +45,7 @@ export interface DevOptions {
 
 export interface PlannedNode {
   readonly name: string;
+  readonly shardId: number;
   readonly port: number;
   /** Null without TLS for clients. */
   readonly tlsPort: number | null;
@@ -52,7 +58,15 @@ export interface PlannedNode {
 
 /** Throws CliError when the options give ports that do not exist. */
 export function planCluster(options: DevOptions): readonly PlannedNode[] {
-  const { nodes, basePort, dataDirectory, tls } = options;
+  const { basePort, dataDirectory, tls } = options;
+  const nodes = options.nodes * options.shards;
+  if (nodes > LOCAL_NODES_MAX) {
+    throw new CliError(
+      "badArgument",
+      `a development cluster has at most ${LOCAL_NODES_MAX} nodes, and ${options.shards} shards ` +
+        `of ${options.nodes} are ${nodes}: lower --shards or --nodes`,
+    );
+  }
   const highest = basePort + (nodes - 1) * PORT_STEP + PEER_OFFSET;
   if (basePort < 1 || highest > PORT_MAX) {
     const max = PORT_MAX - PEER_OFFSET - (nodes - 1) * PORT_STEP;
@@ -66,6 +80,7 @@ export function planCluster(options: DevOptions): readonly PlannedNode[] {
     const port = basePort + at * PORT_STEP;
     return {
       name,
+      shardId: Math.floor(at / options.nodes),
       port,
       tlsPort: tls ? port + TLS_OFFSET : null,
       peerPort: port + PEER_OFFSET,
@@ -83,6 +98,26 @@ export interface CertificatePaths {
   readonly caFile: string;
 }
 
+/**
+ * The settings by which a node of a local cluster finds its group and the first shard. The first shard admits the others by
+ * `joinToken`, so it may differ from one start of the cluster to the next.
+ */
+export function groupSettings(
+  node: { readonly shardId: number },
+  nodes: readonly Pick<PlannedNode, "name" | "shardId" | "peerPort">[],
+  joinToken: string,
+): Record<string, string> {
+  const groups = [...Map.groupBy(nodes, ({ shardId }) => shardId).values()];
+  const addresses = (id: number): string =>
+    groups[id].map(({ name, peerPort }) => `${name}=127.0.0.1:${peerPort}`).join(",");
+  const { shardId } = node;
+  return {
+    ...(groups[shardId].length === 1 ? {} : { peers: addresses(shardId) }),
+    ...(groups.length === 1 ? {} : { shards: String(groups.length), "join-token": joinToken }),
+    ...(shardId === 0 ? {} : { "shard-id": String(shardId), "first-shard": addresses(0) }),
+  };
+}
+
 /** The text of a node's configuration file. A cluster of one has no peers, and certificates only for clients. */
 export function configText(
   node: PlannedNode,
@@ -90,9 +125,10 @@ export function configText(
     readonly nodes: readonly PlannedNode[];
     readonly certificates: CertificatePaths | null;
     readonly settings: readonly FlagValue[];
+    readonly joinToken?: string;
   },
 ): string {
-  const { nodes, certificates, settings } = cluster;
+  const { nodes, certificates, settings, joinToken = "" } = cluster;
   const lines = [
     ["node-name", node.name],
     ["dir", node.directory],
@@ -110,10 +146,9 @@ export function configText(
     );
   }
   if (certificates !== null && nodes.length > 1) {
-    const peers = nodes.map((peer) => `${peer.name}=127.0.0.1:${peer.peerPort}`);
     lines.push(
       ["peer-port", String(node.peerPort)],
-      ["peers", peers.join(",")],
+      ...Object.entries(groupSettings(node, nodes, joinToken)),
       ["peer-tls-cert-file", certificates.certFile],
       ["peer-tls-key-file", certificates.keyFile],
       ["peer-tls-ca-cert-file", certificates.caFile],

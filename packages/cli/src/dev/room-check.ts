@@ -66,11 +66,12 @@ function takenText(taken: readonly TakenPort[]): string {
 
 /** The arguments that these options come from. */
 function devWords(options: DevOptions, world: World): string[] {
-  const { nodes, basePort, dataDirectory, tls, settings } = options;
+  const { nodes, shards, basePort, dataDirectory, tls, settings } = options;
   const folder = shortPath(world.workingDirectory, dataDirectory);
   return [
     "dev",
     ...(nodes === NODES_DEFAULT ? [] : ["--nodes", String(nodes)]),
+    ...(shards === 1 ? [] : ["--shards", String(shards)]),
     "--base-port",
     String(basePort),
     ...(folder === DATA_DIRECTORY_DEFAULT ? [] : ["--data-dir", folder]),

@@ -1,12 +1,13 @@
 /** Runs a development cluster from the first check to the last process. */
-import { parseConfig, type NodeConfig } from "@ferrite/node/config";
+import { fieldOfName, parseConfig, type NodeConfig } from "@ferrite/node/config";
+import { CliError } from "../errors.ts";
 import { listenForStop, type StopSignals } from "../start/stop-signals.ts";
 import { shortPath } from "../terminal/short-path.ts";
 import { typedCommand } from "../terminal/typed-command.ts";
 import type { World } from "../world.ts";
 import { announcementLines } from "./announcement.ts";
 import type { ChildNode, ChildNodeEvents, Launch } from "./child-node.ts";
-import { DevCluster } from "./cluster.ts";
+import { DevCluster, type Leadership } from "./cluster.ts";
 import { controlPath } from "./control-messages.ts";
 import { ControlSocket } from "./control-socket.ts";
 import { prepareDataDirectory } from "./data-directory.ts";
@@ -19,9 +20,14 @@ import { requireRoom } from "./room-check.ts";
 /** How often it is looked who leads, to tell when that changes. */
 const WATCH_INTERVAL_MS = 1000;
 const LAST_LINES = 5;
+const SHARD_FIELDS: ReadonlySet<string | undefined> = new Set(["shards", "shardId", "firstShard"]);
 
 /** Resolves with the exit status when all nodes have ended. Throws CliError when the cluster does not come up. */
 export async function runCluster(given: DevOptions, world: World): Promise<number> {
+  const chosen = given.settings.find(({ name }) => SHARD_FIELDS.has(fieldOfName(name)));
+  if (chosen !== undefined) {
+    throw new CliError("badArgument", `${chosen.name} cannot be set here: use --shards`);
+  }
   const { environment, ports, ignored } = nodeEnvironment(world.environment, given.settings);
   if (ignored.length > 0) {
     world.complain(
@@ -68,12 +74,12 @@ async function run(cluster: DevCluster, running: Running): Promise<number> {
   const { reporter, signals, world } = running;
   const stopAsked = new AbortController();
   void signals.first.then(() => stopAsked.abort());
-  const leadership = await untilLedUnlessStopped(cluster, stopAsked.signal);
-  if (leadership !== null) {
+  const leaderships = await untilReadyUnlessStopped(cluster, world, stopAsked.signal);
+  if (leaderships !== null) {
     const control = await openControl(cluster, running);
-    for (const line of announcementLines(cluster.nodes, leadership, running)) world.print(line);
+    for (const line of announcementLines(cluster.nodes, leaderships, running)) world.print(line);
     reporter.quiet = false;
-    const watch = watchLeader(cluster, { current: leadership.leader, world });
+    const watch = watchLeaders(cluster, leaderships, world);
     const allGone = cluster.allGone.then(() => "allGone" as const);
     const end = await Promise.race([signals.first, allGone]);
     clearInterval(watch);
@@ -107,11 +113,20 @@ async function openControl(
   }
 }
 
-async function untilLedUnlessStopped(
+async function untilReadyUnlessStopped(
   cluster: DevCluster,
+  world: World,
   signal: AbortSignal,
-): Promise<Awaited<ReturnType<DevCluster["untilLed"]>> | null> {
+): Promise<readonly Leadership[] | null> {
   try {
+    const leaderships = await cluster.untilLed(signal);
+    if (leaderships.length === 1) return leaderships;
+    world.print(`Dividing the slots among ${leaderships.length} shards ...`);
+    const { failure } = await cluster.untilBalanced(signal);
+    if (failure !== null) {
+      const again = typedCommand(world, ["shard", "rebalance"]);
+      world.complain(`Not all slots have moved: ${failure}. To try again: ${again}`);
+    }
     return await cluster.untilLed(signal);
   } catch (error) {
     // Someone who stops a cluster that is starting wants to see it end, not why it has no leader.
@@ -135,19 +150,20 @@ function checkedSettings(
   ).config;
 }
 
-function watchLeader(
+function watchLeaders(
   cluster: DevCluster,
-  watch: { current: ChildNode; readonly world: World },
+  first: readonly Leadership[],
+  world: World,
 ): NodeJS.Timeout {
-  const { world } = watch;
+  const current = first.map(({ leader }) => leader);
   const look = async (): Promise<void> => {
-    const leadership = await cluster.leadership();
-    if (leadership === null || leadership.leader === watch.current) return;
-    watch.current = leadership.leader;
-    world.print(
-      `${world.style.bold(leadership.leader.plan.name)} is now the leader (term ` +
-        `${leadership.term})`,
-    );
+    for (const [id, leadership] of (await cluster.leaderships()).entries()) {
+      if (leadership === null || leadership.leader === current[id]) continue;
+      const { leader, term } = leadership;
+      current[id] = leader;
+      const of = current.length === 1 ? "" : ` of shard ${id}`;
+      world.print(`${world.style.bold(leader.plan.name)} is now the leader${of} (term ${term})`);
+    }
   };
   return setInterval(() => void look(), WATCH_INTERVAL_MS);
 }

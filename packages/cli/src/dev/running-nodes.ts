@@ -2,7 +2,7 @@
 import { dirname, join } from "node:path";
 import { ConfigError, parseConfig, readConfigFile } from "@ferrite/node/config";
 import { isThere } from "@ferrite/node/text-files";
-import { NODE_COUNTS } from "./plan.ts";
+import { LOCAL_NODES_MAX } from "./plan.ts";
 
 export interface RunningNode {
   readonly name: string;
@@ -13,14 +13,12 @@ export interface RunningNode {
   readonly tlsPort: number | null;
 }
 
-const NODES_MAX = Math.max(...NODE_COUNTS);
-
 /** @throws a system error when the folder is closed to this user */
 export async function runningNodes(dataDirectory: string): Promise<readonly RunningNode[]> {
   if (!isThere(dataDirectory)) return [];
   const { dataDirectoryOwner } = await import("@ferrite/node/machine");
   const running: RunningNode[] = [];
-  for (let at = 1; at <= NODES_MAX; at++) {
+  for (let at = 1; at <= LOCAL_NODES_MAX; at++) {
     const name = `node${at}`;
     const pid = dataDirectoryOwner(join(dataDirectory, name));
     if (pid === null) continue;

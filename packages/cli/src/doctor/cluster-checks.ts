@@ -16,6 +16,7 @@ export function clusterChecks(members: readonly ExaminedMember[]): readonly Chec
     ...silenceChecks(members, answering),
     quorumCheck(members, answering),
     ...leaderChecks(answering),
+    ...joinChecks(answering),
     ...linkChecks(answering),
     ...clockChecks(answering),
     versionCheck(answering),
@@ -99,6 +100,7 @@ export function oneMoreVoter(
 
 function leaderChecks(answering: readonly AnsweringMember[]): readonly CheckResult[] {
   const check = "leader";
+  if (answering.length === 0) return [];
   const furthest = Math.max(...answering.map(({ answer }) => answer.status.commitIndex));
   const found = answering.flatMap(({ name, answer: { status } }): CheckResult[] => {
     const lag = furthest - status.appliedIndex;
@@ -125,6 +127,20 @@ function leaderChecks(answering: readonly AnsweringMember[]): readonly CheckResu
   if (found.length > 0) return found;
   const leader = answering.find(({ answer }) => answer.status.role === "leader");
   return [good(check, `${leader?.name ?? "a node"} is the leader, and all nodes accept writes`)];
+}
+
+/** The nodes of a group mostly give the same reason. */
+function joinChecks(answering: readonly AnsweringMember[]): readonly CheckResult[] {
+  const problems = new Set(answering.flatMap(({ answer }) => answer.status.shardProblem ?? []));
+  return [...problems].map((symptom) =>
+    error("shard-join", {
+      symptom,
+      cause:
+        "a shard must reach the first shard and be admitted by an invitation, join-token or " +
+        "member-join auto",
+      command: "redis-cli config get first-shard   # on this shard; ferrite shard add invites it",
+    }),
+  );
 }
 
 function versionCheck(answering: readonly AnsweringMember[]): CheckResult {

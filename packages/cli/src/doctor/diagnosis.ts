@@ -4,6 +4,8 @@ import type { CheckResult, CheckState } from "@ferrite/node/checkup";
 /** `node`: whose it is; null: of the cluster, or of the way to it. */
 export interface Finding extends CheckResult {
   readonly node: string | null;
+  /** In a sharded cluster, the shard that it is about. For a finding about a whole shard, `node` is `shard <id>`. */
+  readonly shard?: number;
 }
 
 export interface Diagnosis {

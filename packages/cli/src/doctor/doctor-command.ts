@@ -5,7 +5,7 @@ import type { World } from "../world.ts";
 import { diagnosis } from "./diagnosis.ts";
 
 const EXAMPLES = `
-Every member checks its own machine, and the results are compared. With --config, the command checks a stopped node
+Every member of every shard checks its own machine, and the results are compared. With --config, the command checks a stopped node
 instead: its settings, this machine, its ports and its peers, as \`ferrite start\` would find them. Nothing is changed.
 
 The exit status is 0 if there are no errors (with --strict, no warnings either), 1 if there are any, and 2 if nothing

@@ -1,15 +1,19 @@
 /** Asks all members of a running cluster, and puts together what they find and what shows between them. */
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
-import { error, unknown, type CheckResult } from "@ferrite/node/checkup";
+import { error, good, unknown, type CheckResult } from "@ferrite/node/checkup";
 import { isThere } from "@ferrite/node/text-files";
 import { formatHostPort } from "@ferrite/node/config";
 import { resolveFlags, type ConnectionFlags } from "../connection/connection-options.ts";
 import { Silence } from "../connection/node-session.ts";
 import { NotServing, withSession } from "../connection/operator-login.ts";
+import { shardsOf, type FoundShard } from "../connection/shard-discovery.ts";
+import { readShardList, type ShardList } from "../connection/shard-list.ts";
 import { DATA_DIRECTORY_DEFAULT } from "../dev/plan.ts";
 import { CliError } from "../errors.ts";
-import { findMembers, type Member } from "../status/members.ts";
+import { askMembers, membersOf, readStatus, type Member } from "../status/members.ts";
+import type { NodeReport } from "../status/node-report.ts";
+import { shardChecks } from "../status/shard-checks.ts";
 import { shellWord } from "../terminal/typed-command.ts";
 import type { World } from "../world.ts";
 import { clusterChecks } from "./cluster-checks.ts";
@@ -29,9 +33,12 @@ export async function examineCluster(
   flags: ConnectionFlags,
   scope: Scope,
 ): Promise<readonly Finding[]> {
-  let members: readonly Member[];
+  let first: { readonly seen: NodeReport; readonly list: ShardList | null };
   try {
-    members = await findMembers(world, flags);
+    first = await withSession(world, flags, async (session) => {
+      const seen = await readStatus(session);
+      return { seen, list: seen.shardId === null ? null : await readShardList(session) };
+    });
   } catch (failure) {
     if (!(failure instanceof CliError)) throw failure;
     const safeMode = safeModeCheck(failure.message);
@@ -39,6 +46,54 @@ export async function examineCluster(
     if (failure.code !== "unreachable") throw failure;
     return [unreachable(world, flags, failure)];
   }
+  const { seen, list } = first;
+  const own = { members: membersOf(seen, flags), flags, scope };
+  if (list === null) return (await examineGroup(world, own)).findings;
+  const others = shardsOf(list, seen.nodeId, flags).filter(
+    ({ id, clusterId }) => id !== list.shardId && clusterId !== null,
+  );
+  const groups = await Promise.all([
+    examineGroup(world, own).then((group) => ({ id: list.shardId, ...group })),
+    ...others.map(async (shard) => ({
+      id: shard.id,
+      ...(await examineGroup(world, { ...(await findGroup(world, shard, list)), scope })),
+    })),
+  ]);
+  const ofShards = groups
+    .toSorted((one, other) => one.id - other.id)
+    .flatMap(({ id, findings }) =>
+      findings.map((finding) => ({ ...finding, node: finding.node ?? `shard ${id}`, shard: id })),
+    );
+  if (scope === "security") return ofShards;
+  const between = shardChecks(list, new Map(groups.map(({ id, reports }) => [id, reports])));
+  const well = good("shards", `all slots are served, evenly, by ${list.shards.length} shards`);
+  return [...typed(of(null, between.length > 0 ? between : [well]), flags), ...ofShards];
+}
+
+interface FoundGroup {
+  readonly members: readonly Member[];
+  /** They reach one of the members, so that the suggested commands act on this group. */
+  readonly flags: ConnectionFlags;
+}
+
+/** The members as the shard itself knows them, or else as the slot map has them. */
+async function findGroup(world: World, shard: FoundShard, list: ShardList): Promise<FoundGroup> {
+  const listed = list.shards.find(({ id }) => id === shard.id)!.members;
+  const members = listed.map(({ name, id, clientAddress }): Member => {
+    const { flags } = shard.nodes.find((node) => node.name === name)!;
+    const clusterId = shard.clusterId ?? "";
+    return { name, id, clusterId, isLearner: false, announced: clientAddress, flags };
+  });
+  const { results } = await askMembers(world, members, readStatus);
+  const found = results.find(({ result }) => result.clusterId === shard.clusterId);
+  if (found === undefined) return { members, flags: members[0].flags };
+  return { members: membersOf(found.result, found.member.flags), flags: found.member.flags };
+}
+
+async function examineGroup(
+  world: World,
+  { members, flags, scope }: FoundGroup & { readonly scope: Scope },
+): Promise<{ readonly findings: readonly Finding[]; readonly reports: readonly NodeReport[] }> {
   const examineAll = (): Promise<readonly ExaminedMember[]> =>
     Promise.all(members.map((member) => examine(world, member, scope)));
   let examined = await examineAll();
@@ -51,7 +106,14 @@ export async function examineCluster(
     return of(name, typeof checkup === "string" ? [unknown("node", checkup)] : checkup);
   });
   const found = scope === "security" ? ofNodes : [...of(null, clusterChecks(examined)), ...ofNodes];
-  return found.map((finding) => ({
+  const reports = examined.flatMap(({ answer }) =>
+    typeof answer === "string" ? [] : [answer.status],
+  );
+  return { findings: typed(found, flags), reports };
+}
+
+function typed(findings: readonly Finding[], flags: ConnectionFlags): readonly Finding[] {
+  return findings.map((finding) => ({
     ...finding,
     command: finding.command === null ? null : typedTheSameWay(finding.command, flags),
   }));
@@ -59,7 +121,7 @@ export async function examineCluster(
 
 /** An election, or a connection that is just being made, is no illness. */
 function mayPass({ check, state }: CheckResult): boolean {
-  return state === "error" && (check === "leader" || check === "links");
+  return state === "error" && (check === "leader" || check === "links" || check === "shard-join");
 }
 
 async function examine(world: World, member: Member, scope: Scope): Promise<ExaminedMember> {
@@ -126,7 +188,8 @@ function notServing(failure: CliError): Finding {
       symptom: failure.message,
       cause:
         "the node cannot authenticate clients until it has loaded its data and caught up with a " +
-        "quorum; /readyz on its HTTP port shows what is missing",
+        "quorum, and in a further shard, until the first shard has admitted it; /readyz on its " +
+        "HTTP port and its log show what is missing",
       command:
         "ferrite doctor --host OTHER   # another member, with the same options; if none " +
         "responds, start the nodes that are down",

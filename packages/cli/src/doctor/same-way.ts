@@ -3,7 +3,7 @@ import { resolveFlags, type ConnectionFlags } from "../connection/connection-opt
 import { shellWord } from "../terminal/typed-command.ts";
 
 /** Commands of `ferrite` that go to a cluster; others work on files of this machine. */
-const ASKS_CLUSTER = /^ferrite (status|member|user|doctor --security)\b/;
+const ASKS_CLUSTER = /^ferrite (status|member|shard|user|doctor --security)\b/;
 const OPTIONS = {
   port: "--port",
   unixsocket: "--unixsocket",

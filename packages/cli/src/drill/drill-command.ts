@@ -2,7 +2,7 @@
 import { resolve } from "node:path";
 import { Command } from "commander";
 import { wholeNumber, type ConnectionFlags } from "../connection/connection-options.ts";
-import { DATA_DIRECTORY_DEFAULT } from "../dev/plan.ts";
+import { DATA_DIRECTORY_DEFAULT, LOCAL_NODES_MAX } from "../dev/plan.ts";
 import type { World } from "../world.ts";
 import { DRILLS, type Drill } from "./drills.ts";
 
@@ -26,6 +26,7 @@ const ANSWER_TIMEOUT_MS = 15_000;
 interface DrillFlags {
   readonly dataDir: string;
   readonly seconds: number;
+  readonly shard: number;
   readonly user?: string;
   readonly loginPasswordFile?: string;
   readonly json: boolean;
@@ -51,6 +52,12 @@ function oneDrill(world: World, drill: Drill, finish: (code: number) => void): C
       wholeNumber(SECONDS_MAX),
       SECONDS_DEFAULT,
     )
+    .option(
+      "--shard <id>",
+      "in a sharded cluster, the shard to drill",
+      wholeNumber(LOCAL_NODES_MAX - 1, 0),
+      0,
+    )
     .option("--user <name>", "log in as this user")
     .option("--login-password-file <file>", "file with the login password; - is standard input")
     .option("--json", "print JSON", false)
@@ -67,6 +74,7 @@ function oneDrill(world: World, drill: Drill, finish: (code: number) => void): C
       const report = await runDrill(world, drill, {
         dataDirectory: resolve(world.workingDirectory, dataDir),
         seconds,
+        shardId: given.shard,
         flags,
         tell: (line) => (json ? undefined : world.print(line)),
       });

@@ -1,7 +1,11 @@
 /** One drill from its first write to the last look at the data. */
 import { setTimeout as pause } from "node:timers/promises";
+import { hasSlot, slotOf } from "@ferrite/node/slots";
 import type { ConnectionFlags } from "../connection/connection-options.ts";
+import { withSession } from "../connection/operator-login.ts";
+import { readShardList } from "../connection/shard-list.ts";
 import { CliError } from "../errors.ts";
+import { readStatus } from "../status/members.ts";
 import type { World } from "../world.ts";
 import { compareStates, lostKeys, removeKeys } from "./data-check.ts";
 import { DevControl } from "./dev-control.ts";
@@ -17,6 +21,8 @@ const CALMS_MAX = 5;
 export interface DrillOptions {
   readonly dataDirectory: string;
   readonly seconds: number;
+  /** 0 in an unsharded cluster. */
+  readonly shardId: number;
   readonly flags: ConnectionFlags;
   readonly tell: (line: string) => void;
 }
@@ -52,8 +58,10 @@ export async function runDrill(
 ): Promise<DrillReport> {
   const control = await DevControl.connect(world, options.dataDirectory);
   try {
-    const nodes = await control.describe();
-    const down = nodes.find(({ isRunning }) => !isRunning);
+    const all = await control.describe();
+    const nodes = all.filter(({ shardId = 0 }) => shardId === options.shardId);
+    if (nodes.length === 0) throw new CliError("refused", `there is no shard ${options.shardId}`);
+    const down = all.find(({ isRunning }) => !isRunning);
     if (down !== undefined) {
       throw new CliError("refused", `${down.name} is down: a drill needs all nodes to be up`);
     }
@@ -80,7 +88,7 @@ async function practise(
   },
 ): Promise<DrillReport> {
   const { drill, cluster, options } = practice;
-  const prefix = `ferrite-drill:${Date.now().toString(36)}`;
+  const prefix = `ferrite-drill:${Date.now().toString(36)}${await hashTag(world, cluster)}`;
   const clients = cluster.nodes.map(
     ({ name }) => new DrillClient(world, cluster.flagsOf(name), { node: name, prefix }),
   );
@@ -124,6 +132,21 @@ async function practise(
     lost: lost.flat(),
     data,
   };
+}
+
+/** In a sharded cluster, a hash tag that keeps the drill's keys in the drilled shard. @throws CliError refused */
+async function hashTag(world: World, cluster: WatchedCluster): Promise<string> {
+  const list = await withSession(world, cluster.flagsOf(cluster.nodes[0].name), async (session) =>
+    (await readStatus(session)).shardId === null ? null : await readShardList(session),
+  );
+  if (list === null) return "";
+  if (list.moves.length > 0 || list.ownedSlots.length === 0) {
+    throw new CliError("refused", "a drill needs a shard that owns slots, and no move in progress");
+  }
+  // The numbers below 110,000 cover every slot.
+  let tag = 0;
+  while (!hasSlot(list.ownedSlots, slotOf(Buffer.from(String(tag))))) tag++;
+  return `{${tag}}`;
 }
 
 /** A drill without writes would find that none is lost. @throws CliError refused */

@@ -12,6 +12,8 @@ const POLL_INTERVAL_MS = 5;
 export interface ClusterNode {
   /** node1, node2 and so on. */
   readonly name: string;
+  /** 0 in an unsharded cluster. */
+  readonly shardId: number;
   /** For a Redis client: `redis://127.0.0.1:20379`. It stays the same while the cluster is there. */
   readonly url: string;
   readonly host: string;
@@ -28,12 +30,13 @@ export interface ClusterNodeOptions {
   readonly config: NodeConfig;
   readonly port: number;
   readonly logger: Logger | undefined;
-  /** Do enough nodes run for one of them to lead? */
+  /** Whether a quorum runs in its own shard and in the first shard. */
   isMajority(): boolean;
 }
 
 export class EmbeddedClusterNode implements ClusterNode {
   readonly name: string;
+  readonly shardId: number;
   readonly url: string;
   readonly host: string = "127.0.0.1";
   readonly port: number;
@@ -44,6 +47,7 @@ export class EmbeddedClusterNode implements ClusterNode {
   constructor(options: ClusterNodeOptions) {
     const { config, port } = options;
     this.name = config.nodeName;
+    this.shardId = config.shardId;
     this.port = port;
     this.url = clientUrl({ resp: [`${this.host}:${port}`], tls: [] }, config);
     this.#options = options;

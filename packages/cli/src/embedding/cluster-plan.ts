@@ -1,7 +1,9 @@
 /** The configuration of each node of an embedded cluster. */
+import { randomBytes } from "node:crypto";
 import { join } from "node:path";
 import type { NodeConfig } from "@ferrite/node/config";
 import type { PeerCertificateFiles } from "../certs/index.ts";
+import { groupSettings } from "../dev/plan.ts";
 import { embeddedConfig, type EmbeddedSettings } from "./embedded-settings.ts";
 import { EmbeddingError } from "./errors.ts";
 
@@ -16,7 +18,11 @@ const CHOSEN_SETTINGS: readonly string[] = [
   "peer-bind",
   "peer-port",
   "peer-announce",
+  "shards",
+  "shard-id",
+  "first-shard",
 ];
+const JOIN_TOKEN_BYTES = 32;
 
 export interface PlannedNode {
   readonly config: NodeConfig;
@@ -34,6 +40,7 @@ export function checkClusterSettings(settings: EmbeddedSettings): void {
 /** `ports` has two for each of the nodes in `certificates`. @throws ConfigError */
 export function planCluster(cluster: {
   readonly settings: EmbeddedSettings;
+  readonly shards: number;
   readonly directory: string;
   readonly certificates: ReadonlyMap<string, PeerCertificateFiles>;
   readonly ports: readonly number[];
@@ -41,16 +48,22 @@ export function planCluster(cluster: {
   const { settings, directory, certificates, ports } = cluster;
   const names = [...certificates.keys()];
   const peerPorts = ports.slice(names.length);
-  const peers = names.map((name, at) => `${name}=127.0.0.1:${peerPorts[at]}`).join(",");
+  const shardSize = names.length / cluster.shards;
+  const nodes = names.map((name, at) => ({
+    name,
+    shardId: Math.floor(at / shardSize),
+    peerPort: peerPorts[at],
+  }));
+  const joinToken = randomBytes(JOIN_TOKEN_BYTES).toString("hex");
   return names.map((name, at) => {
     const files = certificates.get(name)!;
     const config = embeddedConfig({
+      ...groupSettings(nodes[at], nodes, joinToken),
       ...settings,
       "node-name": name,
       dir: join(directory, name),
       bind: "127.0.0.1",
       port: ports[at],
-      ...(names.length === 1 ? {} : { peers }),
       "peer-port": peerPorts[at],
       "peer-tls-cert-file": files.certFile,
       "peer-tls-key-file": files.keyFile,

@@ -1,15 +1,18 @@
 /** Nodes of one cluster in this process, started and ended together. */
 import type { Logger } from "pino";
+import { shardBalanceOf, untilBalanced } from "../start/shard-balance.ts";
 import { EmbeddedClusterNode, SERVING_TIMEOUT_MS, type ClusterNode } from "./cluster-node.ts";
 import type { PlannedNode } from "./cluster-plan.ts";
 import { EmbeddingError } from "./errors.ts";
 
 export interface Cluster {
   readonly nodes: readonly ClusterNode[];
-  /** The first node's, for a Redis client. Every node takes reads and writes. */
+  /** The first node's, for a Redis client. Every node takes reads and writes for the keys of its shard. */
   readonly url: string;
-  /** The node that leads, or null while there is none. */
-  leader(): ClusterNode | null;
+  /** Those of all nodes, as the root nodes of a cluster client. */
+  readonly urls: readonly string[];
+  /** The node that leads a shard, by default the first, or null while there is none. */
+  leader(shardId?: number): ClusterNode | null;
   /** Ends all nodes and removes their data, unless `dir` said where those stay. Safe to call twice. */
   stop(): Promise<void>;
 }
@@ -25,8 +28,10 @@ export class EmbeddedCluster implements Cluster {
     logger: Logger | undefined,
     discard: () => Promise<void>,
   ) {
-    const isMajority = (): boolean => this.#running.length * 2 > this.nodes.length;
-    this.nodes = plan.map((node) => new EmbeddedClusterNode({ ...node, logger, isMajority }));
+    this.nodes = plan.map((node) => {
+      const isMajority = (): boolean => this.#hasQuorum(node.config.shardId) && this.#hasQuorum(0);
+      return new EmbeddedClusterNode({ ...node, logger, isMajority });
+    });
     this.#discard = discard;
   }
 
@@ -34,12 +39,17 @@ export class EmbeddedCluster implements Cluster {
     return this.nodes[0].url;
   }
 
-  get #running(): readonly EmbeddedClusterNode[] {
-    return this.nodes.filter((node) => node.handle !== null);
+  get urls(): readonly string[] {
+    return this.nodes.map(({ url }) => url);
   }
 
-  leader(): ClusterNode | null {
-    return this.nodes.find((node) => node.handle?.replica.role() === "leader") ?? null;
+  leader(shardId = 0): ClusterNode | null {
+    return this.nodes.find((node) => node.shardId === shardId && leads(node)) ?? null;
+  }
+
+  #hasQuorum(shardId: number): boolean {
+    const group = this.nodes.filter((node) => node.shardId === shardId);
+    return group.filter(({ handle }) => handle !== null).length * 2 > group.length;
   }
 
   /** Resolves when every node serves clients. @throws what kept the first one from it; the others are ended then */
@@ -65,6 +75,7 @@ export class EmbeddedCluster implements Cluster {
     try {
       failed.signal.throwIfAborted();
       await Promise.all(this.nodes.map((node) => node.untilServing()));
+      await this.#untilBalanced();
     } catch (error) {
       await this.#stopNodes();
       throw error;
@@ -76,12 +87,38 @@ export class EmbeddedCluster implements Cluster {
     return this.#stopping;
   }
 
-  /** The leader last, so that leadership does not wander through a cluster that is going away. */
-  async #stopNodes(): Promise<void> {
-    const leader = this.leader();
-    await Promise.all(this.nodes.filter((node) => node !== leader).map((node) => node.stop()));
-    await leader?.stop();
+  /** @throws EmbeddingError */
+  async #untilBalanced(): Promise<void> {
+    const count = this.nodes.at(-1)!.shardId + 1;
+    const stored = this.nodes[0].handle?.shardRecord()?.map.shards ?? [];
+    const missing = stored.find(({ id, slots }) => id >= count && slots.length > 0);
+    if (missing !== undefined) {
+      const text = `dir contains shard ${missing.id}, which owns slots: shards must be above ${missing.id}`;
+      throw new EmbeddingError("badArgument", text);
+    }
+    if (count === 1) return;
+    const balance = await untilBalanced(count, () => {
+      const handles = this.nodes.flatMap(({ handle }) => handle ?? []);
+      return Promise.resolve(
+        handles.length < this.nodes.length ? null : handles.map(shardBalanceOf),
+      );
+    });
+    // An old plan that failed or was cancelled does not keep a cluster from starting.
+    const isEmpty = this.nodes.some(({ handle }) => handle?.shardRecord()?.owned.length === 0);
+    if (balance !== null && !(balance.failure !== null && isEmpty)) return;
+    const reason = balance?.failure ?? "a node has stopped, or the moves have stalled";
+    throw new EmbeddingError("notServing", `the slots were not divided: ${reason}`);
   }
+
+  /** The leaders last, so that leadership does not wander through a cluster that is going away. */
+  async #stopNodes(): Promise<void> {
+    await Promise.all(this.nodes.filter((node) => !leads(node)).map((node) => node.stop()));
+    await Promise.all(this.nodes.map((node) => node.stop()));
+  }
+}
+
+function leads({ handle }: ClusterNode): boolean {
+  return handle?.replica.role() === "leader";
 }
 
 function notJoined(timeoutMs: number, cause: unknown): EmbeddingError {

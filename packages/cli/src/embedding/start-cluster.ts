@@ -1,7 +1,7 @@
 /** A whole cluster inside another program, for its tests and tools. */
 import { join } from "node:path";
 import type { Logger } from "pino";
-import { NODE_COUNTS } from "../dev/plan.ts";
+import { LOCAL_NODES_MAX, NODE_COUNTS } from "../dev/plan.ts";
 import { checkCall } from "./check-call.ts";
 import { checkClusterSettings, planCluster } from "./cluster-plan.ts";
 import { openDataDirectory, type DataDirectory } from "./data-directory.ts";
@@ -11,8 +11,10 @@ import { EmbeddingError } from "./errors.ts";
 import { releasePorts, reservePorts } from "./port-reservations.ts";
 
 export interface ClusterOptions {
-  /** One, three or five; default three. */
+  /** In each shard: one, three or five; default three. */
   readonly nodes?: number;
+  /** Default 1, which is an unsharded cluster. With more, clients need cluster mode. All shards together have at most 15 nodes. */
+  readonly shards?: number;
   /**
    * Settings of every node, by their names in a configuration file. Without `dir` data lie in a temporary folder that
    * `stop` removes.
@@ -27,27 +29,32 @@ const ATTEMPTS_MAX = 5;
 
 /**
  * Starts nodes that form a cluster over mutual TLS, on free ports of 127.0.0.1. Resolves when each of them takes reads and
- * writes; when it rejects nothing is left behind.
+ * writes and knows how the slots are divided; when it rejects nothing is left behind.
  * @throws EmbeddingError, ConfigError, or what keeps a node from starting
  */
 export async function startCluster(options: ClusterOptions = {}): Promise<Cluster> {
-  checkCall(options, ["nodes", "settings", "logger"]);
-  const { nodes: count = 3, settings = {} } = options;
+  checkCall(options, ["nodes", "shards", "settings", "logger"]);
+  const { nodes: count = 3, shards = 1, settings = {} } = options;
   if (!NODE_COUNTS.includes(count)) {
     const counts = NODE_COUNTS.join(", ");
     throw new EmbeddingError("badArgument", `nodes must be one of ${counts}; it is ${count}`);
   }
+  const shardsMax = LOCAL_NODES_MAX / count;
+  if (!Number.isInteger(shards) || shards < 1 || shards > shardsMax) {
+    const text = `shards must be from 1 to ${shardsMax} with ${count} nodes in each; it is ${shards}`;
+    throw new EmbeddingError("badArgument", text);
+  }
   checkClusterSettings(settings);
   const data = await openDataDirectory(settings);
   try {
-    const nodeNames = Array.from({ length: count }, (_, at) => `node${at + 1}`);
+    const nodeNames = Array.from({ length: count * shards }, (_, at) => `node${at + 1}`);
     // Slow to load: a program that embeds one node has no use for it.
     const { ensureDevelopmentCertificates } = await import("../certs/index.ts");
     const directory = join(data.path, "certs");
     const certificates = await ensureDevelopmentCertificates({ directory, nodeNames });
     for (let attempt = 1; ; attempt += 1) {
       try {
-        return await startOnce({ ...options, settings, data, certificates });
+        return await startOnce({ ...options, settings, shards, data, certificates });
       } catch (error) {
         const isTaken = (error as NodeJS.ErrnoException).code === "EADDRINUSE";
         if (!isTaken || attempt === ATTEMPTS_MAX) throw error;
@@ -61,6 +68,7 @@ export async function startCluster(options: ClusterOptions = {}): Promise<Cluste
 
 async function startOnce(starting: {
   readonly settings: EmbeddedSettings;
+  readonly shards: number;
   readonly logger?: Logger;
   readonly data: DataDirectory;
   readonly certificates: Parameters<typeof planCluster>[0]["certificates"];
@@ -70,6 +78,7 @@ async function startOnce(starting: {
   try {
     const plan = planCluster({
       settings: { ...data.settings, ...settings },
+      shards: starting.shards,
       directory: data.path,
       certificates,
       ports,

@@ -4,6 +4,7 @@
  */
 import type { NodeHandle, StartErrorCode } from "@ferrite/node";
 import type { ProcessPort } from "../world.ts";
+import { shardBalanceOf, type ShardBalance } from "./shard-balance.ts";
 
 const REMOVED: StartErrorCode = "REMOVED";
 
@@ -14,6 +15,7 @@ export interface NodeStatus {
   readonly leaderId: string | null;
   /** Null when clients are served: a person types the first command the moment the cluster is announced. */
   readonly notReady: string | null;
+  readonly balance: ShardBalance | null;
 }
 
 export type FromNode =
@@ -62,5 +64,6 @@ function statusOf(node: NodeHandle): NodeStatus {
     term: replica.term(),
     leaderId: replica.leaderId(),
     notReady: node.notReady() ?? replica.writeRefusal(),
+    balance: shardBalanceOf(node),
   };
 }

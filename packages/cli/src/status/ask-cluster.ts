@@ -1,12 +1,14 @@
-/** Asks a node for its status, then every member that it names. */
+/** Asks a node for its status, then every member that it names, in every shard. */
 import type { HostPort } from "@ferrite/node/config";
 import { memberAddress } from "../connection/member-address.ts";
+import type { ShardList } from "../connection/shard-list.ts";
 import { CliError } from "../errors.ts";
 import type { World } from "../world.ts";
 import { askFirstNode } from "./ask-first-node.ts";
-import { askNode, type AskOptions } from "./ask-node.ts";
-import { clusterReport, type ClusterReport, type MemberAnswer } from "./cluster-report.ts";
-import { ownAddress, type MemberReport } from "./node-report.ts";
+import { askNode, askShardList, type AskOptions } from "./ask-node.ts";
+import { clusterReport, type MemberAnswer } from "./cluster-report.ts";
+import { groupOfShard, ownAddress, type Group, type MemberReport } from "./node-report.ts";
+import { shardedReport, type GroupAnswer, type StatusReport } from "./sharded-report.ts";
 
 export interface AskedNode {
   readonly address: HostPort;
@@ -16,7 +18,7 @@ export interface AskedNode {
 }
 
 export interface ClusterAnswer {
-  readonly report: ClusterReport;
+  readonly report: StatusReport;
   /** Any of them can be asked the next time; the one that has answered first. */
   readonly nodes: readonly AskedNode[];
 }
@@ -31,27 +33,38 @@ export async function askCluster(world: World, asked: AskedNode): Promise<Cluste
   // The name of --sni is that of the node which was asked first.
   const tls = options.tls === null ? null : { ...options.tls, serverName: null };
   const login = { ...options, tls };
-  const others = seen.members.filter(({ id }) => id !== seen.nodeId);
-  const places = others.map((member) => ({
-    member,
-    address: memberAddress(member.clientAddress, first),
-  }));
-  const answers = await Promise.all(
-    places.map(async (place): Promise<[string, MemberAnswer]> => [
-      place.member.id,
-      await askMember(place.member, place.address, login),
-    ]),
-  );
-  const own: [string, MemberAnswer] = [seen.nodeId, { kind: "report", report: seen }];
-  return {
-    report: clusterReport(seen, new Map([own, ...answers])),
-    nodes: [
-      { ...asked, login: options },
-      ...places.flatMap(({ member, address: place }) =>
-        place === null ? [] : [{ address: place, memberName: member.name, login }],
-      ),
-    ],
+  const nodes: AskedNode[] = [{ ...asked, login: options }];
+  const answers = new Map<string, MemberAnswer>([[seen.nodeId, { kind: "report", report: seen }]]);
+  const ask = async (member: MemberReport): Promise<void> => {
+    if (answers.has(member.id)) return;
+    const place = memberAddress(member.clientAddress, first);
+    if (place !== null) nodes.push({ address: place, memberName: member.name, login });
+    answers.set(member.id, await askMember(member, place, login));
   };
+  const responsesOf = ({ members, clusterId }: Group) =>
+    members.flatMap(({ id }) => {
+      const answer = answers.get(id);
+      const isOwn = answer?.kind === "report" && answer.report.clusterId === clusterId;
+      return isOwn ? [answer.report] : [];
+    });
+  const askGroup = async (listed: Group): Promise<GroupAnswer> => {
+    await Promise.all(listed.members.map(ask));
+    // A shard knows its members better than the slot map does.
+    const group = listed === seen ? seen : (responsesOf(listed).at(0) ?? listed);
+    await Promise.all(group.members.map(ask));
+    return { report: clusterReport(group, answers), responses: responsesOf(group) };
+  };
+  const list = seen.shardId === null ? null : await askShardList(named, options);
+  if (list === null) return { report: (await askGroup(seen)).report, nodes };
+  const groups = await Promise.all(
+    [...groupsOf(list, seen)].map(async ([id, group]) => [id, await askGroup(group)] as const),
+  );
+  return { report: shardedReport(list, new Map(groups)), nodes };
+}
+
+function groupsOf(list: ShardList, own: Group): Map<number, Group> {
+  const joined = list.shards.filter(({ clusterId }) => clusterId !== null);
+  return new Map(joined.map((shard) => [shard.id, groupOfShard(shard)])).set(list.shardId, own);
 }
 
 async function askMember(

@@ -4,7 +4,8 @@ import {
   certificateWarnings,
   type CertificateReport,
 } from "./certificate-report.ts";
-import type { MemberReport, NodeReport } from "./node-report.ts";
+import type { Group, MemberReport, NodeReport } from "./node-report.ts";
+import { leaderOf } from "./shard-checks.ts";
 
 /** A member's own words, or why there are none. */
 export type MemberAnswer =
@@ -47,7 +48,7 @@ export const LAG_ENTRIES_MAX = 10_000;
 
 /** `seen` is the node that was asked first: its list of members counts. */
 export function clusterReport(
-  seen: NodeReport,
+  seen: Group,
   answers: ReadonlyMap<string, MemberAnswer>,
 ): ClusterReport {
   const reports = [...answers.values()].flatMap((answer) =>
@@ -58,7 +59,7 @@ export function clusterReport(
   const members = seen.members.map((member) =>
     memberLine(member, answers.get(member.id), { clusterId: seen.clusterId, furthest }),
   );
-  const leader = findLeader(ownReports);
+  const leader = leaderOf(ownReports);
   const problems = [
     ...(leader === null ? ["no leader: writes are rejected"] : []),
     ...members.flatMap((member) =>
@@ -98,15 +99,6 @@ function atRestWarnings(members: readonly MemberLine[]): string[] {
   const others = members.some((member) => member.atRest !== null && member.atRest !== "plain");
   if (!others) return [];
   return plain.map(({ name }) => `${name}: stores its data unencrypted, unlike other nodes`);
-}
-
-/** During a change two nodes can believe that they lead: the one with the higher term is right. */
-function findLeader(reports: readonly NodeReport[]): NodeReport | null {
-  const leaders = reports.filter((report) => report.role === "leader");
-  return leaders.reduce<NodeReport | null>(
-    (best, report) => (best === null || report.term > best.term ? report : best),
-    null,
-  );
 }
 
 function memberLine(
@@ -159,6 +151,7 @@ function heardOf({ hasLeft, suspectedBy }: MemberReport): readonly string[] {
 
 function problemOf(report: NodeReport, lagEntries: number): string | null {
   if (report.leaderId === null) return "has no leader";
+  if (report.shardProblem !== null) return report.shardProblem;
   if (report.writeRefusal !== null) return `rejects writes: ${report.writeRefusal}`;
   if (lagEntries > LAG_ENTRIES_MAX) return `${lagEntries} entries behind`;
   return certificateProblem(report.certificates);

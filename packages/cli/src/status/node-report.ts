@@ -1,5 +1,6 @@
 /** What FERRITE.STATUS says, read with care: it comes from another machine and maybe from another version. */
 import type { RespValue } from "../connection/resp-value.ts";
+import type { ListedShard } from "../connection/shard-list.ts";
 import { decodeCertificates, type CertificateReport } from "./certificate-report.ts";
 import { number, readFields, text, texts, truth } from "../connection/reply-fields.ts";
 
@@ -37,6 +38,28 @@ export interface NodeReport {
   readonly atRest: string | null;
   /** Why its gossip is not what it should be, or null. */
   readonly gossipProblem: string | null;
+  readonly keys: number | null;
+  /** This and the following are null in an unsharded cluster. */
+  readonly shardId: number | null;
+  readonly dataBytes: number | null;
+  /** Why its shard is not a part of the cluster, or cannot serve as one. */
+  readonly shardProblem: string | null;
+  /** On the leader of a move's source: why the move does not advance. */
+  readonly moveProblem: string | null;
+}
+
+/** What is needed to ask and judge the members of one Raft group. */
+export type Group = Pick<NodeReport, "clusterId" | "term" | "commitIndex" | "members">;
+
+/** As far as the slot map knows the group. */
+export function groupOfShard({ clusterId, members }: ListedShard): Group {
+  const unknown = { connected: false, matchIndex: null, suspectedBy: [], health: null };
+  return {
+    clusterId: clusterId ?? "",
+    term: 0,
+    commitIndex: 0,
+    members: members.map((member) => ({ ...member, ...unknown, learner: false, hasLeft: false })),
+  };
 }
 
 /** Null when what every version says is missing. */
@@ -48,6 +71,7 @@ export function decodeStatus(value: RespValue): NodeReport | null {
   const clusterId = text(fields, "cluster_id");
   const role = text(fields, "role");
   if (nodeId === null || clusterId === null || role === null) return null;
+  const shardProblem = text(fields, "shard_problem");
   return {
     nodeId,
     nodeName: text(fields, "name") ?? nodeId,
@@ -64,6 +88,11 @@ export function decodeStatus(value: RespValue): NodeReport | null {
     certificates: decodeCertificates(fields.get("certificates") ?? null),
     atRest: text(fields, "at_rest"),
     gossipProblem: text(fields, "gossip_problem"),
+    keys: number(fields, "keys"),
+    shardId: number(fields, "shard_id"),
+    dataBytes: number(fields, "data_bytes"),
+    shardProblem: shardProblem && `cannot join or reach the first shard: ${shardProblem}`,
+    moveProblem: text(fields, "move_problem"),
   };
 }
 

@@ -1,12 +1,14 @@
 /** The status of a cluster as lines for people. */
 import type { Style } from "../world.ts";
+import { bytesText } from "../terminal/progress-line.ts";
 import { printable, renderTable, type Column } from "../terminal/table.ts";
 import { soonestDaysLeft } from "./certificate-report.ts";
 import type { ClusterReport, MemberLine } from "./cluster-report.ts";
+import type { ShardLine, StatusReport } from "./sharded-report.ts";
 
 /** What differs from `previous` is marked. */
 export function statusLines(
-  report: ClusterReport,
+  report: StatusReport,
   style: Style,
   previous: ClusterReport | null = null,
 ): string[] {
@@ -14,7 +16,11 @@ export function statusLines(
   const who = leaderText(report);
   const isNew = previous !== null && leaderText(previous) !== who;
   const leader = isNew ? style.changed(who) : who;
+  const { sharding } = report;
+  const shardOf = ({ name }: MemberLine): string =>
+    shown(sharding?.shards.find(({ members }) => members.includes(name))?.id ?? null);
   const columns: readonly Column<MemberLine>[] = [
+    ...(sharding === undefined ? [] : [{ title: "SHARD", cell: shardOf }]),
     { title: "NODE", cell: (member) => member.name },
     {
       title: "ROLE",
@@ -35,6 +41,22 @@ export function statusLines(
   ];
   const marked = columns.map((column) => markingChanges(column, previous, style));
   const table = renderTable(marked, report.members, style);
+  if (sharding !== undefined) {
+    const { shards, plannedSlots, movedSlots } = sharding;
+    const moving = plannedSlots === 0 ? "" : `, ${movedSlots} of ${plannedSlots} slots moved`;
+    // The tables show the problems of single shards.
+    const errors = report.problems.filter((text) => !/^shard \d+: /.test(text));
+    return [
+      `Sharded cluster: ${state}${moving}`,
+      "",
+      ...shardTable(shards, style),
+      "",
+      ...table,
+      ...(errors.length === 0 ? [] : [""]),
+      ...errors.map((text) => style.bad(printable(`Error: ${text}`))),
+      ...warningLines(report, style),
+    ];
+  }
   const noLeader = report.leader === null ? ["", style.bad("No leader: writes are rejected.")] : [];
   return [
     `Cluster ${report.clusterId}: ${state}, ${leader}`,
@@ -43,6 +65,29 @@ export function statusLines(
     ...noLeader,
     ...warningLines(report, style),
   ];
+}
+
+function shardTable(shards: readonly ShardLine[], style: Style): string[] {
+  return renderTable<ShardLine>(
+    [
+      { title: "SHARD", cell: ({ id }) => String(id) },
+      { title: "LEADER", cell: ({ leader }) => leader ?? "-" },
+      { title: "SLOTS", align: "right", cell: ({ slotCount }) => String(slotCount) },
+      { title: "KEYS", align: "right", cell: ({ keys }) => shown(keys) },
+      {
+        title: "DATA",
+        align: "right",
+        cell: ({ dataBytes }) => (dataBytes === null ? "-" : bytesText(dataBytes)),
+      },
+      {
+        title: "STATE",
+        cell: ({ state }) => state,
+        paint: (text, { state }) => (state === "healthy" ? style.good(text) : style.bad(text)),
+      },
+    ],
+    shards,
+    style,
+  );
 }
 
 function leaderText({ leader, term }: ClusterReport): string {

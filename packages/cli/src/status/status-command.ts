@@ -23,7 +23,8 @@ const WATCH_SECONDS_MAX = 3600;
 
 const EXAMPLES = `
 The exit status is 0 if every member responds, knows the leader, is caught up and has loaded its current certificate
-files; otherwise it is 1. Certificates that expire within ${WARNING_DAYS} days only cause a warning.
+files; otherwise it is 1. Certificates that expire within ${WARNING_DAYS} days only cause a warning. In a sharded
+cluster, any node gives the status of all shards.
 
 Examples:
   $ ferrite status

@@ -30,11 +30,16 @@ export class ProgressLine {
 
   /** Costs next to nothing when it is called too often. */
   show(progress: () => Progress): void {
+    this.draw((elapsedMs) => progressText(progress(), elapsedMs));
+  }
+
+  /** The same for work that is not measured in bytes. */
+  draw(textOf: (elapsedMs: number) => string): void {
     const nowMs = this.#nowMs();
     if (this.#screen === null || nowMs - this.#drawnMs < INTERVAL_MS) return;
     this.#drawnMs = nowMs;
     this.#isDrawn = true;
-    const text = progressText(progress(), nowMs - this.#beganMs);
+    const text = textOf(nowMs - this.#beganMs);
     this.#screen.write(`${CLEAR_LINE}${text.slice(0, this.#screen.columns - 1)}`);
   }
 
@@ -49,11 +54,15 @@ export function progressText({ doneBytes, totalBytes, note }: Progress, elapsedM
   const rate = `${bytesText((doneBytes / Math.max(elapsedMs, 1)) * 1000)}/s`;
   if (totalBytes === null || totalBytes === 0) return `${bytesText(doneBytes)}  ${rate}  ${note}`;
   const part = Math.min(1, doneBytes / totalBytes);
-  const filled = Math.floor(part * BAR_COLUMNS);
-  const bar = `[${"#".repeat(filled)}${".".repeat(BAR_COLUMNS - filled)}]`;
-  const percent = `${Math.floor(part * 100)}%`.padStart(4);
   const left = part === 0 ? "" : `  ${timeText((elapsedMs / part) * (1 - part))} left`;
-  return `${bar} ${percent}  ${bytesText(doneBytes)} of ${bytesText(totalBytes)}  ${rate}${left}  ${note}`;
+  return `${barText(part)}  ${bytesText(doneBytes)} of ${bytesText(totalBytes)}  ${rate}${left}  ${note}`;
+}
+
+/** `part` is from 0 to 1. */
+export function barText(part: number): string {
+  const filled = Math.floor(part * BAR_COLUMNS);
+  const percent = `${Math.floor(part * 100)}%`.padStart(4);
+  return `[${"#".repeat(filled)}${".".repeat(BAR_COLUMNS - filled)}] ${percent}`;
 }
 
 export function bytesText(bytes: number): string {

@@ -25,7 +25,14 @@ it("waits for a node that reads its data, however long that takes", async () => 
   onTestFinished(() => rmSync(dataDirectory, { recursive: true, force: true }));
   const clock = vi.spyOn(performance, "now").mockReturnValue(0);
   onTestFinished(() => clock.mockRestore());
-  const plan = planCluster({ nodes: 1, basePort: 20_000, dataDirectory, tls: false, settings: [] });
+  const plan = planCluster({
+    nodes: 1,
+    shards: 1,
+    basePort: 20_000,
+    dataDirectory,
+    tls: false,
+    settings: [],
+  });
   const world = Object.assign(new FakeWorld(), {
     self: { executable: process.execPath, args: ["-e", NODE, "--"] },
   });
@@ -36,5 +43,5 @@ it("waits for a node that reads its data, however long that takes", async () => 
   onTestFinished(() => cluster.stop());
   const led = cluster.untilLed(new AbortController().signal);
   clock.mockReturnValue(0.9 * START_TIMEOUT_MS);
-  expect(await led).toMatchObject({ term: 1 });
+  expect(await led).toMatchObject([{ term: 1 }]);
 });

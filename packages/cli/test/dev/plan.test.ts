@@ -24,6 +24,7 @@ import { configText, planCluster, type DevOptions } from "../../src/dev/plan.ts"
 function options(changes: Partial<DevOptions> = {}): DevOptions {
   return {
     nodes: 3,
+    shards: 1,
     basePort: 6379,
     dataDirectory: "/srv/.ferrite",
     tls: true,
@@ -265,5 +266,34 @@ describe("log lines on the screen", () => {
     writeFileSync(path, Array.from({ length: 5000 }, (_, at) => `line ${at}\n`).join(""));
     expect(await lastLogLines(path, 2)).toEqual(["line 4998", "line 4999"]);
     expect((await lastLogLines(`${path}.no`, 2))[0]).toContain("cannot be read");
+  });
+});
+
+describe("with shards", () => {
+  it("numbers the nodes through all shards, and gives each its own group and the first shard", () => {
+    const nodes = planCluster(options({ shards: 2 }));
+    const certificates = { certFile: "c", keyFile: "k", caFile: "a" };
+    const [first, further] = [nodes[0], nodes[3]].map((node) =>
+      read(configText(node, { nodes, certificates, settings: [], joinToken: "t".repeat(64) })),
+    );
+    expect(first).toMatchObject({ shardId: 0, shards: 2, firstShard: [] });
+    expect(further).toMatchObject({
+      nodeName: "node4",
+      port: 6679,
+      shardId: 1,
+      peers: [{ name: "node5" }, { name: "node6" }],
+      firstShard: [{ name: "node1" }, { name: "node2" }, { name: "node3" }],
+    });
+  });
+
+  it("has distinct ports up to its limit of nodes, and refuses more", () => {
+    const ports = planCluster(options({ shards: 5 })).flatMap((node) => [
+      node.port,
+      node.tlsPort,
+      node.peerPort,
+      node.httpPort,
+    ]);
+    expect(new Set(ports).size).toBe(60);
+    expect(() => planCluster(options({ shards: 6 }))).toThrow("at most 15 nodes");
   });
 });

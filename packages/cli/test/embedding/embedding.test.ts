@@ -86,6 +86,7 @@ describe("the plan of a cluster", () => {
 
   it("gives each node its ports, and tells it those of the others", () => {
     const [first, second] = planCluster({
+      shards: 1,
       settings: { requirepass: "x" },
       directory: "/data",
       certificates: new Map([
@@ -113,7 +114,7 @@ it.each([0, 500])(
     const nodeNames = ["node1", "node2", "node3"];
     const certificates = await ensureDevelopmentCertificates({ directory, nodeNames });
     const ports = await reservePorts(6);
-    const [alone] = planCluster({ settings: {}, directory, certificates, ports });
+    const [alone] = planCluster({ settings: {}, shards: 1, directory, certificates, ports });
     const cluster = new EmbeddedCluster([alone], undefined, () => Promise.resolve());
     await expect(cluster.start(timeoutMs)).rejects.toThrow(
       `joined the cluster within ${timeoutMs} ms`,

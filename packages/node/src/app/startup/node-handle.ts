@@ -2,6 +2,7 @@
 import type { Logger } from "pino";
 import type { NodeConfig } from "../../config/node-config.ts";
 import type { ReplicaView } from "../../engine/commands/views/replica-view.ts";
+import type { ShardRecord } from "../../engine/shards/shard-state.ts";
 
 export interface StartNodeOptions {
   readonly config: NodeConfig;
@@ -34,6 +35,8 @@ export interface NodeHandle {
   readonly clusterId: string;
   readonly addresses: NodeAddresses;
   readonly replica: ReplicaView;
+  /** The slot map and this shard's own slots, as far as this node has applied them. Null unless it is in a sharded cluster. */
+  shardRecord(): ShardRecord | null;
   /** Null when clients are served; otherwise what PING is answered. */
   notReady(): string | null;
   /** What `/livez` says: why the process should be started again, or null. Takes up to 10 s when it hangs. */

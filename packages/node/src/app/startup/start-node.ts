@@ -293,6 +293,7 @@ async function assemble(starting: Starting, parts: Parts): Promise<NodeHandle> {
     clusterId: links.genesis.clusterId,
     addresses,
     replica: view,
+    shardRecord: () => running.replica.machine.shards.record,
     notReady: refusal,
     livenessProblem: () =>
       checkLiveness(

@@ -99,6 +99,10 @@ export class ShardService implements ShardsView, SharedUsers {
     return this.#secondary.problem;
   }
 
+  get moveProblem(): string | null {
+    return this.mover.problem;
+  }
+
   /** Once the node has its first users. Calls `done` when clients may be served. */
   start(done: () => void): void {
     const node = this.#node;

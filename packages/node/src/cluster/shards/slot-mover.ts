@@ -33,6 +33,8 @@ export class SlotMover {
   movedKeys = 0;
   /** For each move that this node has led, from the proposal to freeze until the target owned the slots. */
   readonly pauseDurations: DurationCounts = new DurationCounts();
+  /** Why the work keeps failing, or null. */
+  problem: string | null = null;
   readonly #node: ShardNode;
   readonly #calls: ShardCalls;
   readonly #tellFirst: (change: SharedChange) => Task<SharedOutcome>;
@@ -75,6 +77,7 @@ export class SlotMover {
     let delayMs = RETRY_MS_MIN;
     for (let step = this.#nextStep(); step !== null; step = this.#nextStep()) {
       const reason = yield* step;
+      this.problem = delayMs === RETRY_MS_MAX ? reason : null;
       if (reason === null) {
         delayMs = RETRY_MS_MIN;
         continue;
@@ -86,6 +89,7 @@ export class SlotMover {
       yield* this.#node.sleep(delayMs);
       delayMs = Math.min(2 * delayMs, RETRY_MS_MAX);
     }
+    this.problem = null;
     this.#isRunning = false;
   }
 

@@ -1,6 +1,6 @@
 import { beforeEach, describe, expect, it } from "vitest";
-import { INVITED_NAMES_MAX } from "../../../src/engine/commands/ferrite/shard/shard-changes.ts";
 import { NO_SHARDS } from "../../../src/engine/commands/views/shards-view.ts";
+import { SHARD_NAMES_MAX } from "../../../src/engine/shards/map-changes.ts";
 import { ShardState } from "../../../src/engine/shards/shard-state.ts";
 import type { Shard, ShardChange, SlotMove } from "../../../src/engine/shards/slot-map.ts";
 import type { SlotRanges } from "../../../src/engine/shards/slots.ts";
@@ -83,11 +83,11 @@ describe("FERRITE.SHARD", () => {
     [["ADD", "256", "a"], "shard ID"],
     [["ADD", "-1", "a"], "shard ID"],
     [["ADD", "1", "a b"], "printable"],
-    [["ADD", "1", ...Array.from({ length: INVITED_NAMES_MAX + 1 }, (_, n) => `n${n}`)], "at most"],
+    [["ADD", "1", ...Array.from({ length: SHARD_NAMES_MAX + 1 }, (_, n) => `n${n}`)], "at most"],
     [["REBALANCE", "DRY"], "syntax"],
     [["REMOVE", "1", "DRYRUN", "DRYRUN"], "syntax"],
     [["REMOVE", "0", "DRYRUN"], "first shard"],
-    [["REMOVE", "2", "DRYRUN"], "no shard 2"],
+    [["REMOVE", "2", "DRYRUN"], "no such shard"],
   ])("refuses bad request %# and changes nothing", async (words, reason) => {
     becomeSharded();
     expect(await ask(...words)).toMatch(new RegExp(`^-.*${reason}`));
@@ -97,10 +97,10 @@ describe("FERRITE.SHARD", () => {
   it("returns the moves of a dry run, unless slots are moving or there are no shards", async () => {
     expect(await ask("REBALANCE", "DRYRUN")).toContain("not sharded");
     becomeSharded();
-    expect(await ask("REBALANCE", "DRYRUN")).toBe("id $-1 from :0 to :1 slots :8192 :9191");
+    expect(await ask("REBALANCE", "DRYRUN")).toBe("id :2 from :0 to :1 slots :8192 :9191");
     expect(await ask("REMOVE", "1", "DRYRUN")).toContain("from :1 to :0 slots :15360 :16383");
     becomeSharded([{ id: 1, from: 0, to: 1, slots: [[5, 5]] }]);
-    expect(await ask("REBALANCE", "DRYRUN")).toContain("moving");
+    expect(await ask("REBALANCE", "DRYRUN")).toContain("being moved");
     expect(changes).toEqual([]);
   });
 

@@ -35,7 +35,6 @@ function runStatus({ reply, server }: EdgeContext): void {
   const { replica } = server;
   const members = replica.members();
   const { stalledMs, stalls, damages, missingUpTo } = replica.disk();
-  const { record } = server.shards.slots;
   const facts: readonly (readonly [string, string | number | null])[] = [
     ["name", replica.nodeName],
     ["id", replica.nodeId],
@@ -62,7 +61,7 @@ function runStatus({ reply, server }: EdgeContext): void {
     ["keys", replica.keyspace.size],
     ["at_rest", atRestWord(server.atRest.status())],
     ["gossip_problem", replica.gossip.problem],
-    ...(record === null ? [] : [["shard_id", record.id] as const]),
+    ...shardFacts(server),
   ];
   reply.map(facts.length + 2);
   for (const [name, value] of facts) replyFact(reply, name, value);
@@ -79,6 +78,21 @@ function runStatus({ reply, server }: EdgeContext): void {
   reply.bulkText("certificates");
   reply.array(certificates.length);
   for (const health of certificates) replyCertificate(reply, health, server.nowMs());
+}
+
+/** An unsharded cluster has none. The ID is null until the node's group has joined. */
+function shardFacts({
+  shards,
+  replica,
+}: EdgeContext["server"]): [string, string | number | null][] {
+  const { record } = shards.slots;
+  if (record === null && shards.problem === null) return [];
+  return [
+    ["shard_id", record?.id ?? null],
+    ["shard_problem", shards.problem],
+    ["move_problem", shards.moveProblem],
+    ["data_bytes", replica.keyspace.dataBytes],
+  ];
 }
 
 /** Times are Unix ms. */

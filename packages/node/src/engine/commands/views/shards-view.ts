@@ -101,6 +101,8 @@ export interface ShardsView {
   afterPause(slot: number, done: (errorText: string | null) => void): void;
   /** On a further shard, why the latest request to the first one has failed; otherwise null. */
   readonly problem: string | null;
+  /** On the leader of a move's source, why the move keeps failing and is retried; otherwise null. */
+  readonly moveProblem: string | null;
   /** Tells of changes of `slots.record` after each round of apply, also during a replay. Returns the function that unsubscribes. */
   onChanged(listener: () => void): () => void;
 }
@@ -121,5 +123,6 @@ export const NO_SHARDS: ShardsView = {
   runShared: refuse,
   afterPause: refuse,
   problem: null,
+  moveProblem: null,
   onChanged: () => () => undefined,
 };

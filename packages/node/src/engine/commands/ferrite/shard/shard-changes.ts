@@ -1,20 +1,11 @@
 /** The subcommands of FERRITE.SHARD that change the slot map. They reply once the first shard has accepted the change. */
 import { SHARDS_LEVEL } from "../../../feature-level.ts";
-import { planRebalance } from "../../../shards/move-plan.ts";
-import {
-  FIRST_SHARD,
-  shardOf,
-  SHARDS_MAX,
-  type ShardChange,
-  type SlotMap,
-} from "../../../shards/slot-map.ts";
+import { SHARD_NAMES_MAX, withChange } from "../../../shards/map-changes.ts";
+import { SHARDS_MAX, type ShardChange } from "../../../shards/slot-map.ts";
 import { answerLater } from "../../acl/answer-later.ts";
 import type { CommandArgument, EdgeCommand, LaterContext } from "../../command.ts";
 import { readName, readOptions, USER_GONE } from "../member/member-ask.ts";
 import { replyMoves } from "./shard-list.ts";
-
-/** Of one invitation. It is far more than a Raft group has members. */
-export const INVITED_NAMES_MAX = 64;
 
 const NOT_AN_ID = `ERR the shard ID must be a whole number from 0 to ${SHARDS_MAX - 1}`;
 const ID: CommandArgument = { name: "id", type: "integer" };
@@ -54,7 +45,7 @@ export const shardRebalance: EdgeCommand = {
   summary: "Starts to divide the slots evenly among the shards",
   arity: -2,
   arguments: [DRY_RUN],
-  run: (context: LaterContext) => plan(context, null),
+  run: (context: LaterContext) => plan(context, { kind: "rebalance" }, 2),
 };
 
 /** FERRITE.SHARD REMOVE id [DRYRUN] */
@@ -66,7 +57,7 @@ export const shardRemove: EdgeCommand = {
   arguments: [ID, DRY_RUN],
   run: (context: LaterContext) => {
     const id = readId(context);
-    if (id !== null) plan(context, id);
+    if (id !== null) plan(context, { kind: "remove", id }, 3);
   },
 };
 
@@ -84,8 +75,8 @@ function runAdd(context: LaterContext): void {
   const { argv, reply } = context;
   const id = readId(context);
   if (id === null) return;
-  if (argv.count - 3 > INVITED_NAMES_MAX) {
-    return reply.error(`ERR an invitation can name at most ${INVITED_NAMES_MAX} nodes`);
+  if (argv.count - 3 > SHARD_NAMES_MAX) {
+    return reply.error(`ERR an invitation can name at most ${SHARD_NAMES_MAX} nodes`);
   }
   const names = new Set<string>();
   for (let at = 3; at < argv.count; at++) {
@@ -104,30 +95,16 @@ function readId({ argv, reply }: LaterContext): number | null {
   return null;
 }
 
-function plan(context: LaterContext, leavingId: number | null): void {
-  const startAt = leavingId === null ? 2 : 3;
+/** A dry run applies the change to this node's copy of the map, and replies with the moves. */
+function plan(context: LaterContext, change: ShardChange, startAt: number): void {
   const options = readOptions(context, { known: { DRYRUN: "flag" }, startAt });
   if (options === null) return;
-  if (!options.has("DRYRUN")) {
-    return proposeShardChange(
-      context,
-      leavingId === null ? { kind: "rebalance" } : { kind: "remove", id: leavingId },
-    );
-  }
+  if (!options.has("DRYRUN")) return proposeShardChange(context, change);
   const { reply, server } = context;
   const map = server.shards.slots.record?.map;
-  if (map === undefined) return reply.error("REFUSED this cluster is not sharded");
-  const refusal = planRefusal(map, leavingId);
-  if (refusal === null) replyMoves(reply, planRebalance(map, leavingId));
-  else reply.error(`REFUSED ${refusal}`);
-}
-
-function planRefusal(map: SlotMap, leavingId: number | null): string | null {
-  if (leavingId === FIRST_SHARD) return "the first shard cannot be removed";
-  if (leavingId !== null && shardOf(map, leavingId) === undefined) {
-    return `there is no shard ${leavingId}`;
-  }
-  return map.moves.length > 0 ? "slots are moving; wait for the end, or cancel the moves" : null;
+  const changed = map === undefined ? "ERR this cluster is not sharded" : withChange(map, change);
+  if (typeof changed === "string") reply.error(changed);
+  else replyMoves(reply, changed.moves);
 }
 
 export function proposeShardChange(context: LaterContext, change: ShardChange): void {

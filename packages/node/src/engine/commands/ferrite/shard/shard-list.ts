@@ -1,6 +1,6 @@
 import { SHARDS_LEVEL } from "../../../feature-level.ts";
 import type { Reply } from "../../../resp/reply.ts";
-import type { PlannedMove, Shard } from "../../../shards/slot-map.ts";
+import type { Shard, SlotMove } from "../../../shards/slot-map.ts";
 import type { SlotRanges } from "../../../shards/slots.ts";
 import type { EdgeCommand, EdgeContext } from "../../command.ts";
 import { replyFacts } from "../facts-reply.ts";
@@ -54,17 +54,13 @@ function runList({ reply, server }: EdgeContext): void {
   replyMoves(reply, map.moves);
 }
 
-/** The moves of a dry run have no ID. */
-export function replyMoves(
-  reply: Reply,
-  moves: readonly (PlannedMove & { readonly id?: number })[],
-): void {
+export function replyMoves(reply: Reply, moves: readonly SlotMove[]): void {
   reply.array(moves.length);
   for (const { id, from, to, slots } of moves) {
     replyFacts(
       reply,
       [
-        ["id", id ?? null],
+        ["id", id],
         ["from", from],
         ["to", to],
       ],
@@ -89,12 +85,13 @@ function replyShard(reply: Reply, shard: Shard): void {
   replySlots(reply, "slots", shard.slots);
   reply.bulkText("members");
   reply.array(shard.members.length);
-  for (const { name, id, peerAddress, clientAddress } of shard.members) {
+  for (const { name, id, peerAddress, clientAddress, tlsAddress } of shard.members) {
     replyFacts(reply, [
       ["name", name],
       ["id", id],
       ["peer_address", peerAddress],
       ["client_address", clientAddress],
+      ["tls_address", tlsAddress ?? null],
     ]);
   }
 }

@@ -1,0 +1,102 @@
+/** `ferrite shard add`: invites a group, says how to start it, and waits until it has joined. */
+import type { NodeSession } from "../connection/node-session.ts";
+import { withSession } from "../connection/operator-login.ts";
+import { openShardSession, shardsOf } from "../connection/shard-discovery.ts";
+import { readShardList, type ShardList } from "../connection/shard-list.ts";
+import { CliError } from "../errors.ts";
+import { readStatus } from "../status/members.ts";
+import { printable } from "../terminal/table.ts";
+import { withTypedCommands } from "../terminal/typed-command.ts";
+import type { World } from "../world.ts";
+import { readAccepted, watchMap, type WaitFlags } from "./watch-map.ts";
+
+const WHAT_CHANGES = [
+  "This cluster is now shard 0 of a sharded cluster. For its clients this means:",
+  "  - The keys of one command, transaction or script must be in one slot, or the reply is CROSSSLOT.",
+  "    Keys with the same {hash tag} are in one slot.",
+  "  - Only database 0 exists.",
+  "  - Clients must run in cluster mode before you rebalance, because keys of other shards get MOVED.",
+  "",
+];
+
+interface Invitation {
+  readonly id: number;
+  readonly names: readonly string[];
+}
+
+/** Running it again for a shard that these nodes form changes nothing. @throws CliError */
+export async function addShard(
+  world: World,
+  flags: WaitFlags,
+  { id, names }: Invitation,
+): Promise<void> {
+  const tell = (line: string): void => {
+    if (flags.json) world.complain(line);
+    else world.print(line);
+  };
+  let isKnown = false;
+  const hasJoined = (list: ShardList | null): boolean => {
+    const shard = list?.shards.find((each) => each.id === id);
+    return (
+      shard !== undefined && (isKnown || (shard.clusterId !== null && shard.invited.length === 0))
+    );
+  };
+  const accepted = await withSession(world, flags, async (session) => {
+    const before = await readShardList(session);
+    if (before === null || !(await isServing(world, { session, flags, before }, { id, names }))) {
+      await session.askOne("FERRITE.SHARD", "ADD", String(id), ...names);
+    } else isKnown = true;
+    if (before === null) for (const line of WHAT_CHANGES) tell(line);
+    return await readAccepted(session);
+  });
+  let { list } = accepted;
+  if (!hasJoined(list)) for (const line of startLines(list, { id, names })) tell(printable(line));
+  if (flags.wait) {
+    const isGone = ({ shards }: ShardList): boolean => !shards.some((each) => each.id === id);
+    if (!hasJoined(list)) world.complain(`waiting for shard ${id} to join`);
+    const isOver = (seen: ShardList): boolean => hasJoined(seen) || isGone(seen);
+    list = await watchMap(world, flags, { ...accepted, what: `adding shard ${id}`, isOver });
+    if (isGone(list)) throw new CliError("refused", `shard ${id} was removed before it joined`);
+  }
+  const shard = list.shards.find((each) => each.id === id);
+  if (flags.json)
+    return world.print(JSON.stringify({ ...shard, joined: hasJoined(list) }, null, 2));
+  if (!hasJoined(list)) return;
+  const isEmpty = shard?.slots.length === 0 && list.moves.length === 0;
+  const next = isEmpty ? "; `ferrite shard rebalance` gives it slots" : "";
+  world.print(withTypedCommands(world, `shard ${id} has joined${next}`));
+}
+
+/** Whether these nodes already run as that shard. Otherwise an invitation lets a restored group take its place. */
+async function isServing(
+  world: World,
+  asked: { readonly session: NodeSession; readonly flags: WaitFlags; readonly before: ShardList },
+  { id, names }: Invitation,
+): Promise<boolean> {
+  const { nodeId } = await readStatus(asked.session);
+  const shard = shardsOf(asked.before, nodeId, asked.flags).find((each) => each.id === id);
+  const named = shard?.nodes.filter(({ name }) => names.includes(name)) ?? [];
+  if (shard === undefined || id === 0 || named.length === 0) return false;
+  try {
+    const session = await openShardSession(world, { ...shard, nodes: named });
+    const { clusterId } = await readStatus(session).finally(() => session.close());
+    return clusterId === shard.clusterId;
+  } catch (error) {
+    if (error instanceof CliError) return false;
+    throw error;
+  }
+}
+
+function startLines({ shards: [first] }: ShardList, { id, names }: Invitation): string[] {
+  const firstShard = first.members.map(({ name, peerAddress }) => `${name}=${peerAddress}`);
+  const peers = names.map((name) => `${name}=HOST:PORT`).join(",");
+  return [
+    `Shard ${id} is invited. Start ${names.join(", ")} with the cluster-token of this cluster, ` +
+      "certificates from its peer CA, and these settings:",
+    "",
+    `  shard-id ${id}`,
+    `  first-shard ${firstShard.join(",")}`,
+    ...(names.length === 1 ? [] : [`  peers ${peers}`]),
+    "",
+  ];
+}

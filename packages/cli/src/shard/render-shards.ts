@@ -1,0 +1,76 @@
+/** Shards and moves as lines for people. */
+import { countSlots, formatSlots, joinSlots, type SlotRanges } from "@ferrite/node/slots";
+import {
+  movingSlots,
+  type ListedMove,
+  type ListedShard,
+  type ShardList,
+} from "../connection/shard-list.ts";
+import { printable, renderTable } from "../terminal/table.ts";
+import type { Style } from "../world.ts";
+
+/** A table shows so many ranges of a shard; the JSON output has all. */
+const RANGES_SHOWN = 4;
+
+export function shardListLines(list: ShardList | null, style: Style): string[] {
+  if (list === null) {
+    return ["This node is not part of a sharded cluster. `ferrite shard add` turns sharding on."];
+  }
+  const table = renderTable<ListedShard>(
+    [
+      { title: "SHARD", cell: ({ id }) => String(id) },
+      { title: "STATE", cell: stateOf },
+      { title: "SLOTS", align: "right", cell: ({ slots }) => String(countSlots(slots)) },
+      { title: "RANGES", cell: ({ slots }) => rangesText(slots) },
+      {
+        title: "NODES",
+        cell: ({ clusterId, members, invited }) =>
+          (clusterId === null ? invited : members.map(({ name }) => name)).join(","),
+      },
+      { title: "CLUSTER ID", cell: ({ clusterId }) => clusterId ?? "-", isExtra: true },
+    ],
+    list.shards,
+    style,
+  );
+  if (list.moves.length > 0) return [...table, "", progressText(list)];
+  if (list.failure === null) return table;
+  return [...table, "", style.bad(printable(`The latest plan stopped early: ${list.failure}`))];
+}
+
+/** For a map with moves. */
+export function progressText({ moves, plannedSlots, cancelling }: ShardList): string {
+  const [{ from, to, slots }] = moves;
+  const move = `${rangesText(slots)} from shard ${from} to shard ${to}`;
+  if (cancelling) return `cancelling the move of ${move}`;
+  return `${plannedSlots - movingSlots(moves)} of ${plannedSlots} slots moved; moving ${move}`;
+}
+
+/** One row for each pair of shards. */
+export function planLines(moves: readonly ListedMove[], style: Style): string[] {
+  if (moves.length === 0) return ["No slots would move."];
+  const pairs = [...Map.groupBy(moves, ({ from, to }) => `${from} ${to}`).values()].map((pair) => ({
+    ...pair[0],
+    slots: joinSlots(...pair.map(({ slots }) => slots)),
+  }));
+  const table = renderTable<ListedMove>(
+    [
+      { title: "FROM", cell: ({ from }) => String(from) },
+      { title: "TO", cell: ({ to }) => String(to) },
+      { title: "SLOTS", align: "right", cell: ({ slots }) => String(countSlots(slots)) },
+      { title: "RANGES", cell: ({ slots }) => rangesText(slots) },
+    ],
+    pairs,
+    style,
+  );
+  return [...table, "", `${movingSlots(moves)} slots would move. Nothing was changed.`];
+}
+
+function stateOf({ clusterId, leaving }: ListedShard): string {
+  return leaving ? "leaving" : clusterId === null ? "invited" : "joined";
+}
+
+function rangesText(slots: SlotRanges): string {
+  if (slots.length === 0) return "-";
+  const more = slots.length > RANGES_SHOWN ? ` and ${slots.length - RANGES_SHOWN} more` : "";
+  return `${formatSlots(slots.slice(0, RANGES_SHOWN))}${more}`;
+}

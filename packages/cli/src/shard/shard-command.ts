@@ -1,0 +1,123 @@
+/** `ferrite shard`: the shards of a cluster and the slots that they own. */
+import { Command } from "commander";
+import { countSlots } from "@ferrite/node/slots";
+import {
+  wholeNumber,
+  withConnection,
+  type ConnectionFlags,
+} from "../connection/connection-options.ts";
+import { withSession } from "../connection/operator-login.ts";
+import { readShardList } from "../connection/shard-list.ts";
+import type { World } from "../world.ts";
+import { addShard } from "./add-shard.ts";
+import { moveSlots, type MoveFlags } from "./move-slots.ts";
+import { shardListLines } from "./render-shards.ts";
+import type { WaitFlags } from "./watch-map.ts";
+
+const EXAMPLES = `
+Examples:
+  $ ferrite shard list
+  $ ferrite shard add 1 node4 node5 node6    then start these nodes with shard-id 1
+  $ ferrite shard rebalance --dry-run
+  $ ferrite shard rebalance
+  $ ferrite shard remove 1                   moves its slots to the other shards first
+
+These commands work through any node of any shard. \`ferrite member\` changes the members of one shard.`;
+
+const FIRST_ADDITION = `
+The first addition turns sharding on, and that cannot be undone. From then on, only database 0 exists, and the keys of one
+request must be in one slot. Clients must run in cluster mode before slots move.`;
+
+const WAITING = `
+Interrupting the command does not stop the change. Run the command again to watch it, or \`ferrite shard cancel\` to stop
+moving slots. The exit status is 0 only if the change is complete, or with --no-wait, accepted.`;
+
+/** The node checks it too. */
+const SHARD_ID_MAX = 255;
+const JOIN_SECONDS_DEFAULT = 600;
+const MOVE_SECONDS_DEFAULT = 86_400;
+const WAIT_SECONDS_MAX = 604_800;
+
+const shardId = (text: string): number => wholeNumber(SHARD_ID_MAX, 0)(text);
+
+export function shardCommand(world: World): Command {
+  return new Command("shard")
+    .description("show, add, rebalance and remove shards")
+    .enablePositionalOptions()
+    .addHelpText("after", EXAMPLES)
+    .addCommand(list(world))
+    .addCommand(add(world))
+    .addCommand(rebalance(world))
+    .addCommand(remove(world))
+    .addCommand(cancel(world));
+}
+
+function list(world: World): Command {
+  return withConnection(new Command("list").alias("ls"))
+    .description("list the shards, their slots and any moves in progress")
+    .action(async (flags: ConnectionFlags) => {
+      const found = await withSession(world, flags, readShardList);
+      if (flags.json) {
+        const report = { sharded: found !== null, shards: [], moves: [], ...found };
+        world.print(JSON.stringify(report, null, 2));
+      } else for (const line of shardListLines(found, world.style)) world.print(line);
+    });
+}
+
+function add(world: World): Command {
+  return withWaiting(new Command("add"), JOIN_SECONDS_DEFAULT)
+    .argument("<id>", "the shard-id of the new shard; 0 is the first shard", shardId)
+    .argument("<names...>", "the node-name of each of its nodes; their certificates must cover it")
+    .description("invite a group of nodes as a shard, and wait until it has joined")
+    .addHelpText("after", FIRST_ADDITION)
+    .action((id: number, names: readonly string[], flags: WaitFlags) =>
+      addShard(world, flags, { id, names }),
+    );
+}
+
+function rebalance(world: World): Command {
+  return withMoves(new Command("rebalance"))
+    .description("divide the slots evenly among the shards, while they serve clients")
+    .action((flags: MoveFlags) => moveSlots(world, flags, null));
+}
+
+function remove(world: World): Command {
+  return withMoves(new Command("remove").alias("rm"))
+    .argument("<id>", "the shard to remove; the first shard cannot be removed", shardId)
+    .description("move a shard's slots to the other shards, then remove it")
+    .action((id: number, flags: MoveFlags) => moveSlots(world, flags, id));
+}
+
+function cancel(world: World): Command {
+  return withConnection(new Command("cancel"))
+    .description("cancel the planned moves; slots that have moved stay where they are")
+    .action(async (flags: ConnectionFlags) => {
+      const left = await withSession(world, flags, async (session) => {
+        await session.askOne("FERRITE.SHARD", "CANCEL");
+        return (await readShardList(session))?.moves.at(0);
+      });
+      if (flags.json) return world.print(JSON.stringify({ cancelled: true }));
+      const rest =
+        left === undefined
+          ? ""
+          : `; the running move of ${countSlots(left.slots)} slots stops unless it is already decided`;
+      world.print(`cancelled${rest}`);
+    });
+}
+
+function withMoves(command: Command): Command {
+  return withWaiting(command, MOVE_SECONDS_DEFAULT)
+    .option("--dry-run", "show the moves and change nothing", false)
+    .addHelpText("after", WAITING);
+}
+
+function withWaiting(command: Command, seconds: number): Command {
+  return withConnection(command)
+    .option("--no-wait", "return as soon as the cluster has accepted the change")
+    .option(
+      "--wait-timeout <seconds>",
+      "stop waiting after this time; the change continues",
+      wholeNumber(WAIT_SECONDS_MAX),
+      seconds,
+    );
+}

@@ -1,0 +1,134 @@
+/** What is wrong between the shards of a cluster, for `ferrite status` and `ferrite doctor`. Pure. */
+import type { CheckResult } from "@ferrite/node/checkup";
+import { countSlots, SLOT_COUNT } from "@ferrite/node/slots";
+import type { ListedShard, ShardList } from "../connection/shard-list.ts";
+import { bytesText } from "../terminal/progress-line.ts";
+import type { NodeReport } from "./node-report.ts";
+
+/** A shard's share of slots or memory is uneven above this multiple of the mean. */
+export const UNEVEN_RATIO = 1.25;
+/** Less memory above the mean than this is not worth a warning. */
+export const UNEVEN_BYTES_MIN: number = 64 * 1024 * 1024;
+
+/** By shard ID, the reports of the members that responded. */
+export type ShardReports = ReadonlyMap<number, readonly NodeReport[]>;
+
+/** Only errors and warnings. */
+export function shardChecks(list: ShardList, reports: ShardReports): CheckResult[] {
+  const joined = list.shards.filter(({ clusterId }) => clusterId !== null);
+  const isQuiet = list.moves.length === 0;
+  return [
+    ...list.shards.flatMap((shard) => ownerChecks(shard, reports)),
+    ...moveChecks(list, reports),
+    ...(isQuiet ? balanceChecks(joined, reports) : []),
+  ];
+}
+
+/** During an election two nodes can believe that they lead; the higher term is right. */
+export function leaderOf(reports: readonly NodeReport[] = []): NodeReport | null {
+  const leaders = reports.filter(({ role }) => role === "leader");
+  return leaders.toSorted((one, other) => other.term - one.term).at(0) ?? null;
+}
+
+/** Why a shard that has joined serves no writes, or null. */
+function outageOf(id: number, reports: ShardReports): string | null {
+  const own = reports.get(id) ?? [];
+  if (own.length === 0) return "cannot be reached";
+  return own.some(({ leaderId }) => leaderId !== null) ? null : "has no leader";
+}
+
+function ownerChecks(shard: ListedShard, reports: ShardReports): CheckResult[] {
+  const { id, clusterId, invited } = shard;
+  const count = countSlots(shard.slots);
+  const lost = count === 0 ? "" : `, so ${count} slots have no live owner`;
+  if (clusterId === null) {
+    return [
+      {
+        check: "shards",
+        state: count === 0 ? "warning" : "error",
+        symptom: `shard ${id} (${invited.join(", ")}) is invited but has not joined${lost}`,
+        cause: "its nodes are not running, cannot reach the first shard, or were refused",
+        command: `ferrite doctor --host HOST   # a node of shard ${id} reports the reason`,
+      },
+    ];
+  }
+  const outage = outageOf(id, reports);
+  if (outage === null) return [];
+  const consequence =
+    id === 0
+      ? "; the other shards copy their users from it and reject requests after acl-max-staleness-ms"
+      : "";
+  return [
+    {
+      check: "shards",
+      state: "error",
+      symptom: `shard ${id} ${outage}${lost}`,
+      cause: `a quorum of its nodes is down or unreachable${consequence}`,
+      command: `ferrite status   # start the nodes of shard ${id} that do not respond`,
+    },
+  ];
+}
+
+function moveChecks({ moves, failure }: ShardList, reports: ShardReports): CheckResult[] {
+  const move = moves.at(0);
+  if (move === undefined) {
+    if (failure === null) return [];
+    return [
+      {
+        check: "moves",
+        state: "warning",
+        symptom: `the latest plan of moves stopped early: ${failure}`,
+        cause: "every slot has an owner, but the remaining slots did not move",
+        command: "ferrite shard rebalance   # after fixing the cause",
+      },
+    ];
+  }
+  const down = [move.from, move.to, 0].find((id) => outageOf(id, reports) !== null);
+  const reason =
+    down === undefined
+      ? (leaderOf(reports.get(move.from))?.moveProblem ?? null)
+      : `shard ${down} ${outageOf(down, reports)}`;
+  if (reason === null) return [];
+  return [
+    {
+      check: "moves",
+      state: down === undefined ? "warning" : "error",
+      symptom: `the move from shard ${move.from} to shard ${move.to} is stuck: ${reason}`,
+      cause: "a move needs its source, its target and the first shard, and resumes by itself",
+      command: "ferrite shard list   # ferrite shard cancel drops the remaining moves",
+    },
+  ];
+}
+
+function balanceChecks(shards: readonly ListedShard[], reports: ShardReports): CheckResult[] {
+  const counts = shards.map(({ slots }) => countSlots(slots));
+  const share = SLOT_COUNT / shards.length;
+  const isUneven = counts.some(
+    (count) => count > share * UNEVEN_RATIO || count < share / UNEVEN_RATIO,
+  );
+  if (isUneven) {
+    return [
+      {
+        check: "balance",
+        state: "warning",
+        symptom: `the shards own between ${Math.min(...counts)} and ${Math.max(...counts)} slots`,
+        cause: "a shard was added without rebalancing, or a plan of moves stopped early",
+        command: "ferrite shard rebalance",
+      },
+    ];
+  }
+  const used = shards.flatMap(({ id }) => {
+    const bytes = leaderOf(reports.get(id))?.dataBytes ?? null;
+    return bytes === null ? [] : [{ id, bytes }];
+  });
+  const mean = used.reduce((sum, { bytes }) => sum + bytes, 0) / used.length;
+  return used
+    .filter(({ bytes }) => bytes > mean * UNEVEN_RATIO && bytes - mean > UNEVEN_BYTES_MIN)
+    .map(({ id, bytes }) => ({
+      check: "balance",
+      state: "warning",
+      symptom: `shard ${id} holds ${bytesText(bytes)} of data, and the mean is ${bytesText(mean)}`,
+      cause: "a few keys are very large, or many keys share one hash tag",
+      command: `redis-cli --memkeys   # on a node of shard ${id}`,
+    }));
+}

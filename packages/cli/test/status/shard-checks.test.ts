@@ -1,0 +1,59 @@
+import { expect, it } from "vitest";
+import type { ListedShard, ShardList } from "../../src/connection/shard-list.ts";
+import type { NodeReport } from "../../src/status/node-report.ts";
+import { shardChecks, UNEVEN_BYTES_MIN } from "../../src/status/shard-checks.ts";
+
+const MOVES = [{ id: 1, from: 0, to: 1, slots: [[0, 0]] as const }];
+
+function shard(id: number, first: number, last: number): ListedShard {
+  const slots = first > last ? [] : [[first, last] as const];
+  return { id, clusterId: `c${id}`, members: [], invited: [], slots, leaving: false };
+}
+
+/** @param nodes of each shard: what differs from a healthy leader, or null if no node responds */
+function symptoms(list: Partial<ShardList>, ...nodes: (Partial<NodeReport> | null)[]): string[] {
+  const shards = [shard(0, 0, 8191), shard(1, 8192, 16_383)];
+  const well = { role: "leader", term: 1, leaderId: "a", dataBytes: 0, moveProblem: null };
+  const reports = nodes.map((own, id): [number, NodeReport[]] => [
+    id,
+    own === null ? [] : [{ ...well, ...own } as NodeReport],
+  ]);
+  const whole = { shards, moves: [], failure: null, ...list } as ShardList;
+  return shardChecks(whole, new Map(reports)).map(({ state, symptom }) => `${state}: ${symptom}`);
+}
+
+it("finds nothing in an even cluster, also while slots move", () => {
+  expect(symptoms({}, {}, {})).toEqual([]);
+  const shards = [shard(0, 0, 16_383), shard(1, 1, 0)];
+  expect(symptoms({ shards, moves: MOVES }, {}, {})).toEqual([]);
+});
+
+it("reports slots without a live owner, and the move that waits for their shard", () => {
+  expect(symptoms({}, {}, { role: "candidate", leaderId: null })).toEqual([
+    "error: shard 1 has no leader, so 8192 slots have no live owner",
+  ]);
+  expect(symptoms({ moves: MOVES }, {}, null)).toEqual([
+    "error: shard 1 cannot be reached, so 8192 slots have no live owner",
+    "error: the move from shard 0 to shard 1 is stuck: shard 1 cannot be reached",
+  ]);
+  expect(symptoms({ moves: MOVES }, { moveProblem: "no link" }, {})).toEqual([
+    "warning: the move from shard 0 to shard 1 is stuck: no link",
+  ]);
+});
+
+it("warns of a pending invitation, a failed plan and uneven slots", () => {
+  const invited = { ...shard(2, 1, 0), clusterId: null, invited: ["n7"] };
+  const shards = [shard(0, 0, 12_287), shard(1, 12_288, 16_383), invited];
+  expect(symptoms({ shards, failure: "OOM" }, {}, {})).toEqual([
+    "warning: shard 2 (n7) is invited but has not joined",
+    "warning: the latest plan of moves stopped early: OOM",
+    "warning: the shards own between 4096 and 12288 slots",
+  ]);
+});
+
+it("warns of uneven memory only above a minimum", () => {
+  expect(symptoms({}, { dataBytes: 2 * UNEVEN_BYTES_MIN }, {})).toEqual([]);
+  expect(symptoms({}, { dataBytes: 200e6 }, {})).toEqual([
+    "warning: shard 0 holds 200 MB of data, and the mean is 100 MB",
+  ]);
+});

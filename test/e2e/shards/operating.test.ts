@@ -1,0 +1,69 @@
+/** An operator turns a cluster into a sharded one and back to one shard, with `ferrite shard`, `status` and `doctor`. */
+import { expect, it, onTestFinished } from "vitest";
+import { FERRITE, type TestNode } from "../harness/cluster.ts";
+import { eventually } from "../harness/eventually.ts";
+import { runProgram, type ProgramResult } from "../harness/program.ts";
+import { ShardedCluster } from "../harness/sharded-cluster.ts";
+
+const KEYS = Array.from({ length: 20 }, (_, at) => `key:${at}`);
+
+function ferrite({ port }: TestNode, words: string): Promise<ProgramResult> {
+  const where = ["--port", String(port), "--timeout", "60000"];
+  return runProgram(process.execPath, [FERRITE, ...words.split(" "), ...where]);
+}
+
+it("adds, rebalances, diagnoses and removes a shard", async () => {
+  const cluster = await ShardedCluster.start({ shards: 1 });
+  onTestFinished(() => cluster.close());
+  for (const key of KEYS) await cluster.call("SET", key, key);
+  const second = await cluster.prepareShard();
+  const [first, other] = cluster.nodes;
+
+  second.spawn(0);
+  await eventually(async () => {
+    const { output } = await ferrite(other, "doctor");
+    expect(output).toMatch(/error shard-join .*FERRITE\.SHARD ADD/);
+  });
+  const added = await ferrite(first, "shard add 1 s1n1");
+  expect(added).toMatchObject({ exitCode: 0, output: expect.stringContaining("CROSSSLOT") });
+  expect(added.output).toContain("shard 1 has joined");
+  await second.ready(0);
+  // Repeating it leaves no invitation with which another group could replace the shard.
+  expect(await ferrite(first, "shard add 1 s1n1")).toMatchObject({ exitCode: 0 });
+  expect((await cluster.list())?.shards[1].invited).toEqual([]);
+
+  expect((await ferrite(other, "shard rebalance --dry-run")).output).toContain("8192 slots would");
+  expect(await ferrite(other, "shard rebalance")).toMatchObject({
+    exitCode: 0,
+    output: "rebalancing: done; 8192 slots moved\n",
+  });
+  await cluster.settled();
+  const status = JSON.parse((await ferrite(other, "status --json")).output) as {
+    sharding: { shards: [{ keys: number }, { keys: number }] };
+  };
+  expect(status).toMatchObject({
+    healthy: true,
+    members: [{ name: "s0n1" }, { name: "s1n1" }],
+    sharding: { shards: [{ slotCount: 8192 }, { slotCount: 8192, leader: "s1n1" }] },
+  });
+  expect(status.sharding.shards[0].keys + status.sharding.shards[1].keys).toBe(KEYS.length);
+  expect((await ferrite(other, "member list")).output).not.toContain("s0n1");
+
+  await second.end(0, "SIGKILL");
+  for (const words of ["status", "doctor"]) {
+    expect(await ferrite(first, words)).toMatchObject({
+      exitCode: 1,
+      output: expect.stringContaining(
+        "shard 1 cannot be reached, so 8192 slots have no live owner",
+      ),
+    });
+  }
+  // The plan waits for the shard, and a second command finds it running.
+  expect((await ferrite(first, "shard remove 1 --no-wait")).output).toContain("accepted");
+  expect((await ferrite(first, "status")).output).toContain("is stuck: shard 1 cannot be reached");
+  const removal = ferrite(first, "shard remove 1");
+  second.spawn(0);
+  expect(await removal).toMatchObject({ exitCode: 0, output: expect.stringContaining("done") });
+  for (const key of KEYS) expect(await cluster.shards[0].call(0, "GET", key)).toBe(key);
+  expect((await ferrite(first, "shard list")).output).toMatch(/^0 +joined +16384 +0-16383 +s0n1/m);
+});
