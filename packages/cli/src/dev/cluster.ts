@@ -22,6 +22,8 @@ export class DevCluster {
   readonly allGone: Promise<void>;
   readonly #start: (plan: PlannedNode) => ChildNode;
   #nodes: readonly ChildNode[];
+  /** The time that slots take to move does not count against `START_TIMEOUT_MS`. */
+  #balancedAtMs = -Infinity;
 
   constructor(plan: readonly PlannedNode[], world: Launch, events: ChildNodeEvents) {
     const { promise, resolve } = Promise.withResolvers<void>();
@@ -99,6 +101,7 @@ export class DevCluster {
       if (signal.aborted || !this.hasMajority) return null;
       return this.running.map((node) => statuses.get(node)?.balance ?? null);
     });
+    this.#balancedAtMs = performance.now();
     if (balance !== null) return balance;
     const reason = this.hasMajority
       ? `no slot has moved for ${BALANCE_STALL_MS_MAX / 1000} s`
@@ -108,7 +111,7 @@ export class DevCluster {
 
   /** A node that reads much data, on a busy machine, takes as long as it takes. */
   #isLate(): boolean {
-    const workedAtMs = Math.max(...this.nodes.map((node) => node.workedAtMs));
+    const workedAtMs = Math.max(this.#balancedAtMs, ...this.nodes.map((node) => node.workedAtMs));
     return performance.now() - workedAtMs > START_TIMEOUT_MS;
   }
 

@@ -5,11 +5,13 @@ import { join } from "node:path";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { DevCluster, START_TIMEOUT_MS } from "../../src/dev/cluster.ts";
 import { planCluster } from "../../src/dev/plan.ts";
+import { BALANCE_STALL_MS_MAX, untilBalanced } from "../../src/start/shard-balance.ts";
 import { FakeWorld } from "../fixtures/fake-world.ts";
 
 /** Says that it reads its data, then something that the test hears, and serves a little later. */
 const NODE = `
   const status = { nodeId: "a", role: "leader", term: 1, leaderId: "a", notReady: null };
+  status.balance = { declaredCount: 2, revision: 1, isSettled: true, failure: null };
   process.on("message", ({ kind }) => {
     if (kind === "stop") process.exit(0);
     process.send({ kind: "status", status });
@@ -20,14 +22,14 @@ const NODE = `
   setTimeout(() => process.send({ kind: "started" }), 300);
 `;
 
-it("waits for a node that reads its data, however long that takes", async () => {
+it("waits for a node that reads its data and for moving slots, however long that takes", async () => {
   const dataDirectory = mkdtempSync(join(tmpdir(), "ferrite-cluster-"));
   onTestFinished(() => rmSync(dataDirectory, { recursive: true, force: true }));
   const clock = vi.spyOn(performance, "now").mockReturnValue(0);
   onTestFinished(() => clock.mockRestore());
   const plan = planCluster({
     nodes: 1,
-    shards: 1,
+    shards: 2,
     basePort: 20_000,
     dataDirectory,
     tls: false,
@@ -43,5 +45,20 @@ it("waits for a node that reads its data, however long that takes", async () => 
   onTestFinished(() => cluster.stop());
   const led = cluster.untilLed(new AbortController().signal);
   clock.mockReturnValue(0.9 * START_TIMEOUT_MS);
-  expect(await led).toMatchObject([{ term: 1 }]);
+  expect(await led).toMatchObject([{ term: 1 }, { term: 1 }]);
+  clock.mockReturnValue(10 * START_TIMEOUT_MS);
+  await cluster.untilBalanced(new AbortController().signal);
+  expect(await cluster.untilLed(new AbortController().signal)).toHaveLength(2);
+});
+
+it("stops waiting for slots when the map stays the same for too long", async () => {
+  const clock = vi.spyOn(performance, "now").mockReturnValue(0);
+  onTestFinished(() => clock.mockRestore());
+  const revisions = [1, 2, 3, 3, 3, 3];
+  const balance = await untilBalanced(2, () => {
+    clock.mockReturnValue(performance.now() + 0.6 * BALANCE_STALL_MS_MAX);
+    const revision = revisions.shift()!;
+    return Promise.resolve([{ declaredCount: 2, revision, isSettled: false, failure: null }]);
+  });
+  expect([balance, revisions]).toEqual([null, [3]]);
 });
