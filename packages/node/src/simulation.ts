@@ -107,6 +107,20 @@ export type { Hashing } from "./security/authentication/hashing/hashing-service.
 export type { ByteStream } from "./server/redis/sockets/byte-stream.ts";
 export { Readiness } from "./cluster/replica/readiness.ts";
 export { RespServer } from "./server/redis/server.ts";
+export { queryAllShards, shardPart } from "./cluster/shards/all-shards-query.ts";
+export type { RequestHandler, ShardLinks, ShardRequest } from "./cluster/shards/shard-links.ts";
+export { ShardService } from "./cluster/shards/shard-service.ts";
+export type { CallOutcome } from "./engine/commands/views/shards-view.ts";
+export type { SlotMap } from "./engine/shards/slot-map.ts";
+export {
+  commonSlots,
+  countSlots,
+  hasSlot,
+  joinSlots,
+  slotOf,
+  type SlotRanges,
+} from "./engine/shards/slots.ts";
+export { decodeShardWrite } from "./engine/state-machine/shards/shard-writes.ts";
 export { ChunkPool } from "./engine/resp/chunk-pool.ts";
 export { RespReply } from "./engine/resp/encoder.ts";
 

@@ -10,7 +10,7 @@ export interface Patch {
 
 /** So many seeds of one kind of run. */
 export interface Hunt {
-  /** "faults": the simulator's own runs, decided by their seed alone; "answers": the same, with the cache of answers; else the name of a directed scenario. */
+  /** "faults": the simulator's own runs, decided by their seed alone; "answers": the same, with the cache of answers; "moves" and "revocations": several shards; else the name of a directed scenario. */
   readonly in: string;
   readonly seedsMax: number;
   /** 1 when not given: a defect that shows in few runs is looked for where it is known to. */

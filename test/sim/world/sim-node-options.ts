@@ -5,7 +5,9 @@ import type {
   Genesis,
   Member,
   MemberChange,
+  Replica,
   ReplicaLimits,
+  ShardService,
 } from "@ferrite/node/simulation";
 import type { UsersChange } from "@ferrite/acl";
 import type { Entry } from "@ferrite/raft";
@@ -72,6 +74,8 @@ export interface SimNodeOptions {
   readonly roundAfterMs?: number;
   /** Absent: it has no server, and clients talk to its replica. */
   readonly edge?: EdgeParts;
+  /** Makes the shard service of one life. Absent: the cluster is unsharded. */
+  readonly shards?: (replica: Replica, schedule: Pick<Scheduler, "after">) => ShardService;
   /** Absent: the members are those of the genesis, for ever. */
   readonly links?: SimLinks;
   /** The highest feature level that it supports at a start; the newest when it is not given. */

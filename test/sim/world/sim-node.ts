@@ -375,11 +375,12 @@ export class SimNode {
   }
 
   #openEdge(replica: Replica, schedule: Pick<Scheduler, "after">): void {
-    const { edge, genesis, prng } = this.#options;
+    const { edge, genesis, prng, shards } = this.#options;
     if (edge === undefined) return;
     const opened = new NodeEdge(edge, {
       replica,
       genesis,
+      shards: shards?.(replica, schedule),
       self: this.member,
       wallClockMs: this.clock.wallMs,
       monotonicMs: this.clock.runningMs,

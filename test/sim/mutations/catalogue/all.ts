@@ -12,6 +12,7 @@ import { messages } from "./messages.ts";
 import { leadership } from "./leadership.ts";
 import { reads } from "./reads.ts";
 import { replication } from "./replication.ts";
+import { shards } from "./shards.ts";
 import { snapshots } from "./snapshots.ts";
 import { states } from "./states.ts";
 import { transactions } from "./transactions.ts";
@@ -36,4 +37,5 @@ export const MUTATIONS: readonly Mutation[] = [
   ...transactions,
   ...waiters,
   ...answers,
+  ...shards,
 ].toSorted((left, right) => (left.id < right.id ? -1 : 1));

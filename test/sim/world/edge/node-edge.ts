@@ -21,6 +21,7 @@ import {
   type Member,
   type ProcessFacts,
   type Replica,
+  type ShardService,
 } from "@ferrite/node/simulation";
 import { parseConfig, type NodeConfig } from "@ferrite/node/config";
 import { NodeAnswers } from "../answers/node-answers.ts";
@@ -44,6 +45,7 @@ export function edgeParts(table: CommandTable): EdgeParts {
 export interface EdgeLife {
   readonly replica: Replica;
   readonly genesis: Genesis;
+  readonly shards?: ShardService | undefined;
   readonly self: Member;
   readonly wallClockMs: () => number;
   readonly monotonicMs: () => number;
@@ -143,6 +145,7 @@ export class NodeEdge {
         credentialsRefusal: () => replica.access.credentialsRefusal(),
         certificateWarnings: () => [],
       }),
+      ...(life.shards === undefined ? {} : { shards: life.shards }),
       settings: new Settings(config),
       guard: access.guard,
       access: access.view,

@@ -1,0 +1,167 @@
+/** Moves of slots that lose, repeat or strand keys. The first seven are failures of other systems. */
+import { seedOf, type MoveFault, type Step } from "../../shards/move-faults.ts";
+import type { Hunt, Mutation } from "../mutation.ts";
+
+const MOVES = "packages/node/src/engine/state-machine/shards/moves-in-apply.ts";
+const CHECK = "packages/node/src/engine/state-machine/shards/slot-check.ts";
+const SERVICES = "packages/node/src/cluster/shards";
+
+function inMoves(fault: MoveFault["fault"], step: Step): Hunt[] {
+  return [{ in: "moves", firstSeed: seedOf(fault, step), seedsMax: 10 }];
+}
+
+export const shards: readonly Mutation[] = [
+  {
+    id: "move-failover",
+    bugs: [],
+    title: "A source's new leader does not tell the target of slots that were given away",
+    source: "valkey #2724",
+    patches: [
+      {
+        file: `${SERVICES}/slot-mover.ts`,
+        find: 'if (outgoing.phase === "given") {',
+        replace: 'if (outgoing.phase === "given" && this.#given !== null) {',
+      },
+    ],
+    hunts: inMoves("source leader crashes", "give"),
+  },
+  {
+    id: "move-thaw",
+    bugs: [],
+    title: "The source accepts writes when its pause times out, and the target takes over anyway",
+    source: "redis #15629",
+    patches: [
+      {
+        file: `${SERVICES}/shard-service.ts`,
+        find: "PAUSE_MS_MAX = 10_000;",
+        replace: "PAUSE_MS_MAX = 10;",
+      },
+      {
+        file: "packages/node/src/server/redis/dispatch/slot-routing.ts",
+        find: 'if (typeof waited === "string") return waited;',
+        replace:
+          'if (typeof waited === "string") return state === SlotState.Frozen ? null : waited;',
+      },
+      {
+        file: CHECK,
+        find: "shards.stateOf(slot) <= SlotState.Copying ?",
+        replace: "shards.stateOf(slot) <= SlotState.Frozen ?",
+      },
+    ],
+    hunts: inMoves("links are slow", "freeze"),
+  },
+  {
+    id: "move-unstored",
+    bugs: [],
+    title: "The target acknowledges a batch that it could not store",
+    source: "Garnet #1912",
+    patches: [
+      {
+        file: MOVES,
+        find: "    return `ERR the target cannot store a key: ${error.message}`;\n",
+        replace: "",
+      },
+      {
+        file: MOVES,
+        find: "write.checksum === null || write.checksum === checksum;",
+        replace: "true;",
+      },
+    ],
+    hunts: inMoves("a batch is corrupt", "begin"),
+  },
+  {
+    id: "move-replicas",
+    bugs: [],
+    title: "Only the node that hears from the source learns that the import has ended",
+    source: "redis #10933",
+    patches: [
+      {
+        file: "packages/node/src/engine/state-machine/internal-writes-in-apply.ts",
+        find: "    if (words[0] === InternalWrite.Skipped) {",
+        replace:
+          '    if (words[1]?.includes("kind\\xa3own") && reply.constructor.name === "SilentReply") return;\n' +
+          "    if (words[0] === InternalWrite.Skipped) {",
+      },
+    ],
+    hunts: inMoves("target leader crashes", "own"),
+  },
+  {
+    id: "move-split",
+    bugs: [],
+    title: "An interrupted move leaves the keys that were copied at the target",
+    source: "redis #4333, #14414",
+    patches: [
+      {
+        file: MOVES,
+        find: "incoming.batches === 0 ? {} : { cleanupIndex: index };",
+        replace: "{};",
+      },
+    ],
+    hunts: [
+      ...inMoves("a batch is corrupt", "import"),
+      ...inMoves("source leader crashes", "freeze"),
+    ],
+  },
+  {
+    id: "move-late-import",
+    bugs: [],
+    title: "A deposed leader's late batch overwrites newer values",
+    source: "RedisRaft's guard with the source's term",
+    patches: [
+      {
+        file: MOVES,
+        find: "isNext ? importBatch(parts, incoming, write, index) : OUTDATED;",
+        replace:
+          "isNext ? importBatch(parts, incoming, write, index) : storeKeys(parts, asBuffer(write.keys));",
+      },
+      { file: MOVES, find: "!== SlotState.Importing) {", replace: "=== SlotState.Elsewhere) {" },
+    ],
+    hunts: inMoves("a batch arrives late", "import"),
+  },
+  {
+    id: "move-search",
+    bugs: [],
+    title: "A search accepts the shards' parts although a slot was in none of them, or in two",
+    source: "Redis 8.4's known limitations; valkey-search #181",
+    patches: [
+      {
+        file: `${SERVICES}/all-shards-query.ts`,
+        find: "if (coversEverySlotOnce(all))",
+        replace: "if (all.length === candidates.length)",
+      },
+    ],
+    hunts: inMoves("links are slow", "give"),
+  },
+  {
+    id: "move-clock",
+    bugs: [],
+    title: "The target keeps its own time, so keys that expired at the source come back",
+    source: "Expired keys stay gone",
+    patches: [{ file: MOVES, find: "  parts.advanceTime(write.timeMs);\n", replace: "" }],
+    hunts: inMoves("first leader crashes", "own"),
+  },
+  {
+    id: "move-fencing",
+    bugs: [],
+    title: "The target keeps its own count of changes, so fencing tokens fall",
+    source: "Fencing tokens keep rising",
+    patches: [
+      { file: MOVES, find: "  parts.changes.stamps.advanceTo(write.changeCount);\n", replace: "" },
+    ],
+    hunts: inMoves("first leader crashes", "own"),
+  },
+  {
+    id: "shards-users",
+    bugs: [],
+    title: "A change of users is acknowledged before the other shards have it",
+    source: "One set of users for the whole cluster",
+    patches: [
+      {
+        file: `${SERVICES}/first-shard.ts`,
+        find: "if (left === 0) return done(null);",
+        replace: "if (left >= 0) return done(null);",
+      },
+    ],
+    hunts: [{ in: "revocations", seedsMax: 4 }],
+  },
+];

@@ -1,0 +1,99 @@
+/** A cluster client with one request at a time. It follows MOVED, reads linearizably, and tries any node after a failure. */
+import { slotOf } from "@ferrite/node/simulation";
+import { Violation } from "../invariants/observer.ts";
+import { commandBytes } from "../world/command-bytes.ts";
+import { ReplyReader, type SimReply } from "../world/edge/reply-reader.ts";
+import type { VirtualStream } from "../world/edge/virtual-stream.ts";
+import type { Prng } from "../world/prng.ts";
+import type { SimNode } from "../world/sim-node.ts";
+import type { SimShards } from "./sim-shards.ts";
+
+const PATIENCE_MS = 800;
+const REDIRECTS_MAX = 5;
+/** Of requests, that they go to any node of any shard, as those of a client with an outdated map do. */
+const STRAY_RATE = 0.15;
+
+export type Answer =
+  | { readonly outcome: "ok"; readonly reply: SimReply }
+  | { readonly outcome: "fail" | "unknown" };
+
+interface Connection {
+  readonly stream: VirtualStream;
+  readonly life: number;
+  readonly waiting: ((reply: SimReply) => void)[];
+}
+
+export class ClusterClient {
+  readonly #shards: SimShards;
+  readonly #prng: Prng;
+  readonly #connections = new Map<SimNode, Connection>();
+  readonly #nodeOfSlot = new Map<number, SimNode>();
+
+  constructor(shards: SimShards) {
+    this.#shards = shards;
+    this.#prng = shards.prng.fork();
+  }
+
+  /** The second word is the key. */
+  send(words: readonly string[], done: (answer: Answer) => void, redirects = 0): void {
+    const { nodes, scheduler } = this.#shards;
+    const slot = slotOf(Buffer.from(words[1]));
+    const strays = redirects === 0 && this.#prng.chance(STRAY_RATE);
+    const node = (strays ? undefined : this.#nodeOfSlot.get(slot)) ?? this.#prng.pick(nodes);
+    const connection = this.#connect(node);
+    let isOver = false;
+    const giveUp = (outcome: "fail" | "unknown"): void => {
+      if (isOver) return;
+      isOver = true;
+      this.#nodeOfSlot.delete(slot);
+      this.#connections.delete(node);
+      connection?.stream.resetByClient();
+      done({ outcome });
+    };
+    if (connection === null) return scheduler.after(1, () => giveUp("fail"));
+    scheduler.after(PATIENCE_MS, () => giveUp("unknown"));
+    connection.waiting.push((reply) => {
+      if (isOver) return;
+      if (reply.kind !== "error") {
+        isOver = true;
+        this.#nodeOfSlot.set(slot, node);
+        return done({ outcome: "ok", reply });
+      }
+      const [code, , address] = reply.text.split(" ");
+      if (code === "UNKNOWNOUTCOME") return giveUp("unknown");
+      if (code === "CLUSTERDOWN" || code === "LOADING") return giveUp("fail");
+      if (code !== "MOVED") throw new Violation("replies", `${words[0]} got ${reply.text}`);
+      if (redirects === REDIRECTS_MAX) return giveUp("fail");
+      isOver = true;
+      this.#nodeOfSlot.set(
+        slot,
+        nodes.find(({ member }) => member.clientAddress === address)!,
+      );
+      return this.send(words, done, redirects + 1);
+    });
+    return connection.stream.send(commandBytes(...words));
+  }
+
+  #connect(node: SimNode): Connection | null {
+    const open = this.#connections.get(node);
+    if (open?.life === node.life) return open;
+    // The first command of a connection must not be refused, or its reads would not be linearizable.
+    if (node.replica?.access.credentialsRefusal() !== null) return null;
+    const reader = new ReplyReader();
+    const waiting: Connection["waiting"] = [];
+    const onData = (bytes: Buffer): void => {
+      for (const reply of reader.push(bytes)) waiting.shift()?.(reply);
+    };
+    const onClosed = (): void => {
+      if (this.#connections.get(node)?.waiting === waiting) this.#connections.delete(node);
+    };
+    const stream = node.connect({ onData, onClosed }, this.#prng);
+    if (stream === null) return null;
+    waiting.push(({ kind }) => {
+      if (kind === "error") waiting.length = 0;
+    });
+    stream.send(commandBytes("FERRITE.CONSISTENCY", "linearizable"));
+    this.#connections.set(node, { stream, life: node.life, waiting });
+    return this.#connections.get(node)!;
+  }
+}

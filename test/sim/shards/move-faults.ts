@@ -1,0 +1,51 @@
+/** Which fault strikes at which step of a move. A seed counts through all combinations, and then again with other timings. */
+
+/** The writes of a move in the order of its logs. `prepare` is the last import. */
+export const STEPS = [
+  "begin",
+  "open",
+  "import",
+  "freeze",
+  "prepare",
+  "give",
+  "own",
+  "ended",
+  "purge",
+] as const;
+/** When the step's entry is first written to a log, or first applied. */
+export const MOMENTS = ["logged", "applied"] as const;
+export const FAULTS = [
+  "source leader crashes",
+  "target leader crashes",
+  "first leader crashes",
+  "source loses power",
+  "target loses power",
+  "source leader is partitioned",
+  "target leader is partitioned",
+  "source leader is paused",
+  "shards are partitioned",
+  "links are slow",
+  "a batch arrives late",
+  "a batch is corrupt",
+] as const;
+
+export type Step = (typeof STEPS)[number];
+
+export interface MoveFault {
+  readonly step: Step;
+  readonly moment: (typeof MOMENTS)[number];
+  readonly fault: (typeof FAULTS)[number];
+}
+
+export const MOVE_FAULTS: readonly MoveFault[] = FAULTS.flatMap((fault) =>
+  STEPS.flatMap((step) => MOMENTS.map((moment) => ({ step, moment, fault }))),
+);
+
+export function faultOfSeed(seed: number): MoveFault {
+  return MOVE_FAULTS[seed % MOVE_FAULTS.length];
+}
+
+/** The first seed with this fault at this step. */
+export function seedOf(fault: MoveFault["fault"], step: Step): number {
+  return MOVE_FAULTS.findIndex((each) => each.fault === fault && each.step === step);
+}

@@ -1,0 +1,230 @@
+/** One simulation of a sharded cluster: slots move under load, a fault strikes at one step, and the move must still end correctly. */
+import { commonSlots, countSlots, hasSlot, slotOf, type SlotMap } from "@ferrite/node/simulation";
+import { Violation } from "../invariants/observer.ts";
+import type { SimNode } from "../world/sim-node.ts";
+import { faultOfSeed, type MoveFault } from "./move-faults.ts";
+import { MoveWorkload } from "./move-workload.ts";
+import { SimShards, STALENESS_MS, type SimGroup } from "./sim-shards.ts";
+
+const DEFAULT_USER = { userId: 0, aclRevision: -1 };
+/** Within the limit that a move accepts. */
+const SOURCE_AHEAD_MS = 700;
+const LATE_MS = 2500;
+
+/** The problems that it finds; none if all is well. */
+export function simulateMove(seed: number): readonly string[] {
+  return problemsOf(() => {
+    const shards = startCluster(seed);
+    const { prng, groups } = shards;
+    const source = prng.pick(groups);
+    const target = prng.pick(groups.filter((group) => group !== source));
+    for (const node of source.nodes) node.clock.jump(SOURCE_AHEAD_MS);
+    const tags = Array.from({ length: 100 }, (_, index) => `t${index}`);
+    const workload = new MoveWorkload(
+      shards,
+      tags.filter((tag) => hasSlot(source.owned, slotOf(Buffer.from(tag)))).slice(0, 2),
+    );
+    workload.store();
+    const planned = faultOfSeed(seed);
+    let state = "waiting";
+    shards.onStep = (step, moment) => {
+      if (state !== "waiting" || step !== planned.step || moment !== planned.moment) return;
+      state = "struck";
+      shards.scheduler.after(0, () => {
+        const heal = strike(shards, planned.fault, source, target);
+        shards.scheduler.after(prng.pick([50, 700, 1500, STALENESS_MS + 500]), () => {
+          heal();
+          state = "healed";
+        });
+      });
+    };
+    workload.start();
+    // The operator asks again if the request was lost or the move has failed.
+    let askedAtMs = -Infinity;
+    shards.until("the move", () => {
+      const isMoved =
+        countSlots(commonSlots(target.owned, workload.slots)) === countSlots(workload.slots);
+      const map = firstMap(shards);
+      if (!isMoved && map?.moves.length === 0 && shards.scheduler.nowMs - askedAtMs > 500) {
+        askedAtMs = shards.scheduler.nowMs;
+        const change = { kind: "move", slots: workload.slots, to: target.id } as const;
+        shards.services.get(prng.pick(shards.nodes))!.change(change, DEFAULT_USER, () => undefined);
+      }
+      return isMoved && state === "healed" && isAtRest(shards);
+    });
+    shards.run(planned.fault === "a batch arrives late" ? LATE_MS : 50);
+    workload.finish();
+    checkStates(shards);
+  });
+}
+
+/** A user is deleted through one shard, while another may be cut off from the first. No node honours the user after the reply. */
+export function simulateRevocation(seed: number): readonly string[] {
+  return problemsOf(() => {
+    const shards = startCluster(seed);
+    const { prng, groups, nodes } = shards;
+    const propose = (
+      proposal: Parameters<NonNullable<SimNode["replica"]>["access"]["propose"]>[0],
+      check: () => void,
+    ): void => {
+      let isDone = false;
+      prng
+        .pick([...groups[0].nodes, ...groups[1].nodes])
+        .replica!.access.propose(proposal, 0, (outcome) => {
+          if (!outcome.ok) throw new Violation("liveness", outcome.errorText);
+          check();
+          isDone = true;
+        });
+      shards.until("a change of users", () => isDone);
+    };
+    const honouring = (): number => nodes.filter((node) => node.honouredUsers().length > 0).length;
+    propose({ kind: "set", name: "shop", rules: ["on", "nopass"] }, () => {
+      if (honouring() < nodes.length)
+        throw new Violation("shared users", "a node lacks a new user");
+    });
+    if (seed % 2 === 1)
+      shards.links.isCut = (from, to) => from.startsWith("s2") !== to.startsWith("s2");
+    propose({ kind: "delete", names: ["shop"] }, () => {
+      if (honouring() > 0) throw new Violation("shared users", "a node honours a deleted user");
+    });
+  });
+}
+
+function problemsOf(run: () => void): readonly string[] {
+  try {
+    run();
+    return [];
+  } catch (error) {
+    return [error instanceof Violation ? error.message : `${(error as Error).stack}`];
+  }
+}
+
+function startCluster(seed: number): SimShards {
+  const shards = new SimShards(seed);
+  shards.onService = (node, service) => MoveWorkload.serveSearches(node, service);
+  for (const node of shards.nodes) node.start();
+  shards.until(
+    "the first division of the slots",
+    () => firstMap(shards)?.declaredCount === 3 && isAtRest(shards),
+  );
+  return shards;
+}
+
+function firstMap({ groups }: SimShards): SlotMap | undefined {
+  return groups[0].leader.replica?.machine.shards.record?.map;
+}
+
+/** Every node serves, has the final map, owns what it says and has no hidden keys. */
+function isAtRest(shards: SimShards): boolean {
+  const map = firstMap(shards);
+  if (map?.moves.length !== 0) return false;
+  return shards.nodes.every(({ replica }) => {
+    const record = replica?.machine.shards.record;
+    if (record?.map.revision !== map.revision || replica!.machine.shards.hasHiddenKeys)
+      return false;
+    return (
+      replica!.access.credentialsRefusal() === null &&
+      String(record.owned) === String(map.shards[record.id].slots)
+    );
+  });
+}
+
+function checkStates(shards: SimShards): void {
+  const isAbreast = ({ nodes, appliedIndex }: SimGroup): boolean =>
+    nodes.every(
+      ({ replica }) =>
+        replica?.machine.appliedIndex === appliedIndex && !replica.machine.isWithinEntry,
+    );
+  shards.until("the end of replication", () => isAtRest(shards) && shards.groups.every(isAbreast));
+  for (const { id, nodes, owned } of shards.groups) {
+    if (new Set(nodes.map(({ replica }) => replica!.machine.stateHash())).size > 1) {
+      throw new Violation("states", `the nodes of shard ${id} differ`);
+    }
+    const { keyspace, timeMs } = nodes[0].replica!.machine;
+    keyspace.forEach(timeMs, (ref) => {
+      const start = keyspace.keyStart(ref);
+      if (hasSlot(owned, slotOf(keyspace.keyBuffer(ref), start, start + keyspace.keyLength(ref))))
+        return;
+      throw new Violation("one owner", `shard ${id} keeps a key of another shard's slot`);
+    });
+  }
+}
+
+/** Returns the function that ends the fault. */
+function strike(
+  shards: SimShards,
+  fault: MoveFault["fault"],
+  source: SimGroup,
+  target: SimGroup,
+): () => void {
+  const { links } = shards;
+  const crash = (nodes: readonly SimNode[]): (() => void) => {
+    for (const node of nodes) node.kill();
+    return () => nodes.forEach((node) => node.start());
+  };
+  /** It still reaches the other shards, so it can act as a deposed leader. */
+  const partition = ({ leader, nodes, network }: SimGroup): (() => void) => {
+    const others = nodes.filter((node) => node !== leader).map(({ member }) => member.id);
+    for (const other of others) {
+      network.cut(leader.member.id, other);
+      network.cut(other, leader.member.id);
+    }
+    return () => {
+      network.heal();
+      for (const other of others) network.reset(leader.member.id, other);
+    };
+  };
+  /** Of the next batch that has keys. */
+  const tamper = (change: (keys: Uint8Array) => number): (() => void) => {
+    links.tamper = ({ body }) => {
+      const { keys } = (body ?? {}) as { keys?: unknown };
+      if (!(keys instanceof Uint8Array) || keys.length === 0) return 0;
+      links.tamper = () => 0;
+      return change(keys);
+    };
+    return () => undefined;
+  };
+  switch (fault) {
+    case "source leader crashes":
+      return crash([source.leader]);
+    case "target leader crashes":
+      return crash([target.leader]);
+    case "first leader crashes":
+      return crash([shards.groups[0].leader]);
+    case "source loses power":
+      return crash(source.nodes);
+    case "target loses power":
+      return crash(target.nodes);
+    case "source leader is partitioned":
+      return partition(source);
+    case "target leader is partitioned":
+      return partition(target);
+    case "source leader is paused": {
+      const { leader } = source;
+      leader.pause();
+      return () => leader.resume();
+    }
+    case "shards are partitioned": {
+      const cutOff = `s${shards.prng.pick([source, target]).id}`;
+      links.isCut = (from, to) => from.startsWith(cutOff) !== to.startsWith(cutOff);
+      return () => void (links.isCut = () => false);
+    }
+    case "links are slow": {
+      const { latencyMs } = links;
+      links.latencyMs = { low: 100, high: 300 };
+      return () => void (links.latencyMs = latencyMs);
+    }
+    case "a batch arrives late":
+      return tamper(() => {
+        // Its sender is deposed meanwhile.
+        shards.scheduler.after(0, () => shards.scheduler.after(LATE_MS / 2, partition(source)));
+        return LATE_MS;
+      });
+    case "a batch is corrupt":
+      // The first record gets a type that does not exist, so the target cannot store the batch.
+      return tamper((keys) => {
+        keys[16] = 200;
+        return 0;
+      });
+  }
+}

@@ -1,0 +1,245 @@
+/** Three simulated Raft groups of three nodes as one sharded cluster. Each group has the usual invariants, and no two may own a slot. */
+import {
+  accessPorts,
+  Argv,
+  BatchReader,
+  commonSlots,
+  createCommandTable,
+  decodeShardWrite,
+  readCommandRecord,
+  ShardService,
+  type Replica,
+  type SlotRanges,
+} from "@ferrite/node/simulation";
+import type { Entry } from "@ferrite/raft";
+import { Violation } from "../invariants/observer.ts";
+import { NO_CANARY } from "../world/canary.ts";
+import { edgeParts } from "../world/edge/node-edge.ts";
+import { Prng } from "../world/prng.ts";
+import { Scheduler } from "../world/scheduler.ts";
+import type { SimNodeEvents } from "../world/sim-node-options.ts";
+import { SimNode } from "../world/sim-node.ts";
+import { VirtualNetwork } from "../world/virtual-network.ts";
+import { Watch } from "../world/watch.ts";
+import type { MoveFault, Step } from "./move-faults.ts";
+import { VirtualShardLinks } from "./virtual-shard-links.ts";
+
+export const STALENESS_MS = 3000;
+const SHARDS = 3;
+const QUIET = { debug() {}, info() {}, warn() {}, error() {} };
+
+const table = createCommandTable();
+const shared = { table, access: accessPorts(table), edge: edgeParts(table), canary: NO_CANARY };
+
+export class SimGroup {
+  readonly id: number;
+  readonly network: VirtualNetwork;
+  readonly nodes: SimNode[] = [];
+  /** According to the highest index that any member has applied. */
+  owned: SlotRanges = [];
+  appliedIndex = 0;
+
+  constructor(id: number, network: VirtualNetwork) {
+    this.id = id;
+    this.network = network;
+  }
+
+  /** The one with the highest term, or else any node. */
+  get leader(): SimNode {
+    const rank = ({ replica }: SimNode): number =>
+      replica?.role() === "leader" ? replica.core.term() : 0;
+    return this.nodes.toSorted((one, other) => rank(other) - rank(one))[0];
+  }
+}
+
+export class SimShards {
+  readonly scheduler: Scheduler = new Scheduler();
+  readonly prng: Prng;
+  readonly links: VirtualShardLinks;
+  readonly groups: readonly SimGroup[];
+  /** Of each node's current life. */
+  readonly services = new Map<SimNode, ShardService>();
+  onStep: (step: Step, moment: MoveFault["moment"]) => void = () => undefined;
+  onService: (node: SimNode, service: ShardService) => void = () => undefined;
+  readonly #watches: Watch[] = [];
+
+  constructor(seed: number) {
+    this.prng = new Prng(seed);
+    this.links = new VirtualShardLinks(this.prng.fork());
+    this.groups = Array.from({ length: SHARDS }, (_, id) => this.#makeGroup(id));
+  }
+
+  get nodes(): readonly SimNode[] {
+    return this.groups.flatMap(({ nodes }) => nodes);
+  }
+
+  /** @throws Violation */
+  until(what: string, isSo: () => boolean, withinMs = 60_000): void {
+    const { scheduler } = this;
+    const endMs = scheduler.nowMs + withinMs;
+    for (let looksAtMs = 0; scheduler.nowMs < endMs && scheduler.step();) {
+      for (const watch of this.#watches) watch.stepped(scheduler.nowMs);
+      if (scheduler.nowMs < looksAtMs) continue;
+      if (isSo()) return;
+      looksAtMs = scheduler.nowMs + 1;
+    }
+    throw new Violation("liveness", `${what} took more than ${withinMs} ms`);
+  }
+
+  run(ms: number): void {
+    const endMs = this.scheduler.nowMs + ms;
+    this.until("time", () => this.scheduler.nowMs >= endMs);
+  }
+
+  #makeGroup(id: number): SimGroup {
+    const { prng, scheduler } = this;
+    const group = new SimGroup(id, new VirtualNetwork(scheduler, prng.fork()));
+    const members = [1, 2, 3].map((number) => ({
+      id: `00000000-0000-4000-8000-0000000000${id}${number}`,
+      name: `s${id}n${number}`,
+      peerAddress: `10.0.${id}.${number}:16379`,
+      clientAddress: `10.0.${id}.${number}:6379`,
+    }));
+    const genesis = { clusterId: `11111111-1111-4111-8111-11111111111${id}`, members };
+    const events = this.#events(group, new Watch(members.map((member) => member.id)));
+    const limits = {
+      electionTimeoutMs: 300,
+      heartbeatIntervalMs: 50,
+      tickMs: 25,
+      aclMaxStalenessMs: STALENESS_MS,
+      // With the small limits, restarted nodes load snapshots of the middle of a move.
+      snapshotLogBytes: prng.pick([64 * 1024, 64 * 1024 * 1024]),
+      logCacheBytesMax: prng.pick([64 * 1024, 1024 * 1024]),
+    };
+    for (const member of members) {
+      const node: SimNode = new SimNode({
+        ...shared,
+        member,
+        genesis,
+        scheduler,
+        limits,
+        events,
+        network: group.network,
+        hashSeed: id,
+        prng: prng.fork(),
+        atRestPrng: prng.fork(),
+        diskSpeed: { syncMs: { low: 0.2, high: prng.pick([1, 5]) }, stepMs: 0.05 },
+        shards: (replica, schedule) =>
+          this.#startService(node, replica, schedule, genesis.clusterId, id),
+      });
+      group.nodes.push(node);
+    }
+    return group;
+  }
+
+  #startService(
+    node: SimNode,
+    replica: Replica,
+    schedule: Pick<Scheduler, "after">,
+    clusterId: string,
+    shardId: number,
+  ): ShardService {
+    const { life } = node;
+    const firstShard = this.groups[0].nodes.map(({ member }) => ({
+      name: member.name,
+      address: member.peerAddress,
+    }));
+    const service = new ShardService(
+      replica,
+      { clusterId, shardId, firstShard, shards: SHARDS, recordBytesMax: 1024 * 1024 },
+      {
+        links: this.links.linksOf({
+          name: node.member.name,
+          schedule,
+          isAlive: () => node.life === life,
+        }),
+        logger: QUIET,
+        after: (delayMs, run) => {
+          let isCancelled = false;
+          schedule.after(delayMs, () => isCancelled || run());
+          return () => void (isCancelled = true);
+        },
+        defer: (run) => schedule.after(0.01, run),
+        monotonicMs: node.clock.runningMs,
+        joinsAnybody: () => false,
+        memoryRefusal: () => null,
+      },
+    );
+    const startWhenFresh = (): void => {
+      if (replica.access.credentialsRefusal() === null) service.start(() => undefined);
+      else schedule.after(10, startWhenFresh);
+    };
+    schedule.after(10, startWhenFresh);
+    this.services.set(node, service);
+    this.onService(node, service);
+    return service;
+  }
+
+  #events(group: SimGroup, watch: Watch): SimNodeEvents {
+    this.#watches.push(watch);
+    const steps = new Map<number, readonly Step[]>();
+    const stop = (node: SimNode, error: Error): never => {
+      throw error instanceof Violation
+        ? error
+        : new Error(`${node.member.name} stopped: ${error.stack}`);
+    };
+    return {
+      touched: (node) => watch.touched(node),
+      logWritten: (node, entries, marks) => {
+        const facts = node.facts();
+        if (facts === null) return;
+        watch.each((invariant) => invariant.logWritten?.(facts, node.mirror, entries, marks));
+        for (const entry of facts.role === "leader" ? entries : []) {
+          steps.set(entry.index, stepsOf(entry));
+          for (const step of steps.get(entry.index)!) this.onStep(step, "logged");
+        }
+      },
+      becameLeader: (node) =>
+        watch.each((invariant) => invariant.becameLeader?.(node.facts()!, node.mirror)),
+      applied: (node, index, mark) => {
+        const facts = node.facts();
+        if (facts === null) return;
+        watch.each((invariant) => invariant.applied?.(facts, index, mark));
+        if (index <= group.appliedIndex) return;
+        group.appliedIndex = index;
+        this.#noteOwnership(group, node.replica!.machine.shards.record?.owned ?? []);
+        for (const step of steps.get(index) ?? []) this.onStep(step, "applied");
+      },
+      restarted: (node) => watch.each((invariant) => invariant.restarted?.(node.facts()!)),
+      usersChanged: () => undefined,
+      trace: () => undefined,
+      ended: () => undefined,
+      failed: stop,
+      diskFailed: stop,
+    };
+  }
+
+  /** A write takes effect only in apply, so only a group whose committed state owns a slot accepts writes for it. */
+  #noteOwnership(group: SimGroup, owned: SlotRanges): void {
+    if (owned === group.owned) return;
+    group.owned = owned;
+    const other = this.groups.find(
+      (each) => each !== group && commonSlots(each.owned, owned).length > 0,
+    );
+    if (other !== undefined)
+      throw new Violation("one owner", `shards ${other.id} and ${group.id} own the same slot`);
+  }
+}
+
+function stepsOf({ data }: Entry): Step[] {
+  const reader = new BatchReader();
+  const argv = new Argv();
+  const steps: Step[] = [];
+  if (!reader.open(data)) return steps;
+  while (reader.next()) {
+    const { buffer, recordStart, recordEnd } = reader;
+    const isInternal =
+      buffer[recordStart] === 0 && readCommandRecord(buffer, recordStart + 1, recordEnd, argv);
+    if (!isInternal || argv.latin1(0) !== "shard") continue;
+    const write = decodeShardWrite(argv.latin1(1));
+    steps.push(
+      write.kind === "import" && write.checksum !== null ? "prepare" : (write.kind as Step),
+    );
+  }
+  return steps;
+}
