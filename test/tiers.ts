@@ -59,7 +59,7 @@ export const MOVED: Readonly<Record<"ci" | "long", readonly string[]>> = {
     "packages/node/test/engine/state-machine/budget/declared-costs",
     "packages/node/test/engine/vectors/vector-graph",
     "packages/storage/test/keyspace/compaction",
-    "test/sim/{simulator,canaries,restored-state}",
+    "test/sim/{simulator,canaries,restored-state,shards/every-step}",
     "test/compat/{leaving,moving,cluster-tools,libraries/bullmq,sentinel/other-languages}",
     "test/compat/ai-libraries/ai-libraries",
     "test/e2e/{clients,held-memory,lagging-follower,large-values,long-log,small-heap}",

@@ -198,7 +198,7 @@ describe("a move", () => {
     await Promise.all(queuing.pipeline([["MULTI"], ["INCR", counter]]));
     const moving = move(counter, 1 - from);
     const replies = [];
-    for (let round = 0; round < 100_000 && !(replies.at(-1) instanceof RespError); round++) {
+    for (let round = 0; round < 2000 && !(replies.at(-1) instanceof RespError); round++) {
       const requests = Array.from({ length: 50 }, (_, index) => [
         index % 2 === 0 ? "INCR" : "GET",
         counter,

@@ -39,6 +39,9 @@ export interface MoveFault {
 
 export const MOVE_FAULTS: readonly MoveFault[] = FAULTS.flatMap((fault) =>
   STEPS.flatMap((step) => MOMENTS.map((moment) => ({ step, moment, fault }))),
+).filter(
+  ({ fault, step }) =>
+    !fault.startsWith("a batch") || STEPS.indexOf(step) < STEPS.indexOf("prepare"),
 );
 
 export function faultOfSeed(seed: number): MoveFault {

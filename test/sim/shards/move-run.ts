@@ -27,7 +27,10 @@ export function simulateMove(seed: number): readonly string[] {
     workload.store();
     const planned = faultOfSeed(seed);
     let state = "waiting";
+    let givenAtMs = 0;
     shards.onStep = (step, moment) => {
+      if (step === "give" && moment === "logged") givenAtMs = shards.scheduler.nowMs;
+      if (step === "own" && moment === "applied") workload.slotsWereGiven(givenAtMs);
       if (state !== "waiting" || step !== planned.step || moment !== planned.moment) return;
       state = "struck";
       shards.scheduler.after(0, () => {

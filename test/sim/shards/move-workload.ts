@@ -25,7 +25,8 @@ import type { SimShards } from "./sim-shards.ts";
 /** Together they fill more than one batch. */
 const STORED_KEYS = 16;
 const STORED_BYTES = 20_000;
-const EXPIRING_KEYS = 30;
+const EXPIRING_KEYS = 60;
+const EXPIRY_STEP_MS = 4;
 const WRITERS = 3;
 
 /** APPEND with its token, GET or GETDEL; the output is the reply as text. */
@@ -52,6 +53,9 @@ export class MoveWorkload {
   #running = 0;
   #isStopped = false;
   #searches = 0;
+  #expiringSinceMs = 0;
+  /** Of the expiring keys. */
+  #aliveMax = EXPIRING_KEYS;
 
   /** `tags` are hash tags whose slots will move. */
   constructor(shards: SimShards, tags: readonly string[]) {
@@ -169,18 +173,25 @@ export class MoveWorkload {
     const keys = this.#keys("expiring", EXPIRING_KEYS).map(
       (_, index) => `expiring:{${this.#tags[0]}}${index}`,
     );
-    const script = "for i, key in ipairs(KEYS) do redis.call('SET', key, 'v', 'PX', 10 * i) end";
+    const script = `for i, key in ipairs(KEYS) do redis.call('SET', key, 'v', 'PX', ${EXPIRY_STEP_MS} * i) end`;
     // The client routes by the second word, which therefore has the hash tag too.
     this.#ask(client, "EVAL", `${script} --{${this.#tags[0]}}`, String(keys.length), ...keys);
-    let fewest = keys.length;
-    this.#repeat((next) =>
+    this.#expiringSinceMs = this.#shards.scheduler.nowMs;
+    this.#repeat((next) => {
+      const aliveMax = this.#aliveMax;
       client.send(["EXISTS", ...keys], (answer) => {
-        const count = answer.outcome === "ok" ? Number(textOf(answer.reply)) : fewest;
-        if (count > fewest) throw new Violation("expiry", "an expired key has come back");
-        fewest = count;
+        const count = answer.outcome === "ok" ? Number(textOf(answer.reply)) : aliveMax;
+        if (count > aliveMax) throw new Violation("expiry", "an expired key has come back");
+        this.#aliveMax = Math.min(this.#aliveMax, count);
         next();
-      }),
-    );
+      });
+    });
+  }
+
+  /** The source has committed the entry that gives the slots away. It was logged at `loggedAtMs`. */
+  slotsWereGiven(loggedAtMs: number): void {
+    const expired = Math.floor((loggedAtMs - this.#expiringSinceMs) / EXPIRY_STEP_MS) - 1;
+    this.#aliveMax = Math.min(this.#aliveMax, Math.max(EXPIRING_KEYS - expired, 0));
   }
 
   /** Each shard's part of a search is what KEYS finds there, as FT.SEARCH and the semantic cache skip hidden keys. */

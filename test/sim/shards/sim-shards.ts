@@ -6,8 +6,10 @@ import {
   commonSlots,
   createCommandTable,
   decodeShardWrite,
+  LiveReplicaView,
   readCommandRecord,
   ShardService,
+  type Genesis,
   type Replica,
   type SlotRanges,
 } from "@ferrite/node/simulation";
@@ -74,7 +76,7 @@ export class SimShards {
   }
 
   /** @throws Violation */
-  until(what: string, isSo: () => boolean, withinMs = 60_000): void {
+  until(what: string, isSo: () => boolean, withinMs = 20_000): void {
     const { scheduler } = this;
     const endMs = scheduler.nowMs + withinMs;
     for (let looksAtMs = 0; scheduler.nowMs < endMs && scheduler.step();) {
@@ -124,8 +126,7 @@ export class SimShards {
         prng: prng.fork(),
         atRestPrng: prng.fork(),
         diskSpeed: { syncMs: { low: 0.2, high: prng.pick([1, 5]) }, stepMs: 0.05 },
-        shards: (replica, schedule) =>
-          this.#startService(node, replica, schedule, genesis.clusterId, id),
+        shards: (replica, schedule) => this.#startService(node, replica, schedule, genesis, id),
       });
       group.nodes.push(node);
     }
@@ -136,10 +137,11 @@ export class SimShards {
     node: SimNode,
     replica: Replica,
     schedule: Pick<Scheduler, "after">,
-    clusterId: string,
+    genesis: Genesis,
     shardId: number,
   ): ShardService {
     const { life } = node;
+    const { clusterId } = genesis;
     const firstShard = this.groups[0].nodes.map(({ member }) => ({
       name: member.name,
       address: member.peerAddress,
@@ -154,6 +156,15 @@ export class SimShards {
           isAlive: () => node.life === life,
         }),
         logger: QUIET,
+        view: new LiveReplicaView({
+          replica,
+          genesis,
+          self: node.member,
+          logger: QUIET,
+          damage: () => ({ damages: [], floor: null }),
+        }),
+        hasPlaintextPort: true,
+        random: () => this.prng.next(),
         after: (delayMs, run) => {
           let isCancelled = false;
           schedule.after(delayMs, () => isCancelled || run());

@@ -4,7 +4,7 @@ import { KeyEvent } from "../key-event.ts";
 import { tellRemoval } from "../removal-events.ts";
 import { readNamedFields } from "./named-fields.ts";
 import { openHashToWrite, replyValueOf } from "./open-hash.ts";
-import { seekCost } from "../costs.ts";
+import { costPerArgument, SEEK_NS } from "../costs.ts";
 
 /** HGETDEL key FIELDS numfields field [field ...] */
 export const hgetdel: WriteCommand = {
@@ -37,7 +37,7 @@ export const hgetdel: WriteCommand = {
     },
   ],
   needsLevel: LATER_HASH_COMMANDS_LEVEL,
-  cost: seekCost,
+  cost: costPerArgument(2 * SEEK_NS),
   run: runHgetdel,
 };
 
