@@ -62,6 +62,7 @@ export const MOVED: Readonly<Record<"ci" | "long", readonly string[]>> = {
     "test/sim/{simulator,canaries,restored-state,shards/every-step}",
     "test/compat/{leaving,moving,cluster-tools,libraries/bullmq,sentinel/other-languages}",
     "test/compat/ai-libraries/ai-libraries",
+    "test/{compat/shards/clients,e2e/shards/topology}",
     "test/e2e/{clients,held-memory,lagging-follower,large-values,long-log,small-heap}",
     "test/security/{three-nodes/auth-flood,tls-rotation/rotation}",
     // These wait for timeouts under load.

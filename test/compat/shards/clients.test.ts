@@ -5,11 +5,13 @@
 import { execFile } from "node:child_process";
 import { join } from "node:path";
 import { promisify } from "node:util";
+import { Cluster } from "ioredis";
 import { afterAll, beforeAll, expect, it } from "vitest";
+import { toolNodeId } from "../../../packages/node/src/engine/commands/cluster/tool-node-id.ts";
 import { until } from "../../e2e/harness/cluster.ts";
 import { findProgram, runProgram } from "../../e2e/harness/program.ts";
 import { ShardedCluster } from "../../e2e/harness/sharded-cluster.ts";
-import { runIoredis, runNodeRedis } from "./node-clients.ts";
+import { runIoredis, runNodeRedis, TIMEOUT_MS } from "./node-clients.ts";
 
 const PASSWORD = "a-password-for-all-shards";
 const INSTALLED = process.env["SENTINEL_CLIENTS"] ?? "";
@@ -18,14 +20,20 @@ const REDIS_CLI = findProgram("redis-cli");
 
 let cluster: ShardedCluster;
 let port: number;
+let operator: Cluster;
 const ending = new AbortController();
 
 beforeAll(async () => {
   cluster = await ShardedCluster.start({ settings: { requirepass: PASSWORD } });
   port = cluster.shards[1].nodes[0].port;
+  operator = new Cluster([{ host: "127.0.0.1", port }], {
+    redisOptions: { password: PASSWORD },
+    slotsRefreshTimeout: TIMEOUT_MS,
+  });
 });
 afterAll(async () => {
   ending.abort();
+  operator.disconnect();
   await cluster.close();
 });
 
@@ -52,22 +60,22 @@ it("clients work unmodified, and see no error while slots move", async () => {
     clients["jedis"] = run("java", "-XX:TieredStopAtLevel=1", "Cluster");
   }
   const everyClientEndsARound = async (): Promise<void> => {
-    await cluster.call("DEL", "rounds");
+    await operator.del("rounds");
     const { length } = Object.keys(clients);
-    await until("each ends a round", async () => (await cluster.call("HLEN", "rounds")) === length);
+    await until("each ends a round", async () => (await operator.hlen("rounds")) === length);
   };
   const swapSlots = async (): Promise<void> => {
     const { shards } = (await cluster.list())!;
     for (const { id, slots } of shards) {
       await everyClientEndsARound();
-      const target = await cluster.shards[1 - id].call(0, "CLUSTER", "MYID");
-      const ranges = ["SLOTSRANGE", ...slots.flat().map(String), "NODE", target as string];
-      expect(await cluster.call("CLUSTER", "MIGRATESLOTS", ...ranges)).toBe("OK");
+      const target = toolNodeId(shards[1 - id].members[0].id);
+      const ranges = ["SLOTSRANGE", ...slots.flat().map(String), "NODE", target];
+      expect(await operator.call("CLUSTER", "MIGRATESLOTS", ...ranges)).toBe("OK");
       await cluster.settled();
     }
     expect((await cluster.list())!.shards[0].slots).toEqual(shards[1].slots);
     await everyClientEndsARound();
-    await cluster.call("SET", "stop", "1");
+    await operator.set("stop", "1");
   };
   await Promise.all([swapSlots(), ...Object.values(clients)]);
 });
@@ -86,9 +94,9 @@ it.skipIf(REDIS_CLI === null && process.env["CI"] !== "true")(
     const checked = await cli("--cluster", "check", `127.0.0.1:${port}`);
     expect(checked).toContain("All nodes agree about slots configuration");
     expect(checked).toContain("All 16384 slots covered");
-    const sizes = await Promise.all(cluster.shards.map((shard) => shard.call(0, "DBSIZE")));
+    const sizes = await Promise.all(operator.nodes("master").map((node) => node.dbsize()));
     expect(await cli("--cluster", "info", `127.0.0.1:${port}`)).toContain(
-      `${Number(sizes[0]) + Number(sizes[1])} keys in 2 masters`,
+      `${sizes[0] + sizes[1]} keys in 2 masters`,
     );
   },
 );

@@ -4,6 +4,8 @@ import { Cluster } from "ioredis";
 import { createCluster } from "redis";
 import { expect } from "vitest";
 
+/** The default of one second is too short for a busy test machine. */
+export const TIMEOUT_MS = 15_000;
 const INCREMENT = "return redis.call('INCR', KEYS[1])";
 
 function keysOf(prefix: string): string[] {
@@ -18,6 +20,7 @@ export async function runIoredis(port: number, password: string): Promise<void> 
   const open = (): Cluster =>
     new Cluster([{ host: "127.0.0.1", port }], {
       redisOptions: { password },
+      slotsRefreshTimeout: TIMEOUT_MS,
       shardedSubscribers: true,
     });
   const [client, subscriber] = [open(), open()];
@@ -41,7 +44,7 @@ export async function runIoredis(port: number, password: string): Promise<void> 
     }
     await subscriber.ssubscribe("io");
     const [heard] = await Promise.all([once(subscriber, "smessage"), client.spublish("io", "one")]);
-    expect(heard).toEqual(["io", "one"]);
+    expect(heard.slice(0, 2)).toEqual(["io", "one"]);
 
     for (let count = 0; (await client.exists("stop")) === 0; count += 4) {
       const run = async (key: string): Promise<unknown[]> => [

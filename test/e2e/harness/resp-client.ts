@@ -87,6 +87,11 @@ export class RespClient {
     return answers;
   }
 
+  /** The next message that the server sends without a request. Call it before that message can arrive. */
+  next(): Promise<RespValue> {
+    return new Promise((resolve, reject) => void this.#waiting.push({ resolve, reject }));
+  }
+
   close(): void {
     this.#socket.destroy();
     this.#end();

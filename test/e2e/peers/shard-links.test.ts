@@ -96,7 +96,7 @@ describe("requests between shards", () => {
     };
     expect(heard.map(({ body }) => digest(body))).toEqual(bodies.map(digest));
     expect(outcomes.map((each) => each.ok && digest(each.body))).toEqual(bodies.map(digest));
-    expect(heard[0]!.from).toEqual({ name: "a", hasJoinToken: false });
+    expect(heard[0].from).toEqual({ name: "a", hasJoinToken: false });
     expect(a.network.counters.dials).toBe(1);
   });
 

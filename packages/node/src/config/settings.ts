@@ -37,6 +37,9 @@ export class Settings implements SettingsView {
   /** The last CONFIG REWRITE that was asked for: one is written after the other. */
   #rewritten: Promise<unknown> = Promise.resolve();
 
+  /** For CONFIG GET cluster-enabled. The log decides this, and no setting does. */
+  isSharded: () => boolean = () => false;
+
   constructor(config: NodeConfig) {
     this.#config = config;
     this.#askedPorts = { port: config.port, tlsPort: config.tlsPort };
@@ -71,7 +74,10 @@ export class Settings implements SettingsView {
   /** A setting's value as CONFIG GET shows it (secrets hidden), or undefined when there is no such setting. */
   get(name: string): string | undefined {
     const field = fieldOfName(name);
-    if (field === undefined) return fixedSetting(name)?.value;
+    if (field === undefined) {
+      const fixed = fixedSetting(name);
+      return fixed?.name === "cluster-enabled" && this.isSharded() ? "yes" : fixed?.value;
+    }
     return this.#agreed.get(field)?.() ?? shownValue(this.#config, field);
   }
 

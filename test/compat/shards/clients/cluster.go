@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"sync/atomic"
+	"time"
 
 	"github.com/redis/go-redis/v9"
 )
@@ -28,8 +29,9 @@ func check(actual any, expected any) {
 func main() {
 	ctx := context.Background()
 	client := redis.NewClusterClient(&redis.ClusterOptions{
-		Addrs:    []string{"127.0.0.1:" + os.Getenv("PORT")},
-		Password: os.Getenv("PASSWORD"),
+		Addrs:       []string{"127.0.0.1:" + os.Getenv("PORT")},
+		Password:    os.Getenv("PASSWORD"),
+		ReadTimeout: 15 * time.Second,
 	})
 	keys := make([]string, 40)
 	for index := range keys {

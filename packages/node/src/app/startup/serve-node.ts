@@ -297,6 +297,7 @@ function followSettings(
     const { keyspaceEvents } = view.settings.current;
     return keyspaceEvents === undefined ? undefined : printEventClasses(keyspaceEvents);
   });
+  settings.isSharded = () => server.shards.isSharded;
   settings.showAgreed("aclNewCommands", () => view.access.users().knownCommands?.policy);
   settings.showAgreed("requirepass", () => {
     const passwords = view.access.users().get(DEFAULT_USER_NAME)?.passwords ?? [];

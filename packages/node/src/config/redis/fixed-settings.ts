@@ -32,7 +32,11 @@ export const FIXED_SETTINGS: readonly FixedSetting[] = [
     "Ferrite runs in the foreground, and notifies systemd if the unit has Type=notify",
   ),
   immutable("logfile", "", "logs go to standard output"),
-  required("cluster-enabled", "no", "sharding is configured with shards, shard-id and first-shard"),
+  required(
+    "cluster-enabled",
+    "no",
+    "sharding is configured with shards, shard-id and first-shard; CONFIG GET then shows yes",
+  ),
   required("replicaof", "", "cluster members are configured with peers"),
   required("slaveof", "", "cluster members are configured with peers"),
 ];

@@ -13,7 +13,7 @@
 import { createRequire } from "node:module";
 import type { TLSSocket } from "node:tls";
 import { fileURLToPath } from "node:url";
-import type * as MessagePack from "msgpackr/pack";
+import type * as MessagePack from "msgpackr";
 import { LENGTH_FIELD_BYTES } from "../codec/frame.ts";
 import type { PeerRefusal } from "../connection-refusal.ts";
 import { PeerError } from "../errors.ts";
@@ -261,7 +261,7 @@ export class ShardSocket {
   }
 
   #take(length: number): Buffer {
-    const all = this.#chunks.length === 1 ? this.#chunks[0]! : Buffer.concat(this.#chunks);
+    const all = this.#chunks.length === 1 ? this.#chunks[0] : Buffer.concat(this.#chunks);
     this.#chunks = all.length > length ? [all.subarray(length)] : [];
     this.#bufferedBytes -= length;
     return all.subarray(0, length);

@@ -9,8 +9,7 @@ export type ForeseenCommand = readonly [name: string, categories: string, refuse
 const OTHER_RESHARDING = "slots move as a whole, by `ferrite shard` or `CLUSTER MIGRATESLOTS`";
 const MAP_IN_LOG = "the slot map is kept in the Raft log, and epochs are Raft terms";
 const NO_SLOT_INDEX = "keys are not filed by slots; `SCAN` goes through all of them";
-const OTHER_MEMBERS =
-  "members are changed by `FERRITE.MEMBER`, and leaders by `FERRITE.LEADER`";
+const OTHER_MEMBERS = "members are changed by `FERRITE.MEMBER`, and leaders by `FERRITE.LEADER`";
 const NO_REPLICAS_OF_REDIS =
   "nodes follow the log of their cluster; `ferrite export` has the data for a Redis";
 const OTHER_WAY = "`ferrite export` and `ferrite import` take keys from one server to another";
