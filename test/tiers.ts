@@ -78,7 +78,7 @@ export const MOVED: Readonly<Record<"ci" | "long", readonly string[]>> = {
     "packages/node/test/cluster/gossip/gossip-service",
     "test/e2e/{archive-cut-off,backup,damage,disk-full,disk-stall,drills,membership}",
     "test/e2e/{bench-leader,planned-stop,refusals,restarts,state-check,embedding/cluster}",
-    "test/e2e/shards/{operating,local-clusters}",
+    "test/e2e/shards/{operating,local-clusters,backup,semantic-cache}",
     "test/e2e/peers/{discovery,joining-node,peer-rotation}",
     "test/security/tls/{bad-files-boot,bad-files-reload,expiry,handshakes}",
     "test/security/{at-rest/rotation,at-rest/canaries,three-nodes/acl-file,three-nodes/canary-passwords}",

@@ -8,7 +8,7 @@ import { hasSlot, slotOf } from "../../../packages/node/src/engine/shards/slots.
 import { TestCluster, until, type TestClusterOptions, type TestNode } from "./cluster.ts";
 import { RespError, type RespValue } from "./resp-client.ts";
 
-const JOIN_TOKEN = "the-join-token-of-the-first-shards-0123456789";
+export const JOIN_TOKEN = "the-join-token-of-the-first-shards-0123456789";
 const LIST_TIMEOUT_MS = 30_000;
 const REDIRECTS_MAX = 5;
 
@@ -22,7 +22,7 @@ export class ShardedCluster {
   /** By shard ID. Their nodes are called `s0n1`, `s0n2`, `s1n1` and so on. `shards[1].end(0, "SIGKILL")` kills one. */
   readonly shards: TestCluster[] = [];
   /** Holds the CA and all certificates. */
-  readonly certificateDirectory: string = mkdtempSync(join(tmpdir(), "ferrite-e2e-ca-"));
+  readonly certificateDirectory: string;
   readonly #options: ShardedClusterOptions;
 
   /** Starts all shards, which join by token, and waits until the slots are divided. */
@@ -43,7 +43,9 @@ export class ShardedCluster {
   }
 
   /** Starts nothing; see `prepareShard`. */
-  constructor(options: ShardedClusterOptions = {}) {
+  constructor(options: ShardedClusterOptions = {}, certificateDirectory?: string) {
+    this.certificateDirectory =
+      certificateDirectory ?? mkdtempSync(join(tmpdir(), "ferrite-e2e-ca-"));
     this.#options = options;
   }
 

@@ -77,7 +77,9 @@ export async function keepArchive(world: World, options: ArchiveOptions): Promis
       const archive = { ...options, store: await options.openStore() };
       const work = (session: NodeSession): Promise<boolean> => follow(session, world, archive);
       const source = await sources.choose(stale);
-      state.isEnded = await withSession(world, source, work, { encoding: "latin1" });
+      state.isEnded = await withSession(world, source, work, { encoding: "latin1" }).catch(
+        endIfSharded,
+      );
     });
     if (state.isEnded) break;
     // They do not depend on the log.
@@ -85,6 +87,12 @@ export async function keepArchive(world: World, options: ArchiveOptions): Promis
     state.isEnded = await pause(hasFollowed ? POLL_MS : RETRY_MS);
   }
   await backups.finish();
+}
+
+/** Trying again would never help. */
+function endIfSharded(error: unknown): never {
+  const isSharded = error instanceof CliError && error.message.includes("sharded cluster");
+  throw isSharded ? new CliError("badArgument", error.message, { cause: error }) : error;
 }
 
 /** True: the program is to end. False: it has to be found anew where the log goes on. */

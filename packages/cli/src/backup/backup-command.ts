@@ -15,7 +15,7 @@ import { readInterval, repeat, untilStopped } from "./backup-schedule.ts";
 import { KEY_VARIABLE, secretForWriting, type KeyFlags } from "./backup-secret.ts";
 import type { BackupStore } from "./backup-store.ts";
 import { backupVerify } from "./backup-verify.ts";
-import type { TakenBackup } from "./take-backup.ts";
+import type { BackupFile, TakenBackup } from "./take-backup.ts";
 
 const KEEP_MAX = 100_000;
 const ARCHIVE_INTERVAL_MS = 60_000;
@@ -23,6 +23,8 @@ const ARCHIVE_INTERVAL_MS = 60_000;
 const NOTES = `
 Every backup contains the users, their ACL rules and their password hashes, so protect it like the cluster itself. It is
 encrypted if you supply a passphrase or key with --key-file, in ${KEY_VARIABLE}, or at the --encrypt prompt.
+
+A sharded cluster is backed up through any node, into a folder with one file for each shard.
 
 Examples:
   $ ferrite backup                                     write a file in the current directory
@@ -94,8 +96,8 @@ async function keepLog(world: World, target: string, request: Request): Promise<
   const openStore = (): Promise<BackupStore> => folderFor(world, target);
   const { archive: intervalMs, every = null } = request;
   const { keepArchive } = await import("./archive-log.ts");
-  const take = async (): Promise<TakenBackup["facts"]> =>
-    (await backUp(world, target, request)).facts;
+  const take = async (): Promise<BackupFile["facts"]> =>
+    (await backUp(world, target, request)).files[0].facts;
   await untilStopped(world, async (pause) => {
     const options = {
       sources: request.sources,
@@ -147,29 +149,36 @@ async function backUp(world: World, target: string, flags: Request): Promise<Tak
   return taken;
 }
 
-function reportJson({ path, facts, sizeBytes, isEncrypted, removed }: TakenBackup): string {
-  const { clusterId, node, index, timeMs, keys, users } = facts;
+function reportJson({ files, isEncrypted, removed }: TakenBackup): string {
+  const [first] = files;
+  const sum = (amountOf: (file: BackupFile) => number): number =>
+    files.reduce((total, file) => total + amountOf(file), 0);
   return JSON.stringify({
-    path,
-    cluster_id: clusterId,
-    node,
-    index,
-    time: new Date(timeMs).toISOString(),
-    keys,
-    users,
-    size_bytes: sizeBytes,
+    ...fileFields(first),
+    keys: sum(({ facts }) => facts.keys),
+    size_bytes: sum(({ sizeBytes }) => sizeBytes),
     encrypted: isEncrypted,
     removed,
+    ...(first.facts.shard === undefined
+      ? {}
+      : { shards: files.map((file) => ({ shard_id: file.facts.shard?.id, ...fileFields(file) })) }),
   });
 }
 
-function reportLines(taken: TakenBackup): readonly string[] {
-  const { path, facts, sizeBytes, isEncrypted, removed } = taken;
-  const { keys, users, index, node } = facts;
+function fileFields({ path, facts, sizeBytes }: BackupFile): Readonly<Record<string, unknown>> {
+  const { clusterId, node, index, timeMs, keys, users } = facts;
+  const time = new Date(timeMs).toISOString();
+  return { path, cluster_id: clusterId, node, index, time, keys, users, size_bytes: sizeBytes };
+}
+
+function reportLines({ files, isEncrypted, removed }: TakenBackup): readonly string[] {
   const how = isEncrypted ? "encrypted" : "not encrypted";
   return [
-    `${path ?? "standard output"}: ${keys} keys and ${users} users at index ${index}, from ${node}; ` +
-      `${bytesText(sizeBytes)}, ${how}`,
+    ...files.map(
+      ({ path, facts: { keys, users, index, node }, sizeBytes }) =>
+        `${path ?? "standard output"}: ${keys} keys and ${users} users at index ${index}, from ${node}; ` +
+        `${bytesText(sizeBytes)}, ${how}`,
+    ),
     ...removed.map((name) => `removed ${name}`),
   ];
 }

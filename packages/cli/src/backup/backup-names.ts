@@ -1,7 +1,11 @@
-/** Names that the program gives to backups: they sort by time, and say whose they are and up to where. */
+/**
+ * Names that the program gives to backups: they sort by time, and say whose they are and up to where. All files of a sharded cluster's
+ * backup are named after the first shard's, which is written last and deleted first, so that it stands for a complete set.
+ */
 import type { StoredFile } from "./backup-store.ts";
 
-const NAME = /^ferrite-([0-9a-f]{8})-(\d{8}T\d{6}Z)-(\d+)\.backup$/;
+const NAME = /^ferrite-([0-9a-f]{8})-(\d{8}T\d{6}Z)-(\d+)(?:\.shard-0)?\.backup$/;
+const SHARD_ENDING = /\.shard-\d+\.backup$/;
 
 export interface NamedBackup extends StoredFile {
   /** The first part of the cluster's id. */
@@ -11,9 +15,20 @@ export interface NamedBackup extends StoredFile {
   readonly timeMs: number;
 }
 
-export function backupName(clusterId: string, index: number, nowMs: number): string {
+export function backupName(
+  clusterId: string,
+  index: number,
+  nowMs: number,
+  shardId?: number,
+): string {
   const time = new Date(nowMs).toISOString().replaceAll(/[-:]|\.\d+/g, "");
-  return `ferrite-${clusterId.slice(0, 8)}-${time}-${index}.backup`;
+  const shard = shardId === undefined ? "" : `.shard-${shardId}`;
+  return `ferrite-${clusterId.slice(0, 8)}-${time}-${index}${shard}.backup`;
+}
+
+/** The name of another shard's file in the same set. Null if `name` is not that of a shard's file. */
+export function siblingName(name: string, shardId: number): string | null {
+  return SHARD_ENDING.test(name) ? name.replace(SHARD_ENDING, `.shard-${shardId}.backup`) : null;
 }
 
 /** Those that have such a name, oldest first. Other files are other people's. */

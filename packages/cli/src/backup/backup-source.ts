@@ -23,15 +23,6 @@ export function followersOf({ members, leaderId }: NodeReport): readonly MemberR
     .toSorted((left, right) => (right.matchIndex ?? 0) - (left.matchIndex ?? 0));
 }
 
-/** @param only the node that was named is to be read, whatever it is */
-export function chooseSource(
-  world: World,
-  given: ConnectionFlags,
-  only: boolean,
-): Promise<ConnectionFlags> {
-  return new BackupSources(world, given).choose(only);
-}
-
 /** For programs that go on: when the node that was named is gone, the members that were seen meanwhile are asked. */
 export class BackupSources {
   readonly #world: World;
@@ -43,7 +34,7 @@ export class BackupSources {
     this.#given = resolveFlags(given);
   }
 
-  /** Where to read now. @throws CliError what the node that was named says, when no other one answers */
+  /** Where to read now; with `only`, at the node that was named. @throws CliError what the node that was named says, when no other one answers */
   async choose(only = false): Promise<ConnectionFlags> {
     if (only) return this.#given;
     const [first, ...others] = [this.#given, ...this.#seen];

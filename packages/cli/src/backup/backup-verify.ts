@@ -5,6 +5,7 @@ import { CliError } from "../errors.ts";
 import { printable } from "../terminal/table.ts";
 import type { World } from "../world.ts";
 import { readPlace } from "./backup-place.ts";
+import type { Restored } from "./restore-source.ts";
 import { withSourceOptions, type SourceFlags } from "./source-options.ts";
 
 interface VerifyFlags extends SourceFlags {
@@ -16,13 +17,16 @@ interface Verified {
   readonly header: BackupHeader;
   /** Of a folder: how far its log leads. */
   readonly end: { readonly index: number; readonly time: string } | null;
+  /** Of a sharded cluster: the headers of all files. */
+  readonly shards?: readonly BackupHeader[];
 }
 
 const NOTES = `
 The backup is read completely and loaded into memory, as in a restore, so this needs as much memory as a node.
 With --header-only, only the header is read, which needs no key.
 
-For a folder, the newest backup and the archived log after it are verified.
+For a folder, the newest backup and the archived log after it are verified. For a sharded cluster, the files of all
+shards are verified, one at a time.
 
 The exit status is 0 if the backup can be restored.`;
 
@@ -38,14 +42,15 @@ export function backupVerify(world: World, finish: (code: number) => void): Comm
     .addHelpText("after", NOTES)
     .action(async (path: string, flags: VerifyFlags) => {
       const { telling } = await import("./backup-problem.ts");
-      const { header, end } = await telling(() =>
+      const { header, end, shards } = await telling(() =>
         flags.headerOnly ? readHeader(world, path) : verify(world, path, flags),
       );
       if (flags.json) {
         const ofLog = end === null ? {} : { last_index: end.index, last_time: end.time };
-        world.print(JSON.stringify({ ...headerFields(header), ...ofLog }, null, 2));
+        const ofShards = shards === undefined ? {} : { shards: shards.map(headerFields) };
+        world.print(JSON.stringify({ ...headerFields(header), ...ofLog, ...ofShards }, null, 2));
       } else {
-        for (const line of headerLines(header)) world.print(line);
+        for (const line of (shards ?? [header]).flatMap(headerLines)) world.print(line);
         if (end !== null) world.print(`reaches index ${end.index}, ${end.time}`);
         if (!flags.headerOnly) world.print("intact: the backup can be restored");
       }
@@ -62,22 +67,56 @@ async function readHeader(world: World, path: string): Promise<Verified> {
 }
 
 async function verify(world: World, path: string, flags: SourceFlags): Promise<Verified> {
+  const { loadBackup, shardSetProblem } = await import("@ferrite/node/backup");
+  const { ArchiveSecrets } = await import("./archive-secrets.ts");
+  const { openShardPart } = await import("./shard-parts.ts");
+  const secrets = new ArchiveSecrets(world, flags);
   const { loadRestored } = await import("./restore-source.ts");
-  const { machine, header, isOfArchive } = await loadRestored(world, { path, to: null, flags });
+  // Only the facts are kept, so that one shard is in memory at a time.
+  const first = await loadRestored(world, { path, to: null, flags, shardId: null }, secrets).then(
+    (restored) => checked(path, restored),
+  );
+  const { header, end } = first;
+  if (header.shard === undefined) return { header, end };
+  const parts = [];
+  for (const id of header.shard.ids) {
+    if (id === header.shard.id) {
+      parts.push(first);
+      continue;
+    }
+    const part = await openShardPart(first, id);
+    const machine = await loadBackup(part, await secrets.of(part));
+    parts.push(
+      checked(part.name, { machine, header: part.header, file: null, isOfArchive: false }),
+    );
+  }
+  const problem = shardSetProblem(parts.flatMap(({ shard }) => shard ?? []));
+  if (problem !== null) throw new CliError("refused", `${path} cannot be restored: ${problem}`);
+  return { header, end, shards: parts.map((part) => part.header) };
+}
+
+function checked(name: string, { machine, header, file, isOfArchive }: Restored) {
   const { appliedIndex: index, keyspace, timeMs } = machine;
   const hasGoneOn = isOfArchive && index > header.index;
   if (!hasGoneOn && (index !== header.index || keyspace.size !== header.keys)) {
     throw new CliError(
       "refused",
-      `${path} contains ${keyspace.size} keys, but its header says ${header.keys}`,
+      `${name} contains ${keyspace.size} keys, but its header says ${header.keys}`,
     );
   }
-  return { header, end: isOfArchive ? { index, time: new Date(timeMs).toISOString() } : null };
+  const { record } = machine.shards;
+  return {
+    header,
+    file,
+    end: isOfArchive ? { index, time: new Date(timeMs).toISOString() } : null,
+    shard: record && { record, aclRevision: machine.users.record().revision },
+  };
 }
 
 function headerFields(header: BackupHeader): Readonly<Record<string, unknown>> {
   return {
     kind: header.kind,
+    ...(header.shard === undefined ? {} : { shard_id: header.shard.id }),
     cluster_id: header.clusterId,
     node: header.node,
     version: header.version,
@@ -95,7 +134,11 @@ function headerFields(header: BackupHeader): Readonly<Record<string, unknown>> {
 
 export function headerLines(header: BackupHeader): readonly string[] {
   const { keys, users, clusterId, node, version, index, timeMs, createdMs, encryption } = header;
+  const { shard } = header;
   return [
+    ...(shard === undefined
+      ? []
+      : [`shard       ${shard.id}, of the shards ${shard.ids.join(", ")}`]),
     `cluster     ${clusterId}, read from ${printable(node)}, version ${printable(version)}`,
     `contains    ${keys} keys and ${users} users, at index ${index}`,
     `last write  ${new Date(timeMs).toISOString()}`,

@@ -18,20 +18,6 @@ export interface HeldBackup {
   readonly configuration: BackupFacts["configuration"];
 }
 
-/** Runs `work` with one that is let go at its end. @throws CliError refused with the node's words */
-export async function withHeldBackup<T>(
-  session: NodeSession,
-  isStale: boolean,
-  work: (held: HeldBackup) => Promise<T>,
-): Promise<T> {
-  const held = await holdBackup(session, isStale);
-  try {
-    return await work(held);
-  } finally {
-    await letGo(session, held.name);
-  }
-}
-
 /** A node that can not be told does it by itself after a while; what was read is what counts. */
 export async function letGo(session: NodeSession, name: string): Promise<void> {
   await session.askOne("FERRITE.BACKUP", "END", name).catch((error: unknown) => {
@@ -57,7 +43,8 @@ export async function reportStored(
   }
 }
 
-async function holdBackup(session: NodeSession, isStale: boolean): Promise<HeldBackup> {
+/** The caller releases it with `letGo`. @throws CliError refused with the node's words */
+export async function holdBackup(session: NodeSession, isStale: boolean): Promise<HeldBackup> {
   const words = isStale ? ["STALE"] : [];
   const fields = readFields(await session.askOne("FERRITE.BACKUP", "BEGIN", ...words));
   const [name, clusterId, configuration] = ["backup", "cluster_id", "configuration"].map((field) =>

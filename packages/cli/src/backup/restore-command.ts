@@ -13,6 +13,8 @@ This command reads the same settings as \`ferrite start\` and writes the data di
 a new single-node cluster with a new ID, so members of the old cluster cannot join or disturb it. Add further nodes,
 with empty data directories, using \`ferrite member add\`.
 
+A sharded cluster is restored once for each shard. In a folder, shard-id selects that shard's file.
+
 Examples:
   $ ferrite restore ferrite.backup --dir /var/lib/ferrite --node-name n1
   $ ferrite restore ferrite.backup --config /etc/ferrite/ferrite.conf
@@ -58,7 +60,8 @@ async function restore(world: World, path: string, options: RestoreFlags): Promi
   const { offlineLogger } = await import("./offline-logger.ts");
   try {
     checkEmpty(config.dataDir);
-    const { machine } = await loadRestored(world, { path, to, flags: options });
+    const { shardId } = config;
+    const { machine, header } = await loadRestored(world, { path, to, flags: options, shardId });
     const logger = offlineLogger(world, config);
     const { clusterId } = await createCluster(machine, { config, logger });
     const directory = shortPath(world.workingDirectory, config.dataDir);
@@ -67,6 +70,12 @@ async function restore(world: World, path: string, options: RestoreFlags): Promi
       `${directory}: ${machine.keyspace.size} keys and ${users} users as of ${new Date(machine.timeMs).toISOString()}, ` +
         `index ${machine.appliedIndex}, as the new cluster ${clusterId}`,
     );
+    if (header.shard !== undefined) {
+      const taken = new Date(header.createdMs).toISOString();
+      world.print(
+        `this is shard ${shardId} of the backup of ${taken}, which has the shards ${header.shard.ids.join(", ")}`,
+      );
+    }
     world.print(
       `start ${config.nodeName} on this directory, then add the other nodes: ferrite member ` +
         "add NAME",

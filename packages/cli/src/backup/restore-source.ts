@@ -4,7 +4,6 @@ import {
   loadBackup,
   openBackup,
   replayPart,
-  type BackupHeader,
   type OpenBackup,
   type RestorePoint,
 } from "@ferrite/node/backup";
@@ -16,6 +15,7 @@ import { backupPlace, readPlace } from "./backup-place.ts";
 import type { BackupStore } from "./backup-store.ts";
 import { backupsOfCluster } from "./cluster-choice.ts";
 import { namedParts } from "./log-names.ts";
+import { openShardPart, type KnownPart } from "./shard-parts.ts";
 import type { SourceFlags } from "./source-options.ts";
 
 type LoadedState = Awaited<ReturnType<typeof loadBackup>>;
@@ -26,18 +26,22 @@ export interface RestoreSource {
   /** Null: nobody has asked for a moment or an index. */
   readonly to: RestorePoint | null;
   readonly flags: SourceFlags;
+  /** The shard that is to be restored. Null: whatever the file, or the folder's newest backup, begins with. */
+  readonly shardId: number | null;
 }
 
-export interface Restored {
+export interface Restored extends KnownPart {
   readonly machine: LoadedState;
-  /** Of the backup with which it began. */
-  readonly header: BackupHeader;
   /** Whether an archived log was looked for. */
   readonly isOfArchive: boolean;
 }
 
 /** All of it is in memory, and checked, when this resolves. @throws CliError, BackupError */
-export async function loadRestored(world: World, source: RestoreSource): Promise<Restored> {
+export async function loadRestored(
+  world: World,
+  source: RestoreSource,
+  secrets: ArchiveSecrets = new ArchiveSecrets(world, source.flags),
+): Promise<Restored> {
   const place = await backupPlace(world, source.path);
   const isFolder = place.kind === "store" && place.name === null;
   if (!isFolder && source.flags.fromCluster !== undefined) {
@@ -46,7 +50,6 @@ export async function loadRestored(world: World, source: RestoreSource): Promise
       `--from-cluster needs a folder, and ${source.path} is not one`,
     );
   }
-  const secrets = new ArchiveSecrets(world, source.flags);
   if (place.kind === "stream" || (!isFolder && source.to === null)) {
     if (source.to !== null) {
       throw new CliError(
@@ -56,23 +59,56 @@ export async function loadRestored(world: World, source: RestoreSource): Promise
     }
     const { name, pieces } = await readPlace(world, source.path);
     const backup = await openBackup(name, pieces);
+    await requireShard(backup, source);
     const machine = await loadBackup(backup, await secrets.of(backup));
-    return { machine, header: backup.header, isOfArchive: false };
+    const file = place.kind === "store" ? { store: place.store, name: place.name! } : null;
+    return { machine, header: backup.header, file, isOfArchive: false };
   }
   const to = source.to ?? { index: null, timeMs: null };
   const { store, name } = place;
-  const backup =
+  const chosen =
     name === null ? await chooseBackup(store, source, to) : await openEarlyEnough(store, name, to);
-  if (backup === null) {
+  if (chosen === null) {
     const what = isFolder
       ? "contains no backup from before that point"
       : "was taken after that point: name an older backup, or the folder of backups";
     throw new CliError("notFound", `${source.path} ${what}`);
   }
+  const { backup, file } = chosen;
+  if (backup.header.shard !== undefined) {
+    await backup.close();
+    if (source.to !== null) {
+      throw new CliError(
+        "badArgument",
+        "--to-time and --to-index cannot restore a sharded cluster: name the shard's backup file",
+      );
+    }
+    const part = await openShardPart({ header: backup.header, file }, source.shardId ?? 0);
+    const state = await loadBackup(part, await secrets.of(part));
+    return { machine: state, header: part.header, file, isOfArchive: false };
+  }
+  await requireShard(backup, source);
   const machine = await loadBackup(backup, await secrets.of(backup));
   const warn = (text: string): void => world.complain(`ferrite: ${text}`);
   await replayArchive(machine, store, secrets, { clusterId: backup.header.clusterId, to, warn });
-  return { machine, header: backup.header, isOfArchive: true };
+  return { machine, header: backup.header, file, isOfArchive: true };
+}
+
+/** The keys of one shard must not come up as another. */
+async function requireShard(backup: OpenBackup, { shardId }: RestoreSource): Promise<void> {
+  const { shard } = backup.header;
+  if (shardId === null || shardId === (shard?.id ?? 0)) return;
+  await backup.close();
+  const what = shard === undefined ? "an unsharded cluster" : `shard ${shard.id}`;
+  throw new CliError(
+    "badArgument",
+    `${backup.name} is a backup of ${what}, but shard-id is ${shardId}`,
+  );
+}
+
+interface Chosen {
+  readonly backup: OpenBackup;
+  readonly file: KnownPart["file"];
 }
 
 /** The newest that is not behind the point. */
@@ -80,7 +116,7 @@ async function chooseBackup(
   store: BackupStore,
   { path, flags: { fromCluster } }: RestoreSource,
   to: RestorePoint,
-): Promise<OpenBackup | null> {
+): Promise<Chosen | null> {
   const backups = backupsOfCluster(namedBackups(await store.list()), {
     path,
     cluster: fromCluster ?? null,
@@ -98,10 +134,11 @@ async function openEarlyEnough(
   store: BackupStore,
   name: string,
   to: RestorePoint,
-): Promise<OpenBackup | null> {
+): Promise<Chosen | null> {
   const backup = await open(store, name);
   const { index, timeMs } = backup.header;
-  if (index <= (to.index ?? Infinity) && timeMs <= (to.timeMs ?? Infinity)) return backup;
+  if (index <= (to.index ?? Infinity) && timeMs <= (to.timeMs ?? Infinity))
+    return { backup, file: { store, name } };
   await backup.close();
   return null;
 }

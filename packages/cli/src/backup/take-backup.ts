@@ -1,24 +1,17 @@
-/** Reads a backup from a node and writes it where it is wanted. */
-import {
-  readStateFacts,
-  writeBackup,
-  type BackupFacts,
-  type StateFacts,
-} from "@ferrite/node/backup";
-import type { NodeSession } from "../connection/node-session.ts";
-import { withSession } from "../connection/operator-login.ts";
+/** Reads a backup from a node, or from one node of each shard, and writes it where it is wanted. */
+import { randomUUID } from "node:crypto";
+import { writeBackup, type BackupFacts } from "@ferrite/node/backup";
 import { CliError } from "../errors.ts";
 import { ProgressLine } from "../terminal/progress-line.ts";
 import type { World } from "../world.ts";
-import { backupName, namedBackups } from "./backup-names.ts";
+import { backupName, namedBackups, siblingName } from "./backup-names.ts";
 import type { BackupPlace } from "./backup-place.ts";
 import type { BackupSources } from "./backup-source.ts";
-import { readHeldBackup, reportStored, withHeldBackup, type HeldBackup } from "./held-backup.ts";
+import type { BackupStore } from "./backup-store.ts";
+import { reportStored, type HeldBackup } from "./held-backup.ts";
+import { withHeldParts, type HeldPart } from "./held-parts.ts";
 import { namedParts } from "./log-names.ts";
 import { outdatedBackups, type Retention } from "./retention.ts";
-
-/** A snapshot of all data has to be written before there is an answer. */
-export const HOLD_TIMEOUT_MS = 3_600_000;
 
 export interface BackupRequest {
   readonly sources: BackupSources;
@@ -30,74 +23,84 @@ export interface BackupRequest {
   readonly retention: Retention | null;
 }
 
-export interface TakenBackup {
+export interface BackupFile {
   /** Null: standard output. */
   readonly path: string | null;
   readonly facts: BackupFacts;
   readonly sizeBytes: number;
+}
+
+export interface TakenBackup {
+  /** One file, or one for each shard in their order. */
+  readonly files: readonly BackupFile[];
   readonly isEncrypted: boolean;
   /** Older ones that were removed. */
   readonly removed: readonly string[];
 }
 
 /** @throws CliError, or a system error of the place */
-export async function takeBackup(world: World, request: BackupRequest): Promise<TakenBackup> {
-  const source = await request.sources.choose(request.stale);
-  const patient = { ...source, timeout: HOLD_TIMEOUT_MS };
-  return await withSession(
-    world,
-    patient,
-    (session) =>
-      withHeldBackup(session, request.stale, (held) => readFrom(session, world, request, held)),
-    { encoding: "latin1" },
-  );
-}
-
-async function readFrom(
-  session: NodeSession,
-  world: World,
-  request: BackupRequest,
-  held: HeldBackup,
-): Promise<TakenBackup> {
-  const { place, secret, retention } = request;
-  const progress = new ProgressLine(world.screens.notices);
-  try {
-    const { facts, pieces } = await withFacts(held, readHeldBackup(session, held), world.version);
-    const note = `${facts.keys} keys`;
-    let doneBytes = 0;
-    const counted = mapPieces(pieces, (piece) => {
-      doneBytes += piece.length;
-      progress.show(() => ({ doneBytes, totalBytes: held.sizeBytes, note }));
-    });
-    const bytes = writeBackup(facts, { pieces: counted, secret });
-    const written = await write(world, place, { bytes, held });
+export function takeBackup(world: World, request: BackupRequest): Promise<TakenBackup> {
+  const { place, secret, retention, stale } = request;
+  return withHeldParts(world, request, async (parts) => {
+    const files = await writeParts(world, request, parts);
     const removed =
       retention === null || place.kind === "stream"
         ? []
-        : await removeOutdated(place, held, retention);
-    if (place.kind === "store" && !request.stale) await reportStored(world, session, held.name);
-    return { ...written, facts, isEncrypted: secret !== null, removed };
+        : await removeOutdated(place.store, parts[0].held, retention);
+    if (place.kind === "store" && !stale) {
+      for (const { session, held } of parts) await reportStored(world, session, held.name);
+    }
+    return { files, isEncrypted: secret !== null, removed };
+  });
+}
+
+async function writeParts(
+  world: World,
+  { place, secret }: BackupRequest,
+  parts: readonly HeldPart[],
+): Promise<readonly BackupFile[]> {
+  const ids = parts.flatMap(({ shard }) => shard?.record.id ?? []);
+  if (ids.length > 0 && (place.kind === "stream" || place.name !== null)) {
+    throw new CliError(
+      "badArgument",
+      "a sharded cluster's backup has one file for each shard: name a folder, with a slash at the end",
+    );
+  }
+  const set = randomUUID();
+  const nowMs = Date.now();
+  const first = parts[0].held;
+  const totalBytes = parts.reduce((sum, { held }) => sum + held.sizeBytes, 0);
+  const note = `${parts.reduce((sum, { state }) => sum + state.keys, 0)} keys`;
+  const progress = new ProgressLine(world.screens.notices);
+  const files: BackupFile[] = [];
+  let doneBytes = 0;
+  try {
+    for (const part of parts.toReversed()) {
+      const id = part.shard?.record.id;
+      const shard = id === undefined ? {} : { shard: { id, set, ids } };
+      const facts = { ...factsOf(part, world.version), ...shard };
+      const pieces = mapPieces(part.pieces, (piece) => {
+        doneBytes += piece.length;
+        progress.show(() => ({ doneBytes, totalBytes, note }));
+      });
+      const bytes = writeBackup(facts, { pieces, secret });
+      if (place.kind === "stream") {
+        files.unshift({ path: null, facts, sizeBytes: await world.writeBytes(bytes) });
+        continue;
+      }
+      const name = place.name ?? backupName(first.clusterId, first.index, nowMs, id);
+      const sizeBytes = await place.store.write(name, bytes, part.held.sizeBytes);
+      files.unshift({ path: place.store.pathOf(name), facts, sizeBytes });
+    }
+    return files;
   } finally {
     progress.clear();
   }
 }
 
-async function write(
-  world: World,
-  place: BackupPlace,
-  { bytes, held }: { readonly bytes: AsyncIterable<Buffer>; readonly held: HeldBackup },
-): Promise<Pick<TakenBackup, "path" | "sizeBytes">> {
-  if (place.kind === "stream") return { path: null, sizeBytes: await world.writeBytes(bytes) };
-  const name = place.name ?? backupName(held.clusterId, held.index, Date.now());
-  return {
-    path: place.store.pathOf(name),
-    sizeBytes: await place.store.write(name, bytes, held.sizeBytes),
-  };
-}
-
 /** Only now that there is a newer one. The log goes with the last backup on which it stands. */
 async function removeOutdated(
-  { store }: Extract<BackupPlace, { readonly kind: "store" }>,
+  store: BackupStore,
   { clusterId }: HeldBackup,
   retention: Retention,
 ): Promise<readonly string[]> {
@@ -108,27 +111,20 @@ async function removeOutdated(
   const kept = backups.filter((backup) => !outdated.includes(backup));
   const oldest = Math.min(...kept.map(({ index }) => index));
   const parts = namedParts(files, cluster).filter(({ last }) => last <= oldest);
-  const names = [...outdated, ...parts].map(({ name }) => name);
+  // These include what an interrupted backup has left, but not the files of one that began after the newest.
+  const otherShards = files.filter((file) => {
+    const set = namedBackups([{ ...file, name: siblingName(file.name, 0) ?? "" }]).at(0);
+    if (set?.cluster !== cluster || set.name === file.name) return false;
+    return kept.every(({ name }) => name !== set.name) && kept.some(({ name }) => name > set.name);
+  });
+  const names = [...outdated, ...otherShards, ...parts].map(({ name }) => name);
   for (const name of names) await store.remove(name);
   return names;
 }
 
-/** What the header says stands in the first bytes of the state: they are read before, and come again. */
-async function withFacts(
-  held: HeldBackup,
-  pieces: AsyncGenerator<Buffer>,
-  version: string,
-): Promise<{ readonly facts: BackupFacts; readonly pieces: AsyncIterable<Buffer> }> {
-  let head: Buffer = Buffer.alloc(0);
-  let state: StateFacts | null = null;
-  while (state === null) {
-    const next = await pieces.next();
-    if (next.done === true) throw new CliError("unreachable", "the node sent an incomplete backup");
-    head = Buffer.concat([head, next.value]);
-    state = readStateFacts(head);
-  }
+function factsOf({ held, state }: HeldPart, version: string): BackupFacts {
   const { clusterId, node, index, term, sizeBytes, configuration } = held;
-  const facts: BackupFacts = {
+  return {
     kind: "state",
     clusterId,
     node,
@@ -142,12 +138,6 @@ async function withFacts(
     configuration,
     ...state,
   };
-  return { facts, pieces: startingWith(head, pieces) };
-}
-
-async function* startingWith(head: Buffer, rest: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
-  yield head;
-  yield* rest;
 }
 
 async function* mapPieces(

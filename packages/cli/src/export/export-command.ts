@@ -17,6 +17,8 @@ The file is a consistent snapshot of all keys and includes every write acknowled
 serving. The user needs permission to run FERRITE.BACKUP and to read all keys. To load the file, stop Redis, copy the
 file to \`dir\`/\`dbfilename\`, make the Redis user its owner, and start Redis. Redis ignores it if \`appendonly yes\` is set.
 
+Of a sharded cluster, the file has every key once, from one consistent snapshot of each shard.
+
 The file needs Redis 5 or later: 7.0 if it contains streams, 7.4 for expiring hash fields, 8.0 for vector sets and
 JSON. The last line of output gives the version. For an older Redis, --for skips and counts the keys that it does not
 support. Probabilistic structures (BF, CF, CMS, TOPK, TDIGEST) are always skipped and counted.

@@ -1,14 +1,13 @@
 /** Makes an RDB file of the state that a node holds for a backup, or of a backup. */
 import { openBackup, readStateKeys } from "@ferrite/node/backup";
 import { telling } from "../backup/backup-problem.ts";
-import { readPlace } from "../backup/backup-place.ts";
+import { backupPlace, readPlace } from "../backup/backup-place.ts";
 import { ArchiveSecrets } from "../backup/archive-secrets.ts";
 import type { ReadingKeyFlags } from "../backup/source-options.ts";
-import { chooseSource } from "../backup/backup-source.ts";
-import { readHeldBackup, withHeldBackup } from "../backup/held-backup.ts";
-import { HOLD_TIMEOUT_MS } from "../backup/take-backup.ts";
+import { BackupSources } from "../backup/backup-source.ts";
+import { withHeldParts } from "../backup/held-parts.ts";
+import { openShardPart } from "../backup/shard-parts.ts";
 import type { ConnectionFlags } from "../connection/connection-options.ts";
-import { withSession } from "../connection/operator-login.ts";
 import { KeyChoice } from "./key-choice.ts";
 import { versionText, type RedisVersion } from "./redis-version.ts";
 import { ProgressLine } from "../terminal/progress-line.ts";
@@ -17,7 +16,7 @@ import { rdbPieces, type WrittenKey } from "@ferrite/node/rdb";
 
 export interface Exported {
   readonly keys: number;
-  /** The position of the log at which the keys were so. */
+  /** The position of the log at which the keys were so. Each shard has its own, and this is the first file's. */
   readonly index: number;
   readonly sizeBytes: number;
   /** The oldest Redis that loads the file. */
@@ -39,28 +38,17 @@ export interface ExportOptions {
 export type WriteFile = (pieces: AsyncIterable<Buffer>) => Promise<number>;
 
 /** @throws CliError, or a system error of the place */
-export async function exportCluster(
+export function exportCluster(
   world: World,
   flags: ConnectionFlags & ExportOptions,
   write: WriteFile,
 ): Promise<Exported> {
-  const source = await chooseSource(world, flags, false);
-  const patient = { ...source, timeout: HOLD_TIMEOUT_MS };
-  return withSession(
-    world,
-    patient,
-    (session) =>
-      withHeldBackup(session, false, (held) => {
-        const { index, sizeBytes: totalBytes } = held;
-        return exportState(
-          world,
-          { pieces: readHeldBackup(session, held), index, totalBytes },
-          flags,
-          write,
-        );
-      }),
-    { encoding: "latin1" },
-  );
+  const sources = new BackupSources(world, flags);
+  return withHeldParts(world, { sources, stale: false }, (parts) => {
+    const states = parts.map(({ pieces }) => pieces);
+    const totalBytes = parts.reduce((sum, { held }) => sum + held.sizeBytes, 0);
+    return exportState(world, { states, index: parts[0].held.index, totalBytes }, flags, write);
+  });
 }
 
 /** @throws CliError, or a system error of the place */
@@ -73,22 +61,39 @@ export function exportBackup(
   return telling(async () => {
     const { name, pieces } = await readPlace(world, path);
     const backup = await openBackup(name, pieces);
-    const { index, sizeBytes } = backup.header;
-    const secret = await new ArchiveSecrets(world, flags).of(backup);
-    const state = { pieces: backup.body(secret), index, totalBytes: sizeBytes };
-    return exportState(world, state, flags, write);
+    const { header } = backup;
+    const secrets = new ArchiveSecrets(world, flags);
+    const { index, sizeBytes, shard } = header;
+    if (shard === undefined) {
+      const states = [backup.body(await secrets.of(backup))];
+      return exportState(world, { states, index, totalBytes: sizeBytes }, flags, write);
+    }
+    await backup.close();
+    const place = await backupPlace(world, path);
+    const file = place.kind === "store" ? { store: place.store, name: place.name! } : null;
+    const stateOf = async function* (id: number): AsyncGenerator<Buffer> {
+      const part = await openShardPart({ header, file }, id);
+      yield* part.body(await secrets.of(part));
+    };
+    return exportState(
+      world,
+      { states: shard.ids.map(stateOf), index, totalBytes: null },
+      flags,
+      write,
+    );
   });
 }
 
 interface State {
-  readonly pieces: AsyncIterable<Buffer>;
+  /** One snapshot, or one of each shard. */
+  readonly states: readonly AsyncIterable<Buffer>[];
   readonly index: number;
-  readonly totalBytes: number;
+  readonly totalBytes: number | null;
 }
 
 async function exportState(
   world: World,
-  { pieces, index, totalBytes }: State,
+  { states, index, totalBytes }: State,
   { redis }: ExportOptions,
   write: WriteFile,
 ): Promise<Exported> {
@@ -97,7 +102,7 @@ async function exportState(
   const choice = new KeyChoice(redis);
   const show = (progress = ""): void =>
     line.show(() => ({ doneBytes, totalBytes, note: `${choice.keys} keys${progress}` }));
-  const read = async function* (): AsyncGenerator<Buffer> {
+  const read = async function* (pieces: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
     for await (const piece of pieces) {
       doneBytes += piece.length;
       show();
@@ -111,7 +116,9 @@ async function exportState(
     onProgress: (elements: number, noun: string) => show(`, ${elements} elements of a ${noun}`),
   };
   const choose = async function* (): AsyncGenerator<WrittenKey> {
-    for await (const key of readStateKeys(read(), reading)) if (choice.takes(key)) yield key;
+    for (const state of states) {
+      for await (const key of readStateKeys(read(state), reading)) if (choice.takes(key)) yield key;
+    }
   };
   const seconds = Math.floor(Date.now() / 1000);
   const facts = new Map([

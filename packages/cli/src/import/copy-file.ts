@@ -22,15 +22,17 @@ export interface CopyOptions {
   readonly names: number;
 }
 
-/** Reads all of it and writes nothing. @throws CliError damaged */
+/** Reads all of it and writes nothing. @throws CliError damaged, or refused for a database that `cluster` lacks */
 export async function checkFile(
   world: World,
   file: RdbFile,
   { names }: CopyOptions,
+  cluster?: DatabaseSessions,
 ): Promise<ImportReport> {
   const report = new ImportReport(names);
   const count: KeySink = {
-    write() {
+    write({ database }) {
+      cluster?.requireDatabase(database);
       report.written++;
       return Promise.resolve();
     },

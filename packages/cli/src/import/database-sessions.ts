@@ -3,14 +3,21 @@ import type { ConnectionFlags } from "../connection/connection-options.ts";
 import type { Requester } from "../connection/node-session.ts";
 import type { SessionWishes } from "../connection/operator-login.ts";
 import type { PatientSession } from "../connection/patient-session.ts";
+import { readFields } from "../connection/reply-fields.ts";
+import { findShards } from "../connection/shard-discovery.ts";
+import { CliError } from "../errors.ts";
 import type { World } from "../world.ts";
+import { DATABASES } from "./limits.ts";
 import { openPatiently } from "./open-patiently.ts";
+import { ShardRouter } from "./shard-router.ts";
 
 export class DatabaseSessions {
-  /** In database 0. */
+  /** In database 0, at the node that was named. */
   readonly first: Requester;
   readonly #open: (database: number) => Promise<PatientSession>;
   readonly #sessions = new Map<number, Promise<PatientSession>>();
+  /** Null unless this is a sharded cluster. */
+  #router: ShardRouter | null = null;
 
   private constructor(first: PatientSession, open: (database: number) => Promise<PatientSession>) {
     this.first = first;
@@ -29,8 +36,35 @@ export class DatabaseSessions {
     return new DatabaseSessions(await open(0), open);
   }
 
+  /** Like `open`, for the cluster that is written to. If it is sharded, `of(0)` routes requests by their keys. */
+  static async openCluster(world: World, flags: ConnectionFlags): Promise<DatabaseSessions> {
+    const sessions = await DatabaseSessions.open(world, flags);
+    try {
+      const [hello] = await sessions.first.ask([["HELLO"]]);
+      const found =
+        readFields(hello)?.get("mode") === "cluster" ? await findShards(world, flags) : null;
+      if (found !== null) sessions.#router = new ShardRouter(world, flags, found);
+      await sessions.#router?.all();
+      return sessions;
+    } catch (error) {
+      sessions.close();
+      throw error;
+    }
+  }
+
+  /** @throws CliError if the cluster cannot take keys of this database */
+  requireDatabase(database: number): void {
+    if (this.#router === null || database === 0 || database >= DATABASES) return;
+    throw new CliError(
+      "refused",
+      `the source has keys in database ${database}, but a sharded cluster has only database 0`,
+    );
+  }
+
   /** @throws CliError also when there is no such database */
   of(database: number): Promise<Requester> {
+    this.requireDatabase(database);
+    if (this.#router !== null) return Promise.resolve(this.#router);
     const there = this.#sessions.get(database);
     if (there !== undefined) return there;
     const opened = this.#open(database);
@@ -40,12 +74,18 @@ export class DatabaseSessions {
 
   /** How many keys each database has that has any. @throws CliError */
   async sizes(): Promise<ReadonlyMap<number, number>> {
-    const facts = await this.first.askText("INFO", "keyspace");
-    const lines = facts.matchAll(/^db(\d+):keys=(\d+)/gm);
-    return new Map(Array.from(lines, ([, database, keys]) => [Number(database), Number(keys)]));
+    const sizes = new Map<number, number>();
+    for (const node of (await this.#router?.all()) ?? [this.first]) {
+      const facts = await node.askText("INFO", "keyspace");
+      for (const [, database, keys] of facts.matchAll(/^db(\d+):keys=(\d+)/gm)) {
+        sizes.set(Number(database), (sizes.get(Number(database)) ?? 0) + Number(keys));
+      }
+    }
+    return sizes;
   }
 
   close(): void {
+    this.#router?.close();
     for (const session of this.#sessions.values()) {
       void session.then(
         (opened) => opened.close(),

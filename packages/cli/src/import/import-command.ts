@@ -37,6 +37,8 @@ A running Redis (--from) is copied by replication: first a snapshot, then the wr
 replication continues until Ctrl-C. To cut over, stop the writers, press Ctrl-C and point the clients at Ferrite. Managed
 services often do not allow replicas: --scan copies their keys one by one, and may miss concurrent writes.
 
+Any node of a sharded cluster can be named; each key goes to its shard. Keys in databases other than 0 are refused.
+
 The exit status is 0 if all unexpired keys were imported, 2 if some were left out (they are counted and listed), and 1
 if the import failed. An import can be repeated: a key that already has the same value is not a conflict.
 
@@ -122,9 +124,9 @@ async function bringFile(world: World, path: string, flags: ImportFlags): Promis
   const file = await findRdbFile(world, path);
   if (flags.dryRun) return checkFile(world, file, flags);
   // First, as nobody wants to hear after minutes of reading that there is no node.
-  const cluster = await DatabaseSessions.open(world, flags);
+  const cluster = await DatabaseSessions.openCluster(world, flags);
   try {
-    if (file.isKept) await checkFile(world, file, flags);
+    if (file.isKept) await checkFile(world, file, flags, cluster);
     return await copyFile(world, file, flags, cluster);
   } finally {
     cluster.close();

@@ -1,6 +1,6 @@
 import { createServer, type AddressInfo } from "node:net";
 import { expect, it, onTestFinished } from "vitest";
-import { chooseSource } from "../../src/backup/backup-source.ts";
+import { BackupSources } from "../../src/backup/backup-source.ts";
 import { FakeWorld } from "../fixtures/fake-world.ts";
 
 type Reply = string | number | readonly Reply[];
@@ -48,5 +48,5 @@ it.each([
 ])("where n1 says %s, a backup through n%i is read from n%i", async (refusal, asked, read) => {
   const ports = await threeNodes(refusal);
   const flags = { host: "127.0.0.1", port: ports[asked], timeout: 60_000, json: false };
-  expect((await chooseSource(new FakeWorld(), flags, false)).port).toBe(ports[read]);
+  expect((await new BackupSources(new FakeWorld(), flags).choose()).port).toBe(ports[read]);
 });

@@ -44,7 +44,7 @@ export async function copyRedis(world: World, options: CopyRedisOptions): Promis
   try {
     const control = await DatabaseSessions.open(world, source, wishes);
     opened.push(control);
-    const cluster = await DatabaseSessions.open(world, clusterFlags);
+    const cluster = await DatabaseSessions.openCluster(world, clusterFlags);
     opened.push(cluster);
     if (onConflict === "skip") await requireEmpty(cluster);
     if (isScan) return await scanRedis(world, control, cluster, options);
@@ -95,7 +95,7 @@ async function replicate(
       },
     });
     const copy = async (): Promise<ImportReport> => {
-      await checkFile(world, file, replication);
+      await checkFile(world, file, replication, cluster);
       const onLibraryConflict = replication.onConflict;
       const wanted = { ...replication, onConflict: "replace", onLibraryConflict } as const;
       await copyFile(world, file, wanted, cluster, report);

@@ -59,7 +59,9 @@ export class KeyCopier {
       else present.push(each);
     }
     const isKnownHere = this.#options.pass === "later";
-    if (isKnownHere && gone.length > 0) await this.#write([["DEL", ...gone.map(toBytes)]]);
+    // One DEL for each key, because they may belong to different shards.
+    if (isKnownHere && gone.length > 0)
+      await this.#write(gone.map((name) => ["DEL", toBytes(name)]));
     for (const group of groupBySize(present)) await this.#copyValues(group);
   }
 

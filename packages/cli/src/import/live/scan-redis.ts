@@ -27,6 +27,7 @@ export async function scanRedis(
   const hasExpireTime = commands.has("pexpiretime");
   const line = new ProgressLine(world.screens.notices);
   const sizes = await source.sizes();
+  for (const database of sizes.keys()) cluster.requireDatabase(database);
   const total = [...sizes.values()].reduce((sum, keys) => sum + keys, 0);
   let copiedBytes = 0;
   try {

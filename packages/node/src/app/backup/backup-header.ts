@@ -27,6 +27,15 @@ export interface BackupEncryption {
   readonly check: string;
 }
 
+/** A sharded cluster's backup is a set of files, one for each shard. */
+export interface BackupShard {
+  readonly id: number;
+  /** A random ID that all files of the set have. */
+  readonly set: string;
+  /** The shards of the set. */
+  readonly ids: readonly number[];
+}
+
 export interface BackupHeader {
   /** "state": all keys and users at `index`. "log": the entries from `firstIndex` to `index`. */
   readonly kind: "state" | "log";
@@ -50,6 +59,8 @@ export interface BackupHeader {
   /** Of what the frames hold when it is not compressed. */
   readonly sizeBytes: number;
   readonly configuration: Configuration;
+  /** Absent for an unsharded cluster. */
+  readonly shard?: BackupShard | undefined;
   readonly compression: "zstd" | "gzip" | "none";
   readonly encryption: BackupEncryption | null;
   /** So that no two backups are alike, and no frame fits into another one. */
@@ -89,6 +100,7 @@ const headerSchema: z.ZodType<BackupHeader> = z.object({
     learners: ids,
     learnersNext: ids,
   }),
+  shard: z.object({ id: count, set: z.uuid(), ids: z.array(count) }).optional(),
   compression: z.enum(["zstd", "gzip", "none"]),
   encryption: encryptionSchema.nullable(),
   nonce: z.base64(),

@@ -8,6 +8,12 @@ export type { LogPlace, LogRest } from "./log-rest.ts";
 export { replayPart, type RestorePoint } from "./restore-point.ts";
 export { Recovery, type Recovered } from "./recover-survivor.ts";
 export { checkEmpty, createCluster, loadBackup } from "./restore-backup.ts";
-export { readStateFacts, type StateFacts } from "../export/state-head.ts";
+export { shardSetProblem } from "./shard-set.ts";
+export {
+  readShardFacts,
+  readStateFacts,
+  type ShardFacts,
+  type StateFacts,
+} from "../export/state-head.ts";
 export { readStateKeys, skippedKeysNoun, type StateKey } from "../export/state-keys.ts";
 export type { Survivor } from "./survivor.ts";

@@ -5,6 +5,7 @@
 import { decodeMessagePack } from "@ferrite/storage";
 import { SNAPSHOT_HEADER_BYTES_MAX } from "../../engine/state-machine/snapshot-format.ts";
 import type { StateHeader } from "../../engine/state-machine/state-header.ts";
+import type { ShardRecord } from "../../engine/shards/shard-state.ts";
 import { BackupError } from "./errors.ts";
 
 export interface StateFacts {
@@ -12,6 +13,11 @@ export interface StateFacts {
   readonly keys: number;
   readonly users: number;
   readonly featureLevel: number;
+}
+
+export interface ShardFacts {
+  readonly record: ShardRecord;
+  readonly aclRevision: number;
 }
 
 /** "FKS", a version, and how many entries follow. */
@@ -41,4 +47,10 @@ export function readStateFacts(bytes: Buffer): StateFacts | null {
     users: header.users.users.length,
     featureLevel: header.members?.level ?? 0,
   };
+}
+
+/** Null for an unsharded cluster. The bytes must be enough for `readStateFacts`. */
+export function readShardFacts(bytes: Buffer): ShardFacts | null {
+  const { shard, users } = stateHeader(bytes, keyspaceStart(bytes)!);
+  return shard === undefined ? null : { record: shard, aclRevision: users.revision };
 }

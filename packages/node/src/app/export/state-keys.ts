@@ -5,6 +5,7 @@ import type { Exporter, ValueTypeSpec } from "../../engine/commands/value-type-s
 import { typeName, VALUE_TYPES } from "../../engine/commands/value-types.ts";
 import { OLDEST_REDIS } from "../../engine/rdb/payload.ts";
 import { ValueOutput } from "../../engine/rdb/value-output.ts";
+import { ShardState } from "../../engine/shards/shard-state.ts";
 import type { StateHeader } from "../../engine/state-machine/state-header.ts";
 import { BackupError } from "./errors.ts";
 import { keyspaceStart, stateHeader } from "./state-head.ts";
@@ -42,6 +43,7 @@ export function skippedKeysNoun(name: string, count: number): string {
 
 /**
  * Strings come as they are read, one piece at a time. Collections are held until the end, as their parts lie anywhere.
+ * Of a shard's state, only the keys in its own slots come.
  * @throws BackupError, or KeyspaceError for what is cut or damaged
  */
 export async function* readStateKeys(
@@ -50,8 +52,10 @@ export async function* readStateKeys(
 ): AsyncGenerator<StateKey> {
   let strings: StateKey[] = [];
   const keyspace = new Keyspace({ hashSeed: 0 });
+  const slots = new ShardState();
   const reader = keyspace.restore((record) => {
     const { buffer, keyStart, keyEnd, valueEnd, expireAtMs, database } = record;
+    if (slots.hides(buffer, keyStart, keyEnd)) return;
     strings.push({
       database,
       // The reader uses its memory again.
@@ -63,7 +67,8 @@ export async function* readStateKeys(
       expireAtMs: expireAtMs === 0 ? null : expireAtMs,
     });
   });
-  const onHeader = ({ hashSeed = 0, searchIndexes = [] }: StateHeader): void => {
+  const onHeader = ({ hashSeed = 0, searchIndexes = [], shard }: StateHeader): void => {
+    slots.restore(shard ?? null);
     reading.onSearchIndexes?.(searchIndexes.length);
     keyspace.hashSeed = hashSeed;
   };
@@ -73,10 +78,14 @@ export async function* readStateKeys(
     strings = [];
   }
   reader.end();
-  yield* collectionsOf(keyspace, reading);
+  yield* collectionsOf(keyspace, slots, reading);
 }
 
-async function* collectionsOf(keyspace: Keyspace, reading: KeyReading): AsyncGenerator<StateKey> {
+async function* collectionsOf(
+  keyspace: Keyspace,
+  slots: ShardState,
+  reading: KeyReading,
+): AsyncGenerator<StateKey> {
   const encoder = new ValueEncoder(keyspace, reading);
   let cursor = 0n;
   do {
@@ -84,6 +93,7 @@ async function* collectionsOf(keyspace: Keyspace, reading: KeyReading): AsyncGen
     cursor = keyspace.scanAll(cursor, 1, 0, (ref) => refs.push(ref));
     for (const ref of refs) {
       const start = keyspace.keyStart(ref);
+      if (slots.hides(keyspace.keyBuffer(ref), start, start + keyspace.keyLength(ref))) continue;
       const expireAtMs = keyspace.expireAtMs(ref);
       const type = VALUE_TYPES[keyspace.type(ref)];
       const encoded = await encoder.encode(type, ref);

@@ -12,6 +12,7 @@ import {
   namedIndex,
   refusing,
   replyBytes,
+  requireUnsharded,
   SEARCH_FACTS,
 } from "./search-command.ts";
 import { INDEXES_MAX } from "../search-indexes.ts";
@@ -61,6 +62,7 @@ interface Pairs {
 }
 
 function runInfo(context: KeyContext): void {
+  requireUnsharded(context);
   const index = namedIndex(context);
   const facts = documentsOf(context).facts(index, context);
   write(context.reply, infoOf(index, facts, context.reply.protocol));

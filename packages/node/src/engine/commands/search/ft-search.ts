@@ -14,6 +14,7 @@ import {
   INDEX_ARGUMENT,
   namedIndex,
   refusing,
+  requireUnsharded,
   SEARCH_FACTS,
 } from "./search-command.ts";
 import { partOf, partRequest, writeMerged, type SearchPart } from "./search-parts.ts";
@@ -97,6 +98,7 @@ export const ftSearch: ReadCommand = {
 };
 
 function runSearch(context: KeyContext): void {
+  requireUnsharded(context);
   const { index, search } = parsed(context);
   // An invalid path in RETURN is an error even if nothing matches.
   const writer = new ResultWriter(context, index, search);

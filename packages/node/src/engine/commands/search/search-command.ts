@@ -40,6 +40,12 @@ export function refusing<Context extends KeyContext, More extends unknown[], Res
   };
 }
 
+/** The cluster may have become sharded while the command was queued in a transaction or waited for its index. */
+export function requireUnsharded({ slots }: KeyContext): void {
+  if (slots?.isSharded !== true) return;
+  throw new SearchError("TRYAGAIN the cluster has just become sharded");
+}
+
 /** What a shard adds to its part, so that parts of an index that was dropped and created again are not mixed. */
 export function definitionDigest({ argv, searchIndexes }: KeyContext): string | undefined {
   return searchIndexes.digestOf(argv.latin1(1));

@@ -4,6 +4,7 @@ import type { LivenessView } from "../../../engine/commands/views/liveness-view.
 import type { MemberView } from "../../../engine/commands/views/replica-view.ts";
 import type { HttpNode } from "./http-node.ts";
 import { route, type HttpRoute } from "./route.ts";
+import { SHARDS_STATUS, shardsStatus } from "./shards-status.ts";
 
 const HEALTH = z.object({
   status: z.enum(["alive", "suspected", "dead"]),
@@ -68,6 +69,7 @@ const STATUS = z.object({
   applied_index: z.int(),
   snapshot_index: z.int(),
   members: z.array(MEMBER),
+  sharding: SHARDS_STATUS.optional().describe("Only in a sharded cluster."),
 });
 
 export const clusterStatusRoute: HttpRoute = route({
@@ -95,6 +97,7 @@ function clusterStatus(node: HttpNode, isFerrocache: boolean): z.infer<typeof ST
   const dead = health.filter(([, { status }]) => status === "dead").map(([id]) => id);
   const gossip = replica.gossip.rows();
   const gossipAddress = others.length === 0 ? null : replica.gossip.address;
+  const sharding = shardsStatus(node.server.shards);
   return {
     mode: others.length === 0 ? "single" : "clustered",
     self_node_id: replica.nodeId,
@@ -127,6 +130,7 @@ function clusterStatus(node: HttpNode, isFerrocache: boolean): z.infer<typeof ST
       client_address: member.clientAddress,
       ...(member.isSelf ? ownLoad(node) : saidBy(member, gossip)),
     })),
+    ...(sharding === null ? {} : { sharding }),
   };
 }
 

@@ -100,7 +100,7 @@ export const commandRoute: HttpRoute = route({
     504: "The command timed out.",
   },
   answerTimeoutMs: ANSWER_TIMEOUT_MS,
-  run: async ({ caller, body: { line } }) => {
+  run: async ({ node, caller, body: { line } }) => {
     const client = caller.session?.client ?? null;
     if (client === null) {
       throw new HttpError(403, "commands need a user: log in to the console as one");
@@ -113,7 +113,8 @@ export const commandRoute: HttpRoute = route({
       throw new HttpError(400, "the console shows every reply and does not support CLIENT REPLY");
     }
     const reply = await client.inner.ask(words);
-    return { reply: replyText(reply, line), is_error: reply.kind === "error" };
+    const hint = reply.kind === "error" ? redirectionHint(node, reply.text) : "";
+    return { reply: replyText(reply, line) + hint, is_error: reply.kind === "error" };
   },
 });
 
@@ -130,6 +131,14 @@ export const logoutRoute: HttpRoute = route({
     return { status: "ok" } as const;
   },
 });
+
+/** A session belongs to one node, so the console cannot follow a redirection. */
+function redirectionHint({ server }: HttpNode, errorText: string): string {
+  const slot = /^MOVED (\d+) /.exec(errorText)?.[1];
+  if (slot === undefined || !server.shards.isSharded) return "";
+  const owner = server.shards.slots.ownerOf(Number(slot));
+  return `\nThis key belongs to shard ${owner}. Run the command in the console of one of its members.`;
+}
 
 /** There would be no reply to wait for. */
 function isSilent([command = "", subcommand = ""]: readonly string[]): boolean {

@@ -17,6 +17,7 @@ const FILES: Readonly<Record<string, string>> = {
   "elements.js": SCRIPT,
   "login-view.js": SCRIPT,
   "members-view.js": SCRIPT,
+  "shards-view.js": SCRIPT,
   "metrics-text.js": SCRIPT,
   "plots-view.js": SCRIPT,
   "clients-view.js": SCRIPT,

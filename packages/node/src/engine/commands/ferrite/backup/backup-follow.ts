@@ -1,7 +1,7 @@
 import { BASE_LEVEL } from "../../../feature-level.ts";
 import type { EdgeCommand, EdgeContext } from "../../command.ts";
 import { newBackupName } from "./backup-name.ts";
-import { readerOf } from "./backup-reader.ts";
+import { NO_ARCHIVE_OF_SHARDS, readerOf } from "./backup-reader.ts";
 import { replyFacts } from "../facts-reply.ts";
 
 /** FERRITE.BACKUP FOLLOW: the name by which FERRITE.BACKUP LOG answers from now on. This one is in the trail, and each part not. */
@@ -25,6 +25,7 @@ export const backupFollow: EdgeCommand = {
 
 function runFollow(context: EdgeContext): void {
   const { reply, server } = context;
+  if (server.shards.isSharded) return reply.error(NO_ARCHIVE_OF_SHARDS);
   const { clusterId, nodeName, backups } = server.replica;
   const name = newBackupName(server);
   const refusal = backups.follow(name, readerOf(context));

@@ -1,6 +1,7 @@
 import { BASE_LEVEL } from "../../../feature-level.ts";
 import type { EdgeCommand, LaterContext } from "../../command.ts";
 import { readCount, SEQUENCE_RANGE } from "../audit/audit-page.ts";
+import { NO_ARCHIVE_OF_SHARDS } from "./backup-reader.ts";
 
 /**
  * FERRITE.BACKUP LOG backup index: the entries that this node has applied behind that index. Null when it has forgotten them:
@@ -34,6 +35,7 @@ function runLog(context: LaterContext): void {
   const { argv, reply, server } = context;
   const after = readCount(context, 3, SEQUENCE_RANGE);
   if (after === null) return undefined;
+  if (server.shards.isSharded) return reply.error(NO_ARCHIVE_OF_SHARDS);
   const { replica } = server;
   const entries = replica.backups.log(argv.latin1(2), after);
   if (entries === null) return reply.nullBulk();

@@ -8,6 +8,7 @@ import { readMetrics } from "./metrics-text.js";
 import { get, metrics, NodeError, post } from "./node-api.js";
 import { PlotsView } from "./plots-view.js";
 import { showPrompt } from "./prompt-view.js";
+import { shardsView } from "./shards-view.js";
 
 /** @typedef {import("./node-api.js").Session} Session */
 
@@ -74,6 +75,7 @@ function enter(session) {
   byId("node-name").textContent = session.node;
   byId("who").textContent = session.user ?? `token ${session.token}`;
   byId("members-section").hidden = !may.status;
+  byId("shards-section").hidden = true;
   byId("clients-section").hidden = !may.clients;
   byId("audit-section").hidden = !may.audit;
   byId("summary").textContent = "";
@@ -109,6 +111,8 @@ function showCommands(mayRun) {
 /** @param {import("./members-view.js").Status} status */
 function showMembers(status) {
   showIn("members", membersView(status));
+  byId("shards-section").hidden = status.sharding === undefined;
+  if (status.sharding !== undefined) showIn("shards", shardsView(status.sharding));
   const summary = byId("summary");
   const text = summaryOf(status);
   // It is read aloud when it changes, and only then.

@@ -25,6 +25,7 @@ import { element, table } from "./elements.js";
  * @property {number} applied_index
  * @property {readonly Member[]} members
  * @property {Readonly<Record<string, { status: "alive" | "suspected" | "dead" }>>} [peer_health]
+ * @property {import("./shards-view.js").Sharding} [sharding]
  */
 
 /** Entries; as many as a node may lag and still get clients. */

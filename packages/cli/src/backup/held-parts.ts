@@ -1,0 +1,184 @@
+/** Holds the snapshots that make up a backup or an export: one of an unsharded cluster, or one of each shard that owns slots. */
+import { setTimeout as sleep } from "node:timers/promises";
+import {
+  readShardFacts,
+  readStateFacts,
+  shardSetProblem,
+  type ShardFacts,
+  type StateFacts,
+} from "@ferrite/node/backup";
+import { resolveFlags, type ConnectionFlags } from "../connection/connection-options.ts";
+import { memberFlags } from "../connection/member-address.ts";
+import type { NodeSession } from "../connection/node-session.ts";
+import { openSession } from "../connection/operator-login.ts";
+import { readShardList } from "../connection/shard-list.ts";
+import { CliError } from "../errors.ts";
+import type { World } from "../world.ts";
+import { BackupSources } from "./backup-source.ts";
+import { holdBackup, letGo, readHeldBackup, type HeldBackup } from "./held-backup.ts";
+
+/** A snapshot of all data has to be written before there is an answer. */
+const HOLD_TIMEOUT_MS = 3_600_000;
+/** Each attempt costs every shard a snapshot. */
+export const SET_ATTEMPTS_MAX = 4;
+/** How long a backup waits for a rebalancing to end. */
+const MOVES_WAIT_MS_MAX = 600_000;
+const POLL_MS = 500;
+/** A node releases a snapshot that nobody has read for ten minutes. */
+const KEEP_ALIVE_MS = 60_000;
+
+type SlotMap = ShardFacts["record"]["map"];
+type Shard = SlotMap["shards"][number];
+
+export interface HeldPart {
+  readonly session: NodeSession;
+  readonly held: HeldBackup;
+  readonly state: StateFacts;
+  /** Null in an unsharded cluster. */
+  readonly shard: ShardFacts | null;
+  /** The whole snapshot. It can be read once. */
+  readonly pieces: AsyncIterable<Buffer>;
+}
+
+/** Runs `work` with the parts in the order of their shards, and releases them afterwards. @throws CliError */
+export async function withHeldParts<T>(
+  world: World,
+  { sources, stale }: { readonly sources: BackupSources; readonly stale: boolean },
+  work: (parts: readonly HeldPart[]) => Promise<T>,
+): Promise<T> {
+  const holder = new Holder(world, stale);
+  try {
+    const source = await sources.choose(stale);
+    const part = await holder.hold(source);
+    return await work(part.shard === null ? [part] : await holder.holdSet(part, source));
+  } finally {
+    await holder.releaseAll();
+  }
+}
+
+class Holder {
+  readonly #world: World;
+  readonly #isStale: boolean;
+  readonly #releases: (() => Promise<void>)[] = [];
+
+  constructor(world: World, isStale: boolean) {
+    this.#world = world;
+    this.#isStale = isStale;
+  }
+
+  async hold(flags: ConnectionFlags): Promise<HeldPart> {
+    const patient = { ...flags, timeout: HOLD_TIMEOUT_MS };
+    const session = await openSession(this.#world, patient, { encoding: "latin1" });
+    this.#releases.push(() => Promise.resolve(session.close()));
+    const held = await holdBackup(session, this.#isStale);
+    this.#releases.push(() => letGo(session, held.name));
+    const rest = readHeldBackup(session, held);
+    let head: Buffer = Buffer.alloc(0);
+    let state: StateFacts | null = null;
+    while (state === null) {
+      const next = await rest.next();
+      if (next.done === true)
+        throw new CliError("unreachable", "the node sent an incomplete backup");
+      head = Buffer.concat([head, next.value]);
+      state = readStateFacts(head);
+    }
+    const shard = readShardFacts(head);
+    if (shard !== null) this.#keepAlive(session, held);
+    return { session, held, state, shard, pieces: startingWith(head, rest) };
+  }
+
+  /** The snapshot of the contacted node has the slot map, so the user needs no permission besides that for backups. */
+  async holdSet(contacted: HeldPart, source: ConnectionFlags): Promise<readonly HeldPart[]> {
+    let { map } = contacted.shard!.record;
+    const own = map.shards
+      .flatMap(({ members }) => members)
+      .find(({ name }) => name === contacted.held.node);
+    const first = { ...resolveFlags(source), announced: own?.clientAddress ?? "" };
+    const flagsOf = (member: Shard["members"][number]): ConnectionFlags =>
+      member.name === own?.name ? source : memberFlags(member, first);
+    let given: HeldPart | null = contacted;
+    for (let attempt = 1; ; attempt++) {
+      const part = (shard: Shard): Promise<HeldPart> =>
+        given?.shard?.record.id === shard.id
+          ? Promise.resolve(given)
+          : this.#holdShard(shard, shard.members.map(flagsOf));
+      let problem: string | null = "slots are being moved";
+      if (given === null || map.moves.length === 0) {
+        const [firstShard, ...others] = map.shards;
+        const parts = await allSettled(others.filter(({ slots }) => slots.length > 0).map(part));
+        // It comes last, so that it has every change of the map and the users that the others have copied.
+        parts.unshift(await part(firstShard));
+        problem = shardSetProblem(parts.map(({ shard }) => shard!));
+        if (problem === null) return parts;
+        map = parts[0].shard!.record.map;
+      }
+      if (attempt === SET_ATTEMPTS_MAX) {
+        throw new CliError("refused", `the shards' snapshots do not fit together: ${problem}`);
+      }
+      this.#world.complain(`ferrite: ${problem}; waiting to try again`);
+      given = null;
+      await this.releaseAll();
+      await this.#movesEnded(source);
+    }
+  }
+
+  async releaseAll(): Promise<void> {
+    for (const release of this.#releases.splice(0).toReversed()) await release();
+  }
+
+  async #holdShard(shard: Shard, members: readonly ConnectionFlags[]): Promise<HeldPart> {
+    const problems: string[] = [];
+    for (const flags of members) {
+      try {
+        const part = await this.hold(
+          await new BackupSources(this.#world, flags).choose(this.#isStale),
+        );
+        if (part.shard?.record.id === shard.id && part.held.clusterId === shard.clusterId)
+          return part;
+        problems.push(`${part.session.where} belongs to another group`);
+      } catch (error) {
+        if (!(error instanceof CliError) || error.code === "badArgument") throw error;
+        problems.push(error.message);
+      }
+    }
+    const reason = problems.length === 0 ? "it has not joined again" : problems.join("; ");
+    throw new CliError("unreachable", `shard ${shard.id} cannot be read: ${reason}`);
+  }
+
+  /** A user who may not list the shards only pauses. */
+  async #movesEnded(source: ConnectionFlags): Promise<void> {
+    const session = await openSession(this.#world, source);
+    try {
+      for (const endMs = performance.now() + MOVES_WAIT_MS_MAX; performance.now() < endMs;) {
+        await sleep(POLL_MS);
+        const list = await readShardList(session).catch((error: unknown) => {
+          if (error instanceof CliError && error.code === "refused") return null;
+          throw error;
+        });
+        if (list === null || list.moves.length === 0) return;
+      }
+    } finally {
+      session.close();
+    }
+    throw new CliError("refused", "slots are still being moved; try again when that has ended");
+  }
+
+  /** The parts are read one after the other. If this fails, reading the part reports it. */
+  #keepAlive(session: NodeSession, { name }: HeldBackup): void {
+    const touch = (): void =>
+      void session.ask([["FERRITE.BACKUP", "READ", name, "0", "1"]]).catch(() => undefined);
+    const timer = setInterval(touch, KEEP_ALIVE_MS);
+    this.#releases.push(() => Promise.resolve(clearInterval(timer)));
+  }
+}
+
+/** Like `Promise.all`, but no snapshot is still being taken when it rejects. */
+async function allSettled<T>(work: readonly Promise<T>[]): Promise<T[]> {
+  await Promise.allSettled(work);
+  return await Promise.all(work);
+}
+
+async function* startingWith(head: Buffer, rest: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
+  yield head;
+  yield* rest;
+}
