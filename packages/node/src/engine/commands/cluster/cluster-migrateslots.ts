@@ -15,7 +15,7 @@ export const clusterMigrateslots: EdgeCommand = {
   summary: "Starts to move ranges of slots to the shard of a node",
   differs: "is Valkey's command, with one target; any node accepts it",
   complexity: "O(N) where N is the number of slot ranges",
-  since: "0.2.0",
+  since: "9.0.0",
   group: "cluster",
   arity: -7,
   needsLevel: SHARDS_LEVEL,
