@@ -153,13 +153,15 @@ describe("the package", () => {
     const plain = writeExample(folder, "Tests with node:test", "node");
     const { stdout } = await outside.run(folder, process.execPath, "--test", ...plain);
     expect(stdout).toMatch(/pass 2\n[^]*fail 0\n/);
+    const sharded = writeExample(folder, "Shards", "shards");
+    await outside.run(folder, process.execPath, sharded[0]);
     const kept = writeExample(folder, "startNode", "store");
     for (const program of kept) {
       const store = await outside.run(folder, process.execPath, program);
       expect(store.stdout).toBe("redis://:secret@127.0.0.1:7010\n");
     }
     const strict = ["--noEmit", "--strict", "--module", "nodenext", "--target", "es2024"];
-    const typed = [tested[0], plain[0], kept[0]];
+    const typed = [tested[0], plain[0], sharded[0], kept[0]];
     await outside.run(folder, process.execPath, COMPILER, ...strict, "--types", "node", ...typed);
   });
 

@@ -154,10 +154,10 @@ async function removeJobs(): Promise<void> {
   expect(globSync("*/data/alloc/*/task/local", { cwd: folder })).toEqual([]);
 }
 
-describe.skipIf(canNotRun)("Only a Nomad client with client.hcl keeps its task running", () => {
+describe.skipIf(canNotRun)("Real Nomad agents", () => {
   beforeAll(async () => {
     folder = mkdtempSync(join(tmpdir(), "ferrite-nomad-"));
-    ports = await freePorts(10);
+    ports = await freePorts(11);
     await once(vault.listen(ports[9], "127.0.0.1"), "listening");
     startAgent("server");
     await vi.waitFor(() => expect(logOf("server")).toContain("leadership acquired"), WAIT);
@@ -174,7 +174,37 @@ describe.skipIf(canNotRun)("Only a Nomad client with client.hcl keeps its task r
     rmSync(folder, { recursive: true, force: true });
   });
 
-  test("while Vault is sealed", async () => {
+  test("a further shard gets the first shard's names and addresses", async () => {
+    const words = ["job", "run", "-output", "-var", "shards=2", join(DEPLOY, "ferrite.nomad.hcl")];
+    const { Job } = JSON.parse((await runProgram("nomad", words)).output) as {
+      Job: {
+        TaskGroups: {
+          Services: { Name: string }[];
+          Tasks: [{ Templates: { Envvars?: boolean }[] }];
+        }[];
+      };
+    };
+    const [first, further] = Job.TaskGroups;
+    const run = (ID: string, script: string, group: object, task: object): Promise<unknown> => {
+      const Config = { command: "/bin/sh", args: ["-c", `${script}; exec sleep 600`] };
+      const Tasks = [{ Name: "task", Driver: "raw_exec", Config, ...task }];
+      const TaskGroups = [{ Name: "group", Tasks, ...group }];
+      return call("POST", "jobs", { Job: { ID, Datacenters: ["plain"], TaskGroups } });
+    };
+    const Services = first.Services.filter(({ Name }) => Name === "ferrite-peer");
+    const Networks = [{ ReservedPorts: [{ Label: "peer", Value: ports[10] }] }];
+    await run("first", "true", { Services, Networks }, {});
+    await expect.poll(() => call("GET", "service/ferrite-peer"), WAIT).toHaveLength(1);
+    const seen = join(folder, "seen");
+    const Templates = further.Tasks[0].Templates.filter(({ Envvars }) => Envvars);
+    await run("further", `printf %s "$FERRITE_FIRST_SHARD" > ${seen}`, {}, { Templates });
+    await expect
+      .poll(() => readFileSync(seen, "utf8"), WAIT)
+      .toBe(`ferrite-0=127.0.0.1:${ports[10]},`);
+    await vi.waitFor(removeJobs, WAIT);
+  });
+
+  test("only a client with client.hcl keeps its task running while Vault is sealed", async () => {
     await runTemplate("ca.pem");
     chain = null;
     try {
@@ -192,7 +222,7 @@ describe.skipIf(canNotRun)("Only a Nomad client with client.hcl keeps its task r
     expect(await allocationsOf("configured-ca.pem")).toMatchObject(UNDISTURBED);
   });
 
-  test("while the Nomad server is down", async () => {
+  test("only a client with client.hcl keeps its task running while the server is down", async () => {
     await runTemplate("seeds");
     agents.get("configured")!.log = "";
     await stopAgent("server");

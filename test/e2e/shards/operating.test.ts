@@ -7,9 +7,9 @@ import { ShardedCluster } from "../harness/sharded-cluster.ts";
 
 const KEYS = Array.from({ length: 20 }, (_, at) => `key:${at}`);
 
-function ferrite({ port }: TestNode, words: string): Promise<ProgramResult> {
+function ferrite({ port }: TestNode, words: string, environment = {}): Promise<ProgramResult> {
   const where = ["--port", String(port), "--timeout", "60000"];
-  return runProgram(process.execPath, [FERRITE, ...words.split(" "), ...where]);
+  return runProgram(process.execPath, [FERRITE, ...words.split(" "), ...where], { environment });
 }
 
 it("adds, rebalances, diagnoses and removes a shard", async () => {
@@ -20,10 +20,13 @@ it("adds, rebalances, diagnoses and removes a shard", async () => {
   const [first, other] = cluster.nodes;
 
   second.spawn(0);
-  await eventually(async () => {
-    const { output } = await ferrite(other, "doctor");
-    expect(output).toMatch(/error shard-join .*FERRITE\.SHARD ADD/);
-  });
+  // The node cannot check a password yet, and the doctor finds the reason all the same.
+  for (const environment of [{}, { FERRITE_PASSWORD: "any-password" }]) {
+    await eventually(async () => {
+      const { output } = await ferrite(other, "doctor", environment);
+      expect(output).toMatch(/error shard-join .*FERRITE\.SHARD ADD/);
+    });
+  }
   const added = await ferrite(first, "shard add 1 s1n1");
   expect(added).toMatchObject({ exitCode: 0, output: expect.stringContaining("CROSSSLOT") });
   expect(added.output).toContain("shard 1 has joined");
@@ -65,5 +68,6 @@ it("adds, rebalances, diagnoses and removes a shard", async () => {
   second.spawn(0);
   expect(await removal).toMatchObject({ exitCode: 0, output: expect.stringContaining("done") });
   for (const key of KEYS) expect(await cluster.shards[0].call(0, "GET", key)).toBe(key);
+  expect((await ferrite(first, "shard cancel")).output).toBe("no moves are planned\n");
   expect((await ferrite(first, "shard list")).output).toMatch(/^0 +joined +16384 +0-16383 +s0n1/m);
 });

@@ -132,15 +132,17 @@ function leaderChecks(answering: readonly AnsweringMember[]): readonly CheckResu
 /** The nodes of a group mostly give the same reason. */
 function joinChecks(answering: readonly AnsweringMember[]): readonly CheckResult[] {
   const problems = new Set(answering.flatMap(({ answer }) => answer.status.shardProblem ?? []));
-  return [...problems].map((symptom) =>
-    error("shard-join", {
-      symptom,
-      cause:
-        "a shard must reach the first shard and be admitted by an invitation, join-token or " +
-        "member-join auto",
-      command: "redis-cli config get first-shard   # on this shard; ferrite shard add invites it",
-    }),
-  );
+  return [...problems].map(joinCheck);
+}
+
+export function joinCheck(symptom: string): CheckResult {
+  return error("shard-join", {
+    symptom,
+    cause:
+      "a shard serves clients only while it reaches the first shard, which must have admitted it " +
+      "by an invitation, join-token or member-join auto",
+    command: "ferrite doctor --host OTHER   # a node of the first shard, with the same options",
+  });
 }
 
 function versionCheck(answering: readonly AnsweringMember[]): CheckResult {

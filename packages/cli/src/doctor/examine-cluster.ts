@@ -9,14 +9,16 @@ import { Silence } from "../connection/node-session.ts";
 import { NotServing, withSession } from "../connection/operator-login.ts";
 import { shardsOf, type FoundShard } from "../connection/shard-discovery.ts";
 import { readShardList, type ShardList } from "../connection/shard-list.ts";
+import { readTls } from "../connection/tls-options.ts";
 import { DATA_DIRECTORY_DEFAULT } from "../dev/plan.ts";
 import { CliError } from "../errors.ts";
+import { askNode } from "../status/ask-node.ts";
 import { askMembers, membersOf, readStatus, type Member } from "../status/members.ts";
 import type { NodeReport } from "../status/node-report.ts";
 import { shardChecks } from "../status/shard-checks.ts";
 import { shellWord } from "../terminal/typed-command.ts";
 import type { World } from "../world.ts";
-import { clusterChecks } from "./cluster-checks.ts";
+import { clusterChecks, joinCheck } from "./cluster-checks.ts";
 import { of, type Finding } from "./diagnosis.ts";
 import { answerOf, examineNode, type ExaminedMember } from "./examined-node.ts";
 import { typedTheSameWay } from "./same-way.ts";
@@ -44,6 +46,9 @@ export async function examineCluster(
     const safeMode = safeModeCheck(failure.message);
     if (safeMode !== null) return of(null, [safeMode]);
     if (failure.code !== "unreachable") throw failure;
+    const shardProblem =
+      failure.cause instanceof NotServing ? await askShardProblem(world, flags) : null;
+    if (shardProblem !== null) return of(null, [joinCheck(shardProblem)]);
     return [unreachable(world, flags, failure)];
   }
   const { seen, list } = first;
@@ -68,6 +73,21 @@ export async function examineCluster(
   const between = shardChecks(list, new Map(groups.map(({ id, reports }) => [id, reports])));
   const well = good("shards", `all slots are served, evenly, by ${list.shards.length} shards`);
   return [...typed(of(null, between.length > 0 ? between : [well]), flags), ...ofShards];
+}
+
+/** A node that cannot check logins yet serves FERRITE.STATUS without one. */
+async function askShardProblem(world: World, given: ConnectionFlags): Promise<string | null> {
+  const flags = resolveFlags(given);
+  const { host, port, unixsocket, timeout: timeoutMs } = flags;
+  const address = unixsocket === undefined ? { host, port } : { path: unixsocket };
+  const tls = await readTls(world, flags);
+  try {
+    return (await askNode(address, { user: null, password: null, tls, timeoutMs })).shardProblem;
+  } catch (failure) {
+    // The caller reports the failure of the login instead.
+    if (failure instanceof CliError) return null;
+    throw failure;
+  }
 }
 
 interface FoundGroup {

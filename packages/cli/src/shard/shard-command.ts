@@ -1,6 +1,5 @@
 /** `ferrite shard`: the shards of a cluster and the slots that they own. */
 import { Command } from "commander";
-import { countSlots } from "@ferrite/node/slots";
 import {
   wholeNumber,
   withConnection,
@@ -92,16 +91,14 @@ function cancel(world: World): Command {
   return withConnection(new Command("cancel"))
     .description("cancel the planned moves; slots that have moved stay where they are")
     .action(async (flags: ConnectionFlags) => {
-      const left = await withSession(world, flags, async (session) => {
+      const running = await withSession(world, flags, async (session) => {
+        const before = await readShardList(session);
         await session.askOne("FERRITE.SHARD", "CANCEL");
-        return (await readShardList(session))?.moves.at(0);
+        return (await readShardList(session))?.moves.at(0) ?? before?.moves.at(0);
       });
-      if (flags.json) return world.print(JSON.stringify({ cancelled: true }));
-      const rest =
-        left === undefined
-          ? ""
-          : `; the running move of ${countSlots(left.slots)} slots stops unless it is already decided`;
-      world.print(`cancelled${rest}`);
+      if (flags.json) world.print(JSON.stringify({ cancelled: running !== undefined }));
+      else if (running === undefined) world.print("no moves are planned");
+      else world.print("cancelled; the running move stops unless it is already decided");
     });
 }
 
