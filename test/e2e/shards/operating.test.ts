@@ -1,4 +1,4 @@
-/** An operator turns a cluster into a sharded one and back to one shard, with `ferrite shard`, `status` and `doctor`. */
+/** An operator adds and removes shards, with `ferrite shard`, `status` and `doctor`. */
 import { expect, it, onTestFinished } from "vitest";
 import { FERRITE, type TestNode } from "../harness/cluster.ts";
 import { eventually } from "../harness/eventually.ts";
@@ -70,4 +70,22 @@ it("adds, rebalances, diagnoses and removes a shard", async () => {
   for (const key of KEYS) expect(await cluster.shards[0].call(0, "GET", key)).toBe(key);
   expect((await ferrite(first, "shard cancel")).output).toBe("no moves are planned\n");
   expect((await ferrite(first, "shard list")).output).toMatch(/^0 +joined +16384 +0-16383 +s0n1/m);
+});
+
+it("raises `shards` by a rolling restart, as Helm and Nomad do, without a node that stays unready", async () => {
+  const settings = { "member-join": "auto" };
+  const cluster = await ShardedCluster.start({ shards: 1, nodes: 3, settings });
+  onTestFinished(() => cluster.close());
+  for (const key of KEYS) await cluster.call("SET", key, key);
+  (await cluster.prepareShard({ nodes: 1 })).spawn(0);
+  const [first] = cluster.shards;
+  for (const index of [2, 1, 0]) {
+    await first.end(index, "SIGTERM");
+    first.spawn(index, { shards: "2" });
+    await first.ready(index);
+  }
+  await cluster.startShard(1);
+  await cluster.settled(2);
+  for (const key of KEYS) expect(await cluster.call("GET", key)).toBe(key);
+  expect(await cluster.shards[1].call(0, "DBSIZE")).toBeGreaterThan(0);
 });
