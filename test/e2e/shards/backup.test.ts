@@ -92,7 +92,7 @@ it("An import follows slots that move, and an export during a move has every key
   expect(await keysOf(cluster)).toHaveLength(KEYS);
   expect(await third.call(0, "DBSIZE")).toBeGreaterThan(KEYS / 4);
 
-  const target = String(await third.call(0, "CLUSTER", "MYID"));
+  const target = (await third.call(0, "CLUSTER", "MYID")) as string;
   expect(
     await cluster.call("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", "0", "4000", "NODE", target),
   ).toBe("OK");
@@ -213,4 +213,21 @@ it("One lost shard is restored into the running cluster", async () => {
   await cluster.startShard(1);
   await cluster.settled();
   expect(await keysOf(cluster)).toEqual(keys);
+});
+
+it("The first shard is restored, and the others join it again", async () => {
+  const keys = await keysOf(cluster);
+  const [first, second] = cluster.shards;
+  await cluster.call("ACL", "SETUSER", "after-the-backup", "on");
+  await first.end(0, "SIGKILL");
+  rmSync(first.nodes[0].dataDir, { recursive: true });
+  await ferrite("restore", folder, ...first.flags(0));
+  await cluster.startShard(0);
+  const hasJoined = async (): Promise<boolean> =>
+    (await cluster.list())!.shards.every(({ clusterId }) => clusterId !== null);
+  await until("all shards have joined again", hasJoined);
+  await cluster.settled();
+  expect(await keysOf(cluster)).toEqual(keys);
+  expect(await second.call(0, "ACL", "USERS")).toEqual(await first.call(0, "ACL", "USERS"));
+  expect(await second.call(0, "ACL", "USERS")).not.toContain("after-the-backup");
 });

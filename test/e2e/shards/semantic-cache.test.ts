@@ -212,7 +212,8 @@ it.skipIf(!existsSync(CHROMIUM) && process.env["CI"] !== "true")(
       await page.goto(urlOf((owner + 1) % 3, "/console"));
       await page.getByRole("heading", { name: "Ferrite" }).waitFor();
       await page.keyboard.press("Shift+Tab");
-      await page.keyboard.type("ops\t");
+      await page.keyboard.type("ops");
+      await page.keyboard.press("Tab");
       await page.keyboard.type("a-long-password\n");
       const shards = page.getByRole("table", { name: "Shards" });
       expect(await shards.getByRole("row", { name: "s2n1" }).textContent()).toMatch(/5,46[12]/);

@@ -20,7 +20,7 @@ import { holdBackup, letGo, readHeldBackup, type HeldBackup } from "./held-backu
 /** A snapshot of all data has to be written before there is an answer. */
 const HOLD_TIMEOUT_MS = 3_600_000;
 /** Each attempt costs every shard a snapshot. */
-export const SET_ATTEMPTS_MAX = 4;
+const SET_ATTEMPTS_MAX = 4;
 /** How long a backup waits for a rebalancing to end. */
 const MOVES_WAIT_MS_MAX = 600_000;
 const POLL_MS = 500;
