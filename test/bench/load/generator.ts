@@ -3,7 +3,7 @@ import { performance } from "node:perf_hooks";
 import { connect as connectTls } from "node:tls";
 
 import type { LoadJob, LoadResult } from "./job.ts";
-import { keysDrawn, keysInOrder, type KeySequence } from "./key-sequence.ts";
+import { keysDrawn, keysDrawnInSlots, keysInOrder, type KeySequence } from "./key-sequence.ts";
 import { LatencyHistogram } from "./latency-histogram.ts";
 import { ReplyCounter } from "./reply-counter.ts";
 import { RequestUnit } from "./request.ts";
@@ -41,8 +41,10 @@ export class Generator {
 
   constructor(job: LoadJob) {
     this.#job = job;
-    this.#keys =
-      job.kind === "fill" ? keysInOrder(job.keyCount) : keysDrawn(job.keyCount, job.seed);
+    const { kind, keyCount, seed, slots } = job;
+    if (kind === "fill") this.#keys = keysInOrder(keyCount);
+    else if (slots === undefined) this.#keys = keysDrawn(keyCount, seed);
+    else this.#keys = keysDrawnInSlots(keyCount, seed, slots);
   }
 
   /** Connects, warms up, measures and disconnects. Throws LoadError if a connection breaks. */

@@ -27,6 +27,8 @@ export interface LoadJob {
   readonly transaction?: boolean;
   /** Keys are drawn evenly from this many. */
   readonly keyCount: number;
+  /** Only those of them that are in these hash slots are drawn. */
+  readonly slots?: readonly (readonly [number, number])[];
   readonly valueBytes: number;
   /** Not measured. */
   readonly warmupMs: number;

@@ -1,4 +1,6 @@
 /** Which keys are asked for: each once in order, or evenly drawn. */
+import { hasSlot, slotOf, type SlotRanges } from "../../../packages/node/src/engine/shards/slots.ts";
+
 export interface KeySequence {
   /** The next key, or -1 when there is none left. */
   next(): number;
@@ -20,4 +22,12 @@ export function keysDrawn(keyCount: number, seed: number): KeySequence {
       return (state >>> 0) % keyCount;
     },
   };
+}
+
+export function keysDrawnInSlots(keyCount: number, seed: number, slots: SlotRanges): KeySequence {
+  const keys = Array.from({ length: keyCount }, (_, key) => key).filter((key) =>
+    hasSlot(slots, slotOf(Buffer.from(`key:${String(key).padStart(12, "0")}`))),
+  );
+  const drawn = keysDrawn(keys.length, seed);
+  return { next: () => keys[drawn.next()] };
 }

@@ -74,6 +74,16 @@ export class ClusterClient {
     return connection.stream.send(commandBytes(...words));
   }
 
+  /** Repeats a request until it succeeds, and lets time pass meanwhile. */
+  ask(...words: string[]): SimReply {
+    let last: SimReply | null = null;
+    const attempt = (): void =>
+      this.send(words, (answer) => (answer.outcome === "ok" ? void (last = answer.reply) : attempt()));
+    attempt();
+    this.#shards.until(`${words[0]} ${words[1]}`, () => last !== null);
+    return last!;
+  }
+
   #connect(node: SimNode): Connection | null {
     const open = this.#connections.get(node);
     if (open?.life === node.life) return open;

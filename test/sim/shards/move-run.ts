@@ -6,7 +6,7 @@ import { faultOfSeed, type MoveFault } from "./move-faults.ts";
 import { MoveWorkload } from "./move-workload.ts";
 import { SimShards, STALENESS_MS, type SimGroup } from "./sim-shards.ts";
 
-const DEFAULT_USER = { userId: 0, aclRevision: -1 };
+export const DEFAULT_USER = { userId: 0, aclRevision: -1 };
 /** Within the limit that a move accepts. */
 const SOURCE_AHEAD_MS = 700;
 const LATE_MS = 2500;
@@ -102,7 +102,7 @@ function problemsOf(run: () => void): readonly string[] {
   }
 }
 
-function startCluster(seed: number): SimShards {
+export function startCluster(seed: number): SimShards {
   const shards = new SimShards(seed);
   shards.onService = (node, service) => MoveWorkload.serveSearches(node, service);
   for (const node of shards.nodes) node.start();
@@ -113,12 +113,12 @@ function startCluster(seed: number): SimShards {
   return shards;
 }
 
-function firstMap({ groups }: SimShards): SlotMap | undefined {
+export function firstMap({ groups }: SimShards): SlotMap | undefined {
   return groups[0].leader.replica?.machine.shards.record?.map;
 }
 
 /** Every node serves, has the final map, owns what it says and has no hidden keys. */
-function isAtRest(shards: SimShards): boolean {
+export function isAtRest(shards: SimShards): boolean {
   const map = firstMap(shards);
   if (map?.moves.length !== 0) return false;
   return shards.nodes.every(({ replica }) => {
@@ -132,7 +132,7 @@ function isAtRest(shards: SimShards): boolean {
   });
 }
 
-function checkStates(shards: SimShards): void {
+export function checkStates(shards: SimShards): void {
   const isAbreast = ({ nodes, appliedIndex }: SimGroup): boolean =>
     nodes.every(
       ({ replica }) =>

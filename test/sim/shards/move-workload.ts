@@ -73,27 +73,15 @@ export class MoveWorkload {
     );
   }
 
-  /** One request until it succeeds. */
-  #ask(client: ClusterClient, ...words: string[]): SimReply {
-    let last: SimReply | null = null;
-    const attempt = (): void =>
-      client.send(words, (answer) =>
-        answer.outcome === "ok" ? void (last = answer.reply) : attempt(),
-      );
-    attempt();
-    this.#shards.until(`${words[0]} ${words[1]}`, () => last !== null);
-    return last!;
-  }
-
   store(): void {
     const client = new ClusterClient(this.#shards);
     for (const key of this.#keys("stored", STORED_KEYS))
-      this.#ask(client, "SET", key, key.padEnd(STORED_BYTES, "x"));
+      client.ask("SET", key, key.padEnd(STORED_BYTES, "x"));
     // Changes count towards fencing tokens, so the source is far ahead of the target.
     const pairs = this.#keys("counted", 1).flatMap((key) =>
       Array.from({ length: 2000 }, () => [key, ""]).flat(),
     );
-    this.#ask(client, "MSET", ...pairs);
+    client.ask("MSET", ...pairs);
   }
 
   start(): void {
@@ -175,7 +163,7 @@ export class MoveWorkload {
     );
     const script = `for i, key in ipairs(KEYS) do redis.call('SET', key, 'v', 'PX', ${EXPIRY_STEP_MS} * i) end`;
     // The client routes by the second word, which therefore has the hash tag too.
-    this.#ask(client, "EVAL", `${script} --{${this.#tags[0]}}`, String(keys.length), ...keys);
+    client.ask("EVAL", `${script} --{${this.#tags[0]}}`, String(keys.length), ...keys);
     this.#expiringSinceMs = this.#shards.scheduler.nowMs;
     this.#repeat((next) => {
       const aliveMax = this.#aliveMax;
@@ -247,7 +235,7 @@ export class MoveWorkload {
     this.#shards.until("the last requests", () => this.#running === 0);
     const client = new ClusterClient(this.#shards);
     for (const key of this.#keys("stored", STORED_KEYS)) {
-      const isIntact = textOf(this.#ask(client, "GET", key)) === key.padEnd(STORED_BYTES, "x");
+      const isIntact = textOf(client.ask("GET", key)) === key.padEnd(STORED_BYTES, "x");
       if (!isIntact) throw new Violation("stored values", `${key} is lost or changed`);
     }
     for (const key of this.#keys("text", 4)) {

@@ -27,6 +27,7 @@ import type { MoveFault, Step } from "./move-faults.ts";
 import { VirtualShardLinks } from "./virtual-shard-links.ts";
 
 export const STALENESS_MS = 3000;
+export const CHANGED_KEYS_MAX = 500;
 const SHARDS = 3;
 const QUIET = { debug() {}, info() {}, warn() {}, error() {} };
 
@@ -63,6 +64,8 @@ export class SimShards {
   readonly services = new Map<SimNode, ShardService>();
   onStep: (step: Step, moment: MoveFault["moment"]) => void = () => undefined;
   onService: (node: SimNode, service: ShardService) => void = () => undefined;
+  /** What every node says of its memory when keys are imported. */
+  memoryRefusal: string | null = null;
   readonly #watches: Watch[] = [];
 
   constructor(seed: number) {
@@ -148,7 +151,7 @@ export class SimShards {
     }));
     const service = new ShardService(
       replica,
-      { clusterId, shardId, firstShard, shards: SHARDS, recordBytesMax: 1024 * 1024 },
+      { clusterId, shardId, firstShard, shards: SHARDS, recordBytesMax: 1024 * 1024, changedKeysMax: CHANGED_KEYS_MAX },
       {
         links: this.links.linksOf({
           name: node.member.name,
@@ -173,7 +176,7 @@ export class SimShards {
         defer: (run) => schedule.after(0.01, run),
         monotonicMs: node.clock.runningMs,
         joinsAnybody: () => false,
-        memoryRefusal: () => null,
+        memoryRefusal: () => this.memoryRefusal,
       },
     );
     const startWhenFresh = (): void => {

@@ -23,6 +23,8 @@ export interface ShardOptions {
   readonly shards: number;
   /** The largest record that fits into a log entry and into a frame between nodes. */
   readonly recordBytesMax: number;
+  /** By default `CHANGED_KEYS_MAX`. */
+  readonly changedKeysMax?: number;
 }
 
 export interface ShardPorts {

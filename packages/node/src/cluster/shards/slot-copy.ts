@@ -21,9 +21,9 @@ export const BATCH_BYTES_MAX: number = 256 * 1024;
 /** The slots are frozen when fewer changed keys are left than one batch holds, or after this many passes over them. */
 const PASSES_MAX = 10;
 /** With more changed keys waiting, clients write faster than the move copies. */
-export const CHANGED_KEYS_MAX = 4_000_000;
+const CHANGED_KEYS_MAX = 4_000_000;
 /** Keys would expire early or late by the difference between the shards' clocks. */
-export const CLOCK_SKEW_MS_MAX = 2000;
+const CLOCK_SKEW_MS_MAX = 2000;
 const STEP_TIMEOUT_MS = 10_000;
 /** While the slots are frozen, plus a millisecond for every 10 KB. */
 const FROZEN_STEP_TIMEOUT_MS = 1000;
@@ -71,6 +71,8 @@ export class SlotCopy {
   readonly #machine: StateMachine;
   /** Keys whose current value the target lacks. */
   readonly #pending = new NameSet();
+  /** A change was not recorded, because too many were waiting. */
+  #isOverrun = false;
   #attempt: MoveAttempt;
   #batches = 0;
   #checksum = "";
@@ -86,8 +88,10 @@ export class SlotCopy {
   /** Null when the slots are given away; else the error. */
   *run(): Task<string | null> {
     const { shards } = this.#machine;
+    const { changedKeysMax = CHANGED_KEYS_MAX } = this.#node.options;
     shards.onCopiedKeyChanged = (key) => {
-      if (this.#pending.size <= CHANGED_KEYS_MAX) this.#pending.add(key);
+      this.#isOverrun ||= this.#pending.size >= changedKeysMax;
+      if (!this.#isOverrun) this.#pending.add(key);
     };
     const error = (yield* this.#open()) ?? (yield* this.#copy()) ?? (yield* this.#finish());
     shards.onCopiedKeyChanged = null;
@@ -209,7 +213,7 @@ export class SlotCopy {
     const isCurrent = isSending(outgoing) && outgoing.attempt === this.#attempt.attempt;
     if (!isLeader || !isCurrent || replica.machine !== this.#machine) return INTERRUPTED;
     if (map.isCancelling) return `ERR ${CANCELLED}`;
-    return this.#pending.size > CHANGED_KEYS_MAX
+    return this.#isOverrun
       ? "ERR clients change the slots faster than they can be copied"
       : null;
   }

@@ -1,0 +1,166 @@
+import fc from "fast-check";
+import { describe, expect, it } from "vitest";
+import {
+  firstMap,
+  restoredMap,
+  SHARD_NAMES_MAX,
+  withChange,
+  withDeclaration,
+  withEndedMove,
+  withGroup,
+  type GroupReport,
+} from "../../../src/engine/shards/map-changes.ts";
+import { MOVE_SLOTS_MAX } from "../../../src/engine/shards/move-plan.ts";
+import { SHARDS_MAX, type SlotMap } from "../../../src/engine/shards/slot-map.ts";
+import {
+  ALL_SLOTS,
+  commonSlots,
+  countSlots,
+  hasSlot,
+  isSlotRanges,
+  joinSlots,
+  SLOT_COUNT,
+  slotOf,
+  withoutSlots,
+  type SlotRanges,
+} from "../../../src/engine/shards/slots.ts";
+
+function group(id: number, more: Partial<GroupReport> = {}): GroupReport {
+  const members = [{ id: `id${id}`, name: `node${id}`, peerAddress: "p:1", clientAddress: "c:1" }];
+  return { id, clusterId: `cluster${id}`, members, membersIndex: 1, lineage: null, owned: [], ...more };
+}
+
+function accepted(map: SlotMap | string): SlotMap {
+  if (typeof map === "string") throw new Error(map);
+  return map;
+}
+
+function joined(count: number, from: SlotMap = firstMap(group(0))): SlotMap {
+  let map = from;
+  for (let id = from.shards.length; id < count; id++) map = accepted(withGroup(map, group(id), false));
+  return map;
+}
+
+function moved(planned: SlotMap | string): SlotMap {
+  let map = accepted(planned);
+  for (const move of map.moves) {
+    expect(countSlots(move.slots)).toBeLessThanOrEqual(MOVE_SLOTS_MAX);
+    map = withEndedMove(map, move.id, null);
+  }
+  return map;
+}
+
+const balanced = (count: number): SlotMap => moved(withChange(joined(count), { kind: "rebalance" }));
+
+function expectEven({ shards }: SlotMap): void {
+  const counts = shards.map(({ slots }) => countSlots(slots));
+  expect(Math.max(...counts) - Math.min(...counts)).toBeLessThanOrEqual(1);
+  expect(counts.reduce((sum, count) => sum + count)).toBe(SLOT_COUNT);
+  expect(joinSlots(...shards.map(({ slots }) => slots))).toEqual(ALL_SLOTS);
+}
+
+describe("slots", () => {
+  it.each([
+    ["123456789", 0x31c3],
+    ["foo", 12_182],
+    ["{foo}bar", 12_182],
+    ["x{foo}{bar}", 12_182],
+    ["", 0],
+  ])("%j is in slot %i", (key, slot) => {
+    expect(slotOf(Buffer.from(key))).toBe(slot);
+    expect(slotOf(Buffer.from(`{${key}}`), 1, key.length + 1)).toBe(slot);
+  });
+
+  it("sets of ranges behave as sets", () => {
+    const range = fc.tuple(fc.nat(30), fc.nat(5)).map(([first, more]): SlotRanges => [[first, first + more]]);
+    const set = fc.array(range).map((ranges) => joinSlots(...ranges));
+    fc.assert(
+      fc.property(set, set, fc.nat(36), (one, other, slot) => {
+        const results = [joinSlots(one, other), withoutSlots(one, other), commonSlots(one, other)];
+        const [inOne, inOther] = [hasSlot(one, slot), hasSlot(other, slot)];
+        expect(results.map((ranges) => hasSlot(ranges, slot))).toEqual([inOne || inOther, inOne && !inOther, inOne && inOther]);
+        expect(results.every((ranges) => isSlotRanges(ranges))).toBe(true);
+      }),
+    );
+  });
+});
+
+describe("plans", () => {
+  it.each([2, 3, 10, 50, SHARDS_MAX])("%i shards get equally many slots", (count) => {
+    const map = balanced(count);
+    expectEven(map);
+    expect(accepted(withChange(map, { kind: "rebalance" })).moves).toEqual([]);
+  });
+
+  it("a third shard gets its slots from both others, and no other slot moves", () => {
+    const planned = accepted(withChange(joined(3, balanced(2)), { kind: "rebalance" }));
+    expect(planned.plannedSlots).toBe(5461);
+    expect(new Set(planned.moves.map(({ to }) => to))).toEqual(new Set([2]));
+    expect(withChange(planned, { kind: "rebalance" })).toMatch(/being moved/);
+    expectEven(moved(planned));
+  });
+
+  it("a removed shard leaves the map after its slots, and cannot join again", () => {
+    const map = moved(withChange(balanced(3), { kind: "remove", id: 1 }));
+    expect(map.shards.map(({ id }) => id)).toEqual([0, 2]);
+    expectEven(map);
+    expect(withGroup(map, group(1), true)).toMatch(/was removed/);
+    expect(withChange(map, { kind: "remove", id: 0 })).toMatch(/cannot be removed/);
+  });
+
+  it("a failed or cancelled plan keeps the finished moves and the shard that was to leave", () => {
+    const planned = accepted(withChange(balanced(3), { kind: "remove", id: 1 }));
+    const [{ id, slots }] = planned.moves;
+    const failed = withEndedMove(planned, id, "no memory");
+    expect(failed).toMatchObject({ moves: [], failure: "no memory", shards: balanced(3).shards });
+    const cancelled = withEndedMove(accepted(withChange(planned, { kind: "cancel" })), id, null);
+    expect(cancelled.moves).toEqual([]);
+    expect(cancelled.shards[1]).toMatchObject({ isLeaving: false, slots: withoutSlots(planned.shards[1].slots, slots) });
+    expect(withEndedMove(cancelled, id, null)).toBe(cancelled);
+  });
+
+  it("the shards setting divides the slots once, when enough shards have joined", () => {
+    const waiting = joined(2);
+    expect(withDeclaration(waiting, 3)).toBe(waiting);
+    const divided = moved(withDeclaration(joined(3), 3));
+    expectEven(divided);
+    expect(withDeclaration(divided, 3)).toBe(divided);
+  });
+});
+
+describe("joining", () => {
+  const map = balanced(2);
+  const own = { lineage: map.lineage, owned: map.shards[1].slots, clusterId: "restored" };
+
+  it.each([
+    ["another group with a taken ID", group(1, own), false, /another group is shard 1/],
+    ["an empty group for a shard with slots", group(1, { clusterId: "empty" }), true, /restore it/],
+    ["the data of another cluster", group(1, { ...own, lineage: "other" }), true, /another sharded cluster/],
+    ["a group under a second ID", group(2, { clusterId: "cluster1" }), true, /another shard-id/],
+    ["a node name of another shard", group(2, { members: group(1).members }), true, /names must differ/],
+  ])("%s is refused", (_what, report, isInvited, error) => {
+    expect(withGroup(map, report, isInvited)).toMatch(error);
+  });
+
+  it("an invited group with the shard's slots replaces it", () => {
+    expect(accepted(withGroup(map, group(1, own), true)).shards[1].clusterId).toBe("restored");
+  });
+
+  it("only a later report changes a shard's members", () => {
+    const { members } = group(7);
+    expect(withGroup(map, group(1, { members }), false)).toBe(map);
+    expect(accepted(withGroup(map, group(1, { members, membersIndex: 2 }), false)).shards[1].members).toEqual(members);
+  });
+
+  it("a restored first shard knows no address of the original, and invites the same names", () => {
+    const restored = restoredMap(map, group(0, { clusterId: "new", owned: map.shards[0].slots }));
+    expect(restored.shards[1]).toMatchObject({ clusterId: null, members: [], invited: ["node1"], slots: own.owned });
+    expect(withChange(restored, { kind: "rebalance" })).toMatch(/has not joined again/);
+  });
+
+  it("an invitation has limits", () => {
+    const names = Array.from({ length: SHARD_NAMES_MAX + 1 }, (_, index) => `n${index}`);
+    expect(withChange(map, { kind: "add", id: 2, names })).toMatch(/between 1 and 64 nodes/);
+    expect(withChange(map, { kind: "add", id: SHARDS_MAX, names: ["n"] })).toMatch(/between 1 and 255/);
+  });
+});

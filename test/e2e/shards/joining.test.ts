@@ -1,0 +1,60 @@
+/** A cluster with data becomes the first shard, and only groups that it admits get its users. */
+import { afterAll, expect, test } from "vitest";
+import { until } from "../harness/cluster.ts";
+import { RespError } from "../harness/resp-client.ts";
+import { ShardedCluster } from "../harness/sharded-cluster.ts";
+
+let cluster: ShardedCluster;
+
+afterAll(() => cluster.close());
+
+test("an existing cluster admits an invited, empty group, restarts with it and removes it again", async () => {
+  cluster = await ShardedCluster.start({ shards: 1 });
+  const [first] = cluster.shards;
+  const keys = Array.from({ length: 100 }, (_, index) => `key${index}`);
+  expect(await cluster.call("MSET", ...keys.flatMap((key) => [key, key]))).toBe("OK");
+  const values = (): Promise<unknown> => Promise.all(keys.map((key) => cluster.call("GET", key)));
+
+  const other = await first.client(0);
+  await Promise.all(other.pipeline([["SELECT", "1"], ["SET", "elsewhere", "1"]]));
+  expect(await cluster.call("FERRITE.SHARD", "ADD", "1", "somebody")).toEqual(
+    new RespError("ERR a sharded cluster has only database 0, and other databases hold keys"),
+  );
+  await other.call("DEL", "elsewhere");
+  expect(await cluster.call("FERRITE.SHARD", "ADD", "1", "somebody")).toBe("OK");
+  expect(await other.call("SET", "elsewhere", "1")).toEqual(new RespError("ERR a sharded cluster has only database 0; run SELECT 0"));
+
+  const second = await cluster.prepareShard();
+  second.spawn(0);
+  await second.says(0, "the first shard has not invited this node");
+  expect(await second.call(0, "SET", "key", "value")).toBeInstanceOf(RespError);
+  expect(await cluster.call("FERRITE.SHARD", "ADD", "1", second.nodes[0].name)).toBe("OK");
+  await second.ready(0);
+  await cluster.rebalance();
+  expect(await second.call(0, "DBSIZE")).toBeGreaterThan(25);
+
+  const used = await cluster.prepareShard();
+  used.spawn(0, { "shard-id": "0" });
+  await used.ready(0);
+  expect(await used.call(0, "SET", "own", "1")).toBe("OK");
+  await used.end(0, "SIGTERM");
+  expect(await cluster.call("FERRITE.SHARD", "ADD", "2", used.nodes[0].name)).toBe("OK");
+  used.spawn(0);
+  await used.says(0, "a new shard must have no keys");
+  await used.end(0, "SIGKILL");
+
+  expect(await second.call(0, "SAVE")).toBe("OK");
+  await Promise.all([first.end(0, "SIGKILL"), second.end(0, "SIGKILL")]);
+  // The log, not the setting, says that this group is a further shard, so it does not serve alone.
+  second.spawn(0, { "shard-id": "0" });
+  await second.says(0, "the first shard does not confirm the users");
+  expect(await second.call(0, "DBSIZE")).toBeInstanceOf(RespError);
+  await cluster.startShard(0);
+  await second.ready(0);
+  expect(await values()).toEqual(keys);
+
+  expect(await cluster.call("FERRITE.SHARD", "REMOVE", "1")).toBe("OK");
+  await until("the shard is gone", async () => !(await cluster.list())!.shards.some(({ id }) => id === 1));
+  expect(await first.call(0, "DBSIZE")).toBe(keys.length);
+  expect(await values()).toEqual(keys);
+});

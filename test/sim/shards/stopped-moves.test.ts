@@ -1,0 +1,117 @@
+/** Moves that cannot go on: each stops with its reason, and the source keeps its keys. */
+import { slotOf, type SlotRanges } from "@ferrite/node/simulation";
+import { expect, it } from "vitest";
+import { commandBytes } from "../world/command-bytes.ts";
+import type { SimNode } from "../world/sim-node.ts";
+import { ClusterClient } from "./cluster-client.ts";
+import type { Step } from "./move-faults.ts";
+import { checkStates, DEFAULT_USER, firstMap, isAtRest, startCluster } from "./move-run.ts";
+import { CHANGED_KEYS_MAX } from "./sim-shards.ts";
+
+/** The first shard keeps the lowest slots, and gives this one to the second. */
+const KEY = "{b}";
+const SLOTS: SlotRanges = [[slotOf(Buffer.from(KEY)), slotOf(Buffer.from(KEY))]];
+
+function scene() {
+  const shards = startCluster(1);
+  const client = new ClusterClient(shards);
+  client.ask("SET", KEY, "value");
+  const service = shards.services.get(shards.groups[2].nodes[0])!;
+  const begin = (): void => {
+    let isPlanned = false;
+    service.change({ kind: "move", slots: SLOTS, to: 1 }, DEFAULT_USER, (error) => (isPlanned = error === null));
+    shards.until("the plan", () => isPlanned);
+  };
+  return {
+    shards,
+    client,
+    service,
+    begin,
+    once(step: Step, run: () => void): void {
+      shards.onStep = (reached) => {
+        if (reached !== step) return;
+        shards.onStep = () => undefined;
+        shards.scheduler.after(0, run);
+      };
+    },
+    /** Sends a command without following redirections, and collects the replies. */
+    send(node: SimNode, ...words: string[]): string[] {
+      const replies: string[] = [];
+      const events = { onData: (bytes: Buffer) => void replies.push(String(bytes)), onClosed() {} };
+      node.connect(events, shards.prng)!.send(commandBytes(...words));
+      return replies;
+    },
+    move(): { failure: string | null; owner: number; value: unknown } {
+      begin();
+      shards.until("the end of the move", () => isAtRest(shards));
+      checkStates(shards);
+      const reply = client.ask("GET", KEY);
+      const value = reply.kind === "bulk" ? reply.text : reply;
+      return { failure: firstMap(shards)!.failure, owner: service.slots.ownerOf(SLOTS[0][0]), value };
+    },
+  };
+}
+
+const stopped = (reason: RegExp) => ({ failure: expect.stringMatching(reason) as unknown, owner: 0, value: "value" });
+
+it("a value that does not fit into a frame stops the move, and names its slot but not its key", () => {
+  const { client, move } = scene();
+  client.ask("SETRANGE", `${KEY}secret`, String(1024 * 1024), "x");
+  const outcome = move();
+  expect(outcome).toEqual(stopped(/a value in slot 3300 is too large/));
+  expect(outcome.failure).not.toContain("secret");
+});
+
+it.each([3000, -3000])("a target whose clock is off by %i ms gets no slots", (offsetMs) => {
+  const { shards, move } = scene();
+  for (const node of shards.groups[offsetMs > 0 ? 1 : 0].nodes) node.clock.jump(Math.abs(offsetMs));
+  shards.run(500);
+  expect(move()).toEqual(stopped(/clocks of the two shards differ/));
+});
+
+it("a target without memory gets no slots", () => {
+  const { shards, move } = scene();
+  shards.memoryRefusal = "OOM";
+  expect(move()).toEqual(stopped(/memory limit/));
+});
+
+it("a move stops if more keys change than it can remember", () => {
+  const { shards, once, send, move } = scene();
+  const pairs = Array.from({ length: CHANGED_KEYS_MAX + 1 }, (_, index) => [`${KEY}${index}`, ""]);
+  shards.links.latencyMs = { low: 20, high: 20 };
+  once("open", () => send(shards.groups[0].leader, "MSET", ...pairs.flat()));
+  expect(move()).toEqual(stopped(/faster than they can be copied/));
+});
+
+it("a move can be cancelled while its target is down", () => {
+  const { shards, service, once, move } = scene();
+  once("import", () => {
+    for (const node of shards.groups[1].nodes) node.kill();
+    service.change({ kind: "cancel" }, DEFAULT_USER, () => undefined);
+    shards.scheduler.after(2000, () => shards.groups[1].nodes.forEach((node) => node.start()));
+  });
+  expect(move()).toEqual(stopped(/cancelled/));
+});
+
+it.each([
+  [0, null],
+  [1, "value"],
+])("a flush of shard %i during the copy begins the move again, which then leaves the value %s", (id, value) => {
+  const { shards, once, send, move } = scene();
+  shards.links.latencyMs = { low: 20, high: 20 };
+  once("import", () => send(shards.groups[id].leader, "FLUSHALL"));
+  expect(move()).toEqual({ failure: null, owner: 1, value });
+});
+
+it("a request waits for an undecided move for a limited time, and does not run", () => {
+  const { shards, once, send, begin } = scene();
+  let replies: string[] = [];
+  // The target has the keys, and the source cannot tell it of the decision.
+  once("give", () => {
+    shards.links.tamper = ({ kind }) => (kind === "step" ? 60_000 : 0);
+    replies = send(shards.groups[1].leader, "SET", KEY, "other");
+  });
+  begin();
+  shards.until("the reply", () => replies.length > 0);
+  expect(replies).toEqual(["-CLUSTERDOWN the move of this slot is undecided; the request did not run\r\n"]);
+});
