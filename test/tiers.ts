@@ -59,7 +59,7 @@ export const MOVED: Readonly<Record<"ci" | "long", readonly string[]>> = {
     "packages/node/test/engine/state-machine/budget/declared-costs",
     "packages/node/test/engine/vectors/vector-graph",
     "packages/storage/test/keyspace/compaction",
-    "test/sim/{simulator,canaries,restored-state,shards/every-step}",
+    "test/sim/{simulator,canaries,restored-state,shards/{every-step,stopped-moves}}",
     "test/compat/{leaving,moving,cluster-tools,libraries/bullmq,sentinel/other-languages}",
     "test/compat/ai-libraries/ai-libraries",
     "test/{compat/shards/clients,e2e/shards/topology}",
@@ -69,6 +69,7 @@ export const MOVED: Readonly<Record<"ci" | "long", readonly string[]>> = {
     "packages/cli/test/backup/archive",
     "test/e2e/{broken-output,liveness,log-output,resting-memory,slow-writes}",
     "test/security/three-nodes/revocation-partition",
+    "test/e2e/shards/joining",
     // It needs SeaweedFS.
     "test/e2e/backup-s3",
     // These start or restart many processes.

@@ -46,8 +46,11 @@ test("an existing cluster admits an invited, empty group, restarts with it and r
   expect(await second.call(0, "SAVE")).toBe("OK");
   await Promise.all([first.end(0, "SIGKILL"), second.end(0, "SIGKILL")]);
   // The log, not the setting, says that this group is a further shard, so it does not serve alone.
+  const logged = second.log(0).length;
   second.spawn(0, { "shard-id": "0" });
-  await second.says(0, "the first shard does not confirm the users");
+  await until("the node reports the missing first shard", () =>
+    second.log(0).includes("the first shard does not confirm the users", logged),
+  );
   expect(await second.call(0, "DBSIZE")).toBeInstanceOf(RespError);
   await cluster.startShard(0);
   await second.ready(0);

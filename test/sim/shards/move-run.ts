@@ -6,7 +6,7 @@ import { faultOfSeed, type MoveFault } from "./move-faults.ts";
 import { MoveWorkload } from "./move-workload.ts";
 import { SimShards, STALENESS_MS, type SimGroup } from "./sim-shards.ts";
 
-export const DEFAULT_USER = { userId: 0, aclRevision: -1 };
+export const DEFAULT_USER = { userId: 0, aclRevision: 0 };
 /** Within the limit that a move accepts. */
 const SOURCE_AHEAD_MS = 700;
 const LATE_MS = 2500;

@@ -88,12 +88,22 @@ export class SimShards {
       if (isSo()) return;
       looksAtMs = scheduler.nowMs + 1;
     }
-    throw new Violation("liveness", `${what} took more than ${withinMs} ms`);
+    throw new Violation("liveness", `${what} took more than ${withinMs} ms: ${this.#describe()}`);
   }
 
   run(ms: number): void {
     const endMs = this.scheduler.nowMs + ms;
     this.until("time", () => this.scheduler.nowMs >= endMs);
+  }
+
+  #describe(): string {
+    const lines = this.nodes.map(({ member, replica }) => {
+      const { map, outgoing, incoming, cleanupIndex } = replica?.machine.shards.record ?? {};
+      const moves = `${map?.moves.length} moves, out ${outgoing?.phase}, in ${incoming?.phase}`;
+      const serving = replica?.access.credentialsRefusal() ?? "serving";
+      return `${member.name} ${replica?.role()}, map ${map?.revision}, ${moves}, cleanup ${cleanupIndex}, ${map?.failure ?? serving}`;
+    });
+    return ["", ...lines].join("\n    ");
   }
 
   #makeGroup(id: number): SimGroup {
