@@ -235,6 +235,9 @@ done`]: { notRun: NO_KUBERNETES },
       "ferrite member cancel": { before: "ferrite member add node6 --no-wait" },
     },
   },
+  "docs/operating/sharding.md": {
+    scenes: { "ferrite dev --shards 2": { printsWhenBegun: DEV_IS_UP } },
+  },
   "docs/operating/monitoring.md": {
     has: CLUSTER,
     scenes: {

@@ -6,7 +6,6 @@
  * FOLDER is named after the commit; PROGRAM is the compiled `packages/cli/dist/bin.js` of a checkout of it (default: of
  * this one). Needs GNU tar.
  */
-import { execFileSync } from "node:child_process";
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
@@ -17,6 +16,7 @@ import { readContents, type RecordedContents } from "./contents.ts";
 import { httpAccess, KINDS, passwordOfDefault, type Kind } from "./kinds.ts";
 import { freeClusterPorts, LaunchedFerrite } from "../launch.ts";
 import { liveOn, liveUntilSnapshot } from "./life.ts";
+import { pack } from "./pack.ts";
 
 /** Rewritten at each start, or of use to nobody, and full of paths of the machine that recorded. */
 const LEFT_OUT = ["output.txt", ".ferrite/node?.log", ".ferrite/node?.conf"];
@@ -30,7 +30,7 @@ for (const kind of KINDS) {
   try {
     const contents = await live(kind, folder);
     writeFileSync(join(target, `${kind.name}.json`), `${JSON.stringify(contents, null, 2)}\n`);
-    pack(folder, join(target, `${kind.name}.tar.gz`));
+    pack(folder, join(target, `${kind.name}.tar.gz`), LEFT_OUT);
   } finally {
     rmSync(folder, { recursive: true, force: true });
   }
@@ -60,13 +60,4 @@ async function live(kind: Kind, folder: string): Promise<RecordedContents> {
     for (const client of clients) client.disconnect();
     await ferrite.end(kind.end);
   }
-}
-
-/** The same bytes from the same files, whoever packs them and when. */
-function pack(folder: string, archive: string): void {
-  const owner = ["--owner=0", "--group=0", "--numeric-owner", "--mtime=@0", "--sort=name"];
-  const without = LEFT_OUT.map((pattern) => `--exclude=./${pattern}`);
-  const words = ["--format=ustar", ...owner, ...without, "-C", folder, "-cf", "-", "."];
-  const tar = execFileSync("tar", words, { maxBuffer: 1024 ** 3 });
-  writeFileSync(archive, execFileSync("gzip", ["-9n"], { input: tar, maxBuffer: 1024 ** 3 }));
 }
