@@ -1,5 +1,9 @@
 /** Which keys are asked for: each once in order, or evenly drawn. */
-import { hasSlot, slotOf, type SlotRanges } from "../../../packages/node/src/engine/shards/slots.ts";
+import {
+  hasSlot,
+  slotOf,
+  type SlotRanges,
+} from "../../../packages/node/src/engine/shards/slots.ts";
 
 export interface KeySequence {
   /** The next key, or -1 when there is none left. */

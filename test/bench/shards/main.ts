@@ -28,7 +28,15 @@ const MB = 1e6;
 /** Long enough for a node to release its log cache and collect its garbage. */
 const REST_MS = 20_000;
 const OPTIONS = { nodes: 3, settings: { "election-timeout-ms": "1000" } };
-const LOAD = { kind: "set", connections: 50, keyCount: 100_000, valueBytes: 64, warmupMs: 0, durationMs: 2000, seed: 1 } as const;
+const LOAD = {
+  kind: "set",
+  connections: 50,
+  keyCount: 100_000,
+  valueBytes: 64,
+  warmupMs: 0,
+  durationMs: 2000,
+  seed: 1,
+} as const;
 
 function print(line: string): void {
   process.stdout.write(`${line}\n`);
@@ -78,7 +86,10 @@ async function verify(cluster: ShardedCluster, versions: Uint32Array): Promise<v
     stored += Number((await shard.status(leader)).get("keys"));
     let cursor = "0";
     do {
-      const [next, keys] = (await client.call("SCAN", cursor, "COUNT", String(KEYS_AT_ONCE))) as [string, string[]];
+      const [next, keys] = (await client.call("SCAN", cursor, "COUNT", String(KEYS_AT_ONCE))) as [
+        string,
+        string[],
+      ];
       const found = await Promise.all(client.pipeline(keys.map((key) => ["GET", key])));
       for (const [at, key] of keys.entries()) {
         const index = Number(key.slice(4));
@@ -90,7 +101,8 @@ async function verify(cluster: ShardedCluster, versions: Uint32Array): Promise<v
     } while (cursor !== "0");
     client.close();
   }
-  if (stored !== KEYS || seen.includes(0)) throw new BenchError(`${stored} of ${KEYS} keys are stored`);
+  if (stored !== KEYS || seen.includes(0))
+    throw new BenchError(`${stored} of ${KEYS} keys are stored`);
 }
 
 async function printMemory(cluster: ShardedCluster): Promise<void> {
@@ -98,8 +110,11 @@ async function printMemory(cluster: ShardedCluster): Promise<void> {
   const memories = await Promise.all(
     cluster.shards.flatMap((shard) => shard.nodes.map(({ index }) => shard.info(index, "memory"))),
   );
-  const mb = (field: string): string => (median(memories.map((info) => Number(info.get(field)))) / MB).toFixed(0);
-  print(`  median per node: ${mb("used_memory_dataset")} MB of data, ${mb("used_memory_rss")} MB resident`);
+  const mb = (field: string): string =>
+    (median(memories.map((info) => Number(info.get(field)))) / MB).toFixed(0);
+  print(
+    `  median per node: ${mb("used_memory_dataset")} MB of data, ${mb("used_memory_rss")} MB resident`,
+  );
 }
 
 /** From the sources' logs: for each move, the time from the proposal to freeze until the target owned the slots. */
@@ -116,7 +131,10 @@ async function growth(cluster: ShardedCluster): Promise<void> {
   const leader = nodes[await cluster.shards[0].leader()];
   const filler = await cluster.shards[0].client(leader.index);
   for (let from = 0; from < KEYS; from += KEYS_AT_ONCE) {
-    const indexes = Array.from({ length: Math.min(KEYS_AT_ONCE, KEYS - from) }, (_, at) => from + at);
+    const indexes = Array.from(
+      { length: Math.min(KEYS_AT_ONCE, KEYS - from) },
+      (_, at) => from + at,
+    );
     await filler.call("MSET", ...indexes.flatMap((index) => [keyOf(index), valueOf(index, 0)]));
   }
   print(`1 shard: ${KEYS} keys`);
@@ -129,9 +147,19 @@ async function growth(cluster: ShardedCluster): Promise<void> {
       await cluster.addShard();
       const stop = startClients(client, versions);
       const startMs = performance.now();
-      await cluster.rebalance().finally(() => print(`${count} shards: rebalanced in ${((performance.now() - startMs) / 1000).toFixed(1)} s`));
+      await cluster
+        .rebalance()
+        .finally(() =>
+          print(
+            `${count} shards: rebalanced in ${((performance.now() - startMs) / 1000).toFixed(1)} s`,
+          ),
+        );
       print(`  ${await stop()}`);
-      print(`  pauses of the moves in ms: ${pausesMs(cluster, movesBefore).toSorted((a, b) => a - b).join(" ")}`);
+      print(
+        `  pauses of the moves in ms: ${pausesMs(cluster, movesBefore)
+          .toSorted((a, b) => a - b)
+          .join(" ")}`,
+      );
       await verify(cluster, versions);
       print("  every key is stored once and has its latest value");
       await printMemory(cluster);
@@ -143,7 +171,9 @@ async function growth(cluster: ShardedCluster): Promise<void> {
 
 function cpuTimeUs(shards: readonly TestCluster[]): number {
   return shards
-    .flatMap((shard) => shard.nodes.flatMap(({ index }) => [...threadTimes(shard.pid(index)).values()]))
+    .flatMap((shard) =>
+      shard.nodes.flatMap(({ index }) => [...threadTimes(shard.pid(index)).values()]),
+    )
     .reduce((sum, timeUs) => sum + timeUs);
 }
 
@@ -153,7 +183,12 @@ async function cpuPerWriteUs(cluster: ShardedCluster, pipeline: number): Promise
   const ports = [shard.nodes[await shard.leader()].port];
   const slots = (await cluster.list())?.shards.at(-1)?.slots;
   const beforeUs = cpuTimeUs(cluster.shards);
-  const { operations } = await runLoad({ ...LOAD, pipeline, ports, ...(slots === undefined ? {} : { slots }) });
+  const { operations } = await runLoad({
+    ...LOAD,
+    pipeline,
+    ports,
+    ...(slots === undefined ? {} : { slots }),
+  });
   return (cpuTimeUs(cluster.shards) - beforeUs) / operations;
 }
 
@@ -162,11 +197,16 @@ async function cpu(unsharded: ShardedCluster, sharded: ShardedCluster): Promise<
     const rounds: number[][] = [];
     // The first two rounds warm up.
     for (let round = -2; round < Number(values.rounds); round++) {
-      const times = [await cpuPerWriteUs(unsharded, pipeline), await cpuPerWriteUs(sharded, pipeline)];
+      const times = [
+        await cpuPerWriteUs(unsharded, pipeline),
+        await cpuPerWriteUs(sharded, pipeline),
+      ];
       if (round >= 0) rounds.push(times);
     }
     const ratios = rounds.map(([base, ours]) => ours / base);
-    const [baseUs, oursUs] = [0, 1].map((side) => median(rounds.map((times) => times[side])).toFixed(1));
+    const [baseUs, oursUs] = [0, 1].map((side) =>
+      median(rounds.map((times) => times[side])).toFixed(1),
+    );
     print(
       `SET, pipeline ${pipeline}: ${baseUs} µs unsharded, ${oursUs} µs with two shards; ` +
         `ratio ${median(ratios).toFixed(2)} (${ratios.map((ratio) => ratio.toFixed(2)).join(" ")})`,
@@ -174,7 +214,10 @@ async function cpu(unsharded: ShardedCluster, sharded: ShardedCluster): Promise<
   }
 }
 
-async function withClusters(counts: readonly number[], run: (...clusters: ShardedCluster[]) => Promise<void>): Promise<void> {
+async function withClusters(
+  counts: readonly number[],
+  run: (...clusters: ShardedCluster[]) => Promise<void>,
+): Promise<void> {
   const clusters: ShardedCluster[] = [];
   try {
     for (const shards of counts) clusters.push(await ShardedCluster.start({ ...OPTIONS, shards }));

@@ -16,13 +16,20 @@ test("an existing cluster admits an invited, empty group, restarts with it and r
   const values = (): Promise<unknown> => Promise.all(keys.map((key) => cluster.call("GET", key)));
 
   const other = await first.client(0);
-  await Promise.all(other.pipeline([["SELECT", "1"], ["SET", "elsewhere", "1"]]));
+  await Promise.all(
+    other.pipeline([
+      ["SELECT", "1"],
+      ["SET", "elsewhere", "1"],
+    ]),
+  );
   expect(await cluster.call("FERRITE.SHARD", "ADD", "1", "somebody")).toEqual(
     new RespError("ERR a sharded cluster has only database 0, and other databases hold keys"),
   );
   await other.call("DEL", "elsewhere");
   expect(await cluster.call("FERRITE.SHARD", "ADD", "1", "somebody")).toBe("OK");
-  expect(await other.call("SET", "elsewhere", "1")).toEqual(new RespError("ERR a sharded cluster has only database 0; run SELECT 0"));
+  expect(await other.call("SET", "elsewhere", "1")).toEqual(
+    new RespError("ERR a sharded cluster has only database 0; run SELECT 0"),
+  );
 
   const second = await cluster.prepareShard();
   second.spawn(0);
@@ -30,6 +37,9 @@ test("an existing cluster admits an invited, empty group, restarts with it and r
   expect(await second.call(0, "SET", "key", "value")).toBeInstanceOf(RespError);
   expect(await cluster.call("FERRITE.SHARD", "ADD", "1", second.nodes[0].name)).toBe("OK");
   await second.ready(0);
+  await expect
+    .poll(async () => JSON.stringify(await first.call(0, "FERRITE.AUDIT", "RECENT")))
+    .toContain("membership.shard-joined");
   await cluster.rebalance();
   expect(await second.call(0, "DBSIZE")).toBeGreaterThan(25);
 
@@ -57,7 +67,10 @@ test("an existing cluster admits an invited, empty group, restarts with it and r
   expect(await values()).toEqual(keys);
 
   expect(await cluster.call("FERRITE.SHARD", "REMOVE", "1")).toBe("OK");
-  await until("the shard is gone", async () => !(await cluster.list())!.shards.some(({ id }) => id === 1));
+  await until(
+    "the shard is gone",
+    async () => !(await cluster.list())!.shards.some(({ id }) => id === 1),
+  );
   expect(await first.call(0, "DBSIZE")).toBe(keys.length);
   expect(await values()).toEqual(keys);
 });

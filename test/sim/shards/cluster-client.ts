@@ -78,7 +78,9 @@ export class ClusterClient {
   ask(...words: string[]): SimReply {
     let last: SimReply | null = null;
     const attempt = (): void =>
-      this.send(words, (answer) => (answer.outcome === "ok" ? void (last = answer.reply) : attempt()));
+      this.send(words, (answer) =>
+        answer.outcome === "ok" ? void (last = answer.reply) : attempt(),
+      );
     attempt();
     this.#shards.until(`${words[0]} ${words[1]}`, () => last !== null);
     return last!;

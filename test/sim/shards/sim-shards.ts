@@ -161,7 +161,14 @@ export class SimShards {
     }));
     const service = new ShardService(
       replica,
-      { clusterId, shardId, firstShard, shards: SHARDS, recordBytesMax: 1024 * 1024, changedKeysMax: CHANGED_KEYS_MAX },
+      {
+        clusterId,
+        shardId,
+        firstShard,
+        shards: SHARDS,
+        recordBytesMax: 1024 * 1024,
+        changedKeysMax: CHANGED_KEYS_MAX,
+      },
       {
         links: this.links.linksOf({
           name: node.member.name,
@@ -185,6 +192,7 @@ export class SimShards {
         },
         defer: (run) => schedule.after(0.01, run),
         monotonicMs: node.clock.runningMs,
+        shardJoined: () => undefined,
         joinsAnybody: () => false,
         memoryRefusal: () => this.memoryRefusal,
       },

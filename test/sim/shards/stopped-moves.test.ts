@@ -19,7 +19,11 @@ function scene() {
   const service = shards.services.get(shards.groups[2].nodes[0])!;
   const begin = (): void => {
     let isPlanned = false;
-    service.change({ kind: "move", slots: SLOTS, to: 1 }, DEFAULT_USER, (error) => (isPlanned = error === null));
+    service.change(
+      { kind: "move", slots: SLOTS, to: 1 },
+      DEFAULT_USER,
+      (error) => (isPlanned = error === null),
+    );
     shards.until("the plan", () => isPlanned);
   };
   return {
@@ -47,12 +51,20 @@ function scene() {
       checkStates(shards);
       const reply = client.ask("GET", KEY);
       const value = reply.kind === "bulk" ? reply.text : reply;
-      return { failure: firstMap(shards)!.failure, owner: service.slots.ownerOf(SLOTS[0][0]), value };
+      return {
+        failure: firstMap(shards)!.failure,
+        owner: service.slots.ownerOf(SLOTS[0][0]),
+        value,
+      };
     },
   };
 }
 
-const stopped = (reason: RegExp) => ({ failure: expect.stringMatching(reason) as unknown, owner: 0, value: "value" });
+const stopped = (reason: RegExp) => ({
+  failure: expect.stringMatching(reason) as unknown,
+  owner: 0,
+  value: "value",
+});
 
 it("a value that does not fit into a frame stops the move, and names its slot but not its key", () => {
   const { client, move } = scene();
@@ -96,12 +108,15 @@ it("a move can be cancelled while its target is down", () => {
 it.each([
   [0, null],
   [1, "value"],
-])("a flush of shard %i during the copy begins the move again, which then leaves the value %s", (id, value) => {
-  const { shards, once, send, move } = scene();
-  shards.links.latencyMs = { low: 20, high: 20 };
-  once("import", () => send(shards.groups[id].leader, "FLUSHALL"));
-  expect(move()).toEqual({ failure: null, owner: 1, value });
-});
+])(
+  "a flush of shard %i during the copy begins the move again, which then leaves the value %s",
+  (id, value) => {
+    const { shards, once, send, move } = scene();
+    shards.links.latencyMs = { low: 20, high: 20 };
+    once("import", () => send(shards.groups[id].leader, "FLUSHALL"));
+    expect(move()).toEqual({ failure: null, owner: 1, value });
+  },
+);
 
 it("a request waits for an undecided move for a limited time, and does not run", () => {
   const { shards, once, send, begin } = scene();
@@ -113,5 +128,7 @@ it("a request waits for an undecided move for a limited time, and does not run",
   });
   begin();
   shards.until("the reply", () => replies.length > 0);
-  expect(replies).toEqual(["-CLUSTERDOWN the move of this slot is undecided; the request did not run\r\n"]);
+  expect(replies).toEqual([
+    "-CLUSTERDOWN the move of this slot is undecided; the request did not run\r\n",
+  ]);
 });

@@ -104,7 +104,7 @@ export class FirstShard {
     if (changed === map) return null;
     const error = errorOf(yield* node.propose({ kind: "group", group, isInvited }));
     if (error === null && shardOf(map, group.id)?.clusterId !== group.clusterId) {
-      node.ports.logger.info({ shard: group.id, node: from.name }, "a shard has joined");
+      node.ports.shardJoined(group.id, from.name);
     }
     return error;
   }

@@ -39,6 +39,8 @@ export interface ShardPorts {
   after(delayMs: number, run: () => void): () => void;
   defer(run: () => void): void;
   monotonicMs(): number;
+  /** This node has admitted a group, through its node `name`. */
+  shardJoined(shardId: number, name: string): void;
   /** `member-join auto` */
   joinsAnybody(): boolean;
   /** The error of a write that needs memory, or null. */

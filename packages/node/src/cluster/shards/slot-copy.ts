@@ -213,8 +213,6 @@ export class SlotCopy {
     const isCurrent = isSending(outgoing) && outgoing.attempt === this.#attempt.attempt;
     if (!isLeader || !isCurrent || replica.machine !== this.#machine) return INTERRUPTED;
     if (map.isCancelling) return `ERR ${CANCELLED}`;
-    return this.#isOverrun
-      ? "ERR clients change the slots faster than they can be copied"
-      : null;
+    return this.#isOverrun ? "ERR clients change the slots faster than they can be copied" : null;
   }
 }

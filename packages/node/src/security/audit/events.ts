@@ -212,6 +212,7 @@ export function dangerousCommandFailed(
 }
 
 export type MembershipAction =
+  | "shard-joined"
   | "formed"
   | "restored"
   | "added"

@@ -27,7 +27,15 @@ import {
 
 function group(id: number, more: Partial<GroupReport> = {}): GroupReport {
   const members = [{ id: `id${id}`, name: `node${id}`, peerAddress: "p:1", clientAddress: "c:1" }];
-  return { id, clusterId: `cluster${id}`, members, membersIndex: 1, lineage: null, owned: [], ...more };
+  return {
+    id,
+    clusterId: `cluster${id}`,
+    members,
+    membersIndex: 1,
+    lineage: null,
+    owned: [],
+    ...more,
+  };
 }
 
 function accepted(map: SlotMap | string): SlotMap {
@@ -37,7 +45,8 @@ function accepted(map: SlotMap | string): SlotMap {
 
 function joined(count: number, from: SlotMap = firstMap(group(0))): SlotMap {
   let map = from;
-  for (let id = from.shards.length; id < count; id++) map = accepted(withGroup(map, group(id), false));
+  for (let id = from.shards.length; id < count; id++)
+    map = accepted(withGroup(map, group(id), false));
   return map;
 }
 
@@ -50,7 +59,8 @@ function moved(planned: SlotMap | string): SlotMap {
   return map;
 }
 
-const balanced = (count: number): SlotMap => moved(withChange(joined(count), { kind: "rebalance" }));
+const balanced = (count: number): SlotMap =>
+  moved(withChange(joined(count), { kind: "rebalance" }));
 
 function expectEven({ shards }: SlotMap): void {
   const counts = shards.map(({ slots }) => countSlots(slots));
@@ -72,13 +82,19 @@ describe("slots", () => {
   });
 
   it("sets of ranges behave as sets", () => {
-    const range = fc.tuple(fc.nat(30), fc.nat(5)).map(([first, more]): SlotRanges => [[first, first + more]]);
+    const range = fc
+      .tuple(fc.nat(30), fc.nat(5))
+      .map(([first, more]): SlotRanges => [[first, first + more]]);
     const set = fc.array(range).map((ranges) => joinSlots(...ranges));
     fc.assert(
       fc.property(set, set, fc.nat(36), (one, other, slot) => {
         const results = [joinSlots(one, other), withoutSlots(one, other), commonSlots(one, other)];
         const [inOne, inOther] = [hasSlot(one, slot), hasSlot(other, slot)];
-        expect(results.map((ranges) => hasSlot(ranges, slot))).toEqual([inOne || inOther, inOne && !inOther, inOne && inOther]);
+        expect(results.map((ranges) => hasSlot(ranges, slot))).toEqual([
+          inOne || inOther,
+          inOne && !inOther,
+          inOne && inOther,
+        ]);
         expect(results.every((ranges) => isSlotRanges(ranges))).toBe(true);
       }),
     );
@@ -115,7 +131,10 @@ describe("plans", () => {
     expect(failed).toMatchObject({ moves: [], failure: "no memory", shards: balanced(3).shards });
     const cancelled = withEndedMove(accepted(withChange(planned, { kind: "cancel" })), id, null);
     expect(cancelled.moves).toEqual([]);
-    expect(cancelled.shards[1]).toMatchObject({ isLeaving: false, slots: withoutSlots(planned.shards[1].slots, slots) });
+    expect(cancelled.shards[1]).toMatchObject({
+      isLeaving: false,
+      slots: withoutSlots(planned.shards[1].slots, slots),
+    });
     expect(withEndedMove(cancelled, id, null)).toBe(cancelled);
   });
 
@@ -135,9 +154,19 @@ describe("joining", () => {
   it.each([
     ["another group with a taken ID", group(1, own), false, /another group is shard 1/],
     ["an empty group for a shard with slots", group(1, { clusterId: "empty" }), true, /restore it/],
-    ["the data of another cluster", group(1, { ...own, lineage: "other" }), true, /another sharded cluster/],
+    [
+      "the data of another cluster",
+      group(1, { ...own, lineage: "other" }),
+      true,
+      /another sharded cluster/,
+    ],
     ["a group under a second ID", group(2, { clusterId: "cluster1" }), true, /another shard-id/],
-    ["a node name of another shard", group(2, { members: group(1).members }), true, /names must differ/],
+    [
+      "a node name of another shard",
+      group(2, { members: group(1).members }),
+      true,
+      /names must differ/,
+    ],
   ])("%s is refused", (_what, report, isInvited, error) => {
     expect(withGroup(map, report, isInvited)).toMatch(error);
   });
@@ -149,18 +178,27 @@ describe("joining", () => {
   it("only a later report changes a shard's members", () => {
     const { members } = group(7);
     expect(withGroup(map, group(1, { members }), false)).toBe(map);
-    expect(accepted(withGroup(map, group(1, { members, membersIndex: 2 }), false)).shards[1].members).toEqual(members);
+    expect(
+      accepted(withGroup(map, group(1, { members, membersIndex: 2 }), false)).shards[1].members,
+    ).toEqual(members);
   });
 
   it("a restored first shard knows no address of the original, and invites the same names", () => {
     const restored = restoredMap(map, group(0, { clusterId: "new", owned: map.shards[0].slots }));
-    expect(restored.shards[1]).toMatchObject({ clusterId: null, members: [], invited: ["node1"], slots: own.owned });
+    expect(restored.shards[1]).toMatchObject({
+      clusterId: null,
+      members: [],
+      invited: ["node1"],
+      slots: own.owned,
+    });
     expect(withChange(restored, { kind: "rebalance" })).toMatch(/has not joined again/);
   });
 
   it("an invitation has limits", () => {
     const names = Array.from({ length: SHARD_NAMES_MAX + 1 }, (_, index) => `n${index}`);
     expect(withChange(map, { kind: "add", id: 2, names })).toMatch(/between 1 and 64 nodes/);
-    expect(withChange(map, { kind: "add", id: SHARDS_MAX, names: ["n"] })).toMatch(/between 1 and 255/);
+    expect(withChange(map, { kind: "add", id: SHARDS_MAX, names: ["n"] })).toMatch(
+      /between 1 and 255/,
+    );
   });
 });

@@ -6,17 +6,20 @@ import type { Settings } from "../../../config/settings.ts";
 import { PEER_FRAME_OVERHEAD_BYTES } from "../../../config/table/cluster-settings.ts";
 import type { ReplicaView } from "../../../engine/commands/views/replica-view.ts";
 import type { ClusterLinks } from "../boot/join-cluster.ts";
+import type { AuditTrail } from "../../../security/audit/audit-trail.ts";
+import { membershipChanged } from "../../../security/audit/events.ts";
 
 export interface ShardedNode {
   readonly settings: Settings;
   readonly links: ClusterLinks;
   readonly running: { readonly replica: Replica };
   readonly view: ReplicaView;
+  readonly audit: AuditTrail;
   readonly logger: Logger;
 }
 
 export function createShards(
-  { settings, links, running, view, logger }: ShardedNode,
+  { settings, links, running, view, audit, logger }: ShardedNode,
   memoryRefusal: () => string | null,
 ): ShardService {
   const { shardId, firstShard, shards, peerFrameBytesMax, port } = settings.current();
@@ -36,6 +39,12 @@ export function createShards(
       },
       defer: (run) => void setImmediate(run),
       monotonicMs: () => performance.now(),
+      shardJoined: (shard, node) => {
+        logger.info({ shard, node }, "a shard has joined");
+        audit.record(
+          membershipChanged({ action: "shard-joined", after: `shard ${shard} (${node})` }),
+        );
+      },
       joinsAnybody: () => settings.current().memberJoin === "auto",
       memoryRefusal,
     },

@@ -188,13 +188,18 @@ export class UsersAccess implements AccessState {
   /** Calls `done(null)` when every member in contact with the leader has applied `index`, which this node has applied. */
   settle(index: Index, done: Confirmation): void {
     if (this.#isStopped) return done(STOPPED_BEFORE_SETTLED);
+    this.#settle(index, done);
+    return this.#ports.plan();
+  }
+
+  /** Within a round. */
+  #settle(index: Index, done: Confirmation): void {
     this.#waiters.add({
       index,
       deadlineMs: this.#ports.monotonicMs() + this.staleAfterMs,
       done: () => done(null),
       stopped: () => done(STOPPED_BEFORE_SETTLED),
     });
-    this.#ports.plan();
   }
 
   /** See `Freshness.forget`. */
@@ -282,7 +287,7 @@ export class UsersAccess implements AccessState {
     this.#last = null;
     // The same entry may have let users expire.
     const change = last?.index === outcome.index && last.change?.kind === kind ? last.change : null;
-    return this.settle(outcome.index, (errorText) =>
+    return this.#settle(outcome.index, (errorText) =>
       done(errorText === null ? { ...outcome, change } : { ok: false, errorText }),
     );
   }
