@@ -38,7 +38,7 @@ test("an existing cluster admits an invited, empty group, restarts with it and r
   expect(await cluster.call("FERRITE.SHARD", "ADD", "1", second.nodes[0].name)).toBe("OK");
   await second.ready(0);
   await expect
-    .poll(async () => JSON.stringify(await first.call(0, "FERRITE.AUDIT", "RECENT")))
+    .poll(async () => JSON.stringify(await first.call(0, "FERRITE.AUDIT", "RECENT", "100")))
     .toContain("membership.shard-joined");
   await cluster.rebalance();
   expect(await second.call(0, "DBSIZE")).toBeGreaterThan(25);

@@ -223,7 +223,7 @@ function strike(
         shards.scheduler.after(0, () => shards.scheduler.after(LATE_MS / 2, partition(source)));
         return LATE_MS;
       });
-    case "a batch is corrupt":
+    default:
       // The first record gets a type that does not exist, so the target cannot store the batch.
       return tamper((keys) => {
         keys[16] = 200;

@@ -31,7 +31,7 @@ function scene() {
     client,
     service,
     begin,
-    once(step: Step, run: () => void): void {
+    once: (step: Step, run: () => void): void => {
       shards.onStep = (reached) => {
         if (reached !== step) return;
         shards.onStep = () => undefined;
@@ -39,13 +39,13 @@ function scene() {
       };
     },
     /** Sends a command without following redirections, and collects the replies. */
-    send(node: SimNode, ...words: string[]): string[] {
+    send: (node: SimNode, ...words: string[]): string[] => {
       const replies: string[] = [];
       const events = { onData: (bytes: Buffer) => void replies.push(String(bytes)), onClosed() {} };
       node.connect(events, shards.prng)!.send(commandBytes(...words));
       return replies;
     },
-    move(): { failure: string | null; owner: number; value: unknown } {
+    move: (): { failure: string | null; owner: number; value: unknown } => {
       begin();
       shards.until("the end of the move", () => isAtRest(shards));
       checkStates(shards);

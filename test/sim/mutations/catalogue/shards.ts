@@ -3,7 +3,7 @@ import { seedOf, type MoveFault, type Step } from "../../shards/move-faults.ts";
 import type { Hunt, Mutation } from "../mutation.ts";
 
 const MOVES = "packages/node/src/engine/state-machine/shards/moves-in-apply.ts";
-const CHECK = "packages/node/src/engine/state-machine/shards/slot-check.ts";
+const CHECK = "packages/node/src/engine/state-machine/slot-check.ts";
 const SERVICES = "packages/node/src/cluster/shards";
 
 function inMoves(fault: MoveFault["fault"], step: Step): Hunt[] {

@@ -41,6 +41,8 @@ export class SlotMover {
   #isRunning = false;
   /** This node's copy for the move that is being handed over. */
   #given: SlotCopy | null = null;
+  /** The map may show that later, and never on a shard that has been removed. */
+  #reportedAttempt = 0;
   #warnAtMs = 0;
 
   constructor(
@@ -103,9 +105,9 @@ export class SlotMover {
     const move = map.moves.at(0);
     const isDecided =
       outgoing !== null && outgoing.moveId === move?.id && outgoing.phase !== "aborted";
-    if (isDecided) return this.#conclude(outgoing);
+    if (isDecided && outgoing.attempt !== this.#reportedAttempt) return this.#conclude(outgoing);
     if (cleanupIndex !== 0) return this.#cleanUp(cleanupIndex);
-    return move?.from === id ? this.#attempt(move) : null;
+    return move?.from === id && !isDecided ? this.#attempt(move) : null;
   }
 
   *#abort({ attempt }: OutgoingMove): Task<string | null> {
@@ -142,12 +144,8 @@ export class SlotMover {
       else return owned.errorText;
     }
     const error = errorOf(yield* this.#tellFirst({ kind: "ended", moveId, failure }));
-    return (
-      error ??
-      (this.#node.record!.map.moves.at(0)?.id === moveId
-        ? "RETRY the map is not updated yet"
-        : null)
-    );
+    if (error === null) this.#reportedAttempt = attempt;
+    return error;
   }
 
   #count({ moveId: move, to, slots }: OutgoingMove): void {

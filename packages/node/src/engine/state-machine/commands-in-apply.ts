@@ -16,7 +16,7 @@ import type { WriteClient, WriteLookup } from "./write-client.ts";
 import { OverBudget } from "../commands/views/budget-view.ts";
 import type { UnnamedKeysView } from "../commands/views/unnamed-keys-view.ts";
 import type { ShardState } from "../shards/shard-state.ts";
-import { admitWrite, refuseSlot } from "./shards/slot-check.ts";
+import { admitWrite, refuseSlot } from "./slot-check.ts";
 
 export interface CommandsInApplyParts {
   readonly keyspace: Keyspace;

@@ -47,7 +47,7 @@ import type { Sha1 } from "../commands/views/sha1.ts";
 import { Budget, type BudgetParts } from "./budget/budget.ts";
 import { SearchIndexes } from "../commands/search-indexes.ts";
 import { ShardState } from "../shards/shard-state.ts";
-import { noteFlush } from "./shards/slot-check.ts";
+import { noteFlush } from "./slot-check.ts";
 
 /** Follows the records of a batch, counted from 1. It never influences their outcome. */
 export interface CommandObserver {

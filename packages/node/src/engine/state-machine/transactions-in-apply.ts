@@ -16,7 +16,7 @@ import type { WriteCheck } from "./write-check.ts";
 import type { WriteClient, WriteLookup } from "./write-client.ts";
 import { transactionRefusal } from "./budget/transaction-cost.ts";
 import type { ShardState } from "../shards/shard-state.ts";
-import { refuseSlot, slotOfTransaction, slotRefusal } from "./shards/slot-check.ts";
+import { refuseSlot, slotOfTransaction, slotRefusal } from "./slot-check.ts";
 
 export interface TransactionsInApplyParts {
   readonly keyspace: Keyspace;

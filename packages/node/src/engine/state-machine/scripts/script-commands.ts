@@ -57,7 +57,7 @@ import {
 } from "../../commands/cluster/request-slot.ts";
 import type { ShardState } from "../../shards/shard-state.ts";
 import { slotOf } from "../../shards/slots.ts";
-import { admitWrite, scriptRefusal } from "../shards/slot-check.ts";
+import { admitWrite, scriptRefusal } from "../slot-check.ts";
 
 /** What each command costs a script besides its answer, in steps of the engine: they take about as long. */
 const COMMAND_STEPS = 64;

@@ -42,7 +42,7 @@ import type { Transaction } from "../transactions/transaction.ts";
 import { TransactionHandler } from "./transaction-handler.ts";
 import { noteHttp, notePlaintext } from "../client/unwelcome.ts";
 import { SHARED, slotOfRequest } from "../../../engine/commands/cluster/request-slot.ts";
-import { SHARED_IN_TRANSACTION } from "../../../engine/state-machine/shards/slot-check.ts";
+import { SHARED_IN_TRANSACTION } from "../../../engine/state-machine/slot-check.ts";
 import { runSharedWrite } from "./shared-write.ts";
 import { SlotRouter } from "./slot-routing.ts";
 

@@ -20,7 +20,7 @@ import { TOO_LARGE, type Transaction } from "../transactions/transaction.ts";
 import { usableDatabase } from "../../../engine/commands/arguments/database.ts";
 import { DATABASES_LEVEL } from "../../../engine/feature-level.ts";
 import type { RequestSlot } from "../../../engine/commands/cluster/request-slot.ts";
-import { slotOfTransaction } from "../../../engine/state-machine/shards/slot-check.ts";
+import { slotOfTransaction } from "../../../engine/state-machine/slot-check.ts";
 
 const NOT_INSIDE = "ERR Command not allowed inside a transaction";
 const FAILED_BEFORE = "EXECABORT Transaction discarded because of previous errors.";

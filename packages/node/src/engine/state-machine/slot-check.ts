@@ -7,14 +7,14 @@ import {
   SHARED,
   slotOfRequest,
   type RequestSlot,
-} from "../../commands/cluster/request-slot.ts";
-import type { CommandSpec } from "../../commands/command.ts";
-import { Argv } from "../../resp/argv.ts";
-import { isSending, SlotState, type ShardState } from "../../shards/shard-state.ts";
-import { slotOf } from "../../shards/slots.ts";
-import { TransactionReader } from "../transaction-record.ts";
-import type { Reply } from "../../resp/reply.ts";
-import type { WriteClient, WriteLookup } from "../write-client.ts";
+} from "../commands/cluster/request-slot.ts";
+import type { CommandSpec } from "../commands/command.ts";
+import { Argv } from "../resp/argv.ts";
+import { isSending, SlotState, type ShardState } from "../shards/shard-state.ts";
+import { slotOf } from "../shards/slots.ts";
+import { TransactionReader } from "./transaction-record.ts";
+import type { Reply } from "../resp/reply.ts";
+import type { WriteClient, WriteLookup } from "./write-client.ts";
 
 const ONLY_FIRST_SHARD = "ERR only the first shard changes functions and search indexes";
 export const SHARED_IN_TRANSACTION =
