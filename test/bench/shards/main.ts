@@ -2,7 +2,7 @@
  * Grows a cluster from one shard to three under load, and compares the CPU time of a write with and without shards. Every shard has
  * three nodes on this machine.
  *
- *   pnpm shards [--keys 1000000] [--rounds 7] [--only growth|cpu]
+ *   pnpm shards [--keys 1000000] [--rounds 11] [--only growth|cpu]
  */
 import { parseArgs } from "node:util";
 import { Cluster } from "ioredis";
@@ -16,7 +16,7 @@ import { median } from "../statistics.ts";
 const { values } = parseArgs({
   options: {
     keys: { type: "string", default: "1000000" },
-    rounds: { type: "string", default: "7" },
+    rounds: { type: "string", default: "11" },
     only: { type: "string" },
   },
 });
@@ -24,6 +24,8 @@ const { values } = parseArgs({
 const KEYS = Number(values.keys);
 const CLIENTS = 20;
 const KEYS_AT_ONCE = 2000;
+/** The second of two shards owns these slots. Both clusters get the same keys. */
+const UPPER_HALF = [[8192, 16_383]] as const;
 const MB = 1e6;
 /** Long enough for a node to release its log cache and collect its garbage. */
 const REST_MS = 20_000;
@@ -169,27 +171,24 @@ async function growth(cluster: ShardedCluster): Promise<void> {
   }
 }
 
-function cpuTimeUs(shards: readonly TestCluster[]): number {
-  return shards
-    .flatMap((shard) =>
-      shard.nodes.flatMap(({ index }) => [...threadTimes(shard.pid(index)).values()]),
-    )
+function cpuTimeUs(shard: TestCluster): number {
+  return shard.nodes
+    .flatMap(({ index }) => [...threadTimes(shard.pid(index)).values()])
     .reduce((sum, timeUs) => sum + timeUs);
 }
 
-/** The last shard gets the load. All nodes of the cluster count, so the figure includes the work of keeping the shards in step. */
+/** The last shard gets the load, and its three nodes count. The other shard is idle meanwhile. */
 async function cpuPerWriteUs(cluster: ShardedCluster, pipeline: number): Promise<number> {
   const shard = cluster.shards.at(-1)!;
   const ports = [shard.nodes[await shard.leader()].port];
-  const slots = (await cluster.list())?.shards.at(-1)?.slots;
-  const beforeUs = cpuTimeUs(cluster.shards);
+  const beforeUs = cpuTimeUs(shard);
   const { operations } = await runLoad({
     ...LOAD,
     pipeline,
     ports,
-    ...(slots === undefined ? {} : { slots }),
+    slots: UPPER_HALF,
   });
-  return (cpuTimeUs(cluster.shards) - beforeUs) / operations;
+  return (cpuTimeUs(shard) - beforeUs) / operations;
 }
 
 async function cpu(unsharded: ShardedCluster, sharded: ShardedCluster): Promise<void> {

@@ -225,8 +225,9 @@ export class StateMachine {
 
   /** Only in apply: this shard takes over slots from one whose clock is ahead. */
   advanceTime(timeMs: number): void {
-    this.#timeMs = Math.max(this.#timeMs, timeMs);
-    this.#context.nowMs = this.#timeMs;
+    if (timeMs <= this.#timeMs) return;
+    this.#timeMs = timeMs;
+    this.#context.nowMs = timeMs;
   }
 
   /** Some commands of the next entry have run, and others have not: `apply` goes on with it. The state belongs to no index until then. */
