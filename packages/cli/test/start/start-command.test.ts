@@ -315,7 +315,14 @@ describe("ferrite start under a parent", () => {
     port.emit("message", { kind: "askStatus" });
     expect(port.sent.at(-1)).toEqual({
       kind: "status",
-      status: { nodeId: "id-1", role: "leader", term: 3, leaderId: "id-1", notReady: null },
+      status: {
+        nodeId: "id-1",
+        role: "leader",
+        term: 3,
+        leaderId: "id-1",
+        notReady: null,
+        balance: null,
+      },
     });
     node.notReady = "LOADING the entries committed before the start are not all applied yet";
     port.emit("message", { kind: "askStatus" });

@@ -182,8 +182,8 @@ describe("refused settings name their source and what to do", () => {
     [
       "a Redis setting that is always the same",
       { file: file("cluster-enabled yes") },
-      "ferrite.conf:1: cluster-enabled is always no: every node serves every key, so there are " +
-        "no slots to move",
+      "ferrite.conf:1: cluster-enabled is always no: sharding is configured with shards, " +
+        "shard-id and first-shard; CONFIG GET then shows yes",
     ],
     [
       "a peer without a name",
