@@ -123,7 +123,9 @@ it("Every node rebuilds an index after a received snapshot and after a crash", a
   const client = await cluster.client((away + 1) % NODES.length);
   const create = `FT.CREATE items ON JSON PREFIX 1 item: SCHEMA $.n AS n NUMERIC $.v AS v VECTOR HNSW 6 TYPE FLOAT32 DIM ${DIMENSIONS} DISTANCE_METRIC COSINE`;
   expect(await client.call(...create.split(" "))).toBe("OK");
-  for (let n = 0; n < DOCUMENTS; n += 50) {
+  // The leader keeps as much log as a snapshot holds for an absent follower, so the documents are written three times.
+  for (let written = 0; written < 3 * DOCUMENTS; written += 50) {
+    const n = written % DOCUMENTS;
     const writes = Array.from({ length: 50 }, (_, at) => [
       "JSON.SET",
       `item:${n + at}`,
@@ -134,6 +136,7 @@ it("Every node rebuilds an index after a received snapshot and after a crash", a
     expect(replies.filter((reply) => reply instanceof RespError)).toEqual([]);
   }
   client.close();
+  expect(await cluster.call(await cluster.leader(), "SAVE")).toBe("OK");
   cluster.spawn(away);
   await cluster.ready(away);
   await until("a snapshot was sent", async () => {

@@ -131,7 +131,7 @@ describe("an embedded cluster", () => {
     [{ nodes: 2 }, /nodes must be one of 1, 3, 5; it is 2/],
     [
       { requirepass: "x" },
-      /no option requirepass, only nodes, settings, logger; configuration file/,
+      /no option requirepass, only nodes, shards, settings, logger; configuration file/,
     ],
     [{ settings: { port: 7000 } }, /port cannot be set/],
     [{ settings: { maxclient: 7 } }, /unknown setting "maxclient"/],

@@ -38,7 +38,14 @@ export function surveyOffers(root: string): Promise<Surface> {
  * through another, with a new connection for each command: by default no version has promised what that prints.
  */
 export function runOnNewCluster(release: string, program: string): Promise<Printed> {
-  return withCluster(program, ["--set", "read-consistency=linearizable"], (cluster) =>
+  // On a busy machine, a first login at the default cost can take longer than `ferrite status` waits.
+  const flags = [
+    "--set",
+    "read-consistency=linearizable",
+    "--set",
+    "password-hash-iterations=1000",
+  ];
+  return withCluster(program, flags, (cluster) =>
     runProgramsOfThen(release, { ferrite: program, cluster }),
   );
 }
