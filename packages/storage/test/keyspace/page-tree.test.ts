@@ -235,6 +235,23 @@ describe("A tree of pages", () => {
     }
   });
 
+  it("adds and removes the neighbors of a long element without copying it", () => {
+    const pair = new Pair("key");
+    const long = Buffer.alloc(1_000_000, "m");
+    pair.put(long, long);
+    const writtenBytes = () => pair.pages.madeBytes + pair.pages.live.splicedBytes;
+    const before = writtenBytes();
+    for (let round = 0; round < 100; round += 1) {
+      for (const neighbor of [Buffer.from("a"), Buffer.from("z")]) {
+        pair.put(neighbor, neighbor);
+        pair.delete(neighbor);
+      }
+    }
+    expect(writtenBytes() - before).toBeLessThan(long.length);
+    expect(pair.root.count).toBe(1);
+    pair.expectLast();
+  });
+
   it("says about how much memory it takes", () => {
     const pair = new Pair("pair", 1000);
     for (let n = 0; n < 2000; n += 1) pair.put(Buffer.from(`${n}`), Buffer.alloc(n % 30));

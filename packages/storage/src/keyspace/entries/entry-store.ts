@@ -419,16 +419,19 @@ export class EntryStore {
     const keyEnd = keyStart + this.keyLength(ref);
     const fields = this.#fields(ref, expireAtMs);
     const key = this.keyBuffer(ref);
-    if (this.isWide(ref)) {
-      const moved = this.#createWide(fields, key, keyStart, keyEnd, 0);
-      this.#wide.moveValue(ref, moved);
-      this.destroy(ref);
-      return moved;
-    }
+    if (this.isWide(ref)) return this.moveWide(ref, fields, key, keyStart, keyEnd);
     const moved = this.create(fields, key, keyStart, keyEnd, this.valueLength(ref));
     const valueStart = this.valueStart(ref);
     const valueEnd = valueStart + this.valueLength(ref);
     this.writeValue(moved, this.valueBuffer(ref), valueStart, valueEnd);
+    this.destroy(ref);
+    return moved;
+  }
+
+  /** Replaces a wide entry by one with these fields and this key, which takes over the value's Buffer. */
+  moveWide(ref: number, fields: EntryFields, key: Uint8Array, start: number, end: number): number {
+    const moved = this.#createWide(fields, key, start, end, 0);
+    this.#wide.moveValue(ref, moved);
     this.destroy(ref);
     return moved;
   }

@@ -329,6 +329,24 @@ export class LiveEntries {
     return moved;
   }
 
+  /** Moves a wide entry without expiry to an unused key of the same length. The value is not copied. */
+  rekeyWide(ref: EntryRef, key: Uint8Array): void {
+    const { store, epochs } = this;
+    const { entries, index } = store;
+    const hash = this.hashOf(ref);
+    epochs.preserve(store, ref, hash);
+    index.remove(hash, ref);
+    const fields = {
+      database: entries.database,
+      typeByte: entries.typeByte(ref),
+      epoch: epochs.current,
+      accessClock: entries.accessClock(ref),
+      expireAtMs: 0,
+    };
+    const moved = entries.moveWide(ref, fields, key, 0, key.length);
+    index.insert(this.hashOf(moved), moved);
+  }
+
   /** See KeyspaceApi.copyTo. */
   copyTo(ref: EntryRef, to: ByteRange, nowMs: number): EntryRef {
     checkKeyLength(to.end - to.start);

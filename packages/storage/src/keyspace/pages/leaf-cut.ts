@@ -1,4 +1,5 @@
 /** Where a page that has become too long is cut in two. */
+import type { ByteRange } from "../entries/ports.ts";
 import { innerCount, innerEnd, INNER_HEAD_BYTES } from "./inner-page.ts";
 import { lengthAt, startAt } from "./prefixed.ts";
 import type { TreePath } from "./tree-path.ts";
@@ -87,12 +88,23 @@ export class LeafCut {
 
 /** The shortest bytes that come behind the key before the cut and not behind the one after it. A copy. */
 export function separatorBetween(buffer: Buffer, cut: KeysAtCut): Buffer {
-  const lengthMax = Math.min(cut.beforeEnd - cut.beforeStart, cut.behindEnd - cut.behindStart);
+  return separatorOf(
+    { buffer, start: cut.beforeStart, end: cut.beforeEnd },
+    { buffer, start: cut.behindStart, end: cut.behindEnd },
+  );
+}
+
+/** The same for keys in any two places. */
+export function separatorOf(before: ByteRange, behind: ByteRange): Buffer {
+  const lengthMax = Math.min(before.end - before.start, behind.end - behind.start);
   let same = 0;
-  while (same < lengthMax && buffer[cut.beforeStart + same] === buffer[cut.behindStart + same]) {
+  while (
+    same < lengthMax &&
+    before.buffer[before.start + same] === behind.buffer[behind.start + same]
+  ) {
     same += 1;
   }
-  return Buffer.from(buffer.subarray(cut.behindStart, cut.behindStart + same + 1));
+  return Buffer.from(behind.buffer.subarray(behind.start, behind.start + same + 1));
 }
 
 function chooseChild(

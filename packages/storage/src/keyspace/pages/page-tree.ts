@@ -19,6 +19,7 @@ import { writePageId } from "./page-id.ts";
 import type { Pages } from "./pages.ts";
 import { prefixBytes, stringBytes, writePrefix, writeString } from "./prefixed.ts";
 import { LeafCut, separatorBetween } from "./leaf-cut.ts";
+import { addLeafBeside, growthAt, holdsOneLongElement, writeElement } from "./leaf-insert.ts";
 import { TreePath } from "./tree-path.ts";
 import type { TreeRoot } from "./tree-root.ts";
 import { INNER_BYTES_MAX, type TreeShape } from "./tree-shape.ts";
@@ -210,6 +211,14 @@ export class PageTree {
       return;
     }
     const { at } = this;
+    if (holdsOneLongElement(this.#pages, at, this.shape)) {
+      const { rank } = at;
+      this.addToCounts(root, 1, 1);
+      const [left, right] = addLeafBeside(this.#pages, at, first, second);
+      this.addSibling(root, 1, left, right, growthAt(rank, root.count - 1));
+      at.toRank(root, rank);
+      return;
+    }
     const leaf = this.#pages.live.splice(at.leafRef, at.offset, 0, added);
     writeElement(entries.valueBuffer(leaf), entries.valueStart(leaf) + at.offset, first, second);
     this.addToCounts(root, 1, 1);
@@ -472,22 +481,5 @@ export class PageTree {
       root.id = child;
       root.height -= 1;
     }
-  }
-}
-
-function growthAt(rank: number, count: number): Growth {
-  if (rank === count) return "end";
-  return rank === 0 ? "start" : "middle";
-}
-
-function writeElement(
-  buffer: Uint8Array,
-  at: number,
-  first: ByteRange,
-  second: ByteRange | null,
-): void {
-  const behind = writeString(buffer, at, first);
-  if (second !== null) {
-    writeString(buffer, behind, second);
   }
 }

@@ -83,6 +83,23 @@ export class Pages {
 
   /** Makes a page of `length` undefined bytes and returns its number. */
   make(length: number): number {
+    const id = this.#nextId(length);
+    this.#insert(id, length);
+    return id;
+  }
+
+  /** Gives a wide page a new number, which is returned, and makes a page of `length` undefined bytes under its old one. */
+  displace(id: number, length: number): number {
+    const moved = this.#nextId(length);
+    const ref = this.find(id);
+    writePageId(this.#key, 0, moved);
+    this.live.rekeyWide(ref, this.#key);
+    this.#insert(id, length);
+    return moved;
+  }
+
+  /** Takes a number, and accounts for a new page of this length. */
+  #nextId(length: number): number {
     this.madeBytes += length;
     this.changes += 1;
     const books = this.#openBooks();
@@ -90,7 +107,6 @@ export class Pages {
     const at = entries.valueStart(books);
     const id = readPageId(entries.valueBuffer(books), at);
     writePageId(entries.valueBuffer(books), at, id + 1);
-    this.#insert(id, length);
     return id;
   }
 
