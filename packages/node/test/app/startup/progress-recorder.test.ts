@@ -5,8 +5,10 @@ import { join } from "node:path";
 import { NodeFileSystem } from "@ferrite/storage";
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
 import { ProgressRecorder } from "../../../src/app/startup/safe-mode/progress-recorder.ts";
+import { PAUSED } from "../../../src/app/startup/safe-mode/shared-progress.ts";
 
 const ENTRY = { index: 7, term: 2 };
+const WAIT = { timeout: 15_000 };
 let dataDir: string;
 let file: string;
 beforeEach(() => {
@@ -47,6 +49,28 @@ it("remembers finished commands and deaths, but only for the same cluster", asyn
   await foreign.started;
   await foreign.close();
   expect(foreign.atStart).toMatchObject({ suspect: null, finished: { index: 0 } });
+});
+
+it("pauses while idle, and samples again from the next command", async () => {
+  const first = open();
+  await first.started;
+  await first.close();
+  const recorder = open();
+  await recorder.started;
+  const load = vi.spyOn(Atomics, "load");
+  recorder.commandStarts({ index: 6, term: 2 }, 1);
+  const [cells] = load.mock.calls[0];
+  load.mockRestore();
+  recorder.commandFinished(1);
+  const stored = () => JSON.parse(readFileSync(file, "utf8"));
+  for (const command of [1, 2]) {
+    await expect.poll(() => Atomics.load(cells, PAUSED), WAIT).toBe(1);
+    recorder.commandStarts(ENTRY, command);
+    await expect.poll(() => stored().running, WAIT).toEqual({ ...ENTRY, command });
+    recorder.commandFinished(command);
+    await expect.poll(() => stored().finished, WAIT).toEqual({ index: 7, command });
+  }
+  await recorder.close();
 });
 
 it("stops tracing commands when its time is used up", async () => {

@@ -16,6 +16,7 @@ import {
   CLOSING,
   INDEX,
   MARKED,
+  PAUSED,
   REQUESTED,
   STEP,
   TERM,
@@ -87,7 +88,11 @@ export class ProgressRecorder implements CommandObserver, BusyThread {
       this.#entry[INDEX] = index;
       Atomics.store(cells, STEP, 1);
     } else {
-      cells[STEP] = 2 * command - 1;
+      Atomics.store(cells, STEP, 2 * command - 1);
+    }
+    if (Atomics.load(cells, PAUSED) === 1) {
+      Atomics.store(cells, PAUSED, 0);
+      this.#worker.postMessage(null, []);
     }
     if (this.#tracingMsLeft > 0 && !this.hasFinished({ index, command })) this.#writeNow();
   }

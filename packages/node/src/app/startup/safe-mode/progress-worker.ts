@@ -14,6 +14,7 @@ import {
   CLOSING,
   INDEX,
   MARKED,
+  PAUSED,
   REQUESTED,
   STEP,
   TERM,
@@ -83,18 +84,29 @@ async function sendBusyNotices(data: BusyWatchData): Promise<void> {
   await watchTurns(data);
 }
 
+/** Sampling pauses when everything is on disk and no command has started since, so that it does not wake an idle node. */
+function tryToPause(): boolean {
+  if (isFailing || syncedText !== writtenText || previous.step % 2 === 1) return false;
+  // The flag is set first: either this thread sees a new command, or the main thread sees the flag.
+  Atomics.store(cells, PAUSED, 1);
+  if (Atomics.load(cells, STEP) === previous.step && entry[INDEX] === previous.index) return true;
+  Atomics.store(cells, PAUSED, 0);
+  return false;
+}
+
 function nextSample(): Promise<void> {
-  timer.refresh();
+  if (!tryToPause()) timer.refresh();
   return new Promise((resolve) => (wake = resolve));
 }
 
 const timer = setTimeout(() => wake(), SAMPLE_INTERVAL_MS);
 let served = 0;
 const hasRequest = (): boolean => Atomics.load(cells, REQUESTED) !== served;
-// Null announces a request. If that has been served already, an early sample would blame a command that is merely passing by.
+// Null announces a request or ends a pause. Without a request, an early sample would blame a command that is merely passing by.
 parentPort!.on("message", (message: BusyWatchData | null) => {
   if (message !== null) void sendBusyNotices(message).catch(report);
   else if (hasRequest()) wake();
+  else timer.refresh();
 });
 shrinkHeapAfterLoading();
 
