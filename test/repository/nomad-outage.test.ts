@@ -146,12 +146,15 @@ async function runTemplate(file: string): Promise<void> {
   }
 }
 
+/** Templates do not write to `tmp`. A late render can create `local` or `secrets` again after Nomad has collected a task. */
+const uncollectedTasks = (): string[] => globSync("*/data/alloc/*/task/tmp", { cwd: folder });
+
 /** Tasks outlive their agent, and their secrets directories stay mounted until Nomad collects them. */
 async function removeJobs(): Promise<void> {
   for (const { ID } of await call<{ ID: string }[]>("GET", "jobs"))
     await call("DELETE", `job/${ID}?purge=true`);
   await call("PUT", "system/gc");
-  expect(globSync("*/data/alloc/*/task/local", { cwd: folder })).toEqual([]);
+  expect(uncollectedTasks()).toEqual([]);
 }
 
 describe.skipIf(canNotRun)("Real Nomad agents", () => {
@@ -201,6 +204,7 @@ describe.skipIf(canNotRun)("Real Nomad agents", () => {
     await expect
       .poll(() => readFileSync(seen, "utf8"), WAIT)
       .toBe(`ferrite-0=127.0.0.1:${ports[10]},`);
+    expect(uncollectedTasks()).toHaveLength(2);
     await vi.waitFor(removeJobs, WAIT);
   });
 
