@@ -15,13 +15,14 @@
  *   8  scripts may give INFO
  *   9  t-digests of the largest numbers do not overflow; TOPK.INCRBY draws for a run of tries at once; DUMP gives no empty hash
  *  10  release 0.2.0: every request has a budget of work and memory; commands of Redis 8 and Valkey
+ *  11  release 0.3.0: the cluster has a default read consistency; the work limit has its own setting
  */
 
 /** The highest level this version understands. */
-export const FEATURE_LEVEL_MAX = 10;
+export const FEATURE_LEVEL_MAX = 11;
 
-/** The highest level of the latest release, 0.1.0. Everything added since then needs a higher one. */
-export const RELEASED_LEVEL = 9;
+/** The highest level of the latest release, 0.2.0. Everything added since then needs a higher one. */
+export const RELEASED_LEVEL = 10;
 
 /** The level of the commands that run in every cluster. */
 export const BASE_LEVEL = 0;
@@ -97,6 +98,9 @@ export const SHARDS_LEVEL = 10;
 
 /** FERRITE.BACKUP STORED exists and can be named in ACL rules. */
 export const BACKUP_STORED_LEVEL = 10;
+
+/** The default read consistency is part of the replicated state. */
+export const DEFAULT_CONSISTENCY_LEVEL = 11;
 
 /** The lowest level of a cluster that this version can still be a member of. */
 export const FEATURE_LEVEL_MIN = 0;
