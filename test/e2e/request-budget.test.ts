@@ -1,3 +1,5 @@
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, expect, it } from "vitest";
 import { atDepth } from "../depth.ts";
 import { TestCluster } from "./harness/cluster.ts";
@@ -18,16 +20,21 @@ async function transaction(...lines: string[]) {
 }
 
 beforeAll(async () => {
-  cluster = await TestCluster.start({
+  cluster = await TestCluster.prepare({
     settings: { maxmemory: "128mb" },
     environment: { NODE_OPTIONS: "--max-old-space-size=512" },
   });
+  const file = join(cluster.directory, "redis.conf");
+  writeFileSync(file, "lua-time-limit 20\n");
+  for (const { index } of cluster.nodes)
+    cluster.spawnWith(index, [file, ...cluster.flags(index)], cluster.directory);
+  await Promise.all(cluster.nodes.map(({ index }) => cluster.ready(index)));
   await cluster.newestLevel();
   follower = ((await cluster.leader()) + 1) % 3;
   await call("EVAL", "for i = 1, 5000 do redis.call('SADD', 's', i) end", "0");
 });
 afterEach(async () => {
-  await call("CONFIG", "SET", "lua-time-limit", "5000");
+  await call("CONFIG", "SET", "request-work-limit", "5000");
   await cluster.caughtUp();
   const states = await Promise.all(
     [0, 1, 2].map(async (index) => [
@@ -41,11 +48,11 @@ afterEach(async () => {
 afterAll(() => cluster?.close());
 
 it("applies one work limit to the reads and writes of all nodes", async () => {
-  expect(await call("CONFIG", "SET", "lua-time-limit", "2")).toBe("OK");
+  expect(await call("CONFIG", "SET", "request-work-limit", "2")).toBe("OK");
   await cluster.caughtUp();
   for (const index of [0, 1, 2]) {
-    expect(await cluster.call(index, "CONFIG", "GET", "busy-reply-threshold")).toEqual([
-      "busy-reply-threshold",
+    expect(await cluster.call(index, "CONFIG", "GET", "request-work-limit")).toEqual([
+      "request-work-limit",
       "2",
     ]);
     expect(await cluster.call(index, "SUNION", "s", "s")).toMatchObject(
@@ -58,6 +65,14 @@ it("applies one work limit to the reads and writes of all nodes", async () => {
   expect(await call("EVAL", "while true do redis.call('INCR', 'n') end", "0")).toMatchObject(
     error(/the work limit of 2 ms/),
   );
+});
+
+it("does not let a low lua-time-limit in the configuration file lower the limit", async () => {
+  expect(await call("CONFIG", "GET", "lua-time-limit")).toEqual(["lua-time-limit", "20"]);
+  const script = "for i = 1, 20000 do redis.call('INCR', 'n') end return redis.call('GET', 'n')";
+  expect(await call("EVAL", script, "0")).toBe("20000");
+  const members = Array.from({ length: 40_000 }, (_, index) => `member:${index}`);
+  expect(await call("SADD", "t", ...members)).toBe(40_000);
 });
 
 it.each([
@@ -76,7 +91,7 @@ it.each([
 
 it("stops a transaction that takes twice its budget although its estimate fitted", async () => {
   await call("COPY", "s", "t");
-  await call("CONFIG", "SET", "lua-time-limit", "20");
+  await call("CONFIG", "SET", "request-work-limit", "20");
   const replies = (await transaction(
     "RENAME t u",
     ...times(100, "SUNIONSTORE t u"),

@@ -102,5 +102,8 @@ export const BACKUP_STORED_LEVEL = 10;
 /** The default read consistency is part of the replicated state. */
 export const DEFAULT_CONSISTENCY_LEVEL = 11;
 
+/** The work limit has its own setting. A member of release 0.2.0 would let `busy-reply-threshold` lower it. */
+export const WORK_LIMIT_LEVEL = 11;
+
 /** The lowest level of a cluster that this version can still be a member of. */
 export const FEATURE_LEVEL_MIN = 0;

@@ -83,16 +83,23 @@ export const AGREED_SETTINGS: {
     kind: integer({ min: SCRIPT_STEPS_MIN, max: Number.MAX_SAFE_INTEGER }),
     about:
       "A value below the default aborts a Lua script or function after that many interpreter " +
-      "steps; its earlier writes are kept. Otherwise only `busy-reply-threshold` limits how long " +
+      "steps; its earlier writes are kept. Otherwise only `request-work-limit` limits how long " +
       "a script runs. Below feature level 10, the step limit applies at every value.",
   }),
   workMsMax: agreed("workMsMax", {
-    kind: integer({ min: -INT_MAX - 1, max: Number.MAX_SAFE_INTEGER }),
+    kind: integer({ min: 1, max: Number.MAX_SAFE_INTEGER }),
     about:
       "Maximum work of one command, transaction or script, in milliseconds of a slow CPU core. " +
       "The work is estimated, not timed, so all nodes reach the same verdict. A command or " +
       "transaction above the limit is refused before it changes anything. Unlike in Redis, a " +
-      "script that reaches it is aborted; its earlier writes are kept. 0 or less means the default.",
+      "script that reaches it is aborted; its earlier writes are kept.",
+  }),
+  busyReplyThresholdMs: agreed("busyReplyThresholdMs", {
+    kind: integer({ min: -INT_MAX - 1, max: Number.MAX_SAFE_INTEGER }),
+    about:
+      "A value above the default raises the work limit to that many milliseconds, unless " +
+      "`request-work-limit` is higher. Other values have no effect: clients wait for a running " +
+      "script and never get BUSY. At feature level 10, every positive value is the work limit.",
   }),
   requestMemoryBytesMax: agreed("requestMemoryBytesMax", {
     kind: bytes({ min: 1024 * 1024, max: Number.MAX_SAFE_INTEGER }),

@@ -8,6 +8,7 @@ import {
   COLLECTIONS_LEVEL,
   BUDGET_LEVEL,
   REDIS_8_LEVEL,
+  WORK_LIMIT_LEVEL,
 } from "../feature-level.ts";
 
 /** In the order in which Redis names them. */
@@ -31,6 +32,8 @@ export interface AgreedSettings extends Readonly<CollectionLimits> {
   readonly scriptStepsMax: number;
   /** The estimated work of one request; read it with `workLimitMs`. */
   readonly workMsMax: number;
+  /** Redis's setting, which can raise the work limit; see `workLimitMs`. */
+  readonly busyReplyThresholdMs: number;
   /** The temporary memory of one request. */
   readonly requestMemoryBytesMax: number;
   /** The bits of `KEYSPACE_EVENTS`, once the cluster has a value. */
@@ -45,9 +48,14 @@ export const SCRIPT_STEPS_MAX = 5_000_000;
 const WORK_MS_MAX = 5000;
 const REQUEST_MEMORY_BYTES_MAX = 384 * 1024 * 1024;
 
-/** In Redis, 0 or less turns the threshold off. A copied configuration must not turn the budget off, so it means the default. */
-export function workLimitMs({ workMsMax }: AgreedSettings): number {
-  return workMsMax > 0 ? workMsMax : WORK_MS_MAX;
+/**
+ * In Redis, `busy-reply-threshold` never stops a request, so a low value must not lower the limit. A high value shows that long
+ * scripts are expected, and raises it. In release 0.2.0, every positive value was the limit.
+ */
+export function workLimitMs(settings: AgreedSettings, featureLevel: number): number {
+  const { workMsMax, busyReplyThresholdMs: thresholdMs } = settings;
+  if (featureLevel < WORK_LIMIT_LEVEL) return thresholdMs > 0 ? thresholdMs : WORK_MS_MAX;
+  return thresholdMs > WORK_MS_MAX ? Math.max(thresholdMs, workMsMax) : workMsMax;
 }
 
 export function defaultAgreedSettings(): AgreedSettings {
@@ -57,6 +65,7 @@ export function defaultAgreedSettings(): AgreedSettings {
     maxMemoryPolicy: "noeviction",
     scriptStepsMax: SCRIPT_STEPS_MAX,
     workMsMax: WORK_MS_MAX,
+    busyReplyThresholdMs: WORK_MS_MAX,
     requestMemoryBytesMax: REQUEST_MEMORY_BYTES_MAX,
   };
 }
@@ -77,7 +86,8 @@ const NAMES: Readonly<Record<AgreedField, readonly [name: string, former?: strin
   hllSparseBytesMax: ["hll-sparse-max-bytes"],
   maxMemoryPolicy: ["maxmemory-policy"],
   scriptStepsMax: ["lua-step-limit"],
-  workMsMax: ["busy-reply-threshold", "lua-time-limit"],
+  workMsMax: ["request-work-limit"],
+  busyReplyThresholdMs: ["busy-reply-threshold", "lua-time-limit"],
   requestMemoryBytesMax: ["request-memory-limit"],
 };
 export const AGREED_FIELDS: readonly AgreedField[] = Object.keys(NAMES) as AgreedField[];
@@ -93,7 +103,8 @@ export function agreedName(field: keyof AgreedSettings): string {
 /** The feature level from which on the cluster can agree on it. */
 export function levelOfField(field: keyof AgreedSettings): number {
   if (field === "keyspaceEvents") return REDIS_8_LEVEL;
-  if (field === "workMsMax" || field === "requestMemoryBytesMax") return BUDGET_LEVEL;
+  if (field === "workMsMax") return WORK_LIMIT_LEVEL;
+  if (field === "busyReplyThresholdMs" || field === "requestMemoryBytesMax") return BUDGET_LEVEL;
   if (field === "setPackedEntriesMax" || field === "setPackedValueBytesMax") return REDIS_8_LEVEL;
   return field === "scriptStepsMax" ? APPLICATIONS_LEVEL : COLLECTIONS_LEVEL;
 }

@@ -101,6 +101,7 @@ export class ClusterSettings {
       listCompressDepth: _kept,
       scriptStepsMax: _ofScripts,
       workMsMax: _work,
+      busyReplyThresholdMs: _threshold,
       requestMemoryBytesMax: _memory,
       keyspaceEvents: _events,
       maxMemoryPolicy: policy,

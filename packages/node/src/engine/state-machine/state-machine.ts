@@ -130,15 +130,16 @@ export class StateMachine {
       if (this.shards.isSharded) noteFlush(this.shards);
     };
     this.settings = new ClusterSettings(this.keyspace);
+    this.members = new MembersTable(options.members);
     this.budget = new Budget({
       keyspace: this.keyspace,
       settings: this.settings,
+      members: this.members,
       ceilingBytes: () => this.#reader.memoryCeilingBytes,
       collectGarbage: options.collectGarbage,
     });
     this.searchIndexes = new SearchIndexes(options.sha1);
     this.users = options.access.newUsers();
-    this.members = new MembersTable(options.members);
     this.supportedLevel = options.supportedLevel ?? FEATURE_LEVEL_MAX;
     this.#membership = new MembersInApply(this);
     const check = new WriteCheck(this.users, options.access, this.keyspace);

@@ -110,7 +110,12 @@ export class Evaluator {
 
   #runMetered(command: ReadCommand | WriteCommand): void {
     const { keyspace, settings } = this;
-    this.budget = new Budget({ keyspace, settings, ceilingBytes: () => this.ceilingBytes });
+    this.budget = new Budget({
+      keyspace,
+      settings,
+      members: { level: this.featureLevel },
+      ceilingBytes: () => this.ceilingBytes,
+    });
     const budget = this.featureLevel >= BUDGET_LEVEL ? this.budget : undefined;
     const context = { ...this.context(), budget };
     try {

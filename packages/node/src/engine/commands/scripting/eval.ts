@@ -12,7 +12,7 @@ export const evalCommand: WriteCommand = {
   differs:
     "runs on every node at its position in the Raft log. `TIME` returns the timestamp of the " +
     "log entry, node-specific and connection-specific commands are rejected, and " +
-    "`busy-reply-threshold` aborts a script. Scripts use the original command names " +
+    "`request-work-limit` aborts a script. Scripts use the original command names " +
     "regardless of `rename-command`",
   complexity: "Depends on the script",
   since: "2.6.0",

@@ -6,8 +6,7 @@ export const functionKill: EdgeCommand = {
   kind: "edge",
   name: "function|kill",
   summary: "Terminates the running function",
-  differs:
-    "never finds anything to terminate; `busy-reply-threshold` aborts code that runs too long",
+  differs: "never finds anything to terminate; `request-work-limit` aborts code that runs too long",
   complexity: "O(1)",
   since: "7.0.0",
   group: "scripting",

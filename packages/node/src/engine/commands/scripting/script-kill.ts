@@ -6,8 +6,7 @@ export const scriptKill: EdgeCommand = {
   kind: "edge",
   name: "script|kill",
   summary: "Terminates the running script",
-  differs:
-    "never finds anything to terminate; `busy-reply-threshold` aborts code that runs too long",
+  differs: "never finds anything to terminate; `request-work-limit` aborts code that runs too long",
   complexity: "O(1)",
   since: "2.6.0",
   group: "scripting",

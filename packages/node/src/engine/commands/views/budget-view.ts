@@ -60,7 +60,11 @@ export interface BudgetView {
 }
 
 /** The settings that limit a request. */
-export type BudgetLimit = "busy-reply-threshold" | "request-memory-limit" | "maxmemory";
+export type BudgetLimit =
+  | "request-work-limit"
+  | "busy-reply-threshold"
+  | "request-memory-limit"
+  | "maxmemory";
 
 /** Refuses a request. The message names the estimate, the limit and the setting that raises it. */
 export class OverBudget extends Error {

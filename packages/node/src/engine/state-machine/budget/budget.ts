@@ -12,6 +12,7 @@ import {
   type Cost,
   type ValueSize,
 } from "../../commands/views/budget-view.ts";
+import { WORK_LIMIT_LEVEL } from "../../feature-level.ts";
 import type { Argv } from "../../resp/argv.ts";
 import { CommandEstimate, fixedWorkNs } from "./command-estimate.ts";
 import { dataBytesBelow } from "./memory-ceiling.ts";
@@ -28,6 +29,7 @@ const LASTING_GARBAGE_BYTES_MIN = 8 * MIB;
 export interface BudgetParts {
   readonly keyspace: KeyspaceApi;
   readonly settings: { readonly current: AgreedSettings };
+  readonly members: { readonly level: number };
   /** What the data and the memory of the request may take together. */
   readonly ceilingBytes: () => number;
   /** Runs the garbage collector. No verdict depends on it. */
@@ -69,7 +71,7 @@ export class Budget implements BudgetView {
 
   get workLeftNs(): number {
     const tolerance = this.#isInTransaction && !this.#isInScript ? TRANSACTION_TOLERANCE : 1;
-    return workLimitMs(this.#parts.settings.current) * NS_PER_MS * tolerance - this.workNs;
+    return this.#workLimitMs() * NS_PER_MS * tolerance - this.workNs;
   }
 
   /** The temporary memory that the request may still take. */
@@ -205,10 +207,13 @@ export class Budget implements BudgetView {
   /** The error for so much work on top of what is charged. */
   workRefusal(workNs: number): OverBudget {
     const neededMs = Math.ceil((this.workNs + workNs) / NS_PER_MS);
+    // Scripts can see this text, so it depends on the feature level.
+    const setting =
+      this.#parts.members.level < WORK_LIMIT_LEVEL ? "busy-reply-threshold" : "request-work-limit";
     return new OverBudget(
-      "busy-reply-threshold",
-      `the request exceeds the work limit of ${workLimitMs(this.#parts.settings.current)} ms: its estimate is at least ` +
-        `${neededMs} ms. Split it, or raise busy-reply-threshold`,
+      setting,
+      `the request exceeds the work limit of ${this.#workLimitMs()} ms: its estimate is at least ` +
+        `${neededMs} ms. Split it, or raise ${setting}`,
     );
   }
 
@@ -229,6 +234,10 @@ export class Budget implements BudgetView {
   checkReply(bytes: number): void {
     this.#checkRoom(bytes);
     this.storedBytes = bytes;
+  }
+
+  #workLimitMs(): number {
+    return workLimitMs(this.#parts.settings.current, this.#parts.members.level);
   }
 
   #checkRoom(bytes: number): void {

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { encodeWords } from "../../../../../../test/compat/requests.ts";
 import type { AgreedSettings } from "../../../../src/engine/commands/agreed-settings.ts";
-import { BUDGET_LEVEL } from "../../../../src/engine/feature-level.ts";
+import { BUDGET_LEVEL, WORK_LIMIT_LEVEL } from "../../../../src/engine/feature-level.ts";
 import { MEMORY_ROOM_BYTES_MIN } from "../../../../src/engine/state-machine/budget/budget.ts";
 import {
   dataBytesBelow,
@@ -13,7 +13,7 @@ import { Evaluator } from "../../commands/evaluator.ts";
 
 const MIB = 1024 * 1024;
 const TOO_MUCH_WORK =
-  /^-ERR the request exceeds the work limit of 2 ms: its estimate is at least \d+ ms\. .*raise busy-reply-threshold/;
+  /^-ERR the request exceeds the work limit of 2 ms: its estimate is at least \d+ ms\. .*raise request-work-limit/;
 
 /** A node with a set `s` and a list `l` of 5,000 elements. */
 function prepared(settings: Partial<AgreedSettings> = {}) {
@@ -50,10 +50,26 @@ describe("A command", () => {
     expect(run("DEL", "z")).toBe(":1\r\n");
   });
 
-  it.each([0, -1])("has the default limit when the threshold is %i", (workMsMax) => {
-    const { run } = prepared({ workMsMax });
-    expect(run("SUNION", ...Array.from({ length: 9000 }, () => "s"))).toContain("limit of 5000 ms");
-  });
+  it.each([
+    [WORK_LIMIT_LEVEL, 20, 5000, 5000],
+    [WORK_LIMIT_LEVEL, 0, 5000, 5000],
+    [WORK_LIMIT_LEVEL, 5000, 30, 30],
+    [WORK_LIMIT_LEVEL, 5001, 30, 5001],
+    [WORK_LIMIT_LEVEL, 6000, 7000, 7000],
+    [BUDGET_LEVEL, 20, 5000, 20],
+    [BUDGET_LEVEL, 6000, 5000, 6000],
+    [BUDGET_LEVEL, 0, 5000, 5000],
+    [BUDGET_LEVEL, -1, 5000, 5000],
+  ])(
+    "at level %i with busy-reply-threshold %i and request-work-limit %i may take %i ms",
+    (level, busyReplyThresholdMs, workMsMax, limitMs) => {
+      const { node, run } = prepared({ busyReplyThresholdMs, workMsMax });
+      node.featureLevel = level;
+      expect(run("SUNION", ...Array.from({ length: 20_000 }, () => "s"))).toContain(
+        `limit of ${limitMs} ms`,
+      );
+    },
+  );
 
   it("is refused for the values that it looks up", () => {
     const { run } = prepared({ requestMemoryBytesMax: MIB });
@@ -67,7 +83,7 @@ describe("A command", () => {
   it("is refused before a pattern is matched against a long key", () => {
     const { run } = prepared();
     run("SET", "a".repeat(MIB), "1");
-    expect(run("KEYS", `*${"a".repeat(4000)}b`)).toContain("raise busy-reply-threshold");
+    expect(run("KEYS", `*${"a".repeat(4000)}b`)).toContain("raise request-work-limit");
   });
 
   it.each(["s", "l"])("keeps the old value when RESTORE of %s is refused halfway", (key) => {
@@ -77,7 +93,7 @@ describe("A command", () => {
       .slice(0, -2);
     run("SET", "old", "kept");
     node.settings.current = { ...node.settings.current, workMsMax: 1 };
-    expect(run("RESTORE", "old", "0", payload, "REPLACE")).toContain("raise busy-reply-threshold");
+    expect(run("RESTORE", "old", "0", payload, "REPLACE")).toContain("raise request-work-limit");
     expect(run("GET", "old")).toBe("$4\r\nkept\r\n");
     node.keyspace.checkInvariants();
   });
@@ -97,14 +113,22 @@ describe("A script", () => {
     const { run } = prepared({ workMsMax: 2 });
     const script =
       "redis.call('SET', 'k', 1) while true do pcall(function() while true do end end) end";
-    expect(run("EVAL", script, "0")).toContain("reached its limit (busy-reply-threshold)");
+    expect(run("EVAL", script, "0")).toContain("reached its limit (request-work-limit)");
     expect(run("EXISTS", "k")).toBe(":1\r\n");
+  });
+
+  it("gets the error text of release 0.2.0 at its feature level", () => {
+    const { node, run } = prepared({ busyReplyThresholdMs: 2 });
+    node.featureLevel = BUDGET_LEVEL;
+    expect(run("EVAL", "while true do end", "0")).toMatch(
+      /its limit \(busy-reply-threshold\).*Split it, or raise busy-reply-threshold\)/,
+    );
   });
 
   it("is charged for a command before that runs", () => {
     const { run } = prepared({ workMsMax: 2 });
     expect(run("EVAL", "redis.pcall('SUNIONSTORE', 'k', 's', 's')", "0")).toContain(
-      "(busy-reply-threshold)",
+      "(request-work-limit)",
     );
     expect(run("EXISTS", "k")).toBe(":0\r\n");
   });

@@ -147,7 +147,12 @@ let collectedBytes = 0;
 function measure(command: ReadCommand | WriteCommand, words: readonly string[], request: Buffer) {
   readCommandRecord(request, 0, request.length, node.argv);
   const { copiedBytes } = estimateOf(keyspace, command, node.argv);
-  const budget = new Budget({ keyspace, settings, ceilingBytes: () => Infinity });
+  const budget = new Budget({
+    keyspace,
+    settings,
+    members: { level: node.featureLevel },
+    ceilingBytes: () => Infinity,
+  });
   const reply = new RespReply(undefined, () => REPLY_BYTES_MAX);
   const context = { ...node.context(), budget, reply };
   if (memoryBytes() > collectedBytes + 8 * NOISE.bytes) {

@@ -58,6 +58,7 @@ export class FakeApply {
       budget: new Budget({
         keyspace,
         settings: { current: defaultAgreedSettings() },
+        members: { level: FEATURE_LEVEL_MAX },
         ceilingBytes: () => Infinity,
       }),
       members: { level: FEATURE_LEVEL_MAX },
