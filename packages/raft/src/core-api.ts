@@ -38,6 +38,8 @@ export interface RaftOptions {
    * start with a used disk is quiet for an election timeout, as it may have made one before. Missing means false.
    */
   readonly leases?: boolean;
+  /** The length of the promise that a leader asks for, which a failover waits for. It defaults to its maximum, the election timeout. */
+  readonly promiseTicks?: number;
   /** The driver reads entries that were compacted from its disk again (`Ready.entriesWanted`). Missing means false. */
   readonly readsStoredEntries?: boolean;
   /** For the data of applied entries (packed-bytes.ts). Missing means new memory, which is left to the collector. */
@@ -121,7 +123,7 @@ export interface RaftCoreApi {
   wantLease(): void;
   /**
    * For how many ticks from the last one no other node can lead and commit; 0 without a lease. It was asked for
-   * `leaseLengthTicks(electionTimeoutTicks)` less this many ticks ago. Ticks are no time: a driver that stood still, or
+   * `leaseLengthTicks(promiseTicks)` less this many ticks ago. Ticks are no time: a driver that stood still, or
    * whose clock jumped, has to look at its clocks before it believes this.
    */
   leaseTicksLeft(): number;
@@ -132,6 +134,10 @@ export interface RaftCoreApi {
   addLeaseHolder(peer: NodeId, requiredIndex: Index): boolean;
   /** The driver calls this when `peer` has released its lease or the lease has certainly expired. */
   removeLeaseHolder(peer: NodeId): void;
+  /** On the leader, the highest index that a quorum has stored, whether or not the lease holders have it; otherwise 0. */
+  quorumStoredIndex(): Index;
+  /** On the leader, the highest index that `peer` is known to have stored; otherwise 0. */
+  storedIndexOf(peer: NodeId): Index;
   /** Tell followers a commit index they have not been told yet (all, or one), without waiting for the next append. */
   pushCommit(to?: NodeId): void;
   /**

@@ -76,6 +76,14 @@ export class RaftCore implements RaftCoreApi {
     this.#roles.leader?.removeLeaseHolder(peer);
   }
 
+  quorumStoredIndex(): Index {
+    return this.#roles.leader?.quorumStoredIndex ?? 0;
+  }
+
+  storedIndexOf(peer: NodeId): Index {
+    return this.#roles.leader?.replicator.matchOf(peer) ?? 0;
+  }
+
   pushCommit(to?: NodeId): void {
     this.#roles.leader?.replicator.pushCommit(to);
   }

@@ -50,6 +50,8 @@ export class Leader implements RoleBehaviour {
   readonly #state: RaftState;
   readonly #transitions: Transitions;
   readonly #reads: ReadOnly = new ReadOnly();
+  /** The highest index that a quorum has stored. It is above the commit index while a lease holder lacks it. */
+  quorumStoredIndex: Index = 0;
   #heartbeatElapsedTicks = 0;
   #uncommittedBytes: number;
 
@@ -226,6 +228,7 @@ export class Leader implements RoleBehaviour {
   #advanceCommit(): void {
     const { log, term, configuration } = this.#state;
     const stored = quorumIndex(configuration, (voter) => this.replicator.matchOf(voter));
+    this.quorumStoredIndex = stored;
     const agreed = Math.min(stored, this.lease.commitIndexMax());
     const before = this.#state.commitIndex;
     if (agreed <= before || !commitRule.allows(log, agreed, term)) {

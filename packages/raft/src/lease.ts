@@ -8,7 +8,7 @@
  *
  * The promise is a follower's answer to a heartbeat that asked for one. For `promiseTicks` of its own clock from
  * when it heard that heartbeat it neither votes nor campaigns, whatever else it hears: not when its link to the leader
- * breaks, not in a later term, and not after a restart, as every start is quiet for as long. The one exception is an
+ * breaks, not in a later term, and not after a restart, as every start is quiet for an election timeout. The one exception is an
  * election that the leader itself asks for (TimeoutNow); it has no lease from then on.
  *
  * Promises cost availability: a dead leader is replaced when they have run out, instead of when its links break. So they
@@ -32,18 +32,19 @@ const SHARING_VOTERS_MIN = 3;
 
 /**
  * How long a lease lasts from the tick at which its heartbeat was sent, in ticks; 0: timeouts are too short for leases.
- * The promise behind it lasts `electionTimeoutTicks`. A fifth of that, at least one tick, is for clocks that do not
+ * The promise behind it lasts `promiseTicks`. A fifth of that, at least one tick, is for clocks that do not
  * run equally fast (half of it) or jump (the other half), and two ticks are for what lies between ticks.
  */
-export function leaseLengthTicks(electionTimeoutTicks: number): number {
-  const marginTicks = Math.ceil(electionTimeoutTicks / MARGIN_DIVISOR);
-  return Math.max(0, electionTimeoutTicks - marginTicks - PARTIAL_TICKS);
+export function leaseLengthTicks(promiseTicks: number): number {
+  const marginTicks = Math.ceil(promiseTicks / MARGIN_DIVISOR);
+  return Math.max(0, promiseTicks - marginTicks - PARTIAL_TICKS);
 }
 
 export class LeaderLease {
   readonly #state: RaftState;
   readonly #replicator: Replicator;
   readonly #transfer: LeadershipTransfer;
+  readonly #promiseTicks: number;
   readonly #lengthTicks: number;
   /** Counts this leader's ticks, from 1: 0 means "never" wherever a tick is named. */
   #now = 1;
@@ -53,8 +54,9 @@ export class LeaderLease {
     this.#state = state;
     this.#replicator = replicator;
     this.#transfer = transfer;
-    const { leases, electionTimeoutTicks } = state.options;
-    this.#lengthTicks = leases === true ? leaseLengthTicks(electionTimeoutTicks) : 0;
+    const { leases, electionTimeoutTicks, promiseTicks = electionTimeoutTicks } = state.options;
+    this.#promiseTicks = Math.min(promiseTicks, electionTimeoutTicks);
+    this.#lengthTicks = leases === true ? leaseLengthTicks(this.#promiseTicks) : 0;
   }
 
   tick(): void {
@@ -72,7 +74,7 @@ export class LeaderLease {
     if (this.#now >= this.#wantedUntil || this.#lengthTicks === 0 || this.#transfer.hasAsked) {
       return undefined;
     }
-    return { tick: this.#now, promiseTicks: this.#state.options.electionTimeoutTicks };
+    return { tick: this.#now, promiseTicks: this.#promiseTicks };
   }
 
   /** A follower keeps the promise that the heartbeat of `tick` asked for. */
@@ -114,9 +116,9 @@ export class LeaderLease {
 
   /** The leader counted itself among the voters that promised, and the holders still rely on that after it steps down. */
   leave(): void {
-    const { leaseHolders, clock, options } = this.#state;
+    const { leaseHolders, clock } = this.#state;
     if (leaseHolders.size > 0) {
-      clock.promise(options.electionTimeoutTicks);
+      clock.promise(this.#promiseTicks);
     }
     leaseHolders.clear();
   }

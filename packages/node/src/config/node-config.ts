@@ -268,12 +268,14 @@ export interface NodeConfig
   /** acl-max-staleness-ms, default 10000 */
   readonly aclMaxStalenessMs: number;
 
-  /** read-consistency, default session */
-  readonly readConsistency: Consistency;
+  /** read-consistency, default auto */
+  readonly readConsistency: Consistency | "auto";
   /** read-bound-ms, default 1000 */
   readonly readBoundMs: number;
-  /** lease-reads, default no */
-  readonly leaseReads: boolean;
+  /** lease-reads, default auto */
+  readonly leaseReads: boolean | "auto";
+  /** lease-delay-max-ms, default 5 */
+  readonly leaseDelayMsMax: number;
   /** replica-serve-stale-data, default yes */
   readonly replicaServeStaleData: boolean;
   /** replica-max-staleness-ms, default 10000 */

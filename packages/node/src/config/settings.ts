@@ -32,6 +32,7 @@ export class Settings implements SettingsView {
   readonly #listeners = new Set<SettingsListener>();
   readonly #checks: { readonly fields: ReadonlySet<string>; readonly check: SettingsCheck }[] = [];
   readonly #agreed = new Map<SettingField, () => string | undefined>();
+  readonly #automatic = new Map<SettingField, () => string>();
   /** As they were asked for: `auto` stays that, whatever port it became. */
   readonly #askedPorts: Pick<NodeConfig, "port" | "tlsPort">;
   /** The last CONFIG REWRITE that was asked for: one is written after the other. */
@@ -60,6 +61,11 @@ export class Settings implements SettingsView {
     this.#agreed.set(field, value);
   }
 
+  /** While the setting is `auto`, CONFIG GET shows the value in effect. CONFIG REWRITE keeps `auto`. */
+  showAutomatic(field: SettingField, value: () => string): void {
+    this.#automatic.set(field, value);
+  }
+
   /** Listens for changes until the returned function is called. A listener must not throw. */
   onChange(listener: SettingsListener): () => void {
     this.#listeners.add(listener);
@@ -78,7 +84,8 @@ export class Settings implements SettingsView {
       const fixed = fixedSetting(name);
       return fixed?.name === "cluster-enabled" && this.isSharded() ? "yes" : fixed?.value;
     }
-    return this.#agreed.get(field)?.() ?? shownValue(this.#config, field);
+    const text = this.#agreed.get(field)?.() ?? shownValue(this.#config, field);
+    return text === "auto" ? (this.#automatic.get(field)?.() ?? text) : text;
   }
 
   isSecret(name: string): boolean {

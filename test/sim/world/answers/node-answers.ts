@@ -100,7 +100,8 @@ function linearizableBackend(
     enter(stream, asker, conditions) {
       const refusal = backend.enter(stream, asker, conditions);
       const entered = [...server.clients()].at(-1);
-      if (refusal === null && entered !== undefined) entered.consistency = "linearizable";
+      if (refusal === null && entered !== undefined)
+        entered.chooseConsistency({ level: "linearizable", boundMs: 0 });
       return refusal;
     },
     clientsMax: () => backend.clientsMax(),

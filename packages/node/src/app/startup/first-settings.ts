@@ -43,7 +43,10 @@ export async function beginSettings(parts: FirstSettingsParts): Promise<void> {
 
 async function begin(parts: FirstSettingsParts): Promise<void> {
   const { settings, configured, logger, signal } = parts;
-  const changes = AGREED_FIELDS.map((field) => [field, String(configured[field])] as const);
+  const defaults = defaultAgreedSettings();
+  // A default is left out, so that an older cluster keeps the defaults of its own release.
+  const given = AGREED_FIELDS.filter((field) => configured[field] !== defaults[field]);
+  const changes = given.map((field) => [field, String(configured[field])] as const);
   while (settings.isOpen && !signal.aborted) {
     const reason = await new Promise<string | null>((done) => settings.begin(changes, done));
     if (reason === null) break;

@@ -293,6 +293,11 @@ function followSettings(
   for (const field of AGREED_FIELDS) {
     settings.showAgreed(field, () => String(view.settings.current[field]));
   }
+  settings.showAgreed("defaultReadConsistency", () => view.settings.defaultConsistency);
+  settings.showAutomatic("readConsistency", () => view.settings.defaultConsistency);
+  settings.showAutomatic("leaseReads", () =>
+    view.settings.defaultConsistency === "lease" ? "yes" : "no",
+  );
   settings.showAgreed("notifyKeyspaceEvents", () => {
     const { keyspaceEvents } = view.settings.current;
     return keyspaceEvents === undefined ? undefined : printEventClasses(keyspaceEvents);

@@ -78,8 +78,13 @@ export interface ReplicaLimits extends ProposalLimits {
   /** Reads are refused when no leader was heard for this long (with serveStaleData off). */
   readonly maxStalenessMs: number;
   readonly serveStaleData: boolean;
-  /** Promise leaders to elect nobody else, and serve reads by such promises (lease-reads). The same on all nodes. */
-  readonly leaseReads: boolean;
+  /**
+   * Whether this node uses leases (lease-reads). With `auto` it always makes the promises that a leader asks for, uses leases while
+   * the cluster's default consistency is `lease`, and holds none as a learner.
+   */
+  readonly leaseReads: boolean | "auto";
+  /** A holder loses its lease for a while if most commits wait for it longer than this (lease-delay-max-ms). */
+  readonly leaseDelayMsMax: number;
   /** The longest read lease of a follower, which bounds the write pause when a holder fails. 0 leaves leases to the leader. */
   readonly followerLeaseMsMax: number;
   /** Memory for keys and values, 0 = no limit; and how many keys are looked at for each that is evicted. */
@@ -116,7 +121,8 @@ export const DEFAULT_REPLICA_LIMITS: ReplicaLimits = {
   applyRecordsPerRound: 4096,
   maxStalenessMs: 10_000,
   serveStaleData: true,
-  leaseReads: false,
+  leaseReads: "auto",
+  leaseDelayMsMax: 5,
   followerLeaseMsMax: 300,
   maxMemoryBytes: 0,
   memory: { processBytes: Infinity, heapBytes: Infinity },
@@ -147,6 +153,8 @@ export interface ReplicaEvents {
   diskSpace(lacks: Shortage | null): void;
   /** The wall clock has gained (or lost) so many ms within one tick, and the machine was not suspended. */
   clockJumped?(jumpMs: number): void;
+  /** The leader grants `holder` no lease for `durationMs`, because it keeps delaying commits. */
+  leaseSuspended?(holder: NodeId, durationMs: number): void;
   /** The disk does not answer (true), or it does again. */
   diskStalled(stalled: boolean): void;
   /** The members' states were compared (R32). */
@@ -215,8 +223,24 @@ export function initialConfiguration(genesis: Genesis): Configuration {
   };
 }
 
-export function electionTimeoutTicks(limits: ReplicaLimits): number {
+function electionTimeoutTicks(limits: ReplicaLimits): number {
   return Math.max(2, Math.round(limits.electionTimeoutMs / limits.tickMs));
+}
+
+function heartbeatIntervalTicks(limits: ReplicaLimits): number {
+  return Math.max(1, Math.round(limits.heartbeatIntervalMs / limits.tickMs));
+}
+
+/** A failover waits for the followers' promises, so they are shorter than the election timeout. */
+const PROMISE_SHARE = 0.6;
+/** A shorter promise would let the leases lapse between heartbeats. */
+const PROMISE_HEARTBEATS_MIN = 6;
+
+/** For how long a follower promises the leader to elect no other node (lease.ts in the core). */
+export function promiseTicks(limits: ReplicaLimits): number {
+  const timeoutTicks = electionTimeoutTicks(limits);
+  const ticksMin = PROMISE_HEARTBEATS_MIN * heartbeatIntervalTicks(limits);
+  return Math.min(timeoutTicks, Math.max(Math.round(PROMISE_SHARE * timeoutTicks), ticksMin));
 }
 
 /** What the core is made from. Times become ticks; a new disk begins with the configuration of the genesis. */
@@ -229,7 +253,7 @@ export function raftOptions(
     id: options.nodeId,
     seed: start.seed,
     electionTimeoutTicks: electionTimeoutTicks(limits),
-    heartbeatIntervalTicks: Math.max(1, Math.round(limits.heartbeatIntervalMs / limits.tickMs)),
+    heartbeatIntervalTicks: heartbeatIntervalTicks(limits),
     waitingEntriesMax: limits.waitingEntriesMax,
     inflightMessagesMax: limits.inflightMessagesMax,
     inflightBytesMax: limits.inflightBytesMax,
@@ -237,7 +261,8 @@ export function raftOptions(
     uncommittedBytesMax: limits.uncommittedBytesMax,
     snapshotChunkBytes: limits.snapshotChunkBytes,
     readsStoredEntries: true,
-    leases: limits.leaseReads,
+    leases: limits.leaseReads !== false,
+    promiseTicks: promiseTicks(limits),
     memory: start.memory,
     restored: {
       hardState: start.hardState,

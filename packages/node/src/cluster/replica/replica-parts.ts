@@ -27,6 +27,7 @@ import { FOLLOWER_LEASES_LEVEL } from "../../engine/feature-level.ts";
 import { FollowerLease } from "./reads/follower-lease.ts";
 import { LeaseGrants } from "./reads/lease-grants.ts";
 import { LeaseReads } from "./reads/lease-reads.ts";
+import { SlowHolders } from "./reads/slow-holders.ts";
 import { LogicalClock } from "./logical-clock.ts";
 import { MajorityClock } from "./majority-clock.ts";
 import { MessagePost } from "./message-post.ts";
@@ -95,6 +96,7 @@ export class ReplicaParts {
   readonly reads: LinearizableReads;
   readonly leases: LeaseReads;
   readonly leaseGrants: LeaseGrants;
+  readonly slowHolders: SlowHolders;
   readonly followerLease: FollowerLease;
   readonly readRunner: ReadRunner;
   // Clients that wait for keys.
@@ -267,8 +269,11 @@ export class ReplicaParts {
       }
       ports.events.clockJumped?.(jumpMs);
     };
+    const { leaseReads } = limits;
+    const isEnabled = (): boolean =>
+      leaseReads === "auto" ? this.settings.defaultConsistency === "lease" : leaseReads;
     this.leases = new LeaseReads(
-      { core: this.core, clock: ports.clock, appliedIndex, events: { clockJumped } },
+      { core: this.core, clock: ports.clock, appliedIndex, isEnabled, events: { clockJumped } },
       limits,
     );
     this.readRunner = new ReadRunner(
@@ -290,6 +295,7 @@ export class ReplicaParts {
         if (this.service.isStopped) return;
         this.outgoing.release(messages);
         if (last !== undefined) this.core.persisted({ index: last.index, term: last.term });
+        this.leaseGrants.progressed();
         // Mostly this frees an acknowledgement, which the links send by themselves, and nothing else.
         if (this.core.hasReady() || !this.copies.isIdle) plan();
       },
@@ -299,8 +305,22 @@ export class ReplicaParts {
       plan();
     };
     const followerLeaseMs = Math.min(limits.followerLeaseMsMax, this.leases.lengthMs);
+    this.slowHolders = new SlowHolders(
+      {
+        core: this.core,
+        monotonicMs,
+        suspended: (holder, durationMs) => ports.events.leaseSuspended?.(holder, durationMs),
+      },
+      limits.leaseDelayMsMax,
+    );
     this.leaseGrants = new LeaseGrants(
-      { core: this.core, monotonicMs, leaderLeaseMs: () => this.leases.remainingMs(), send },
+      {
+        core: this.core,
+        slowHolders: this.slowHolders,
+        monotonicMs,
+        leaderLeaseMs: () => this.leases.remainingMs(),
+        send,
+      },
       followerLeaseMs,
     );
     this.followerLease = new FollowerLease(
@@ -308,6 +328,7 @@ export class ReplicaParts {
         core: this.core,
         clock: ports.clock,
         incarnation: options.incarnation,
+        mayHold: () => leaseReads === true || (isEnabled() && this.core.role() !== "learner"),
         grantsLeases: (leader) => (ports.featureLevelOf(leader) ?? 0) >= FOLLOWER_LEASES_LEVEL,
         send,
       },

@@ -66,6 +66,8 @@ export class Replica implements WritePath, TransportEvents {
   readonly copies: ReplicaParts["copies"];
   readonly messages: ReplicaParts["messages"];
   readonly followerLease: ReplicaParts["followerLease"];
+  readonly leaseGrants: ReplicaParts["leaseGrants"];
+  readonly slowHolders: ReplicaParts["slowHolders"];
   readonly #ports: ReplicaPorts;
   readonly #parts: ReplicaParts;
   readonly #work: RoundWork;
@@ -109,6 +111,8 @@ export class Replica implements WritePath, TransportEvents {
     this.copies = parts.copies;
     this.messages = parts.messages;
     this.followerLease = parts.followerLease;
+    this.leaseGrants = parts.leaseGrants;
+    this.slowHolders = parts.slowHolders;
     this.#rounds = parts.rounds;
     this.#proposals = parts.proposals;
     this.#applied = parts.applied;
@@ -191,9 +195,14 @@ export class Replica implements WritePath, TransportEvents {
     this.#plan();
   }
 
-  /** Infinity on the leader, and on a follower without a lease. */
+  /** An index that covers every committed entry, or Infinity without a lease. */
   #leasedReadIndex(): number {
-    return this.core.role() === "leader" ? Infinity : this.followerLease.readIndex();
+    if (this.core.role() !== "leader") return this.followerLease.readIndex();
+    return this.#leases.remainingMs() > 0 ? this.core.commitIndex() : Infinity;
+  }
+
+  isNewLeader(): boolean {
+    return this.machine.appliedTerm < this.core.term() && this.core.role() === "leader";
   }
 
   agreedTimeMs(): number | null {
@@ -211,8 +220,9 @@ export class Replica implements WritePath, TransportEvents {
   }
 
   mayReadNow(level: Consistency, boundMs: number): boolean {
-    if (level === "lease" && this.#leasedReadIndex() <= this.machine.appliedIndex) return true;
-    return this.#leases.mayReadNow(level, this.#reads.freshAsOfMs + boundMs);
+    if (level === "lease") return this.#leasedReadIndex() <= this.machine.appliedIndex;
+    if (level !== "bounded" || this.isNewLeader()) return false;
+    return this.#leases.isWithinBound(this.#reads.freshAsOfMs + boundMs);
   }
 
   runRead(
@@ -310,7 +320,7 @@ export class Replica implements WritePath, TransportEvents {
     this.#proposals.tick(nowMs, this.service.writeRefusal());
     this.#reads.tick(nowMs);
     this.followerLease.tick(nowMs);
-    this.#parts.leaseGrants.tick(nowMs);
+    this.leaseGrants.tick(nowMs);
     this.access.tick();
     this.members.tick();
     this.checks.tick();
@@ -426,6 +436,7 @@ export class Replica implements WritePath, TransportEvents {
     if (this.#parts.stepDowns.isRefused(message)) return;
     if (message.kind === "voteRequest") this.#parts.clocks.tell(from);
     this.core.step(message);
+    if (message.kind === "appendResponse") this.leaseGrants.progressed();
     if (from !== this.core.leader() || message.term !== this.core.term()) return;
     this.#parts.clock.heard(senderTimeMs);
     this.service.leaderHeard();

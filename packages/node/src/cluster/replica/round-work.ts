@@ -137,6 +137,7 @@ export class RoundWork {
     snapshots.leaderChanged();
     leadership.leaderChanged();
     access.leaderChanged();
+    this.#parts.slowHolders.reset();
     if (change.leader !== null) {
       service.leaderHeard();
       proposals.sendAllAgain();

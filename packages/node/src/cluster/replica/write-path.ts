@@ -93,6 +93,8 @@ export interface WritePath {
   confirmTime(done: (errorText: string | null) => void): void;
   /** Is a read of this level right in this same synchronous step, without a confirmation? `boundMs` is for bounded ones. */
   mayReadNow(level: Consistency, boundMs: number): boolean;
+  /** Whether this node leads but has not applied an entry of its term, so that it may lack writes that its predecessor acknowledged. */
+  isNewLeader(): boolean;
   /** Runs a read against the local state. `atMs`: as at this time, in a transaction; now when it is absent. */
   runRead(command: ReadRun, argv: Argv, reply: Reply, reader?: Reader, atMs?: number): void;
   /** Refuses reads by staleness (replica-serve-stale-data no): an error text or null. */

@@ -5,6 +5,7 @@ import type {
   ShardActor,
   SharedCommand,
 } from "../../engine/commands/views/shards-view.ts";
+import type { AgreedChange } from "../../engine/commands/views/cluster-settings-view.ts";
 import { SHARDS_LEVEL } from "../../engine/feature-level.ts";
 import { encodeRequest } from "../../engine/resp/multibulk.ts";
 import { haveSameMembers, isDeclarationDue, withGroup } from "../../engine/shards/map-changes.ts";
@@ -109,11 +110,16 @@ export class FirstShard {
     return error;
   }
 
-  #partsFor({ known: claimed }: SyncRequest): SharedParts {
-    const { users, scripts, searchIndexes } = this.#node.replica.machine;
+  #partsFor({ known: claimed, settingsRevision }: SyncRequest): SharedParts {
+    const { users, scripts, searchIndexes, settings } = this.#node.replica.machine;
     const { map, definitionsRevision: revision, clusterId } = this.#node.record!;
     const known = claimed?.first === clusterId ? claimed : { map: -1, users: -1, definitions: -1 };
+    const lacksSettings =
+      settingsRevision !== undefined && (known !== claimed || settings.revision > settingsRevision);
     return {
+      ...(lacksSettings
+        ? { settings: { revision: settings.revision, words: settings.sharedWords() } }
+        : {}),
       ...(map.revision > known.map ? { map } : {}),
       ...(users.revision > known.users ? { users: users.record() } : {}),
       ...(revision > known.definitions
@@ -131,6 +137,8 @@ export class FirstShard {
   *change(change: SharedChange): Task<SharedOutcome> {
     const node = this.#node;
     if (change.kind === "command") return yield* this.#runCommand(change.command, change.actor);
+    if (change.kind === "settings")
+      return yield* this.#changeSettings(change.changes, change.actor);
     if (change.kind === "users") {
       const outcome = yield* wait<UsersOutcome>((done) =>
         this.changeUsers(change.proposal, change.actor, done),
@@ -167,15 +175,30 @@ export class FirstShard {
   }
 
   *#runCommand(command: SharedCommand, actor: ShardActor): Task<SharedOutcome> {
-    const { shards, access } = this.#node.replica;
+    const { shards } = this.#node.replica;
     const request = encodeRequest([...command.name.split("|"), ...command.arguments]);
     const record = withRedisVersion(command.redisVersion, request);
     const outcome = yield* wait<InternalOutcome>((done) => shards.propose(record, actor, done));
     if (!outcome.ok) return outcome;
-    const errorText =
-      (yield* wait<string | null>((done) => access.settle(outcome.index, done))) ??
-      (yield* wait<string | null>((done) => this.#spread(done)));
+    const errorText = yield* this.#settleEverywhere(outcome.index);
     return errorText === null ? outcome : { ok: false, errorText };
+  }
+
+  *#changeSettings(changes: readonly AgreedChange[], { userId }: ShardActor): Task<SharedOutcome> {
+    const { settings, core } = this.#node.replica;
+    const errorText =
+      (yield* wait<string | null>((done) => settings.propose(changes, userId, done))) ??
+      (yield* this.#settleEverywhere(core.commitIndex()));
+    return errorText === null ? { ok: true, count: 0, text: null } : { ok: false, errorText };
+  }
+
+  /** Waits until this group's members have applied `index`, and then for the other shards. */
+  *#settleEverywhere(index: number): Task<string | null> {
+    const { access } = this.#node.replica;
+    return (
+      (yield* wait<string | null>((done) => access.settle(index, done))) ??
+      (yield* wait<string | null>((done) => this.#spread(done)))
+    );
   }
 
   /** Calls `done(null)` when each other shard has the shared state of now, or can no longer serve without it. */

@@ -1,7 +1,7 @@
 /** A node of any shard but the first: it copies the shared state into its group's log, and forwards changes of that state. */
 import type { UsersOutcome, UsersProposal } from "../../engine/commands/views/access-state.ts";
 import type { CallOutcome, ShardActor } from "../../engine/commands/views/shards-view.ts";
-import { SHARDS_LEVEL } from "../../engine/feature-level.ts";
+import { DEFAULT_CONSISTENCY_LEVEL, SHARDS_LEVEL } from "../../engine/feature-level.ts";
 import { FIRST_SHARD } from "../../engine/shards/slot-map.ts";
 import { NOT_EMPTY, usersDifference } from "../../engine/state-machine/shards/shards-in-apply.ts";
 import type { Confirmation } from "../replica/users/freshness.ts";
@@ -99,6 +99,9 @@ export class SecondaryShard {
         users: users.revision,
         definitions: linkedRecord.definitionsRevision,
       },
+      ...(replica.members.featureLevel() >= DEFAULT_CONSISTENCY_LEVEL
+        ? { settingsRevision: linkedRecord?.settingsRevision ?? -1 }
+        : {}),
     };
     const outcome = yield* this.#askFirst(request);
     if (!outcome.ok) {

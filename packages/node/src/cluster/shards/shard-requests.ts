@@ -1,4 +1,6 @@
 /** The bodies of the requests that keep shards in step, and their validation. Each kind has one handler on the receiving node. */
+import { SHARED_FIELDS } from "../../engine/commands/agreed-settings.ts";
+import type { AgreedChange } from "../../engine/commands/views/cluster-settings-view.ts";
 import type { UsersProposal } from "../../engine/commands/views/access-state.ts";
 import type { ShardActor, SharedCommand } from "../../engine/commands/views/shards-view.ts";
 import { SHARED_COMMANDS } from "../../engine/commands/cluster/request-slot.ts";
@@ -17,6 +19,8 @@ export interface SyncRequest {
     readonly users: number;
     readonly definitions: number;
   } | null;
+  /** The revision of the shared settings that the group has, or -1. A group below feature level 11 leaves it out and gets none. */
+  readonly settingsRevision?: number;
 }
 
 export interface SyncReply {
@@ -28,6 +32,11 @@ export interface SyncReply {
 export type SharedChange =
   | { readonly kind: "users"; readonly actor: ShardActor; readonly proposal: UsersProposal }
   | { readonly kind: "command"; readonly actor: ShardActor; readonly command: SharedCommand }
+  | {
+      readonly kind: "settings";
+      readonly actor: ShardActor;
+      readonly changes: readonly AgreedChange[];
+    }
   | { readonly kind: "map"; readonly actor: ShardActor; readonly change: ShardChange }
   | { readonly kind: "ended"; readonly moveId: number; readonly failure: string | null };
 
@@ -97,6 +106,8 @@ const member = withFields({
   clientAddress: isText,
   tlsAddress: (address) => address === undefined || isText(address),
 });
+const isSharedSetting: Check = (change) =>
+  listOf(isText)(change) && SHARED_FIELDS.some((field) => field === (change as string[])[0]);
 const attempt = { moveId: isCount, attempt: isCount };
 
 export const isSyncRequest = withFields({
@@ -109,6 +120,7 @@ export const isSyncRequest = withFields({
     owned: isSlotRanges,
   }),
   known: orNull(withFields({ first: isText, map: isCount, users: isCount, definitions: isCount })),
+  settingsRevision: (revision) => revision === undefined || Number.isSafeInteger(revision),
 }) as (value: unknown) => value is SyncRequest;
 
 export const isSharedChange = ofKind({
@@ -130,6 +142,7 @@ export const isSharedChange = ofKind({
       redisVersion: (version) => isCount(version) && (version as number) < 2 ** 16,
     }),
   },
+  settings: { actor, changes: listOf(isSharedSetting) },
   map: {
     actor,
     change: ofKind({

@@ -6,6 +6,7 @@ import type {
   ShardStatus,
   ShardsView,
 } from "../../engine/commands/views/shards-view.ts";
+import type { AgreedChange } from "../../engine/commands/views/cluster-settings-view.ts";
 import { isPaused, type SlotOwnership } from "../../engine/shards/shard-state.ts";
 import { FIRST_SHARD, type ShardChange } from "../../engine/shards/slot-map.ts";
 import type { Replica } from "../replica/replica.ts";
@@ -147,6 +148,16 @@ export class ShardService implements ShardsView, SharedUsers {
 
   change(change: ShardChange, actor: ShardActor, done: (errorText: string | null) => void): void {
     this.#node.run(this.#changeShared({ kind: "map", actor, change }), (outcome) =>
+      done(errorOf(outcome)),
+    );
+  }
+
+  changeSettings(
+    changes: readonly AgreedChange[],
+    actor: ShardActor,
+    done: (errorText: string | null) => void,
+  ): void {
+    this.#node.run(this.#changeShared({ kind: "settings", actor, changes }), (outcome) =>
       done(errorOf(outcome)),
     );
   }

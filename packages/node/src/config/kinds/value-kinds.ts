@@ -142,6 +142,16 @@ export const yesNo: ValueKind<boolean> = {
   print: (value) => (value ? "yes" : "no"),
 };
 
+export const yesNoAuto: ValueKind<boolean | "auto"> = {
+  ...yesNo,
+  label: "`yes`, `no` or `auto`",
+  parse(text) {
+    const parsed = text.toLowerCase() === "auto" ? accept("auto" as const) : yesNo.parse(text);
+    return parsed.ok ? parsed : refuse("argument must be 'yes', 'no' or 'auto'");
+  },
+  print: (value) => (value === "auto" ? value : yesNo.print(value)),
+};
+
 /** One of some words; `aliases` are further spellings that mean one of them. */
 export function choice<T extends string>(
   words: readonly T[],

@@ -7,6 +7,7 @@ import {
   type AgreedField,
   type AgreedSettings,
 } from "../../engine/commands/agreed-settings.ts";
+import { DEFAULT_CONSISTENCY_LEVELS } from "../../engine/commands/arguments/consistency-levels.ts";
 import { bytes, choice, count, integer, type ValueKind } from "../kinds/value-kinds.ts";
 import type { Setting } from "./setting.ts";
 
@@ -78,6 +79,13 @@ export const AGREED_SETTINGS: {
       "volatile policies evict only keys with an expiry. Among those, lru picks the least " +
       "recently used, lfu the least frequently used, ttl the one that expires first, and random " +
       "any key. All members evict the same keys.",
+  }),
+  defaultReadConsistency: agreed("defaultReadConsistency", {
+    kind: choice(DEFAULT_CONSISTENCY_LEVELS),
+    about:
+      "Read consistency of every node that does not set `read-consistency`. A cluster that was " +
+      "created before release 0.3.0 keeps session until this is changed. A change applies to all " +
+      "shards and to open connections.",
   }),
   scriptStepsMax: agreed("scriptStepsMax", {
     kind: integer({ min: SCRIPT_STEPS_MIN, max: Number.MAX_SAFE_INTEGER }),

@@ -4,7 +4,7 @@ import {
   READ_BOUND_MS_MAX,
   READ_BOUND_MS_MIN,
 } from "../../engine/commands/arguments/consistency-levels.ts";
-import { bytes, choice, integer, yesNo } from "../kinds/value-kinds.ts";
+import { bytes, choice, integer, yesNo, yesNoAuto } from "../kinds/value-kinds.ts";
 import type { SettingValues } from "../setting-values.ts";
 import type { Setting } from "./setting.ts";
 
@@ -16,6 +16,7 @@ type ReadWriteField =
   | "readConsistency"
   | "readBoundMs"
   | "leaseReads"
+  | "leaseDelayMsMax"
   | "replicaServeStaleData"
   | "replicaMaxStalenessMs"
   | "proposalTimeoutMs"
@@ -27,15 +28,16 @@ export const READ_WRITE_SETTINGS: {
   readConsistency: {
     name: "read-consistency",
     group: "reads and writes",
-    kind: choice(CONSISTENCY_LEVELS),
-    defaultText: "session",
+    kind: choice([...CONSISTENCY_LEVELS, "auto"]),
+    defaultText: "auto",
     about:
-      "Default read consistency, which each connection can override. session: a connection sees " +
-      "its own writes and never goes back in time. linearizable: a read sees every write " +
-      "acknowledged before it began. lease: the same, but a node that holds a lease does not " +
-      "contact the other nodes (lease-reads). bounded: data is at most read-bound-ms old. " +
-      "local: whatever this node has, as long as its ACL state is not stale " +
-      "(acl-max-staleness-ms).",
+      "Read consistency of this node's connections, which each connection can override. auto: " +
+      "the cluster's default-read-consistency, which CONFIG GET then shows. linearizable: a read " +
+      "sees every write acknowledged before it began. lease: the same, but a node that holds a " +
+      "lease does not contact the other nodes (lease-reads). session: a connection's first read " +
+      "is linearizable; after that it sees its own writes and never goes back in time. bounded: " +
+      "data is at most read-bound-ms old. local: whatever this node has, as long as its ACL " +
+      "state is not stale (acl-max-staleness-ms).",
     live: true,
     common: true,
   },
@@ -52,16 +54,26 @@ export const READ_WRITE_SETTINGS: {
   leaseReads: {
     name: "lease-reads",
     group: "reads and writes",
-    kind: yesNo,
-    defaultText: "no",
+    kind: yesNoAuto,
+    defaultText: "auto",
     about:
-      "Whether the leader and its followers hold leases, so that they can serve lease reads " +
-      "without contacting other nodes. Writes wait for every follower that holds a lease, for " +
-      "about 360 ms if it fails. This relies on clocks: their rates may differ " +
-      "by at most a tenth, and they may jump by at most a tenth of the election timeout. While " +
-      "lease reads are in use, failover takes at least the full election timeout. Use the same " +
-      "value, and the same election-timeout-ms, on all nodes. When this is off, lease reads are " +
-      "confirmed through the leader.",
+      "Whether this node uses leases to serve lease reads without contacting other nodes. auto: " +
+      "it does while the cluster's default-read-consistency is lease, unless it is a learner; " +
+      "CONFIG GET shows yes or no accordingly. Writes wait for every follower that holds a " +
+      "lease, for about 270 ms if it fails, and a failover waits about 300 ms for the leader's " +
+      "lease. Leases rely on clocks: their rates may differ by at most a tenth, and they may " +
+      "jump by at most 30 ms. These times grow with election-timeout-ms, which should be the " +
+      "same on all nodes. Without a lease, lease reads are confirmed through the leader.",
+  },
+  leaseDelayMsMax: {
+    name: "lease-delay-max-ms",
+    group: "reads and writes",
+    kind: integer({ min: 1, max: HOUR_MS }),
+    defaultText: "5",
+    about:
+      "How long commits may regularly wait for a follower that holds a lease, in milliseconds " +
+      "after a quorum has stored them. When this node is the leader, it suspends the lease of a " +
+      "slower follower, which then confirms its reads with the leader.",
   },
   replicaServeStaleData: {
     name: "replica-serve-stale-data",
@@ -70,8 +82,8 @@ export const READ_WRITE_SETTINGS: {
     kind: yesNo,
     defaultText: "yes",
     about:
-      "Whether a node keeps serving reads after it loses contact with the leader. After " +
-      "acl-max-staleness-ms it rejects them regardless of this setting.",
+      "Whether a node keeps serving session reads on established connections after it loses " +
+      "contact with the leader. After acl-max-staleness-ms it rejects them regardless of this setting.",
   },
   replicaMaxStalenessMs: {
     name: "replica-max-staleness-ms",

@@ -30,6 +30,10 @@ export interface LiveNode {
   readonly clockStepMs: number;
   /** The cluster's time less the wall clock. */
   readonly clockOffsetMs: number;
+  /** The cluster's default-read-consistency. */
+  readonly defaultConsistency: string;
+  /** On the leader, the members whose read lease is suspended. */
+  readonly suspendedHolders: readonly string[];
   /** Why answers of language models are not searched by meaning; null: they are. */
   readonly answersRefusal: string | null;
   /** How many Redis Sentinel processes monitor the node. */

@@ -120,7 +120,7 @@ function clockCheck({ live, config }: CheckedNode): CheckResult {
   const way = clockStepMs > 0 ? "ahead" : "back";
   return warning(name, {
     symptom: `the clock jumped ${way} by ${timeText(stepMs)} since the node started`,
-    cause: config.leaseReads
+    cause: (config.leaseReads === "auto" ? live.defaultConsistency === "lease" : config.leaseReads)
       ? "the clock is not synchronized, or the machine was cloned or paused; key expiry and " +
         "lease-reads depend on the clock"
       : "the clock is not synchronized, or the machine was cloned or paused; key expiry " +

@@ -1,10 +1,42 @@
 /** What a running node needs of others: keys for its disk, receivers of its trail. */
 import type { CheckResult } from "../../engine/commands/views/checkup-view.ts";
 import { redisCli, toSet, type CheckedNode } from "./checked-node.ts";
-import { error, good, unknown, warning } from "./results.ts";
+import { error, good, manual, unknown, warning } from "./results.ts";
 
 export function serviceChecks(node: CheckedNode): readonly CheckResult[] {
-  return [...keyChecks(node), ...trailChecks(node), ...answerChecks(node), ...sentinelChecks(node)];
+  return [
+    ...keyChecks(node),
+    ...trailChecks(node),
+    ...answerChecks(node),
+    ...sentinelChecks(node),
+    ...consistencyChecks(node),
+    ...leaseChecks(node),
+  ];
+}
+
+/** An operator may have chosen `session`, so this is no warning. */
+function consistencyChecks({ config, live }: CheckedNode): readonly CheckResult[] {
+  if (live?.defaultConsistency !== "session" || config.readConsistency !== "auto") return [];
+  return [
+    manual(
+      "read-consistency",
+      "the cluster's default read consistency is session, so a read can miss another " +
+        "connection's acknowledged write; this command makes all reads linearizable",
+      `${redisCli(config)} config set default-read-consistency lease`,
+    ),
+  ];
+}
+
+function leaseChecks({ live }: CheckedNode): readonly CheckResult[] {
+  return (live?.suspendedHolders ?? []).map((name) =>
+    warning("read-leases", {
+      symptom: `the read lease of ${name} is suspended, so each of its reads needs a round trip to the leader`,
+      cause:
+        `commits kept waiting for ${name} longer than lease-delay-max-ms: its disk is slow, or ` +
+        "its link to the leader is slow or flapping",
+      command: "ferrite status",
+    }),
+  );
 }
 
 function sentinelChecks(node: CheckedNode): readonly CheckResult[] {

@@ -25,6 +25,7 @@ export type RaftMetricsSource = Pick<
   | "disk"
   | "checks"
   | "clockOffsetMs"
+  | "leases"
 > & { readonly membership: Pick<ReplicaView["membership"], "change" | "featureLevel"> };
 
 const ROLES = ["follower", "preCandidate", "candidate", "leader", "learner"] as const;
@@ -37,6 +38,7 @@ export function registerRaftMetrics(registry: Registry, replica: RaftMetricsSour
   registerMembers(registry, replica);
   registerDisk(registry, replica);
   registerChecks(registry, replica);
+  registerLeases(registry, replica);
   followGauge(
     registry,
     {
@@ -82,6 +84,34 @@ function registerLeadership(registry: Registry, replica: RaftMetricsSource): voi
         "none.",
     },
     () => replica.leaderSilenceMs() / 1000,
+  );
+}
+
+function registerLeases(registry: Registry, replica: RaftMetricsSource): void {
+  followGauge(
+    registry,
+    {
+      name: "ferrite_raft_lease_holders",
+      help: "On the leader, followers that hold a read lease.",
+    },
+    () => replica.leases().holders.length,
+  );
+  followLabelledGauge(registry, {
+    name: "ferrite_raft_lease_suspended",
+    help: "On the leader, 1 for a member whose read lease is suspended because it kept delaying commits.",
+    label: "member",
+    read: () => {
+      const { suspended } = replica.leases();
+      return replica.members().map(({ name }) => [name, Number(suspended.includes(name))] as const);
+    },
+  });
+  followCounter(
+    registry,
+    {
+      name: "ferrite_raft_lease_suspensions_total",
+      help: "Read leases that this node has suspended as the leader.",
+    },
+    () => replica.leases().suspensionCount,
   );
 }
 

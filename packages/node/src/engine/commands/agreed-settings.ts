@@ -7,9 +7,11 @@ import {
   APPLICATIONS_LEVEL,
   COLLECTIONS_LEVEL,
   BUDGET_LEVEL,
+  DEFAULT_CONSISTENCY_LEVEL,
   REDIS_8_LEVEL,
   WORK_LIMIT_LEVEL,
 } from "../feature-level.ts";
+import type { DefaultConsistency } from "./arguments/consistency-levels.ts";
 
 /** In the order in which Redis names them. */
 export const EVICTION_POLICIES = [
@@ -28,6 +30,8 @@ export interface AgreedSettings extends Readonly<CollectionLimits> {
   /** Kept and shown; nothing is compressed. */
   readonly listCompressDepth: number;
   readonly maxMemoryPolicy: EvictionPolicy;
+  /** Nodes go by `ClusterSettingsView.defaultConsistency`, which also covers a cluster that is still forming. */
+  readonly defaultReadConsistency: DefaultConsistency;
   /** How far one script may run, in steps of the Lua engine. */
   readonly scriptStepsMax: number;
   /** The estimated work of one request; read it with `workLimitMs`. */
@@ -63,6 +67,7 @@ export function defaultAgreedSettings(): AgreedSettings {
     ...defaultCollectionLimits(),
     listCompressDepth: 0,
     maxMemoryPolicy: "noeviction",
+    defaultReadConsistency: "lease",
     scriptStepsMax: SCRIPT_STEPS_MAX,
     workMsMax: WORK_MS_MAX,
     busyReplyThresholdMs: WORK_MS_MAX,
@@ -85,12 +90,20 @@ const NAMES: Readonly<Record<AgreedField, readonly [name: string, former?: strin
   streamNodeEntriesMax: ["stream-node-max-entries"],
   hllSparseBytesMax: ["hll-sparse-max-bytes"],
   maxMemoryPolicy: ["maxmemory-policy"],
+  defaultReadConsistency: ["default-read-consistency"],
   scriptStepsMax: ["lua-step-limit"],
   workMsMax: ["request-work-limit"],
   busyReplyThresholdMs: ["busy-reply-threshold", "lua-time-limit"],
   requestMemoryBytesMax: ["request-memory-limit"],
 };
 export const AGREED_FIELDS: readonly AgreedField[] = Object.keys(NAMES) as AgreedField[];
+
+/** In a sharded cluster the first shard decides these, and the other shards copy them. Each shard has its own value of the rest. */
+export const SHARED_FIELDS: readonly AgreedField[] = ["defaultReadConsistency"];
+
+export function isSharedSetting(name: string): boolean {
+  return SHARED_FIELDS.some((field) => field === agreedField(name));
+}
 
 const FIELD_BY_NAME: ReadonlyMap<string, AgreedField> = new Map(
   AGREED_FIELDS.flatMap((field) => NAMES[field].map((name) => [name!, field] as const)),
@@ -103,6 +116,7 @@ export function agreedName(field: keyof AgreedSettings): string {
 /** The feature level from which on the cluster can agree on it. */
 export function levelOfField(field: keyof AgreedSettings): number {
   if (field === "keyspaceEvents") return REDIS_8_LEVEL;
+  if (field === "defaultReadConsistency") return DEFAULT_CONSISTENCY_LEVEL;
   if (field === "workMsMax") return WORK_LIMIT_LEVEL;
   if (field === "busyReplyThresholdMs" || field === "requestMemoryBytesMax") return BUDGET_LEVEL;
   if (field === "setPackedEntriesMax" || field === "setPackedValueBytesMax") return REDIS_8_LEVEL;

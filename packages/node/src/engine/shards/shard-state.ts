@@ -50,6 +50,8 @@ export interface ShardRecord {
   readonly map: SlotMap;
   /** Counts the first shard's changes of function libraries and index definitions. */
   readonly definitionsRevision: number;
+  /** On a further shard, the revision of the first shard's settings that it has copied. It is absent before the first copy. */
+  readonly settingsRevision?: number;
   readonly owned: SlotRanges;
   readonly outgoing: OutgoingMove | null;
   readonly incoming: IncomingMove | null;

@@ -12,12 +12,20 @@ import {
   levelOfField,
   type AgreedField,
   type AgreedSettings,
-  type EvictionPolicy,
+  SHARED_FIELDS,
   KEYSPACE_EVENTS,
 } from "../commands/agreed-settings.ts";
+import { DEFAULT_CONSISTENCY_LEVELS } from "../commands/arguments/consistency-levels.ts";
 import { COLLECTIONS_LEVEL } from "../feature-level.ts";
 
-const DEFAULTS: AgreedSettings = defaultAgreedSettings();
+/** What the state holds until an entry changes it. Clusters of earlier releases have no entry for their read consistency. */
+const DEFAULTS: AgreedSettings = { ...defaultAgreedSettings(), defaultReadConsistency: "session" };
+
+/** The settings whose values are words. All others are integers. */
+const CHOICES: Partial<Record<keyof AgreedSettings, readonly string[]>> = {
+  maxMemoryPolicy: EVICTION_POLICIES,
+  defaultReadConsistency: DEFAULT_CONSISTENCY_LEVELS,
+};
 
 /** In a snapshot, and in the hash of the state: values by the names of the settings. */
 export interface ClusterSettingsRecord {
@@ -25,11 +33,11 @@ export interface ClusterSettingsRecord {
   readonly values: Readonly<Record<string, string>>;
 }
 
-type Change = readonly [keyof AgreedSettings, number | EvictionPolicy];
+type Change = readonly [keyof AgreedSettings, number | string];
 
 export class ClusterSettings {
   readonly #keyspace: Pick<KeyspaceApi, "limits" | "countsUses">;
-  #current: AgreedSettings = defaultAgreedSettings();
+  #current: AgreedSettings = DEFAULTS;
   #revision = 0;
 
   constructor(keyspace: Pick<KeyspaceApi, "limits" | "countsUses">) {
@@ -41,7 +49,7 @@ export class ClusterSettings {
     return this.#current;
   }
 
-  /** 0: nothing was ever agreed, so that all are at their defaults. */
+  /** Counts this group's changes. It is 0 until the group has taken its first settings. */
   get revision(): number {
     return this.#revision;
   }
@@ -51,7 +59,28 @@ export class ClusterSettings {
     const changes = readChanges(words);
     if (typeof changes === "string") return changes;
     this.#take(changes);
+    this.#revision++;
     return null;
+  }
+
+  /** Gives a cluster that this release has formed the defaults that differ from those of earlier releases. */
+  adoptNewDefaults(): void {
+    if (this.#revision > 0) return;
+    this.#take([["defaultReadConsistency", defaultAgreedSettings().defaultReadConsistency]]);
+  }
+
+  /** The names and values, in turn, of the settings that all shards share. */
+  sharedWords(): readonly string[] {
+    return SHARED_FIELDS.flatMap((field) => [agreedName(field), String(this.#current[field])]);
+  }
+
+  /** Takes the first shard's `sharedWords`. The revision stays, so that a new shard still takes its own first settings. */
+  copyShared(words: readonly string[]): void {
+    for (let at = 0; at < words.length; at += 2) {
+      // A first shard of a later release may share settings that this one does not know.
+      const changes = readChanges(words.slice(at, at + 2));
+      if (typeof changes !== "string") this.#take(changes);
+    }
   }
 
   /**
@@ -65,7 +94,8 @@ export class ClusterSettings {
 
   /** Null before anything was agreed: versions that know nothing of it then have the same state. */
   record(): ClusterSettingsRecord | null {
-    if (this.#revision === 0) return null;
+    const isUntouched = SHARED_FIELDS.every((field) => this.#current[field] === DEFAULTS[field]);
+    if (this.#revision === 0 && isUntouched) return null;
     const fields = AGREED_FIELDS.filter((field) => this.#isTold(field));
     const values = fields.map((field) => [agreedName(field), String(this.#current[field])]);
     const { keyspaceEvents } = this.#current;
@@ -89,15 +119,15 @@ export class ClusterSettings {
     }
     const changes = readChanges(Object.entries(values).flat());
     if (typeof changes === "string") throw new RangeError(changes);
-    this.#current = defaultAgreedSettings();
+    this.#current = DEFAULTS;
     this.#take(changes);
     this.#revision = revision;
   }
 
   #take(changes: readonly Change[]): void {
     this.#current = { ...this.#current, ...Object.fromEntries(changes) };
-    this.#revision++;
     const {
+      defaultReadConsistency: _consistency,
       listCompressDepth: _kept,
       scriptStepsMax: _ofScripts,
       workMsMax: _work,
@@ -126,13 +156,9 @@ function readChanges(words: readonly string[]): readonly Change[] | string {
 }
 
 /** The edge knows which values make sense; here it matters that all nodes read the same. */
-function readValue(
-  field: keyof AgreedSettings,
-  text: string | undefined,
-): number | EvictionPolicy | null {
-  if (field === "maxMemoryPolicy") {
-    return EVICTION_POLICIES.find((policy) => policy === text) ?? null;
-  }
+function readValue(field: keyof AgreedSettings, text: string | undefined): number | string | null {
+  const choices = CHOICES[field];
+  if (choices !== undefined) return choices.find((choice) => choice === text) ?? null;
   const value = /^-?\d{1,16}$/.test(text ?? "") ? Number(text) : NaN;
   return Number.isSafeInteger(value) ? value : null;
 }

@@ -6,6 +6,8 @@ import type { UserTable } from "@ferrite/acl";
 import type { Configuration, Index } from "@ferrite/raft";
 import type { KeyspaceApi } from "@ferrite/storage";
 import type { Argv } from "../resp/argv.ts";
+import { isSharedSetting } from "../commands/agreed-settings.ts";
+import { DEFAULT_CONSISTENCY_LEVEL, FEATURE_LEVEL_MIN } from "../feature-level.ts";
 import type { Reply } from "../resp/reply.ts";
 import type { Anchors } from "./anchors.ts";
 import type { ApplyListener } from "./apply-listener.ts";
@@ -112,12 +114,12 @@ export class InternalWritesInApply {
     return applyShardWrite(shardParts, word, { index, listener, refusal });
   }
 
-  #changeSettings(
-    { timeMs }: WritePlace,
-    [name, ...changes]: readonly string[],
-    reply: Reply,
-  ): void {
-    const { settings, keyspace, check } = this.#parts;
+  #changeSettings({ timeMs }: WritePlace, [name, ...words]: readonly string[], reply: Reply): void {
+    const { settings, keyspace, check, shardParts } = this.#parts;
+    // Only the first shard decides the shared settings, whatever the configuration of another one says.
+    const changes = shardParts.shards.isSecondary
+      ? words.filter((_word, at) => !isSharedSetting(words[at - (at % 2)]))
+      : words;
     const isFirst = name === InternalWrite.FirstSettings;
     const refusal =
       isFirst && this.#reader.recordUserId !== NODE_ACTOR_ID
@@ -162,7 +164,7 @@ export class InternalWritesInApply {
       records++;
       const words = readInternalWrite(reader, this.#argv);
       if (words === null) throw unreadableEntry(index, "a record of the leader");
-      if (reader.kind === BatchKind.Raise) membership.raise(words);
+      if (reader.kind === BatchKind.Raise) this.#raise(words);
       else membership.lead(words, configuration, timeMs);
     }
     if (records !== reader.count) {
@@ -170,6 +172,15 @@ export class InternalWritesInApply {
     }
     listener.membersChanged(index);
     return records;
+  }
+
+  /** A cluster's first raise goes straight to the level of the release that formed it. */
+  #raise(words: readonly string[]): void {
+    const { membership, settings, shardParts } = this.#parts;
+    const isFirst = shardParts.members.level === FEATURE_LEVEL_MIN;
+    membership.raise(words);
+    if (isFirst && shardParts.members.level >= DEFAULT_CONSISTENCY_LEVEL)
+      settings.adoptNewDefaults();
   }
 }
 

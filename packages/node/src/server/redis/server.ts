@@ -407,7 +407,8 @@ export class RespServer implements ServerView, ConnectionHost {
   }
 
   get defaultConsistency(): Consistency {
-    return this.#config.readConsistency;
+    const { readConsistency } = this.#config;
+    return readConsistency === "auto" ? this.replica.settings.defaultConsistency : readConsistency;
   }
 
   get clientCount(): number {

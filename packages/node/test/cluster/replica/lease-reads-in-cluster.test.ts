@@ -71,7 +71,7 @@ describe("a follower's lease", () => {
       const { cluster, leader, holder } = withHolder({ electionTimeoutMs });
       holder.kill();
       const pauseMs = writeDurationMs(cluster, leader);
-      expect(pauseMs).toBeGreaterThan(300);
+      expect(pauseMs).toBeGreaterThan(200);
       expect(pauseMs).toBeLessThan(400);
       expect(writeDurationMs(cluster, leader)).toBeLessThan(20);
     },

@@ -2,10 +2,10 @@
 import { leaseLengthTicks } from "@ferrite/raft";
 import { describe, expect, it } from "vitest";
 import { LeaseReads } from "../../../src/cluster/replica/reads/lease-reads.ts";
-import { DEFAULT_REPLICA_LIMITS } from "../../../src/cluster/replica/options.ts";
+import { DEFAULT_REPLICA_LIMITS, promiseTicks } from "../../../src/cluster/replica/options.ts";
 
 const TICK_MS = 10;
-const LENGTH = leaseLengthTicks(50);
+const LENGTH = leaseLengthTicks(promiseTicks(DEFAULT_REPLICA_LIMITS));
 
 interface Bench {
   readonly reads: LeaseReads;
@@ -47,6 +47,7 @@ function bench(limits: { leaseReads?: boolean; electionTimeoutMs?: number } = {}
           monotonicMs: () => clock.monotonicMs,
         },
         appliedIndex: () => self.applied,
+        isEnabled: () => limits.leaseReads ?? true,
         events: { clockJumped: (ms) => void jumps.push(ms) },
       },
       { ...DEFAULT_REPLICA_LIMITS, tickMs: TICK_MS, leaseReads: true, ...limits },
@@ -111,11 +112,11 @@ describe("lease reads", () => {
     test.pass(300);
     test.tick(10);
     test.core.left = LENGTH - 11;
-    // By ticks it is 11 of 38 old; by the clock 410 ms of 380.
+    // By ticks it is 11 of 22 old; by the clock 410 ms of 220.
     expect(test.reads.holds()).toBe(false);
   });
 
-  it.each([60, -60])(
+  it.each([31, -31])(
     "are not served after the wall clock jumped by %i ms: a suspension looks so",
     (ms) => {
       const test = bench();
@@ -132,7 +133,7 @@ describe("lease reads", () => {
 
   it("bear a small step of the wall clock", () => {
     const test = bench();
-    test.clock.wallMs += 49;
+    test.clock.wallMs += 29;
     expect(test.reads.holds()).toBe(true);
     test.tick();
     expect(test.jumps).toEqual([]);
@@ -164,6 +165,7 @@ describe("lease reads", () => {
         },
         clock: { nowMs: () => 0, monotonicMs: () => 0 },
         appliedIndex: () => 0,
+        isEnabled: () => true,
         events: {},
       },
       { ...DEFAULT_REPLICA_LIMITS, leaseReads: true },
@@ -179,18 +181,10 @@ describe("reads at once", () => {
     const test = bench();
     test.core.left = 0;
     const now = test.clock.monotonicMs;
-    expect(test.reads.mayReadNow("bounded", now)).toBe(true);
-    expect(test.reads.mayReadNow("bounded", now - 1)).toBe(false);
-    expect(test.reads.mayReadNow("bounded", -Infinity)).toBe(false);
+    expect(test.reads.isWithinBound(now)).toBe(true);
+    expect(test.reads.isWithinBound(now - 1)).toBe(false);
+    expect(test.reads.isWithinBound(-Infinity)).toBe(false);
     test.core.left = LENGTH;
-    expect(test.reads.mayReadNow("bounded", -Infinity)).toBe(true);
-  });
-
-  it("of level lease need the lease; those of level linearizable are always confirmed", () => {
-    const test = bench();
-    expect(test.reads.mayReadNow("lease", -Infinity)).toBe(true);
-    expect(test.reads.mayReadNow("linearizable", Infinity)).toBe(false);
-    test.core.left = 0;
-    expect(test.reads.mayReadNow("lease", Infinity)).toBe(false);
+    expect(test.reads.isWithinBound(-Infinity)).toBe(true);
   });
 });

@@ -8,6 +8,8 @@ function fresh(): { readonly settings: ClusterSettings; readonly limits: object 
   return { settings: new ClusterSettings({ limits, countsUses: false }), limits };
 }
 
+const OLD_DEFAULTS = { ...defaultAgreedSettings(), defaultReadConsistency: "session" };
+
 describe("settings of the cluster", () => {
   it("reach the keyspace, and a replica that restores a snapshot", () => {
     const { settings, limits } = fresh();
@@ -34,10 +36,7 @@ describe("settings of the cluster", () => {
     const { settings, limits } = fresh();
     settings.change(["hash-max-listpack-entries", "7"]);
     settings.restore(null);
-    expect([settings.current, limits]).toEqual([
-      defaultAgreedSettings(),
-      defaultCollectionLimits(),
-    ]);
+    expect([settings.current, limits]).toEqual([OLD_DEFAULTS, defaultCollectionLimits()]);
     expect(settings.record()).toBeNull();
   });
 
@@ -60,6 +59,31 @@ describe("settings of the cluster", () => {
     expect(settings.current.setIntegersMax).toBe(9);
     const lived = fresh().settings;
     lived.begin(["maxmemory-policy", "allkeys-lru"], true);
-    expect([lived.current, lived.revision]).toEqual([defaultAgreedSettings(), 1]);
+    expect([lived.current, lived.revision]).toEqual([OLD_DEFAULTS, 1]);
+  });
+
+  it("have lease reads in a new cluster, also if it got keys and a snapshot before its first settings", () => {
+    const [before, after] = [fresh().settings, fresh().settings];
+    before.adoptNewDefaults();
+    after.restore(before.record());
+    expect(after.revision).toBe(0);
+    after.begin([], true);
+    expect(after.current).toEqual(defaultAgreedSettings());
+  });
+
+  it("keep session reads in a cluster that has its first settings already", () => {
+    const { settings } = fresh();
+    settings.begin([], false);
+    settings.adoptNewDefaults();
+    expect(settings.current).toEqual(OLD_DEFAULTS);
+    expect(settings.record()!.values).not.toHaveProperty("default-read-consistency");
+  });
+
+  it("are copied from the first shard without those that this version does not know", () => {
+    const [first, other] = [fresh().settings, fresh().settings];
+    first.change(["default-read-consistency", "linearizable", "maxmemory-policy", "allkeys-lru"]);
+    other.copyShared(["later-setting", "1", ...first.sharedWords()]);
+    expect(other.current).toEqual({ ...OLD_DEFAULTS, defaultReadConsistency: "linearizable" });
+    expect(other.revision).toBe(0);
   });
 });

@@ -67,6 +67,7 @@ export class FakeNode {
       },
       answerCounts: new AnswerCounts(),
       replica: {
+        leases: () => ({ holders: [], suspended: [], suspensionCount: 0 }),
         clockOffsetMs: () => -1500,
         role: () => "leader",
         term: () => 4,

@@ -4,13 +4,37 @@ import { startTestServer } from "./support/test-server.ts";
 import { until } from "./support/until.ts";
 
 describe("reads", () => {
-  it("of a session and local ones need no confirmation", async () => {
+  it.each([["GET a"], ["MULTI", "GET a", "EXEC"], ["EVAL_RO return 0"], ["WATCH a"]])(
+    "of a session are confirmed until one has succeeded: %s",
+    async (...requests) => {
+      const test = await startTestServer();
+      test.replica.readsNow = () => false;
+      const client = await test.connect();
+      await client.ask("SCRIPT", "LOAD", "return");
+      for (const errorText of ["CLUSTERDOWN no leader", null]) {
+        client.send(...requests);
+        await until(() => test.replica.confirmations.length === 1);
+        test.replica.confirm(errorText);
+        for (const _ of requests.slice(1)) await client.reply();
+        expect((await client.reply()).startsWith("-CLUSTERDOWN")).toBe(errorText !== null);
+      }
+      expect(await client.ask("GET", "a")).toBe("$-1\r\n");
+    },
+  );
+
+  it("of a session are confirmed again on a new leader, and local ones never", async () => {
     const test = await startTestServer();
-    const client = await test.connect();
-    expect(await client.ask("GET", "a")).toBe("$-1\r\n");
-    expect(await client.ask("FERRITE.CONSISTENCY", "local")).toBe("+OK\r\n");
-    expect(await client.ask("GET", "a")).toBe("$-1\r\n");
-    expect(test.replica.confirmations.length).toBe(0);
+    const [session, local] = [await test.connect(), await test.connect()];
+    await session.ask("GET", "a");
+    await local.ask("FERRITE.CONSISTENCY", "local");
+    test.replica.readsNow = () => false;
+    test.replica.lacksOwnTerm = true;
+    session.send("GET a");
+    await until(() => test.replica.confirmations.length === 1);
+    expect(await local.ask("GET", "a")).toBe("$-1\r\n");
+    test.replica.lacksOwnTerm = false;
+    test.replica.confirm();
+    expect(await session.reply()).toBe("$-1\r\n");
   });
 
   it("are refused when this node is too stale, unless they are local", async () => {
@@ -91,22 +115,65 @@ describe("reads", () => {
     expect(await client.reply()).toBe("$-1\r\n");
   });
 
-  it("that are linearizable stand in order between writes", async () => {
+  it("that are linearizable run at the position of a write that arrived with them, and hold up no other", async () => {
     const test = await startTestServer();
     test.replica.autoCommit = false;
     const client = await test.connect();
     await client.ask("FERRITE.CONSISTENCY", "linearizable");
-    client.send("SET a 1", "GET a", "SET a 2", "GET a", "GET a");
+    client.send("SET a 1", "GET a", "SET a 2", "MULTI", "GET a", "EXEC", "SET a 3", "GET a");
+    await until(() => test.replica.pending.length === 3);
+    test.replica.commit();
+    const all = "+OK\r\n$1\r\n1\r\n+OK\r\n+OK\r\n+QUEUED\r\n*1\r\n$1\r\n2\r\n+OK\r\n$1\r\n3\r\n";
+    expect(await client.expectBytes(all)).toBe(all);
+    expect(test.replica.confirmations).toEqual([]);
+  });
+
+  it("that are linearizable are not confirmed by a write that was submitted before they arrived", async () => {
+    const test = await startTestServer();
+    test.replica.autoCommit = false;
+    const client = await test.connect();
+    await client.ask("FERRITE.CONSISTENCY", "linearizable");
+    client.send("SET a 1");
     await until(() => test.replica.pending.length === 1);
+    const before = test.server.counters.reads;
+    client.send("GET a");
+    await until(() => test.server.counters.reads > before);
     test.replica.commit();
     expect(await client.reply()).toBe("+OK\r\n");
     await until(() => test.replica.confirmations.length === 1);
     test.replica.confirm();
     expect(await client.reply()).toBe("$1\r\n1\r\n");
+  });
+
+  it.each(["linearizable", "session"])(
+    "of level %s are not confirmed by a write that fails",
+    async (level) => {
+      const test = await startTestServer();
+      test.replica.autoCommit = false;
+      const client = await test.connect();
+      await client.ask("FERRITE.CONSISTENCY", level);
+      client.send("SET a 1", "GET a", "SET a 2", "GET a");
+      await until(() => test.replica.pending.length === 2);
+      test.replica.fail("CLUSTERDOWN no leader", 1);
+      test.replica.commit();
+      expect(await client.reply()).toBe("-CLUSTERDOWN no leader\r\n");
+      expect(await client.reply()).toMatch(/^-CLUSTERDOWN the read was not confirmed/);
+      expect(await client.expectBytes("+OK\r\n$1\r\n2\r\n")).toBe("+OK\r\n$1\r\n2\r\n");
+    },
+  );
+
+  it("that follow a write use the time of its entry, at which a key has not expired yet", async () => {
+    const test = await startTestServer();
+    const client = await test.connect();
+    await client.ask("SET", "lock", "held", "PX", "100");
+    await client.ask("FERRITE.CONSISTENCY", "linearizable");
+    test.replica.autoCommit = false;
+    client.send("SET other 1", "GET lock");
     await until(() => test.replica.pending.length === 1);
+    test.replica.agreedMs = test.replica.nowMs + 50;
+    test.replica.nowMs += 200;
     test.replica.commit();
-    const all = "+OK\r\n$1\r\n2\r\n$1\r\n2\r\n";
-    expect(await client.expectBytes(all)).toBe(all);
+    expect(await client.expectBytes("+OK\r\n$4\r\nheld\r\n")).toBe("+OK\r\n$4\r\nheld\r\n");
   });
 
   it("that could not be confirmed all get the error, and the next ones ask again", async () => {

@@ -66,6 +66,8 @@ describe("a pipeline", () => {
   it("answers R06 writes of unknown outcome with their error and goes on", async () => {
     const { replica, connect } = await prepared();
     const client = await connect();
+    // A session's first read would depend on the write before it (consistency.test.ts).
+    await client.ask("GET", "a");
     client.send("SET a 1", "GET a", "SET a 2", "GET a");
     await until(() => replica.pending.length === 2);
     replica.fail("UNKNOWNOUTCOME the write may have been applied", 1);

@@ -11,6 +11,8 @@ async function reader(
   const test = await startTestServer({ limits: { requestsPerTurnMs } });
   const client = await test.connect();
   await client.ask("SET", "k", "v", "PX", "1000");
+  // The first read of a session takes another path, because it is confirmed.
+  await client.ask("GET", "k");
   test.replica.logicalNowMs = () => ++test.replica.nowMs;
   return async (...commands) => {
     client.send(...commands);

@@ -232,6 +232,7 @@ function replicaLimits(config: NodeConfig): ReplicaLimits {
     maxStalenessMs: config.replicaMaxStalenessMs,
     serveStaleData: config.replicaServeStaleData,
     leaseReads: config.leaseReads,
+    leaseDelayMsMax: config.leaseDelayMsMax,
     maxMemoryBytes: config.maxMemoryBytes,
     memory: { processBytes: memoryLimit().bytes, heapBytes: getHeapStatistics().heap_size_limit },
     maxMemorySamples: config.maxMemorySamples,

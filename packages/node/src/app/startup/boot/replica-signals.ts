@@ -148,6 +148,13 @@ export class ReplicaSignals implements ReplicaEvents {
     this.#logger.warn({ jumpMs: Math.round(jumpMs) }, text);
   }
 
+  leaseSuspended(holder: string, durationMs: number): void {
+    const text =
+      "a follower keeps delaying commits, so its read lease is suspended and it confirms its reads " +
+      "with the leader; check its disk and network";
+    this.#logger.warn({ holder, durationMs }, text);
+  }
+
   suspended(suspendedMs: number): void {
     const text =
       "the machine was suspended; that time counts toward the age of leases and of the ACL state";

@@ -16,6 +16,7 @@ import type { LeadershipControl } from "../../../engine/commands/views/leadershi
 import { LIVENESS_OFF, type LivenessView } from "../../../engine/commands/views/liveness-view.ts";
 import type {
   CopiesRequest,
+  LeaseFacts,
   MemberView,
   ReplicaView,
 } from "../../../engine/commands/views/replica-view.ts";
@@ -164,6 +165,16 @@ export class LiveReplicaView implements ReplicaView {
 
   snapshotBytesSent(): number {
     return this.#replica.snapshots.sentBytes;
+  }
+
+  leases(): LeaseFacts {
+    const { leaseGrants, slowHolders } = this.#replica;
+    const members = this.members();
+    return {
+      holders: members.filter(({ id }) => leaseGrants.holds(id)).map(({ name }) => name),
+      suspended: members.filter(({ id }) => slowHolders.isSuspended(id)).map(({ name }) => name),
+      suspensionCount: slowHolders.suspensionCount,
+    };
   }
 
   clockOffsetMs(): number {

@@ -37,6 +37,8 @@ export function createCheckup(
       residentBytes: process.memoryUsage.rss(),
       clockStepMs: clockSteps.sumMs(),
       clockOffsetMs: view.clockOffsetMs(),
+      defaultConsistency: view.settings.defaultConsistency,
+      suspendedHolders: view.leases().suspended,
       ...services(),
       nowMs: systemClock.nowMs(),
     }),

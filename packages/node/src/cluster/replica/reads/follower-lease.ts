@@ -11,6 +11,8 @@ export interface FollowerLeasePorts {
   readonly core: RaftCoreApi;
   readonly clock: Clock;
   readonly incarnation: number;
+  /** Whether this node may hold a lease at the moment. */
+  mayHold(): boolean;
   /** False for an older version, which would close the link on a request. */
   grantsLeases(leader: NodeId): boolean;
   send(to: NodeId, request: LeaseRequest): void;
@@ -42,7 +44,7 @@ export class FollowerLease {
 
   /** An index that covers everything committed so far on any node. Without a lease it is Infinity, and one is requested. */
   readIndex(): Index {
-    if (!this.#isEnabled) return Infinity;
+    if (!this.#isEnabled || !this.#ports.mayHold()) return Infinity;
     const { core, clock } = this.#ports;
     const nowMs = clock.monotonicMs();
     this.#wantedUntilMs = nowMs + LEASE_IDLE_MS_MAX;

@@ -1,12 +1,14 @@
 /** The leader's side of follower leases: it grants, revokes and expires them. DESIGN.md in this folder explains why that is safe. */
 import type { Index, NodeId, RaftCoreApi } from "@ferrite/raft";
 import type { LeaseGrant, LeaseRequest } from "../transport.ts";
+import type { SlowHolders } from "./slow-holders.ts";
 
 /** The leader honours a lease for this many times its duration, because the holder's clock may be slower. */
 const CLOCK_MARGIN_FACTOR = 1.2;
 
 export interface LeaseGrantsPorts {
   readonly core: RaftCoreApi;
+  readonly slowHolders: SlowHolders;
   monotonicMs(): number;
   /** The time left of the leader's own lease. */
   leaderLeaseMs(): number;
@@ -37,6 +39,18 @@ export class LeaseGrants {
     return this.#requesters.size === 0;
   }
 
+  holds(id: NodeId): boolean {
+    return this.#requesters.get(id)?.isGranted === true;
+  }
+
+  /** A member may have stored more entries. */
+  progressed(): void {
+    if (this.isIdle) return;
+    for (const [id, { isGranted }] of this.#requesters) {
+      if (isGranted) this.#ports.slowHolders.observe(id);
+    }
+  }
+
   receive(from: NodeId, request: LeaseRequest): void {
     const { core } = this.#ports;
     const previous = this.#requesters.get(from);
@@ -44,7 +58,9 @@ export class LeaseGrants {
     if (request.isRelease) return this.#remove(from);
     const durationMs = Math.floor(Math.min(this.#ports.leaderLeaseMs(), this.#durationMsMax));
     const isGranted =
-      durationMs > 0 && core.addLeaseHolder(from, previous?.requiredIndex ?? core.commitIndex());
+      durationMs > 0 &&
+      !this.#ports.slowHolders.isSuspended(from) &&
+      core.addLeaseHolder(from, previous?.requiredIndex ?? core.commitIndex());
     const expiresAtMs =
       isGranted || previous === undefined
         ? this.#ports.monotonicMs() + this.#durationMsMax * CLOCK_MARGIN_FACTOR
@@ -71,6 +87,7 @@ export class LeaseGrants {
 
   #remove(id: NodeId): void {
     this.#requesters.delete(id);
+    this.#ports.slowHolders.endWait(id);
     this.#ports.core.removeLeaseHolder(id);
   }
 

@@ -14,23 +14,23 @@
  */
 import { leaseLengthTicks } from "@ferrite/raft";
 import type { Index, RaftCoreApi } from "@ferrite/raft";
-import type { Consistency } from "../../../engine/commands/arguments/consistency-levels.ts";
 import type { Clock } from "../logical-clock.ts";
-import { electionTimeoutTicks, type ReplicaEvents, type ReplicaLimits } from "../options.ts";
+import { promiseTicks, type ReplicaEvents, type ReplicaLimits } from "../options.ts";
 
-/** Wall and monotonic clock may part by this share of the election timeout while a lease is held: half of its margin. */
+/** Wall and monotonic clock may part by this share of the promise while a lease is held: half of its margin. */
 const JUMP_SHARE = 0.1;
 
 export interface LeaseReadsPorts {
   readonly core: Pick<RaftCoreApi, "leaseTicksLeft" | "wantLease" | "role" | "commitIndex">;
   readonly clock: Clock;
   appliedIndex(): Index;
+  /** Whether the node uses leases at the moment. */
+  isEnabled(): boolean;
   readonly events: Pick<ReplicaEvents, "clockJumped">;
 }
 
 export class LeaseReads {
   readonly #ports: LeaseReadsPorts;
-  readonly #enabled: boolean;
   readonly #lengthTicks: number;
   readonly #lengthMs: number;
   readonly #jumpMsMax: number;
@@ -41,17 +41,16 @@ export class LeaseReads {
 
   constructor(ports: LeaseReadsPorts, limits: ReplicaLimits) {
     this.#ports = ports;
-    this.#lengthTicks = leaseLengthTicks(electionTimeoutTicks(limits));
-    this.#enabled = limits.leaseReads && this.#lengthTicks > 0;
+    this.#lengthTicks = leaseLengthTicks(promiseTicks(limits));
     this.#lengthMs = this.#lengthTicks * limits.tickMs;
-    this.#jumpMsMax = limits.electionTimeoutMs * JUMP_SHARE;
+    this.#jumpMsMax = promiseTicks(limits) * limits.tickMs * JUMP_SHARE;
     this.#monotonicMs = new Float64Array(this.#lengthTicks + 1);
     this.#wallMs = new Float64Array(this.#lengthTicks + 1);
   }
 
-  /** The full length of the leader's lease; 0 when leases are off. */
+  /** The full length of the leader's lease; 0 if the timeouts are too short for leases. */
   get lengthMs(): number {
-    return this.#enabled ? this.#lengthMs : 0;
+    return this.#lengthMs;
   }
 
   /** To be called right before each tick of the core: what that sends is sent later than the clocks say here. */
@@ -74,10 +73,9 @@ export class LeaseReads {
     return this.#wallMs[at] - this.#monotonicMs[at];
   }
 
-  /** Is a read of this level right now? What was committed by `boundedUntilMs` less its bound is in the state. */
-  mayReadNow(level: Consistency, boundedUntilMs: number): boolean {
-    if (level === "bounded" && this.#ports.clock.monotonicMs() <= boundedUntilMs) return true;
-    return (level === "bounded" || level === "lease") && this.holds();
+  /** Whether a bounded read may run now. The latest confirmation satisfies its bound until `boundedUntilMs`. */
+  isWithinBound(boundedUntilMs: number): boolean {
+    return this.#ports.clock.monotonicMs() <= boundedUntilMs || this.holds();
   }
 
   /**
@@ -92,7 +90,7 @@ export class LeaseReads {
   /** The time left of the leader's lease. Without a lease it is 0, and one is requested. */
   remainingMs(): number {
     const { core } = this.#ports;
-    if (!this.#enabled || core.role() !== "leader") return 0;
+    if (core.role() !== "leader" || !this.#ports.isEnabled()) return 0;
     core.wantLease();
     const leftTicks = core.leaseTicksLeft();
     if (leftTicks === 0) return 0;

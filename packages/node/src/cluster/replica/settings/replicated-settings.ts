@@ -1,6 +1,7 @@
 /** The settings of the cluster as one node sees them, and how they are changed from here: by writes like any others. */
 import {
   agreedName,
+  defaultAgreedSettings,
   levelOfField,
   type AgreedSettings,
 } from "../../../engine/commands/agreed-settings.ts";
@@ -8,7 +9,8 @@ import type {
   AgreedChange,
   ClusterSettingsView,
 } from "../../../engine/commands/views/cluster-settings-view.ts";
-import { COLLECTIONS_LEVEL } from "../../../engine/feature-level.ts";
+import type { DefaultConsistency } from "../../../engine/commands/arguments/consistency-levels.ts";
+import { COLLECTIONS_LEVEL, FEATURE_LEVEL_MIN } from "../../../engine/feature-level.ts";
 import type { MembersTable } from "../../../engine/membership/members-table.ts";
 import { NODE_ACTOR_ID } from "../../../engine/state-machine/batch.ts";
 import type { ClusterSettings } from "../../../engine/state-machine/cluster-settings.ts";
@@ -18,6 +20,8 @@ import {
 } from "../../../engine/state-machine/internal-writes.ts";
 import type { WriteClient } from "../../../engine/state-machine/write-client.ts";
 import { InternalClient } from "../internal-client.ts";
+
+const NEW_CLUSTER: AgreedSettings = defaultAgreedSettings();
 
 export interface ReplicatedSettingsPorts {
   /** As of what this node has applied. Another one once a snapshot was installed. */
@@ -35,6 +39,13 @@ export class ReplicatedSettings implements ClusterSettingsView {
 
   get current(): AgreedSettings {
     return this.#ports.machine().settings.current;
+  }
+
+  /** A new cluster can serve with a quorum, but it has no settings until all its members have connected. */
+  get defaultConsistency(): DefaultConsistency {
+    const { settings, members } = this.#ports.machine();
+    const isForming = members.level === FEATURE_LEVEL_MIN;
+    return (isForming ? NEW_CLUSTER : settings.current).defaultReadConsistency;
   }
 
   /** Whether the cluster can agree on settings, and has not yet. */

@@ -93,6 +93,10 @@ export class RenamedWrites implements WritePath {
     this.#path.confirmTime(...details);
   }
 
+  isNewLeader(): boolean {
+    return this.#path.isNewLeader();
+  }
+
   mayReadNow(...details: Parameters<WritePath["mayReadNow"]>): boolean {
     return this.#path.mayReadNow(...details);
   }

@@ -1,9 +1,9 @@
 /** What reads promise, and when they may be answered at once. */
 
 /**
- * session: read your own writes, never go back on one connection. linearizable: nothing older than the moment of
- * the call. lease: the same, without asking the other nodes where the leader holds a lease. bounded: nothing older than so
- * many ms. local: whatever this node has, also without a leader.
+ * session: a connection's first read is linearizable; later ones see its own writes and never go back in time. linearizable: a read
+ * sees every write that was acknowledged before it. lease: the same, without a round trip on a node that holds a lease. bounded: a
+ * read sees every write older than the bound. local: whatever this node has, also without a leader.
  */
 export type Consistency = "session" | "linearizable" | "lease" | "bounded" | "local";
 
@@ -14,6 +14,16 @@ export const CONSISTENCY_LEVELS: readonly Consistency[] = [
   "bounded",
   "local",
 ];
+
+/** What a connection has selected with FERRITE.CONSISTENCY. */
+export interface ConsistencyChoice {
+  readonly level: Consistency;
+  readonly boundMs: number;
+}
+
+/** The levels that a cluster can have as its default. */
+export const DEFAULT_CONSISTENCY_LEVELS = ["lease", "linearizable", "session"] as const;
+export type DefaultConsistency = (typeof DEFAULT_CONSISTENCY_LEVELS)[number];
 
 /** Reads of these levels need a word of the leader, unless this node knows by itself that they may go. */
 export function needsConfirmation(level: Consistency): boolean {

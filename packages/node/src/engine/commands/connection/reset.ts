@@ -29,8 +29,7 @@ function runReset(context: EdgeContext): void {
   client.noTouch = false;
   server.pubsub.forget(client);
   server.tracking.end(client);
-  client.consistency = server.defaultConsistency;
-  client.readBoundMs = server.defaultReadBoundMs;
+  client.chooseConsistency(null);
   // Behind CLIENT REPLY SKIP it is on already, and this answer stays skipped.
   if (client.replyMode !== "on") client.replyMode = "on";
   // Read after the mode changed: the answer is given even when replies were off.

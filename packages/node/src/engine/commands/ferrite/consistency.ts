@@ -66,8 +66,7 @@ function runConsistency({ argv, reply, client, server }: EdgeContext): void {
     reply.error(BOUND);
     return;
   }
-  client.consistency = level;
-  client.readBoundMs = boundMs;
+  client.chooseConsistency({ level, boundMs });
   reply.ok();
 }
 

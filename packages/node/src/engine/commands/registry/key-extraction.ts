@@ -20,6 +20,16 @@ export function extractKeys(command: CommandSpec, argv: Argv): readonly KeyRefer
   return found;
 }
 
+/** The position of the key if the command always has exactly one, and otherwise 0. */
+export function onlyKeyIndex({ keySpecs, furtherKeysOf }: CommandSpec): number {
+  if (keySpecs.length !== 1 || furtherKeysOf !== undefined) return 0;
+  const { beginSearch, findKeys, flags } = keySpecs[0];
+  const isSingle = findKeys.kind === "range" && findKeys.lastKey === 0;
+  return isSingle && beginSearch.kind === "index" && !flags.includes("not_key")
+    ? beginSearch.index
+    : 0;
+}
+
 /** Has the command any key arguments at all? */
 export function hasKeys(command: CommandSpec): boolean {
   return command.keySpecs.some((spec) => !spec.flags.includes("not_key"));

@@ -1,6 +1,6 @@
 import type { User, UserTable } from "@ferrite/acl";
 import type { ClientTls } from "../../../platform/tls/client-tls.ts";
-import type { Consistency } from "../arguments/consistency-levels.ts";
+import type { Consistency, ConsistencyChoice } from "../arguments/consistency-levels.ts";
 import type { ClientSubscriptions, SubscriptionKind } from "./client-subscriptions.ts";
 import type { ClientTracking } from "./client-tracking.ts";
 import type { SentinelView } from "./sentinel-view.ts";
@@ -41,9 +41,11 @@ export interface ClientView {
   /** As whom the client acts (byte string), or null before AUTH. */
   readonly user: string | null;
   protocol: 2 | 3;
-  consistency: Consistency;
+  readonly consistency: Consistency;
   /** How old a bounded read may be. */
-  readBoundMs: number;
+  readonly readBoundMs: number;
+  /** With null, the connection follows the node's default again. */
+  chooseConsistency(choice: ConsistencyChoice | null): void;
   /** Whose keys its commands are about (SELECT). */
   database: number;
   noEvict: boolean;

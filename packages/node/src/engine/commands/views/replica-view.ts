@@ -37,6 +37,15 @@ export interface CopiesRequest {
   readonly timeoutMs: number;
 }
 
+/** The read leases that this node grants as the leader. Members are given by name. */
+export interface LeaseFacts {
+  readonly holders: readonly string[];
+  /** Members that get no lease at the moment, because they kept delaying commits. */
+  readonly suspended: readonly string[];
+  /** Since this node started. */
+  readonly suspensionCount: number;
+}
+
 export interface ReplicaView {
   readonly nodeId: NodeId;
   readonly nodeName: string;
@@ -86,6 +95,7 @@ export interface ReplicaView {
   logicalNowMs(): number;
   /** That less this node's wall clock. */
   clockOffsetMs(): number;
+  leases(): LeaseFacts;
   /** Ms since this node last heard a leader; 0 on the leader itself, Infinity if it never did. */
   leaderSilenceMs(): number;
   /** What acl-max-staleness-ms bounds: this node knows the users up to so many ms ago; Infinity: not since its start. */

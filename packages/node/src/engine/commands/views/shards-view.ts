@@ -1,4 +1,5 @@
 /** What commands, HTTP routes and metrics see of the other shards. */
+import type { AgreedChange } from "./cluster-settings-view.ts";
 import { ShardState, type SlotOwnership } from "../../shards/shard-state.ts";
 import type { ShardChange, ShardMember } from "../../shards/slot-map.ts";
 
@@ -95,6 +96,12 @@ export interface ShardsView {
   statusOf(shardId: number): ShardStatus;
   /** Has the first shard make a change, from any node. Without an error, this node's copy of the map shows it. */
   change(change: ShardChange, actor: ShardActor, done: (errorText: string | null) => void): void;
+  /** Changes settings that all shards share, also in an unsharded cluster. Without an error, every node in contact has them. */
+  changeSettings(
+    changes: readonly AgreedChange[],
+    actor: ShardActor,
+    done: (errorText: string | null) => void,
+  ): void;
   /** Has the first shard run a command. Without an error, every shard in contact has the change. */
   runShared(command: SharedCommand, actor: ShardActor, done: (reply: SharedReply) => void): void;
   /** For a paused slot: calls `done(null)` when its move is decided, or with an error when that takes too long. */
@@ -120,6 +127,7 @@ export const NO_SHARDS: ShardsView = {
   calls: { call: refuse, callMember: refuse, serve: () => undefined },
   statusOf: () => ({ term: 0, isInContact: false, nodes: [] }),
   change: (_change, _actor, done) => done(NOT_SHARDED),
+  changeSettings: (_changes, _actor, done) => done(NOT_SHARDED),
   runShared: refuse,
   afterPause: refuse,
   problem: null,

@@ -18,6 +18,8 @@ export interface SharedParts {
     readonly libraries: readonly LibraryRecord[];
     readonly searchIndexes: SearchIndexesRecord | null;
   };
+  /** Only for a group at feature level 11 or above. The words are names and values in turn. */
+  readonly settings?: { readonly revision: number; readonly words: readonly string[] };
 }
 
 /** In the first shard's log. `first` turns sharding on if it is off. */

@@ -1,7 +1,7 @@
 /** Applies the internal writes of a sharded cluster: changes of the slot map, copies of the shared state, and the steps of moves. */
 import type { User, UsersChange, UserTable, UserTableRecord } from "@ferrite/acl";
 import type { SearchIndexes } from "../../commands/search-indexes.ts";
-import { SHARDS_LEVEL } from "../../feature-level.ts";
+import { DEFAULT_CONSISTENCY_LEVEL, SHARDS_LEVEL } from "../../feature-level.ts";
 import {
   firstMap,
   restoredMap,
@@ -15,6 +15,7 @@ import { SlotState, type ShardRecord } from "../../shards/shard-state.ts";
 import { FIRST_SHARD, hasEnded, shardOf, type SlotMap } from "../../shards/slot-map.ts";
 import { ALL_SLOTS, formatSlots, slotOf } from "../../shards/slots.ts";
 import type { ApplyListener } from "../apply-listener.ts";
+import type { ClusterSettings } from "../cluster-settings.ts";
 import { ownMemoryError } from "../errors.ts";
 import type { Scripts } from "../scripts/scripts.ts";
 import type { WaitingService } from "../waiting-service.ts";
@@ -35,6 +36,7 @@ import {
 
 export interface ShardParts extends MoveParts {
   readonly users: UserTable;
+  readonly settings: ClusterSettings;
   readonly scripts: Scripts;
   readonly searchIndexes: SearchIndexes;
   readonly waiting: WaitingService;
@@ -198,7 +200,15 @@ function copy(
   } else if (shared.map !== undefined && shared.map.revision > record.map.revision) {
     adoptMap(parts, shared.map, index);
   }
-  const { definitions } = shared;
+  const { definitions, settings } = shared;
+  if (
+    settings !== undefined &&
+    parts.members.level >= DEFAULT_CONSISTENCY_LEVEL &&
+    (joins || settings.revision > (shards.record!.settingsRevision ?? -1))
+  ) {
+    parts.settings.copyShared(settings.words);
+    shards.update({ settingsRevision: settings.revision });
+  }
   if (
     definitions !== undefined &&
     (joins || definitions.revision > shards.record!.definitionsRevision)

@@ -8,7 +8,10 @@ import type { Reply } from "../../../engine/resp/reply.ts";
 import { SilentReply } from "../../../engine/resp/silent-reply.ts";
 import { MutedReply } from "../output/counting-reply.ts";
 import type { ClientTls } from "../../../platform/tls/client-tls.ts";
-import type { Consistency } from "../../../engine/commands/arguments/consistency-levels.ts";
+import type {
+  Consistency,
+  ConsistencyChoice,
+} from "../../../engine/commands/arguments/consistency-levels.ts";
 import type {
   ClientOrigin,
   ClientView,
@@ -32,8 +35,6 @@ export interface ClientIdentity {
 }
 
 export interface ClientDefaults {
-  readonly consistency: Consistency;
-  readonly readBoundMs: number;
   readonly users: UserTable;
   /** Whether the client may act as the default user without logging in. */
   readonly isImplicitDefault: ImplicitDefault;
@@ -51,8 +52,6 @@ export abstract class ClientState implements ClientView {
   name = "";
   libraryName = "";
   libraryVersion = "";
-  consistency: Consistency;
-  readBoundMs: number;
   database = 0;
   noEvict = false;
   noTouch = false;
@@ -93,13 +92,15 @@ export abstract class ClientState implements ClientView {
     this.origin = identity.origin;
     this.tls = identity.tls;
     this.lastInteractionAtMs = identity.connectedAtMs;
-    this.consistency = defaults.consistency;
-    this.readBoundMs = defaults.readBoundMs;
     this.decoder = parts.decoder;
     this.output = parts.output;
     this.access = new ClientAccess(defaults.isImplicitDefault);
     this.usersChanged(defaults.users);
   }
+
+  abstract readonly consistency: Consistency;
+  abstract readonly readBoundMs: number;
+  abstract chooseConsistency(choice: ConsistencyChoice | null): void;
 
   get user(): string | null {
     return this.access.user?.name ?? null;

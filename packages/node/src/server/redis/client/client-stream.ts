@@ -7,6 +7,11 @@
  */
 import type { User, UserTable } from "@ferrite/acl";
 import type { LateAnswer } from "../../../engine/commands/command.ts";
+import {
+  needsConfirmation,
+  type Consistency,
+  type ConsistencyChoice,
+} from "../../../engine/commands/arguments/consistency-levels.ts";
 import { Decoder } from "../../../engine/resp/decoder.ts";
 import type { CommandTable } from "../../../engine/commands/registry/table.ts";
 import type { SentinelPort, Unblock } from "../../../engine/commands/views/client-view.ts";
@@ -50,6 +55,12 @@ export abstract class ClientStream extends ClientState implements Guest, ToldCli
   /** Nothing but what health checks ask is answered: it came without TLS, which is required. */
   mustUseTls = false;
   hasReservedPlace = false;
+  consistency: Consistency = "session";
+  readBoundMs = 0;
+  /** Whether its reads need a lease or a confirmation by the leader at the moment. */
+  confirmsReads = true;
+  #consistencyChoice: ConsistencyChoice | null = null;
+  #hasConfirmedRead = false;
   /** When the read runs that was taken last; undefined: by the clock, once it has its turn. */
   readsAtMs: number | undefined = undefined;
   /** It stands for a session or a token of HTTP, and has no socket that could be made anew elsewhere. */
@@ -79,8 +90,6 @@ export abstract class ClientStream extends ClientState implements Guest, ToldCli
       identity,
       { decoder: new Decoder(host.decoderLimits), output },
       {
-        consistency: host.view.defaultConsistency,
-        readBoundMs: host.view.defaultReadBoundMs,
         users: host.guard.users(),
         isImplicitDefault,
       },
@@ -90,6 +99,7 @@ export abstract class ClientStream extends ClientState implements Guest, ToldCli
     this.table = this.sentinel === null ? host.table : host.sentinel.table;
     this.scriptGrowth = new ScriptGrowth(host.limits.writeBytesInFlightMax);
     this.#stream = stream;
+    this.updateConsistency();
     this.uptake = new ReplyUptake(stream, host.limits);
     stream.on("end", () => {
       this.#ended = true;
@@ -99,6 +109,31 @@ export abstract class ClientStream extends ClientState implements Guest, ToldCli
       host.logger.debug({ client: this.id, error: error.message }, "client socket failed"),
     );
     stream.on("close", () => this.#dispose());
+  }
+
+  chooseConsistency(choice: ConsistencyChoice | null): void {
+    this.#consistencyChoice = choice;
+    this.updateConsistency();
+  }
+
+  /** Runs before each group of requests, because the default level and this node's role can change between them. */
+  updateConsistency(): void {
+    const { view, writePath } = this.host;
+    const level = this.#consistencyChoice?.level ?? view.defaultConsistency;
+    if (level !== this.consistency) this.#hasConfirmedRead = false;
+    this.consistency = level;
+    this.readBoundMs = this.#consistencyChoice?.boundMs ?? view.defaultReadBoundMs;
+    // A client that reconnects, or follows a failover, must not lose sight of its acknowledged writes.
+    this.confirmsReads =
+      level === "session"
+        ? !this.#hasConfirmedRead || writePath.isNewLeader()
+        : needsConfirmation(level);
+  }
+
+  readWasConfirmed(): void {
+    if (this.consistency !== "session") return;
+    this.#hasConfirmedRead = true;
+    this.updateConsistency();
   }
 
   searchableKeys(index: string): ((key: string) => boolean) | null {

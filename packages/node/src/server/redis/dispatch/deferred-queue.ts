@@ -15,6 +15,9 @@ export const Deferred = {
   Nothing: 3,
   /** A transaction that changes nothing. */
   Transaction: 4,
+  /** A read or a transaction that is linearizable only because it runs at the log position of the write before it. */
+  ConfirmedRead: 5,
+  ConfirmedTransaction: 6,
 } as const;
 export type DeferredKind = (typeof Deferred)[keyof typeof Deferred];
 const KIND_BITS = 3;

@@ -3,6 +3,7 @@
  *
  *   request -> who speaks RESP, and may it? -> write ----------------------> Pipeline.submit
  *                                           -> linearizable read ----------> run, once the leader has confirmed it
+ *                                              (or behind a write that was submitted after it arrived)
  *                                           -> nothing unanswered before it -> run
  *                                           -> read, PING, ECHO, TIME -----> Pipeline.putAside
  *                                           -> AUTH, WAIT, CLIENT ... -----> stays, until all before it is answered
@@ -13,7 +14,6 @@ import type {
   RunnableCommand,
   WriteCommand,
 } from "../../../engine/commands/command.ts";
-import { needsConfirmation } from "../../../engine/commands/arguments/consistency-levels.ts";
 import type { Argv } from "../../../engine/resp/argv.ts";
 import type { Decoder } from "../../../engine/resp/decoder.ts";
 import { encodeMultibulk } from "../../../engine/resp/multibulk.ts";
@@ -28,7 +28,8 @@ import {
 } from "./command-runner.ts";
 import { conditionalWrite } from "../../../engine/state-machine/conditional-write.ts";
 import { looksLikeHttp } from "./cross-protocol.ts";
-import { namesExpiring, type Reading } from "./expiring-keys.ts";
+import { Deferred, type DeferredKind } from "./deferred-queue.ts";
+import { mayExpire, namesExpiring, type Reading } from "./expiring-keys.ts";
 import { isGathered, runGathered } from "./gathered-read.ts";
 import { DEFERRED, HELD_UP, PAUSED, TAKEN, TLS_HANDSHAKE, UNCONFIRMED } from "./outcomes.ts";
 import { neverWrites } from "./never-writes.ts";
@@ -67,6 +68,8 @@ export class Dispatcher {
   #router: SlotRouter | null = null;
   /** The last request was a read that ran at `client.readsAtMs`, and nothing else has happened since. */
   #followsRead = false;
+  /** No key expires between the time of the log and that of the last read. */
+  #isTimeConfirmed = false;
 
   constructor({ client, decoder, context, pipeline, reads, transaction }: DispatcherParts) {
     this.#client = client;
@@ -82,6 +85,8 @@ export class Dispatcher {
   /** Requests follow that have all arrived by now. */
   begin(): void {
     this.#followsRead = false;
+    this.#pipeline.requestsArrived();
+    this.#client.updateConsistency();
   }
 
   /** Takes the request `argv`, which is `buffer[start, end)`; or says why it has to stay where it is for now. */
@@ -147,20 +152,25 @@ export class Dispatcher {
         return this.#block(command, argv, { buffer, start, end }, timeoutMs);
       }
       case "read":
-        if (needsConfirmation(client.consistency)) {
+        if (mayWait(command, argv) || !this.#pipeline.isEmpty) {
+          if (!client.confirmsReads) break;
+          if (mayWait(command, argv) || !this.#pipeline.confirmsByWrite)
+            return this.#readConfirmed(command, argv, end - start);
+          return this.#putAside(command, argv, buffer, start, end, Deferred.ConfirmedRead);
+        }
+        if (client.confirmsReads && (lastReadMs === undefined || !this.#isTimeConfirmed)) {
           return this.#readConfirmed(command, argv, end - start, lastReadMs);
         }
-        if (!this.#pipeline.isEmpty || mayWait(command, argv)) break;
         return this.#read(command, argv, lastReadMs);
       default:
-        if (isConfirmed(command) && needsConfirmation(client.consistency)) {
+        if (isConfirmed(command) && client.confirmsReads) {
           return this.#readConfirmed(command, argv, end - start);
         }
         break;
     }
     if (this.#pipeline.isEmpty) return this.#run(command, argv);
     if (!letsWritesPass(command) || mayWait(command, argv)) return 0;
-    return this.#putAside(command, argv, buffer, start, end);
+    return this.#putAside(command, argv, buffer, start, end, Deferred.Command);
   }
 
   /** Null: this shard serves the request now. */
@@ -258,11 +268,13 @@ export class Dispatcher {
     buffer: Buffer,
     start: number,
     end: number,
+    kind: DeferredKind,
   ): number {
     const mayBeLong = command.kind === "read" && !this.#client.host.statistics.of(command).isBrief;
-    if (!this.#decoder.isInline) return this.#pipeline.putAside(buffer, start, end, mayBeLong);
+    if (!this.#decoder.isInline)
+      return this.#pipeline.putAside(buffer, start, end, mayBeLong, kind);
     const request = encodeMultibulk(argv);
-    return this.#pipeline.putAside(request, 0, request.length, mayBeLong);
+    return this.#pipeline.putAside(request, 0, request.length, mayBeLong, kind);
   }
 
   /** Reads in a row share one look at the clock, which is a fifteenth of a GET in a pipeline. */
@@ -290,8 +302,11 @@ export class Dispatcher {
   /** Null when a linearizable read may run now; an error when it can not; else why it stays. */
   #confirmation(sizeBytes: number, reading: Reading, lastReadMs?: number): string | number | null {
     if (!this.#pipeline.isEmpty) return 0;
-    const { host, consistency, readBoundMs } = this.#client;
+    const client = this.#client;
+    const { host, consistency, readBoundMs } = client;
     const reads = this.#reads;
+    // Such a read gets its error when it runs, and need not wait for a leader first.
+    if (consistency === "session" && host.writePath.readRefusal() !== null) return null;
     // Consecutive reads share one check of the lease, because they had all arrived before it.
     this.#followsRead =
       !reads.wantsTime &&
@@ -300,7 +315,9 @@ export class Dispatcher {
       if (!reads.coversNext(sizeBytes)) return UNCONFIRMED;
       if (reads.errorText !== null) return reads.errorText;
     }
-    return consistency === "bounded" ? null : this.#fixTime(reading, lastReadMs);
+    client.readWasConfirmed();
+    const isLinearizable = consistency === "lease" || consistency === "linearizable";
+    return isLinearizable ? this.#fixTime(reading, lastReadMs) : null;
   }
 
   /** A read that is confirmed gets the time at which it runs. It stays, once, when it names what has just expired. */
@@ -308,10 +325,11 @@ export class Dispatcher {
     const client = this.#client;
     const agreedMs = client.host.writePath.agreedTimeMs();
     const nowMs = lastReadMs ?? client.host.view.replica.logicalNowMs();
-    if (agreedMs === null || !namesExpiring(client, reading, { agreedMs, nowMs })) {
+    this.#isTimeConfirmed = agreedMs === null || agreedMs >= nowMs || !mayExpire(client);
+    if (this.#isTimeConfirmed || !namesExpiring(client, reading, { agreedMs: agreedMs!, nowMs })) {
       client.readsAtMs = nowMs;
     } else if (this.#reads.wantsTime) {
-      client.readsAtMs = agreedMs;
+      client.readsAtMs = agreedMs!;
     } else {
       this.#reads.wantTime();
       return UNCONFIRMED;

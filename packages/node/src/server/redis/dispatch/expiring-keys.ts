@@ -9,7 +9,7 @@
 import { ValueType, type KeyspaceApi } from "@ferrite/storage";
 import type { CommandSpec } from "../../../engine/commands/command.ts";
 import { withDatabase } from "../../../engine/commands/arguments/database.ts";
-import { extractKeys } from "../../../engine/commands/registry/key-extraction.ts";
+import { extractKeys, onlyKeyIndex } from "../../../engine/commands/registry/key-extraction.ts";
 import { Argv } from "../../../engine/resp/argv.ts";
 import { TransactionReader } from "../../../engine/state-machine/transaction-record.ts";
 import type { ClientStream } from "../client/client-stream.ts";
@@ -27,9 +27,19 @@ interface Span {
 const reader = new TransactionReader();
 const queuedArgv = new Argv();
 
+/** Whether any key or field has an expiry. */
+export function mayExpire(client: ClientStream): boolean {
+  const { keyspace } = client.host.view.replica;
+  return keyspace.volatileSize > 0 || keyspace.hashes.haveDeadlines;
+}
+
 export function namesExpiring(client: ClientStream, reading: Reading, span: Span): boolean {
   const { keyspace } = client.host.view.replica;
-  if (keyspace.volatileSize === 0 && !keyspace.hashes.haveDeadlines) return false;
+  // Most reads have one key, and this path allocates nothing for them.
+  if (!(reading instanceof Transaction) && client.database === keyspace.database) {
+    const index = onlyKeyIndex(reading.command);
+    if (index > 0) return expires(keyspace, reading.argv, index, span);
+  }
   const names = (command: CommandSpec, argv: Argv): boolean =>
     (extractKeys(command, argv) ?? []).some(({ index }) => expires(keyspace, argv, index, span));
   return withDatabase(keyspace, client.database, () => {
@@ -45,10 +55,12 @@ export function namesExpiring(client: ClientStream, reading: Reading, span: Span
 
 /** The key that is argument `index`, or a field of it. */
 function expires(keyspace: KeyspaceApi, argv: Argv, index: number, span: Span): boolean {
-  const find = (atMs: number): number =>
-    keyspace.find(argv.buffer, argv.starts[index], argv.ends[index], atMs);
-  const ref = find(span.nowMs);
-  if (ref === 0) return find(span.agreedMs) !== 0;
+  const { buffer, starts, ends } = argv;
+  const ref = keyspace.find(buffer, starts[index], ends[index], span.agreedMs);
+  if (ref === 0) return false;
+  const expireAtMs = keyspace.expireAtMs(ref);
+  const isDue = expireAtMs !== 0 && expireAtMs <= span.nowMs;
+  if (isDue && keyspace.find(buffer, starts[index], ends[index], span.nowMs) === 0) return true;
   const { hashes } = keyspace;
   if (!hashes.haveDeadlines || keyspace.type(ref) !== ValueType.Hash) return false;
   hashes.open(ref, span.agreedMs);

@@ -38,6 +38,9 @@ import { redirectsPutAside } from "./slot-routing.ts";
 /** With more any write may take long: some ten thousand members fit into it. */
 const SHORT_WRITE_BYTES_MAX = 128 * 1024;
 
+const READ_UNCONFIRMED =
+  "CLUSTERDOWN the read was not confirmed, because the write before it failed";
+
 /** Commands put aside run while a request of another connection may be in the `Argv` of decoding. */
 const deferredArgv = new Argv();
 const deferredDecoder = new Decoder(LOG_LIMITS);
@@ -55,6 +58,8 @@ export class Pipeline {
   /** Reads that may take long and were put aside, and behind which write. */
   #longReadCount = 0;
   #longReadsBehind = 0;
+  #writesBeforeArrival = 0;
+  #hasLastWriteFailed = false;
 
   constructor(client: ClientStream & WriteClient, context: ConnectionContext) {
     this.#client = client;
@@ -69,6 +74,19 @@ export class Pipeline {
 
   get hasWritesInFlight(): boolean {
     return this.#writes.count > 0;
+  }
+
+  /** The requests that are dispatched next have all arrived by now. */
+  requestsArrived(): void {
+    this.#writesBeforeArrival = this.#writes.added;
+  }
+
+  /**
+   * Whether the last write in flight was submitted after the current request had arrived. It then enters the log behind every write
+   * that was acknowledged by then, so a read that runs right after it is linearizable and need not hold up later writes.
+   */
+  get confirmsByWrite(): boolean {
+    return this.#writes.count > 0 && this.#writes.added > this.#writesBeforeArrival;
   }
 
   /** Bytes of what was put aside. */
@@ -177,9 +195,15 @@ export class Pipeline {
   }
 
   /** Keeps the request `buffer[start, end)` until the writes before it are answered. */
-  putAside(buffer: Buffer, start: number, end: number, mayBeLong: boolean): number {
+  putAside(
+    buffer: Buffer,
+    start: number,
+    end: number,
+    mayBeLong: boolean,
+    kind: DeferredKind,
+  ): number {
     if (mayBeLong && !this.#takesLongRead()) return 0;
-    return this.#defer(buffer, start, end, Deferred.Command);
+    return this.#defer(buffer, start, end, kind);
   }
 
   /** Runs a transaction that changes nothing, which is `record[0, length)`: now, or when the writes before it are answered. */
@@ -188,10 +212,11 @@ export class Pipeline {
     record: Buffer,
     length: number,
     spelling: number,
+    kind: DeferredKind,
   ): number {
     if (!this.isEmpty) {
       if (!this.#takesLongRead()) return 0;
-      const outcome = this.#defer(record, 0, length, Deferred.Transaction, spelling);
+      const outcome = this.#defer(record, 0, length, kind, spelling);
       if (outcome !== TAKEN) return outcome;
     }
     countCommand(this.#client, command);
@@ -300,6 +325,7 @@ export class Pipeline {
 
   /** The oldest write has run; its answer is in the reply. */
   endAnswer(): void {
+    this.#hasLastWriteFailed = false;
     const spelling = this.#writes.oldestSpelling;
     const command = this.#writes.end();
     const { tracking, statistics } = this.#client.host;
@@ -312,6 +338,7 @@ export class Pipeline {
 
   /** The oldest write has not run, or nobody knows. */
   failAnswer(errorText: string): void {
+    this.#hasLastWriteFailed = true;
     const spelling = this.#writes.oldestSpelling;
     const command = this.#writes.end();
     if (command.name === "exec") this.#showExec(spelling);
@@ -337,10 +364,14 @@ export class Pipeline {
       const kind = deferred.headKind;
       const spelling = deferred.headSpelling;
       deferred.shift();
-      if (kind === Deferred.Command) this.#runPutAside(bytes, start, end);
-      else if (kind === Deferred.Transaction) {
+      const isConfirmed = kind === Deferred.ConfirmedRead || kind === Deferred.ConfirmedTransaction;
+      if (isConfirmed && !this.#confirmByWrite()) continue;
+      if (kind === Deferred.Command || kind === Deferred.ConfirmedRead) {
+        this.#runPutAside(bytes, start, end);
+      } else if (kind === Deferred.Transaction || kind === Deferred.ConfirmedTransaction) {
         runTransaction(this.#context, bytes, start, end, spelling);
       } else this.#answerPutAside(kind, bytes.toString("latin1", start, end));
+      this.#client.readsAtMs = undefined;
     }
   }
 
@@ -350,6 +381,21 @@ export class Pipeline {
     else if (kind === Deferred.Simple) reply.simple(text);
     else reply.nullArray();
     this.#client.flushWhenLarge();
+  }
+
+  /**
+   * Returns false after replying with an error. Otherwise the read gets the time of the write's entry, so that it cannot report an
+   * expiry that a later entry prevents (expiring-keys.ts).
+   */
+  #confirmByWrite(): boolean {
+    const client = this.#client;
+    if (this.#hasLastWriteFailed) {
+      this.#answerPutAside(Deferred.Error, READ_UNCONFIRMED);
+      return false;
+    }
+    client.readWasConfirmed();
+    client.readsAtMs = client.host.writePath.agreedTimeMs() ?? undefined;
+    return true;
   }
 
   #runPutAside(bytes: Buffer, start: number, end: number): void {

@@ -3,7 +3,6 @@
  * the log.
  */
 import type { WriteCommand } from "../../../engine/commands/command.ts";
-import { needsConfirmation } from "../../../engine/commands/arguments/consistency-levels.ts";
 import type { Argv } from "../../../engine/resp/argv.ts";
 import { encodeMultibulk } from "../../../engine/resp/multibulk.ts";
 import { CORRECTIONS_LEVEL } from "../../../engine/feature-level.ts";
@@ -58,7 +57,7 @@ export class ScriptHandler {
       const record = channels.length === 0 ? request : withAudience(channels, request);
       return pipeline.submitMarked(command, lacksMemory ? withoutMemory(record) : record);
     }
-    const refusal = needsConfirmation(client.consistency)
+    const refusal = client.confirmsReads
       ? this.#parts.confirmation(sizeBytes, { command, argv })
       : null;
     if (refusal !== null) return refusal;

@@ -6,10 +6,10 @@
  *    +OK     +QUEUED  +QUEUED    '---> none: run here, as reads are                   (queued-commands.ts)
  */
 import type { CommandSpec, RunnableCommand } from "../../../engine/commands/command.ts";
-import { needsConfirmation } from "../../../engine/commands/arguments/consistency-levels.ts";
 import type { Argv } from "../../../engine/resp/argv.ts";
 import type { ClientStream } from "../client/client-stream.ts";
 import { isConfirmed, letsWritesPass, memoryRefusal, outOfMemory } from "./command-runner.ts";
+import { Deferred } from "./deferred-queue.ts";
 import { isGathered, notInTransaction } from "./gathered-read.ts";
 import { runsScript, trailRefusal } from "./trail-refusal.ts";
 import { PAUSED, TAKEN } from "./outcomes.ts";
@@ -167,7 +167,11 @@ export class TransactionHandler {
     if (blocked !== null) return this.#refuse(command, argv, blocked);
     if (transaction.hasWrites) return this.#submit(command, argv);
     const looksAtKeys = transaction.hasReads || transaction.isWatching;
-    if (looksAtKeys && needsConfirmation(client.consistency)) {
+    // In a sharded cluster, its slot could move while it waits behind writes.
+    const runsAlone =
+      transaction.changesConnection || transaction.isWatching || host.view.shards.isSharded;
+    const needsConfirmation = looksAtKeys && client.confirmsReads;
+    if (needsConfirmation && !pipeline.confirmsByWrite) {
       const confirmation = this.#parts.confirmation(sizeBytes);
       if (typeof confirmation === "number") return confirmation;
       if (confirmation !== null) {
@@ -178,14 +182,12 @@ export class TransactionHandler {
     const isOfSession = transaction.hasReads && client.consistency === "session";
     const refusal = isOfSession ? host.writePath.readRefusal() : null;
     if (refusal !== null) return this.#refuse(command, argv, refusal);
-    // In a sharded cluster, its slot could move while it waits behind writes.
-    const runsAlone =
-      transaction.changesConnection || transaction.isWatching || host.view.shards.isSharded;
     if (!pipeline.isEmpty && runsAlone) return 0;
     if (transaction.hasExpired()) return this.#endWithout(command, argv, null);
     const length = transaction.write(0, client.database);
     const spelling = execSpelling(argv);
-    const outcome = pipeline.runTransaction(command, transaction.bytes, length, spelling);
+    const kind = needsConfirmation ? Deferred.ConfirmedTransaction : Deferred.Transaction;
+    const outcome = pipeline.runTransaction(command, transaction.bytes, length, spelling, kind);
     if (outcome === TAKEN) transaction.discard();
     return outcome;
   }

@@ -29,6 +29,8 @@ export function running(
     usedBytes: 0,
     residentBytes: 0,
     clockStepMs: 0,
+    defaultConsistency: "lease",
+    suspendedHolders: [],
     clockOffsetMs: 0,
     answersRefusal: null,
     externalSentinels: 0,

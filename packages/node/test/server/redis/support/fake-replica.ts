@@ -74,7 +74,8 @@ export class FakeReplica implements WritePath, ReplicaView {
   gossip: GossipView = GOSSIP_OFF;
   extraMembers: MemberView[] = [];
   /** Whether a read of this level needs no confirmation. */
-  readsNow: (level: Consistency, boundMs: number) => boolean = () => false;
+  readsNow: (level: Consistency, boundMs: number) => boolean = (level) => level === "session";
+  lacksOwnTerm = false;
   /** Called when a write arrives. */
   onSubmit: () => void = () => undefined;
   /** Called after each apply round. */
@@ -159,6 +160,14 @@ export class FakeReplica implements WritePath, ReplicaView {
 
   mayReadNow(level: Consistency, boundMs: number): boolean {
     return this.readsNow(level, boundMs);
+  }
+
+  isNewLeader(): boolean {
+    return this.lacksOwnTerm;
+  }
+
+  leases(): ReturnType<ReplicaView["leases"]> {
+    return { holders: [], suspended: [], suspensionCount: 0 };
   }
 
   confirmRead(done: (errorText: string | null) => void): void {
@@ -298,6 +307,7 @@ export class FakeReplica implements WritePath, ReplicaView {
   }
   readonly settings: ReplicaView["settings"] = {
     current: defaultAgreedSettings(),
+    defaultConsistency: "lease",
     propose: (_changes, _actorId, done) => done(null),
   };
   readonly checks: FakeStateChecks = new FakeStateChecks();

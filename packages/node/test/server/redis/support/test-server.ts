@@ -327,6 +327,7 @@ export function testConfig(overrides: Partial<NodeConfig> = {}): NodeConfig {
     readConsistency: "session",
     readBoundMs: 1000,
     leaseReads: false,
+    leaseDelayMsMax: 5,
     replicaServeStaleData: true,
     replicaMaxStalenessMs: 10_000,
     heartbeatIntervalMs: 50,

@@ -2,7 +2,7 @@ import { BASE_LEVEL, REDIS_8_LEVEL } from "../../../feature-level.ts";
 import type { EdgeCommand, LaterContext } from "../../command.ts";
 import type { Reply } from "../../../resp/reply.ts";
 import { answerLater } from "../../acl/answer-later.ts";
-import { agreedField, KEYSPACE_EVENTS } from "../../agreed-settings.ts";
+import { agreedField, KEYSPACE_EVENTS, SHARED_FIELDS } from "../../agreed-settings.ts";
 import type { AgreedChange } from "../../views/cluster-settings-view.ts";
 import { SYNTAX_ERROR } from "../../error-texts.ts";
 import { secretSettings } from "../../secret-arguments.ts";
@@ -142,12 +142,12 @@ async function agree(
   return null;
 }
 
-function agreeOnSettings(
+async function agreeOnSettings(
   { server, client }: Pick<LaterContext, "server" | "client">,
   pairs: Pairs,
 ): Promise<string | null> {
   const user = client.user === null ? undefined : server.access.users().get(client.user);
-  if (user === undefined) return Promise.resolve(USER_GONE);
+  if (user === undefined) return USER_GONE;
   const changes = pairs.flatMap(([name, text]): AgreedChange[] => {
     if (name.toLowerCase() === KEYSPACE_EVENTS)
       return [["keyspaceEvents", String(readEventClasses(text))]];
@@ -155,7 +155,16 @@ function agreeOnSettings(
     // As it is printed: units and capitals are matters of this node.
     return field === undefined ? [] : [[field, server.settings.printed(name, text)]];
   });
-  return new Promise((resolve) => server.replica.settings.propose(changes, user.id, resolve));
+  const shared = changes.filter(([field]) => SHARED_FIELDS.some((other) => other === field));
+  if (shared.length > 0) {
+    const actor = { userId: user.id, aclRevision: server.access.users().revision };
+    const errorText = await new Promise<string | null>((resolve) =>
+      server.shards.changeSettings(shared, actor, resolve),
+    );
+    if (errorText !== null || shared.length === changes.length) return errorText;
+  }
+  const own = changes.filter((change) => !shared.includes(change));
+  return new Promise((resolve) => server.replica.settings.propose(own, user.id, resolve));
 }
 
 /** Sets, answers, and tells the trail of every setting that was to change. */
