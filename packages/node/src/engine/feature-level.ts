@@ -105,5 +105,8 @@ export const DEFAULT_CONSISTENCY_LEVEL = 11;
 /** The work limit has its own setting. A member of release 0.2.0 would let `busy-reply-threshold` lower it. */
 export const WORK_LIMIT_LEVEL = 11;
 
+/** The first script that a process runs costs as much as later ones. In release 0.2.0 it costs a little more. */
+export const FIRST_SCRIPT_LEVEL = 11;
+
 /** The lowest level of a cluster that this version can still be a member of. */
 export const FEATURE_LEVEL_MIN = 0;

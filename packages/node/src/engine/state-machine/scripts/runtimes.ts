@@ -4,7 +4,8 @@
  */
 import type { AgreedSettings } from "../../commands/agreed-settings.ts";
 import { LuaRuntime, type LuaLimits, type NativeFunction } from "../../lua/index.ts";
-import { SCRIPT_MEMORY_LEVEL, SCRIPT_WORK_LEVEL } from "../../feature-level.ts";
+import { hashString } from "../../lua/values/string-hash.ts";
+import { FIRST_SCRIPT_LEVEL, SCRIPT_MEMORY_LEVEL, SCRIPT_WORK_LEVEL } from "../../feature-level.ts";
 import { loadingLibrary, redisLibrary, osLibrary } from "./redis-library.ts";
 import type { ScriptCommands } from "./script-commands.ts";
 import { entriesOf } from "./table-entries.ts";
@@ -16,6 +17,9 @@ const SCRIPT_BYTES_MAX = 128 * 1024 * 1024;
 /** These never change: what was loaded once can be loaded again. */
 const LOADING_AGAIN: Partial<LuaLimits> = { bytesMax: 512 * 1024 * 1024, countsClosures: false };
 const LOADING_FIRST: Partial<LuaLimits> = { bytesMax: SCRIPT_BYTES_MAX, countsClosures: true };
+
+export const KEYS_HASH: number = hashString("KEYS");
+export const ARGV_HASH: number = hashString("ARGV");
 
 export interface RuntimesParts {
   readonly settings: { readonly current: AgreedSettings };
@@ -29,6 +33,8 @@ export interface RuntimesParts {
 
 /** Of a script: of many cluster nodes few have any, so they are made when somebody asks. */
 export class Runtimes {
+  /** The node started from a snapshot with cached scripts, so the other members have probably run a script. */
+  hasRestoredScripts = false;
   readonly #parts: RuntimesParts;
   /** By Redis version. */
   readonly #texts = new Map<number, LuaRuntime>();
@@ -43,7 +49,21 @@ export class Runtimes {
     const runtimes = kind === "script" ? this.#texts : this.#functions;
     if (!runtimes.has(redisVersion))
       runtimes.set(redisVersion, this.#made(kind === "script", redisVersion));
-    return this.#limited(runtimes.get(redisVersion)!);
+    const runtime = runtimes.get(redisVersion)!;
+    if (kind === "script") this.#declareArguments(runtime);
+    return this.#limited(runtime);
+  }
+
+  /**
+   * Adding KEYS and ARGV grows the table of globals. If the first script of a process paid for that, a node that has restarted
+   * would abort it earlier than the others. Older releases do charge it, so below the level this follows a member that has never
+   * restarted.
+   */
+  #declareArguments({ globals }: LuaRuntime): void {
+    if (globals.getString("ARGV", ARGV_HASH) !== undefined) return;
+    if (this.#parts.level() < FIRST_SCRIPT_LEVEL && !this.hasRestoredScripts) return;
+    globals.set("KEYS", false);
+    globals.set("ARGV", false);
   }
 
   /** `isFirst`: the cluster does not have the library yet. */

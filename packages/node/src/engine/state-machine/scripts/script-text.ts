@@ -1,16 +1,13 @@
 import type { CachedScript, ScriptCall, ScriptCaller } from "../../commands/views/scripts-view.ts";
 import { chunkFunction, compile, LuaError, type LuaFunction } from "../../lua/index.ts";
-import { hashString } from "../../lua/values/string-hash.ts";
 import { argumentList, messageOf, type Runner } from "./runner.ts";
-import type { Runtimes } from "./runtimes.ts";
+import { ARGV_HASH, KEYS_HASH, type Runtimes } from "./runtimes.ts";
 import type { Sha1 } from "../../commands/views/sha1.ts";
 import { redisVersionOf } from "./script-commands.ts";
 
 const CHUNK_NAME = "@user_script";
 /** Arguments of EVAL before the keys. */
 const KEYS_AT = 3;
-const KEYS_HASH = hashString("KEYS");
-const ARGV_HASH = hashString("ARGV");
 
 export interface ScriptEngine {
   readonly runner: Runner;

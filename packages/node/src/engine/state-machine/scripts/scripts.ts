@@ -44,6 +44,7 @@ export class Scripts implements ScriptsView {
   readonly cache: ScriptCache;
   readonly libraries: Libraries;
   readonly #sha1: Sha1;
+  readonly #runtimes: Runtimes;
 
   constructor(parts: ScriptsParts) {
     const { sha1 } = parts;
@@ -60,6 +61,7 @@ export class Scripts implements ScriptsView {
           ? refuseRegistration(call)
           : registerFunction(call, registered),
     });
+    this.#runtimes = runtimes;
     const runner = new Runner(commands);
     this.cache = new ScriptCache({ runner, runtimes, sha1 });
     this.libraries = new Libraries({ runner, runtimes, sha1, registered });
@@ -80,6 +82,7 @@ export class Scripts implements ScriptsView {
   /** @throws RangeError when it is none */
   restore(record: ScriptsRecord | null): void {
     this.cache.restore(record?.cache ?? { evaluated: [], loaded: [] });
+    this.#runtimes.hasRestoredScripts = !this.cache.isEmpty;
     this.libraries.restoreRecord(record?.libraries ?? []);
   }
 

@@ -1,7 +1,11 @@
 import { describe, expect, it } from "vitest";
 import { encodeWords } from "../../../../../../test/compat/requests.ts";
 import type { AgreedSettings } from "../../../../src/engine/commands/agreed-settings.ts";
-import { BUDGET_LEVEL, WORK_LIMIT_LEVEL } from "../../../../src/engine/feature-level.ts";
+import {
+  BUDGET_LEVEL,
+  FIRST_SCRIPT_LEVEL,
+  WORK_LIMIT_LEVEL,
+} from "../../../../src/engine/feature-level.ts";
 import { MEMORY_ROOM_BYTES_MIN } from "../../../../src/engine/state-machine/budget/budget.ts";
 import {
   dataBytesBelow,
@@ -159,6 +163,34 @@ describe("A script", () => {
     expect(run("EVAL", script, "0")).toContain("(maxmemory)");
     expect(node.keyspace.dataBytes).toBeGreaterThan(28 * MIB);
     expect(node.keyspace.dataBytes).toBeLessThan(32 * MIB);
+  });
+});
+
+describe("The first script of a process", () => {
+  const script = "return collectgarbage('count')";
+
+  /** The replies and costs of the first two runs. */
+  function firstRuns(featureLevel: number, isRestored: boolean) {
+    const node = new Evaluator({ nowMs: () => 1_800_000_000_000 });
+    const run = (...words: string[]): string => node.run(encodeWords(words)).toString("latin1");
+    node.featureLevel = featureLevel;
+    run("SCRIPT", "LOAD", script);
+    if (isRestored) node.scripts.restore(node.scripts.record());
+    return [1, 2].map(() => ({ reply: run("EVAL", script, "0"), workNs: node.budget.workNs }));
+  }
+
+  it.each([
+    [FIRST_SCRIPT_LEVEL, false],
+    [FIRST_SCRIPT_LEVEL, true],
+    [BUDGET_LEVEL, true],
+  ])("costs as much as the next at level %i (from a snapshot: %s)", (level, isRestored) => {
+    const [first, second] = firstRuns(level, isRestored);
+    expect(first).toEqual(second);
+  });
+
+  it("costs more when the whole log of release 0.2.0 is replayed, as it did then", () => {
+    const [first, second] = firstRuns(BUDGET_LEVEL, false);
+    expect(first.workNs).toBeGreaterThan(second.workNs);
   });
 });
 
