@@ -9,17 +9,19 @@ import type { Outcome } from "./outcome.ts";
 import type { Workload } from "./workload.ts";
 
 export class Load {
-  readonly #cluster: TestCluster;
+  readonly cluster: TestCluster;
+  readonly #name: string;
   readonly #nodes: readonly number[];
   readonly #workloads: readonly (readonly Workload[])[];
   #clients: LoadClient[] = [];
 
-  /** `name` keeps the keys of one load apart from those of another. */
+  /** `name` keeps the keys of one load apart from those of another. On a shard, give it a hash tag. */
   constructor(
     cluster: TestCluster,
     options: { readonly name: string; readonly nodes: readonly number[] },
   ) {
-    this.#cluster = cluster;
+    this.cluster = cluster;
+    this.#name = options.name;
     this.#nodes = options.nodes;
     this.#workloads = options.nodes.map((node) => [
       new CounterWorkload(`${options.name}:counter:${node}:a`),
@@ -34,7 +36,7 @@ export class Load {
   async start(): Promise<void> {
     for (const [position, node] of this.#nodes.entries()) {
       for (const workload of this.#workloads[position]) {
-        this.#clients.push(new LoadClient(await this.#cluster.client(node), workload));
+        this.#clients.push(new LoadClient(await this.cluster.client(node), workload));
       }
     }
   }
@@ -70,12 +72,12 @@ export class Load {
 
   /** Every promise broken, as one node sees it now. */
   async violations(node: number): Promise<string[]> {
-    const client = await this.#cluster.client(node);
+    const client = await this.cluster.client(node);
     try {
       await client.call("FERRITE.CONSISTENCY", "linearizable");
       // A node that has just started answers LOADING, and an error must not be taken for a lost write.
       await until(`node ${node} answers reads`, async () => {
-        return !((await client.call("GET", "load:probe")) instanceof RespError);
+        return !((await client.call("GET", `${this.#name}:probe`)) instanceof RespError);
       });
       const found: string[] = [];
       for (const workload of this.#workloads.flat())

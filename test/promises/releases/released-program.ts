@@ -13,6 +13,9 @@ const TOOLCHAIN = "toolchain/node_modules";
 const BUILD_TIMEOUT_MS = 240_000;
 const ARCHIVE_BYTES_MAX = 256 * 1024 ** 2;
 
+/** Release 0.2.0. */
+export const LATEST_RELEASE = "1e3d5e2";
+
 /** The JavaScript file that is `ferrite` of that commit. */
 export function releasedProgram(commit: string): string {
   const cache = process.env["XDG_CACHE_HOME"] ?? join(homedir(), ".cache");

@@ -1,0 +1,113 @@
+/** The nodes of one Raft group, each of which runs either a released program or today's. */
+import { expect } from "vitest";
+import { FERRITE, report, until, type TestCluster } from "../../e2e/harness/cluster.ts";
+import type { RespValue } from "../../e2e/harness/resp-client.ts";
+import { Load } from "../../e2e/load/load.ts";
+
+/** Acknowledged writes that every connection must see in each state of the cluster. */
+const WRITES = 64;
+
+export type Version = "released" | "today's";
+
+/** The released program, or today's, as `runs` says at each start of a node. */
+export function programsOf(runs: readonly Version[], released: string): (index: number) => string {
+  return (index) => (runs[index] === "released" ? released : FERRITE);
+}
+
+/** Runs the steps while the loads write. No write may be refused, lost or left without an outcome. */
+export async function underLoad(
+  loads: readonly Load[],
+  steps: readonly (() => Promise<void>)[],
+): Promise<void> {
+  for (const load of loads) await load.start();
+  for (const load of loads) await load.acknowledged(WRITES);
+  for (const step of steps) {
+    await step();
+    for (const load of loads) load.mark();
+    for (const load of loads) await load.acknowledged(WRITES);
+  }
+  for (const load of loads) await load.stop();
+  for (const load of loads) {
+    expect(load.count("refused") + load.count("unknown")).toBe(0);
+    for (const { index } of load.cluster.nodes) expect(await load.violations(index)).toEqual([]);
+  }
+}
+
+export class Rollout {
+  readonly cluster: TestCluster;
+  readonly #runs: Version[];
+  readonly #keyPrefix: string;
+  #loadCount = 0;
+
+  /** `runs` is the array that `programsOf` was given. On a shard, `keyPrefix` is a hash tag that the shard owns. */
+  constructor(cluster: TestCluster, runs: Version[], keyPrefix = "") {
+    this.cluster = cluster;
+    this.#runs = runs;
+    this.#keyPrefix = keyPrefix;
+  }
+
+  /** A load with keys of its own, by default through all nodes. */
+  load(nodes: readonly number[] = this.cluster.nodes.map(({ index }) => index)): Load {
+    return new Load(this.cluster, { name: `${this.#keyPrefix}load:${this.#loadCount++}`, nodes });
+  }
+
+  /** Replaces the program of one node while clients write through the others. Then that node leads, and then another. */
+  async exchange(index: number, version: Version, otherLoads: readonly Load[] = []): Promise<void> {
+    const { cluster } = this;
+    const others = cluster.nodes.map((node) => node.index).filter((other) => other !== index);
+    const load = this.load(others);
+    const restart = async (): Promise<void> => {
+      load.mark();
+      expect(await cluster.end(index, "SIGTERM")).toBe(0);
+      this.#runs[index] = version;
+      cluster.spawn(index);
+      await cluster.ready(index);
+      await load.acknowledged(WRITES);
+      const gapMs = Math.round(load.longestGapMs());
+      report(`${this.#runs.join(", ")}: longest pause of a client on another node ${gapMs} ms`);
+    };
+    await underLoad(
+      [load, ...otherLoads],
+      [restart, () => this.#lead(index), () => this.#lead(others[0])],
+    );
+  }
+
+  /** Compares hashes of all that the members hold, at one position of the log. */
+  async expectEqualStates(): Promise<void> {
+    await until("all members have reported the same state", async () => {
+      const verdict = (await this.cluster.call(
+        0,
+        "FERRITE.STATE",
+        "CHECK",
+      )) as readonly RespValue[];
+      expect(verdict[1], JSON.stringify(verdict)).not.toBe("different");
+      return verdict[1] === "equal";
+    });
+  }
+
+  /** Writes until a node has a snapshot of all that was written before. */
+  async takeSnapshot(index: number): Promise<void> {
+    const written = await this.#fact(index, "applied_index");
+    await until("a snapshot is taken", async () => {
+      await this.cluster.call(index, "SET", `${this.#keyPrefix}busy`, "busy ".repeat(2000));
+      return (await this.#fact(index, "snapshot_index")) >= written;
+    });
+  }
+
+  /** The feature level of each node. */
+  levels(): Promise<number[]> {
+    return Promise.all(this.cluster.nodes.map(({ index }) => this.#fact(index, "feature_level")));
+  }
+
+  async #fact(index: number, name: string): Promise<number> {
+    return Number((await this.cluster.status(index)).get(name));
+  }
+
+  async #lead(index: number): Promise<void> {
+    const { name } = this.cluster.nodes[index];
+    await until(`${name} leads`, async () => {
+      await this.cluster.call(index, "FERRITE.LEADER", "TRANSFER", name);
+      return (await this.cluster.status(index)).get("role") === "leader";
+    });
+  }
+}

@@ -1,0 +1,79 @@
+/** Two shards of the latest release are upgraded node by node under load, rolled back, and upgraded again (O13). */
+import { afterAll, beforeAll, expect, it } from "vitest";
+import { RELEASED_LEVEL } from "../../../packages/node/src/engine/feature-level.ts";
+import { atDepth } from "../../depth.ts";
+import { until } from "../../e2e/harness/cluster.ts";
+import { JOIN_TOKEN, ShardedCluster } from "../../e2e/harness/sharded-cluster.ts";
+import { LATEST_RELEASE, releasedProgram } from "./released-program.ts";
+import { programsOf, Rollout, type Version } from "./rollout.ts";
+
+/** A hash tag of each shard. */
+const TAGS = ["{b}", "{a}"];
+/** The nodes of each shard that are upgraded and then rolled back. */
+const ROLLED_BACK = atDepth([0], [0, 1]);
+const TIMEOUT_MS = 600_000;
+
+const cluster = new ShardedCluster({
+  nodes: 3,
+  settings: {
+    shards: "2",
+    "join-token": JOIN_TOKEN,
+    "gossip-port": "auto",
+    "snapshot-log-bytes": "64kb",
+  },
+});
+const rollouts: Rollout[] = [];
+let changeCount = 0;
+
+beforeAll(async () => {
+  const released = releasedProgram(LATEST_RELEASE);
+  for (const tag of TAGS) {
+    const runs: Version[] = ["released", "released", "released"];
+    const shard = await cluster.prepareShard({ programOf: programsOf(runs, released) });
+    rollouts.push(new Rollout(shard, runs, tag));
+  }
+  await Promise.all(TAGS.map((_, id) => cluster.startShard(id)));
+  await cluster.settled(2);
+  expect(await Promise.all(TAGS.map((tag) => cluster.ownerOf(tag)))).toEqual([0, 1]);
+}, TIMEOUT_MS);
+afterAll(() => cluster.close());
+
+/** Clients write to both shards meanwhile. */
+function exchange(shardId: number, index: number, version: Version): Promise<void> {
+  return rollouts[shardId].exchange(index, version, [rollouts[1 - shardId].load([0])]);
+}
+
+/** Users cross the links between the shards, whichever versions are at their ends. */
+async function expectOneCluster(): Promise<void> {
+  for (const shard of cluster.shards) {
+    const user = `user${changeCount++}`;
+    expect(await shard.call(0, "ACL", "SETUSER", user, "on", "nopass", "+get")).toBe("OK");
+    for (const other of cluster.shards) {
+      await until(`${user} exists on both shards`, async () =>
+        ((await other.call(2, "ACL", "USERS")) as string[]).includes(user),
+      );
+    }
+  }
+  for (const rollout of rollouts) await rollout.expectEqualStates();
+}
+
+it(
+  "survives a rolling upgrade, a rollback and a second upgrade",
+  { timeout: TIMEOUT_MS },
+  async () => {
+    for (const id of [1, 0]) for (const index of ROLLED_BACK) await exchange(id, index, "today's");
+    await expectOneCluster();
+    for (const [id, rollout] of rollouts.entries()) {
+      expect(await rollout.levels()).toEqual([RELEASED_LEVEL, RELEASED_LEVEL, RELEASED_LEVEL]);
+      await rollout.takeSnapshot(0);
+      for (const index of ROLLED_BACK) await exchange(id, index, "released");
+    }
+    await expectOneCluster();
+    // The manual's order: one shard at a time, the first shard last.
+    for (const id of [1, 0]) {
+      for (const index of [0, 1, 2]) await exchange(id, index, "today's");
+      await cluster.shards[id].newestLevel();
+      await expectOneCluster();
+    }
+  },
+);
