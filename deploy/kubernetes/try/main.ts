@@ -140,7 +140,7 @@ await run(
 const hosts = [0, 1, 2, 3, 4].flatMap((number) => ["--host", `ferrite-${number}`]);
 await certify("node", "ferrite", ...hosts);
 const startMs = performance.now();
-let tag = "0.2.0";
+let tag = "0.3.0";
 await install.apply({ tag, replicas: 3 });
 await serving(3);
 say(`three nodes from nothing: ${((performance.now() - startMs) / 1000).toFixed(1)} s`);
@@ -203,10 +203,10 @@ await step("the certificate is renewed", [], async () => {
   });
 });
 await step("another version of the image", all, async () => {
-  tag = "0.2.1";
+  tag = "0.3.1";
   await install.apply({ tag, replicas: 3 });
   await until("the new image", async () =>
-    (await pods()).every(({ image }) => image.endsWith("0.2.1")),
+    (await pods()).every(({ image }) => image.endsWith("0.3.1")),
   );
   await serving(3);
 });

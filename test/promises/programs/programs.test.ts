@@ -31,7 +31,7 @@ const missing = ["redis-cli", "curl"].filter((name) => findProgram(name) === nul
 const canRun = missing.length === 0 || process.env["CI"] === "true";
 
 it("knows what released versions offered", () => {
-  expect(RELEASES.toSorted()).toEqual(["3a89860", "7575496", "9a2ab65", "e527d27"]);
+  expect(RELEASES.toSorted()).toEqual(["1e3d5e2", "3a89860", "7575496", "9a2ab65", "e527d27"]);
 });
 
 let offers: Surface;
@@ -40,7 +40,7 @@ beforeAll(async () => {
 });
 
 /** The other folders are of commits between the releases. */
-const tried = atDepth(["9a2ab65", "3a89860"], RELEASES);
+const tried = atDepth(["9a2ab65", "3a89860", "1e3d5e2"], RELEASES);
 
 describe.skipIf(!canRun).each(tried)("Programs of %s", (release) => {
   const folder = join(import.meta.dirname, release);

@@ -27,7 +27,7 @@ const KINDS = [
 const formats = readdirSync(import.meta.dirname, { withFileTypes: true })
   .filter((entry) => entry.isDirectory())
   .map(({ name }) => name);
-const cases = atDepth(["7575496"], formats)
+const cases = atDepth(["7575496", "1e3d5e2"], formats)
   .flatMap((format) => KINDS.map((kind) => ({ ...kind, format })))
   .filter(({ format, file }) => existsSync(join(import.meta.dirname, format, file)));
 

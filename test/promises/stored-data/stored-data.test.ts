@@ -30,6 +30,7 @@ const FORMATS: readonly string[] = [
   "dbcab7a",
   "a21a92e",
   "b023535",
+  "1e3d5e2",
 ];
 
 /** An expired user is removed by the cluster some moments after the start. */
@@ -63,8 +64,8 @@ it.each(KINDS)("has packed answers in the newest format, $name", ({ name }) => {
   expect(new Set(formats)).toContain(2);
 });
 
-/** The formats of the releases 9a2ab65 and 0.1.0 (3a89860); the long tier opens all. */
-const opened = atDepth(["9a2ab65", "dbcab7a"], FORMATS);
+/** The formats of the releases 9a2ab65, 0.1.0 (3a89860) and 0.2.0; the long tier opens all. */
+const opened = atDepth(["9a2ab65", "dbcab7a", "1e3d5e2"], FORMATS);
 const cases = opened.flatMap((format) => KINDS.map((kind) => ({ format, kind, of: kind.name })));
 describe.each(cases)("The data of $format, $of", ({ format, kind }) => {
   const source = join(import.meta.dirname, format, kind.name);

@@ -1,17 +1,21 @@
 /**
  * Records the data directories of a sharded cluster. Their snapshots hold the slot map, and their logs hold a move of keys.
  *
- *   node --conditions=@ferrite/source test/promises/stored-shards/record.ts COMMIT
+ *   node --conditions=@ferrite/source test/promises/stored-shards/record.ts COMMIT [PROGRAM]
+ *
+ * PROGRAM is the absolute path of the compiled `packages/cli/dist/bin.js` of that commit (default: of this checkout).
  */
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { SHARDS_LEVEL } from "../../../packages/node/src/engine/feature-level.ts";
+import { until } from "../../e2e/harness/cluster.ts";
 import { RespError } from "../../e2e/harness/resp-client.ts";
 import { pack } from "../stored-data/pack.ts";
 import { clusterIn, KEYS, LIBRARY } from "./sample.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "ferrite-stored-shards-"));
-const cluster = clusterIn(folder);
+const cluster = clusterIn(folder, process.argv[3]);
 
 async function run(...words: readonly string[]): Promise<void> {
   const reply = await cluster.call(...words);
@@ -21,7 +25,9 @@ async function run(...words: readonly string[]): Promise<void> {
 try {
   await cluster.prepareShard();
   await cluster.startShard(0);
-  await cluster.shards[0].newestLevel();
+  await until("the feature level allows shards", async () => {
+    return Number((await cluster.shards[0].status(0)).get("feature_level")) >= SHARDS_LEVEL;
+  });
   for (const key of KEYS) {
     await run("SET", key, key);
     await run("RPUSH", `{${key}}list`, key);
