@@ -33,8 +33,10 @@ export class SpareFollowers {
   }
 
   tick(): void {
-    this.#overdueIndex = this.#endAtTick;
-    this.#endAtTick = this.#state.log.lastIndex;
+    const { lastIndex } = this.#state.log;
+    // After a pause all logs are equal and do not show who is slow, so the next entry goes to all followers at once.
+    this.#overdueIndex = lastIndex === this.#endAtTick ? lastIndex + 1 : this.#endAtTick;
+    this.#endAtTick = lastIndex;
   }
 
   /** Are there entries that it was not sent, and is it to wait for more? */
@@ -80,7 +82,9 @@ export class SpareFollowers {
     }
     let ahead = state.durability.durableIndex >= follower.matchIndex ? 1 : 0;
     for (const other of this.#followers.values()) {
-      if (voters.includes(other.id) && this.#isAhead(other, follower)) {
+      // Commits wait for a lease holder, so it never falls behind. Only a quorum without it reveals that it is slow.
+      const counts = voters.includes(other.id) && !state.leaseHolders.has(other.id);
+      if (counts && this.#isAhead(other, follower)) {
         ahead += 1;
       }
     }

@@ -60,7 +60,7 @@ describe("a follower without whom there is a majority", () => {
   });
 
   test("takes the place of one that does not answer", () => {
-    const leader = leaderOfThree().propose().tick(2);
+    const leader = leaderOfThree().propose().tick().propose().tick();
     leader.acknowledge("c").forget();
     expect(leader.core.commitIndex()).toBe(leader.core.lastIndex());
     leader.propose();
@@ -68,6 +68,12 @@ describe("a follower without whom there is a majority", () => {
       [1],
       leader.core.lastIndex(),
     ]);
+  });
+
+  test("is sent the first entry after a pause at once, in case the other follower is slow", () => {
+    const leader = leaderOfThree().tick(2).forget();
+    expect(sentTo(leader.propose(), "c")).toEqual([1]);
+    expect(sentTo(leader.propose(), "c")).toEqual([]);
   });
 });
 

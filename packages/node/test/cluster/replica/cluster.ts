@@ -211,6 +211,8 @@ export class TestCluster {
   drops: (from: string, to: string, payload: PeerPayload) => boolean = () => false;
   /** Whether the version of a node lends snapshots and takes lent ones. */
   lends: (id: string) => boolean = () => true;
+  /** Latency on top of the usual one. */
+  extraLatencyMs: (from: string, to: string) => number = () => 0;
   /** What a payload becomes on its way. */
   rewrite: (to: string, payload: PeerPayload) => PeerPayload = (_to, payload) => payload;
   #events: Event[] = [];
@@ -391,7 +393,7 @@ export class TestCluster {
         : this.rewrite(to, payload);
     const timeMs = sender.replica.logicalNowMs();
     const { life } = receiver;
-    this.after(LATENCY_MS, () => {
+    this.after(LATENCY_MS + this.extraLatencyMs(from, to), () => {
       if (life === receiver.life && !this.#isCut(from, to))
         receiver.links.onPayload(from, copy, timeMs);
     });

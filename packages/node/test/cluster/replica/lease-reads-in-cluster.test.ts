@@ -1,6 +1,12 @@
 /** Lease reads and bounded reads over whole replicas: when a node answers by itself, and when it no longer does. */
+import { encodeConfiguration, EntryKind } from "@ferrite/raft";
 import { describe, expect, it, vi } from "vitest";
 import { LEASE_IDLE_MS_MAX } from "../../../src/cluster/replica/reads/follower-lease.ts";
+import {
+  SLOW_COMMITS_MAX,
+  SUSPENSION_MS_MAX,
+  SUSPENSION_MS_MIN,
+} from "../../../src/cluster/replica/reads/slow-holders.ts";
 import { TestCluster, type TestNode } from "./cluster.ts";
 
 function settled(leaseReads = true): {
@@ -117,6 +123,133 @@ describe("a follower's lease", () => {
     const counts = readAllTheTime(cluster, cluster.followers()[0]);
     cluster.run(1000);
     expect(counts.atOnce).toBe(0);
+  });
+});
+
+describe("a holder that delays commits", () => {
+  function withDistantHolder(latencyMs: number, limits = {}) {
+    const parts = withHolder(limits);
+    const { cluster, leader, holder } = parts;
+    cluster.extraLatencyMs = (from, to) => ([from, to].includes(holder.id) ? latencyMs : 0);
+    const counts = readAllTheTime(cluster, holder);
+    const isSuspended = () => leader.replica.slowHolders.isSuspended(holder.id);
+    const writes = (count: number) =>
+      Array.from({ length: count }, () => writeDurationMs(cluster, leader));
+    return { ...parts, counts, isSuspended, writes };
+  }
+
+  it("loses its lease, and then confirms its reads without slowing writes", () => {
+    const { cluster, leader, holder, counts, isSuspended, writes } = withDistantHolder(10);
+    expect(Math.min(...writes(SLOW_COMMITS_MAX - 1))).toBeGreaterThan(20);
+    expect(isSuspended()).toBe(false);
+    writes(1);
+    expect(isSuspended()).toBe(true);
+    cluster.run(150);
+    counts.atOnce = 0;
+    for (let burst = 0; burst < 20; burst++) {
+      expect(Math.max(...writes(5))).toBeLessThan(8);
+      cluster.run(50);
+    }
+    expect([counts.atOnce, leader.replica.leaseGrants.holds(holder.id)]).toEqual([0, false]);
+    const seen: unknown[] = [];
+    const { commitIndex } = leader.replica.core.status();
+    holder.replica.confirmRead(
+      (error) => seen.push(error ?? holder.replica.machine.appliedIndex >= commitIndex),
+      "lease",
+    );
+    cluster.runUntil("the read", () => seen.length > 0);
+    expect(seen).toEqual([true]);
+  });
+
+  it("is suspended twice as long each time, up to a limit, and gets its lease back when it is fast", () => {
+    const { cluster, leader, holder, isSuspended, writes } = withDistantHolder(10);
+    const durations: number[] = [];
+    for (let round = 0; round < 7; round++) {
+      cluster.runUntil("a lease", () => leader.replica.leaseGrants.holds(holder.id));
+      writes(SLOW_COMMITS_MAX);
+      const startMs = cluster.nowMs;
+      cluster.runUntil("the end of the suspension", () => !isSuspended(), 2 * SUSPENSION_MS_MAX);
+      durations.push(Math.round((cluster.nowMs - startMs) / SUSPENSION_MS_MIN));
+    }
+    expect(durations).toEqual([1, 2, 4, 8, 16, 32, 32]);
+    cluster.extraLatencyMs = () => 0;
+    cluster.run(500);
+    writes(5 * SLOW_COMMITS_MAX);
+    expect(leader.replica.leaseGrants.holds(holder.id)).toBe(true);
+  });
+
+  it("keeps its lease within lease-delay-max-ms", () => {
+    const { leader, writes } = withDistantHolder(10, { leaseDelayMsMax: 30 });
+    writes(5 * SLOW_COMMITS_MAX);
+    expect(leader.replica.slowHolders.suspensionCount).toBe(0);
+  });
+
+  it("loses its lease at its second stall, although it is fast in between", () => {
+    const { cluster, holder, isSuspended, writes } = withDistantHolder(0);
+    const flap = (): number => {
+      cluster.run(1000);
+      writes(5 * SLOW_COMMITS_MAX);
+      cluster.drops = (from, to) => [from, to].includes(holder.id);
+      const [pauseMs] = writes(1);
+      cluster.drops = () => false;
+      return pauseMs;
+    };
+    expect([flap() > 150, isSuspended()]).toEqual([true, false]);
+    expect([flap() > 150, isSuspended()]).toEqual([true, true]);
+    expect(flap()).toBeLessThan(20);
+  });
+});
+
+describe("with lease-reads auto", () => {
+  function switchTo(cluster: TestCluster, level: string): void {
+    const outcomes: unknown[] = [];
+    const changes = [["defaultReadConsistency", level]] as const;
+    cluster.leader().replica.settings.propose(changes, 0, (error) => outcomes.push(error));
+    cluster.runUntil("the switch", () => outcomes.length > 0);
+    expect(outcomes).toEqual([null]);
+  }
+
+  it("nodes use leases only while the cluster's default is lease", () => {
+    const cluster = new TestCluster(3);
+    cluster.settle();
+    const counts = cluster.nodes.map((node) => readAllTheTime(cluster, node));
+    const usesLeases = (): boolean[] => {
+      cluster.run(500);
+      for (const count of counts) count.atOnce = 0;
+      cluster.run(100);
+      return counts.map(({ atOnce }) => atOnce > 0);
+    };
+    expect(usesLeases()).toEqual([true, true, true]);
+    switchTo(cluster, "session");
+    expect(usesLeases()).toEqual([false, false, false]);
+    switchTo(cluster, "lease");
+    expect(usesLeases()).toEqual([true, true, true]);
+  });
+
+  it("a failover waits for the promises, which are shorter than the election timeout", () => {
+    const { cluster, leader, holder } = withHolder({ leaseReads: "auto" });
+    cluster.run(1000);
+    leader.kill();
+    const pauseMs = writeDurationMs(cluster, holder);
+    expect(pauseMs).toBeGreaterThan(240);
+    expect(pauseMs).toBeLessThan(400);
+  });
+
+  it.each([
+    ["auto", false],
+    [true, true],
+  ] as const)("a learner with lease-reads %s holds a lease: %s", (leaseReads, holds) => {
+    const cluster = new TestCluster(3, { leaseReads });
+    cluster.settle();
+    const learner = cluster.addNode("00000000-0000-4000-8000-000000000004");
+    learner.start();
+    const { core } = cluster.leader().replica;
+    const configuration = { ...core.status().configuration, learners: [learner.id] };
+    core.propose(encodeConfiguration(configuration), EntryKind.Configuration);
+    cluster.runUntil("a learner", () => learner.replica.role() === "learner");
+    const counts = readAllTheTime(cluster, learner);
+    cluster.run(1000);
+    expect(counts.atOnce > 0).toBe(holds);
   });
 });
 

@@ -18,6 +18,22 @@ import { running, stopped, usersWith } from "./support/checked.ts";
 const GIBIBYTE = 1024 ** 3;
 const PASSWORD = `#${hashDigestSync(fastDigest(Buffer.from("pw")), { iterations: 1000, salt: Buffer.alloc(16) })}`;
 
+describe("reads", () => {
+  it("of a cluster that has kept session come with the command that switches it", () => {
+    const live = { defaultConsistency: "session" };
+    const result = found(serviceChecks(running({}, live)), "read-consistency");
+    expect(result.command).toBe("redis-cli -p 6379 config set default-read-consistency lease");
+    for (const node of [running(), running({ "read-consistency": "session" }, live)]) {
+      expect(serviceChecks(node).map(({ check }) => check)).not.toContain("read-consistency");
+    }
+  });
+
+  it("of a member whose lease is suspended are a warning that names it", () => {
+    const result = found(serviceChecks(running({}, { suspendedHolders: ["far"] })), "read-leases");
+    expect([result.state, result.symptom]).toEqual(["warning", expect.stringContaining("far")]);
+  });
+});
+
 function found(results: readonly CheckResult[], check: string): CheckResult {
   const result = results.find((each) => each.check === check);
   if (result === undefined) throw new Error(`nothing was said of ${check}`);
