@@ -68,7 +68,13 @@ export function semanticCacheBackend(server: RespServer): SemanticCacheBackend {
     get confirmsReads() {
       return needsConfirmation(server.defaultConsistency);
     },
-    confirm: () => new Promise((resolve) => server.writePath.confirmRead(resolve)),
+    confirm(isQuery = false) {
+      const { defaultConsistency: level, defaultReadBoundMs, writePath } = server;
+      const maySkipLeader = level === "lease" || (level === "bounded" && isQuery);
+      if (maySkipLeader && writePath.mayReadNow(level, defaultReadBoundMs))
+        return Promise.resolve(null);
+      return new Promise((resolve) => writePath.confirmRead(resolve, level));
+    },
     mayCatchUp: () => server.defaultConsistency !== "local" && server.replica.leaderId() !== null,
     spread: () =>
       new Promise((resolve) => server.pubsub.whenOthersApplied(null, Infinity, resolve)),

@@ -105,9 +105,12 @@ export class AnswerService {
   /** Null: there is none that is similar enough. */
   async find(asker: Asker, question: Question): Promise<Hit | null> {
     const sinceMs = performance.now();
+    const { confirmsReads } = this.#backend;
+    // A hit can be stale too: the index may lack a newer entry for the same text, or a nearer one. Shards confirm their own parts.
+    if (confirmsReads && this.#sharded === null) await this.#confirm({ isQuery: true });
     const { changeCount } = this.#view;
     let looks = await this.#lookAround(asker, question);
-    if (hitOf(looks) === null && !this.#backend.confirmsReads && this.#sharded === null) {
+    if (hitOf(looks) === null && !confirmsReads && this.#sharded === null) {
       await this.#catchUp();
       if (this.#view.changeCount !== changeCount) looks = await this.#lookAround(asker, question);
     }
@@ -319,10 +322,6 @@ export class AnswerService {
       await this.checkRead(asker, place);
       const problem = this.#dimensions.problem(place, question.embedding.length);
       if (problem !== null) throw problem;
-      if (this.#backend.confirmsReads) {
-        await this.#confirm();
-        look = await this.#look(place, asker, question);
-      }
     }
     // It was read after all: so the node has caught up meanwhile, perhaps with the answer to this very question.
     if (wasLate && look.hit?.isExact !== true) look = await this.#look(place, asker, question);
@@ -450,8 +449,8 @@ export class AnswerService {
   }
 
   /** All that was agreed before is here, and in the index. */
-  async #confirm(): Promise<void> {
-    const problem = await this.#backend.confirm();
+  async #confirm({ isQuery = false } = {}): Promise<void> {
+    const problem = await this.#backend.confirm(isQuery);
     if (problem !== null) throw new HttpError(503, problem);
     await this.#view.ready();
     if (this.#backend.isCatchingUp())

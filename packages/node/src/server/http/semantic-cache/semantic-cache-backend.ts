@@ -35,8 +35,11 @@ export interface SemanticCacheBackend {
   isCatchingUp(): boolean;
   /** Whether reads of this node wait for a word of the leader (read-consistency). */
   readonly confirmsReads: boolean;
-  /** Resolves when this node has applied what was agreed before the call: to null, or why it can not know. */
-  confirm(): Promise<string | null>;
+  /**
+   * Resolves when this node has applied what was committed before the call: to null, or to the reason why it cannot know. For a query,
+   * the `bounded` level allows its usual lag.
+   */
+  confirm(isQuery?: boolean): Promise<string | null>;
   /** Whether it is worth asking for that before a miss: there is a leader, and reads are not meant to be local. */
   mayCatchUp(): boolean;
   /** Resolves when the other nodes have applied what this one has, as far as they answer within a second. */

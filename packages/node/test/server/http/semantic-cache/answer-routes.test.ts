@@ -206,15 +206,30 @@ describe("/query", () => {
     expect(asked).toBe(0);
   });
 
-  it("asks the leader before it says that there is nothing, where reads are linearizable", async () => {
+  it("asks the leader before a hit and before a miss, where reads are linearizable", async () => {
     room.resp.change({ readConsistency: "linearizable" });
     room.resp.replica.readsNow = () => true;
     const id = await client.insert();
     room.answers.hidden.add(room.answers.byId(id)!);
     expect(await client.query()).toContain('"hit":true');
     room.confirmation = "CLUSTERDOWN no leader";
+    expect(await client.query()).toBe('503 {"error":"CLUSTERDOWN no leader"}');
     expect(await client.query({ model_id: "x" })).toBe('503 {"error":"CLUSTERDOWN no leader"}');
   });
+
+  it.each(["lease", "bounded"] as const)(
+    "asks no leader while %s reads need none",
+    async (level) => {
+      await client.insert();
+      room.resp.change({ readConsistency: level });
+      room.resp.replica.readsNow = () => true;
+      room.confirmation = "CLUSTERDOWN no leader";
+      expect(await client.query()).toContain('"hit":true');
+      expect(await client.query({ model_id: "x" })).toBe('200 {"hit":false}');
+      room.resp.replica.readsNow = () => false;
+      expect(await client.query()).toBe('503 {"error":"CLUSTERDOWN no leader"}');
+    },
+  );
 });
 
 describe("/insert", () => {
