@@ -1,11 +1,15 @@
 /**
- * Compares `lease` reads with `session` reads on two clusters of three nodes, in alternating runs.
+ * Compares the default read consistency with `session` on two clusters of three nodes, in alternating runs. Every node serves reads
+ * throughout, because a follower holds a lease only while it does.
  *
- *   pnpm leases [--rounds 5] [--writes 100000]
+ *   pnpm leases [--rows kill-leader,set] [--rounds 5] [--stops 20]
+ *
+ * `--rounds` is for the throughput rows, and `--stops` for the write pauses.
  */
 import { parseArgs } from "node:util";
-import { pause, TestCluster } from "../../e2e/harness/cluster.ts";
-import { countStaleReads } from "../../e2e/load/stale-reads.ts";
+import { pause, TestCluster, until } from "../../e2e/harness/cluster.ts";
+import { CounterWorkload } from "../../e2e/load/counter-workload.ts";
+import { LoadClient } from "../../e2e/load/load-client.ts";
 import { threadTimes } from "../budget/thread-times.ts";
 import { BenchError } from "../errors.ts";
 import type { LoadJob } from "../load/job.ts";
@@ -22,34 +26,88 @@ const LOAD = {
   durationMs: 1000,
   seed: 1,
 };
+/** The harness changes these two from their defaults. */
+const DEFAULTS = { "gossip-port": "auto", "disk-stall-timeout-ms": "0" };
+const SESSION = { ...DEFAULTS, "read-consistency": "session", "lease-reads": "no" };
+const READ_INTERVAL_MS = 20;
 /** Long enough for a follower to get a lease. */
 const LEASE_WAIT_MS = 300;
+/** A node loads more code after it is ready. */
+const REST_MS = 2000;
+const WRITES_AFTER_STOP = 32;
 
-type Workload = Pick<LoadJob, "kind"> & Partial<LoadJob> & { readonly hasWriter?: true };
+/** The distance from the leader's index. */
+const LEADER = 0;
+const FOLLOWER = 1;
 
-const WORKLOADS: Readonly<Record<string, Workload>> = {
-  GET: { kind: "get" },
-  "GET, pipeline 16": { kind: "get", pipeline: 16 },
-  "GET, 1 client": { kind: "get", connections: 1 },
-  "GET during writes": { kind: "get", hasWriter: true },
-  SET: { kind: "set" },
-  "SET, 1 client": { kind: "set", connections: 1 },
+type Workload = Pick<LoadJob, "kind"> & Partial<LoadJob>;
+
+const ROWS: Readonly<Record<string, () => Promise<string>>> = {
+  "kill-leader": () => comparePauses(LEADER, "SIGKILL"),
+  "restart-follower": () => comparePauses(FOLLOWER, "SIGTERM"),
+  "restart-leader": () => comparePauses(LEADER, "SIGTERM"),
+  set: () => compareThroughput(LEADER, { kind: "set" }),
+  get: () => compareThroughput(FOLLOWER, { kind: "get", pipeline: 16 }),
+  "set-get": () =>
+    compareThroughput(FOLLOWER, { kind: "set", alternate: ["GET", "key:{n}"], pipeline: 16 }),
+  "get-expiring": async () => {
+    await fill({ command: ["SET", "exp:{n}", "x".repeat(LOAD.valueBytes), "EX", "86400"] });
+    return compareThroughput(FOLLOWER, { kind: "get", command: ["GET", "exp:{n}"], pipeline: 16 });
+  },
 };
 
 const { values } = parseArgs({
   options: {
+    rows: { type: "string", default: Object.keys(ROWS).join() },
     rounds: { type: "string", default: "5" },
-    writes: { type: "string", default: "100000" },
+    stops: { type: "string", default: "20" },
   },
 });
-
-function print(line: string): void {
-  process.stdout.write(`${line}\n`);
+const rows = values.rows.split(",");
+if (!rows.every((row) => Object.hasOwn(ROWS, row))) {
+  throw new BenchError(`--rows takes a comma-separated list of: ${Object.keys(ROWS).join(", ")}`);
 }
 
-/** Followers hold leases only while they serve reads. */
-async function readEverywhere(cluster: TestCluster): Promise<void> {
-  for (const node of NODES) await cluster.call(node, "GET", "key");
+/** The `session` cluster, then the one with default settings. */
+const clusters: TestCluster[] = [];
+let counters = 0;
+
+async function fill(job: Partial<LoadJob> = {}): Promise<void> {
+  for (const { nodes } of clusters) {
+    await runLoad({ ...LOAD, ...job, kind: "fill", durationMs: 30_000, ports: [nodes[0].port] });
+  }
+}
+
+/** Runs `work` while these nodes serve reads. A read may be refused during a failover. */
+async function whileReading<Result>(
+  cluster: TestCluster,
+  nodes: readonly number[],
+  work: () => Promise<Result>,
+): Promise<Result> {
+  const done = new AbortController();
+  const read = async (node: number): Promise<void> => {
+    const client = await cluster.client(node);
+    while (!done.signal.aborted) {
+      await client.call("GET", "key");
+      await pause(READ_INTERVAL_MS);
+    }
+    client.close();
+  };
+  const working = pause(LEASE_WAIT_MS).then(work);
+  const [result] = await Promise.all([working.finally(() => done.abort()), ...nodes.map(read)]);
+  return result;
+}
+
+/** The results of `measure` on the `session` cluster and on the default one, for each round. */
+async function inTurn<Result>(
+  rounds: string,
+  measure: (cluster: TestCluster) => Promise<Result>,
+): Promise<Result[][]> {
+  const results = [];
+  for (let round = 0; round < Number(rounds); round++) {
+    results.push([await measure(clusters[0]), await measure(clusters[1])]);
+  }
+  return results;
 }
 
 function cpuTimeUs(cluster: TestCluster): number {
@@ -58,83 +116,77 @@ function cpuTimeUs(cluster: TestCluster): number {
   );
 }
 
-/** Writes go to the leader, and reads to a follower. */
-async function measure(
-  cluster: TestCluster,
-  { hasWriter, ...job }: Workload,
-): Promise<{ perSecond: number; cpuUs: number }> {
-  await readEverywhere(cluster);
-  const leader = await cluster.leader();
-  const ports = (offset: number): number[] => [
-    cluster.nodes[(leader + offset) % NODES.length].port,
-  ];
-  const beforeUs = cpuTimeUs(cluster);
-  const [{ operations, operationsPerSecond }] = await Promise.all([
-    runLoad({ ...LOAD, ...job, ports: ports(job.kind === "get" ? 1 : 0) }),
-    hasWriter && runLoad({ ...LOAD, kind: "set", connections: 5, ports: ports(0) }),
-  ]);
-  return { perSecond: operationsPerSecond, cpuUs: (cpuTimeUs(cluster) - beforeUs) / operations };
-}
-
-async function compare(
-  session: TestCluster,
-  lease: TestCluster,
-  workload: Workload,
-): Promise<string> {
-  const rounds = [];
-  for (let round = 0; round < Number(values.rounds); round++) {
-    rounds.push([await measure(session, workload), await measure(lease, workload)]);
-  }
+async function compareThroughput(offset: number, job: Workload): Promise<string> {
+  const measure = (cluster: TestCluster): Promise<{ perSecond: number; cpuUs: number }> =>
+    whileReading(cluster, NODES, async () => {
+      const { port } = cluster.nodes[((await cluster.leader()) + offset) % NODES.length];
+      const beforeUs = cpuTimeUs(cluster);
+      const { operations, operationsPerSecond } = await runLoad({ ...LOAD, ...job, ports: [port] });
+      return {
+        perSecond: operationsPerSecond,
+        cpuUs: (cpuTimeUs(cluster) - beforeUs) / operations,
+      };
+    });
+  // The first round is a warm-up.
+  await inTurn("1", measure);
+  const rounds = await inTurn(values.rounds, measure);
   const ratios = rounds.map(([base, ours]) => ours.perSecond / base.perSecond);
   const cpuRatio = median(rounds.map(([base, ours]) => ours.cpuUs / base.cpuUs));
   const each = ratios.map((ratio) => ratio.toFixed(2)).join(" ");
   return `throughput ${median(ratios).toFixed(2)} (${each}), CPU per request ${cpuRatio.toFixed(2)}`;
 }
 
-/** The slowest write at the leader while a lease holder gets the signal. */
-async function writePauseMs(cluster: TestCluster, signal: NodeJS.Signals): Promise<number> {
-  const leader = await cluster.leader();
-  const holder = (leader + 1) % NODES.length;
-  const client = await cluster.client(leader);
-  await readEverywhere(cluster);
-  await pause(LEASE_WAIT_MS);
-  const ended = cluster.end(holder, signal);
-  let slowestMs = 0;
-  for (const endMs = performance.now() + LOAD.durationMs; performance.now() < endMs;) {
-    const startMs = performance.now();
-    const reply = await client.call("SET", "key", "value");
-    if (reply !== "OK") throw new BenchError(`SET failed: ${JSON.stringify(reply)}`);
-    slowestMs = Math.max(slowestMs, performance.now() - startMs);
+/** The longest time without an acknowledgement for a client on each other node, from the signal until the node serves reads again. */
+async function writePauseMs(
+  cluster: TestCluster,
+  offset: number,
+  signal: NodeJS.Signals,
+): Promise<number> {
+  await pause(REST_MS);
+  const stopped = ((await cluster.leader()) + offset) % NODES.length;
+  const others = NODES.filter((node) => node !== stopped);
+  const workloads = others.map(() => new CounterWorkload(`pause:${counters++}`));
+  const writers = await Promise.all(
+    others.map(async (node, at) => new LoadClient(await cluster.client(node), workloads[at])),
+  );
+  const serveReads = (): Promise<void> => whileReading(cluster, [stopped], async () => undefined);
+  await whileReading(cluster, others, async () => {
+    await serveReads();
+    for (const writer of writers) writer.mark();
+    await cluster.end(stopped, signal);
+    const enough = writers.map(({ acknowledged }) => acknowledged + WRITES_AFTER_STOP);
+    await until("writes continue", () =>
+      writers.every(({ acknowledged }, at) => acknowledged >= enough[at]),
+    );
+    cluster.spawn(stopped);
+    await cluster.ready(stopped);
+    await serveReads();
+  });
+  await Promise.all(writers.map((writer) => writer.stop()));
+  if (workloads.some((workload) => workload.count("refused") + workload.count("unknown") > 0)) {
+    throw new BenchError(`a write failed after ${signal}`);
   }
-  client.close();
-  await ended;
-  cluster.spawn(holder);
-  await cluster.ready(holder);
-  return Math.round(slowestMs);
+  return Math.max(...writers.map(({ longestGapMs }) => longestGapMs));
 }
 
-const clusters: TestCluster[] = [];
+async function comparePauses(offset: number, signal: NodeJS.Signals): Promise<string> {
+  const rounds = await inTurn(values.stops, (cluster) => writePauseMs(cluster, offset, signal));
+  const [session, ours] = clusters.map((_, at) => {
+    const pausesMs = rounds.map((round) => Math.round(round[at]));
+    return `median ${median(pausesMs)} ms, longest ${Math.max(...pausesMs)} ms`;
+  });
+  return `write pause ${ours} (session: ${session})`;
+}
+
 try {
-  for (const level of ["session", "lease"]) {
-    const cluster = await TestCluster.start({
-      settings: {
-        "read-consistency": level,
-        "lease-reads": level === "lease" ? "yes" : "no",
-        "election-timeout-ms": "500",
-      },
-    });
-    clusters.push(cluster);
-    const stale = await countStaleReads(cluster, Number(values.writes));
-    print(`${level}: ${stale} of ${values.writes} reads at another node were stale`);
-    await measure(cluster, { kind: "fill", durationMs: 30_000 });
+  for (const settings of [SESSION, DEFAULTS]) {
+    clusters.push(await TestCluster.start({ settings }));
+    await clusters.at(-1)!.newestLevel();
   }
-  const [session, lease] = clusters;
-  for (const [name, workload] of Object.entries(WORKLOADS)) {
-    print(`${name}: ${await compare(session, lease, workload)}`);
-  }
-  for (const signal of ["SIGTERM", "SIGKILL"] as const) {
-    print(`slowest write after ${signal} of a holder: ${await writePauseMs(lease, signal)} ms`);
-  }
+  await fill();
+  const level = (await clusters[1].call(0, "FERRITE.CONSISTENCY")) as string;
+  process.stdout.write(`default settings (${level}) against session\n`);
+  for (const row of rows) process.stdout.write(`${row}: ${await ROWS[row]()}\n`);
 } finally {
   for (const cluster of clusters) await cluster.close();
 }

@@ -18,6 +18,8 @@ export interface LoadJob {
   readonly kind: LoadKind;
   /** Of the kinds that want one: its words. `{n}` in them becomes the twelve digits of the key that is drawn. */
   readonly command?: readonly string[];
+  /** Every second command of a pipeline has these words instead. */
+  readonly alternate?: readonly string[];
   /** Ports on 127.0.0.1; the connections are spread over them evenly. */
   readonly ports: readonly number[];
   readonly connections: number;

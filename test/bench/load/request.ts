@@ -24,19 +24,22 @@ export class RequestUnit {
   readonly #digitOffsets: readonly (readonly number[])[];
 
   constructor(job: LoadJob) {
-    const template = encode(wordsOf(job));
-    const digits = offsetsOf(template);
-    const command = template.replaceAll(NUMBER, "0".repeat(NUMBER_DIGITS));
+    const words = wordsOf(job);
+    const templates = [encode(words), encode(job.alternate ?? words)];
     const waits = job.kind === "setWait" || job.kind === "commandWait";
     const wait = waits ? encode(["WAIT", "1", "10000"]) : "";
     const [begin, end] =
       job.transaction === true ? [encode(["MULTI"]), encode(["EXEC"])] : ["", ""];
-    this.bytes = Buffer.from(begin + command.repeat(job.pipeline) + end + wait, "latin1");
+    let text = begin;
+    this.#digitOffsets = Array.from({ length: job.pipeline }, (_, index) => {
+      const template = templates[index % 2];
+      const offsets = offsetsOf(template).map((offset) => text.length + offset);
+      text += template.replaceAll(NUMBER, "0".repeat(NUMBER_DIGITS));
+      return offsets;
+    });
+    this.bytes = Buffer.from(text + end + wait, "latin1");
     this.replyCount = job.pipeline + (waits ? 1 : 0) + (job.transaction === true ? 2 : 0);
     this.operations = job.pipeline;
-    this.#digitOffsets = Array.from({ length: job.pipeline }, (_, index) =>
-      digits.map((offset) => begin.length + offset + index * command.length),
-    );
   }
 
   /** Gives command `index` of the unit another key. */
