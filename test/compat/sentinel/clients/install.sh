@@ -1,5 +1,5 @@
 #!/bin/sh
-# Installs the clients of ../other-languages.test.ts and ../../shards/clients.test.ts into a folder. It needs Python, Go, a JDK and Maven.
+# Installs the clients of ../other-languages.test.ts, ../first-reads.test.ts and ../../shards/clients.test.ts into a folder. It needs Python, Go, a JDK and Maven.
 set -eu
 sources=$(cd "$(dirname "$0")" && pwd)
 mkdir -p "${1:?Usage: install.sh FOLDER}"
