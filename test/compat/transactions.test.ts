@@ -36,7 +36,7 @@ describe.skipIf(missing !== null)("As with redis-server:", () => {
 
   beforeAll(async () => {
     redis = await startRedis();
-    cluster = await TestCluster.start({ settings: { "read-consistency": "linearizable" } });
+    cluster = await TestCluster.start();
     await cluster.newestLevel();
     nodes = cluster.nodes.map(
       ({ name, port }) => new SocketTarget(name, { host: "127.0.0.1", port }),

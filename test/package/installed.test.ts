@@ -61,7 +61,7 @@ const ask = (node, line) => new Promise((resolve, reject) => {
   socket.once("data", (data) => resolve(String(data).trim()) ?? socket.end());
   socket.once("error", reject);
 });
-const cluster = await startCluster({ settings: { "read-consistency": "linearizable" } });
+const cluster = await startCluster();
 for (const node of cluster.nodes) console.log(await ask(node, "SET " + node.name + " x"));
 for (const node of cluster.nodes) console.log(await ask(node, "EXISTS node1 node2 node3"));
 await cluster.stop();
@@ -90,7 +90,7 @@ describe("the package", () => {
     const ferrite = await LaunchedFerrite.start({
       program: join(folder, "node_modules/.bin/ferrite"),
       folder,
-      words: [...devWords(ports), "--set", "read-consistency=linearizable"],
+      words: devWords(ports),
       httpPorts: ports.http,
     });
     try {

@@ -24,7 +24,6 @@ beforeAll(async () => {
     founders: NODES.length,
     settings: {
       "gossip-port": "auto",
-      "read-consistency": "linearizable",
       "at-rest-encryption": "yes",
       "at-rest-key-file": "at-rest.key",
     },

@@ -48,8 +48,7 @@ it.skipIf(INSTALLED === "").each([
   "%s works and loses no acknowledged write when the leader is killed",
   { timeout: 4 * PHASE_TIMEOUT_MS },
   async (library, environment) => {
-    // A client that reconnects has a new session, so only this level shows it its earlier writes.
-    const cluster = await TestCluster.start({ settings: { "read-consistency": "linearizable" } });
+    const cluster = await TestCluster.start();
     onTestFinished(() => cluster.close());
     await cluster.newestLevel();
     const leader = await cluster.leader();

@@ -18,10 +18,10 @@ const NODES = 3;
 const AWAY_MS = 1500;
 
 /** For all tests of the file. */
-export function useServers(settings: Readonly<Record<string, string>> = {}): Servers {
+export function useServers(): Servers {
   let cluster: TestCluster | null = null;
   beforeAll(async () => {
-    if (redisPort === 0) cluster = await TestCluster.start({ settings });
+    if (redisPort === 0) cluster = await TestCluster.start();
     await cluster?.newestLevel();
   });
   afterAll(async () => {

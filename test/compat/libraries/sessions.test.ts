@@ -14,7 +14,7 @@ declare module "express-session" {
 }
 
 /** One visitor comes to several servers, and so to several nodes: what one has written the next has to see. */
-const servers = useServers({ "read-consistency": "linearizable" });
+const servers = useServers();
 const ended: (() => void)[] = [];
 afterAll(() => {
   for (const end of ended) end();

@@ -24,7 +24,7 @@ export async function lostJobs(
   fault: (typeof FAULTS)[number],
   workloads: Readonly<Record<string, Workload>>,
 ): Promise<string[]> {
-  const sentinels = await startSentinelCluster(() => ({ "read-consistency": "linearizable" }));
+  const sentinels = await startSentinelCluster();
   onTestFinished(() => sentinels.close());
   const { cluster, links, ports } = sentinels;
   const clients = Object.entries(workloads).map(([name, start]) => {

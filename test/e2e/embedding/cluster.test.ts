@@ -32,10 +32,8 @@ afterEach(async () => {
   rmSync(directory, { recursive: true, force: true });
 });
 
-/** What one node was told is looked for on others at once. */
-async function start({ settings, ...options }: ClusterOptions = {}): Promise<Cluster> {
-  const consistency = { "read-consistency": "linearizable" };
-  const cluster = await startCluster({ ...options, settings: { ...consistency, ...settings } });
+async function start(options: ClusterOptions = {}): Promise<Cluster> {
+  const cluster = await startCluster(options);
   clusters.push(cluster);
   return cluster;
 }

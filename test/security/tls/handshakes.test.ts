@@ -39,8 +39,6 @@ beforeAll(async () => {
   cluster = await TlsCluster.start({
     settings: {
       "tls-auth-clients-user": "CN",
-      // What one connection has written another one looks for at once, at another node.
-      "read-consistency": "linearizable",
     },
   });
   directory = mkdtempSync(join(tmpdir(), "ferrite-handshakes-"));
