@@ -17,8 +17,8 @@ from redis.exceptions import RedisClusterException, RedisError
 from redis.retry import Retry
 from redis.sentinel import Sentinel
 
-# The cluster client warns at every attempt that finds no leader.
-logging.disable(logging.WARNING)
+# The cluster client logs every topology refresh that finds no leader.
+logging.getLogger("redis.cluster").addFilter(lambda record: "Topology refresh failed" not in record.getMessage())
 
 TIMEOUT_SECONDS = 120
 # The library's own backoff would delay the read until the new leader has caught up.
