@@ -27,6 +27,8 @@ describe("the client of a token", () => {
     resp.replica.autoCommit = false;
     const client = clients.of(asker("a"), "writes");
     expect(clients.of(asker("a"), "writes")).toBe(client);
+    // The first read of a session is linearizable, so it would wait for the write before it.
+    await client.ask(["GET", "k"]);
     const values = Array.from({ length: 100 }, (_, at) => String(at));
     const answers = values.flatMap((value) => [
       client.ask(["SET", "k", value]),
