@@ -6,7 +6,7 @@ import type {
   SharedCommand,
 } from "../../engine/commands/views/shards-view.ts";
 import type { AgreedChange } from "../../engine/commands/views/cluster-settings-view.ts";
-import { SHARDS_LEVEL } from "../../engine/feature-level.ts";
+import { DEFAULT_CONSISTENCY_LEVEL, SHARDS_LEVEL } from "../../engine/feature-level.ts";
 import { encodeRequest } from "../../engine/resp/multibulk.ts";
 import { haveSameMembers, isDeclarationDue, withGroup } from "../../engine/shards/map-changes.ts";
 import { FIRST_SHARD, joinedShards, shardOf } from "../../engine/shards/slot-map.ts";
@@ -115,7 +115,9 @@ export class FirstShard {
     const { map, definitionsRevision: revision, clusterId } = this.#node.record!;
     const known = claimed?.first === clusterId ? claimed : { map: -1, users: -1, definitions: -1 };
     const lacksSettings =
-      settingsRevision !== undefined && (known !== claimed || settings.revision > settingsRevision);
+      settingsRevision !== undefined &&
+      this.#node.replica.members.featureLevel() >= DEFAULT_CONSISTENCY_LEVEL &&
+      (known !== claimed || settings.revision > settingsRevision);
     return {
       ...(lacksSettings
         ? { settings: { revision: settings.revision, words: settings.sharedWords() } }

@@ -143,6 +143,10 @@ export class SecondaryShard {
   }
 
   *change(body: SharedChange): Task<SharedOutcome> {
+    if (body.kind === "settings") {
+      const errorText = yield* this.#settingsRefusal();
+      if (errorText !== null) return { ok: false, errorText };
+    }
     const { staleAfterMs } = this.#node.replica.access;
     const timeoutMs =
       body.kind === "ended" ? REPORT_TIMEOUT_MS : COMMIT_TIMEOUT_MS + 2 * staleAfterMs;
@@ -159,6 +163,18 @@ export class SecondaryShard {
     // If this fails, the change holds anyway: it has settled, or the map follows within a second.
     if (outcome.ok) yield* wait((done) => this.refresh(done));
     return outcome;
+  }
+
+  /** A node of release 0.2.0 cannot read a change of settings. They are copied only once both shards are beyond its level. */
+  *#settingsRefusal(): Task<string | null> {
+    const hasCopy = (): boolean => this.#node.record?.settingsRevision !== undefined;
+    if (hasCopy()) return null;
+    const errorText = yield* wait<string | null>((done) => this.refresh(done));
+    if (errorText !== null || hasCopy()) return errorText;
+    return (
+      `REFUSED this setting needs feature level ${DEFAULT_CONSISTENCY_LEVEL} on this shard and on the first ` +
+      "shard: upgrade all their members"
+    );
   }
 
   changeUsers(
