@@ -12,7 +12,7 @@ import { TestCluster, until } from "../../e2e/harness/cluster.ts";
 import { RespError, type RespValue } from "../../e2e/harness/resp-client.ts";
 import { post } from "../stored-data/answers-life.ts";
 import { LATEST_RELEASE, releasedProgram } from "./released-program.ts";
-import { programsOf, Rollout, type Version } from "./rollout.ts";
+import { programsOf, Rollout, switchConsistency, type Version } from "./rollout.ts";
 
 interface Release {
   readonly commit: string;
@@ -125,6 +125,7 @@ describe.each(atDepth(RELEASES.slice(-1), RELEASES))("A cluster of $commit", (re
   /** While versions are mixed: strings are changed through every node, and nobody begins what one of them can not read. */
   async function useMixed(): Promise<void> {
     rounds++;
+    await rollout.expectNoSwitch();
     for (const { index, name } of cluster.nodes) {
       const call = (...words: string[]): Promise<RespValue> => cluster.call(index, ...words);
       const key = `changed:${rounds}:${name}`;
@@ -207,6 +208,7 @@ describe.each(atDepth(RELEASES.slice(-1), RELEASES))("A cluster of $commit", (re
     await rollout.expectEqualStates();
     for (const index of [0, 1, 2]) await rollout.exchange(index, "today's");
     await reach(FEATURE_LEVEL_MAX);
+    await switchConsistency([rollout]);
     for (const { index, name } of cluster.nodes) {
       expect(await cluster.call(index, "HSET", "hash", name, "value")).toBe(1);
       expect(await cluster.call(index, "SETBIT", `changed:1:${name}`, "7", "0")).toBe(1);

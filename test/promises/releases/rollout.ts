@@ -1,6 +1,12 @@
 /** The nodes of one Raft group, each of which runs either a released program or today's. */
 import { expect } from "vitest";
-import { FERRITE, report, until, type TestCluster } from "../../e2e/harness/cluster.ts";
+import {
+  FERRITE,
+  report,
+  until,
+  type TestCluster,
+  type TestNode,
+} from "../../e2e/harness/cluster.ts";
 import type { RespValue } from "../../e2e/harness/resp-client.ts";
 import { Load } from "../../e2e/load/load.ts";
 
@@ -31,6 +37,21 @@ export async function underLoad(
     expect(load.count("refused") + load.count("unknown")).toBe(0);
     for (const { index } of load.cluster.nodes) expect(await load.violations(index)).toEqual([]);
   }
+}
+
+/** Switches an upgraded cluster to lease reads and back under load, once through its last group and once through its first. */
+export async function switchConsistency(rollouts: readonly Rollout[]): Promise<void> {
+  const switchAt =
+    ({ cluster }: Rollout, level: string) =>
+    async (): Promise<void> => {
+      expect(await cluster.call(1, "CONFIG", "SET", "default-read-consistency", level)).toBe("OK");
+      for (const rollout of rollouts) await rollout.expectConsistency(level);
+    };
+  for (const rollout of rollouts) await rollout.expectConsistency("session");
+  await underLoad(
+    rollouts.map((rollout) => rollout.load()),
+    [switchAt(rollouts.at(-1)!, "lease"), switchAt(rollouts[0], "session")],
+  );
 }
 
 export class Rollout {
@@ -72,6 +93,25 @@ export class Rollout {
     );
   }
 
+  /** Checks the level of a new connection at every node that runs today's program. */
+  async expectConsistency(level: string): Promise<void> {
+    for (const { index, name } of this.#upgradedNodes()) {
+      expect(await this.cluster.call(index, "FERRITE.CONSISTENCY"), name).toBe(level);
+    }
+  }
+
+  /** While any member runs the release, the default read consistency cannot change. */
+  async expectNoSwitch(): Promise<void> {
+    for (const { index } of this.#upgradedNodes()) {
+      expect(
+        await this.cluster.call(index, "CONFIG", "SET", "default-read-consistency", "lease"),
+      ).toMatchObject({
+        text: expect.stringMatching(/REFUSED .*level/),
+      });
+    }
+    await this.expectConsistency("session");
+  }
+
   /** Compares hashes of all that the members hold, at one position of the log. */
   async expectEqualStates(): Promise<void> {
     await until("all members have reported the same state", async () => {
@@ -97,6 +137,10 @@ export class Rollout {
   /** The feature level of each node. */
   levels(): Promise<number[]> {
     return Promise.all(this.cluster.nodes.map(({ index }) => this.#fact(index, "feature_level")));
+  }
+
+  #upgradedNodes(): readonly TestNode[] {
+    return this.cluster.nodes.filter(({ index }) => this.#runs[index] === "today's");
   }
 
   async #fact(index: number, name: string): Promise<number> {

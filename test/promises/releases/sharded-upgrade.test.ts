@@ -5,7 +5,7 @@ import { atDepth } from "../../depth.ts";
 import { until } from "../../e2e/harness/cluster.ts";
 import { JOIN_TOKEN, ShardedCluster } from "../../e2e/harness/sharded-cluster.ts";
 import { LATEST_RELEASE, releasedProgram } from "./released-program.ts";
-import { programsOf, Rollout, type Version } from "./rollout.ts";
+import { programsOf, Rollout, switchConsistency, type Version } from "./rollout.ts";
 
 /** A hash tag of each shard. */
 const TAGS = ["{b}", "{a}"];
@@ -65,6 +65,7 @@ it(
     await expectOneCluster();
     for (const [id, rollout] of rollouts.entries()) {
       expect(await rollout.levels()).toEqual([RELEASED_LEVEL, RELEASED_LEVEL, RELEASED_LEVEL]);
+      await rollout.expectNoSwitch();
       await rollout.takeSnapshot(0);
       for (const index of ROLLED_BACK) await exchange(id, index, "released");
     }
@@ -74,6 +75,9 @@ it(
       for (const index of [0, 1, 2]) await exchange(id, index, "today's");
       await cluster.shards[id].newestLevel();
       await expectOneCluster();
+      if (id === 1) await rollouts[id].expectNoSwitch();
     }
+    await switchConsistency(rollouts);
+    await expectOneCluster();
   },
 );
