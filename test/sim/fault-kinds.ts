@@ -43,6 +43,8 @@ export const COMMON_FAULTS: readonly string[] = [
   "failed sync while a key is wrapped anew",
   "membership: add done",
   "mixed versions: a node is upgraded",
+  "default consistency switched",
+  "lease holder suspended",
   "keys evicted",
   "watched key changed",
   "script applied",

@@ -12,13 +12,19 @@ import type { SetInput, SetOutput } from "../../checkers/set.ts";
 /** `local` promises nothing but a state that was; `session` what a connection has seen; the others are linearizable. */
 export type ReadMode = "local" | "session" | "linearizable" | "lease";
 
+export interface ReadPromise {
+  /** A session's first successful read counts as `linearizable`. */
+  mode: ReadMode;
+  /** Set if a leader served the session read, which then sees every write that was acknowledged before this time. */
+  leaderElectedAtMs?: number;
+}
+
 type Open<Input, Output> = {
   -readonly [Field in keyof Operation<Input, Output>]: Operation<Input, Output>[Field];
 };
 
 /** An operation on its way: its end, outcome and answer are filled in when they are known. */
-export interface RecordedOperation<Input, Output> extends Open<Input, Output> {
-  readonly mode: ReadMode;
+export interface RecordedOperation<Input, Output> extends Open<Input, Output>, ReadPromise {
   /** The client has not waited for an answer, or was told that all members have to be upgraded first. */
   isAbandoned: boolean;
 }

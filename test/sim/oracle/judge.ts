@@ -51,6 +51,7 @@ function judgeLists(record: ClientRecord, final: FinalValues): string[] {
     );
     const withEnd = [...strong, finalRead(key, order, final.atMs)];
     problems.push(...judgeOrder(record, key, withEnd, order), ...judgeAsSet(key, withEnd));
+    problems.push(...judgeLeaderReads(key, operations));
     const transactions = withEnd.map(transaction);
     problems.push(...anomaliesOf(transactions, true));
     // Reads of a session may be late: they have to fit into some order, not into that of time.
@@ -63,6 +64,19 @@ function judgeLists(record: ClientRecord, final: FinalValues): string[] {
   for (const { guarantee, sentence } of checkSessions(sessions, final.lists))
     problems.push(`${guarantee}: ${sentence}`);
   return problems;
+}
+
+/** A leader serves no session read that misses a write which was acknowledged before its election. */
+function judgeLeaderReads(key: string, operations: readonly ListOperation[]): string[] {
+  return operations.flatMap(({ leaderElectedAtMs, output, client, connection }) => {
+    if (leaderElectedAtMs === undefined || output === null || !("elements" in output)) return [];
+    const seen = new Set(output.elements);
+    return operations.flatMap(({ input, outcome, endMs }) => {
+      const isDue = input.kind === "append" && outcome === "ok" && endMs < leaderElectedAtMs;
+      if (!isDue || seen.has(input.element)) return [];
+      return `new leader: a read of ${key} by client ${client}.${connection} misses ${input.element}`;
+    });
+  });
 }
 
 function judgeOrder(

@@ -1,4 +1,4 @@
-/** A cluster client with one request at a time. It follows MOVED, reads linearizably, and tries any node after a failure. */
+/** A cluster client with one request at a time. It follows MOVED, reads at the default level, and tries any node after a failure. */
 import { slotOf } from "@ferrite/node/simulation";
 import { Violation } from "../invariants/observer.ts";
 import { commandBytes } from "../world/command-bytes.ts";
@@ -89,8 +89,6 @@ export class ClusterClient {
   #connect(node: SimNode): Connection | null {
     const open = this.#connections.get(node);
     if (open?.life === node.life) return open;
-    // The first command of a connection must not be refused, or its reads would not be linearizable.
-    if (node.replica?.access.credentialsRefusal() !== null) return null;
     const reader = new ReplyReader();
     const waiting: Connection["waiting"] = [];
     const onData = (bytes: Buffer): void => {
@@ -101,10 +99,6 @@ export class ClusterClient {
     };
     const stream = node.connect({ onData, onClosed }, this.#prng);
     if (stream === null) return null;
-    waiting.push(({ kind }) => {
-      if (kind === "error") waiting.length = 0;
-    });
-    stream.send(commandBytes("FERRITE.CONSISTENCY", "linearizable"));
     this.#connections.set(node, { stream, life: node.life, waiting });
     return this.#connections.get(node)!;
   }

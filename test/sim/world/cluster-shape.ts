@@ -30,13 +30,16 @@ const CLOCK_DRIFT_MAX = 0.005;
 /** Mostly three: there a majority is lost soonest. */
 const CLUSTER_SIZES = [3, 3, 3, 3, 3, 3, 5, 1];
 
-/** The last 80 of every 500 seeds. The number decides instead of a draw, so that the kept seeds replay unchanged. */
-function hasFollowerLeases(seed: number): boolean {
-  return seed % 500 >= 420;
-}
+/** Seven runs in ten have the default lease settings. */
+const LEASE_SETTINGS: readonly Partial<ReplicaLimits>[] = [
+  ...Array.from({ length: 7 }, () => ({})),
+  { leaseReads: true },
+  { leaseReads: true, followerLeaseMsMax: 0 },
+  { leaseReads: false },
+];
 
 /** `onlyShortReigns`: whatever the seed says, for a defect that nothing else shows. */
-export function drawShape(prng: Prng, onlyShortReigns: boolean, seed: number): ClusterShape {
+export function drawShape(prng: Prng, onlyShortReigns: boolean): ClusterShape {
   const shortReigns = prng.chance(0.15) || onlyShortReigns;
   const members = Array.from({ length: prng.pick(CLUSTER_SIZES) }, (_, index) => ({
     id: `00000000-0000-4000-8000-00000000000${index + 1}`,
@@ -56,8 +59,7 @@ export function drawShape(prng: Prng, onlyShortReigns: boolean, seed: number): C
     inflightMessagesMax: prng.pick([1, 4, 64]),
     aclMaxStalenessMs: prng.pick([1000, 3000, 10_000]),
     snapshotChunkBytes: prng.pick([300, 5000, 1024 * 1024]),
-    leaseReads: prng.chance(0.5) || hasFollowerLeases(seed),
-    ...(hasFollowerLeases(seed) ? {} : { followerLeaseMsMax: 0 }),
+    ...prng.pick(LEASE_SETTINGS),
   };
   // Not both: a voter that is removed while another loses its disk is one loss too many for three.
   const turbulence =

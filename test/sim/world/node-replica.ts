@@ -190,6 +190,7 @@ function events(life: ReplicaLife): ConstructorParameters<typeof Replica>[1]["ev
     commandThrew: (name, error) => failed(new Error(`command ${name} threw`, { cause: error })),
     keysExpired: () => {},
     keysEvicted: () => options.events.evicted?.(),
+    leaseSuspended: () => options.events.leaseSuspended?.(),
     snapshotTaken: ({ index }) => trace(`took snapshot ${index}`),
     snapshotInstalled: ({ index }) => trace(`installed snapshot ${index}`),
     snapshotFailed: told,

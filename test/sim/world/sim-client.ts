@@ -12,6 +12,7 @@ import type { VirtualStream } from "./edge/virtual-stream.ts";
 import { GROWING_KEYS, itemsOf, textOf } from "./growing-keys.ts";
 import { askNode } from "./node-reader.ts";
 import type { Prng } from "./prng.ts";
+import type { ReadingConnection, ReadLevels } from "./read-levels.ts";
 import type { Scheduler } from "./scheduler.ts";
 import type { SimNode } from "./sim-node.ts";
 
@@ -33,7 +34,12 @@ const INLINE_RATE = 0.1;
 const CUT_OFF_RATE = 0.01;
 const LEAVE_RATE = 0.02;
 const HALF_CLOSE_RATE = 0.01;
+/** Of pipelines that a further read follows while they are in flight, and its longest delay. */
+const LATE_READ_RATE = 0.15;
+const LATE_READ_MS_MAX = 20;
 
+/** The other connections select one of the modes. */
+const DEFAULT_MODE_RATE = 0.55;
 const READ_MODES: readonly ReadMode[] = ["session", "session", "linearizable", "lease", "local"];
 
 interface Request {
@@ -46,10 +52,8 @@ interface Request {
   readonly token?: { readonly key: string; readonly text: string };
 }
 
-interface OpenConnection {
-  readonly node: SimNode;
+interface OpenConnection extends ReadingConnection {
   readonly number: number;
-  readonly mode: ReadMode;
   readonly stream: VirtualStream;
   readonly replies: ReplyReader;
 }
@@ -60,6 +64,7 @@ export class SimClient {
   readonly #scheduler: Scheduler;
   readonly #prng: Prng;
   readonly #record: ClientRecord;
+  readonly #levels: ReadLevels;
   readonly #trace: (line: string) => void;
   readonly #problem: (sentence: string) => void;
   readonly #count: (kind: string) => void;
@@ -79,6 +84,7 @@ export class SimClient {
     readonly scheduler: Scheduler;
     readonly prng: Prng;
     readonly record: ClientRecord;
+    readonly levels: ReadLevels;
     readonly trace: (line: string) => void;
     /** A promise was broken that the history does not show. */
     readonly problem: (sentence: string) => void;
@@ -90,6 +96,7 @@ export class SimClient {
     this.#scheduler = options.scheduler;
     this.#prng = options.prng;
     this.#record = options.record;
+    this.#levels = options.levels;
     this.#trace = options.trace;
     this.#problem = options.problem;
     this.#count = options.count;
@@ -150,7 +157,7 @@ export class SimClient {
   #connect(): boolean {
     const node = this.#prng.pick(this.#nodes);
     if (!node.isUp || node.isPaused || this.#avoided.has(node)) return false;
-    const mode = this.#prng.pick(READ_MODES);
+    const mode = this.#prng.chance(DEFAULT_MODE_RATE) ? null : this.#prng.pick(READ_MODES);
     const generation = this.#generation;
     const replies = new ReplyReader();
     const events = {
@@ -163,9 +170,9 @@ export class SimClient {
     };
     const stream = node.connect(events, this.#prng.fork());
     if (stream === null) return false;
-    this.#connection = { node, number: ++this.#connections, mode, stream, replies };
+    this.#connection = { node, number: ++this.#connections, mode, hasRead: false, stream, replies };
     // What comes behind it may count on it only when it was answered.
-    if (mode === "session") this.#send(this.#connection);
+    if (mode === null) this.#send(this.#connection);
     else this.#sendAll(this.#connection, [this.#choose(mode)]);
     return true;
   }
@@ -177,7 +184,7 @@ export class SimClient {
     const writes = this.#prng.chance(0.5);
     const requests = Array.from({ length: writes ? count : 1 }, (_, at) => {
       // Reads behind writes of the same pipeline have to show them.
-      return writes && (at === 0 || this.#prng.chance(0.85))
+      return writes && (at === 0 || this.#prng.chance(0.7))
         ? this.#writeRequest(connection, key)
         : this.#readRequest(connection, key);
     });
@@ -190,6 +197,11 @@ export class SimClient {
     } else if (this.#prng.chance(HALF_CLOSE_RATE)) {
       this.#count("client closes its side and still listens");
       connection.stream.endByClient();
+    } else if (this.#prng.chance(LATE_READ_RATE)) {
+      this.#scheduler.after(this.#prng.next() * LATE_READ_MS_MAX, () => {
+        if (this.#pending.includes(requests.at(-1)!))
+          this.#sendAll(connection, [this.#readRequest(connection, key)]);
+      });
     }
   }
 
@@ -311,7 +323,8 @@ export class SimClient {
     return {
       client: this.#id,
       connection: connection.number,
-      mode: connection.mode,
+      // A successful read gets its own mode.
+      mode: "local",
       isAbandoned: false,
       key,
       startMs: this.#scheduler.nowMs,
@@ -324,10 +337,12 @@ export class SimClient {
 
   /** Fills in what became of an operation. */
   #follow<Output>(
-    operation: RecordedOperation<unknown, Output>,
+    operation: RecordedOperation<{ readonly kind: string }, Output>,
     words: readonly string[],
     output: (reply: SimReply) => Output | null,
   ): Request {
+    const isRead = operation.input.kind === "read" || operation.input.kind === "get";
+    const promise = isRead ? this.#levels.beginRead(this.#connection!) : null;
     const end = (outcome: Outcome, why = ""): void => {
       operation.outcome = outcome;
       if (outcome !== "unknown") operation.endMs = this.#scheduler.nowMs;
@@ -344,6 +359,7 @@ export class SimClient {
           return;
         }
         operation.output = output(reply);
+        Object.assign(operation, promise?.());
         end("ok");
       },
       lost: (isSent) => {

@@ -26,6 +26,8 @@ export interface SimNodeEvents {
   touched?(node: SimNode): void;
   logWritten(node: SimNode, entries: readonly Entry[], marks: readonly EntryMark[]): void;
   becameLeader(node: SimNode): void;
+  /** A leader has suspended a slow lease holder. */
+  leaseSuspended?(): void;
   applied(
     node: SimNode,
     index: number,

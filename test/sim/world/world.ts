@@ -18,6 +18,7 @@ import { Prng } from "./prng.ts";
 import { lateReplies } from "./late-replies.ts";
 import { differences, hasConverged, hasLeader, isAbreast, isWhole, statesOf } from "./progress.ts";
 import { QueueWorkers } from "./queue-workers.ts";
+import { ReadLevels } from "./read-levels.ts";
 import { Scheduler } from "./scheduler.ts";
 import { asksForAnswers, type SimulationOptions, type SimulationResult } from "./simulation.ts";
 import { checkDisks } from "./final-disks.ts";
@@ -59,6 +60,7 @@ const EVICTION_STREAM = 0xe71c;
 const BANK_STREAM = 0xba4c;
 const QUEUE_STREAM = 0x90b5;
 const ANSWERS_STREAM = 0xa45e;
+const LEVELS_STREAM = 0x1e7e;
 
 /** One at a time in a process. */
 export function simulate(options: SimulationOptions): Promise<SimulationResult> {
@@ -73,7 +75,8 @@ class World {
   readonly #network: VirtualNetwork;
   /** Those that run, or should: they come and go. */
   readonly #nodes: SimNode[];
-  readonly #clients: SimClient[] = [];
+  readonly #clients: readonly SimClient[];
+  readonly #levels: ReadLevels;
   readonly #record: ClientRecord = new ClientRecord();
   readonly #watch: Watch;
   readonly #telling: Telling;
@@ -101,7 +104,7 @@ class World {
     this.#telling = new Telling(this.#scheduler, options.onTrace);
     this.#prng = new Prng(options.seed);
     this.#atRestPrng = new Prng(AT_REST_STREAM * 0x100000000 + (options.seed >>> 0));
-    this.#shape = drawShape(this.#prng, this.#canary.commitOldTerm, options.seed);
+    this.#shape = drawShape(this.#prng, this.#canary.commitOldTerm);
     const safetyMs = this.#prng.between(SAFETY_MS.low, SAFETY_MS.high);
     this.#safetyMs = options.safetyMs ?? safetyMs;
     this.#network = new VirtualNetwork(this.#scheduler, this.#prng.fork());
@@ -128,7 +131,20 @@ class World {
       featureLevel: (name) => this.#versions.levelOf(name),
     });
     this.#nodes = factory.founders();
-    this.#addClients();
+    /** Parts with a stream of their own: the other draws of a seed stay as they are. */
+    const apart = (stream: number) => ({
+      nodes: this.#nodes,
+      scheduler: this.#scheduler,
+      prng: new Prng(stream * 0x100000000 + (options.seed >>> 0)),
+      trace: (line: string): void => this.#telling.line(line),
+      count: (kind: string): void => this.#faults.count(kind),
+      problem: (sentence: string): void => void this.#problems.push(sentence),
+    });
+    const common = apart(LEVELS_STREAM);
+    this.#levels = new ReadLevels(common, this.#shape.mixesVersions);
+    const ports = { ...common, record: this.#record, levels: this.#levels };
+    const newClient = (id: number) => new SimClient({ ...ports, id, prng: this.#prng.fork() });
+    this.#clients = Array.from({ length: CLIENTS }, (_, id) => newClient(id));
     this.#workload = new Workload(this.#nodes, this.#scheduler, this.#prng.fork());
     this.#users = new UsersPart({
       nodes: this.#nodes,
@@ -171,19 +187,10 @@ class World {
       count: (kind) => this.#faults.count(kind),
       trace: (line) => this.#telling.line(line),
     });
-    /** Parts with a stream of their own: the other draws of a seed stay as they are. */
-    const apart = (stream: number) => ({
-      nodes: this.#nodes,
-      scheduler: this.#scheduler,
-      prng: new Prng(stream * 0x100000000 + (options.seed >>> 0)),
-      trace: (line: string): void => this.#telling.line(line),
-      count: (kind: string): void => this.#faults.count(kind),
-      problem: (sentence: string): void => void this.#problems.push(sentence),
-    });
     this.#evictions = new Evictions(apart(EVICTION_STREAM));
     this.#bank = new Bank(apart(BANK_STREAM));
     this.#queue = new QueueWorkers(apart(QUEUE_STREAM));
-    this.#answers = new AnswerClients(apart(ANSWERS_STREAM));
+    this.#answers = new AnswerClients({ ...apart(ANSWERS_STREAM), levels: this.#levels });
     this.#versions = new Versions({
       nodes: this.#nodes,
       isMixed: this.#shape.mixesVersions,
@@ -217,6 +224,7 @@ class World {
       this.#membership.start();
       this.#versions.start();
       this.#states.start();
+      this.#levels.start();
       if (!this.#shape.shortReigns) this.#evictions.start();
       // Seeds take turns: with both a run would take a third longer.
       if (!this.#shape.shortReigns)
@@ -227,6 +235,7 @@ class World {
       this.#atRest.heal();
       this.#versions.stop();
       this.#evictions.stop();
+      this.#levels.stop();
       this.#faults.heal(this.#membership.voters());
       this.#membership.heal();
       await this.#checkMajority();
@@ -293,6 +302,7 @@ class World {
       logWritten: (node, entries, marks) => this.#logWritten(node, entries, marks),
       becameLeader: (node) => {
         watch.each((invariant) => invariant.becameLeader?.(node.facts()!, node.mirror));
+        this.#levels.elected(node);
         this.#faults.elected(node);
       },
       applied: (node, index, mark) => {
@@ -317,6 +327,7 @@ class World {
         if (!this.#faults.givenUp(node)) this.#nodeFailed(node, error);
       },
       evicted: () => this.#faults.count("keys evicted"),
+      leaseSuspended: () => this.#faults.count("lease holder suspended"),
       readsLog: (purpose) => this.#faults.count(`log read again ${purpose}`),
       repaired: (node, what) => {
         this.#telling.line(`${node.label}: ${what}`);
@@ -325,23 +336,6 @@ class World {
       changeEnded: (_node, change) => this.#membership.changeEnded(change),
       removed: (node) => this.#membership.removed(node),
     };
-  }
-
-  #addClients(): void {
-    for (let id = 0; id < CLIENTS; id++) {
-      this.#clients.push(
-        new SimClient({
-          id,
-          nodes: this.#nodes,
-          scheduler: this.#scheduler,
-          prng: this.#prng.fork(),
-          record: this.#record,
-          trace: (line) => this.#telling.line(line),
-          problem: (sentence) => this.#problems.push(sentence),
-          count: (kind) => this.#faults.count(kind),
-        }),
-      );
-    }
   }
 
   /** Until that moment, or until it is done: looked at every `LOOK_MS`. */

@@ -4,6 +4,7 @@ import { answers } from "./answers.ts";
 import { collections } from "./collections.ts";
 import { configurations } from "./configurations.ts";
 import { crashLoops } from "./crash-loops.ts";
+import { defaultReads } from "./default-reads.ts";
 import { disk } from "./disk.ts";
 import { elections } from "./elections.ts";
 import { followerLeases } from "./follower-leases.ts";
@@ -23,6 +24,7 @@ export const MUTATIONS: readonly Mutation[] = [
   ...elections,
   ...replication,
   ...reads,
+  ...defaultReads,
   ...writes,
   ...snapshots,
   ...states,

@@ -1,5 +1,5 @@
 /** Each defect removes one step of the safety argument for follower leases. */
-import { inScenario, type Mutation } from "../mutation.ts";
+import { inFaults, inScenario, type Mutation } from "../mutation.ts";
 
 const LEASE = "packages/raft/src/lease.ts";
 const TRANSFER = "packages/raft/src/leadership-transfer.ts";
@@ -19,7 +19,7 @@ export const followerLeases: readonly Mutation[] = [
         replace: "Math.min(indexMax, Infinity)",
       },
     ],
-    hunts: [{ in: "faults", firstSeed: 420, seedsMax: 20 }],
+    hunts: [inFaults(20)],
   },
   {
     ...ORIGIN,
@@ -90,7 +90,7 @@ export const followerLeases: readonly Mutation[] = [
     ...ORIGIN,
     id: "C14-step-down",
     title: "A leader that steps down votes while its grants are valid",
-    patches: [{ file: LEASE, find: "clock.promise(options.electionTimeoutTicks);", replace: "" }],
+    patches: [{ file: LEASE, find: "clock.promise(this.#promiseTicks);", replace: "" }],
     hunts: [inScenario("holder-in-step-down")],
   },
   {

@@ -1,6 +1,7 @@
 /** All directed scenarios by name. */
 import { commitScenarios } from "./commits.ts";
 import { configurationScenarios } from "./configurations.ts";
+import { connectionReadScenarios } from "./connection-reads.ts";
 import { crashLoopScenarios } from "./crash-loops.ts";
 import { electionScenarios } from "./elections.ts";
 import { followerLeaseScenarios } from "./follower-leases.ts";
@@ -18,6 +19,7 @@ import { writeScenarios } from "./writes.ts";
 const ALL: readonly Scenario[] = [
   ...commitScenarios,
   ...configurationScenarios,
+  ...connectionReadScenarios,
   ...crashLoopScenarios,
   ...electionScenarios,
   ...followerLeaseScenarios,

@@ -18,12 +18,13 @@ function scenario(
   name: string,
   about: string,
   play: (stage: Stage, roles: Roles) => void,
+  limits: Scenario["limits"] = {},
 ): Scenario {
   return {
     name,
     about,
     members: 3,
-    limits: { leaseReads: true, electionTimeoutMs: 500, heartbeatIntervalMs: 50 },
+    limits: { electionTimeoutMs: 500, heartbeatIntervalMs: 50, ...limits },
     play(stage) {
       const [holder] = stage.nodes;
       holder.clock.rate = SLOW_CLOCK_RATE;
@@ -59,12 +60,29 @@ export const followerLeaseScenarios: readonly Scenario[] = [
     },
   ),
   scenario(
+    "leader-unapplied",
+    "a follower acknowledges a write that the leader has committed but not applied",
+    (stage, { leader, other }) => {
+      // The leader applies a few records in each round, and stalls between two rounds.
+      const appends = Array.from({ length: 100 }, () => stage.client.write(other));
+      const { core, machine } = leader.replica!;
+      stage.until("a commit", () => core.commitIndex() > machine.appliedIndex);
+      stage.run(0.1);
+      leader.pause();
+      stage.until("the replies", () => appends.every(({ endMs }) => endMs !== Infinity), 100);
+      stage.run(0.1);
+      stage.client.readByLease(leader);
+    },
+  ),
+  scenario(
     "holder-partitioned",
     "a holder with a slow clock is partitioned",
     (stage, { leader, holder }) => {
       stage.isolate(holder);
       writeThenRead(stage, leader, holder);
     },
+    // The margin only matters for a grant of the full length, which the leader's own lease would cut short.
+    { followerLeaseMsMax: 150 },
   ),
   scenario(
     "holder-paused",
@@ -192,6 +210,8 @@ export const followerLeaseScenarios: readonly Scenario[] = [
       leader.start();
       writeThenRead(stage, stage.servingLeader([leader]), holder);
     },
+    // The holder becomes a learner, which by default would stop using its lease.
+    { leaseReads: true },
   ),
   {
     ...scenario(

@@ -62,7 +62,12 @@ const toldOfAWrite: Scenario = {
     });
     const publish = talk(stage, near, () => undefined);
     listen("SUBSCRIBE", "c");
+    // Only a session's later reads could miss the write, because all others are confirmed.
+    expected.push(-1, 0);
+    read("FERRITE.CONSISTENCY", "session");
+    read("GET", "k");
     stage.run(10);
+    stage.until("the session's first read", () => expected.length === 0);
     // Entries and commits come to the listener's node a little later than messages.
     stage.network.rule((from, to, payload) => {
       const kind = messageOf(payload)?.kind;

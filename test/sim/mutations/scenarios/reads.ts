@@ -1,6 +1,8 @@
 /** Reads while leadership changes hands: what random clients rarely ask in the right millisecond. */
+import type { SimNode } from "../../world/sim-node.ts";
 import { messageOf } from "./message-of.ts";
 import type { Scenario } from "./scenario.ts";
+import type { Stage } from "./stage.ts";
 
 /** A deposed leader that does not know it yet is asked, after the next one has acknowledged a write. */
 const deposedLeader: Scenario = {
@@ -36,6 +38,25 @@ function isAbreast(
   return node.facts()?.appliedIndex === leader.facts()?.lastIndex;
 }
 
+/** Returns a successor that does not know that the last acknowledged write is committed. */
+export function electUnsureLeader(stage: Stage, old: SimNode): SimNode {
+  const rest = stage.others(old);
+  // The last write's commit is told to nobody.
+  stage.network.rule((from, _to, payload) => {
+    const message = messageOf(payload);
+    if (from !== old.member.id || message === null) return "pass";
+    if (message.kind === "heartbeat") return "drop";
+    return message.kind === "append" && message.entries.length === 0 ? "drop" : "pass";
+  });
+  stage.write(old);
+  stage.kill(old);
+  // The new leader's entries get no answers, its heartbeats do.
+  stage.network.rule((_from, _to, payload) => {
+    return messageOf(payload)?.kind === "appendResponse" ? "drop" : "pass";
+  });
+  return stage.leader(rest);
+}
+
 /** A new leader has an acknowledged entry and does not know yet that it is committed. */
 const unsureLeader: Scenario = {
   name: "unsure-leader",
@@ -46,21 +67,7 @@ const unsureLeader: Scenario = {
     const old = stage.servingLeader();
     stage.write(old);
     stage.run(100);
-    const rest = stage.others(old);
-    // The last write's commit is told to nobody.
-    stage.network.rule((from, _to, payload) => {
-      const message = messageOf(payload);
-      if (from !== old.member.id || message === null) return "pass";
-      if (message.kind === "heartbeat") return "drop";
-      return message.kind === "append" && message.entries.length === 0 ? "drop" : "pass";
-    });
-    stage.write(old);
-    stage.kill(old);
-    // The new leader's entries get no answers, its heartbeats do.
-    stage.network.rule((_from, _to, payload) => {
-      return messageOf(payload)?.kind === "appendResponse" ? "drop" : "pass";
-    });
-    const next = stage.leader(rest);
+    const next = electUnsureLeader(stage, old);
     const read = stage.client.read(next);
     stage.run(100);
     stage.network.passAll();

@@ -9,6 +9,9 @@ import {
   type WriteClient,
 } from "@ferrite/node/simulation";
 import { History, TOKEN_LENGTH, splitTokens, type AppendRecord } from "../../oracle/history.ts";
+import { ReplyReader, type SimReply } from "../../world/edge/reply-reader.ts";
+import { textOf } from "../../world/growing-keys.ts";
+import type { Prng } from "../../world/prng.ts";
 import type { Scheduler } from "../../world/scheduler.ts";
 import { commandBytes } from "../../world/sim-client.ts";
 import type { SimNode } from "../../world/sim-node.ts";
@@ -49,6 +52,14 @@ class OneWrite implements WriteClient {
 export interface StageRead {
   /** Null while it waits; false: refused. */
   outcome: readonly string[] | false | null;
+}
+
+/** A RESP connection, for scenarios with servers. */
+export interface StageConnection {
+  /** Sends the commands in one pipeline. The history requires each successful GET to be linearizable. */
+  send(...commands: readonly (readonly string[])[]): void;
+  readonly replies: readonly SimReply[];
+  isAnswered(): boolean;
 }
 
 export class StageClient {
@@ -121,10 +132,32 @@ export class StageClient {
     return read;
   }
 
-  /** What the node's state says now is what a linearizable read has seen. */
-  #record(node: SimNode, startMs: number): readonly string[] {
+  connect(node: SimNode, prng: Prng): StageConnection {
+    const reader = new ReplyReader();
+    const sent: { readonly name: string; readonly startMs: number }[] = [];
+    const replies: SimReply[] = [];
+    const onData = (bytes: Buffer): void => {
+      for (const reply of reader.push(bytes)) {
+        const { name, startMs } = sent[replies.length];
+        replies.push(reply);
+        if (name === "GET" && reply.kind !== "error")
+          this.#record(node, startMs, splitTokens(textOf(reply)));
+      }
+    };
+    const stream = node.connect({ onData, onClosed: () => undefined }, prng)!;
+    return {
+      replies,
+      isAnswered: () => replies.length === sent.length,
+      send: (...commands) => {
+        sent.push(...commands.map(([name]) => ({ name, startMs: this.#scheduler.nowMs })));
+        stream.send(Buffer.concat(commands.map((words) => commandBytes(...words))));
+      },
+    };
+  }
+
+  /** Records a linearizable read, which by default has seen the node's current state. */
+  #record(node: SimNode, startMs: number, tokens = this.#tokensOf(node)): readonly string[] {
     const { reads } = this.history;
-    const tokens = this.#tokensOf(node);
     reads.push({
       client: 0,
       node: node.member.name,

@@ -5,6 +5,7 @@
 import { HttpError, type AnswersError } from "@ferrite/node/simulation";
 import type { AnswerOperation } from "../../../checkers/answers.ts";
 import type { Prng } from "../prng.ts";
+import type { ReadLevels } from "../read-levels.ts";
 import type { Scheduler } from "../scheduler.ts";
 import type { SimNode } from "../sim-node.ts";
 import type { AnswerBook } from "./answer-book.ts";
@@ -34,6 +35,7 @@ export interface AnswerClientsOptions {
   readonly nodes: readonly SimNode[];
   readonly scheduler: Scheduler;
   readonly prng: Prng;
+  readonly levels: Pick<ReadLevels, "isFixed">;
   readonly trace: (line: string) => void;
   readonly count: (kind: string) => void;
   readonly problem: (sentence: string) => void;
@@ -73,7 +75,7 @@ export class AnswerAskings {
   }
 
   ask(node: SimNode, request: AnswerRequest): void {
-    const { scheduler, prng } = this.#options;
+    const { scheduler, prng, levels } = this.#options;
     const isLinearizable = request.input.kind === "search" && prng.chance(LINEARIZABLE_RATE);
     const nowMs = node.replica!.logicalNowMs();
     const operation: Recorded = {
@@ -90,7 +92,8 @@ export class AnswerAskings {
     const asking: Asking = { node, life: node.life, operation, isOver: false };
     this.#underWay.add(asking);
     scheduler.after(PATIENCE_MS, () => this.#end(asking));
-    request.ask(node.answers!, prng.pick(ASKERS), isLinearizable).then(
+    const strict = levels.isFixed ? "service" : "linearizable";
+    request.ask(node.answers!, prng.pick(ASKERS), isLinearizable ? strict : "session").then(
       (told) => this.#answered(asking, told),
       (error: Error) => this.#refused(asking, error),
     );

@@ -28,8 +28,12 @@ export interface Told {
 
 export interface AnswerRequest {
   readonly input: AnswerInput;
-  /** Of a node whose reads are linearizable, or are those of a session. */
-  ask(answers: NodeAnswers, asker: Asker, isLinearizable: boolean): Promise<Told>;
+  /** A search uses the service named by `searcher`. */
+  ask(
+    answers: NodeAnswers,
+    asker: Asker,
+    searcher: "service" | "session" | "linearizable",
+  ): Promise<Told>;
 }
 
 /** `mayDiffer`: all members judge whether the vectors of a place have as many dimensions. */
@@ -63,9 +67,8 @@ export function searchRequest(prng: Prng, book: AnswerBook): AnswerRequest {
   const fields = { ...body, threshold: similarityMin, query_text: typed };
   return {
     input: { kind: "search", places: placesAsked(place), embedding, similarityMin, question },
-    async ask({ service, linearizable }, asker, isLinearizable) {
-      const asked = isLinearizable ? linearizable : service;
-      const hit = await asked.find(asker, readQuestion(fields));
+    async ask(answers, asker, searcher) {
+      const hit = await answers[searcher].find(asker, readQuestion(fields));
       if (hit === null) return {};
       const { answer, similarity, isExact } = hit;
       book.name(answer.answer, hit.id);

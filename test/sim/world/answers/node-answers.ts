@@ -36,8 +36,9 @@ const LOSSES_WAITED_FOR = 2;
 
 export class NodeAnswers {
   readonly index: AnswerIndex;
-  /** As on a node with the default `read-consistency`, and as on one where it is `linearizable`. */
+  /** It reads at the cluster's default level. The other two behave as on a node that sets `read-consistency`. */
   readonly service: AnswerService;
+  readonly session: AnswerService;
   readonly linearizable: AnswerService;
   readonly isLoading: () => boolean;
   readonly #prng: Prng;
@@ -66,13 +67,11 @@ export class NodeAnswers {
       newUuid: () => this.#newUuid(),
     };
     const backend = semanticCacheBackend(server);
-    this.service = new AnswerService({ ...common, backend, counts: new AnswerCounts() });
-    const strict = linearizableBackend(server, backend);
-    this.linearizable = new AnswerService({
-      ...common,
-      backend: strict,
-      counts: new AnswerCounts(),
-    });
+    const serviceOn = (chosen: SemanticCacheBackend): AnswerService =>
+      new AnswerService({ ...common, backend: chosen, counts: new AnswerCounts() });
+    this.service = serviceOn(backend);
+    this.session = serviceOn(backendAt("session", server, backend));
+    this.linearizable = serviceOn(backendAt("linearizable", server, backend));
   }
 
   /** False: there is none, or the next loss would have searches refused for longer than a run takes. */
@@ -92,7 +91,8 @@ export class NodeAnswers {
   }
 }
 
-function linearizableBackend(
+function backendAt(
+  level: "session" | "linearizable",
   server: RespServer,
   backend: SemanticCacheBackend,
 ): SemanticCacheBackend {
@@ -101,7 +101,7 @@ function linearizableBackend(
       const refusal = backend.enter(stream, asker, conditions);
       const entered = [...server.clients()].at(-1);
       if (refusal === null && entered !== undefined)
-        entered.chooseConsistency({ level: "linearizable", boundMs: 0 });
+        entered.chooseConsistency({ level, boundMs: 0 });
       return refusal;
     },
     clientsMax: () => backend.clientsMax(),
@@ -109,7 +109,7 @@ function linearizableBackend(
     mayPack: () => backend.mayPack(),
     mayRead: (user, key) => backend.mayRead(user, key),
     isCatchingUp: () => backend.isCatchingUp(),
-    confirmsReads: true,
+    confirmsReads: level === "linearizable",
     confirm: () => backend.confirm(),
     mayCatchUp: () => backend.mayCatchUp(),
     spread: () => backend.spread(),
