@@ -103,11 +103,12 @@ it(`${MINUTES} minutes of every kind of fault on three nodes break no promise`, 
   expect(code).toBe(0);
 });
 
-it("lease reads stay linearizable through partitions, pauses and crashes", async () => {
+it("reads without leases stay linearizable through partitions, pauses and crashes", async () => {
   const { output, ended } = chaos(
     "--minutes",
     "0.5",
-    "--leases",
+    "--reads",
+    "linearizable",
     "--faults",
     "partition,pause,kill",
   );

@@ -14,7 +14,7 @@ export const USAGE = `usage: pnpm chaos [options]
   --clients N       clients per node (default 10)
   --think MS        middle of a client's pause between two requests (default 30)
   --canary NAME     break a promise on purpose, so that the run has to fail: ${Object.keys(CANARIES).join(", ")}
-  --leases          serve the linearizable reads from leases
+  --reads LEVEL     set default-read-consistency to linearizable or session (default: not set, which gives lease)
   --keep            keep logs and data of a run that found nothing as well
   --list            print the kinds of faults and end`;
 
@@ -27,7 +27,8 @@ export interface ChaosOptions {
   readonly clientsPerNode: number;
   readonly thinkMs: number;
   readonly canary: Canary | null;
-  readonly leases: boolean;
+  /** Null leaves the nodes at their default. */
+  readonly reads: "linearizable" | "session" | null;
   readonly keep: boolean;
 }
 
@@ -47,7 +48,7 @@ export function parseOptions(
       clients: { type: "string", default: "10" },
       think: { type: "string", default: "30" },
       canary: { type: "string" },
-      leases: { type: "boolean", default: false },
+      reads: { type: "string" },
       keep: { type: "boolean", default: false },
       list: { type: "boolean", default: false },
       help: { type: "boolean", default: false },
@@ -65,7 +66,10 @@ export function parseOptions(
     clientsPerNode: number("clients", values.clients, { above: 0 }),
     thinkMs: number("think", values.think, { above: -1 }),
     canary: canaryNamed(values.canary),
-    leases: values.leases,
+    reads:
+      values.reads === undefined
+        ? null
+        : oneOf("reads", values.reads, ["linearizable", "session"] as const),
     keep: values.keep,
   };
 }

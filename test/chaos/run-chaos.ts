@@ -53,9 +53,10 @@ export class ChaosRun {
   /** Rejects when the run itself could not be made; what it found is in the report. */
   async run(): Promise<ChaosReport> {
     const network = await this.#network();
+    const { reads } = this.#options;
     const machines = await Machines.start(network, {
       nodes: this.#options.nodes,
-      settings: { ...SETTINGS, "lease-reads": this.#options.leases ? "yes" : "no" },
+      settings: reads === null ? SETTINGS : { ...SETTINGS, "default-read-consistency": reads },
       smallDisks: this.#smallDisks(),
     });
     let isGood = false;

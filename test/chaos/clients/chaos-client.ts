@@ -12,7 +12,7 @@ import {
 import { outcomeOf, settled, type Outcome } from "../../e2e/load/outcome.ts";
 import type { Prng } from "../../sim/world/prng.ts";
 import type { History } from "./history.ts";
-import { isWrite, type Operation, type OperationOutcome } from "./operation.ts";
+import { isWrite, type Consistency, type Operation, type OperationOutcome } from "./operation.ts";
 import type { Request, Role } from "./workloads.ts";
 
 /** Longer than a node takes to say that it does not know (proposal-timeout-ms of a run). */
@@ -20,6 +20,8 @@ const REPLY_TIMEOUT_MS = 20_000;
 const RECONNECT_MIN_MS = 20;
 const RECONNECT_MAX_MS = 200;
 const WAIT_TIMEOUT_MS = 500;
+/** A session client reconnects after this share of its requests, so that a run has many first reads. */
+const SESSION_END_RATE = 0.03;
 
 const OUTCOMES: Readonly<Record<Outcome, OperationOutcome>> = {
   acknowledged: "ok",
@@ -33,8 +35,6 @@ export interface ClientPlan {
   readonly role: Role;
   /** Between a reply and the next request, drawn up to twice as much. */
   readonly thinkMs: number;
-  /** Linearizable reads use the `lease` level, and are checked by the same rules. */
-  readonly leases?: boolean;
 }
 
 export interface ClientWorld {
@@ -44,6 +44,8 @@ export interface ClientWorld {
   /** A number for each connection of any client. */
   nextConnection(): number;
   readonly nodes: number;
+  /** What a client that selects no level is promised. */
+  readonly defaultConsistency: Consistency;
 }
 
 export class ChaosClient {
@@ -57,6 +59,8 @@ export class ChaosClient {
   readonly #ended: Promise<void>;
   #client: RespClient | null = null;
   #stopping = false;
+  /** Whether a read has succeeded on the current connection. */
+  #hasRead = false;
 
   /** Begins at once. */
   constructor(plan: ClientPlan, world: ClientWorld) {
@@ -82,16 +86,16 @@ export class ChaosClient {
 
   async #use(client: RespClient): Promise<void> {
     const connection = this.#world.nextConnection();
+    const isSession = this.plan.role.consistency === "session";
+    this.#hasRead = false;
     try {
-      const { consistency } = this.plan.role;
-      const level =
-        this.plan.leases === true && consistency === "linearizable" ? "lease" : consistency;
-      const agreed = await inTime(client.call("FERRITE.CONSISTENCY", level));
-      // A node that is only just there does not know yet who may ask.
-      if (agreed !== "OK") return await pause(this.#reconnectMs());
+      // A node that has just started refuses this until it knows its users.
+      if (isSession && (await inTime(client.call("FERRITE.CONSISTENCY", "session"))) !== "OK")
+        return await pause(this.#reconnectMs());
       while (client.isOpen && !this.#stopping) {
         await this.#ask(client, connection, this.plan.role.next(this.#random));
         await pause(this.#random.next() * 2 * this.plan.thinkMs);
+        if (isSession && this.#random.chance(SESSION_END_RATE)) break;
       }
     } finally {
       client.close();
@@ -99,14 +103,16 @@ export class ChaosClient {
   }
 
   async #ask(client: RespClient, connection: number, request: Request): Promise<void> {
-    const { history } = this.#world;
+    const { history, defaultConsistency } = this.#world;
     const { model, key, call } = request;
     const { node, role, number } = this.plan;
+    const level = role.consistency === "default" ? defaultConsistency : role.consistency;
     const operation = history.called({
       client: number,
       connection,
       node,
-      consistency: role.consistency,
+      // The first successful read of a session is linearizable too.
+      consistency: this.#hasRead ? level : "linearizable",
       model,
       key,
       call,
@@ -125,6 +131,7 @@ export class ChaosClient {
     const outcome = told === "unknown" && !isWrite(operation) ? "fail" : told;
     const result = typeof reply === "string" || typeof reply === "number" ? reply : null;
     history.returned(operation, outcome, result);
+    if (outcome === "ok" && !isWrite(operation)) this.#hasRead = true;
     if (outcome === "ok" && isWrite(operation)) this.acknowledgedMs.push(history.nowMs());
   }
 

@@ -3,13 +3,15 @@ import type { Prng } from "../../sim/world/prng.ts";
 import type { Machines } from "../machines.ts";
 import { ChaosClient } from "./chaos-client.ts";
 import type { History } from "./history.ts";
+import type { Consistency } from "./operation.ts";
 import { Workloads } from "./workloads.ts";
 
 export interface PopulationOptions {
   readonly clientsPerNode: number;
   /** Middle of a client's pause between two requests. */
   readonly thinkMs: number;
-  readonly leases: boolean;
+  /** The cluster's default consistency, or null if it is not set. */
+  readonly reads: Consistency | null;
 }
 
 /** Short against any gap that is worth a word. */
@@ -31,11 +33,12 @@ export class Population {
       random,
       nextConnection: () => connections++,
       nodes,
+      defaultConsistency: options.reads ?? "linearizable",
     };
     const numbers = Array.from({ length: nodes * options.clientsPerNode }, (_, number) => number);
     this.clients = numbers.map((number) => {
       const plan = { number, node: number % nodes, role: workloads.of(Math.floor(number / nodes)) };
-      return new ChaosClient({ ...plan, thinkMs: options.thinkMs, leases: options.leases }, world);
+      return new ChaosClient({ ...plan, thinkMs: options.thinkMs }, world);
     });
     this.probes = machines.nodeIndexes.map((node) => {
       const plan = { number: numbers.length + node, node, role: workloads.probe() };

@@ -1,7 +1,7 @@
 /** What clients ask for: registers, lists of tokens, counters and sets, each with keys of its own. */
 import type { Prng } from "../../sim/world/prng.ts";
 import { KeyPool } from "./key-pool.ts";
-import type { Call, Consistency, Model } from "./operation.ts";
+import type { Call, Model } from "./operation.ts";
 
 export interface Request {
   readonly model: Model;
@@ -14,7 +14,8 @@ export interface Request {
 
 /** How a client reads, and what it asks for. */
 export interface Role {
-  readonly consistency: Consistency;
+  /** A client with the default never sends FERRITE.CONSISTENCY. */
+  readonly consistency: "default" | "session";
   readonly next: (random: Prng) => Request;
 }
 
@@ -33,18 +34,18 @@ export class Workloads {
   /** For clients that are numbered: one of each kind, in turns. */
   of(number: number): Role {
     const roles: readonly Role[] = [
-      { consistency: "linearizable", next: (random) => this.#register(random) },
+      { consistency: "default", next: (random) => this.#register(random) },
       { consistency: "session", next: (random) => this.#list(random) },
-      { consistency: "linearizable", next: (random) => this.#counter(random) },
-      { consistency: "linearizable", next: (random) => this.#list(random) },
-      { consistency: "session", next: (random) => this.#element(random) },
+      { consistency: "default", next: (random) => this.#counter(random) },
+      { consistency: "default", next: (random) => this.#list(random) },
+      { consistency: "default", next: (random) => this.#element(random) },
     ];
     return roles[number % roles.length];
   }
 
   /** Writes, and nothing else. */
   probe(): Role {
-    return { consistency: "session", next: () => this.#add() };
+    return { consistency: "default", next: () => this.#add() };
   }
 
   #register(random: Prng): Request {
