@@ -185,6 +185,8 @@ const twoCandidates: Scenario = {
   about:
     "two nodes campaign in one term; the third votes, loses power at once and is asked by the other",
   members: 3,
+  // With leases, a restarted node does not vote for an election timeout, which would hide a forgotten vote.
+  limits: { leaseReads: false },
   syncMs: { low: 3, high: 6 },
   play(stage) {
     const [voter, one, two] = stage.nodes;
