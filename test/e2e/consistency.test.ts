@@ -30,18 +30,19 @@ function errorText(reply: RespValue): string {
 }
 
 describe("reads", () => {
-  it("are of session consistency unless a connection asks for something else", async () => {
+  it("use leases unless a connection asks for something else", async () => {
     const [client] = clients as [RespClient];
-    expect(await client.call("FERRITE.CONSISTENCY")).toBe("session");
+    expect(await client.call("FERRITE.CONSISTENCY")).toBe("lease");
     expect(await client.call("FERRITE.CONSISTENCY", "LOCAL")).toBe("OK");
     expect(await client.call("FERRITE.CONSISTENCY")).toBe("local");
     const other = await cluster.client(0);
-    expect(await other.call("FERRITE.CONSISTENCY")).toBe("session");
+    expect(await other.call("FERRITE.CONSISTENCY")).toBe("lease");
     other.close();
     expect(errorText(await client.call("FERRITE.CONSISTENCY", "eventual"))).toMatch(
       /^ERR consistency must be one of/,
     );
-    expect(await client.call("FERRITE.CONSISTENCY", "session")).toBe("OK");
+    for (const each of clients)
+      expect(await each.call("FERRITE.CONSISTENCY", "session")).toBe("OK");
   });
 
   it("that are linearizable never miss a key which is renewed at its last moment", async () => {
@@ -211,6 +212,8 @@ describe("a follower alone, with the other two killed", () => {
     await eventually(async () => {
       expect(await client.call("MSET", "kept", "value", "counter", "10")).toBe("OK");
     });
+    await client.call("FERRITE.CONSISTENCY", "session");
+    await eventually(async () => expect(await client.call("GET", "kept")).toBe("value"));
     await Promise.all(others.map((node) => cluster.end(node, "SIGKILL")));
   });
 
@@ -249,10 +252,13 @@ describe("a follower alone, with the other two killed", () => {
     });
   });
 
-  it("answers linearizable reads with an error", async () => {
-    await client.call("FERRITE.CONSISTENCY", "linearizable");
-    expect(errorText(await client.call("GET", "kept"))).toMatch(/^CLUSTERDOWN /);
-  });
+  it.each(["lease", "linearizable", "session"])(
+    "answers a first %s read with an error",
+    async (level) => {
+      await client.call("FERRITE.CONSISTENCY", level);
+      expect(errorText(await client.call("GET", "kept"))).toMatch(/^CLUSTERDOWN /);
+    },
+  );
 
   it("serves again when one of the others is back, and what was refused has not been applied", async () => {
     cluster.spawn(others[0]);
