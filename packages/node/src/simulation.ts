@@ -111,13 +111,19 @@ export { queryAllShards, shardPart } from "./cluster/shards/all-shards-query.ts"
 export type { RequestHandler, ShardLinks, ShardRequest } from "./cluster/shards/shard-links.ts";
 export { ShardService } from "./cluster/shards/shard-service.ts";
 export type { CallOutcome } from "./engine/commands/views/shards-view.ts";
-export type { SlotMap } from "./engine/shards/slot-map.ts";
+export {
+  isRepairing,
+  lostSlots,
+  type ShardChange,
+  type SlotMap,
+} from "./engine/shards/slot-map.ts";
 export {
   commonSlots,
   countSlots,
   hasSlot,
   joinSlots,
   slotOf,
+  withoutSlots,
   type SlotRanges,
 } from "./engine/shards/slots.ts";
 export { decodeShardWrite } from "./engine/state-machine/shards/shard-writes.ts";

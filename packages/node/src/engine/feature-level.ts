@@ -108,5 +108,8 @@ export const WORK_LIMIT_LEVEL = 11;
 /** The first script that a process runs costs as much as later ones. In release 0.2.0 it costs a little more. */
 export const FIRST_SCRIPT_LEVEL = 11;
 
+/** Shards count epochs, move slots in parallel, and settle their ownership after one was restored. */
+export const SHARD_REPAIR_LEVEL = 11;
+
 /** The lowest level of a cluster that this version can still be a member of. */
 export const FEATURE_LEVEL_MIN = 0;

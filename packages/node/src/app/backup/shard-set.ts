@@ -1,7 +1,7 @@
 /** Decides whether snapshots of several shards can be restored together. */
 import { coversEverySlotOnce } from "../../cluster/shards/all-shards-query.ts";
 import { isReceiving, isSending } from "../../engine/shards/shard-state.ts";
-import { FIRST_SHARD, hasEnded, shardOf } from "../../engine/shards/slot-map.ts";
+import { FIRST_SHARD, hasEnded, isRepairing, shardOf } from "../../engine/shards/slot-map.ts";
 import { formatSlots } from "../../engine/shards/slots.ts";
 import type { ShardFacts } from "../export/state-head.ts";
 
@@ -11,6 +11,9 @@ export function shardSetProblem(parts: readonly ShardFacts[]): string | null {
   if (first === undefined) return "the first shard is missing";
   const { map } = first.record;
   if (map.moves.length > 0) return "slots are being moved";
+  if (isRepairing(map) || parts.some(({ record }) => record.repair !== undefined)) {
+    return "the shards are settling who owns which slots";
+  }
   for (const { record, aclRevision } of parts) {
     const { id, owned, outgoing, incoming } = record;
     if (record.map.lineage !== map.lineage) return `shard ${id} belongs to another cluster`;

@@ -56,7 +56,9 @@ export function queryPorts(shards: QueryPorts["shards"]): QueryPorts {
 
 /** A handler's reply. Call it in the synchronous step that computed `body`, which must leave out hidden keys. */
 export function shardPart(slots: SlotOwnership, body: unknown): CallOutcome {
-  return { ok: true, body: { owned: slots.record?.owned ?? [], body } };
+  const { record } = slots;
+  const owned = record === null || record.repair?.isRestored === true ? [] : record.owned;
+  return { ok: true, body: { owned, body } };
 }
 
 /**

@@ -8,7 +8,13 @@ import type {
 import type { AgreedChange } from "../../engine/commands/views/cluster-settings-view.ts";
 import { DEFAULT_CONSISTENCY_LEVEL, SHARDS_LEVEL } from "../../engine/feature-level.ts";
 import { encodeRequest } from "../../engine/resp/multibulk.ts";
-import { haveSameMembers, isDeclarationDue, withGroup } from "../../engine/shards/map-changes.ts";
+import {
+  haveSameMembers,
+  isDeclarationDue,
+  reportAtLevel,
+  withGroup,
+} from "../../engine/shards/map-changes.ts";
+import { waitsOnlyForEmptyShards } from "../../engine/shards/repair.ts";
 import { FIRST_SHARD, joinedShards, shardOf } from "../../engine/shards/slot-map.ts";
 import { withRedisVersion } from "../../engine/state-machine/command-record.ts";
 import type { SharedParts } from "../../engine/state-machine/shards/shard-writes.ts";
@@ -31,10 +37,13 @@ import { wait, type Task } from "./task.ts";
 /** For one request to another shard to take over a change. Then the next member is asked. */
 const SETTLE_TIMEOUT_MS = 3000;
 const SETTLE_RETRY_MS = 50;
+/** How long a repair waits for shards that had no slots at the backup. One that still runs asks the first shard every second. */
+export const EMPTY_SHARDS_WAIT_MS = 10_000;
 
 export class FirstShard {
   readonly #node: ShardNode;
   readonly #calls: LinkedCalls;
+  #skipEmptyAtMs = Infinity;
 
   constructor(node: ShardNode, calls: LinkedCalls) {
     this.#node = node;
@@ -53,9 +62,15 @@ export class FirstShard {
     ) {
       return null;
     }
+    if (node.isAwaitingRepairLevel) return "RETRY the feature level has not risen yet";
     if (map === undefined || !haveSameMembers(map.shards[0], first)) {
       return errorOf(yield* node.propose({ kind: "first", first }));
     }
+    const nowMs = node.ports.monotonicMs();
+    this.#skipEmptyAtMs = waitsOnlyForEmptyShards(map)
+      ? Math.min(this.#skipEmptyAtMs, nowMs + EMPTY_SHARDS_WAIT_MS)
+      : Infinity;
+    if (nowMs >= this.#skipEmptyAtMs) return errorOf(yield* node.propose({ kind: "skipEmpty" }));
     if (!isDeclarationDue(map, shards)) return null;
     return errorOf(yield* node.propose({ kind: "declare", count: shards }));
   }
@@ -85,8 +100,9 @@ export class FirstShard {
   }
 
   /** A group receives the password hashes and may receive keys, so it is admitted by the same rules as a new member. */
-  *#admit(request: ShardRequest, { group }: SyncRequest, from: LinkedNode): Task<string | null> {
+  *#admit(request: ShardRequest, body: SyncRequest, from: LinkedNode): Task<string | null> {
     const node = this.#node;
+    const group = reportAtLevel(body.group, node.replica.members.featureLevel());
     const map = node.linkedRecord?.map;
     const invitation = `run FERRITE.SHARD ADD ${group.id} ${from.name} there`;
     if (map === undefined) return `ERR the cluster in first-shard is not sharded; ${invitation}`;

@@ -85,7 +85,11 @@ export class SecondaryShard {
     const { replica, record, linkedRecord } = node;
     const { keyspace, users } = replica.machine;
     if (node.isStopped) return "CLUSTERDOWN this node is stopping";
-    if (!replica.service.isCaughtUp || replica.members.featureLevel() < SHARDS_LEVEL) {
+    if (
+      !replica.service.isCaughtUp ||
+      replica.members.featureLevel() < SHARDS_LEVEL ||
+      node.isAwaitingRepairLevel
+    ) {
       return "CLUSTERDOWN this node's own group is not ready";
     }
     if (record === null && (keyspace.size > 0 || users.revision > 0)) return NOT_EMPTY;
@@ -111,7 +115,14 @@ export class SecondaryShard {
     const { first, parts } = outcome.body as SyncReply;
     if (Object.keys(parts).length === 0) return null;
     const { id, clusterId } = request.group;
-    return errorOf(yield* node.propose({ kind: "copy", id, clusterId, knownFirst, first, parts }));
+    const error = errorOf(
+      yield* node.propose({ kind: "copy", id, clusterId, knownFirst, first, parts }),
+    );
+    // Slots are unavailable until the first shard has this shard's claims.
+    const hasNewClaims =
+      node.record?.repair !== undefined && node.record.repair.id !== record?.repair?.id;
+    if (error === null && hasNewClaims) this.#waiting.push(() => undefined);
+    return error;
   }
 
   /** A restored group asks only the configured nodes, because those in its map belong to the original cluster. */

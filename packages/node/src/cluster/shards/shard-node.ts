@@ -1,8 +1,9 @@
 /** This node as a member of a shard: what all parts of the shard service need of its replica and its surroundings. */
 import type { ShardActor } from "../../engine/commands/views/shards-view.ts";
-import type { GroupReport } from "../../engine/shards/map-changes.ts";
-import type { ShardRecord } from "../../engine/shards/shard-state.ts";
-import { FIRST_SHARD } from "../../engine/shards/slot-map.ts";
+import { SHARD_REPAIR_LEVEL } from "../../engine/feature-level.ts";
+import type { GroupReport, GroupStatus } from "../../engine/shards/map-changes.ts";
+import { claimsOf, type ShardRecord } from "../../engine/shards/shard-state.ts";
+import { FIRST_SHARD, joinedShards } from "../../engine/shards/slot-map.ts";
 import {
   encodeShardWrite,
   type ShardWrite,
@@ -102,7 +103,29 @@ export class ShardNode {
       membersIndex: replica.machine.appliedIndex,
       lineage: record?.map.lineage ?? null,
       owned: record?.owned ?? [],
+      ...(replica.members.featureLevel() >= SHARD_REPAIR_LEVEL ? { status: this.#status() } : {}),
     };
+  }
+
+  #status(): GroupStatus {
+    const { record, linkedRecord } = this;
+    const shards = (record === null ? [] : joinedShards(record.map)).map(({ id, members }) => ({
+      id,
+      names: members.map(({ name }) => name),
+    }));
+    return {
+      level: this.replica.members.featureLevel(),
+      isRestored: record !== linkedRecord || record?.repair?.isRestored === true,
+      known: record && { nextMoveId: record.map.nextMoveId, shards },
+      claims: linkedRecord && claimsOf(linkedRecord),
+    };
+  }
+
+  /** A group that was restored from a backup of release 0.2.0 first rises to the level at which it can take part in a repair. */
+  get isAwaitingRepairLevel(): boolean {
+    return (
+      this.record !== this.linkedRecord && this.replica.members.featureLevel() < SHARD_REPAIR_LEVEL
+    );
   }
 
   run<Result>(task: Task<Result>, done: (result: Result) => void = () => undefined): void {

@@ -108,16 +108,45 @@ const member = withFields({
 });
 const isSharedSetting: Check = (change) =>
   listOf(isText)(change) && SHARED_FIELDS.some((field) => field === (change as string[])[0]);
+const optional =
+  (check: Check): Check =>
+  (value) =>
+    value === undefined || check(value);
+const isFlag: Check = (value) => typeof value === "boolean";
+const isShardId: Check = (id) => isCount(id) && (id as number) < SHARDS_MAX;
+const slotData = withFields({ slots: isSlotRanges, epoch: isCount });
+const groupStatus = withFields({
+  level: isCount,
+  isRestored: isFlag,
+  known: orNull(
+    withFields({
+      nextMoveId: isCount,
+      shards: listOf(
+        withFields({ id: isShardId, names: listOf(isText, SHARD_NAMES_MAX) }),
+        SHARDS_MAX,
+      ),
+    }),
+  ),
+  claims: orNull(
+    withFields({
+      repairId: isText,
+      isRestored: isFlag,
+      owned: slotData,
+      copies: listOf(slotData, 2),
+    }),
+  ),
+});
 const attempt = { moveId: isCount, attempt: isCount };
 
 export const isSyncRequest = withFields({
   group: withFields({
-    id: (id) => isCount(id) && id !== 0 && (id as number) < SHARDS_MAX,
+    id: (id) => isShardId(id) && id !== 0,
     clusterId: isText,
     members: listOf(member, SHARD_NAMES_MAX),
     membersIndex: isCount,
     lineage: orNull(isText),
     owned: isSlotRanges,
+    status: optional(groupStatus),
   }),
   known: orNull(withFields({ first: isText, map: isCount, users: isCount, definitions: isCount })),
   settingsRevision: (revision) => revision === undefined || Number.isSafeInteger(revision),
@@ -151,6 +180,7 @@ export const isSharedChange = ofKind({
       move: { slots: isSlotRanges, to: isCount },
       remove: { id: Number.isFinite },
       cancel: {},
+      repair: { revision: isCount },
     }),
   },
   ended: { moveId: isCount, failure: orNull(isText) },
@@ -158,6 +188,12 @@ export const isSharedChange = ofKind({
 
 export const isTargetWrite = ofKind({
   open: { ...attempt, slots: isSlotRanges, featureLevel: isCount },
-  import: { ...attempt, batch: isCount, keys: isBytes, checksum: orNull(isText) },
+  import: {
+    ...attempt,
+    batch: isCount,
+    keys: isBytes,
+    checksum: orNull(isText),
+    frozen: optional(withFields({ epoch: isCount, timeMs: Number.isFinite, changeCount: isCount })),
+  },
   own: { ...attempt, timeMs: Number.isFinite, changeCount: isCount },
 }) as (value: unknown) => value is TargetWrite;

@@ -34,6 +34,8 @@ const MAINTENANCE_RETRY_MS = 10_000;
 /** How long a request waits for the decision of a move. Only a shard without a quorum or a partition takes that long. */
 export const PAUSE_MS_MAX = 10_000;
 const UNDECIDED = "CLUSTERDOWN the move of this slot is undecided; the request did not run";
+const UNSETTLED =
+  "CLUSTERDOWN a shard was restored, and the owner of this slot is not settled yet; see `ferrite shard list`";
 
 interface PausedRequest {
   readonly slot: number;
@@ -209,11 +211,12 @@ export class ShardService implements ShardsView, SharedUsers {
 
   #resume(): void {
     const nowMs = this.#node.ports.monotonicMs();
+    const errorText = this.slots.record?.repair === undefined ? UNDECIDED : UNSETTLED;
     const paused = this.#paused;
     this.#paused = [];
     for (const request of paused) {
       if (!isPaused(this.slots.stateOf(request.slot))) request.done(null);
-      else if (nowMs >= request.deadlineMs) request.done(UNDECIDED);
+      else if (nowMs >= request.deadlineMs) request.done(errorText);
       else this.#paused.push(request);
     }
   }

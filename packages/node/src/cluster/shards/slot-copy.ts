@@ -171,12 +171,17 @@ export class SlotCopy {
     const isFrozen = this.frozenAtMs !== null;
     this.#checksum = chainedChecksum(this.#checksum, keys);
     const checksum = isFrozen && this.#pending.size === 0 ? this.#checksum : null;
+    const { shards, timeMs, changes } = this.#machine;
+    const { epoch } = shards.record!;
     const write = {
       kind: "import",
       ...this.#attempt,
       batch: ++this.#batches,
       keys,
       checksum,
+      ...(checksum === null || epoch === undefined
+        ? {}
+        : { frozen: { epoch, timeMs, changeCount: changes.stamps.count } }),
     } as const;
     const timeoutMs =
       (isFrozen ? FROZEN_STEP_TIMEOUT_MS : STEP_TIMEOUT_MS) + Math.ceil(keys.length / 10_000);

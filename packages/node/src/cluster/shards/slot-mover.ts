@@ -3,10 +3,12 @@
  * previous one stopped.
  */
 import type { CallOutcome, ShardCalls } from "../../engine/commands/views/shards-view.ts";
+import { SHARD_REPAIR_LEVEL } from "../../engine/feature-level.ts";
 import { CANCELLED } from "../../engine/shards/map-changes.ts";
 import { isSending, SlotState, type OutgoingMove } from "../../engine/shards/shard-state.ts";
-import type { SlotMove } from "../../engine/shards/slot-map.ts";
+import { moveOf, type SlotMove } from "../../engine/shards/slot-map.ts";
 import { countSlots } from "../../engine/shards/slots.ts";
+import { mayDecline } from "../../engine/state-machine/shards/moves-in-apply.ts";
 import { DurationCounts } from "../../platform/os/duration-counts.ts";
 import { refused } from "./linked-calls.ts";
 import { errorOf, type ShardNode } from "./shard-node.ts";
@@ -43,6 +45,8 @@ export class SlotMover {
   #given: SlotCopy | null = null;
   /** The map may show that later, and never on a shard that has been removed. */
   #reportedAttempt = 0;
+  /** The same for a move that this shard has ended as its target. */
+  #reportedMoveId = 0;
   #warnAtMs = 0;
 
   constructor(
@@ -98,16 +102,32 @@ export class SlotMover {
   /** Each step returns null, or an error after which the work is retried. */
   #nextStep(): Task<string | null> | null {
     const { linkedRecord: record, isLeader, isServing } = this.#node;
-    if (record === null || !isLeader || !isServing) return null;
+    if (record === null || record.repair !== undefined || !isLeader || !isServing) return null;
     const { id, map, outgoing, cleanupIndex } = record;
     // Only the node that began an attempt knows which keys have changed since.
     if (isSending(outgoing)) return this.#abort(outgoing);
-    const move = map.moves.at(0);
+    const move = moveOf(map, id);
     const isDecided =
       outgoing !== null && outgoing.moveId === move?.id && outgoing.phase !== "aborted";
     if (isDecided && outgoing.attempt !== this.#reportedAttempt) return this.#conclude(outgoing);
     if (cleanupIndex !== 0) return this.#cleanUp(cleanupIndex);
-    return move?.from === id && !isDecided ? this.#attempt(move) : null;
+    if (move === undefined || move.id === this.#reportedMoveId) return null;
+    if (move.to !== id) return isDecided ? null : this.#attempt(move);
+    if (move.from === id) return this.#endAlone("adopt", move.id);
+    const canDecline = this.#node.replica.members.featureLevel() >= SHARD_REPAIR_LEVEL;
+    return map.isCancelling && canDecline && mayDecline(record, move.id)
+      ? this.#endAlone("decline", move.id)
+      : null;
+  }
+
+  /** A target needs no source to adopt lost slots, or to end a cancelled move whose source may be down. */
+  *#endAlone(kind: "adopt" | "decline", moveId: number): Task<string | null> {
+    const failure = kind === "adopt" ? null : CANCELLED;
+    const error =
+      errorOf(yield* this.#node.propose({ kind, moveId })) ??
+      errorOf(yield* this.#tellFirst({ kind: "ended", moveId, failure }));
+    if (error === null) this.#reportedMoveId = moveId;
+    return error;
   }
 
   *#abort({ attempt }: OutgoingMove): Task<string | null> {

@@ -1,6 +1,26 @@
 /** How the first shard changes the slot map. Each function returns the new map, the same map if nothing changes, or an error reply. */
-import { planMove, planRebalance } from "./move-plan.ts";
+import { SHARD_REPAIR_LEVEL } from "../feature-level.ts";
+import { inRounds, planMove, planRebalance } from "./move-plan.ts";
 import {
+  asParticipant,
+  repairParticipants,
+  withAcceptedLoss,
+  withClaims,
+  withKnowledge,
+  withRepair,
+  type MapKnowledge,
+} from "./repair.ts";
+import {
+  emptyShard,
+  isRepairing,
+  lostSlots,
+  moveOf,
+  revised,
+  runningMoves,
+  VACANT,
+  withoutShards,
+  withShard,
+  type SlotClaims,
   FIRST_SHARD,
   joinedShards,
   shardOf,
@@ -13,6 +33,7 @@ import {
 } from "./slot-map.ts";
 import {
   ALL_SLOTS,
+  commonSlots,
   countSlots,
   formatSlots,
   isSlotRanges,
@@ -30,15 +51,31 @@ export interface GroupReport {
   /** Null and empty for a group that has never been a shard. */
   readonly lineage: string | null;
   readonly owned: SlotRanges;
+  /** Absent below feature level 11, of the group or of the first shard. Such a group cannot take part in a repair. */
+  readonly status?: GroupStatus;
+}
+
+export interface GroupStatus {
+  readonly level: number;
+  /** It was recovered or restored, and its slots are not settled yet. */
+  readonly isRestored: boolean;
+  /** Null for a group that has never been a shard. */
+  readonly known: MapKnowledge | null;
+  /** Null unless it takes part in a repair. */
+  readonly claims: SlotClaims | null;
+}
+
+/** Below feature level 11, the first shard must treat a report as its members of release 0.2.0 do. */
+export function reportAtLevel(group: GroupReport, level: number): GroupReport {
+  const { status: _status, ...basic } = group;
+  return level >= SHARD_REPAIR_LEVEL ? group : basic;
 }
 
 /** Names in one invitation, and members of one shard. */
 export const SHARD_NAMES_MAX = 64;
-/** Only so many removed groups are remembered. */
-const REMOVED_MAX = 256;
 
 const MOVING = "ERR slots are being moved; wait for that, or run FERRITE.SHARD CANCEL";
-const VACANT = { clusterId: null, members: [], membersIndex: 0 } as const;
+const UNSETTLED = "ERR the ownership of some slots is not settled; run `ferrite shard repair`";
 
 export function firstMap({ clusterId, members, membersIndex }: GroupReport): SlotMap {
   const first = { ...emptyShard(FIRST_SHARD), clusterId, members, membersIndex, slots: ALL_SLOTS };
@@ -68,15 +105,28 @@ export function restoredMap(map: SlotMap, first: GroupReport): SlotMap {
     const own = joinSlots(withoutSlots(shard.slots, slots), taken);
     return { ...shard, ...VACANT, invited, slots: own, isLeaving: false };
   });
-  return revised(map, { shards, moves: [], isCancelling: false });
+  const restored = revised(map, { shards, moves: [], isCancelling: false });
+  if (first.status === undefined) return restored;
+  // Any of them may have moved slots since, and only their own logs can tell.
+  const mayOwn = ({ id }: Shard): boolean => {
+    const { clusterId: before, repair, slots: owned } = shardOf(map, id)!;
+    return before !== null || repair !== undefined || owned.length > 0;
+  };
+  return {
+    ...restored,
+    shards: shards.map((shard) => (mayOwn(shard) ? asParticipant(restored, shard, false) : shard)),
+    failure: map.moves.length > 0 ? "the first shard was restored" : map.failure,
+  };
 }
 
-/** A group joins, or its members have changed. `isInvited`: the reporting node is named in the shard's invitation. */
+/** A group joins, or reports a change. `isInvited`: the reporting node is named in the shard's invitation. */
 export function withGroup(map: SlotMap, group: GroupReport, isInvited: boolean): SlotMap | string {
-  const { id, clusterId, members, membersIndex } = group;
+  const { id, clusterId, members, membersIndex, status } = group;
   const shard = shardOf(map, id) ?? emptyShard(id);
   const isKnown = shard.clusterId === clusterId;
-  if (isKnown && (membersIndex <= shard.membersIndex || haveSameMembers(shard, group))) return map;
+  if (isKnown && (membersIndex <= shard.membersIndex || haveSameMembers(shard, group))) {
+    return status === undefined ? map : withStatus(map, shard, status);
+  }
   const refusal =
     (isKnown ? null : joinRefusal(map, shard, group, isInvited)) ??
     nameConflict(
@@ -84,7 +134,55 @@ export function withGroup(map: SlotMap, group: GroupReport, isInvited: boolean):
       id,
       members.map(({ name }) => name),
     );
-  return refusal ?? withShard(map, { ...shard, clusterId, members, membersIndex, invited: [] });
+  if (refusal !== null) return refusal;
+  const updated = { ...shard, clusterId, members, membersIndex, invited: [] };
+  return isKnown ? withShard(map, updated) : withJoined(map, updated, group);
+}
+
+function withStatus(map: SlotMap, shard: Shard, { level, claims }: GroupStatus): SlotMap {
+  const isRaised = shard.id !== FIRST_SHARD && level > (shard.level ?? 0);
+  const next = isRaised ? withShard(map, { ...shard, level }) : map;
+  return claims === null ? next : withClaims(next, shard.id, claims);
+}
+
+/** A group with a past, or one that replaces a group with slots, begins a repair or takes part in the current one. */
+function withJoined(
+  map: SlotMap,
+  { level: _before, ...shard }: Shard,
+  group: GroupReport,
+): SlotMap | string {
+  const { id, owned, status } = group;
+  if (status === undefined) {
+    const joined = withShard(map, shard);
+    // A group of release 0.2.0 reports no claims. It owns exactly what the map says, and it drops its moves when it joins.
+    const claims = { isRestored: false, owned: { slots: owned, epoch: 0 }, copies: [] };
+    return (
+      slotsRefusal(map, shard, group) ??
+      (shard.repair ? withClaims(joined, id, { ...claims, repairId: shard.repair.id }) : joined)
+    );
+  }
+  const joined = withShard(map, { ...shard, level: status.level });
+  const isNew = status.known === null && shard.slots.length === 0 && shard.repair === undefined;
+  if (isNew && moveOf(map, id) === undefined) return joined;
+  // An intact log wins against the map, so the shards that the map names instead must give its slots up.
+  const rivals = status.isRestored
+    ? []
+    : map.shards.filter(({ slots }) => commonSlots(slots, owned).length > 0);
+  const participants = repairParticipants(map, [id, ...rivals.map((rival) => rival.id)]);
+  const isOutdated = (other: Shard): boolean =>
+    participants.includes(other.id) && other.repair === undefined && !canRepair(other);
+  const outdated = joined.shards.find(isOutdated);
+  if (outdated !== undefined) {
+    return `ERR shard ${id} cannot be replaced while it shares slots with shard ${outdated.id}; upgrade that shard first`;
+  }
+  const next = withRepair(joined, participants, `shard ${id} was replaced`);
+  const repairing = withShard(next, asParticipant(next, shardOf(next, id)!, true));
+  return status.known === null ? repairing : withKnowledge(repairing, status.known);
+}
+
+/** The first shard applies these changes only at that level. */
+function canRepair({ id, level = 0 }: Shard): boolean {
+  return id === FIRST_SHARD || level >= SHARD_REPAIR_LEVEL;
 }
 
 export function haveSameMembers(shard: Shard, { members }: GroupReport): boolean {
@@ -103,7 +201,7 @@ function joinRefusal(
   group: GroupReport,
   isInvited: boolean,
 ): string | null {
-  const { id, slots } = shard;
+  const { id } = shard;
   if (map.removed.includes(group.clusterId)) {
     return "ERR this shard was removed; delete its data directories to add it again";
   }
@@ -116,8 +214,12 @@ function joinRefusal(
   if (group.lineage !== null && group.lineage !== map.lineage) {
     return "ERR this group has the data of another sharded cluster";
   }
-  const running = map.moves.at(0);
-  if (running?.from === id || running?.to === id) {
+  return null;
+}
+
+/** Without a repair, a group can take a shard's place only if it has exactly that shard's slots. */
+function slotsRefusal(map: SlotMap, { id, slots }: Shard, group: GroupReport): string | null {
+  if (moveOf(map, id) !== undefined) {
     return `ERR shard ${id} cannot be replaced during its move; cancel the move or restore all shards`;
   }
   if (formatSlots(group.owned) === formatSlots(slots)) return null;
@@ -144,7 +246,9 @@ export function withChange(map: SlotMap, change: ShardChange): SlotMap | string 
   if (change.kind === "cancel") {
     return map.moves.length === 0 ? map : revised(map, { isCancelling: true });
   }
+  if (change.kind === "repair") return withAcceptedLoss(map, change.revision);
   if (map.moves.length > 0) return MOVING;
+  if (!isSettled(map)) return UNSETTLED;
   if (change.kind === "rebalance") return withPlan(map, planRebalance(map));
   const shard = shardOf(map, change.kind === "move" ? change.to : change.id);
   if (shard === undefined) return "ERR there is no such shard";
@@ -173,7 +277,11 @@ function withInvitation(map: SlotMap, id: number, names: readonly string[]): Slo
 /** The `shards` setting asks for this many shards. */
 export function isDeclarationDue(map: SlotMap, count: number): boolean {
   const joined = joinedShards(map).length;
-  return count > map.declaredCount && joined >= count && map.moves.length === 0;
+  return count > map.declaredCount && joined >= count && map.moves.length === 0 && isSettled(map);
+}
+
+function isSettled(map: SlotMap): boolean {
+  return !isRepairing(map) && lostSlots(map).length === 0;
 }
 
 export function withDeclaration(map: SlotMap, count: number): SlotMap | string {
@@ -181,11 +289,13 @@ export function withDeclaration(map: SlotMap, count: number): SlotMap | string {
   return withPlan({ ...map, declaredCount: count }, planRebalance(map));
 }
 
-/** The source reports that the target owns the slots, or (with a reason) that it never will. */
+/** A shard of the move reports that the target owns the slots, or (with a reason) that it never will. */
 export function withEndedMove(map: SlotMap, moveId: number, failure: string | null): SlotMap {
-  const move = map.moves.at(0);
-  if (move?.id !== moveId) return map;
-  const isStopped = failure !== null || (map.isCancelling && map.moves.length > 1);
+  const running = runningMoves(map);
+  const move = running.find(({ id }) => id === moveId);
+  if (move === undefined) return map;
+  const isStopped = failure !== null || (map.isCancelling && map.moves.length > running.length);
+  const moves = (isStopped ? running : map.moves).filter((other) => other !== move);
   const shards = map.shards.map((shard) => {
     let { slots } = shard;
     if (failure === null && shard.id === move.from) slots = withoutSlots(slots, move.slots);
@@ -195,9 +305,9 @@ export function withEndedMove(map: SlotMap, moveId: number, failure: string | nu
   return withoutLeftShards(
     revised(map, {
       shards,
-      moves: isStopped ? [] : map.moves.slice(1),
-      isCancelling: false,
-      failure: isStopped ? (failure ?? CANCELLED) : null,
+      moves,
+      isCancelling: map.isCancelling && moves.length > 0,
+      failure: isStopped ? (failure ?? CANCELLED) : map.failure,
     }),
   );
 }
@@ -207,9 +317,16 @@ export const CANCELLED = "the move was cancelled";
 function withPlan(map: SlotMap, plan: readonly PlannedMove[]): SlotMap | string {
   const absent = map.shards.find(({ clusterId, slots }) => clusterId === null && slots.length > 0);
   if (absent !== undefined) return `ERR shard ${absent.id} owns slots and has not joined again yet`;
+  const further = joinedShards(map).slice(1);
+  // A shard has a level in the map only if the first shard is at that level too.
+  const isParallel = further.length > 0 && further.every(canRepair);
+  const { isParallel: _before, ...serial } = map;
   return withoutLeftShards(
-    revised(map, {
-      moves: plan.map((move, index) => ({ id: map.nextMoveId + index, ...move })),
+    revised(isParallel ? { ...map, isParallel } : serial, {
+      moves: (isParallel ? inRounds(plan) : plan).map((move, index) => ({
+        id: map.nextMoveId + index,
+        ...move,
+      })),
       nextMoveId: map.nextMoveId + plan.length,
       plannedSlots: plan.reduce((count, { slots }) => count + countSlots(slots), 0),
       failure: null,
@@ -219,20 +336,5 @@ function withPlan(map: SlotMap, plan: readonly PlannedMove[]): SlotMap | string 
 
 function withoutLeftShards(map: SlotMap): SlotMap {
   const left = map.moves.length > 0 ? [] : map.shards.filter(({ isLeaving }) => isLeaving);
-  const removed = [...map.removed, ...left.flatMap(({ clusterId }) => clusterId ?? [])];
-  const shards = map.shards.filter((shard) => !left.includes(shard));
-  return { ...map, shards, removed: removed.slice(-REMOVED_MAX) };
-}
-
-function withShard(map: SlotMap, shard: Shard): SlotMap {
-  const others = map.shards.filter(({ id }) => id !== shard.id);
-  return revised(map, { shards: [...others, shard].toSorted((one, other) => one.id - other.id) });
-}
-
-function emptyShard(id: number): Shard {
-  return { id, ...VACANT, invited: [], slots: [], isLeaving: false };
-}
-
-function revised(map: SlotMap, changes: Partial<SlotMap>): SlotMap {
-  return { ...map, ...changes, revision: map.revision + 1 };
+  return withoutShards(map, left);
 }

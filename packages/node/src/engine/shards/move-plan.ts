@@ -47,6 +47,21 @@ export function planMove(map: SlotMap, slots: SlotRanges, to: number): PlannedMo
     .flatMap((source) => split(source.id, to, commonSlots(source.slots, slots)));
 }
 
+/** Orders the moves so that those between different pairs of shards are next to each other, and therefore run together. */
+export function inRounds(moves: readonly PlannedMove[]): PlannedMove[] {
+  const ordered: PlannedMove[] = [];
+  for (let left = moves; left.length > 0;) {
+    const busy = new Set<number>();
+    left = left.filter((move) => {
+      if (busy.has(move.from) || busy.has(move.to)) return true;
+      busy.add(move.from).add(move.to);
+      ordered.push(move);
+      return false;
+    });
+  }
+  return ordered;
+}
+
 function split(from: number, to: number, all: SlotRanges): PlannedMove[] {
   const moves: PlannedMove[] = [];
   for (let left = all; left.length > 0;) {

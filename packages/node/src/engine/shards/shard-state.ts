@@ -1,5 +1,5 @@
 /** What a Raft group's log says about its place in a sharded cluster. Only apply changes it. DESIGN.md describes a move. */
-import { FIRST_SHARD, hasEnded, type SlotMap } from "./slot-map.ts";
+import { FIRST_SHARD, hasEnded, type SlotClaims, type SlotMap } from "./slot-map.ts";
 import { isSlotRanges, SLOT_COUNT, slotOf, type SlotRanges } from "./slots.ts";
 
 export const SlotState = {
@@ -31,6 +31,8 @@ export interface OutgoingMove extends MoveAttempt {
   readonly timeMs: number;
   readonly changeCount: number;
   readonly failure: string | null;
+  /** The epoch of the freeze, for as long as this shard still has all keys of the slots that it has given away. */
+  readonly intactEpoch?: number;
 }
 
 /** The latest attempt at the target. */
@@ -40,6 +42,8 @@ export interface IncomingMove extends MoveAttempt {
   /** How many batches of keys were stored, and their running checksum. */
   readonly batches: number;
   readonly checksum: string;
+  /** The source's epoch at the freeze, once the import is prepared. */
+  readonly epoch?: number;
 }
 
 export interface ShardRecord {
@@ -53,6 +57,13 @@ export interface ShardRecord {
   /** On a further shard, the revision of the first shard's settings that it has copied. It is absent before the first copy. */
   readonly settingsRevision?: number;
   readonly owned: SlotRanges;
+  /**
+   * A logical clock, which is absent until it first advances at feature level 11. It rises when slots are frozen or change their owner,
+   * and a target's epoch passes its source's.
+   */
+  readonly epoch?: number;
+  /** Present from when the map shows this shard in a repair until it shows the result. No step of a move applies meanwhile. */
+  readonly repair?: { readonly id: string; readonly isRestored: boolean };
   readonly outgoing: OutgoingMove | null;
   readonly incoming: IncomingMove | null;
   /** While keys of other shards' slots remain to be deleted, the index of the entry that left them; else 0. */
@@ -60,6 +71,9 @@ export interface ShardRecord {
   /** How many stored keys belong to slots that are not owned. It is too high by those that expired or were evicted since. */
   readonly hiddenKeys: number;
 }
+
+/** What `ownerOf` returns for a slot that no shard is known to serve. */
+export const NO_OWNER = -1;
 
 /** What commands may ask. In an unsharded cluster every slot is owned. */
 export interface SlotOwnership {
@@ -83,7 +97,7 @@ export class ShardState implements SlotOwnership {
   onCopiedKeyChanged: ((key: string) => void) | null = null;
   #record: ShardRecord | null = null;
   #states = new Uint8Array(0);
-  #owners = new Uint8Array(0);
+  #owners = new Int16Array(0);
 
   get record(): ShardRecord | null {
     return this.#record;
@@ -120,16 +134,18 @@ export class ShardState implements SlotOwnership {
     const { id, map, owned, outgoing, incoming } = record;
     if (this.#states.length === 0) {
       this.#states = new Uint8Array(SLOT_COUNT);
-      this.#owners = new Uint8Array(SLOT_COUNT);
+      this.#owners = new Int16Array(SLOT_COUNT);
     }
     const states = this.#states.fill(SlotState.Elsewhere);
-    fill(states, owned, SlotState.Owned);
+    // Another shard may have newer data of a restored shard's slots.
+    fill(states, owned, record.repair?.isRestored === true ? SlotState.Frozen : SlotState.Owned);
     if (outgoing?.phase === "copying") fill(states, outgoing.slots, SlotState.Copying);
     if (outgoing?.phase === "frozen") fill(states, outgoing.slots, SlotState.Frozen);
     if (incoming?.phase === "importing") fill(states, incoming.slots, SlotState.Importing);
     if (incoming?.phase === "prepared") fill(states, incoming.slots, SlotState.Prepared);
     this.hasHiddenKeys = record.cleanupIndex !== 0 || isReceiving(incoming);
-    for (const shard of map.shards) fill(this.#owners, shard.slots, shard.id);
+    this.#owners.fill(NO_OWNER);
+    for (const shard of map.shards) if (shard.id !== id) fill(this.#owners, shard.slots, shard.id);
     if (outgoing?.phase === "given" && !hasEnded(map, outgoing.moveId)) {
       fill(this.#owners, outgoing.slots, outgoing.to);
     }
@@ -154,7 +170,39 @@ export function isReceiving(
   return incoming?.phase === "importing" || incoming?.phase === "prepared";
 }
 
-function fill(table: Uint8Array, ranges: SlotRanges, value: number): void {
+/** Null unless the shard takes part in a repair. */
+export function claimsOf({
+  repair,
+  owned,
+  epoch = 0,
+  outgoing,
+  incoming,
+}: ShardRecord): SlotClaims | null {
+  if (repair === undefined) return null;
+  const copies = [
+    ...(incoming?.phase === "prepared"
+      ? [{ slots: incoming.slots, epoch: incoming.epoch ?? 0 }]
+      : []),
+    ...(outgoing?.intactEpoch === undefined
+      ? []
+      : [{ slots: outgoing.slots, epoch: outgoing.intactEpoch }]),
+  ];
+  return {
+    repairId: repair.id,
+    isRestored: repair.isRestored,
+    owned: { slots: owned, epoch },
+    copies,
+  };
+}
+
+/** Keys of the slots that it has given away are being deleted. */
+export function withoutIntactCopy(outgoing: OutgoingMove | null): OutgoingMove | null {
+  if (outgoing?.intactEpoch === undefined) return outgoing;
+  const { intactEpoch: _epoch, ...rest } = outgoing;
+  return rest;
+}
+
+function fill(table: Uint8Array | Int16Array, ranges: SlotRanges, value: number): void {
   for (const [first, last] of ranges) table.fill(value, first, last + 1);
 }
 

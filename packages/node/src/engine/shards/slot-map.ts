@@ -2,7 +2,7 @@
  * The slot map: the shards, their members and slots, and the planned moves. The first shard's log holds it, and the other shards copy
  * it. It only routes requests and schedules moves; each shard's own log decides what that shard owns (shard-state.ts).
  */
-import type { SlotRanges } from "./slots.ts";
+import { ALL_SLOTS, joinSlots, withoutSlots, type SlotRanges } from "./slots.ts";
 
 export const FIRST_SHARD = 0;
 /** Shard IDs are below this number. */
@@ -30,8 +30,38 @@ export interface Shard {
   readonly slots: SlotRanges;
   /** It is removed from the map once its slots have moved. */
   readonly isLeaving: boolean;
+  /** The feature level of its group. It is absent below level 11. */
+  readonly level?: number;
+  /** Present while the shard takes part in a repair (repair.ts). Its `slots` are provisional until then. */
+  readonly repair?: ShardRepair;
 }
 
+export interface ShardRepair {
+  /** Unique, so that claims from an earlier repair are not mistaken for current ones. */
+  readonly id: string;
+  /** Its group has joined during this repair. */
+  readonly hasRejoined: boolean;
+  /** Null until the shard has stopped its moves and reported. */
+  readonly claims: SlotClaims | null;
+}
+
+/** The slots of which a shard has all keys, by its own log. */
+export interface SlotClaims {
+  readonly repairId: string;
+  /** Its log may have lost entries, so another shard may have newer data. */
+  readonly isRestored: boolean;
+  readonly owned: SlotData;
+  /** A prepared import, and slots that it has given away but not begun to delete. */
+  readonly copies: readonly SlotData[];
+}
+
+export interface SlotData {
+  readonly slots: SlotRanges;
+  /** Of two shards with data of one slot, the one with the higher epoch has the newer data (`ShardRecord.epoch`). */
+  readonly epoch: number;
+}
+
+/** A move from a shard to itself makes it the owner of lost slots, without any keys. */
 export interface PlannedMove {
   readonly from: number;
   readonly to: number;
@@ -50,13 +80,15 @@ export interface SlotMap {
   readonly revision: number;
   /** In the order of their IDs. */
   readonly shards: readonly Shard[];
-  /** The first is running, and the others wait for it. */
+  /** In the order of their IDs. `runningMoves` says which of them run. */
   readonly moves: readonly SlotMove[];
+  /** Absent if a shard was below feature level 11 when the moves were planned. Then one runs at a time. */
+  readonly isParallel?: boolean;
   /** The ID of the next move that is planned. */
   readonly nextMoveId: number;
   /** The number of slots in the current or latest plan. */
   readonly plannedSlots: number;
-  /** The running move stops unless it is already decided. */
+  /** The running moves stop unless they are already decided. */
   readonly isCancelling: boolean;
   /** Why the latest plan stopped early, or null. */
   readonly failure: string | null;
@@ -73,7 +105,9 @@ export type ShardChange =
   | { readonly kind: "rebalance" }
   | { readonly kind: "move"; readonly slots: SlotRanges; readonly to: number }
   | { readonly kind: "remove"; readonly id: number }
-  | { readonly kind: "cancel" };
+  | { readonly kind: "cancel" }
+  /** Accepts the losses that the map showed at this revision (`withAcceptedLoss`). */
+  | { readonly kind: "repair"; readonly revision: number };
 
 export function shardOf(map: SlotMap, id: number): Shard | undefined {
   return map.shards.find((shard) => shard.id === id);
@@ -84,7 +118,59 @@ export function joinedShards(map: SlotMap): readonly Shard[] {
   return map.shards.filter(({ clusterId }) => clusterId !== null);
 }
 
-/** Whether the first shard has recorded the end of this move. */
+/** A move runs once no earlier one involves its source or its target. So each shard has one move at a time, in the order of their IDs. */
+export function runningMoves({ moves, isParallel }: SlotMap): readonly SlotMove[] {
+  if (isParallel !== true) return moves.slice(0, 1);
+  const busy = new Set<number>();
+  return moves.filter(({ from, to }) => {
+    const isFree = !busy.has(from) && !busy.has(to);
+    busy.add(from).add(to);
+    return isFree;
+  });
+}
+
+/** The running move of which this shard is the source or the target. */
+export function moveOf(map: SlotMap, shardId: number): SlotMove | undefined {
+  return runningMoves(map).find(({ from, to }) => from === shardId || to === shardId);
+}
+
+/** Whether the first shard has recorded the end of this move, or has dropped it. */
 export function hasEnded(map: SlotMap, moveId: number): boolean {
-  return moveId < (map.moves.at(0)?.id ?? map.nextMoveId);
+  if (map.isParallel !== true) return moveId < (map.moves.at(0)?.id ?? map.nextMoveId);
+  return moveId < map.nextMoveId && !map.moves.some(({ id }) => id === moveId);
+}
+
+export function isRepairing(map: SlotMap): boolean {
+  return map.shards.some(({ repair }) => repair !== undefined);
+}
+
+/** Slots without an owner. Only a repair can leave any. */
+export function lostSlots(map: SlotMap): SlotRanges {
+  return withoutSlots(ALL_SLOTS, joinSlots(...map.shards.map(({ slots }) => slots)));
+}
+
+export const VACANT = { clusterId: null, members: [], membersIndex: 0 } as const;
+
+export function emptyShard(id: number): Shard {
+  return { id, ...VACANT, invited: [], slots: [], isLeaving: false };
+}
+
+/** Adds the shard, or replaces the one with its ID. */
+export function withShard(map: SlotMap, shard: Shard): SlotMap {
+  const others = map.shards.filter(({ id }) => id !== shard.id);
+  return revised(map, { shards: [...others, shard].toSorted((one, other) => one.id - other.id) });
+}
+
+/** Only so many removed groups are remembered. */
+const REMOVED_MAX = 256;
+
+/** Their groups cannot join again. */
+export function withoutShards(map: SlotMap, left: readonly Shard[]): SlotMap {
+  const removed = [...map.removed, ...left.flatMap(({ clusterId }) => clusterId ?? [])];
+  const shards = map.shards.filter((shard) => !left.includes(shard));
+  return { ...map, shards, removed: removed.slice(-REMOVED_MAX) };
+}
+
+export function revised(map: SlotMap, changes: Partial<SlotMap>): SlotMap {
+  return { ...map, ...changes, revision: map.revision + 1 };
 }

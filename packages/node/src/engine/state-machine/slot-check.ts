@@ -10,7 +10,7 @@ import {
 } from "../commands/cluster/request-slot.ts";
 import type { CommandSpec } from "../commands/command.ts";
 import { Argv } from "../resp/argv.ts";
-import { isSending, SlotState, type ShardState } from "../shards/shard-state.ts";
+import { isSending, SlotState, withoutIntactCopy, type ShardState } from "../shards/shard-state.ts";
 import { slotOf } from "../shards/slots.ts";
 import { TransactionReader } from "./transaction-record.ts";
 import type { Reply } from "../resp/reply.ts";
@@ -83,7 +83,7 @@ function definitionsChange(shards: ShardState): void {
 export function noteFlush(shards: ShardState): void {
   const { outgoing, incoming } = shards.record!;
   shards.update({
-    outgoing: isSending(outgoing) ? { ...outgoing, phase: "aborted" } : outgoing,
+    outgoing: isSending(outgoing) ? { ...outgoing, phase: "aborted" } : withoutIntactCopy(outgoing),
     incoming: incoming?.phase === "importing" ? { ...incoming, phase: "discarded" } : incoming,
     hiddenKeys: 0,
   });

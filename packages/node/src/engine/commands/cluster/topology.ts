@@ -19,7 +19,7 @@ export interface ListedNode {
 }
 
 export interface ListedShard {
-  /** The Raft term. */
+  /** The Raft term. For this node's own shard it also rises when the slots change, which tells a cluster scan to start again. */
   readonly epoch: number;
   readonly slots: SlotRanges;
   /** In a sharded cluster a member stands in for a missing leader, because clients do not start unless every slot has a master. */
@@ -53,8 +53,13 @@ export function listShards({ server, client }: EdgeContext): readonly ListedShar
       };
     });
     const masterId = nodes[0].id;
-    return [{ epoch: term, slots: slots.get(id) ?? [], masterId, isInContact, nodes: listed }];
+    const epoch = id === record.id ? ownEpoch(server) : term;
+    return [{ epoch, slots: slots.get(id) ?? [], masterId, isInContact, nodes: listed }];
   });
+}
+
+export function ownEpoch({ replica, shards }: EdgeContext["server"]): number {
+  return replica.term() + (shards.slots.record?.epoch ?? 0);
 }
 
 function unsharded(replica: ReplicaView): ListedShard {

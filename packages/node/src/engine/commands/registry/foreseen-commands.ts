@@ -7,7 +7,7 @@ import type { CommandGroup } from "../command.ts";
 export type ForeseenCommand = readonly [name: string, categories: string, refused: string];
 
 const OTHER_RESHARDING = "slots move as a whole, by `ferrite shard` or `CLUSTER MIGRATESLOTS`";
-const MAP_IN_LOG = "the slot map is kept in the Raft log, and epochs are Raft terms";
+const MAP_IN_LOG = "the slot map is kept in the Raft log, and epochs rise by themselves";
 const NO_SLOT_INDEX = "keys are not filed by slots; `SCAN` goes through all of them";
 const OTHER_MEMBERS = "members are changed by `FERRITE.MEMBER`, and leaders by `FERRITE.LEADER`";
 const NO_REPLICAS_OF_REDIS =

@@ -1,22 +1,24 @@
 /** The steps of a move in the logs of its source and its target. engine/shards/DESIGN.md describes the protocol. */
 import type { Keyspace } from "@ferrite/storage";
 import { isFull, KEYSPACE_FULL } from "../../commands/memory-refusals.ts";
+import { SHARD_REPAIR_LEVEL } from "../../feature-level.ts";
 import { RdbValueError } from "../../rdb/errors.ts";
 import {
   isReceiving,
   isSending,
   SlotState,
+  withoutIntactCopy,
   type IncomingMove,
   type MoveAttempt,
   type ShardRecord,
   type ShardState,
 } from "../../shards/shard-state.ts";
-import { hasEnded } from "../../shards/slot-map.ts";
+import { hasEnded, moveOf } from "../../shards/slot-map.ts";
 import { commonSlots, isSlotRanges, joinSlots, slotOf, withoutSlots } from "../../shards/slots.ts";
 import { asBuffer } from "../batch.ts";
 import type { KeyChanges } from "../key-changes.ts";
 import { chainedChecksum, readMovedKeys, storeMovedKey } from "./moved-keys.ts";
-import type { PurgeWrite, SourceWrite, TargetWrite } from "./shard-writes.ts";
+import type { LoneTargetWrite, PurgeWrite, SourceWrite, TargetWrite } from "./shard-writes.ts";
 
 export interface MoveParts {
   readonly shards: ShardState;
@@ -35,9 +37,9 @@ const CLEANING = "RETRY the target still deletes keys of an earlier move";
 
 export function applySourceWrite(parts: MoveParts, write: SourceWrite, index: number): StepOutcome {
   const { shards } = parts;
-  const { id, map, owned, outgoing, hiddenKeys } = shards.record!;
+  const { id, map, owned, outgoing, hiddenKeys, epoch } = shards.record!;
   if (write.kind === "begin" || write.kind === "fail") {
-    const move = map.moves.at(0);
+    const move = moveOf(map, id);
     if (move?.id !== write.moveId || move.from !== id) return OUTDATED;
     const isDecided = outgoing?.phase === "given" || outgoing?.phase === "failed";
     if (isDecided && outgoing.moveId === move.id) return OUTDATED;
@@ -53,14 +55,17 @@ export function applySourceWrite(parts: MoveParts, write: SourceWrite, index: nu
   if (write.kind !== "give") {
     shards.update({
       outgoing: { ...outgoing, phase: write.kind === "freeze" ? "frozen" : "aborted" },
+      ...(write.kind === "freeze" ? nextEpoch(parts) : {}),
     });
     return 0;
   }
   if (outgoing.phase !== "frozen") return OUTDATED;
   const handover = { timeMs: parts.timeMs, changeCount: parts.changes.stamps.count };
+  const intact = epoch === undefined ? {} : { intactEpoch: epoch };
   shards.update({
+    ...nextEpoch(parts),
     owned: withoutSlots(owned, outgoing.slots),
-    outgoing: { ...outgoing, ...handover, phase: "given" },
+    outgoing: { ...outgoing, ...handover, ...intact, phase: "given" },
     cleanupIndex: index,
     hiddenKeys: hiddenKeys + write.keyCount,
   });
@@ -84,11 +89,50 @@ export function applyTargetWrite(parts: MoveParts, write: TargetWrite, index: nu
   parts.advanceTime(write.timeMs);
   parts.changes.stamps.advanceTo(write.changeCount);
   shards.update({
+    ...nextEpoch(parts),
     owned: joinSlots(owned, incoming.slots),
     incoming: { ...incoming, phase: "owned" },
     hiddenKeys: 0,
   });
   return 0;
+}
+
+export function applyLoneTargetWrite(
+  parts: MoveParts,
+  write: LoneTargetWrite,
+  index: number,
+): StepOutcome {
+  const record = parts.shards.record!;
+  const move = moveOf(record.map, record.id);
+  if (move?.id !== write.moveId || move.to !== record.id) return OUTDATED;
+  const { id: moveId, slots } = move;
+  if (write.kind === "adopt") {
+    if (move.from !== move.to) return OUTDATED;
+    // Keys that are left from a partial copy must not appear.
+    if (record.cleanupIndex !== 0) return CLEANING;
+    parts.shards.update({ ...nextEpoch(parts), owned: joinSlots(record.owned, slots) });
+    return 0;
+  }
+  if (!mayDecline(record, moveId)) return OUTDATED;
+  // No attempt has a higher number, so the source can never prepare this move.
+  const declined = { moveId, attempt: Number.MAX_SAFE_INTEGER, slots, batches: 0, checksum: "" };
+  parts.shards.update({
+    ...withoutImport(record, index),
+    incoming: { ...declined, phase: "discarded" },
+  });
+  return 0;
+}
+
+/** Once the import is prepared, only the source knows whether it has given the slots away. */
+export function mayDecline({ incoming }: ShardRecord, moveId: number): boolean {
+  return (
+    incoming?.moveId !== moveId || incoming.phase === "importing" || incoming.phase === "discarded"
+  );
+}
+
+/** Members of release 0.2.0 keep no epoch. */
+export function nextEpoch({ shards, members }: MoveParts): Partial<ShardRecord> {
+  return members.level < SHARD_REPAIR_LEVEL ? {} : { epoch: (shards.record!.epoch ?? 0) + 1 };
 }
 
 function open(parts: MoveParts, write: TargetWrite & { kind: "open" }, index: number): StepOutcome {
@@ -134,6 +178,16 @@ function importBatch(
   }
   const hiddenKeys = shards.record!.hiddenKeys + added;
   shards.update({ hiddenKeys });
+  const { frozen } = write;
+  if (frozen !== undefined && parts.members.level >= SHARD_REPAIR_LEVEL) {
+    const { epoch = 0, incoming: prepared } = shards.record!;
+    parts.advanceTime(frozen.timeMs);
+    parts.changes.stamps.advanceTo(frozen.changeCount);
+    shards.update({
+      epoch: Math.max(epoch, frozen.epoch),
+      incoming: { ...prepared!, epoch: frozen.epoch },
+    });
+  }
   return hiddenKeys;
 }
 
@@ -172,8 +226,9 @@ export function withoutImport({ incoming }: ShardRecord, index: number): Partial
 
 export function applyPurge(parts: MoveParts, { keys, endsCleanup }: PurgeWrite): StepOutcome {
   const { shards, keyspace, changes, timeMs } = parts;
-  const { cleanupIndex, hiddenKeys } = shards.record!;
+  const { cleanupIndex, hiddenKeys, outgoing } = shards.record!;
   if (cleanupIndex === 0) return OUTDATED;
+  if (outgoing?.intactEpoch !== undefined) shards.update({ outgoing: withoutIntactCopy(outgoing) });
   const sizeBefore = keyspace.size;
   for (const name of keys) {
     const key = Buffer.from(name, "latin1");

@@ -28,6 +28,8 @@ export type MapWrite =
   | { readonly kind: "change"; readonly first: GroupReport; readonly change: ShardChange }
   | { readonly kind: "group"; readonly group: GroupReport; readonly isInvited: boolean }
   | { readonly kind: "declare"; readonly count: number }
+  /** See `withoutEmptyParticipants`. */
+  | { readonly kind: "skipEmpty" }
   | { readonly kind: "ended"; readonly moveId: number; readonly failure: string | null };
 
 /** In another shard's log. */
@@ -58,9 +60,24 @@ export type TargetWrite = MoveAttempt &
         readonly batch: number;
         readonly keys: Uint8Array;
         readonly checksum: string | null;
+        /** With the last batch, from feature level 11 on. A repair can then give the target the slots without the source. */
+        readonly frozen?: FrozenSource;
       }
     | { readonly kind: "own"; readonly timeMs: number; readonly changeCount: number }
   );
+
+/** The source's epoch, time and number of key changes after it has frozen the slots. */
+export interface FrozenSource {
+  readonly epoch: number;
+  readonly timeMs: number;
+  readonly changeCount: number;
+}
+
+/** A target acts without its source: it declines a move that is being cancelled, or adopts lost slots. */
+export interface LoneTargetWrite {
+  readonly kind: "decline" | "adopt";
+  readonly moveId: number;
+}
 
 /** Deletes hidden keys. The last write of a cleanup names it. */
 export interface PurgeWrite {
@@ -69,7 +86,13 @@ export interface PurgeWrite {
   readonly endsCleanup: number | null;
 }
 
-export type ShardWrite = MapWrite | CopyWrite | SourceWrite | TargetWrite | PurgeWrite;
+export type ShardWrite =
+  | MapWrite
+  | CopyWrite
+  | SourceWrite
+  | TargetWrite
+  | LoneTargetWrite
+  | PurgeWrite;
 
 export function encodeShardWrite(write: ShardWrite): Buffer {
   // A copy has its own name, because it is the only one that can change the users.

@@ -1,9 +1,14 @@
 /** Applies the internal writes of a sharded cluster: changes of the slot map, copies of the shared state, and the steps of moves. */
 import type { User, UsersChange, UserTable, UserTableRecord } from "@ferrite/acl";
 import type { SearchIndexes } from "../../commands/search-indexes.ts";
-import { DEFAULT_CONSISTENCY_LEVEL, SHARDS_LEVEL } from "../../feature-level.ts";
+import {
+  DEFAULT_CONSISTENCY_LEVEL,
+  SHARD_REPAIR_LEVEL,
+  SHARDS_LEVEL,
+} from "../../feature-level.ts";
 import {
   firstMap,
+  reportAtLevel,
   restoredMap,
   withChange,
   withDeclaration,
@@ -11,7 +16,8 @@ import {
   withGroup,
   type GroupReport,
 } from "../../shards/map-changes.ts";
-import { SlotState, type ShardRecord } from "../../shards/shard-state.ts";
+import { withClaims, withoutEmptyParticipants } from "../../shards/repair.ts";
+import { claimsOf, isSending, SlotState, type ShardRecord } from "../../shards/shard-state.ts";
 import { FIRST_SHARD, hasEnded, shardOf, type SlotMap } from "../../shards/slot-map.ts";
 import { ALL_SLOTS, formatSlots, slotOf } from "../../shards/slots.ts";
 import type { ApplyListener } from "../apply-listener.ts";
@@ -20,7 +26,9 @@ import { ownMemoryError } from "../errors.ts";
 import type { Scripts } from "../scripts/scripts.ts";
 import type { WaitingService } from "../waiting-service.ts";
 import {
+  applyLoneTargetWrite,
   applyPurge,
+  nextEpoch,
   applySourceWrite,
   applyTargetWrite,
   withoutImport,
@@ -52,6 +60,8 @@ export interface ShardWritePlace {
 export const NOT_SHARDED = "ERR this cluster is not sharded; FERRITE.SHARD ADD adds a shard";
 export const NOT_EMPTY =
   "ERR a new shard must have no keys and no users of its own; start it with empty data directories";
+const REPAIRING = "RETRY the shards are settling who owns which slots";
+const RESTORED = { repair: { id: "", isRestored: true } };
 const UNUSED = {
   definitionsRevision: 0,
   outgoing: null,
@@ -85,6 +95,11 @@ function run(parts: ShardParts, write: ShardWrite, place: ShardWritePlace): Step
   if (write.kind === "first" || write.kind === "change") {
     if (!shards.isSharded) return enable(parts, write, listener);
   } else if (!shards.isSharded) return NOT_SHARDED;
+  if (isMapWrite(write)) {
+    return shards.isSecondary ? "ERR this is not the first shard" : changeMap(parts, write, place);
+  }
+  // What a shard has reported for a repair must stay true until the repair ends.
+  if (shards.record!.repair !== undefined) return REPAIRING;
   switch (write.kind) {
     case "freeze": {
       const outcome = applySourceWrite(parts, write, index);
@@ -105,11 +120,16 @@ function run(parts: ShardParts, write: ShardWrite, place: ShardWritePlace): Step
       return applyTargetWrite(parts, write, index);
     case "purge":
       return applyPurge(parts, write);
+    case "decline":
+    case "adopt":
+      return applyLoneTargetWrite(parts, write, index);
     default:
-      return shards.isSecondary
-        ? "ERR this is not the first shard"
-        : changeMap(parts, write, index);
+      return "ERR unknown write of the shards";
   }
+}
+
+function isMapWrite(write: ShardWrite): write is MapWrite {
+  return ["first", "change", "group", "declare", "skipEmpty", "ended"].includes(write.kind);
 }
 
 function commandOf(write: ShardWrite): string | null {
@@ -137,55 +157,82 @@ function enable(
   return 0;
 }
 
-function changeMap(parts: ShardParts, write: MapWrite, index: number): StepOutcome {
-  const { shards } = parts;
+function changeMap(parts: ShardParts, write: MapWrite, place: ShardWritePlace): StepOutcome {
+  const { shards, members } = parts;
   const record = shards.record!;
   if (write.kind === "first" && write.first.clusterId !== record.clusterId) {
-    const map = restoredMap(record.map, { ...write.first, owned: record.owned });
-    shards.update({ ...withoutMoves(record, index), clusterId: write.first.clusterId, map });
+    const first = reportAtLevel({ ...write.first, owned: record.owned }, members.level);
+    const before = first.status === undefined ? withoutMoves(record, place.index) : RESTORED;
+    shards.update({ ...before, clusterId: first.clusterId });
+    adoptMap(parts, restoredMap(record.map, first), place);
     return 0;
   }
-  const map = changedMap(record.map, write);
+  const map = changedMap(record.map, write, members.level);
   if (typeof map === "string") return map;
-  if (map !== record.map) adoptMap(parts, map, index);
+  if (map !== record.map) adoptMap(parts, map, place);
   return 0;
 }
 
-function changedMap(map: SlotMap, write: MapWrite): SlotMap | string {
+function changedMap(map: SlotMap, write: MapWrite, level: number): SlotMap | string {
   switch (write.kind) {
     case "first":
-      return withGroup(map, write.first, false);
+      return withGroup(map, reportAtLevel(write.first, level), false);
     case "group":
-      return withGroup(map, write.group, write.isInvited);
+      return withGroup(map, reportAtLevel(write.group, level), write.isInvited);
     case "change":
       return withChange(map, write.change);
     case "declare":
       return withDeclaration(map, write.count);
+    case "skipEmpty":
+      return withoutEmptyParticipants(map);
     case "ended":
       return withEndedMove(map, write.moveId, write.failure);
-    default:
-      return "ERR unknown write of the shards";
   }
 }
 
-/** A move ends only when its target owns the slots or never will, so an import of an ended move can be deleted. */
-function adoptMap({ shards }: ShardParts, map: SlotMap, index: number): void {
+function adoptMap(parts: ShardParts, map: SlotMap, place: ShardWritePlace): void {
+  const { shards, members } = parts;
   const record = shards.record!;
-  const isAbandoned = record.incoming !== null && hasEnded(map, record.incoming.moveId);
-  shards.update({ map, ...(isAbandoned ? withoutImport(record, index) : {}) });
+  const entry = shardOf(map, record.id);
+  if (entry?.repair !== undefined && members.level >= SHARD_REPAIR_LEVEL) {
+    shards.update({ map, ...fenced(record, entry.repair.id, place.index) });
+    // Other shards send their claims with their next request.
+    const claimed = shards.isSecondary
+      ? map
+      : withClaims(map, record.id, claimsOf(shards.record!)!);
+    if (claimed !== map) adoptMap(parts, claimed, place);
+  } else if (entry !== undefined && record.repair !== undefined) {
+    const { repair: _repair, ...rest } = record;
+    const idle = { outgoing: null, incoming: null, cleanupIndex: place.index };
+    shards.restore({ ...rest, ...nextEpoch(parts), ...idle, map, owned: entry.slots });
+    const isLost = (key: string): boolean =>
+      shards.stateOf(slotOf(Buffer.from(key, "latin1"))) !== SlotState.Owned;
+    parts.waiting.dropWhere(({ keys }) => keys.some(isLost), place.listener);
+  } else {
+    // A move ends only when its target owns the slots or never will, so an import of an ended move can be deleted.
+    const isAbandoned = record.incoming !== null && hasEnded(map, record.incoming.moveId);
+    shards.update({ map, ...(isAbandoned ? withoutImport(record, place.index) : {}) });
+  }
 }
 
-/** After a restore, move IDs and log indexes may be used again. */
+/** Ends an undecided attempt for a repair. A prepared import stays, because it may be the only copy of its slots. */
+function fenced(record: ShardRecord, id: string, index: number): Partial<ShardRecord> {
+  const { outgoing, incoming, repair } = record;
+  return {
+    repair: { id, isRestored: repair?.isRestored ?? false },
+    ...(isSending(outgoing) ? { outgoing: { ...outgoing, phase: "aborted" } } : {}),
+    ...(incoming?.phase === "importing" ? withoutImport(record, index) : {}),
+  };
+}
+
+/** For a join without a repair. After a restore, move IDs and log indexes may be used again. */
 function withoutMoves(record: ShardRecord, index: number): Partial<ShardRecord> {
   return { ...withoutImport(record, index), outgoing: null, incoming: null };
 }
 
-function copy(
-  parts: ShardParts,
-  write: CopyWrite,
-  { index, listener }: ShardWritePlace,
-): StepOutcome {
+function copy(parts: ShardParts, write: CopyWrite, place: ShardWritePlace): StepOutcome {
   const { shards, users } = parts;
+  const { index, listener } = place;
   const { id, clusterId, parts: shared } = write;
   const { record } = shards;
   const knownFirst = record?.map.shards[0].clusterId ?? null;
@@ -194,11 +241,14 @@ function copy(
     if (knownFirst !== write.knownFirst) return "RETRY the first shard has changed";
     const refusal = joinRefusal(parts, write);
     if (refusal !== null) return refusal;
-    const before =
-      record === null ? { ...UNUSED, owned: [] } : { ...record, ...withoutMoves(record, index) };
-    shards.restore({ ...before, id, clusterId, map: shared.map! });
+    const map = shared.map!;
+    if (record === null) shards.restore({ ...UNUSED, owned: [], id, clusterId, map });
+    else if (!isInRepair(parts, map, id))
+      shards.update({ ...withoutMoves(record, index), clusterId });
+    else if (record.clusterId !== clusterId) shards.update({ ...RESTORED, clusterId });
+    adoptMap(parts, map, place);
   } else if (shared.map !== undefined && shared.map.revision > record.map.revision) {
-    adoptMap(parts, shared.map, index);
+    adoptMap(parts, shared.map, place);
   }
   const { definitions, settings } = shared;
   if (
@@ -223,10 +273,16 @@ function copy(
   return 0;
 }
 
-function joinRefusal(
-  { shards: { record }, keyspace, users }: ShardParts,
-  { id, parts }: CopyWrite,
-): string | null {
+function isInRepair({ members }: ShardParts, map: SlotMap, id: number): boolean {
+  return members.level >= SHARD_REPAIR_LEVEL && shardOf(map, id)?.repair !== undefined;
+}
+
+function joinRefusal(state: ShardParts, { id, parts }: CopyWrite): string | null {
+  const {
+    shards: { record },
+    keyspace,
+    users,
+  } = state;
   const { map } = parts;
   if (map === undefined || parts.users === undefined || parts.definitions === undefined) {
     return "RETRY the first shard has changed";
@@ -234,7 +290,9 @@ function joinRefusal(
   if (record === null && (keyspace.size > 0 || users.revision > 0)) return NOT_EMPTY;
   const slots = shardOf(map, id)?.slots;
   const isSame = record === null || (record.id === id && record.map.lineage === map.lineage);
-  return isSame && slots !== undefined && formatSlots(slots) === formatSlots(record?.owned ?? [])
+  const hasItsSlots =
+    slots !== undefined && formatSlots(slots) === formatSlots(record?.owned ?? []);
+  return isSame && (hasItsSlots || isInRepair(state, map, id))
     ? null
     : "ERR this group's data does not match the first shard's slot map";
 }

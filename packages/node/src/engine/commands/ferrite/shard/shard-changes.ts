@@ -1,5 +1,5 @@
 /** The subcommands of FERRITE.SHARD that change the slot map. They reply once the first shard has accepted the change. */
-import { SHARDS_LEVEL } from "../../../feature-level.ts";
+import { SHARD_REPAIR_LEVEL, SHARDS_LEVEL } from "../../../feature-level.ts";
 import { SHARD_NAMES_MAX, withChange } from "../../../shards/map-changes.ts";
 import { SHARDS_MAX, type ShardChange } from "../../../shards/slot-map.ts";
 import { answerLater } from "../../acl/answer-later.ts";
@@ -69,6 +69,23 @@ export const shardCancel: EdgeCommand = {
   arity: 2,
   arguments: [],
   run: (context: LaterContext) => proposeShardChange(context, { kind: "cancel" }),
+};
+
+/** FERRITE.SHARD REPAIR revision [DRYRUN] */
+export const shardRepair: EdgeCommand = {
+  ...CHANGE,
+  name: "ferrite.shard|repair",
+  summary:
+    "Gives up shards that a repair waits for, and serves lost slots again without their keys",
+  since: "0.3.0",
+  needsLevel: SHARD_REPAIR_LEVEL,
+  arity: -3,
+  arguments: [{ name: "revision", type: "integer" }, DRY_RUN],
+  run: (context: LaterContext) => {
+    const text = context.argv.latin1(2);
+    if (/^\d{1,15}$/.test(text)) plan(context, { kind: "repair", revision: Number(text) }, 3);
+    else context.reply.error("ERR the revision must be the one that FERRITE.SHARD LIST shows");
+  },
 };
 
 function runAdd(context: LaterContext): void {

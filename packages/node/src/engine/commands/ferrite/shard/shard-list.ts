@@ -1,6 +1,12 @@
 import { SHARDS_LEVEL } from "../../../feature-level.ts";
 import type { Reply } from "../../../resp/reply.ts";
-import type { Shard, SlotMove } from "../../../shards/slot-map.ts";
+import {
+  lostSlots,
+  moveOf,
+  runningMoves,
+  type Shard,
+  type SlotMove,
+} from "../../../shards/slot-map.ts";
 import type { SlotRanges } from "../../../shards/slots.ts";
 import type { EdgeCommand, EdgeContext } from "../../command.ts";
 import { replyFacts } from "../facts-reply.ts";
@@ -27,7 +33,7 @@ function runList({ reply, server }: EdgeContext): void {
   const { record } = server.shards.slots;
   if (record === null) return reply.nullBulk();
   const { map, outgoing } = record;
-  const isRunningHere = outgoing !== null && outgoing.moveId === map.moves.at(0)?.id;
+  const isRunningHere = outgoing !== null && outgoing.moveId === moveOf(map, record.id)?.id;
   replyFacts(
     reply,
     [
@@ -43,9 +49,11 @@ function runList({ reply, server }: EdgeContext): void {
       ["failure", map.failure],
       ["declared_count", map.declaredCount],
       ["removed", map.removed],
+      ["running_moves", runningMoves(map).map(({ id }) => String(id))],
     ],
-    3,
+    4,
   );
+  replySlots(reply, "lost_slots", lostSlots(map));
   replySlots(reply, "owned_slots", record.owned);
   reply.bulkText("shards");
   reply.array(map.shards.length);
@@ -79,6 +87,10 @@ function replyShard(reply: Reply, shard: Shard): void {
       ["members_index", shard.membersIndex],
       ["invited", shard.invited],
       ["leaving", shard.isLeaving],
+      [
+        "repair",
+        shard.repair === undefined ? null : shard.repair.claims === null ? "awaited" : "reported",
+      ],
     ],
     2,
   );

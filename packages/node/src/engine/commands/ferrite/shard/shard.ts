@@ -1,7 +1,13 @@
 import { SHARDS_LEVEL } from "../../../feature-level.ts";
 import type { ContainerCommand, EdgeCommand } from "../../command.ts";
 import { replyHelp } from "../../registry/help.ts";
-import { shardAdd, shardCancel, shardRebalance, shardRemove } from "./shard-changes.ts";
+import {
+  shardAdd,
+  shardCancel,
+  shardRebalance,
+  shardRemove,
+  shardRepair,
+} from "./shard-changes.ts";
 import { shardList } from "./shard-list.ts";
 
 const HELP_LINES: readonly string[] = [
@@ -15,6 +21,8 @@ const HELP_LINES: readonly string[] = [
   "    Start to divide the slots evenly among the shards. DRYRUN only returns the moves.",
   "REMOVE <id> [DRYRUN]",
   "    Start to move a shard's slots to the others, then remove it. DRYRUN only returns the moves.",
+  "REPAIR <revision> [DRYRUN]",
+  "    Give up the shards that a repair waits for, and serve lost slots again, empty. DRYRUN only returns these slots.",
 ];
 
 const shardHelp: EdgeCommand = {
@@ -46,5 +54,13 @@ export const ferriteShard: ContainerCommand = {
   categories: ["slow"],
   keySpecs: [],
   arguments: [],
-  subcommands: [shardAdd, shardCancel, shardHelp, shardList, shardRebalance, shardRemove],
+  subcommands: [
+    shardAdd,
+    shardCancel,
+    shardHelp,
+    shardList,
+    shardRebalance,
+    shardRemove,
+    shardRepair,
+  ],
 };
