@@ -27,6 +27,15 @@ export const FAULTS = [
   "links are slow",
   "a batch arrives late",
   "a batch is corrupt",
+  "source is recovered",
+  "target is recovered",
+  "first is recovered",
+  "source is restored from a backup",
+  "target is restored from a backup",
+  "first is restored from a backup",
+  "source is restored from an old backup",
+  "target is restored from an old backup",
+  "first is restored from an old backup",
 ] as const;
 
 export type Step = (typeof STEPS)[number];
@@ -43,6 +52,11 @@ export const MOVE_FAULTS: readonly MoveFault[] = FAULTS.flatMap((fault) =>
   ({ fault, step }) =>
     !fault.startsWith("a batch") || STEPS.indexOf(step) < STEPS.indexOf("prepare"),
 );
+
+/** The shard loses its quorum permanently, and an operator replaces it. */
+export function isQuorumLoss({ fault }: MoveFault): boolean {
+  return / is (?:recovered|restored)/.test(fault);
+}
 
 export function faultOfSeed(seed: number): MoveFault {
   return MOVE_FAULTS[seed % MOVE_FAULTS.length];

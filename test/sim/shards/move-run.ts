@@ -1,18 +1,21 @@
 /** One simulation of a sharded cluster: slots move under load, a fault strikes at one step, and the move must still end correctly. */
-import { commonSlots, countSlots, hasSlot, slotOf, type SlotMap } from "@ferrite/node/simulation";
+import { commonSlots, countSlots, hasSlot, slotOf } from "@ferrite/node/simulation";
 import { Violation } from "../invariants/observer.ts";
 import type { SimNode } from "../world/sim-node.ts";
-import { faultOfSeed, type MoveFault } from "./move-faults.ts";
+import { faultOfSeed, isQuorumLoss, type MoveFault } from "./move-faults.ts";
 import { MoveWorkload } from "./move-workload.ts";
-import { SimShards, STALENESS_MS, type SimGroup } from "./sim-shards.ts";
+import { runRecovery } from "./recovery-run.ts";
+import { checkStates, DEFAULT_USER, firstMap, isAtRest, startCluster } from "./sim-cluster.ts";
+import { STALENESS_MS, type SimGroup, type SimShards } from "./sim-shards.ts";
 
-export const DEFAULT_USER = { userId: 0, aclRevision: 0 };
 /** Within the limit that a move accepts. */
 const SOURCE_AHEAD_MS = 700;
 const LATE_MS = 2500;
 
 /** The problems that it finds; none if all is well. */
 export function simulateMove(seed: number): readonly string[] {
+  const planned = faultOfSeed(seed);
+  if (isQuorumLoss(planned)) return problemsOf(() => runRecovery(seed, planned));
   return problemsOf(() => {
     const shards = startCluster(seed);
     const { prng, groups } = shards;
@@ -25,7 +28,6 @@ export function simulateMove(seed: number): readonly string[] {
       tags.filter((tag) => hasSlot(source.owned, slotOf(Buffer.from(tag)))).slice(0, 2),
     );
     workload.store();
-    const planned = faultOfSeed(seed);
     let state = "waiting";
     let givenAtMs = 0;
     shards.onStep = (step, moment) => {
@@ -99,57 +101,6 @@ function problemsOf(run: () => void): readonly string[] {
     return [];
   } catch (error) {
     return [error instanceof Violation ? error.message : `${(error as Error).stack}`];
-  }
-}
-
-export function startCluster(seed: number): SimShards {
-  const shards = new SimShards(seed);
-  shards.onService = (node, service) => MoveWorkload.serveSearches(node, service);
-  for (const node of shards.nodes) node.start();
-  shards.until(
-    "the first division of the slots",
-    () => firstMap(shards)?.declaredCount === 3 && isAtRest(shards),
-  );
-  return shards;
-}
-
-export function firstMap({ groups }: SimShards): SlotMap | undefined {
-  return groups[0].leader.replica?.machine.shards.record?.map;
-}
-
-/** Every node serves, has the final map, owns what it says and has no hidden keys. */
-export function isAtRest(shards: SimShards): boolean {
-  const map = firstMap(shards);
-  if (map?.moves.length !== 0) return false;
-  return shards.nodes.every(({ replica }) => {
-    const record = replica?.machine.shards.record;
-    if (record?.map.revision !== map.revision || replica!.machine.shards.hasHiddenKeys)
-      return false;
-    return (
-      replica!.access.credentialsRefusal() === null &&
-      String(record.owned) === String(map.shards[record.id].slots)
-    );
-  });
-}
-
-export function checkStates(shards: SimShards): void {
-  const isAbreast = ({ nodes, appliedIndex }: SimGroup): boolean =>
-    nodes.every(
-      ({ replica }) =>
-        replica?.machine.appliedIndex === appliedIndex && !replica.machine.isWithinEntry,
-    );
-  shards.until("the end of replication", () => isAtRest(shards) && shards.groups.every(isAbreast));
-  for (const { id, nodes, owned } of shards.groups) {
-    if (new Set(nodes.map(({ replica }) => replica!.machine.stateHash())).size > 1) {
-      throw new Violation("states", `the nodes of shard ${id} differ`);
-    }
-    const { keyspace, timeMs } = nodes[0].replica!.machine;
-    keyspace.forEach(timeMs, (ref) => {
-      const start = keyspace.keyStart(ref);
-      if (hasSlot(owned, slotOf(keyspace.keyBuffer(ref), start, start + keyspace.keyLength(ref))))
-        return;
-      throw new Violation("one owner", `shard ${id} keeps a key of another shard's slot`);
-    });
   }
 }
 

@@ -8,7 +8,9 @@ import {
   decodeShardWrite,
   LiveReplicaView,
   readCommandRecord,
+  sha1,
   ShardService,
+  StateMachine,
   type Genesis,
   type Replica,
   type SlotRanges,
@@ -24,12 +26,22 @@ import { SimNode } from "../world/sim-node.ts";
 import { VirtualNetwork } from "../world/virtual-network.ts";
 import { Watch } from "../world/watch.ts";
 import type { MoveFault, Step } from "./move-faults.ts";
+import { foundCluster, loadSavedState, saveState, type SavedState } from "./saved-state.ts";
 import { VirtualShardLinks } from "./virtual-shard-links.ts";
 
 export const STALENESS_MS = 3000;
 export const CHANGED_KEYS_MAX = 500;
 const SHARDS = 3;
 const QUIET = { debug() {}, info() {}, warn() {}, error() {} };
+const UNHEARD: Parameters<StateMachine["apply"]>[1] = {
+  batch: () => null,
+  commandThrew: (_name, error) => {
+    throw error;
+  },
+  expired() {},
+  usersChanged() {},
+  membersChanged() {},
+};
 
 const table = createCommandTable();
 const shared = { table, access: accessPorts(table), edge: edgeParts(table), canary: NO_CANARY };
@@ -41,6 +53,8 @@ export class SimGroup {
   /** According to the highest index that any member has applied. */
   owned: SlotRanges = [];
   appliedIndex = 0;
+  /** Every entry that each node has written, by index. */
+  readonly logs = new Map<SimNode, Map<number, Entry>>();
 
   constructor(id: number, network: VirtualNetwork) {
     this.id = id;
@@ -59,7 +73,7 @@ export class SimShards {
   readonly scheduler: Scheduler = new Scheduler();
   readonly prng: Prng;
   readonly links: VirtualShardLinks;
-  readonly groups: readonly SimGroup[];
+  readonly groups: SimGroup[];
   /** Of each node's current life. */
   readonly services = new Map<SimNode, ShardService>();
   onStep: (step: Step, moment: MoveFault["moment"]) => void = () => undefined;
@@ -96,6 +110,32 @@ export class SimShards {
     this.until("time", () => this.scheduler.nowMs >= endMs);
   }
 
+  /** What `ferrite recover` makes of this node: it applies its whole log, whether committed or not. */
+  survivorOf(group: SimGroup, node: SimNode): SavedState {
+    const replica = node.replica!;
+    replica.stop();
+    const { appliedIndex: index, appliedTerm: term, configuration } = replica.machine;
+    const machine = new StateMachine({
+      commands: table,
+      access: shared.access,
+      sha1,
+      configuration,
+      members: [],
+      hashSeed: group.id,
+    });
+    loadSavedState(machine, saveState(replica.machine), { index, term, configuration });
+    for (let next = index + 1; next <= replica.core.lastIndex(); next++) {
+      machine.apply(group.logs.get(node)!.get(next)!, UNHEARD);
+    }
+    return saveState(machine);
+  }
+
+  /** A new group of one node, with the name of a former member, starts from this state in place of a group that is down. */
+  replace({ id }: SimGroup, state: SavedState): void {
+    this.groups[id] = this.#makeGroup(id, state);
+    this.groups[id].nodes[0].start();
+  }
+
   #describe(): string {
     const lines = this.nodes.map(({ member, replica }) => {
       const { map, outgoing, incoming, cleanupIndex } = replica?.machine.shards.record ?? {};
@@ -106,17 +146,25 @@ export class SimShards {
     return ["", ...lines].join("\n    ");
   }
 
-  #makeGroup(id: number): SimGroup {
+  #makeGroup(id: number, state?: SavedState): SimGroup {
     const { prng, scheduler } = this;
     const group = new SimGroup(id, new VirtualNetwork(scheduler, prng.fork()));
-    const members = [1, 2, 3].map((number) => ({
-      id: `00000000-0000-4000-8000-0000000000${id}${number}`,
+    const generation = state === undefined ? 0 : 1;
+    const members = (state === undefined ? [1, 2, 3] : [1]).map((number) => ({
+      id: `00000000-0000-4000-8000-000000000${generation}${id}${number}`,
       name: `s${id}n${number}`,
       peerAddress: `10.0.${id}.${number}:16379`,
       clientAddress: `10.0.${id}.${number}:6379`,
     }));
-    const genesis = { clusterId: `11111111-1111-4111-8111-11111111111${id}`, members };
-    const events = this.#events(group, new Watch(members.map((member) => member.id)));
+    const genesis = {
+      clusterId: `11111111-1111-4111-8111-1111111111${generation + 1}${id}`,
+      members,
+    };
+    const events = this.#events(
+      group,
+      genesis.clusterId,
+      new Watch(members.map((member) => member.id)),
+    );
     const limits = {
       electionTimeoutMs: 300,
       heartbeatIntervalMs: 50,
@@ -136,12 +184,14 @@ export class SimShards {
         events,
         network: group.network,
         hashSeed: id,
+        ...(state === undefined ? {} : { restore: (machine) => foundCluster(machine, state) }),
         prng: prng.fork(),
         atRestPrng: prng.fork(),
         diskSpeed: { syncMs: { low: 0.2, high: prng.pick([1, 5]) }, stepMs: 0.05 },
         shards: (replica, schedule) => this.#startService(node, replica, schedule, genesis, id),
       });
       group.nodes.push(node);
+      group.logs.set(node, new Map());
     }
     return group;
   }
@@ -207,7 +257,7 @@ export class SimShards {
     return service;
   }
 
-  #events(group: SimGroup, watch: Watch): SimNodeEvents {
+  #events(group: SimGroup, clusterId: string, watch: Watch): SimNodeEvents {
     this.#watches.push(watch);
     const steps = new Map<number, readonly Step[]>();
     const stop = (node: SimNode, error: Error): never => {
@@ -221,6 +271,8 @@ export class SimShards {
         const facts = node.facts();
         if (facts === null) return;
         watch.each((invariant) => invariant.logWritten?.(facts, node.mirror, entries, marks));
+        for (const entry of entries)
+          group.logs.get(node)!.set(entry.index, { ...entry, data: Buffer.from(entry.data) });
         for (const entry of facts.role === "leader" ? entries : []) {
           steps.set(entry.index, stepsOf(entry));
           for (const step of steps.get(entry.index)!) this.onStep(step, "logged");
@@ -234,7 +286,10 @@ export class SimShards {
         watch.each((invariant) => invariant.applied?.(facts, index, mark));
         if (index <= group.appliedIndex) return;
         group.appliedIndex = index;
-        this.#noteOwnership(group, node.replica!.machine.shards.record?.owned ?? []);
+        // A restored group serves no slot until its ownership is settled.
+        const { record } = node.replica!.machine.shards;
+        const isSettled = record?.clusterId === clusterId && record.repair?.isRestored !== true;
+        this.#noteOwnership(group, isSettled ? record.owned : []);
         for (const step of steps.get(index) ?? []) this.onStep(step, "applied");
       },
       restarted: (node) => watch.each((invariant) => invariant.restarted?.(node.facts()!)),

@@ -5,7 +5,7 @@ import { commandBytes } from "../world/command-bytes.ts";
 import type { SimNode } from "../world/sim-node.ts";
 import { ClusterClient } from "./cluster-client.ts";
 import type { Step } from "./move-faults.ts";
-import { checkStates, DEFAULT_USER, firstMap, isAtRest, startCluster } from "./move-run.ts";
+import { checkStates, DEFAULT_USER, firstMap, isAtRest, startCluster } from "./sim-cluster.ts";
 import { CHANGED_KEYS_MAX } from "./sim-shards.ts";
 
 /** The first shard keeps the lowest slots, and gives this one to the second. */

@@ -8,6 +8,7 @@ import type {
   Replica,
   ReplicaLimits,
   ShardService,
+  StateMachine,
 } from "@ferrite/node/simulation";
 import type { UsersChange } from "@ferrite/acl";
 import type { Entry } from "@ferrite/raft";
@@ -84,6 +85,8 @@ export interface SimNodeOptions {
   readonly featureLevel?: () => number;
   /** Of its keyspace: with another one keys stand in another order, in snapshots as well. */
   readonly hashSeed?: number;
+  /** Fills the empty state of a node that starts as a restored cluster. */
+  readonly restore?: (machine: StateMachine) => void;
   /** Of its next disk. */
   readonly newId?: () => string;
 }

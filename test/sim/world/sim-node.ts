@@ -194,6 +194,7 @@ export class SimNode {
     const incarnation = nextIncarnation(this.disk, DATA_DIRECTORY);
     this.#isRepairing = opened.isRepairing;
     const machine = this.#newMachine(life);
+    if (opened.snapshot === null) this.#options.restore?.(machine);
     const finish = (): void => {
       this.mirror = new Mirror(this.crashLoop.checksum);
       this.mirror.reset(machine.appliedIndex);
