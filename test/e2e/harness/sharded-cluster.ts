@@ -99,7 +99,8 @@ export class ShardedCluster {
     await until("the slots are divided", async () => {
       const first = await this.list();
       if (first === null || first.declaredCount < declaredCount) return false;
-      if (first.moves.length > 0) return false;
+      if (first.moves.length > 0 || first.shards.some(({ repair }) => repair !== null))
+        return false;
       if (first.failure !== null) throw new Error(`the moves failed: ${first.failure}`);
       for (const { id, slots, clusterId } of first.shards) {
         for (const { index } of clusterId === null ? [] : this.#running(id)) {

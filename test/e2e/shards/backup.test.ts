@@ -3,6 +3,7 @@ import { copyFileSync, mkdirSync, readdirSync, rmSync, writeFileSync } from "nod
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { rdbPieces } from "../../../packages/node/src/engine/rdb/file-writer.ts";
+import { slotOf } from "../../../packages/node/src/engine/shards/slots.ts";
 import { FERRITE, TestCluster, until } from "../harness/cluster.ts";
 import { runProgram } from "../harness/program.ts";
 import { JOIN_TOKEN, ShardedCluster } from "../harness/sharded-cluster.ts";
@@ -230,4 +231,48 @@ it("The first shard is restored, and the others join it again", async () => {
   expect(await keysOf(cluster)).toEqual(keys);
   expect(await second.call(0, "ACL", "USERS")).toEqual(await first.call(0, "ACL", "USERS"));
   expect(await second.call(0, "ACL", "USERS")).not.toContain("after-the-backup");
+});
+
+it("A backup from before a move loses only the slots that the shard has gained, after a confirmation", async () => {
+  const [first, second] = cluster.shards;
+  const keys = await keysOf(cluster);
+  const owners = await Promise.all(keys.slice(10, 40).map((key) => cluster.ownerOf(key)));
+  const [gained, given] = [0, 1].map((id) => keys[10 + owners.indexOf(id)]);
+  const epochOf = async (): Promise<number> =>
+    Number(/cluster_my_epoch:(\d+)/.exec((await first.call(0, "CLUSTER", "INFO")) as string)![1]);
+  for (const [key, target] of [
+    [gained, second],
+    [given, first],
+  ] as const) {
+    const slot = String(slotOf(Buffer.from(key)));
+    const node = (await target.call(0, "CLUSTER", "MYID")) as string;
+    const epoch = await epochOf();
+    await cluster.call("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", slot, slot, "NODE", node);
+    await until(
+      "the slot has moved",
+      async () => cluster.shards[await cluster.ownerOf(key)] === target,
+    );
+    expect(await epochOf()).toBeGreaterThan(epoch);
+    await cluster.settled();
+  }
+  await cluster.call("SET", given, "newer");
+  await second.end(0, "SIGKILL");
+  rmSync(second.nodes[0].dataDir, { recursive: true });
+  await ferrite("restore", folder, ...second.flags(0));
+  await cluster.call("FERRITE.SHARD", "ADD", "1", second.nodes[0].name);
+  await cluster.startShard(1);
+  await until("the repair has ended", async () => (await cluster.list())!.lostSlots.length > 0);
+
+  expect(await cluster.call("GET", given)).toBe("newer");
+  expect(await cluster.call("GET", gained)).toMatchObject({
+    text: "CLUSTERDOWN Hash slot not served",
+  });
+  expect((await run("doctor", ...to(first))).output).toContain("1 slots have no owner");
+  const refusal = await failure("shard", "repair", ...to(second));
+  expect(refusal).toContain(`No shard has the keys of 1 slots: ${slotOf(Buffer.from(gained))}`);
+  const confirmation = /--yes-i-give-up-the-keys \d+/.exec(refusal)![0].split(" ");
+  expect(await ferrite("shard", "repair", ...confirmation, ...to(second))).toContain("done");
+  await until("the slot is served", async () => (await cluster.call("GET", gained)) === null);
+  const isKept = (key: string): boolean => slotOf(Buffer.from(key)) !== slotOf(Buffer.from(gained));
+  expect(await keysOf(cluster)).toEqual(keys.filter(isKept));
 });

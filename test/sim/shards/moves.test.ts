@@ -6,6 +6,7 @@ import { simulateMove, simulateRevocation } from "./move-run.ts";
 it.each([
   ["source leader crashes", "give"],
   ["target loses power", "prepare"],
+  ["first is recovered", "give"],
 ] as const)("a move under load ends correctly after the fault %s at the step %s", (fault, step) => {
   expect(simulateMove(seedOf(fault, step))).toEqual([]);
 });

@@ -6,13 +6,13 @@ import { SimShards, type SimGroup } from "./sim-shards.ts";
 
 export const DEFAULT_USER = { userId: 0, aclRevision: 0 };
 
-export function startCluster(seed: number): SimShards {
-  const shards = new SimShards(seed);
+export function startCluster(seed: number, shardCount = 3): SimShards {
+  const shards = new SimShards(seed, shardCount);
   shards.onService = (node, service) => MoveWorkload.serveSearches(node, service);
   for (const node of shards.nodes) node.start();
   shards.until(
     "the first division of the slots",
-    () => firstMap(shards)?.declaredCount === 3 && isAtRest(shards),
+    () => firstMap(shards)?.declaredCount === shardCount && isAtRest(shards),
   );
   return shards;
 }

@@ -31,7 +31,6 @@ import { VirtualShardLinks } from "./virtual-shard-links.ts";
 
 export const STALENESS_MS = 3000;
 export const CHANGED_KEYS_MAX = 500;
-const SHARDS = 3;
 const QUIET = { debug() {}, info() {}, warn() {}, error() {} };
 const UNHEARD: Parameters<StateMachine["apply"]>[1] = {
   batch: () => null,
@@ -82,10 +81,10 @@ export class SimShards {
   memoryRefusal: string | null = null;
   readonly #watches: Watch[] = [];
 
-  constructor(seed: number) {
+  constructor(seed: number, shardCount: number) {
     this.prng = new Prng(seed);
     this.links = new VirtualShardLinks(this.prng.fork());
-    this.groups = Array.from({ length: SHARDS }, (_, id) => this.#makeGroup(id));
+    this.groups = Array.from({ length: shardCount }, (_, id) => this.#makeGroup(id));
   }
 
   get nodes(): readonly SimNode[] {
@@ -215,7 +214,7 @@ export class SimShards {
         clusterId,
         shardId,
         firstShard,
-        shards: SHARDS,
+        shards: this.groups.length,
         recordBytesMax: 1024 * 1024,
         changedKeysMax: CHANGED_KEYS_MAX,
       },

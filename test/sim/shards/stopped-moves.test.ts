@@ -1,5 +1,5 @@
 /** Moves that cannot go on: each stops with its reason, and the source keeps its keys. */
-import { slotOf, type SlotRanges } from "@ferrite/node/simulation";
+import { slotOf, type ShardChange, type SlotRanges } from "@ferrite/node/simulation";
 import { expect, it } from "vitest";
 import { commandBytes } from "../world/command-bytes.ts";
 import type { SimNode } from "../world/sim-node.ts";
@@ -103,6 +103,64 @@ it("a move can be cancelled while its target is down", () => {
     shards.scheduler.after(2000, () => shards.groups[1].nodes.forEach((node) => node.start()));
   });
   expect(move()).toEqual(stopped(/cancelled/));
+});
+
+it("a move can be cancelled while its source is down, unless the target is prepared", () => {
+  for (const step of ["open", "give"] as const) {
+    const { shards, service, once } = scene();
+    const [, source, target] = shards.groups;
+    const [[slot]] = source.owned;
+    once(step, () => {
+      for (const node of source.nodes) node.kill();
+      service.change({ kind: "cancel" }, DEFAULT_USER, () => undefined);
+    });
+    service.change(
+      { kind: "move", slots: [[slot, slot]], to: target.id },
+      DEFAULT_USER,
+      () => undefined,
+    );
+    shards.run(2500);
+    expect(firstMap(shards)).toMatchObject(
+      step === "open" ? { moves: [], failure: "the move was cancelled" } : { isCancelling: true },
+    );
+    for (const node of source.nodes) node.start();
+    shards.until("the end of the move", () => isAtRest(shards));
+    checkStates(shards);
+  }
+});
+
+it("moves between different pairs of shards run at the same time, and raise the epochs of both sides", () => {
+  const shards = startCluster(1, 4);
+  const { groups } = shards;
+  const client = new ClusterClient(shards);
+  const keys = Array.from({ length: 200 }, (_, index) => `key${index}`);
+  for (const key of keys) client.ask("SET", key, key);
+  const records = () => groups.map(({ leader }) => leader.replica!.machine.shards.record!);
+  const change = (wanted: ShardChange, observe = (): void => undefined): void => {
+    let isPlanned = false;
+    shards.services
+      .get(groups[0].leader)!
+      .change(wanted, DEFAULT_USER, (error) => (isPlanned = error === null));
+    shards.until("the moves", () => (observe(), isPlanned && isAtRest(shards)));
+  };
+  for (const to of [0, 2]) change({ kind: "move", slots: groups[to + 1].owned, to });
+  const before = records();
+  let sendingMax = 0;
+  change({ kind: "rebalance" }, () => {
+    const sending = records().filter(({ outgoing }) =>
+      ["copying", "frozen"].includes(outgoing?.phase ?? ""),
+    );
+    sendingMax = Math.max(sendingMax, sending.length);
+  });
+  expect(sendingMax).toBe(2);
+  expect(records().map(({ epoch }, id) => epoch! > before[id].epoch!)).toEqual([
+    true,
+    true,
+    true,
+    true,
+  ]);
+  checkStates(shards);
+  for (const key of keys) expect(client.ask("GET", key)).toMatchObject({ text: key });
 });
 
 it.each([

@@ -20,6 +20,8 @@ export interface ListedShard {
   readonly invited: readonly string[];
   readonly slots: SlotRanges;
   readonly leaving: boolean;
+  /** While it takes part in a repair: `awaited` until it has reported its slots, and then `reported`. */
+  readonly repair: string | null;
 }
 
 export interface ListedMove {
@@ -41,8 +43,10 @@ export interface ShardList {
   readonly lineage: string;
   readonly revision: number;
   readonly shards: readonly ListedShard[];
-  /** The first is running. */
   readonly moves: readonly ListedMove[];
+  readonly runningMoves: readonly ListedMove[];
+  /** Slots whose keys no shard has after a restore. */
+  readonly lostSlots: SlotRanges;
   readonly nextMoveId: number;
   readonly plannedSlots: number;
   readonly cancelling: boolean;
@@ -56,6 +60,11 @@ export async function readShardList(session: Requester): Promise<ShardList | nul
   return decodeShardList(await session.askOne("FERRITE.SHARD", "LIST"));
 }
 
+/** The shards whose reports a repair waits for. */
+export function awaitedShards({ shards }: ShardList): readonly ListedShard[] {
+  return shards.filter(({ repair }) => repair === "awaited");
+}
+
 /** How many slots these moves have together. */
 export function movingSlots(moves: readonly ListedMove[]): number {
   return moves.reduce((sum, move) => sum + countSlots(move.slots), 0);
@@ -65,6 +74,8 @@ export function movingSlots(moves: readonly ListedMove[]): number {
 export function decodeShardList(reply: RespValue): ShardList | null {
   if (reply === null) return null;
   const fields = required(readFields(reply));
+  const moves = decodeMoves(fields.get("moves"));
+  const running = texts(fields, "running_moves");
   return {
     shardId: required(number(fields, "shard_id")),
     ownedSlots: slots(fields, "owned_slots"),
@@ -74,7 +85,10 @@ export function decodeShardList(reply: RespValue): ShardList | null {
     lineage: required(text(fields, "lineage")),
     revision: required(number(fields, "revision")),
     shards: maps(fields.get("shards")).map(decodeShard),
-    moves: decodeMoves(fields.get("moves")),
+    moves,
+    // Release 0.2.0 has neither field, and runs only the first move.
+    runningMoves: moves.filter(({ id }, at) => at === 0 || running.includes(String(id))),
+    lostSlots: fields.has("lost_slots") ? slots(fields, "lost_slots") : [],
     nextMoveId: required(number(fields, "next_move_id")),
     plannedSlots: number(fields, "planned_slots") ?? 0,
     cancelling: truth(fields, "cancelling"),
@@ -106,6 +120,7 @@ function decodeShard(fields: Fields): ListedShard {
     invited: texts(fields, "invited"),
     slots: slots(fields, "slots"),
     leaving: truth(fields, "leaving"),
+    repair: text(fields, "repair"),
   };
 }
 

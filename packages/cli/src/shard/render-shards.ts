@@ -1,6 +1,7 @@
 /** Shards and moves as lines for people. */
 import { countSlots, formatSlots, joinSlots, type SlotRanges } from "@ferrite/node/slots";
 import {
+  awaitedShards,
   movingSlots,
   type ListedMove,
   type ListedShard,
@@ -32,15 +33,25 @@ export function shardListLines(list: ShardList | null, style: Style): string[] {
     list.shards,
     style,
   );
+  const awaited = awaitedShards(list).map(({ id }) => `shard ${id}`);
+  if (awaited.length > 0) {
+    const waiting = `After a restore, some slots are unavailable until these shards report: ${awaited.join(", ")}.`;
+    return [...table, "", style.bad(waiting)];
+  }
+  if (list.lostSlots.length > 0) {
+    const lost = `No shard has the keys of the slots ${rangesText(list.lostSlots)}. See \`ferrite shard repair\`.`;
+    return [...table, "", style.bad(lost)];
+  }
   if (list.moves.length > 0) return [...table, "", progressText(list)];
   if (list.failure === null) return table;
   return [...table, "", style.bad(printable(`The latest plan stopped early: ${list.failure}`))];
 }
 
 /** For a map with moves. */
-export function progressText({ moves, plannedSlots, cancelling }: ShardList): string {
-  const [{ from, to, slots }] = moves;
-  const move = `${rangesText(slots)} from shard ${from} to shard ${to}`;
+export function progressText({ moves, runningMoves, plannedSlots, cancelling }: ShardList): string {
+  const move = runningMoves
+    .map(({ from, to, slots }) => `${rangesText(slots)} from shard ${from} to shard ${to}`)
+    .join(", ");
   if (cancelling) return `cancelling the move of ${move}`;
   return `${plannedSlots - movingSlots(moves)} of ${plannedSlots} slots moved; moving ${move}`;
 }
@@ -65,7 +76,8 @@ export function planLines(moves: readonly ListedMove[], style: Style): string[] 
   return [...table, "", `${movingSlots(moves)} slots would move. Nothing was changed.`];
 }
 
-function stateOf({ clusterId, leaving }: ListedShard): string {
+function stateOf({ clusterId, leaving, repair }: ListedShard): string {
+  if (repair !== null) return repair;
   return leaving ? "leaving" : clusterId === null ? "invited" : "joined";
 }
 

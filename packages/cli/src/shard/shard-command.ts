@@ -11,6 +11,7 @@ import type { World } from "../world.ts";
 import { addShard } from "./add-shard.ts";
 import { moveSlots, type MoveFlags } from "./move-slots.ts";
 import { shardListLines } from "./render-shards.ts";
+import { repairShards, type RepairFlags } from "./repair-shards.ts";
 import type { WaitFlags } from "./watch-map.ts";
 
 const EXAMPLES = `
@@ -48,7 +49,8 @@ export function shardCommand(world: World): Command {
     .addCommand(add(world))
     .addCommand(rebalance(world))
     .addCommand(remove(world))
-    .addCommand(cancel(world));
+    .addCommand(cancel(world))
+    .addCommand(repair(world));
 }
 
 function list(world: World): Command {
@@ -100,6 +102,17 @@ function cancel(world: World): Command {
       else if (running === undefined) world.print("no moves are planned");
       else world.print("cancelled; the running move stops unless it is already decided");
     });
+}
+
+function repair(world: World): Command {
+  return withWaiting(new Command("repair"), JOIN_SECONDS_DEFAULT)
+    .description("after a restore, show which keys are lost and serve their slots again")
+    .option(
+      "--yes-i-give-up-the-keys <revision>",
+      "confirm without a prompt, for scripts; the command without this option names the revision",
+      wholeNumber(Number.MAX_SAFE_INTEGER),
+    )
+    .action((flags: RepairFlags) => repairShards(world, flags));
 }
 
 function withMoves(command: Command): Command {

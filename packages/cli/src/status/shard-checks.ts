@@ -1,7 +1,12 @@
 /** What is wrong between the shards of a cluster, for `ferrite status` and `ferrite doctor`. Pure. */
 import type { CheckResult } from "@ferrite/node/checkup";
 import { countSlots, SLOT_COUNT } from "@ferrite/node/slots";
-import type { ListedShard, ShardList } from "../connection/shard-list.ts";
+import {
+  awaitedShards,
+  type ListedMove,
+  type ListedShard,
+  type ShardList,
+} from "../connection/shard-list.ts";
 import { bytesText } from "../terminal/progress-line.ts";
 import type { NodeReport } from "./node-report.ts";
 
@@ -16,10 +21,11 @@ export type ShardReports = ReadonlyMap<number, readonly NodeReport[]>;
 /** Only errors and warnings. */
 export function shardChecks(list: ShardList, reports: ShardReports): CheckResult[] {
   const joined = list.shards.filter(({ clusterId }) => clusterId !== null);
-  const isQuiet = list.moves.length === 0;
+  const repairs = repairChecks(list);
+  const isQuiet = list.moves.length === 0 && repairs.length === 0;
   return [
     ...list.shards.flatMap((shard) => ownerChecks(shard, reports)),
-    ...moveChecks(list, reports),
+    ...(repairs.length > 0 ? repairs : moveChecks(list, reports)),
     ...(isQuiet ? balanceChecks(joined, reports) : []),
   ];
 }
@@ -69,9 +75,25 @@ function ownerChecks(shard: ListedShard, reports: ShardReports): CheckResult[] {
   ];
 }
 
-function moveChecks({ moves, failure }: ShardList, reports: ShardReports): CheckResult[] {
-  const move = moves.at(0);
-  if (move === undefined) {
+function repairChecks(list: ShardList): CheckResult[] {
+  const awaited = awaitedShards(list).map(({ id }) => `shard ${id}`);
+  if (awaited.length === 0 && list.lostSlots.length === 0) return [];
+  const found =
+    awaited.length > 0
+      ? {
+          symptom: `a restored shard serves no keys, because these shards have not reported their slots: ${awaited.join(", ")}`,
+          cause: "they may have newer data of its slots; start or recover them, or give them up",
+        }
+      : {
+          symptom: `${countSlots(list.lostSlots)} slots have no owner`,
+          cause:
+            "a shard was restored from a state that lacks them; restore a newer backup, or give their keys up",
+        };
+  return [{ check: "repair", state: "error", ...found, command: "ferrite shard repair" }];
+}
+
+function moveChecks({ runningMoves, failure }: ShardList, reports: ShardReports): CheckResult[] {
+  if (runningMoves.length === 0) {
     if (failure === null) return [];
     return [
       {
@@ -83,6 +105,10 @@ function moveChecks({ moves, failure }: ShardList, reports: ShardReports): Check
       },
     ];
   }
+  return runningMoves.flatMap((move) => stuckMoveChecks(move, reports));
+}
+
+function stuckMoveChecks(move: ListedMove, reports: ShardReports): CheckResult[] {
   const down = [move.from, move.to, 0].find((id) => outageOf(id, reports) !== null);
   const reason =
     down === undefined
@@ -94,7 +120,8 @@ function moveChecks({ moves, failure }: ShardList, reports: ShardReports): Check
       check: "moves",
       state: down === undefined ? "warning" : "error",
       symptom: `the move from shard ${move.from} to shard ${move.to} is stuck: ${reason}`,
-      cause: "a move needs its source, its target and the first shard, and resumes by itself",
+      cause:
+        "a move needs its source, its target and the first shard; it resumes when they return, and ends when a lost one is recovered",
       command: "ferrite shard list   # ferrite shard cancel drops the remaining moves",
     },
   ];

@@ -7,7 +7,7 @@ const MOVES = [{ id: 1, from: 0, to: 1, slots: [[0, 0]] as const }];
 
 function shard(id: number, first: number, last: number): ListedShard {
   const slots = first > last ? [] : [[first, last] as const];
-  return { id, clusterId: `c${id}`, members: [], invited: [], slots, leaving: false };
+  return { id, clusterId: `c${id}`, members: [], invited: [], slots, leaving: false, repair: null };
 }
 
 /** @param nodes of each shard: what differs from a healthy leader, or null if no node responds */
@@ -18,7 +18,14 @@ function symptoms(list: Partial<ShardList>, ...nodes: (Partial<NodeReport> | nul
     id,
     own === null ? [] : [{ ...well, ...own } as NodeReport],
   ]);
-  const whole = { shards, moves: [], failure: null, ...list } as ShardList;
+  const whole = {
+    shards,
+    moves: [],
+    runningMoves: list.moves ?? [],
+    lostSlots: [],
+    failure: null,
+    ...list,
+  } as ShardList;
   return shardChecks(whole, new Map(reports)).map(({ state, symptom }) => `${state}: ${symptom}`);
 }
 
@@ -26,6 +33,14 @@ it("finds nothing in an even cluster, also while slots move", () => {
   expect(symptoms({}, {}, {})).toEqual([]);
   const shards = [shard(0, 0, 16_383), shard(1, 1, 0)];
   expect(symptoms({ shards, moves: MOVES }, {}, {})).toEqual([]);
+});
+
+it("reports a repair that waits for a shard, and slots that it has left without an owner", () => {
+  const shards = [shard(0, 0, 8191), { ...shard(1, 8192, 16_383), repair: "awaited" }];
+  expect(symptoms({ shards }, {}, {})).toEqual([
+    expect.stringMatching(/^error: .* not reported their slots: shard 1$/),
+  ]);
+  expect(symptoms({ lostSlots: [[5, 7]] }, {}, {})).toEqual(["error: 3 slots have no owner"]);
 });
 
 it("reports slots without a live owner, and the move that waits for their shard", () => {

@@ -4,6 +4,7 @@ import type { Hunt, Mutation } from "../mutation.ts";
 
 const MOVES = "packages/node/src/engine/state-machine/shards/moves-in-apply.ts";
 const CHECK = "packages/node/src/engine/state-machine/slot-check.ts";
+const MAPS = "packages/node/src/engine/shards";
 const SERVICES = "packages/node/src/cluster/shards";
 
 function inMoves(fault: MoveFault["fault"], step: Step): Hunt[] {
@@ -163,5 +164,75 @@ export const shards: readonly Mutation[] = [
       },
     ],
     hunts: [{ in: "revocations", seedsMax: 4 }],
+  },
+  {
+    id: "repair-dropped-move",
+    bugs: [],
+    title: "A recovered first shard admits only shards that own what its own map says",
+    source: "release 0.2.0",
+    patches: [
+      {
+        file: `${MAPS}/map-changes.ts`,
+        find: "  if (status === undefined) {\n    const joined",
+        replace: "  if (status === undefined || !status.isRestored) {\n    const joined",
+      },
+    ],
+    hunts: inMoves("first is recovered", "give"),
+  },
+  {
+    id: "repair-refused",
+    bugs: [],
+    title: "A shard that was lost during its move cannot be replaced",
+    source: "release 0.2.0",
+    patches: [
+      {
+        file: `${MAPS}/map-changes.ts`,
+        find: "  if (status === undefined) {\n    const joined",
+        replace: "  if (status === undefined || moveOf(map, id) !== undefined) {\n    const joined",
+      },
+    ],
+    hunts: inMoves("source is recovered", "begin"),
+  },
+  {
+    id: "repair-prepared",
+    bugs: [],
+    title: "A repair discards a prepared import",
+    source: "the rules of a repair",
+    patches: [
+      {
+        file: "packages/node/src/engine/state-machine/shards/shards-in-apply.ts",
+        find: 'incoming?.phase === "importing" ? withoutImport',
+        replace: "incoming !== null ? withoutImport",
+      },
+    ],
+    hunts: inMoves("source is restored from a backup", "prepare"),
+  },
+  {
+    id: "repair-restored-wins",
+    bugs: [],
+    title: "A restored shard wins a slot against an intact one",
+    source: "the rules of a repair",
+    patches: [
+      {
+        file: `${MAPS}/repair.ts`,
+        find: "claims.isRestored ? Rank.Doubtful : intact",
+        replace: "claims.isRestored ? intact + 2 : intact",
+      },
+    ],
+    hunts: inMoves("source is restored from an old backup", "begin"),
+  },
+  {
+    id: "repair-given",
+    bugs: [],
+    title: "A source does not take back slots that it has given to a lost target",
+    source: "the rules of a repair",
+    patches: [
+      {
+        file: `${MAPS}/shard-state.ts`,
+        find: "outgoing?.intactEpoch === undefined\n      ? []",
+        replace: "outgoing?.intactEpoch !== -1\n      ? []",
+      },
+    ],
+    hunts: inMoves("target is restored from a backup", "give"),
   },
 ];
