@@ -89,6 +89,7 @@ export class ClusterClient {
   #connect(node: SimNode): Connection | null {
     const open = this.#connections.get(node);
     if (open?.life === node.life) return open;
+    if (this.#shards.booting.has(node)) return null;
     const reader = new ReplyReader();
     const waiting: Connection["waiting"] = [];
     const onData = (bytes: Buffer): void => {

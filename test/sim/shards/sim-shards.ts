@@ -75,6 +75,8 @@ export class SimShards {
   readonly groups: SimGroup[];
   /** Of each node's current life. */
   readonly services = new Map<SimNode, ShardService>();
+  /** Restored nodes whose shard service has not started. A real node refuses clients until then. */
+  readonly booting = new Set<SimNode>();
   onStep: (step: Step, moment: MoveFault["moment"]) => void = () => undefined;
   onService: (node: SimNode, service: ShardService) => void = () => undefined;
   /** What every node says of its memory when keys are imported. */
@@ -132,7 +134,9 @@ export class SimShards {
   /** A new group of one node, with the name of a former member, starts from this state in place of a group that is down. */
   replace({ id }: SimGroup, state: SavedState): void {
     this.groups[id] = this.#makeGroup(id, state);
-    this.groups[id].nodes[0].start();
+    const [node] = this.groups[id].nodes;
+    this.booting.add(node);
+    node.start();
   }
 
   #describe(): string {
@@ -247,7 +251,8 @@ export class SimShards {
       },
     );
     const startWhenFresh = (): void => {
-      if (replica.access.credentialsRefusal() === null) service.start(() => undefined);
+      if (replica.access.credentialsRefusal() === null)
+        service.start(() => this.booting.delete(node));
       else schedule.after(10, startWhenFresh);
     };
     schedule.after(10, startWhenFresh);
