@@ -110,6 +110,7 @@ export { RespServer } from "./server/redis/server.ts";
 export { queryAllShards, shardPart } from "./cluster/shards/all-shards-query.ts";
 export type { RequestHandler, ShardLinks, ShardRequest } from "./cluster/shards/shard-links.ts";
 export { ShardService } from "./cluster/shards/shard-service.ts";
+export type { ShardOptions } from "./cluster/shards/shard-node.ts";
 export type { CallOutcome } from "./engine/commands/views/shards-view.ts";
 export {
   isRepairing,

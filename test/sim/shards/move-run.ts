@@ -2,6 +2,7 @@
 import { commonSlots, countSlots, hasSlot, slotOf } from "@ferrite/node/simulation";
 import { Violation } from "../invariants/observer.ts";
 import type { SimNode } from "../world/sim-node.ts";
+import { CHUNK_BYTES } from "./large-values.ts";
 import { faultOfSeed, isQuorumLoss, type MoveFault } from "./move-faults.ts";
 import { MoveWorkload } from "./move-workload.ts";
 import { runRecovery } from "./recovery-run.ts";
@@ -17,7 +18,7 @@ export function simulateMove(seed: number): readonly string[] {
   const planned = faultOfSeed(seed);
   if (isQuorumLoss(planned)) return problemsOf(() => runRecovery(seed, planned));
   return problemsOf(() => {
-    const shards = startCluster(seed);
+    const shards = startCluster(seed, 3, { chunkBytes: CHUNK_BYTES });
     const { prng, groups } = shards;
     const source = prng.pick(groups);
     const target = prng.pick(groups.filter((group) => group !== source));

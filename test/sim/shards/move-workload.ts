@@ -20,6 +20,7 @@ import { commandBytes } from "../world/command-bytes.ts";
 import { ReplyReader, type SimReply } from "../world/edge/reply-reader.ts";
 import type { SimNode } from "../world/sim-node.ts";
 import { ClusterClient, type Answer } from "./cluster-client.ts";
+import { LargeValues } from "./large-values.ts";
 import type { SimShards } from "./sim-shards.ts";
 
 /** Together they fill more than one batch. */
@@ -49,6 +50,7 @@ export class MoveWorkload {
   readonly slots: SlotRanges;
   readonly #shards: SimShards;
   readonly #tags: readonly string[];
+  readonly #large: LargeValues;
   readonly #history: Operation<Input, string>[] = [];
   #running = 0;
   #isStopped = false;
@@ -61,6 +63,7 @@ export class MoveWorkload {
   constructor(shards: SimShards, tags: readonly string[]) {
     this.#shards = shards;
     this.#tags = tags;
+    this.#large = new LargeValues(shards, tags[0]);
     this.slots = joinSlots(
       ...tags.map((tag): SlotRanges => [[slotOf(Buffer.from(tag)), slotOf(Buffer.from(tag))]]),
     );
@@ -82,6 +85,7 @@ export class MoveWorkload {
       Array.from({ length: 2000 }, () => [key, ""]).flat(),
     );
     client.ask("MSET", ...pairs);
+    this.#large.store();
   }
 
   start(): void {
@@ -93,6 +97,7 @@ export class MoveWorkload {
         this.#record(client, prng.pick(this.#keys("text", 4)), command, next);
       });
     }
+    this.#repeat((next) => this.#large.change(next));
     this.#takeLocks();
     this.#watchExpiry();
     this.#repeat((next) => this.#search(prng.pick(prng.pick(groups).nodes), next));
@@ -238,6 +243,7 @@ export class MoveWorkload {
       const isIntact = textOf(client.ask("GET", key)) === key.padEnd(STORED_BYTES, "x");
       if (!isIntact) throw new Violation("stored values", `${key} is lost or changed`);
     }
+    this.#large.check();
     for (const key of this.#keys("text", 4)) {
       let isRead = false;
       const read = (): void =>

@@ -6,8 +6,13 @@ import { SimShards, type SimGroup } from "./sim-shards.ts";
 
 export const DEFAULT_USER = { userId: 0, aclRevision: 0 };
 
-export function startCluster(seed: number, shardCount = 3): SimShards {
+export function startCluster(
+  seed: number,
+  shardCount = 3,
+  options: SimShards["options"] = {},
+): SimShards {
   const shards = new SimShards(seed, shardCount);
+  shards.options = options;
   shards.onService = (node, service) => MoveWorkload.serveSearches(node, service);
   for (const node of shards.nodes) node.start();
   shards.until(

@@ -13,6 +13,7 @@ import {
   StateMachine,
   type Genesis,
   type Replica,
+  type ShardOptions,
   type SlotRanges,
 } from "@ferrite/node/simulation";
 import type { Entry } from "@ferrite/raft";
@@ -81,6 +82,8 @@ export class SimShards {
   onService: (node: SimNode, service: ShardService) => void = () => undefined;
   /** What every node says of its memory when keys are imported. */
   memoryRefusal: string | null = null;
+  /** Of the nodes that start from now on. */
+  options: Partial<ShardOptions> = {};
   readonly #watches: Watch[] = [];
 
   constructor(seed: number, shardCount: number) {
@@ -221,6 +224,7 @@ export class SimShards {
         shards: this.groups.length,
         recordBytesMax: 1024 * 1024,
         changedKeysMax: CHANGED_KEYS_MAX,
+        ...this.options,
       },
       {
         links: this.links.linksOf({

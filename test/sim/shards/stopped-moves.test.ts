@@ -66,12 +66,40 @@ const stopped = (reason: RegExp) => ({
   value: "value",
 });
 
-it("a value that does not fit into a frame stops the move, and names its slot but not its key", () => {
+it("a value that does not fit into a frame moves in chunks", () => {
   const { client, move } = scene();
-  client.ask("SETRANGE", `${KEY}secret`, String(1024 * 1024), "x");
-  const outcome = move();
-  expect(outcome).toEqual(stopped(/a value in slot 3300 is too large/));
-  expect(outcome.failure).not.toContain("secret");
+  client.ask("SETRANGE", `${KEY}large`, String(1024 * 1024), "x");
+  expect(move()).toEqual({ failure: null, owner: 1, value: "value" });
+  expect(client.ask("GETRANGE", `${KEY}large`, "-2", "-1")).toMatchObject({ text: "\0x" });
+});
+
+it("a key whose name does not fit into a frame stops the move, which names it", () => {
+  const { client, move } = scene();
+  client.ask("SET", KEY.padEnd(800_000, "k"), "value");
+  expect(move()).toEqual(
+    stopped(/slot 3300 is too large to move; .*; its key is "\{b\}k{97}"\.\.\. \(800000 bytes\)$/),
+  );
+});
+
+it.each([
+  ["allkeys-lru", { failure: null, owner: 1, value: "value" }],
+  ["noeviction", stopped(/earlier chunks of its value are missing/)],
+])("an unfinished value that disappears at the target under %s", (policy, outcome) => {
+  const { shards, client, send, move } = scene();
+  const { nodes, leader } = shards.groups[1];
+  send(leader, "CONFIG", "SET", "maxmemory-policy", policy);
+  const key = Buffer.from(`${KEY}large`);
+  client.ask("SETRANGE", String(key), String(1024 * 1024), "x");
+  // The chunks are far apart, so all nodes lose the value at the same place in their log.
+  shards.links.latencyMs = { low: 100, high: 100 };
+  shards.onStep = (step, moment) => {
+    if (step !== "import" || moment !== "applied") return;
+    shards.onStep = () => undefined;
+    shards.scheduler.after(150, () => {
+      for (const { replica } of nodes) replica!.machine.keyspace.remove(key, 0, key.length, 0);
+    });
+  };
+  expect(move()).toEqual(outcome);
 });
 
 it.each([3000, -3000])("a target whose clock is off by %i ms gets no slots", (offsetMs) => {

@@ -111,5 +111,8 @@ export const FIRST_SCRIPT_LEVEL = 11;
 /** Shards count epochs, move slots in parallel, and settle their ownership after one was restored. */
 export const SHARD_REPAIR_LEVEL = 11;
 
+/** A move of slots sends large values in chunks, and each of its entries frees a bounded number of pages. */
+export const CHUNKED_MOVES_LEVEL = 11;
+
 /** The lowest level of a cluster that this version can still be a member of. */
 export const FEATURE_LEVEL_MIN = 0;

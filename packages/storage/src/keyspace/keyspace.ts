@@ -26,6 +26,7 @@ import {
   FORMAT_VERSION_WITHOUT_PAGES,
 } from "./entries/snapshot-format.ts";
 import { Sizes } from "./sizes.ts";
+import { LargeValues } from "./transfer/large-values.ts";
 import { StateHash } from "./entries/state-hash.ts";
 import { defaultCollectionLimits, type CollectionLimits } from "./values/collection-limits.ts";
 import { CollectionEntries } from "./values/collection-entries.ts";
@@ -42,10 +43,9 @@ import { Pages } from "./pages/pages.ts";
 import { CHANGED_STRING_TYPE_BYTE, Strings } from "./values/strings.ts";
 import type { PagedValue } from "./values/paged-value.ts";
 import { pagedValueOf } from "./values/stored-types.ts";
-import { VALUE_TYPE_MAX } from "./values/value-type.ts";
+import { TYPE_MASK, VALUE_TYPE_MAX } from "./values/value-type.ts";
 import type { VectorSets } from "./values/vector-set/vector-sets.ts";
 
-const TYPE_MASK = 0x0f;
 /** Pages of collections that are gone which are freed before each command: some hundred µs. */
 const DIGESTED_PAGES = 500;
 
@@ -60,6 +60,7 @@ export class Keyspace implements KeyspaceApi {
   readonly vectorSets: VectorSets;
   readonly prefetcher: KeyPrefetcher;
   readonly sizes: Sizes;
+  readonly largeValues: LargeValues;
   readonly #live: LiveEntries;
   readonly #walks: KeyWalks;
   readonly #flushed: FlushedKeys;
@@ -78,9 +79,9 @@ export class Keyspace implements KeyspaceApi {
     this.#pages = new Pages(options);
     this.sizes = new Sizes(this.#live, this.#pages, (ref) => this.#pagedOf(ref));
     this.#strings = new Strings(this.#live);
-    const collections = new Collections(
-      new CollectionEntries(this.#live, this.#pages, this.limits),
-    );
+    const entries = new CollectionEntries(this.#live, this.#pages, this.limits);
+    const collections = new Collections(entries);
+    this.largeValues = new LargeValues(entries, collections);
     this.#live.onPagesGone = (ref) => this.#pagedOf(ref).release(ref);
     this.#collections = collections;
     this.lists = collections.lists;
@@ -161,15 +162,13 @@ export class Keyspace implements KeyspaceApi {
   /**
    * To be called before each command that may write: entries that lie scattered are gathered (entries/compaction.ts),
    * and some flushed keys and pages of deleted collections are freed. References are void afterwards. No more than `blockBytesMax`
-   * then always fits.
+   * then always fits. A write that stores or removes many keys in one go passes `freesWaste` only for the first.
    */
-  makeRoom(): void {
-    if (this.#flushed.count > 0) this.#flushed.freeSome();
+  makeRoom(freesWaste = true): void {
+    if (freesWaste && this.#flushed.count > 0) this.#flushed.freeSome();
     this.#live.makeRoom();
     this.#pages.live.makeRoom();
-    if (this.#pages.hasBuried) {
-      this.#pages.digest(DIGESTED_PAGES);
-    }
+    if (freesWaste && this.#pages.hasBuried) this.#pages.digest(DIGESTED_PAGES);
   }
 
   get hasWaste(): boolean {

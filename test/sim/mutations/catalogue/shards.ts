@@ -5,6 +5,7 @@ import type { Hunt, Mutation } from "../mutation.ts";
 const MOVES = "packages/node/src/engine/state-machine/shards/moves-in-apply.ts";
 const CHECK = "packages/node/src/engine/state-machine/slot-check.ts";
 const MAPS = "packages/node/src/engine/shards";
+const TRANSFER = "packages/storage/src/keyspace/transfer";
 const SERVICES = "packages/node/src/cluster/shards";
 
 function inMoves(fault: MoveFault["fault"], step: Step): Hunt[] {
@@ -150,6 +151,40 @@ export const shards: readonly Mutation[] = [
       { file: MOVES, find: "  parts.changes.stamps.advanceTo(write.changeCount);\n", replace: "" },
     ],
     hunts: inMoves("first leader crashes", "own"),
+  },
+  {
+    id: "move-queue",
+    bugs: [],
+    title: "Elements that are popped from a large list after they were sent stay at the target",
+    source: "A value may change while its chunks are sent",
+    patches: [
+      {
+        file: `${TRANSFER}/tree-changes.ts`,
+        find: "    const gaps = this.#gaps;\n    let first = 0;",
+        replace:
+          "    const gaps = this.#gaps;\n    if (gaps.length === 0) return true;\n    let first = 0;",
+      },
+      {
+        file: `${TRANSFER}/large-values.ts`,
+        find: "root.count === rootIn(entry, place).count",
+        replace: "true",
+      },
+    ],
+    hunts: inMoves("links are slow", "begin"),
+  },
+  {
+    id: "move-blocks",
+    bugs: [],
+    title: "A large string that is written after its chunks were sent is not compared again",
+    source: "A value may change while its chunks are sent",
+    patches: [
+      {
+        file: `${SERVICES}/pending-keys.ts`,
+        find: "    this.#exports.get(name)?.markChanged();\n",
+        replace: "",
+      },
+    ],
+    hunts: inMoves("links are slow", "begin"),
   },
   {
     id: "shards-users",

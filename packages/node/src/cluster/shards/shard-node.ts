@@ -26,6 +26,8 @@ export interface ShardOptions {
   readonly recordBytesMax: number;
   /** By default `CHANGED_KEYS_MAX`. */
   readonly changedKeysMax?: number;
+  /** A value that takes more memory is moved in chunks of about this size. By default `BATCH_BYTES_MAX`. */
+  readonly chunkBytes?: number;
 }
 
 export interface ShardPorts {

@@ -1,23 +1,27 @@
 /** One attempt to move slots, up to the entry that gives them away. The source's leader runs it. engine/shards/DESIGN.md has the protocol. */
-import { NameSet } from "../../engine/commands/registry/name-map.ts";
+import { CHUNKED_MOVES_LEVEL } from "../../engine/feature-level.ts";
 import { CANCELLED } from "../../engine/shards/map-changes.ts";
 import { isSending, SlotState, type MoveAttempt } from "../../engine/shards/shard-state.ts";
 import type { SlotMove } from "../../engine/shards/slot-map.ts";
 import { slotOf } from "../../engine/shards/slots.ts";
 import { asBuffer } from "../../engine/state-machine/batch.ts";
-import { chainedChecksum, movedKey } from "../../engine/state-machine/shards/moved-keys.ts";
+import { chainedChecksum } from "../../engine/state-machine/shards/moved-keys.ts";
 import type { TargetWrite } from "../../engine/state-machine/shards/shard-writes.ts";
 import type { StateMachine } from "../../engine/state-machine/state-machine.ts";
 import type { CallOutcome, ShardCalls } from "../../engine/commands/views/shards-view.ts";
+import {
+  BATCH_BYTES_MAX,
+  BATCH_KEYS_MAX,
+  isFull,
+  PendingKeys,
+  type Batch,
+} from "./pending-keys.ts";
 import { errorOf, type ShardNode } from "./shard-node.ts";
 import { Request, type StepReply } from "./shard-requests.ts";
 import { wait, type Task } from "./task.ts";
 
 /** Keys that one step of a scan looks at: about a millisecond. */
 const SCAN_KEYS = 4096;
-/** A batch ends at either limit, so that storing it blocks the target for a few milliseconds. */
-export const BATCH_KEYS_MAX = 1024;
-export const BATCH_BYTES_MAX: number = 256 * 1024;
 /** The slots are frozen when fewer changed keys are left than one batch holds, or after this many passes over them. */
 const PASSES_MAX = 10;
 /** With more changed keys waiting, clients write faster than the move copies. */
@@ -27,10 +31,6 @@ const CLOCK_SKEW_MS_MAX = 2000;
 const STEP_TIMEOUT_MS = 10_000;
 /** While the slots are frozen, plus a millisecond for every 10 KB. */
 const FROZEN_STEP_TIMEOUT_MS = 1000;
-/** For the rest of a batch's record and frame. */
-const RECORD_OVERHEAD_BYTES = 4096;
-/** A value that takes this many times the record limit in memory is not even serialized. */
-const MEMORY_RATIO_MAX = 4;
 
 const INTERRUPTED = "RETRY the attempt was interrupted";
 
@@ -69,12 +69,12 @@ export class SlotCopy {
   readonly #move: SlotMove;
   /** A received snapshot replaces it, and the changes in between are unknown. */
   readonly #machine: StateMachine;
-  /** Keys whose current value the target lacks. */
-  readonly #pending = new NameSet();
+  readonly #pending: PendingKeys;
   /** A change was not recorded, because too many were waiting. */
   #isOverrun = false;
   #attempt: MoveAttempt;
   #batches = 0;
+  #fullBatches = 0;
   #checksum = "";
 
   constructor(node: ShardNode, calls: ShardCalls, move: SlotMove) {
@@ -83,6 +83,10 @@ export class SlotCopy {
     this.#move = move;
     this.#machine = node.replica.machine;
     this.#attempt = { moveId: move.id, attempt: 0 };
+    const { recordBytesMax, chunkBytes = BATCH_BYTES_MAX } = node.options;
+    // The target accepts the attempt only if its level is at least as high.
+    const hasChunks = node.replica.members.featureLevel() >= CHUNKED_MOVES_LEVEL;
+    this.#pending = new PendingKeys(this.#machine, recordBytesMax, hasChunks ? chunkBytes : null);
   }
 
   /** Null when the slots are given away; else the error. */
@@ -95,6 +99,7 @@ export class SlotCopy {
     };
     const error = (yield* this.#open()) ?? (yield* this.#copy()) ?? (yield* this.#finish());
     shards.onCopiedKeyChanged = null;
+    this.#pending.close();
     return error;
   }
 
@@ -129,13 +134,13 @@ export class SlotCopy {
       if (error !== null) return error;
     } while (cursor !== 0n);
     for (let pass = 0; pass < PASSES_MAX; pass++) {
-      const batchesBefore = this.#batches;
+      const fullBefore = this.#fullBatches;
       for (let left = pending.size; left > 0;) {
         const sent = yield* this.#sendBatch();
         if (typeof sent === "string") return sent;
         left -= sent;
       }
-      if (this.#batches - batchesBefore <= 1) break;
+      if (this.#fullBatches === fullBefore) break;
     }
     return null;
   }
@@ -156,6 +161,7 @@ export class SlotCopy {
     this.frozenAtMs = node.ports.monotonicMs();
     const frozen = yield* node.propose({ kind: "freeze", attempt });
     if (!frozen.ok) return frozen.errorText;
+    this.#pending.finishLargeValues();
     do {
       const sent = yield* this.#sendBatch();
       if (typeof sent === "string") return sent;
@@ -165,9 +171,15 @@ export class SlotCopy {
 
   /** Returns the number of keys, or an error. Once the slots are frozen, the batch that empties the queue is the last one. */
   *#sendBatch(): Task<number | string> {
-    const records = this.#interruption() ?? this.#takeRecords();
-    if (typeof records === "string") return records;
-    const keys = Buffer.concat(records);
+    const batch: Batch = { records: [], costBytes: 0, keyCount: 0 };
+    for (;;) {
+      const outcome = this.#interruption() ?? this.#pending.fill(batch);
+      if (typeof outcome === "string") return outcome;
+      if (outcome) break;
+      yield* wait<void>((done) => done());
+    }
+    if (isFull(batch)) this.#fullBatches++;
+    const keys = Buffer.concat(batch.records);
     const isFrozen = this.frozenAtMs !== null;
     this.#checksum = chainedChecksum(this.#checksum, keys);
     const checksum = isFrozen && this.#pending.size === 0 ? this.#checksum : null;
@@ -188,28 +200,7 @@ export class SlotCopy {
     const outcome = yield* sendStep(this.#calls, this.#move.to, write, timeoutMs);
     if (!outcome.ok) return outcome.errorText;
     this.keyCount = (outcome.body as StepReply).count;
-    return records.length;
-  }
-
-  #takeRecords(): Buffer[] | string {
-    const { keyspace, timeMs } = this.#machine;
-    const bytesMax = this.#node.options.recordBytesMax - BATCH_BYTES_MAX - RECORD_OVERHEAD_BYTES;
-    const records: Buffer[] = [];
-    let sizeBytes = 0;
-    for (const name of this.#pending) {
-      const key = Buffer.from(name, "latin1");
-      const ref = keyspace.find(key, 0, key.length, timeMs);
-      const isHuge = ref !== 0 && keyspace.entryBytes(ref) > MEMORY_RATIO_MAX * bytesMax;
-      const record = isHuge ? null : movedKey(keyspace, key, timeMs);
-      if (record === null || record.length > bytesMax) {
-        return `ERR a value in slot ${slotOf(key)} is too large to move; peer-frame-bytes-max allows ${bytesMax} bytes`;
-      }
-      this.#pending.delete(name);
-      records.push(record);
-      sizeBytes += record.length;
-      if (sizeBytes >= BATCH_BYTES_MAX || records.length === BATCH_KEYS_MAX) break;
-    }
-    return records;
+    return batch.keyCount;
   }
 
   #interruption(): string | null {

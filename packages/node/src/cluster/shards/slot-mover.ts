@@ -11,6 +11,7 @@ import { countSlots } from "../../engine/shards/slots.ts";
 import { mayDecline } from "../../engine/state-machine/shards/moves-in-apply.ts";
 import { DurationCounts } from "../../platform/os/duration-counts.ts";
 import { refused } from "./linked-calls.ts";
+import { BATCH_BYTES_MAX, BATCH_KEYS_MAX, withoutKey } from "./pending-keys.ts";
 import { errorOf, type ShardNode } from "./shard-node.ts";
 import {
   isTargetWrite,
@@ -20,7 +21,7 @@ import {
   type SharedOutcome,
   type StepReply,
 } from "./shard-requests.ts";
-import { BATCH_BYTES_MAX, BATCH_KEYS_MAX, scanSlots, sendStep, SlotCopy } from "./slot-copy.ts";
+import { scanSlots, sendStep, SlotCopy } from "./slot-copy.ts";
 import { wait, type Task } from "./task.ts";
 
 const HANDOVER_TIMEOUT_MS = 1000;
@@ -143,7 +144,7 @@ export class SlotMover {
     if (PERMANENT.test(error)) {
       const failure = error.replace(PERMANENT, "");
       node.ports.logger.warn(
-        { move: move.id, to: move.to, reason: failure },
+        { move: move.id, to: move.to, reason: withoutKey(failure) },
         "a move of slots has stopped; this shard keeps them",
       );
       return errorOf(yield* node.propose({ kind: "fail", moveId: move.id, failure }));

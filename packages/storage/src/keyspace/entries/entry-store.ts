@@ -34,7 +34,7 @@ import { WideEntries } from "./wide-entries.ts";
 export class EntryStore {
   readonly arena: Arena;
   readonly external: ExternalValues = new ExternalValues();
-  readonly #wide: WideEntries;
+  readonly wide: WideEntries;
   /** What the flags say of keys of each database, which are on its shelf: two databases are exchanged by their shelves. */
   readonly #shelves: Uint8Array = Uint8Array.from({ length: SHELVES }, (_, database) => database);
   /** The other way round. */
@@ -48,7 +48,7 @@ export class EntryStore {
 
   constructor(arena: Arena = new Arena()) {
     this.arena = arena;
-    this.#wide = new WideEntries(arena, this.external);
+    this.wide = new WideEntries(arena, this.external);
   }
 
   get usedBytes(): number {
@@ -133,7 +133,7 @@ export class EntryStore {
     const word = (ref & UNIT_MASK) << 1;
     const sizeBytes = this.#blockContentBytes(words, word);
     if ((words[word] & FLAG_WIDE) !== 0) {
-      this.#wide.freeExternals(ref);
+      this.wide.freeExternals(ref);
     }
     this.arena.free(ref, sizeBytes);
   }
@@ -273,14 +273,14 @@ export class EntryStore {
     const word = (ref & UNIT_MASK) << 1;
     let bytes = CLASS_BYTES[sizeClassOf(this.#blockContentBytes(words, word))];
     if ((words[word] & FLAG_WIDE) !== 0) {
-      bytes += this.#wide.externalBytes(ref);
+      bytes += this.wide.externalBytes(ref);
     }
     return bytes;
   }
 
   /** Of these, those that depend on how the value has come to be. */
   idleBytes(ref: number): number {
-    return this.isWide(ref) ? this.#wide.idleBytes(ref) : 0;
+    return this.isWide(ref) ? this.wide.idleBytes(ref) : 0;
   }
 
   /** Bytes in use in its block. */
@@ -290,7 +290,7 @@ export class EntryStore {
 
   /** Ids of its external key and value, those it has. */
   externalIds(ref: number): number[] {
-    return this.isWide(ref) ? this.#wide.externalIds(ref) : [];
+    return this.isWide(ref) ? this.wide.externalIds(ref) : [];
   }
 
   /** Reads a word of each of the first two cache lines of its block; behind a short one, of its neighbour. */
@@ -393,7 +393,7 @@ export class EntryStore {
       return ref;
     }
     if (this.isWide(ref) && this.keyLength(ref) + valueLength > NARROW_CONTENT_BYTES_MAX) {
-      this.#wide.resizeValue(ref, valueLength, mayWriteBuffer);
+      this.wide.resizeValue(ref, valueLength, mayWriteBuffer);
       return ref;
     }
     const keyStart = this.keyStart(ref);
@@ -431,7 +431,7 @@ export class EntryStore {
   /** Replaces a wide entry by one with these fields and this key, which takes over the value's Buffer. */
   moveWide(ref: number, fields: EntryFields, key: Uint8Array, start: number, end: number): number {
     const moved = this.#createWide(fields, key, start, end, 0);
-    this.#wide.moveValue(ref, moved);
+    this.wide.moveValue(ref, moved);
     this.destroy(ref);
     return moved;
   }
@@ -467,7 +467,7 @@ export class EntryStore {
   ): number {
     const expiryFlag = fields.expireAtMs === 0 ? 0 : FLAG_EXPIRY;
     const flags = expiryFlag | (this.#shelves[fields.database] << SHELF_SHIFT);
-    const ref = this.#wide.create(fields, flags, key, keyStart, keyEnd, valueLength);
+    const ref = this.wide.create(fields, flags, key, keyStart, keyEnd, valueLength);
     if (expiryFlag !== 0) {
       this.setExpireAtMs(ref, fields.expireAtMs);
     }

@@ -10,6 +10,8 @@ export type KeyspaceErrorCode =
   | "SNAPSHOT_RUNNING"
   /** `step` after `cancel`, or after the keyspace went away under the snapshot. */
   | "SNAPSHOT_CANCELLED"
+  /** A chunk of a large value cannot be read, or does not fit what has arrived before it. */
+  | "IMPORT_MALFORMED"
   /** A key or value is longer than `KEY_BYTES_MAX` or `VALUE_BYTES_MAX`. */
   | "TOO_LONG"
   /** An expiry that is not a positive finite number of ms. */

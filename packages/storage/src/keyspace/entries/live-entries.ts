@@ -165,6 +165,18 @@ export class LiveEntries {
     return moved;
   }
 
+  /**
+   * `resizeValue` for a value that grows to `capacityBytes` in many steps, of which only the new bytes are written. A snapshot reads
+   * no further than the old length, so the value is not copied for it.
+   */
+  extend(ref: EntryRef, length: number, capacityBytes: number): EntryRef {
+    const { store } = this;
+    if (!store.entries.isWide(ref)) return this.resizeValue(ref, length);
+    this.epochs.preserve(store, ref, this.hashOf(ref));
+    store.entries.wide.extend(ref, length, capacityBytes);
+    return ref;
+  }
+
   /** `resizeValue` for a write in place that keeps the length: the entry stays where it is, its Buffer may be another. */
   prepareWrite(ref: EntryRef): void {
     if (this.epochs.isRunning) this.resizeValue(ref, this.store.entries.valueLength(ref));

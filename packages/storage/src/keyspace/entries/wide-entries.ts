@@ -94,6 +94,23 @@ export class WideEntries {
     this.#external.idleBytes += this.idleBytes(ref);
   }
 
+  /** Makes the value longer without touching its bytes, or else moves them to a Buffer of `capacityBytes`. */
+  extend(ref: number, valueLength: number, capacityBytes: number): void {
+    const words = this.#arena.words[ref >>> CHUNK_SHIFT];
+    const word = (ref & UNIT_MASK) << 1;
+    const id = words[word + WORD_WIDE_VALUE_ID];
+    const old = this.#external.buffers[id];
+    this.#external.idleBytes -= this.idleBytes(ref);
+    if (valueLength > old.length) {
+      const larger = this.#external.allocate(capacityBytes);
+      old.copy(this.#external.buffers[larger], 0, 0, words[word + WORD_WIDE_VALUE_LENGTH]);
+      words[word + WORD_WIDE_VALUE_ID] = larger;
+      this.#freeExternal(id);
+    }
+    words[word + WORD_WIDE_VALUE_LENGTH] = valueLength;
+    this.#external.idleBytes += this.idleBytes(ref);
+  }
+
   /** Ids of the external key and value, those it has. */
   externalIds(ref: number): number[] {
     const words = this.#arena.words[ref >>> CHUNK_SHIFT];

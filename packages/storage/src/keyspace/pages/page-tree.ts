@@ -20,6 +20,7 @@ import type { Pages } from "./pages.ts";
 import { prefixBytes, stringBytes, writePrefix, writeString } from "./prefixed.ts";
 import { LeafCut, separatorBetween } from "./leaf-cut.ts";
 import { addLeafBeside, growthAt, holdsOneLongElement, writeElement } from "./leaf-insert.ts";
+import { copyPages } from "./tree-copy.ts";
 import { TreePath } from "./tree-path.ts";
 import type { TreeRoot } from "./tree-root.ts";
 import { INNER_BYTES_MAX, type TreeShape } from "./tree-shape.ts";
@@ -99,6 +100,7 @@ export class PageTree {
   /** Gives the element on which `at` stands another value. */
   replace(root: TreeRoot, value: ByteRange): void {
     const { at, shape } = this;
+    this.#pages.watchers.of(root)?.splicing(root, at.rank, 1, 1);
     const { entries } = this.#pages.live.store;
     const from = shape.element === "pair" ? at.keyEnd : entries.valueStart(at.leafRef) + at.offset;
     const offset = from - entries.valueStart(at.leafRef);
@@ -120,6 +122,7 @@ export class PageTree {
    */
   spliceValue(root: TreeRoot, offset: number, removed: number, added: ByteRange): void {
     const { at } = this;
+    this.#pages.watchers.of(root)?.splicing(root, at.rank, 1, 1);
     const { live } = this.#pages;
     const { entries } = live.store;
     const start = entries.valueStart(at.leafRef);
@@ -143,21 +146,23 @@ export class PageTree {
   /** Removes a key; true when it was there. */
   delete(root: TreeRoot, key: Uint8Array, start: number, end: number): boolean {
     if (!this.find(root, key, start, end)) return false;
-    this.removeHere(root, 1);
+    this.removeFound(root);
     return true;
   }
 
   /** Removes the element on which `at` stands. */
   removeFound(root: TreeRoot): void {
-    this.removeHere(root, 1);
+    this.#pages.watchers.of(root)?.splicing(root, this.at.rank, 1, 0);
+    this.#removeHere(root, 1);
   }
 
   /** Removes the elements of the ranks from `rank` to before `rank + count`, as far as they are there. */
   remove(root: TreeRoot, rank: number, count: number): void {
     let left = Math.min(count, root.count - rank);
+    if (left > 0) this.#pages.watchers.of(root)?.splicing(root, rank, left, 0);
     while (left > 0) {
       this.at.toRank(root, rank);
-      left -= this.removeHere(root, left);
+      left -= this.#removeHere(root, left);
     }
   }
 
@@ -172,30 +177,8 @@ export class PageTree {
   /** Gives `root` pages of its own, which hold the same as those it has now. */
   copy(root: TreeRoot): void {
     if (root.count > 0) {
-      root.id = this.#copyPage(root.id, root.height);
+      root.id = copyPages(this.#pages, root.id, root.height);
     }
-  }
-
-  #copyPage(id: number, height: number): number {
-    const { entries } = this.#pages.live.store;
-    const length = entries.valueLength(this.#pages.find(id));
-    const copied = this.#pages.make(length);
-    const from = this.#pages.find(id);
-    const start = entries.valueStart(from);
-    entries.writeValue(this.#pages.find(copied), entries.valueBuffer(from), start, start + length);
-    if (height > 0) {
-      for (let offset = 0; offset < length;) {
-        const page = this.#pages.find(copied);
-        const child = innerPageId(entries.valueBuffer(page), entries.valueStart(page) + offset);
-        const childCopy = this.#copyPage(child, height - 1);
-        const again = this.#pages.find(copied);
-        const buffer = entries.valueBuffer(again);
-        const first = entries.valueStart(again);
-        writePageId(buffer, first + offset, childCopy);
-        offset = innerEnd(buffer, first + offset) - first;
-      }
-    }
-    return copied;
   }
 
   /** Where `at` stands. */
@@ -211,6 +194,7 @@ export class PageTree {
       return;
     }
     const { at } = this;
+    this.#pages.watchers.of(root)?.splicing(root, at.rank, 0, 1, first);
     if (holdsOneLongElement(this.#pages, at, this.shape)) {
       const { rank } = at;
       this.addToCounts(root, 1, 1);
@@ -299,7 +283,8 @@ export class PageTree {
     const { entries } = this.#pages.live.store;
     if (height > root.height) {
       const leftBytes = innerBytes(0);
-      root.id = this.#pages.make(leftBytes + innerBytes(right.separator.length));
+      const id = this.#pages.make(leftBytes + innerBytes(right.separator.length));
+      this.#pages.watchers.setRootId(root, id);
       root.height = height;
       const top = this.#pages.find(root.id);
       const start = entries.valueStart(top);
@@ -342,7 +327,7 @@ export class PageTree {
   }
 
   /** Removes up to `count` elements from where `at` stands on, those of one page or of one child; returns how many. */
-  protected removeHere(root: TreeRoot, count: number): number {
+  #removeHere(root: TreeRoot, count: number): number {
     const { at } = this;
     if (count >= root.count && at.rank === 0) {
       const all = root.count;
@@ -478,7 +463,7 @@ export class PageTree {
       if (innerEnd(buffer, start) < start + entries.valueLength(top)) return;
       const child = innerPageId(buffer, start);
       this.#pages.free(root.id);
-      root.id = child;
+      this.#pages.watchers.setRootId(root, child);
       root.height -= 1;
     }
   }

@@ -14,6 +14,7 @@ import { LiveEntries } from "../entries/live-entries.ts";
 import type { EntryRef } from "../entries/ports.ts";
 import { innerEnd, innerPageId } from "./inner-page.ts";
 import { PAGE_ID_BYTES, readPageId, TWO_32, writePageId } from "./page-id.ts";
+import { TreeWatchers } from "./tree-watcher.ts";
 
 /** No value of a key has this type. */
 export const PAGE_TYPE_BYTE = 0x0f;
@@ -35,6 +36,7 @@ export const BURIED_BYTES: number = PAGE_ID_BYTES + 1;
 
 export class Pages {
   readonly live: LiveEntries;
+  readonly watchers: TreeWatchers = new TreeWatchers();
   readonly #key: Buffer = Buffer.alloc(PAGE_ID_BYTES);
   /** Another number after every change of where children lie in inner pages: each comes with a page that is made or let go. */
   changes = 0;
@@ -154,6 +156,7 @@ export class Pages {
   clear(): void {
     this.changes += 1;
     this.live.clear();
+    this.watchers.clear();
     this.#mayHaveBuried = true;
   }
 

@@ -37,6 +37,7 @@ export class RowTree extends PageTree {
       return;
     }
     const { at, shape } = this;
+    this.#pages.watchers.of(root)?.splicing(root, side === "end" ? root.count : 0, 0, count);
     at.toRank(root, side === "end" ? root.count : 0);
     const { entries } = this.#pages.live.store;
     const room = shape.leafBytesMax - entries.valueLength(at.leafRef);
@@ -63,20 +64,22 @@ export class RowTree extends PageTree {
     }
   }
 
-  /** Puts one element at this rank; those from there on move up by one. */
+  /** Puts a row at this rank; the elements from there on move up. */
   insert(root: TreeRoot, rank: number, row: Row): void {
     if (rank === 0 || rank === root.count) {
       this.add(root, rank === 0 ? "start" : "end", row);
       return;
     }
+    this.#pages.watchers.of(root)?.splicing(root, rank, 0, row.count);
     this.at.toRank(root, rank);
-    this.#put(root, row.buffer, row.start, row.end, 1);
+    this.#put(root, row.buffer, row.start, row.end, row.count);
     this.#splitLong(root, rank);
   }
 
   /** Puts one element in the place of that of this rank, which has to be there. */
   replaceAt(root: TreeRoot, rank: number, row: Row): void {
     const { at } = this;
+    this.#pages.watchers.of(root)?.splicing(root, rank, 1, 1);
     at.toRank(root, rank);
     const { live } = this.#pages;
     const old = at.leafStart + at.offset;
@@ -89,6 +92,7 @@ export class RowTree extends PageTree {
   /** Leaves of the leaf at which `at` stands these elements, one at least. */
   thin(root: TreeRoot, kept: Row): void {
     const { at } = this;
+    this.#pages.watchers.of(root)?.splicing(root, at.leafRank, at.leafCount, kept.count);
     const bytes = kept.end - kept.start;
     this.#write(this.#pages.live.resizeValue(at.leafRef, bytes), 0, kept);
     this.addToCounts(root, 1, kept.count - at.leafCount);

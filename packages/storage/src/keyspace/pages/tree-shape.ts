@@ -7,6 +7,8 @@ export interface TreeShape {
   readonly element: "value" | "key" | "pair";
   /** Keys are not shorter: who reads them takes that for granted. */
   readonly keyBytesMin?: number;
+  /** Where each key has the seeded hash of the bytes behind that hash (values/hashed-key.ts), if it has one. */
+  readonly hashOffset?: number;
   /** Values are as long as this, if it is said. */
   readonly valueBytes?: number;
   /** All elements are as long as this with their prefixes, if it is said: one is found without a look at those before it. */

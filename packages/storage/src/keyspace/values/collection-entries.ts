@@ -27,6 +27,13 @@ export class CollectionEntries {
     return this.live.store.entries.typeByte(ref) >>> 4;
   }
 
+  /** A view of the entry's value, which is valid until the entry changes. */
+  bytesOf(ref: EntryRef): Buffer {
+    const { entries } = this.live.store;
+    const start = entries.valueStart(ref);
+    return entries.valueBuffer(ref).subarray(start, start + entries.valueLength(ref));
+  }
+
   /** Makes the entry of a key with `length` undefined bytes, in the place of what there is, expired or not. Without expiry. */
   make(key: ByteRange, typeByte: number, length: number, nowMs: number): EntryRef {
     checkKeyLength(key.end - key.start);

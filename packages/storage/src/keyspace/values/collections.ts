@@ -6,6 +6,8 @@ import { Sets } from "./set/sets.ts";
 import { Sketches } from "./sketches.ts";
 import { SortedSets } from "./sorted-set/sorted-sets.ts";
 import { Streams } from "./stream/streams.ts";
+import { UnfinishedTrees } from "./unfinished-trees.ts";
+import { ValueType } from "./value-type.ts";
 import { VectorSets } from "./vector-set/vector-sets.ts";
 
 export class Collections {
@@ -16,6 +18,7 @@ export class Collections {
   readonly streams: Streams;
   readonly sketches: Sketches;
   readonly vectorSets: VectorSets;
+  readonly unfinished: UnfinishedTrees;
 
   constructor(entries: CollectionEntries) {
     this.lists = new Lists(entries);
@@ -25,5 +28,13 @@ export class Collections {
     this.streams = new Streams(entries);
     this.sketches = new Sketches(entries);
     this.vectorSets = new VectorSets(entries);
+    this.unfinished = new UnfinishedTrees(entries, [
+      [ValueType.List, this.lists.paged],
+      [ValueType.Set, this.sets.paged],
+      [ValueType.SortedSet, this.sortedSets.paged],
+      [ValueType.Hash, this.hashes.paged],
+      [ValueType.Stream, this.streams.paged],
+      [ValueType.VectorSet, this.vectorSets.paged],
+    ]);
   }
 }

@@ -11,8 +11,36 @@ import { treeBytes } from "../pages/tree-size.ts";
 import { TREE_ROOT_BYTES, TreeRoot } from "../pages/tree-root.ts";
 import type { CollectionEntries } from "./collection-entries.ts";
 
+/** Where a value has the root of one of its trees. */
+export interface TreePlace {
+  readonly offset: number;
+  readonly tree: PageTree;
+  /** The trees whose roots are in the value of each of its elements. */
+  readonly inner?: readonly TreePlace[];
+}
+
+/** A value that ends before the place has an empty tree there. */
+export function rootIn(
+  value: Buffer,
+  { offset }: TreePlace,
+  root: TreeRoot = new TreeRoot(),
+): TreeRoot {
+  if (offset + TREE_ROOT_BYTES <= value.length) return root.read(value, offset);
+  root.clear();
+  return root;
+}
+
+/** The places of trees whose roots follow each other. */
+export function placesOf(trees: readonly PageTree[], firstOffset = 0): TreePlace[] {
+  return trees.map((tree, index) => ({ offset: firstOffset + index * TREE_ROOT_BYTES, tree }));
+}
+
 /** What the keyspace asks of a room whose values have pages. */
 export interface PagedValue {
+  /** All its trees. Logs name them by their index here (transfer/steps.ts), so new ones go to the end. */
+  readonly layout: readonly TreePlace[];
+  /** The value has arrived from another keyspace. */
+  imported?(ref: EntryRef): void;
   /** Lets the pages go. The entry itself goes afterwards. */
   release(ref: EntryRef): void;
   /** The value was copied byte by byte: gives the copy pages of its own. */
@@ -27,6 +55,7 @@ export interface PagedValue {
 }
 
 export class TreesInValue implements PagedValue {
+  readonly layout: readonly TreePlace[];
   readonly #entries: CollectionEntries;
   /** In the order of their roots. */
   readonly #trees: readonly PageTree[];
@@ -37,6 +66,7 @@ export class TreesInValue implements PagedValue {
   constructor(entries: CollectionEntries, trees: readonly PageTree[], restBytesMax = 0) {
     this.#entries = entries;
     this.#trees = trees;
+    this.layout = placesOf(trees);
     this.#restBytesMax = restBytesMax;
   }
 

@@ -10,9 +10,8 @@ import { isPackedHash, isPackedList, isPackedSet, isPackedSortedSet } from "./pa
 import type { PagedValue } from "./paged-value.ts";
 import { INTEGER_ENCODINGS } from "./set/set-layout.ts";
 import { CHANGED_STRING_TYPE_BYTE, STRING_TYPE_BYTE } from "./strings.ts";
-import { ValueType } from "./value-type.ts";
-
-const TYPE_MASK = 0x0f;
+import { UNFINISHED_BYTES } from "./unfinished-trees.ts";
+import { TYPE_MASK, ValueType } from "./value-type.ts";
 
 interface StoredType {
   /** The high halves that its type byte may have. From `ENCODING_PAGED` on, the value has pages. */
@@ -29,9 +28,14 @@ const SKETCH: StoredType = { encodings: [0], isWellPacked: null, paged: null };
 
 const STORED_TYPES: Readonly<Record<ValueType, StoredType>> = {
   [ValueType.String]: {
-    encodings: [STRING_TYPE_BYTE >>> 4, CHANGED_STRING_TYPE_BYTE >>> 4],
+    encodings: [
+      STRING_TYPE_BYTE >>> 4,
+      CHANGED_STRING_TYPE_BYTE >>> 4,
+      UNFINISHED_BYTES >>> 4,
+      ENCODING_PAGED,
+    ],
     isWellPacked: null,
-    paged: null,
+    paged: ({ unfinished }) => unfinished,
   },
   [ValueType.List]: {
     encodings: [ENCODING_PACKED, ENCODING_PAGED],

@@ -16,4 +16,5 @@ export const ValueType = {
 } as const;
 export type ValueType = (typeof ValueType)[keyof typeof ValueType];
 
+export const TYPE_MASK = 0x0f;
 export const VALUE_TYPE_MAX: number = Math.max(...Object.values(ValueType));

@@ -5,6 +5,8 @@
  *
  * The type 255 deletes the key. Strings and probabilistic structures are their own bytes, and other values are as DUMP writes them,
  * without its footer. A stream begins with its idempotent IDs, which DUMP omits. Numbers are little-endian.
+ *
+ * From feature level 11 on, the type 254 has the next chunk of a large value (`Keyspace.largeValues`). The expiry counts with the last one.
  */
 import {
   ValueType,
@@ -24,19 +26,17 @@ import { readValue } from "../../rdb/value-reader.ts";
 
 const HEADER_BYTES = 17;
 const DELETED = 255;
+export const CHUNK = 254;
 
 /** The record of a key as it is now. */
 export function movedKey(keyspace: Keyspace, key: Buffer, nowMs: number): Buffer {
   const ref = keyspace.find(key, 0, key.length, nowMs);
-  const header = Buffer.alloc(HEADER_BYTES);
-  header.writeUInt32LE(key.length, 0);
-  header[16] = DELETED;
-  if (ref === 0) return Buffer.concat([header, key]);
+  if (ref === 0) return recordOf(key, DELETED, 0, []);
   const type = keyspace.type(ref);
   if (type === ValueType.Hash) {
     keyspace.hashes.open(ref, nowMs);
     // All its fields have expired.
-    if (keyspace.hashes.length === 0) return Buffer.concat([header, key]);
+    if (keyspace.hashes.length === 0) return recordOf(key, DELETED, 0, []);
   }
   const { rdb } = VALUE_TYPES[type];
   let value: Buffer;
@@ -49,10 +49,21 @@ export function movedKey(keyspace: Keyspace, key: Buffer, nowMs: number): Buffer
     rdb.dump(keyspace, ref, output, nowMs);
     value = output.bytes;
   }
-  header.writeUInt32LE(value.length, 4);
-  header.writeDoubleLE(keyspace.expireAtMs(ref), 8);
-  header[16] = type;
-  return Buffer.concat([header, key, value]);
+  return recordOf(key, type, keyspace.expireAtMs(ref), [value]);
+}
+
+export function recordOf(
+  key: Buffer,
+  type: number,
+  expireAtMs: number,
+  valueParts: readonly Buffer[],
+): Buffer {
+  const record = Buffer.concat([Buffer.alloc(HEADER_BYTES), key, ...valueParts]);
+  record.writeUInt32LE(key.length, 0);
+  record.writeUInt32LE(record.length - HEADER_BYTES - key.length, 4);
+  record.writeDoubleLE(expireAtMs, 8);
+  record[16] = type;
+  return record;
 }
 
 function writeIdempotentIds({ streams }: Keyspace, ref: EntryRef, output: ValueOutput): void {
@@ -76,13 +87,13 @@ export function chainedChecksum(previous: string, batch: Uint8Array): string {
 export interface MovedKey {
   readonly key: ByteRange;
   /** Null deletes the key. */
-  readonly type: ValueType | null;
+  readonly type: ValueType | typeof CHUNK | null;
   readonly value: Buffer;
   readonly expireAtMs: number;
 }
 
 /** @throws RdbValueError */
-export function* readMovedKeys(buffer: Buffer): Generator<MovedKey> {
+export function* readMovedKeys(buffer: Buffer, mayHaveChunks: boolean): Generator<MovedKey> {
   for (let at = 0; at < buffer.length;) {
     const start = at + HEADER_BYTES;
     if (start > buffer.length) throw new RdbValueError("a record is cut off");
@@ -90,14 +101,14 @@ export function* readMovedKeys(buffer: Buffer): Generator<MovedKey> {
     const next = end + buffer.readUInt32LE(at + 4);
     const expireAtMs = buffer.readDoubleLE(at + 8);
     const type = buffer[at + 16];
-    const isKnown = type === DELETED || type in VALUE_TYPES;
+    const isKnown = type === DELETED || type in VALUE_TYPES || (type === CHUNK && mayHaveChunks);
     if (next > buffer.length || !isKnown || !(expireAtMs >= 0)) {
       throw new RdbValueError("a record is malformed");
     }
     const key = { buffer, start, end };
     yield {
       key,
-      type: type === DELETED ? null : (type as ValueType),
+      type: type === DELETED ? null : (type as ValueType | typeof CHUNK),
       value: buffer.subarray(end, next),
       expireAtMs,
     };

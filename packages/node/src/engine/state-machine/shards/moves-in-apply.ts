@@ -1,7 +1,7 @@
 /** The steps of a move in the logs of its source and its target. engine/shards/DESIGN.md describes the protocol. */
-import type { Keyspace } from "@ferrite/storage";
+import { KeyspaceError, type Keyspace } from "@ferrite/storage";
 import { isFull, KEYSPACE_FULL } from "../../commands/memory-refusals.ts";
-import { SHARD_REPAIR_LEVEL } from "../../feature-level.ts";
+import { CHUNKED_MOVES_LEVEL, SHARD_REPAIR_LEVEL } from "../../feature-level.ts";
 import { RdbValueError } from "../../rdb/errors.ts";
 import {
   isReceiving,
@@ -16,8 +16,15 @@ import {
 import { hasEnded, moveOf } from "../../shards/slot-map.ts";
 import { commonSlots, isSlotRanges, joinSlots, slotOf, withoutSlots } from "../../shards/slots.ts";
 import { asBuffer } from "../batch.ts";
+import type { ClusterSettings } from "../cluster-settings.ts";
 import type { KeyChanges } from "../key-changes.ts";
-import { chainedChecksum, readMovedKeys, storeMovedKey } from "./moved-keys.ts";
+import {
+  chainedChecksum,
+  CHUNK,
+  readMovedKeys,
+  storeMovedKey,
+  type MovedKey,
+} from "./moved-keys.ts";
 import type { LoneTargetWrite, PurgeWrite, SourceWrite, TargetWrite } from "./shard-writes.ts";
 
 export interface MoveParts {
@@ -25,6 +32,7 @@ export interface MoveParts {
   readonly keyspace: Keyspace;
   readonly changes: KeyChanges;
   readonly members: { readonly level: number };
+  readonly settings: ClusterSettings;
   readonly timeMs: number;
   advanceTime(timeMs: number): void;
 }
@@ -195,26 +203,55 @@ function importBatch(
 function storeKeys(parts: MoveParts, batch: Buffer): StepOutcome {
   const { shards, keyspace, changes, timeMs: nowMs } = parts;
   const sizeBefore = keyspace.size;
+  const makeRoom = roomMaker(parts);
   try {
-    for (const moved of readMovedKeys(batch)) {
+    for (const moved of readMovedKeys(batch, parts.members.level >= CHUNKED_MOVES_LEVEL)) {
       const { buffer, start, end } = moved.key;
       if (shards.stateOf(slotOf(buffer, start, end)) !== SlotState.Importing) {
         throw new RdbValueError("it is in a slot that is not being moved");
       }
-      keyspace.makeRoom();
+      makeRoom();
       if (isFull(keyspace)) return KEYSPACE_FULL;
+      const { type, expireAtMs } = moved;
+      if (type === CHUNK) {
+        storeChunk(parts, moved);
+        continue;
+      }
       keyspace.remove(buffer, start, end, nowMs);
       changes.transferred(buffer, start, end, "del");
-      const { type, expireAtMs } = moved;
       if (type === null || (expireAtMs !== 0 && expireAtMs <= nowMs)) continue;
       storeMovedKey(keyspace, moved, { type, nowMs, featureLevel: parts.members.level });
       changes.transferred(buffer, start, end, "restore");
     }
   } catch (error) {
-    if (!(error instanceof RdbValueError)) throw error;
+    const isMalformed = error instanceof KeyspaceError && error.code === "IMPORT_MALFORMED";
+    if (!(error instanceof RdbValueError || isMalformed)) throw error;
     return `ERR the target cannot store a key: ${error.message}`;
   }
   return keyspace.size - sizeBefore;
+}
+
+function storeChunk(parts: MoveParts, { key, value, expireAtMs }: MovedKey): void {
+  const { keyspace, changes, settings, timeMs: nowMs } = parts;
+  const { buffer, start, end } = key;
+  const outcome = keyspace.largeValues.import(key, value, nowMs);
+  // An imported key may be evicted like any other. An unfinished one has no expiry, so only some policies can do that.
+  if (outcome === "missing" && !settings.current.maxMemoryPolicy.startsWith("allkeys-")) {
+    throw new RdbValueError("the earlier chunks of its value are missing");
+  }
+  // The chunk may have replaced an earlier value, which indexes must forget.
+  changes.transferred(buffer, start, end, "del");
+  if (outcome !== "finished") return;
+  if (expireAtMs !== 0 && expireAtMs <= nowMs)
+    return void keyspace.remove(buffer, start, end, nowMs);
+  keyspace.setExpireAt(keyspace.find(buffer, start, end, nowMs), expireAtMs);
+  changes.transferred(buffer, start, end, "restore");
+}
+
+/** To be called before each key of a batch. Freeing pages of deleted values for each of them could take a second in all. */
+function roomMaker({ keyspace, members }: MoveParts): () => void {
+  let calls = 0;
+  return () => keyspace.makeRoom(calls++ === 0 || members.level < CHUNKED_MOVES_LEVEL);
 }
 
 /** Gives up the import, if there is one. Its keys stay hidden until they are deleted. */
@@ -230,10 +267,11 @@ export function applyPurge(parts: MoveParts, { keys, endsCleanup }: PurgeWrite):
   if (cleanupIndex === 0) return OUTDATED;
   if (outgoing?.intactEpoch !== undefined) shards.update({ outgoing: withoutIntactCopy(outgoing) });
   const sizeBefore = keyspace.size;
+  const makeRoom = roomMaker(parts);
   for (const name of keys) {
     const key = Buffer.from(name, "latin1");
     if (shards.stateOf(slotOf(key)) !== SlotState.Elsewhere) continue;
-    keyspace.makeRoom();
+    makeRoom();
     if (keyspace.remove(key, 0, key.length, timeMs)) changes.transferred(key, 0, key.length, "del");
   }
   const left = Math.max(hiddenKeys - sizeBefore + keyspace.size, 0);

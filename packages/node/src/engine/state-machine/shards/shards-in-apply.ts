@@ -21,7 +21,6 @@ import { claimsOf, isSending, SlotState, type ShardRecord } from "../../shards/s
 import { FIRST_SHARD, hasEnded, shardOf, type SlotMap } from "../../shards/slot-map.ts";
 import { ALL_SLOTS, formatSlots, slotOf } from "../../shards/slots.ts";
 import type { ApplyListener } from "../apply-listener.ts";
-import type { ClusterSettings } from "../cluster-settings.ts";
 import { ownMemoryError } from "../errors.ts";
 import type { Scripts } from "../scripts/scripts.ts";
 import type { WaitingService } from "../waiting-service.ts";
@@ -44,7 +43,6 @@ import {
 
 export interface ShardParts extends MoveParts {
   readonly users: UserTable;
-  readonly settings: ClusterSettings;
   readonly scripts: Scripts;
   readonly searchIndexes: SearchIndexes;
   readonly waiting: WaitingService;

@@ -25,12 +25,14 @@ export function deadlineTrees(entries: CollectionEntries): readonly [PageTree, P
     new PageTree(entries.pages, {
       element: "pair",
       keyBytesMin: HASH_PREFIX_BYTES,
+      hashOffset: 0,
       valueBytes: TIME_BYTES,
       leafBytesMax: 1000,
     }),
     new PageTree(entries.pages, {
       element: "key",
       keyBytesMin: TIME_BYTES + HASH_PREFIX_BYTES,
+      hashOffset: TIME_BYTES,
       leafBytesMax: 1000,
     }),
   ];

@@ -6,7 +6,7 @@ import type { PageTree } from "../../pages/page-tree.ts";
 import type { CollectionEntries } from "../collection-entries.ts";
 import { FieldCalendar } from "./field-calendar.ts";
 import { deadlineTrees, FieldDeadlines } from "./field-deadlines.ts";
-import { TreesInValue, type PagedValue } from "../paged-value.ts";
+import { TreesInValue, type PagedValue, type TreePlace } from "../paged-value.ts";
 import { ValueType } from "../value-type.ts";
 
 /** The type byte of a hash of which fields expire. */
@@ -26,6 +26,14 @@ export class HashPages implements PagedValue {
     this.plain = new TreesInValue(entries, [fields]);
     this.expiring = new TreesInValue(entries, [fields, ...deadlineTrees(entries)]);
     this.#deadlines = new FieldDeadlines(entries, this.expiring, this.calendar);
+  }
+
+  get layout(): readonly TreePlace[] {
+    return this.expiring.layout;
+  }
+
+  imported(ref: EntryRef): void {
+    this.takeKey(ref);
   }
 
   release(ref: EntryRef): void {

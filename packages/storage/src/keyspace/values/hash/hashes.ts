@@ -81,6 +81,7 @@ export class Hashes {
     this.#tree = new PageTree(entries.pages, {
       element: "pair",
       keyBytesMin: HASH_PREFIX_BYTES,
+      hashOffset: 0,
       leafBytesMax: 1000,
     });
     this.#walk = new TreeWalk(entries.pages, this.#tree.shape, this.#root);

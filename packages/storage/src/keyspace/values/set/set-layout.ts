@@ -17,6 +17,7 @@ export type SetLayout = "integers" | "packed" | "tree";
 export const SET_SHAPE: TreeShape = {
   element: "key",
   keyBytesMin: HASH_PREFIX_BYTES,
+  hashOffset: 0,
   leafBytesMax: 1000,
 };
 

@@ -49,6 +49,7 @@ export class PagedSortedSets {
     this.#scores = new PageTree(entries.pages, {
       element: "pair",
       keyBytesMin: HASH_PREFIX_BYTES,
+      hashOffset: 0,
       valueBytes: SCORE_BYTES,
       leafBytesMax: LEAF_BYTES_MAX,
     });

@@ -13,7 +13,7 @@ import { COUNTER_BYTES, readCounter, writeCounter, type Counter } from "./counte
 import { STREAM_ID_BYTES, StreamId } from "./stream-id.ts";
 
 const OFFSET_NEXT: number = STREAM_ID_BYTES + COUNTER_BYTES;
-const OFFSET_ROOTS: number = OFFSET_NEXT + PAGE_ID_BYTES;
+export const OFFSET_ROOTS: number = OFFSET_NEXT + PAGE_ID_BYTES;
 export const GROUP_RECORD_BYTES: number = OFFSET_ROOTS + 4 * TREE_ROOT_BYTES;
 /** Entries read, when that is not known. */
 export const UNKNOWN_READ = -1;

@@ -9,8 +9,8 @@ import type { TreeRoot } from "../../pages/tree-root.ts";
 import { treeBytes } from "../../pages/tree-size.ts";
 import type { CollectionEntries } from "../collection-entries.ts";
 import { CONSUMER_LENGTHS } from "./consumer-record.ts";
-import { GROUP_RECORD_BYTES, GroupRecord } from "./group-record.ts";
-import type { PagedValue } from "../paged-value.ts";
+import { GROUP_RECORD_BYTES, GroupRecord, OFFSET_ROOTS } from "./group-record.ts";
+import { placesOf, type PagedValue, type TreePlace } from "../paged-value.ts";
 import { isPendingLength } from "./pending-record.ts";
 import { ROW_SIZE_BYTES } from "./row-size.ts";
 import { STREAM_HEAD_BYTES, StreamHead, LONG_STREAM_HEAD_BYTES } from "./stream-head.ts";
@@ -23,6 +23,7 @@ const ROW_LEAF_BYTES = 1;
 const LEAF_BYTES = 1000;
 
 export class StreamTrees implements PagedValue {
+  readonly layout: readonly TreePlace[];
   readonly rows: PageTree;
   readonly sizes: PageTree;
   readonly groups: PageTree;
@@ -55,6 +56,13 @@ export class StreamTrees implements PagedValue {
     this.names = pairs();
     this.idempotentIds = pairs();
     this.#ofGroup = [this.pending, this.owned, this.consumers, this.names];
+    const [rows, sizes, groups] = placesOf([this.rows, this.sizes, this.groups]);
+    this.layout = [
+      rows,
+      sizes,
+      { ...groups, inner: placesOf(this.#ofGroup, OFFSET_ROOTS) },
+      { offset: STREAM_HEAD_BYTES, tree: this.idempotentIds },
+    ];
   }
 
   release(ref: EntryRef): void {

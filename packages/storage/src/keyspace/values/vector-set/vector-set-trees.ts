@@ -9,7 +9,7 @@ import { checkTree } from "../../pages/tree-check.ts";
 import { TreeCursor } from "../../pages/tree-cursor.ts";
 import { treeBytes } from "../../pages/tree-size.ts";
 import type { CollectionEntries } from "../collection-entries.ts";
-import type { PagedValue } from "../paged-value.ts";
+import { placesOf, type PagedValue, type TreePlace } from "../paged-value.ts";
 import { ROW_HEAD_BYTES, ROW_ID_BYTES, rowIdAt } from "./vector-row.ts";
 import {
   Quantization,
@@ -23,6 +23,7 @@ const NAME_LEAF_BYTES = 1000;
 const ROW_LEAF_BYTES = 8000;
 
 export class VectorSetTrees implements PagedValue {
+  readonly layout: readonly TreePlace[];
   readonly names: PageTree;
   readonly rows: PageTree;
   readonly #entries: CollectionEntries;
@@ -41,6 +42,15 @@ export class VectorSetTrees implements PagedValue {
       keyBytesMin: ROW_ID_BYTES,
       leafBytesMax: ROW_LEAF_BYTES,
     });
+    this.layout = placesOf([this.names, this.rows]);
+  }
+
+  /** The sender's number may be in use here. */
+  imported(ref: EntryRef): void {
+    const { live } = this.#entries;
+    const head = this.#head.read(live, ref);
+    head.uid = head.rows.id;
+    head.write(live);
   }
 
   release(ref: EntryRef): void {

@@ -1,0 +1,170 @@
+/** The keys whose current value the target of a move lacks, and the batches that carry them. */
+import { createCipheriv, randomBytes } from "node:crypto";
+import type { Chunk, EntryRef, ExportOptions, ValueExport } from "@ferrite/storage";
+import { NameMap, NameSet } from "../../engine/commands/registry/name-map.ts";
+import { slotOf } from "../../engine/shards/slots.ts";
+import { CHUNK, movedKey, recordOf } from "../../engine/state-machine/shards/moved-keys.ts";
+import type { StateMachine } from "../../engine/state-machine/state-machine.ts";
+
+/** A batch ends at either limit, so that storing it blocks the target for a few milliseconds. */
+export const BATCH_KEYS_MAX = 1024;
+export const BATCH_BYTES_MAX: number = 256 * 1024;
+/** For the rest of a batch's record and frame. */
+const RECORD_OVERHEAD_BYTES = 4096;
+/** Without chunks, a value that takes this many times the record limit in memory is not even serialized. */
+const MEMORY_RATIO_MAX = 4;
+/** The memory for changed elements of large values. A collection that finds none left is sent anew. */
+const CHANGE_BYTES_MAX = 32 * 1024 * 1024;
+/** An error shows this much of a key. */
+const SHOWN_KEY_BYTES_MAX = 100;
+const KEY_INTRODUCTION = "; its key is ";
+
+export interface Batch {
+  readonly records: Buffer[];
+  /** Its size, plus the work of storing the elements of chunks. */
+  costBytes: number;
+  /** Keys whose turn has ended. A large value's turn lasts for a pass over it. */
+  keyCount: number;
+}
+
+export class PendingKeys {
+  readonly #machine: Pick<StateMachine, "keyspace" | "timeMs">;
+  readonly #recordBytesMax: number;
+  /** Null below the feature level of chunks. */
+  readonly #exportOptions: ExportOptions | null;
+  /** In the order of their turns. */
+  readonly #names = new NameSet();
+  /** Of the values that are unfinished at the target. They stay so until the slots are frozen, because they may change again. */
+  readonly #exports = new NameMap<ValueExport>();
+  #finishes = false;
+
+  constructor(
+    machine: Pick<StateMachine, "keyspace" | "timeMs">,
+    frameBytesMax: number,
+    chunkBytes: number | null,
+  ) {
+    this.#machine = machine;
+    this.#recordBytesMax = frameBytesMax - BATCH_BYTES_MAX - RECORD_OVERHEAD_BYTES;
+    this.#exportOptions =
+      chunkBytes === null
+        ? null
+        : { chunkBytes, digest: newDigest(), changeBytesLeft: CHANGE_BYTES_MAX };
+  }
+
+  get size(): number {
+    return this.#names.size;
+  }
+
+  add(name: string): void {
+    this.#names.add(name);
+    this.#exports.get(name)?.markChanged();
+  }
+
+  /** Once the slots are frozen. */
+  finishLargeValues(): void {
+    this.#finishes = true;
+    for (const name of this.#exports.keys()) this.#names.add(name);
+  }
+
+  /** True if the batch is ready, false if the caller should let other work run and call again, or an error. */
+  fill(batch: Batch): boolean | string {
+    for (const name of this.#names) {
+      const key = Buffer.from(name, "latin1");
+      const { keyspace, timeMs } = this.#machine;
+      const ref = keyspace.find(key, 0, key.length, timeMs);
+      const record = this.#wholeRecord(key, ref);
+      if (record === null && (ref === 0 || this.#exportOptions === null))
+        return this.#tooLarge(key);
+      if (record === null) {
+        const chunk = this.#addChunk(batch, name, key, ref);
+        if ((batch.records.at(-1)?.length ?? 0) > this.#recordBytesMax) return this.#tooLarge(key);
+        // A value that keeps changing must not hold back the batch.
+        if (chunk.endsPass && !chunk.isCurrent) break;
+        if (!chunk.isIdle) return isFull(batch);
+      } else {
+        this.#closeExport(name);
+        this.#names.delete(name);
+        batch.records.push(record);
+        batch.costBytes += record.length;
+        batch.keyCount++;
+      }
+      if (isFull(batch)) break;
+    }
+    return true;
+  }
+
+  close(): void {
+    for (const value of this.#exports.values()) value.close();
+  }
+
+  /** Null if the value is too large for one record. */
+  #wholeRecord(key: Buffer, ref: EntryRef): Buffer | null {
+    const { keyspace, timeMs } = this.#machine;
+    const bytesMax = this.#exportOptions?.chunkBytes ?? MEMORY_RATIO_MAX * this.#recordBytesMax;
+    // The estimate can miss a long element, and the exact size is cheap only for a small value.
+    const isLarge =
+      ref !== 0 &&
+      (keyspace.entryBytes(ref) > bytesMax || keyspace.sizes.exactBytes(ref) > bytesMax);
+    const record = isLarge ? null : movedKey(keyspace, key, timeMs);
+    return record !== null && record.length <= this.#recordBytesMax ? record : null;
+  }
+
+  #addChunk(batch: Batch, name: string, key: Buffer, ref: EntryRef): Chunk {
+    const { keyspace } = this.#machine;
+    if (this.#exports.get(name)?.suits(ref) !== true) {
+      this.#closeExport(name);
+      this.#exports.set(name, keyspace.largeValues.beginExport(ref, this.#exportOptions!));
+    }
+    const chunk = this.#exports.get(name)!.nextChunk(ref, this.#finishes);
+    if (chunk.steps.length > 0) {
+      batch.records.push(recordOf(key, CHUNK, keyspace.expireAtMs(ref), chunk.steps));
+      batch.costBytes += Math.max(batch.records.at(-1)!.length, chunk.costBytes);
+    }
+    if (!chunk.endsPass) return chunk;
+    batch.keyCount++;
+    this.#names.delete(name);
+    if (!chunk.isCurrent) this.#names.add(name);
+    else if (this.#finishes) this.#closeExport(name);
+    return chunk;
+  }
+
+  #closeExport(name: string): void {
+    this.#exports.get(name)?.close();
+    this.#exports.delete(name);
+  }
+
+  #tooLarge(key: Buffer): string {
+    const limit = `peer-frame-bytes-max allows ${this.#recordBytesMax} bytes`;
+    return `ERR a value in slot ${slotOf(key)} is too large to move; ${limit}${KEY_INTRODUCTION}${printable(key)}`;
+  }
+}
+
+export function isFull({ costBytes, keyCount }: Batch): boolean {
+  return costBytes >= BATCH_BYTES_MAX || keyCount >= BATCH_KEYS_MAX;
+}
+
+/** The reason for which a move has stopped, as it may be logged. */
+export function withoutKey(failure: string): string {
+  return failure.split(KEY_INTRODUCTION)[0];
+}
+
+function printable(key: Buffer): string {
+  const text = key
+    .toString("latin1", 0, SHOWN_KEY_BYTES_MAX)
+    .replaceAll(
+      /[^ -~]|["\\]/g,
+      (byte) => `\\x${byte.charCodeAt(0).toString(16).padStart(2, "0")}`,
+    );
+  return key.length > SHOWN_KEY_BYTES_MAX ? `"${text}"... (${key.length} bytes)` : `"${text}"`;
+}
+
+/** GMAC is at least twice as fast as SHA-256. Neither its key nor a digest leaves this process, so nobody can aim at a collision. */
+function newDigest(): (bytes: Buffer) => string {
+  const secret = randomBytes(16);
+  const nonce = Buffer.alloc(12);
+  return (bytes) => {
+    const cipher = createCipheriv("aes-128-gcm", secret, nonce).setAAD(bytes);
+    cipher.final();
+    return cipher.getAuthTag().toString("latin1");
+  };
+}

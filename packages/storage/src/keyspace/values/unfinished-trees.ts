@@ -1,0 +1,106 @@
+/**
+ * A value with pages that is being imported (transfer/). Its trees need not agree with each other yet, so it is stored as a string,
+ * which no other type's code reads:
+ *
+ *   | the type that it will have | root of the parts of a long step | one root for each tree of that type |
+ */
+import type { EntryMeasure } from "../entries/entry-measure.ts";
+import { KeyspaceError } from "../entries/errors.ts";
+import type { EntryRef } from "../entries/ports.ts";
+import { PageTree } from "../pages/page-tree.ts";
+import { checkTree } from "../pages/tree-check.ts";
+import { TREE_ROOT_BYTES, type TreeRoot } from "../pages/tree-root.ts";
+import { treeBytes } from "../pages/tree-size.ts";
+import { ENCODING_PAGED, type CollectionEntries } from "./collection-entries.ts";
+import { rootIn, type PagedValue, type TreePlace } from "./paged-value.ts";
+import { ValueType } from "./value-type.ts";
+
+export const UNFINISHED_TREES: number = (ENCODING_PAGED << 4) | ValueType.String;
+/** The same for a value without pages, which holds the bytes that have arrived. */
+export const UNFINISHED_BYTES: number = (2 << 4) | ValueType.String;
+
+export class UnfinishedTrees implements PagedValue {
+  /** It depends on the entry; see `layoutOf`. */
+  readonly layout: readonly TreePlace[] = [];
+  readonly parts: TreePlace;
+  readonly #entries: CollectionEntries;
+  readonly #layouts = new Map<number, readonly TreePlace[]>();
+
+  constructor(entries: CollectionEntries, types: readonly (readonly [ValueType, PagedValue])[]) {
+    this.#entries = entries;
+    const tree = new PageTree(entries.pages, { element: "pair", leafBytesMax: 1 });
+    this.parts = { offset: 1, tree };
+    for (const [type, { layout }] of types) {
+      const offsetOf = (index: number): number => 1 + (1 + index) * TREE_ROOT_BYTES;
+      this.#layouts.set(
+        type,
+        layout.map((place, index) => ({ ...place, offset: offsetOf(index) })),
+      );
+    }
+  }
+
+  /** Where an unfinished value of this type has its trees, or undefined if the type has none. */
+  layoutOf(type: number): readonly TreePlace[] | undefined {
+    return this.#layouts.get(type);
+  }
+
+  static lengthOf(layout: readonly TreePlace[]): number {
+    return 1 + (1 + layout.length) * TREE_ROOT_BYTES;
+  }
+
+  release(ref: EntryRef): void {
+    const value = this.#entries.bytesOf(ref);
+    for (const place of this.#placesIn(value)) this.free(place, rootIn(value, place));
+  }
+
+  /** Frees a tree with its inner trees. */
+  free(place: TreePlace, root: TreeRoot): void {
+    for (const [inner, innerRoot] of innerTreesOf(place, root)) inner.tree.free(innerRoot);
+    place.tree.free(root);
+  }
+
+  separate(): void {
+    throw new KeyspaceError("TREE_BROKEN", "an unfinished value cannot be copied");
+  }
+
+  check(ref: EntryRef): number {
+    const value = this.#entries.bytesOf(ref);
+    const layout = this.layoutOf(value[0]);
+    if (layout === undefined || value.length !== UnfinishedTrees.lengthOf(layout)) {
+      throw new KeyspaceError("TREE_BROKEN", "the entry of an unfinished value is cut");
+    }
+    return this.#sum(value, ({ tree }, root) => checkTree(this.#entries.pages, tree.shape, root));
+  }
+
+  bytes(ref: EntryRef, measure: EntryMeasure): number {
+    return this.#sum(this.#entries.bytesOf(ref), ({ tree }, root) =>
+      treeBytes(this.#entries.pages, tree.shape, root, measure),
+    );
+  }
+
+  #placesIn(value: Buffer): readonly TreePlace[] {
+    return [this.parts, ...this.layoutOf(value[0])!];
+  }
+
+  #sum(value: Buffer, measure: (place: TreePlace, root: TreeRoot) => number): number {
+    let sum = 0;
+    for (const place of this.#placesIn(value)) {
+      const root = rootIn(value, place);
+      sum += measure(place, root);
+      for (const [inner, innerRoot] of innerTreesOf(place, root)) sum += measure(inner, innerRoot);
+    }
+    return sum;
+  }
+}
+
+function* innerTreesOf(
+  { tree, inner }: TreePlace,
+  root: TreeRoot,
+): Generator<readonly [TreePlace, TreeRoot]> {
+  if (inner === undefined) return;
+  for (let rank = 0; rank < root.count; rank++) {
+    tree.seek(root, rank);
+    const element = tree.at.buffer.subarray(tree.at.valueStart, tree.at.valueEnd);
+    yield* inner.map((place) => [place, rootIn(element, place)] as const);
+  }
+}
