@@ -59,7 +59,7 @@ export const MOVED: Readonly<Record<"ci" | "long", readonly string[]>> = {
     "packages/node/test/engine/state-machine/budget/declared-costs",
     "packages/node/test/engine/vectors/vector-graph",
     "packages/storage/test/keyspace/compaction",
-    "test/sim/{simulator,canaries,restored-state,shards/{every-step,stopped-moves}}",
+    "test/sim/{simulator,canaries,restored-state,shards/{every-step,stopped-moves,independence}}",
     "test/compat/{leaving,moving,cluster-tools,libraries/bullmq}",
     "test/compat/sentinel/{other-languages,first-reads}",
     "test/compat/ai-libraries/ai-libraries",
@@ -70,7 +70,7 @@ export const MOVED: Readonly<Record<"ci" | "long", readonly string[]>> = {
     "packages/cli/test/backup/archive",
     "test/e2e/{broken-output,liveness,log-output,resting-memory,slow-writes}",
     "test/security/three-nodes/revocation-partition",
-    "test/e2e/shards/joining",
+    "test/e2e/shards/{joining,independence,announcing}",
     // It needs SeaweedFS.
     "test/e2e/backup-s3",
     // These start or restart many processes.

@@ -309,6 +309,20 @@ tests:
               summary: The audit log of a cannot be written
               description: Records are being queued. With audit-on-failure block, commands that must be audited are rejected.
 
+  - name: one shard is behind
+    interval: 30s
+    input_series:
+      - { series: 'ferrite_shard_behind{job="kv", instance="a", shard_id="1"}', values: 0x10 }
+      - { series: 'ferrite_shard_behind{job="kv", instance="a", shard_id="2"}', values: 1x10 }
+    alert_rule_test:
+      - eval_time: 3m
+        alertname: FerriteShardBehind
+        exp_alerts:
+          - exp_labels: { severity: critical, job: kv, shard_id: "2" }
+            exp_annotations:
+              summary: Shard 2 of kv lacks a change of users, functions, indexes or settings
+              description: The shard may still accept revoked users. Restore its contact with the first shard, or stop its nodes.
+
   - name: one shard is out of contact
     interval: 30s
     input_series:

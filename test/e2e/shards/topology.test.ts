@@ -104,7 +104,14 @@ test("redirects follow the leader, and a shard without a quorum is reported", as
   const successor = await expectRedirectsToLeader();
   await until("the dead node is left out", async () => (await listedPorts(plain)).length === 2);
   await second.end(successor, "SIGKILL");
-  await until("contact is lost", async () => (await metrics()).includes('{shard_id="1"} 0'));
+  await until("contact is lost", async () =>
+    (await metrics()).includes('in_contact{shard_id="1"} 0'),
+  );
+  expect(await metrics()).toContain('ferrite_shard_behind{shard_id="1"} 0');
+  expect(await plain.call("ACL", "SETUSER", "late")).toMatchObject({
+    text: expect.stringMatching(/^INCOMPLETE /) as unknown,
+  });
+  expect(await metrics()).toContain('ferrite_shard_behind{shard_id="1"} 1');
   expect(await plain.call("CLUSTER", "INFO")).toMatch(/state:ok[^]*slots_pfail:8192/);
   const survivor = second.nodes.find(({ index }) => second.isRunning(index))!;
   await until(

@@ -77,6 +77,9 @@ it(
       await expectOneCluster();
       if (id === 1) await rollouts[id].expectNoSwitch();
     }
+    for (const shard of cluster.shards) {
+      expect(await shard.call(0, "CONFIG", "GET", "acl-isolated-shards")).toContain("refuse");
+    }
     await switchConsistency(rollouts);
     await expectOneCluster();
   },

@@ -6,6 +6,7 @@ import { CHUNK_BYTES } from "./large-values.ts";
 import { faultOfSeed, isQuorumLoss, type MoveFault } from "./move-faults.ts";
 import { MoveWorkload } from "./move-workload.ts";
 import { runRecovery } from "./recovery-run.ts";
+import { runRevocation } from "./revocation-run.ts";
 import { checkStates, DEFAULT_USER, firstMap, isAtRest, startCluster } from "./sim-cluster.ts";
 import { STALENESS_MS, type SimGroup, type SimShards } from "./sim-shards.ts";
 
@@ -64,36 +65,9 @@ export function simulateMove(seed: number): readonly string[] {
   });
 }
 
-/** A user is deleted through one shard, while another may be cut off from the first. No node honours the user after the reply. */
+/** See revocation-run.ts. */
 export function simulateRevocation(seed: number): readonly string[] {
-  return problemsOf(() => {
-    const shards = startCluster(seed);
-    const { prng, groups, nodes } = shards;
-    const propose = (
-      proposal: Parameters<NonNullable<SimNode["replica"]>["access"]["propose"]>[0],
-      check: () => void,
-    ): void => {
-      let isDone = false;
-      prng
-        .pick([...groups[0].nodes, ...groups[1].nodes])
-        .replica!.access.propose(proposal, 0, (outcome) => {
-          if (!outcome.ok) throw new Violation("liveness", outcome.errorText);
-          check();
-          isDone = true;
-        });
-      shards.until("a change of users", () => isDone);
-    };
-    const honouring = (): number => nodes.filter((node) => node.honouredUsers().length > 0).length;
-    propose({ kind: "set", name: "shop", rules: ["on", "nopass"] }, () => {
-      if (honouring() < nodes.length)
-        throw new Violation("shared users", "a node lacks a new user");
-    });
-    if (seed % 2 === 1)
-      shards.links.isCut = (from, to) => from.startsWith("s2") !== to.startsWith("s2");
-    propose({ kind: "delete", names: ["shop"] }, () => {
-      if (honouring() > 0) throw new Violation("shared users", "a node honours a deleted user");
-    });
-  });
+  return problemsOf(() => runRevocation(seed));
 }
 
 function problemsOf(run: () => void): readonly string[] {

@@ -2,6 +2,7 @@
 import { expect, it } from "vitest";
 import { seedOf } from "./move-faults.ts";
 import { simulateMove, simulateRevocation } from "./move-run.ts";
+import { SCENARIOS } from "./revocation-run.ts";
 
 it.each([
   ["source leader crashes", "give"],
@@ -11,6 +12,6 @@ it.each([
   expect(simulateMove(seedOf(fault, step))).toEqual([]);
 });
 
-it.each([1, 2])("no shard honours a user after its deletion is acknowledged (seed %i)", (seed) => {
-  expect(simulateRevocation(seed)).toEqual([]);
+it.each(SCENARIOS)("no shard honours a user after its deletion is acknowledged: %s", (scenario) => {
+  expect(simulateRevocation(SCENARIOS.indexOf(scenario) + 1)).toEqual([]);
 });

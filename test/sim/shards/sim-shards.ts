@@ -311,7 +311,8 @@ export class SimShards {
 
   /** A write takes effect only in apply, so only a group whose committed state owns a slot accepts writes for it. */
   #noteOwnership(group: SimGroup, owned: SlotRanges): void {
-    if (owned === group.owned) return;
+    // A replaced group that returns still owns its slots in its own log, and must serve no client instead.
+    if (owned === group.owned || !this.groups.includes(group)) return;
     group.owned = owned;
     const other = this.groups.find(
       (each) => each !== group && commonSlots(each.owned, owned).length > 0,

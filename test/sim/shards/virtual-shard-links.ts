@@ -1,9 +1,10 @@
 /** Links between the nodes of different shards, in virtual time. Requests and replies pass through MessagePack, as on real links. */
-import type {
-  CallOutcome,
-  RequestHandler,
-  ShardLinks,
-  ShardRequest,
+import {
+  UNREACHABLE,
+  type CallOutcome,
+  type RequestHandler,
+  type ShardLinks,
+  type ShardRequest,
 } from "@ferrite/node/simulation";
 import { decodeMessagePack, encodeMessagePack } from "@ferrite/storage";
 import type { Prng } from "../world/prng.ts";
@@ -19,6 +20,7 @@ export interface LinkEnd {
 
 export class VirtualShardLinks {
   latencyMs = { low: 0.1, high: 2 };
+  hasJoinToken = true;
   isCut: (from: string, to: string) => boolean = () => false;
   /** May change a request, and returns by how much it is delayed. */
   tamper: (request: ShardRequest) => number = () => 0;
@@ -39,22 +41,30 @@ export class VirtualShardLinks {
             if (!isDone) done(outcome);
             isDone = true;
           });
-        finish(timeoutMs, { ok: false, errorText: "CLUSTERDOWN no reply in time", isSent: true });
+        finish(timeoutMs, {
+          ok: false,
+          errorText: `${UNREACHABLE} ${name}: no reply in time`,
+          isSent: true,
+        });
         if (this.isCut(end.name, name)) return;
         const listener = this.#listeners.get(name);
         if (listener?.end.isAlive() !== true) {
           finish(this.#latency(), {
             ok: false,
-            errorText: "CLUSTERDOWN connection refused",
+            errorText: `${UNREACHABLE} ${name}: connection refused`,
             isSent: false,
           });
           return;
         }
         const received = copy(request);
         listener.end.schedule.after(this.#latency() + this.tamper(received), () =>
-          listener.handler(received, { name: end.name, hasJoinToken: true }, (outcome) => {
-            if (!this.isCut(name, end.name)) finish(this.#latency(), copy(outcome));
-          }),
+          listener.handler(
+            received,
+            { name: end.name, hasJoinToken: this.hasJoinToken },
+            (outcome) => {
+              if (!this.isCut(name, end.name)) finish(this.#latency(), copy(outcome));
+            },
+          ),
         );
       },
     };

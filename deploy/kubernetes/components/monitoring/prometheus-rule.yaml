@@ -62,6 +62,14 @@ spec:
           annotations:
             summary: Shard {{ $labels.shard_id }} of {{ $labels.job }} is out of contact with at least one node
             description: The shard has no leader, or a network partition separates it from other shards.
+        - alert: FerriteShardBehind
+          expr: max by (job, shard_id) (ferrite_shard_behind) == 1
+          for: 1m
+          labels:
+            severity: critical
+          annotations:
+            summary: Shard {{ $labels.shard_id }} of {{ $labels.job }} lacks a change of users, functions, indexes or settings
+            description: The shard may still accept revoked users. Restore its contact with the first shard, or stop its nodes.
         - alert: FerriteDataDiffers
           expr: max by (job) (ferrite_state_check_members{state="different"}) > 0
           labels:

@@ -139,8 +139,9 @@ export function joinCheck(symptom: string): CheckResult {
   return error("shard-join", {
     symptom,
     cause:
-      "a shard serves clients only while it reaches the first shard, which must have admitted it " +
-      "by an invitation, join-token or member-join auto",
+      "the first shard must admit a shard by an invitation, join-token or member-join auto; after " +
+      "that, a shard that cannot reach it misses changes of users, and with acl-isolated-shards " +
+      "refuse, it rejects clients",
     command: "ferrite doctor --host OTHER   # a node of the first shard, with the same options",
   });
 }

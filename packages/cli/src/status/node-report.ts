@@ -44,6 +44,8 @@ export interface NodeReport {
   readonly dataBytes: number | null;
   /** Why its shard is not a part of the cluster, or cannot serve as one. */
   readonly shardProblem: string | null;
+  /** On the first shard: the shards that are not known to have its users, definitions and settings. */
+  readonly shardsBehind: readonly number[];
   /** On the leader of a move's source: why the move does not advance. */
   readonly moveProblem: string | null;
 }
@@ -92,6 +94,7 @@ export function decodeStatus(value: RespValue): NodeReport | null {
     shardId: number(fields, "shard_id"),
     dataBytes: number(fields, "data_bytes"),
     shardProblem: shardProblem && `cannot join or reach the first shard: ${shardProblem}`,
+    shardsBehind: texts(fields, "shards_behind").map(Number),
     moveProblem: text(fields, "move_problem"),
   };
 }

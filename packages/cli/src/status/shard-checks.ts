@@ -25,6 +25,7 @@ export function shardChecks(list: ShardList, reports: ShardReports): CheckResult
   const isQuiet = list.moves.length === 0 && repairs.length === 0;
   return [
     ...list.shards.flatMap((shard) => ownerChecks(shard, reports)),
+    ...behindChecks(reports),
     ...(repairs.length > 0 ? repairs : moveChecks(list, reports)),
     ...(isQuiet ? balanceChecks(joined, reports) : []),
   ];
@@ -62,7 +63,7 @@ function ownerChecks(shard: ListedShard, reports: ShardReports): CheckResult[] {
   if (outage === null) return [];
   const consequence =
     id === 0
-      ? "; the other shards copy their users from it and reject requests after acl-max-staleness-ms"
+      ? "; users cannot be changed, and with acl-isolated-shards refuse, the other shards reject requests"
       : "";
   return [
     {
@@ -73,6 +74,18 @@ function ownerChecks(shard: ListedShard, reports: ShardReports): CheckResult[] {
       command: `ferrite status   # start the nodes of shard ${id} that do not respond`,
     },
   ];
+}
+
+function behindChecks(reports: ShardReports): CheckResult[] {
+  return (leaderOf(reports.get(0))?.shardsBehind ?? []).map((id) => ({
+    check: "shared-state",
+    state: "error",
+    symptom: `shard ${id} is behind: it has not confirmed the latest users, functions, indexes or settings`,
+    cause:
+      "it has no quorum or cannot reach the first shard; with acl-isolated-shards serve, it may " +
+      "still accept revoked users",
+    command: `ferrite doctor --host HOST   # a node of shard ${id}; stop its nodes if a revocation cannot wait`,
+  }));
 }
 
 function repairChecks(list: ShardList): CheckResult[] {

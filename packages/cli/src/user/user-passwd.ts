@@ -45,6 +45,13 @@ export function userPasswd(world: World): Command {
           if (flags.generate && mayHaveRun(error)) {
             tell(world, { name, password: fresh, flags, outcome: "unknown" });
           }
+          if (
+            flags.generate &&
+            error instanceof CliError &&
+            error.message.startsWith("INCOMPLETE ")
+          ) {
+            tell(world, { name, password: fresh, flags, outcome: "changed" });
+          }
           throw error;
         }
         return fresh;

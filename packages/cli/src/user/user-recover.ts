@@ -52,4 +52,5 @@ async function recover(
   }
   world.complain(`Administrator "${name}" ${reply.outcome}. Its password is shown only once.`);
   world.print(password);
+  if ("warning" in reply && reply.warning !== undefined) warn(reply.warning);
 }

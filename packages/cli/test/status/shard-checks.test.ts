@@ -56,6 +56,12 @@ it("reports slots without a live owner, and the move that waits for their shard"
   ]);
 });
 
+it("reports the shards that the first shard's leader finds behind", () => {
+  expect(symptoms({}, { shardsBehind: [1] }, {})).toEqual([
+    "error: shard 1 is behind: it has not confirmed the latest users, functions, indexes or settings",
+  ]);
+});
+
 it("warns of a pending invitation, a failed plan and uneven slots", () => {
   const invited = { ...shard(2, 1, 0), clusterId: null, invited: ["n7"] };
   const shards = [shard(0, 0, 12_287), shard(1, 12_288, 16_383), invited];

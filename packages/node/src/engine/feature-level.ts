@@ -114,5 +114,8 @@ export const SHARD_REPAIR_LEVEL = 11;
 /** A move of slots sends large values in chunks, and each of its entries frees a bounded number of pages. */
 export const CHUNKED_MOVES_LEVEL = 11;
 
+/** A shard can serve without the first shard, and its log records that the first shard has excluded it. */
+export const INDEPENDENT_SHARDS_LEVEL = 11;
+
 /** The lowest level of a cluster that this version can still be a member of. */
 export const FEATURE_LEVEL_MIN = 0;

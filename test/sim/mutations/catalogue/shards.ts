@@ -270,4 +270,74 @@ export const shards: readonly Mutation[] = [
     ],
     hunts: inMoves("target is restored from a backup", "give"),
   },
+  {
+    id: "shards-serve-ok",
+    bugs: [],
+    title: "A change of users is acknowledged although an isolated shard serves without it",
+    source: "A change of users is acknowledged only when no shard serves without it",
+    patches: [
+      {
+        file: `${SERVICES}/first-shard.ts`,
+        find: "clusterId === null || replica.machine.settings.servesIsolated",
+        replace: "clusterId === null",
+      },
+    ],
+    hunts: [{ in: "revocations", firstSeed: 2, seedsMax: 1 }],
+  },
+  {
+    id: "shards-serve-stops",
+    bugs: [],
+    title: "An isolated shard stops serving although the rule is serve",
+    source: "A change of users is acknowledged only when no shard serves without it",
+    patches: [
+      {
+        file: `${SERVICES}/secondary-shard.ts`,
+        find: "return !replica.machine.settings.servesIsolated;",
+        replace: "return true;",
+      },
+    ],
+    hunts: [{ in: "revocations", firstSeed: 2, seedsMax: 1 }],
+  },
+  {
+    id: "shards-refuse-serves",
+    bugs: [],
+    title: "An isolated shard keeps serving although the rule is refuse",
+    source: "A change of users is acknowledged only when no shard serves without it",
+    patches: [
+      {
+        file: `${SERVICES}/secondary-shard.ts`,
+        find: "return !replica.machine.settings.servesIsolated;",
+        replace: "return false;",
+      },
+    ],
+    hunts: [{ in: "revocations", firstSeed: 4, seedsMax: 1 }],
+  },
+  {
+    id: "shards-rule-unconfirmed",
+    bugs: [],
+    title: "The first shard assumes that an isolated shard has the switch to refuse",
+    source: "A change of users is acknowledged only when no shard serves without it",
+    patches: [
+      {
+        file: `${SERVICES}/first-shard.ts`,
+        find: "record!.strictRule?.confirmed.includes(clusterId) ?? true",
+        replace: "true",
+      },
+    ],
+    hunts: [{ in: "revocations", firstSeed: 5, seedsMax: 1 }],
+  },
+  {
+    id: "shards-unjoined",
+    bugs: [],
+    title: "A restored first shard ignores the shards that have not joined it again",
+    source: "A change of users is acknowledged only when no shard serves without it",
+    patches: [
+      {
+        file: `${SERVICES}/first-shard.ts`,
+        find: " || slots.length > 0 || repair !== undefined",
+        replace: "",
+      },
+    ],
+    hunts: [{ in: "revocations", firstSeed: 6, seedsMax: 1 }],
+  },
 ];

@@ -294,6 +294,11 @@ function followSettings(
     settings.showAgreed(field, () => String(view.settings.current[field]));
   }
   settings.showAgreed("defaultReadConsistency", () => view.settings.defaultConsistency);
+  settings.showAgreed("isolatedShards", () => {
+    const { isolatedShards } = view.settings.current;
+    if (isolatedShards !== "unset") return isolatedShards;
+    return running.replica.machine.shards.isSharded ? "refuse" : "serve";
+  });
   settings.showAutomatic("readConsistency", () => view.settings.defaultConsistency);
   settings.showAutomatic("leaseReads", () =>
     view.settings.defaultConsistency === "lease" ? "yes" : "no",

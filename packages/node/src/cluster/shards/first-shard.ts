@@ -1,21 +1,30 @@
 /** A node of the first shard: it admits groups, gives them the shared state, and makes changes of that state hold on all shards. */
 import type { UsersOutcome, UsersProposal } from "../../engine/commands/views/access-state.ts";
-import type {
-  CallOutcome,
-  ShardActor,
-  SharedCommand,
+import {
+  incompleteText,
+  isIncomplete,
+  type CallOutcome,
+  type ShardActor,
+  type SharedCommand,
 } from "../../engine/commands/views/shards-view.ts";
 import type { AgreedChange } from "../../engine/commands/views/cluster-settings-view.ts";
-import { DEFAULT_CONSISTENCY_LEVEL, SHARDS_LEVEL } from "../../engine/feature-level.ts";
+import { SHARDS_LEVEL } from "../../engine/feature-level.ts";
 import { encodeRequest } from "../../engine/resp/multibulk.ts";
 import {
   haveSameMembers,
   isDeclarationDue,
   reportAtLevel,
   withGroup,
+  type GroupReport,
 } from "../../engine/shards/map-changes.ts";
 import { waitsOnlyForEmptyShards } from "../../engine/shards/repair.ts";
-import { FIRST_SHARD, joinedShards, shardOf } from "../../engine/shards/slot-map.ts";
+import {
+  FIRST_SHARD,
+  joinedShards,
+  shardOf,
+  type Shard,
+  type SlotMap,
+} from "../../engine/shards/slot-map.ts";
 import { withRedisVersion } from "../../engine/state-machine/command-record.ts";
 import type { SharedParts } from "../../engine/state-machine/shards/shard-writes.ts";
 import type { InternalOutcome } from "../replica/internal-client.ts";
@@ -24,6 +33,7 @@ import { refused, unsent, type LinkedCalls } from "./linked-calls.ts";
 import type { LinkedNode, ShardRequest } from "./shard-links.ts";
 import { errorOf, type ShardNode } from "./shard-node.ts";
 import {
+  EXCLUDED,
   isSyncRequest,
   MALFORMED,
   Request,
@@ -37,15 +47,21 @@ import { wait, type Task } from "./task.ts";
 /** For one request to another shard to take over a change. Then the next member is asked. */
 const SETTLE_TIMEOUT_MS = 3000;
 const SETTLE_RETRY_MS = 50;
+/** How long a change waits for a shard that may serve without it. It covers an election, or one member that does not reply. */
+export const INCOMPLETE_AFTER_MS = 5000;
+/** The same for a shard that is already known to be out of contact, in case it has just returned. */
+export const OUT_OF_CONTACT_WAIT_MS = 1000;
 /** How long a repair waits for shards that had no slots at the backup. One that still runs asks the first shard every second. */
 export const EMPTY_SHARDS_WAIT_MS = 10_000;
 
 export class FirstShard {
   readonly #node: ShardNode;
   readonly #calls: LinkedCalls;
+  readonly #isInContact: (shardId: number) => boolean;
   #skipEmptyAtMs = Infinity;
 
-  constructor(node: ShardNode, calls: LinkedCalls) {
+  constructor(node: ShardNode, calls: LinkedCalls, isInContact: (shardId: number) => boolean) {
+    this.#isInContact = isInContact;
     this.#node = node;
     this.#calls = calls;
   }
@@ -77,7 +93,8 @@ export class FirstShard {
 
   /** Asks the other shards to fetch the shared state now. A shard that misses this fetches it within a second anyway. */
   announce(): void {
-    for (const id of this.#otherShards()) {
+    const map = this.#node.linkedRecord?.map;
+    for (const { id } of map === undefined ? [] : joinedShards(map).slice(1)) {
       this.#calls.call(
         id,
         { kind: Request.Settle, body: null, timeoutMs: SETTLE_TIMEOUT_MS },
@@ -93,7 +110,7 @@ export class FirstShard {
     const unconfirmed = yield* wait<string | null>((done) => node.replica.confirmRead(done));
     if (unconfirmed !== null) return refused(unconfirmed);
     if (node.shardId !== FIRST_SHARD) return unsent("this is not the first shard");
-    const refusal = yield* this.#admit(request, body, from);
+    const refusal = (yield* this.#admit(request, body, from)) ?? (yield* this.#confirmRule(body));
     if (refusal !== null) return refused(refusal);
     const reply: SyncReply = { first: node.options.clusterId, parts: this.#partsFor(body) };
     return { ok: true, body: reply };
@@ -113,6 +130,8 @@ export class FirstShard {
     const isInvited = shardOf(map, group.id)?.invited.includes(from.name) === true;
     const isKnown = this.#calls.isKnown(request, from);
     const isAdmitted = isKnown || isInvited || from.hasJoinToken || node.ports.joinsAnybody();
+    const exclusion = isInvited || body.known === null ? null : exclusionOf(map, group, isAdmitted);
+    if (exclusion !== null) return EXCLUDED + exclusion;
     if (!isAdmitted && !map.removed.includes(group.clusterId)) {
       return `ERR the first shard has not invited this node; ${invitation}`;
     }
@@ -126,13 +145,33 @@ export class FirstShard {
     return error;
   }
 
-  #partsFor({ known: claimed, settingsRevision }: SyncRequest): SharedParts {
+  /** Records that the group follows `acl-isolated-shards refuse`, so that a change need not reach it while it is isolated. */
+  *#confirmRule({
+    group: { clusterId },
+    known,
+    settingsRevision: revision = -1,
+  }: SyncRequest): Task<string | null> {
+    const node = this.#node;
+    const rule = node.record!.strictRule;
+    const isDue =
+      rule !== undefined &&
+      !node.replica.machine.settings.servesIsolated &&
+      known?.first === node.options.clusterId &&
+      revision >= rule.revision &&
+      !rule.confirmed.includes(clusterId);
+    return isDue
+      ? errorOf(yield* node.propose({ kind: "confirmRule", clusterId, revision }))
+      : null;
+  }
+
+  #partsFor({ group, known: claimed, settingsRevision }: SyncRequest): SharedParts {
     const { users, scripts, searchIndexes, settings } = this.#node.replica.machine;
     const { map, definitionsRevision: revision, clusterId } = this.#node.record!;
     const known = claimed?.first === clusterId ? claimed : { map: -1, users: -1, definitions: -1 };
     const lacksSettings =
       settingsRevision !== undefined &&
-      this.#node.replica.members.featureLevel() >= DEFAULT_CONSISTENCY_LEVEL &&
+      // The map has a level only once both shards are at level 11, and `#stopsWhenIsolated` relies on it.
+      shardOf(map, group.id)?.level !== undefined &&
       (known !== claimed || settings.revision > settingsRevision);
     return {
       ...(lacksSettings
@@ -161,7 +200,9 @@ export class FirstShard {
       const outcome = yield* wait<UsersOutcome>((done) =>
         this.changeUsers(change.proposal, change.actor, done),
       );
-      return outcome.ok ? { ok: true, count: outcome.count, text: null } : outcome;
+      if (outcome.ok) return { ok: true, count: outcome.count, text: null };
+      const { errorText, committed } = outcome;
+      return { ok: false, errorText, ...(committed && { count: committed.count }) };
     }
     if (change.kind === "ended") {
       return yield* node.propose({ kind: "ended", moveId: change.moveId, failure: change.failure });
@@ -186,9 +227,14 @@ export class FirstShard {
     this.#node.replica.access.proposeHere(proposal, actor, (outcome) => {
       if (!outcome.ok) return done(outcome);
       // Also if nothing has changed: an earlier try may have made the change and then lost its reply.
-      return this.#spread((errorText) =>
-        done(errorText === null ? outcome : { ok: false, errorText }),
-      );
+      return this.#spread((errorText) => {
+        if (errorText === null) return done(outcome);
+        return done({
+          ok: false,
+          errorText,
+          ...(isIncomplete(errorText) && { committed: outcome }),
+        });
+      });
     });
   }
 
@@ -222,41 +268,88 @@ export class FirstShard {
   /** Calls `done(null)` when each other shard has the shared state of now, or can no longer serve without it. */
   #spread(done: (errorText: string | null) => void): void {
     const node = this.#node;
-    const others = this.#otherShards();
+    const map = node.linkedRecord?.map;
+    const others = map === undefined ? [] : copyHolders(map);
     let left = others.length;
     if (left === 0) return done(null);
-    const deadlineMs = node.ports.monotonicMs() + node.replica.access.staleAfterMs;
-    let isSettled = true;
-    for (const id of others) {
-      node.run(this.#settle(id, deadlineMs), (hasIt) => {
-        isSettled &&= hasIt;
-        if (--left === 0) done(isSettled ? null : STOPPED_BEFORE_SETTLED);
+    const lacking: number[] = [];
+    for (const shard of others) {
+      const stops = this.#stopsWhenIsolated(shard);
+      const patienceMs = this.#isInContact(shard.id) ? INCOMPLETE_AFTER_MS : OUT_OF_CONTACT_WAIT_MS;
+      this.#settle(shard.id, stops ? node.replica.access.staleAfterMs : patienceMs, (result) => {
+        if (result === "stopped" || (result === "late" && !stops)) lacking.push(shard.id);
+        if (--left > 0) return;
+        if (lacking.length === 0) done(null);
+        else
+          done(
+            node.isStopped
+              ? STOPPED_BEFORE_SETTLED
+              : incompleteText(lacking.toSorted((one, other) => one - other)),
+          );
       });
     }
     return undefined;
   }
 
-  /** False if this node stops first. */
-  *#settle(shardId: number, deadlineMs: number): Task<boolean> {
-    const node = this.#node;
-    while (!node.isStopped) {
-      const timeoutMs = Math.min(
-        SETTLE_TIMEOUT_MS,
-        Math.ceil(deadlineMs - node.ports.monotonicMs()),
-      );
-      if (timeoutMs <= 0) return true;
-      const call = { kind: Request.Settle, body: null, timeoutMs };
-      const outcome = yield* wait<CallOutcome>((done) => this.#calls.call(shardId, call, done));
-      if (outcome.ok) return true;
-      yield* node.sleep(SETTLE_RETRY_MS);
-    }
-    return false;
+  /** Whether the shard is known to refuse clients once it has not reached this one for the staleness limit. */
+  #stopsWhenIsolated({ clusterId, level }: Shard): boolean {
+    const { record, replica } = this.#node;
+    if (clusterId === null || replica.machine.settings.servesIsolated) return false;
+    // A shard without a level has never received the setting.
+    return level === undefined || (record!.strictRule?.confirmed.includes(clusterId) ?? true);
   }
 
-  #otherShards(): readonly number[] {
-    const map = this.#node.linkedRecord?.map;
-    return map === undefined
-      ? []
-      : joinedShards(map).flatMap(({ id }) => (id === FIRST_SHARD ? [] : id));
+  /** Asks the shard to fetch the shared state until it has, `waitMs` have passed, or this node stops. */
+  #settle(shardId: number, waitMs: number, done: (result: Settling) => void): void {
+    const node = this.#node;
+    const deadlineMs = node.ports.monotonicMs() + waitMs;
+    let isOver = false;
+    const finish = (result: Settling): void => {
+      if (isOver) return;
+      isOver = true;
+      cancel();
+      done(result);
+    };
+    // A timer can fire early, and one call can outlast the deadline because it tries several members.
+    const expire = (): void => {
+      const leftMs = deadlineMs - node.ports.monotonicMs();
+      if (leftMs > 0) cancel = node.ports.after(Math.ceil(leftMs), expire);
+      else finish("late");
+    };
+    let cancel = node.ports.after(waitMs, expire);
+    const ask = (): void => {
+      if (isOver || node.isStopped) return finish("stopped");
+      const call = { kind: Request.Settle, body: null, timeoutMs: SETTLE_TIMEOUT_MS };
+      return this.#calls.call(shardId, call, ({ ok }) =>
+        ok ? finish("confirmed") : void node.ports.after(SETTLE_RETRY_MS, ask),
+      );
+    };
+    node.ports.defer(ask);
   }
+}
+
+type Settling = "confirmed" | "late" | "stopped";
+
+/** The further shards that may serve with a copy of the shared state, including those that have yet to join a restored first shard. */
+export function copyHolders(map: SlotMap): readonly Shard[] {
+  return map.shards.filter(
+    ({ id, clusterId, slots, repair }) =>
+      id !== FIRST_SHARD && (clusterId !== null || slots.length > 0 || repair !== undefined),
+  );
+}
+
+/** Why a group that has been a shard is no longer one. Null if it still is, or if this map may be too old to know it. */
+function exclusionOf(map: SlotMap, group: GroupReport, isAdmitted: boolean): string | null {
+  const { id, clusterId, lineage, status } = group;
+  if (lineage !== map.lineage) return null;
+  if (map.removed.includes(clusterId)) {
+    return "this shard was removed; delete its data directories to add it again";
+  }
+  const shard = shardOf(map, id);
+  if (shard === undefined) {
+    const wasGivenUp = !isAdmitted && map.nextMoveId > (status?.known?.nextMoveId ?? Infinity);
+    return wasGivenUp ? `shard ${id} was given up, and other shards have its slots` : null;
+  }
+  const isReplaced = shard.clusterId !== null && shard.clusterId !== clusterId;
+  return isReplaced ? `another group is shard ${id} and has replaced this one` : null;
 }

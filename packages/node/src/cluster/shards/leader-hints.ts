@@ -33,6 +33,15 @@ interface Hint {
   readonly nodes: readonly ShardNode[];
   /** The time since the leader was last heard. */
   readonly ageMs: number;
+  /** What its author has of the shared state. Nodes of release 0.2.0 leave it out. */
+  readonly shared?: SharedRevisions;
+}
+
+export interface SharedRevisions {
+  /** The cluster ID of the first shard that counts them. */
+  readonly first: string;
+  /** Of the users, the definitions and, from feature level 11 on, the settings. */
+  readonly revisions: readonly number[];
 }
 
 export interface HintPorts {
@@ -51,6 +60,7 @@ export interface HintPorts {
   >;
   /** See ShardPorts. */
   readonly hasPlaintextPort: boolean;
+  sharedRevisions(): SharedRevisions;
   onNewLeader(shardId: number, name: string): void;
   /** A monotonic clock. */
   nowMs(): number;
@@ -112,6 +122,11 @@ export class LeaderHints {
     return { term: hint?.term ?? 0, isInContact: false, nodes: withFirst(nodes, (n) => n.isUp) };
   }
 
+  /** What another shard had of the shared state when it was last heard of. */
+  sharedRevisionsOf(shard: Shard): SharedRevisions | undefined {
+    return this.#hintOf(shard)?.shared;
+  }
+
   #ownStatus(): ShardStatus {
     const { replica, hasPlaintextPort } = this.#ports;
     const records = replica.membership.all();
@@ -159,7 +174,11 @@ export class LeaderHints {
     const { term, isInContact, nodes } = this.#ownStatus();
     if (record === null || !isInContact) return hints;
     const ageMs = replica.leaderSilenceMs();
-    return [...hints, { shardId: record.id, clusterId: record.clusterId, term, nodes, ageMs }];
+    const shared = this.#ports.sharedRevisions();
+    return [
+      ...hints,
+      { shardId: record.id, clusterId: record.clusterId, term, nodes, ageMs, shared },
+    ];
   }
 
   #gossip(): void {
@@ -217,7 +236,9 @@ function withFirst(
 }
 
 function isHint(value: unknown): value is Hint {
-  const { term, ageMs, nodes } = (value ?? {}) as Partial<Hint>;
+  const { term, ageMs, nodes, shared } = (value ?? {}) as Partial<Hint>;
+  if (shared !== undefined && !Array.isArray((shared as SharedRevisions | null)?.revisions))
+    return false;
   const hasNodes = Array.isArray(nodes) && nodes.length > 0 && nodes.every(isNode);
   return hasNodes && Number.isSafeInteger(term) && typeof ageMs === "number" && ageMs >= 0;
 }

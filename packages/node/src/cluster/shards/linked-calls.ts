@@ -6,14 +6,12 @@ import type {
   ShardCalls,
 } from "../../engine/commands/views/shards-view.ts";
 import { shardOf, type ShardMember } from "../../engine/shards/slot-map.ts";
+import { FailureReasons, UNAVAILABLE } from "./failure-reasons.ts";
 import type { LinkedNode, RequestHandler, ShardRequest } from "./shard-links.ts";
 import type { ShardNode } from "./shard-node.ts";
 
 /** The one request that nodes outside the slot map may send. Its handler decides whether they are admitted. */
 export const SYNC = "sync";
-
-/** Errors after which the next request goes to another member. */
-const UNAVAILABLE = /^(?:CLUSTERDOWN|LOADING) /;
 
 export class LinkedCalls implements ShardCalls {
   onSync: RequestHandler = (_request, _from, reply) => reply(unsent("this is not the first shard"));
@@ -21,6 +19,8 @@ export class LinkedCalls implements ShardCalls {
   readonly #handlers = new Map<string, CallHandler>();
   /** By shard, the name of the member that is asked first. */
   readonly #preferred = new Map<number, string>();
+  /** By shard, while none of its members accepts requests. */
+  readonly #failures = new Map<number, FailureReasons>();
 
   constructor(node: ShardNode) {
     this.#node = node;
@@ -56,9 +56,15 @@ export class LinkedCalls implements ShardCalls {
     const ask = (tried: number): void => {
       const at = (first + tried) % members.length;
       this.callMember(shardId, members[at], call, (outcome) => {
-        if (outcome.ok || !UNAVAILABLE.test(outcome.errorText)) return done(outcome);
+        if (outcome.ok || !UNAVAILABLE.test(outcome.errorText)) {
+          this.#failures.delete(shardId);
+          return done(outcome);
+        }
+        const failures = this.#failures.get(shardId) ?? new FailureReasons();
+        this.#failures.set(shardId, failures);
+        const errorText = failures.note(at, members.length, outcome.errorText);
         this.prefer(shardId, members[(at + 1) % members.length].name);
-        if (outcome.isSent || tried + 1 === members.length) done(outcome);
+        if (outcome.isSent || tried + 1 === members.length) done({ ...outcome, errorText });
         else ask(tried + 1);
       });
     };

@@ -1,13 +1,24 @@
 /** A node of any shard but the first: it copies the shared state into its group's log, and forwards changes of that state. */
 import type { UsersOutcome, UsersProposal } from "../../engine/commands/views/access-state.ts";
-import type { CallOutcome, ShardActor } from "../../engine/commands/views/shards-view.ts";
-import { DEFAULT_CONSISTENCY_LEVEL, SHARDS_LEVEL } from "../../engine/feature-level.ts";
+import {
+  isIncomplete,
+  type CallOutcome,
+  type ShardActor,
+} from "../../engine/commands/views/shards-view.ts";
+import {
+  DEFAULT_CONSISTENCY_LEVEL,
+  INDEPENDENT_SHARDS_LEVEL,
+  SHARDS_LEVEL,
+} from "../../engine/feature-level.ts";
+import type { ShardRecord } from "../../engine/shards/shard-state.ts";
 import { FIRST_SHARD } from "../../engine/shards/slot-map.ts";
 import { NOT_EMPTY, usersDifference } from "../../engine/state-machine/shards/shards-in-apply.ts";
 import type { Confirmation } from "../replica/users/freshness.ts";
+import { FailureReasons, weightOf } from "./failure-reasons.ts";
 import { refused, SYNC, type LinkedCalls } from "./linked-calls.ts";
 import { errorOf, type ShardNode } from "./shard-node.ts";
 import {
+  EXCLUDED,
   Request,
   type SharedChange,
   type SharedOutcome,
@@ -20,29 +31,53 @@ import { wait, type Task } from "./task.ts";
 const SYNC_TIMEOUT_MS = 2000;
 const SYNC_TIMEOUT_MS_MAX = 8000;
 const SYNC_RETRY_MS = 100;
+/** After a start, a node serves without the first shard once it has asked each of its nodes, or has kept asking for this long. */
+export const FIRST_CONTACT_MS = 3000;
 /** For the first shard to commit a forwarded change. Settling it may take the staleness limit on top, twice. */
 const COMMIT_TIMEOUT_MS = 12_000;
 const REPORT_TIMEOUT_MS = 2000;
-/** A failure is logged once it has lasted this long, and then at this interval. */
+/** A failure is logged once it has lasted this long, and then at this interval or when a better reason is known. */
 const QUIET_MS = 2000;
 const WARNING_INTERVAL_MS = 60_000;
 
 export class SecondaryShard {
-  /** Why the latest request to the first shard has failed, or null. */
+  /** Why the requests to the first shard fail, or null. */
   problem: string | null = null;
   readonly #node: ShardNode;
   readonly #calls: LinkedCalls;
   /** Each needs a request that begins after its call. */
   #waiting: Confirmation[] = [];
   #isSyncing = false;
+  /** The group may have been replaced, or a user revoked, while this node was down. So it asks before it serves. */
+  #hasAsked = false;
+  #firstAskedAtMs = Infinity;
   /** Chooses the node that is asked. */
   #turn = 0;
   #failures = 0;
+  readonly #reasons = new FailureReasons();
   #warnAtMs = 0;
+  /** The reason that was last logged since the requests began to fail. */
+  #logged: string | null = null;
 
   constructor(node: ShardNode, calls: LinkedCalls) {
     this.#node = node;
     this.#calls = calls;
+  }
+
+  /** See `SharedUsers.needsFirstShard`. */
+  get needsFirstShard(): boolean {
+    return !this.#hasAsked || this.#isDependent;
+  }
+
+  get #isDependent(): boolean {
+    const { linkedRecord: record, replica } = this.#node;
+    if (record === null || record.id === FIRST_SHARD || record.excludedIndex !== undefined)
+      return true;
+    return !replica.machine.settings.servesIsolated;
+  }
+
+  poll(): void {
+    if (!this.#isSyncing) this.refresh(() => undefined);
   }
 
   /** See `SharedUsers.refresh`. */
@@ -54,7 +89,7 @@ export class SecondaryShard {
   }
 
   *#serveWaiting(): Task {
-    while (this.#waiting.length > 0) {
+    while (this.#waiting.length > 0 || (this.problem !== null && !this.#node.isStopped)) {
       const waiting = this.#waiting;
       this.#waiting = [];
       const errorText = yield* this.#sync();
@@ -68,16 +103,29 @@ export class SecondaryShard {
   #note(errorText: string | null): void {
     const { ports, isStopped } = this.#node;
     const nowMs = ports.monotonicMs();
-    if (this.problem === null) this.#warnAtMs = nowMs + QUIET_MS;
+    if (this.problem === null) {
+      this.#warnAtMs = nowMs + QUIET_MS;
+      this.#logged = null;
+    }
     this.problem = errorText;
     this.#failures = errorText === null ? 0 : this.#failures + 1;
-    if (errorText === null || nowMs < this.#warnAtMs || isStopped) return;
+    if (errorText === null || isStopped) return;
+    if (nowMs < this.#warnAtMs && !this.#isBetterReason(errorText)) return;
     this.#warnAtMs = nowMs + WARNING_INTERVAL_MS;
+    this.#logged = errorText;
     ports.logger.warn(
       { reason: errorText },
-      "the first shard does not confirm the users; this node refuses clients until it has joined, " +
-        "and after acl-max-staleness-ms",
+      this.#isDependent
+        ? "the first shard does not confirm the users; this node refuses clients until it has joined, " +
+            "and after acl-max-staleness-ms"
+        : "the first shard does not confirm the users; this node keeps serving with the users that it last knew",
     );
+  }
+
+  #isBetterReason(errorText: string): boolean {
+    if (this.#logged === null) return false;
+    const rank = (text: string): number => weightOf(text) + Number(text.startsWith(EXCLUDED));
+    return rank(errorText) > rank(this.#logged);
   }
 
   *#sync(): Task<string | null> {
@@ -94,11 +142,10 @@ export class SecondaryShard {
     }
     if (record === null && (keyspace.size > 0 || users.revision > 0)) return NOT_EMPTY;
     if (record?.id === FIRST_SHARD) return "ERR this group is a first shard; remove its shard-id";
-    const knownFirst = record?.map.shards[0].clusterId ?? null;
     const request: SyncRequest = {
       group: node.report(),
       known: linkedRecord && {
-        first: knownFirst!,
+        first: linkedRecord.map.shards[0].clusterId!,
         map: linkedRecord.map.revision,
         users: users.revision,
         definitions: linkedRecord.definitionsRevision,
@@ -107,13 +154,53 @@ export class SecondaryShard {
         ? { settingsRevision: linkedRecord?.settingsRevision ?? -1 }
         : {}),
     };
-    const outcome = yield* this.#askFirst(request);
+    const nodes = this.#firstNodes();
+    if (nodes.length === 0) return "ERR this restored shard needs the first-shard setting";
+    this.#firstAskedAtMs = Math.min(this.#firstAskedAtMs, node.ports.monotonicMs());
+    const position = this.#turn % nodes.length;
+    const rounds = 1 + Math.floor(this.#failures / nodes.length);
+    const timeoutMs = Math.min(rounds * SYNC_TIMEOUT_MS, SYNC_TIMEOUT_MS_MAX);
+    const outcome = yield* wait<CallOutcome>((done) =>
+      this.#calls.send(
+        nodes[position],
+        nodes[position].to,
+        { kind: SYNC, body: request, timeoutMs },
+        done,
+      ),
+    );
     if (!outcome.ok) {
       this.#turn++;
-      return outcome.errorText;
+      const reason = this.#reasons.note(position, nodes.length, outcome.errorText);
+      if (outcome.errorText.startsWith(EXCLUDED)) return (yield* this.#exclude()) ?? reason;
+      const askingMs = node.ports.monotonicMs() - this.#firstAskedAtMs;
+      this.#hasAsked ||= this.#turn >= nodes.length || askingMs >= FIRST_CONTACT_MS;
+      return reason;
     }
-    const { first, parts } = outcome.body as SyncReply;
+    this.#reasons.clear();
+    const error = yield* this.#copy(request, record, outcome.body as SyncReply);
+    this.#hasAsked ||= error === null;
+    const excludedIndex = record?.excludedIndex;
+    if (error !== null || excludedIndex === undefined) return error;
+    return errorOf(yield* node.propose({ kind: "readmit", excludedIndex }));
+  }
+
+  /** Below this level, the group serves only while the first shard confirms it anyway. */
+  *#exclude(): Task<string | null> {
+    const { linkedRecord: record, replica } = this.#node;
+    const isDue = record !== null && record.excludedIndex === undefined;
+    if (!isDue || replica.members.featureLevel() < INDEPENDENT_SHARDS_LEVEL) return null;
+    return errorOf(yield* this.#node.propose({ kind: "exclude" }));
+  }
+
+  /** `record` is the group's state when it asked. */
+  *#copy(
+    request: SyncRequest,
+    record: ShardRecord | null,
+    { first, parts }: SyncReply,
+  ): Task<string | null> {
+    const node = this.#node;
     if (Object.keys(parts).length === 0) return null;
+    const knownFirst = record?.map.shards[0].clusterId ?? null;
     const { id, clusterId } = request.group;
     const error = errorOf(
       yield* node.propose({ kind: "copy", id, clusterId, knownFirst, first, parts }),
@@ -126,21 +213,13 @@ export class SecondaryShard {
   }
 
   /** A restored group asks only the configured nodes, because those in its map belong to the original cluster. */
-  #askFirst(body: SyncRequest): Task<CallOutcome> {
+  #firstNodes(): readonly { name: string; peerAddress: string; to: string | null }[] {
     const { linkedRecord, options } = this.#node;
     const first = linkedRecord?.map.shards[0];
-    const nodes = [
+    return [
       ...(first?.members.map((member) => ({ ...member, to: first.clusterId })) ?? []),
       ...options.firstShard.map(({ name, address }) => ({ name, peerAddress: address, to: null })),
     ];
-    return wait((done) => {
-      if (nodes.length === 0)
-        return done(refused("ERR this restored shard needs the first-shard setting"));
-      const asked = nodes[this.#turn % nodes.length];
-      const rounds = 1 + Math.floor(this.#failures / nodes.length);
-      const timeoutMs = Math.min(rounds * SYNC_TIMEOUT_MS, SYNC_TIMEOUT_MS_MAX);
-      return this.#calls.send(asked, asked.to, { kind: SYNC, body, timeoutMs }, done);
-    });
   }
 
   /** Replies to the first shard when every member in contact has its state. */
@@ -172,7 +251,7 @@ export class SecondaryShard {
     }
     const outcome = sent.body as SharedOutcome;
     // If this fails, the change holds anyway: it has settled, or the map follows within a second.
-    if (outcome.ok) yield* wait((done) => this.refresh(done));
+    if (outcome.ok || isIncomplete(outcome.errorText)) yield* wait((done) => this.refresh(done));
     return outcome;
   }
 
@@ -203,12 +282,18 @@ export class SecondaryShard {
           : null;
     const isMeant = ({ name }: { readonly name: string }): boolean => names?.includes(name) ?? true;
     this.#node.run(this.change({ kind: "users", actor, proposal }), (outcome) => {
-      if (!outcome.ok) return done(outcome);
+      const { count } = outcome;
+      if (!outcome.ok && count === undefined) return done(outcome);
       const all = usersDifference(before, replica.machine.users, proposal.kind);
       const changed = all.changed.filter(({ after }) => isMeant(after));
-      const change =
-        outcome.count === 0 ? null : { ...all, changed, removed: all.removed.filter(isMeant) };
-      return done({ ok: true, index: replica.machine.appliedIndex, count: outcome.count, change });
+      const change = count === 0 ? null : { ...all, changed, removed: all.removed.filter(isMeant) };
+      const committed = {
+        ok: true,
+        index: replica.machine.appliedIndex,
+        count: count ?? 0,
+        change,
+      } as const;
+      return done(outcome.ok ? committed : { ok: false, errorText: outcome.errorText, committed });
     });
   }
 }

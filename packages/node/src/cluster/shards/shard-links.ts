@@ -1,6 +1,9 @@
 /** What a node needs of the network to reach other shards: mutual TLS in production, and virtual links in the simulator. */
 import type { CallOutcome } from "../../engine/commands/views/shards-view.ts";
 
+/** How the error of a link begins, as opposed to the reply of a node. */
+export const UNREACHABLE = "CLUSTERDOWN cannot reach node";
+
 export interface ShardRequest {
   readonly kind: string;
   /** The sender's shard and its group's cluster ID. */
@@ -27,7 +30,7 @@ export interface ShardLinks {
   /**
    * Sends a request at most once, and only to a node whose certificate is for `to.name`. Requests to one node arrive in order, unless
    * they fail. `done` is called exactly once, by the timeout at the latest, and never before `send` returns. The error of a link begins
-   * with `CLUSTERDOWN`.
+   * with `UNREACHABLE`.
    */
   send(
     to: { readonly name: string; readonly peerAddress: string },

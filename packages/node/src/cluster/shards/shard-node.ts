@@ -11,7 +11,7 @@ import {
 import type { ServerLogger } from "../../platform/logging/server-logger.ts";
 import type { InternalOutcome } from "../replica/internal-client.ts";
 import type { Replica } from "../replica/replica.ts";
-import type { HintPorts } from "./leader-hints.ts";
+import type { HintPorts, SharedRevisions } from "./leader-hints.ts";
 import type { ShardLinks } from "./shard-links.ts";
 import { runTask, wait, type Task } from "./task.ts";
 
@@ -106,6 +106,21 @@ export class ShardNode {
       lineage: record?.map.lineage ?? null,
       owned: record?.owned ?? [],
       ...(replica.members.featureLevel() >= SHARD_REPAIR_LEVEL ? { status: this.#status() } : {}),
+    };
+  }
+
+  /** Only in a sharded cluster. */
+  sharedRevisions(): SharedRevisions {
+    const { users, settings } = this.replica.machine;
+    const { id, map, definitionsRevision, settingsRevision } = this.record!;
+    const ofSettings = id === FIRST_SHARD ? settings.revision : settingsRevision;
+    return {
+      first: map.shards[0].clusterId!,
+      revisions: [
+        users.revision,
+        definitionsRevision,
+        ...(ofSettings === undefined ? [] : [ofSettings]),
+      ],
     };
   }
 

@@ -42,7 +42,8 @@ export type SharedChange =
 
 export type SharedOutcome =
   | { readonly ok: true; readonly count: number; readonly text: string | null }
-  | { readonly ok: false; readonly errorText: string };
+  /** `count` is present if a change of users is committed, and the only error is that some shards lack it. */
+  | { readonly ok: false; readonly errorText: string; readonly count?: number };
 
 /** The reply to a `TargetWrite`. */
 export interface StepReply {
@@ -58,6 +59,9 @@ export const Request = {
   /** `TargetWrite` */
   Step: "step",
 } as const;
+
+/** How the first shard's refusal begins if the group must stop serving, because it was removed or replaced. */
+export const EXCLUDED = "EXCLUDED ";
 
 export const MALFORMED = "ERR the request of another shard is malformed";
 

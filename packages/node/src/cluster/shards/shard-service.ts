@@ -12,7 +12,7 @@ import { FIRST_SHARD, type ShardChange } from "../../engine/shards/slot-map.ts";
 import type { Replica } from "../replica/replica.ts";
 import type { Confirmation } from "../replica/users/freshness.ts";
 import type { SharedUsers } from "../replica/users/users-access.ts";
-import { FirstShard } from "./first-shard.ts";
+import { copyHolders, FirstShard } from "./first-shard.ts";
 import { LeaderHints } from "./leader-hints.ts";
 import { LinkedCalls, refused } from "./linked-calls.ts";
 import { SecondaryShard } from "./secondary-shard.ts";
@@ -24,6 +24,7 @@ import {
   type SharedChange,
   type SharedOutcome,
 } from "./shard-requests.ts";
+import { ShardsBehind } from "./shards-behind.ts";
 import { SlotMover } from "./slot-mover.ts";
 import type { Task } from "./task.ts";
 
@@ -33,6 +34,7 @@ const TICK_MS = 100;
 const MAINTENANCE_RETRY_MS = 10_000;
 /** How long a request waits for the decision of a move. Only a shard without a quorum or a partition takes that long. */
 export const PAUSE_MS_MAX = 10_000;
+const NOT_MAINTAINED = "the slot map cannot be brought up to date";
 const UNDECIDED = "CLUSTERDOWN the move of this slot is undecided; the request did not run";
 const UNSETTLED =
   "CLUSTERDOWN a shard was restored, and the owner of this slot is not settled yet; see `ferrite shard list`";
@@ -51,10 +53,12 @@ export class ShardService implements ShardsView, SharedUsers {
   readonly #first: FirstShard;
   readonly #secondary: SecondaryShard;
   readonly #hints: LeaderHints;
+  readonly #behind: ShardsBehind;
   readonly #listeners = new Set<() => void>();
   #paused: PausedRequest[] = [];
   #cancelTick: (() => void) | null = null;
   #wasSecondary: boolean;
+  #wasExcluded = false;
   #maintainAtMs = 0;
   /** The sum of the revisions that the other shards were last told to fetch. */
   #announced = 0;
@@ -64,18 +68,20 @@ export class ShardService implements ShardsView, SharedUsers {
     const node = new ShardNode(replica, options, ports);
     this.#node = node;
     this.calls = new LinkedCalls(node);
-    this.#first = new FirstShard(node, this.calls);
+    this.#first = new FirstShard(node, this.calls, (id) => this.statusOf(id).isInContact);
     this.#secondary = new SecondaryShard(node, this.calls);
     this.mover = new SlotMover(node, this.calls, (change) => this.#changeShared(change));
     this.#hints = new LeaderHints({
       shards: this,
       replica: ports.view,
       hasPlaintextPort: ports.hasPlaintextPort,
+      sharedRevisions: () => node.sharedRevisions(),
       onNewLeader: (shardId, name) => this.calls.prefer(shardId, name),
       nowMs: () => ports.monotonicMs(),
       after: (delayMs, run) => ports.after(delayMs, run),
       random: () => ports.random(),
     });
+    this.#behind = new ShardsBehind(this.#hints);
     this.#wasSecondary = this.isSecondary;
     this.calls.onSync = (request, from, reply) => node.run(this.#first.sync(request, from), reply);
     this.calls.serve(Request.Settle, (_body, reply) =>
@@ -96,6 +102,14 @@ export class ShardService implements ShardsView, SharedUsers {
 
   get isSecondary(): boolean {
     return this.#node.shardId !== FIRST_SHARD;
+  }
+
+  get needsFirstShard(): boolean {
+    return this.isSecondary && this.#secondary.needsFirstShard;
+  }
+
+  get shardsBehind(): readonly number[] {
+    return this.#behind.ids;
   }
 
   get problem(): string | null {
@@ -123,7 +137,9 @@ export class ShardService implements ShardsView, SharedUsers {
     const node = this.#node;
     while (node.linkedRecord === null && !node.isStopped) {
       const error = yield* this.#first.maintain();
-      if (error === null || error.startsWith("ERR ")) return;
+      const isRefused = error?.startsWith("ERR ") === true;
+      if (isRefused) node.ports.logger.warn({ reason: error }, NOT_MAINTAINED);
+      if (error === null || isRefused) return;
       yield* node.sleep(TICK_MS);
     }
   }
@@ -172,6 +188,10 @@ export class ShardService implements ShardsView, SharedUsers {
     this.#node.run(this.#changeShared({ kind: "command", actor, command }), done);
   }
 
+  poll(): void {
+    this.#secondary.poll();
+  }
+
   refresh(done: Confirmation): void {
     this.#secondary.refresh(done);
   }
@@ -190,6 +210,11 @@ export class ShardService implements ShardsView, SharedUsers {
     // The replayed log has revealed what the settings did not say, and only this group had confirmed the users.
     if (this.isSecondary && !this.#wasSecondary) node.replica.access.distrust();
     this.#wasSecondary = this.isSecondary;
+    const isExcluded = node.record?.excludedIndex !== undefined;
+    // Another group serves these slots now. A removed shard has none, and redirects its clients until its users are stale.
+    if (isExcluded && !this.#wasExcluded && node.record.owned.length > 0)
+      node.replica.access.distrust();
+    this.#wasExcluded = isExcluded;
     for (const listener of this.#listeners) listener();
     if (!this.isSharded || !node.isServing) return;
     this.#planTick();
@@ -204,9 +229,17 @@ export class ShardService implements ShardsView, SharedUsers {
       if (this.#node.isStopped) return this.stop();
       this.#resume();
       this.#hints.check();
+      this.#checkBehind();
       this.#lead();
       return this.#planTick();
     });
+  }
+
+  #checkBehind(): void {
+    const node = this.#node;
+    const map = node.linkedRecord?.map;
+    if (map === undefined || this.isSecondary) return;
+    this.#behind.check(copyHolders(map), node.sharedRevisions(), node.ports.monotonicMs());
   }
 
   #resume(): void {
@@ -236,8 +269,7 @@ export class ShardService implements ShardsView, SharedUsers {
       const isRefused = reason?.startsWith("ERR ") === true;
       this.#maintainAtMs =
         node.ports.monotonicMs() + (isRefused ? MAINTENANCE_RETRY_MS : TICK_MS / 2);
-      if (isRefused)
-        node.ports.logger.warn({ reason }, "the slot map cannot be brought up to date");
+      if (isRefused) node.ports.logger.warn({ reason }, NOT_MAINTAINED);
     });
   }
 }

@@ -3,6 +3,7 @@ import {
   agreedName,
   defaultAgreedSettings,
   EVICTION_POLICIES,
+  ISOLATION_RULES,
   formerNames,
   type AgreedField,
   type AgreedSettings,
@@ -86,6 +87,14 @@ export const AGREED_SETTINGS: {
       "Read consistency of every node that does not set `read-consistency`. A cluster that was " +
       "created before release 0.3.0 keeps session until this is changed. A change applies to all " +
       "shards and to open connections.",
+  }),
+  isolatedShards: agreed("isolatedShards", {
+    kind: choice<AgreedSettings["isolatedShards"]>(ISOLATION_RULES),
+    about:
+      "What a shard does while it cannot reach the first shard, which holds the users. serve: it " +
+      "keeps serving with the users that it last knew, and changes of users reply INCOMPLETE. " +
+      "refuse: it rejects all clients after `acl-max-staleness-ms`. A cluster that was sharded " +
+      "before release 0.3.0 keeps refuse until this is changed. A change applies to all shards.",
   }),
   scriptStepsMax: agreed("scriptStepsMax", {
     kind: integer({ min: SCRIPT_STEPS_MIN, max: Number.MAX_SAFE_INTEGER }),

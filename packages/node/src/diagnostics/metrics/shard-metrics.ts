@@ -6,7 +6,10 @@ import type { DurationCounts } from "../../platform/os/duration-counts.ts";
 import { DurationHistogram } from "./duration-histogram.ts";
 import { followCounter, followGauge, followLabelledGauge } from "./running-counter.ts";
 
-export interface ShardMetricsSource extends Pick<ShardsView, "slots" | "statusOf"> {
+export interface ShardMetricsSource extends Pick<
+  ShardsView,
+  "slots" | "statusOf" | "shardsBehind"
+> {
   readonly mover: { readonly movedKeys: number; readonly pauseDurations: DurationCounts };
 }
 
@@ -31,6 +34,17 @@ export function registerShardMetrics(registry: Registry, shards: ShardMetricsSou
       (shards.slots.record?.map.shards ?? [])
         .filter(({ clusterId, slots }) => clusterId !== null || slots.length > 0)
         .map(({ id }) => [String(id), Number(shards.statusOf(id).isInContact)]),
+  });
+  followLabelledGauge(registry, {
+    name: "ferrite_shard_behind",
+    help:
+      "1 if the shard is not known to have the latest users, functions, index definitions and " +
+      "shared settings, else 0. Only the nodes of the first shard report it.",
+    label: "shard_id",
+    read: () =>
+      (shards.slots.isSecondary ? [] : (shards.slots.record?.map.shards.slice(1) ?? [])).map(
+        ({ id }) => [String(id), Number(shards.shardsBehind.includes(id))],
+      ),
   });
   followGauge(
     registry,

@@ -8,6 +8,7 @@ import {
   COLLECTIONS_LEVEL,
   BUDGET_LEVEL,
   DEFAULT_CONSISTENCY_LEVEL,
+  INDEPENDENT_SHARDS_LEVEL,
   REDIS_8_LEVEL,
   WORK_LIMIT_LEVEL,
 } from "../feature-level.ts";
@@ -26,12 +27,18 @@ export const EVICTION_POLICIES = [
 ] as const;
 export type EvictionPolicy = (typeof EVICTION_POLICIES)[number];
 
+/** What a shard does with its clients while it cannot reach the first shard. */
+export const ISOLATION_RULES = ["serve", "refuse"] as const;
+export type IsolationRule = (typeof ISOLATION_RULES)[number];
+
 export interface AgreedSettings extends Readonly<CollectionLimits> {
   /** Kept and shown; nothing is compressed. */
   readonly listCompressDepth: number;
   readonly maxMemoryPolicy: EvictionPolicy;
   /** Nodes go by `ClusterSettingsView.defaultConsistency`, which also covers a cluster that is still forming. */
   readonly defaultReadConsistency: DefaultConsistency;
+  /** `unset` becomes `serve` when sharding is turned on. In a cluster that release 0.2.0 has sharded, it stays and means `refuse`. */
+  readonly isolatedShards: IsolationRule | "unset";
   /** How far one script may run, in steps of the Lua engine. */
   readonly scriptStepsMax: number;
   /** The estimated work of one request; read it with `workLimitMs`. */
@@ -68,6 +75,7 @@ export function defaultAgreedSettings(): AgreedSettings {
     listCompressDepth: 0,
     maxMemoryPolicy: "noeviction",
     defaultReadConsistency: "lease",
+    isolatedShards: "serve",
     scriptStepsMax: SCRIPT_STEPS_MAX,
     workMsMax: WORK_MS_MAX,
     busyReplyThresholdMs: WORK_MS_MAX,
@@ -91,6 +99,7 @@ const NAMES: Readonly<Record<AgreedField, readonly [name: string, former?: strin
   hllSparseBytesMax: ["hll-sparse-max-bytes"],
   maxMemoryPolicy: ["maxmemory-policy"],
   defaultReadConsistency: ["default-read-consistency"],
+  isolatedShards: ["acl-isolated-shards"],
   scriptStepsMax: ["lua-step-limit"],
   workMsMax: ["request-work-limit"],
   busyReplyThresholdMs: ["busy-reply-threshold", "lua-time-limit"],
@@ -99,7 +108,7 @@ const NAMES: Readonly<Record<AgreedField, readonly [name: string, former?: strin
 export const AGREED_FIELDS: readonly AgreedField[] = Object.keys(NAMES) as AgreedField[];
 
 /** In a sharded cluster the first shard decides these, and the other shards copy them. Each shard has its own value of the rest. */
-export const SHARED_FIELDS: readonly AgreedField[] = ["defaultReadConsistency"];
+export const SHARED_FIELDS: readonly AgreedField[] = ["defaultReadConsistency", "isolatedShards"];
 
 export function isSharedSetting(name: string): boolean {
   return SHARED_FIELDS.some((field) => field === agreedField(name));
@@ -117,6 +126,7 @@ export function agreedName(field: keyof AgreedSettings): string {
 export function levelOfField(field: keyof AgreedSettings): number {
   if (field === "keyspaceEvents") return REDIS_8_LEVEL;
   if (field === "defaultReadConsistency") return DEFAULT_CONSISTENCY_LEVEL;
+  if (field === "isolatedShards") return INDEPENDENT_SHARDS_LEVEL;
   if (field === "workMsMax") return WORK_LIMIT_LEVEL;
   if (field === "busyReplyThresholdMs" || field === "requestMemoryBytesMax") return BUDGET_LEVEL;
   if (field === "setPackedEntriesMax" || field === "setPackedValueBytesMax") return REDIS_8_LEVEL;

@@ -46,6 +46,14 @@ export interface IncomingMove extends MoveAttempt {
   readonly epoch?: number;
 }
 
+/** Which groups are known to follow `acl-isolated-shards refuse`. */
+export interface StrictRule {
+  /** The revision of the settings since which the first shard has had its current rule. */
+  readonly revision: number;
+  /** The cluster IDs of the groups that have copied that revision. */
+  readonly confirmed: readonly string[];
+}
+
 export interface ShardRecord {
   readonly id: number;
   /** The group's cluster ID when it joined. A group that was restored since has another one and must join again. */
@@ -56,6 +64,10 @@ export interface ShardRecord {
   readonly definitionsRevision: number;
   /** On a further shard, the revision of the first shard's settings that it has copied. It is absent before the first copy. */
   readonly settingsRevision?: number;
+  /** On a further shard, the index at which it learned that it was removed or replaced. It is absent while it is a part of the cluster. */
+  readonly excludedIndex?: number;
+  /** On the first shard, present once another shard may have a rule for isolation that differs from `refuse`. */
+  readonly strictRule?: StrictRule;
   readonly owned: SlotRanges;
   /**
    * A logical clock, which is absent until it first advances at feature level 11. It rises when slots are frozen or change their owner,

@@ -9,6 +9,7 @@ import {
   agreedName,
   defaultAgreedSettings,
   EVICTION_POLICIES,
+  ISOLATION_RULES,
   levelOfField,
   type AgreedField,
   type AgreedSettings,
@@ -19,12 +20,17 @@ import { DEFAULT_CONSISTENCY_LEVELS } from "../commands/arguments/consistency-le
 import { COLLECTIONS_LEVEL } from "../feature-level.ts";
 
 /** What the state holds until an entry changes it. Clusters of earlier releases have no entry for their read consistency. */
-const DEFAULTS: AgreedSettings = { ...defaultAgreedSettings(), defaultReadConsistency: "session" };
+const DEFAULTS: AgreedSettings = {
+  ...defaultAgreedSettings(),
+  defaultReadConsistency: "session",
+  isolatedShards: "unset",
+};
 
 /** The settings whose values are words. All others are integers. */
 const CHOICES: Partial<Record<keyof AgreedSettings, readonly string[]>> = {
   maxMemoryPolicy: EVICTION_POLICIES,
   defaultReadConsistency: DEFAULT_CONSISTENCY_LEVELS,
+  isolatedShards: [...ISOLATION_RULES, "unset"],
 };
 
 /** In a snapshot, and in the hash of the state: values by the names of the settings. */
@@ -67,6 +73,16 @@ export class ClusterSettings {
   adoptNewDefaults(): void {
     if (this.#revision > 0) return;
     this.#take([["defaultReadConsistency", defaultAgreedSettings().defaultReadConsistency]]);
+  }
+
+  /** Whether a shard serves clients while it cannot reach the first shard. */
+  get servesIsolated(): boolean {
+    return this.#current.isolatedShards === "serve";
+  }
+
+  /** Gives a cluster that this release shards the default rule for isolated shards, unless its operator has chosen one. */
+  adoptIsolationDefault(): void {
+    if (this.#current.isolatedShards === "unset") this.#take([["isolatedShards", "serve"]]);
   }
 
   /** The names and values, in turn, of the settings that all shards share. */
@@ -128,6 +144,7 @@ export class ClusterSettings {
     this.#current = { ...this.#current, ...Object.fromEntries(changes) };
     const {
       defaultReadConsistency: _consistency,
+      isolatedShards: _rule,
       listCompressDepth: _kept,
       scriptStepsMax: _ofScripts,
       workMsMax: _work,

@@ -20,6 +20,7 @@ import { applyUsersWrite, usersWriteKind, type UsersWriteKind } from "./users-wr
 import type { WaitingService } from "./waiting-service.ts";
 import { applyWaitingWrite } from "./waiting-writes.ts";
 import { NODE_ONLY, type WriteCheck } from "./write-check.ts";
+import { forgetConfirmedRules } from "./shards/isolation-in-apply.ts";
 import { applyShardWrite, type ShardParts } from "./shards/shards-in-apply.ts";
 
 export interface InternalWritesParts {
@@ -125,8 +126,11 @@ export class InternalWritesInApply {
       isFirst && this.#reader.recordUserId !== NODE_ACTOR_ID
         ? NODE_ONLY
         : check.commandRefusal(this.#reader, timeMs, "config|set");
+    const { servesIsolated } = settings;
     const error =
       refusal ?? (isFirst ? settings.begin(changes, keyspace.size > 0) : settings.change(changes));
+    if (servesIsolated && !settings.servesIsolated)
+      forgetConfirmedRules(shardParts.shards, settings);
     return error === null ? reply.ok() : reply.error(error);
   }
 

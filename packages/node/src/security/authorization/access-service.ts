@@ -13,6 +13,7 @@ import type {
   UsersOutcome,
   UsersProposal,
 } from "../../engine/commands/views/access-state.ts";
+import { committedOutcome } from "../../engine/commands/views/access-state.ts";
 import { USERS_COMMANDS } from "../../engine/state-machine/write-check.ts";
 import { Argv } from "../../engine/resp/argv.ts";
 import type { ServerLogger } from "../../platform/logging/server-logger.ts";
@@ -121,7 +122,8 @@ export class AccessService implements AccessView {
     const asker = client === null ? null : auditClient(client);
     if (client !== null) client.changesUsers = true;
     state.propose(proposal, actor?.id ?? null, (outcome) => {
-      for (const event of recordsOfProposal(proposal, asker, outcome)) audit.record(event);
+      for (const event of recordsOfProposal(proposal, asker, committedOutcome(outcome)))
+        audit.record(event);
       done(outcome);
     });
   }

@@ -7,7 +7,11 @@
  *   revision > 0 ------------------------------------------> compare, warn
  */
 import type { AclFileUser, PasswordWork } from "@ferrite/acl";
-import type { AccessState, UsersOutcome } from "../../engine/commands/views/access-state.ts";
+import {
+  committedOutcome,
+  type AccessState,
+  type UsersOutcome,
+} from "../../engine/commands/views/access-state.ts";
 import type { ServerLogger } from "../../platform/logging/server-logger.ts";
 import type { AclFile } from "./acl-file.ts";
 import { reportDifferences, type ComparisonParts } from "./compare-users.ts";
@@ -55,7 +59,8 @@ async function seedUsers(
   if (lines === null) return false;
   for (;;) {
     parts.signal.throwIfAborted();
-    const outcome = await propose(parts.state, lines);
+    // Other shards may be waiting for this node to start.
+    const outcome = committedOutcome(await propose(parts.state, lines));
     if (outcome.ok) return outcome.count > 0;
     if (/^(?:ERR|NOPERM) /.test(outcome.errorText)) {
       const why = outcome.errorText.replace(/^\w+ /, "");

@@ -3,7 +3,7 @@
  * while the command runs.
  *
  *   user-recovery.<id>.request   { "name", "passwordHash", "createdAtMs" }, sealed if the node encrypts at rest
- *   user-recovery.<id>.reply     { "outcome": "created" | "reset" } or { "outcome": "refused" | "unknown", "reason" }
+ *   user-recovery.<id>.reply     { "outcome": "created" | "reset", "warning"? } or { "outcome": "refused" | "unknown", "reason" }
  */
 import { randomUUID } from "node:crypto";
 import { unlink } from "node:fs/promises";
@@ -26,7 +26,8 @@ export interface RecoveryRequest {
 }
 
 export type RecoveryReply =
-  | { readonly outcome: "created" | "reset" }
+  /** `warning` names the shards that do not have the change yet. */
+  | { readonly outcome: "created" | "reset"; readonly warning?: string | undefined }
   | { readonly outcome: "refused" | "unknown"; readonly reason: string };
 
 const requestSchema = z.strictObject({
@@ -35,7 +36,7 @@ const requestSchema = z.strictObject({
   createdAtMs: z.int(),
 });
 const replySchema = z.union([
-  z.object({ outcome: z.enum(["created", "reset"]) }),
+  z.object({ outcome: z.enum(["created", "reset"]), warning: z.string().optional() }),
   z.object({ outcome: z.enum(["refused", "unknown"]), reason: z.string() }),
 ]);
 

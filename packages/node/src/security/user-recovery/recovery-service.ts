@@ -2,7 +2,11 @@
 import { readdir } from "node:fs/promises";
 import { join } from "node:path";
 import { parseStoredPassword } from "@ferrite/acl";
-import type { AccessState, UsersOutcome } from "../../engine/commands/views/access-state.ts";
+import {
+  committedOutcome,
+  type AccessState,
+  type UsersOutcome,
+} from "../../engine/commands/views/access-state.ts";
 import { replaceFile } from "../../platform/files/index.ts";
 import { LogLimiter } from "../../platform/logging/log-limiter.ts";
 import type { ServerLogger } from "../../platform/logging/server-logger.ts";
@@ -86,9 +90,10 @@ export class RecoveryService {
     const refusal = state.credentialsRefusal() ?? audit.refusal();
     if (refusal !== null) return this.#failed(name, refusal);
     const rules = ["reset", "on", `#${request.passwordHash}`, "~*", "&*", "+@all"];
-    const outcome = await new Promise<UsersOutcome>((resolve) => {
+    const reply = await new Promise<UsersOutcome>((resolve) => {
       state.propose({ kind: "set", name, rules }, null, resolve);
     });
+    const outcome = committedOutcome(reply);
     if (!outcome.ok) return this.#failed(name, outcome.errorText);
     const { index, change } = outcome;
     const { before, after } = change?.changed[0] ?? {};
@@ -103,7 +108,10 @@ export class RecoveryService {
       { user: request.name, index },
       "`ferrite user recover` gave a user all permissions and a new password",
     );
-    return { outcome: before === null ? "created" : "reset" };
+    return {
+      outcome: before === null ? "created" : "reset",
+      ...(reply.ok ? {} : { warning: reply.errorText }),
+    };
   }
 
   #failed(name: string | null, reason: string): RecoveryReply {

@@ -8,7 +8,11 @@ function fresh(): { readonly settings: ClusterSettings; readonly limits: object 
   return { settings: new ClusterSettings({ limits, countsUses: false }), limits };
 }
 
-const OLD_DEFAULTS = { ...defaultAgreedSettings(), defaultReadConsistency: "session" };
+const OLD_DEFAULTS = {
+  ...defaultAgreedSettings(),
+  defaultReadConsistency: "session",
+  isolatedShards: "unset",
+};
 
 describe("settings of the cluster", () => {
   it("reach the keyspace, and a replica that restores a snapshot", () => {
@@ -68,7 +72,15 @@ describe("settings of the cluster", () => {
     after.restore(before.record());
     expect(after.revision).toBe(0);
     after.begin([], true);
-    expect(after.current).toEqual(defaultAgreedSettings());
+    expect(after.current).toEqual({ ...defaultAgreedSettings(), isolatedShards: "unset" });
+  });
+
+  it("let isolated shards serve once this release turns sharding on, unless the operator has chosen", () => {
+    const [untouched, chosen] = [0, 1].map(() => fresh().settings);
+    expect(untouched.servesIsolated).toBe(false);
+    chosen.change(["acl-isolated-shards", "refuse"]);
+    for (const settings of [untouched, chosen]) settings.adoptIsolationDefault();
+    expect([untouched.servesIsolated, chosen.servesIsolated]).toEqual([true, false]);
   });
 
   it("keep session reads in a cluster that has its first settings already", () => {

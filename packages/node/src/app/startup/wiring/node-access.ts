@@ -288,7 +288,7 @@ export class NodeAccess {
     const rules = [`!${oldStored}`, `#${newStored}`];
     return new Promise((resolve) => {
       replica.access.propose({ kind: "set", name, rules }, null, (outcome) => {
-        if (!outcome.ok)
+        if (!outcome.ok && outcome.committed === undefined)
           logger.info({ reason: outcome.errorText }, "a password could not be rehashed");
         resolve();
       });

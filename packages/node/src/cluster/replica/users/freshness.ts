@@ -26,7 +26,7 @@ export interface FreshnessPorts {
   /** A leader is heard: what is missing is its answer, or this node's own progress (its disk is full, say). */
   hearsLeader(): boolean;
   /** The first shard must confirm the users too. */
-  isSecondary?(): boolean;
+  needsFirstShard?(): boolean;
   /** Runs soon, after the I/O that is ready now. */
   defer(run: () => void): void;
 }
@@ -159,10 +159,13 @@ export class Freshness {
       QUESTION_INTERVAL_MS_MAX,
     );
     if (this.#question !== null || nowMs - this.#freshAsOfMs < intervalMs) return;
+    const asksFirstShard = this.#ports.needsFirstShard?.() === true;
     const done: Confirmation = (errorText) => {
       if (this.#question !== question) return;
       this.#question = null;
       if (errorText !== null) return;
+      // The entries that this question waited for may have made the first shard's confirmation necessary.
+      if (!asksFirstShard && this.#ports.needsFirstShard?.() === true) return;
       this.#freshAsOfMs = question.askedAtMs;
       this.#confirmed = question;
     };
@@ -177,7 +180,7 @@ function refusalText(stalenessMs: number, ports: FreshnessPorts): string {
     ? `for ${Math.floor(stalenessMs)} ms`
     : "since it was started";
   const unconfirmed =
-    ports.isSecondary?.() === true
+    ports.needsFirstShard?.() === true
       ? "has had no confirmation from the first shard"
       : "hears the leader, but has not been confirmed up to date";
   const what = ports.hearsLeader()

@@ -61,9 +61,13 @@ export interface UsersAccessPorts {
 export interface SharedUsers {
   /** This group's users are a copy, or will be once it has joined. */
   readonly isSecondary: boolean;
+  /** This node accepts credentials only while the first shard confirms its users. */
+  readonly needsFirstShard: boolean;
+  /** Starts to fetch the first shard's changes, unless that is under way. */
+  poll(): void;
   /** Calls `done(null)` when this node has applied everything that the first shard had committed before the call. */
   refresh(done: Confirmation): void;
-  /** Calls `done` when no shard in contact goes by the users of before. */
+  /** Calls `done` when no shard serves with the former users, or with an error that names the shards that may. */
   propose(proposal: UsersProposal, actor: ShardActor, done: (outcome: UsersOutcome) => void): void;
 }
 
@@ -90,14 +94,18 @@ export class UsersAccess implements AccessState {
         monotonicMs: () => ports.checkedMs(),
         busyMs: () => ports.busyMs(),
         confirm: (done) => {
-          if (this.shared?.isSecondary !== true) return ports.confirm(done);
-          this.shared.refresh((errorText) =>
-            errorText === null ? ports.confirm(done) : done(errorText),
-          );
+          const { shared } = this;
+          if (shared?.needsFirstShard === true) {
+            return shared.refresh((errorText) =>
+              errorText === null ? ports.confirm(done) : done(errorText),
+            );
+          }
+          if (shared?.isSecondary === true) shared.poll();
+          return ports.confirm(done);
         },
         isAlone: () => ports.isAlone() && this.shared?.isSecondary !== true,
         hearsLeader: () => ports.core.leader() !== null,
-        isSecondary: () => this.shared?.isSecondary === true,
+        needsFirstShard: () => this.shared?.needsFirstShard === true,
         defer: (run) => ports.defer(run),
       },
       options.maxStalenessMs,

@@ -1,7 +1,7 @@
 /** The link that this node dials to a node of another shard, with the requests that wait for their replies. */
 import type { TLSSocket } from "node:tls";
 import type { CallOutcome } from "../../../engine/commands/views/shards-view.ts";
-import type { ShardRequest } from "../../shards/shard-links.ts";
+import { UNREACHABLE, type ShardRequest } from "../../shards/shard-links.ts";
 import { DialAttempt } from "../dialing/dial-attempt.ts";
 import type { LinkCertificates } from "../handshake/peer-gate.ts";
 import { SHARD_PROTOCOL } from "../handshake/tls-settings.ts";
@@ -16,7 +16,7 @@ interface Pending {
 }
 
 export function linkFailure(name: string, reason: string, isSent: boolean): CallOutcome {
-  const errorText = `CLUSTERDOWN cannot reach node ${name} of another shard: ${reason}`;
+  const errorText = `${UNREACHABLE} ${name} of another shard: ${reason}`;
   // The text becomes an error reply and a log field, and a part of it comes from the other node.
   return { ok: false, errorText: errorText.replaceAll(/[\p{Cc}\p{Cf}]/gu, " "), isSent };
 }

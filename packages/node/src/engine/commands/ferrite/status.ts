@@ -6,6 +6,7 @@ import type { GossipRow } from "../views/gossip-view.ts";
 import type { MemberHealth } from "../views/liveness-view.ts";
 import type { MemberView } from "../views/replica-view.ts";
 import type { Reply } from "../../resp/reply.ts";
+import { replyFacts, type Fact } from "./facts-reply.ts";
 import { certificateDaysLeft } from "../certificate-days.ts";
 
 /** FERRITE.STATUS: this node and the cluster as it sees it. */
@@ -35,7 +36,7 @@ function runStatus({ reply, server }: EdgeContext): void {
   const { replica } = server;
   const members = replica.members();
   const { stalledMs, stalls, damages, missingUpTo } = replica.disk();
-  const facts: readonly (readonly [string, string | number | null])[] = [
+  const facts: readonly Fact[] = [
     ["name", replica.nodeName],
     ["id", replica.nodeId],
     ["cluster_id", replica.clusterId],
@@ -63,8 +64,7 @@ function runStatus({ reply, server }: EdgeContext): void {
     ["gossip_problem", replica.gossip.problem],
     ...shardFacts(server),
   ];
-  reply.map(facts.length + 2);
-  for (const [name, value] of facts) replyFact(reply, name, value);
+  replyFacts(reply, facts, 2);
   reply.bulkText("members");
   reply.array(members.length);
   const heard = new Map(replica.gossip.rows().map((row) => [row.id, row]));
@@ -81,15 +81,13 @@ function runStatus({ reply, server }: EdgeContext): void {
 }
 
 /** An unsharded cluster has none. The ID is null until the node's group has joined. */
-function shardFacts({
-  shards,
-  replica,
-}: EdgeContext["server"]): [string, string | number | null][] {
+function shardFacts({ shards, replica }: EdgeContext["server"]): Fact[] {
   const { record } = shards.slots;
   if (record === null && shards.problem === null) return [];
   return [
     ["shard_id", record?.id ?? null],
     ["shard_problem", shards.problem],
+    ["shards_behind", shards.shardsBehind.map(String)],
     ["move_problem", shards.moveProblem],
     ["data_bytes", replica.keyspace.dataBytes],
   ];

@@ -17,15 +17,23 @@ export type UsersProposal =
       readonly known: readonly string[];
     };
 
+interface CommittedUsers {
+  readonly ok: true;
+  readonly index: Index;
+  readonly count: number;
+  /** What this one has changed, whatever others have done before and since; null: nothing. */
+  readonly change: UsersChange | null;
+}
+
 export type UsersOutcome =
-  | {
-      readonly ok: true;
-      readonly index: Index;
-      readonly count: number;
-      /** What this one has changed, whatever others have done before and since; null: nothing. */
-      readonly change: UsersChange | null;
-    }
-  | { readonly ok: false; readonly errorText: string };
+  | CommittedUsers
+  /** `committed` is present if the only error is that some shards do not have the change yet. */
+  | { readonly ok: false; readonly errorText: string; readonly committed?: CommittedUsers };
+
+/** The outcome in the first shard's log, whether or not all other shards have the change. */
+export function committedOutcome(outcome: UsersOutcome): UsersOutcome {
+  return outcome.ok ? outcome : (outcome.committed ?? outcome);
+}
 
 export interface AccessState {
   /** As of what this node has applied. Another object once a snapshot was installed: ask again for every use. */

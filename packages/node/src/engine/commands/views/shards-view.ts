@@ -21,6 +21,20 @@ export type SharedReply =
   | { readonly ok: true; readonly text: string | null }
   | { readonly ok: false; readonly errorText: string };
 
+/** The error of a change that the first shard has committed, and that these shards do not have yet. */
+export function incompleteText(shardIds: readonly number[]): string {
+  const lacking =
+    shardIds.length === 1 ? `shard ${shardIds[0]} has` : `shards ${shardIds.join(", ")} have`;
+  return (
+    `INCOMPLETE the change is committed, but ${lacking} not confirmed it and may serve without it; ` +
+    "a shard applies it as soon as it reaches the first shard"
+  );
+}
+
+export function isIncomplete(errorText: string): boolean {
+  return errorText.startsWith("INCOMPLETE ");
+}
+
 /** `errorText` is a reply for a client. `isSent` is false if the other node cannot have received the request. */
 export type CallOutcome =
   | { readonly ok: true; readonly body: unknown }
@@ -96,18 +110,20 @@ export interface ShardsView {
   statusOf(shardId: number): ShardStatus;
   /** Has the first shard make a change, from any node. Without an error, this node's copy of the map shows it. */
   change(change: ShardChange, actor: ShardActor, done: (errorText: string | null) => void): void;
-  /** Changes settings that all shards share, also in an unsharded cluster. Without an error, every node in contact has them. */
+  /** Changes settings that all shards share, also in an unsharded cluster. Without an error, no shard serves without them. */
   changeSettings(
     changes: readonly AgreedChange[],
     actor: ShardActor,
     done: (errorText: string | null) => void,
   ): void;
-  /** Has the first shard run a command. Without an error, every shard in contact has the change. */
+  /** Has the first shard run a command. Without an error, no shard serves without the change. */
   runShared(command: SharedCommand, actor: ShardActor, done: (reply: SharedReply) => void): void;
   /** For a paused slot: calls `done(null)` when its move is decided, or with an error when that takes too long. */
   afterPause(slot: number, done: (errorText: string | null) => void): void;
   /** On a further shard, why the latest request to the first one has failed; otherwise null. */
   readonly problem: string | null;
+  /** On the first shard, the shards that are not known to have its users, definitions and settings; otherwise empty. */
+  readonly shardsBehind: readonly number[];
   /** On the leader of a move's source, why the move keeps failing and is retried; otherwise null. */
   readonly moveProblem: string | null;
   /** Tells of changes of `slots.record` after each round of apply, also during a replay. Returns the function that unsubscribes. */
@@ -131,6 +147,7 @@ export const NO_SHARDS: ShardsView = {
   runShared: refuse,
   afterPause: refuse,
   problem: null,
+  shardsBehind: [],
   moveProblem: null,
   onChanged: () => () => undefined,
 };

@@ -43,6 +43,14 @@ export interface CopyWrite {
   readonly parts: SharedParts;
 }
 
+/** Whether a group serves without the first shard. These exist from feature level 11 on. */
+export type IsolationWrite =
+  /** In the first shard's log: this group has copied this revision of the settings. */
+  | { readonly kind: "confirmRule"; readonly clusterId: string; readonly revision: number }
+  /** In another shard's log: the first shard has excluded it, or has admitted it after the exclusion at `excludedIndex`. */
+  | { readonly kind: "exclude" }
+  | { readonly kind: "readmit"; readonly excludedIndex: number };
+
 /** In the log of a move's source. */
 export type SourceWrite =
   | { readonly kind: "begin"; readonly moveId: number }
@@ -89,14 +97,18 @@ export interface PurgeWrite {
 export type ShardWrite =
   | MapWrite
   | CopyWrite
+  | IsolationWrite
   | SourceWrite
   | TargetWrite
   | LoneTargetWrite
   | PurgeWrite;
 
 export function encodeShardWrite(write: ShardWrite): Buffer {
-  // A copy has its own name, because it is the only one that can change the users.
-  const name = write.kind === "copy" ? InternalWrite.CopyShared : InternalWrite.Shard;
+  // These have their own name, because only they can change which users a node accepts.
+  const name =
+    write.kind === "copy" || write.kind === "exclude"
+      ? InternalWrite.CopyShared
+      : InternalWrite.Shard;
   return encodeInternalWrite(name, [encodeMessagePack(write).toString("latin1")]);
 }
 

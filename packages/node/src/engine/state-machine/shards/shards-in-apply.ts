@@ -3,6 +3,7 @@ import type { User, UsersChange, UserTable, UserTableRecord } from "@ferrite/acl
 import type { SearchIndexes } from "../../commands/search-indexes.ts";
 import {
   DEFAULT_CONSISTENCY_LEVEL,
+  INDEPENDENT_SHARDS_LEVEL,
   SHARD_REPAIR_LEVEL,
   SHARDS_LEVEL,
 } from "../../feature-level.ts";
@@ -24,6 +25,11 @@ import type { ApplyListener } from "../apply-listener.ts";
 import { ownMemoryError } from "../errors.ts";
 import type { Scripts } from "../scripts/scripts.ts";
 import type { WaitingService } from "../waiting-service.ts";
+import {
+  applyIsolationWrite,
+  forgetConfirmedRules,
+  isIsolationWrite,
+} from "./isolation-in-apply.ts";
 import {
   applyLoneTargetWrite,
   applyPurge,
@@ -96,6 +102,7 @@ function run(parts: ShardParts, write: ShardWrite, place: ShardWritePlace): Step
   if (isMapWrite(write)) {
     return shards.isSecondary ? "ERR this is not the first shard" : changeMap(parts, write, place);
   }
+  if (isIsolationWrite(write)) return applyIsolationWrite(shards, write, index);
   // What a shard has reported for a repair must stay true until the repair ends.
   if (shards.record!.repair !== undefined) return REPAIRING;
   switch (write.kind) {
@@ -138,7 +145,7 @@ function commandOf(write: ShardWrite): string | null {
 }
 
 function enable(
-  { shards, keyspace, waiting }: ShardParts,
+  { shards, keyspace, waiting, members, settings }: ShardParts,
   write: MapWrite & { readonly first: GroupReport },
   listener: ApplyListener,
 ): StepOutcome {
@@ -150,6 +157,7 @@ function enable(
   const map = write.kind === "change" ? withChange(first, write.change) : first;
   if (typeof map === "string") return map;
   shards.restore({ id: FIRST_SHARD, clusterId: map.lineage, map, owned: ALL_SLOTS, ...UNUSED });
+  if (members.level >= INDEPENDENT_SHARDS_LEVEL) settings.adoptIsolationDefault();
   // Their requests may span slots, so they must be checked again.
   waiting.dropWhere(() => true, listener);
   return 0;
@@ -162,6 +170,7 @@ function changeMap(parts: ShardParts, write: MapWrite, place: ShardWritePlace): 
     const first = reportAtLevel({ ...write.first, owned: record.owned }, members.level);
     const before = first.status === undefined ? withoutMoves(record, place.index) : RESTORED;
     shards.update({ ...before, clusterId: first.clusterId });
+    if (members.level >= INDEPENDENT_SHARDS_LEVEL) forgetConfirmedRules(shards, parts.settings);
     adoptMap(parts, restoredMap(record.map, first), place);
     return 0;
   }

@@ -14,6 +14,7 @@ export type PartingLimits = Pick<ConnectionLimits, "lastCallMs" | "lastAnswersMs
 
 /** How often `end` looks whether clients have their answers. */
 const END_POLL_INTERVAL_MS = 10;
+const USER_ENDED = "its user was deleted, disabled or has expired";
 
 export class ConnectedClients {
   readonly #host: ConnectionHost;
@@ -63,15 +64,31 @@ export class ConnectedClients {
       connection.usersChanged(users);
       this.#host.admissionControl.review(connection);
       const reason = whyClosed(connection);
-      if (reason === null) continue;
-      this.#host.audit.record(connectionRevoked(auditClient(connection), reason));
-      connection.close(true);
+      if (reason !== null) this.#revoke(connection, reason);
+    }
+  }
+
+  #revoke(connection: Connection, reason: string): void {
+    this.#host.audit.record(connectionRevoked(auditClient(connection), reason));
+    connection.close(true);
+  }
+
+  /** Only the first shard deletes expired users, so an isolated shard would keep serving their subscriptions. */
+  #closeExpired(): void {
+    const { guard, view } = this.#host;
+    if (!view.shards.slots.isSecondary) return;
+    const nowMs = view.replica.logicalNowMs();
+    if (nowMs < guard.users().nextExpiryMs) return;
+    for (const connection of this.present()) {
+      const expiresAtMs = connection.access.user?.expiresAtMs ?? 0;
+      if (expiresAtMs > 0 && expiresAtMs <= nowMs) this.#revoke(connection, USER_ENDED);
     }
   }
 
   /** Closes who is idle, leaves too many replies waiting, or takes too long to log in or to go. */
   closeOverdue(): void {
     this.#host.admissionControl.runMaintenance();
+    this.#closeExpired();
     const nowMs = this.#host.clock.nowMs();
     const idleMs = this.#host.config().idleTimeoutSeconds * 1000;
     for (const connection of this.#byId.values()) {
@@ -145,7 +162,7 @@ async function nextReads(): Promise<void> {
 /** After a change of users; null: it may stay. */
 function whyClosed(connection: Connection): string | null {
   const { access, subscriptions, host } = connection;
-  if (access.isRevoked) return "its user was deleted, disabled or has expired";
+  if (access.isRevoked) return USER_ENDED;
   const { user } = access;
   if (user === null) {
     return connection.isSentUnasked

@@ -2,6 +2,7 @@ import { BASE_LEVEL, REDIS_8_LEVEL } from "../../../feature-level.ts";
 import type { EdgeCommand, LaterContext } from "../../command.ts";
 import type { Reply } from "../../../resp/reply.ts";
 import { answerLater } from "../../acl/answer-later.ts";
+import { isIncomplete } from "../../views/shards-view.ts";
 import { agreedField, KEYSPACE_EVENTS, SHARED_FIELDS } from "../../agreed-settings.ts";
 import type { AgreedChange } from "../../views/cluster-settings-view.ts";
 import { SYNTAX_ERROR } from "../../error-texts.ts";
@@ -74,7 +75,8 @@ function setPrepared(context: LaterContext, pairs: Pairs, preparing: Promise<str
     .then(async (problem) => problem ?? (await agree({ server, client }, ofCluster(server, pairs))))
     .then((problem) => {
       answer((reply) => {
-        if (problem === null) return finish({ server, client }, reply, pairs);
+        if (problem === null || isIncomplete(problem))
+          return finish({ server, client }, reply, pairs, problem);
         record({ server, client }, pairs, problem);
         return reply.error(problem.replace(REST_OF_NAME, "$1"));
       });
@@ -107,7 +109,8 @@ function setInCluster(context: LaterContext, pairs: Pairs): void {
   const answer = answerLater(context);
   void agree({ server, client }, ofCluster(server, pairs)).then((errorText) => {
     answer((reply) => {
-      if (errorText === null) finish({ server, client }, reply, pairs);
+      if (errorText === null || isIncomplete(errorText))
+        finish({ server, client }, reply, pairs, errorText);
       else reply.error(errorText);
     });
   });
@@ -119,16 +122,15 @@ function withoutPassword(pair: Pairs[number]): Pairs[number] {
   return name.toLowerCase() === "requirepass" && value !== "" ? [name, "(set)"] : pair;
 }
 
-/** One after the other, until one fails; what is no matter of users at once. */
+/** Changes the settings together and then the users, until one fails. A change that only some shards lack stops nothing. */
 async function agree(
   { server, client }: Pick<LaterContext, "server" | "client">,
   pairs: Pairs,
 ): Promise<string | null> {
   const ofUsers = pairs.filter(([name]) => isOfUsers(name));
-  if (ofUsers.length < pairs.length) {
-    const errorText = await agreeOnSettings({ server, client }, pairs);
-    if (errorText !== null) return errorText;
-  }
+  let incomplete =
+    ofUsers.length < pairs.length ? await agreeOnSettings({ server, client }, pairs) : null;
+  if (incomplete !== null && !isIncomplete(incomplete)) return incomplete;
   for (const [name, value] of ofUsers) {
     const errorText =
       name.toLowerCase() === "requirepass"
@@ -137,9 +139,10 @@ async function agree(
             value.toLowerCase() === "deny" ? "deny" : "allow",
             client,
           );
-    if (errorText !== null) return errorText;
+    if (errorText !== null && !isIncomplete(errorText)) return errorText;
+    incomplete = errorText ?? incomplete;
   }
-  return null;
+  return incomplete;
 }
 
 async function agreeOnSettings(
@@ -156,28 +159,34 @@ async function agreeOnSettings(
     return field === undefined ? [] : [[field, server.settings.printed(name, text)]];
   });
   const shared = changes.filter(([field]) => SHARED_FIELDS.some((other) => other === field));
-  if (shared.length > 0) {
-    const actor = { userId: user.id, aclRevision: server.access.users().revision };
-    const errorText = await new Promise<string | null>((resolve) =>
-      server.shards.changeSettings(shared, actor, resolve),
-    );
-    if (errorText !== null || shared.length === changes.length) return errorText;
-  }
+  const actor = { userId: user.id, aclRevision: server.access.users().revision };
+  const sharedError =
+    shared.length === 0
+      ? null
+      : await new Promise<string | null>((resolve) =>
+          server.shards.changeSettings(shared, actor, resolve),
+        );
   const own = changes.filter((change) => !shared.includes(change));
-  return new Promise((resolve) => server.replica.settings.propose(own, user.id, resolve));
+  if (own.length === 0 || (sharedError !== null && !isIncomplete(sharedError))) return sharedError;
+  const ownError = await new Promise<string | null>((resolve) =>
+    server.replica.settings.propose(own, user.id, resolve),
+  );
+  return ownError ?? sharedError;
 }
 
-/** Sets, answers, and tells the trail of every setting that was to change. */
+/** Changes this node's settings, writes the audit records and replies. `incomplete` is the error that replaces OK. */
 function finish(
   { server, client }: Pick<LaterContext, "server" | "client">,
   reply: Reply,
   pairs: Pairs,
+  incomplete: string | null = null,
 ): void {
   const before = valuesOf(server, pairs);
   const problem = server.settings.set(pairs.map(withoutPassword));
   record({ server, client }, pairs, problem, before);
-  if (problem === null) reply.ok();
-  else reply.error(problem.replace(REST_OF_NAME, "$1"));
+  if (problem !== null) reply.error(problem.replace(REST_OF_NAME, "$1"));
+  else if (incomplete !== null) reply.error(incomplete);
+  else reply.ok();
 }
 
 function valuesOf(server: LaterContext["server"], pairs: Pairs): readonly string[] {
