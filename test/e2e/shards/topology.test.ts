@@ -30,8 +30,11 @@ beforeAll(async () => {
     "tls-cert-file": peerFile(shard, index, "tls-cert-file"),
     "tls-key-file": peerFile(shard, index, "tls-key-file"),
   });
-  first.spawn(0, { ...tls(first, 0, tlsPorts[3]), "sentinel-port": String(sentinelPort) });
-  for (const { index } of second.nodes) second.spawn(index, tls(second, index, tlsPorts[index]));
+  first.spawn(0, tls(first, 0, tlsPorts[3]));
+  for (const { index } of second.nodes) {
+    const sentinel = index === 0 ? { "sentinel-port": String(sentinelPort) } : {};
+    second.spawn(index, { ...tls(second, index, tlsPorts[index]), ...sentinel });
+  }
   await Promise.all([cluster.startShard(0), cluster.startShard(1)]);
   await cluster.settled(2);
   plain = await first.client(0);

@@ -250,6 +250,7 @@ export class SimShards {
         defer: (run) => schedule.after(0.01, run),
         monotonicMs: node.clock.runningMs,
         shardJoined: () => undefined,
+        hasSentinelPort: () => false,
         joinsAnybody: () => false,
         memoryRefusal: () => this.memoryRefusal,
       },

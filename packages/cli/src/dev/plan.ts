@@ -67,6 +67,15 @@ export function planCluster(options: DevOptions): readonly PlannedNode[] {
         `of ${options.nodes} are ${nodes}: lower --shards or --nodes`,
     );
   }
+  const sentinel = options.settings.find(
+    ({ name, value }) => /^sentinel-(?:tls-)?port$/.test(name) && Number(value) > 0,
+  );
+  if (sentinel !== undefined && options.shards > 1) {
+    throw new CliError(
+      "badArgument",
+      `a sharded cluster serves no Sentinel clients: leave out ${sentinel.name} or --shards`,
+    );
+  }
   const highest = basePort + (nodes - 1) * PORT_STEP + PEER_OFFSET;
   if (basePort < 1 || highest > PORT_MAX) {
     const max = PORT_MAX - PEER_OFFSET - (nodes - 1) * PORT_STEP;

@@ -19,6 +19,10 @@ const WHAT_CHANGES = [
   "",
 ];
 
+export interface AddFlags extends WaitFlags {
+  readonly endSentinel?: boolean;
+}
+
 interface Invitation {
   readonly id: number;
   readonly names: readonly string[];
@@ -27,7 +31,7 @@ interface Invitation {
 /** Running it again for a shard that these nodes form changes nothing. @throws CliError */
 export async function addShard(
   world: World,
-  flags: WaitFlags,
+  flags: AddFlags,
   { id, names }: Invitation,
 ): Promise<void> {
   const tell = (line: string): void => {
@@ -44,7 +48,8 @@ export async function addShard(
   const accepted = await withSession(world, flags, async (session) => {
     const before = await readShardList(session);
     if (before === null || !(await isServing(world, { session, flags, before }, { id, names }))) {
-      await session.askOne("FERRITE.SHARD", "ADD", String(id), ...names);
+      const confirmation = flags.endSentinel === true ? ["ENDSENTINEL"] : [];
+      await session.askOne("FERRITE.SHARD", "ADD", ...confirmation, String(id), ...names);
     } else isKnown = true;
     if (before === null) for (const line of WHAT_CHANGES) tell(line);
     return await readAccepted(session);

@@ -8,11 +8,10 @@ import {
 import { withSession } from "../connection/operator-login.ts";
 import { readShardList } from "../connection/shard-list.ts";
 import type { World } from "../world.ts";
-import { addShard } from "./add-shard.ts";
+import { addShard, type AddFlags } from "./add-shard.ts";
 import { moveSlots, type MoveFlags } from "./move-slots.ts";
 import { shardListLines } from "./render-shards.ts";
 import { repairShards, type RepairFlags } from "./repair-shards.ts";
-import type { WaitFlags } from "./watch-map.ts";
 
 const EXAMPLES = `
 Examples:
@@ -70,8 +69,9 @@ function add(world: World): Command {
     .argument("<id>", "the shard-id of the new shard; 0 is the first shard", shardId)
     .argument("<names...>", "the node-name of each of its nodes; their certificates must cover it")
     .description("invite a group of nodes as a shard, and wait until it has joined")
+    .option("--end-sentinel", "shard the cluster although that ends service for Sentinel clients")
     .addHelpText("after", FIRST_ADDITION)
-    .action((id: number, names: readonly string[], flags: WaitFlags) =>
+    .action((id: number, names: readonly string[], flags: AddFlags) =>
       addShard(world, flags, { id, names }),
     );
 }

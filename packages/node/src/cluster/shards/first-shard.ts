@@ -78,6 +78,8 @@ export class FirstShard {
     ) {
       return null;
     }
+    const refusal = node.sentinelRefusal();
+    if (refusal !== null) return refusal;
     if (node.isAwaitingRepairLevel) return "RETRY the feature level has not risen yet";
     if (map === undefined || !haveSameMembers(map.shards[0], first)) {
       return errorOf(yield* node.propose({ kind: "first", first }));

@@ -44,6 +44,8 @@ export interface ShardPorts {
   monotonicMs(): number;
   /** This node has admitted a group, through its node `name`. */
   shardJoined(shardId: number, name: string): void;
+  /** Whether this node, or a member that is connected to it, has a Sentinel port. */
+  hasSentinelPort(nodeId: string): boolean;
   /** `member-join auto` */
   joinsAnybody(): boolean;
   /** The error of a write that needs memory, or null. */
@@ -107,6 +109,20 @@ export class ShardNode {
       owned: record?.owned ?? [],
       ...(replica.members.featureLevel() >= SHARD_REPAIR_LEVEL ? { status: this.#status() } : {}),
     };
+  }
+
+  /** See `ShardsView.sentinelRefusal`. */
+  sentinelRefusal(): string | null {
+    if (this.record !== null) return null;
+    const names = this.replica.members.table
+      .all()
+      .flatMap(({ record: { id, name } }) => (this.ports.hasSentinelPort(id) ? name : []));
+    if (names.length === 0) return null;
+    return (
+      `ERR sharding ends service for Sentinel clients permanently, and a Sentinel port is set on ${names.join(", ")}; ` +
+      "switch the clients to cluster mode, then remove the ports or confirm with " +
+      "`ferrite shard add --end-sentinel` (FERRITE.SHARD ADD ENDSENTINEL)"
+    );
   }
 
   /** Only in a sharded cluster. */

@@ -155,6 +155,10 @@ export class ShardService implements ShardsView, SharedUsers {
     return this.#hints.statusOf(shardId);
   }
 
+  sentinelRefusal(): string | null {
+    return this.#node.sentinelRefusal();
+  }
+
   onChanged(listener: () => void): () => void {
     this.#listeners.add(listener);
     return () => void this.#listeners.delete(listener);

@@ -61,7 +61,9 @@ export const CLIENT_SETTINGS: {
     kind: hostPort,
     defaultText: "",
     defaultMeaning: "the first bind address and port",
-    about: "Address of this node that is announced to clients in CLUSTER NODES and INFO.",
+    about:
+      "Address of this node that is announced to clients in CLUSTER NODES, MOVED and INFO. If its " +
+      "port is `port`, a sharded cluster sends TLS clients to `tls-port` on the same host.",
   },
   requirepass: {
     name: "requirepass",

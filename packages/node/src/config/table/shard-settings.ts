@@ -38,6 +38,6 @@ export const SHARD_SETTINGS: {
     about:
       "On the first shard, a value above 1 turns sharding on. Once so many shards have joined, " +
       "the slots are divided evenly among them. That happens once for each higher value; a " +
-      "lower value removes no shard.",
+      "lower value removes no shard. It does not turn sharding on while a member has a Sentinel port.",
   },
 };

@@ -69,6 +69,7 @@ async function ask(...words: string[]): Promise<string> {
 describe("FERRITE.SHARD", () => {
   it.each([
     [["ADD", "1", "a", "b", "a"], { kind: "add", id: 1, names: ["a", "b"] }],
+    [["ADD", "endsentinel", "1", "endsentinel"], { kind: "add", id: 1, names: ["endsentinel"] }],
     [["rebalance"], { kind: "rebalance" }],
     [["REMOVE", "255"], { kind: "remove", id: 255 }],
     [["CANCEL"], { kind: "cancel" }],

@@ -280,6 +280,18 @@ describe("CLUSTER", () => {
     expect(await client.ask("CLUSTER", "SLOTS")).toBe("*0\r\n");
   });
 
+  it("NODES, SLOTS and SHARDS write IPv6 without brackets, and SLOTS has a map under RESP3", async () => {
+    const test = await startTestServer();
+    test.replica.extraMembers = [{ ...OTHER, clientAddress: "[::1]:6479" }];
+    const client = await test.connect();
+    await client.ask("HELLO", "3");
+    expect(await client.ask("CLUSTER", "NODES")).toContain(" ::1:6479@16479 ");
+    expect(await client.ask("CLUSTER", "SHARDS")).toContain("$2\r\nip\r\n$3\r\n::1\r\n");
+    expect(await client.ask("CLUSTER", "SLOTS")).toContain(
+      `$3\r\n::1\r\n:6479\r\n$40\r\n${OTHER_TOOL_ID}\r\n%0\r\n`,
+    );
+  });
+
   it.each([
     ["alive", "slave"],
     ["suspected", "slave,fail?"],

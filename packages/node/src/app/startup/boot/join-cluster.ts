@@ -186,14 +186,18 @@ async function listenAddress(options: JoinClusterOptions): Promise<HostPort> {
   return { host, port };
 }
 
-/** Where clients that speak TLS are told to go: the host that all clients are told, and the port for TLS. */
+/**
+ * Where TLS clients are sent: the announced host with `tls-port`. If `client-announce` names another port than the plaintext one, it
+ * may be a mapping of the TLS port and is used as it is. Sentinel is the exception, because it needs `tls-port` unmapped.
+ */
 export function tlsAddressOf(config: NodeConfig): string | null {
-  const host = parseHostPort(config.clientAnnounce)?.host;
+  const { host, port } = parseHostPort(config.clientAnnounce) ?? {};
   const hasCertificate = config.tlsCertFile !== null;
   if (host === undefined || !hasCertificate || config.tlsPort === null || config.tlsPort === 0) {
     return null;
   }
-  return formatHostPort({ host, port: config.tlsPort });
+  const isMapped = port !== config.port && config.sentinelTlsPort === null;
+  return isMapped ? config.clientAnnounce : formatHostPort({ host, port: config.tlsPort });
 }
 
 /** What the settings say about the certificates of other nodes. */

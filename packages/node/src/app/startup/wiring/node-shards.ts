@@ -45,6 +45,11 @@ export function createShards(
           membershipChanged({ action: "shard-joined", after: `shard ${shard} (${node})` }),
         );
       },
+      hasSentinelPort: (id) => {
+        const { sentinelPort: plain, sentinelTlsPort: tls } = settings.current();
+        const ports = id === view.nodeId ? { plain, tls } : links.sentinelPortsOf(id);
+        return ports !== undefined && (ports.plain ?? ports.tls) !== null;
+      },
       joinsAnybody: () => settings.current().memberJoin === "auto",
       memoryRefusal,
     },

@@ -55,5 +55,5 @@ function replyNode(reply: Reply, node: ListedNode): void {
   reply.bulkText(host);
   reply.integer(port);
   reply.bulkText(toolNodeId(node.id));
-  reply.array(0);
+  reply.map(0);
 }

@@ -108,6 +108,8 @@ export interface ShardsView {
   readonly slots: SlotOwnership;
   readonly calls: ShardCalls;
   statusOf(shardId: number): ShardStatus;
+  /** Before the cluster is sharded, the error that protects its Sentinel clients if this node or a connected member has a Sentinel port. */
+  sentinelRefusal(): string | null;
   /** Has the first shard make a change, from any node. Without an error, this node's copy of the map shows it. */
   change(change: ShardChange, actor: ShardActor, done: (errorText: string | null) => void): void;
   /** Changes settings that all shards share, also in an unsharded cluster. Without an error, no shard serves without them. */
@@ -142,6 +144,7 @@ export const NO_SHARDS: ShardsView = {
   slots: new ShardState(),
   calls: { call: refuse, callMember: refuse, serve: () => undefined },
   statusOf: () => ({ term: 0, isInContact: false, nodes: [] }),
+  sentinelRefusal: () => null,
   change: (_change, _actor, done) => done(NOT_SHARDED),
   changeSettings: (_changes, _actor, done) => done(NOT_SHARDED),
   runShared: refuse,

@@ -1,4 +1,5 @@
 /** What a node of a sharded cluster does with a request whose slot it cannot serve now, and with one that changes all shards. */
+import { splitAddress } from "../../../engine/commands/arguments/host-and-port.ts";
 import {
   NO_SLOT,
   slotOfRequest,
@@ -14,7 +15,9 @@ export function redirectText(client: ClientStream, slot: number): string {
   const { shards } = client.host.view;
   const node = shards.statusOf(shards.slots.ownerOf(slot)).nodes.at(0);
   if (node === undefined) return "CLUSTERDOWN Hash slot not served";
-  return `MOVED ${slot} ${addressFor(node, client.tls !== null)}`;
+  // Redis writes an IPv6 address without brackets, and clients split at the last colon.
+  const { host, port } = splitAddress(addressFor(node, client.tls !== null));
+  return `MOVED ${slot} ${host}:${port}`;
 }
 
 /** Holds back one connection's next request until its slot can be served here or has another owner. */

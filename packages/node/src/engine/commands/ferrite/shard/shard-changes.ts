@@ -28,13 +28,17 @@ const CHANGE = {
   keySpecs: [],
 } as const;
 
-/** FERRITE.SHARD ADD id name [name ...] */
+/** FERRITE.SHARD ADD [ENDSENTINEL] id name [name ...] */
 export const shardAdd: EdgeCommand = {
   ...CHANGE,
   name: "ferrite.shard|add",
   summary: "Invites a group of nodes to join as a shard",
   arity: -4,
-  arguments: [ID, { name: "name", type: "string", flags: ["multiple"] }],
+  arguments: [
+    { name: "endsentinel", type: "pure-token", token: "ENDSENTINEL", flags: ["optional"] },
+    ID,
+    { name: "name", type: "string", flags: ["multiple"] },
+  ],
   run: runAdd,
 };
 
@@ -89,24 +93,29 @@ export const shardRepair: EdgeCommand = {
 };
 
 function runAdd(context: LaterContext): void {
-  const { argv, reply } = context;
-  const id = readId(context);
+  const { argv, reply, server } = context;
+  // The option comes first, because any word can be the name of a node.
+  const endsSentinel = argv.latin1(2).toUpperCase() === "ENDSENTINEL";
+  const namesAt = endsSentinel ? 4 : 3;
+  const id = readId(context, namesAt - 1);
   if (id === null) return;
-  if (argv.count - 3 > SHARD_NAMES_MAX) {
+  if (argv.count - namesAt > SHARD_NAMES_MAX) {
     return reply.error(`ERR an invitation can name at most ${SHARD_NAMES_MAX} nodes`);
   }
   const names = new Set<string>();
-  for (let at = 3; at < argv.count; at++) {
+  for (let at = namesAt; at < argv.count; at++) {
     const name = readName(context, at);
     if (name === null) return;
     names.add(name);
   }
+  const refusal = endsSentinel ? null : server.shards.sentinelRefusal();
+  if (refusal !== null) return reply.error(refusal);
   proposeShardChange(context, { kind: "add", id, names: [...names] });
 }
 
 /** Null after an error was replied. */
-function readId({ argv, reply }: LaterContext): number | null {
-  const text = argv.latin1(2);
+function readId({ argv, reply }: LaterContext, at = 2): number | null {
+  const text = argv.latin1(at);
   if (/^\d{1,3}$/.test(text) && Number(text) < SHARDS_MAX) return Number(text);
   reply.error(NOT_AN_ID);
   return null;

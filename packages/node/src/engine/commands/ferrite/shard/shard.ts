@@ -11,8 +11,9 @@ import {
 import { shardList } from "./shard-list.ts";
 
 const HELP_LINES: readonly string[] = [
-  "ADD <id> <name> [<name> ...]",
+  "ADD [ENDSENTINEL] <id> <name> [<name> ...]",
   "    Invite the group of these nodes as a shard. The first invitation turns sharding on.",
+  "    That ends service for Sentinel clients, so it needs ENDSENTINEL while a member has a Sentinel port.",
   "CANCEL",
   "    Drop the planned moves. Slots that have moved stay where they are.",
   "LIST",

@@ -1,0 +1,74 @@
+/** The addresses to which a sharded cluster sends its clients, and what sharding does to Sentinel clients. */
+import { readFileSync } from "node:fs";
+import { expect, onTestFinished, test } from "vitest";
+import { FERRITE, type TestCluster } from "../harness/cluster.ts";
+import { freePorts } from "../harness/free-ports.ts";
+import { runProgram } from "../harness/program.ts";
+import { RespClient } from "../harness/resp-client.ts";
+import { ShardedCluster } from "../harness/sharded-cluster.ts";
+
+function peerFile(shard: TestCluster, name: string): string {
+  const flag = shard.flags(0).find((word) => word.startsWith(`peer-${name}=`))!;
+  return flag.slice(flag.indexOf("=") + 1);
+}
+
+test("MOVED keeps a mapped TLS port, and writes an IPv6 address without brackets", async () => {
+  const cluster = new ShardedCluster({ settings: { shards: "2", "member-join": "auto" } });
+  onTestFinished(() => cluster.close());
+  const [mappedPort, ...tlsPorts] = await freePorts(3);
+  for (const [id, port] of tlsPorts.entries()) {
+    const shard = await cluster.prepareShard();
+    shard.spawn(0, {
+      "tls-port": String(port),
+      "tls-auth-clients": "no",
+      "tls-cert-file": peerFile(shard, "tls-cert-file"),
+      "tls-key-file": peerFile(shard, "tls-key-file"),
+      ...(id === 1 ? { "client-announce": `[::1]:${mappedPort}` } : {}),
+    });
+  }
+  await Promise.all([cluster.startShard(0), cluster.startShard(1)]);
+  await cluster.settled(2);
+  const [first] = cluster.shards;
+  const ca = readFileSync(peerFile(first, "tls-ca-cert-file"));
+  const secure = await RespClient.connectTls(tlsPorts[0], { ca, servername: first.nodes[0].name });
+  expect(await secure.call("GET", "a")).toMatchObject({ text: `MOVED 15495 ::1:${mappedPort}` });
+  const nodes = await secure.call("CLUSTER", "NODES");
+  expect(nodes).toContain(` ::1:${mappedPort}@`);
+  expect(nodes).toContain(` 127.0.0.1:${tlsPorts[0]}@`);
+});
+
+test("sharding ends service for Sentinel clients only after the operator confirms", async () => {
+  const cluster = new ShardedCluster();
+  onTestFinished(() => cluster.close());
+  const first = await cluster.prepareShard({ nodes: 3 });
+  const [sentinelPort] = await freePorts(1);
+  first.spawn(0, { "sentinel-port": String(sentinelPort), shards: "2" });
+  await cluster.startShard(0);
+  await first.newestLevel();
+  const { port } = first.nodes[1];
+  const add = (...flags: string[]) =>
+    runProgram(process.execPath, [
+      FERRITE,
+      "shard",
+      "add",
+      "1",
+      "s1n1",
+      "--no-wait",
+      "--port",
+      String(port),
+      ...flags,
+    ]);
+  const sentinel = await RespClient.connect(sentinelPort);
+  const master = () => sentinel.call("SENTINEL", "GET-MASTER-ADDR-BY-NAME", "mymaster");
+
+  await first.says(0, "sharding ends service for Sentinel clients");
+  const refused = await add();
+  expect(refused.exitCode).not.toBe(0);
+  expect(refused.errorOutput).toMatch(/Sentinel port is set on s0n1.*--end-sentinel/s);
+  expect(await master()).toContain("127.0.0.1");
+  expect(await add("--end-sentinel")).toMatchObject({ exitCode: 0 });
+  await expect
+    .poll(master)
+    .toMatchObject({ text: expect.stringContaining("is sharded") as unknown });
+  expect(await add()).toMatchObject({ exitCode: 0 });
+});
