@@ -167,7 +167,7 @@ job "ferrite" {
         port "redis" {
           static = var.port == 0 ? 0 : var.port + shard.key
         }
-        # Shards remember each other's peer addresses, so these must survive a restart of a whole shard.
+        # With fixed peer ports, shards find each other after a restart even while the Nomad servers are down.
         port "peer" {
           static = var.shards == 1 || var.port == 0 ? 0 : var.port + 10000 + shard.key
         }
@@ -303,15 +303,16 @@ job "ferrite" {
           EOF
         }
 
-        # Where a further shard asks to join. It is not in ferrite.conf, because a change there restarts the node.
+        # Where a further shard finds the first one. The node rereads this file, whereas a change in ferrite.conf restarts it.
         dynamic "template" {
           for_each = shard.key == 0 ? [] : [shard.key]
           content {
-            destination = "${NOMAD_TASK_DIR}/first-shard.env"
-            env         = true
+            destination = "${NOMAD_TASK_DIR}/first-shard"
             change_mode = "noop"
             data        = <<-EOF
-              FERRITE_FIRST_SHARD={{ range $node := nomadService "ferrite-peer" }}{{ range .Tags }}ferrite-{{ . }}={{ $node.Address }}:{{ $node.Port }},{{ end }}{{ end }}
+              {{ range $node := nomadService "ferrite-peer" }}{{ range .Tags }}
+              ferrite-{{ . }}={{ $node.Address }}:{{ $node.Port }}
+              {{ end }}{{ end }}
             EOF
           }
         }
@@ -347,7 +348,7 @@ job "ferrite" {
             gossip-port {{ env "NOMAD_PORT_gossip" }}
             seeds-file {{ env "NOMAD_TASK_DIR" }}/seeds
             expected-members ${var.founders}
-            member-join auto${shard.key > 0 ? "\nshard-id ${shard.key}" : var.shards > 1 ? "\nshards ${var.shards}" : ""}
+            member-join auto${shard.key > 0 ? "\nshard-id ${shard.key}\nfirst-shard-file {{ env \"NOMAD_TASK_DIR\" }}/first-shard" : var.shards > 1 ? "\nshards ${var.shards}" : ""}
             cluster-token {{ env "NOMAD_NAMESPACE" }}/{{ env "NOMAD_JOB_NAME" }}
 
             http-bind {{ env "NOMAD_IP_http" }}

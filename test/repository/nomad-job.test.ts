@@ -116,21 +116,21 @@ describe.skipIf(nomad === null)("The job for Nomad", () => {
     ]);
     const template = (id: number, file: string): Template | undefined =>
       groups[id].Tasks[0].Templates.find(({ DestPath }) => DestPath.endsWith(file));
-    const configOf = (id: number, environment: Record<string, string>): unknown => {
+    const configOf = (id: number): unknown => {
       const content = filledIn(template(id, "/ferrite.conf")!.EmbeddedTmpl, TOLD);
       const host = { hostname: "n", workingDirectory: "/", isTerminal: false };
-      return parseConfig({ file: { path: "ferrite.conf", content }, environment }, host).config;
+      return parseConfig({ file: { path: "ferrite.conf", content } }, host).config;
     };
-    expect(configOf(0, {})).toMatchObject({ nodeName: "ferrite-1", shardId: 0, shards: 2 });
-    expect(configOf(1, { FERRITE_FIRST_SHARD: "ferrite-0=10.0.0.1:16380," })).toMatchObject({
+    expect(configOf(0)).toMatchObject({ nodeName: "ferrite-1", shardId: 0, shards: 2 });
+    expect(configOf(1)).toMatchObject({
       nodeName: "ferrite-s1-1",
       shardId: 1,
-      firstShard: [{ name: "ferrite-0" }],
+      firstShardFile: "/local/first-shard",
     });
     expect(template(1, "/node.pem")?.EmbeddedTmpl).toContain("common_name=ferrite-s1-%s");
     expect(template(1, "/seeds")?.EmbeddedTmpl).toContain('"ferrite-s1-peer"');
     // A restart in the first shard must not restart all nodes of the others at once.
-    expect(template(1, "/first-shard.env")).toMatchObject({ Envvars: true, ChangeMode: "noop" });
+    expect(template(1, "/first-shard")).toMatchObject({ ChangeMode: "noop" });
     await expect(groupsOf("shards=0")).rejects.toThrow("from 1 to 256");
   });
 

@@ -1,12 +1,14 @@
 /** A cluster with data becomes the first shard, and only groups that it admits get its users. */
-import { afterAll, expect, test } from "vitest";
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { afterEach, expect, test } from "vitest";
 import { until } from "../harness/cluster.ts";
 import { RespError } from "../harness/resp-client.ts";
 import { ShardedCluster } from "../harness/sharded-cluster.ts";
 
 let cluster: ShardedCluster;
 
-afterAll(() => cluster.close());
+afterEach(() => cluster.close());
 
 test("an existing cluster admits an invited, empty group, restarts with it and removes it again", async () => {
   cluster = await ShardedCluster.start({
@@ -76,4 +78,19 @@ test("an existing cluster admits an invited, empty group, restarts with it and r
   );
   expect(await first.call(0, "DBSIZE")).toBe(keys.length);
   expect(await values()).toEqual(keys);
+});
+
+test("a running shard finds the first one when first-shard-file gets its address", async () => {
+  cluster = await ShardedCluster.start({ shards: 1 });
+  const [first] = cluster.shards;
+  const file = join(first.directory, "first-shard");
+  writeFileSync(file, "# not known yet\n");
+  const settings = { "first-shard": "", "first-shard-file": file };
+  const second = await cluster.prepareShard({ settings });
+  expect(await cluster.call("FERRITE.SHARD", "ADD", "1", second.nodes[0].name)).toBe("OK");
+  second.spawn(0);
+  await second.says(0, "first-shard-file cannot be used");
+  writeFileSync(file, first.peers());
+  await second.ready(0);
+  expect((await cluster.list())!.shards[1].clusterId).not.toBeNull();
 });

@@ -8,7 +8,7 @@ const SETTING_VARIABLE = /^(FERRITE_|TLS_(CERT|KEY|CA)_FILE$)/i;
 /** Settings that identify one node, or that `ferrite dev` chooses itself. */
 const PER_NODE_SETTINGS: readonly RegExp[] = [
   /^(node-name|dir|unixsocket)$/,
-  /^(shards|shard-id|first-shard)$/,
+  /^(shards|shard-id|first-shard(-file)?)$/,
   /(^|-)(port|announce)$/,
   /^(peers|peer-bind|peer-allowed-san|seeds.*|expected-members)$/,
   /^(peer-)?tls-(cert|key|ca-cert|crl)-(file|dir|passphrase-file)$/,

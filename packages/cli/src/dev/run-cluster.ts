@@ -20,7 +20,12 @@ import { requireRoom } from "./room-check.ts";
 /** How often it is looked who leads, to tell when that changes. */
 const WATCH_INTERVAL_MS = 1000;
 const LAST_LINES = 5;
-const SHARD_FIELDS: ReadonlySet<string | undefined> = new Set(["shards", "shardId", "firstShard"]);
+const SHARD_FIELDS: ReadonlySet<string | undefined> = new Set([
+  "shards",
+  "shardId",
+  "firstShard",
+  "firstShardFile",
+]);
 
 /** Resolves with the exit status when all nodes have ended. Throws CliError when the cluster does not come up. */
 export async function runCluster(given: DevOptions, world: World): Promise<number> {

@@ -21,6 +21,7 @@ const CHOSEN_SETTINGS: readonly string[] = [
   "shards",
   "shard-id",
   "first-shard",
+  "first-shard-file",
 ];
 const JOIN_TOKEN_BYTES = 32;
 

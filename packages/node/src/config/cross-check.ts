@@ -52,7 +52,7 @@ export function crossCheck(
   if (seeksOthers(config)) checkPeers(config, report);
   if (config.expectedMembers !== null) checkExpectedMembers(config, report);
   if (hasPeerPort(config)) checkPeerTls(config, report);
-  if (config.shardId !== 0 && config.firstShard.length === 0) {
+  if (config.shardId !== 0 && config.firstShard.length === 0 && config.firstShardFile === null) {
     report("shardId", "needs first-shard, the nodes that this group asks to join");
   }
   if ((config.shardId !== 0 || config.shards > 1) && !hasPeerPort(config)) {

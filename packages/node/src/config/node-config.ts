@@ -179,6 +179,8 @@ export interface NodeConfig
   readonly shardId: number;
   /** first-shard: where a group with another shard-id asks to join. */
   readonly firstShard: readonly { readonly name: string; readonly address: string }[];
+  /** first-shard-file: more such nodes, read while the node runs. */
+  readonly firstShardFile: string | null;
   /** shards: among how many shards the first one divides the slots. */
   readonly shards: number;
   /** gossip-port, TCP and UDP; null = none, 0 picks a free one, "derived": 7946, or a free one where that is taken. */

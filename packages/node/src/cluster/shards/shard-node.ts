@@ -18,7 +18,7 @@ import { runTask, wait, type Task } from "./task.ts";
 export interface ShardOptions {
   /** Of this Raft group. */
   readonly clusterId: string;
-  /** The settings `shard-id`, `first-shard` and `shards`. */
+  /** The settings `shard-id`, `first-shard` and `shards`. With `first-shard-file`, `firstShard` changes over time. */
   readonly shardId: number;
   readonly firstShard: readonly { readonly name: string; readonly address: string }[];
   readonly shards: number;

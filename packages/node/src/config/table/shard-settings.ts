@@ -1,11 +1,12 @@
 /** The settings that make a Raft group one shard of a larger cluster: a part of the table in schema.ts. */
 import { SHARDS_MAX } from "../../engine/shards/slot-map.ts";
 import { peerList } from "../kinds/network-kinds.ts";
+import { path } from "../kinds/path-kind.ts";
 import { integer } from "../kinds/value-kinds.ts";
 import type { SettingValues } from "../setting-values.ts";
 import type { Setting } from "./setting.ts";
 
-type ShardField = "shardId" | "firstShard" | "shards";
+type ShardField = "shardId" | "firstShard" | "firstShardFile" | "shards";
 
 export const SHARD_SETTINGS: {
   readonly [Field in ShardField]: Setting<SettingValues[Field]>;
@@ -29,6 +30,16 @@ export const SHARD_SETTINGS: {
       "Names and peer addresses of nodes of the first shard, which a group with a `shard-id` " +
       "asks to join. The first shard admits it as it admits a member: by invitation, " +
       "`join-token` or `member-join auto`.",
+  },
+  firstShardFile: {
+    name: "first-shard-file",
+    group: "cluster",
+    kind: path,
+    defaultText: "",
+    defaultMeaning: "none",
+    about:
+      "File with up to 64 further `name=host:port` entries for `first-shard`; `#` starts a " +
+      "comment. It can be created or changed while the node runs.",
   },
   shards: {
     name: "shards",

@@ -50,8 +50,8 @@ function companions(world: CredentialWorld, name: string): Record<string, string
 }
 
 describe("a file that a setting names and that is not there", () => {
-  // One is made by the node, the other may come while it runs.
-  const later = ["unixsocket", "seeds-file"];
+  // One is made by the node, the others may come while it runs.
+  const later = ["unixsocket", "seeds-file", "first-shard-file"];
   const names = PATH_FIELDS.map((field) => SETTINGS[field].name);
 
   it.each(names.filter((name) => !later.includes(name)))(

@@ -1,5 +1,6 @@
 /** Gives the shard service the real clock, timers and links. */
 import type { Logger } from "pino";
+import { FirstShardFile } from "../../../cluster/discovery/first-shard-file.ts";
 import type { Replica } from "../../../cluster/replica/replica.ts";
 import { ShardService } from "../../../cluster/shards/shard-service.ts";
 import type { Settings } from "../../../config/settings.ts";
@@ -22,11 +23,21 @@ export function createShards(
   { settings, links, running, view, audit, logger }: ShardedNode,
   memoryRefusal: () => string | null,
 ): ShardService {
-  const { shardId, firstShard, shards, peerFrameBytesMax, port } = settings.current();
+  const { shardId, firstShard, firstShardFile, shards, peerFrameBytesMax, port } =
+    settings.current();
+  const file = firstShardFile === null ? null : new FirstShardFile(firstShardFile, logger);
   const recordBytesMax = peerFrameBytesMax - PEER_FRAME_OVERHEAD_BYTES;
   return new ShardService(
     running.replica,
-    { clusterId: links.genesis.clusterId, shardId, firstShard, shards, recordBytesMax },
+    {
+      clusterId: links.genesis.clusterId,
+      shardId,
+      get firstShard() {
+        return [...firstShard, ...(file?.nodes() ?? [])];
+      },
+      shards,
+      recordBytesMax,
+    },
     {
       links: links.address === null ? null : links.shards,
       logger,

@@ -211,6 +211,7 @@ export function testConfig(overrides: Partial<NodeConfig> = {}): NodeConfig {
     joinToken: "",
     shardId: 0,
     firstShard: [],
+    firstShardFile: null,
     shards: 1,
     tlsPort: null,
     tlsBind: ["127.0.0.1"],
