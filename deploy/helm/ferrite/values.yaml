@@ -71,6 +71,9 @@ shutdownDelaySeconds: 5
 # How long a starting node may take to load its snapshot and log.
 startupSeconds: 3600
 
+# The DNS domain of the Kubernetes cluster. It is part of the names that shards and Sentinel announce, and of certificates.
+clusterDomain: cluster.local
+
 service:
   type: ClusterIP
   # ClientIP sends all connections from a pod to one node; None spreads them. If empty: ClientIP for ClusterIP, else None.

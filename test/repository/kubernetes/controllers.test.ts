@@ -55,6 +55,16 @@ class Release {
     await server.call("DELETE", this.#pod(ordinal));
   }
 
+  /** A finalizer keeps the pod terminating and ready, as the shutdown of a node does. */
+  async beginEviction(ordinal: number): Promise<void> {
+    await server.call("PATCH", this.#pod(ordinal), { metadata: { finalizers: ["test/shutdown"] } });
+    await this.deletePod(ordinal);
+  }
+
+  async endEviction(ordinal: number): Promise<void> {
+    await server.call("PATCH", this.#pod(ordinal), { metadata: { finalizers: null } });
+  }
+
   async expectTags(...tags: readonly string[]): Promise<void> {
     await vi.waitFor(async () => {
       const pods = await list<Pod>(this.#namespace, "pods");
@@ -91,10 +101,12 @@ class Release {
 
 describe.skipIf(canNotRun)("Kubernetes controllers", () => {
   const guarded = new Release("guarded");
+  const evicted = new Release("evicted");
   beforeAll(async () => {
     server = await ApiServer.start();
     server.startControllers();
-    // The API server loads policies once a second, so this release is installed well before its test.
+    // The API server loads policies once a second, so these releases are installed well before their tests.
+    await evicted.install(ROOT, "rolloutGuard.enabled=true");
     await guarded.install(ROOT, "rolloutGuard.enabled=true");
     // The machines have no zone labels, and the scheduler favours the large one.
     for (const [name, size] of Object.entries({ large: 256, small: 4, tiny: 3 })) {
@@ -167,6 +179,24 @@ describe.skipIf(canNotRun)("Kubernetes controllers", () => {
 
     await guarded.upgrade("replicas=0");
     await guarded.expectTags();
+  });
+
+  test("the guard pauses a rollout while an evicted pod still counts as ready", async () => {
+    const set = (): Promise<unknown> =>
+      server.call("GET", "/apis/apps/v1/namespaces/evicted/statefulsets/ferrite");
+    await evicted.setReady(0);
+    await evicted.beginEviction(0);
+    await expect
+      .poll(set, WAIT)
+      .toMatchObject({ status: { readyReplicas: 3, currentReplicas: 2 } });
+    await evicted.upgrade("image.tag=new");
+    await evicted.expectRefusal(2);
+    await evicted.setReady(0, false);
+    await expect.poll(set, WAIT).toMatchObject({ status: { readyReplicas: 2 } });
+    await evicted.endEviction(0);
+    await evicted.expectTags("new", "old", "old");
+    await evicted.setReady(0);
+    await evicted.expectTags("new", "old", "new");
   });
 
   test("raising `shards` keeps the first StatefulSet, and lowering it is refused while a shard is installed", async () => {

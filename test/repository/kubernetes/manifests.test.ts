@@ -1,7 +1,11 @@
 /** Both ways to install Ferrite on Kubernetes give the same, and a real API server takes it. */
+import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { isDeepStrictEqual } from "node:util";
 import { parseConfig, type NodeConfig } from "@ferrite/node/config";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { PlantedTree } from "../planted-tree.ts";
 import { ApiServer } from "./api-server.ts";
 import { canNotRun, renderChart, renderFolder, type Manifest } from "./programs.ts";
 
@@ -128,6 +132,27 @@ describe.skipIf(canNotRun)("The manifests for Kubernetes", () => {
       "PrometheusRule",
       "ServiceMonitor",
     ]);
+  });
+
+  test.each(["shards=2", "sentinel.enabled=true"])(
+    "clusterDomain is in every name: %s",
+    (value) => {
+      const chart = JSON.stringify(renderChart(value, "clusterDomain=example.org"));
+      expect(chart).toContain("svc.example.org:6379");
+      expect(chart).not.toContain("cluster.local");
+      expect(renderChart(...BASE, value, "clusterDomain=null")).toEqual(
+        renderChart(...BASE, value),
+      );
+    },
+  );
+
+  test("a chart version with build metadata, as Flux makes it, gives a valid label", () => {
+    const { root } = new PlantedTree();
+    const chart = join(import.meta.dirname, "../../../deploy/helm/ferrite");
+    const version = `1.0.0+${"a".repeat(48)}.1`;
+    execFileSync("helm", ["package", chart, "--version", version, "-d", root], { stdio: "pipe" });
+    const text = execFileSync("helm", ["template", join(root, `ferrite-${version}.tgz`)]);
+    expect(text.toString()).toMatch(/helm\.sh\/chart: ferrite-1\.0\.0_a{48}\n/);
   });
 
   test("arbitraryUser leaves every user and group ID to the platform", () => {
@@ -292,7 +317,7 @@ describe.skipIf(canNotRun)("The manifests for Kubernetes", () => {
   describe("with shards", () => {
     const values = [...STANDARD, "monitoring.enabled=true"];
 
-    test("each shard's objects select only its pods, and shared objects select all", () => {
+    test("each shard's objects select only its pods, but all shards reach each other", () => {
       const chart = renderChart(...values, "shards=2");
       const byName = comparable(chart);
       for (const name of ["ferrite", "ferrite-s1"]) {
@@ -301,6 +326,19 @@ describe.skipIf(canNotRun)("The manifests for Kubernetes", () => {
         expect(byName).toMatchObject({
           [`StatefulSet ${name}`]: { spec: { ...set, serviceName: `${name}-nodes` } },
           [`PodDisruptionBudget ${name}`]: { spec: { selector: { matchLabels } } },
+          [`NetworkPolicy ${name}-clients`]: { spec: { podSelector: { matchLabels } } },
+          [`NetworkPolicy ${name}-metrics`]: { spec: { podSelector: { matchLabels } } },
+          [`ServiceMonitor ${name}`]: { spec: { selector: { matchLabels } } },
+          [`Certificate ${name}`]: {
+            spec: {
+              secretName: `${name}-tls`,
+              dnsNames: expect.arrayContaining([
+                "ferrite",
+                "ferrite-s1-4",
+                "*.ferrite-s1-nodes.ferrite.svc.cluster.local",
+              ]),
+            },
+          },
           [`Service ${name}`]: { spec: { selector: matchLabels } },
           // A further shard is not ready before it has found its peers and the first shard.
           [`Service ${name}-nodes`]: {
@@ -313,22 +351,30 @@ describe.skipIf(canNotRun)("The manifests for Kubernetes", () => {
       }
       const all = { matchExpressions: [{ values: ["ferrite", "ferrite-s1"] }] };
       expect(byName).toMatchObject({
-        "NetworkPolicy ferrite-clients": { spec: { podSelector: all } },
-        "NetworkPolicy ferrite-metrics": { spec: { podSelector: all } },
-        "NetworkPolicy ferrite-peers": {
+        "NetworkPolicy ferrite-s1-peers": {
           spec: { podSelector: all, ingress: [{ from: [{ podSelector: all }] }] },
         },
-        "ServiceMonitor ferrite": { spec: { selector: all } },
-        "Certificate ferrite": {
-          spec: {
-            dnsNames: expect.arrayContaining([
-              "ferrite-s1-4",
-              "*.ferrite-s1-nodes.ferrite.svc.cluster.local",
-            ]),
-          },
-        },
       });
+      expect(JSON.stringify(byName["StatefulSet ferrite-s1"])).toContain('"ferrite-s1-tls"');
     });
+
+    test.each([1, 2])(
+      "lowering the count to %i under Argo CD takes nothing from a shard",
+      (count) => {
+        const before = comparable(renderChart(...values, "shards=3"));
+        const after = comparable(renderChart(...values, `shards=${count}`));
+        for (const name of Object.keys(before).filter((each) => !(each in after))) {
+          expect(before[name], name).toMatchObject({
+            metadata: { annotations: { "argocd.argoproj.io/sync-options": "Prune=false" } },
+          });
+        }
+        // No further shard uses these.
+        const changed = Object.keys(after).filter(
+          (name) => !isDeepStrictEqual(before[name], after[name]),
+        );
+        expect(changed.toSorted()).toEqual(["Certificate ferrite", "StatefulSet ferrite"]);
+      },
+    );
 
     test("the nodes understand their environment, and a higher count restarts no further shard", () => {
       const setsOf = (count: number): Manifest[] =>

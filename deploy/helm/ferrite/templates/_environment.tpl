@@ -30,7 +30,7 @@
 - { name: POD_NAME, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
 - { name: POD_NAMESPACE, valueFrom: { fieldRef: { fieldPath: metadata.namespace } } }
 # Unlike the pod's IP address, this name survives a restart and is in the certificate.
-- { name: FERRITE_CLIENT_ANNOUNCE, value: "$(POD_NAME).{{ $shard }}-nodes.$(POD_NAMESPACE).svc.cluster.local:6379" }
+- { name: FERRITE_CLIENT_ANNOUNCE, value: "$(POD_NAME).{{ $shard }}-nodes.$(POD_NAMESPACE).{{ include "ferrite.serviceDomain" . }}:6379" }
 {{- else }}
 - { name: FERRITE_CLIENT_ANNOUNCE, value: "$(POD_IP):6379" }
 {{- end }}

@@ -29,14 +29,14 @@ app.kubernetes.io/name: ferrite{{ include "ferrite.shardSuffix" . }}
 app.kubernetes.io/instance: {{ .Release.Name }}
 {{- end }}
 
-{{- /* A label selector for all shards, which ends in its matchLabels. */ -}}
-{{- define "ferrite.allShards" -}}
-{{- if include "ferrite.isSharded" . -}}
+{{- /* A label selector for this shard and all lower ones. It does not depend on `shards`. */ -}}
+{{- define "ferrite.shardsUpTo" -}}
+{{- if .Shard -}}
 matchExpressions:
   - key: app.kubernetes.io/name
     operator: In
     values:
-      {{- range until (include "ferrite.shards" . | int) }}
+      {{- range until (add1 .Shard | int) }}
       - ferrite{{ include "ferrite.shardSuffix" (dict "Shard" .) }}
       {{- end }}
 matchLabels:
@@ -46,11 +46,22 @@ matchLabels: {{- include "ferrite.selector" . | nindent 2 }}
 {{- end }}
 {{- end }}
 
+{{- /* Argo CD cannot run the check for a lowered `shards`. So a further shard has its own copy of all that it needs, which is never pruned. */ -}}
+{{- define "ferrite.keepShard" -}}
+{{- if .Shard }}
+  annotations: { argocd.argoproj.io/sync-options: Prune=false }
+{{- end }}
+{{- end }}
+
+{{- define "ferrite.serviceDomain" -}}
+svc.{{ .Values.clusterDomain | default "cluster.local" }}
+{{- end }}
+
 {{- define "ferrite.labels" -}}
 {{ include "ferrite.selector" . }}
 app.kubernetes.io/version: {{ .Chart.AppVersion | quote }}
 app.kubernetes.io/managed-by: {{ .Release.Service }}
-helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version }}
+helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" | trunc 63 | trimAll "-_." }}
 {{- end }}
 
 {{- define "ferrite.image" -}}
@@ -63,6 +74,11 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version }}
 
 {{- define "ferrite.tlsSecret" -}}
 {{ .Values.tls.existingSecret | default (printf "%s-tls" (include "ferrite.name" .)) }}
+{{- end }}
+
+{{- /* With cert-manager, each shard has its own certificate. */ -}}
+{{- define "ferrite.shardTlsSecret" -}}
+{{ .Values.tls.existingSecret | default (printf "%s-tls" (include "ferrite.shardName" .)) }}
 {{- end }}
 
 {{- /* Half of a memory limit such as 1Gi or 768Mi, in maxmemory syntax. */ -}}

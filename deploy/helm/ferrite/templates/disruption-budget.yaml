@@ -9,6 +9,7 @@ kind: PodDisruptionBudget
 metadata:
   name: {{ include "ferrite.shardName" . }}
   labels: {{- include "ferrite.labels" . | nindent 4 }}
+  {{- include "ferrite.keepShard" . }}
 spec:
   maxUnavailable: 1
   unhealthyPodEvictionPolicy: AlwaysAllow

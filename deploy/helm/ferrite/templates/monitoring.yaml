@@ -1,13 +1,20 @@
 {{- if .Values.monitoring.enabled }}
+{{- range $id := until (include "ferrite.shards" . | int) }}
+{{- with dict "Values" $.Values "Release" $.Release "Chart" $.Chart "Shard" $id }}
+{{- if $id }}
+---
+{{- end }}
 {{- $labels := merge (include "ferrite.labels" . | fromYaml) (.Values.monitoring.labels | default dict) }}
 apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor
 metadata:
-  name: {{ include "ferrite.name" . }}
+  name: {{ include "ferrite.shardName" . }}
   labels: {{- toYaml $labels | nindent 4 }}
+  {{- include "ferrite.keepShard" . }}
 spec:
   selector:
-    {{- include "ferrite.allShards" . | nindent 4 }}
+    matchLabels:
+      {{- include "ferrite.selector" . | nindent 6 }}
       app.kubernetes.io/component: nodes
   endpoints:
     - port: http
@@ -26,7 +33,10 @@ spec:
         - sourceLabels: [__meta_kubernetes_namespace, __meta_kubernetes_service_name]
           separator: /
           targetLabel: job
+{{- end }}
+{{- end }}
 ---
+{{- $labels := merge (include "ferrite.labels" . | fromYaml) (.Values.monitoring.labels | default dict) }}
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
 metadata:

@@ -1,11 +1,18 @@
 {{- if .Values.networkPolicy.enabled }}
+{{- range $id := until (include "ferrite.shards" . | int) }}
+{{- with dict "Values" $.Values "Release" $.Release "Chart" $.Chart "Shard" $id }}
+{{- if $id }}
+---
+{{- end }}
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
-  name: {{ include "ferrite.name" . }}-clients
+  name: {{ include "ferrite.shardName" . }}-clients
   labels: {{- include "ferrite.labels" . | nindent 4 }}
+  {{- include "ferrite.keepShard" . }}
 spec:
-  podSelector: {{- include "ferrite.allShards" . | nindent 4 }}
+  podSelector:
+    matchLabels: {{- include "ferrite.selector" . | nindent 6 }}
   policyTypes: [Ingress]
   ingress:
     - from:
@@ -24,18 +31,19 @@ spec:
         - port: sentinel-tls
         {{- end }}
 ---
-# Traffic between the nodes.
+# Traffic between the nodes of this shard and all lower ones.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
-  name: {{ include "ferrite.name" . }}-peers
+  name: {{ include "ferrite.shardName" . }}-peers
   labels: {{- include "ferrite.labels" . | nindent 4 }}
+  {{- include "ferrite.keepShard" . }}
 spec:
-  podSelector: {{- include "ferrite.allShards" . | nindent 4 }}
+  podSelector: {{- include "ferrite.shardsUpTo" . | nindent 4 }}
   policyTypes: [Ingress]
   ingress:
     - from:
-        - podSelector: {{- include "ferrite.allShards" . | nindent 12 }}
+        - podSelector: {{- include "ferrite.shardsUpTo" . | nindent 12 }}
       ports: [{ port: peer }, { port: gossip }, { port: pings, protocol: UDP }]
 {{- /* An empty selector would match all namespaces. */}}
 {{- if .Values.networkPolicy.metricsNamespaces }}
@@ -44,14 +52,18 @@ spec:
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
-  name: {{ include "ferrite.name" . }}-metrics
+  name: {{ include "ferrite.shardName" . }}-metrics
   labels: {{- include "ferrite.labels" . | nindent 4 }}
+  {{- include "ferrite.keepShard" . }}
 spec:
-  podSelector: {{- include "ferrite.allShards" . | nindent 4 }}
+  podSelector:
+    matchLabels: {{- include "ferrite.selector" . | nindent 6 }}
   policyTypes: [Ingress]
   ingress:
     - from:
         - namespaceSelector: { matchLabels: {{ toJson .Values.networkPolicy.metricsNamespaces }} }
       ports: [{ port: http }]
+{{- end }}
+{{- end }}
 {{- end }}
 {{- end }}

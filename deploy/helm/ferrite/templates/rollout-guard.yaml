@@ -4,7 +4,7 @@
 {{- if $id }}
 ---
 {{- end }}
-{{- /* Both objects outlive the release: once the last such policy is deleted, an API server stops watching StatefulSets for policies until it restarts. */}}
+{{- /* These objects outlive the release: once the last such policy is deleted, an API server stops watching StatefulSets for policies until it restarts. */}}
 # With parallel pod management, the StatefulSet controller replaces a pod even while another is down, and it ignores the
 # disruption budget. This policy refuses that deletion; the controller retries when the other pod is ready.
 apiVersion: admissionregistration.k8s.io/v1
@@ -12,7 +12,7 @@ kind: ValidatingAdmissionPolicy
 metadata:
   name: {{ include "ferrite.rolloutGuard" . }}
   labels: {{- include "ferrite.labels" . | nindent 4 }}
-  annotations: { helm.sh/resource-policy: keep }
+  annotations: { helm.sh/resource-policy: keep{{ if $id }}, argocd.argoproj.io/sync-options: Prune=false{{ end }} }
 spec:
   # An error in this policy must not block the deletion of pods.
   failurePolicy: Ignore
@@ -48,12 +48,62 @@ kind: ValidatingAdmissionPolicyBinding
 metadata:
   name: {{ include "ferrite.rolloutGuard" . }}
   labels: {{- include "ferrite.labels" . | nindent 4 }}
-  annotations: { helm.sh/resource-policy: keep }
+  annotations: { helm.sh/resource-policy: keep{{ if $id }}, argocd.argoproj.io/sync-options: Prune=false{{ end }} }
 spec:
   policyName: {{ include "ferrite.rolloutGuard" . }}
   validationActions: [Deny]
   # The StatefulSet in the pod's namespace.
   paramRef: { name: {{ include "ferrite.shardName" . }}, parameterNotFoundAction: Allow }
+---
+# The StatefulSet counts a terminating pod as ready until its probe fails, so a second policy checks the pods themselves.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: {{ include "ferrite.shardName" . }}-eviction.{{ .Release.Namespace }}
+  labels: {{- include "ferrite.labels" . | nindent 4 }}
+  annotations: { helm.sh/resource-policy: keep{{ if $id }}, argocd.argoproj.io/sync-options: Prune=false{{ end }} }
+spec:
+  # An error in this policy must not block the deletion of pods.
+  failurePolicy: Ignore
+  paramKind: { apiVersion: v1, kind: Pod }
+  matchConstraints:
+    resourceRules:
+      - { apiGroups: [""], apiVersions: [v1], resources: [pods], operations: [DELETE] }
+    namespaceSelector:
+      matchLabels: { kubernetes.io/metadata.name: {{ quote .Release.Namespace }} }
+    objectSelector:
+      matchLabels: {{- include "ferrite.selector" . | nindent 8 }}
+  matchConditions:
+    - name: by-the-controller
+      expression: >-
+        request.userInfo.username in
+        ['system:serviceaccount:kube-system:statefulset-controller', 'system:kube-controller-manager']
+  variables:
+    - name: isReady
+      expression: oldObject.status.?conditions.orValue([]).exists(c, c.type == 'Ready' && c.status == 'True')
+    # A rollout begins at the highest number. So does a scale-down, which therefore need not wait for its own deletions.
+    - name: isLower
+      expression: >-
+        int(params.metadata.name.substring(size(params.metadata.generateName))) <
+        int(oldObject.metadata.name.substring(size(oldObject.metadata.generateName)))
+  validations:
+    - expression: "!variables.isReady || !variables.isLower || !has(params.metadata.deletionTimestamp)"
+      message: The rollout waits until a pod that is being evicted or deleted has come back, to keep the quorum.
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: {{ include "ferrite.shardName" . }}-eviction.{{ .Release.Namespace }}
+  labels: {{- include "ferrite.labels" . | nindent 4 }}
+  annotations: { helm.sh/resource-policy: keep{{ if $id }}, argocd.argoproj.io/sync-options: Prune=false{{ end }} }
+spec:
+  policyName: {{ include "ferrite.shardName" . }}-eviction.{{ .Release.Namespace }}
+  validationActions: [Deny]
+  # The policy is evaluated with each pod of the StatefulSet.
+  paramRef:
+    selector:
+      matchLabels: {{- include "ferrite.selector" . | nindent 8 }}
+    parameterNotFoundAction: Allow
 {{- end }}
 {{- end }}
 {{- end }}

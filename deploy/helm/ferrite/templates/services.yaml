@@ -9,6 +9,7 @@ kind: Service
 metadata:
   name: {{ include "ferrite.shardName" . }}
   labels: {{- include "ferrite.labels" . | nindent 4 }}
+  {{- include "ferrite.keepShard" . }}
   {{- /* Cluster clients need only one entry point, so further shards get no load balancer. */}}
   {{- if and .Values.service.annotations (not $id) }}
   annotations: {{- toYaml .Values.service.annotations | nindent 4 }}
@@ -43,6 +44,7 @@ metadata:
   labels:
     {{- include "ferrite.labels" . | nindent 4 }}
     app.kubernetes.io/component: nodes
+  {{- include "ferrite.keepShard" . }}
 spec:
   clusterIP: None
   publishNotReadyAddresses: true

@@ -12,10 +12,8 @@ kind: StatefulSet
 metadata:
   name: {{ $name }}
   labels: {{- include "ferrite.labels" . | nindent 4 }}
-  {{- if $id }}
-  # Argo CD cannot run the chart's check for a lowered `shards`.
-  annotations: { argocd.argoproj.io/sync-options: Prune=false }
-  {{- else if include "ferrite.isSharded" . }}
+  {{- include "ferrite.keepShard" . }}
+  {{- if and (include "ferrite.isSharded" .) (not $id) }}
   annotations: { ferrite/shards: {{ include "ferrite.shards" . | quote }} }
   {{- end }}
 spec:
@@ -128,7 +126,7 @@ spec:
             {{- end }}
       volumes:
         - name: tls
-          secret: { secretName: {{ include "ferrite.tlsSecret" . }}, defaultMode: 0440 }
+          secret: { secretName: {{ include "ferrite.shardTlsSecret" . }}, defaultMode: 0440 }
         {{- with .Values.auth.aclSecret }}
         - name: acl
           secret: { secretName: {{ . }}, defaultMode: 0440 }

@@ -39,3 +39,45 @@ spec:
   validationActions: [Deny]
   # The StatefulSet in the pod's namespace.
   paramRef: { name: ferrite, parameterNotFoundAction: Allow }
+---
+# The StatefulSet counts a terminating pod as ready until its probe fails, so a second policy checks the pods themselves.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata: { name: ferrite-eviction.ferrite }
+spec:
+  # An error in this policy must not block the deletion of pods.
+  failurePolicy: Ignore
+  paramKind: { apiVersion: v1, kind: Pod }
+  matchConstraints:
+    resourceRules:
+      - { apiGroups: [""], apiVersions: [v1], resources: [pods], operations: [DELETE] }
+    objectSelector:
+      matchLabels: { app.kubernetes.io/name: ferrite, app.kubernetes.io/instance: ferrite }
+  matchConditions:
+    - name: by-the-controller
+      expression: >-
+        request.userInfo.username in
+        ['system:serviceaccount:kube-system:statefulset-controller', 'system:kube-controller-manager']
+  variables:
+    - name: isReady
+      expression: oldObject.status.?conditions.orValue([]).exists(c, c.type == 'Ready' && c.status == 'True')
+    # A rollout begins at the highest number. So does a scale-down, which therefore need not wait for its own deletions.
+    - name: isLower
+      expression: >-
+        int(params.metadata.name.substring(size(params.metadata.generateName))) <
+        int(oldObject.metadata.name.substring(size(oldObject.metadata.generateName)))
+  validations:
+    - expression: "!variables.isReady || !variables.isLower || !has(params.metadata.deletionTimestamp)"
+      message: The rollout waits until a pod that is being evicted or deleted has come back, to keep the quorum.
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata: { name: ferrite-eviction.ferrite }
+spec:
+  policyName: ferrite-eviction.ferrite
+  validationActions: [Deny]
+  # The policy is evaluated with each pod of the StatefulSet.
+  paramRef:
+    selector:
+      matchLabels: { app.kubernetes.io/name: ferrite, app.kubernetes.io/instance: ferrite }
+    parameterNotFoundAction: Allow
