@@ -1,5 +1,5 @@
 /** Two shards of the latest release are upgraded node by node under load, rolled back, and upgraded again (O13). */
-import { afterAll, beforeAll, expect, it } from "vitest";
+import { afterEach, beforeEach, expect, it } from "vitest";
 import { RELEASED_LEVEL } from "../../../packages/node/src/engine/feature-level.ts";
 import { atDepth } from "../../depth.ts";
 import { until } from "../../e2e/harness/cluster.ts";
@@ -13,7 +13,7 @@ const TAGS = ["{b}", "{a}"];
 const ROLLED_BACK = atDepth([0], [0, 1]);
 const TIMEOUT_MS = 600_000;
 
-const cluster = new ShardedCluster({
+const OPTIONS = {
   nodes: 3,
   settings: {
     shards: "2",
@@ -21,11 +21,14 @@ const cluster = new ShardedCluster({
     "gossip-port": "auto",
     "snapshot-log-bytes": "64kb",
   },
-});
-const rollouts: Rollout[] = [];
+};
+let cluster: ShardedCluster;
+let rollouts: Rollout[];
 let changeCount = 0;
 
-beforeAll(async () => {
+beforeEach(async () => {
+  cluster = new ShardedCluster(OPTIONS);
+  rollouts = [];
   const released = releasedProgram(LATEST_RELEASE);
   for (const tag of TAGS) {
     const runs: Version[] = ["released", "released", "released"];
@@ -36,7 +39,7 @@ beforeAll(async () => {
   await cluster.settled(2);
   expect(await Promise.all(TAGS.map((tag) => cluster.ownerOf(tag)))).toEqual([0, 1]);
 }, TIMEOUT_MS);
-afterAll(() => cluster.close());
+afterEach(() => cluster.close());
 
 /** Clients write to both shards meanwhile. */
 function exchange(shardId: number, index: number, version: Version): Promise<void> {
@@ -70,7 +73,6 @@ it(
       for (const index of ROLLED_BACK) await exchange(id, index, "released");
     }
     await expectOneCluster();
-    // The manual's order: one shard at a time, the first shard last.
     for (const id of [1, 0]) {
       for (const index of [0, 1, 2]) await exchange(id, index, "today's");
       await cluster.shards[id].newestLevel();
@@ -82,5 +84,33 @@ it(
     }
     await switchConsistency(rollouts);
     await expectOneCluster();
+  },
+);
+
+it(
+  "survives the first shard's upgrade before the other's, and restarts in both at once",
+  { timeout: TIMEOUT_MS },
+  async () => {
+    for (const index of [0, 1, 2]) await exchange(0, index, "today's");
+    await cluster.shards[0].newestLevel();
+    await expectOneCluster();
+
+    // Slots move only to a shard that can store all that the source can.
+    await cluster.call("SET", "{b}kept", "value");
+    const target = (await cluster.shards[1].call(0, "CLUSTER", "MYID")) as string;
+    const slot = String(Number(await cluster.call("CLUSTER", "KEYSLOT", "{b}")));
+    const move = ["CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", slot, slot, "NODE", target];
+    expect(await cluster.call(...move)).toBe("OK");
+    await expect(cluster.settled()).rejects.toThrow("finish the upgrade first");
+    expect(await cluster.ownerOf("{b}")).toBe(0);
+
+    for (const index of [0, 1, 2]) {
+      await Promise.all(rollouts.map((rollout) => rollout.exchange(index, "today's")));
+    }
+    await cluster.shards[1].newestLevel();
+    await expectOneCluster();
+    expect(await cluster.call(...move)).toBe("OK");
+    await cluster.settled();
+    expect(await cluster.shards[1].call(0, "GET", "{b}kept")).toBe("value");
   },
 );
