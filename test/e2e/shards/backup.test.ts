@@ -147,6 +147,9 @@ it("A backup is a set of files that are kept, verified and exported together", a
   );
   await ferrite("export", "of-backup.rdb", "--backup", join(folder, names[1]));
   await expectSameAsPlain("of-backup.rdb");
+  const ofFiles = await ferrite("backup", "verify", ...names.map((name) => join(folder, name)));
+  expect(ofFiles.match(/intact/g)).toHaveLength(1);
+  expect(await ferrite("export", "of-folder.rdb", "--backup", folder)).toContain(`${KEYS} keys`);
 
   const mixed = join(plain.directory, "mixed");
   mkdirSync(mixed);
@@ -167,6 +170,9 @@ it("What a sharded backup cannot do is refused by name", async () => {
   const restore = ["--dir", "unused", "--node-name", "n1"];
   expect(await failure("restore", join(folder, second), ...restore)).toContain(
     "shard 1, but shard-id is 0",
+  );
+  expect(await failure("restore", folder, "--shard-id", "one", ...restore)).toContain(
+    "not the ID of a shard",
   );
   expect(await failure("restore", folder, "--to-index", "999999", ...restore)).toContain(
     "sharded cluster",

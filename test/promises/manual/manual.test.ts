@@ -9,6 +9,7 @@ import { pathWithFerrite } from "../ferrite-command.ts";
 import { canHaveMachine, Machine } from "./machine.ts";
 import { readPage, type Reader } from "./read-page.ts";
 import { READERS } from "./readers.ts";
+import { shownCommands } from "./shown-commands.ts";
 
 const ROOT = resolve(import.meta.dirname, "../../..");
 const PAGES = [
@@ -75,9 +76,13 @@ describe.skipIf(!canHaveMachine())("The manual", () => {
       "```",
       "```sh",
       "kubectl get pods",
+      "true",
       "```",
     ];
-    const scenes = { "ferrite gone": { notRun: "was taken off the page" } };
+    const scenes = {
+      "ferrite gone": { notRun: "was taken off the page" },
+      true: { after: "echo broken; false" },
+    };
     const lacks = { kubectl: "no cluster", nomad: "was taken off the page" };
     const problems = await problemsOf(page.join("\n"), { scenes, lacks });
     expect(problems).toEqual([
@@ -87,9 +92,17 @@ describe.skipIf(!canHaveMachine())("The manual", () => {
       "line 12: echo yes: was not denied: yes",
       `line 14: echo '{"error":"no"}': was refused: {"error":"no"}`,
       expect.stringMatching(/^line 20: cat <<'END' && false\ntwo lines\nEND: ended with 1/),
+      "line 29: true: after it: broken\n",
       "is not on the page any more: ferrite gone",
       "is not on the page any more: nomad",
     ]);
+  });
+
+  it.each(PAGES)("has its commands for shards in blocks that are run: %s", (page) => {
+    const text = readFileSync(join(ROOT, page), "utf8");
+    const run = shownCommands(text).map((command) => command.text);
+    const shown = text.match(/(?<=^ *)ferrite (?:shard |.*--shard).*?(?= +#|$)/gm) ?? [];
+    expect(shown.filter((line) => !run.some((command) => command.includes(line)))).toEqual([]);
   });
 
   it("has every page that somebody reads", () => {

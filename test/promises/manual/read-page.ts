@@ -9,6 +9,8 @@ export interface Scene {
   readonly notRun?: string;
   /** Typed before it. */
   readonly before?: string;
+  /** Typed after it, to check what the text promises. */
+  readonly after?: string;
   /** It goes on until it is stopped; it has begun when it has printed this. */
   readonly printsWhenBegun?: string;
   /** What is typed when it asks. It has a terminal then. */
@@ -22,7 +24,7 @@ export interface Reader {
   readonly notRun?: string;
   /** Typed first: what the page takes for granted. */
   readonly has?: string;
-  /** Programs that this machine lacks, and why: what begins with one of them is not run. */
+  /** Programs that this machine lacks, and why: what begins with one of them runs only if it has a scene. */
   readonly lacks?: Readonly<Record<string, string>>;
   /** By the command, as typed. */
   readonly scenes?: Readonly<Record<string, Scene>>;
@@ -44,7 +46,7 @@ export async function readPage(machine: Machine, page: string, reader: Reader): 
   for (const command of commands) {
     const [program = ""] = command.text.split(/\s/, 1);
     unused.delete(program);
-    if (program in lacks) continue;
+    if (program in lacks && !(command.text in scenes)) continue;
     const problem = await problemOf(machine, command, scenes[command.text] ?? {});
     if (problem !== null) problems.push(`line ${command.line}: ${command.text}: ${problem}`);
   }
@@ -64,7 +66,10 @@ async function problemOf(
     if (before.exitCode !== 0) return `before it: ${before.output}${before.errorOutput}`;
   }
   const answer = await machine.run(asTyped(text, scene), COMMAND_TIMEOUT_MS);
-  return scene.isRefused === true ? refusalMissing(answer) : brokenWord(comment, answer);
+  const problem = scene.isRefused === true ? refusalMissing(answer) : brokenWord(comment, answer);
+  if (problem !== null || scene.after === undefined) return problem;
+  const after = await machine.run(scene.after, COMMAND_TIMEOUT_MS);
+  return after.exitCode === 0 ? null : `after it: ${after.output}${after.errorOutput}`;
 }
 
 function refusalMissing({ exitCode, output }: Answer): string | null {

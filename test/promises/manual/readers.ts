@@ -28,6 +28,21 @@ CONF
   begin 'refuses this node' "ferrite start $1.conf"
 }`;
 
+/** `shard_node NAME PORT FLAGS` starts a node with a certificate from the CA of `ferrite dev`. */
+const SHARD_NODE = `
+shard_node() {
+  local name=$1 port=$2
+  ferrite certs node "$name" --ca-dir .ferrite/certs --out "$name-certs" || return
+  ferrite start "\${@:3}" --node-name "$name" --dir "$name" --port "$port" --peer-port "1$port" --http-port 0 \\
+    --peer-tls-cert-file "$PWD/$name-certs/$name.crt" --peer-tls-key-file "$PWD/$name-certs/$name.key" \\
+    --peer-tls-ca-cert-file "$PWD/.ferrite/certs/ca.crt" > "$name.log" 2>&1 &
+}
+eventually() {
+  for _ in {1..240}; do eval "$1" && return; sleep 0.5; done
+  tail -n 5 ./*.log
+  false
+}`;
+
 const SUITE: Scene = { notRun: "a suite itself, run by npm test or npm run test:long" };
 const NO_VAULT: Scene = { notRun: "HashiCorp Vault is not on this machine" };
 const NO_SYSTEMD: Scene = { notRun: "this machine is not run by systemd" };
@@ -75,7 +90,24 @@ export const READERS: Readonly<Record<string, Reader>> = {
       },
     },
   },
-  "docs/operating/backups.md": { has: CLUSTER },
+  "docs/operating/backups.md": {
+    has: `${CLUSTER}${SHARD_NODE}`,
+    scenes: {
+      "ferrite backup /backups/shop/": {
+        // The keys a and b belong to different shards.
+        before: `kill -INT %1 && wait %1
+          mkdir -p /backups/shop sharded && cd sharded
+          begin '${DEV_IS_UP}' 'ferrite dev --shards 2 --nodes 1'
+          redis-cli -c set a 1 && redis-cli -c set b 2`,
+      },
+      "ferrite restore /backups/shop/ --dir b1 --node-name b1 --shard-id 1": {
+        after: `shard_node a1 7100
+          shard_node b1 7200 --shard-id 1 --first-shard a1=127.0.0.1:17100
+          eventually 'ferrite shard add 1 b1 --port 7100' &&
+            eventually '[ "$(redis-cli -c -p 7100 get a)$(redis-cli -c -p 7100 get b)" = 12 ]'`,
+      },
+    },
+  },
   "docs/reference/benchmarks.md": {
     scenes: {
       "pnpm bench --rounds 7 --seconds 2 --rows set-50,set-200,set-50-p16,set-follower,get,get-p16,memory":
@@ -223,6 +255,14 @@ POLICY`]: NO_VAULT,
       [`for number in 0 1 2; do
   kubectl -n ferrite patch pvc "data-ferrite-$number" -p '{"spec":{"resources":{"requests":{"storage":"20Gi"}}}}'
 done`]: { notRun: NO_KUBERNETES },
+      [`kubectl -n ferrite exec ferrite-0 -- ferrite shard remove 2 &&
+  kubectl -n ferrite delete statefulset,pvc -l app.kubernetes.io/name=ferrite-s2,app.kubernetes.io/instance=ferrite &&
+  helm upgrade ferrite deploy/helm/ferrite --namespace ferrite --reuse-values --set shards=2`]: {
+        // Nothing is deleted after a failure. deploy/kubernetes/try runs the recipe where it succeeds.
+        before: 'kubectl() { echo "$*" >> calls; false; }',
+        isRefused: true,
+        after: "! grep delete calls",
+      },
     },
   },
   "docs/operating/membership.md": {
@@ -236,7 +276,23 @@ done`]: { notRun: NO_KUBERNETES },
     },
   },
   "docs/operating/sharding.md": {
-    scenes: { "ferrite dev --shards 2": { printsWhenBegun: DEV_IS_UP } },
+    has: SHARD_NODE,
+    scenes: {
+      "ferrite dev --shards 2": { printsWhenBegun: DEV_IS_UP },
+      "ferrite shard rebalance --dry-run": {
+        // The page's settings, with this machine's addresses.
+        before: `shown 'shard-id 2' | sed -E 's/10.0.0.([123]):16379/127.0.0.1:16@\\179/g; s/@1/3/; s/@2/4/; s/@3/5/' > shard.conf
+          grep '^cluster-token' .ferrite/node1.conf >> shard.conf
+          echo 'peers node7=127.0.0.1:17700,node8=127.0.0.1:17800,node9=127.0.0.1:17900' >> shard.conf
+          for n in 7 8 9; do shard_node node$n 7\${n}00 --config shard.conf; done
+          eventually 'ferrite shard list | grep "^2 *joined"'`,
+      },
+      "ferrite shard rebalance": { after: "ferrite shard list | grep '^2 *joined *546'" },
+      "ferrite shard remove 1": {
+        after: `ferrite shard list | grep -c 'joined *8192' | grep -x 2 &&
+          redis-cli -c get greeting | grep -x hello`,
+      },
+    },
   },
   "docs/operating/monitoring.md": {
     has: CLUSTER,

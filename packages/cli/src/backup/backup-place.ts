@@ -3,7 +3,9 @@ import { stat } from "node:fs/promises";
 import { basename, dirname, resolve } from "node:path";
 import { CliError } from "../errors.ts";
 import type { World } from "../world.ts";
+import { namedBackups } from "./backup-names.ts";
 import type { BackupStore } from "./backup-store.ts";
+import { backupsOfCluster } from "./cluster-choice.ts";
 import { FolderStore } from "./folder-store.ts";
 
 const STANDARD_STREAM = "-";
@@ -27,19 +29,33 @@ export async function backupPlace(world: World, text: string): Promise<BackupPla
     : { kind: "store", store: new FolderStore(dirname(path)), name: basename(path) };
 }
 
-/** The bytes of one backup. @throws CliError notFound for a folder: it does not say which */
+export interface FoundBackup {
+  readonly name: string;
+  readonly pieces: AsyncIterable<Buffer>;
+  /** Null for standard input. */
+  readonly file: { readonly store: BackupStore; readonly name: string } | null;
+}
+
+/** The bytes of one backup. Of a folder, that is the newest, without the archived log. @throws CliError */
 export async function readPlace(
   world: World,
-  text: string,
-): Promise<{ readonly name: string; readonly pieces: AsyncIterable<Buffer> }> {
-  const place = await backupPlace(world, text);
+  path: string,
+  { fromCluster: cluster = null }: { readonly fromCluster?: string | null },
+): Promise<FoundBackup> {
+  const place = await backupPlace(world, path);
+  if (place.kind === "store" && place.name === null) {
+    const { store } = place;
+    const { name } = backupsOfCluster(namedBackups(await store.list()), { path, cluster }).at(-1)!;
+    return { name: store.pathOf(name), pieces: store.read(name), file: { store, name } };
+  }
+  if (cluster !== null) {
+    throw new CliError("badArgument", `--from-cluster needs a folder, and ${path} is not one`);
+  }
   if (place.kind === "stream") {
-    return { name: "standard input", pieces: toBuffers(world.input.pieces()) };
+    return { name: "standard input", pieces: toBuffers(world.input.pieces()), file: null };
   }
-  if (place.name === null) {
-    throw new CliError("badArgument", `${text} is a folder: name one of the backups in it`);
-  }
-  return { name: text, pieces: place.store.read(place.name) };
+  const file = { store: place.store, name: place.name! };
+  return { name: path, pieces: file.store.read(file.name), file };
 }
 
 async function isDirectory(path: string): Promise<boolean> {

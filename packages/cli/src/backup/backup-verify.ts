@@ -4,9 +4,11 @@ import { Command, Option } from "commander";
 import { CliError } from "../errors.ts";
 import { printable } from "../terminal/table.ts";
 import type { World } from "../world.ts";
+import type { ArchiveSecrets } from "./archive-secrets.ts";
+import { siblingName } from "./backup-names.ts";
 import { readPlace } from "./backup-place.ts";
 import type { Restored } from "./restore-source.ts";
-import { withSourceOptions, type SourceFlags } from "./source-options.ts";
+import { SOURCE_HELP, withSourceOptions, type SourceFlags } from "./source-options.ts";
 
 interface VerifyFlags extends SourceFlags {
   readonly headerOnly: boolean;
@@ -26,12 +28,13 @@ The backup is read completely and loaded into memory, as in a restore, so this n
 With --header-only, only the header is read, which needs no key.
 
 For a folder, the newest backup and the archived log after it are verified. For a sharded cluster, the files of all
-shards are verified, one at a time.
+shards are verified, one at a time, whichever of them you name.
 
-The exit status is 0 if the backup can be restored.`;
+The exit status is 0 if every backup can be restored.`;
 
 export function backupVerify(world: World, finish: (code: number) => void): Command {
   return withSourceOptions(new Command("verify"))
+    .argument("<backup...>", SOURCE_HELP)
     .addOption(
       new Option("--header-only", "only show the backup's header")
         .default(false)
@@ -40,37 +43,52 @@ export function backupVerify(world: World, finish: (code: number) => void): Comm
     .option("--json", "print JSON", false)
     .description("check that a backup can be restored")
     .addHelpText("after", NOTES)
-    .action(async (path: string, flags: VerifyFlags) => {
+    .action(async (paths: readonly string[], flags: VerifyFlags) => {
       const { telling } = await import("./backup-problem.ts");
-      const { header, end, shards } = await telling(() =>
-        flags.headerOnly ? readHeader(world, path) : verify(world, path, flags),
-      );
-      if (flags.json) {
-        const ofLog = end === null ? {} : { last_index: end.index, last_time: end.time };
-        const ofShards = shards === undefined ? {} : { shards: shards.map(headerFields) };
-        world.print(JSON.stringify({ ...headerFields(header), ...ofLog, ...ofShards }, null, 2));
-      } else {
-        for (const line of (shards ?? [header]).flatMap(headerLines)) world.print(line);
-        if (end !== null) world.print(`reaches index ${end.index}, ${end.time}`);
-        if (!flags.headerOnly) world.print("intact: the backup can be restored");
+      const { ArchiveSecrets } = await import("./archive-secrets.ts");
+      const secrets = new ArchiveSecrets(world, flags);
+      const covered = new Set<string | null>();
+      for (const path of paths) {
+        if (covered.has(path)) continue;
+        const verified = await telling(() =>
+          flags.headerOnly ? readHeader(world, path) : verify(world, path, flags, secrets),
+        );
+        if (paths.length > 1 && !flags.json) world.print(`${printable(path)}:`);
+        printResult(world, verified, flags);
+        for (const { shard } of verified.shards ?? []) covered.add(siblingName(path, shard!.id));
       }
       finish(0);
     });
 }
 
+function printResult(world: World, { header, end, shards }: Verified, flags: VerifyFlags): void {
+  if (flags.json) {
+    const ofLog = end === null ? {} : { last_index: end.index, last_time: end.time };
+    const ofShards = shards === undefined ? {} : { shards: shards.map(headerFields) };
+    world.print(JSON.stringify({ ...headerFields(header), ...ofLog, ...ofShards }, null, 2));
+  } else {
+    for (const line of (shards ?? [header]).flatMap(headerLines)) world.print(line);
+    if (end !== null) world.print(`reaches index ${end.index}, ${end.time}`);
+    if (!flags.headerOnly) world.print("intact: the backup can be restored");
+  }
+}
+
 async function readHeader(world: World, path: string): Promise<Verified> {
   const { openBackup } = await import("@ferrite/node/backup");
-  const { name, pieces } = await readPlace(world, path);
+  const { name, pieces } = await readPlace(world, path, {});
   const backup = await openBackup(name, pieces);
   await backup.close();
   return { header: backup.header, end: null };
 }
 
-async function verify(world: World, path: string, flags: SourceFlags): Promise<Verified> {
+async function verify(
+  world: World,
+  path: string,
+  flags: SourceFlags,
+  secrets: ArchiveSecrets,
+): Promise<Verified> {
   const { loadBackup, shardSetProblem } = await import("@ferrite/node/backup");
-  const { ArchiveSecrets } = await import("./archive-secrets.ts");
   const { openShardPart } = await import("./shard-parts.ts");
-  const secrets = new ArchiveSecrets(world, flags);
   const { loadRestored } = await import("./restore-source.ts");
   // Only the facts are kept, so that one shard is in memory at a time.
   const first = await loadRestored(world, { path, to: null, flags, shardId: null }, secrets).then(

@@ -1,4 +1,5 @@
 /** `ferrite restore`: a backup becomes the data directory of a new cluster. */
+import { SETTINGS } from "@ferrite/node/config";
 import { Command, InvalidArgumentError } from "commander";
 import { wholeNumber } from "../connection/connection-options.ts";
 import { CliError } from "../errors.ts";
@@ -6,7 +7,7 @@ import { readSettings } from "../start/given-settings.ts";
 import { addSettingOptions } from "../start/setting-options.ts";
 import { shortPath } from "../terminal/short-path.ts";
 import type { World } from "../world.ts";
-import { withSourceOptions, type SourceFlags } from "./source-options.ts";
+import { SOURCE_HELP, withSourceOptions, type SourceFlags } from "./source-options.ts";
 
 const NOTES = `
 This command reads the same settings as \`ferrite start\` and writes the data directory for that node. The node starts as
@@ -22,12 +23,14 @@ Examples:
   $ ssh store cat ferrite.backup | ferrite restore - --dir data`;
 
 interface RestoreFlags extends SourceFlags, Readonly<Record<string, unknown>> {
+  readonly shardId?: string;
   readonly toTime?: number;
   readonly toIndex?: number;
 }
 
 export function restoreCommand(world: World): Command {
   const command = withSourceOptions(new Command("restore"))
+    .argument("<backup>", SOURCE_HELP)
     .description("create the data directory of a new cluster from a backup")
     .option("--config <file>", "the node's configuration file, in redis.conf syntax")
     .option(
@@ -47,7 +50,10 @@ export function restoreCommand(world: World): Command {
 }
 
 async function restore(world: World, path: string, options: RestoreFlags): Promise<void> {
-  const { config, warnings } = readSettings(world, options);
+  // The flag only selects a file, so it must not demand the other settings that a shard needs to start.
+  const { shardId: shardFlag, ...settings } = options;
+  const { config, warnings } = readSettings(world, settings);
+  const shardId = shardFlag === undefined ? config.shardId : readShardId(shardFlag);
   for (const warning of warnings) world.complain(`ferrite: ${warning}`);
   const { toIndex: index = null, toTime: timeMs = null } = options;
   if (index !== null && timeMs !== null) {
@@ -60,7 +66,6 @@ async function restore(world: World, path: string, options: RestoreFlags): Promi
   const { offlineLogger } = await import("./offline-logger.ts");
   try {
     checkEmpty(config.dataDir);
-    const { shardId } = config;
     const { machine, header } = await loadRestored(world, { path, to, flags: options, shardId });
     const logger = offlineLogger(world, config);
     const { clusterId } = await createCluster(machine, { config, logger });
@@ -83,6 +88,14 @@ async function restore(world: World, path: string, options: RestoreFlags): Promi
   } catch (error) {
     throw asAtStart(error, config);
   }
+}
+
+/** @throws CliError */
+function readShardId(text: string): number {
+  const { kind } = SETTINGS.shardId;
+  const parsed = kind.parse(text);
+  if (parsed.ok) return parsed.value;
+  throw new CliError("badArgument", `--shard-id ${text} is not the ID of a shard`);
 }
 
 /** @throws InvalidArgumentError */

@@ -57,11 +57,10 @@ export async function loadRestored(
         "--to-time and --to-index need the folder with the archived log",
       );
     }
-    const { name, pieces } = await readPlace(world, source.path);
+    const { name, pieces, file } = await readPlace(world, source.path, source.flags);
     const backup = await openBackup(name, pieces);
     await requireShard(backup, source);
     const machine = await loadBackup(backup, await secrets.of(backup));
-    const file = place.kind === "store" ? { store: place.store, name: place.name! } : null;
     return { machine, header: backup.header, file, isOfArchive: false };
   }
   const to = source.to ?? { index: null, timeMs: null };

@@ -2,12 +2,11 @@
 import { openBackup, type BackupHeader, type OpenBackup } from "@ferrite/node/backup";
 import { CliError } from "../errors.ts";
 import { siblingName } from "./backup-names.ts";
-import type { BackupStore } from "./backup-store.ts";
+import type { FoundBackup } from "./backup-place.ts";
 
 export interface KnownPart {
   readonly header: BackupHeader;
-  /** Null for standard input. */
-  readonly file: { readonly store: BackupStore; readonly name: string } | null;
+  readonly file: FoundBackup["file"];
 }
 
 /** @throws CliError, BackupError */

@@ -11,25 +11,20 @@ export interface SourceFlags extends ReadingKeyFlags {
   readonly fromCluster?: string;
 }
 
-export function withSourceOptions(command: Command): Command {
-  return withReadingKeys(command)
-    .argument(
-      "<backup>",
-      "a backup file, a folder (uses its newest backup), an s3:// URL, or - for standard input",
-    )
-    .option(
-      "--from-cluster <id>",
-      "the cluster to use if the folder has backups of several",
-      readCluster,
-    );
-}
+export const SOURCE_HELP =
+  "a backup file, a folder (uses its newest backup), an s3:// URL, or - for standard input";
 
-export function withReadingKeys(command: Command): Command {
+export function withSourceOptions(command: Command): Command {
   return command
     .option(
       "--key-file <file>",
       "file with the passphrase or key of an encrypted backup (repeatable)",
       (file, before?: readonly string[]) => [...(before ?? []), file],
     )
-    .option("--require-encryption", "reject files that are not encrypted", false);
+    .option("--require-encryption", "reject files that are not encrypted", false)
+    .option(
+      "--from-cluster <id>",
+      "the cluster to use if the folder has backups of several",
+      readCluster,
+    );
 }

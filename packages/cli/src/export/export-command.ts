@@ -2,7 +2,7 @@
 import { Command } from "commander";
 import { withConnection, type ConnectionFlags } from "../connection/connection-options.ts";
 import { backupPlace } from "../backup/backup-place.ts";
-import { withReadingKeys, type ReadingKeyFlags } from "../backup/source-options.ts";
+import { withSourceOptions, type SourceFlags } from "../backup/source-options.ts";
 import { CliError } from "../errors.ts";
 import { bytesText } from "../terminal/progress-line.ts";
 import type { World } from "../world.ts";
@@ -17,7 +17,8 @@ The file is a consistent snapshot of all keys and includes every write acknowled
 serving. The user needs permission to run FERRITE.BACKUP and to read all keys. To load the file, stop Redis, copy the
 file to \`dir\`/\`dbfilename\`, make the Redis user its owner, and start Redis. Redis ignores it if \`appendonly yes\` is set.
 
-Of a sharded cluster, the file has every key once, from one consistent snapshot of each shard.
+Of a sharded cluster, the file has every key once, from one consistent snapshot of each shard. --backup takes
+any file of the set, or its folder. It does not replay an archived log.
 
 The file needs Redis 5 or later: 7.0 if it contains streams, 7.4 for expiring hash fields, 8.0 for vector sets and
 JSON. The last line of output gives the version. For an older Redis, --for skips and counts the keys that it does not
@@ -29,7 +30,7 @@ Examples:
   $ ferrite export dump.rdb --for 7.0                      for an older Redis
   $ ferrite export dump.rdb --backup monday.backup         from a backup, without a cluster`;
 
-interface ExportFlags extends ConnectionFlags, ReadingKeyFlags {
+interface ExportFlags extends ConnectionFlags, SourceFlags {
   readonly backup?: string;
   readonly for?: RedisVersion;
 }
@@ -37,7 +38,7 @@ interface ExportFlags extends ConnectionFlags, ReadingKeyFlags {
 /** `finish` takes the exit status. */
 export function exportCommand(world: World, finish: (code: number) => void): Command {
   return withConnection(
-    withReadingKeys(
+    withSourceOptions(
       new Command("export")
         .argument("[file]", "the RDB file to write, or - for standard output", FILE_DEFAULT)
         .option(
@@ -45,7 +46,10 @@ export function exportCommand(world: World, finish: (code: number) => void): Com
           "the Redis version that must load the file, such as 7.0",
           redisVersion,
         )
-        .option("--backup <file>", "export this backup instead of a running cluster"),
+        .option(
+          "--backup <backup>",
+          "export this backup, or a folder's newest one, instead of a running cluster",
+        ),
     ),
   )
     .description("export the cluster's keys to a Redis RDB file")
@@ -56,6 +60,9 @@ export function exportCommand(world: World, finish: (code: number) => void): Com
           "badArgument",
           "--require-encryption needs --backup: an RDB file is never encrypted",
         );
+      }
+      if (flags.fromCluster !== undefined && flags.backup === undefined) {
+        throw new CliError("badArgument", "--from-cluster needs --backup with a folder");
       }
       const place = await backupPlace(world, target);
       if (place.kind === "stream" && world.isTerminal) {

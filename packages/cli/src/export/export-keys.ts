@@ -1,9 +1,9 @@
 /** Makes an RDB file of the state that a node holds for a backup, or of a backup. */
 import { openBackup, readStateKeys } from "@ferrite/node/backup";
 import { telling } from "../backup/backup-problem.ts";
-import { backupPlace, readPlace } from "../backup/backup-place.ts";
+import { readPlace } from "../backup/backup-place.ts";
 import { ArchiveSecrets } from "../backup/archive-secrets.ts";
-import type { ReadingKeyFlags } from "../backup/source-options.ts";
+import type { SourceFlags } from "../backup/source-options.ts";
 import { BackupSources } from "../backup/backup-source.ts";
 import { withHeldParts } from "../backup/held-parts.ts";
 import { openShardPart } from "../backup/shard-parts.ts";
@@ -55,11 +55,11 @@ export function exportCluster(
 export function exportBackup(
   world: World,
   path: string,
-  flags: ReadingKeyFlags & ExportOptions,
+  flags: SourceFlags & ExportOptions,
   write: WriteFile,
 ): Promise<Exported> {
   return telling(async () => {
-    const { name, pieces } = await readPlace(world, path);
+    const { name, pieces, file } = await readPlace(world, path, flags);
     const backup = await openBackup(name, pieces);
     const { header } = backup;
     const secrets = new ArchiveSecrets(world, flags);
@@ -69,8 +69,6 @@ export function exportBackup(
       return exportState(world, { states, index, totalBytes: sizeBytes }, flags, write);
     }
     await backup.close();
-    const place = await backupPlace(world, path);
-    const file = place.kind === "store" ? { store: place.store, name: place.name! } : null;
     const stateOf = async function* (id: number): AsyncGenerator<Buffer> {
       const part = await openShardPart({ header, file }, id);
       yield* part.body(await secrets.of(part));

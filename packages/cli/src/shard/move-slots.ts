@@ -38,6 +38,8 @@ export async function moveSlots(
     return await readAccepted(session);
   });
   const { moves } = accepted.list;
+  const absent = leavingId === null ? absentShards(accepted.list) : [];
+  warnOfAbsent(world, absent);
   const list = flags.wait ? await follow(world, flags, { ...accepted, what }) : accepted.list;
   const isOver = list.moves.length === 0;
   const problem = isOver ? problemOf(accepted.list, list, leavingId) : null;
@@ -51,16 +53,31 @@ export async function moveSlots(
     leavingId !== null
       ? "; its nodes can be stopped"
       : moves.length === 0
-        ? "; the slots are divided evenly"
+        ? absent.length === 0
+          ? "; the slots are divided evenly"
+          : "; no slots moved"
         : `; ${list.plannedSlots} slots moved`;
   world.print(`${what}: ${state}${isOver ? result : ""}`);
 }
 
+/** A plan gives no slots to a shard that is only invited. */
+function absentShards({ shards }: ShardList): number[] {
+  return shards.filter(({ clusterId }) => clusterId === null).map(({ id }) => id);
+}
+
+function warnOfAbsent(world: World, ids: readonly number[]): void {
+  for (const id of ids) {
+    world.complain(`shard ${id} has not joined, so it gets no slots; rebalance again when it has`);
+  }
+}
+
 async function showPlan(world: World, flags: MoveFlags, words: readonly string[]): Promise<void> {
   const moves = decodeMoves(
-    await withSession(world, flags, (session) =>
-      session.askOne("FERRITE.SHARD", ...words, "DRYRUN"),
-    ),
+    await withSession(world, flags, async (session) => {
+      const list = words[0] === "REBALANCE" ? await readShardList(session) : null;
+      if (list !== null) warnOfAbsent(world, absentShards(list));
+      return await session.askOne("FERRITE.SHARD", ...words, "DRYRUN");
+    }),
   );
   if (flags.json) world.print(JSON.stringify({ state: "planned", moves }, null, 2));
   else for (const line of planLines(moves, world.style)) world.print(line);

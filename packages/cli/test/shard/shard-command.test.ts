@@ -121,6 +121,21 @@ it("gives up when its time is over or no node responds, and says that the plan c
   expect(silent).toMatchObject({ code: 1, errors: expect.stringContaining("connection refused") });
 });
 
+it("does not call the slots evenly divided while an invited shard has not joined", async () => {
+  const shards = [
+    map({ id: 0, cluster_id: "c0", slots: UNEVEN[0], members: [] }),
+    map({ id: 1, slots: [], members: [], invited: ["n1"] }),
+  ];
+  const node = await fakeNode(() => [listOf(1, [], { ports: [], shards })], { reply: [] });
+  const errors = "shard 1 has not joined, so it gets no slots; rebalance again when it has";
+  expect(await shard(node, "rebalance")).toEqual({
+    code: 0,
+    output: "rebalancing: done; no slots moved",
+    errors,
+  });
+  expect(await shard(node, "rebalance --dry-run")).toMatchObject({ errors });
+});
+
 it("shows a dry run, and reports a refusal", async () => {
   const node = await fakeNode(() => [null], { reply: [MOVE] });
   const { output } = await shard(node, "remove 1 --dry-run");
