@@ -48,7 +48,7 @@ interface PodObject {
 }
 
 export async function pods(): Promise<readonly Pod[]> {
-  const selector = "app.kubernetes.io/name=ferrite";
+  const selector = "app.kubernetes.io/name in (ferrite, ferrite-s1)";
   const text = await kubectl("get", "pods", "--selector", selector, "--output", "json");
   return (JSON.parse(text) as { readonly items: readonly PodObject[] }).items.map((pod) => ({
     name: pod.metadata.name,

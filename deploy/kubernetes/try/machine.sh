@@ -43,7 +43,7 @@ wait_for() {
 }
 wait_for "the API server" kubectl get --raw /readyz
 kube-controller-manager --kubeconfig kubeconfig --service-account-private-key-file=accounts.key --leader-elect=false \
-  &>kube-controller-manager.log &
+  --use-service-account-credentials &>kube-controller-manager.log &
 kube-scheduler --kubeconfig kubeconfig --leader-elect=false &>kube-scheduler.log &
 
 mkdir cni
@@ -98,7 +98,7 @@ localStorageCapacityIsolation: false
 makeIPTablesUtilChains: false
 oomScoreAdj: 0
 clusterDNS: [10.200.0.1]
-clusterDomain: cluster.local
+clusterDomain: try.internal
 resolvConf: ""
 syncFrequency: 5s
 END
@@ -110,7 +110,7 @@ cat >Corefile <<END
 . {
   bind 10.200.0.1
   errors
-  kubernetes cluster.local {
+  kubernetes try.internal {
     kubeconfig $STATE/kubeconfig try
     ttl 5
   }

@@ -1,14 +1,12 @@
 /** The story that run.sh tells: installs Ferrite, and lets happen to it what happens to it in a year, under load. */
-import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
 import { connect } from "node:tls";
 import { installers } from "./installers.ts";
 import { ferrite, kubectl, pods, run, serving, until, type Pod } from "./kubernetes.ts";
 import { Load, type Figures } from "./load.ts";
+import { certify, prepareSite, readPassword, serviceAddress } from "./site.ts";
 
 const say = (text: string): unknown => process.stdout.write(`${text}\n`);
 const state = process.env["STATE"] ?? "";
-const certificates = join(state, "certificates");
 const names = ["ferrite-0", "ferrite-1", "ferrite-2"] as const;
 /** Pods that are there for a while only. */
 const guests = ["ferrite-3", "ferrite-4"] as const;
@@ -16,34 +14,6 @@ const guests = ["ferrite-3", "ferrite-4"] as const;
 const wantedStep = process.argv[3] ?? "";
 const install = installers(state)[process.argv[2] as "helm" | "kustomize"];
 if (install === undefined) throw new RangeError("say helm or kustomize");
-
-/** Without cert-manager: what it would write, by `ferrite certs`. */
-async function certify(...words: readonly string[]): Promise<void> {
-  await run(
-    process.execPath,
-    "packages/cli/dist/program/bin.js",
-    "certs",
-    ...words,
-    "--out",
-    certificates,
-  );
-  const of = (name: string): string => join(certificates, name);
-  const files = {
-    "tls.crt": of("ferrite.crt"),
-    "tls.key": of("ferrite.key"),
-    "ca.crt": of("ca.crt"),
-  };
-  const data = Object.entries(files).map(([name, path]) => [
-    name,
-    readFileSync(path).toString("base64"),
-  ]);
-  const secret = { apiVersion: "v1", kind: "Secret", metadata: { name: "ferrite-tls" } };
-  writeFileSync(
-    join(state, "tls.json"),
-    JSON.stringify({ ...secret, data: Object.fromEntries(data) }),
-  );
-  await kubectl("apply", "--filename", join(state, "tls.json"));
-}
 
 /** The serial number of the certificate that clients of a node see now. */
 function serialOf(address: string): Promise<string> {
@@ -54,36 +24,6 @@ function serialOf(address: string): Promise<string> {
     });
     socket.once("error", reject);
   });
-}
-
-/** Volumes of this machine, as there is nobody who makes them. */
-async function provideVolumes(count: number): Promise<void> {
-  const items = Array.from({ length: count }, (_, number) => {
-    const path = join(state, `volume-${number}`);
-    // What a freshly formatted disk has.
-    mkdirSync(join(path, "lost+found"), { recursive: true, mode: 0o700 });
-    const terms = [
-      {
-        matchExpressions: [{ key: "kubernetes.io/hostname", operator: "In", values: ["machine"] }],
-      },
-    ];
-    return {
-      apiVersion: "v1",
-      kind: "PersistentVolume",
-      metadata: { name: `volume-${number}` },
-      spec: {
-        capacity: { storage: "10Gi" },
-        accessModes: ["ReadWriteOnce"],
-        local: { path },
-        nodeAffinity: { required: { nodeSelectorTerms: terms } },
-      },
-    };
-  });
-  writeFileSync(
-    join(state, "volumes.json"),
-    JSON.stringify({ apiVersion: "v1", kind: "List", items }),
-  );
-  await kubectl("apply", "--filename", join(state, "volumes.json"));
 }
 
 let known: readonly Pod[] = [];
@@ -119,40 +59,14 @@ async function step(
   }
 }
 
-await run("kubectl", "create", "namespace", "ferrite");
-await run(
-  "kubectl",
-  "label",
-  "namespace",
-  "ferrite",
-  "pod-security.kubernetes.io/enforce=restricted",
-);
-// Two of them a second time: a volume that was given back is not used again.
-await provideVolumes(7);
-await run(
-  process.execPath,
-  "packages/cli/dist/program/bin.js",
-  "certs",
-  "init",
-  "--out",
-  certificates,
-);
-const hosts = [0, 1, 2, 3, 4].flatMap((number) => ["--host", `ferrite-${number}`]);
-await certify("node", "ferrite", ...hosts);
+await prepareSite(["ferrite"]);
 const startMs = performance.now();
 let tag = "0.3.0";
 await install.apply({ tag, replicas: 3 });
 await serving(3);
 say(`three nodes from nothing: ${((performance.now() - startMs) / 1000).toFixed(1)} s`);
 
-const encoded = await kubectl(
-  "get",
-  "secret",
-  "ferrite-auth",
-  "--output",
-  "jsonpath={.data.password}",
-);
-const password = Buffer.from(encoded, "base64").toString();
+const password = await readPassword();
 process.env["REDISCLI_AUTH"] = password;
 known = await pods();
 for (const [number, { address }] of known.entries()) {
@@ -162,13 +76,7 @@ for (const { name, address } of known) {
   const answer = await run("redis-cli", "-h", address, "mget", "from:0", "from:1", "from:2");
   say(`redis-cli to ${name}: ${answer.split("\n").join(" ")}`);
 }
-const service = await kubectl(
-  "get",
-  "service",
-  "ferrite",
-  "--output",
-  "jsonpath={.spec.clusterIP}",
-);
+const service = await serviceAddress();
 const watching = setInterval(
   () =>
     void pods().then(

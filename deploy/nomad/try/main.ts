@@ -2,9 +2,10 @@
  * Runs ferrite.nomad.hcl for real, with Nomad and Vault on a machine of its own, and says what clients noticed:
  *
  *     node deploy/nomad/try/main.ts [stop] [renew] [key] [update] [grow]
+ *     node deploy/nomad/try/main.ts shards
  *
- * Without a word all of them, which takes about ten minutes. Needs Linux, root, and the programs nomad, vault and redis-cli on
- * the PATH.
+ * Without a word it runs all scenes of the first line, which takes about ten minutes. Needs Linux, root, and the programs
+ * nomad, vault and redis-cli on the PATH.
  */
 import { readFileSync } from "node:fs";
 import { findProgram } from "../../../test/e2e/harness/program.ts";
@@ -14,13 +15,15 @@ import { certificateOf, Operator } from "./operator.ts";
 import { Report } from "./report.ts";
 import * as scenes from "./scenes.ts";
 import { Services } from "./services.ts";
+import { tryShards } from "./shards.ts";
 import { install, Site } from "./site.ts";
 
 const PROGRAMS = 12;
 const VALUE = "a-value-that-must-not-be-read-on-a-disk";
 const words = process.argv.slice(2);
 const wanted = words.length > 0 ? words : Object.keys(scenes.SCENES);
-const variables = { certificate_ttl: scenes.CERTIFICATE_TTL };
+const isSharded = words.join(" ") === "shards";
+const variables = isSharded ? {} : { certificate_ttl: scenes.CERTIFICATE_TTL };
 
 /** Both scripts, twice: the second time there is nothing to make. */
 async function prepare(site: Site, report: Report): Promise<string> {
@@ -66,6 +69,7 @@ async function trial(folder: string, report: Report): Promise<void> {
   await begin(services, operator, report);
   const { pem, ca } = await certificateOf(site, "shop");
   const credentials = { cert: readFileSync(pem), key: readFileSync(pem), ca: readFileSync(ca) };
+  if (isSharded) return await tryShards({ site, services, operator, report, machine }, credentials);
   const load = new Load(PROGRAMS, services, credentials);
   const stage = { site, services, operator, load, report, variables, machine, value: VALUE };
 
@@ -85,7 +89,7 @@ const folder = folderInside();
 if (folder === null) {
   const programs = ["nomad", "vault", "redis-cli", "unshare", "ip"];
   const missing = programs.filter((name) => findProgram(name) === null);
-  const unknown = wanted.filter((name) => !(name in scenes.SCENES));
+  const unknown = wanted.filter((name) => !isSharded && !(name in scenes.SCENES));
   if (missing.length > 0) console.error(`Not on the PATH: ${missing.join(", ")}.`);
   if (unknown.length > 0) {
     console.error(

@@ -63,13 +63,15 @@ export class Operator {
     return answers.map((info) => /tls_clients_serial:(\w+)/.exec(info)?.[1] ?? info);
   }
 
-  /** Those that run and are to. */
-  async allocations(): Promise<string[]> {
+  /** The IDs of those that run and are not being stopped, by default in all groups. */
+  async allocations(group?: string): Promise<string[]> {
     const output = await this.#site.run("nomad", "job", "allocs", "-json", "ferrite");
     const all = JSON.parse(output) as readonly Record<string, string>[];
     return all
       .filter((each) => each["ClientStatus"] === "running" && each["DesiredStatus"] === "run")
-      .map((each) => each["ID"]);
+      .filter((each) => group === undefined || each["TaskGroup"] === group)
+      .map((each) => each["ID"])
+      .toSorted();
   }
 
   /** All that the nodes have written to their volumes. */

@@ -8,10 +8,13 @@ export interface Place {
 
 export class Services {
   readonly #address: string;
+  readonly #name: string;
   readonly #stop = new AbortController();
   #places: readonly Place[] = [];
 
-  constructor(nomadAddress: string) {
+  /** `name` is that of one shard's service and group. */
+  constructor(nomadAddress: string, name = "ferrite") {
+    this.#name = name;
     this.#address = nomadAddress;
   }
 
@@ -47,12 +50,12 @@ export class Services {
 
   /** Answered when there is something newer than `index`. */
   async #ask(index: string): Promise<string> {
-    const url = `${this.#address}/v1/service/ferrite?index=${index}&wait=30s`;
+    const url = `${this.#address}/v1/service/${this.#name}?index=${index}&wait=30s`;
     const answer = await fetch(url, { signal: this.#stop.signal });
     if (!answer.ok) throw new Error(`${url}: ${answer.status}`);
     const found = (await answer.json()) as readonly { Port: number; Tags: readonly string[] }[];
     this.#places = found
-      .map(({ Port: port, Tags: [number] }) => ({ node: `ferrite-${number}`, port }))
+      .map(({ Port: port, Tags: [number] }) => ({ node: `${this.#name}-${number}`, port }))
       .toSorted((a, b) => a.node.localeCompare(b.node));
     return answer.headers.get("x-nomad-index") ?? "0";
   }

@@ -28,7 +28,7 @@ export class Site {
   readonly vaultAddress: string = `https://${ADDRESS}:8200`;
   readonly #environment: Record<string, string>;
 
-  constructor(folder: string) {
+  constructor(folder: string, environment: Readonly<Record<string, string>> = {}) {
     this.folder = folder;
     this.#environment = {
       HOME: folder,
@@ -36,6 +36,7 @@ export class Site {
       VAULT_ADDR: this.vaultAddress,
       VAULT_CACERT: join(folder, "vault", "vault-ca.pem"),
       VAULT_TOKEN: "trial",
+      ...environment,
     };
   }
 
