@@ -18,6 +18,7 @@ import type { KeyObserver } from "./entries/key-observer.ts";
 import { KeyPrefetcher } from "./entries/key-prefetcher.ts";
 import { KeyWalks } from "./entries/key-walks.ts";
 import { HAS_PAGES, LiveEntries } from "./entries/live-entries.ts";
+import { KeyGroups, type GroupOf } from "./key-groups.ts";
 import { RestoreSession, type TakeString } from "./restore-session.ts";
 import {
   FORMAT_VERSION,
@@ -377,6 +378,10 @@ export class Keyspace implements KeyspaceApi {
 
   scanAll(cursor: bigint, count: number, nowMs: number, visit: (ref: EntryRef) => void): bigint {
     return this.#walks.scanAll(cursor, count, nowMs, visit);
+  }
+
+  groupKeys(groupOf: GroupOf): KeyGroups {
+    return new KeyGroups(this.#live, groupOf);
   }
 
   forEach(nowMs: number, visit: (ref: EntryRef) => void): void {

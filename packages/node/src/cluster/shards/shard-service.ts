@@ -260,6 +260,7 @@ export class ShardService implements ShardsView, SharedUsers {
 
   #lead(): void {
     const node = this.#node;
+    this.mover.index.update();
     if (!node.isLeader) return;
     this.mover.wake();
     if (this.isSecondary) return;

@@ -3,8 +3,6 @@ import { CHUNKED_MOVES_LEVEL } from "../../engine/feature-level.ts";
 import { CANCELLED } from "../../engine/shards/map-changes.ts";
 import { isSending, SlotState, type MoveAttempt } from "../../engine/shards/shard-state.ts";
 import type { SlotMove } from "../../engine/shards/slot-map.ts";
-import { slotOf } from "../../engine/shards/slots.ts";
-import { asBuffer } from "../../engine/state-machine/batch.ts";
 import { chainedChecksum } from "../../engine/state-machine/shards/moved-keys.ts";
 import type { TargetWrite } from "../../engine/state-machine/shards/shard-writes.ts";
 import type { StateMachine } from "../../engine/state-machine/state-machine.ts";
@@ -18,10 +16,9 @@ import {
 } from "./pending-keys.ts";
 import { errorOf, type ShardNode } from "./shard-node.ts";
 import { Request, type StepReply } from "./shard-requests.ts";
+import type { SlotIndex } from "./slot-index.ts";
 import { wait, type Task } from "./task.ts";
 
-/** Keys that one step of a scan looks at: about a millisecond. */
-const SCAN_KEYS = 4096;
 /** The slots are frozen when fewer changed keys are left than one batch holds, or after this many passes over them. */
 const PASSES_MAX = 10;
 /** With more changed keys waiting, clients write faster than the move copies. */
@@ -33,22 +30,6 @@ const STEP_TIMEOUT_MS = 10_000;
 const FROZEN_STEP_TIMEOUT_MS = 1000;
 
 const INTERRUPTED = "RETRY the attempt was interrupted";
-
-/** The keys of one step of a scan whose slots are in this state, as byte strings. Returns the next cursor, which is 0 at the end. */
-export function scanSlots(
-  { keyspace, shards, timeMs }: StateMachine,
-  cursor: bigint,
-  state: SlotState,
-  visit: (key: string) => void,
-): bigint {
-  return keyspace.scanAll(cursor, SCAN_KEYS, timeMs, (ref) => {
-    const buffer = keyspace.keyBuffer(ref);
-    const start = keyspace.keyStart(ref);
-    const end = start + keyspace.keyLength(ref);
-    if (shards.stateOf(slotOf(buffer, start, end)) === state)
-      visit(asBuffer(buffer).toString("latin1", start, end));
-  });
-}
 
 export function sendStep(
   calls: ShardCalls,
@@ -66,6 +47,7 @@ export class SlotCopy {
   keyCount = 0;
   readonly #node: ShardNode;
   readonly #calls: ShardCalls;
+  readonly #index: SlotIndex;
   readonly #move: SlotMove;
   /** A received snapshot replaces it, and the changes in between are unknown. */
   readonly #machine: StateMachine;
@@ -77,7 +59,8 @@ export class SlotCopy {
   #fullBatches = 0;
   #checksum = "";
 
-  constructor(node: ShardNode, calls: ShardCalls, move: SlotMove) {
+  constructor(node: ShardNode, calls: ShardCalls, index: SlotIndex, move: SlotMove) {
+    this.#index = index;
     this.#node = node;
     this.#calls = calls;
     this.#move = move;
@@ -126,13 +109,12 @@ export class SlotCopy {
 
   *#copy(): Task<string | null> {
     const pending = this.#pending;
-    let cursor = 0n;
-    do {
-      cursor = scanSlots(this.#machine, cursor, SlotState.Copying, (key) => pending.add(key));
-      yield* wait<void>((done) => done());
-      const error = this.#interruption() ?? (yield* this.#sendFullBatches());
-      if (error !== null) return error;
-    } while (cursor !== 0n);
+    const error = yield* this.#index.scan(
+      SlotState.Copying,
+      (key) => pending.add(key),
+      () => this.#sendFullBatches(),
+    );
+    if (error !== null) return error;
     for (let pass = 0; pass < PASSES_MAX; pass++) {
       const fullBefore = this.#fullBatches;
       for (let left = pending.size; left > 0;) {
@@ -152,7 +134,7 @@ export class SlotCopy {
       if (typeof sent === "string") return sent;
       left -= sent;
     }
-    return null;
+    return this.#interruption();
   }
 
   *#finish(): Task<string | null> {

@@ -21,8 +21,9 @@ import {
   type SharedOutcome,
   type StepReply,
 } from "./shard-requests.ts";
-import { scanSlots, sendStep, SlotCopy } from "./slot-copy.ts";
-import { wait, type Task } from "./task.ts";
+import { sendStep, SlotCopy } from "./slot-copy.ts";
+import { SlotIndex } from "./slot-index.ts";
+import type { Task } from "./task.ts";
 
 const HANDOVER_TIMEOUT_MS = 1000;
 const RETRY_MS_MIN = 20;
@@ -38,6 +39,7 @@ export class SlotMover {
   readonly pauseDurations: DurationCounts = new DurationCounts();
   /** Why the work keeps failing, or null. */
   problem: string | null = null;
+  readonly index: SlotIndex;
   readonly #node: ShardNode;
   readonly #calls: ShardCalls;
   readonly #tellFirst: (change: SharedChange) => Task<SharedOutcome>;
@@ -56,6 +58,7 @@ export class SlotMover {
     tellFirst: (change: SharedChange) => Task<SharedOutcome>,
   ) {
     this.#node = node;
+    this.index = new SlotIndex(node);
     this.#calls = calls;
     this.#tellFirst = tellFirst;
     calls.serve(Request.Step, (body, reply) => node.run(this.#receiveStep(body), reply));
@@ -137,7 +140,7 @@ export class SlotMover {
 
   *#attempt(move: SlotMove): Task<string | null> {
     const node = this.#node;
-    const copy = new SlotCopy(node, this.#calls, move);
+    const copy = new SlotCopy(node, this.#calls, this.index, move);
     const error = node.record!.map.isCancelling ? `ERR ${CANCELLED}` : yield* copy.run();
     this.#given = error === null ? copy : null;
     if (error === null) return null;
@@ -191,23 +194,28 @@ export class SlotMover {
   *#cleanUp(cleanupIndex: number): Task<string | null> {
     const node = this.#node;
     const found: string[] = [];
-    let cursor = 0n;
-    do {
-      cursor = scanSlots(node.replica.machine, cursor, SlotState.Elsewhere, (key) =>
-        found.push(key),
-      );
-      const isLast = cursor === 0n;
-      while (found.length >= (isLast ? 1 : BATCH_KEYS_MAX)) {
-        const error = errorOf(
-          yield* node.propose({ kind: "purge", keys: takeBatch(found), endsCleanup: null }),
-        );
-        if (error !== null) return error;
-      }
-      yield* wait<void>((done) => done());
-      if (!node.isLeader || node.replica.service.lacksKeys)
-        return "RETRY the cleanup was interrupted";
-    } while (cursor !== 0n);
-    return errorOf(yield* node.propose({ kind: "purge", keys: [], endsCleanup: cleanupIndex }));
+    const error =
+      (yield* this.index.scan(
+        SlotState.Elsewhere,
+        (key) => found.push(key),
+        () => this.#purge(found, BATCH_KEYS_MAX),
+      )) ?? (yield* this.#purge(found, 1));
+    return (
+      error ?? errorOf(yield* node.propose({ kind: "purge", keys: [], endsCleanup: cleanupIndex }))
+    );
+  }
+
+  /** Until fewer than `countMin` keys are left. */
+  *#purge(keys: string[], countMin: number): Task<string | null> {
+    const node = this.#node;
+    while (keys.length >= countMin) {
+      const write = { kind: "purge", keys: takeBatch(keys), endsCleanup: null } as const;
+      const error = errorOf(yield* node.propose(write));
+      if (error !== null) return error;
+    }
+    return !node.isLeader || node.replica.service.lacksKeys
+      ? "RETRY the cleanup was interrupted"
+      : null;
   }
 }
 

@@ -22,6 +22,14 @@ export interface LiveEntriesOptions extends ArenaOptions {
   readonly useCounting?: Readonly<UseCounting> | undefined;
 }
 
+/** Is told after a key has entered or left the index. The entry is still readable. */
+export interface IndexListener {
+  added(ref: EntryRef, hash: number): void;
+  /** It is not told of `removeAll`. */
+  removed(ref: EntryRef, hash: number): void;
+  cleared(): void;
+}
+
 /** An entry out of the index. */
 interface TakenEntry {
   readonly typeByte: number;
@@ -39,6 +47,7 @@ export class LiveEntries {
   /** Called before an entry goes whose value has pages. */
   onPagesGone: ((ref: EntryRef) => void) | null = null;
   observer: KeyObserver | null = null;
+  listener: IndexListener | null = null;
   /** Counts the bytes that `splice` has added to or moved in values that are too long for a block. */
   splicedBytes = 0;
   readonly #options: ArenaOptions;
@@ -137,6 +146,7 @@ export class LiveEntries {
     const { index, entries } = this.store;
     if (replaced === 0) {
       index.insert(hash, made);
+      this.listener?.added(made, hash);
     } else {
       if (this.access.countsUses) {
         // The key is what is counted, whatever its value.
@@ -241,7 +251,7 @@ export class LiveEntries {
       expireAtMs: entries.expireAtMs(ref),
       value: Buffer.from(value),
     };
-    store.index.remove(hash, ref);
+    this.#unindex(ref, hash);
     this.#free(ref);
     return taken;
   }
@@ -295,7 +305,7 @@ export class LiveEntries {
     const lived = !store.entries.isExpired(ref, nowMs);
     if (!lived) this.observer?.keyExpired(buffer, start, end);
     this.epochs.preserve(store, ref, hash);
-    store.index.remove(hash, ref);
+    this.#unindex(ref, hash);
     this.#discard(ref);
     return lived;
   }
@@ -305,7 +315,7 @@ export class LiveEntries {
     const { store } = this;
     const hash = this.hashOf(ref);
     this.epochs.preserve(store, ref, hash);
-    store.index.remove(hash, ref);
+    this.#unindex(ref, hash);
     this.#discard(ref);
   }
 
@@ -335,7 +345,7 @@ export class LiveEntries {
       store.entries.setAccessClock(moved, store.entries.accessClock(ref));
       const hash = this.hashOf(ref);
       this.epochs.preserve(store, ref, hash);
-      store.index.remove(hash, ref);
+      this.#unindex(ref, hash);
       this.#free(ref);
     }
     return moved;
@@ -401,6 +411,7 @@ export class LiveEntries {
     const { database } = this.store.entries;
     this.store = new Store(this.#options);
     this.store.entries.database = database;
+    this.listener?.cleared();
   }
 
   /** See Keyspace.makeRoom. */
@@ -413,6 +424,11 @@ export class LiveEntries {
     const { entries, index, volatile } = this.store;
     index.replace(this.hashOf(to), from, to);
     if (entries.hasExpiry(to)) volatile.set(entries.volatilePlace(to), to, entries.expireAtMs(to));
+  }
+
+  #unindex(ref: EntryRef, hash: number): void {
+    this.store.index.remove(hash, ref);
+    this.listener?.removed(ref, hash);
   }
 
   /** Frees an entry that is no longer in the index. */
