@@ -152,6 +152,10 @@ export class Replica implements WritePath, TransportEvents {
     return this.#submit(buffer, { start, end }, client, { userId });
   }
 
+  resubmit(...[record, client, from]: Parameters<WritePath["resubmit"]>): string | null {
+    return this.#submit(record, { start: 0, end: record.length }, client, from);
+  }
+
   expectLongWrite(): void {
     this.#proposals.expectLongWrite();
   }

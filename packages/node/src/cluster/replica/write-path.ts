@@ -62,6 +62,12 @@ export interface WritePath {
     client: WriteClient,
     userId: number,
   ): string | null;
+  /** The same for a record of the log that did not run. It was allowed under `aclRevision` of the users. */
+  resubmit(
+    record: Buffer,
+    client: WriteClient,
+    from: { readonly userId: number; readonly aclRevision: number },
+  ): string | null;
   /**
    * The write that was just taken may take long. The other nodes then apply it while the leader does, and not behind it: else writes
    * would wait twice, and those that are not held yet would elect another leader.

@@ -69,7 +69,7 @@ export class CommandsInApply {
     const misplaced = shards.isSharded
       ? admitWrite(shards, command, argv, keyspace.database)
       : null;
-    if (misplaced !== null) return refuseSlot(misplaced, reply, client);
+    if (misplaced !== null) return refuseSlot(misplaced, reply, client, this.#parts.reader);
     keyspace.makeRoom();
     // The edge refuses these too; here it is exact, whatever was on its way.
     if (isFull(keyspace) && command.flags.includes("denyoom") && this.#parts.refusesWhenFull()) {
@@ -116,7 +116,7 @@ export class CommandsInApply {
     const misplaced = shards.isSharded
       ? admitWrite(shards, command, argv, keyspace.database)
       : null;
-    if (misplaced !== null) return refuseSlot(misplaced, reply, undefined);
+    if (misplaced !== null) return refuseSlot(misplaced, reply, undefined, this.#parts.reader);
     keyspace.makeRoom();
     if (isFull(keyspace) && command.flags.includes("denyoom")) return reply.error(KEYSPACE_FULL);
     try {

@@ -12,6 +12,7 @@ import type { CommandSpec } from "../commands/command.ts";
 import { Argv } from "../resp/argv.ts";
 import { isSending, SlotState, withoutIntactCopy, type ShardState } from "../shards/shard-state.ts";
 import { slotOf } from "../shards/slots.ts";
+import type { BatchReader } from "./batch.ts";
 import { TransactionReader } from "./transaction-record.ts";
 import type { Reply } from "../resp/reply.ts";
 import type { WriteClient, WriteLookup } from "./write-client.ts";
@@ -34,10 +35,11 @@ export function refuseSlot(
   refusal: string | number,
   reply: Reply,
   client: WriteClient | undefined,
+  { buffer, recordStart, recordEnd }: BatchReader,
 ): void {
   if (typeof refusal === "string") reply.error(refusal);
   else if (client?.writeRedirected === undefined) reply.error("CLUSTERDOWN Hash slot not served");
-  else client.writeRedirected(refusal);
+  else client.writeRedirected(refusal, buffer.subarray(recordStart, recordEnd));
 }
 
 /** Checks a write of a sharded cluster. If it may run, records what it means for a move and for the other shards. */

@@ -57,7 +57,7 @@ export class TransactionsInApply {
     if (shards.isSharded) {
       const slot = slotOfTransaction(lookup, reader.buffer, reader.recordStart, reader.recordEnd);
       const misplaced = slotRefusal(shards, slot);
-      if (misplaced !== null) return refuseSlot(misplaced, reply, client);
+      if (misplaced !== null) return refuseSlot(misplaced, reply, client, reader);
     }
     if (this.#isOvertaken(nowMs)) return reply.nullArray();
     asker.recordUserId = reader.recordUserId;

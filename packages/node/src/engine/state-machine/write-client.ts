@@ -21,8 +21,11 @@ export interface WriteClient {
   writeWaits?(waiterId: number): void;
   /** The oldest unfinished write may not run any more: rules have changed since it was taken. Its answer follows. */
   writeDenied?(command: WriteCommand, errorText: string): void;
-  /** The oldest unfinished write did not run, because its slot is frozen or belongs to another shard. The client writes the reply. */
-  writeRedirected?(slot: number): void;
+  /**
+   * The oldest unfinished write did not run, because its slot is frozen or belongs to another shard. The client writes the reply.
+   * `record` is the write as the log has it, and is valid during the call.
+   */
+  writeRedirected?(slot: number, record: Buffer): void;
   /** A command of the oldest unfinished write, which is a transaction, runs next and answers into the same reply. */
   writeInTransaction?(command: WriteCommand): void;
   /** The same for one that is no write: it is run here, at the entry's time. */

@@ -82,8 +82,8 @@ export class BlockedWrite implements WriteClient, BlockedWriteRequest {
     this.client.writeDenied?.(command, errorText);
   }
 
-  writeRedirected(slot: number): void {
-    if (!this.hasLeft) this.client.writeRedirected?.(slot);
+  writeRedirected(slot: number, record: Buffer): void {
+    if (!this.hasLeft) this.client.writeRedirected?.(slot, record);
   }
 
   writeApplied(index: number): void {

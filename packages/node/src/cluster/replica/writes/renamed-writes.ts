@@ -29,6 +29,11 @@ export class RenamedWrites implements WritePath {
     return this.#path.submit(renamed, 0, renamed.length, client, userId);
   }
 
+  /** The record has its own names already. */
+  resubmit(...request: Parameters<WritePath["resubmit"]>): string | null {
+    return this.#path.resubmit(...request);
+  }
+
   expectLongWrite(): void {
     this.#path.expectLongWrite();
   }

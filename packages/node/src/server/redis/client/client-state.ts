@@ -4,6 +4,8 @@ import { ClientAccess } from "../../../security/authorization/client-access.ts";
 import type { ImplicitDefault } from "../../../security/authorization/client-access.ts";
 import type { RunnableCommand } from "../../../engine/commands/command.ts";
 import type { Decoder } from "../../../engine/resp/decoder.ts";
+import type { LateAnswer } from "../../../engine/commands/command.ts";
+import type { RespReply } from "../../../engine/resp/encoder.ts";
 import type { Reply } from "../../../engine/resp/reply.ts";
 import { SilentReply } from "../../../engine/resp/silent-reply.ts";
 import { MutedReply } from "../output/counting-reply.ts";
@@ -71,6 +73,8 @@ export abstract class ClientState implements ClientView {
   toldOf: ClientView["toldOf"] = "nothing";
   /** Where the command that runs answers. */
   currentReply: Reply = SILENT;
+  /** While a request runs whose reply has an earlier place in the output (dispatch/paused-requests.ts). */
+  diversion: { readonly reply: RespReply; answerLater(): LateAnswer } | null = null;
 
   protected readonly decoder: Decoder;
   protected readonly output: Output;
@@ -184,6 +188,7 @@ export abstract class ClientState implements ClientView {
    */
   nextReply(): Reply {
     this.beforeAnswer();
+    if (this.diversion !== null) return (this.currentReply = this.diversion.reply);
     if (this.#replyMode === "on") return (this.currentReply = this.output.reply);
     if (this.#replyMode === "skipNext") this.#replyMode = "on";
     return (this.currentReply = this.#muted ??= new MutedReply(this.output.reply));

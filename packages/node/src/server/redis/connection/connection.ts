@@ -43,7 +43,6 @@ import {
 import { PASSING_STALLS, Stall } from "./stall.ts";
 import { Transaction } from "../transactions/transaction.ts";
 import { ANNOUNCED_VERSIONS } from "../../../engine/commands/redis-version.ts";
-import { redirect } from "../dispatch/slot-routing.ts";
 
 /** Shared by all connections: arguments are used up before another request is decoded. */
 const sharedArgv = new Argv();
@@ -396,7 +395,8 @@ export class Connection extends ClientStream implements WriteClient, TurnTaker {
   }
 
   answerLater(requestBytes = 0): LateAnswer {
-    const { currentReply, output } = this;
+    const { currentReply, output, diversion } = this;
+    if (diversion !== null) return diversion.answerLater();
     // Nobody hears it (CLIENT REPLY).
     if (currentReply !== output.reply) return (answer) => answer(currentReply);
     const place = output.hold(requestBytes);
@@ -445,8 +445,8 @@ export class Connection extends ClientStream implements WriteClient, TurnTaker {
     this.#pipeline.denied(command);
   }
 
-  writeRedirected(slot: number): void {
-    redirect(this, slot);
+  writeRedirected(slot: number, record: Buffer): void {
+    this.#pipeline.redirected(slot, record);
   }
 
   writeFailed(errorText: string): void {

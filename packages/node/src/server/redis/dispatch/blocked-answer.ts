@@ -20,7 +20,8 @@ import { countCommand, lateRefusal } from "./command-runner.ts";
 import { loggedVersion } from "./logged-version.ts";
 import { REDIS_7_2 } from "../../../engine/resp/redis-versions.ts";
 import { encodeMultibulk } from "../../../engine/resp/multibulk.ts";
-import { redirect } from "./slot-routing.ts";
+import { isPaused } from "../../../engine/shards/shard-state.ts";
+import { redirectText } from "./slot-routing.ts";
 
 const NOBODY: Reply = new SilentReply();
 /** Of a request that is looked at again. */
@@ -35,7 +36,11 @@ class BlockedAnswer implements BlockedClient {
   #waiting: { resume(): void } | null = null;
   /** A blocked read whose keys are tracked again when it is served, as since Redis 7.2. */
   trackedRequest: Buffer | null = null;
+  /** Of a write in a sharded cluster: submits it again, or replies with the error. */
+  rerun: ((errorText: string | null) => void) | null = null;
   #isOver = false;
+  /** It did not run, and waits for the decision of its slot's move. */
+  #isPaused = false;
   #startedMs = 0;
   /** Of the write that has just run, until it is known whether it waits. */
   #ranArgv: Argv | null = null;
@@ -111,8 +116,20 @@ class BlockedAnswer implements BlockedClient {
     this.#client.host.guard.deniedLate(command, errorText, this.#client);
   }
 
+  /** If the slot stays, the write runs again here, so that later requests of the connection do not overtake it. */
   writeRedirected(slot: number): void {
-    if (!this.#isOver) redirect(this.#client, slot);
+    if (this.#isOver) return;
+    const client = this.#client;
+    const { shards } = client.host.view;
+    const { rerun } = this;
+    this.#isPaused = rerun !== null && isPaused(shards.slots.stateOf(slot));
+    if (!this.#isPaused) return client.currentReply.error(redirectText(client, slot));
+    return shards.afterPause(slot, (errorText) => {
+      this.#isPaused = false;
+      if (this.#isOver) return;
+      this.#end();
+      rerun!(errorText);
+    });
   }
 
   writeFailed(errorText: string): void {
@@ -135,7 +152,7 @@ class BlockedAnswer implements BlockedClient {
   }
 
   #end(): void {
-    if (this.#isOver) return;
+    if (this.#isOver || this.#isPaused) return;
     this.#isOver = true;
     const client = this.#client;
     this.#tellTime();
@@ -172,6 +189,19 @@ export function blockOnWrite(
   const counts = host.statistics.of(command);
   const answer = new BlockedAnswer(client, command);
   const bytes = request.buffer.subarray(request.start, request.end);
+  if (host.view.shards.isSharded) {
+    const copy = { buffer: Buffer.from(bytes), start: 0, end: bytes.length };
+    const { revision } = host.guard.users();
+    const { replyMode } = client;
+    answer.rerun = (errorText) => {
+      // The first run has used up a CLIENT REPLY SKIP.
+      client.replyMode = replyMode;
+      readCommandRecord(copy.buffer, 0, copy.end, awaitedArgv);
+      const refusal = errorText ?? lateRefusal(command, awaitedArgv, client, revision);
+      if (refusal === null) blockOnWrite(client, command, copy, timeoutMs);
+      else client.nextReply().error(refusal);
+    };
+  }
   const buffer = withRedisVersion(loggedVersion(client, command), bytes);
   const blocked = host.writePath.submitBlocking({ buffer, start: 0, end: buffer.length }, answer, {
     userId: access.user.id,

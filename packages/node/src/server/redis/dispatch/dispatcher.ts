@@ -97,6 +97,7 @@ export class Dispatcher {
     const lastReadMs = this.#followsRead && !host.turns.isSpent ? client.readsAtMs : undefined;
     this.#followsRead = false;
     client.readsAtMs = undefined;
+    if (this.#pipeline.holdsNext()) return DEFERRED;
     if (transactions.holdsBack) {
       if (!this.#pipeline.isEmpty) return 0;
       transactions.holdsBack = false;

@@ -33,7 +33,13 @@ import { WritesInFlight } from "./writes-in-flight.ts";
 import { loggedVersion } from "./logged-version.ts";
 import { REDIS_7_0 } from "../../../engine/resp/redis-versions.ts";
 import { stampRedisVersion } from "../../../engine/state-machine/transaction-record.ts";
-import { redirectsPutAside } from "./slot-routing.ts";
+import {
+  NO_SLOT,
+  slotOfRequest,
+  type RequestSlot,
+} from "../../../engine/commands/cluster/request-slot.ts";
+import { slotOfTransaction } from "../../../engine/state-machine/slot-check.ts";
+import { PausedRequests } from "./paused-requests.ts";
 
 /** With more any write may take long: some ten thousand members fit into it. */
 const SHORT_WRITE_BYTES_MAX = 128 * 1024;
@@ -60,6 +66,8 @@ export class Pipeline {
   #longReadsBehind = 0;
   #writesBeforeArrival = 0;
   #hasLastWriteFailed = false;
+  /** Only in a sharded cluster. */
+  #paused: PausedRequests | null = null;
 
   constructor(client: ClientStream & WriteClient, context: ConnectionContext) {
     this.#client = client;
@@ -74,6 +82,11 @@ export class Pipeline {
 
   get hasWritesInFlight(): boolean {
     return this.#writes.count > 0;
+  }
+
+  /** True if the next request is held back, because earlier ones wait for a move of their slot. */
+  holdsNext(): boolean {
+    return this.#paused !== null && this.#paused.holdsNext();
   }
 
   /** The requests that are dispatched next have all arrived by now. */
@@ -275,6 +288,7 @@ export class Pipeline {
 
   /** The oldest write is about to run. */
   beginAnswer(): void {
+    this.#paused?.beginReply();
     this.#errorsBefore = this.#client.errorCount;
     this.#startedMs = this.#writes.isOldestTimed ? performance.now() : 0;
     this.#writeStartedMs = this.#startedMs;
@@ -284,10 +298,26 @@ export class Pipeline {
   ran(command: WriteCommand, argv: Argv): void {
     const { watch, tracking } = this.#client.host;
     if (command !== this.#writes.oldest) this.#countPart(command);
+    if (this.#paused?.isEmpty === false) this.#paused.overtake(slotOfRequest(command, argv, 0));
     if (watch.monitors.count > 0) watch.show(command, argv, this.#client);
     if (this.#client.tracking !== null) tracking.ran(this.#client, command, argv);
     if (this.#startedMs === 0) return;
     this.#startedMs = watch.ran(command, argv, this.#client, this.#startedMs);
+  }
+
+  /** The oldest write, whose reply has begun, did not run because of its slot. */
+  redirected(slot: number, record: Buffer): void {
+    const client = this.#client;
+    const { oldest, oldestSpelling } = this.#writes;
+    const copy = Buffer.from(record);
+    const aclRevision = client.host.guard.users().revision;
+    const userId = client.access.user?.id;
+    if (userId === undefined) return;
+    (this.#paused ??= new PausedRequests(client, this)).add(slot, () => {
+      this.#writes.add(oldest!, copy.length, false, oldestSpelling);
+      const refusal = client.host.writePath.resubmit(copy, client, { userId, aclRevision });
+      if (refusal !== null) client.writeFailed(refusal);
+    });
   }
 
   /** Runs a command of the oldest write, a transaction, that is no write itself. */
@@ -334,6 +364,7 @@ export class Pipeline {
     if (this.#client.tracking !== null) tracking.ended(this.#client, command);
     if (command.name === "exec") this.#showExec(spelling);
     if (this.#client.errorCount !== this.#errorsBefore) countFailure(this.#client, command);
+    this.#paused?.endReply();
   }
 
   /** The oldest write has not run, or nobody knows. */
@@ -343,8 +374,11 @@ export class Pipeline {
     const command = this.#writes.end();
     if (command.name === "exec") this.#showExec(spelling);
     if (this.#client.tracking !== null) this.#client.host.tracking.ended(this.#client, command);
+    if (errorText.startsWith("UNKNOWNOUTCOME")) this.#paused?.overtake(null);
+    this.#paused?.beginReply();
     this.#client.nextReply().error(errorText);
     countFailure(this.#client, command);
+    this.#paused?.endReply();
   }
 
   /** Monitors see that a transaction is over, whatever became of it. */
@@ -369,10 +403,11 @@ export class Pipeline {
       if (kind === Deferred.Command || kind === Deferred.ConfirmedRead) {
         this.#runPutAside(bytes, start, end);
       } else if (kind === Deferred.Transaction || kind === Deferred.ConfirmedTransaction) {
-        runTransaction(this.#context, bytes, start, end, spelling);
+        this.#runPutAsideTransaction(bytes, start, end, spelling);
       } else this.#answerPutAside(kind, bytes.toString("latin1", start, end));
       this.#client.readsAtMs = undefined;
     }
+    this.#paused?.advance();
   }
 
   #answerPutAside(kind: DeferredKind, text: string): void {
@@ -407,13 +442,49 @@ export class Pipeline {
     // What was allowed when it came may not be any more when it runs.
     const refusal = refusalFor(command, deferredArgv, this.#client, true);
     if (refusal !== null) return this.#client.nextReply().error(refusal);
-    const { isSharded } = this.#client.host.view.shards.slots;
-    if (isSharded && redirectsPutAside(this.#client, command, deferredArgv)) return undefined;
+    if (this.#client.host.view.shards.isSharded) {
+      const slot = slotOfRequest(command, deferredArgv, this.#client.database);
+      const rerun = (copy: Buffer): void => this.#runPutAside(copy, 0, copy.length);
+      if (this.#isHeldBySlot(slot, bytes.subarray(start, end), rerun)) return undefined;
+    }
     return runCommand(this.#context, command, deferredArgv);
+  }
+
+  #runPutAsideTransaction(bytes: Buffer, start: number, end: number, spelling: number): void {
+    const { view, table } = this.#client.host;
+    if (view.shards.isSharded) {
+      const slot = slotOfTransaction(table, bytes, start, end);
+      const rerun = (copy: Buffer): void =>
+        this.#runPutAsideTransaction(copy, 0, copy.length, spelling);
+      if (this.#isHeldBySlot(slot, bytes.subarray(start, end), rerun)) return;
+    }
+    runTransaction(this.#context, bytes, start, end, spelling);
+  }
+
+  /** For a request that waited behind writes. True if it must not run now; its reply is then taken care of. */
+  #isHeldBySlot(slot: RequestSlot, request: Buffer, rerun: (copy: Buffer) => void): boolean {
+    const paused = (this.#paused ??= new PausedRequests(this.#client, this));
+    if (typeof slot === "string") this.#client.nextReply().error(slot);
+    else if (slot <= NO_SLOT || !paused.blocks(slot)) return false;
+    else {
+      const copy = Buffer.from(request);
+      const client = this.#client;
+      const hasLogTime = client.readsAtMs !== undefined;
+      client.nextReply();
+      paused.add(slot, () => {
+        paused.beginReply();
+        if (hasLogTime) client.readsAtMs = client.host.writePath.agreedTimeMs() ?? undefined;
+        rerun(copy);
+        client.readsAtMs = undefined;
+        paused.endReply();
+      });
+    }
+    return true;
   }
 
   /** Nobody waits for what was put aside. */
   clear(): void {
     this.#deferred.clear();
+    this.#paused?.clear();
   }
 }

@@ -57,37 +57,6 @@ export class SlotRouter {
   }
 }
 
-/**
- * Replies to a request that was accepted earlier and then could not run. The redirection waits for the end of the pause, so that a
- * pipeline's requests are redirected together and keep their order.
- */
-export function redirect(client: ClientStream, slot: number): void {
-  const { shards } = client.host.view;
-  if (!isPaused(shards.slots.stateOf(slot)))
-    return client.currentReply.error(redirectText(client, slot));
-  const answer = client.answerLater();
-  return shards.afterPause(slot, (errorText) =>
-    answer((reply) => reply.error(errorText ?? redirectText(client, slot))),
-  );
-}
-
-/** For a read that waited behind writes. True if it must not run and has its reply. */
-export function redirectsPutAside(
-  client: ClientStream,
-  command: RunnableCommand,
-  argv: Argv,
-): boolean {
-  const slot = slotOfRequest(command, argv, client.database);
-  if (typeof slot === "string") client.nextReply().error(slot);
-  else if (slot <= NO_SLOT || client.host.view.shards.slots.stateOf(slot) <= SlotState.Copying)
-    return false;
-  else {
-    client.nextReply();
-    redirect(client, slot);
-  }
-  return true;
-}
-
 /** For a read that waited for data or an index. Frozen keys are still this shard's and do not change. */
 export function lateRedirection(
   client: ClientStream,

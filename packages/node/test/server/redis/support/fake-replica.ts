@@ -93,6 +93,10 @@ export class FakeReplica implements WritePath, ReplicaView {
     return null;
   }
 
+  resubmit(...[record, client]: Parameters<WritePath["resubmit"]>): string | null {
+    return this.submitRecord(record, 0, record.length, client);
+  }
+
   submitRecord(buffer: Buffer, start: number, end: number, client: WriteClient): string | null {
     return this.submit(buffer, start, end, client);
   }

@@ -1,0 +1,126 @@
+/** A pipeline whose requests are in flight when their slot is frozen keeps its order, whatever becomes of the move. */
+import { slotOf } from "@ferrite/node/simulation";
+import { expect, it } from "vitest";
+import { commandBytes } from "../world/command-bytes.ts";
+import { ReplyReader, type SimReply } from "../world/edge/reply-reader.ts";
+import { ClusterClient } from "./cluster-client.ts";
+import { checkStates, DEFAULT_USER, isAtRest, startCluster } from "./sim-cluster.ts";
+
+/** The first shard has the slots of `{b}` and `{f}`, and tries to give the former to the second shard. */
+const SLOT = slotOf(Buffer.from("{b}"));
+const MOVED = expect.stringMatching(/^MOVED 3300 10\.0\.1\./) as unknown;
+const OVERTAKEN = expect.stringMatching(/^ERR the request did not run, because a later/) as unknown;
+/** The source learns the target's reply to its last batch this much later. */
+const DECISION_MS = 120;
+
+function plain(reply: SimReply): unknown {
+  if (reply.kind === "list") return reply.items.map(plain);
+  return reply.kind === "integer" ? reply.value : reply.text;
+}
+
+/**
+ * A follower of the source hears nothing for `deafMs` from the freeze on, so it forwards the `early` requests. The `late` ones follow
+ * after 80 ms. If it is still deaf then, they reach the leader only afterwards.
+ */
+function run(scene: {
+  readonly isAbandoned: boolean;
+  readonly early: readonly string[];
+  readonly late: readonly string[];
+  readonly deafMs?: number;
+}): { replies: unknown[]; list: unknown } {
+  const { isAbandoned, early, late, deafMs = 30 } = scene;
+  const shards = startCluster(1);
+  const { scheduler, links } = shards;
+  const { leader, nodes, network } = shards.groups[0];
+  const follower = nodes.find((node) => node !== leader)!;
+  const client = new ClusterClient(shards);
+  client.ask("RPUSH", "{b}", "0");
+  const reader = new ReplyReader();
+  const replies: unknown[] = [];
+  const onData = (bytes: Buffer): void => void replies.push(...reader.push(bytes).map(plain));
+  const stream = follower.connect({ onData, onClosed() {} }, shards.prng)!;
+  const send = (lines: readonly string[]): void =>
+    stream.send(Buffer.concat(lines.map((line) => commandBytes(...line.split(" ")))));
+  links.tamper = ({ body }) => {
+    const write = body as { checksum?: string | null } | null;
+    if (typeof write?.checksum !== "string") return 0;
+    if (isAbandoned) write.checksum = "00";
+    return DECISION_MS;
+  };
+  shards.onStep = (step, moment) => {
+    if (step !== "freeze" || moment !== "logged") return;
+    network.cut(leader.member.id, follower.member.id);
+    scheduler.after(5, () => send(early));
+    scheduler.after(20, () => network.cut(follower.member.id, leader.member.id));
+    scheduler.after(80, () => send(late));
+    scheduler.after(deafMs, () => {
+      network.heal();
+      network.reset(leader.member.id, follower.member.id);
+    });
+  };
+  const change = { kind: "move", slots: [[SLOT, SLOT]], to: 1 } as const;
+  shards.services.get(leader)!.change(change, DEFAULT_USER, () => undefined);
+  shards.until("all replies", () => replies.length === early.length + late.length);
+  shards.until("the end of the move", () => isAtRest(shards));
+  checkStates(shards);
+  return { replies, list: plain(client.ask("LRANGE", "{b}", "0", "-1")) };
+}
+
+const PIPELINE = {
+  early: [
+    "RPUSH {b} 1",
+    "LINDEX {b} -1",
+    "SET {f} other",
+    ...["MULTI", "RPUSH {b} 2", "LINDEX {b} -1", "EXEC"],
+    ...["MULTI", "LLEN {b}", "EXEC"],
+    "SPUBLISH {b} message",
+    "RPUSH {b} 3",
+  ],
+  late: ["RPUSH {b} 4", "GET {f}"],
+};
+
+it("the requests run in their order if the move is abandoned", () => {
+  expect(run({ isAbandoned: true, ...PIPELINE })).toEqual({
+    replies: [
+      2,
+      "1",
+      "OK",
+      "OK",
+      "QUEUED",
+      "QUEUED",
+      [3, "2"],
+      "OK",
+      "QUEUED",
+      [3],
+      0,
+      4,
+      5,
+      "other",
+    ],
+    list: ["0", "1", "2", "3", "4"],
+  });
+});
+
+it("all requests for the slot are redirected if it moves", () => {
+  const transactions = ["OK", "QUEUED", "QUEUED", MOVED, "OK", "QUEUED", MOVED];
+  expect(run({ isAbandoned: false, ...PIPELINE })).toEqual({
+    replies: [MOVED, MOVED, "OK", ...transactions, MOVED, MOVED, MOVED, "other"],
+    list: ["0"],
+  });
+});
+
+it.each([
+  [true, [["{b}", "0"], 1], ["1"]],
+  [false, [MOVED, MOVED], ["0"]],
+])("a blocking pop is not overtaken (abandoned: %s)", (isAbandoned, replies, list) => {
+  const scene = { isAbandoned, early: ["BLPOP {b} 0"], late: ["RPUSH {b} 1"] };
+  expect(run(scene)).toEqual({ replies, list });
+});
+
+it("a write fails for good if its node forwards a later one before it hears of the pause", () => {
+  const requests = { early: ["RPUSH {b} 1"], late: ["RPUSH {b} 2"] };
+  expect(run({ isAbandoned: true, ...requests, deafMs: 900 })).toEqual({
+    replies: [OVERTAKEN, 2],
+    list: ["0", "2"],
+  });
+});
