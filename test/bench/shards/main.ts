@@ -1,8 +1,8 @@
 /**
- * Grows a cluster from one shard to three under load, and compares the CPU time of a write with and without shards. Every shard has
- * three nodes on this machine.
+ * Grows a cluster from one shard to three under load, moves large values, and compares the CPU time of a write with and without
+ * shards. Every shard has three nodes on this machine.
  *
- *   pnpm shards [--keys 1000000] [--rounds 11] [--only growth|cpu]
+ *   pnpm shards [--keys 1000000] [--rounds 11] [--elements 4000000] [--string-mb 400] [--only growth|large|cpu]
  */
 import { parseArgs } from "node:util";
 import { Cluster } from "ioredis";
@@ -12,11 +12,14 @@ import { threadTimes } from "../budget/thread-times.ts";
 import { BenchError } from "../errors.ts";
 import { runLoad } from "../load/run-load.ts";
 import { median } from "../statistics.ts";
+import { moveLargeValues } from "./large-move.ts";
 
 const { values } = parseArgs({
   options: {
     keys: { type: "string", default: "1000000" },
     rounds: { type: "string", default: "11" },
+    elements: { type: "string", default: "4000000" },
+    "string-mb": { type: "string", default: "400" },
     only: { type: "string" },
   },
 });
@@ -29,7 +32,10 @@ const UPPER_HALF = [[8192, 16_383]] as const;
 const MB = 1e6;
 /** Long enough for a node to release its log cache and collect its garbage. */
 const REST_MS = 20_000;
-const OPTIONS = { nodes: 3, settings: { "election-timeout-ms": "1000" } };
+const OPTIONS = {
+  nodes: 3,
+  settings: { "election-timeout-ms": "1000", "proto-max-bulk-len": "512mb" },
+};
 const LOAD = {
   kind: "set",
   connections: 50,
@@ -171,6 +177,21 @@ async function growth(cluster: ShardedCluster): Promise<void> {
   }
 }
 
+async function large(cluster: ShardedCluster): Promise<void> {
+  const sizes = { elements: Number(values.elements), stringMb: Number(values["string-mb"]) };
+  const movesBefore = pausesMs(cluster, 0).length;
+  const result = await moveLargeValues(cluster, sizes);
+  print(
+    `a list of ${sizes.elements} elements and a string of ${sizes.stringMb} MB moved in ${(result.moveMs / 1000).toFixed(1)} s`,
+  );
+  print(`  ${result.elections} elections; pause ${pausesMs(cluster, movesBefore).join(" ")} ms`);
+  print(
+    `  ${result.requests} requests without an error; the slowest took ${Math.round(result.slowestMovingMs)} ms ` +
+      `for the two values and ${Math.round(result.slowestOtherMs)} ms for other slots`,
+  );
+  if (result.elections > 0) throw new BenchError("the move has caused an election");
+}
+
 function cpuTimeUs(shard: TestCluster): number {
   return shard.nodes
     .flatMap(({ index }) => [...threadTimes(shard.pid(index)).values()])
@@ -226,5 +247,7 @@ async function withClusters(
   }
 }
 
-if (values.only !== "cpu") await withClusters([1], growth);
-if (values.only !== "growth") await withClusters([1, 2], cpu);
+const runs = (part: string): boolean => (values.only ?? part) === part;
+if (runs("growth")) await withClusters([1], growth);
+if (runs("large")) await withClusters([2], large);
+if (runs("cpu")) await withClusters([1, 2], cpu);

@@ -1,0 +1,12 @@
+/** A small version of `pnpm shards --only large`. */
+import { expect, it, onTestFinished } from "vitest";
+import { moveLargeValues } from "../../bench/shards/large-move.ts";
+import { ShardedCluster } from "../harness/sharded-cluster.ts";
+
+it("a queue above the frame limit and a large string move intact while clients write to them", async () => {
+  const settings = { "peer-frame-bytes-max": "2mb", "proto-max-bulk-len": "1mb" };
+  const cluster = await ShardedCluster.start({ settings });
+  onTestFinished(() => cluster.close());
+  const { requests } = await moveLargeValues(cluster, { elements: 500_000, stringMb: 1 });
+  expect(requests).toBeGreaterThan(0);
+});
