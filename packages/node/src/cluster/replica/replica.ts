@@ -141,13 +141,8 @@ export class Replica implements WritePath, TransportEvents {
     return this.#submit(buffer, { start, end }, client, { userId });
   }
 
-  submitRecord(
-    buffer: Buffer,
-    start: number,
-    end: number,
-    client: WriteClient,
-    userId: number,
-  ): string | null {
+  submitRecord(...request: Parameters<WritePath["submitRecord"]>): string | null {
+    const [buffer, start, end, client, userId] = request;
     if (isInternalWrite(buffer, start, end)) return NOT_A_COMMAND;
     return this.#submit(buffer, { start, end }, client, { userId });
   }

@@ -67,7 +67,7 @@ export class PendingKeys {
   }
 
   /** True if the batch is ready, false if the caller should let other work run and call again, or an error. */
-  fill(batch: Batch): boolean | string {
+  fillBatch(batch: Batch): boolean | string {
     for (const name of this.#names) {
       const key = Buffer.from(name, "latin1");
       const { keyspace, timeMs } = this.#machine;

@@ -155,7 +155,7 @@ export class SlotCopy {
   *#sendBatch(): Task<number | string> {
     const batch: Batch = { records: [], costBytes: 0, keyCount: 0 };
     for (;;) {
-      const outcome = this.#interruption() ?? this.#pending.fill(batch);
+      const outcome = this.#interruption() ?? this.#pending.fillBatch(batch);
       if (typeof outcome === "string") return outcome;
       if (outcome) break;
       yield* wait<void>((done) => done());

@@ -49,7 +49,7 @@ class Move {
   /** Sends what one call gives, which is at most one chunk that has elements. */
   step(): void {
     const batch: Batch = { records: [], costBytes: 0, keyCount: 0 };
-    expect(this.pending.fill(batch)).toBeTypeOf("boolean");
+    expect(this.pending.fillBatch(batch)).toBeTypeOf("boolean");
     const { keyspace } = this.target.evaluator;
     const { nowMs } = this.clock;
     const bytes = Buffer.concat(batch.records);
@@ -341,7 +341,7 @@ it("a chunk that is cut off or out of place is refused, and the keyspace stays i
   const { pending, target } = filled(KINDS["list"].fill, 5000);
   const chunks = [0, 1, 2].map(() => {
     const batch: Batch = { records: [], costBytes: 0, keyCount: 0 };
-    pending.fill(batch);
+    pending.fillBatch(batch);
     return [...readMovedKeys(batch.records[0], true)][0];
   });
   const { keyspace } = target.evaluator;
@@ -358,7 +358,7 @@ it("below the level of chunks, a value that exceeds a frame stops the move with 
   const key = Buffer.from(`secret"\n\xff${"k".repeat(200)}`, "latin1");
   move.source.send(["SETRANGE", key, String(FRAME_BYTES), "x"]);
   move.pending.add(key.toString("latin1"));
-  const error = move.pending.fill({ records: [], costBytes: 0, keyCount: 0 }) as string;
+  const error = move.pending.fillBatch({ records: [], costBytes: 0, keyCount: 0 }) as string;
   expect(error).toMatch(
     /^ERR a value in slot \d+ is too large to move; .*; its key is "secret\\x22\\x0a\\xffk{91}"\.\.\. \(209 bytes\)$/,
   );
