@@ -112,7 +112,7 @@ describe("restore", () => {
       [Buffer.from("FKS\x03\x01\0\0\0\0\0\0\0\x09"), /unknown kind 9/u],
       [Buffer.concat([start(1), Buffer.from([0])]), /unknown kind 0/u],
       [Buffer.concat([start(1), record("a", "1", { type: 1 }), END]), /unknown type 1/u],
-      [Buffer.concat([start(1), record("a", "1", { type: 0x20 }), END]), /unknown type 32/u],
+      [Buffer.concat([start(1), record("a", "1", { type: 0x30 }), END]), /unknown type 48/u],
       [Buffer.concat([start(2), key, key, END]), /a key twice/u],
       [Buffer.concat([start(1), key, record("b", "1"), END]), /more entries/u],
       [Buffer.concat([start(2), key, END]), /announces 2 entries and has 1/u],
