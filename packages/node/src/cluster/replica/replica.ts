@@ -36,7 +36,7 @@ import { isMessageWord } from "./message-post.ts";
 import { ReplicaParts } from "./replica-parts.ts";
 import { leaderQuietMs, ticksUntilDue } from "./idle-schedule.ts";
 import type { Rounds } from "./rounds.ts";
-import { RoundWork } from "./round-work.ts";
+import { rarelyNeedsRound, RoundWork } from "./round-work.ts";
 import { LOADING } from "../../engine/commands/error-texts.ts";
 import type { ServiceState } from "./service-state.ts";
 import type { PeerPayload, TransportEvents } from "./transport.ts";
@@ -427,7 +427,7 @@ export class Replica implements WritePath, TransportEvents {
     if (isMessageWord(payload)) return this.messages.received(from, payload);
     if (payload.kind === "raft") this.#receiveMessage(from, payload.message, senderTimeMs);
     else this.#parts.mail.receive(from, payload);
-    const needsRound = !isMostlyNews(payload) || !this.copies.isIdle;
+    const needsRound = !rarelyNeedsRound(payload) || !this.copies.isIdle;
     if (needsRound || !this.#work.answer()) this.#plan();
   }
 
@@ -493,14 +493,4 @@ export class Replica implements WritePath, TransportEvents {
     const isOwn = cause instanceof ReplicaError;
     this.#ports.events.failed(isOwn ? cause : new ReplicaError("DEFECT", cause.message, { cause }));
   }
-}
-
-/**
- * What often changes nothing that a round would have to deal with: signs of life, which are most of what an idle node hears, and
- * acknowledgements, of which the majority has come already.
- */
-function isMostlyNews(payload: PeerPayload): boolean {
-  if (payload.kind !== "raft") return false;
-  const { kind } = payload.message;
-  return kind === "heartbeat" || kind === "heartbeatResponse" || kind === "appendResponse";
 }

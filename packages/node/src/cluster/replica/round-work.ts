@@ -2,6 +2,7 @@
 import type { Ready, RoleChange } from "@ferrite/raft";
 import type { ReplicaPorts } from "./options.ts";
 import type { ReplicaParts } from "./replica-parts.ts";
+import type { PeerPayload } from "./transport.ts";
 import type { ApplyBudget } from "./writes/apply-queue.ts";
 
 /** So long a round may apply before the event loop gets its turn. */
@@ -145,6 +146,13 @@ export class RoundWork {
     this.#ports.events.roleChanged(change);
     rounds.plan();
   }
+}
+
+/** Heartbeats are most of what an idle node receives, and an acknowledgement often arrives after its quorum is complete. */
+export function rarelyNeedsRound(payload: PeerPayload): boolean {
+  if (payload.kind !== "raft") return false;
+  const { kind } = payload.message;
+  return kind === "heartbeat" || kind === "heartbeatResponse" || kind === "appendResponse";
 }
 
 function hasMessagesOnly(ready: Ready): boolean {

@@ -13,7 +13,6 @@ import { encodeRequest } from "../../engine/resp/multibulk.ts";
 import {
   haveSameMembers,
   isDeclarationDue,
-  reportAtLevel,
   withGroup,
   type GroupReport,
 } from "../../engine/shards/map-changes.ts";
@@ -26,7 +25,7 @@ import {
   type SlotMap,
 } from "../../engine/shards/slot-map.ts";
 import { withRedisVersion } from "../../engine/state-machine/command-record.ts";
-import type { SharedParts } from "../../engine/state-machine/shards/shard-writes.ts";
+import { reportAtLevel, type SharedParts } from "../../engine/state-machine/shards/shard-writes.ts";
 import type { InternalOutcome } from "../replica/internal-client.ts";
 import { STOPPED_BEFORE_SETTLED } from "../replica/users/users-access.ts";
 import { refused, unsent, type LinkedCalls } from "./linked-calls.ts";

@@ -1,5 +1,4 @@
 /** How the first shard changes the slot map. Each function returns the new map, the same map if nothing changes, or an error reply. */
-import { SHARD_REPAIR_LEVEL } from "../feature-level.ts";
 import { inRounds, planMove, planRebalance } from "./move-plan.ts";
 import {
   asParticipant,
@@ -63,12 +62,6 @@ export interface GroupStatus {
   readonly known: MapKnowledge | null;
   /** Null unless it takes part in a repair. */
   readonly claims: SlotClaims | null;
-}
-
-/** Below feature level 11, the first shard must treat a report as its members of release 0.2.0 do. */
-export function reportAtLevel(group: GroupReport, level: number): GroupReport {
-  const { status: _status, ...basic } = group;
-  return level >= SHARD_REPAIR_LEVEL ? group : basic;
 }
 
 /** Names in one invitation, and members of one shard. */
@@ -180,9 +173,9 @@ function withJoined(
   return status.known === null ? repairing : withKnowledge(repairing, status.known);
 }
 
-/** The first shard applies these changes only at that level. */
-function canRepair({ id, level = 0 }: Shard): boolean {
-  return id === FIRST_SHARD || level >= SHARD_REPAIR_LEVEL;
+/** Whether the shard is at feature level 11. The first shard is, if any group's status has reached its map. */
+function canRepair({ id, level }: Shard): boolean {
+  return id === FIRST_SHARD || level !== undefined;
 }
 
 export function haveSameMembers(shard: Shard, { members }: GroupReport): boolean {

@@ -2,7 +2,6 @@
 import { expect, it } from "vitest";
 import {
   firstMap,
-  reportAtLevel,
   restoredMap,
   withChange,
   withEndedMove,
@@ -25,6 +24,7 @@ import {
   type SlotMap,
 } from "../../../src/engine/shards/slot-map.ts";
 import { ALL_SLOTS, type SlotRanges } from "../../../src/engine/shards/slots.ts";
+import { reportAtLevel } from "../../../src/engine/state-machine/shards/shard-writes.ts";
 
 const LOW: SlotRanges = [[0, 8191]];
 const HIGH: SlotRanges = [[8192, 16_383]];

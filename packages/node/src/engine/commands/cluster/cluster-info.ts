@@ -1,7 +1,7 @@
 import { BASE_LEVEL } from "../../feature-level.ts";
 import type { EdgeCommand, EdgeContext } from "../command.ts";
 import { countSlots } from "../../shards/slots.ts";
-import { listShards, ownEpoch, type ListedShard } from "./topology.ts";
+import { listShards, type ListedShard } from "./topology.ts";
 
 /** CLUSTER INFO: as with `cluster-require-full-coverage no`, the failure of another shard leaves the state `ok`. */
 export const clusterInfo: EdgeCommand = {
@@ -36,6 +36,7 @@ function infoLines(context: EdgeContext): readonly (readonly [string, string | n
   const own = shards.filter(({ nodes }) => !view.isSharded || nodes.some(({ isSelf }) => isSelf));
   const suspected = slotsOf(shards.filter((shard) => !shard.isInContact && !own.includes(shard)));
   const failed = writable ? 0 : slotsOf(own);
+  const epoch = replica.term() + (view.slots.record?.epoch ?? 0);
   return [
     ["cluster_state", writable ? "ok" : "fail"],
     ["cluster_slots_assigned", slotsOf(shards)],
@@ -44,11 +45,8 @@ function infoLines(context: EdgeContext): readonly (readonly [string, string | n
     ["cluster_slots_fail", failed],
     ["cluster_known_nodes", shards.flatMap(({ nodes }) => nodes).length],
     ["cluster_size", shards.filter(({ slots }) => slots.length > 0).length],
-    [
-      "cluster_current_epoch",
-      Math.max(ownEpoch(context.server), ...shards.map(({ epoch }) => epoch)),
-    ],
-    ["cluster_my_epoch", ownEpoch(context.server)],
+    ["cluster_current_epoch", Math.max(epoch, ...shards.map((shard) => shard.epoch))],
+    ["cluster_my_epoch", epoch],
     ["cluster_stats_messages_sent", 0],
     ["cluster_stats_messages_received", 0],
     ["total_cluster_links_buffer_limit_exceeded", 0],

@@ -53,13 +53,9 @@ export function listShards({ server, client }: EdgeContext): readonly ListedShar
       };
     });
     const masterId = nodes[0].id;
-    const epoch = id === record.id ? ownEpoch(server) : term;
+    const epoch = id === record.id ? term + (record.epoch ?? 0) : term;
     return [{ epoch, slots: slots.get(id) ?? [], masterId, isInContact, nodes: listed }];
   });
-}
-
-export function ownEpoch({ replica, shards }: EdgeContext["server"]): number {
-  return replica.term() + (shards.slots.record?.epoch ?? 0);
 }
 
 function unsharded(replica: ReplicaView): ListedShard {

@@ -2,6 +2,7 @@
 import type { UserTableRecord } from "@ferrite/acl";
 import { decodeMessagePack, encodeMessagePack } from "@ferrite/storage";
 import type { SearchIndexesRecord } from "../../commands/search-indexes.ts";
+import { SHARD_REPAIR_LEVEL } from "../../feature-level.ts";
 import type { GroupReport } from "../../shards/map-changes.ts";
 import type { MoveAttempt } from "../../shards/shard-state.ts";
 import type { ShardChange, SlotMap } from "../../shards/slot-map.ts";
@@ -102,6 +103,12 @@ export type ShardWrite =
   | TargetWrite
   | LoneTargetWrite
   | PurgeWrite;
+
+/** Below feature level 11, the first shard must treat a report as its members of release 0.2.0 do. */
+export function reportAtLevel(group: GroupReport, level: number): GroupReport {
+  const { status: _status, ...basic } = group;
+  return level >= SHARD_REPAIR_LEVEL ? group : basic;
+}
 
 export function encodeShardWrite(write: ShardWrite): Buffer {
   // These have their own name, because only they can change which users a node accepts.

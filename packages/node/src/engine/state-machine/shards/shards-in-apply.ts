@@ -9,7 +9,6 @@ import {
 } from "../../feature-level.ts";
 import {
   firstMap,
-  reportAtLevel,
   restoredMap,
   withChange,
   withDeclaration,
@@ -42,6 +41,7 @@ import {
 } from "./moves-in-apply.ts";
 import {
   decodeShardWrite,
+  reportAtLevel,
   type CopyWrite,
   type MapWrite,
   type ShardWrite,
@@ -194,6 +194,8 @@ function changedMap(map: SlotMap, write: MapWrite, level: number): SlotMap | str
       return withoutEmptyParticipants(map);
     case "ended":
       return withEndedMove(map, write.moveId, write.failure);
+    default:
+      return "ERR unknown write of the shards";
   }
 }
 
