@@ -6,10 +6,10 @@ import { StepKind, type Step } from "./steps.ts";
 import type { ExportOptions } from "./value-export.ts";
 
 /** A list with more separate changes merges the two closest ones, and so sends the elements between them again. */
-export const LIST_GAPS_MAX = 1024;
+const LIST_GAPS_MAX = 1024;
 /** After a larger removal, or a change of a longer key, the tree is sent anew, so that no write is slowed down much. */
-export const REMOVED_KEYS_MAX = 16_384;
-export const CHANGED_KEY_BYTES_MAX = 16_000;
+const REMOVED_KEYS_MAX = 16_384;
+const CHANGED_KEY_BYTES_MAX = 16_000;
 /** The memory that a remembered key takes besides its bytes. */
 const CHANGED_KEY_OVERHEAD_BYTES = 64;
 
