@@ -139,7 +139,10 @@ export const shards: readonly Mutation[] = [
     bugs: [],
     title: "The target keeps its own time, so keys that expired at the source come back",
     source: "Expired keys stay gone",
-    patches: [{ file: MOVES, find: "  parts.advanceTime(write.timeMs);\n", replace: "" }],
+    patches: [
+      { file: MOVES, find: "  parts.advanceTime(write.timeMs);\n", replace: "" },
+      { file: MOVES, find: "    parts.advanceTime(frozen.timeMs);\n", replace: "" },
+    ],
     hunts: inMoves("first leader crashes", "own"),
   },
   {
@@ -149,6 +152,11 @@ export const shards: readonly Mutation[] = [
     source: "Fencing tokens keep rising",
     patches: [
       { file: MOVES, find: "  parts.changes.stamps.advanceTo(write.changeCount);\n", replace: "" },
+      {
+        file: MOVES,
+        find: "    parts.changes.stamps.advanceTo(frozen.changeCount);\n",
+        replace: "",
+      },
     ],
     hunts: inMoves("first leader crashes", "own"),
   },
