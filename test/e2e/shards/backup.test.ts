@@ -242,8 +242,9 @@ it("The first shard is restored, and the others join it again", async () => {
 it("A backup from before a move loses only the slots that the shard has gained, after a confirmation", async () => {
   const [first, second] = cluster.shards;
   const keys = await keysOf(cluster);
-  const owners = await Promise.all(keys.slice(10, 40).map((key) => cluster.ownerOf(key)));
-  const [gained, given] = [0, 1].map((id) => keys[10 + owners.indexOf(id)]);
+  const [[gained], [given]] = (await Promise.all(
+    [first, second].map((shard) => shard.call(0, "KEYS", "key:*")),
+  )) as string[][];
   const epochOf = async (): Promise<number> =>
     Number(/cluster_my_epoch:(\d+)/.exec((await first.call(0, "CLUSTER", "INFO")) as string)![1]);
   for (const [key, target] of [
