@@ -314,6 +314,7 @@ done`]: { notRun: NO_KUBERNETES },
       "pnpm chaos --minutes 10 --nodes 5 --seed 7": SUITE,
       "pnpm chaos --faults partition,kill-leader": SUITE,
       "pnpm chaos --network namespaces": SUITE,
+      "pnpm chaos --reads session": SUITE,
       "pnpm chaos --minutes 0.2 --canary lost-write": SUITE,
       "FERRITE_ROTATION_SECONDS=120 FERRITE_ROTATION_RATE=11000 pnpm security test/security/tls-rotation":
         SUITE,
