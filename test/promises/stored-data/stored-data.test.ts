@@ -31,6 +31,7 @@ const FORMATS: readonly string[] = [
   "a21a92e",
   "b023535",
   "1e3d5e2",
+  "30e4531",
 ];
 
 /** An expired user is removed by the cluster some moments after the start. */
