@@ -11,6 +11,7 @@ import { parse } from "yaml";
 import { expectAwsSdk } from "../e2e/harness/aws-sdk.ts";
 import { isServed } from "../../scripts/package/assemble.mjs";
 import { freePorts } from "../e2e/harness/free-ports.ts";
+import { ShardedCluster } from "../e2e/harness/sharded-cluster.ts";
 
 const { version } = JSON.parse(
   readFileSync(new URL("../../package.json", import.meta.url), "utf8"),
@@ -61,6 +62,9 @@ test.runIf(isRoot)("the program runs with nothing but what is in the image", asy
   });
   expect(printed.trim()).toBe(version);
   await expectAwsSdk("chroot", image, "/usr/local/bin/ferrite");
+  // A library that only shards load must be in the image too.
+  const programOf = (): string => join(image, "usr/local/lib/ferrite/bin.js");
+  await (await ShardedCluster.start({ programOf })).close();
 });
 
 test.runIf(isRoot)("a node of the image's files serves all of the console", async () => {

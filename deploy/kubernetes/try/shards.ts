@@ -18,7 +18,13 @@ async function helm(...values: readonly string[]): Promise<void> {
 }
 
 async function rolledOut(sets: readonly string[]): Promise<void> {
-  for (const name of sets) await kubectl("rollout", "status", `statefulset/${name}`);
+  try {
+    for (const name of sets) await kubectl("rollout", "status", `statefulset/${name}`);
+  } catch (error) {
+    // The logs are deleted with the cluster.
+    console.log(await kubectl("logs", "--prefix", "--selector=app.kubernetes.io/instance=ferrite"));
+    throw error;
+  }
   await serving(3 * sets.length);
 }
 

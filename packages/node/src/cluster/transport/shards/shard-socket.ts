@@ -10,10 +10,8 @@
  *   failure   [4, id, error text, whether the request was handled]       from the acceptor
  *   alive     [5, whether the acceptor has a newer certificate]          in both directions
  */
-import { createRequire } from "node:module";
 import type { TLSSocket } from "node:tls";
-import { fileURLToPath } from "node:url";
-import type * as MessagePack from "msgpackr";
+import { Packr } from "msgpackr/pack";
 import { LENGTH_FIELD_BYTES } from "../codec/frame.ts";
 import type { PeerRefusal } from "../connection-refusal.ts";
 import { PeerError } from "../errors.ts";
@@ -38,17 +36,7 @@ const LINGER_MS = 1000;
 const BINDING_LABEL = "EXPORTER-ferrite-shard-link";
 const BINDING_BYTES = 32;
 
-let packr: MessagePack.Packr | null = null;
-
-/** Loads the library at its first use, which never comes in an unsharded cluster. */
-function codec(): MessagePack.Packr {
-  if (packr === null) {
-    const path = fileURLToPath(import.meta.resolve("msgpackr/pack"));
-    const { Packr } = createRequire(import.meta.url)(path) as typeof MessagePack;
-    packr = new Packr({ useRecords: false, mapsAsObjects: true, structuredClone: false });
-  }
-  return packr;
-}
+const packr = new Packr({ useRecords: false, mapsAsObjects: true, structuredClone: false });
 
 export interface ShardLinkContext {
   readonly selfName: string;
@@ -72,7 +60,7 @@ export interface SocketEvents {
 type Side = PeerRefusal["side"];
 
 export function encodeMessage(message: readonly unknown[]): Buffer {
-  return codec().pack(message);
+  return packr.pack(message);
 }
 
 export function unexpectedMessage(): PeerError {
@@ -251,7 +239,7 @@ export class ShardSocket {
     this.#messageBytes = null;
     let message: unknown;
     try {
-      message = codec().unpack(bytes);
+      message = packr.unpack(bytes);
     } catch {
       // The library's error may quote the frame, which holds client data.
       throw unexpectedMessage();
