@@ -76,14 +76,26 @@ async function provideVolumes(count: number): Promise<void> {
       spec: {
         capacity: { storage: "10Gi" },
         accessModes: ["ReadWriteOnce"],
+        storageClassName: "local",
         local: { path },
         nodeAffinity: { required: { nodeSelectorTerms: terms } },
       },
     };
   });
+  // With immediate binding, the scheduler can miss that a claim was bound, and then leaves its pod pending for minutes.
+  const storageClass = {
+    apiVersion: "storage.k8s.io/v1",
+    kind: "StorageClass",
+    metadata: {
+      name: "local",
+      annotations: { "storageclass.kubernetes.io/is-default-class": "true" },
+    },
+    provisioner: "kubernetes.io/no-provisioner",
+    volumeBindingMode: "WaitForFirstConsumer",
+  };
   writeFileSync(
     join(state, "volumes.json"),
-    JSON.stringify({ apiVersion: "v1", kind: "List", items }),
+    JSON.stringify({ apiVersion: "v1", kind: "List", items: [storageClass, ...items] }),
   );
   await kubectl("apply", "--filename", join(state, "volumes.json"));
 }
