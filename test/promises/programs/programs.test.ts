@@ -24,6 +24,8 @@ const CORRECTED: Readonly<Record<string, string>> = {
   'the command "zrevrank" has arity "-3" and not "3"': "the same",
   'the settings "node.conf" has client-output-buffer-limit "normal 67108864 0 0 slave 0 0 0 pubsub 33554432 8388608 60" and not "normal 67108864 0 0 slave 0 0 0 pubsub 0 0 0"':
     "nobody could subscribe then; now the class has Redis' default",
+  'the command line "ferrite backup verify" has arguments "<backup...>" and not "<backup>"':
+    "it takes several backups, and one as before",
 };
 
 /** What the programs call besides `ferrite`. */

@@ -87,7 +87,8 @@ it(
   },
 );
 
-it(
+// The CI tier has time for one upgrade of shards.
+it.runIf(atDepth(false, true))(
   "survives the first shard's upgrade before the other's, and restarts in both at once",
   { timeout: TIMEOUT_MS },
   async () => {
