@@ -175,6 +175,9 @@ describe.skipIf(!canMount)("a full disk", () => {
     );
     const full = await cluster.client(0);
     expect(textOf(await full.call("SET", "through-the-full", "1"))).toMatch(/^NOSPACE /);
+    // It cannot store the latest writes, so it must not serve a linearizable read.
+    expect(textOf(await full.call("STRLEN", "w:0"))).toMatch(/^CLUSTERDOWN /);
+    await full.call("FERRITE.CONSISTENCY", "local");
     expect(await full.call("STRLEN", "w:0")).toBe(VALUE.length);
     await until("another node leads", async () => (await cluster.leader()) !== 0);
 
