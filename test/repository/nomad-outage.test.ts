@@ -183,7 +183,7 @@ describe.skipIf(canNotRun)("Real Nomad agents", () => {
       Job: {
         TaskGroups: {
           Services: { Name: string }[];
-          Tasks: [{ Templates: { Envvars?: boolean }[] }];
+          Tasks: [{ Templates: { DestPath: string }[] }];
         }[];
       };
     };
@@ -199,11 +199,13 @@ describe.skipIf(canNotRun)("Real Nomad agents", () => {
     await run("first", "true", { Services, Networks }, {});
     await expect.poll(() => call("GET", "service/ferrite-peer"), WAIT).toHaveLength(1);
     const seen = join(folder, "seen");
-    const Templates = further.Tasks[0].Templates.filter(({ Envvars }) => Envvars);
-    await run("further", `printf %s "$FERRITE_FIRST_SHARD" > ${seen}`, {}, { Templates });
+    const Templates = further.Tasks[0].Templates.filter(({ DestPath }) =>
+      DestPath.endsWith("/first-shard"),
+    );
+    await run("further", `cat local/first-shard > ${seen}`, {}, { Templates });
     await expect
-      .poll(() => readFileSync(seen, "utf8"), WAIT)
-      .toBe(`ferrite-0=127.0.0.1:${ports[10]},`);
+      .poll(() => readFileSync(seen, "utf8").trim(), WAIT)
+      .toBe(`ferrite-0=127.0.0.1:${ports[10]}`);
     expect(uncollectedTasks()).toHaveLength(2);
     await vi.waitFor(removeJobs, WAIT);
   });
