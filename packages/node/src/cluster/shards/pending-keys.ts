@@ -13,7 +13,7 @@ export const BATCH_BYTES_MAX: number = 256 * 1024;
 const RECORD_OVERHEAD_BYTES = 4096;
 /** Without chunks, a value that takes this many times the record limit in memory is not even serialized. */
 const MEMORY_RATIO_MAX = 4;
-/** The memory for changed elements of large values. A collection that finds none left is sent anew. */
+/** The memory for changed elements of large values. A collection that finds none left is sent again. */
 const CHANGE_BYTES_MAX = 32 * 1024 * 1024;
 /** An error shows this much of a key. */
 const SHOWN_KEY_BYTES_MAX = 100;

@@ -22,7 +22,7 @@ export interface LiveEntriesOptions extends ArenaOptions {
   readonly useCounting?: Readonly<UseCounting> | undefined;
 }
 
-/** Is told after a key has entered or left the index. The entry is still readable. */
+/** Is called after a key has entered or left the index. The entry is still readable. */
 export interface IndexListener {
   added(ref: EntryRef, hash: number): void;
   /** It is not told of `removeAll`. */

@@ -36,7 +36,7 @@ export class TreeWatchers {
     watcher.rootId = -1;
   }
 
-  /** Page numbers begin anew. */
+  /** Page numbers start over. */
   clear(): void {
     for (const watcher of this.#byRootId.values()) this.#drop(watcher);
   }

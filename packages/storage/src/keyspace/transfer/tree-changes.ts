@@ -7,7 +7,7 @@ import type { ExportOptions } from "./value-export.ts";
 
 /** A list with more separate changes merges the two closest ones, and so sends the elements between them again. */
 const LIST_GAPS_MAX = 1024;
-/** After a larger removal, or a change of a longer key, the tree is sent anew, so that no write is slowed down much. */
+/** After a larger removal, or a change of a longer key, the tree is sent again, so that no write is slowed down much. */
 const REMOVED_KEYS_MAX = 16_384;
 const CHANGED_KEY_BYTES_MAX = 16_000;
 /** The memory that a remembered key takes besides its bytes. */
@@ -110,7 +110,7 @@ export class KeyedChanges implements TreeChanges {
   /** An estimate, which is 0 exactly when the scan is over. */
   #unscanned: number;
 
-  /** `onKey` is told of each key that is sent. */
+  /** `onKey` is called for each key that is sent. */
   constructor(
     { count }: TreeRoot,
     options: ExportOptions,

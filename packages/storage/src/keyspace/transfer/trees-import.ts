@@ -97,7 +97,7 @@ export class TreesImport {
     }
   }
 
-  /** Keyspaces have different hash seeds, so a hash in a key is computed anew. */
+  /** Keyspaces have different hash seeds, so a hash in a key is recomputed. */
   #ownKey({ tree: { shape } }: TreePlace, key: Buffer): ByteRange {
     const { keyBytesMin = 0, hashOffset } = shape;
     demand(key.length >= keyBytesMin, "a key is cut off");
