@@ -98,7 +98,7 @@ async function othersNoticedNothing(): Promise<void> {
 }
 
 it.skipIf(!canMount)(
-  "goes on without room for data and log lines, serves reads, and takes writes again by itself",
+  "goes on without room for data and log lines, serves local reads, and takes writes again by itself",
   async () => {
     data.fill();
     logs.fill();
@@ -106,9 +106,14 @@ it.skipIf(!canMount)(
     await until("the node refuses writes for want of room", async () => {
       return textOf(await cluster.call(TROUBLED, "SET", "refused", "1")).startsWith("NOSPACE ");
     });
+    const client = await cluster.client(TROUBLED);
+    // The node cannot store the latest writes, so it must not serve a linearizable read.
+    expect(textOf(await client.call("STRLEN", "full:0"))).toMatch(/^CLUSTERDOWN /);
+    expect(await client.call("FERRITE.CONSISTENCY", "local")).toBe("OK");
     await until("it serves what it has", async () => {
-      return (await cluster.call(TROUBLED, "STRLEN", "full:0")) === VALUE.length;
+      return (await client.call("STRLEN", "full:0")) === VALUE.length;
     });
+    client.close();
     const { httpPort } = cluster.nodes[TROUBLED];
     const alive = await fetch(`http://127.0.0.1:${httpPort}/livez`);
     expect(`${alive.status} ${await alive.text()}`).toBe("200 ok\n");
