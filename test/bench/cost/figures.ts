@@ -1,0 +1,18 @@
+/** The committed cost figures, and when a measurement exceeds them. */
+import type { Cost } from "./callgrind.ts";
+
+export interface Figures {
+  /** The counts depend on V8's version and on the instruction set. */
+  readonly runtime: string;
+  readonly workloads: Record<string, Cost | undefined>;
+}
+
+const RISE_MAX = 0.03;
+
+/** One sentence for each figure that has risen by more than `RISE_MAX`. */
+export function rises(recorded: Cost | undefined, measured: Cost): string[] {
+  if (recorded === undefined) return ["no figures are recorded"];
+  return (["instructions", "allocatedBytes"] as const)
+    .filter((figure) => measured[figure] > recorded[figure] * (1 + RISE_MAX))
+    .map((figure) => `${figure} rose from ${recorded[figure]} to ${measured[figure]}`);
+}

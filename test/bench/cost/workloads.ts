@@ -1,0 +1,86 @@
+/** The requests whose cost is counted. Keys and values are as long as in the throughput rows. */
+import { hash } from "node:crypto";
+import type { LoadJob } from "../load/job.ts";
+
+export interface Workload {
+  readonly job: LoadJob;
+  /** Sent once, before the keys are written. */
+  readonly prepare?: readonly string[];
+  /** The command that creates each key. The default is a SET. */
+  readonly fill?: readonly string[];
+  /** The length of the replies to one pipeline. Any other length means an error reply. */
+  readonly replyBytes: number;
+  /** In one round, every client sends one pipeline and gets its replies. */
+  readonly warmupRounds: number;
+  readonly countedRounds: number;
+}
+
+const KEY = "key:{n}";
+const VALUE = "x".repeat(64);
+const SCRIPT =
+  "local old = redis.call('GET', KEYS[1]) redis.call('SET', KEYS[1], ARGV[1]) return old";
+const OK_BYTES = "+OK\r\n".length;
+const VALUE_REPLY_BYTES = `$${VALUE.length}\r\n${VALUE}\r\n`.length;
+const HSET = ["HSET", "hash", "field:{n}", VALUE];
+
+function job(command: readonly string[], pipeline: number, more: Partial<LoadJob> = {}): LoadJob {
+  const keys = { keyCount: 20_000, valueBytes: VALUE.length, seed: 1 };
+  const unused = { ports: [], warmupMs: 0, durationMs: 0 };
+  return { kind: "command", command, connections: 50, pipeline, ...keys, ...unused, ...more };
+}
+
+const ROUNDS = { warmupRounds: 600, countedRounds: 200 };
+const PIPELINED_ROUNDS = { warmupRounds: 60, countedRounds: 30 };
+const LARGE_BYTES = 100 * 1024;
+
+export const WORKLOADS: Readonly<Record<string, Workload>> = {
+  get: { job: job(["GET", KEY], 1), replyBytes: VALUE_REPLY_BYTES, ...ROUNDS },
+  "get-p16": {
+    job: job(["GET", KEY], 16),
+    replyBytes: 16 * VALUE_REPLY_BYTES,
+    ...PIPELINED_ROUNDS,
+  },
+  "get-expiring-p16": {
+    job: job(["GET", KEY], 16),
+    fill: ["SET", KEY, VALUE, "EX", "86400"],
+    replyBytes: 16 * VALUE_REPLY_BYTES,
+    ...PIPELINED_ROUNDS,
+  },
+  set: { job: job(["SET", KEY, VALUE], 1), replyBytes: OK_BYTES, ...ROUNDS },
+  "set-p16": { job: job(["SET", KEY, VALUE], 16), replyBytes: 16 * OK_BYTES, ...PIPELINED_ROUNDS },
+  "hset-p16": {
+    job: job(HSET, 16),
+    fill: HSET,
+    replyBytes: 16 * ":0\r\n".length,
+    ...PIPELINED_ROUNDS,
+  },
+  multi: {
+    job: job(["SET", KEY, VALUE], 5, { transaction: true }),
+    replyBytes: 6 * OK_BYTES + 5 * "+QUEUED\r\n".length + "*5\r\n".length,
+    warmupRounds: 240,
+    countedRounds: 80,
+  },
+  evalsha: {
+    job: job(["EVALSHA", hash("sha1", SCRIPT), "1", KEY, VALUE], 1),
+    prepare: ["SCRIPT", "LOAD", SCRIPT],
+    replyBytes: VALUE_REPLY_BYTES,
+    ...ROUNDS,
+  },
+  "set-100kb": {
+    job: job(["SET", KEY, "x".repeat(LARGE_BYTES)], 1, {
+      connections: 10,
+      keyCount: 1000,
+      valueBytes: LARGE_BYTES,
+    }),
+    replyBytes: OK_BYTES,
+    warmupRounds: 100,
+    countedRounds: 100,
+  },
+};
+
+/** The job that creates the workload's keys. */
+export function fillJob({ job: measured, fill }: Workload): LoadJob {
+  const command = fill ?? ["SET", KEY, "x".repeat(measured.valueBytes)];
+  const pipeline = measured.valueBytes === LARGE_BYTES ? 1 : 16;
+  return { ...measured, kind: "fill", command, pipeline, transaction: false };
+}
