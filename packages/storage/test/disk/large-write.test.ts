@@ -1,5 +1,10 @@
 import { expect, it } from "vitest";
-import { PieceJoiner, piecesOf, putPiece } from "../../src/disk/writer/large-write.ts";
+import {
+  joinedBytesKept,
+  PieceJoiner,
+  piecesOf,
+  putPiece,
+} from "../../src/disk/writer/large-write.ts";
 import { prepareWrite, putWrite } from "../../src/disk/writer/write-codec.ts";
 import { entries, hardState } from "./log-fixtures.ts";
 
@@ -21,4 +26,15 @@ it("pieces of any size make the bytes of the write, and nothing before the last"
     expect(taken.pop()).toEqual(whole);
     expect(taken.filter((bytes) => bytes !== null)).toEqual([]);
   }
+});
+
+it("the joiner reuses its buffer up to a limit", () => {
+  const joiner = new PieceJoiner();
+  const join = (sizeBytes: number): ArrayBufferLike => {
+    const piece = new Uint8Array(8 + sizeBytes);
+    putPiece({ wholeBytes: sizeBytes, parts: [], sizeBytes: piece.length }, piece, 0);
+    return joiner.take(piece)!.buffer;
+  };
+  const kept = join(joinedBytesKept);
+  expect([joinedBytesKept + 1, 100].map((bytes) => join(bytes) === kept)).toEqual([false, true]);
 });

@@ -189,3 +189,19 @@ describe("a snapshot", () => {
     expect(copy.stateHash()).toBe(keyspace.stateHash());
   });
 });
+
+it("a long value is overwritten in place by one of its length, unless a snapshot holds it", () => {
+  const keyspace = new Keyspace({ hashSeed: 7 });
+  const set = (letter: string, length = 100_000): Buffer =>
+    keyspace.valueBuffer(setText(keyspace, "key", letter.repeat(length)));
+  const first = set("a");
+  expect(set("b") === first).toBe(true);
+  const hashThen = keyspace.stateHash();
+  const snapshot = keyspace.beginSnapshot();
+  const second = set("c");
+  expect(second === first).toBe(false);
+  expect(set("d") === second).toBe(true);
+  expect(set("e", 99_999)).toHaveLength(99_999);
+  expect(restored(finish(snapshot, new CollectedBytes()), [4096]).stateHash()).toBe(hashThen);
+  keyspace.checkInvariants();
+});

@@ -84,7 +84,11 @@ export class RecordBuilder {
     const needed =
       recordHeaderBytes + this.#entryBytes + sizeBytes + hardStateBytesMax + tailBytesMax;
     if (needed > this.#buffer.length) {
-      const larger = new Uint8Array(Math.max(needed, this.#buffer.length * 2));
+      // Doubling beyond what is kept would make every later record of this size allocate again.
+      const doubledMax = needed <= bufferBytesKept ? bufferBytesKept : Infinity;
+      const larger = new Uint8Array(
+        Math.max(needed, Math.min(this.#buffer.length * 2, doubledMax)),
+      );
       larger.set(this.#buffer.subarray(0, recordHeaderBytes + this.#entryBytes));
       this.#buffer = larger;
     }

@@ -10,6 +10,8 @@ import { writeParts } from "./write-codec.ts";
 import type { PreparedWrite } from "./write-codec.ts";
 
 const headerBytes = 8;
+/** The joiner reuses a buffer of up to this size. */
+export const joinedBytesKept: number = 8 * 1024 * 1024;
 
 export interface WritePiece {
   readonly wholeBytes: number;
@@ -50,10 +52,11 @@ export function putPiece(piece: WritePiece, into: Uint8Array, at: number): void 
 export class PieceJoiner {
   #whole: Uint8Array | null = null;
   #joinedBytes = 0;
+  #kept: Buffer = Buffer.alloc(0);
 
-  /** The bytes of the write when this was its last piece. */
+  /** The bytes of the write when this was its last piece. They are valid until the next call. */
   take(piece: Uint8Array): Uint8Array | null {
-    const whole = this.#whole ?? Buffer.allocUnsafeSlow(readU64(piece, 0));
+    const whole = this.#whole ?? this.#memoryFor(readU64(piece, 0));
     copyShared(piece.subarray(headerBytes), whole, this.#joinedBytes);
     this.#joinedBytes += piece.length - headerBytes;
     if (this.#joinedBytes < whole.length) {
@@ -63,5 +66,11 @@ export class PieceJoiner {
     this.#whole = null;
     this.#joinedBytes = 0;
     return whole;
+  }
+
+  #memoryFor(sizeBytes: number): Buffer {
+    if (sizeBytes > joinedBytesKept) return Buffer.allocUnsafeSlow(sizeBytes);
+    if (sizeBytes > this.#kept.length) this.#kept = Buffer.allocUnsafeSlow(sizeBytes);
+    return this.#kept.subarray(0, sizeBytes);
   }
 }

@@ -54,7 +54,10 @@ export class Strings {
     if (old !== 0) {
       live.epochs.preserve(store, old, hash);
       const sameShape = entries.typeByte(old) === STRING_TYPE_BYTE && expires === (expiry !== 0);
-      if (sameShape && entries.tryReplaceNarrow(old, valueLength)) {
+      if (
+        sameShape &&
+        (entries.tryReplaceNarrow(old, valueLength) || this.#fitsWide(old, valueLength))
+      ) {
         entries.setAccessClock(old, live.access.use(entries.accessClock(old), nowMs));
         if (expiry !== 0) {
           entries.setExpireAtMs(old, expiry);
@@ -70,6 +73,15 @@ export class Strings {
     live.putInPlace(hash, old, made);
     if (old !== 0) entries.setAccessClock(made, live.access.use(entries.accessClock(made), nowMs));
     return made;
+  }
+
+  /** Whether a long value can be overwritten in place. The lengths must be equal, so that the entry is the same as a new one. */
+  #fitsWide(ref: EntryRef, valueLength: number): boolean {
+    const { store, epochs } = this.#live;
+    const { entries } = store;
+    if (!entries.isWide(ref) || entries.valueLength(ref) !== valueLength) return false;
+    const buffer = entries.valueBuffer(ref);
+    return buffer.length === valueLength && epochs.mayChange(buffer);
   }
 
   /** See KeyspaceApi.resizeString. */
