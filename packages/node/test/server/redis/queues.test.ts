@@ -1,7 +1,11 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { Deferred, DeferredQueue } from "../../../src/server/redis/dispatch/deferred-queue.ts";
-import { InputBuffer, SPARE_BYTES_MAX } from "../../../src/server/redis/sockets/input-buffer.ts";
+import {
+  InputBuffer,
+  SPARE_BUFFERS_MAX,
+  SPARE_BYTES_MAX,
+} from "../../../src/server/redis/sockets/input-buffer.ts";
 import { QueuedWork } from "../../../src/server/redis/queued-work.ts";
 import { CommandCounts } from "../../../src/server/redis/monitoring/command-counts.ts";
 import { WritesInFlight } from "../../../src/server/redis/dispatch/writes-in-flight.ts";
@@ -78,6 +82,20 @@ describe("the input buffer", () => {
     expect(isReused(100_000, 100_001)).toBe(false);
     expect(isReused(SPARE_BYTES_MAX, SPARE_BYTES_MAX)).toBe(true);
     expect(isReused(SPARE_BYTES_MAX + 1, SPARE_BYTES_MAX + 1)).toBe(false);
+  });
+
+  it("keeps a few large buffers, and gives one to a large request for all that it announces", () => {
+    const begun = (length: number): InputBuffer => {
+      const buffer = new InputBuffer();
+      buffer.append(Buffer.alloc(length), { from: 0, to: length }, 700_000);
+      return buffer;
+    };
+    const several = (length: number): InputBuffer[] =>
+      Array.from({ length: SPARE_BUFFERS_MAX + 1 }, () => begun(length));
+    for (const buffer of several(700_000)) buffer.consumeTo(buffer.end);
+    expect(begun(100).capacityBytes).toBeLessThanOrEqual(32 * 1024);
+    const whole = several(40_000).filter(({ capacityBytes }) => capacityBytes >= 700_000);
+    expect(whole.length).toBe(SPARE_BUFFERS_MAX);
   });
 
   it("does not take memory for bytes that are only announced", () => {

@@ -5,7 +5,7 @@
  *   | consumed | waiting to be decoded | room |
  *   0        start                    end    capacity
  *
- * An idle client holds none: the memory goes with the last byte. One large buffer is kept for the next client that needs it, because
+ * An idle client holds none: the memory goes with the last byte. A few large buffers are kept for the next clients that need them, because
  * V8 collects the whole heap whenever buffers have grown by 64 MB.
  */
 export class InputBuffer {
@@ -39,7 +39,7 @@ export class InputBuffer {
     if (position !== this.end) return;
     // Not in `clear`, which may be called while the bytes are being decoded.
     const { length } = this.bytes;
-    if (length > EXPECTED_BYTES_TRUSTED && length <= SPARE_BYTES_MAX) spare = this.bytes;
+    if (length > EXPECTED_BYTES_TRUSTED && length <= SPARE_BYTES_MAX) keepSpare(this.bytes);
     this.clear();
   }
 
@@ -55,7 +55,7 @@ export class InputBuffer {
     if (needed <= this.bytes.length && this.start >= this.bytes.length / 2) {
       this.bytes.copy(this.bytes, 0, this.start, this.end);
     } else {
-      const next = takeBuffer(grownSize(length, needed, expectedBytes));
+      const next = takeBuffer(grownSize(length, needed, expectedBytes), expectedBytes);
       this.bytes.copy(next, 0, this.start, this.end);
       this.bytes = next;
     }
@@ -73,18 +73,32 @@ function grownSize(keptBytes: number, neededBytes: number, expectedBytes: number
   return Math.max(neededBytes, trusted, Math.ceil(keptBytes * 1.5), CAPACITY_BYTES_MIN);
 }
 
-/** The spare buffer, unless it is too small or more than twice as large. */
-function takeBuffer(sizeBytes: number): Buffer {
-  const taken = spare;
-  if (taken.length < sizeBytes || taken.length > 2 * sizeBytes)
-    return Buffer.allocUnsafe(sizeBytes);
-  spare = EMPTY;
-  return taken;
+/**
+ * A spare buffer of up to twice the size, or else a new one. A request that has proven to be large may take a spare buffer for all that
+ * it has announced, which allocates nothing and saves the copies of growing.
+ */
+function takeBuffer(sizeBytes: number, expectedBytes: number): Buffer {
+  if (sizeBytes > EXPECTED_BYTES_TRUSTED) {
+    const spare = takeSpare(Math.max(sizeBytes, expectedBytes)) ?? takeSpare(sizeBytes);
+    if (spare !== null) return spare;
+  }
+  return Buffer.allocUnsafe(sizeBytes);
+}
+
+function takeSpare(sizeBytes: number): Buffer | null {
+  const at = spares.findLastIndex(({ length }) => length >= sizeBytes && length <= 2 * sizeBytes);
+  return at < 0 ? null : spares.splice(at, 1)[0];
+}
+
+function keepSpare(buffer: Buffer): void {
+  if (spares.push(buffer) > SPARE_BUFFERS_MAX) spares.shift();
 }
 
 const EMPTY: Buffer = Buffer.alloc(0);
 export const SPARE_BYTES_MAX: number = 2 * 1024 * 1024;
-let spare: Buffer = EMPTY;
+export const SPARE_BUFFERS_MAX = 4;
+/** Oldest first. */
+const spares: Buffer[] = [];
 const CAPACITY_BYTES_MIN = 512;
 /** Up to here memory is given on a client's word. */
 const EXPECTED_BYTES_TRUSTED = 32 * 1024;
