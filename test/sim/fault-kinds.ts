@@ -37,6 +37,7 @@ export const COMMON_FAULTS: readonly string[] = [
   "trouble with who lends a snapshot",
   "log read again for a follower",
   "log read again at a start",
+  "entry buffer released",
   "encryption switched on",
   "node key rotated",
   "trouble while keys at rest change",

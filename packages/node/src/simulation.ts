@@ -3,7 +3,8 @@
  * under them; nothing in production imports this file.
  */
 import { PEER_FRAME_BYTES_MAX_DEFAULT } from "./cluster/transport/codec/frame.ts";
-import { FrameDecoder } from "./cluster/transport/codec/frame-decoder.ts";
+import { adoptEntries } from "./cluster/transport/codec/adopt-entries.ts";
+import { FrameDecoder, type FrameSink } from "./cluster/transport/codec/frame-decoder.ts";
 import { FrameReader } from "./cluster/transport/codec/frame-reader.ts";
 import { FrameWriter } from "./cluster/transport/codec/frame-writer.ts";
 import {
@@ -12,6 +13,7 @@ import {
   writePayload,
 } from "./cluster/transport/codec/payload-codec.ts";
 import type { PeerPayload } from "./cluster/replica/transport.ts";
+import { EntryPool } from "./engine/state-machine/entry-pool.ts";
 
 export { AclLog } from "./security/authorization/acl-log.ts";
 export { createAccess, type Access } from "./security/authorization/create-access.ts";
@@ -135,31 +137,35 @@ export { decodeShardWrite } from "./engine/state-machine/shards/shard-writes.ts"
 export { ChunkPool } from "./engine/resp/chunk-pool.ts";
 export { RespReply } from "./engine/resp/encoder.ts";
 
-/** Encodes one payload after the other; what it returns is a copy. */
-const writer: FrameWriter = new FrameWriter();
+export { EntryPool, FrameWriter };
 
-/** A payload as the bytes that would be on the wire. */
-export function encodePayload(payload: PeerPayload): Buffer {
+/** The parts of a payload's frame, as a socket would be given them. Pooled ones are retained until the caller releases them. */
+export function encodePayload(payload: PeerPayload, writer: FrameWriter): readonly Uint8Array[] {
   writePayload(writer, payload, 0, payloadBodyBytes(payload));
-  return Buffer.concat(writer.take());
+  return writer.take();
 }
 
 /** What a receiver makes of the bytes of one frame. */
 export function decodePayload(
   bytes: Buffer,
   ends: { readonly from: string; readonly to: string },
+  pool: EntryPool,
 ): PeerPayload {
   const reader = new FrameReader();
   const payloads: PeerPayload[] = [];
-  const decoder = new FrameDecoder(PEER_FRAME_BYTES_MAX_DEFAULT, {
+  const sink: FrameSink = {
     onFrame: (header, buffer, start, end) => {
       reader.open(buffer, start, end);
-      const payload = readPayload(header.kind, reader, ends);
+      const payload = adoptEntries(readPayload(header.kind, reader, ends), pool);
       // Replicas do not know of the key of the datagrams.
       if (payload.kind !== "probeKey") payloads.push(payload);
     },
-  });
-  decoder.push(bytes);
+  };
+  const decoder = new FrameDecoder(PEER_FRAME_BYTES_MAX_DEFAULT, sink, pool);
+  // A frame that spans reads is gathered in a pooled buffer.
+  const firstBytes = bytes.length < pool.bytesMin ? bytes.length : 1;
+  decoder.push(bytes.subarray(0, firstBytes));
+  decoder.push(bytes.subarray(firstBytes));
   const [payload] = payloads;
   if (payload === undefined) throw new RangeError("these bytes are not one frame");
   return payload;

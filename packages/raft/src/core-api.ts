@@ -180,6 +180,11 @@ export interface RaftCoreApi {
   /** Forget entries up to `index` in memory (a follower that still needs them gets them from the disk, or a snapshot). At most `applied`. */
   compact(index: Index): void;
   /**
+   * Reports each pooled entry (`LogMemory.isPooled`) once, when it is applied, durable and compacted and no later Ready will contain
+   * it. Messages of earlier Readys may still refer to it. Entries that are truncated or replaced by a snapshot are never reported.
+   */
+  takeReleased(): readonly Entry[];
+  /**
    * What was applied behind `after`, with about `bytesMax` bytes of data, but at least one entry if there is any. Null when it is
    * not in memory any more.
    */

@@ -1,5 +1,6 @@
 /** The consensus core: takes ticks, messages and requests in, hands out what is to be done as `Ready`. */
 import { RaftError } from "./errors.ts";
+import { NO_ENTRIES } from "./log.ts";
 import { RoleManager } from "./role-manager.ts";
 import { RaftState } from "./state.ts";
 import { EntryKind } from "./types.ts";
@@ -169,6 +170,11 @@ export class RaftCore implements RaftCoreApi {
   compact(index: Index): void {
     const waitsFrom = this.#roles.leader?.replicator.spare.firstIndex ?? Infinity;
     this.#state.compact(Math.min(index, waitsFrom - 1));
+  }
+
+  takeReleased(): readonly Entry[] {
+    const { log, outbox, durability } = this.#state;
+    return outbox.isEmpty() ? log.takeReleased(durability.durableIndex) : NO_ENTRIES;
   }
 
   appliedEntries(after: Index, bytesMax: number): readonly Entry[] | null {

@@ -31,7 +31,8 @@ export class EntryPack {
 
   /** Of an entry that it was made from. */
   holds({ term, kind, data }: Entry): boolean {
-    return term === this.term && kind === EntryKind.Normal && data.length <= PACKED_BYTES_MAX;
+    const fits = term === this.term && kind === EntryKind.Normal && data.length <= PACKED_BYTES_MAX;
+    return fits && !this.#bytes.isPooled(data);
   }
 
   /** Where in the bytes its data begins. */

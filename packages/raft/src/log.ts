@@ -20,6 +20,8 @@ import type { Entry, Index, SnapshotMeta, Term } from "./types.ts";
 export const PACK_ENTRIES = 32;
 export const PACK_BYTES: number = 256 * 1024;
 
+export const NO_ENTRIES: readonly Entry[] = [];
+
 export class RaftLog {
   #snapshotIndex: Index;
   #snapshotTerm: Term;
@@ -31,6 +33,8 @@ export class RaftLog {
   #looseBytes = 0;
   readonly #packed: PackedBytes;
   #dataBytes = 0;
+  /** Pooled entries that were compacted and are not reported yet, oldest first. */
+  readonly #released: Entry[] = [];
 
   constructor(snapshot: Pick<SnapshotMeta, "index" | "term">, memory?: LogMemory) {
     this.#packed = new PackedBytes(memory);
@@ -208,10 +212,20 @@ export class RaftLog {
     invariant(term !== null, "logIndexOutOfRange", "compaction reaches behind the log");
     this.#dataBytes -= this.dataBytesOf(this.firstIndex, index);
     this.#passTo(index);
+    for (let at = 0; at < index - this.#snapshotIndex; at += 1) {
+      const one = this.#entries[at]!;
+      if (!(one instanceof EntryPack) && this.#packed.isPooled(one.data)) this.#released.push(one);
+    }
     this.#entries = this.#entries.slice(index - this.#snapshotIndex);
     this.#snapshotIndex = index;
     this.#snapshotTerm = term;
     this.#forgetPacked();
+  }
+
+  /** Returns each compacted pooled entry up to `index` once. */
+  takeReleased(index: Index): readonly Entry[] {
+    if (this.#released.length === 0) return NO_ENTRIES;
+    return this.#released.splice(0, this.#released.findLastIndex((one) => one.index <= index) + 1);
   }
 
   /** Begins anew behind a snapshot. */

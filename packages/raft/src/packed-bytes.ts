@@ -14,6 +14,8 @@ export interface LogMemory {
   take(): Uint8Array;
   /** Nobody reads it any more. */
   giveBack(chunk: Uint8Array): void;
+  /** Whether the driver wants to reuse an entry's data. Such an entry is never packed, and `takeReleased` reports it. */
+  isPooled?(data: Uint8Array): boolean;
 }
 
 const NEW_CHUNK_BYTES = 16 * 1024;
@@ -38,6 +40,10 @@ export class PackedBytes {
   /** Where the next bytes will lie. */
   get end(): number {
     return this.#end;
+  }
+
+  isPooled(data: Uint8Array): boolean {
+    return this.#memory.isPooled?.(data) === true;
   }
 
   append(data: Uint8Array): void {

@@ -119,3 +119,19 @@ test("a follower that has fallen behind is sent from packs what the other one wa
   expect(late[0].data.buffer).toBe(late[1].data.buffer);
   expect(late[0]).not.toBe(first[0]);
 });
+
+test("pooled entries are not packed, and each is reported once when it is compacted and durable", () => {
+  const entries = Array.from({ length: COUNT }, (_, at) => entryAt(at + 1));
+  const memory = Object.assign(new ReusedMemory(), {
+    isPooled: (data: Uint8Array) => data.length === 12,
+  });
+  const log = logOf(entries, memory);
+  log.packTo(COUNT);
+  expect(allThatCanBeRead(log)).toEqual(allThatCanBeRead(logOf(entries)));
+  expect(log.takeReleased(COUNT)).toEqual([]);
+  log.compactTo(40);
+  expect(log.takeReleased(24)[0]).toBe(entries[11]);
+  expect(log.takeReleased(COUNT).map(({ index }) => index)).toEqual([25, 38]);
+  log.reset(COUNT + 1, 9);
+  expect(log.takeReleased(Infinity)).toEqual([]);
+});

@@ -3,6 +3,7 @@
  * by events: writes are gathered while one is under way, and become durable together, in order, some time later. On a
  * full disk they wait, in order, and are tried again.
  */
+import { crc32 } from "node:zlib";
 import type { Entry } from "@ferrite/raft";
 import {
   shortageOf,
@@ -14,6 +15,7 @@ import {
   type SegmentedLog,
   type Vote,
 } from "@ferrite/storage";
+import { Violation } from "../invariants/observer.ts";
 import type { Prng } from "./prng.ts";
 import type { Scheduler } from "./scheduler.ts";
 import type { VirtualDisk } from "./virtual-disk.ts";
@@ -103,7 +105,14 @@ export class VirtualLogWriter implements KeyedLogWriter {
       });
       return;
     }
-    this.#enqueue({ take, finish: null, done: onDurable });
+    const sum = checksumOf(write.entries);
+    const done = (): void => {
+      if (checksumOf(write.entries) !== sum) {
+        throw new Violation("buffer reuse", "an entry changed before it was durable");
+      }
+      onDurable();
+    };
+    this.#enqueue({ take, finish: null, done });
   }
 
   keepVote({ term, vote }: Vote, onKept: () => void): void {
@@ -265,4 +274,8 @@ export class VirtualLogWriter implements KeyedLogWriter {
       return false;
     }
   }
+}
+
+function checksumOf(entries: readonly Entry[]): number {
+  return entries.reduce((sum, { data }) => (data.length === 0 ? sum : crc32(data, sum)), 0);
 }

@@ -2,8 +2,10 @@
  * A network that loses, delays, repeats and reorders, and that can be cut in one direction at a time. Payloads really
  * become bytes and are decoded again, so that the codec is part of every simulation.
  */
-import { decodePayload, encodePayload } from "@ferrite/node/simulation";
+import { BatchReader, decodePayload, encodePayload, FrameWriter } from "@ferrite/node/simulation";
 import type { PeerPayload, Transport, TransportEvents } from "@ferrite/node/simulation";
+import { Violation } from "../invariants/observer.ts";
+import { PoisoningPool } from "./poisoning-pool.ts";
 import type { Prng } from "./prng.ts";
 import type { Scheduler } from "./scheduler.ts";
 
@@ -30,6 +32,22 @@ interface Endpoint {
   readonly timeMs: () => number;
 }
 
+/** Even the smallest batch is pooled, so that every workload uses the pool. Heartbeats are shorter. */
+const POOLED_BYTES_MIN = 72;
+
+/** A node's pool, and the writer that retains its buffers. */
+interface NodeMemory {
+  readonly pool: PoisoningPool;
+  readonly writer: FrameWriter;
+}
+
+/** A frame that a node has handed over. Like a socket write, it refers to the entries in it until it is finished. */
+export interface PendingFrame {
+  readonly bytes: Buffer;
+  /** Verifies that the entries have not changed, and releases them. */
+  finish(): void;
+}
+
 /** One direction between two nodes. */
 class Lane {
   isCut = false;
@@ -45,10 +63,12 @@ export class VirtualNetwork {
   readonly #endpoints: Map<string, Endpoint> = new Map();
   /** By sender, then by receiver. */
   readonly #lanes: Map<string, Map<string, Lane>> = new Map();
+  readonly #memories: Map<string, NodeMemory> = new Map();
   /** Called with every payload that is delivered, and its bytes, for the trace. */
   onDeliver: (from: string, to: string, payload: PeerPayload, bytes: Buffer) => void = () => {};
   /** Called with every payload that a node hands over, before chance has its say. */
   onSend: (from: string, payload: PeerPayload, to: string) => void = () => {};
+  onBufferReleased: () => void = () => {};
   faults: NetworkFaults = CALM_NETWORK;
   /** False: one of the two refuses a link to the other. */
   mayLink: (left: string, right: string) => boolean = () => true;
@@ -126,27 +146,63 @@ export class VirtualNetwork {
     from: string,
   ): Omit<Transport, "lendsSnapshots" | "relaysMessages" | "comparesClocks"> & { flush(): void } {
     return {
-      send: (to, payload) => this.#send(from, to, payload),
+      pool: this.poolOf(from),
+      send: (to, payload) => this.send(from, to, payload, this.encode(from, payload)),
       connected: (peer) => this.#endpoints.has(peer) && !this.#lane(from, peer).isCut,
       flush: () => {},
     };
   }
 
-  #send(from: string, to: string, payload: PeerPayload): boolean {
+  poolOf(id: string): PoisoningPool {
+    return this.#memoryOf(id).pool;
+  }
+
+  #memoryOf(id: string): NodeMemory {
+    let memory = this.#memories.get(id);
+    if (memory === undefined) {
+      const pool = new PoisoningPool(POOLED_BYTES_MIN);
+      pool.onReleased = () => this.onBufferReleased();
+      memory = { pool, writer: new FrameWriter(pool) };
+      this.#memories.set(id, memory);
+    }
+    return memory;
+  }
+
+  protected encode(from: string, payload: PeerPayload): PendingFrame {
+    const { pool, writer } = this.#memoryOf(from);
+    // The leader would ignore it, as if it had been lost.
+    if (payload.kind === "forward" && !new BatchReader().open(payload.batch)) {
+      throw new Violation("buffer reuse", `${from} forwards a batch that it has released`);
+    }
+    const parts = encodePayload(payload, writer);
+    const bytes = Buffer.concat(parts);
+    let isFinished = false;
+    const finish = (): void => {
+      if (isFinished) return;
+      isFinished = true;
+      if (parts.length > 1 && !bytes.equals(Buffer.concat(parts))) {
+        throw new Violation("buffer reuse", `an entry changed while ${from} was sending it`);
+      }
+      for (const part of parts) pool.release(part);
+    };
+    return { bytes, finish };
+  }
+
+  protected send(from: string, to: string, payload: PeerPayload, frame: PendingFrame): boolean {
     const sender = this.#endpoints.get(from);
     if (sender === undefined || !this.#endpoints.has(to) || !this.mayLink(from, to)) return false;
     this.onSend(from, payload, to);
     const sentAtMs = sender.timeMs();
-    const bytes = encodePayload(payload);
     const isRepeated = this.#prng.chance(this.faults.repeatRate) && mayBeRepeated(payload);
     const copies = isRepeated ? 2 : 1;
     const lane = this.#lane(from, to);
     const { breaks } = lane;
     for (let copy = 0; copy < copies; copy++) {
       if (this.#prng.chance(this.faults.lossRate)) continue;
-      // Each receiver keeps views into the bytes it got: no two may have the same.
-      const own = copy === 0 ? bytes : Buffer.from(bytes);
       this.#scheduler.after(this.#delayMs(lane), () => {
+        frame.finish();
+        // Each receiver keeps views into the bytes it got: no two may have the same.
+        const own = Buffer.from(frame.bytes);
         if (lane.breaks === breaks && !lane.isCut) this.#deliver(from, to, own, sentAtMs);
       });
     }
@@ -179,7 +235,7 @@ export class VirtualNetwork {
   #deliver(from: string, to: string, bytes: Buffer, sentAtMs: number): void {
     const receiver = this.#endpoints.get(to);
     if (receiver === undefined || !this.mayLink(from, to)) return;
-    const payload = decodePayload(bytes, { from, to });
+    const payload = decodePayload(bytes, { from, to }, this.poolOf(to));
     this.onDeliver(from, to, payload, bytes);
     receiver.events.onPayload(from, payload, sentAtMs);
   }

@@ -114,6 +114,7 @@ class World {
       this.#watch.sent(node, to, payload);
       this.#faults.sent(from, payload);
     };
+    this.#network.onBufferReleased = () => this.#faults.count("entry buffer released");
     this.#network.onDeliver = (from, to, payload, bytes) => {
       this.#telling.delivered(from, to, payload, bytes);
       this.#watch.delivered(from, to, payload);

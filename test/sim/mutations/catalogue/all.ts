@@ -7,6 +7,7 @@ import { crashLoops } from "./crash-loops.ts";
 import { defaultReads } from "./default-reads.ts";
 import { disk } from "./disk.ts";
 import { elections } from "./elections.ts";
+import { entryBuffers } from "./entry-buffers.ts";
 import { followerLeases } from "./follower-leases.ts";
 import { members } from "./members.ts";
 import { messages } from "./messages.ts";
@@ -26,6 +27,7 @@ export const MUTATIONS: readonly Mutation[] = [
   ...reads,
   ...defaultReads,
   ...writes,
+  ...entryBuffers,
   ...snapshots,
   ...states,
   ...crashLoops,

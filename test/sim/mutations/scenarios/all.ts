@@ -4,6 +4,7 @@ import { configurationScenarios } from "./configurations.ts";
 import { connectionReadScenarios } from "./connection-reads.ts";
 import { crashLoopScenarios } from "./crash-loops.ts";
 import { electionScenarios } from "./elections.ts";
+import { entryBufferScenarios } from "./entry-buffers.ts";
 import { followerLeaseScenarios } from "./follower-leases.ts";
 import { memberScenarios } from "./members.ts";
 import { messageScenarios } from "./messages.ts";
@@ -22,6 +23,7 @@ const ALL: readonly Scenario[] = [
   ...connectionReadScenarios,
   ...crashLoopScenarios,
   ...electionScenarios,
+  ...entryBufferScenarios,
   ...followerLeaseScenarios,
   ...memberScenarios,
   ...messageScenarios,

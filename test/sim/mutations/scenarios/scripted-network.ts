@@ -64,11 +64,11 @@ export class ScriptedNetwork extends VirtualNetwork {
   }
 
   override transport(from: string): ReturnType<VirtualNetwork["transport"]> {
-    const real = super.transport(from);
     return {
-      ...real,
+      ...super.transport(from),
       send: (to, payload) => {
-        this.#divert(from, to, payload, () => void real.send(to, payload));
+        const frame = this.encode(from, payload);
+        this.#divert(from, to, payload, () => void this.send(from, to, payload, frame));
         return true;
       },
     };

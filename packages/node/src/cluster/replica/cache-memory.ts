@@ -4,13 +4,18 @@
  */
 import type { LogMemory } from "@ferrite/raft";
 import { CHUNK_BYTES, ChunkSupply, REGION_CHUNKS, type TouchMemory } from "@ferrite/storage";
+import { NO_POOL, type EntryPool } from "../../engine/state-machine/entry-pool.ts";
 
 /** The cache is cut back when it is over its limit: by then it has the entries of one more round. */
 export const EXTRA_CHUNKS = 4;
 
+/** The entry pool keeps spare buffers of up to this share of the cache's size, plus the extra chunks. */
+export const SPARE_SHARE = 0.625;
+
 export class CacheMemory implements LogMemory {
   readonly chunkBytes: number = CHUNK_BYTES;
   readonly #touch: TouchMemory | undefined;
+  readonly #pool: EntryPool;
   #supply: ChunkSupply;
   readonly #keptChunksMax: number;
   readonly #spare: Buffer[] = [];
@@ -18,7 +23,10 @@ export class CacheMemory implements LogMemory {
   #chunkCount = 0;
 
   /** The cache may be larger than `cacheBytesMax` for a while; what it took for that goes back afterwards. */
-  constructor(cacheBytesMax: number, touch: TouchMemory | undefined) {
+  constructor(cacheBytesMax: number, touch: TouchMemory | undefined, pool: EntryPool = NO_POOL) {
+    this.#pool = pool;
+    // A full cache releases half of its entries at once.
+    pool.spareBytesMax = cacheBytesMax * SPARE_SHARE + EXTRA_CHUNKS * CHUNK_BYTES;
     this.#keptChunksMax = Math.ceil(cacheBytesMax / CHUNK_BYTES) + EXTRA_CHUNKS;
     // A small cache has all its chunks soon, and would leave most of a region unused.
     this.#touch = this.#keptChunksMax < REGION_CHUNKS ? undefined : touch;
@@ -41,8 +49,13 @@ export class CacheMemory implements LogMemory {
     this.#supply.giveBack(chunk);
   }
 
-  /** Leaves all memory to the garbage collector, unless the log still uses a chunk. */
+  isPooled(data: Uint8Array): boolean {
+    return this.#pool.isPooled(data);
+  }
+
+  /** Leaves all memory to the garbage collector. The chunks stay if the log still uses one. */
   release(): void {
+    this.#pool.clear();
     if (this.#spare.length < this.#chunkCount) return;
     this.#spare.length = 0;
     this.#chunkCount = 0;

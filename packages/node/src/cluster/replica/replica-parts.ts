@@ -5,6 +5,7 @@
 import { RaftCore, type HardState, type NodeId } from "@ferrite/raft";
 import { isAloneIn } from "../../engine/membership/configuration-roles.ts";
 import { uuidBytes, uuidText } from "../../engine/state-machine/batch.ts";
+import { NO_POOL, type EntryPool } from "../../engine/state-machine/entry-pool.ts";
 import type { StateMachine } from "../../engine/state-machine/state-machine.ts";
 import type { WriteClient } from "../../engine/state-machine/write-client.ts";
 import { AppliedSide } from "./writes/applied-side.ts";
@@ -85,6 +86,7 @@ export class ReplicaParts {
   readonly busy: BusyTime;
   readonly monotonicMs: () => number;
   // Writes, from the clients to the state.
+  readonly pool: EntryPool;
   readonly proposals: Proposals;
   /** From the first write of a batch to the answers of all in it. */
   readonly writeDurations: DurationCounts = new DurationCounts();
@@ -158,7 +160,9 @@ export class ReplicaParts {
     this.service = new ServiceState(limits, { monotonicMs, leads });
     const hardState: HardState = recovered.hardState ?? { term: 0, vote: null, commit: 0 };
     const seed = Math.floor(ports.random() * 0xffffffff);
-    const memory = new CacheMemory(limits.logCacheBytesMax, ports.touchMemory);
+    const pool = ports.transport.pool ?? NO_POOL;
+    this.pool = pool;
+    const memory = new CacheMemory(limits.logCacheBytesMax, ports.touchMemory, pool);
     this.core = new RaftCore(raftOptions({ ...options, recovered }, { hardState, seed, memory }));
     const isAlone = (): boolean => isAloneIn(this.machine.configuration, this.nodeId);
     this.disk = new DiskWatch(ports.log, diskWatchOptions(limits, monotonicMs));
@@ -168,6 +172,7 @@ export class ReplicaParts {
       nodeBytes: uuidBytes(options.nodeId),
       incarnation: options.incarnation,
       limits,
+      pool,
       onTaken: (sinceMs, writes) => {
         this.writeDurations.add((monotonicMs() - sinceMs) / 1000, writes);
       },
@@ -230,6 +235,7 @@ export class ReplicaParts {
       nodeId: options.nodeId,
       core: this.core,
       clock: this.clock,
+      pool,
       machine: () => this.machine,
       isMember: (id) => this.machine.members.get(id) !== undefined,
       hasSpace: () => !this.service.isDiskFull,

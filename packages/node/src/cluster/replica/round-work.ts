@@ -61,6 +61,7 @@ export class RoundWork {
     while (core.hasReady()) this.#carryOut(core.ready());
     this.#ports.transport.flush();
     this.#ports.events.roundDone();
+    for (const { data } of core.takeReleased()) this.#parts.pool.release(data);
     // Snapshots and checks would apply the rest of a begun entry without a pause. Each tick plans another round.
     if (isPaused && applied.hasWork) return;
     snapshots.work();

@@ -15,6 +15,7 @@ import type {
   LeadershipAnswer,
   LeadershipWish,
 } from "../../engine/commands/views/leadership-control.ts";
+import type { EntryPool } from "../../engine/state-machine/entry-pool.ts";
 import type { SkipMessage } from "./safe-mode/skip-votes.ts";
 
 export type PeerPayload =
@@ -146,6 +147,8 @@ export type SnapshotOffer =
 export type LentChunk = SnapshotChunk & { readonly source: SnapshotSource };
 
 export interface Transport {
+  /** Holds the buffers of large entries. The transport retains those that it has yet to send. Without a pool, no buffer is reused. */
+  readonly pool?: EntryPool;
   /**
    * Queues for sending. False when there is no link or its queue is full (the payload is dropped). The payload's
    * bytes may be kept until they are sent and must not change.

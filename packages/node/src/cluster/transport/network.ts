@@ -42,11 +42,13 @@ import type { PeerNetworkOptions } from "./options.ts";
 import { PeerGate } from "./handshake/peer-gate.ts";
 import { PeerLinks } from "./peers/peer-links.ts";
 import { systemPeerClock } from "./ports.ts";
+import { EntryPool } from "../../engine/state-machine/entry-pool.ts";
 import type { PeerPorts } from "./ports.ts";
 import { NO_SHARD_LINKS, TlsShardLinks } from "./shards/tls-shard-links.ts";
 
 export class PeerNetwork implements Transport, MemberLinks, GossipIntroductions, ProbeLinks {
   readonly counters: PeerCounters = createPeerCounters();
+  readonly pool: EntryPool = new EntryPool();
   readonly #options: PeerNetworkOptions;
   readonly #ports: PeerPorts;
   readonly #services: LinkServices & { random(): number };
@@ -89,6 +91,7 @@ export class PeerNetwork implements Transport, MemberLinks, GossipIntroductions,
     this.#services = {
       limits: options.limits,
       counters: this.counters,
+      pool: this.pool,
       clock: this.#ports.clock,
       random: () => this.#ports.random(),
       logicalNowMs: () => options.logicalNowMs(),

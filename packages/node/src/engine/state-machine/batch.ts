@@ -70,14 +70,26 @@ export function uuidText(latin1: string): string {
   return `${hex.slice(0, 8)}-${hex.slice(8, 12)}-${hex.slice(12, 16)}-${hex.slice(16, 20)}-${hex.slice(20)}`;
 }
 
-/** Gathers records in one reused buffer; `seal` copies out exactly what is there, or gives a large buffer away. */
+/** Supplies the buffer of a batch whose first record brings it to at least `bytesMin` bytes. */
+export interface BatchMemory {
+  readonly bytesMin: number;
+  take(length: number): Buffer;
+}
+
+/**
+ * Gathers records in one reused buffer, from which `seal` copies them. A large first record goes straight into the buffer that
+ * becomes the batch.
+ */
 export class BatchBuilder {
   readonly #kind: BatchKind;
-  #buffer: Buffer = Buffer.allocUnsafeSlow(BUILDER_START_BYTES);
+  readonly #memory: BatchMemory | null;
+  #reused: Buffer = Buffer.allocUnsafeSlow(BUILDER_START_BYTES);
+  #buffer: Buffer = this.#reused;
   #length = BATCH_HEADER_BYTES;
   #count = 0;
 
-  constructor(kind: BatchKind) {
+  constructor(kind: BatchKind, memory: BatchMemory | null = null) {
+    this.#memory = memory;
     this.#kind = kind;
   }
 
@@ -93,7 +105,9 @@ export class BatchBuilder {
     const length = end - start;
     const at = this.#length;
     const needed = at + RECORD_HEADER_BYTES + length;
-    if (needed > this.#buffer.length) this.#grow(needed);
+    if (this.#count === 0 && this.#memory !== null && needed >= this.#memory.bytesMin) {
+      this.#buffer = this.#memory.take(needed);
+    } else if (needed > this.#buffer.length) this.#grow(needed);
     const buffer = this.#buffer;
     buffer.writeUInt32LE(length, at);
     buffer.writeUInt32LE(userId, at + 4);
@@ -121,17 +135,21 @@ export class BatchBuilder {
 
   #takeBytes(): Buffer {
     const bytes = this.#buffer.subarray(0, this.#length);
-    if (this.#buffer.length <= BUILDER_KEEP_BYTES) {
+    if (this.#buffer === this.#reused) {
       const copy = entryBytes(this.#length);
       bytes.copy(copy, BATCH_HEADER_BYTES, BATCH_HEADER_BYTES);
       return copy;
     }
-    this.#buffer = Buffer.allocUnsafeSlow(BUILDER_START_BYTES);
+    this.#buffer = this.#reused;
     return bytes;
   }
 
   #grow(needed: number): void {
-    const grown = Buffer.allocUnsafeSlow(Math.max(needed, this.#buffer.length * 2));
+    const grown =
+      needed <= this.#reused.length
+        ? this.#reused
+        : Buffer.allocUnsafeSlow(Math.max(needed, this.#buffer.length * 2));
+    if (grown.length <= BUILDER_KEEP_BYTES) this.#reused = grown;
     this.#buffer.copy(grown, 0, 0, this.#length);
     this.#buffer = grown;
   }

@@ -1,6 +1,11 @@
 import { CHUNK_BYTES } from "@ferrite/storage";
 import { expect, it } from "vitest";
-import { CacheMemory, EXTRA_CHUNKS } from "../../../src/cluster/replica/cache-memory.ts";
+import {
+  CacheMemory,
+  EXTRA_CHUNKS,
+  SPARE_SHARE,
+} from "../../../src/cluster/replica/cache-memory.ts";
+import { EntryPool } from "../../../src/engine/state-machine/entry-pool.ts";
 
 const CACHE_CHUNKS = 3;
 const KEPT = CACHE_CHUNKS + EXTRA_CHUNKS;
@@ -27,4 +32,10 @@ it("lets go of its chunks only when the log uses none", () => {
   for (const chunk of [first, second]) memory.giveBack(chunk);
   memory.release();
   expect([first, second].includes(memory.take())).toBe(false);
+});
+
+it("the size of the cache limits the spare buffers of the entry pool", () => {
+  const pool = new EntryPool();
+  const { chunkBytes } = new CacheMemory(64 * CHUNK_BYTES, undefined, pool);
+  expect(pool.spareBytesMax).toBe((64 * SPARE_SHARE + EXTRA_CHUNKS) * chunkBytes);
 });

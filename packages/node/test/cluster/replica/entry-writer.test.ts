@@ -3,6 +3,7 @@ import type { RaftCoreApi } from "@ferrite/raft";
 import { BatchReader, uuidBytes } from "../../../src/engine/state-machine/batch.ts";
 import { EntryWriter } from "../../../src/cluster/replica/writes/entry-writer.ts";
 import { LogicalClock } from "../../../src/cluster/replica/logical-clock.ts";
+import { NO_POOL } from "../../../src/engine/state-machine/entry-pool.ts";
 import { DEFAULT_REPLICA_LIMITS } from "../../../src/cluster/replica/options.ts";
 import { Proposals } from "../../../src/cluster/replica/writes/proposals.ts";
 import type { StateMachine } from "../../../src/engine/state-machine/state-machine.ts";
@@ -53,6 +54,7 @@ beforeEach(() => {
   };
   writer = new EntryWriter({
     nodeId: SELF,
+    pool: NO_POOL,
     isMember: (id) => id === SELF || id === OTHER,
     core: core as RaftCoreApi,
     clock: new LogicalClock({ nowMs: () => 1000, monotonicMs: () => 0 }),

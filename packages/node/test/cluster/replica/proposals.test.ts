@@ -1,5 +1,6 @@
 import { beforeEach, describe, expect, it } from "vitest";
 import { BatchReader, uuidBytes } from "../../../src/engine/state-machine/batch.ts";
+import { POOLED_BYTES_MIN } from "../../../src/engine/state-machine/entry-pool.ts";
 import { DEFAULT_REPLICA_LIMITS } from "../../../src/cluster/replica/options.ts";
 import {
   Proposals,
@@ -458,5 +459,25 @@ describe("a node's stream of writes", () => {
     proposals.failAll();
     expect(client.failures).toEqual(["CLUSTERDOWN", "CLUSTERDOWN"]);
     expect(proposals.isIdle).toBe(true);
+  });
+});
+
+describe("a large command", () => {
+  const large = "*".repeat(POOLED_BYTES_MIN);
+
+  it("is alone in its batch, which may be marked as long afterwards", () => {
+    for (const text of ["*", large.slice(1), large]) submit(text);
+    proposals.expectLongWrite();
+    submit();
+    proposals.pump(accept, 0);
+    expect(sent.map(({ clients }) => clients.length)).toEqual([2, 1, 1]);
+    expect(sent.map(({ mayTakeLong }) => mayTakeLong)).toEqual([false, true, false]);
+  });
+
+  it("is limited by the bytes in flight and not by the number of batches", () => {
+    proposals = make({ inflightBatchesMax: 4, inflightBatchBytesMax: 6 * POOLED_BYTES_MIN });
+    for (let count = 0; count < 8; count++) submit(large);
+    proposals.pump(accept, 0);
+    expect(sent).toHaveLength(6);
   });
 });

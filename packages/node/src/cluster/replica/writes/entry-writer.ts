@@ -13,6 +13,7 @@ import {
   type BatchKind,
   stampMemoryCeiling,
 } from "../../../engine/state-machine/batch.ts";
+import type { EntryPool } from "../../../engine/state-machine/entry-pool.ts";
 import { CommitPush, type CommitPushPorts } from "./commit-push.ts";
 import { EntryRoom } from "./entry-room.ts";
 import { ExpiryCycle, UserExpiryCycle } from "./expiry-cycle.ts";
@@ -27,6 +28,7 @@ export interface EntryWriterPorts extends Omit<CommitPushPorts, "push"> {
   readonly nodeId: NodeId;
   readonly core: RaftCoreApi;
   readonly clock: LogicalClock;
+  readonly pool: EntryPool;
   machine(): StateMachine;
   /** Whose writes are taken. */
   isMember(id: NodeId): boolean;
@@ -122,6 +124,8 @@ export class EntryWriter {
     stamp(bytes, { timeMs: clock.nowMs(), seed: this.#seed() });
     const { accepted } = this.#append(bytes, batch.clients.length, nodeId);
     if (accepted) {
+      // The proposal keeps its own reference, because it may have to be sent again after the log has released the entry.
+      this.#ports.pool.retain(bytes);
       batch.logged = true;
       batch.placedInTerm = core.term();
       if (batch.mayTakeLong) this.#longIndex = core.lastIndex();

@@ -17,6 +17,11 @@
  * this node got applied inside a snapshot never comes up in apply: `jumpTo` answers it.
  */
 import { BatchBuilder, BatchKind, renumber } from "../../../engine/state-machine/batch.ts";
+import {
+  NO_POOL,
+  POOLED_BYTES_MIN,
+  type EntryPool,
+} from "../../../engine/state-machine/entry-pool.ts";
 import type { PeerPayload } from "../transport.ts";
 import type { WriteClient } from "../../../engine/state-machine/write-client.ts";
 import type { ProposalLimits } from "../options.ts";
@@ -41,7 +46,7 @@ export interface OwnBatch {
   /** The start of its timeout: `sinceMs` plus the busy time since. */
   timedFromMs: number;
   /** See WritePath.expectLongWrite. */
-  readonly mayTakeLong: boolean;
+  mayTakeLong: boolean;
   incarnation: number;
   sequence: number;
   /** How often it was handed to a leader and not refused by it. 0 = certainly in nobody's log. */
@@ -59,7 +64,8 @@ export class Proposals {
   readonly #nodeBytes: Buffer;
   readonly #limits: ProposalLimits;
   readonly #onTaken: ((sinceMs: number, writes: number) => void) | undefined;
-  readonly #builder: BatchBuilder = new BatchBuilder(BatchKind.Commands);
+  readonly #pool: EntryPool;
+  readonly #builder: BatchBuilder;
   #fillingClients: WriteClient[] = [];
   #fillingSinceMs = 0;
   #fillingTimedFromMs = 0;
@@ -82,6 +88,7 @@ export class Proposals {
     readonly nodeBytes: Buffer;
     readonly incarnation: number;
     readonly limits: ProposalLimits;
+    readonly pool?: EntryPool;
     /** Told of each batch that is about to be answered: when its first write came, and how many are in it. */
     readonly onTaken?: (sinceMs: number, writes: number) => void;
   }) {
@@ -89,6 +96,8 @@ export class Proposals {
     this.#incarnation = options.incarnation;
     this.#limits = options.limits;
     this.#onTaken = options.onTaken;
+    this.#pool = options.pool ?? NO_POOL;
+    this.#builder = new BatchBuilder(BatchKind.Commands, this.#pool);
   }
 
   /** Under which batches are numbered now. */
@@ -126,6 +135,7 @@ export class Proposals {
     if (
       this.#builder.count > 0 &&
       (this.#builder.sizeBytes + sizeBytes > this.#limits.batchBytesMax ||
+        sizeBytes >= POOLED_BYTES_MIN ||
         // One batch names one revision of the users: under which all in it were checked.
         from.aclRevision !== this.#fillingAclRevision)
     ) {
@@ -137,12 +147,15 @@ export class Proposals {
     }
     this.#builder.add(buffer, start, end, from.userId);
     this.#fillingClients.push(from.client);
+    // A large command is alone in its batch, so that it is copied once and its buffer can be pooled.
+    if (sizeBytes >= POOLED_BYTES_MIN) this.#seal();
     return null;
   }
 
   /** Of the write that was taken last. */
   expectLongWrite(): void {
-    this.#fillingMayTakeLong = true;
+    if (this.#builder.count > 0) this.#fillingMayTakeLong = true;
+    else if (this.#batches.length > 0) this.#batches.at(-1)!.mayTakeLong = true;
   }
 
   /** Sends what may be sent to the present leader, in order. */
@@ -170,7 +183,9 @@ export class Proposals {
 
   #hasRoom(): boolean {
     const { inflightBatchesMax, inflightBatchBytesMax } = this.#limits;
-    if (this.#sent >= inflightBatchesMax) return false;
+    // Batches of single large commands are limited by their bytes alone.
+    if (this.#sent >= inflightBatchesMax && this.#sentBytes() < this.#sent * POOLED_BYTES_MIN)
+      return false;
     return this.#sent < INFLIGHT_BATCHES_MIN || this.#sentBytes() < inflightBatchBytesMax;
   }
 
@@ -224,6 +239,7 @@ export class Proposals {
     this.#removeOldest();
     this.#appliedSequence = sequence;
     this.#onTaken?.(batch.sinceMs, batch.clients.length);
+    this.#pool.release(batch.bytes);
     return batch.clients;
   }
 
@@ -295,6 +311,7 @@ export class Proposals {
       aclRevision: this.#fillingAclRevision,
     };
     const bytes = this.#builder.seal(origin);
+    this.#pool.adopt(bytes);
     this.#queuedBytes += bytes.length;
     this.#batches.push({
       bytes,

@@ -2,6 +2,7 @@
  * Puts a frame together from its pieces (fragment.ts), in one buffer that is made when the first one announces its
  * length. Who announces much and sends little costs address space, not memory: pages that nobody wrote to are not there.
  */
+import type { EntryPool } from "../../../engine/state-machine/entry-pool.ts";
 import { PeerError } from "../errors.ts";
 import { FRAGMENT_BYTES, FrameKind, LENGTH_FIELD_BYTES } from "./frame.ts";
 import { malformed } from "./frame-reader.ts";
@@ -22,6 +23,11 @@ export class FragmentGatherer {
   #group = 0;
   #filledBytes = 0;
   #pieceBytesLeft = 0;
+  readonly #pool: EntryPool;
+
+  constructor(pool: EntryPool) {
+    this.#pool = pool;
+  }
 
   /** From now on frames of up to `totalBytesMax` may come in pieces. */
   allow(totalBytesMax: number): void {
@@ -36,7 +42,7 @@ export class FragmentGatherer {
   /** @throws PeerError outOfOrder, frameTooLarge, frameMalformed */
   begin(head: FragmentHead): void {
     this.#check(head);
-    this.#frame ??= Buffer.allocUnsafeSlow(head.totalBytes);
+    this.#frame ??= this.#pool.take(head.totalBytes);
     this.#group = head.group;
     this.#pieceBytesLeft = head.pieceBytes;
   }

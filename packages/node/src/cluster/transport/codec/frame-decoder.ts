@@ -2,12 +2,13 @@
  * Cuts a byte stream into frames, however it was chopped up on the way.
  *
  * A frame that lies whole in one received chunk is handed out in place. One that spans chunks is gathered in a buffer
- * of its own, which is never reused: views into it (log entries, batches) stay valid for as long as somebody keeps them.
+ * of its own, which is reused only after `adoptEntries`: otherwise views into it stay valid for as long as they are kept.
  * Nothing of a chunk is kept here once `push` has returned.
  *
  * A frame that comes in pieces (fragment.ts) is handed out when it is whole, like any other; each of its bytes goes from
  * the received chunk straight to its place in it.
  */
+import { NO_POOL, type EntryPool } from "../../../engine/state-machine/entry-pool.ts";
 import { PeerError } from "../errors.ts";
 import { FRAGMENT_HEAD_BYTES } from "./fragment.ts";
 import { FragmentGatherer } from "./fragment-gatherer.ts";
@@ -38,12 +39,15 @@ export class FrameDecoder {
   /** The frame that spans chunks, with its header, or null. */
   #gathered: Buffer | null = null;
   #gatheredBytes = 0;
-  readonly #fragments = new FragmentGatherer();
+  readonly #pool: EntryPool;
+  readonly #fragments: FragmentGatherer;
   #stopped = false;
   /** Handed to the sink again and again, so that a frame costs no object. */
   readonly #view = { kind: 0, group: 0, senderTimeMs: 0 };
 
-  constructor(frameBytesMax: number, sink: FrameSink) {
+  constructor(frameBytesMax: number, sink: FrameSink, pool: EntryPool = NO_POOL) {
+    this.#pool = pool;
+    this.#fragments = new FragmentGatherer(pool);
     this.#frameBytesMax = frameBytesMax;
     this.#sink = sink;
   }
@@ -90,7 +94,7 @@ export class FrameDecoder {
       this.#emit(chunk, position, position + total);
       return position + total;
     }
-    this.#gathered = Buffer.allocUnsafeSlow(total);
+    this.#gathered = this.#pool.take(total);
     this.#gatheredBytes = 0;
     return position;
   }
@@ -111,7 +115,7 @@ export class FrameDecoder {
 
   #headerCollected(total: number): void {
     if (this.#header[LENGTH_FIELD_BYTES] !== FrameKind.Fragment) {
-      this.#gathered = Buffer.allocUnsafeSlow(total);
+      this.#gathered = this.#pool.take(total);
       this.#header.copy(this.#gathered, 0, 0, HEADER_BYTES);
       this.#gatheredBytes = HEADER_BYTES;
       this.#headerBytes = 0;

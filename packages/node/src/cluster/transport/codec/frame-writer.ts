@@ -8,6 +8,7 @@
  * tail is used for later frames, so that many small writes do not cost an allocation each.
  */
 import type { NodeId } from "@ferrite/raft";
+import { NO_POOL, type EntryPool } from "../../../engine/state-machine/entry-pool.ts";
 import { HEADER_BYTES, LENGTH_FIELD_BYTES } from "./frame.ts";
 import type { FrameKind } from "./frame.ts";
 import { NODE_ID_BYTES, writeNodeId } from "./node-id-bytes.ts";
@@ -24,6 +25,12 @@ export class FrameWriter {
   #position = 0;
   #parts: Uint8Array[] = [];
   #pendingBytes = 0;
+  readonly #pool: EntryPool;
+
+  /** Pooled data is retained. The caller of `take` releases the parts when they are sent. */
+  constructor(pool: EntryPool = NO_POOL) {
+    this.#pool = pool;
+  }
 
   /** Bytes written since the last `take`. */
   get pendingBytes(): number {
@@ -89,7 +96,7 @@ export class FrameWriter {
     if (data.length === 0) {
       return;
     }
-    if (data.length <= COPY_BYTES_MAX) {
+    if (!this.#pool.retain(data) && data.length <= COPY_BYTES_MAX) {
       this.reserve(data.length);
       this.#chunk.set(data, this.#position);
       this.#position += data.length;

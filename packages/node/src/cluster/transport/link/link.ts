@@ -18,6 +18,7 @@ import {
   HEADER_BYTES,
   type LinkEnds,
 } from "../codec/frame.ts";
+import { adoptEntries } from "../codec/adopt-entries.ts";
 import { FrameDecoder } from "../codec/frame-decoder.ts";
 import type { FrameSink } from "../codec/frame-decoder.ts";
 import { FrameReader } from "../codec/frame-reader.ts";
@@ -99,7 +100,7 @@ export class PeerLink implements FrameSink {
     this.#receivesPayload = options.receivesPayload;
     this.#services = services;
     this.#handlers = handlers;
-    this.#decoder = new FrameDecoder(HANDSHAKE_FRAME_BYTES_MAX, this);
+    this.#decoder = new FrameDecoder(HANDSHAKE_FRAME_BYTES_MAX, this, services.pool);
     this.#outbound = new OutboundQueue(socket, services);
     this.#cancelTimer = services.clock.after(services.limits.handshakeTimeoutMs, () => {
       services.counters.handshakesFailed++;
@@ -291,7 +292,7 @@ export class PeerLink implements FrameSink {
         `A frame of kind ${header.kind} came ${ends === null ? "before the hello" : "against the direction"}.`,
       );
     }
-    const payload = readPayload(header.kind, reader, ends);
+    const payload = adoptEntries(readPayload(header.kind, reader, ends), this.#services.pool);
     this.#handlers.onPayload(this, payload, header.senderTimeMs);
   }
 

@@ -5,6 +5,7 @@
  *   [ frame frame frame ] [ piece | piece | piece | ... of a large frame ] [ frame frame ...   ]
  *         closed run                                                        run that is filled
  */
+import type { EntryPool } from "../../../engine/state-machine/entry-pool.ts";
 import { CutFrame } from "../codec/fragment.ts";
 import { FRAGMENT_BYTES, HEADER_BYTES } from "../codec/frame.ts";
 import { FrameWriter } from "../codec/frame-writer.ts";
@@ -20,13 +21,26 @@ interface Run {
 
 interface LargeFrame {
   readonly frame: CutFrame;
+  readonly parts: Uint8Array[];
   readonly payload: LinkPayload;
 }
 
+/** One write to the socket. */
+export interface LaneWrite {
+  readonly parts: Uint8Array[];
+  readonly isPiece: boolean;
+  /** The parts of the frames that end with this write. They may be released when it is done. */
+  readonly finished: readonly Uint8Array[];
+}
+
 export class OrderedLane {
-  readonly #writer = new FrameWriter();
+  readonly #writer: FrameWriter;
   readonly #items: (Run | LargeFrame)[] = [];
   #bytes = 0;
+
+  constructor(pool: EntryPool) {
+    this.#writer = new FrameWriter(pool);
+  }
 
   /** Bytes of frames that were not taken yet. */
   get bytes(): number {
@@ -41,7 +55,8 @@ export class OrderedLane {
     }
     writePayload(this.#writer, payload, senderTimeMs, bodyBytes);
     if (frameBytes > FRAGMENT_BYTES) {
-      this.#items.push({ frame: new CutFrame(this.#writer.take(), frameBytes), payload });
+      const parts = this.#writer.take();
+      this.#items.push({ frame: new CutFrame(parts, frameBytes), parts, payload });
     }
     this.#bytes += frameBytes;
   }
@@ -52,15 +67,15 @@ export class OrderedLane {
   }
 
   /** The next bytes for the socket, of FRAGMENT_BYTES at most. Not to be called when nothing waits. */
-  take(senderTimeMs: number): { readonly parts: Uint8Array[]; readonly isPiece: boolean } {
+  take(senderTimeMs: number): LaneWrite {
     if (this.#items.length === 0) {
       this.#closeRun();
     }
     const item = this.#items[0];
-    if ("parts" in item) {
+    if ("bytes" in item) {
       this.#items.shift();
       this.#bytes -= item.bytes;
-      return { parts: item.parts, isPiece: false };
+      return { parts: item.parts, isPiece: false, finished: item.parts };
     }
     const { frame } = item;
     const before = frame.remainingBytes;
@@ -69,7 +84,7 @@ export class OrderedLane {
     if (frame.remainingBytes === 0) {
       this.#items.shift();
     }
-    return { parts, isPiece: true };
+    return { parts, isPiece: true, finished: frame.remainingBytes === 0 ? item.parts : [] };
   }
 
   /** Forgets everything, also the rest of a frame that has begun. */

@@ -9,6 +9,7 @@
  * it waits in the lane, and everything ordered that comes later waits behind it. What is urgent (urgency.ts) never does.
  * So a heartbeat is behind `socketBytesLow` and one piece at most, however large a value is.
  */
+import type { EntryPool } from "../../../engine/state-machine/entry-pool.ts";
 import type { PeerCounters } from "../counters.ts";
 import { FRAGMENT_BYTES, HEADER_BYTES } from "../codec/frame.ts";
 import { FrameWriter } from "../codec/frame-writer.ts";
@@ -25,13 +26,14 @@ export interface OutboundSocket {
   readonly writableLength: number;
   cork(): void;
   uncork(): void;
-  write(bytes: Uint8Array, done?: () => void): boolean;
+  write(bytes: Uint8Array, done?: (error?: Error | null) => void): boolean;
 }
 
 export interface OutboundServices {
   readonly limits: PeerLimits;
   readonly counters: PeerCounters;
   readonly clock: PeerClock;
+  readonly pool: EntryPool;
   /** This node's logical clock, written on every frame. */
   logicalNowMs(): number;
 }
@@ -39,8 +41,8 @@ export interface OutboundServices {
 export class OutboundQueue {
   readonly #socket: OutboundSocket;
   readonly #services: OutboundServices;
-  readonly #writer = new FrameWriter();
-  readonly #lane = new OrderedLane();
+  readonly #writer: FrameWriter;
+  readonly #lane: OrderedLane;
   #isHeld = false;
   #isClosed = false;
   #onDrained: (() => void) | null = null;
@@ -50,6 +52,8 @@ export class OutboundQueue {
   constructor(socket: OutboundSocket, services: OutboundServices) {
     this.#socket = socket;
     this.#services = services;
+    this.#writer = new FrameWriter(services.pool);
+    this.#lane = new OrderedLane(services.pool);
   }
 
   /** Bytes that wait for the peer, in frames not flushed and in the socket. */
@@ -101,7 +105,8 @@ export class OutboundQueue {
     // Before the lane: what is ordered and went straight came before all that waits there.
     const bytes = this.#writer.pendingBytes;
     if (bytes > 0) {
-      this.#write(this.#writer.take(), bytes);
+      const parts = this.#writer.take();
+      this.#write(parts, bytes, parts);
     }
     if (this.#lane.bytes > 0) {
       this.#feed();
@@ -182,7 +187,7 @@ export class OutboundQueue {
       !this.#isHeld &&
       this.#socket.writableLength < limits.socketBytesLow
     ) {
-      const { parts, isPiece } = this.#lane.take(this.#services.logicalNowMs());
+      const { parts, isPiece, finished } = this.#lane.take(this.#services.logicalNowMs());
       let bytes = 0;
       for (const part of parts) {
         bytes += part.length;
@@ -190,12 +195,13 @@ export class OutboundQueue {
       if (isPiece) {
         counters.fragmentsSent++;
       }
-      this.#write(parts, bytes);
+      this.#write(parts, bytes, finished);
     }
     this.#tellDrained();
   }
 
-  #write(parts: readonly Uint8Array[], bytes: number): void {
+  /** Pooled data always follows a header, so a write of one part has nothing to release. */
+  #write(parts: readonly Uint8Array[], bytes: number, finished: readonly Uint8Array[]): void {
     const socket = this.#socket;
     this.#services.counters.bytesSent += bytes;
     if (socket.writableLength === 0) {
@@ -210,7 +216,10 @@ export class OutboundQueue {
     for (let i = 0; i < last; i++) {
       socket.write(parts[i]);
     }
-    socket.write(parts[last], this.#onWritten);
+    socket.write(parts[last], (error) => {
+      if (!error) for (const part of finished) this.#services.pool.release(part);
+      this.#onWritten();
+    });
     socket.uncork();
   }
 
