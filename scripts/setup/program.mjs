@@ -26,6 +26,24 @@ export const PAGE = "page";
 const COMPILED = "compiled";
 /** Files of earlier programs stay for so long: one that runs may still import them. */
 const KEPT_MS = 3_600_000;
+/** Fastify loads these only for its own schema compilers and for `inject`. A node uses neither. */
+const UNUSED_BY_FASTIFY = [
+  "@fastify/ajv-compiler",
+  "@fastify/fast-json-stringify-compiler",
+  "light-my-request",
+];
+/**
+ * Libraries of the gossip thread that get a file each, together with their dependencies. The C library keeps the memory that V8
+ * needed to parse a thread's largest file, which was 4 MiB more when these were one file.
+ * @type {readonly (readonly [string, RegExp])[]}
+ */
+const GOSSIP_PARTS = [
+  ["sha256", /node_modules.@chainsafe.as-sha256/],
+  ["chacha", /node_modules.@chainsafe.as-chacha20poly1305/],
+  ["noble", /node_modules.@noble/],
+  ["pubsub", /node_modules.@chainsafe.libp2p-gossipsub/],
+  ["libp2p", /node_modules.libp2p.dist/],
+];
 
 /**
  * @param {string} root folder of the repository
@@ -67,9 +85,19 @@ export async function makeProgram(root) {
       ...Object.fromEntries(workers.map((path) => [basename(path, ".ts"), path])),
     },
     platform: "node",
+    external: UNUSED_BY_FASTIFY,
     resolve: { conditionNames: ["@ferrite/source", "node", "import", "default"] },
   });
-  const { output } = await bundle.generate({ format: "esm", sourcemap: true });
+  const { output } = await bundle.generate({
+    format: "esm",
+    sourcemap: true,
+    // V8 keeps the source text in memory, with two bytes for every character if one of them is not ASCII.
+    charset: "ascii",
+    comments: { legal: true, annotation: false, jsdoc: false },
+    codeSplitting: {
+      groups: GOSSIP_PARTS.map(([name, test]) => ({ name: `gossip-${name}`, test })),
+    },
+  });
   await bundle.close();
   const folder = join(root, FOLDER);
   mkdirSync(folder, { recursive: true });

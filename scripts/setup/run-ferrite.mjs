@@ -10,15 +10,11 @@ import { programPath } from "./program.mjs";
 export async function runFerrite(args) {
   try {
     const toolchain = await prepare();
-    process.exitCode = await runInForeground(
-      toolchain.node,
-      ["--enable-source-maps", programPath(root), ...args],
-      {
-        // Relative paths in the arguments (`--data-dir D`) mean the folder the person stands in.
-        cwd: process.env["INIT_CWD"] ?? process.cwd(),
-        env: toolchain.env,
-      },
-    );
+    process.exitCode = await runInForeground(toolchain.node, [programPath(root), ...args], {
+      // Relative paths in the arguments (`--data-dir D`) mean the folder the person stands in.
+      cwd: process.env["INIT_CWD"] ?? process.cwd(),
+      env: toolchain.env,
+    });
   } catch (error) {
     if (!(error instanceof SetupError)) {
       throw error;

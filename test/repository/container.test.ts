@@ -1,4 +1,5 @@
 /** What goes into the container image is enough to run, and its health check tells the truth. */
+import { isAscii } from "node:buffer";
 import { execFile, execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
@@ -96,6 +97,18 @@ test.runIf(isRoot)("a node of the image's files serves all of the console", asyn
     node.kill("SIGKILL");
     await ended;
   }
+});
+
+test.runIf(isRoot)("the image has every file that the program names, in ASCII", () => {
+  const program = join(makeImage(), "usr/local/lib/ferrite");
+  const names = new Set(["bin.js"]);
+  for (const name of names) {
+    const text = readFileSync(join(program, name));
+    // One other character doubles the memory that V8 needs for the file's source text.
+    expect(isAscii(text), name).toBe(true);
+    for (const [, other = ""] of text.toString().matchAll(/"\.\/([\w-]+\.js)"/g)) names.add(other);
+  }
+  expect(names).toContain("gossip-worker.js");
 });
 
 test("compose.yaml mounts files that are there", () => {
