@@ -1,4 +1,4 @@
-/** The resident memory of one server process, which includes the pages of its executable. */
+/** The memory of one server process. Resident memory includes the pages of its executable, which private memory leaves out. */
 import { readFileSync } from "node:fs";
 import { setTimeout as delay } from "node:timers/promises";
 
@@ -44,8 +44,13 @@ function residentSide(label: string, name: PeerName, unit: Unit, hasKeys: boolea
       await delay((name === "ferrite" ? NODE_SETTLE_PERIODS : 1) * settings.settleMs);
       const read = (field: string): number => statusBytes(processId, field) / UNIT_BYTES[unit];
       return {
-        value: read("VmRSS"),
-        details: { peak: read("VmHWM"), anonymous: read("RssAnon"), fileBacked: read("RssFile") },
+        value: read(hasKeys ? "VmRSS" : "RssAnon"),
+        details: {
+          resident: read("VmRSS"),
+          peak: read("VmHWM"),
+          anonymous: read("RssAnon"),
+          fileBacked: read("RssFile"),
+        },
       };
     },
   };
@@ -54,7 +59,7 @@ function residentSide(label: string, name: PeerName, unit: Unit, hasKeys: boolea
 function residentRow(id: string, title: string, unit: Unit, hasKeys: boolean, goal: number): Row {
   return {
     id,
-    title: `resident memory, ${title}`,
+    title,
     unit,
     ours: residentSide("ferrite", "ferrite", unit, hasKeys),
     theirs: residentSide("redis", "replicatedRedis", unit, hasKeys),
@@ -65,8 +70,8 @@ function residentRow(id: string, title: string, unit: Unit, hasKeys: boolean, go
   };
 }
 
-/** The goals are 110 MiB against 12 MiB for Redis, and 280 MB against 217 MB. */
+/** The goals are 75 MiB against 3 MiB for Redis, and 280 MB against 217 MB. */
 export const footprintRows: readonly Row[] = [
-  residentRow("resident-idle", "idle and empty", "MiB", false, 9.2),
-  residentRow("resident-keys", "idle after loading small keys", "MB", true, 1.3),
+  residentRow("resident-idle", "private memory (RssAnon), idle and empty", "MiB", false, 25),
+  residentRow("resident-keys", "resident memory, idle after loading small keys", "MB", true, 1.3),
 ];
