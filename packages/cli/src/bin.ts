@@ -12,10 +12,11 @@ if (problem !== null) {
   process.exit(1);
 }
 
-if (process.argv[2] === "start") {
+const isNode = process.argv[2] === "start";
+if (isNode) {
   beginAnew(process);
   resetYoungGenerationOption(process.execArgv, setFlagsFromString);
 }
-useCompiledCode(import.meta.dirname);
+useCompiledCode(import.meta.dirname, isNode);
 
 await import("./main.ts");

@@ -2,9 +2,8 @@
 import { spawn, type ChildProcess } from "node:child_process";
 import { closeSync, openSync } from "node:fs";
 import { availableParallelism } from "node:os";
-import { engineThreadWords } from "../start/engine-threads.ts";
+import { runtimeOptions } from "../start/begin-anew.ts";
 import { withHugePages } from "../start/huge-pages.ts";
-import { youngGenerationOptions } from "../start/young-generation.ts";
 import type { FromNode, NodeStatus, ToNode } from "../start/supervision.ts";
 import type { World } from "../world.ts";
 import type { PlannedNode } from "./plan.ts";
@@ -42,11 +41,10 @@ export class ChildNode {
     this.#events = events;
     const log = openSync(plan.logFile, "a", 0o600);
     const { executable, args } = world.self;
-    const threads = engineThreadWords(availableParallelism(), args, world.environment);
-    const heap = youngGenerationOptions(args, world.environment);
+    const options = runtimeOptions(availableParallelism(), args, world.environment);
     this.#process = spawn(
       executable,
-      [...threads, ...heap, ...args, "start", "--config", plan.configFile, "--supervised"],
+      [...options, ...args, "start", "--config", plan.configFile, "--supervised"],
       {
         stdio: ["ignore", log, log, "ipc"],
         env: withHugePages(world.environment) ?? world.environment,

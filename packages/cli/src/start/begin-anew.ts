@@ -3,6 +3,7 @@ import { availableParallelism } from "node:os";
 import { canExecve, type ExecveFacts } from "../execve-support.ts";
 import { engineThreadWords } from "./engine-threads.ts";
 import { hasToAskForHugePages, withHugePages, type Environment } from "./huge-pages.ts";
+import { startupSnapshotOptions } from "./startup-snapshot.ts";
 import { youngGenerationOptions } from "./young-generation.ts";
 
 export interface Replaceable extends ExecveFacts {
@@ -25,16 +26,26 @@ export function beginAnew(process: Replaceable, machine: Machine = thisMachine()
   if (process.connected === true || !canExecve(process)) return;
   const { env, execPath, execArgv, argv } = process;
   const environment = machine.asksForHugePages ? withHugePages(env) : null;
-  const words = [
-    ...engineThreadWords(machine.cores, execArgv, env),
-    ...youngGenerationOptions(execArgv, env),
-  ];
+  const words = runtimeOptions(machine.cores, execArgv, env);
   if (environment === null && words.length === 0) return;
   process.execve?.(
     execPath,
     [execPath, ...words, ...execArgv, ...argv.slice(1)],
     environment ?? env,
   );
+}
+
+/** The options of Node.js that a node needs in addition to those that are already given. */
+export function runtimeOptions(
+  cores: number,
+  execArgv: readonly string[],
+  environment: Environment,
+): readonly string[] {
+  return [
+    ...engineThreadWords(cores, execArgv, environment),
+    ...youngGenerationOptions(execArgv, environment),
+    ...startupSnapshotOptions(execArgv, environment),
+  ];
 }
 
 function thisMachine(): Machine {

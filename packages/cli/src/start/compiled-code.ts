@@ -9,11 +9,15 @@ import module from "node:module";
 import { join } from "node:path";
 
 const FOLDER = "compiled";
+const NODE_SUBFOLDER = "node";
 
-/** For what is imported from now on. Node.js checks it against the sources and its own version. */
-export function useCompiledCode(programFolder: string): void {
+/**
+ * For what is imported from now on. Node.js checks it against the sources and its own version. Nodes run without the startup snapshot
+ * and would reject the code of the other commands, so they have their own subfolder.
+ */
+export function useCompiledCode(programFolder: string, isNode: boolean): void {
   const folder = join(programFolder, FOLDER);
-  if (existsSync(folder)) module.enableCompileCache(folder);
+  if (existsSync(folder)) module.enableCompileCache(isNode ? join(folder, NODE_SUBFOLDER) : folder);
 }
 
 /** Writes what was not there yet. Node.js does so as a process exits, which a node may never do. */

@@ -2,7 +2,6 @@
 import { createLogger, standardDestination } from "@ferrite/node/logging";
 import type { NodeConfig } from "@ferrite/node/config";
 import { multistream, type Logger } from "pino";
-import { prettyFactory } from "pino-pretty";
 import type { ProcessPort } from "../world.ts";
 import { tellParent } from "./supervision.ts";
 
@@ -12,9 +11,12 @@ export interface NodeLoggerOptions {
   readonly parent: ProcessPort | null;
 }
 
-export function createNodeLogger(config: NodeConfig, options: NodeLoggerOptions): Logger {
+export async function createNodeLogger(
+  config: NodeConfig,
+  options: NodeLoggerOptions,
+): Promise<Logger> {
   const { nodeName, logLevel: level } = config;
-  const format = config.logFormat === "pretty" ? prettyFormat(options.color) : undefined;
+  const format = config.logFormat === "pretty" ? await prettyFormat(options.color) : undefined;
   const output = standardDestination(nodeName, format);
   const { parent } = options;
   if (parent === null) return createLogger({ level, nodeName, destination: output });
@@ -28,8 +30,10 @@ export function createNodeLogger(config: NodeConfig, options: NodeLoggerOptions)
   return createLogger({ level, nodeName, destination });
 }
 
-function prettyFormat(colorize: boolean): (line: string) => string {
-  return prettyFactory({
+/** Loaded on demand, because a node that logs JSON would only keep it in memory. */
+async function prettyFormat(colorize: boolean): Promise<(line: string) => string> {
+  const { default: pretty } = await import("pino-pretty");
+  return pretty.prettyFactory({
     colorize,
     translateTime: "SYS:HH:MM:ss.l",
     ignore: "pid,hostname,node",

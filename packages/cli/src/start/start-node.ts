@@ -27,7 +27,7 @@ export interface RunOptions {
 export async function runNode(options: RunOptions, world: World): Promise<number> {
   const { config, supervised } = options;
   await world.outliveOutput();
-  const logger = createNodeLogger(config, {
+  const logger = await createNodeLogger(config, {
     color: world.style.bold("x") !== "x",
     parent: supervised ? world.process : null,
   });

@@ -5,6 +5,7 @@ import { resetYoungGenerationOption } from "../../src/start/young-generation.ts"
 
 const MADVISE = { cores: 8, asksForHugePages: hasToAskForHugePages("always [madvise] never\n") };
 const YOUNG = "--max-semi-space-size=16";
+const NO_SNAPSHOT = "--no-node-snapshot";
 const SMALL = { cores: 2, asksForHugePages: false };
 
 function aProcess(
@@ -14,7 +15,7 @@ function aProcess(
     platform: "linux",
     env: { LANG: "C" },
     execPath: "/usr/bin/node",
-    execArgv: [YOUNG],
+    execArgv: [YOUNG, NO_SNAPSHOT],
     argv: ["node", "/opt/ferrite/bin.js", "start", "--port", "7000"],
     execve: vi.fn(),
     ...more,
@@ -26,7 +27,7 @@ it("begins a node anew with the same words, in an environment that asks for larg
   beginAnew(process, MADVISE);
   expect(process.execve).toHaveBeenCalledExactlyOnceWith(
     "/usr/bin/node",
-    ["/usr/bin/node", YOUNG, "/opt/ferrite/bin.js", "start", "--port", "7000"],
+    ["/usr/bin/node", YOUNG, NO_SNAPSHOT, "/opt/ferrite/bin.js", "start", "--port", "7000"],
     { LANG: "C", GLIBC_TUNABLES: "glibc.malloc.hugetlb=1" },
   );
 });
@@ -63,15 +64,15 @@ it.each([
   beginAnew(process, { ...SMALL, cores });
   expect(process.execve).toHaveBeenCalledExactlyOnceWith(
     "/usr/bin/node",
-    ["/usr/bin/node", `--v8-pool-size=${threads}`, YOUNG, ...process.argv.slice(1)],
+    ["/usr/bin/node", `--v8-pool-size=${threads}`, YOUNG, NO_SNAPSHOT, ...process.argv.slice(1)],
     { LANG: "C" },
   );
 });
 
 it("says how many threads once, and not against what somebody has set", () => {
   for (const process of [
-    aProcess({ execArgv: ["--v8-pool-size=1", YOUNG] }),
-    aProcess({ execArgv: ["--v8_pool_size", "6", YOUNG] }),
+    aProcess({ execArgv: ["--v8-pool-size=1", YOUNG, NO_SNAPSHOT] }),
+    aProcess({ execArgv: ["--v8_pool_size", "6", YOUNG, NO_SNAPSHOT] }),
     aProcess({ env: { NODE_OPTIONS: "--max-old-space-size=512 --v8-pool-size=4" } }),
   ]) {
     beginAnew(process, SMALL);
@@ -82,10 +83,22 @@ it("says how many threads once, and not against what somebody has set", () => {
 it("limits the young generation on any machine, unless the operator has", () => {
   const large = { cores: 8, asksForHugePages: false };
   const plain = aProcess({ execArgv: [] });
-  const limited = aProcess({ execArgv: [], env: { NODE_OPTIONS: "--max_semi_space_size=32" } });
+  const limited = aProcess({
+    execArgv: [NO_SNAPSHOT],
+    env: { NODE_OPTIONS: "--max_semi_space_size=32" },
+  });
   for (const process of [plain, limited]) beginAnew(process, large);
   expect(plain.execve.mock.calls[0][1]).toContain(YOUNG);
   expect(limited.execve).not.toHaveBeenCalled();
+});
+
+it("starts without the startup snapshot of Node.js, unless the operator asks for it", () => {
+  const large = { cores: 8, asksForHugePages: false };
+  const plain = aProcess({ execArgv: [YOUNG] });
+  const asked = aProcess({ execArgv: [YOUNG], env: { NODE_OPTIONS: "--node-snapshot" } });
+  for (const process of [plain, asked]) beginAnew(process, large);
+  expect(plain.execve.mock.calls[0][1]).toContain(NO_SNAPSHOT);
+  expect(asked.execve).not.toHaveBeenCalled();
 });
 
 it("keeps the limit of the young generation from worker threads", () => {

@@ -9,7 +9,7 @@ const UNDER_TEST = new URL("../../src/start/compiled-code.ts", import.meta.url);
 const BIN = `
   import { keepCompiledCode, useCompiledCode } from "${UNDER_TEST.href}";
   import { writeSync } from "node:fs";
-  useCompiledCode(import.meta.dirname);
+  useCompiledCode(import.meta.dirname, process.argv[2] === "start");
   const { word } = await import("./rest.mjs");
   keepCompiledCode();
   writeSync(1, word);
@@ -28,9 +28,9 @@ function say(word: string): void {
   writeFileSync(join(folder, "rest.mjs"), `export const word = "${word}";`);
 }
 
-function run(): string {
+function run(...args: readonly string[]): string {
   const options = { env: { TMPDIR: folder }, encoding: "utf8" } as const;
-  return spawnSync(process.execPath, [join(folder, "bin.mjs")], options).stdout;
+  return spawnSync(process.execPath, [join(folder, "bin.mjs"), ...args], options).stdout;
 }
 
 function keptFiles(): readonly string[] {
@@ -50,6 +50,12 @@ it("is kept by a process that never exits, and does not outlast its source", () 
   expect(keptFiles()).toHaveLength(1);
   say("two");
   expect(run()).toBe("two");
+});
+
+it("is kept apart for nodes and for other commands", () => {
+  mkdirSync(join(folder, "compiled"));
+  expect([run(), run("start")]).toEqual(["one", "one"]);
+  expect(keptFiles()).toHaveLength(2);
 });
 
 it.each(["", "damaged".repeat(100)])("a damaged file is made anew", (content) => {

@@ -74,7 +74,7 @@ export class ProgressRecorder implements CommandObserver, BusyThread {
     this.started = once(worker, "message");
   }
 
-  /** Busy notices share the thread, because another one would take about 10 MiB. */
+  /** Busy notices share the thread, because another one would take about 7 MiB. */
   watchTurns(data: BusyWatchData): void {
     this.#worker.postMessage(data, [data.port]);
   }

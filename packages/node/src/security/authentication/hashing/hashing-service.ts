@@ -67,7 +67,7 @@ const JOBS_AT_ONCE_MAX = 2;
 /** So many wrong passwords without a pause of `CALM_MS` between two of them are guesses. */
 export const GUESSES_MIN = 3;
 export const CALM_MS = 10_000;
-/** The thread takes about 10 MiB, so it exits after this long without a job. The next job starts another. */
+/** The thread takes about 7 MiB, so it exits after this long without a job. The next job starts another. */
 export const THREAD_IDLE_MS = 60_000;
 
 export class HashingService implements Hashing {
