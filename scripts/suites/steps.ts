@@ -71,6 +71,7 @@ const fewSeeds = simulator("sim seeds", 30, SEEDS, "--seeds", "3");
 const keptSeeds = simulator("kept seeds", 50, SEEDS, "--kept", "--seeds", "1");
 const manySeeds = simulator("sim seeds", 120, SEEDS, "--seeds", "500", "--jobs", "2");
 const mutations = simulator("mutations", 120, "test/sim/mutations/main.ts", "--jobs", "2");
+const cost = program("cost", 120, "test/bench/cost/main.ts");
 const bench = program("bench smoke", 20, "test/bench/main.ts", "--quick", "--rows", SMOKE_ROWS);
 
 export const verification: Plan = [[[...checks, quick("repository", 2)]]];
@@ -108,7 +109,7 @@ export const tiers: ReadonlyMap<string, Plan> = new Map<Tier, Plan>([
           long("fuzz"),
           long("chaos"),
         ],
-        nice(LOW, [long("unit"), long("compat"), long("upgrade"), long("repository")]),
+        nice(LOW, [long("unit"), long("compat"), long("upgrade"), long("repository"), cost]),
         nice(BACKGROUND, [mutations, manySeeds, long("sim")]),
       ],
       // The benchmark runs alone, because other suites would distort its figures.

@@ -1,7 +1,7 @@
 /** Counts the instructions of `run-workload.ts` with callgrind. */
 import { execFile, spawn } from "node:child_process";
 import { once } from "node:events";
-import { readFileSync, rmSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { promisify } from "node:util";
@@ -64,7 +64,13 @@ export async function countCost(
     "--compress-pos=no",
     "--compress-strings=no",
   ];
-  const node = [process.execPath, ...REPEATABLE, "--perf-basic-prof", ...nodeOptions];
+  const node = [
+    process.execPath,
+    ...REPEATABLE,
+    "--perf-basic-prof",
+    `--perf-basic-prof-path=${folder}`,
+    ...nodeOptions,
+  ];
   const child = spawn("valgrind", [...tool, ...format, ...node, "run-workload.js", name, level], {
     cwd: folder,
     stdio: ["pipe", "pipe", "inherit"],
@@ -77,8 +83,7 @@ export async function countCost(
     if (line.done === true) throw new BenchError(`${name} ended early under valgrind`);
     return line.value;
   };
-  // V8 writes the addresses of compiled code to this fixed path.
-  const codeMap = `/tmp/perf-${child.pid}.map`;
+  const codeMap = join(folder, `perf-${child.pid}.map`);
   try {
     for (const state of ["on", "off"]) {
       await nextLine();
@@ -98,17 +103,18 @@ export async function countCost(
     return { instructions, allocatedBytes, functions };
   } finally {
     child.kill("SIGKILL");
-    rmSync(codeMap, { force: true });
   }
 }
 
 /** Callgrind names native functions. Compiled JavaScript has only an address, which V8's map resolves. */
 function byFunction(profile: string, codeMap: string, requests: number): Map<string, number> {
-  const code = [...codeMap.matchAll(/^(\w+) (\w+) (\S+)/gm)].map(([, start, size, name]) => ({
-    start: Number.parseInt(start, 16),
-    end: Number.parseInt(start, 16) + Number.parseInt(size, 16),
-    name,
-  }));
+  const code = [...codeMap.matchAll(/^(\w+) (\w+) (.+?)(?: \S+:\d+:\d+)?$/gm)].map(
+    ([, start, size, name]) => ({
+      start: Number.parseInt(start, 16),
+      end: Number.parseInt(start, 16) + Number.parseInt(size, 16),
+      name,
+    }),
+  );
   const functions = new Map<string, number>();
   let current = "";
   let compiled: (typeof code)[number] | undefined;

@@ -1,4 +1,5 @@
 /** The committed cost figures, and when a measurement exceeds them. */
+import { join } from "node:path";
 import type { Cost } from "./callgrind.ts";
 
 export interface Figures {
@@ -7,6 +8,7 @@ export interface Figures {
   readonly workloads: Record<string, Cost | undefined>;
 }
 
+export const FIGURES_FILE: string = join(import.meta.dirname, "figures.json");
 const RISE_MAX = 0.03;
 
 /** One sentence for each figure that has risen by more than `RISE_MAX`. */

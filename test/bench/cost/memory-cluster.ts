@@ -10,6 +10,7 @@ import {
   ContinuousClock,
   createCommandTable,
   DEFAULT_REPLICA_LIMITS,
+  EntryPool,
   FEATURE_LEVEL_MAX,
   initialConfiguration,
   Replica,
@@ -66,6 +67,7 @@ class MemoryNode {
   readonly replica: Replica;
   readonly edge: NodeEdge;
   readonly events: TransportEvents;
+  readonly pool: EntryPool = new EntryPool();
   readonly links: Map<string, MemoryLink> = new Map();
 
   constructor(self: Member, loop: VirtualLoop, observer: ProgressRecorder) {
@@ -115,6 +117,7 @@ class MemoryNode {
           hold: unused,
         },
         transport: {
+          pool: this.pool,
           send: (to, payload) => this.links.get(to)!.queue.send(payload),
           flush: () => {
             for (const link of this.links.values()) link.queue.flush();
@@ -214,7 +217,7 @@ export class MemoryCluster {
     const nodes = MEMBERS.map((member, at) => new MemoryNode(member, loop, recorders[at]));
     for (const from of nodes) {
       for (const to of nodes.filter((node) => node !== from)) {
-        from.links.set(to.replica.nodeId, new MemoryLink(loop, from.replica, to));
+        from.links.set(to.replica.nodeId, new MemoryLink(loop, from, to));
       }
     }
     const replicas = nodes.map(({ replica }) => replica);

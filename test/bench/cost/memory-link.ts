@@ -1,5 +1,6 @@
 /** One direction between two nodes: the real outbound queue and frame decoder, with a copy in place of TLS and the socket. */
-import type { Replica, TransportEvents } from "@ferrite/node/simulation";
+import type { EntryPool, Replica, TransportEvents } from "@ferrite/node/simulation";
+import { adoptEntries } from "../../../packages/node/src/cluster/transport/codec/adopt-entries.ts";
 import { FrameDecoder } from "../../../packages/node/src/cluster/transport/codec/frame-decoder.ts";
 import { FrameReader } from "../../../packages/node/src/cluster/transport/codec/frame-reader.ts";
 import { readPayload } from "../../../packages/node/src/cluster/transport/codec/payload-codec.ts";
@@ -11,6 +12,12 @@ import type { VirtualLoop } from "./virtual-loop.ts";
 /** The receiver gets one TLS record at a time, in a buffer that it must not keep. */
 const RECORD_BYTES = 16 * 1024;
 
+interface LinkEnd {
+  readonly replica: Replica;
+  readonly events: TransportEvents;
+  readonly pool: EntryPool;
+}
+
 export class MemoryLink {
   readonly queue: OutboundQueue;
   writableLength = 0;
@@ -19,28 +26,29 @@ export class MemoryLink {
   readonly #buffer = Buffer.allocUnsafeSlow(RECORD_BYTES);
   #record: Buffer = this.#buffer;
 
-  constructor(
-    loop: VirtualLoop,
-    from: Replica,
-    to: { readonly replica: Replica; readonly events: TransportEvents },
-  ) {
+  constructor(loop: VirtualLoop, from: LinkEnd, to: LinkEnd) {
     const limits = DEFAULT_PEER_LIMITS;
-    const ends = { from: from.nodeId, to: to.replica.nodeId };
+    const ends = { from: from.replica.nodeId, to: to.replica.nodeId };
     const reader = new FrameReader();
     this.#loop = loop;
     this.queue = new OutboundQueue(this, {
       limits,
       counters: createPeerCounters(),
+      pool: from.pool,
       clock: { nowMs: () => Date.now(), after: (delayMs, run) => loop.after(delayMs, run) },
-      logicalNowMs: () => from.logicalNowMs(),
+      logicalNowMs: () => from.replica.logicalNowMs(),
     });
-    this.#decoder = new FrameDecoder(limits.frameBytesMax, {
-      onFrame: ({ kind, senderTimeMs }, buffer, start, end) => {
-        reader.open(buffer, start, end, buffer === this.#record);
-        const payload = readPayload(kind, reader, ends);
-        if (payload.kind !== "probeKey") to.events.onPayload(ends.from, payload, senderTimeMs);
+    this.#decoder = new FrameDecoder(
+      limits.frameBytesMax,
+      {
+        onFrame: ({ kind, senderTimeMs }, buffer, start, end) => {
+          reader.open(buffer, start, end, buffer === this.#record);
+          const payload = adoptEntries(readPayload(kind, reader, ends), to.pool);
+          if (payload.kind !== "probeKey") to.events.onPayload(ends.from, payload, senderTimeMs);
+        },
       },
-    });
+      to.pool,
+    );
     this.#decoder.allowFragments(limits.frameBytesMax);
   }
 

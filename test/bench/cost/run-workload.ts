@@ -2,8 +2,10 @@
  * The program that callgrind counts: `run-workload.ts WORKLOAD LEVEL`. After the warm-up and after the counted rounds, it prints a
  * line and waits for a byte, so that its parent can switch the counting on and off. Its last line is the bytes allocated per request.
  */
+import { hash } from "node:crypto";
 import { readSync, writeSync } from "node:fs";
 import { GCProfiler, getHeapStatistics, setFlagsFromString } from "node:v8";
+import { makeGlobalsPlain } from "../../../packages/node/src/platform/os/plain-globals.ts";
 import { BenchError } from "../errors.ts";
 import type { LoadJob } from "../load/job.ts";
 import { keysDrawn, keysInOrder, type KeySequence } from "../load/key-sequence.ts";
@@ -14,6 +16,9 @@ import { fillJob, WORKLOADS } from "./workloads.ts";
 /** Requests are prepared ahead, up to this size, so that the count leaves out their generation. */
 const PREPARED_BYTES_MAX = 16 * 1024 * 1024;
 
+makeGlobalsPlain();
+// Once native code has made a Buffer, V8 compiles `length` differently. In a real node that happens at the start.
+hash("sha1", "", "buffer");
 const [name, level] = process.argv.slice(2);
 const workload = WORKLOADS[name];
 const { job, warmupRounds, countedRounds } = workload;
