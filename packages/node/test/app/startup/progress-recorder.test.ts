@@ -57,10 +57,10 @@ it("pauses while idle, and samples again from the next command", async () => {
   await first.close();
   const recorder = open();
   await recorder.started;
-  const load = vi.spyOn(Atomics, "load");
+  const store = vi.spyOn(Atomics, "store");
   recorder.commandStarts({ index: 6, term: 2 }, 1);
-  const [cells] = load.mock.calls[0];
-  load.mockRestore();
+  const [cells] = store.mock.calls[0];
+  store.mockRestore();
   recorder.commandFinished(1);
   const stored = () => JSON.parse(readFileSync(file, "utf8"));
   for (const command of [1, 2]) {

@@ -88,9 +88,9 @@ export class ProgressRecorder implements CommandObserver, BusyThread {
       this.#entry[INDEX] = index;
       Atomics.store(cells, STEP, 1);
     } else {
-      Atomics.store(cells, STEP, 2 * command - 1);
+      cells[STEP] = 2 * command - 1;
     }
-    if (Atomics.load(cells, PAUSED) === 1) {
+    if (cells[PAUSED] === 1) {
       Atomics.store(cells, PAUSED, 0);
       this.#worker.postMessage(null, []);
     }

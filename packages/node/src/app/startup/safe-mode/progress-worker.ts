@@ -87,11 +87,9 @@ async function sendBusyNotices(data: BusyWatchData): Promise<void> {
 /** Sampling pauses when everything is on disk and no command has started since, so that it does not wake an idle node. */
 function tryToPause(): boolean {
   if (isFailing || syncedText !== writtenText || previous.step % 2 === 1) return false;
-  // The flag is set first: either this thread sees a new command, or the main thread sees the flag.
-  Atomics.store(cells, PAUSED, 1);
-  if (Atomics.load(cells, STEP) === previous.step && entry[INDEX] === previous.index) return true;
-  Atomics.store(cells, PAUSED, 0);
-  return false;
+  // The main thread uses no memory barrier per command, so the flag is set one sample ahead: a command that started too early to see it
+  // has shown up in this sample.
+  return Atomics.exchange(cells, PAUSED, 1) === 1;
 }
 
 function nextSample(): Promise<void> {

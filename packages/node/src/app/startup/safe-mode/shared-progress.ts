@@ -12,7 +12,7 @@ export const MARKED = 1;
 /** The main thread increments REQUESTED to have the file written at once. The worker copies it to WRITTEN afterwards. */
 export const REQUESTED = 2;
 export const WRITTEN = 3;
-/** 1 while the worker takes no samples. The main thread clears it and posts a message when the next command starts. */
+/** 1 while the worker takes no samples, or is about to stop. The main thread clears it and posts a message when the next command starts. */
 export const PAUSED = 4;
 export const CLOSING = 5;
 
