@@ -161,3 +161,21 @@ it("frees lazily flushed keys in the same small steps after a restore", () => {
   expect(steps).toBe(8);
   expect(keyspace.blockBytes).toBe(lazilyFlushed(3 * FREED_KEYS_PER_STEP, 0).blockBytes);
 });
+
+it("knows whether any field expires, after each change of that", () => {
+  const keyspace = lazilyFlushed(10, 1);
+  const { hashes } = keyspace;
+  expect(hashes.haveDeadlines).toBe(false);
+  keyspace.database = 3;
+  hashes.edit(textRange("hash"), 0, 0);
+  hashes.put(textRange("field"), textRange("value"));
+  expect(hashes.haveDeadlines).toBe(false);
+  hashes.setDeadline(textRange("field"), 5000);
+  expect(hashes.haveDeadlines).toBe(true);
+  expect(restored(snapshotOf(keyspace)).hashes.haveDeadlines).toBe(true);
+  keyspace.exchangeDatabases(3, 4);
+  expect(hashes.haveDeadlines).toBe(true);
+  keyspace.database = 4;
+  keyspace.clearDatabase();
+  expect(hashes.haveDeadlines).toBe(false);
+});

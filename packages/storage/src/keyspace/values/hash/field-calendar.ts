@@ -22,6 +22,7 @@ export class FieldCalendar {
   readonly #tree: PageTree;
   readonly #root: TreeRoot = new TreeRoot();
   readonly #listing: TimedKey = new TimedKey();
+  #emptyAtChanges = -1;
 
   constructor(live: LiveEntries, pages: Pages) {
     this.#live = live;
@@ -33,11 +34,14 @@ export class FieldCalendar {
     });
   }
 
-  /** Whether any field expires. */
+  /** True if no field expires. Every linearizable read asks, so the answer is kept until a page is made or freed. */
   get isEmpty(): boolean {
+    const { count, changes } = this.#pages;
+    if (count === 0 || changes === this.#emptyAtChanges) return true;
     for (let database = 0; database < DATABASES; database += 1) {
       if (this.#load(database).count > 0) return false;
     }
+    this.#emptyAtChanges = changes;
     return true;
   }
 
@@ -144,6 +148,7 @@ export class FieldCalendar {
       if (this.#pages.lookup(id) !== 0) this.#pages.free(id);
       return;
     }
+    this.#emptyAtChanges = -1;
     const page = this.#pages.openKnown(id, TREE_ROOT_BYTES);
     const { entries } = this.#pages.live.store;
     this.#root.write(entries.valueBuffer(page), entries.valueStart(page));
