@@ -133,6 +133,13 @@ export class AccessControl {
     return this.#denied(verdict, command, client, user, argv, wording);
   }
 
+  /** Whether the client's user has no rules, expiry or rate limit, so that all its requests get the same verdict. */
+  isUnlimited({ access: { user } }: AccessSubject): boolean {
+    return (
+      user?.isUnrestricted === true && user.expiresAtMs === 0 && user.operationsPerSecondMax === 0
+    );
+  }
+
   /** The error of a client that may not run this command with any arguments, or null: most of them are not here yet. */
   nameRefusal(command: CommandSpec, client: AccessSubject): string | null {
     const user = client.access.userIn(this.#parts.state.users());

@@ -10,6 +10,9 @@ export class NameIndex<Value> {
   readonly #mask: number;
   readonly #names: (Buffer | null)[];
   readonly #values: (Value | null)[];
+  /** Most requests repeat the command before them. */
+  #lastName: Buffer | null = null;
+  #lastValue: Value | null = null;
 
   /** Names are lower-case ASCII. Throws on a name given twice. */
   constructor(entries: readonly (readonly [string, Value])[]) {
@@ -24,10 +27,15 @@ export class NameIndex<Value> {
   /** The value of the name `buffer[start, end)`, or null. */
   find(buffer: Uint8Array, start: number, end: number): Value | null {
     const length = end - start;
+    const last = this.#lastName;
+    if (last?.length === length && equals(last, buffer, start)) return this.#lastValue;
     for (let slot = hash(buffer, start, end) & this.#mask; ; slot = (slot + 1) & this.#mask) {
       const name = this.#names[slot]!;
       if (name === null) return null;
-      if (name.length === length && equals(name, buffer, start)) return this.#values[slot]!;
+      if (name.length === length && equals(name, buffer, start)) {
+        this.#lastName = name;
+        return (this.#lastValue = this.#values[slot]!);
+      }
     }
   }
 

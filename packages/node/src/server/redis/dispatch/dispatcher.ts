@@ -46,6 +46,7 @@ import { SHARED, slotOfRequest } from "../../../engine/commands/cluster/request-
 import { SHARED_IN_TRANSACTION } from "../../../engine/state-machine/slot-check.ts";
 import { runSharedWrite } from "./shared-write.ts";
 import { SlotRouter } from "./slot-routing.ts";
+import { runsScript } from "./trail-refusal.ts";
 
 export interface DispatcherParts {
   readonly client: ClientStream;
@@ -70,6 +71,9 @@ export class Dispatcher {
   #followsRead = false;
   /** No key expires between the time of the log and that of the last read. */
   #isTimeConfirmed = false;
+  /** The last two commands of this group of requests whose admission holds for their next calls too. */
+  #admitted: RunnableCommand | null = null;
+  #admittedBefore: RunnableCommand | null = null;
 
   constructor({ client, decoder, context, pipeline, reads, transaction }: DispatcherParts) {
     this.#client = client;
@@ -85,6 +89,7 @@ export class Dispatcher {
   /** Requests follow that have all arrived by now. */
   begin(): void {
     this.#followsRead = false;
+    this.#admitted = this.#admittedBefore = null;
     this.#pipeline.requestsArrived();
     this.#client.updateConsistency();
   }
@@ -106,32 +111,12 @@ export class Dispatcher {
     if (command === null) return this.#dispatchUnknown(argv, buffer, start, end);
     // Also when it is refused, as in Redis: ACL LOG shows the client as it asked.
     client.lastCommand = command;
-    if (client.mustUseTls && !isAnsweredInPlaintext(command, argv)) {
-      host.statistics.of(command).rejectedCalls++;
-      return this.#refusePlaintext();
+    const isAdmitted = command === this.#admitted || command === this.#admittedBefore;
+    // Credentials can go stale at any moment.
+    if (!isAdmitted || host.guard.credentialsRefusal() !== null) {
+      const outcome = this.#admit(command, argv, end - start);
+      if (outcome !== null) return outcome;
     }
-    if (host.sentinel.disconnects(command, client) && !client.isOverHttp) {
-      client.close(true);
-      return TAKEN;
-    }
-    const refusal =
-      refusalFor(command, argv, client, false, transactions.database) ?? this.#rateRefusal(command);
-    if (refusal !== null) return this.#deferOrReject(command, argv, refusal, end - start);
-    if (client.hasReservedPlace && !host.admissionControl.serves(client, command)) {
-      host.statistics.of(command).rejectedCalls++;
-      return TAKEN;
-    }
-    if (client.subscriptions !== null && client.protocol === 2 && !isForSubscribers(command)) {
-      return this.#reject(command, argv, subscriberText(command));
-    }
-    if (
-      host.pause.isOn &&
-      client.sentinel === null &&
-      host.pause.holds(command, neverWrites(command, argv, client))
-    ) {
-      return PAUSED;
-    }
-    if (client.holdsMany(1)) return HELD_UP;
     if (host.view.shards.isSharded) {
       const outcome = this.#route(command, argv);
       if (outcome !== null) return outcome;
@@ -172,6 +157,60 @@ export class Dispatcher {
     if (this.#pipeline.isEmpty) return this.#run(command, argv);
     if (!letsWritesPass(command) || mayWait(command, argv)) return 0;
     return this.#putAside(command, argv, buffer, start, end, Deferred.Command);
+  }
+
+  /** Returns null if the request may run. Otherwise it is answered, or has to wait. */
+  #admit(command: RunnableCommand, argv: Argv, sizeBytes: number): number | null {
+    const client = this.#client;
+    const { host } = client;
+    const admittedBefore = this.#admitted;
+    this.#admitted = this.#admittedBefore = null;
+    if (client.mustUseTls && !isAnsweredInPlaintext(command, argv)) {
+      host.statistics.of(command).rejectedCalls++;
+      return this.#refusePlaintext();
+    }
+    if (host.sentinel.disconnects(command, client) && !client.isOverHttp) {
+      client.close(true);
+      return TAKEN;
+    }
+    const refusal =
+      refusalFor(command, argv, client, false, this.#transactions.database) ??
+      this.#rateRefusal(command);
+    if (refusal !== null) return this.#deferOrReject(command, argv, refusal, sizeBytes);
+    if (client.hasReservedPlace && !host.admissionControl.serves(client, command)) {
+      host.statistics.of(command).rejectedCalls++;
+      return TAKEN;
+    }
+    if (client.subscriptions !== null && client.protocol === 2 && !isForSubscribers(command)) {
+      return this.#reject(command, argv, subscriberText(command));
+    }
+    if (
+      host.pause.isOn &&
+      client.sentinel === null &&
+      host.pause.holds(command, neverWrites(command, argv, client))
+    ) {
+      return PAUSED;
+    }
+    if (client.holdsMany(1)) return HELD_UP;
+    if (this.#verdictStands(command)) {
+      this.#admitted = command;
+      this.#admittedBefore = admittedBefore;
+    }
+    return null;
+  }
+
+  /**
+   * Whether `#admit` would decide the same for this command with any arguments, for as long as only such commands run. Nothing is
+   * applied while a group of requests is dispatched, so the users, the feature level and the used memory stay as they are.
+   */
+  #verdictStands(command: RunnableCommand): boolean {
+    const client = this.#client;
+    const { guard, pause, audited } = client.host;
+    const isPlain = command.kind === "read" || (command.kind === "write" && !runsScript(command));
+    const isOrdinary = !client.mustUseTls && client.sentinel === null && !client.hasReservedPlace;
+    return (
+      isPlain && isOrdinary && !pause.isOn && guard.isUnlimited(client) && !audited.has(command)
+    );
   }
 
   /** Null: this shard serves the request now. */

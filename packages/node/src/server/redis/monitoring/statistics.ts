@@ -60,6 +60,9 @@ export class Statistics implements ServerStatistics {
   readonly durations: DurationCounts = new DurationCounts();
   readonly #counters: ServerCounters;
   readonly #byCommand = new Map<RunnableCommand, CommandCounts>();
+  /** Each request asks for its counts several times. */
+  #lastCommand: RunnableCommand | null = null;
+  #lastCounts = new CommandCounts("");
   readonly #operations = new RateSampler();
   readonly #inputBytes = new RateSampler();
   readonly #outputBytes = new RateSampler();
@@ -73,8 +76,9 @@ export class Statistics implements ServerStatistics {
   }
 
   of(command: RunnableCommand): CommandCounts {
-    const counts = this.#byCommand.get(command);
-    return counts === undefined ? this.#add(command) : counts;
+    if (command === this.#lastCommand) return this.#lastCounts;
+    this.#lastCommand = command;
+    return (this.#lastCounts = this.#byCommand.get(command) ?? this.#add(command));
   }
 
   /** Takes a sample of the running counters; the server calls it a few times a second. */
@@ -106,6 +110,7 @@ export class Statistics implements ServerStatistics {
 
   reset(): void {
     this.#byCommand.clear();
+    this.#lastCommand = null;
     this.errorCounts.reset();
     const counters = this.#counters;
     counters.connectionsReceived = 0;
