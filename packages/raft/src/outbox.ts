@@ -27,7 +27,7 @@ export class Outbox {
 
   /** A later acknowledgement to the same leader says all that an earlier one did: one per Ready is enough. */
   acknowledge(response: AppendResponse): void {
-    const earlier = this.#acknowledgement;
+    const earlier = this.#acknowledgement();
     if (
       earlier?.kind === "appendResponse" &&
       earlier.to === response.to &&
@@ -43,7 +43,7 @@ export class Outbox {
   }
 
   /** An array that is asked for -1 looks for a property of that name, which is slow. */
-  get #acknowledgement(): Message | undefined {
+  #acknowledgement(): Message | undefined {
     const at = this.#acknowledgementAt;
     return at < 0 ? undefined : this.#messagesAfterPersist[at];
   }

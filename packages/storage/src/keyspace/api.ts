@@ -112,6 +112,8 @@ export interface KeyspaceApi {
   valueLength(ref: EntryRef): number;
   valueBuffer(ref: EntryRef): Buffer;
   valueStart(ref: EntryRef): number;
+  /** Copies a value of up to `WORD_COPY_BYTES_MAX` bytes to `target[at...]`. */
+  copyValue(ref: EntryRef, target: DataView, at: number): void;
   /** Whether the value is the canonical form of a 64-bit integer (OBJECT ENCODING int). */
   isInteger(ref: EntryRef): boolean;
   /** Whether the string was last changed in place: OBJECT ENCODING says "raw" of it. */

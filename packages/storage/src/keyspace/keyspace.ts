@@ -256,6 +256,10 @@ export class Keyspace implements KeyspaceApi {
     return this.#live.store.entries.valueStart(ref);
   }
 
+  copyValue(ref: EntryRef, target: DataView, at: number): void {
+    this.#strings.copy(ref, target, at);
+  }
+
   isInteger(ref: EntryRef): boolean {
     return this.#strings.isInteger(ref);
   }

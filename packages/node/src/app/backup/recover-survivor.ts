@@ -41,12 +41,12 @@ export class Recovery {
 
   /** Changes nothing. `before`: that command of the log is left out, and all behind it. */
   read(before: LogPlace | null = null): Promise<Survivor> {
-    return readSurvivor(this.#parts, before);
+    return readSurvivor(this.#parts(), before);
   }
 
   /** Changes nothing on the disk. Behind one that is found, this process can not `read`. */
   findSlowCommand(timeoutMs: number): Promise<LogRest | null> {
-    return readSlowRest(this.#parts, timeoutMs);
+    return readSlowRest(this.#parts(), timeoutMs);
   }
 
   async run({ identity, machine }: Survivor): Promise<Recovered> {
@@ -66,7 +66,7 @@ export class Recovery {
     this.#lock.release();
   }
 
-  get #parts(): DiskParts {
+  #parts(): DiskParts {
     return { fileSystem: this.#fileSystem, config: this.#config, logger: this.#logger };
   }
 }

@@ -17,6 +17,7 @@ import { systemCertificatePorts } from "../../platform/tls/system-files.ts";
 import { checkLiveness, LOG_WORKER_ANSWER_MS_MAX } from "../../server/http/liveness.ts";
 import { collectWhenIdle } from "../../platform/os/idle-gc.ts";
 import { openFilesMax } from "../../platform/os/open-files.ts";
+import { makeGlobalsPlain } from "../../platform/os/plain-globals.ts";
 import { AskedEnding } from "./shutdown/asked-ending.ts";
 import { withinOpenFiles } from "./wiring/client-places.ts";
 import { Draining } from "./shutdown/draining.ts";
@@ -57,6 +58,7 @@ const LOG_CLOSE_TIMEOUT_MS = 10_000;
  */
 export async function startNode(options: StartNodeOptions): Promise<NodeHandle> {
   const { config, signal, ownsProcess = false } = options;
+  if (ownsProcess) makeGlobalsPlain();
   const logger = options.logger ?? silentLogger();
   const progress = new StartProgress({
     logger,

@@ -118,7 +118,7 @@ export class ProbeService implements LivenessView {
         return () => clearTimeout(timer);
       },
       look: (nowMs) => this.#look(nowMs),
-      isWaiting: () => this.#isReady && this.#prober.isWaiting,
+      isWaiting: () => this.#isReady() && this.#prober.isWaiting,
     });
     ports.links.onProbeKey((from, key) => this.#keys.offer(from, key));
   }
@@ -167,13 +167,13 @@ export class ProbeService implements LivenessView {
   }
 
   /** Without a key nobody can be asked: nobody's silence means anything. */
-  get #isReady(): boolean {
+  #isReady(): boolean {
     return this.#keys.newest !== null && this.address !== null;
   }
 
   #look(nowMs: number): number {
     if (nowMs >= this.#nextTurnMs) this.#takeTurn(nowMs);
-    return Math.min(this.#isReady ? this.#prober.tick(nowMs) : TURN_MS, TURN_MS);
+    return Math.min(this.#isReady() ? this.#prober.tick(nowMs) : TURN_MS, TURN_MS);
   }
 
   #takeTurn(nowMs: number): void {

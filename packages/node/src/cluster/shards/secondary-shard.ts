@@ -66,10 +66,10 @@ export class SecondaryShard {
 
   /** See `SharedUsers.needsFirstShard`. */
   get needsFirstShard(): boolean {
-    return !this.#hasAsked || this.#isDependent;
+    return !this.#hasAsked || this.#isDependent();
   }
 
-  get #isDependent(): boolean {
+  #isDependent(): boolean {
     const { linkedRecord: record, replica } = this.#node;
     if (record === null || record.id === FIRST_SHARD || record.excludedIndex !== undefined)
       return true;
@@ -115,7 +115,7 @@ export class SecondaryShard {
     this.#logged = errorText;
     ports.logger.warn(
       { reason: errorText },
-      this.#isDependent
+      this.#isDependent()
         ? "the first shard does not confirm the users; this node refuses clients until it has joined, " +
             "and after acl-max-staleness-ms"
         : "the first shard does not confirm the users; this node keeps serving with the users that it last knew",

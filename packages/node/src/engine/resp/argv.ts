@@ -14,7 +14,8 @@ export class Argv {
 
   /** Begins a new command in `buffer`. */
   reset(buffer: Buffer): void {
-    this.buffer = buffer;
+    // The comparison is cheaper than the write barrier of a store.
+    if (this.buffer !== buffer) this.buffer = buffer;
     this.count = 0;
   }
 
@@ -24,6 +25,19 @@ export class Argv {
     this.count = other.count;
     this.starts = other.starts;
     this.ends = other.ends;
+  }
+
+  /** Takes the same arguments as `other`, in its own arrays. */
+  copyFrom({ buffer, count, starts, ends }: Argv): void {
+    while (this.starts.length < count) this.#grow();
+    const ownStarts = this.starts;
+    const ownEnds = this.ends;
+    for (let index = 0; index < count; index++) {
+      ownStarts[index] = starts[index];
+      ownEnds[index] = ends[index];
+    }
+    if (this.buffer !== buffer) this.buffer = buffer;
+    this.count = count;
   }
 
   push(start: number, end: number): void {

@@ -11,6 +11,7 @@ import { Audience } from "./audience.ts";
 import {
   databaseMarkEnd,
   databaseOfRecord,
+  hasNoMarks,
   isWithoutMemory,
   redisVersionAt,
   versionMarkEnd,
@@ -51,6 +52,8 @@ export class ApplyContext implements WriteContext {
   readonly slots: SlotOwnership;
   readonly #budget: Budget;
   readonly #members: { readonly level: number };
+  /** False while the fields that `takeMarks` sets have their defaults. */
+  #hasMarks = true;
   reply: Reply;
   nowMs = 0;
   line: WaitingLine | undefined = undefined;
@@ -96,6 +99,8 @@ export class ApplyContext implements WriteContext {
 
   /** Takes what the node that made the record says before the command. Returns where that begins. */
   takeMarks(buffer: Buffer, start: number, end: number): number {
+    if (!this.#hasMarks && hasNoMarks(buffer, start)) return (this.commandStart = start);
+    this.#hasMarks = !hasNoMarks(buffer, start);
     this.database = databaseOfRecord(buffer, start, end);
     const versionAt = databaseMarkEnd(buffer, start);
     this.redisVersion = redisVersionAt(buffer, versionAt, end);

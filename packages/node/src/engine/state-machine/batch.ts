@@ -18,7 +18,7 @@
  * In a batch of commands, the leader stamps its memory ceiling into bytes 2 and 3, in units of 16 MiB; 0 means none. Versions without
  * budgets write 0 there and ignore the value.
  */
-import { DATABASES } from "@ferrite/storage";
+import { copyWords, DATABASES } from "@ferrite/storage";
 import { entryBytes } from "./entry-bytes.ts";
 
 export const BATCH_HEADER_BYTES = 64;
@@ -85,6 +85,9 @@ export class BatchBuilder {
   readonly #memory: BatchMemory | null;
   #reused: Buffer = Buffer.allocUnsafeSlow(BUILDER_START_BYTES);
   #buffer: Buffer = this.#reused;
+  #reusedWords: DataView | null = null;
+  #source: Uint8Array | null = null;
+  #sourceWords: DataView | null = null;
   #length = BATCH_HEADER_BYTES;
   #count = 0;
 
@@ -109,11 +112,27 @@ export class BatchBuilder {
       this.#buffer = this.#memory.take(needed);
     } else if (needed > this.#buffer.length) this.#grow(needed);
     const buffer = this.#buffer;
-    buffer.writeUInt32LE(length, at);
-    buffer.writeUInt32LE(userId, at + 4);
-    copyRange(source, start, end, buffer, at + RECORD_HEADER_BYTES);
+    const words = length <= SHORT_RECORD_BYTES_MAX ? this.#repeatedSource(source) : null;
+    if (words === null || buffer !== this.#reused) {
+      buffer.writeUInt32LE(length, at);
+      buffer.writeUInt32LE(userId, at + 4);
+      copyRange(source, start, end, buffer, at + RECORD_HEADER_BYTES);
+    } else {
+      const target = (this.#reusedWords ??= viewOf(buffer));
+      target.setUint32(at, length, true);
+      target.setUint32(at + 4, userId, true);
+      copyWords(words, start, length, target, at + RECORD_HEADER_BYTES);
+    }
     this.#length = needed;
     this.#count++;
+  }
+
+  /** A view of `source` if the previous record came from it too, as the commands of a pipeline and of all plain sockets do. */
+  #repeatedSource(source: Uint8Array): DataView | null {
+    if (source === this.#source) return (this.#sourceWords ??= viewOf(source));
+    this.#source = source;
+    this.#sourceWords = null;
+    return null;
   }
 
   /** The batch as bytes of its own; the builder begins anew. `database`: of the keys that a leader names for removal. */
@@ -130,6 +149,7 @@ export class BatchBuilder {
     batch.writeDoubleLE(origin.aclRevision, 56);
     this.#length = BATCH_HEADER_BYTES;
     this.#count = 0;
+    this.#source = this.#sourceWords = null;
     return batch;
   }
 
@@ -150,6 +170,7 @@ export class BatchBuilder {
         ? this.#reused
         : Buffer.allocUnsafeSlow(Math.max(needed, this.#buffer.length * 2));
     if (grown.length <= BUILDER_KEEP_BYTES) this.#reused = grown;
+    this.#reusedWords = null;
     this.#buffer.copy(grown, 0, 0, this.#length);
     this.#buffer = grown;
   }
@@ -158,6 +179,13 @@ export class BatchBuilder {
 const BUILDER_START_BYTES = 64 * 1024;
 /** A builder that grew beyond this has done so for one large command: its buffer becomes the batch. */
 const BUILDER_KEEP_BYTES = 4 * 1024 * 1024;
+
+/** Up to this length, a copy in words is cheaper than a call into Node.js. */
+const SHORT_RECORD_BYTES_MAX = 128;
+
+function viewOf(bytes: Uint8Array): DataView {
+  return new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+}
 
 /** `copy` where there is one: a plain Uint8Array has only `set`, which needs a view. */
 function copyRange(
@@ -254,6 +282,8 @@ export class BatchReader {
   /** Goes on from where `other` stands; only the records are read. */
   follow(other: BatchReader): void {
     this.buffer = other.buffer;
+    this.recordStart = other.recordStart;
+    this.recordEnd = other.recordEnd;
     this.#at = other.#at;
     this.#left = other.#left;
   }
@@ -262,16 +292,22 @@ export class BatchReader {
   next(): boolean {
     if (this.#left === 0) return false;
     const at = this.#at;
-    if (at + RECORD_HEADER_BYTES > this.buffer.length) return false;
-    const end = at + RECORD_HEADER_BYTES + this.buffer.readUInt32LE(at);
-    if (end > this.buffer.length) return false;
+    const { buffer } = this;
+    if (at + RECORD_HEADER_BYTES > buffer.length) return false;
+    const end = at + RECORD_HEADER_BYTES + uint32At(buffer, at);
+    if (end > buffer.length) return false;
     this.recordStart = at + RECORD_HEADER_BYTES;
     this.recordEnd = end;
-    this.recordUserId = this.buffer.readUInt32LE(at + 4);
+    this.recordUserId = uint32At(buffer, at + 4);
     this.#at = end;
     this.#left--;
     return true;
   }
+}
+
+/** `Buffer.readUInt32LE` without the validation of its argument, which costs more than the read. */
+function uint32At(bytes: Uint8Array, at: number): number {
+  return (bytes[at] | (bytes[at + 1] << 8) | (bytes[at + 2] << 16) | (bytes[at + 3] << 24)) >>> 0;
 }
 
 /**

@@ -75,8 +75,13 @@ export function versionMarkEnd(buffer: Uint8Array, start: number): number {
   return buffer[start] === VERSION_MARK ? start + VERSION_MARK_BYTES : start;
 }
 
+export function hasNoMarks(record: Buffer, start: number): boolean {
+  return record[start] === STAR;
+}
+
 /** Where the command begins, behind all that a node has said of it. */
 export function commandStart(record: Buffer, start: number, end: number): number {
+  if (hasNoMarks(record, start)) return start;
   const at = versionMarkEnd(record, databaseMarkEnd(record, start));
   return audienceEnd(record, isWithoutMemory(record, at) ? at + 1 : at, end);
 }

@@ -29,7 +29,7 @@ import { KeyChanges } from "./key-changes.ts";
 import { isInternalWrite } from "./internal-writes.ts";
 import { MembersInApply } from "./members-in-apply.ts";
 import { InternalWritesInApply, type WritePlace } from "./internal-writes-in-apply.ts";
-import { prefetchRecords } from "./prefetch.ts";
+import { Lookahead } from "./lookahead.ts";
 import { applyEviction, applyExpiry } from "./removals-in-apply.ts";
 import { CommandsOfLevel } from "./scripts/commands-of-level.ts";
 import { Scripts } from "./scripts/scripts.ts";
@@ -112,6 +112,7 @@ export class StateMachine {
   readonly #context: ApplyContext;
   readonly #silent: SilentReply = new SilentReply();
   readonly #reader: BatchReader = new BatchReader();
+  readonly #lookahead: Lookahead = new Lookahead();
   readonly #internal: InternalWritesInApply;
   readonly #observer: CommandObserver | undefined;
   #configuration: Configuration;
@@ -249,7 +250,9 @@ export class StateMachine {
     }
     if (entry.kind === EntryKind.Normal) {
       this.#begun ??= this.#beginBatch(entry, listener);
-      if (this.#begun !== null && !this.#runCommands(this.#begun, entry, listener, pace)) return;
+      const isDone = this.#begun === null || this.#runCommands(this.#begun, entry, listener, pace);
+      this.#lookahead.clear();
+      if (!isDone) return;
       this.#begun = null;
       const expired = this.changes.takeExpiredCount();
       if (expired > 0) listener.expired(expired);
@@ -340,7 +343,8 @@ export class StateMachine {
     if (begun.ran > 0 && !this.#serveWaiting(place, listener, pace)) return false;
     let prefetched = 0;
     while (reader.next()) {
-      if (--prefetched <= 0) prefetched = prefetchRecords(this.keyspace.prefetcher, reader);
+      if (--prefetched <= 0)
+        prefetched = this.#lookahead.readRecords(this.keyspace.prefetcher, reader);
       const client = clients === null ? undefined : clients[begun.ran];
       begun.ran++;
       const reply = client === undefined ? this.#silent : client.replyForWrite();
@@ -372,7 +376,9 @@ export class StateMachine {
       this.#transactions.run(context, listener, client);
       return;
     }
-    if (!readCommandRecord(buffer, start, recordEnd, context.argv)) {
+    const parsed = this.#lookahead.take(start);
+    if (parsed !== null) context.argv.copyFrom(parsed.argv);
+    else if (!readCommandRecord(buffer, start, recordEnd, context.argv)) {
       reply.error("ERR Protocol error: the record is not a command");
       return;
     }

@@ -59,7 +59,11 @@ export class PlainSimilarities implements Similarities {
     for (let place = 0; place < count; place++) {
       const slot = this.#listed[place];
       let sum = 0;
-      for (let end = SAMPLE_BYTES; end <= this.#blocks * BLOCK_BYTES; end += SAMPLE_STRIDE_BYTES) {
+      for (
+        let end = SAMPLE_BYTES;
+        end <= this.#blocks() * BLOCK_BYTES;
+        end += SAMPLE_STRIDE_BYTES
+      ) {
         sum += this.#product(this.#rowOf(slot), end - SAMPLE_BYTES, end);
       }
       if (sum >= least) this.#listed[kept++] = slot;
@@ -72,7 +76,7 @@ export class PlainSimilarities implements Similarities {
     const row = this.#rowOf(slot);
     let dimension = 0;
     let sum = 0;
-    for (let at = row; at < row + this.#blocks * BLOCK_BYTES; at++) {
+    for (let at = row; at < row + this.#blocks() * BLOCK_BYTES; at++) {
       const codes = this.#bytes[at];
       query[dimension] = 2 * (codes & CODE_MAX) - CODE_MAX;
       query[dimension + BLOCK_BYTES] = 2 * (codes >> 4) - CODE_MAX;
@@ -82,7 +86,7 @@ export class PlainSimilarities implements Similarities {
     this.#words[OFFSET_AT / WORD_BYTES] = CODE_MAX * sum;
   }
 
-  get #blocks(): number {
+  #blocks(): number {
     return this.#words[BLOCKS_AT / WORD_BYTES];
   }
 
@@ -91,7 +95,7 @@ export class PlainSimilarities implements Similarities {
   }
 
   #similarity(row: number): number {
-    const end = this.#blocks * BLOCK_BYTES;
+    const end = this.#blocks() * BLOCK_BYTES;
     const total = 2 * this.#product(row, 0, end) - this.#words[OFFSET_AT / WORD_BYTES];
     return Math.fround(Math.fround(total) * this.#floats[(row + end) / WORD_BYTES]);
   }

@@ -76,13 +76,13 @@ export class VectorSpace {
     this.#ask(query, false);
     const nearest = this.#nearest(count, Infinity);
     if (similarityMin <= -1) return nearest;
-    return nearest.filter(({ similarity }) => similarity >= similarityMin - this.#rivalGap);
+    return nearest.filter(({ similarity }) => similarity >= similarityMin - this.#rivalGap());
   }
 
   /** Those that may be the very nearest, to be scored again; best first, at most `count`. Found sooner than by `nearest`. */
   rivals(query: Float32Array, count: number): readonly Neighbour[] {
     this.#ask(query, true);
-    return this.#nearest(count, this.#rivalGap);
+    return this.#nearest(count, this.#rivalGap());
   }
 
   /** All that may be as similar, in no order, and some that are not quite: whoever asks scores them again. */
@@ -110,7 +110,7 @@ export class VectorSpace {
     return this.#vectors.review();
   }
 
-  get #rivalGap(): number {
+  #rivalGap(): number {
     return RIVAL_GAP / Math.sqrt(this.#bench.form.dimensions);
   }
 

@@ -19,7 +19,7 @@ export class TurnQueue {
 
   /** False: it is given one later. */
   take(waiter: TurnWaiter): boolean {
-    const hasRoom = this.#hasRoom;
+    const hasRoom = this.#hasRoom();
     if (hasRoom) this.#count(waiter);
     else this.#waiting.add(waiter);
     return hasRoom;
@@ -30,19 +30,19 @@ export class TurnQueue {
     if (this.take({ weight: 1, giveTurn: work })) work();
   }
 
-  get #hasRoom(): boolean {
+  #hasRoom(): boolean {
     return this.#givenCount < this.#perTurnMax;
   }
 
   #count({ weight }: TurnWaiter): void {
     this.#givenCount += weight;
-    if (!this.#hasRoom) setImmediate(() => this.#nextTurn());
+    if (!this.#hasRoom()) setImmediate(() => this.#nextTurn());
   }
 
   #nextTurn(): void {
     this.#givenCount = 0;
     for (const waiter of this.#waiting) {
-      if (!this.#hasRoom) return;
+      if (!this.#hasRoom()) return;
       this.#waiting.delete(waiter);
       this.#count(waiter);
       waiter.giveTurn();

@@ -24,11 +24,11 @@ export class VectorSpaces {
 
   /** Of vectors that are found one by one as yet, in the space that `work` is at. */
   get waitingBytes(): number {
-    return this.#next?.waitingBytes ?? 0;
+    return this.#next()?.waitingBytes ?? 0;
   }
 
   /** One that is searched gains by order, and does not wait for another that may be filled for hours. */
-  get #next(): VectorSpace | undefined {
+  #next(): VectorSpace | undefined {
     const searched = this.#spaces.get(this.#searchedName);
     if (searched !== undefined && this.#untidy.has(searched)) return searched;
     const [oldest] = this.#untidy;
@@ -62,7 +62,7 @@ export class VectorSpaces {
 
   /** A small step of putting in order what changes have left. True: there is more to do. */
   work(): boolean {
-    const space = this.#next;
+    const space = this.#next();
     if (space === undefined) return this.#review();
     const before = space.usedBytes;
     if (!space.work()) {

@@ -34,6 +34,17 @@ function recordsOf(batch: Buffer): string[] {
 }
 
 describe("a batch of writes", () => {
+  it("copies records of every length out of one buffer, also while it grows", () => {
+    const source = Buffer.from(Array.from({ length: 300 }, (_, at) => 33 + ((at * 7) % 90)));
+    const builder = new BatchBuilder(BatchKind.Commands);
+    const expected = Array.from({ length: 2000 }, (_, at) => {
+      const [start, end] = [at % 7, (at % 7) + (at % 140)];
+      builder.add(source, start, end, 0);
+      return source.toString("utf8", start, end);
+    });
+    expect(recordsOf(builder.seal(ORIGIN))).toEqual(expected);
+  });
+
   it("gives back what was put in, with its origin and stamp", () => {
     const batch = batchOf("one", "", "three");
     stamp(batch, { timeMs: 1_700_000_000_123, seed: 0xdeadbeef });

@@ -1,6 +1,9 @@
 import { EntryKind, type Entry } from "@ferrite/raft";
 import { DATABASES } from "@ferrite/storage";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
+import { scaled } from "../../../../../test/depth.ts";
+import { PREFETCHED_KEYSPACE_MIN } from "../../../../storage/src/keyspace/entries/key-prefetcher.ts";
 import { createCommandTable } from "../../../src/engine/commands/all-commands.ts";
 import { DATABASES_LEVEL } from "../../../src/engine/feature-level.ts";
 import {
@@ -330,5 +333,35 @@ describe("the replicated state machine", () => {
     );
     const foreign = Buffer.of(3, 0, 0, 0, 0x81, 0xa1, 0x61);
     expect(() => readerOf().write(foreign)).toThrow();
+  });
+});
+
+describe("the lookahead of apply", () => {
+  it("changes neither the replies nor the state", () => {
+    const [ahead, plain] = [machine(), machine()];
+    Object.defineProperty(plain.keyspace.prefetcher, "isOfUse", { value: false });
+    const applyToBoth = (commands: readonly (readonly string[])[]): void => {
+      const next = entry(ahead.appliedIndex + 1, { commands });
+      expect(answers(ahead, next)).toBe(answers(plain, next));
+    };
+    applyToBoth(
+      Array.from({ length: PREFETCHED_KEYSPACE_MIN }, (_, at) => ["SET", `filler${at}`, ""]),
+    );
+    expect(ahead.keyspace.prefetcher.isOfUse).toBe(true);
+    const key = fc.constantFrom("a", "b", "longer", "k".repeat(200));
+    const value = fc.oneof(
+      fc.string({ maxLength: 120, size: "max" }),
+      fc.constant("v".repeat(3000)),
+    );
+    const command = fc.oneof(
+      fc.tuple(fc.constantFrom("SET", "GETSET", "APPEND", "RPUSH"), key, value),
+      fc.tuple(fc.constantFrom("RENAME", "COPY", "DEL"), key, key),
+      fc.array(key, { maxLength: 50, size: "max" }).map((words) => ["MSET", ...words]),
+    );
+    fc.assert(
+      fc.property(fc.array(command, { minLength: 1, maxLength: 40, size: "max" }), applyToBoth),
+      { numRuns: scaled(100) },
+    );
+    expect(ahead.stateHash()).toBe(plain.stateHash());
   });
 });

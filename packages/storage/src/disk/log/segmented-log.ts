@@ -220,12 +220,12 @@ export class SegmentedLog {
       this.#beginAnew();
       // The slice keeps up with what was written: what lacks at the end holds up one write.
       if (this.#reserve.reservedBytes < this.#reserveDueBytes()) {
-        this.#reserve.step(this.#nextBytes, this.#writtenBytes * this.#reservePace);
+        this.#reserve.step(this.#nextBytes(), this.#writtenBytes * this.#reservePace());
       }
       this.#writtenBytes = 0;
       const isDue = this.#reserve.reservedBytes < this.#reserveDueBytes();
       if (this.#rollWanted && !isDue) {
-        this.#roll(this.#nextBytes);
+        this.#roll(this.#nextBytes());
         return false;
       }
       return isDue;
@@ -323,7 +323,7 @@ export class SegmentedLog {
     if (!this.#active.fits(builder) || this.#active.isEncrypted !== isEncrypted) {
       const neededBytes = segmentHeaderBytes + builder.extentBytes(isEncrypted) + sealExtentBytes;
       const pages = Math.ceil(neededBytes / pageBytes);
-      this.#roll(Math.max(this.#nextBytes, pages * pageBytes));
+      this.#roll(Math.max(this.#nextBytes(), pages * pageBytes));
     }
     this.#steps.push(
       () => {
@@ -367,7 +367,7 @@ export class SegmentedLog {
       return;
     }
     const previous = this.#active;
-    this.#beginSegment(this.#nextBytes, { ...position, beginsAnew: true });
+    this.#beginSegment(this.#nextBytes(), { ...position, beginsAnew: true });
     this.#steps.push(
       () => this.#leave(previous),
       () => {
@@ -425,22 +425,22 @@ export class SegmentedLog {
   }
 
   /** Size of the next segment: each is twice as large as the one before, up to what is set (`firstSegmentBytes`). */
-  get #nextBytes(): number {
+  #nextBytes(): number {
     return Math.min(this.#segmentBytes, this.#active.sizeBytes * 2);
   }
 
   /** How much of the next segment should be reserved by now: nothing before the active one is half full. */
   #reserveDueBytes(): number {
     if (this.#rollWanted) {
-      return this.#nextBytes;
+      return this.#nextBytes();
     }
     const beyondHalfBytes = Math.max(0, this.#active.endBytes - this.#active.sizeBytes / 2);
-    return Math.min(this.#nextBytes, beyondHalfBytes * this.#reservePace);
+    return Math.min(this.#nextBytes(), beyondHalfBytes * this.#reservePace());
   }
 
   /** Bytes that are reserved for each that is written. */
-  get #reservePace(): number {
-    return (reserveLead * this.#nextBytes) / (this.#active.sizeBytes / 2);
+  #reservePace(): number {
+    return (reserveLead * this.#nextBytes()) / (this.#active.sizeBytes / 2);
   }
 
   #checkOpen(): void {

@@ -30,6 +30,8 @@ export class Compaction {
   readonly #moved: BlockMoved;
   /** What may be moved now. Below 0 after a slab or chunk that had more. */
   #creditBytes = 0;
+  /** The last check found nothing to do, and no block was allocated or freed since. */
+  #isCompact = false;
 
   constructor(moved: BlockMoved) {
     this.#moved = moved;
@@ -37,9 +39,12 @@ export class Compaction {
 
   /** Before each write. */
   step(arena: Arena): void {
-    const earnedBytes = EARNED_PER_WRITE_BYTES + EARNED_PER_BYTE * arena.takeChangedBytes();
+    const changedBytes = arena.takeChangedBytes();
+    if (changedBytes === 0 && this.#isCompact && this.#creditBytes === CREDIT_BYTES_MAX) return;
+    const earnedBytes = EARNED_PER_WRITE_BYTES + EARNED_PER_BYTE * changedBytes;
     this.#creditBytes = Math.min(this.#creditBytes + earnedBytes, CREDIT_BYTES_MAX);
-    if (arena.isCrowded || (this.#creditBytes > 0 && hasHoles(arena))) this.#compact(arena);
+    this.#isCompact = !arena.isCrowded && !hasHoles(arena);
+    if (!this.#isCompact && (arena.isCrowded || this.#creditBytes > 0)) this.#compact(arena);
   }
 
   #compact(arena: Arena): void {

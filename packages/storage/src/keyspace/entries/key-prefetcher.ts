@@ -4,18 +4,20 @@
  *
  * It changes nothing, and nothing depends on it: any bytes may be given as a key.
  */
+import type { CurrentRequest } from "./current-request.ts";
 import type { LiveEntries } from "./live-entries.ts";
 
 /** Fetched together: so many stay in the processor's nearest cache until they are used. */
 export const PREFETCHED_KEYS_MAX = 32;
 /** Fewer keys are in its caches anyhow. */
 export const PREFETCHED_KEYSPACE_MIN = 4096;
-/** To hash a longer one twice takes more than it saves. */
+/** A longer key may be hashed twice, which takes more than the prefetch saves. */
 const KEY_BYTES_MAX = 128;
 
 export class KeyPrefetcher {
   /** Of what was read. Kept, or the compiler would leave the reading out. */
   sum = 0;
+  readonly current: CurrentRequest;
   readonly #live: LiveEntries;
   readonly #hashes: Int32Array = new Int32Array(PREFETCHED_KEYS_MAX);
   readonly #refs: Uint32Array = new Uint32Array(PREFETCHED_KEYS_MAX);
@@ -23,6 +25,7 @@ export class KeyPrefetcher {
 
   constructor(live: LiveEntries) {
     this.#live = live;
+    this.current = live.request;
   }
 
   get isOfUse(): boolean {
@@ -34,9 +37,10 @@ export class KeyPrefetcher {
     return this.#count === PREFETCHED_KEYS_MAX;
   }
 
-  add(key: Uint8Array, start: number, end: number): void {
-    if (this.isFull || end - start > KEY_BYTES_MAX) return;
-    this.#hashes[this.#count++] = this.#live.hasher.hash(key, start, end);
+  /** Returns the key's hash, or -1 if the key was left out. */
+  add(key: Uint8Array, start: number, end: number): number {
+    if (this.isFull || end - start > KEY_BYTES_MAX) return -1;
+    return (this.#hashes[this.#count++] = this.#live.hasher.hash(key, start, end));
   }
 
   /** Fetches what was added. Returns how many entries of their hashes it has found. */

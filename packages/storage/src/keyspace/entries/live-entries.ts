@@ -7,6 +7,7 @@ import { Compaction } from "./compaction.ts";
 import type { ByteRange, EntryRef } from "./ports.ts";
 import type { ArenaOptions } from "./arena.ts";
 import { copyBytes } from "./copy-bytes.ts";
+import { CurrentRequest } from "./current-request.ts";
 import { type EntryFields, NARROW_CONTENT_BYTES_MAX } from "./entry-layout.ts";
 import type { Hasher } from "./hash.ts";
 import type { KeyObserver } from "./key-observer.ts";
@@ -40,6 +41,7 @@ interface TakenEntry {
 
 export class LiveEntries {
   readonly hasher: Hasher;
+  readonly request: CurrentRequest;
   readonly access: AccessClock;
   readonly epochs: SnapshotEpochs = new SnapshotEpochs();
   /** Another one after `clear`. */
@@ -63,6 +65,7 @@ export class LiveEntries {
 
   constructor(hasher: Hasher, options: LiveEntriesOptions) {
     this.hasher = hasher;
+    this.request = new CurrentRequest(hasher);
     this.access = new AccessClock(options.useCounting);
     this.#options = options;
     this.store = new Store(options);
@@ -112,7 +115,7 @@ export class LiveEntries {
   /** See KeyspaceApi.find. */
   find(buffer: Uint8Array, start: number, end: number, nowMs: number): EntryRef {
     const { store } = this;
-    const ref = store.index.find(this.hasher.hash(buffer, start, end), buffer, start, end);
+    const ref = store.index.find(this.request.hash(buffer, start, end), buffer, start, end);
     if (ref === 0 || !store.entries.isExpired(ref, nowMs)) return ref;
     this.announceOverdue(ref, 0);
     return 0;
@@ -297,7 +300,7 @@ export class LiveEntries {
   /** See KeyspaceApi.remove. */
   remove(buffer: Uint8Array, start: number, end: number, nowMs: number): boolean {
     const store = this.store;
-    const hash = this.hasher.hash(buffer, start, end);
+    const hash = this.request.hash(buffer, start, end);
     const ref = store.index.find(hash, buffer, start, end);
     if (ref === 0) {
       return false;

@@ -25,12 +25,17 @@ export function copyWords(
 ): void {
   const last = length - WORD_BYTES;
   if (last < 0) {
-    for (let done = 0; done < length; done += 1) {
-      target.setUint8(at + done, source.getUint8(start + done));
+    for (let byte = 0; byte < length; byte += 1) {
+      target.setUint8(at + byte, source.getUint8(start + byte));
     }
     return;
   }
-  for (let done = 0; done < last; done += WORD_BYTES) {
+  let done = 0;
+  for (; done + 3 * WORD_BYTES < last; done += 4 * WORD_BYTES) {
+    target.setBigInt64(at + done, source.getBigInt64(start + done, true), true);
+    target.setBigInt64(at + done + 8, source.getBigInt64(start + done + 8, true), true);
+  }
+  for (; done < last; done += WORD_BYTES) {
     target.setInt32(at + done, source.getInt32(start + done, true), true);
   }
   // It may have bytes in it that are there already.

@@ -39,7 +39,7 @@ export class CollectionEntries {
     checkKeyLength(key.end - key.start);
     const { live } = this;
     const { store } = live;
-    const hash = live.hasher.hash(key.buffer, key.start, key.end);
+    const hash = live.request.hash(key.buffer, key.start, key.end);
     const old = store.index.find(hash, key.buffer, key.start, key.end);
     live.announce(old, key.buffer, key.start, key.end, nowMs);
     if (old !== 0) live.epochs.preserve(store, old, hash);

@@ -5,6 +5,7 @@ import { isCanonicalInteger, INTEGER_TEXT_BYTES_MAX } from "./canonical-integer.
 import { ENCODING_RAW } from "../entries/entry-layout.ts";
 import { checkExpiry, checkKeyLength, checkValueLength } from "../entries/limit-checks.ts";
 import type { LiveEntries } from "../entries/live-entries.ts";
+import { copyWords, WORD_COPY_BYTES_MAX, wordsOf } from "../entries/words.ts";
 
 export const STRING_TYPE_BYTE: number = (ENCODING_RAW << 4) | ValueType.String;
 /** One that was changed in place: Redis then calls it "raw", however short it is (OBJECT ENCODING). */
@@ -37,7 +38,7 @@ export class Strings {
     const store = live.store;
     const entries = store.entries;
     const valueLength = valueEnd - valueStart;
-    const hash = live.hasher.hash(key, keyStart, keyEnd);
+    const hash = live.request.hash(key, keyStart, keyEnd);
     const old = store.index.find(hash, key, keyStart, keyEnd);
     let expiry = expireAtMs;
     if (expiry === KEEP_EXPIRY) {
@@ -63,13 +64,13 @@ export class Strings {
           entries.setExpireAtMs(old, expiry);
           store.volatile.set(entries.volatilePlace(old), old, expiry);
         }
-        entries.writeValue(old, value, valueStart, valueEnd);
+        this.#write(old, value, valueStart, valueEnd);
         return old;
       }
     }
     checkValueLength(valueLength);
     const made = live.make(STRING_TYPE_BYTE, key, keyStart, keyEnd, valueLength, expiry, nowMs);
-    entries.writeValue(made, value, valueStart, valueEnd);
+    this.#write(made, value, valueStart, valueEnd);
     live.putInPlace(hash, old, made);
     if (old !== 0) entries.setAccessClock(made, live.access.use(entries.accessClock(made), nowMs));
     return made;
@@ -82,6 +83,24 @@ export class Strings {
     if (!entries.isWide(ref) || entries.valueLength(ref) !== valueLength) return false;
     const buffer = entries.valueBuffer(ref);
     return buffer.length === valueLength && epochs.mayChange(buffer);
+  }
+
+  #write(ref: EntryRef, value: Uint8Array, start: number, end: number): void {
+    const { store, request } = this.#live;
+    const { entries } = store;
+    const isShort = end - start <= WORD_COPY_BYTES_MAX && !entries.isWide(ref);
+    const words = isShort ? request.wordsOf(value) : null;
+    if (words === null) entries.writeValue(ref, value, start, end);
+    else copyWords(words, start, end - start, entries.arena.viewOf(ref), entries.valueStart(ref));
+  }
+
+  /** See KeyspaceApi.copyValue. */
+  copy(ref: EntryRef, target: DataView, at: number): void {
+    const { entries } = this.#live.store;
+    const source = entries.isWide(ref)
+      ? wordsOf(entries.valueBuffer(ref))
+      : entries.arena.viewOf(ref);
+    copyWords(source, entries.valueStart(ref), entries.valueLength(ref), target, at);
   }
 
   /** See KeyspaceApi.resizeString. */

@@ -21,19 +21,19 @@ export class IntakePace {
   /** Whether a message waits for `takeDue`. Never one by which something may be committed. */
   holds(message: Message): boolean {
     if (message.kind !== "appendResponse" || !message.success) return false;
-    const isHeld = this.#isBehind && message.matchIndex <= this.#ports.commitIndex();
+    const isHeld = this.#isBehind() && message.matchIndex <= this.#ports.commitIndex();
     this.#held = isHeld ? message : null;
     return isHeld;
   }
 
   takeDue(): Message | null {
     const held = this.#held;
-    if (held === null || this.#isBehind) return null;
+    if (held === null || this.#isBehind()) return null;
     this.#held = null;
     return held;
   }
 
-  get #isBehind(): boolean {
+  #isBehind(): boolean {
     return this.#ports.unappliedBytes() > this.#ports.unappliedBytesMax;
   }
 }

@@ -97,7 +97,7 @@ export class Evictor {
   get isIdle(): boolean {
     if (this.#asked !== null) return false;
     const { keyspace } = this.#ports.machine();
-    const canEvict = keyspace.hasWaste || hasEvictable(this.#policy, keyspace);
+    const canEvict = keyspace.hasWaste || hasEvictable(this.#policy(), keyspace);
     return !canEvict || this.#neededBytes() <= 0;
   }
 
@@ -114,7 +114,7 @@ export class Evictor {
    */
   holds(sizeBytes: number, appendedBytes: number): boolean {
     const limit = this.#limit();
-    if (limit === Infinity || !hasEvictable(this.#policy, this.#ports.machine().keyspace)) {
+    if (limit === Infinity || !hasEvictable(this.#policy(), this.#ports.machine().keyspace)) {
       return false;
     }
     const { dataBytes } = this.#ports.machine().keyspace;
@@ -146,7 +146,7 @@ export class Evictor {
   /** Any node but the leader, once a tick. */
   tell(): void {
     const leader = this.#ports.leader();
-    if (leader === null || leader === this.#ports.nodeId || this.#policy === "noeviction") return;
+    if (leader === null || leader === this.#ports.nodeId || this.#policy() === "noeviction") return;
     const { dataBytes } = this.#ports.machine().keyspace;
     if (this.limits.isDue(dataBytes + this.indexBytes(), this.#ports.monotonicMs())) {
       this.#ports.send(leader, { kind: "memoryLimit", bytes: this.limits.own });
@@ -168,13 +168,13 @@ export class Evictor {
     takeAnswer(asked.inQuestion, payload.answer);
   }
 
-  get #policy(): EvictionPolicy {
+  #policy(): EvictionPolicy {
     return this.#ports.machine().settings.current.maxMemoryPolicy;
   }
 
   /** The part of the limit that the search indexes leave to the data. Infinity: nothing is ever evicted. */
   #limit(): number {
-    if (this.#policy === "noeviction") return Infinity;
+    if (this.#policy() === "noeviction") return Infinity;
     const nowMs = this.#ports.monotonicMs();
     const limit = this.limits.lowest(nowMs);
     if (limit === Infinity) return limit;
@@ -197,7 +197,7 @@ export class Evictor {
 
   #draw(needed: number): Candidate[] {
     const { keyspace } = this.#ports.machine();
-    const policy = this.#policy;
+    const policy = this.#policy();
     if (!hasEvictable(policy, keyspace)) return [];
     const victims = Math.ceil((needed * keyspace.size) / keyspace.dataBytes);
     // Where any key will do none is compared with others.
@@ -211,7 +211,7 @@ export class Evictor {
   #ask(candidates: readonly Candidate[]): boolean {
     const ports = this.#ports;
     const { keyspace, members } = this.#ports.machine();
-    if (!goesByUse(this.#policy)) return false;
+    if (!goesByUse(this.#policy())) return false;
     if (this.#wasLate && keyspace.dataBytes > this.#limit()) return (this.#wasLate = false);
     const peers = members.all().flatMap(({ record: { id } }) => {
       return id !== ports.nodeId && ports.connected(id) ? [id] : [];

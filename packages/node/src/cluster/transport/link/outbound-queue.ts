@@ -58,7 +58,7 @@ export class OutboundQueue {
 
   /** Bytes that wait for the peer, in frames not flushed and in the socket. */
   get queuedBytes(): number {
-    return this.#aheadBytes + this.#lane.bytes;
+    return this.#aheadBytes() + this.#lane.bytes;
   }
 
   /**
@@ -154,18 +154,18 @@ export class OutboundQueue {
   }
 
   /** What is ahead of the next urgent frame. */
-  get #aheadBytes(): number {
+  #aheadBytes(): number {
     return this.#writer.pendingBytes + this.#socket.writableLength;
   }
 
   #isFullForUrgent(frameBytes: number): boolean {
-    const aheadBytes = this.#aheadBytes;
+    const aheadBytes = this.#aheadBytes();
     return aheadBytes > 0 && aheadBytes + frameBytes > this.#services.limits.queueBytesMax;
   }
 
   #isFull(frameBytes: number): boolean {
     const { queueBytesMax, socketBytesLow } = this.#services.limits;
-    const aheadBytes = this.#aheadBytes;
+    const aheadBytes = this.#aheadBytes();
     const isFirst = this.#lane.bytes === 0 && aheadBytes <= Math.min(socketBytesLow, queueBytesMax);
     return !isFirst && aheadBytes + this.#lane.bytes + frameBytes > queueBytesMax;
   }
@@ -176,7 +176,7 @@ export class OutboundQueue {
       frameBytes <= FRAGMENT_BYTES &&
       this.#lane.bytes === 0 &&
       !this.#isHeld &&
-      this.#aheadBytes < this.#services.limits.socketBytesLow
+      this.#aheadBytes() < this.#services.limits.socketBytesLow
     );
   }
 

@@ -1,5 +1,5 @@
 /** What the string commands share: reading the value behind a key, answering with it, storing a text. */
-import { ValueType, type EntryRef } from "@ferrite/storage";
+import { ValueType, WORD_COPY_BYTES_MAX, type EntryRef } from "@ferrite/storage";
 import type { KeyContext } from "../command.ts";
 import { addCopyEffort } from "../effort.ts";
 import { decimalLength, writeDecimal } from "../arguments/integer.ts";
@@ -30,9 +30,15 @@ export function replyValue(context: KeyContext, ref: EntryRef): void {
     context.reply.nullBulk();
     return;
   }
-  const { keyspace } = context;
+  const { keyspace, reply } = context;
+  const length = keyspace.valueLength(ref);
+  if (length <= WORD_COPY_BYTES_MAX && reply.bulkRoom !== undefined) {
+    const at = reply.bulkRoom(length);
+    if (at >= 0) keyspace.copyValue(ref, reply.room!, at);
+    return;
+  }
   const start = keyspace.valueStart(ref);
-  context.reply.bulkRange(keyspace.valueBuffer(ref), start, start + keyspace.valueLength(ref));
+  reply.bulkRange(keyspace.valueBuffer(ref), start, start + length);
 }
 
 /**

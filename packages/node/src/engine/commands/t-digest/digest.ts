@@ -182,7 +182,7 @@ export class Digest {
       means[node] = view.getFloat64(at, true);
       weights[node] = view.getFloat64(at + 8, true);
     }
-    const unit = this.#unit;
+    const unit = this.#unit();
     const [min, max] = [this.min / unit, this.max / unit];
     if (unit !== 1) {
       for (let node = 0; node < nodes; node++) {
@@ -200,7 +200,7 @@ export class Digest {
     return this.others === 0 && this.joined <= countMax;
   }
 
-  get #unit(): number {
+  #unit(): number {
     const isLarge = Math.max(-this.min, this.max) > PLAIN_VALUE_MAX;
     return isLarge && this.#featureLevel >= SKETCH_ARITHMETIC_LEVEL ? LARGE_UNIT : 1;
   }

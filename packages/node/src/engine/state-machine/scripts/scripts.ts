@@ -75,7 +75,7 @@ export class Scripts implements ScriptsView {
 
   /** Null when there are none: versions that know of none then have the same state. */
   record(): ScriptsRecord | null {
-    if (this.#isEmpty) return null;
+    if (this.#isEmpty()) return null;
     return { cache: this.cache.record(), libraries: this.libraries.record() };
   }
 
@@ -88,12 +88,12 @@ export class Scripts implements ScriptsView {
 
   /** Equal on nodes that have the same, and would forget them in the same order. */
   digest(): string | null {
-    if (this.#isEmpty) return null;
+    if (this.#isEmpty()) return null;
     const hashes = [...this.cache.hashes(), this.libraries.hashes()];
     return this.#sha1(Buffer.from(hashes.map(String).join(";"))).toString("hex");
   }
 
-  get #isEmpty(): boolean {
+  #isEmpty(): boolean {
     return this.cache.isEmpty && this.libraries.isEmpty;
   }
 }

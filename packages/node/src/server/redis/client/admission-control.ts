@@ -128,7 +128,7 @@ export class AdmissionControl {
   /** Whether a client is turned away before its handshake, which can tell it nothing. `handshakes`: those in progress. */
   isFull(ends: ClientEnds, handshakes: number): boolean {
     this.#makeRoom(ends, handshakes);
-    if (this.#ordinary + handshakes < this.#parts.config().maxClients) return false;
+    if (this.#ordinary() + handshakes < this.#parts.config().maxClients) return false;
     if (this.#reserved.mayShakeHands(ends.origin, this.#parts.nowMs())) return false;
     this.#refused(MAX_CLIENTS, { ends, tls: { certificate: null } });
     return true;
@@ -137,14 +137,18 @@ export class AdmissionControl {
   /** How a connection from there begins, the users being as they are now. */
   admission(origin: ClientOrigin): Admission {
     const { config, users } = this.#parts;
-    const awaitsPassword = users().revision === 0 && config().requirepass !== "" && this.#isLoading;
+    const awaitsPassword =
+      users().revision === 0 && config().requirepass !== "" && this.#isLoading();
     if (awaitsPassword) return "unauthenticated";
     return admission(origin, users(), config().protectedMode);
   }
 
   /** A client that was not refused is among the guests now. */
   entered(client: Guest): void {
-    if (this.#ordinary > this.#parts.config().maxClients && this.#reserved.hasRoom(client.origin)) {
+    if (
+      this.#ordinary() > this.#parts.config().maxClients &&
+      this.#reserved.hasRoom(client.origin)
+    ) {
       client.hasReservedPlace = true;
       const leaving = this.#reserved.take(client.id, client.origin);
       // At once: a flood of clients that take their time to go would else fill the node's table of files.
@@ -207,19 +211,19 @@ export class AdmissionControl {
     }
   }
 
-  get #isLoading(): boolean {
+  #isLoading(): boolean {
     return this.#parts.credentialsRefusal() === LOADING;
   }
 
   /** Clients that count for maxclients. */
-  get #ordinary(): number {
+  #ordinary(): number {
     return this.#parts.guests().size - this.#reserved.count;
   }
 
   /** Closes who may be gone and counts towards a limit that a newcomer has reached. */
   #makeRoom(ends: ClientEnds, handshakes: number): void {
     if (this.#maybeGone.size === 0) return;
-    const isFull = this.#ordinary + handshakes >= this.#parts.config().maxClients;
+    const isFull = this.#ordinary() + handshakes >= this.#parts.config().maxClients;
     if (!isFull && this.#strangers.refusal(placeOf(ends)) === null) return;
     for (const client of this.#maybeGone.values()) {
       if (!client.waitsInCommand) this.#maybeGone.delete(client.id);
@@ -230,7 +234,7 @@ export class AdmissionControl {
   /** Who has a reserved place is a client like any other as soon as there is room. */
   #fillOrdinaryPlaces(): void {
     const { maxClients } = this.#parts.config();
-    while (this.#reserved.count > 0 && this.#ordinary < maxClients) {
+    while (this.#reserved.count > 0 && this.#ordinary() < maxClients) {
       const id = this.#reserved.next();
       if (id === null) return;
       this.#reserved.leave(id);
@@ -254,11 +258,11 @@ export class AdmissionControl {
   }
 
   #refusalOf({ ends, hasNamedItself }: Newcomer): Refusal | null {
-    const isFull = this.#ordinary >= this.#parts.config().maxClients;
+    const isFull = this.#ordinary() >= this.#parts.config().maxClients;
     if (isFull && !this.#reserved.hasRoom(ends.origin)) return MAX_CLIENTS;
     if (hasNamedItself) return null;
     const begins = this.admission(ends.origin);
-    if (begins === "refuse") return this.#isLoading ? PROTECTED_SO_FAR : PROTECTED_MODE;
+    if (begins === "refuse") return this.#isLoading() ? PROTECTED_SO_FAR : PROTECTED_MODE;
     const mustLogIn = begins === "unauthenticated";
     return mustLogIn && this.#strangers.refusal(placeOf(ends)) !== null ? TOO_MANY_STRANGERS : null;
   }

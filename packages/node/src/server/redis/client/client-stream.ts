@@ -84,7 +84,7 @@ export abstract class ClientStream extends ClientState implements Guest, ToldCli
       maySend: () => this.#maySend(),
       taken: () => this.#onTaken(),
       // An invalidation may not wait: others are about to be shown the new value.
-      joinsEnd: () => this.#mayLeave && this.toldOf === "nothing",
+      joinsEnd: () => this.#mayLeave() && this.toldOf === "nothing",
     });
     super(
       identity,
@@ -220,7 +220,7 @@ export abstract class ClientStream extends ClientState implements Guest, ToldCli
 
   #onTaken(): void {
     this.lastInteractionAtMs = this.host.clock.nowMs();
-    if (this.uptake.isBehind || this.#leavesBehindWrite) this.host.markDirty(this);
+    if (this.uptake.isBehind || this.#leavesBehindWrite()) this.host.markDirty(this);
     this.uptake.taken();
   }
 
@@ -258,14 +258,14 @@ export abstract class ClientStream extends ClientState implements Guest, ToldCli
 
   beforeAnswer(): void {
     const { host, output } = this;
-    if (!this.#needsGate) return output.placePushed();
+    if (!this.#needsGate()) return output.placePushed();
     if (this.toldOf === "prefixes" && !host.tracking.tellGatheredEarly()) output.overtakeGates();
     output.placePushed();
     host.markGated(this);
   }
 
   /** In RESP2 only subscribers are told, who read nothing. Plain writes leave changes for prefixes gathered: a message for each commit. */
-  get #needsGate(): boolean {
+  #needsGate(): boolean {
     if (this.toldOf === "nothing" || this.protocol === 2) return false;
     return this.toldOf === "keys" || !this.answersPlainWrite;
   }
@@ -384,15 +384,15 @@ export abstract class ClientStream extends ClientState implements Guest, ToldCli
 
   #leave(): void {
     if (this.#leaves === "whenAnswered") this.endBlocking(false);
-    if (this.#mayLeave && !this.#leavesBehindWrite) this.close(true);
+    if (this.#mayLeave() && !this.#leavesBehindWrite()) this.close(true);
   }
 
   /** Its last reply waits. In the queue of the socket it would be merged with its last byte (last-write.ts). */
-  get #leavesBehindWrite(): boolean {
+  #leavesBehindWrite(): boolean {
     return this.#leaves === "afterNextReply" && this.output.waitsForWrite;
   }
 
-  get #mayLeave(): boolean {
+  #mayLeave(): boolean {
     if (this.#leaves === "notYet") return false;
     const isBetweenRequests = this.input.length === 0 || this.#leaves === "whenAnswered";
     return this.isAnswered && isBetweenRequests;

@@ -16,7 +16,7 @@ import type { Reply } from "../../../engine/resp/reply.ts";
 import type { ByteStream } from "../sockets/byte-stream.ts";
 import type { ClientIdentity } from "../client/client-state.ts";
 import { UnreadRequestGate } from "./unread-request.ts";
-import { prefetchRequests } from "../../../engine/state-machine/prefetch.ts";
+import { lookahead, readAhead } from "./read-ahead.ts";
 import { ClientStream, type Withdraw } from "../client/client-stream.ts";
 import { ConnectionContext } from "../dispatch/command-runner.ts";
 import type { ConnectionHost } from "../client/connection-host.ts";
@@ -110,14 +110,14 @@ export class Connection extends ClientStream implements WriteClient, TurnTaker {
 
   /** Data or names of keys may reach it without another request, which could be refused. */
   get isSentUnasked(): boolean {
-    return this.listens || this.#waitsForData || this.tracking?.isBroadcast === true;
+    return this.listens || this.#waitsForData() || this.tracking?.isBroadcast === true;
   }
 
-  get #waitsForData(): boolean {
-    return this.#isInCommand && this.lastCommand?.categories.includes("blocking") === true;
+  #waitsForData(): boolean {
+    return this.#isInCommand() && this.lastCommand?.categories.includes("blocking") === true;
   }
 
-  get #isInCommand(): boolean {
+  #isInCommand(): boolean {
     return this.#stall === Stall.Blocked || this.#stall === Stall.Command;
   }
 
@@ -167,12 +167,12 @@ export class Connection extends ClientStream implements WriteClient, TurnTaker {
 
   protected stopTaking(): void {
     // Its socket may be there for a while yet: an element that it was given would be lost.
-    if (!this.isGone && this.#waitsForData) this.#leaveWaiting();
+    if (!this.isGone && this.#waitsForData()) this.#leaveWaiting();
     this.#stall = Stall.Closing;
   }
 
   protected endBlocking(mayBeGone: boolean): void {
-    if (this.#isInCommand && this.#late?.withdraw !== undefined) {
+    if (this.#isInCommand() && this.#late?.withdraw !== undefined) {
       this.#stall = Stall.Command;
       this.#late.withdraw(mayBeGone);
     } else if (this.isBlocked) {
@@ -238,8 +238,12 @@ export class Connection extends ClientStream implements WriteClient, TurnTaker {
     turns.begin(performance.now());
     this.#dispatcher.begin();
     this.#decoding = true;
+    // Another connection may be in the middle of this loop. It then parses its requests again.
+    lookahead.clear();
     while (at < to && this.#stall === Stall.None) {
-      const end = decoder.decode(buffer, at, to, sharedArgv);
+      const parsed = this.user === null ? null : lookahead.take(at);
+      const argv = parsed?.argv ?? sharedArgv;
+      const end = parsed?.end ?? decoder.decode(buffer, at, to, argv);
       if (end === NEED_MORE || end === PROTOCOL_ERROR) {
         if (looksLikeTls(buffer, at, to)) this.#onTlsClient();
         else if (end === NEED_MORE) break;
@@ -250,14 +254,14 @@ export class Connection extends ClientStream implements WriteClient, TurnTaker {
       const refusal = decoder.refusalText;
       if (refusal !== null) {
         this.#dispatcher.refuseUnread(refusal);
-      } else if (sharedArgv.count > 0) {
-        if (this.uptake.isBehind && this.#waitsForClient(to - at)) break;
+      } else if (argv.count > 0) {
+        if (this.uptake.isBehind && this.#waitsForClient(argv, to - at)) break;
         if (
           turns.isSpent &&
-          this.#waitsForTurn(at - from, view.counters.netOutputBytes - sentBefore)
+          this.#waitsForTurn(argv, at - from, view.counters.netOutputBytes - sentBefore)
         )
           break;
-        const outcome = this.#dispatcher.dispatch(sharedArgv, buffer, at, end);
+        const outcome = this.#dispatcher.dispatch(argv, buffer, at, end);
         if (outcome === TLS_HANDSHAKE) {
           this.#onTlsClient();
         } else if (outcome !== TAKEN) {
@@ -270,17 +274,12 @@ export class Connection extends ClientStream implements WriteClient, TurnTaker {
       }
       this.#reads.consumedBytes += end - at;
       at = end;
-      if (at < to && at >= prefetchedTo) prefetchedTo = this.#prefetch(buffer, at, to);
+      if (at < to && at >= prefetchedTo) prefetchedTo = readAhead(this, decoder, buffer, at, to);
     }
+    lookahead.clear();
     this.#decoding = false;
     turns.end(performance.now());
     return this.#stall === Stall.Closing ? to : at;
-  }
-
-  /** A read is mostly followed by reads. Returns up to where it need not be asked again. */
-  #prefetch(buffer: Buffer, from: number, to: number): number {
-    if (this.lastCommand?.kind !== "read" || this.user === null) return from;
-    return prefetchRequests(this.host.view.replica.keyspace.prefetcher, buffer, from, to);
   }
 
   // ---- standing still -------------------------------------------------------------------------------------------
@@ -308,9 +307,9 @@ export class Connection extends ClientStream implements WriteClient, TurnTaker {
   }
 
   /** With the request that was decoded, behind `takenBytes` of what came with it, for which `sentBytes` have left. */
-  #waitsForTurn(takenBytes: number, sentBytes: number): boolean {
+  #waitsForTurn(argv: Argv, takenBytes: number, sentBytes: number): boolean {
     const { statistics, turns } = this.host;
-    const command = this.table.lookup(sharedArgv);
+    const command = this.table.lookup(argv);
     const answeredBytes = sentBytes + this.output.reply.pendingBytes;
     const before = {
       takenBytes,
@@ -324,8 +323,8 @@ export class Connection extends ClientStream implements WriteClient, TurnTaker {
   }
 
   /** With the request that was decoded, the first of `inputBytes`. Plain writes do not: a client may send them and hang up. */
-  #waitsForClient(inputBytes: number): boolean {
-    const command = this.table.lookup(sharedArgv);
+  #waitsForClient(argv: Argv, inputBytes: number): boolean {
+    const command = this.table.lookup(argv);
     if (command?.kind === "write" && command.asRead === undefined) return false;
     if (!this.#isWaitedFor(inputBytes)) return false;
     this.#stall = Stall.Unread;
@@ -388,7 +387,7 @@ export class Connection extends ClientStream implements WriteClient, TurnTaker {
       resume: () => {
         if (this.#late !== late) return;
         this.#late = null;
-        if (this.#isInCommand) this.#stall = Stall.Event;
+        if (this.#isInCommand()) this.#stall = Stall.Event;
         this.host.markDirty(this);
       },
     };

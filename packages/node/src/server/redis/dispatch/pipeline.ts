@@ -134,7 +134,7 @@ export class Pipeline {
     const isTimed = host.watch.times(host.statistics.of(command), sizeBytes);
     // Before submitting: it may be answered before `submit` returns.
     this.#writes.add(command, sizeBytes, isTimed);
-    const refusal = host.writePath.submit(buffer, start, end, this.#client, this.#userId);
+    const refusal = host.writePath.submit(buffer, start, end, this.#client, this.#userId());
     return this.#submitted(command, sizeBytes, refusal);
   }
 
@@ -147,7 +147,7 @@ export class Pipeline {
     if (room !== TAKEN) return room;
     const { host } = this.#client;
     this.#writes.add(command, length, host.watch.times(host.statistics.of(command), length));
-    const refusal = host.writePath.submitRecord(record, 0, length, this.#client, this.#userId);
+    const refusal = host.writePath.submitRecord(record, 0, length, this.#client, this.#userId());
     return this.#submitted(command, length, refusal);
   }
 
@@ -164,7 +164,7 @@ export class Pipeline {
     stampRedisVersion(record, loggedVersion(this.#client, command));
     const isTimed = !isBrief || host.watch.times(host.statistics.of(command), length);
     this.#writes.add(command, length, isTimed, spelling);
-    const refusal = host.writePath.submitRecord(record, 0, length, this.#client, this.#userId);
+    const refusal = host.writePath.submitRecord(record, 0, length, this.#client, this.#userId());
     if (refusal !== null) this.#showExec(spelling);
     return this.#submitted(command, length, refusal, isBrief);
   }
@@ -278,7 +278,7 @@ export class Pipeline {
   }
 
   /** Of the user that was allowed to run what is submitted now. */
-  get #userId(): number {
+  #userId(): number {
     const { user } = this.#client.access;
     if (user === null) throw new Error("invariant: nobody submits nothing");
     return user.id;

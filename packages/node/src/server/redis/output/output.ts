@@ -177,7 +177,7 @@ export class Output {
 
   /** Hands all there is to the socket, with what was pushed. To be called between two answers only. */
   send(): void {
-    const range = this.#hasOnlyPushed ? this.#pushed.takeRange() : null;
+    const range = this.#hasOnlyPushed() ? this.#pushed.takeRange() : null;
     if (range === null) {
       this.placePushed();
       this.flush();
@@ -189,7 +189,7 @@ export class Output {
     if (this.#stream.writableLength > 0) this.#sending = SHARED;
   }
 
-  get #hasOnlyPushed(): boolean {
+  #hasOnlyPushed(): boolean {
     const { pendingBytes, hasOverflowed } = this.reply;
     const isFirst = this.#sending === null && pendingBytes === 0 && this.#line.isEmpty;
     return isFirst && this.#pushed.sizeBytes > 0 && !hasOverflowed;

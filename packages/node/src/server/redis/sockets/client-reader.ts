@@ -28,7 +28,7 @@ export class ClientReader {
   }
 
   /** Made for the first socket: who is read by events only does without it. */
-  get #buffer(): Buffer {
+  #buffer(): Buffer {
     this.#staticBuffer ??= Buffer.allocUnsafeSlow(READ_BUFFER_BYTES);
     return this.#staticBuffer;
   }
@@ -51,7 +51,7 @@ export class ClientReader {
 
   /** Reads a TLS socket whose handshake has just been done. */
   readTls(socket: TLSSocket, receiver: ByteReceiver): void {
-    const buffer = this.#buffer;
+    const buffer = this.#buffer();
     if (this.#isTlsStatic && socket.readableLength === 0) {
       const receive = (length: number): void => receiver.receive(buffer, length);
       if (readTlsIntoStaticBuffer(socket, buffer, receive)) return;
@@ -67,7 +67,7 @@ export class ClientReader {
   }
 
   #readStatically(accepted: Socket, add: (stream: Socket) => ByteReceiver): boolean {
-    const buffer = this.#buffer;
+    const buffer = this.#buffer();
     // Reading may begin before there is a connection.
     let receiver: ByteReceiver | null = null;
     const stream = readIntoStaticBuffer(accepted, buffer, (_socket, length) => {

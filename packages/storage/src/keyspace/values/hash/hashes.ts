@@ -436,7 +436,7 @@ export class Hashes {
     return deadlineMs !== 0 && deadlineMs < this.#nowMs;
   }
 
-  get #ranksOfHidden(): Float64Array {
+  #ranksOfHidden(): Float64Array {
     this.#hiddenRanks ??= this.#deadlines.ranksOfFirst(this.#hidden, (name) => {
       this.#tree.find(this.#root, name.buffer, name.start, name.end);
       return this.#tree.at.rank;
@@ -446,7 +446,7 @@ export class Hashes {
 
   /** Those before the field that has the next rank among those that are seen. */
   #passHidden(): void {
-    const ranks = this.#ranksOfHidden;
+    const ranks = this.#ranksOfHidden();
     while (ranks[this.#hiddenPassed] === this.#rank + this.#hiddenPassed) {
       this.#hiddenPassed += 1;
       this.#walk.next();
@@ -456,7 +456,7 @@ export class Hashes {
   /** The rank among all fields of one that has this rank among those that are seen. */
   #rankWithHidden(rank: number): number {
     let result = rank;
-    for (const hidden of this.#ranksOfHidden) {
+    for (const hidden of this.#ranksOfHidden()) {
       if (hidden > result) break;
       result += 1;
     }

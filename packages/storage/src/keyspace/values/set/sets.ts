@@ -140,7 +140,7 @@ export class Sets {
       if (at >= 0) this.#cut(at - from, endAt(row, at) - at);
       return at >= 0;
     }
-    const width = this.#width;
+    const width = this.#width();
     if (!this.#integer.read(bytes, start, end)) return false;
     const place = findInteger(row, from, to, width, this.#integer, this.#probe);
     if (place >= 0) this.#cut(place * width, width);
@@ -165,7 +165,7 @@ export class Sets {
     member.seek(rank);
     sink?.bulkRange(member.buffer, member.start, member.end);
     if (this.#layout === "integers") {
-      this.#cut(rank * this.#width, this.#width);
+      this.#cut(rank * this.#width(), this.#width());
       return this.#ref;
     }
     const { entries } = this.#entries.live.store;
@@ -176,7 +176,7 @@ export class Sets {
     return this.#ref;
   }
 
-  get #width(): number {
+  #width(): number {
     return widthOfEncoding(this.#entries.encoding(this.#ref));
   }
 
@@ -219,7 +219,7 @@ export class Sets {
     let row = entries.valueBuffer(this.#ref);
     let from = entries.valueStart(this.#ref);
     const length = entries.valueLength(this.#ref);
-    let width = this.#width;
+    let width = this.#width();
     let place = findInteger(row, from, from + length, width, integer, this.#probe);
     if (place >= 0) return false;
     if (length / width >= limits.setIntegersMax) {

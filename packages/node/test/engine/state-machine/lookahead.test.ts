@@ -1,6 +1,7 @@
 import * as fc from "fast-check";
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import { scaled } from "../../../../../test/depth.ts";
+import { DEFAULT_LIMITS } from "../../../src/engine/resp/limits.ts";
 import { encodeRequest } from "../../../src/engine/resp/multibulk.ts";
 import {
   BatchBuilder,
@@ -9,7 +10,7 @@ import {
   NO_ORIGIN,
 } from "../../../src/engine/state-machine/batch.ts";
 import { inDatabase } from "../../../src/engine/state-machine/command-record.ts";
-import { prefetchRecords, prefetchRequests } from "../../../src/engine/state-machine/prefetch.ts";
+import { Lookahead } from "../../../src/engine/state-machine/lookahead.ts";
 import {
   TRANSACTION_HEADER_BYTES,
   writeTransactionHeader,
@@ -23,9 +24,13 @@ class Noted {
   readonly fetched: string[] = [];
   #added: string[] = [];
 
-  add(key: Uint8Array, start: number, end: number): void {
+  readonly current = { set: vi.fn<(...known: unknown[]) => void>(), forget: vi.fn<() => void>() };
+
+  /** The hash is the key's length. */
+  add(key: Uint8Array, start: number, end: number): number {
     this.ranges.push([start, end]);
     this.#added.push(Buffer.from(key.subarray(start, end)).toString());
+    return end - start;
   }
 
   fetch(): number {
@@ -37,6 +42,11 @@ class Noted {
 
 const request = (line: string): Buffer => encodeRequest(line.split(" "));
 
+const prefetchRecords = (noted: Noted, reader: BatchReader): number =>
+  new Lookahead().readRecords(noted, reader);
+const prefetchRequests = (noted: Noted, bytes: Buffer, from: number, to: number): number =>
+  new Lookahead().readRequests(noted, bytes, from, to, DEFAULT_LIMITS);
+
 function readerOf(records: readonly Buffer[]): BatchReader {
   const builder = new BatchBuilder(BatchKind.Commands);
   for (const record of records) builder.add(record, 0, record.length, 0);
@@ -46,7 +56,7 @@ function readerOf(records: readonly Buffer[]): BatchReader {
 }
 
 describe("guessing the keys of what runs next", () => {
-  it("takes those of the records behind the one that runs, and leaves the reader where it is", () => {
+  it("takes those of the current record and the next ones, and leaves the reader where it is", () => {
     const noted = new Noted();
     const reader = readerOf([
       request("SET runs 1"),
@@ -58,8 +68,8 @@ describe("guessing the keys of what runs next", () => {
     ]);
     reader.next();
     const { recordEnd } = reader;
-    expect(prefetchRecords(noted, reader)).toBe(5);
-    expect(noted.fetched).toEqual(["a", "b", "c", "d", "e"]);
+    expect(prefetchRecords(noted, reader)).toBe(6);
+    expect(noted.fetched).toEqual(["runs", "a", "b", "c", "d", "e"]);
     reader.next();
     expect(reader.recordStart).toBe(recordEnd + 8);
   });
@@ -78,8 +88,8 @@ describe("guessing the keys of what runs next", () => {
     const noted = new Noted();
     const reader = readerOf([request("SET runs 1"), record, request("SET c 1")]);
     reader.next();
-    expect(prefetchRecords(noted, reader)).toBe(2);
-    expect(noted.fetched).toEqual(["a", "b", "c"]);
+    expect(prefetchRecords(noted, reader)).toBe(3);
+    expect(noted.fetched).toEqual(["runs", "a", "b", "c"]);
   });
 
   it("stays within a transaction that is cut or damaged", () => {
@@ -93,7 +103,7 @@ describe("guessing the keys of what runs next", () => {
         const noted = new Noted();
         const reader = readerOf([request("PING"), bytes.subarray(0, last + 1), request("PING")]);
         reader.next();
-        expect(prefetchRecords(noted, reader)).toBe(2);
+        expect(prefetchRecords(noted, reader)).toBe(3);
         reader.next();
         const { recordStart, recordEnd } = reader;
         expect(
@@ -111,6 +121,24 @@ describe("guessing the keys of what runs next", () => {
     const end = prefetchRequests(noted, bytes, 0, bytes.length);
     expect(end).toBe(bytes.length - requests[16].length);
     expect(noted.fetched).toHaveLength(16);
+  });
+
+  it("hands out each parsed request once, with the hash of its key, until it is cleared", () => {
+    const noted = new Noted();
+    const [first, second] = [request("GET key"), request("PING")];
+    const bytes = Buffer.concat([first, second, first]);
+    const lookahead = new Lookahead();
+    lookahead.readRequests(noted, bytes, 0, bytes.length, DEFAULT_LIMITS);
+    expect(lookahead.take(1)).toBeNull();
+    expect(lookahead.take(0)?.argv.latin1(1)).toBe("key");
+    expect(lookahead.take(0)).toBeNull();
+    expect(lookahead.take(first.length)?.end).toBe(first.length + second.length);
+    const keyStart = bytes.indexOf("key");
+    expect(noted.current.set).toHaveBeenNthCalledWith(1, bytes, keyStart, keyStart + 3, 3);
+    expect(noted.current.set.mock.calls[1][1]).toBe(-1);
+    lookahead.clear();
+    expect(noted.current.forget).toHaveBeenCalledOnce();
+    expect(lookahead.take(first.length + second.length)).toBeNull();
   });
 
   it("is not asked again behind a request that is long or typed", () => {

@@ -1,0 +1,21 @@
+/** The lookahead for a client's pipeline of reads. One serves all connections, because each clears it before and after it decodes. */
+import type { Decoder } from "../../../engine/resp/decoder.ts";
+import { Lookahead } from "../../../engine/state-machine/lookahead.ts";
+import type { ClientStream } from "../client/client-stream.ts";
+
+export const lookahead: Lookahead = new Lookahead();
+
+/** A read is mostly followed by reads. Returns the position up to which it need not be called again. */
+export function readAhead(
+  client: ClientStream,
+  { isInline, isSkipping, refusalText, limits }: Decoder,
+  buffer: Buffer,
+  from: number,
+  to: number,
+): number {
+  if (client.lastCommand?.kind !== "read" || client.user === null) return from;
+  // The state of the client's decoder must also be right for the requests that it does not see.
+  if (isInline || isSkipping || refusalText !== null) return from;
+  const { prefetcher } = client.host.view.replica.keyspace;
+  return lookahead.readRequests(prefetcher, buffer, from, to, limits);
+}
