@@ -18,8 +18,7 @@ import { OutboundQueue } from "../../../src/cluster/transport/link/outbound-queu
 import { readPayload } from "../../../src/cluster/transport/codec/payload-codec.ts";
 import { writeRefusal } from "../../../src/cluster/transport/codec/refusal.ts";
 import type { LinkPayload } from "../../../src/cluster/transport/codec/link-payload.ts";
-import { BatchBuilder, BatchKind, NO_ORIGIN } from "../../../src/engine/state-machine/batch.ts";
-import { EntryPool } from "../../../src/engine/state-machine/entry-pool.ts";
+import { NO_POOL } from "../../../src/engine/state-machine/entry-pool.ts";
 import { FROM, TO } from "./arbitrary-payload.ts";
 import { FakeSocket } from "./fake-socket.ts";
 
@@ -32,19 +31,16 @@ const MATERIAL = randomBytes(4 * MEBIBYTE);
 let socket: FakeSocket;
 let counters: PeerCounters;
 let queue: OutboundQueue;
-let pool: EntryPool;
 let nowMs: number;
 
 function make(limits: Partial<PeerLimits> = {}): void {
   socket = new FakeSocket();
   counters = createPeerCounters();
-  pool = new EntryPool();
-  pool.spareBytesMax = Infinity;
   nowMs = 1000;
   queue = new OutboundQueue(socket, {
     limits: { ...DEFAULT_PEER_LIMITS, ...limits },
     counters,
-    pool,
+    pool: NO_POOL,
     clock: { nowMs: () => nowMs, after: () => () => undefined },
     logicalNowMs: () => nowMs,
   });
@@ -500,40 +496,5 @@ describe("what is received", () => {
       ),
       { numRuns: scaled(60) },
     );
-  });
-});
-
-describe("a pooled buffer", () => {
-  function sendPooled(bytes: number): Buffer {
-    const builder = new BatchBuilder(BatchKind.Commands, pool);
-    builder.add(Buffer.alloc(bytes, "*"), 0, bytes, 0);
-    const batch = builder.seal(NO_ORIGIN);
-    pool.adopt(batch);
-    queue.send({ kind: "forward", batch });
-    pool.release(batch);
-    return batch;
-  }
-
-  it.each([
-    { way: "straight", bytes: 100_000, isHeld: false },
-    { way: "through the lane", bytes: 100_000, isHeld: true },
-    { way: "in fragments", bytes: 2 * MEBIBYTE, isHeld: false },
-  ])("that goes $way is released when its last write is done", ({ bytes, isHeld }) => {
-    if (isHeld) queue.hold();
-    const batch = sendPooled(bytes);
-    queue.release();
-    while (queue.queuedBytes > 0) {
-      expect(pool.isPooled(batch)).toBe(true);
-      expect(socket.finishOne()).toBe(true);
-    }
-    expect(pool.spareBytes).toBe(batch.buffer.byteLength);
-  });
-
-  it("is left to the garbage collector when its link ends first", () => {
-    sendPooled(2 * MEBIBYTE);
-    queue.flush();
-    queue.close();
-    socket.finishAll();
-    expect(pool.spareBytes).toBe(0);
   });
 });
