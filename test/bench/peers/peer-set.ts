@@ -7,7 +7,7 @@ import { startEncryptedFerrite } from "./encrypted-ferrite.ts";
 import { startEtcd } from "./etcd.ts";
 import { startFerrite } from "./ferrite.ts";
 import type { Peer } from "./peer.ts";
-import { versionOf } from "./programs.ts";
+import { REDIS_SERVER, versionOf } from "./programs.ts";
 import { startMemoryRedis, startReplicatedRedis, startTlsRedis } from "./redis.ts";
 import { startSingleFerrite } from "./single-ferrite.ts";
 
@@ -40,9 +40,9 @@ const programs: Readonly<Record<PeerName, readonly string[]>> = {
   singleFerrite: [],
   encryptedFerrite: [],
   bare: [],
-  replicatedRedis: ["redis-server"],
-  memoryRedis: ["redis-server"],
-  tlsRedis: ["redis-server"],
+  replicatedRedis: [REDIS_SERVER],
+  memoryRedis: [REDIS_SERVER],
+  tlsRedis: [REDIS_SERVER],
   etcd: ["etcd"],
 };
 

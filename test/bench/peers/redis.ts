@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { freePortBase } from "./free-ports.ts";
 import { infoField, waitUntil, type Peer } from "./peer.ts";
 import { makeCertificate } from "./make-certificate.ts";
-import { versionOf } from "./programs.ts";
+import { REDIS_SERVER, versionOf } from "./programs.ts";
 import { respCall } from "./resp-call.ts";
 import { ServerProcess } from "./server-process.ts";
 
@@ -79,7 +79,7 @@ function startServer(folder: string, port: number, args: readonly string[]): Ser
   mkdirSync(data, { recursive: true, mode: 0o700 });
   return new ServerProcess(
     `redis-server on port ${port}`,
-    "redis-server",
+    REDIS_SERVER,
     ["--port", String(port), "--dir", data, ...COMMON, ...args],
     join(data, "log"),
   );
@@ -92,7 +92,7 @@ function redisPeer(
 ): Peer {
   return {
     name,
-    version: versionOf("redis-server") ?? "unknown",
+    version: versionOf(REDIS_SERVER) ?? "unknown",
     ports,
     assertRunning: () => {
       for (const server of servers) server.assertRunning();

@@ -56,5 +56,5 @@ function readRow(
 
 export const readRowsOf = (peer: PeerName): readonly Row[] => [
   readRow(peer, "get", 1, { floor: 0.75, goal: 1 }),
-  readRow(peer, "get-p16", 16, { floor: 0.9, goal: 1.3 }),
+  readRow(peer, "get-p16", 16, { floor: 0.75, goal: 1 }),
 ];

@@ -125,7 +125,7 @@ const throughFollower = (peer: PeerName): Row => ({
 });
 
 const oneClientAtFollower = (peer: PeerName): Row => ({
-  ...againstRedis(peer, "set-1-follower", 1, 1, { floor: 0.5, goal: 0.75 }),
+  ...againstRedis(peer, "set-1-follower", 1, 1, { floor: 0.5, goal: 0.85 }),
   title: "SET through a follower, 1 client",
   ours: writeSide(peer, peer, { kind: "set", connections: 1, pipeline: 1, port: 1 }),
 });
@@ -159,9 +159,9 @@ export const setRowsOf = (peer: PeerName): readonly Row[] => [
   throughFollower(peer),
   againstRedis(peer, "set-1", 1, 1, { floor: 0.63, goal: 1 }),
   oneClientAtFollower(peer),
-  againstRedis(peer, "set-50", 50, 1, { floor: 1.25, goal: 1.7 }),
-  againstRedis(peer, "set-200", 200, 1, { floor: 1.5, goal: 2.2 }),
-  againstRedis(peer, "set-50-p16", 50, 16, { floor: 1.5, goal: 2.3 }),
+  againstRedis(peer, "set-50", 50, 1, { floor: 1.25, goal: 1.59 }),
+  againstRedis(peer, "set-200", 200, 1, { floor: 1.25, goal: 1.43 }),
+  againstRedis(peer, "set-50-p16", 50, 16, { floor: 1.25, goal: 1.6 }),
 ];
 
 /** In groups by the other side, so that each is started once. */

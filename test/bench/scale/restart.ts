@@ -5,6 +5,7 @@ import { ferriteProgram } from "../../e2e/harness/ferrite-program.ts";
 
 import { freePortBase } from "../peers/free-ports.ts";
 import { infoField, waitUntil } from "../peers/peer.ts";
+import { REDIS_SERVER } from "../peers/programs.ts";
 import { respCall } from "../peers/resp-call.ts";
 import { ServerProcess } from "../peers/server-process.ts";
 import { fullSettings } from "../settings.ts";
@@ -95,7 +96,6 @@ export async function restartedRedis(
   mkdirSync(data, { mode: 0o700 });
   const args = ["--port", String(port), "--dir", data, "--bind", "127.0.0.1", "--save", ""];
   args.push("--appendonly", "yes", "--appendfsync", "always", ...more);
-  const start = (): ServerProcess =>
-    new ServerProcess(name, "redis-server", args, join(data, "log"));
+  const start = (): ServerProcess => new ServerProcess(name, REDIS_SERVER, args, join(data, "log"));
   return { name, port, start };
 }
