@@ -61,7 +61,7 @@ export class Budget implements BudgetView {
 
   constructor(parts: BudgetParts) {
     this.#parts = parts;
-    this.#estimate = new CommandEstimate(parts.keyspace);
+    this.#estimate = new CommandEstimate(parts.keyspace, this);
   }
 
   /** A separate meter for the same state. */
@@ -98,7 +98,7 @@ export class Budget implements BudgetView {
     if (this.#refusal !== null) throw this.#refusal;
     const estimate = this.#estimate;
     estimate.isShared = isShared;
-    estimate.compute(cost, argv, nowMs, this.workLeftNs);
+    estimate.compute(cost, argv, nowMs);
     this.#workBeforeNs = this.workNs;
     this.temporaryBytes = 0;
     this.storedBytes = estimate.storedBytes;
@@ -143,7 +143,7 @@ export class Budget implements BudgetView {
     estimate.expected = this.#expected;
     try {
       for (let cost = next(); cost !== null; cost = next()) {
-        estimate.compute(cost, argv, nowMs, this.workLeftNs);
+        estimate.compute(cost, argv, nowMs);
         this.require(estimate.workNs, 0);
         this.storedBytes += estimate.storedBytes;
         if (estimate.copiedBytes > 0) this.#checkRoom(this.storedBytes + estimate.copiedBytes);
@@ -193,6 +193,8 @@ export class Budget implements BudgetView {
   }
 
   check(workNs: number): void {
+    // No limit is below 1 ms, so ordinary requests never look theirs up.
+    if (this.workNs + workNs <= NS_PER_MS) return;
     if (workNs > this.workLeftNs) throw (this.#refusal = this.workRefusal(workNs));
   }
 

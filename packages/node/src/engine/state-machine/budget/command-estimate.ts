@@ -31,16 +31,16 @@ export class CommandEstimate implements Estimate {
   expected: Map<string, ValueSize> | null = null;
   readonly #sizes = new Map<EntryRef, ValueSize>();
   #nowMs = 0;
-  #workLeftNs = 0;
+  readonly #budget: { readonly workLeftNs: number };
 
-  constructor(keyspace: KeyspaceApi) {
+  constructor(keyspace: KeyspaceApi, budget: { readonly workLeftNs: number }) {
+    this.#budget = budget;
     this.keyspace = keyspace;
   }
 
-  compute(cost: Cost, argv: Argv, nowMs: number, workLeftNs: number): void {
-    this.argv = argv;
+  compute(cost: Cost, argv: Argv, nowMs: number): void {
+    if (this.argv !== argv) this.argv = argv;
     this.#nowMs = nowMs;
-    this.#workLeftNs = workLeftNs;
     this.workNs = fixedWorkNs(argv);
     this.temporaryBytes = 0;
     this.storedBytes = 0;
@@ -50,7 +50,7 @@ export class CommandEstimate implements Estimate {
   }
 
   get isOverBudget(): boolean {
-    return this.workNs > this.#workLeftNs;
+    return this.workNs > this.#budget.workLeftNs;
   }
 
   work(ns: number): void {
@@ -70,7 +70,7 @@ export class CommandEstimate implements Estimate {
   }
 
   workFor(most: number, nsEach: number, count: () => number): void {
-    const harmlessNs = this.isShared ? NEGLIGIBLE_NS : this.#workLeftNs / 4 - this.workNs;
+    const harmlessNs = this.isShared ? NEGLIGIBLE_NS : this.#budget.workLeftNs / 4 - this.workNs;
     this.work((most * nsEach <= harmlessNs || this.isOverBudget ? most : count()) * nsEach);
   }
 

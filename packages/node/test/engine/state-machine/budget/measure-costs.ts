@@ -136,9 +136,9 @@ function estimateOf(
   command: ReadCommand | WriteCommand,
   argv: Argv,
 ): CommandEstimate {
-  const estimate = new CommandEstimate(keys);
+  const estimate = new CommandEstimate(keys, { workLeftNs: 1e9 });
   estimate.isShared = true;
-  estimate.compute(command.cost, argv, NOW_MS, 1e9);
+  estimate.compute(command.cost, argv, NOW_MS);
   return estimate;
 }
 
