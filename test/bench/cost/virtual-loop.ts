@@ -21,8 +21,14 @@ export class VirtualLoop {
     // The real clocks are still read, so that the count includes what reading them costs.
     const runningMs = performance.now.bind(performance);
     const wallMs = Date.now.bind(Date);
-    performance.now = () => 0 * runningMs() + this.#nowMs;
-    Date.now = () => 0 * wallMs() + EPOCH_MS + Math.floor(this.#nowMs);
+    performance.now = () => {
+      runningMs();
+      return this.#nowMs;
+    };
+    Date.now = () => {
+      wallMs();
+      return EPOCH_MS + Math.floor(this.#nowMs);
+    };
   }
 
   soon(run: () => void): void {
