@@ -305,19 +305,17 @@ export class Decoder {
   /** The integer of the line at `start` (a type byte, digits, a line end), which ends at `#lineEnd`. */
   #readLine(buffer: Buffer, start: number, to: number, what: "mbulk" | "bulk"): number {
     if (this.#scanned === 0 && (what === "mbulk" || buffer[start] === DOLLAR)) {
+      const stop = start + FAST_DIGITS_MAX < to - 2 ? start + FAST_DIGITS_MAX : to - 2;
       let value = 0;
-      const first = start + 1;
-      const stop = first + FAST_DIGITS_MAX < to ? first + FAST_DIGITS_MAX : to;
-      let at = first;
-      for (; at < stop; at++) {
-        const digit = buffer[at] - 0x30;
-        if (digit < 0 || digit > 9) break;
-        value = value * 10 + digit;
-      }
-      const plain = at > first && (buffer[first] !== 0x30 || at === first + 1);
-      if (plain && at + 1 < to && buffer[at] === CARRIAGE_RETURN) {
-        this.#lineEnd = at + 2;
-        return value;
+      for (let at = start + 1; at <= stop; at++) {
+        const byte = buffer[at];
+        if (byte === CARRIAGE_RETURN && at > start + 1) {
+          this.#lineEnd = at + 2;
+          return value;
+        }
+        // Only the number 0 may begin with a zero.
+        if (byte < 0x30 || byte > 0x39 || (value === 0 && at > start + 1)) break;
+        value = value * 10 + byte - 0x30;
       }
     }
     return this.#readLineCarefully(buffer, start, to, what);
