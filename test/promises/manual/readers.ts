@@ -110,11 +110,6 @@ export const READERS: Readonly<Record<string, Reader>> = {
   },
   "docs/reference/benchmarks.md": {
     scenes: {
-      "pnpm bench --rounds 7 --seconds 2 --rows set-200,set-50-p16,set-follower,get-p16,memory":
-        SUITE,
-      "pnpm bench --rounds 7 --seconds 2 --rows multi,evalsha,publish-100,publish": SUITE,
-      "pnpm bench --rounds 7 --seconds 2 --rows blpop-p50,blpop-p99,xreadgroup-p50,xreadgroup-p99":
-        SUITE,
       "pnpm answers --python python3": SUITE,
     },
   },
