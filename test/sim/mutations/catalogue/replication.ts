@@ -63,9 +63,9 @@ export const replication: readonly Mutation[] = [
     patches: [
       {
         file: OUTBOX,
-        find: "    const earlier = this.#acknowledgement;\n",
+        find: "    const earlier = this.#acknowledgement();\n",
         replace:
-          "    if (response.matchIndex >= 0) return this.send(response);\n    const earlier = this.#acknowledgement;\n",
+          "    if (response.matchIndex >= 0) return this.send(response);\n    const earlier = this.#acknowledgement();\n",
       },
     ],
     hunts: [inFaults(40)],
