@@ -1,10 +1,10 @@
 /**
- * The keyspace: bytes to values, in memory, without clock or randomness of its own. All keys are byte ranges of the
- * caller's buffer, so that a command never turns a key into a string.
+ * The in-memory keyspace. It has no clock or randomness of its own. Keys are byte ranges of the caller's buffer, so a command never
+ * converts a key to a string.
  *
- * Time: every call that has to know whether a key still lives takes `nowMs`. In apply it is the entry's time, in
- * reads the node's view of the leader's clock. Reads never remove anything; removal of what has expired happens in
- * apply only (on access by a write, or by a leader's expiry entry), so that all nodes hold the same bytes.
+ * Every call that depends on expiry takes `nowMs`: the log entry's time in apply, and the node's estimate of the leader's clock in reads.
+ * Reads never remove anything. Only apply removes expired keys, when a write accesses them or an expiry entry names them, so all replicas
+ * hold the same bytes.
  */
 
 import type { BroughtUse, UseCounting } from "./entries/access-clock.ts";
@@ -38,18 +38,18 @@ export type { RankRange } from "./values/sorted-set/rank-range.ts";
 export type { SortedSetWalk } from "./values/sorted-set/sorted-set-walk.ts";
 
 export interface KeyspaceOptions {
-  /** Seeds the hash (against chosen-collision attacks); the same on all nodes of a cluster, so that cursors mean the same. */
+  /** Protects the hash against chosen collisions. It is equal on all nodes of a cluster, so a cursor is valid on any node. */
   readonly hashSeed: number;
-  /** MiB for entries; the 32 GiB that can be addressed when absent. Equal on all nodes. */
+  /** The arena's limit in chunks of 1 MiB, equal on all nodes. The default is the addressable 32 GiB. */
   readonly chunksMax?: number | undefined;
-  /** How uses are counted; may be changed at any time. As in Redis when absent. */
+  /** The LFU parameters, which may change at any time. The defaults are those of Redis. */
   readonly useCounting?: Readonly<UseCounting> | undefined;
-  /** Gets memory ready ahead of its use. No answer and no limit depends on whether or when it does. */
+  /** Pre-faults memory before it is used. No reply or limit depends on whether or when that happens. */
   readonly touchMemory?: TouchMemory | undefined;
 }
 
 export interface KeyspaceApi {
-  /** Written in apply alone, where the cluster has agreed on another value. */
+  /** Cluster-wide settings, which only apply may change. */
   readonly limits: CollectionLimits;
   readonly lists: Lists;
   readonly sets: Sets;
@@ -61,30 +61,29 @@ export interface KeyspaceApi {
   readonly prefetcher: KeyPrefetcher;
   readonly sizes: Sizes;
   /**
-   * Whose keys are found, made and walked over. Who runs something for a client sets it before and back to what it was afterwards;
-   * everything else goes by 0.
+   * The selected database, in which keys are found, created and scanned. Code that runs a client's command sets it first and restores it
+   * afterwards. All other code uses database 0.
    */
   database: number;
-  /** Keys of all databases, those that have expired but are not removed yet included. */
+  /** The number of keys in all databases, including expired keys that are not yet removed. */
   readonly size: number;
-  /** Keys with an expiry, of all databases. */
+  /** The number of keys with an expiry in all databases. */
   readonly volatileSize: number;
-  /** The same two of one database. */
   sizeOf(database: number): number;
   volatileSizeOf(database: number): number;
   /** Bytes held for keys, values, index and bookkeeping: what INFO calls used_memory_dataset. */
   readonly usedBytes: number;
-  /** What keys and values take with their index, without what lies idle between them: what `maxmemory` is about. */
+  /** The bytes of keys, values and the index, without fragmentation. `maxmemory` limits this figure. */
   readonly dataBytes: number;
   /** Bytes of the blocks that hold entries: equal on all nodes with the same keys, unlike `usedBytes`. */
   readonly blockBytes: number;
-  /** So many bytes of blocks fit, whatever was there before. */
+  /** Blocks up to this total size always fit, regardless of earlier allocations. */
   readonly blockBytesMax: number;
 
-  /** Whether flushed keys or pages of deleted collections still take memory; writes free some each time. */
+  /** Whether flushed keys or pages of deleted collections still use memory. Each write frees some of them. */
   readonly hasWaste: boolean;
 
-  /** The living entry, or 0. */
+  /** Returns 0 if the key is missing or expired. */
   find(buffer: Uint8Array, start: number, end: number, nowMs: number): EntryRef;
   type(ref: EntryRef): ValueType;
   /** Unix time in ms, 0 when it does not expire. */
@@ -92,16 +91,16 @@ export interface KeyspaceApi {
   /** Seconds since it was last read or written, by the node's own access clock (`touch`); not replicated. */
   idleSeconds(ref: EntryRef, nowMs: number): number;
   /**
-   * Whether entries keep how often they are used instead of when they were last. Written in apply alone, as the cluster agrees on
-   * the policy; what the clocks then say is each node's own.
+   * Whether entries record their access frequency (LFU) instead of their last access (LRU). Only apply changes this, because the policy is
+   * cluster-wide. The recorded values are local to each node.
    */
   countsUses: boolean;
-  /** Redis' logarithmic counter of its uses, 0 to 255; means something with `countsUses`. */
+  /** The logarithmic LFU counter of Redis, 0 to 255. It is meaningful only with `countsUses`. */
   frequency(ref: EntryRef, nowMs: number): number;
-  /** The higher it is, up to 2^32-1, the sooner it may be evicted: by its idle time, or by its uses. */
+  /** An eviction score up to 2^32-1, from the idle time or the LFU counter. Higher scores are evicted first. */
   staleness(ref: EntryRef, nowMs: number): number;
   touch(ref: EntryRef, nowMs: number): void;
-  /** How the entry was used where it comes from. */
+  /** Sets the idle time or LFU counter that a restored key had at its source. */
   bringUse(ref: EntryRef, use: BroughtUse, nowMs: number): void;
 
   databaseOf(ref: EntryRef): number;
@@ -116,14 +115,14 @@ export interface KeyspaceApi {
   copyValue(ref: EntryRef, target: DataView, at: number): void;
   /** Whether the value is the canonical form of a 64-bit integer (OBJECT ENCODING int). */
   isInteger(ref: EntryRef): boolean;
-  /** Whether the string was last changed in place: OBJECT ENCODING says "raw" of it. */
+  /** Whether the string was last modified in place, which OBJECT ENCODING reports as "raw". */
   isChangedString(ref: EntryRef): boolean;
-  /** Bytes this entry takes (MEMORY USAGE, OBJECT); `isAgreed`: without what differs between nodes with the same keys. */
+  /** The entry's size for MEMORY USAGE and OBJECT. `isAgreed` excludes the parts that differ between replicas. */
   entryBytes(ref: EntryRef, isAgreed?: boolean): number;
 
   /**
-   * Sets a string. `expireAtMs`: 0 = no expiry, -1 = keep what a living entry has, else Unix ms. The value is copied
-   * and must not be a range of this keyspace's own memory unless it belongs to the entry of the same key.
+   * Sets a string. `expireAtMs` is a Unix time in ms, 0 for no expiry, or -1 to keep the expiry of an unexpired entry. The value is copied.
+   * It must not lie in this keyspace's memory, unless it belongs to the entry of the same key.
    */
   setString(
     key: ByteRange,
@@ -144,57 +143,57 @@ export interface KeyspaceApi {
    * Makes the string of `ref` `length` bytes long and returns the entry (it may have moved): old bytes are kept up to
    * the smaller length, new ones are zero. The caller then writes in place with `valueBuffer`/`valueStart`
    * (APPEND, SETRANGE, SETBIT). Must be called before any in-place write, also for the same length: a running
-   * snapshot saves the old image here. `isChange` is false for a value that is written anew in the place of the old one.
+   * snapshot saves the old image here. `isChange` is false when the caller replaces the whole value.
    */
   resizeString(ref: EntryRef, length: number, isChange?: boolean): EntryRef;
   /** 0 removes the expiry. May move the entry. */
   setExpireAt(ref: EntryRef, expireAtMs: number): EntryRef;
-  /** Removes; true when a living key was there. */
+  /** Returns whether an unexpired key was removed. */
   remove(buffer: Uint8Array, start: number, end: number, nowMs: number): boolean;
-  /** Copies value and expiry of `ref` to the key `to`, replacing what is there. */
+  /** Copies the value and expiry of `ref` to the key `to`, replacing any existing value. */
   copyTo(ref: EntryRef, to: ByteRange, nowMs: number): EntryRef;
-  /** Moves them: the key of `ref` is gone. Costs the same however much a collection holds. */
+  /** Like `copyTo`, but removes the source key. The cost does not depend on the size of a collection. */
   moveTo(ref: EntryRef, to: ByteRange, nowMs: number): EntryRef;
   /**
-   * Lets `build` make another value for `key`, which has the entry `ref` or (0) none. When `build` says false or throws, all is as
-   * it was. No `KeyObserver` hears of it.
+   * Lets `build` create a new value for `key`, whose current entry is `ref` (0 if it has none). If `build` returns false or throws, the old
+   * value is restored. The `KeyObserver` is not notified.
    */
   exchange(ref: EntryRef, key: ByteRange, build: () => boolean): boolean;
   /** Removes the keys of all databases. */
   clear(): void;
-  /** Removes those of the database. With keys in others it looks at each key there is. */
+  /** Removes the keys of the selected database. If other databases have keys, this scans the whole keyspace. */
   clearDatabase(): void;
-  /** The same in constant time: later writes free the memory (`hasWaste`). With 16 such flushes unfinished, it is `clearDatabase`. */
+  /** Takes constant time, and later writes free the memory (`hasWaste`). With 16 flushes pending, it falls back to `clearDatabase`. */
   clearDatabaseLazily(): void;
-  /** Each of the two databases has the keys of the other from now on, however many there are. */
+  /** Swaps two databases in a time that does not depend on their sizes. */
   exchangeDatabases(first: number, second: number): void;
 
   /**
-   * Visits some living keys and returns the next cursor, "0" at the end: Redis' guarantee (every key that is there from
-   * start to end is visited at least once, also while the index grows). Cursors are unsigned integers as decimal strings up to 2^64-1.
+   * Visits some unexpired keys and returns the next cursor, or 0 at the end. As in Redis, a key that exists throughout the scan is visited
+   * at least once, even while the index grows.
    */
   scan(cursor: bigint, count: number, nowMs: number, visit: (ref: EntryRef) => void): bigint;
-  /** The same with keys of all databases. */
+  /** Like `scan`, but covers all databases. */
   scanAll(cursor: bigint, count: number, nowMs: number, visit: (ref: EntryRef) => void): bigint;
-  /** Visits every living key (KEYS). */
+  /** Visits every unexpired key (KEYS). */
   forEach(nowMs: number, visit: (ref: EntryRef) => void): void;
-  /** A living key picked by `random` in [0, 1), or 0 when there is none. */
+  /** Picks an unexpired key, or returns 0 if none is found. `random` returns numbers in [0, 1). */
   randomKey(random: () => number, nowMs: number): EntryRef;
-  /** Visits up to `limit` keys that have expired at `nowMs`, in rotation, looking at no more than `examineMax` entries. */
+  /** Visits up to `limit` expired keys. It examines at most `examineMax` entries, continuing where the last call stopped. */
   collectExpired(
     nowMs: number,
     budget: { readonly limit: number; readonly examineMax: number },
     visit: (ref: EntryRef) => void,
   ): void;
-  /** Visits about `count` keys with an expiry, drawn by `random`, expired ones included; all when there are no more. */
+  /** Samples about `count` keys with an expiry, including expired ones. It visits all of them if there are at most `count`. */
   sampleVolatile(count: number, random: () => number, visit: (ref: EntryRef) => void): void;
-  /** Average remaining life in ms over a sample of the keys of a database that have an expiry (INFO keyspace avg_ttl). */
+  /** The average TTL of a sample of the database's volatile keys (`avg_ttl` in INFO keyspace). */
   averageTtlMs(nowMs: number, database: number): number;
 
-  /** Starts a snapshot of the state as it is now. One at a time; throws when one is running. */
+  /** Starts a snapshot of the current state. Throws if another snapshot is running. */
   beginSnapshot(): KeyspaceSnapshot;
-  /** Reads records written by a snapshot, in pieces cut anywhere. Only on an empty keyspace. */
+  /** Loads a snapshot, whose bytes may be split at any position. The keyspace must be empty. */
   restore(): { write(bytes: Uint8Array): void; end(): void };
-  /** Equal for equal contents (keys, values, expiry), whatever order or history produced them. Hex. */
+  /** A hexadecimal hash of keys, values and expiries that does not depend on the order in which they were written. */
   stateHash(): string;
 }

@@ -1,6 +1,6 @@
 /**
- * Finds the keys of a group, such as a hash slot, without a walk over all keys. It is derived from the keyspace and is no part of its
- * state. It keeps no names, only a tree of
+ * Finds the keys of a group, such as a hash slot, without scanning all keys. This index is derived from the keyspace and is not replicated
+ * state. It stores no key names, only a tree of
  *
  *   | group 16 bits | hash of a key 32 bits |
  *
@@ -18,7 +18,7 @@ export type GroupOf = (buffer: Uint8Array, start: number, end: number) => number
 
 const KEY_BYTES = 6;
 const SHAPE = { element: "key", elementBytes: 1 + KEY_BYTES, leafBytesMax: 500 } as const;
-/** Pages of emptied subtrees that each removal frees. */
+/** The number of pages of removed subtrees that each removal frees. */
 const DIGESTED_PAGES = 8;
 
 export class KeyGroups implements IndexListener {
@@ -28,10 +28,10 @@ export class KeyGroups implements IndexListener {
   readonly #tree = new PageTree(this.#pages, SHAPE);
   readonly #root = new TreeRoot();
   readonly #key = { buffer: Buffer.alloc(KEY_BYTES), start: 0, end: KEY_BYTES };
-  /** The keys with lower hashes are listed. */
+  /** Progress of the initial build: all keys with a lower hash are indexed. */
   #builtHash = 0;
 
-  /** It follows the keyspace until it is closed. A keyspace has one at most. */
+  /** Tracks changes to the keyspace until `close`. A keyspace supports only one instance at a time. */
   constructor(live: LiveEntries, groupOf: GroupOf) {
     this.#live = live;
     this.#groupOf = groupOf;
@@ -46,7 +46,7 @@ export class KeyGroups implements IndexListener {
     return this.#pages.live.store.dataBytes;
   }
 
-  /** Lists about `count` more of the keys that were there before. */
+  /** Indexes about `count` more of the keys that existed before this index. */
   build(count: number): void {
     let left = count;
     this.#builtHash = this.#live.store.index.walk(this.#builtHash, Infinity, (ref, hash) => {
@@ -56,8 +56,8 @@ export class KeyGroups implements IndexListener {
   }
 
   /**
-   * Once it is built, visits about `count` living keys of a group, from the hash `cursor` on. Returns the next cursor, or null at the
-   * end. A key that stays is visited exactly once.
+   * Visits about `count` unexpired keys of a group, starting at the hash `cursor`. Returns the next cursor, or null at the end. A key that
+   * exists throughout is visited exactly once. Requires `isBuilt`.
    */
   scan(
     group: number,

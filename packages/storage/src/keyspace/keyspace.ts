@@ -1,6 +1,6 @@
 /**
- * The keyspace as commands and snapshots use it: reads and walks are here, changes go to the rooms that know how. See the
- * "Keyspace" section of DESIGN.md.
+ * Implements `KeyspaceApi`. It serves lookups and scans, and delegates changes to the module of each value type. See the "Keyspace" section
+ * of packages/storage/DESIGN.md.
  */
 import type {
   ByteRange,
@@ -47,7 +47,7 @@ import { pagedValueOf } from "./values/stored-types.ts";
 import { TYPE_MASK, VALUE_TYPE_MAX } from "./values/value-type.ts";
 import type { VectorSets } from "./values/vector-set/vector-sets.ts";
 
-/** Pages of collections that are gone which are freed before each command: some hundred µs. */
+/** The number of pages of deleted collections that are freed before each command. This takes a few hundred µs. */
 const DIGESTED_PAGES = 500;
 
 export class Keyspace implements KeyspaceApi {
@@ -95,8 +95,8 @@ export class Keyspace implements KeyspaceApi {
   }
 
   /**
-   * Pages of large collections lie in the order of the hash, so a snapshot is good only with the seed under which it was taken:
-   * that is set before `restore` gets its bytes.
+   * Large collections are ordered by hash, so a snapshot is valid only with the seed under which it was taken. Set the seed before calling
+   * `restore`.
    */
   get hashSeed(): number {
     return this.#hashSeed;
@@ -137,7 +137,7 @@ export class Keyspace implements KeyspaceApi {
     return this.#live.store.volatile.countOf(database);
   }
 
-  /** Index, slabs in use, long values, expiry table; and what a running snapshot holds besides. */
+  /** Counts the index, slabs in use, external values, the expiry table and the memory that a running snapshot retains. */
   get usedBytes(): number {
     return usedBytesOf(this.#live) + usedBytesOf(this.#pages.live);
   }
@@ -146,7 +146,7 @@ export class Keyspace implements KeyspaceApi {
     return this.#live.store.dataBytes + this.#pages.live.store.dataBytes + this.sizes.extraBytes;
   }
 
-  /** Keys and pages have arenas of their own: that of the fuller one. */
+  /** Keys and pages have separate arenas. This reports the fuller one. */
   get blockBytes(): number {
     const { arena } = this.#live.store.entries;
     return Math.max(arena.blockBytes, this.#pages.live.store.entries.arena.blockBytes);
@@ -161,9 +161,9 @@ export class Keyspace implements KeyspaceApi {
   }
 
   /**
-   * To be called before each command that may write: entries that lie scattered are gathered (entries/compaction.ts),
-   * and some flushed keys and pages of deleted collections are freed. References are void afterwards. No more than `blockBytesMax`
-   * then always fits. A write that stores or removes many keys in one go passes `freesWaste` only for the first.
+   * Must be called before each command that may write, so that blocks up to `blockBytesMax` always fit. It compacts the arenas
+   * (entries/compaction.ts), frees some flushed keys and pages of deleted collections, and invalidates all entry references. A write that
+   * stores or removes many keys passes `freesWaste` only for the first key.
    */
   makeRoom(freesWaste = true): void {
     if (freesWaste && this.#flushed.count > 0) this.#flushed.freeSome();
@@ -196,7 +196,7 @@ export class Keyspace implements KeyspaceApi {
     return this.#live.store.entries.expireAtMs(ref);
   }
 
-  /** 0 for an entry that came from a snapshot and was not touched since: it was never idle here. */
+  /** Returns 0 for an entry that has not been accessed since it was restored from a snapshot. */
   idleSeconds(ref: EntryRef, nowMs: number): number {
     return this.#live.access.idleSeconds(this.#live.store.entries.accessClock(ref), nowMs);
   }
@@ -268,12 +268,12 @@ export class Keyspace implements KeyspaceApi {
     return this.#live.store.entries.typeByte(ref) === CHANGED_STRING_TYPE_BYTE;
   }
 
-  /** Whether strings that are changed in place are marked: not while members do not know of it. */
+  /** Whether strings that are modified in place get their own encoding. This stays off until all members support it. */
   set marksChangedStrings(marks: boolean) {
     this.#strings.marksChanges = marks;
   }
 
-  /** The block and own Buffers of the entry, its share of the index, and about what its pages take. */
+  /** Counts the entry's block and external Buffers, its share of the index, and an estimate of its pages. */
   entryBytes(ref: EntryRef, isAgreed = false): number {
     return this.sizes.sampledBytes(ref, isAgreed);
   }
@@ -424,19 +424,19 @@ export class Keyspace implements KeyspaceApi {
       : new PagedSnapshot(keys, pages.epochs.begin(pages.store, version));
   }
 
-  /** What older versions can read as well is written as they know it. */
+  /** Chooses the oldest format that can represent the state, so that older releases can read the snapshot. */
   #formatVersion(): number {
     if (this.#flushed.count > 0) return FORMAT_VERSION;
     if (this.sizeOf(0) !== this.size) return FORMAT_VERSION_WITHOUT_FLUSHED_KEYS;
     return this.#pages.count === 0 ? FORMAT_VERSION_WITHOUT_PAGES : FORMAT_VERSION_OF_ONE_DATABASE;
   }
 
-  /** Whether a snapshot or a hash is being made: another can not begin. */
+  /** Whether a snapshot or state hash is in progress. Only one can run at a time. */
   get isWalked(): boolean {
     return this.#live.epochs.isRunning || this.#pages.live.epochs.isRunning;
   }
 
-  /** With `takeString` only what is no string stays in memory. */
+  /** If `takeString` is given, it receives the string keys, and only the other types are stored. */
   restore(takeString: TakeString | null = null): {
     write(bytes: Uint8Array): void;
     end(): void;
@@ -466,8 +466,8 @@ export class Keyspace implements KeyspaceApi {
   }
 
   /**
-   * Throws a `KeyspaceError` (INVARIANT) when the index, the arena, the expiry table or the accounting contradict each
-   * other. Looks at everything: for tests and drills.
+   * Throws a `KeyspaceError` (INVARIANT) if the index, the arena, the expiry table and the accounting are inconsistent. It scans
+   * everything, so it is meant for tests and drills.
    */
   checkInvariants(): void {
     for (const live of [this.#live, this.#pages.live]) {

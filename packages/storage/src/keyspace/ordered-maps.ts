@@ -11,7 +11,7 @@ import type { TreeElement } from "./pages/tree-walk.ts";
 export type MapEntry = TreeElement;
 
 const KEY_BUFFER = Buffer.alloc(1024);
-/** Pages of emptied subtrees that each removal frees. */
+/** The number of pages of removed subtrees that each removal frees. */
 const DIGESTED_PAGES = 8;
 
 /** The memory that several maps share. */
@@ -66,14 +66,14 @@ export class OrderedMap {
     return this.#tree.at.rank;
   }
 
-  /** The entry of a rank, or null behind the last one. */
+  /** Returns the entry at a rank, or null if the rank is past the end. */
   at(rank: number): MapEntry | null {
     if (rank >= this.size) return null;
     this.#tree.seek(this.#root, rank);
     return this.#tree.at;
   }
 
-  /** The entry behind the one that was returned last. */
+  /** Returns the successor of the entry that was returned last. */
   next(): MapEntry | null {
     return this.#tree.next(this.#root) ? this.#tree.at : null;
   }

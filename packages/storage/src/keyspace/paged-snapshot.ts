@@ -1,4 +1,4 @@
-/** A snapshot of keys and, behind them, of the pages that their collections have: both as of the same moment. */
+/** Writes the keys and then the pages of their collections. Both parts show the same point in time. */
 import type { KeyspaceSnapshot, SnapshotBytes } from "./entries/ports.ts";
 
 export class PagedSnapshot implements KeyspaceSnapshot {

@@ -1,4 +1,4 @@
-/** Entries taken out of the bytes of a snapshot: all of them, or none. */
+/** Loads the entries of a snapshot atomically: a failed restore leaves the keyspace empty. */
 import { DATABASES } from "./entries/entry-layout.ts";
 import { KeyspaceError } from "./entries/errors.ts";
 import type { LiveEntries } from "./entries/live-entries.ts";
@@ -7,25 +7,24 @@ import { SnapshotReader, type SnapshotRecord } from "./snapshot-reader.ts";
 import { isKnownType, isWellPacked } from "./values/stored-types.ts";
 import { CHANGED_STRING_TYPE_BYTE, STRING_TYPE_BYTE } from "./values/strings.ts";
 
-/** Gets the string of a key instead of the keyspace. What it is given is valid during the call. */
+/** Receives a string record that would otherwise be stored in the keyspace. The record is valid only during the call. */
 export type TakeString = (record: Readonly<SnapshotRecord>) => void;
 
 export interface RestoreTargets {
   readonly takeString: TakeString | null;
   readonly keys: LiveEntries;
   readonly pages: LiveEntries;
-  /** Throws a KeyspaceError unless all fits together. */
+  /** Throws a KeyspaceError if the restored state is inconsistent. */
   readonly check: () => void;
   readonly clear: () => void;
 }
 
-/** A restore in progress: passes bytes on until one is refused, and then leaves nothing behind. */
 export class RestoreSession {
   readonly #targets: RestoreTargets;
   readonly #reader: SnapshotReader;
   #open = true;
 
-  /** The targets are empty. */
+  /** The target stores must be empty. */
   constructor(targets: RestoreTargets) {
     this.#targets = targets;
     const { keys, pages } = targets;
@@ -51,12 +50,12 @@ export class RestoreSession {
     });
   }
 
-  /** Takes the next bytes. Throws RESTORE_MALFORMED, and RESTORE_CLOSED after a failure or the end. */
+  /** Throws RESTORE_MALFORMED for invalid bytes, and RESTORE_CLOSED after a failure or after `end`. */
   write(bytes: Uint8Array): void {
     this.#guarded(() => this.#reader.write(bytes));
   }
 
-  /** Throws RESTORE_MALFORMED when bytes are missing, TREE_BROKEN when the pages of large collections do not fit together. */
+  /** Throws RESTORE_MALFORMED if the snapshot is truncated, and TREE_BROKEN if the pages of a collection are inconsistent. */
   end(): void {
     this.#guarded(() => {
       this.#reader.end();
@@ -73,14 +72,14 @@ export class RestoreSession {
       work();
     } catch (error) {
       this.#open = false;
-      // Half a state must never be served.
+      // A partial state must never be served.
       this.#targets.clear();
       throw error;
     }
   }
 }
 
-/** False when the key is there already. */
+/** Returns false for a duplicate key. */
 function add(live: LiveEntries, record: SnapshotRecord): boolean {
   return record.database === 0 ? put(live, record) : putInDatabase(live, record);
 }

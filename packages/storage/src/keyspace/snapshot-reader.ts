@@ -1,6 +1,6 @@
 /**
- * Reads a snapshot that comes in pieces cut anywhere. The bytes may be damaged or hostile: everything is checked before
- * it is used, and memory is taken for what has arrived (at most twice as much), never for what is announced.
+ * Parses a snapshot whose bytes may be split at any position. The input may be corrupt or malicious, so every field is validated before
+ * use. Allocations follow the bytes received (at most twice as many), never a declared length.
  */
 import { DATABASES, KEY_BYTES_MAX, SHELVES, VALUE_BYTES_MAX } from "./entries/entry-layout.ts";
 import { KeyspaceError } from "./entries/errors.ts";
@@ -25,14 +25,13 @@ import {
   START_BYTES,
 } from "./entries/snapshot-format.ts";
 
-/** One entry, as it was read. The bytes are only valid during the call. */
+/** One parsed entry. Its bytes are valid only during the callback. */
 export interface SnapshotRecord {
-  /** A page of a collection, not the entry of a key. */
+  /** Whether the record is a page of a collection rather than a key. */
   isPage: boolean;
-  /** Of its key. */
   database: number;
   typeByte: number;
-  /** 0 = none. */
+  /** 0 means no expiry. */
   expireAtMs: number;
   buffer: Buffer;
   keyStart: number;
@@ -41,11 +40,10 @@ export interface SnapshotRecord {
 }
 
 export interface SnapshotReaderOptions {
-  /** Called first, and again before the pages, with the number of entries it says to come; not to be trusted. */
+  /** Called before the keys and again before the pages. `entryCount` is the declared number and must not be trusted. */
   readonly onStart: (entryCount: number, isPages: boolean) => void;
-  /** Takes an entry in; false when its key is there already. */
+  /** Stores an entry. Returns false for a duplicate key. */
   readonly onRecord: (record: SnapshotRecord) => boolean;
-  /** Called when all has been read. */
   readonly onEnd: () => void;
   readonly isKnownType: (typeByte: number, isPage: boolean) => boolean;
 }
@@ -65,9 +63,9 @@ export class SnapshotReader {
     valueEnd: 0,
   };
   #state: "start" | "header" | "content" | "end" = "start";
-  /** Bytes the current state needs at once. */
+  /** The number of contiguous bytes that the current state needs. */
   #needBytes = START_BYTES;
-  /** What has arrived of them when a piece ended too early. */
+  /** Buffers those bytes when they span several writes. */
   #part: Buffer = Buffer.alloc(0);
   #partBytes = 0;
   #hasPages = false;
@@ -111,14 +109,14 @@ export class SnapshotReader {
     }
   }
 
-  /** The usual case in one loop: records that lie in the piece completely. Returns where it has stopped. */
+  /** The fast path, for records that lie entirely within `piece`. Returns the offset at which it stopped. */
   #takeRecords(piece: Buffer, from: number): number {
     let at = from;
     while (piece.length - at >= RECORD_HEADER_BYTES_MAX && piece[at] !== KIND_END) {
       const headerBytes = this.#takeKind(piece[at]);
       this.#takeEntryHeader(piece, at, headerBytes === RECORD_HEADER_BYTES_MAX);
       at += headerBytes;
-      // A record without key and value has been taken with its header.
+      // A record with an empty key and value was consumed together with its header.
       if (this.#state !== "content") continue;
       const start = at;
       if (piece.length - start < this.#needBytes) break;
@@ -128,7 +126,7 @@ export class SnapshotReader {
     return at;
   }
 
-  /** Copies what the piece has of the bytes needed, up to the need; returns how many. */
+  /** Buffers as many of the needed bytes as `piece` has, and returns their number. */
   #keepPart(piece: Buffer, at: number): number {
     const length = Math.min(this.#needBytes - this.#partBytes, piece.length - at);
     const needed = this.#partBytes + length;
@@ -155,8 +153,8 @@ export class SnapshotReader {
   }
 
   /**
-   * Takes what the state needs from `buffer[start...]`. Returns how many of these bytes have to be given again because
-   * more are needed: all, or none.
+   * Consumes the bytes that the current state needs from `buffer[start...]`. Returns 0, or the number of bytes offered if the header turns
+   * out to be longer. The caller must then offer them again with the rest.
    */
   #take(buffer: Buffer, start: number): number {
     if (this.#state === "start") {

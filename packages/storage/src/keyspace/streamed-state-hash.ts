@@ -1,6 +1,6 @@
 /**
- * The hash of a keyspace as of one moment, made in slices while writes go on (R32): a snapshot whose records go into a hash
- * instead of a file. It is the value that `Keyspace.stateHash` had at that moment.
+ * Computes the state hash incrementally while writes continue (R32), by feeding a snapshot into the hash instead of a file. The result
+ * equals `Keyspace.stateHash` at the start of the snapshot.
  */
 import type { KeyspaceSnapshot, SnapshotBytes } from "./api.ts";
 import { LaneHash } from "./entries/lane-hash.ts";
@@ -19,16 +19,16 @@ import {
   START_BYTES,
 } from "./entries/snapshot-format.ts";
 
-/** A hash being made. Only one walk (of a snapshot or a hash) may run on a keyspace at a time. */
+/** A state hash in progress. Only one snapshot or state hash may run on a keyspace at a time. */
 export interface KeyspaceHashWalk {
-  /** Makes one slice. True when it is done. */
+  /** Hashes one slice, and returns true when the hash is complete. */
   step(budget: { readonly slots: number; readonly bytes: number }): boolean;
   /** 32 hex digits, once it is done. */
   hex(): string;
   cancel(): void;
 }
 
-/** Begins to hash the state of now, in slices. Throws SNAPSHOT_RUNNING while another walk is under way. */
+/** Starts hashing the current state. Throws SNAPSHOT_RUNNING if a snapshot or another hash is in progress. */
 export function beginStateHash(keyspace: { beginSnapshot(): KeyspaceSnapshot }): KeyspaceHashWalk {
   return new StreamedStateHash(keyspace.beginSnapshot());
 }
@@ -55,9 +55,9 @@ class StreamedStateHash implements KeyspaceHashWalk {
   }
 }
 
-/** Takes a snapshot's bytes, cut anywhere, apart into records and adds their hashes. */
+/** Splits a snapshot's byte stream into records and sums their hashes. */
 class RecordHash implements SnapshotBytes {
-  /** Of the slice. */
+  /** The bytes appended in the current slice. */
   length = 0;
   readonly #hash: LaneHash = new LaneHash();
   readonly #header: Buffer = Buffer.alloc(Math.max(START_BYTES, RECORD_HEADER_BYTES_MAX));
@@ -67,7 +67,7 @@ class RecordHash implements SnapshotBytes {
   /** Bytes of the record that are still to come. */
   #keyLeft = 0;
   #valueLeft = 0;
-  /** Bytes of a word that is not full yet. */
+  /** Collects bytes until they form a 32-bit word. */
   #word = 0;
   #wordShift = 0;
 
@@ -105,7 +105,7 @@ class RecordHash implements SnapshotBytes {
     }
     this.#headerLength = 0;
     this.#headerNeeded = isEnd ? START_BYTES : RECORD_HEADER_BYTES;
-    // Pages may follow, which begin as the entries did.
+    // A section of pages may follow, with its own start header.
     this.#isStart = isEnd;
   }
 
@@ -154,7 +154,7 @@ class RecordHash implements SnapshotBytes {
     this.#hash.finish();
   }
 
-  /** The last word of a range, with what there is of it. */
+  /** Hashes the final, partial word of a key or value. */
   #endRange(): void {
     this.#hash.absorb(this.#word);
     this.#word = 0;

@@ -1,32 +1,32 @@
 /**
- * What an entry remembers of its use, in 32 bits: this node's own matter, in no snapshot and no hash of the state. 0 means that
- * it came from a snapshot and was not used since.
+ * The 32 bits of access information in each entry. They are local to a node and excluded from snapshots and the state hash. 0 means that
+ * the entry has not been accessed since it was restored.
  *
  *   when it was used last   Unix seconds, modulo 2^32
  *   how often it is used    | Unix minutes, modulo 2^24 | counter, 8 bits |
  *
- * The counter is Redis': the fuller it is, the rarer a use adds to it, and without any it falls with time. Who turns from one to
- * the other finds old values that seem to be years away: such keys count as not used, until they are.
+ * The counter works as in Redis: it grows logarithmically and decays over time. After a switch between LRU and LFU, old values appear to be
+ * years away, so those keys count as unused until their next access.
  */
 
 const MS_PER_SECOND = 1000;
 const MS_PER_MINUTE = 60_000;
 const MINUTES_MASK = 0xffffff;
 const COUNTER_MAX = 255;
-/** A new key has been used a little, or it would be the first to go. */
+/** A new key starts above zero, so that it is not the first to be evicted. */
 const COUNTER_START = 5;
-/** Clocks of nodes differ, and reads go by the leader's: so far ahead is no older value. */
+/** Tolerates clock skew between nodes. An access time that is further in the future is treated as a leftover LFU value. */
 const AHEAD_SECONDS_MAX = 3600;
 export const STALENESS_MAX = 0xffffffff;
 
 /** lfu-log-factor and lfu-decay-time. */
 export interface UseCounting {
   logFactor: number;
-  /** 0: the counter never falls. */
+  /** 0 disables decay. */
   decayMinutes: number;
 }
 
-/** How a key was used before it came; null: nobody says. */
+/** The access information of a key at its source. A field is null if it was not supplied. */
 export interface BroughtUse {
   readonly idleSeconds: number | null;
   /** 0 to 255. */
@@ -35,7 +35,7 @@ export interface BroughtUse {
 
 export class AccessClock {
   readonly #counting: Readonly<UseCounting>;
-  /** Whether uses are counted (an lfu policy), instead of the last one's time being kept. */
+  /** True under an LFU policy. Otherwise the clock holds the time of the last access. */
   countsUses = false;
   #chance = 0x9e3779b9;
 
@@ -43,22 +43,22 @@ export class AccessClock {
     this.#counting = counting;
   }
 
-  /** Of an entry that is made now. */
+  /** Returns the clock of a new entry. */
   begin(nowMs: number): number {
     return this.countsUses ? this.#counted(COUNTER_START, nowMs) : toSeconds(nowMs);
   }
 
-  /** What `clock` becomes by a use. */
+  /** Returns the value of `clock` after an access. */
   use(clock: number, nowMs: number): number {
     if (!this.countsUses) return toSeconds(nowMs);
     const counter = clock === 0 ? COUNTER_START : this.frequency(clock, nowMs);
     return this.#counted(this.#raised(counter), nowMs);
   }
 
-  /** Of an entry that comes from elsewhere, where it was used so. What nobody said begins anew. */
+  /** Returns the clock of an imported entry. Missing information defaults to that of a new entry. */
   brought({ idleSeconds, frequency }: BroughtUse, nowMs: number): number {
     if (this.countsUses) return this.#counted(frequency ?? COUNTER_START, nowMs);
-    // 0 has a meaning of its own.
+    // 0 is reserved for entries restored from a snapshot.
     return Math.max(1, toSeconds(nowMs) - (idleSeconds ?? 0));
   }
 
@@ -68,7 +68,7 @@ export class AccessClock {
     return clock === 0 || idle < 0 ? 0 : idle;
   }
 
-  /** The counter as it is now. */
+  /** Returns the LFU counter after decay. */
   frequency(clock: number, nowMs: number): number {
     const { decayMinutes } = this.#counting;
     const counter = clock & COUNTER_MAX;
@@ -77,7 +77,7 @@ export class AccessClock {
     return Math.max(0, counter - Math.floor(minutes / decayMinutes));
   }
 
-  /** The higher it is the sooner the entry may go. */
+  /** Entries with a higher result are evicted first. */
   staleness(clock: number, nowMs: number): number {
     if (clock === 0) return STALENESS_MAX;
     if (this.countsUses) return COUNTER_MAX - this.frequency(clock, nowMs);
@@ -95,7 +95,7 @@ export class AccessClock {
     return this.#draw() * (uses * this.#counting.logFactor + 1) < 1 ? counter + 1 : counter;
   }
 
-  /** In [0, 1), by xorshift: no outcome of a write depends on it. */
+  /** Returns a xorshift number in [0, 1). It need not match across replicas, because no write's result depends on it. */
   #draw(): number {
     let bits = this.#chance;
     bits ^= bits << 13;

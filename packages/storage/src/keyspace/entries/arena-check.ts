@@ -1,4 +1,4 @@
-/** Goes through the books of an arena. For tests. */
+/** Verifies an arena's bookkeeping, for tests. */
 import {
   CHUNK_SHIFT,
   SLAB_MASK,
@@ -10,7 +10,7 @@ import {
 import { assertInvariant } from "./errors.ts";
 import { CLASS_BLOCKS, CLASS_BYTES, CLASS_COUNT, sizeClassOf } from "./size-classes.ts";
 
-/** Throws when they contradict themselves or `blocks`, the address and size of every block in use. */
+/** Throws if the bookkeeping is inconsistent or disagrees with `blocks`, which maps each allocated address to its size. */
 export function checkArena(books: ArenaBooks, blocks: ReadonlyMap<number, number>): void {
   const usedBySlab = new Map<number, number>();
   let blockBytes = 0;

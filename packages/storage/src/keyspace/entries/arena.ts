@@ -1,5 +1,5 @@
 /**
- * Memory for entries: chunks, cut into slabs, cut into equal blocks.
+ * The slab allocator for entries. Chunks are divided into slabs, and slabs into blocks of equal size.
  *
  *   chunk  1 MiB (chunk-supply.ts)     | slab 0 | slab 1 | ...                        | slab 15 |
  *   slab   64 KiB, blocks of one class | block | block | block | ...          | (rest < 1 block) |
@@ -7,15 +7,14 @@
  *   address  31           17 16     13 12                 0
  *            | chunk number | slab    | 8-byte unit in slab |     0 is never given out: chunk 0 does not exist
  *
- * A block has no header of its own: the entry in it says how long it is, and with that its class. A free block holds
- * the address of the next free block of its slab in its first four bytes. A slab without blocks in use goes back to
- * its chunk and may serve another class next; a chunk without slabs in use goes back to the supply, but for one that is
- * kept so that a keyspace at a border does not allocate and release in turn.
+ * A block has no header, because the lengths in its entry determine its size class. The first four bytes of a free block hold the address
+ * of the slab's next free block. An empty slab returns to its chunk and may then serve another class. An empty chunk returns to the supply,
+ * except for one that is kept to avoid repeated allocation and release at a boundary.
  *
- * Addresses below 2^31 (16 GiB) are small integers for the engine; above, up to 32 GiB, all works, only slower.
+ * Addresses below 2^31 (16 GiB) are small integers in V8. Higher addresses, up to 32 GiB, work but are slower.
  *
- * How many slabs are in use depends on what was there before, how many bytes the blocks take (`blockBytes`) does not. So that
- * whatever is below `blockBytesMax` fits, blocks can be moved (compaction.ts).
+ * The number of slabs in use depends on the allocation history, but `blockBytes` does not. Blocks can be moved (compaction.ts), so that any
+ * total below `blockBytesMax` fits.
  */
 import { CHUNK_BYTES, ChunkSupply } from "./chunk-supply.ts";
 import { copyBytes } from "./copy-bytes.ts";
@@ -33,24 +32,24 @@ export const UNIT_MASK = 0x1ffff;
 export const SLAB_SHIFT = 13;
 export const SLAB_MASK = 0x1fff;
 
-/** Slabs kept free for what a single command may need (256 MiB), or this part of a small arena. */
+/** The reserve of free slabs for a single command: 256 MiB, or the following fraction of a small arena. */
 const SLABS_KEPT_FREE = 4096;
 const SLABS_KEPT_FREE_PART = 1 / 16;
-/** Of a slab, what its blocks take together at least. */
+/** The minimum fraction of a full slab that its blocks cover. */
 const SLAB_FILL_MIN = 0.99;
-/** The emptiest of so many slabs of a class is emptied. */
+/** Compaction compares this many slabs of a class and evacuates the emptiest. */
 const SLABS_COMPARED = 16;
-/** By unit of the slab that is being emptied: 1 where a free block begins. */
+/** Has one element per unit of the slab being evacuated, which is 1 where a free block begins. */
 const freeMarks = new Uint8Array(SLAB_MASK + 1);
 
-/** Told behind the copy. */
+/** Called after a block has been copied to its new address. */
 export type BlockMoved = (from: number, to: number) => void;
 
 export const CACHE_LINE_WORDS = 16;
-/** As much as a page has that is searched by key. Longer ones are walked, and the processor follows that by itself. */
+/** Covers a page that is searched by key. Longer pages are read sequentially, which the CPU prefetches by itself. */
 const FETCHED_BYTES_MAX = 1088;
 
-/** What the books say about one slab. */
+/** The bookkeeping bytes per slab. */
 const SLAB_BOOK_BYTES = 1 + 2 + 2 + 4 + 4 + 4;
 
 export interface ArenaOptions {
@@ -59,7 +58,7 @@ export interface ArenaOptions {
   readonly touchMemory?: TouchMemory | undefined;
 }
 
-/** The arena's fields of the same names. */
+/** Exposes the arena's private fields of the same names for checking. */
 export interface ArenaBooks {
   readonly words: readonly ArrayLike<number>[];
   readonly blockBytes: number;
@@ -73,23 +72,23 @@ export interface ArenaBooks {
 }
 
 export class Arena {
-  /** The bytes, by chunk number. Not to be kept over a change: a released chunk is replaced by an empty one. */
+  /** Indexed by chunk number. Do not keep an element across a mutation, because a released chunk is replaced by an empty Buffer. */
   readonly buffers: Buffer[] = [Buffer.alloc(0)];
   /** The same memory in 32-bit words. */
   readonly words: Uint32Array[] = [new Uint32Array(0)];
-  /** And for words that begin anywhere. */
+  /** The same memory, for unaligned access. */
   readonly #views: DataView[] = [new DataView(new ArrayBuffer(0))];
 
-  /** As many bytes of blocks fit, however they came to be there. */
+  /** Blocks up to this total size always fit, regardless of the allocation history. */
   readonly blockBytesMax: number;
   readonly #supply: ChunkSupply;
   readonly #chunksMax: number;
   readonly #slabsKeptFree: number;
   #blockBytes = 0;
   #changedBytes = 0;
-  /** By chunk: a bit per slab that serves no class now. */
+  /** One bitmap of unused slabs per chunk. */
   #freeSlabs: number[] = [0];
-  /** No chunk below has a free slab. */
+  /** No chunk with a lower number has a free slab. */
   #lowestOpenChunk = 1;
   #emptyChunks = 0;
   #chunkCount = 0;
@@ -97,14 +96,14 @@ export class Arena {
 
   #slabClass: Uint8Array = new Uint8Array(0);
   #slabUsed: Uint16Array = new Uint16Array(0);
-  /** Blocks from this one on were never used. */
+  /** For each slab, the index of the first block that has never been allocated. */
   #slabFresh: Uint16Array = new Uint16Array(0);
   #slabFree: Uint32Array = new Uint32Array(0);
   #slabNext: Uint32Array = new Uint32Array(0);
   #slabPrevious: Uint32Array = new Uint32Array(0);
-  /** By class: first slab with a free block. 0 = none. */
+  /** For each class, the first slab with a free block, or 0. */
   readonly #openSlab: Uint32Array = new Uint32Array(CLASS_COUNT);
-  /** By class, in all its slabs. */
+  /** For each class, the number of free blocks in all its slabs. */
   readonly #freeBlocks: Uint32Array = new Uint32Array(CLASS_COUNT);
 
   constructor(options: ArenaOptions = {}) {
@@ -112,24 +111,24 @@ export class Arena {
     this.#chunksMax = Math.min(options.chunksMax ?? CHUNK_NUMBER_MAX, CHUNK_NUMBER_MAX);
     const slabs = this.#chunksMax * SLABS_PER_CHUNK;
     this.#slabsKeptFree = Math.min(SLABS_KEPT_FREE, Math.floor(slabs * SLABS_KEPT_FREE_PART));
-    // Of each class one slab may be nearly empty.
+    // Each class may have one slab that is nearly empty.
     const full = Math.max(0, slabs - this.#slabsKeptFree - CLASS_COUNT);
     this.blockBytesMax = Math.floor(full * SLAB_BYTES * SLAB_FILL_MIN);
   }
 
-  /** Bytes of the blocks in use: the same wherever the same entries are. */
+  /** The bytes of allocated blocks. They are equal on all nodes with the same entries. */
   get blockBytes(): number {
     return this.#blockBytes;
   }
 
-  /** Of the blocks that were allocated or freed since the last call. */
+  /** Returns the bytes allocated or freed since the last call. */
   takeChangedBytes(): number {
     const bytes = this.#changedBytes;
     this.#changedBytes = 0;
     return bytes;
   }
 
-  /** Few slabs are left. */
+  /** Whether the free slabs have fallen below the reserve. */
   get isCrowded(): boolean {
     return this.#chunksMax * SLABS_PER_CHUNK - this.#slabsInUse < this.#slabsKeptFree;
   }
@@ -138,7 +137,7 @@ export class Arena {
     return this.#slabsInUse * SLAB_BYTES - this.#blockBytes;
   }
 
-  /** Of slabs that serve no class. */
+  /** The bytes of unused slabs. */
   get bytesFreeInChunks(): number {
     return this.#chunkCount * CHUNK_BYTES - this.#slabsInUse * SLAB_BYTES;
   }
@@ -148,7 +147,7 @@ export class Arena {
     return this.#supply.hasSpareRegion;
   }
 
-  /** Bytes of slabs that hold entries, and of the books. Back to its first value when all is freed. */
+  /** The bytes of slabs in use, including their bookkeeping. */
   get usedBytes(): number {
     return this.#slabsInUse * (SLAB_BYTES + SLAB_BOOK_BYTES);
   }
@@ -160,7 +159,7 @@ export class Arena {
     );
   }
 
-  /** The address of a block of at least `sizeBytes` (1 to `BLOCK_BYTES_MAX`) of undefined content. */
+  /** Returns the address of an uninitialized block of at least `sizeBytes` (1 to `BLOCK_BYTES_MAX`). */
   allocate(sizeBytes: number): number {
     const sizeClass = sizeClassOf(sizeBytes);
     let slab = this.#openSlab[sizeClass];
@@ -187,7 +186,7 @@ export class Arena {
     return address;
   }
 
-  /** Gives a block back. `sizeBytes` is what it was allocated with, or another size of the same class. */
+  /** `sizeBytes` must be in the size class with which the block was allocated. */
   free(address: number, sizeBytes: number): void {
     const slab = address >>> SLAB_SHIFT;
     const sizeClass = this.#slabClass[slab];
@@ -211,8 +210,8 @@ export class Arena {
   }
 
   /**
-   * Reads a word of each cache line at the start of a block, so that all are waited for at once: else the header would have to come
-   * before the others are asked for. What it returns means nothing.
+   * Prefetches the start of a block by reading one word of each cache line. The misses then overlap, instead of waiting for the header
+   * first. The return value is meaningless.
    */
   fetch(address: number): number {
     const words = this.words[address >>> CHUNK_SHIFT];
@@ -224,12 +223,12 @@ export class Arena {
     return sum;
   }
 
-  /** Of the chunk that has this block. */
+  /** Returns a view of the chunk that contains the address. */
   viewOf(address: number): DataView {
     return this.#views[address >>> CHUNK_SHIFT];
   }
 
-  /** One whose blocks all fit into the other slabs of its class, which has most that is free; 0: there is none. */
+  /** Returns a slab whose blocks fit into the other slabs of its class, from the class with the most free space, or 0. */
   spareSlab(): number {
     let slab = 0;
     let spareSlabsMax = 0;
@@ -247,7 +246,7 @@ export class Arena {
     return emptiest;
   }
 
-  /** Of those in use, of which there is one at least. New ones are taken from the other end. */
+  /** Returns the highest slab in use; at least one must be. New slabs are taken from the low end. */
   lastSlab(): number {
     let chunk = this.buffers.length - 1;
     while (this.buffers[chunk].length === 0 || this.#freeSlabs[chunk] === ALL_SLABS_FREE)
@@ -255,7 +254,7 @@ export class Arena {
     return chunk * SLABS_PER_CHUNK + 31 - Math.clz32(~this.#freeSlabs[chunk] & ALL_SLABS_FREE);
   }
 
-  /** Moves the blocks of a slab to where new ones would go. Returns how many. */
+  /** Evacuates a slab by reallocating its blocks, and returns their number. */
   empty(slab: number, moved: BlockMoved): number {
     const sizeClass = this.#slabClass[slab];
     const bytes = CLASS_BYTES[sizeClass];
@@ -293,14 +292,14 @@ export class Arena {
     }
   }
 
-  /** While `hasSpareRegion`: one chunk gets other memory. Its addresses stay. */
+  /** Copies one chunk from the newest region to an older one. Its addresses do not change. Requires `hasSpareRegion`. */
   leaveNewestRegion(): void {
     const memory = this.#supply.newestMemory();
     const chunk = this.buffers.findLastIndex(({ buffer }) => buffer === memory);
     this.#placeChunk(chunk, this.#supply.exchange(this.buffers[chunk]));
   }
 
-  /** For arena-check.ts. Not to be kept over a change. */
+  /** For arena-check.ts. The result is valid until the next mutation. */
   books(): ArenaBooks {
     return {
       words: this.words,

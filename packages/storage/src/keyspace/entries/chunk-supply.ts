@@ -1,34 +1,34 @@
 /**
- * Where an arena's chunks come from. The system gives memory at the first write to it, and the writer waits: for a large page of a
- * virtual machine some milliseconds, at times dozens. So an arena that is no longer small has its next chunks touched by another thread.
+ * Supplies an arena's chunks. The first write to new memory causes a page fault, which for a huge page in a virtual machine takes several
+ * milliseconds and sometimes dozens. So once an arena has grown, another thread pre-faults its next chunks.
  *
- * For that they are cut from regions. The C library writes a header beside all that it allocates, which for single chunks would be
- * the first touch of every large page.
+ * Those chunks are cut from larger regions. The C library writes a header next to each allocation, so allocating single chunks would
+ * already fault in every huge page.
  */
 import type { TouchMemory } from "./ports.ts";
 import { UntouchedPart } from "./untouched-memory.ts";
 
 export const CHUNK_BYTES: number = 1024 * 1024;
-/** An arena with no more chunks than these has no region. */
+/** An arena allocates this many chunks individually before it uses regions. */
 export const SINGLE_CHUNKS_MAX = 4;
 /** From this size on glibc maps new memory apart from its heap, and gives it back to the system when it is freed. */
 export const REGION_CHUNKS = 32;
-/** Kept ready: two large pages. */
+/** The number of chunks to keep pre-faulted, which equals two huge pages. */
 export const READY_CHUNKS = 4;
 /**
- * An empty region stays when no more of it was ever used, which can be so of the newest only. V8 collects its whole heap for every
- * second one that is added: a queue that fills and drains at a border must not add one each time.
+ * An empty region is kept if at most this many of its chunks were ever used, which only the newest can satisfy. V8 runs a full collection
+ * for every second new region, so a queue that fills and drains at a boundary must not allocate one each time.
  */
 export const KEPT_CHUNKS_MAX = 16;
 
 interface Region {
   readonly memory: ArrayBufferLike;
-  /** Chunks from this one on were never used, and cost nothing yet. */
+  /** The index of the first chunk that has never been used. Such chunks take no physical memory. */
   fresh: number;
   readonly untouched: UntouchedPart;
-  /** How many the arena has. */
+  /** The number of chunks that the arena holds. */
   taken: number;
-  /** Touched or given back. */
+  /** Chunks that were pre-faulted or returned. */
   readonly ready: Buffer[];
 }
 
@@ -40,27 +40,27 @@ export class ChunkSupply {
   #readyCount = 0;
   #isTouching = false;
 
-  /** Without `touch` all chunks are single ones. */
+  /** Without `touch`, every chunk is allocated individually. */
   constructor(touch: TouchMemory | undefined) {
     this.#touch = touch;
   }
 
-  /** Taken from the system, and not in the arena. */
+  /** The resident bytes that the arena does not hold. */
   get readyBytes(): number {
     return this.#readyCount * CHUNK_BYTES;
   }
 
-  /** More is ready than the newest region in use and an empty one behind it can hold: older ones have room for its chunks. */
+  /** Whether the newest region in use can be evacuated: more chunks are ready than it and a following empty region can account for. */
   get hasSpareRegion(): boolean {
     return this.#readyCount >= REGION_CHUNKS + KEPT_CHUNKS_MAX;
   }
 
-  /** Of the regions in use. */
+  /** Returns the memory of the newest region in use. */
   newestMemory(): ArrayBufferLike | undefined {
     return [...this.#regions.values()].findLast(({ taken }) => taken > 0)?.memory;
   }
 
-  /** While `hasSpareRegion`: takes a chunk back, and gives one of the oldest region with room that has the same content. */
+  /** Replaces a chunk with a copy in the oldest region that has a free one. Requires `hasSpareRegion`. */
   exchange(chunk: Buffer): Buffer {
     const other = this.#takeReady()!;
     this.#regions.get(other.buffer)!.taken += 1;
@@ -69,7 +69,7 @@ export class ChunkSupply {
     return other;
   }
 
-  /** A chunk of undefined content. It never waits for the other thread, and is never the one which that may still write to. */
+  /** Returns an uninitialized chunk. It never waits for the pre-faulting thread or returns a chunk that the thread may still write. */
   take(): Buffer {
     const touch = this.#touch;
     if (touch === undefined || this.#singleCount < SINGLE_CHUNKS_MAX) {
@@ -82,7 +82,7 @@ export class ChunkSupply {
     return chunk;
   }
 
-  /** Nobody reads it any more. A region goes with the last of its chunks, but see `KEPT_CHUNKS_MAX`. */
+  /** The chunk must no longer be in use. A region is freed with its last chunk, except as described at `KEPT_CHUNKS_MAX`. */
   giveBack(chunk: Buffer): void {
     const region = this.#regions.get(chunk.buffer);
     if (region === undefined) {
@@ -136,7 +136,7 @@ export class ChunkSupply {
     return region;
   }
 
-  /** One at a time: the threads are those of the disk, too. */
+  /** Pre-faults one chunk at a time, because disk I/O shares the thread pool. */
   #touchAhead(touch: TouchMemory): void {
     if (this.#isTouching || this.#readyCount >= READY_CHUNKS) return;
     const chunk = this.#cut();
@@ -146,7 +146,7 @@ export class ChunkSupply {
       const region = this.#regions.get(chunk.buffer);
       if (region === undefined) return;
       this.#keepReady(region, chunk);
-      // Regions are added in `take` alone, whose caller knows what to do when there is no memory.
+      // Only `take` adds regions, because its caller can handle an allocation failure.
       if (region.fresh < REGION_CHUNKS) this.#touchAhead(touch);
     });
   }

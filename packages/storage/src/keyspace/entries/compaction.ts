@@ -1,34 +1,34 @@
 /**
- * When entries are moved, so that an arena takes little more than they do. What goes leaves holes on three levels:
+ * Decides when to move entries to limit an arena's fragmentation. Freed memory leaves holes at three levels:
  *
  *   free blocks in slabs      serve their size class only      a slab is emptied into the others of its class
  *   free slabs in chunks      serve this arena only            the last slab is emptied, until its chunk goes
  *   free chunks in regions    the same                         a chunk of the newest region is copied, until that goes
  *
- * Holes are closed as they come, before each write, and only as fast as writes allocate and free: after a FLUSHDB the next long script
- * or transaction, which nothing interrupts, would else close them all. No answer depends on it.
+ * Compaction runs before each write, at a rate proportional to the bytes that writes allocate and free. Otherwise a long script or
+ * transaction after FLUSHDB, which cannot be interrupted, would close all holes at once. No reply depends on compaction.
  */
 import type { Arena, BlockMoved } from "./arena.ts";
 import { CHUNK_BYTES } from "./chunk-supply.ts";
 import { SLAB_BYTES } from "./size-classes.ts";
 
-/** Holes that stay, in slabs and again in chunks. More than a slab of each class and the rests of all, which can not be gained. */
+/** The free space tolerated in slabs, and again in chunks. It exceeds what cannot be reclaimed: one slab per class and the slab tails. */
 export const SLACK_BYTES: number = 8 * 1024 * 1024;
-/** And this part of what the entries take. */
+/** This fraction of the allocated bytes is tolerated in addition. */
 export const SLACK_PART: number = 1 / 32;
-/** Emptied at once. */
+/** The most slabs that one step evacuates. */
 export const COMPACTED_SLABS_MAX = 16;
-/** Behind so many no other slab is begun, unless addresses run out: some hundred µs. */
+/** After this many blocks (a few hundred µs), a step starts no further slab unless addresses are running out. */
 export const MOVED_BLOCKS_MAX = 1024;
-/** May be moved for each byte that is allocated or freed: one for each level, and one to catch up. */
+/** The bytes that may be moved per byte allocated or freed: one for each level, and one to catch up. */
 export const EARNED_PER_BYTE = 4;
-/** And for each write. */
+/** The additional bytes that may be moved per write. */
 export const EARNED_PER_WRITE_BYTES = 256;
 const CREDIT_BYTES_MAX = COMPACTED_SLABS_MAX * SLAB_BYTES;
 
 export class Compaction {
   readonly #moved: BlockMoved;
-  /** What may be moved now. Below 0 after a slab or chunk that had more. */
+  /** The bytes that may be moved now. It is negative after moving a slab or chunk that exceeded it. */
   #creditBytes = 0;
   /** The last check found nothing to do, and no block was allocated or freed since. */
   #isCompact = false;
@@ -37,7 +37,7 @@ export class Compaction {
     this.#moved = moved;
   }
 
-  /** Before each write. */
+  /** Runs before each write. */
   step(arena: Arena): void {
     const changedBytes = arena.takeChangedBytes();
     if (changedBytes === 0 && this.#isCompact && this.#creditBytes === CREDIT_BYTES_MAX) return;
@@ -67,7 +67,7 @@ function hasHoles(arena: Arena): boolean {
   return holeBytes > slackBytes(arena) || arena.hasSpareRegion;
 }
 
-/** 0: none is to be emptied. */
+/** Returns the next slab to evacuate, or 0. */
 function nextSlab(arena: Arena): number {
   const slack = slackBytes(arena);
   if (arena.isCrowded || arena.bytesFreeInSlabs > slack) return arena.spareSlab();

@@ -1,4 +1,4 @@
-/** Up to this length a loop copies faster than a call of the engine (measured on Node 22: 37 ns a call, 1.2 ns a byte). */
+/** Up to this length, a loop is faster than a native copy (on Node 22: 37 ns per call, 1.2 ns per byte). */
 const LOOP_COPY_BYTES_MAX = 24;
 
 /** Copies `source[start, end)` to `target[at...]`; the ranges may overlap. */

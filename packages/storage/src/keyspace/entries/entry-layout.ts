@@ -1,6 +1,6 @@
 /**
- * How an entry lies in its block. All numbers are little-endian 32-bit words, because the header is read through a
- * word view of the chunk.
+ * The layout of an entry in its block. The header consists of little-endian 32-bit words, because it is read through a word view of the
+ * chunk.
  *
  *   byte  0       1                 2       4              8                                   12
  *         | flags | encoding | type | epoch | access clock | value length 14 bits | key length 14 bits |
@@ -9,7 +9,7 @@
  *   HAS_EXPIRY  | expiry in Unix ms, a double       | place in the table of volatile keys |
  *   key bytes, value bytes
  *
- * flags: bit 0 HAS_EXPIRY, bit 1 WIDE, bits 3 to 7 the shelf (see entry-store.ts). type and encoding are nibbles; the only ones there are now are string and raw.
+ * flags: bit 0 HAS_EXPIRY, bit 1 WIDE, bits 3 to 7 the shelf (see entry-store.ts). Type and encoding are one nibble each.
  * An entry is wide when key, value and the longest narrow header do not fit the largest block. Its value then lies in a
  * Buffer of its own (value id), its key in the block, or in a Buffer of its own when it does not fit either (key id,
  * else 0). Whether an entry is wide depends on its lengths only, so equal contents have equal shapes on every node.
@@ -21,10 +21,10 @@ import { BLOCK_BYTES_MAX } from "./size-classes.ts";
 
 export const FLAG_EXPIRY = 1;
 export const FLAG_WIDE = 2;
-/** Of the flags: on which shelf the key is, and so in which database. Pages of collections are on the first. */
+/** The flag bits that hold the key's shelf, which maps to its database. Pages of collections are on shelf 0. */
 export const SHELF_SHIFT = 3;
 export const SHELF_MASK = 0xf8;
-/** As many as a Redis has that nobody has set up otherwise. */
+/** The default number of databases in Redis. */
 export const DATABASES = 16;
 /** The databases from `DATABASES` up to this number are hidden: they hold flushed keys until these are freed (flushed-keys.ts). */
 export const SHELVES = 32;
@@ -33,7 +33,7 @@ export const NARROW_HEADER_BYTES = 12;
 export const EXPIRY_BYTES = 12;
 export const WIDE_BYTES = 12;
 
-/** Key and value of a narrow entry have this many bytes together at most. */
+/** The maximum combined length of key and value in a narrow entry. */
 export const NARROW_CONTENT_BYTES_MAX: number =
   BLOCK_BYTES_MAX - NARROW_HEADER_BYTES - EXPIRY_BYTES;
 /** The key of a wide entry lies in the block up to this length. */
@@ -60,10 +60,7 @@ export function headerBytes(flags: number): number {
 
 /** The longest key, in bytes (Redis' limit for a bulk string). */
 export const KEY_BYTES_MAX: number = 512 * 1024 * 1024;
-/**
- * The longest value, in bytes: Redis' proto-max-bulk-len, and room for the prefix and the neighbours of an element of that
- * length in a page.
- */
+/** The longest value: Redis' proto-max-bulk-len, plus space for the prefix and neighbours of such an element in a page. */
 export const VALUE_BYTES_MAX: number = 512 * 1024 * 1024 + 64 * 1024;
 
 export const ENCODING_RAW = 0;
@@ -75,6 +72,6 @@ export interface EntryFields {
   typeByte: number;
   epoch: number;
   accessClock: number;
-  /** 0 = none. */
+  /** 0 means no expiry. */
   expireAtMs: number;
 }

@@ -1,4 +1,4 @@
-/** What an entry takes with its share of the index. */
+/** Ways to measure the memory of an entry, including its share of the index. */
 import type { EntryStore } from "./entry-store.ts";
 import { SHARE_BYTES_MAX, type HashIndex } from "./hash-index.ts";
 
@@ -11,13 +11,13 @@ export interface EntryMeasure {
   ) => number;
 }
 
-/** On this node: how full the index is, and what room a value has, follow from its history. */
+/** The actual size on this node. The index's load and a value's spare capacity depend on the node's history. */
 export const heldBytes: EntryMeasure = {
   isSampled: true,
   bytesOf: ({ entries, index }, ref) => entries.entryBytes(ref) + index.bytesPerEntry,
 };
 
-/** The same on all nodes with the same keys. */
+/** A size that is equal on all nodes with the same keys. */
 export const agreedBytes: EntryMeasure = {
   isSampled: true,
   bytesOf: ({ entries }, ref) => entries.entryBytes(ref) - entries.idleBytes(ref) + SHARE_BYTES_MAX,

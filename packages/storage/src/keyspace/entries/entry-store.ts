@@ -1,5 +1,5 @@
 /**
- * Entries in memory: makes, reads, reshapes and frees them. Knows nothing of the index, of expiry or of snapshots.
+ * Creates, reads, resizes and frees entries. It does not maintain the index, the expiry table or snapshots.
  *
  * A reference is the arena address of the entry's block. It stays valid until the entry is destroyed or reshaped.
  */
@@ -35,11 +35,11 @@ export class EntryStore {
   readonly arena: Arena;
   readonly external: ExternalValues = new ExternalValues();
   readonly wide: WideEntries;
-  /** What the flags say of keys of each database, which are on its shelf: two databases are exchanged by their shelves. */
+  /** Maps a database to its shelf, the number stored in its entries' flags. SWAPDB changes this mapping instead of the entries. */
   readonly #shelves: Uint8Array = Uint8Array.from({ length: SHELVES }, (_, database) => database);
-  /** The other way round. */
+  /** Maps a shelf to its database. */
   readonly #databases: Uint8Array = Uint8Array.from(this.#shelves);
-  /** On which shelf keys are looked for, as in the flags. */
+  /** The shelf of the selected database, shifted to its position in the flags. */
   #shelfFlags = 0;
 
   /** A double and its two words, to read and write expiries without allocation. */
@@ -55,12 +55,12 @@ export class EntryStore {
     return this.arena.usedBytes + this.external.usedBytes;
   }
 
-  /** In which database `keyEquals` knows keys. */
+  /** The selected database. `keyEquals` matches only its keys. */
   get database(): number {
     return this.#databases[this.#shelfFlags >>> SHELF_SHIFT];
   }
 
-  /** Numbers from outside can not reach the other flags. */
+  /** The mask keeps an out-of-range number from affecting the other flags. */
   set database(database: number) {
     this.#shelfFlags = this.#shelves[database & (SHELVES - 1)] << SHELF_SHIFT;
   }
@@ -69,7 +69,7 @@ export class EntryStore {
     return this.#databases[this.shelfOf(ref)];
   }
 
-  /** Stays with the entry, whatever is exchanged. */
+  /** Unlike its database, an entry's shelf does not change when databases are swapped. */
   shelfOf(ref: number): number {
     return (this.#meta(ref) & SHELF_MASK) >>> SHELF_SHIFT;
   }
@@ -82,12 +82,12 @@ export class EntryStore {
     return this.#shelves[database];
   }
 
-  /** The database of each shelf, as it is now. */
+  /** Returns a copy of the current mapping from shelf to database. */
   databasesOfShelves(): Uint8Array {
     return this.#databases.slice();
   }
 
-  /** Each of the two databases has the keys of the other from now on. */
+  /** Swaps the contents of two databases. */
   exchange(first: number, second: number): void {
     const { database } = this;
     const shelf = this.#shelves[first];
@@ -127,7 +127,7 @@ export class EntryStore {
     return ref;
   }
 
-  /** Frees the entry. A Buffer of its own is only let go: a snapshot may still write it. */
+  /** An external Buffer is only dereferenced, because a snapshot may still have to write it. */
   destroy(ref: number): void {
     const words = this.arena.words[ref >>> CHUNK_SHIFT];
     const word = (ref & UNIT_MASK) << 1;
@@ -216,7 +216,7 @@ export class EntryStore {
     return this.#double[0];
   }
 
-  /** Redis' rule: an entry still lives in the millisecond of its expiry. */
+  /** As in Redis, a key is still valid during the millisecond of its expiry. */
   isExpired(ref: number, nowMs: number): boolean {
     const words = this.arena.words[ref >>> CHUNK_SHIFT];
     return (words[(ref & UNIT_MASK) << 1] & FLAG_EXPIRY) !== 0 && nowMs > this.expireAtMs(ref);
@@ -228,7 +228,7 @@ export class EntryStore {
     this.#writeExpiry(this.arena.words[ref >>> CHUNK_SHIFT], at, expireAtMs);
   }
 
-  /** Where the table of volatile keys holds it; only for an entry that has an expiry. */
+  /** The entry's index in the volatile table. The entry must have an expiry. */
   volatilePlace(ref: number): number {
     return this.arena.words[ref >>> CHUNK_SHIFT][this.#expiryWord(ref) + 2];
   }
@@ -267,7 +267,7 @@ export class EntryStore {
     this.arena.words[ref >>> CHUNK_SHIFT][((ref & UNIT_MASK) << 1) + WORD_CLOCK] = accessClock;
   }
 
-  /** Bytes of its block and of Buffers of its own. */
+  /** The size of the entry's block and external Buffers. */
   entryBytes(ref: number): number {
     const words = this.arena.words[ref >>> CHUNK_SHIFT];
     const word = (ref & UNIT_MASK) << 1;
@@ -278,7 +278,7 @@ export class EntryStore {
     return bytes;
   }
 
-  /** Of these, those that depend on how the value has come to be. */
+  /** The part of `entryBytes` that is spare capacity, which depends on the value's history. */
   idleBytes(ref: number): number {
     return this.isWide(ref) ? this.wide.idleBytes(ref) : 0;
   }
@@ -288,12 +288,12 @@ export class EntryStore {
     return this.#blockContentBytes(this.arena.words[ref >>> CHUNK_SHIFT], (ref & UNIT_MASK) << 1);
   }
 
-  /** Ids of its external key and value, those it has. */
+  /** The IDs of the entry's external key and value, if any. */
   externalIds(ref: number): number[] {
     return this.isWide(ref) ? this.wide.externalIds(ref) : [];
   }
 
-  /** Reads a word of each of the first two cache lines of its block; behind a short one, of its neighbour. */
+  /** Prefetches the first two cache lines at the entry's address, which may extend into the next block. */
   firstWords(ref: number): number {
     const words = this.arena.words[ref >>> CHUNK_SHIFT];
     const word = (ref & UNIT_MASK) << 1;
@@ -324,7 +324,7 @@ export class EntryStore {
         return false;
       }
     }
-    // The last word is read only where there is one: behind the last block of a chunk there is nothing.
+    // The last word is read only if the key extends into it, because the block may end at the end of the chunk.
     for (let shift = 0; at < end; at += 1, shift += 8) {
       if (((words[keyWord] >>> shift) & 0xff) !== key[at]) {
         return false;
@@ -333,7 +333,7 @@ export class EntryStore {
     return true;
   }
 
-  /** The same for a key that is a number of 48 bits, lowest byte first. No other may be in this store. */
+  /** `keyEquals` for a store in which every key is a 48-bit little-endian number. */
   keyIsNumber(ref: number, low: number, high: number): boolean {
     const words = this.arena.words[ref >>> CHUNK_SHIFT];
     const word = (ref & UNIT_MASK) << 1;
@@ -341,7 +341,7 @@ export class EntryStore {
     return (words[keyWord] | 0) === low && (words[keyWord + 1] & 0xffff) === high;
   }
 
-  /** The lower 32 bits of such a key. */
+  /** The low 32 bits of a numeric key. */
   keyNumberLow(ref: number): number {
     const words = this.arena.words[ref >>> CHUNK_SHIFT];
     const word = (ref & UNIT_MASK) << 1;
@@ -354,15 +354,12 @@ export class EntryStore {
     return this.keyBuffer(ref).compare(key, start, end, from, from + this.keyLength(ref));
   }
 
-  /** Copies `length` bytes from `source[start...]` over the value; `source` may be the same memory. */
+  /** Copies `source[start, end)` over the value. The ranges may overlap. */
   writeValue(ref: number, source: Uint8Array, start: number, end: number): void {
     copyBytes(source, start, end, this.valueBuffer(ref), this.valueStart(ref));
   }
 
-  /**
-   * Turns a narrow entry into one with a new value length in place, when the block allows it and the expiry stays as it
-   * is. The value's content is then undefined. False when it does not fit.
-   */
+  /** Changes the value length of a narrow entry in place. Returns false if the entry is wide or would need another size class. */
   tryReplaceNarrow(ref: number, valueLength: number): boolean {
     const words = this.arena.words[ref >>> CHUNK_SHIFT];
     const word = (ref & UNIT_MASK) << 1;
@@ -384,9 +381,8 @@ export class EntryStore {
   }
 
   /**
-   * Makes the value `valueLength` long, keeping bytes up to the smaller length (new ones are undefined) and all else,
-   * and returns the entry, which may have moved. `mayWriteBuffer` is false when a snapshot holds the value's own
-   * Buffer: it is then left as it is and the entry gets another.
+   * Resizes the value and returns the entry, which may have moved. Existing bytes are kept and new ones are uninitialized. `mayWriteBuffer`
+   * is false if a snapshot holds the value's external Buffer; the entry then gets a copy.
    */
   resizeValue(ref: number, valueLength: number, mayWriteBuffer: boolean): number {
     if (this.tryReplaceNarrow(ref, valueLength)) {
@@ -407,7 +403,7 @@ export class EntryStore {
     return moved;
   }
 
-  /** Gives the entry an expiry, another one, or (0) none; returns the entry, which may have moved. */
+  /** Sets the expiry, or removes it for 0. Returns the entry, which may have moved. */
   changeExpiry(ref: number, expireAtMs: number): number {
     if (this.hasExpiry(ref) === (expireAtMs !== 0)) {
       if (expireAtMs !== 0) {
@@ -450,7 +446,7 @@ export class EntryStore {
     };
   }
 
-  /** Takes over the place in the volatile table, which the caller's table then repeats for the new reference. */
+  /** Copies the index into the volatile table. The caller must then store the new reference in that table. */
   #finishMove(ref: number, moved: number): void {
     if (this.hasExpiry(ref)) {
       this.setVolatilePlace(moved, this.volatilePlace(ref));

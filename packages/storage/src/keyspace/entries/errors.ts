@@ -1,6 +1,6 @@
-/** What can go wrong in the keyspace, each with a stable code. */
+/** The stable codes of keyspace errors. */
 export type KeyspaceErrorCode =
-  /** A snapshot's bytes are not what a snapshot may contain: damaged, cut off or hostile. */
+  /** A snapshot is corrupt, truncated or otherwise invalid. */
   | "RESTORE_MALFORMED"
   /** `restore` was called on a keyspace that holds keys or is being snapshotted. */
   | "RESTORE_NOT_EMPTY"
@@ -16,11 +16,11 @@ export type KeyspaceErrorCode =
   | "TOO_LONG"
   /** An expiry that is not a positive finite number of ms. */
   | "BAD_EXPIRY"
-  /** The pages of a collection do not fit together. */
+  /** The pages of a collection are inconsistent. */
   | "TREE_BROKEN"
-  /** The arena has handed out every address it has. Others may have some left: the node must stop. */
+  /** The arena has no addresses left. Other replicas may still have some, so this node must stop. */
   | "ARENA_FULL"
-  /** A broken invariant: a bug or damaged memory. The node must stop. */
+  /** A bug or memory corruption broke an invariant. The node must stop. */
   | "INVARIANT";
 
 /** An error of the keyspace. `code` is stable, the message is for people and holds no keys or values. */
@@ -33,13 +33,13 @@ export class KeyspaceError extends Error {
     this.code = code;
   }
 
-  /** Comes from this node's memory, not from what it was asked to do: other nodes need not have it. */
+  /** Whether the cause is this node's memory rather than the request, so that other replicas may not fail. */
   get isOfThisNode(): boolean {
     return this.code === "ARENA_FULL" || this.code === "INVARIANT";
   }
 }
 
-/** Stops the node when `condition` does not hold: going on would spread damage to agreed state. */
+/** Stops the node if `condition` is false, because continuing could corrupt replicated state. */
 export function assertInvariant(condition: boolean, message: string): asserts condition {
   if (!condition) {
     throw new KeyspaceError("INVARIANT", `keyspace invariant broken: ${message}`);

@@ -6,7 +6,7 @@
  */
 import { assertInvariant } from "./errors.ts";
 
-/** What the engine needs for a Buffer besides its bytes, and the slot in the table; measured on Node 22. */
+/** V8's overhead for a Buffer plus its slot in the table, measured on Node 22. */
 export const EXTERNAL_OVERHEAD_BYTES = 200;
 
 const EMPTY = Buffer.alloc(0);
@@ -29,7 +29,7 @@ export class ExternalValues {
     return this.adopt(Buffer.allocUnsafeSlow(capacityBytes));
   }
 
-  /** Takes a Buffer that nobody else changes and returns its id. */
+  /** Takes ownership of a Buffer and returns its ID. */
   adopt(buffer: Buffer): number {
     const id = this.#freeIds.pop() ?? this.buffers.length;
     this.buffers[id] = buffer;
@@ -52,7 +52,7 @@ export class ExternalValues {
     }
   }
 
-  /** Throws when the books do not match `ids`, all that are in use. For tests. */
+  /** Throws if the accounting does not match `ids`, the set of IDs in use. For tests. */
   checkInvariants(ids: ReadonlySet<number>): void {
     let usedBytes = 0;
     for (const id of ids) {

@@ -14,7 +14,7 @@ const HIDDEN = Array.from({ length: SHELVES - DATABASES }, (_, at) => DATABASES 
 
 export class FlushedKeys {
   count = 0;
-  /** Those with an expiry. */
+  /** The number of flushed keys with an expiry. */
   volatileCount = 0;
   readonly #live: LiveEntries;
   /** For each hidden database, a hash below which it has no keys. It only saves time, so snapshots do not need it. */

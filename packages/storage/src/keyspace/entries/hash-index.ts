@@ -1,14 +1,13 @@
 /**
  * The index: from hash to entry, in hash order.
  *
- * A directory maps the first bits of a hash to a segment (extendible hashing). A segment grows in small steps, splits
- * when it is full and merges with its neighbour when both are nearly empty, so a mutation moves the slots of one segment
- * (about 2,000) at most, memory follows the number of keys closely, and there are never two tables to look into.
+ * A directory maps the leading bits of a hash to a segment (extendible hashing). A segment grows in small steps, splits when full, and
+ * merges with its neighbour when both are nearly empty. So a mutation moves at most one segment (about 2,000 slots), memory closely follows
+ * the number of keys, and a lookup never checks two tables.
  *
- * Because everything is ordered by hash, a position in a walk is a hash, whatever happens to segments meanwhile: what is
- * there during a whole walk is met exactly once. SCAN cursors and the snapshot's walk are such positions. The order
- * (hash, then key) depends on the keys alone, so it is the same on a node that replayed and on one that was restored.
- * Only keys of one name, in several databases, lie in any order.
+ * A scan position is a hash, which stays valid across splits and merges, so a key that exists throughout a scan is visited exactly once.
+ * SCAN and snapshots use such positions. The order (hash, then key) depends only on the keys, so it is the same after a replay and after a
+ * restore. Only the order of equal keys in different databases is unspecified.
  */
 import { SHELVES } from "./entry-layout.ts";
 import type { EntryStore } from "./entry-store.ts";
@@ -18,31 +17,31 @@ import { capacityFor, IndexSegment, type KeyOrder } from "./index-segment.ts";
 
 /** A full segment of this many entries is split instead of grown. */
 const SPLIT_COUNT = 2048;
-/** A segment of at most this many entries looks whether it can merge... */
+/** A segment with at most this many entries tries to merge with its neighbour. */
 const MERGE_COUNT = 512;
-/** ...into one of at most this many. */
+/** The most entries that a merged segment may have. */
 const MERGED_COUNT_MAX = 1024;
-/** A search longer than this many slots means that hashes crowd (a restore in hash order, or collisions). */
+/** A longer probe sequence indicates clustering, from a restore in hash order or from collisions. */
 const SEARCH_SLOTS_MAX = 96;
 const DEPTH_MIN = 1;
 const DEPTH_MAX = 24;
-/** The directory may always be this long; beyond, at most two places per key. */
+/** The directory may always grow to this length. Beyond it, the limit is two directory slots per key. */
 const DIRECTORY_FREE_LENGTH = 1024;
-/** A crowded segment that can not be split grows to this many places per entry at most. */
+/** The most slots per entry in a clustered segment that cannot be split. */
 const CROWDED_PLACES_PER_ENTRY = 4;
 const DIRECTORY_PLACE_BYTES = 8;
-/** Two places: as much of the index as one entry is said to take at most. */
+/** The largest share of the index that is attributed to one entry: two slots. */
 export const SHARE_BYTES_MAX = 16;
-/** While entries are expected, a segment has about this many in the end... */
+/** The target number of entries per segment after a bulk load (`expect`). */
 const EXPECTED_COUNT_MAX = 1500;
-/** ...gets that size at once while the index takes at most this much for each entry that has arrived... */
+/** In a bulk load, a segment grows straight to its final size while the index uses less than this per loaded entry. */
 const EXPECTED_BYTES_PER_ENTRY = 64;
-/** ...and otherwise grows by this factor... */
+/** The growth factor of a segment in a bulk load once that budget is exceeded. */
 const EXPECTED_GROWTH = 8;
-/** ...and so many segments are made beforehand at most (about 9 MiB), as what announces them may lie. */
+/** Limits preallocation to 2^14 segments (about 9 MiB), because the declared count may be false. */
 const EXPECTED_DEPTH_MAX = 14;
 
-/** Places for numbers that were found lately: 256 KB, where there are any. */
+/** The size of the cache of numeric keys. Its 256 KB are allocated on first use. */
 const RECENT_PLACES = 65_536;
 
 export class HashIndex implements KeyOrder {
@@ -51,12 +50,12 @@ export class HashIndex implements KeyOrder {
   #depth = DEPTH_MIN;
   #shift = HASH_BITS - DEPTH_MIN;
   #size = 0;
-  /** Of each shelf. */
+  /** The number of entries on each shelf. */
   readonly #sizes: number[] = Array.from({ length: SHELVES }, () => 0);
   #segmentBytes = 0;
-  /** Entries a segment will have when all that `expect` announced are there; 0 when nothing is expected. */
+  /** The expected entries per segment at the end of a bulk load, or 0 outside one. */
   #expectedCount = 0;
-  /** By the end of its number: the entry that `findNumber` has found there last, while it is there. */
+  /** Caches the results of `findNumber` by the low bits of the number. Moves and removals update it. */
   #recent: Uint32Array | null = null;
   /** Segments by depth, to see when the directory can be halved. */
   readonly #segmentsAtDepth: number[] = Array.from({ length: DEPTH_MAX + 1 }, () => 0);
@@ -82,7 +81,7 @@ export class HashIndex implements KeyOrder {
     return this.#segmentBytes + this.#directory.length * DIRECTORY_PLACE_BYTES;
   }
 
-  /** What one entry takes of it. The first segments are mostly empty, which is not the doing of the few that are in them. */
+  /** One entry's share of the index. It is capped because the initial segments are mostly empty. */
   get bytesPerEntry(): number {
     return Math.min(this.usedBytes / this.#size, SHARE_BYTES_MAX);
   }
@@ -105,7 +104,7 @@ export class HashIndex implements KeyOrder {
     }
   }
 
-  /** What stands where a search for `hash` begins. */
+  /** Reads the first slot of the probe sequence, for prefetching. */
   hashAtHome(hash: number): number {
     const segment = this.#directory[hash >>> this.#shift];
     return segment.slots[segment.home(hash)];
@@ -120,7 +119,7 @@ export class HashIndex implements KeyOrder {
     return slots[at] === hash ? slots[at + 1] : 0;
   }
 
-  /** As `find`, where all keys are numbers of 48 bits, lowest byte first: by the lower 32 of them and the upper 16. */
+  /** `find` for an index whose keys are 48-bit little-endian numbers, given as their low 32 and high 16 bits. */
   findNumber(hash: number, low: number, high: number): number {
     const segment = this.#directory[hash >>> this.#shift];
     const slots = segment.slots;
@@ -139,15 +138,15 @@ export class HashIndex implements KeyOrder {
     }
   }
 
-  /** An entry that `findNumber` has found, and whose number ends as this one does; or 0. */
+  /** Returns a cached entry whose number has the same low bits, or 0. The caller must compare the full number. */
   recentOfNumber(low: number): number {
     const recent = this.#recent;
     return recent === null ? 0 : recent[low & (RECENT_PLACES - 1)];
   }
 
   /**
-   * Prepares for about `count` insertions in hash order into an empty index, until `expect(0)`. Without it each segment
-   * in turn would be crowded at its lower end and be laid out again and again. Memory follows what is really inserted.
+   * Prepares an empty index for about `count` insertions in hash order, until `expect(0)`. Otherwise entries would cluster at the low end
+   * of each segment and cause repeated rebuilds. Memory use follows the actual insertions.
    */
   expect(count: number): void {
     this.#expectedCount = 0;
@@ -164,7 +163,7 @@ export class HashIndex implements KeyOrder {
     this.#expectedCount = Math.min(EXPECTED_COUNT_MAX, Math.ceil((count / 2 ** depth) * 1.02));
   }
 
-  /** Adds an entry whose key is not there. */
+  /** The key must not be in the index yet. */
   insert(hash: number, reference: number): void {
     for (;;) {
       const segment = this.#directory[hash >>> this.#shift];
@@ -186,7 +185,7 @@ export class HashIndex implements KeyOrder {
     }
   }
 
-  /** Takes an entry out, which must be there. */
+  /** The entry must be in the index. */
   remove(hash: number, reference: number): void {
     const segment = this.#directory[hash >>> this.#shift];
     const at = segment.wordOf(hash, reference);
@@ -203,7 +202,7 @@ export class HashIndex implements KeyOrder {
     }
   }
 
-  /** Takes out those entries of a database of which `mayGo` says so: an eighth of the work of removing them one by one. */
+  /** Removes the entries of a database for which `mayGo` returns true, at an eighth of the cost of single removals. */
   removeWhere(database: number, mayGo: (reference: number, hash: number) => boolean): void {
     const entries = this.#entries;
     const shelf = entries.shelfOfDatabase(database);
@@ -228,7 +227,7 @@ export class HashIndex implements KeyOrder {
     }
   }
 
-  /** Lets a slot point to the entry's new place. */
+  /** Points an entry's slot to its new address. */
   replace(hash: number, reference: number, moved: number): void {
     const segment = this.#directory[hash >>> this.#shift];
     const at = segment.wordOf(hash, reference);
@@ -237,7 +236,7 @@ export class HashIndex implements KeyOrder {
     this.#replaceRecent(reference, moved);
   }
 
-  /** The block of an entry that has moved is free already: its number is read where it is now. */
+  /** The old block of a moved entry is already freed, so the number is read from the new one. */
   #replaceRecent(reference: number, moved: number): void {
     const recent = this.#recent;
     if (recent === null) return;
@@ -246,9 +245,8 @@ export class HashIndex implements KeyOrder {
   }
 
   /**
-   * Visits entries with hashes of at least `fromHash` in order until `visit` returns false or about `slotsMax` slots
-   * were looked at; entries of one hash are never separated. Returns where to go on: the least hash not yet visited,
-   * or `HASH_END`. `visit` must not change the index.
+   * Visits entries in order from `fromHash` until `visit` returns false or about `slotsMax` slots were examined. Entries with equal hashes
+   * are visited in the same call. Returns the lowest unvisited hash, or `HASH_END`. `visit` must not change the index.
    */
   walk(
     fromHash: number,
@@ -282,7 +280,7 @@ export class HashIndex implements KeyOrder {
     return HASH_END;
   }
 
-  /** By their keys, and those of one name by their shelves. */
+  /** Orders entries by key, then by shelf. */
   compareEntries(left: number, right: number): number {
     const entries = this.#entries;
     const start = entries.keyStart(right);
@@ -291,7 +289,7 @@ export class HashIndex implements KeyOrder {
     return order === 0 ? entries.shelfOf(left) - entries.shelfOf(right) : order;
   }
 
-  /** Throws when order, places, counts or books are wrong. Returns the references in order. For tests. */
+  /** Throws if the order, positions or accounting are wrong. Returns the references in order. For tests. */
   checkInvariants(hashOf: (reference: number) => number): number[] {
     const references: number[] = [];
     let bytes = 0;
@@ -348,12 +346,12 @@ export class HashIndex implements KeyOrder {
     assertInvariant(references.length - before === segment.count, "a segment's count is wrong");
   }
 
-  /** A full segment: splits it, or lets it grow. */
+  /** Splits or grows a full segment. */
   #makeRoom(segment: IndexSegment): void {
     if (segment.count >= SPLIT_COUNT && this.#maySplit(segment)) {
       this.#split(segment);
     } else {
-      // A segment below its final size is crowded at its lower end, which makes every search in it long.
+      // In a bulk load, entries cluster at the low end of a segment below its final size, which lengthens every probe.
       const isBacked = this.#segmentBytes < this.#size * EXPECTED_BYTES_PER_ENTRY;
       const countMax = isBacked ? Infinity : segment.count * EXPECTED_GROWTH;
       const expected = Math.min(this.#expectedCount, countMax);
@@ -362,15 +360,15 @@ export class HashIndex implements KeyOrder {
   }
 
   /**
-   * A crowded segment: splits it or gives it more places; false when neither would help enough to be worth the work.
-   * A restore fills a segment from its lower end, so without this searches would become walks.
+   * Splits or grows a clustered segment, and returns false if neither is worth the work. A restore fills a segment from its low end, so
+   * without this, probes would become linear scans.
    */
   #spread(segment: IndexSegment): boolean {
     if (segment.insertedSinceBuild * 8 < segment.count) {
       return false;
     }
     if (segment.count < this.#expectedCount) {
-      // It lies about as it will when all is there.
+      // The segment already has roughly the layout that it will have after the bulk load.
       return false;
     }
     if (this.#maySplit(segment)) {
@@ -409,7 +407,7 @@ export class HashIndex implements KeyOrder {
     this.#segmentBytes += segment.usedBytes;
   }
 
-  /** Merges while neighbours are nearly empty; false when there was nothing to merge. */
+  /** Merges repeatedly while the neighbour is nearly empty. Returns whether anything was merged. */
   #mergeUpwards(first: IndexSegment): boolean {
     let segment = first;
     while (segment.depth > DEPTH_MIN && segment.count <= MERGE_COUNT) {

@@ -3,7 +3,7 @@
  *
  * Keys come from clients, so the hash must be keyed: for Murmur-like hashes there are sets of keys that collide under
  * every seed, and a client that sends them turns each lookup into a walk over all of them. SipHash costs about 20 ns
- * more for a 16-byte key and has no such sets. 31 bits, because integers below 2^31 need no allocation in the engine.
+ * more for a 16-byte key and has no such sets. The result has 31 bits, because V8 stores such integers without allocation.
  */
 
 /** Hashes lie in [0, HASH_END). */

@@ -3,25 +3,24 @@
  *
  *   slots   | hash | reference | hash | reference | ...      two 32-bit words each; reference 0 = free
  *
- * Slots are ordered by hash (then by key), and none lies before its home, the place that belongs to its hash. So a
- * lookup ends at the first free slot or greater hash, a removal closes the gap by moving the slots behind it that are
- * not at home (no tombstones), and to walk the slots is to walk the hashes in order. Behind the `capacity` homes there
- * is room for what was pushed over the end; the very last slot is always free, which ends every search.
+ * Slots are ordered by hash, then by key, and no entry lies before its home (the position computed from its hash). So a lookup ends at the
+ * first free slot or greater hash, a removal shifts displaced entries back instead of leaving a tombstone, and a scan is in hash order.
+ * Overflow slots follow the `capacity` home slots. The last slot is always free, which terminates every probe.
  */
 import { HASH_BITS } from "./hash.ts";
 
-/** What a search for a place needs to know of keys: entries of the same hash are ordered by key. */
+/** Orders entries with equal hashes by key. */
 export interface KeyOrder {
-  /** Below 0, 0 or above 0, as the key of `left` is before, equal to or behind that of `right`. */
+  /** Returns a negative number, 0 or a positive number if `left` sorts before, with or after `right`. */
   compareEntries(left: number, right: number): number;
 }
 
 export const SEGMENT_CAPACITY_MIN = 16;
-/** A segment is rebuilt when more than this part of its capacity is taken... */
+/** A segment is rebuilt above this load factor. */
 const LOAD_MAX = 0.85;
-/** ...or less than this... */
+/** A segment is rebuilt below this load factor. */
 const LOAD_MIN = 0.55;
-/** ...so that this part is taken. The steps are small because all segments fill at the same pace. */
+/** The load factor after a rebuild. Growth steps are small because all segments fill at the same rate. */
 const LOAD_AFTER_REBUILD = 0.75;
 const HASH_SCALE = 2 ** -32;
 const PADDING_SLOTS = 24;
@@ -34,12 +33,12 @@ export class IndexSegment {
   readonly prefix: number;
   slots: Uint32Array;
   count = 0;
-  /** At more entries it has to grow or to split. */
+  /** Beyond this count, the segment must grow or split. */
   countMax = 0;
   /** Insertions since the slots were laid out, to bound how often long searches rebuild it. */
   insertedSinceBuild = 0;
   capacity: number;
-  /** Moves the prefix out of a hash. */
+  /** Shifts the prefix out of a hash. */
   readonly #shift: number;
 
   constructor(depth: number, prefix: number, count: number) {
@@ -60,7 +59,7 @@ export class IndexSegment {
     return this.capacity > SEGMENT_CAPACITY_MIN && this.count < this.capacity * LOAD_MIN;
   }
 
-  /** Hashes in here are below this. */
+  /** The exclusive upper bound of this segment's hashes. */
   get hashEnd(): number {
     return (this.prefix + 1) * 2 ** (HASH_BITS - this.depth);
   }
@@ -70,7 +69,7 @@ export class IndexSegment {
     return ((((hash << this.#shift) >>> 0) * this.capacity * HASH_SCALE) | 0) << 1;
   }
 
-  /** The word where `reference`, which must be here, has its slot. */
+  /** Returns the word offset of the slot that holds `reference`, or -1. */
   wordOf(hash: number, reference: number): number {
     const slots = this.slots;
     let at = this.home(hash);
@@ -99,7 +98,7 @@ export class IndexSegment {
     }
   }
 
-  /** Puts a slot at `at`, moving those behind it up to the next free one. False when there is no room at the end. */
+  /** Inserts at `at` and shifts later slots up to the next free one. Returns false if the overflow slots are exhausted. */
   insertAt(at: number, hash: number, reference: number): boolean {
     const slots = this.slots;
     let free = at;
@@ -134,7 +133,7 @@ export class IndexSegment {
     this.count -= 1;
   }
 
-  /** A bit for each shelf that has entries here. No branch depends on an entry, so the processor fetches many of them at once. */
+  /** Returns a bitmap of the shelves with entries here. No branch depends on an entry, so the CPU overlaps the cache misses. */
   shelves(entries: { shelfOf(reference: number): number }): number {
     const slots = this.slots;
     let shelves = 0;
@@ -144,7 +143,7 @@ export class IndexSegment {
     return shelves;
   }
 
-  /** Takes out what `mayGo` says, in order. The slots have to be laid out anew afterwards. */
+  /** Removes, in order, the entries for which `mayGo` returns true. The caller must rebuild the segment afterwards. */
   removeWhere(mayGo: (reference: number, hash: number) => boolean): void {
     const slots = this.slots;
     for (let at = 0; at < slots.length; at += 2) {
@@ -156,7 +155,6 @@ export class IndexSegment {
     }
   }
 
-  /** Lays the slots out anew for its count, or for `capacity` when that is given. */
   rebuild(capacity: number = capacityFor(this.count)): void {
     const old = this.slots;
     const count = this.count;
@@ -164,7 +162,7 @@ export class IndexSegment {
     this.#fill(old, count);
   }
 
-  /** Makes the two segments that share its hashes by their next bit. */
+  /** Splits the segment by the next bit of the hash. */
   split(): [IndexSegment, IndexSegment] {
     const middle = (this.prefix + 0.5) * 2 ** (HASH_BITS - this.depth);
     const slots = this.slots;
@@ -183,7 +181,6 @@ export class IndexSegment {
     return [low, high];
   }
 
-  /** Makes the segment that holds what two neighbours hold. */
   static merge(low: IndexSegment, high: IndexSegment): IndexSegment {
     const count = low.count + high.count;
     const merged = new IndexSegment(low.depth - 1, low.prefix >>> 1, count);
@@ -224,7 +221,7 @@ export class IndexSegment {
       this.count += 1;
       next = to + 2;
     }
-    // There must be room for one more behind the last, or the insertion that asked for this would fail again.
+    // A free slot must follow the last entry, or the insertion that triggered this rebuild would fail again.
     this.slots = next < lastWord ? slots : lengthened(slots, next + 2 * PADDING_SLOTS);
   }
 }
@@ -235,7 +232,7 @@ function lengthened(slots: Uint32Array, words: number): Uint32Array {
   return longer;
 }
 
-/** Places for `count` entries after a rebuild. */
+/** The capacity for `count` entries after a rebuild. */
 export function capacityFor(count: number): number {
   return Math.max(SEGMENT_CAPACITY_MIN, Math.ceil((count + 1) / LOAD_AFTER_REBUILD));
 }

@@ -1,12 +1,12 @@
 /**
- * Somebody who hears what only the keyspace knows: that a key comes into being, that one which had expired goes because a
- * write takes its place, and that one is hidden from who looks for it. The bytes are valid during the call, in which nothing may be changed.
+ * Receives events that only the keyspace can detect: a key is created, a write removes an expired key, or a lookup skips expired data. The
+ * key's bytes are valid only during the call, which must not modify the keyspace.
  */
 export interface KeyObserver {
-  /** The key `buffer[start, end)` gets a value and had none, or had expired. */
+  /** A key that was missing or expired gets a value. */
   keyMade(buffer: Uint8Array, start: number, end: number): void;
-  /** What has expired under the key `buffer[start, end)` is removed. */
+  /** An expired key is removed. */
   keyExpired(buffer: Uint8Array, start: number, end: number): void;
-  /** Somebody has looked at the key, and not seen what has expired and is still there: so many fields of it, or (0) all. */
+  /** A lookup skipped expired data that is not yet removed. `fields` is the number of hash fields, or 0 for the whole key. */
   keyOverdue(buffer: Uint8Array, start: number, end: number, fields: number): void;
 }

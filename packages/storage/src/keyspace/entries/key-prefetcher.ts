@@ -1,21 +1,21 @@
 /**
- * Has the processor fetch the memory of keys that are about to be looked up. One lookup waits for memory twice, for its slot and then
- * for its entry, and that is most of its time; for many keys in a short loop the processor waits for all at once.
+ * Prefetches the memory of keys that are about to be looked up. A lookup spends most of its time on two cache misses, for the slot and for
+ * the entry. A short loop over many keys lets the CPU overlap those misses.
  *
- * It changes nothing, and nothing depends on it: any bytes may be given as a key.
+ * Prefetching affects no result, so any bytes may be passed as a key.
  */
 import type { CurrentRequest } from "./current-request.ts";
 import type { LiveEntries } from "./live-entries.ts";
 
-/** Fetched together: so many stay in the processor's nearest cache until they are used. */
+/** The batch size, small enough for the data to stay in the L1 cache until it is used. */
 export const PREFETCHED_KEYS_MAX = 32;
-/** Fewer keys are in its caches anyhow. */
+/** A smaller keyspace fits in the CPU caches anyway. */
 export const PREFETCHED_KEYSPACE_MIN = 4096;
 /** A longer key may be hashed twice, which takes more than the prefetch saves. */
 const KEY_BYTES_MAX = 128;
 
 export class KeyPrefetcher {
-  /** Of what was read. Kept, or the compiler would leave the reading out. */
+  /** Accumulates the words that were read, so that the compiler cannot eliminate the reads. */
   sum = 0;
   readonly current: CurrentRequest;
   readonly #live: LiveEntries;
@@ -32,7 +32,7 @@ export class KeyPrefetcher {
     return this.#live.store.index.size >= PREFETCHED_KEYSPACE_MIN;
   }
 
-  /** Until `fetch`, no more keys are taken. */
+  /** While this is true, `add` ignores keys until the next `fetch`. */
   get isFull(): boolean {
     return this.#count === PREFETCHED_KEYS_MAX;
   }
@@ -43,7 +43,7 @@ export class KeyPrefetcher {
     return (this.#hashes[this.#count++] = this.#live.hasher.hash(key, start, end));
   }
 
-  /** Fetches what was added. Returns how many entries of their hashes it has found. */
+  /** Prefetches the added keys, and returns how many of their hashes have an entry. */
   fetch(): number {
     const { index, entries } = this.#live.store;
     const hashes = this.#hashes;
@@ -52,7 +52,7 @@ export class KeyPrefetcher {
     this.#count = 0;
     let sum = 0;
     let found = 0;
-    // Loops of their own: at a branch that depends on what is being fetched, the processor would guess, and throw away what follows.
+    // The loops are separate because a mispredicted branch on data still being loaded would discard the later loads.
     for (let at = 0; at < count; at++) sum ^= index.hashAtHome(hashes[at]);
     for (let at = 0; at < count; at++) {
       const ref = index.firstOfHash(hashes[at]);

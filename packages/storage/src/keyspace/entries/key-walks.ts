@@ -1,10 +1,10 @@
-/** Walks over keys: those of the database that is chosen, or all. A position is a hash, whatever changes meanwhile. */
+/** Scans the keys of the selected database or of all databases. A cursor is a hash, so it survives changes to the index. */
 import { HASH_END } from "./hash.ts";
 import type { LiveEntries } from "./live-entries.ts";
 import type { EntryRef } from "./ports.ts";
 import { pickRandom } from "./random-pick.ts";
 
-/** A walk passes so many keys of other databases in the time that one takes which it visits. */
+/** Skipping this many keys of other databases costs about as much as visiting one key. */
 const PASSED_PER_VISITED = 32;
 
 export class KeyWalks {
@@ -31,14 +31,14 @@ export class KeyWalks {
   /** See KeyspaceApi.scanAll. */
   scanAll(cursor: bigint, count: number, nowMs: number, visit: (ref: EntryRef) => void): bigint {
     const { entries } = this.#live.store;
-    // Expired entries count: the work of a call stays bounded, and so does what a replica may see differently.
+    // Expired entries count too. That bounds the work per call, and how much the results of replicas can differ.
     return this.#walk(cursor, count, (ref) => {
       if (!entries.isExpired(ref, nowMs) && !entries.isFlushed(ref)) visit(ref);
       return 1;
     });
   }
 
-  /** Until `visit` has returned `count` in all. */
+  /** Scans until the values returned by `visit` add up to `count`. */
   #walk(cursor: bigint, count: number, visit: (ref: EntryRef) => number): bigint {
     if (cursor < 0n || cursor >= BigInt(HASH_END)) {
       return 0n;

@@ -5,13 +5,13 @@
 const LANE_MULTIPLIERS = [0x85ebca6b, 0xc2b2ae35, 0x27d4eb2f, 0x165667b1] as const;
 
 export class LaneHash {
-  /** The sum, least word first. */
+  /** The sum, least significant word first. */
   readonly #sum: Uint32Array = new Uint32Array(4);
   readonly #lanes: Int32Array = new Int32Array(4);
   readonly #double: Float64Array = new Float64Array(1);
   readonly #doubleWords: Uint32Array = new Uint32Array(this.#double.buffer);
 
-  /** Begins a sequence with what every entry has. `kind`: encoding and type, and above them the database. */
+  /** Starts a sequence with an entry's header. `kind` holds the type byte, and the database in the bits above it. */
   begin(kind: number, keyLength: number, valueLength: number, expireAtMs: number): void {
     this.#lanes.set([1, 2, 3, 4]);
     this.#double[0] = expireAtMs;
@@ -22,7 +22,7 @@ export class LaneHash {
     this.absorb(this.#doubleWords[1]);
   }
 
-  /** Each lane takes in the word and the lane before it, so that the four together keep 128 bits apart. */
+  /** Each lane mixes in the word and the previous lane, so that the four lanes act as one 128-bit state. */
   absorb(word: number): void {
     const lanes = this.#lanes;
     let carried = lanes[3];

@@ -1,7 +1,4 @@
-/**
- * The entries that are there now, whatever their type. They are made, moved and removed here, so that after each call the
- * index, the table of volatile keys and a running snapshot agree with them.
- */
+/** Creates, moves and removes entries of any type, and keeps the index, the volatile table and a running snapshot consistent with them. */
 import { AccessClock, type UseCounting } from "./access-clock.ts";
 import { Compaction } from "./compaction.ts";
 import type { ByteRange, EntryRef } from "./ports.ts";
@@ -26,12 +23,12 @@ export interface LiveEntriesOptions extends ArenaOptions {
 /** Is called after a key has entered or left the index. The entry is still readable. */
 export interface IndexListener {
   added(ref: EntryRef, hash: number): void;
-  /** It is not told of `removeAll`. */
+  /** Not called for the keys that `removeAll` removes in bulk. */
   removed(ref: EntryRef, hash: number): void;
   cleared(): void;
 }
 
-/** An entry out of the index. */
+/** A copy of an entry that was temporarily removed from the index. */
 interface TakenEntry {
   readonly typeByte: number;
   readonly accessClock: number;
@@ -44,9 +41,9 @@ export class LiveEntries {
   readonly request: CurrentRequest;
   readonly access: AccessClock;
   readonly epochs: SnapshotEpochs = new SnapshotEpochs();
-  /** Another one after `clear`. */
+  /** `clear` replaces the store. */
   store: Store;
-  /** Called before an entry goes whose value has pages. */
+  /** Called before an entry whose value has pages is deleted. */
   onPagesGone: ((ref: EntryRef) => void) | null = null;
   observer: KeyObserver | null = null;
   listener: IndexListener | null = null;
@@ -54,7 +51,7 @@ export class LiveEntries {
   splicedBytes = 0;
   readonly #options: ArenaOptions;
   readonly #compaction: Compaction = new Compaction((from, to) => this.#follow(from, to));
-  /** Filled anew for each entry that is made, so that making one allocates nothing. */
+  /** Reused for each new entry to avoid an allocation. */
   readonly #fields: EntryFields = {
     database: 0,
     typeByte: 0,
@@ -77,7 +74,7 @@ export class LiveEntries {
     return this.hasher.hash(entries.keyBuffer(ref), start, start + entries.keyLength(ref));
   }
 
-  /** Does something with the keys of another database. */
+  /** Calls `run` with another database selected. */
   inDatabase<Outcome>(database: number, run: () => Outcome): Outcome {
     const before = this.store.entries.database;
     this.store.entries.database = database;
@@ -88,7 +85,7 @@ export class LiveEntries {
     }
   }
 
-  /** Makes an entry that is not in the index yet; its value is still undefined. */
+  /** Creates an entry with an uninitialized value, without adding it to the index. */
   // eslint-disable-next-line max-params -- on the hot path: no objects.
   make(
     typeByte: number,
@@ -133,7 +130,7 @@ export class LiveEntries {
     );
   }
 
-  /** Tells the observer that a key is about to get a value; `old` is the entry it has, or 0. */
+  /** Notifies the observer that a key is about to get a value. `old` is its current entry, or 0. */
   announce(old: EntryRef, key: Uint8Array, start: number, end: number, nowMs: number): void {
     const { observer } = this;
     if (observer === null) return;
@@ -144,7 +141,7 @@ export class LiveEntries {
     observer.keyMade(key, start, end);
   }
 
-  /** Puts a new entry into the index, in the place of `replaced` unless that is 0. Whoever replaces has preserved that. */
+  /** Adds a new entry to the index, replacing `replaced` unless that is 0. The caller must have preserved `replaced` for snapshots. */
   putInPlace(hash: number, replaced: EntryRef, made: EntryRef): void {
     const { index, entries } = this.store;
     if (replaced === 0) {
@@ -152,7 +149,7 @@ export class LiveEntries {
       this.listener?.added(made, hash);
     } else {
       if (this.access.countsUses) {
-        // The key is what is counted, whatever its value.
+        // The LFU counter belongs to the key, so it survives a new value.
         entries.setAccessClock(made, entries.accessClock(replaced));
       }
       index.replace(hash, replaced, made);
@@ -161,9 +158,8 @@ export class LiveEntries {
   }
 
   /**
-   * Makes the value `length` bytes long, keeps bytes up to the smaller length (new ones are undefined), and returns the entry,
-   * which may have moved. It, `splice` or `prepareWrite` comes before any write in place: a running snapshot saves the old
-   * image there.
+   * Resizes the value and returns the entry, which may have moved. Existing bytes are kept and new ones are uninitialized. Call this,
+   * `splice` or `prepareWrite` before any write in place, so that a running snapshot can save the old image.
    */
   resizeValue(ref: EntryRef, length: number): EntryRef {
     checkValueLength(length);
@@ -190,14 +186,14 @@ export class LiveEntries {
     return ref;
   }
 
-  /** `resizeValue` for a write in place that keeps the length: the entry stays where it is, its Buffer may be another. */
+  /** Prepares an in-place write that keeps the length. The entry does not move, but its Buffer may be replaced. */
   prepareWrite(ref: EntryRef): void {
     if (this.epochs.isRunning) this.resizeValue(ref, this.store.entries.valueLength(ref));
   }
 
   /**
-   * Puts `added` undefined bytes in the place of the `removed` bytes at `at` of the value, ready to be written in place, and
-   * returns the entry, which may have moved.
+   * Replaces `removed` bytes at offset `at` of the value with `added` uninitialized bytes, which the caller then writes in place. Returns
+   * the entry, which may have moved.
    */
   splice(ref: EntryRef, at: number, removed: number, added: number): EntryRef {
     const { store, epochs } = this;
@@ -240,7 +236,7 @@ export class LiveEntries {
     return isKept;
   }
 
-  /** Takes an entry out of the index. Its pages stay. */
+  /** Removes an entry and returns a copy of it. Its pages are not freed. */
   #takeOut(ref: EntryRef): TakenEntry {
     const { store } = this;
     const { entries } = store;
@@ -259,7 +255,7 @@ export class LiveEntries {
     return taken;
   }
 
-  /** Makes the entry again: to stay, or so that its pages go with it. */
+  /** Recreates the entry, either to restore it or, if it was replaced, to delete it together with its pages. */
   #putBack(taken: TakenEntry, key: ByteRange, isReplaced: boolean): void {
     const { typeByte, accessClock, expireAtMs, value } = taken;
     const { buffer, start, end } = key;
@@ -313,7 +309,6 @@ export class LiveEntries {
     return lived;
   }
 
-  /** Removes an entry that was found. */
   removeEntry(ref: EntryRef): void {
     const { store } = this;
     const hash = this.hashOf(ref);
@@ -322,11 +317,11 @@ export class LiveEntries {
     this.#discard(ref);
   }
 
-  /** Removes all keys of the database that is chosen. */
+  /** Removes all keys of the selected database. */
   removeAll(): void {
     const { store, epochs } = this;
     const { entries, index } = store;
-    // Whoever lets pages go may look for other entries, which needs the index whole.
+    // Releasing pages may look up other entries, which needs a consistent index. So these entries are removed afterwards.
     const paged: EntryRef[] = [];
     index.removeWhere(entries.database, (ref, hash) => {
       if ((entries.typeByte(ref) & HAS_PAGES) !== 0) {
@@ -340,7 +335,7 @@ export class LiveEntries {
     for (const ref of paged) this.removeEntry(ref);
   }
 
-  /** Moves value, expiry and use of `ref` to the key `to`, replacing what is there. Pages go along as they are. */
+  /** Moves the value, expiry and access clock to the key `to`, replacing any existing value. Pages are not copied. */
   moveTo(ref: EntryRef, to: ByteRange, nowMs: number): EntryRef {
     const moved = this.copyTo(ref, to, nowMs);
     if (moved !== ref) {
@@ -387,7 +382,7 @@ export class LiveEntries {
       if (replaced !== 0 && entries.isExpired(replaced, nowMs)) {
         observer.keyExpired(to.buffer, to.start, to.end);
       }
-      // As in Redis: what the key had is deleted first.
+      // As in Redis, the destination counts as deleted first, so the key is always reported as new.
       observer.keyMade(to.buffer, to.start, to.end);
     }
     const valueStart = entries.valueStart(ref);
@@ -409,7 +404,7 @@ export class LiveEntries {
     return made;
   }
 
-  /** A running snapshot goes on with the old store. */
+  /** A running snapshot continues with the old store. */
   clear(): void {
     const { database } = this.store.entries;
     this.store = new Store(this.#options);
@@ -422,7 +417,7 @@ export class LiveEntries {
     this.#compaction.step(this.store.entries.arena);
   }
 
-  /** Lets the index and the table of volatile keys point to where an entry has moved. */
+  /** Updates the index and the volatile table after an entry has moved. */
   #follow(from: EntryRef, to: EntryRef): void {
     const { entries, index, volatile } = this.store;
     index.replace(this.hashOf(to), from, to);

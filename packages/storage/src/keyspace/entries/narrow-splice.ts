@@ -1,6 +1,6 @@
 /**
- * Makes room in the value of a narrow entry, or takes bytes out of it: what nearly every write to a collection does. Each byte is
- * moved once, also when the entry needs a block of another size.
+ * Inserts or removes bytes in the value of a narrow entry, as nearly every write to a collection does. Each byte is moved only once, even
+ * if the entry changes its size class.
  */
 import { CHUNK_SHIFT, UNIT_MASK, type Arena } from "./arena.ts";
 import { copyBytes } from "./copy-bytes.ts";
@@ -15,8 +15,8 @@ import {
 import { sizeClassOf } from "./size-classes.ts";
 
 /**
- * Puts `added` undefined bytes in the place of the `removed` bytes at `at` of the value, and returns the entry, which may have
- * moved. Does nothing, and returns 0, when it is wide or would be.
+ * Replaces `removed` bytes at offset `at` of the value with `added` uninitialized bytes, and returns the entry, which may have moved.
+ * Returns 0 without a change if the entry is or would become wide.
  */
 export function spliceNarrow(
   arena: Arena,

@@ -1,6 +1,6 @@
-/** What the memory of a keyspace has in common with those who use it. */
+/** Types that the entry store shares with its callers. */
 
-/** A found entry. Valid until the next call that changes the keyspace. 0 means "not there". */
+/** A reference to an entry, or 0 for none. It is valid until the next change to the keyspace. */
 export type EntryRef = number;
 
 /** A range of bytes, e.g. one argument of a command. */
@@ -17,13 +17,13 @@ export interface SnapshotBytes {
   readonly length: number;
 }
 
-/** A snapshot being taken: call `step` between other work until it says it is done. */
+/** A snapshot in progress. Call `step` between other work until it returns true. */
 export interface KeyspaceSnapshot {
-  /** Appends records to `out` until about `budgetEntries` index slots were visited or `out` has `budgetBytes`. True when done. */
+  /** Appends records until about `budget.slots` index slots were visited or `out` holds `budget.bytes`. Returns true when done. */
   step(out: SnapshotBytes, budget: { readonly slots: number; readonly bytes: number }): boolean;
   /** Ends it early; saved old images are dropped. */
   cancel(): void;
 }
 
-/** Has another thread write anything to `bytes`, so that the system gives their memory. `done` once, later, when it writes no more. */
+/** Pre-faults `bytes` by writing arbitrary data on another thread. Calls `done` once, asynchronously, after the last write. */
 export type TouchMemory = (bytes: Uint8Array, done: () => void) => void;

@@ -1,25 +1,24 @@
 import type { HashIndex } from "./hash-index.ts";
 import { HASH_BITS, HASH_END } from "./hash.ts";
 
-/** A range of hashes is taken to hold at most this many entries; more are as rare as one in a million. */
+/** A hash range is assumed to hold at most this many entries. About one range in a million holds more. */
 const RANGE_ENTRIES_MAX = 16;
 const TRIES_MAX = 64;
 const FALLBACK_ENTRIES_MAX = 4096;
-/** Of databases that have one key in so many, the first one behind a random place is taken at once. */
+/** If a database has fewer than one in this many keys, the pick is its first key after a random hash. */
 const RARE = 16;
 
 /**
- * Picks an entry that `accepts`, or 0 when none was found.
+ * Picks a random entry that satisfies `accepts`, or returns 0 if none is found.
  *
- * It draws a range of hashes that holds about three entries and a number below 16; the entry of that number is the
- * pick, and when there is none it draws again. So each entry has the same chance, and the pick depends on keys and
- * random numbers only, not on how this node's index is laid out: a script that picks does the same on every node.
+ * It draws a hash range with about three entries and an index below 16, and retries if the range has no entry at that index. The pick is
+ * uniform and depends only on the keys and the random numbers, not on the index layout, so a script behaves the same on every replica.
  *
- * When 64 draws met nothing (nearly all entries have expired) the first accepted entry behind a random hash is taken,
- * looking at 4,096 entries at most: bounded work is worth more here than finding the one key left among millions.
+ * After 64 misses (nearly all entries have expired), it takes the first accepted entry after a random hash. It examines at most 4,096
+ * entries, because bounded work matters more than finding the last key among millions.
  *
- * Of entries of several databases only those count that are `among` the ones of this: keys of one name lie in any order of their
- * databases. `rarity`: how many entries there are for each of them. Where few are, they are looked for as long as it takes.
+ * `among` selects the entries of the current database. Only those are counted, because the order of equal keys in different databases is
+ * unspecified. `rarity` is the ratio of all entries to those, and scales the search limit for a small database.
  */
 export function pickRandom(
   index: HashIndex,
@@ -47,7 +46,7 @@ export function pickRandom(
   return firstBehind(index, Math.floor(random() * HASH_END), accepts, FALLBACK_ENTRIES_MAX);
 }
 
-/** The entry with `number` others of the range before it, or 0. */
+/** Returns the entry at index `number` within the range, or 0. */
 function entryInRange(
   index: HashIndex,
   range: { readonly from: number; readonly end: number; readonly number: number },

@@ -1,6 +1,6 @@
 /**
- * Bytes a snapshot has still to write: a queue of ranges. Short pieces are copied into pages; long values are not
- * copied but held, and whoever wants to change such a Buffer in place has to ask `holds` first.
+ * A queue of byte ranges that a snapshot still has to write. Short ranges are copied into pages. Long values are retained without a copy,
+ * so a writer must check `holds` before it modifies such a Buffer in place.
  */
 import type { SnapshotBytes } from "./ports.ts";
 import { copyBytes } from "./copy-bytes.ts";
@@ -16,7 +16,7 @@ interface Range {
 }
 
 export class SavedImages {
-  /** What is written is set to null at once, so that its memory goes. */
+  /** A written range is set to null immediately, so that its memory can be collected. */
   #queue: (Range | null)[] = [];
   #first = 0;
   #page: Buffer = NO_PAGE;
@@ -28,7 +28,7 @@ export class SavedImages {
     return this.#first === this.#queue.length;
   }
 
-  /** Bytes copied and not yet written, and the whole of Buffers that are held. */
+  /** The copied bytes that are not yet written, plus the full size of retained Buffers. */
   get bytes(): number {
     return this.#bytes;
   }
@@ -53,7 +53,7 @@ export class SavedImages {
     }
   }
 
-  /** Queues `buffer[0, end)` without copying it. The Buffer stays as it is until it is written. */
+  /** Queues `buffer[0, end)` without copying it. The Buffer must not change until it is written. */
   hold(buffer: Buffer, end: number): void {
     if (end > 0) {
       this.#queue.push({ buffer, start: 0, end, held: true });
@@ -62,7 +62,7 @@ export class SavedImages {
     }
   }
 
-  /** Writes until `out` has `bytesMax` bytes or all is written; true when all is. */
+  /** Writes until `out` holds `bytesMax` bytes or the queue is empty. Returns whether it is empty. */
   drain(out: SnapshotBytes, bytesMax: number): boolean {
     while (!this.isEmpty) {
       const range = this.#queue[this.#first]!;
@@ -82,12 +82,11 @@ export class SavedImages {
     }
     this.#queue.length = 0;
     this.#first = 0;
-    // What was copied is written: the page serves again.
+    // All copied bytes are written, so the page can be reused.
     this.#pageUsed = 0;
     return true;
   }
 
-  /** Forgets all. */
   drop(): void {
     this.#queue.length = 0;
     this.#first = 0;

@@ -3,7 +3,7 @@
  *
  * Up to 512 bytes there is one class per 8 bytes, so that a small entry wastes 7 bytes at most. Above, sizes grow by
  * about an eleventh and are then stretched to the largest size of which equally many fit into a slab, so that no slab
- * has a useless rest.
+ * has an unusable tail.
  */
 
 /** Entries are addressed in units of this many bytes. */

@@ -1,17 +1,17 @@
 /**
- * The snapshot that is being taken, if one is, and the epoch that new entries are stamped with. Each snapshot begins a new
- * epoch, so that it can tell what was written since (see `snapshot-writer.ts`).
+ * Tracks the running snapshot and the epoch with which new entries are stamped. Each snapshot starts a new epoch, so it can recognize the
+ * entries written after its start (see `snapshot-writer.ts`).
  */
 import { KeyspaceError } from "./errors.ts";
 import { SnapshotWriter } from "./snapshot-writer.ts";
 import type { Store } from "./store.ts";
 
 const EPOCH_MASK = 0xffff;
-/** After so many cancelled snapshots in a row the oldest epochs could come round again. */
+/** After this many consecutive cancelled snapshots, the epoch could wrap around to one that is still in use. */
 const CANCELLED_MAX = 0xfff0;
 
 export class SnapshotEpochs {
-  /** Of entries that are made now. */
+  /** The epoch of new entries. */
   current = 0;
   #running: SnapshotWriter | null = null;
   #cancelledInARow = 0;
@@ -20,7 +20,7 @@ export class SnapshotEpochs {
     return this.#running !== null;
   }
 
-  /** What the snapshot holds besides `store`: old images, and a store that was exchanged since it began. */
+  /** The memory that the snapshot retains outside `store`: old images, and a store that was replaced after its start. */
   bytesBesides(store: Store): number {
     const snapshot = this.#running;
     if (snapshot === null) {
@@ -30,7 +30,7 @@ export class SnapshotEpochs {
     return frozen + snapshot.pendingBytes;
   }
 
-  /** Throws SNAPSHOT_RUNNING. `version` is that of the format. */
+  /** Throws SNAPSHOT_RUNNING if a snapshot is in progress. `version` is the format version. */
   begin(store: Store, version: number): SnapshotWriter {
     if (this.#running !== null) {
       throw new KeyspaceError("SNAPSHOT_RUNNING", "a snapshot of the keyspace is being taken");
@@ -51,7 +51,7 @@ export class SnapshotEpochs {
     return this.#running;
   }
 
-  /** To be called before an entry changes, moves or goes: a running snapshot may need it as it is. */
+  /** Must be called before an entry is modified, moved or removed, so that a running snapshot can save its old image. */
   preserve(store: Store, ref: number, hash: number): void {
     const snapshot = this.#running;
     if (snapshot !== null && snapshot.mustSave(store, ref, hash)) {

@@ -1,18 +1,17 @@
 /**
- * What a snapshot of the keyspace looks like. All numbers are little-endian.
+ * The format of a keyspace snapshot. All numbers are little-endian.
  *
  *   start    | "FKS" | version | number of entries, 64 bits |                                         12 bytes
  *   entry    | kind | encoding, type | key length u32 | value length u32 | (2: expiry) | key | value |
  *   end      | 255 |
  *
- * Version 1 is the entries of keys. Version 2, which a keyspace writes that has pages, is those, end mark included, and the
- * pages of collections behind them in the same form. Version 3 is the same, with keys in other databases than 0.
+ * Version 1 holds only keys. Version 2 adds a second section of the same form, after the end mark, for the pages of collections. Version 3
+ * also allows keys in databases other than 0.
  * Version 4 also has flushed keys that are not freed yet, in the hidden databases 16 to 31.
  * From feature level 10, stream heads and consumers may be longer in any version; older releases refuse such a snapshot by its level.
  *
  * kind: bits 0 to 2 are 1 without and 2 with expiry (a double, Unix ms). The high half is the database, to which bit 3 adds 16.
- * The access clock is each node's own and not in it. There is no
- * checksum: the store that keeps the bytes has one over the whole file.
+ * The access clock is local to a node and is not stored. There is no checksum, because the snapshot store protects the whole file.
  */
 export const MAGIC_BYTES: readonly number[] = [0x46, 0x4b, 0x53];
 export const FORMAT_VERSION = 4;

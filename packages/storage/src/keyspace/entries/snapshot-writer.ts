@@ -1,12 +1,10 @@
 /**
- * A snapshot being taken, without fork and without stopping writes.
+ * Writes a snapshot without forking and without stopping writes.
  *
- * It walks the index in hash order. At any time the entries of the moment of its beginning are in exactly one of three
- * places: already written (hash below `#position`), saved by a write that came first (in `#images`), or still in the
- * store, unchanged, with an epoch older than the snapshot's. Whoever changes, moves or removes an entry asks `mustSave`
- * before; saving stamps the entry with the snapshot's epoch, new entries are born with it, and the walk leaves out what
- * carries it. The walk stamps what it writes too, so that after a whole walk all entries carry the same epoch and 16
- * bits are enough.
+ * It scans the index in hash order. Each entry that existed at the start is always in exactly one of three states: written (its hash is
+ * below `#position`), saved before a modification (in `#images`), or unchanged in the store with an older epoch. Code that modifies, moves
+ * or removes an entry calls `mustSave` first. Saved and new entries carry the snapshot's epoch, and the scan skips them. The scan also
+ * stamps the entries that it writes, so all entries share one epoch afterwards and 16 bits suffice.
  */
 import type { KeyspaceSnapshot, SnapshotBytes } from "./ports.ts";
 import { assertInvariant, KeyspaceError } from "./errors.ts";
@@ -32,9 +30,9 @@ import type { Store } from "./store.ts";
 
 export interface SnapshotWriterOptions {
   readonly store: Store;
-  /** Not the epoch of any entry there is. */
+  /** Must differ from the epoch of every existing entry. */
   readonly epoch: number;
-  /** Of the format: whether pages come behind these entries. */
+  /** The format version, which also says whether a section of pages follows. */
   readonly version: number;
   /** Called once, when it is done or cancelled. */
   readonly onEnd: (outcome: "done" | "cancelled") => void;
@@ -45,10 +43,10 @@ export class SnapshotWriter implements KeyspaceSnapshot {
   readonly #epoch: number;
   readonly #onEnd: (outcome: "done" | "cancelled") => void;
   readonly #entryCount: number;
-  /** By shelf, as they were at the beginning. */
+  /** The mapping from shelf to database at the start of the snapshot. */
   readonly #databases: Uint8Array;
   #recordCount = 0;
-  /** Entries with a hash below are written. */
+  /** All entries with a lower hash are written. */
   #position = 0;
   readonly #images: SavedImages = new SavedImages();
   readonly #header: Buffer = Buffer.alloc(RECORD_HEADER_BYTES_MAX);
@@ -75,7 +73,7 @@ export class SnapshotWriter implements KeyspaceSnapshot {
     );
   }
 
-  /** Keeps an entry as it is now. Only after `mustSave`. */
+  /** Saves the entry's current image. Call it only if `mustSave` returned true. */
   save(ref: number): void {
     this.#queueRecord(ref);
     this.store.entries.setEpoch(ref, this.#epoch);

@@ -5,10 +5,7 @@ import { assertInvariant } from "./errors.ts";
 import { HashIndex } from "./hash-index.ts";
 import { VolatileTable } from "./volatile-table.ts";
 
-/**
- * All memory of a keyspace. `clear` exchanges it as a whole, so that clearing costs nothing and a running snapshot keeps
- * what it still has to write.
- */
+/** All memory of a keyspace. `clear` replaces the whole store, so clearing takes constant time and a running snapshot keeps its data. */
 export class Store {
   readonly entries: EntryStore;
   readonly index: HashIndex;
@@ -24,15 +21,13 @@ export class Store {
     return this.entries.usedBytes + this.index.usedBytes + this.volatile.usedBytes;
   }
 
-  /** What of that falls with every entry that goes, whatever lies around it. */
+  /** `usedBytes` without fragmentation, so it decreases with every removed entry. */
   get dataBytes(): number {
     const { arena, external } = this.entries;
     return arena.blockBytes + external.usedBytes + this.index.usedBytes + this.volatile.usedBytes;
   }
 
-  /**
-   * Throws when the index, the arena, the expiry table or the accounting contradict each other. For tests.
-   */
+  /** Throws if the index, the arena, the expiry table and the accounting are inconsistent. For tests. */
   checkInvariants(hashOf: (reference: number) => number): void {
     const references = this.index.checkInvariants(hashOf);
     const blocks = new Map<number, number>();

@@ -1,6 +1,6 @@
 /**
- * V8 counts a region whole from its allocation to its collection, while the system gives memory only for what was written. This is the
- * difference, for the whole thread as V8's own figure is. It is there to be reported: no data depend on it.
+ * V8 counts a whole region from allocation to collection, but the OS backs only the pages that were written. This module tracks the
+ * difference per thread, like V8's own figure. It is used only for reporting.
  */
 
 let allBytes = 0;
@@ -10,7 +10,7 @@ export function untouchedBytes(): number {
   return allBytes;
 }
 
-/** Of one region; at first all of it. */
+/** The untouched bytes of one region, initially all of them. */
 export class UntouchedPart {
   #bytes: number;
 
@@ -20,7 +20,7 @@ export class UntouchedPart {
     collected.register(memory, this);
   }
 
-  /** So many bytes are used from now on; all that are left, when the region is gone. */
+  /** Stops counting `bytes` as untouched. The default, for a collected region, is all remaining bytes. */
   release(bytes: number = this.#bytes): void {
     this.#bytes -= bytes;
     allBytes -= bytes;

@@ -1,11 +1,11 @@
 /**
- * The keys that expire, in no particular order, so that the active expiry looks at these only.
+ * An unordered table of the keys with an expiry, so that active expiry need not scan other keys.
  *
  *   page   | reference | ... |   and   | expiry in Unix seconds | ... |     4,096 places each
  *
- * An entry knows its place here; a removal fills the gap with the last place. The seconds are repeated here so that a
- * walk reads memory in sequence and touches an entry only once it has expired or is about to. Pages are added and
- * dropped one by one, so nothing is ever copied as a whole.
+ * Each entry stores its index in this table, and a removal fills the gap with the last element. The expiry is duplicated here so that a
+ * scan reads memory sequentially and touches only entries that are due. Pages are added and dropped individually, so the table is never
+ * copied.
  */
 import { SHELVES } from "./entry-layout.ts";
 import type { EntryStore } from "./entry-store.ts";
@@ -17,7 +17,7 @@ const PAGE_MASK = PAGE_PLACES - 1;
 const PAGE_BYTES = PAGE_PLACES * 8 + 400;
 const SECONDS_MAX = 0xffffffff;
 const TTL_SAMPLE = 256;
-/** Places looked at for it. */
+/** The most table elements that are examined for the TTL sample. */
 const TTL_PLACES_MAX = 8192;
 
 interface Page {
@@ -29,7 +29,7 @@ export class VolatileTable {
   readonly #entries: EntryStore;
   readonly #pages: Page[] = [];
   #count = 0;
-  /** Of each shelf. */
+  /** The number of volatile keys on each shelf. */
   readonly #counts: number[] = Array.from({ length: SHELVES }, () => 0);
   #rotation = 0;
 
@@ -49,7 +49,7 @@ export class VolatileTable {
     return this.#pages.length * PAGE_BYTES;
   }
 
-  /** Adds an entry that has an expiry and is not here. */
+  /** The entry must have an expiry and must not be in the table yet. */
   add(reference: number, expireAtMs: number): void {
     const place = this.#count;
     if (place >>> PAGE_SHIFT === this.#pages.length) {
@@ -64,14 +64,13 @@ export class VolatileTable {
     this.#entries.setVolatilePlace(reference, place);
   }
 
-  /** Puts what `place` holds right after its entry moved or got another expiry. */
+  /** Updates the element at `place` after its entry has moved or its expiry has changed. */
   set(place: number, reference: number, expireAtMs: number): void {
     const page = this.#pages[place >>> PAGE_SHIFT];
     page.references[place & PAGE_MASK] = reference;
     page.seconds[place & PAGE_MASK] = toSeconds(expireAtMs);
   }
 
-  /** Takes out the entry at `place`. */
   remove(place: number): void {
     assertInvariant(place < this.#count, "a place beyond the end of the volatile table");
     const last = this.#count - 1;
@@ -85,7 +84,7 @@ export class VolatileTable {
       to.seconds[place & PAGE_MASK] = from.seconds[last & PAGE_MASK]!;
       this.#entries.setVolatilePlace(reference, place);
     }
-    // Half a page of slack, so that a count at a border does not add and drop a page in turn.
+    // Half a page of slack avoids repeatedly adding and dropping a page at a boundary.
     const needed = this.#count === 0 ? 0 : this.#count + PAGE_PLACES / 2;
     while ((this.#pages.length - 1) * PAGE_PLACES >= needed && this.#pages.length > 0) {
       this.#pages.pop();
@@ -93,8 +92,8 @@ export class VolatileTable {
   }
 
   /**
-   * Visits up to `limit` entries that have expired, looking at up to `examineMax` places from where the last call
-   * ended. `visit` must not change the keyspace.
+   * Visits up to `limit` expired entries. It examines at most `examineMax` elements, continuing where the last call stopped. `visit` must
+   * not change the keyspace.
    */
   collectExpired(
     nowMs: number,
@@ -119,7 +118,7 @@ export class VolatileTable {
     this.#rotation = place;
   }
 
-  /** Visits `count` places drawn by `random`, some perhaps twice; each once when there are no more than that. */
+  /** Samples `count` entries with replacement, or visits each once if there are at most `count`. */
   sample(count: number, random: () => number, visit: (reference: number) => void): void {
     const isAll = count >= this.#count;
     for (let drawn = 0; drawn < Math.min(count, this.#count); drawn += 1) {
@@ -129,10 +128,7 @@ export class VolatileTable {
     }
   }
 
-  /**
-   * The mean remaining life of about 256 living entries of a database, spread evenly over the table; 0 when there are none, or so few
-   * among those of others that none is met.
-   */
+  /** The mean TTL of about 256 unexpired keys of a database, sampled evenly over the table. Returns 0 if the sample has none. */
   averageTtlMs(nowMs: number, database: number): number {
     const ofSample = Math.floor(this.countOf(database) / TTL_SAMPLE);
     const step = Math.max(1, ofSample, Math.ceil(this.#count / TTL_PLACES_MAX));

@@ -17,7 +17,7 @@ import {
 } from "./entry-layout.ts";
 import { EXTERNAL_OVERHEAD_BYTES, type ExternalValues } from "./external-values.ts";
 
-/** A value that grew in place once is likely to grow again: it gets this part of its length as room. */
+/** A value that has grown is likely to grow again, so it gets its length divided by this as spare capacity. */
 const GROWTH_ROOM_PART = 8;
 
 export class WideEntries {
@@ -29,7 +29,7 @@ export class WideEntries {
     this.#external = external;
   }
 
-  /** Makes an entry without writing its expiry, for which there is room when its flag is among the `narrowFlags`. */
+  /** Creates an entry. If `narrowFlags` has the expiry flag, space is reserved and the caller writes the expiry. */
   create(
     fields: EntryFields,
     narrowFlags: number,
@@ -74,10 +74,7 @@ export class WideEntries {
     fromWords[fromWord + WORD_WIDE_VALUE_LENGTH] = 0;
   }
 
-  /**
-   * Makes the value `valueLength` long. Keeps the Buffer when it may be written, the length fits, and not more than half
-   * of it would lie idle.
-   */
+  /** Resizes the value. The Buffer is reused if it is writable, large enough, and at least half used afterwards. */
   resizeValue(ref: number, valueLength: number, mayWriteBuffer: boolean): void {
     const words = this.#arena.words[ref >>> CHUNK_SHIFT];
     const word = (ref & UNIT_MASK) << 1;
@@ -94,7 +91,7 @@ export class WideEntries {
     this.#external.idleBytes += this.idleBytes(ref);
   }
 
-  /** Makes the value longer without touching its bytes, or else moves them to a Buffer of `capacityBytes`. */
+  /** Extends the value in place if its Buffer is large enough, and otherwise copies it to a Buffer of `capacityBytes`. */
   extend(ref: number, valueLength: number, capacityBytes: number): void {
     const words = this.#arena.words[ref >>> CHUNK_SHIFT];
     const word = (ref & UNIT_MASK) << 1;
@@ -111,7 +108,7 @@ export class WideEntries {
     this.#external.idleBytes += this.idleBytes(ref);
   }
 
-  /** Ids of the external key and value, those it has. */
+  /** The IDs of the entry's external key and value, if any. */
   externalIds(ref: number): number[] {
     const words = this.#arena.words[ref >>> CHUNK_SHIFT];
     const word = (ref & UNIT_MASK) << 1;
@@ -119,7 +116,7 @@ export class WideEntries {
     return ids.filter((id) => id !== 0);
   }
 
-  /** Bytes of its own Buffers. */
+  /** The size of the entry's external Buffers. */
   externalBytes(ref: number): number {
     let bytes = 0;
     for (const id of this.externalIds(ref)) {
@@ -128,7 +125,7 @@ export class WideEntries {
     return bytes;
   }
 
-  /** Of these, what its value does not use: room to grow, which a node that has loaded a snapshot does not have. */
+  /** The spare capacity of the value's Buffer. A node that restored the entry from a snapshot has none. */
   idleBytes(ref: number): number {
     const words = this.#arena.words[ref >>> CHUNK_SHIFT];
     const word = (ref & UNIT_MASK) << 1;
@@ -136,7 +133,6 @@ export class WideEntries {
     return length - words[word + WORD_WIDE_VALUE_LENGTH];
   }
 
-  /** Lets its own Buffers go. */
   freeExternals(ref: number): void {
     const words = this.#arena.words[ref >>> CHUNK_SHIFT];
     const word = (ref & UNIT_MASK) << 1;
@@ -145,7 +141,7 @@ export class WideEntries {
     this.#freeExternal(words[word + WORD_WIDE_VALUE_ID]);
   }
 
-  /** The id of a Buffer that begins like `old`, with some room when the value grows; 0 for length 0. */
+  /** Copies `old` to a new Buffer, with spare capacity if the value grows. Returns its ID, or 0 for an empty value. */
   #resizedCopy(old: Buffer, oldLength: number, valueLength: number): number {
     if (valueLength === 0) {
       return 0;

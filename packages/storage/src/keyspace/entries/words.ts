@@ -1,11 +1,11 @@
-/** Memory of the keyspace four bytes at a time, for short strings. */
+/** Copies short strings word by word. */
 
 const WORD_BYTES = 4;
 
-/** To make a view takes longer than to copy several strings. It goes with its memory. */
+/** Creating a view costs more than copying several strings, so views are cached for the lifetime of their memory. */
 const views = new WeakMap<Uint8Array, DataView>();
 
-/** For memory that stays: each new one costs an entry in a table. */
+/** Use this only for long-lived memory, because each new array adds a cache entry. */
 export function wordsOf(bytes: Uint8Array): DataView {
   let view = views.get(bytes);
   if (view === undefined) {
@@ -15,7 +15,7 @@ export function wordsOf(bytes: Uint8Array): DataView {
   return view;
 }
 
-/** Copies `length` bytes, to other memory. */
+/** The source and target ranges must not overlap. */
 export function copyWords(
   source: DataView,
   start: number,
@@ -38,9 +38,9 @@ export function copyWords(
   for (; done < last; done += WORD_BYTES) {
     target.setInt32(at + done, source.getInt32(start + done, true), true);
   }
-  // It may have bytes in it that are there already.
+  // The last word may overlap bytes that are already copied.
   target.setInt32(at + last, source.getInt32(start + last, true), true);
 }
 
-/** What is longer is copied faster by the engine. */
+/** A native copy is faster for longer strings. */
 export const WORD_COPY_BYTES_MAX = 99;
