@@ -1,6 +1,6 @@
 /**
- * A node that asks for votes, in two phases. As pre-candidate it asks whether it could win, without touching its term
- * (thesis, section 9.6); as candidate it has entered a new term and voted for itself (paper, section 5.2).
+ * The two phases of a campaign. A pre-candidate asks whether it could win, without changing its term (thesis, section 9.6). A candidate
+ * has entered a new term and voted for itself (paper, section 5.2).
  */
 import { mayCampaign } from "./learner.ts";
 import { patienceTicks } from "./priorities.ts";
@@ -15,7 +15,7 @@ export class Candidate implements RoleBehaviour {
   readonly #state: RaftState;
   readonly #transitions: Transitions;
   readonly #votes: Map<NodeId, boolean> = new Map<NodeId, boolean>();
-  /** That have passed without the own vote. */
+  /** The election timeouts that have passed while this node's own vote was not yet durable. */
   #timeouts = 0;
 
   constructor(role: "preCandidate" | "candidate", state: RaftState, transitions: Transitions) {
@@ -24,19 +24,19 @@ export class Candidate implements RoleBehaviour {
     this.#transitions = transitions;
   }
 
-  /** Begins the phase. For a candidate the term has been entered by the caller. */
+  /** Starts the phase. For a candidate, the caller has already entered the new term. */
   begin(kind: CampaignKind): void {
     const state = this.#state;
     state.clock.restart();
     if (this.role === "preCandidate") {
       this.#requestVotes("preVoteRequest", kind);
-      // A pre-vote promises nothing, so the own one counts without waiting for the disk.
+      // A pre-vote is not binding, so this node's own counts without a disk write.
       this.#count(state.id, true);
       return;
     }
     state.voteFor(state.id);
     this.#requestVotes("voteRequest", kind);
-    // The own vote counts like any other: when it is on disk. The driver steps this message back.
+    // Like any vote, this node's own counts only once it is durable. The driver steps this message back into the core.
     state.outbox.sendAfterPersist({
       kind: "voteResponse",
       from: state.id,
@@ -82,11 +82,11 @@ export class Candidate implements RoleBehaviour {
   }
 
   peerUnreachable(_peer: NodeId): void {
-    // Its vote is missing whether it is refused or silent.
+    // An unreachable voter needs no handling, because its vote is simply missing.
   }
 
   durableAdvanced(): void {
-    // Only a leader counts its own log.
+    // Only a leader counts its own log toward a commit.
   }
 
   hasWork(): boolean {
@@ -94,14 +94,14 @@ export class Candidate implements RoleBehaviour {
   }
 
   flush(): void {
-    // Everything was sent when the phase began.
+    // All requests were sent when the phase began.
   }
 
   leave(): void {
     this.#votes.clear();
   }
 
-  /** At the end of a timeout: whether another one begins in this term, because the own vote is not on disk yet. */
+  /** Called at a timeout. Returns true if the candidate stays in this term for another one, because its vote is not yet durable. */
   #waitsOnForDisk(): boolean {
     const { id, clock } = this.#state;
     if (this.#votes.has(id)) {
@@ -134,15 +134,15 @@ export class Candidate implements RoleBehaviour {
       if (kind === "preVoteRequest") {
         outbox.send(request);
       } else {
-        // Not before the term is on disk: a node that forgot this campaign in a crash would begin another one in
-        // the same term, and could then count a late vote that was given to a longer log than it has left.
+        // The term must be durable first. A node that forgot this campaign in a crash would campaign again in the same term, and could
+        // count a late vote that was granted to a longer log than it has left.
         outbox.sendAfterPersist(request);
       }
     }
   }
 
   #countPreVote(response: VoteResponse): void {
-    // A yes names the term that was asked about, a no the voter's own term.
+    // A grant carries the proposed term, and a rejection carries the voter's own term.
     if (response.granted && response.term !== this.#state.term + 1) {
       return;
     }

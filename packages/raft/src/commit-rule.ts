@@ -1,6 +1,6 @@
 /**
- * When a leader may take a majority's copies for a commit. A rule in a place of its own, so that tests can break it and see that
- * it is missed (testing.ts); nothing in production ever replaces it.
+ * Decides whether a leader may commit an entry that a quorum has stored. The rule is replaceable so that tests can break it and check
+ * that the violation is detected (testing.ts). Production code never replaces it.
  */
 import type { RaftLog } from "./log.ts";
 import type { Index, Term } from "./types.ts";

@@ -1,6 +1,6 @@
 /**
- * Which configuration was in force where in the log. A configuration counts from the moment it is appended, committed
- * or not (paper, section 6), so that cutting the log must bring the one before back.
+ * The configurations in the log, by index. A configuration takes effect when it is appended, committed or not (paper, section 6), so
+ * truncating the log must restore the previous one.
  */
 import { emptyConfiguration } from "./configuration.ts";
 import { invariant } from "./errors.ts";
@@ -12,24 +12,23 @@ interface Step {
 }
 
 export class ConfigurationHistory {
-  /** Oldest first; the first is that of the snapshot, the last one is in force. Never empty. */
+  /** Oldest first and never empty. The first is the snapshot's configuration, and the last is the current one. */
   #steps: Step[];
 
   constructor(index: Index, configuration: Configuration) {
     this.#steps = [{ index, configuration }];
   }
 
-  /** The configuration in force. */
   current(): Configuration {
     return this.#steps.at(-1)?.configuration ?? emptyConfiguration;
   }
 
-  /** Where the configuration in force was appended. */
+  /** The index at which the current configuration was appended. */
   currentIndex(): Index {
     return this.#steps.at(-1)?.index ?? 0;
   }
 
-  /** The configuration in force at `index`: what a snapshot of that position must name. */
+  /** The configuration in effect at `index`, which a snapshot at that index must record. */
   at(index: Index): Configuration {
     const step = this.#steps.findLast((candidate) => candidate.index <= index);
     invariant(step !== undefined, "logIndexOutOfRange", "no configuration is known that far back");
@@ -41,14 +40,14 @@ export class ConfigurationHistory {
     this.#steps.push({ index, configuration });
   }
 
-  /** The log is cut from `index` on: the configuration before comes back. */
+  /** Reverts the configurations that were appended at or after `index`. */
   cutFrom(index: Index): void {
     while (this.#steps.length > 1 && this.currentIndex() >= index) {
       this.#steps.pop();
     }
   }
 
-  /** Positions before `index` will not be asked for any more. */
+  /** Drops the configurations that apply only before `index`. */
   compactTo(index: Index): void {
     let keepFrom = 0;
     while ((this.#steps[keepFrom + 1]?.index ?? Infinity) <= index) {
@@ -57,7 +56,7 @@ export class ConfigurationHistory {
     this.#steps = this.#steps.slice(keepFrom);
   }
 
-  /** A snapshot took the place of the log. */
+  /** Called when a snapshot replaces the log. */
   reset(index: Index, configuration: Configuration): void {
     this.#steps = [{ index, configuration }];
   }

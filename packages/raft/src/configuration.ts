@@ -1,5 +1,5 @@
 /**
- * Configurations as bytes, and which may follow which.
+ * The encoding of configurations, and the rules for changing them.
  *
  * Bytes of a configuration entry:
  *
@@ -17,11 +17,11 @@ import type { Configuration, NodeId } from "./types.ts";
 
 const FORMAT_VERSION = 1;
 
-/** Ids per list and bytes per id, as one length byte can tell. */
+/** The limits on IDs per list and bytes per ID follow from the one-byte length fields. */
 export const configurationListMax: number = 255;
 export const nodeIdBytesMax: number = 255;
 
-/** Raft's data without any member: a node that has not been told of its cluster yet. */
+/** The configuration of a node that does not know its cluster yet. */
 export const emptyConfiguration: Configuration = {
   voters: [],
   votersOutgoing: [],
@@ -38,7 +38,7 @@ function listsOf(configuration: Configuration): readonly (readonly NodeId[])[] {
   ];
 }
 
-/** Bytes for a configuration entry. Throws `configurationInvalid` for a configuration that can not be. */
+/** Encodes the data of a configuration entry. Throws `configurationInvalid` for an invalid configuration. */
 export function encodeConfiguration(configuration: Configuration): Uint8Array {
   validateConfiguration(configuration);
   let sizeBytes = 1;
@@ -127,7 +127,7 @@ class Reader {
   }
 }
 
-/** Throws `configurationInvalid` unless the configuration can be in force. */
+/** Throws `configurationInvalid` unless the configuration is valid in itself. */
 export function validateConfiguration(configuration: Configuration): void {
   const { voters, votersOutgoing, learners, learnersNext } = configuration;
   for (const list of listsOf(configuration)) {
@@ -165,24 +165,24 @@ export function validateTransition(current: Configuration, next: Configuration):
     );
     return;
   }
-  // One voter more or less keeps any two majorities overlapping (thesis, section 4.1); two do not.
+  // Old and new majorities always overlap if one voter is added or removed, but not if two are (thesis, section 4.1).
   const added = next.voters.filter((id) => !current.voters.includes(id)).length;
   const removed = current.voters.filter((id) => !next.voters.includes(id)).length;
   requireValid(added + removed <= 1, "more than one voter changes without a joint phase");
 }
 
-/** Does a decision need two majorities? */
+/** Whether decisions need a majority of both the old and the new voters. */
 export function isJoint(configuration: Configuration): boolean {
   return configuration.votersOutgoing.length > 0;
 }
 
-/** The joint configuration that leads from `current` to `target`; both simple. */
+/** The joint configuration that leads from `current` to `target`, neither of which may be joint. */
 export function enterJoint(current: Configuration, target: Configuration): Configuration {
   const leaving = current.voters.filter((id) => !target.voters.includes(id));
   return {
     voters: target.voters,
     votersOutgoing: current.voters,
-    // Who still votes in the outgoing half can not be a learner before that half is gone.
+    // An outgoing voter cannot become a learner until the joint configuration is left.
     learners: target.learners.filter((id) => !current.voters.includes(id)),
     learnersNext: target.learners.filter((id) => leaving.includes(id)),
   };
@@ -198,7 +198,7 @@ export function leaveJoint(configuration: Configuration): Configuration {
   };
 }
 
-/** Do both have the same members in the same offices? Order does not matter. */
+/** Whether both have the same members in the same roles, in any order. */
 export function sameConfiguration(one: Configuration, other: Configuration): boolean {
   return (
     sameMembers(one.voters, other.voters) &&

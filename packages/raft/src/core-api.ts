@@ -1,4 +1,4 @@
-/** The door of the core: what a driver may call. `RaftCore` (core.ts) implements it. */
+/** The interface between the core and its driver. `RaftCore` (core.ts) implements it. */
 import type { LogPosition } from "./damage-floor.ts";
 import type { LogMemory } from "./packed-bytes.ts";
 import type { EntriesWanted, Ready } from "./ready.ts";
@@ -18,15 +18,15 @@ import type {
 
 export interface RaftOptions {
   readonly id: NodeId;
-  /** Decides the randomised timeouts; two cores with the same seed and input behave alike. */
+  /** Seeds the randomised timeouts. Two cores with the same seed and input behave identically. */
   readonly seed: number;
-  /** Follower: ticks without a leader before it campaigns; drawn from [electionTimeoutTicks, 2 * electionTimeoutTicks). */
+  /** A follower campaigns after a random [electionTimeoutTicks, 2 * electionTimeoutTicks) ticks without a leader. */
   readonly electionTimeoutTicks: number;
   readonly heartbeatIntervalTicks: number;
-  /** Window per follower: appends on their way, in messages and in bytes of entry data. */
+  /** The limit on unacknowledged appends per follower, in messages and in bytes of entry data. */
   readonly inflightMessagesMax: number;
   readonly inflightBytesMax: number;
-  /** So many entries may wait for more before a follower that no majority needs is sent them (spare-followers.ts). Missing means 0. */
+  /** The most entries that the leader holds back from a follower that the quorum does not need (spare-followers.ts). Default: 0. */
   readonly waitingEntriesMax?: number;
   /** Entry bytes in one append (at least one entry is always sent). */
   readonly appendBytesMax: number;
@@ -34,28 +34,28 @@ export interface RaftOptions {
   readonly uncommittedBytesMax: number;
   readonly snapshotChunkBytes: number;
   /**
-   * Leases (lease.ts): as a leader asks for promises when somebody reads by lease, as a follower makes them, and after a
-   * start with a used disk is quiet for an election timeout, as it may have made one before. Missing means false.
+   * Enables leases (lease.ts). A leader requests promises while there are lease reads, and a follower makes them. A restarted node
+   * neither votes nor campaigns for one election timeout, because it may have made a promise before. Default: false.
    */
   readonly leases?: boolean;
   /** The length of the promise that a leader asks for, which a failover waits for. It defaults to its maximum, the election timeout. */
   readonly promiseTicks?: number;
-  /** The driver reads entries that were compacted from its disk again (`Ready.entriesWanted`). Missing means false. */
+  /** Whether the driver can read compacted entries back from disk (`Ready.entriesWanted`). Default: false. */
   readonly readsStoredEntries?: boolean;
-  /** For the data of applied entries (packed-bytes.ts). Missing means new memory, which is left to the collector. */
+  /** The allocator for the data of applied entries (packed-bytes.ts). By default, memory is allocated and garbage-collected. */
   readonly memory?: LogMemory;
-  /** What the disk held. For an empty disk: the configuration of the bootstrap as snapshot at index 0, term 0. */
+  /** The state recovered from disk. For an empty disk, pass the bootstrap configuration as a snapshot at index 0, term 0. */
   readonly restored: {
     readonly hardState: HardState;
     /** The newest snapshot, or {index: 0, term: 0, configuration of the bootstrap}. */
     readonly snapshot: SnapshotMeta;
-    /** Log entries behind the snapshot, without gaps, oldest first. */
+    /** The log entries after the snapshot, oldest first and without gaps. */
     readonly entries: readonly Entry[];
     /**
-     * Where the log once ended, when what lies between `entries` and there can not be read any more; null or missing
-     * for a whole disk. The driver must know it for certain or too high, never too low, must have it on disk before the
-     * core is made, and must hand it in at every start until `floor()` was null once. Term and vote in `hardState`
-     * must be certain as well. Until the log is durable that far again this node helps others to lead, never leads.
+     * The former end of the log, if the entries between `entries` and that position were lost to corruption. Null or absent for an
+     * intact log. The floor may be too high but never too low. The driver must persist it before it creates the core, and pass it at
+     * every start until `floor()` has returned null. The term and vote in `hardState` must be intact. Until its durable log reaches the
+     * floor, this node can vote but never campaigns.
      */
     readonly floor?: LogPosition | null;
   };
@@ -73,7 +73,7 @@ export interface PeerProgress {
   readonly matchIndex: Index;
   readonly nextIndex: Index;
   readonly state: "probe" | "replicate" | "snapshot";
-  /** Heard of within the last election timeout. */
+  /** Whether the leader has heard from the peer within the last election timeout. */
   readonly active: boolean;
   readonly inflightMessages: number;
   readonly inflightBytes: number;
@@ -103,28 +103,28 @@ export interface RaftCoreApi {
   /** One unit of time has passed. The driver decides how long a tick is (10 ms in production). */
   tick(): void;
   /**
-   * So many more have passed, for which the driver had no time. They bring the next heartbeat nearer, as followers have counted them,
-   * and no timeout: what others have sent meanwhile may not be read yet.
+   * Reports ticks that the driver missed because it was busy. They advance the heartbeat timer, because followers have counted them.
+   * They advance no timeout, because messages that arrived meanwhile may still be unread.
    */
   missTicks(count: number): void;
   /**
-   * The first tick from now, counted from 1, of which something may come: an election, a heartbeat, the end of an office or
-   * of a question. Those before it only count, unless something else is done meanwhile: so a driver with nothing to do may
-   * sleep until then, and makes up for the ticks when it wakes up, before it hands in anything. Infinity: there is none.
+   * The number of ticks (at least 1, or Infinity) until the next timer may fire: an election, a heartbeat, a step-down or a request
+   * timeout. Without other input, earlier ticks only advance counters, so an idle driver may sleep until then. On waking, it must
+   * deliver the elapsed ticks before any other input.
    */
   ticksUntilDue(): number;
   /** A message from a peer, or one of `messagesAfterPersist` that is addressed to this node itself. */
   step(message: Message): void;
-  /** Leader only: append bytes. The data is owned by the core from now on. */
+  /** Leader only: appends an entry. The core takes ownership of `data`. */
   propose(data: Uint8Array, kind?: EntryKind): ProposeResult;
-  /** Ask for a read index under an id of the caller's; answered in `Ready.reads` or `Ready.readsFailed`. */
+  /** Requests a read index. The result arrives under `requestId` in `Ready.reads` or `Ready.readsFailed`. */
   readIndex(requestId: number): void;
-  /** Somebody would read by lease: the leader asks for promises from now on, for a while (lease.ts). */
+  /** Signals demand for lease reads, so that the leader requests promises for a while (lease.ts). */
   wantLease(): void;
   /**
-   * For how many ticks from the last one no other node can lead and commit; 0 without a lease. It was asked for
-   * `leaseLengthTicks(promiseTicks)` less this many ticks ago. Ticks are no time: a driver that stood still, or
-   * whose clock jumped, has to look at its clocks before it believes this.
+   * The number of ticks, counted from the last one, during which no other node can lead and commit; 0 without a lease. The lease was
+   * requested `leaseLengthTicks(promiseTicks)` minus this many ticks ago. Ticks lag real time after a process pause or a clock jump, so
+   * the driver must check its clocks before it relies on the result.
    */
   leaseTicksLeft(): number;
   /**
@@ -138,28 +138,28 @@ export interface RaftCoreApi {
   quorumStoredIndex(): Index;
   /** On the leader, the highest index that `peer` is known to have stored; otherwise 0. */
   storedIndexOf(peer: NodeId): Index;
-  /** Tell followers a commit index they have not been told yet (all, or one), without waiting for the next append. */
+  /** Sends a new commit index to one follower or to all, without waiting for the next append. */
   pushCommit(to?: NodeId): void;
   /**
-   * The same for followers that have not been told since the last call what was committed then: called at every tick, it
-   * costs nothing as long as appends flow.
+   * Like `pushCommit`, but only for followers that still lack the commit index as of the previous call. Called at every tick, it sends
+   * nothing while appends are flowing.
    */
   pushOverdueCommit(): void;
-  /** Leader only: hand over to `target`, or to the most caught-up voter. False when there is nobody to take over. */
+  /** Leader only: transfers leadership to `target`, or to the most up-to-date voter. Returns false if there is no eligible target. */
   transferLeadership(target?: NodeId): boolean;
   /**
-   * Leader only: takes proposals again instead of handing over. False when it was not about to. Who has been told to
-   * campaign may still do so.
+   * Leader only: cancels the leadership transfer and accepts proposals again. Returns false if none was in progress. A target that was
+   * already sent TimeoutNow may still campaign.
    */
   cancelTransfer(): boolean;
   /**
-   * Who leads rather, from now on; those not named have `defaultPriority`. Higher campaigns earlier, and a leader hands over
-   * to a voter of a higher one that has caught up; 0 campaigns only when nobody else does. All nodes should know the same.
+   * Sets the election priorities; unlisted nodes have `defaultPriority`. A higher priority campaigns earlier, and a leader transfers
+   * leadership to a caught-up voter with a higher one. Priority 0 campaigns only as a last resort. All nodes should get the same map.
    */
   setPriorities(priorities: ReadonlyMap<NodeId, number>): void;
-  /** Give up leadership at once (a sick disk, lost quorum). A follower ignores it. */
+  /** Steps down immediately, for example after a disk failure or quorum loss. A follower ignores the call. */
   stepDown(): void;
-  /** The link to `peer` broke: a leader probes it again; a follower whose leader it was may campaign early. */
+  /** Reports a broken link to `peer`. A leader returns to probing it. A follower may campaign early if `peer` was its leader. */
   peerUnreachable(peer: NodeId): void;
   /**
    * `peer` is alive, but cannot send messages for now. This postpones a follower's election and a leader's step-down. It confirms
@@ -173,11 +173,11 @@ export interface RaftCoreApi {
   /** The state machine has applied up to `index`. */
   applied(index: Index): void;
   /**
-   * The entry at `index` is committed, and this node proposed it after its start. A leader of the floor's term appended it
-   * behind all that this node had acknowledged: a floor that was taken too high comes down to it.
+   * Reports that the entry at `index`, which this node proposed after its start, is committed. If the entry has the floor's term, its
+   * leader appended it after everything that this node had acknowledged, so an overestimated floor is lowered to it.
    */
   ownEntryCommitted(index: Index): void;
-  /** Forget entries up to `index` in memory (a follower that still needs them gets them from the disk, or a snapshot). At most `applied`. */
+  /** Drops entries up to `index` from memory; they must be applied. A follower that needs them gets them from disk or a snapshot. */
   compact(index: Index): void;
   /**
    * Reports each pooled entry (`LogMemory.isPooled`) once, when it is applied, durable and compacted and no later Ready will contain
@@ -185,24 +185,27 @@ export interface RaftCoreApi {
    */
   takeReleased(): readonly Entry[];
   /**
-   * What was applied behind `after`, with about `bytesMax` bytes of data, but at least one entry if there is any. Null when it is
-   * not in memory any more.
+   * Returns applied entries after `after`, with about `bytesMax` bytes of data but at least one entry if any exists. Returns null if
+   * they are no longer in memory.
    */
   appliedEntries(after: Index, bytesMax: number): readonly Entry[] | null;
-  /** Of an entry that was compacted; null for others, and when it is not known any more. */
+  /** The term of a compacted entry. Null if the entry is not compacted or its term is no longer known. */
   compactedTermAt(index: Index): Term | null;
-  /** As many as one append holds, each of the term that `compactedTermAt` says. None: the follower gets a snapshot. */
+  /**
+   * Supplies the entries that `Ready.entriesWanted` requested: at most one append's worth, each with the term that `compactedTermAt`
+   * returns. If `entries` is empty, the follower gets a snapshot.
+   */
   entriesRead(wanted: EntriesWanted, entries: readonly Entry[]): void;
-  /** `source`: whose file it is, when it is not this node's own. */
+  /** `source` is the node that serves the file, if it is not this node. */
   snapshotAvailable(to: NodeId, meta: SnapshotMeta, source?: SnapshotSource | null): void;
   snapshotUnavailable(to: NodeId): void;
   snapshotChunkStored(meta: SnapshotMeta, nextOffsetBytes: number): void;
   snapshotInstalled(meta: SnapshotMeta): void;
-  /** The configuration in force at `index` (not before the log's snapshot): what a snapshot of that position names. */
+  /** The configuration to record in a snapshot at `index`, which must not be before the log's snapshot index. */
   configurationAt(index: Index): Configuration;
   /** Bytes of entry data the core keeps in memory. */
   logBytes(): number;
-  /** Where the damaged log once ended, until the durable log is that far again; null for a whole log. */
+  /** The former end of a corrupt log, until the durable log reaches it again. Null for an intact log. */
   floor(): LogPosition | null;
   status(): RaftStatus;
   role(): Role;

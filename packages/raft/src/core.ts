@@ -1,4 +1,4 @@
-/** The consensus core: takes ticks, messages and requests in, hands out what is to be done as `Ready`. */
+/** The consensus core. It takes ticks, messages and requests, and returns the resulting work as a `Ready`. */
 import { RaftError } from "./errors.ts";
 import { NO_ENTRIES } from "./log.ts";
 import { RoleManager } from "./role-manager.ts";
@@ -22,14 +22,14 @@ import type {
 const NO_PROGRESS: RaftStatus["progress"] = new Map();
 
 /**
- * One node's part in the protocol. Pure: the same options and the same calls give the same Readys. See ready.ts for
- * what a driver owes it. Throws `InvariantError` when its state can not be right any more; the node must stop then.
+ * One node's Raft state machine. It is deterministic: the same options and calls produce the same Readys. See ready.ts for the driver's
+ * contract. If it throws `InvariantError`, the node must stop.
  */
 export class RaftCore implements RaftCoreApi {
   readonly #state: RaftState;
   readonly #roles: RoleManager;
 
-  /** Throws `RaftError` ("optionInvalid") for options out of range, `InvariantError` for a disk that contradicts itself. */
+  /** Throws `RaftError` ("optionInvalid") for options out of range, and `InvariantError` for inconsistent restored state. */
   constructor(options: RaftOptions) {
     validateOptions(options);
     this.#state = new RaftState(options);

@@ -2,11 +2,11 @@
  * Which part of the log has been handed to the disk, and which part is known to be on it.
  *
  *   1 ......... durableIndex ......... nextUnwritten - 1 | nextUnwritten ......... lastIndex
- *     on disk                handed out, not yet told       not handed out yet
+ *     on disk                handed out, unconfirmed        not handed out yet
  *
- * A position that was written and cut since must not count, not even when the same entry comes back: the cut and the
- * second writing are still on their way to the disk. So every batch on its way remembers how much of it survived the
- * cuts that followed it, instead of only comparing terms when it is done.
+ * A write that was truncated afterwards must not count, even if the same entry is appended again, because the truncation and the second
+ * write are still in flight. Comparing terms on completion would miss this, so each in-flight batch records how much of it has survived
+ * later truncations.
  */
 import type { LogPosition } from "./damage-floor.ts";
 import type { RaftLog } from "./log.ts";
@@ -15,17 +15,17 @@ import type { Entry, Index, Term } from "./types.ts";
 interface Batch {
   readonly index: Index;
   readonly term: Term;
-  /** The last index of it, and of what came before it, that no later cut has taken away. */
+  /** The highest index, in or before this batch, that no later truncation has removed. */
   survivesTo: Index;
 }
 
 export class Durability {
   #durableIndex: Index;
   #nextUnwritten: Index;
-  /** Batches on their way, oldest first. They become durable in this order. */
+  /** In-flight batches, oldest first. They become durable in this order. */
   #batches: Batch[] = [];
 
-  /** All that was restored came from the disk. */
+  /** The restored log is durable, because it was read from disk. */
   constructor(lastIndex: Index) {
     this.#durableIndex = lastIndex;
     this.#nextUnwritten = lastIndex + 1;
@@ -39,7 +39,7 @@ export class Durability {
     return this.#nextUnwritten <= log.lastIndex;
   }
 
-  /** Everything that is not on its way yet; from now on it is. */
+  /** Returns the entries not yet handed to the driver, and records them as an in-flight batch. */
   takeUnwritten(log: RaftLog): readonly Entry[] {
     const entries = log.slice(this.#nextUnwritten, log.lastIndex);
     if (entries.length > 0) {
@@ -53,7 +53,7 @@ export class Durability {
     return entries;
   }
 
-  /** The driver says a batch is on disk. One that is not known (told twice, or void since a reset) changes nothing. */
+  /** Marks a batch as durable, and returns true if the durable index advanced. Ignores duplicates and batches from before a reset. */
   persisted(position: LogPosition): boolean {
     const done = this.#batches.findIndex(
       (batch) => batch.index === position.index && batch.term === position.term,
@@ -70,7 +70,7 @@ export class Durability {
     return true;
   }
 
-  /** The log in memory was cut from `index` on; the disk will follow with the next batch. */
+  /** Called when the in-memory log is truncated from `index` on. The next batch truncates the stored log. */
   cutFrom(index: Index): void {
     this.#durableIndex = Math.min(this.#durableIndex, index - 1);
     this.#nextUnwritten = Math.min(this.#nextUnwritten, index);
@@ -79,7 +79,7 @@ export class Durability {
     }
   }
 
-  /** A snapshot took the place of the log, on disk too. */
+  /** Called when a snapshot has replaced the log, both in memory and on disk. */
   reset(index: Index): void {
     this.#durableIndex = index;
     this.#nextUnwritten = index + 1;

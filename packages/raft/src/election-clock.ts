@@ -1,16 +1,16 @@
 /**
- * A follower's sense of time: when to campaign, and whether a leader is alive. Randomised per election, so that
- * split votes are rare and end quickly (paper, section 5.2).
+ * The election timer, which decides when to campaign and whether the leader counts as alive. Each timeout is randomised, so that split
+ * votes are rare and resolve quickly (paper, section 5.2).
  */
 import type { Prng } from "./prng.ts";
 
-/** Ticks within which a node campaigns after the link to its leader broke, or its promise ended; from [1, this]. */
+/** After the link to its leader breaks, a node campaigns within 1 to this many ticks, counted from the end of any promise. */
 export const hurriedDelayTicksMax: number = 4;
-/** A hurried node that lost an election tries again after [T / this, 2 T / this) ticks instead of [T, 2 T). */
+/** During fast failover, a node retries an election after [T / this, 2 T / this) ticks instead of [T, 2 T). */
 const HURRIED_DIVISOR = 8;
-/** After saying yes to another's pre-vote a node gives it this many ticks before it competes. */
+/** After granting a pre-vote, a node waits at least this many ticks before it campaigns. */
 const COURTESY_TICKS = 3;
-/** Timeouts for which a candidate waits for its own vote at most. */
+/** The most election timeouts that a candidate waits for its own vote to become durable. */
 const OWN_VOTE_TIMEOUTS_MAX = 64;
 
 export class ElectionClock {
@@ -19,13 +19,13 @@ export class ElectionClock {
   #elapsedTicks = 0;
   #timeoutTicks = 0;
   #leaderSilenceTicks = Infinity;
-  /** While positive the leader is believed dead, and waiting a whole timeout would only lengthen the gap. */
+  /** The remaining ticks of fast failover. The leader is presumed dead, so full timeouts would only prolong the outage. */
   #hurryTicks = 0;
-  /** For so long this node elects nobody, itself included. */
+  /** The remaining ticks during which this node neither votes nor campaigns. */
   #promisedTicks: number;
   #ownVoteTimeouts = 1;
 
-  /** `promisedTicks`: what this node may have promised before it was started. */
+  /** `promisedTicks` covers a promise that this node may have made before it restarted. */
   constructor(electionTimeoutTicks: number, prng: Prng, promisedTicks: number) {
     this.#electionTimeoutTicks = electionTimeoutTicks;
     this.#prng = prng;
@@ -40,43 +40,43 @@ export class ElectionClock {
     this.#promisedTicks = Math.max(0, this.#promisedTicks - 1);
   }
 
-  /** A leader counts on this node to elect nobody for now (lease.ts). */
+  /** Whether a leader's lease may rely on this node not to vote or campaign (lease.ts). */
   get hasPromised(): boolean {
     return this.#promisedTicks > 0;
   }
 
-  /** For how long. */
+  /** The remaining duration of the promise. */
   get promisedTicks(): number {
     return this.#promisedTicks;
   }
 
-  /** Promises to elect nobody for so many ticks from now. */
+  /** Promises not to vote or campaign for the next `ticks` ticks. */
   promise(ticks: number): void {
     this.#promisedTicks = Math.max(this.#promisedTicks, ticks);
   }
 
-  /** `patienceTicks`: for how long others go first. */
+  /** `patienceTicks` is the extra wait that lets higher-priority voters campaign first. */
   isDue(patienceTicks: number): boolean {
     return this.#elapsedTicks >= this.#timeoutTicks + patienceTicks;
   }
 
-  /** The first tick from now, from 1, after which it may be `isDue`. When the hurry ends others are given another time. */
+  /** The ticks (at least 1) until `isDue` may be true. The end of fast failover counts too, because it changes `patienceTicks`. */
   ticksUntilDue(patienceTicks: number): number {
     const dueTicks = Math.max(1, this.#timeoutTicks + patienceTicks - this.#elapsedTicks);
     return this.isHurried ? Math.min(dueTicks, this.#hurryTicks) : dueTicks;
   }
 
-  /** The leader is known to be gone: retries are fast. */
+  /** Whether fast failover is active, which shortens the timeouts. */
   get isHurried(): boolean {
     return this.#hurryTicks > 0;
   }
 
-  /** A leader was heard within the election timeout: another election would only do harm (thesis, section 4.2.3). */
+  /** Whether a leader was heard within the election timeout, so that an election would be disruptive (thesis, section 4.2.3). */
   leaderIsLive(): boolean {
     return this.#leaderSilenceTicks < this.#electionTimeoutTicks;
   }
 
-  /** Begins a new, newly drawn timeout. */
+  /** Restarts the timer with a new random timeout. */
   restart(): void {
     const base =
       this.#hurryTicks > 0
@@ -86,12 +86,12 @@ export class ElectionClock {
     this.#timeoutTicks = base + this.#prng.below(base);
   }
 
-  /** For so many timeouts a candidate waits until its own vote is on disk. */
+  /** The number of election timeouts that a candidate waits for its own vote to become durable. */
   get ownVoteTimeouts(): number {
     return this.#ownVoteTimeouts;
   }
 
-  /** The next vote stands behind this one, and would come too late as well if it were given the same time. */
+  /** Doubles the wait. The next vote is queued behind this one on the disk, and would otherwise be late too. */
   ownVoteIsLate(): void {
     this.#ownVoteTimeouts = Math.min(2 * this.#ownVoteTimeouts, OWN_VOTE_TIMEOUTS_MAX);
   }
@@ -100,25 +100,25 @@ export class ElectionClock {
     this.#ownVoteTimeouts = 1;
   }
 
-  /** There is a leader to follow now: no reason to hurry is left. */
+  /** Called when a leader becomes known. Ends fast failover. */
   followLeader(): void {
     this.#hurryTicks = 0;
     this.#ownVoteTimeouts = 1;
     this.restart();
   }
 
-  /** The leader of this term spoke. */
+  /** Called on contact with the leader of the current term. */
   heardLeader(): void {
     this.#leaderSilenceTicks = 0;
     this.#elapsedTicks = 0;
   }
 
-  /** There is no leader to be loyal to any more. */
+  /** Ends leader stickiness. */
   forgetLeader(): void {
     this.#leaderSilenceTicks = Infinity;
   }
 
-  /** The leader's process seems to be gone: campaign within a few ticks, and keep retrying fast for one timeout. */
+  /** Starts fast failover when the leader seems dead: campaign within a few ticks, and retry quickly for one election timeout. */
   hurry(): void {
     this.forgetLeader();
     this.#hurryTicks = this.#electionTimeoutTicks;
@@ -126,7 +126,7 @@ export class ElectionClock {
     this.#timeoutTicks = this.#promisedTicks + 1 + this.#prng.below(hurriedDelayTicksMax);
   }
 
-  /** Another node is campaigning with this one's blessing: two at the same moment would split the votes. */
+  /** Delays this node's campaign after it has granted a pre-vote, to avoid a split vote. */
   yieldBriefly(): void {
     const earliest = this.#elapsedTicks + COURTESY_TICKS;
     this.#timeoutTicks = Math.max(this.#timeoutTicks, earliest);

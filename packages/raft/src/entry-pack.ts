@@ -1,22 +1,22 @@
 /**
- * Entries that are kept only for a follower who may fall behind, as bytes. By itself an entry is three objects and memory of its own:
- * the collector moves each twice while clients wait, and looks through its whole heap to give that memory back.
+ * Compact storage for applied entries, which are kept only for lagging followers. An unpacked entry is three objects and its own
+ * buffer. The garbage collector moves each object twice while clients wait, and needs a full collection to free the buffer.
  */
 import type { PackedBytes } from "./packed-bytes.ts";
 import { EntryKind, type Entry, type Index, type Term } from "./types.ts";
 
-/** Of the data of one entry. Larger ones are few, and to copy one would hold up clients. */
+/** Entries with more data stay unpacked. They are rare, and copying one would delay clients. */
 export const PACKED_BYTES_MAX: number = 2 * 1024 * 1024;
 
 export class EntryPack {
-  /** Of all that it holds. */
+  /** All entries in a pack have the same term. */
   readonly term: Term;
   readonly #firstIndex: Index;
   readonly #bytes: PackedBytes;
-  /** Where in the bytes the data of each entry begins, and that of the last one ends. */
+  /** The start offset of each entry's data in `#bytes`, followed by the end offset of the last. */
   readonly #starts: number[];
 
-  /** Copies those that it `holds` of some entries which follow each other. */
+  /** `entries` must be consecutive. Only those for which `holds` is true are copied. */
   constructor(entries: readonly Entry[], bytes: PackedBytes) {
     const { term, index } = entries[0]!;
     this.term = term;
@@ -29,13 +29,13 @@ export class EntryPack {
     }
   }
 
-  /** Of an entry that it was made from. */
+  /** Whether the pack stores this entry, which must be one of those passed to the constructor. */
   holds({ term, kind, data }: Entry): boolean {
     const fits = term === this.term && kind === EntryKind.Normal && data.length <= PACKED_BYTES_MAX;
     return fits && !this.#bytes.isPooled(data);
   }
 
-  /** Where in the bytes its data begins. */
+  /** The offset of the entry's data in the packed bytes. */
   startOf(index: Index): number {
     return this.#starts[index - this.#firstIndex]!;
   }
@@ -44,7 +44,7 @@ export class EntryPack {
     return this.startOf(index + 1) - this.startOf(index);
   }
 
-  /** Those from `from` to `to`, both included, all of which it holds. Their data is copied. */
+  /** Returns copies of the entries from `from` to `to` inclusive. The pack must hold all of them. */
   entries(from: Index, to: Index): Entry[] {
     const start = this.startOf(from);
     const copied = this.#bytes.copy(start, this.startOf(to + 1));

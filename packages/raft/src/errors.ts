@@ -1,15 +1,15 @@
 /** Every way the core can fail. Operating conditions (no leader, overloaded) are results, never errors. */
 
-/** The caller handed in something it must not. The core's state is unchanged. */
+/** The caller passed an invalid argument. The core's state is unchanged. */
 export type RaftErrorCode =
-  /** Configuration bytes that are not what `encodeConfiguration` makes. */
+  /** The bytes are not a valid output of `encodeConfiguration`. */
   | "configurationMalformed"
-  /** A configuration that can not be, or that must not follow the one in force. */
+  /** The configuration is invalid in itself, or must not follow the current one. */
   | "configurationInvalid"
   /** Options outside their range. */
   | "optionInvalid";
 
-/** A broken invariant: the state can not be trusted any more and the node must stop. */
+/** An invariant is violated. The state can no longer be trusted, and the node must stop. */
 export type InvariantCode =
   | "snapshotBehindCommit"
   | "restoredStateInconsistent"
@@ -31,7 +31,7 @@ export type InvariantCode =
   | "progressMissing"
   | "installWithoutSnapshot";
 
-/** Base of what this package throws; `code` is stable, the text is for people. */
+/** The base class of this package's errors. `code` is stable; the message is not meant to be parsed. */
 export class RaftError extends Error {
   readonly code: RaftErrorCode | InvariantCode;
 
@@ -42,7 +42,7 @@ export class RaftError extends Error {
   }
 }
 
-/** Thrown in production too: a node that goes on after one of these could lose acknowledged writes. */
+/** Thrown in production too, because a node that continued could lose acknowledged writes. */
 export class InvariantError extends RaftError {
   override readonly code: InvariantCode;
 
@@ -53,7 +53,7 @@ export class InvariantError extends RaftError {
   }
 }
 
-/** Stops the node when `condition` does not hold. `detail` is a constant text: hot paths build no strings. */
+/** Stops the node if `condition` is false. Pass a constant `detail`, so that hot paths build no strings. */
 export function invariant(
   condition: boolean,
   code: InvariantCode,

@@ -1,6 +1,6 @@
 /**
- * A node that follows: it answers the leader of its term, and campaigns when there is none. A learner is a follower
- * that never campaigns; see learner.ts.
+ * The follower role. It responds to the leader of its term, and campaigns when there is none. A learner is a follower that never
+ * campaigns (learner.ts).
  */
 import { ForwardedReads } from "./forwarded-reads.ts";
 import { acceptAppend, acceptHeartbeatCommit, reportDamage } from "./log-acceptor.ts";
@@ -86,7 +86,7 @@ export class Follower implements RoleBehaviour {
         this.#reads.answered(message);
         return;
       case "readIndexRequest":
-        // Addressed to a leader that this node is not (any more).
+        // The sender takes this node for the leader. Index 0 fails the read.
         this.#state.outbox.send({
           kind: "readIndexResponse",
           from: this.#state.id,
@@ -97,7 +97,7 @@ export class Follower implements RoleBehaviour {
         });
         return;
       default:
-        // Answers to what this node asked for in a role it no longer has.
+        // Responses to requests that this node sent in an earlier role are ignored.
         return;
     }
   }
@@ -125,7 +125,7 @@ export class Follower implements RoleBehaviour {
   }
 
   durableAdvanced(): void {
-    // Only a leader counts its own log.
+    // Only a leader counts its own log toward a commit.
   }
 
   hasWork(): boolean {
@@ -133,7 +133,7 @@ export class Follower implements RoleBehaviour {
   }
 
   flush(): void {
-    // Every answer goes into the outbox as it is made.
+    // A follower puts each response into the outbox immediately.
   }
 
   leave(): void {
@@ -154,7 +154,7 @@ export class Follower implements RoleBehaviour {
     this.#announceIfNot(before);
   }
 
-  /** With what came early and fits now. */
+  /** Accepts the append, and then any buffered appends that now follow without a gap. */
   #accept(request: AppendRequest): void {
     let next: AppendRequest | null = request;
     while (next !== null && acceptAppend(this.#state, next)) {
@@ -183,7 +183,7 @@ export class Follower implements RoleBehaviour {
     });
   }
 
-  /** No longer than this node is quiet after a start: a restart must not end a promise early (lease.ts). */
+  /** A promise must not be longer than the quiet period after a start, or a restart could end it early (lease.ts). */
   #promise(offer: LeaseOffer): boolean {
     const { leases, electionTimeoutTicks } = this.#state.options;
     if (leases !== true || offer.promiseTicks > electionTimeoutTicks) {
@@ -216,7 +216,7 @@ export class Follower implements RoleBehaviour {
     state.clock.heardLeader();
   }
 
-  /** Configurations take effect and are taken back with the log: a follower may have become a learner, or back. */
+  /** Appending or truncating a configuration entry can turn a follower into a learner, or the reverse. */
   #announceIfNot(before: Role): void {
     if (this.role !== before) {
       this.#transitions.announce();
@@ -224,12 +224,12 @@ export class Follower implements RoleBehaviour {
   }
 
   #mayCampaign(): boolean {
-    // Without the entries it acknowledged it could be elected over the heads of those who have them.
+    // A node that lost acknowledged entries must not campaign, because it could win without committed entries.
     const isWhole = this.#state.floor === null;
     return isWhole && mayCampaign(this.#state) && !this.#receiver.isInstalling();
   }
 
-  /** The only voter need not wait for anybody. */
+  /** A sole voter need not wait for an election timeout. */
   #isAlone(): boolean {
     const { configuration, id } = this.#state;
     const { voters, votersOutgoing } = configuration;

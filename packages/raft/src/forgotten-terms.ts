@@ -1,16 +1,16 @@
 /**
- * The terms of entries that the log in memory has forgotten. Index and term name one entry (paper, log matching): by them a leader finds
- * where a follower agrees, and knows its own entries on a disk that also holds replaced ones.
+ * The terms of entries that were compacted from memory. Index and term identify an entry (the paper's Log Matching Property). The
+ * leader uses them to find where a follower's log matches, and to distinguish its entries on disk from overwritten ones.
  */
 import type { LogPosition } from "./damage-floor.ts";
 import type { RaftLog } from "./log.ts";
 import type { Index, Term } from "./types.ts";
 
-/** Who has missed more leaders gets a snapshot. */
+/** A follower that is more terms behind than this gets a snapshot. */
 export const forgottenTermsMax = 1024;
 
 export class ForgottenTerms {
-  /** The oldest position that is known, then the last one of each term. */
+  /** The oldest known position, followed by the last position of each term. */
   readonly #ends: LogPosition[];
 
   constructor({ index, term }: LogPosition) {
@@ -21,7 +21,7 @@ export class ForgottenTerms {
     return this.#ends[0]!.index;
   }
 
-  /** Before `log` forgets its entries up to `index`. */
+  /** Records the terms up to `index`. Must be called before `log` is compacted to that index. */
   keep(log: RaftLog, index: Index): void {
     const ends = this.#ends;
     for (let last = ends.at(-1)!; last.index < index; last = ends.at(-1)!) {
@@ -41,7 +41,7 @@ export class ForgottenTerms {
     return this.#ends.find((end) => end.index >= index)?.term ?? null;
   }
 
-  /** See RaftLog. */
+  /** See `RaftLog.lastIndexOfTermAtMost`. */
   lastIndexOfTermAtMost(index: Index, term: Term): Index | null {
     const end = this.#ends.findLast((each) => each.term <= term);
     return end === undefined || index < this.oldestIndex ? null : Math.min(index, end.index);

@@ -1,13 +1,13 @@
 /**
- * Reads of a follower's clients that wait for the leader's word (thesis, section 6.4). They fail as soon as the
- * leader is in doubt, and after an election timeout without an answer: the asker asks again.
+ * A follower's pending ReadIndex requests to the leader (thesis, section 6.4). They fail when the leader changes or becomes
+ * unreachable, or after an election timeout without a response. The caller then retries.
  */
 import type { RaftState } from "./state.ts";
 import type { NodeId, ReadIndexResponse } from "./types.ts";
 
 export class ForwardedReads {
   readonly #state: RaftState;
-  /** Request id to the tick it was asked at; a Map keeps that order. */
+  /** Maps each request ID to the tick at which it was sent. Insertion order keeps the oldest first. */
   readonly #pending: Map<number, number> = new Map<number, number>();
   #now = 0;
 
@@ -49,7 +49,7 @@ export class ForwardedReads {
     }
   }
 
-  /** The tick from now at which the oldest of them fails; Infinity without any. */
+  /** The ticks until the oldest request times out, or Infinity if there is none. */
   ticksUntilDue(): number {
     for (const askedAt of this.#pending.values()) {
       return Math.max(1, askedAt + this.#state.options.electionTimeoutTicks - this.#now);

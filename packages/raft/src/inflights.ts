@@ -1,6 +1,6 @@
 /**
- * The sliding window of appends on their way to one follower: a ring of (last index, bytes), oldest first. Indices
- * only grow, so an acknowledgement of one frees all before it.
+ * The sliding window of unacknowledged appends to one follower: a ring buffer of (last index, bytes), oldest first. Indices only grow,
+ * so an acknowledgement also frees all earlier appends.
  */
 import { invariant } from "./errors.ts";
 import type { Index } from "./types.ts";
@@ -30,7 +30,7 @@ export class Inflights {
     return this.#bytes;
   }
 
-  /** Full in messages or in bytes. A single message above the byte limit passes through an empty window. */
+  /** The check precedes sending, so the last message may take the window over the byte limit. */
   isFull(): boolean {
     return this.#count >= this.#limits.messagesMax || this.#bytes >= this.#limits.bytesMax;
   }
@@ -44,7 +44,7 @@ export class Inflights {
     this.#bytes += sizeBytes;
   }
 
-  /** Everything up to and with `index` has arrived. */
+  /** Frees the appends up to and including `index`. */
   freeTo(index: Index): void {
     while (this.#count > 0 && (this.#lastIndices[this.#start] ?? Infinity) <= index) {
       this.#bytes -= this.#sizesBytes[this.#start] ?? 0;

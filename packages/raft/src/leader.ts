@@ -1,4 +1,4 @@
-/** The node that leads its term (paper, figure 2, "leaders"): takes proposals, replicates, commits, confirms reads. */
+/** The leader role (paper, figure 2, "leaders"). It accepts proposals, replicates and commits them, and confirms reads. */
 import { commitRule } from "./commit-rule.ts";
 import {
   decodeConfiguration,
@@ -24,12 +24,12 @@ import type { Index, Message, NodeId } from "./types.ts";
 
 const NO_DATA: Uint8Array = new Uint8Array(0);
 
-/** Heartbeats that have nothing to tell come so many times less often, */
+/** An idle leader multiplies its heartbeat interval by this factor. */
 const REST_FACTOR = 3;
-/** but still so often within an election timeout. */
+/** An idle leader still sends at least this many heartbeats per election timeout. */
 const REST_HEARTBEATS_MIN = 4;
 
-/** How often a leader speaks while it has nothing to tell; all in ticks, or all in ms. */
+/** The heartbeat interval of an idle leader. The arguments and the result share one unit, ticks or milliseconds. */
 export function restingHeartbeatInterval(
   heartbeatInterval: number,
   electionTimeout: number,
@@ -66,8 +66,8 @@ export class Leader implements RoleBehaviour {
   }
 
   /**
-   * What earlier terms left is committed by committing an own entry behind it (paper, sections 5.4.2 and 8). The
-   * appends that carry it are the first heartbeat too.
+   * A leader commits the entries of earlier terms by committing one of its own term (paper, sections 5.4.2 and 8). The appends that
+   * carry this no-op also serve as the first heartbeat.
    */
   begin(): void {
     this.#append(NO_DATA, EntryKind.NoOp);
@@ -78,7 +78,7 @@ export class Leader implements RoleBehaviour {
     this.transfer.tick();
     this.lease.tick();
     if (!this.#hearsQuorum()) {
-      // Others may have elected a new leader, whom clients of this node can not reach through it.
+      // Check-quorum: the other nodes may have elected a new leader, which clients cannot reach through this node.
       this.#transitions.becomeFollower(this.#state.term, null);
       return;
     }
@@ -108,7 +108,7 @@ export class Leader implements RoleBehaviour {
 
   step(message: Message): void {
     if (message.kind === "readIndexRequest") {
-      // Learners and members that this configuration does not know of may read too.
+      // Learners and nodes outside the current configuration may read too.
       this.#reads.ask({ from: message.from, requestId: message.requestId });
       this.replicator.hurry(message.from);
     }
@@ -131,7 +131,7 @@ export class Leader implements RoleBehaviour {
         this.transfer.proceed(progress.id);
         return;
       default:
-        // Late answers of the election, and messages that only followers act on.
+        // Late vote responses and messages meant for followers are ignored.
         return;
     }
   }
@@ -197,7 +197,7 @@ export class Leader implements RoleBehaviour {
     }
   }
 
-  /** Somebody else should lead at once: spares the cluster the wait for an election timeout. */
+  /** Asks the best successor to campaign now, so that the cluster need not wait for an election timeout. */
   handOver(): void {
     const successor = this.transfer.mostCaughtUp();
     if (successor !== null) {
@@ -212,7 +212,7 @@ export class Leader implements RoleBehaviour {
     this.replicator.logGrew();
     if (isConfiguration) {
       this.replicator.syncMembers();
-      // Other voters count now: what was short of an answer may not be any more, and those who left answer no more.
+      // The quorum has changed. Pending read rounds may already satisfy it, and removed voters will never respond.
       this.#confirmReads();
     }
   }
@@ -224,7 +224,7 @@ export class Leader implements RoleBehaviour {
     }
   }
 
-  /** Entries of this term are committed by counting; all before them with them (paper, section 5.4.2). */
+  /** Only entries of the current term are committed by counting replicas. Earlier ones commit with them (paper, section 5.4.2). */
   #advanceCommit(): void {
     const { log, term, configuration } = this.#state;
     const stored = quorumIndex(configuration, (voter) => this.replicator.matchOf(voter));
@@ -246,7 +246,7 @@ export class Leader implements RoleBehaviour {
       return;
     }
     if (isJoint(configuration)) {
-      // Whoever leads when a joint configuration is committed ends it, also if another leader began it.
+      // The current leader leaves a committed joint configuration, even if another leader entered it.
       this.#append(encodeConfiguration(leaveJoint(configuration)), EntryKind.Configuration);
       this.#advanceCommit();
       return;
@@ -260,7 +260,7 @@ export class Leader implements RoleBehaviour {
     }
   }
 
-  /** One change at a time, and none before the own no-op is committed (the single-server bug of 2015). */
+  /** Allows one change at a time, and none before this term's no-op is committed (the single-server membership bug of 2015). */
   #configurationIsPending(): boolean {
     const { configuration, configurations, commitIndex } = this.#state;
     return (
@@ -283,8 +283,8 @@ export class Leader implements RoleBehaviour {
   }
 
   /**
-   * An idle cluster does little else than ask and answer: while all have all there is, and had answered when they were last
-   * asked, they are asked less often.
+   * Heartbeats are most of an idle cluster's work. They are sent less often while every follower is caught up and has responded to the
+   * last one.
    */
   #heartbeatIntervalTicks(): number {
     const { heartbeatIntervalTicks, electionTimeoutTicks } = this.#state.options;
@@ -315,7 +315,7 @@ export class Leader implements RoleBehaviour {
     }
   }
 
-  /** Before the own no-op is committed the commit index may be behind what an earlier leader has acknowledged. */
+  /** Until this term's no-op is committed, the commit index may lag behind writes that an earlier leader acknowledged. */
   #canBeginRound(): boolean {
     return this.#reads.canBegin() && this.#hasCommittedInTerm();
   }
@@ -329,7 +329,7 @@ export class Leader implements RoleBehaviour {
   }
 
   #readRoundAnswered(progress: Progress, round: number): void {
-    // A round that was not begun can not have been answered; believing it would confirm reads in advance.
+    // A round that has not started cannot have a valid response. Accepting one would confirm future reads.
     if (round > progress.readRoundConfirmed && round <= this.#reads.lastRound) {
       progress.readRoundConfirmed = round;
       this.#confirmReads();
@@ -344,7 +344,7 @@ export class Leader implements RoleBehaviour {
     this.#reads.confirm(confirmed, (request, index) => this.#answerRead(request, index));
   }
 
-  /** `index` 0: it could not be confirmed. */
+  /** An `index` of 0 means that the read could not be confirmed. */
   #answerRead(request: ReadRequest, index: Index): void {
     const { outbox, id, term } = this.#state;
     if (request.from !== id) {

@@ -1,6 +1,6 @@
 /**
- * Handing over leadership (thesis, section 3.10): no proposals meanwhile, the target is brought up to date, then told
- * to campaign at once. Given up after an election timeout, and the leader goes on as before.
+ * Leadership transfer (thesis, section 3.10). The leader rejects proposals, brings the target up to date, and sends it TimeoutNow.
+ * After an election timeout, it abandons the transfer and resumes normal operation.
  */
 import { priorityOf } from "./priorities.ts";
 import type { Progress } from "./progress.ts";
@@ -25,14 +25,14 @@ export class LeadershipTransfer {
   }
 
   /**
-   * Somebody was told to campaign in this term. That can not be taken back, and the message may arrive late: votes for
-   * such a candidate heed no promises (lease.ts).
+   * Whether TimeoutNow was sent in this term. The message cannot be revoked and may arrive late, and the resulting election ignores
+   * lease promises (lease.ts).
    */
   get hasAsked(): boolean {
     return this.#hasAsked;
   }
 
-  /** False when `target`, or anybody, can not take over: not another voter, or not heard of lately. */
+  /** Returns false if there is no eligible target. The target must be another voter that was heard from recently. */
   begin(target: NodeId | undefined): boolean {
     const chosen = target ?? this.mostCaughtUp();
     if (chosen === null || !this.canTakeOver(chosen)) {
@@ -47,7 +47,7 @@ export class LeadershipTransfer {
     return true;
   }
 
-  /** False when there is nothing to give up. */
+  /** Returns false if no transfer was in progress. */
   cancel(): boolean {
     const wasUnderWay = this.#target !== null;
     this.#target = null;
@@ -64,7 +64,7 @@ export class LeadershipTransfer {
     }
   }
 
-  /** `peer` answered something: if it is the target and has everything, it is its turn. Repeated, as it may be lost. */
+  /** Sends TimeoutNow if `peer` is the target and has the full log. Each response from it repeats this, as the message may be lost. */
   proceed(peer: NodeId): void {
     if (this.#target !== peer) {
       return;
@@ -88,15 +88,15 @@ export class LeadershipTransfer {
     outbox.send({ kind: "timeoutNow", from: id, to, term });
   }
 
-  /** Is it another voter that was heard of lately? */
+  /** Whether `peer` is another voter that was heard from recently. */
   canTakeOver(peer: NodeId): boolean {
     const progress = this.#replicator.get(peer);
     return progress !== undefined && this.#canBeLeader(peer) && this.#replicator.isActive(progress);
   }
 
   /**
-   * The voter with the longest log among those heard lately; of several the one of the highest priority, then the first
-   * by id. One of priority 0 only when no other has all that is committed.
+   * The active voter with the longest log. Ties go to the highest priority, then the lowest ID. A voter with priority 0 is chosen only
+   * if no other has all committed entries.
    */
   mostCaughtUp(): NodeId | null {
     let best: Progress | null = null;

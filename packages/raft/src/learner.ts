@@ -1,24 +1,22 @@
 /**
- * What makes a learner different (thesis, section 4.2.1): it receives the log like a follower, but no configuration
- * that may still matter counts it, so it never campaigns.
+ * The learner rules (thesis, section 4.2.1). A learner receives the log like a follower, but is not a voter in any configuration that
+ * may still apply, so it never campaigns.
  *
- * It does answer vote requests. Its configuration may lag behind: the cluster can have made it a voter without it
- * having heard, and may then need exactly its vote. A candidate counts only voters of its own configuration, so that
- * the vote of a node that is a learner there changes nothing.
+ * A learner does respond to vote requests. It may have been promoted without knowing yet, and the cluster may need its vote. This is
+ * safe because a candidate counts only the voters of its own configuration.
  */
 import { isVoter } from "./quorum.ts";
 import type { RaftState } from "./state.ts";
 import type { Role } from "./types.ts";
 
-/** How a node that follows calls itself. */
+/** The role that a following node reports. */
 export function followingRole(state: RaftState): Role {
   return mayCampaign(state) ? "follower" : "learner";
 }
 
 /**
- * May this node ask for votes? As a voter of the configuration in force; and as one that is leaving as long as its
- * leaving is not known to be committed (thesis, section 4.2.2): it may hold the longest log, which the remaining
- * voters need and none of them could be elected without.
+ * A voter of the current configuration may campaign. So may a removed voter until it knows that its removal is committed (thesis,
+ * section 4.2.2): it may hold the longest log, without which none of the remaining voters could be elected.
  */
 export function mayCampaign(state: RaftState): boolean {
   const { configurations, commitIndex, configuration, id } = state;

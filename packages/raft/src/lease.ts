@@ -1,18 +1,18 @@
 /**
- * The leader's lease (thesis, section 6.4.1): for a while after a majority has promised to elect nobody else, the leader
- * may serve reads without asking it again.
+ * The leader lease (thesis, section 6.4.1). After a quorum has promised to elect no other leader, the leader may serve reads for a
+ * while without contacting it.
  *
  *   leader    tick t: heartbeat ─────┬──────────── lease ────────────┤ margin  │
  *                                    │                                         │
  *   follower                     hears it ──────────── promise ────────────────┤ may vote and campaign again
  *
- * The promise is a follower's answer to a heartbeat that asked for one. For `promiseTicks` of its own clock from
- * when it heard that heartbeat it neither votes nor campaigns, whatever else it hears: not when its link to the leader
- * breaks, not in a later term, and not after a restart, as every start is quiet for an election timeout. The one exception is an
- * election that the leader itself asks for (TimeoutNow); it has no lease from then on.
+ * A follower makes a promise by responding to a heartbeat that requests one. For `promiseTicks` of its own clock from receiving that
+ * heartbeat, it neither votes nor campaigns. This holds even if its link to the leader breaks, in a later term, and across a restart,
+ * because a restarted node is quiet for an election timeout. The only exception is an election that the leader requests with
+ * TimeoutNow, after which the leader has no lease.
  *
- * Promises cost availability: a dead leader is replaced when they have run out, instead of when its links break. So they
- * are made only where the option says so, and asked for only while somebody reads by lease.
+ * Promises cost availability, because a dead leader is replaced when they expire instead of when its links break. They are therefore
+ * made only with the `leases` option, and requested only while there are lease reads.
  */
 import { isJoint } from "./configuration.ts";
 import { quorumIndex } from "./quorum.ts";
@@ -21,19 +21,18 @@ import type { Replicator } from "./replicator.ts";
 import type { RaftState } from "./state.ts";
 import type { Index, LeaseOffer, NodeId } from "./types.ts";
 
-/** The part of the promise by which the lease is shorter: so much may clocks differ in speed and in jumps together. */
+/** The lease is shorter than the promise by this fraction (1 / divisor), to allow for clock drift and clock jumps together. */
 const MARGIN_DIVISOR = 5;
-/** The leader acts between two of its ticks, and so does the follower: each may be off by one. */
+/** The leader and the follower both act between ticks, so each count may be off by one. */
 const PARTIAL_TICKS = 2;
-/** After the last read that asked for a lease it is kept up for so many election timeouts. */
+/** The leader keeps renewing its lease for this many election timeouts after the last lease read. */
 const WANTED_ELECTION_TIMEOUTS = 20;
 /** With fewer voters, one change could leave a single voter, which elects itself regardless of promises. */
 const SHARING_VOTERS_MIN = 3;
 
 /**
- * How long a lease lasts from the tick at which its heartbeat was sent, in ticks; 0: timeouts are too short for leases.
- * The promise behind it lasts `promiseTicks`. A fifth of that, at least one tick, is for clocks that do not
- * run equally fast (half of it) or jump (the other half), and two ticks are for what lies between ticks.
+ * The duration of a lease in ticks, counted from when its heartbeat was sent, or 0 if the promise is too short for a lease. The margin
+ * is a fifth of the promise and at least one tick, half for clock drift and half for clock jumps, plus two partial ticks.
  */
 export function leaseLengthTicks(promiseTicks: number): number {
   const marginTicks = Math.ceil(promiseTicks / MARGIN_DIVISOR);
@@ -46,7 +45,7 @@ export class LeaderLease {
   readonly #transfer: LeadershipTransfer;
   readonly #promiseTicks: number;
   readonly #lengthTicks: number;
-  /** Counts this leader's ticks, from 1: 0 means "never" wherever a tick is named. */
+  /** The leader's tick count. It starts at 1, so that 0 can mean "never". */
   #now = 1;
   #wantedUntil = 0;
 
@@ -63,13 +62,13 @@ export class LeaderLease {
     this.#now += 1;
   }
 
-  /** Somebody would read by lease: ask for promises for a while. */
+  /** Records a lease read, so that heartbeats request promises for a while. */
   want(): void {
     this.#wantedUntil =
       this.#now + WANTED_ELECTION_TIMEOUTS * this.#state.options.electionTimeoutTicks;
   }
 
-  /** What a heartbeat that is sent now asks for. */
+  /** The lease offer for a heartbeat that is sent now, if any. */
   offer(): LeaseOffer | undefined {
     if (this.#now >= this.#wantedUntil || this.#lengthTicks === 0 || this.#transfer.hasAsked) {
       return undefined;
@@ -77,10 +76,10 @@ export class LeaderLease {
     return { tick: this.#now, promiseTicks: this.#promiseTicks };
   }
 
-  /** A follower keeps the promise that the heartbeat of `tick` asked for. */
+  /** Records that a follower made the promise requested by the heartbeat of `tick`. */
   promised(peer: string, tick: number): void {
     const progress = this.#replicator.get(peer);
-    // A tick that is still to come can not have been named: believing it would make a lease of nothing.
+    // No heartbeat has carried a future tick. Accepting one would create a lease that no promise backs.
     if (progress !== undefined && tick <= this.#now) {
       progress.promisedTick = Math.max(progress.promisedTick, tick);
     }
@@ -123,16 +122,16 @@ export class LeaderLease {
     leaseHolders.clear();
   }
 
-  /** For how many ticks from now nobody else can lead; 0 without a lease. */
+  /** The remaining ticks during which no other node can lead, or 0 without a lease. */
   ticksLeft(): number {
     const { configuration, configurations, commitIndex, id, log, term } = this.#state;
     if (
-      // A vote that was asked for by this leader need not wait for promises, and TimeoutNow may arrive late.
+      // A transfer election ignores promises, and TimeoutNow may arrive late.
       this.#transfer.target !== null ||
       this.#transfer.hasAsked ||
-      // Earlier leaders may have acknowledged more than this one knows to be committed.
+      // Earlier leaders may have acknowledged writes beyond this leader's commit index.
       !log.matches(commitIndex, term) ||
-      // Who counts is in question.
+      // The quorum is uncertain during a membership change.
       configurations.currentIndex() > commitIndex ||
       isJoint(configuration)
     ) {

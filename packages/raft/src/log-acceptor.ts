@@ -1,4 +1,4 @@
-/** How a follower takes entries from its leader: the receiver's half of AppendEntries (paper, figure 2). */
+/** The receiver's side of AppendEntries (paper, figure 2). */
 import { invariant } from "./errors.ts";
 import type { RaftState } from "./state.ts";
 import type { AppendRequest, AppendResponse, Heartbeat, Index, NodeId } from "./types.ts";
@@ -7,11 +7,11 @@ const ENTRIES_LOST =
   "the leader relies on entries that this node does not have any more: its disk has lost them, " +
   "or an older copy of it was put back. Start it with an empty data directory";
 
-/** Takes, or refuses, what the leader of the current term sent, and answers unless it is mere news. True when it was taken. */
+/** Handles an append from the current leader, and responds unless it only advances the commit index. Returns true if accepted. */
 export function acceptAppend(state: RaftState, request: AppendRequest): boolean {
   assertAgreesWithCommitted(state, request);
   if (request.previousIndex < state.commitIndex) {
-    // Late or sent again. Up to the commit index both logs agree anyway, and comparing further would only repeat it.
+    // The append is late or a duplicate. The logs are known to match up to the commit index, so no comparison is needed.
     acknowledge(state, request, state.commitIndex);
     return true;
   }
@@ -30,8 +30,8 @@ export function acceptAppend(state: RaftState, request: AppendRequest): boolean 
 }
 
 /**
- * It only says that entries are committed which this leader has sent, and which were acknowledged then: an answer would wake the leader
- * for nothing. One that misses that acknowledgement asks again, and is answered, as it is no news any more.
+ * Whether the append only commits entries that this leader sent and this node already acknowledged. A response would wake the leader
+ * needlessly. If the acknowledgement was lost, the leader's retry no longer advances the commit index, so it gets a response.
  */
 function isNewsOfCommit(state: RaftState, request: AppendRequest): boolean {
   return (
@@ -41,7 +41,7 @@ function isNewsOfCommit(state: RaftState, request: AppendRequest): boolean {
   );
 }
 
-/** Whoever leads has every committed entry (leader completeness), so a leader that has another one is none. */
+/** A leader has every committed entry (Leader Completeness), so a conflict with one is a safety violation. */
 function assertAgreesWithCommitted(state: RaftState, request: AppendRequest): void {
   if (request.previousIndex > state.commitIndex) {
     return;
@@ -54,30 +54,29 @@ function assertAgreesWithCommitted(state: RaftState, request: AppendRequest): vo
   );
 }
 
-/** The leader names a commit index in a heartbeat only when this node acknowledged the entries up to it. */
+/** A heartbeat's commit index never exceeds the index that this node has acknowledged. */
 export function acceptHeartbeatCommit(state: RaftState, heartbeat: Heartbeat): void {
   invariant(
     heartbeat.commit <= state.log.lastIndex || state.floor !== null,
     "acknowledgedEntriesLost",
     ENTRIES_LOST,
   );
-  // What damage has left of an acknowledged log still agrees with the leader's, as far as it goes.
+  // The intact prefix of a corrupt log still matches the leader's log.
   state.commitTo(Math.min(heartbeat.commit, state.log.lastIndex));
 }
 
 /**
- * Tells the leader where a damaged log ends now: it may go by acknowledgements from before the damage, and would never
- * send again what it takes for stored. Repeated with every heartbeat, as such an acknowledgement may still be on its
- * way and arrive after the first report.
+ * Reports the current end of a corrupt log. Otherwise the leader would rely on earlier acknowledgements and never resend the lost
+ * entries. The report is repeated at every heartbeat, because a delayed acknowledgement can arrive after it.
  */
 export function reportDamage(state: RaftState, leader: NodeId): void {
   if (state.floor !== null) {
-    // Of no append: no `previousIndex` is 0 less than what matches, so it changes nothing else at the leader.
+    // The report rejects no particular append. A `rejectedIndex` of 0 never exceeds the match index, so it has no other effect.
     refuseWith(state, leader, { rejectedIndex: 0, hintIndex: 0, hintTerm: 0 });
   }
 }
 
-/** Appends from the first entry that is missing or differs. What agrees stays: a late request must not cut the log. */
+/** Appends from the first missing or conflicting entry. Matching entries stay, because a late request must not truncate the log. */
 function appendMissing(state: RaftState, request: AppendRequest): void {
   for (const entry of request.entries) {
     if (entry.index <= state.log.lastIndex) {
@@ -105,8 +104,8 @@ function acknowledge(state: RaftState, request: AppendRequest, matchIndex: Index
 }
 
 /**
- * Refuses with the furthest position that may still agree: nothing of a term above `previousTerm` can, as terms never
- * fall in the leader's log either. So one refusal skips a whole run of terms (paper, end of section 5.3).
+ * Rejects the append, with the last position that may still match as a hint. No entry with a term above `previousTerm` can match,
+ * because terms never decrease in the leader's log. One rejection thus skips whole terms (paper, end of section 5.3).
  */
 function refuse(state: RaftState, request: AppendRequest): void {
   const { log, commitIndex } = state;

@@ -1,11 +1,11 @@
 /**
- * The log in memory: a snapshot position and the entries behind it.
+ * The in-memory log: a snapshot position and the entries after it.
  *
  *      snapshotIndex   firstIndex                       lastIndex
  *   ---- (compacted) |  e  e  e  e  e  e  e  e  e  e  e  e  |
  *                       ^ entries[0]
  *
- * Of the position at `snapshotIndex` only the term is known. Indices have no gaps, terms never fall.
+ * Only the term is known for `snapshotIndex`. Indices have no gaps, and terms never decrease.
  */
 import { isAtLeast } from "./damage-floor.ts";
 import { EntryPack } from "./entry-pack.ts";
@@ -14,8 +14,8 @@ import { PackedBytes, type LogMemory } from "./packed-bytes.ts";
 import type { Entry, Index, SnapshotMeta, Term } from "./types.ts";
 
 /**
- * So many entries are packed at once, or as many as have so many bytes, when as much again lies behind them: that is still on its way
- * to followers.
+ * A pack is full at this many entries or bytes. It is built only when another full pack of applied entries follows it, because the
+ * newest entries are still being sent to followers.
  */
 export const PACK_ENTRIES = 32;
 export const PACK_BYTES: number = 256 * 1024;
@@ -25,11 +25,11 @@ export const NO_ENTRIES: readonly Entry[] = [];
 export class RaftLog {
   #snapshotIndex: Index;
   #snapshotTerm: Term;
-  /** A pack stands in the place of each entry that it holds. */
+  /** A pack occupies the slot of every entry that it holds. */
   #entries: (Entry | EntryPack)[] = [];
-  /** No entry behind it is in a pack. */
+  /** No entry after this index is packed. */
   #packedIndex: Index;
-  /** Of the data behind it. */
+  /** The bytes of entry data after `#packedIndex`. */
   #looseBytes = 0;
   readonly #packed: PackedBytes;
   #dataBytes = 0;
@@ -64,7 +64,7 @@ export class RaftLog {
     return this.#dataBytes;
   }
 
-  /** Term of the entry at `index`, or null when the log does not reach there or has forgotten it. */
+  /** The term of the entry at `index`, or null if the entry is beyond the log or compacted. */
   termAt(index: Index): Term | null {
     if (index === this.#snapshotIndex) {
       return this.#snapshotTerm;
@@ -72,7 +72,7 @@ export class RaftLog {
     return this.#entries[index - this.firstIndex]?.term ?? null;
   }
 
-  /** Is the entry at `index` the one of `term`? Then all before it are the same too (paper, log matching). */
+  /** Whether the entry at `index` has `term`. If so, all earlier entries match too (the paper's Log Matching Property). */
   matches(index: Index, term: Term): boolean {
     return this.termAt(index) === term;
   }
@@ -152,8 +152,8 @@ export class RaftLog {
   }
 
   /**
-   * The largest position at or before `index` whose term is not above `term`: the furthest point where another log
-   * that has `term` at `index` may still agree. Binary search, as terms never fall. Null when it lies before the log.
+   * The largest index at or before `index` whose term is at most `term`, or null if that is before the log. It is the last point where
+   * another log with `term` at `index` can still match. Terms never decrease, which allows a binary search.
    */
   lastIndexOfTermAtMost(index: Index, term: Term): Index | null {
     let low = this.#snapshotIndex;
@@ -172,7 +172,7 @@ export class RaftLog {
     return low;
   }
 
-  /** The entries up to `index` will hardly be asked for again. Changes nothing that can be read. */
+  /** Packs entries up to `index`, which are unlikely to be read again. Packing does not change the log's contents. */
   packTo(index: Index): void {
     while (index >= this.#packedIndex + 2 * PACK_ENTRIES || this.#looseBytes >= PACK_BYTES) {
       const from = this.#packedIndex + 1;
@@ -187,13 +187,13 @@ export class RaftLog {
     }
   }
 
-  /** What is up to there and in no pack will be in none. */
+  /** Advances `#packedIndex`. Entries up to `index` that are not packed by now never will be. */
   #passTo(index: Index): void {
     this.#looseBytes -= this.dataBytesOf(this.#packedIndex + 1, index);
     this.#packedIndex = Math.max(this.#packedIndex, index);
   }
 
-  /** The last entry of a pack that begins at `from`; one behind `index` when there are too few up to there. */
+  /** The last index of a pack that starts at `from`, or `index + 1` if the entries up to `index` do not fill one. */
   #packEnd(from: Index, index: Index): Index {
     let bytes = 0;
     for (let to = from; to <= index; to += 1) {
@@ -203,7 +203,7 @@ export class RaftLog {
     return index + 1;
   }
 
-  /** Forgets the entries up to and with `index`. */
+  /** Drops the entries up to and including `index`. */
   compactTo(index: Index): void {
     if (index <= this.#snapshotIndex) {
       return;
@@ -228,7 +228,7 @@ export class RaftLog {
     return this.#released.splice(0, this.#released.findLastIndex((one) => one.index <= index) + 1);
   }
 
-  /** Begins anew behind a snapshot. */
+  /** Empties the log, which then starts after the given snapshot position. */
   reset(index: Index, term: Term): void {
     this.#entries = [];
     this.#packedIndex = index;
@@ -239,7 +239,7 @@ export class RaftLog {
     this.#forgetPacked();
   }
 
-  /** The bytes before those of the first entry that is in a pack. */
+  /** Frees the packed bytes that precede the first remaining packed entry. */
   #forgetPacked(): void {
     for (let index = this.firstIndex; index <= this.#packedIndex; index += 1) {
       const one = this.#entries[index - this.firstIndex];
@@ -249,7 +249,7 @@ export class RaftLog {
   }
 }
 
-/** What stands in the log from `from` on, as entries. */
+/** Expands log slots, the first of which has index `from`, into entries. */
 function unpacked(held: readonly (Entry | EntryPack)[], from: Index): Entry[] {
   const entries: Entry[] = [];
   while (entries.length < held.length) {

@@ -1,11 +1,11 @@
-/** Collects what the roles want done until the driver takes it as one Ready. */
+/** Collects the output of the roles until the driver takes it as one Ready. */
 import type { EntriesWanted, Ready, ReadState, RoleChange, SnapshotWanted } from "./ready.ts";
 import type { AppendResponse, Entry, HardState, Index, Message, SnapshotChunk } from "./types.ts";
 
 export class Outbox {
   #messages: Message[] = [];
   #messagesAfterPersist: Message[] = [];
-  /** Where in `#messagesAfterPersist` the acknowledgement of this Ready is, or -1. */
+  /** The position of this Ready's acknowledgement in `#messagesAfterPersist`, or -1. */
   #acknowledgementAt = -1;
   #reads: ReadState[] = [];
   #readsFailed: number[] = [];
@@ -15,17 +15,17 @@ export class Outbox {
   #roleChange: RoleChange | null = null;
   #lastRoleChange: RoleChange | null = null;
 
-  /** May leave at once. */
+  /** Queues a message that need not wait for the disk. */
   send(message: Message): void {
     this.#messages.push(message);
   }
 
-  /** Promises durability: leaves when everything appended and voted so far is on disk. */
+  /** Queues a message that is sent only after all entries and votes so far are durable. */
   sendAfterPersist(message: Message): void {
     this.#messagesAfterPersist.push(message);
   }
 
-  /** A later acknowledgement to the same leader says all that an earlier one did: one per Ready is enough. */
+  /** Keeps one acknowledgement per Ready for the same leader and term, because a higher match index implies the lower ones. */
   acknowledge(response: AppendResponse): void {
     const earlier = this.#acknowledgement();
     if (
@@ -42,7 +42,7 @@ export class Outbox {
     this.#messagesAfterPersist.push(response);
   }
 
-  /** An array that is asked for -1 looks for a property of that name, which is slow. */
+  /** Avoids indexing the array with -1, which is a slow property lookup. */
   #acknowledgement(): Message | undefined {
     const at = this.#acknowledgementAt;
     return at < 0 ? undefined : this.#messagesAfterPersist[at];
@@ -68,7 +68,7 @@ export class Outbox {
     this.#entriesWanted.push(wanted);
   }
 
-  /** Several changes before the next Ready are told as the last of them; none if nothing is different then. */
+  /** Only the last change before a Ready is reported, and only if it differs from the previous report. */
   officeIs(change: RoleChange): void {
     const told = this.#lastRoleChange;
     const same =
@@ -92,7 +92,7 @@ export class Outbox {
     );
   }
 
-  /** Hands everything over and begins anew. */
+  /** Returns the collected output and empties the outbox. */
   take(hardState: HardState | null, entries: readonly Entry[], committed: readonly Entry[]): Ready {
     const ready: Ready = {
       hardState,

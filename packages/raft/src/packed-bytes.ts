@@ -1,18 +1,18 @@
 /**
- * The data of packed entries: one row of bytes that grows at its end and is forgotten from its beginning. It lies in chunks that may be
- * used again, so nothing of them is handed out: who reads gets a copy.
+ * The data of packed entries: a byte sequence that grows at the end and is freed from the start. Its chunks may be reused, so readers
+ * always get a copy.
  *
- *   forgotten | chunk | chunk | chu..
- *             ^ start            ^ end        places count from the first byte that was ever put here
+ *       freed | chunk | chunk | chu..
+ *             ^ start            ^ end        offsets count from the first byte ever appended
  */
 import { invariant } from "./errors.ts";
 
-/** Where chunks come from. No Ready depends on which ones they are, or on what they held before. */
+/** The allocator for chunks. No Ready depends on which chunks it returns, or on their previous contents. */
 export interface LogMemory {
-  /** Of every chunk. */
+  /** The size of every chunk. */
   readonly chunkBytes: number;
   take(): Uint8Array;
-  /** Nobody reads it any more. */
+  /** Returns a chunk that the core no longer reads. */
   giveBack(chunk: Uint8Array): void;
   /** Whether the driver wants to reuse an entry's data. Such an entry is never packed, and `takeReleased` reports it. */
   isPooled?(data: Uint8Array): boolean;
@@ -29,7 +29,7 @@ const NEW_MEMORY: LogMemory = {
 export class PackedBytes {
   readonly #memory: LogMemory;
   readonly #chunks: Uint8Array[] = [];
-  /** Where the first chunk begins. */
+  /** The offset of the first chunk. */
   #start = 0;
   #end = 0;
 
@@ -37,7 +37,7 @@ export class PackedBytes {
     this.#memory = memory;
   }
 
-  /** Where the next bytes will lie. */
+  /** The offset of the next append. */
   get end(): number {
     return this.#end;
   }
@@ -59,7 +59,7 @@ export class PackedBytes {
     }
   }
 
-  /** The bytes from `from` up to `to`, in memory of their own. */
+  /** Copies the bytes from `from` up to, but not including, `to` into a new buffer. */
   copy(from: number, to: number): Uint8Array {
     invariant(from >= this.#start, "logIndexOutOfRange", "packed data was forgotten");
     const { chunkBytes } = this.#memory;
@@ -74,7 +74,7 @@ export class PackedBytes {
     return copied;
   }
 
-  /** Gives back the chunks that lie wholly before `place`. */
+  /** Frees the chunks that lie entirely before the offset `place`. */
   forgetBefore(place: number): void {
     const { chunkBytes } = this.#memory;
     const count = Math.floor((place - this.#start) / chunkBytes);

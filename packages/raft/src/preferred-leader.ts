@@ -1,6 +1,6 @@
 /**
- * A leader of lower priority than a voter that could take over hands over to it (priorities.ts): not at once, as the one that
- * just came back may go again, and ever more rarely to those that do not stay.
+ * Transfers leadership to a caught-up voter with a higher priority (priorities.ts). The leader waits first, because a node that has
+ * just returned may fail again, and backs off exponentially if the transfers do not last.
  */
 import { isJoint } from "./configuration.ts";
 import { priorityOf } from "./priorities.ts";
@@ -9,11 +9,11 @@ import type { Replicator } from "./replicator.ts";
 import type { RaftState } from "./state.ts";
 import type { NodeId } from "./types.ts";
 
-/** A leader looks for one that should rather lead after so many election timeouts, and again after as many. */
+/** The interval between checks for a higher-priority voter, in election timeouts. */
 const WAIT_ELECTION_TIMEOUTS = 10;
-/** Handing over again soon after the last time: the wait doubles each time, this often. */
+/** The interval doubles with each transfer that soon follows another, at most this many times. */
 const DOUBLINGS_MAX = 6;
-/** "Soon" is within so many waits. */
+/** The back-off resets after this many intervals without a transfer. */
 const SOON_WAITS = 4;
 
 export class PreferredLeader {
@@ -50,12 +50,12 @@ export class PreferredLeader {
     }
   }
 
-  /** The tick from now at which it looks for a better one. */
+  /** The ticks until the next check. */
   ticksUntilDue(): number {
     return Math.max(1, this.#waitTicks);
   }
 
-  /** Of those of higher priority that have all that is committed, the one of the highest; the first by id of several. */
+  /** The highest-priority voter that outranks the leader and has all committed entries. The lowest ID wins a tie. */
   #best(): NodeId | null {
     let best: NodeId | null = null;
     let bestPriority = priorityOf(this.#state, this.#state.id);
@@ -81,7 +81,7 @@ export class PreferredLeader {
     return WAIT_ELECTION_TIMEOUTS * this.#state.options.electionTimeoutTicks * 2 ** doublings;
   }
 
-  /** How often in a row it has handed over, each time soon after the one before. */
+  /** The number of consecutive transfers, or 0 if the back-off has reset. */
   #recentYields(): number {
     const { yields, ticks, options } = this.#state;
     const doublings = Math.min(yields.count, DOUBLINGS_MAX);

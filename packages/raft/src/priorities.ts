@@ -1,17 +1,16 @@
 /**
- * Who leads rather. Priorities are wishes, never safety: they decide who loses patience first when there is no leader, whom
- * a leader hands over to, and nothing else. Nodes may go by different ones for a while.
+ * Election priorities. They only decide which node campaigns first and which node a leader transfers leadership to. Safety does not
+ * depend on them, so nodes may temporarily disagree about them.
  */
 import { hurriedDelayTicksMax } from "./election-clock.ts";
 import type { RaftState } from "./state.ts";
 import type { NodeId } from "./types.ts";
 
-/** Of a node that nobody has given one. */
 export const defaultPriority: number = 50;
 
-/** Per voter of higher priority a node waits this part of the election timeout longer. */
+/** For each voter with a higher priority, a node waits an extra election timeout divided by this. */
 const RANK_DIVISOR = 4;
-/** A node of priority 0 waits so many election timeouts on top, for any other to campaign; in a hurry half of one. */
+/** The extra election timeouts that a node with priority 0 waits, normally and (below) during fast failover. */
 const LAST_RESORT_ELECTION_TIMEOUTS = 2;
 const LAST_RESORT_IN_A_HURRY = 0.5;
 
@@ -20,8 +19,8 @@ export function priorityOf(state: RaftState, id: NodeId): number {
 }
 
 /**
- * Ticks that this node waits beyond its election timeout for voters that should rather lead. Finite, so that somebody
- * campaigns in the end. A leader that is known to be gone is replaced in a hurry: then the waits are short too.
+ * The ticks that this node waits beyond its election timeout, so that higher-priority voters campaign first. The wait is finite, so
+ * some node always campaigns eventually. It is shorter during fast failover.
  */
 export function patienceTicks(state: RaftState): number {
   const { configuration, id, clock, options } = state;

@@ -1,6 +1,6 @@
 /**
- * The core's only source of chance: a 32-bit counter whose value is scrambled by multiply and shift ("splitmix").
- * It needs to spread timeouts, not to be unpredictable.
+ * The core's only source of randomness: a 32-bit counter scrambled by multiplications and shifts ("splitmix"). It only spreads
+ * timeouts, so it need not be unpredictable.
  */
 import type { NodeId } from "./types.ts";
 
@@ -26,7 +26,7 @@ export class Prng {
     this.#state = state;
   }
 
-  /** A whole number in [0, bound). */
+  /** Returns an integer in [0, bound). */
   below(bound: number): number {
     this.#state = (this.#state + STEP) >>> 0;
     return Math.floor((scramble(this.#state) / 0x1_0000_0000) * bound);

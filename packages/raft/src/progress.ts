@@ -1,11 +1,11 @@
 /**
- * What a leader knows of one follower, and what it may send to it.
+ * The leader's replication state for one follower.
  *
- *   probe      does not know where the logs agree: one append at a time, until one fits
- *   replicate  knows: appends flow ahead of their answers, as far as the window allows
- *   snapshot   the follower needs what is neither in memory nor on disk: no appends until a snapshot is installed
+ *   probe      the match point is unknown: one append at a time, until one is accepted
+ *   replicate  the match point is known: appends are pipelined, up to the in-flight window
+ *   snapshot   the follower needs entries that are neither in memory nor on disk: no appends until a snapshot is installed
  *
- *        refused append, broken link                 append fits
+ *       rejected append, broken link               append accepted
  *   replicate ----------------------> probe ----------------------> replicate
  *                                      |  ^
  *              entry before is missing |  | installed, or caught up otherwise
@@ -20,33 +20,33 @@ import type { Index, NodeId } from "./types.ts";
 export class Progress {
   readonly id: NodeId;
   readonly inflights: Inflights;
-  /** Known to agree and to be durable there. */
+  /** The highest index that is known to match and to be durable on the follower. */
   matchIndex: Index = 0;
   /** First entry of the next append; always above `matchIndex`. */
   nextIndex: Index;
-  /** A probe is on its way: wait for its answer. */
+  /** While set, no further probe is sent. */
   probeInFlight = false;
-  /** It has had time for an answer: the next sign of life means that the probe is lost. */
+  /** The probe's response is overdue, so the next heartbeat response means that the probe was lost. */
   probeOverdue = false;
   /** Not null exactly in the snapshot state. */
   snapshot: SnapshotTransfer | null = null;
-  /** From where the driver reads entries for it; 0: it does not. */
+  /** The first index of the driver's pending disk read for this follower, or 0 if there is none. */
   readingIndex: Index = 0;
-  /** The newest one it was ever offered: an older one would be taken for a late one. */
+  /** The index of the newest snapshot offered to the follower, which would ignore an older one as stale. */
   snapshotIndexOffered: Index = 0;
-  /** The highest commit index it was told. */
+  /** The highest commit index sent to the follower. */
   commitTold: Index = 0;
-  /** It should hear of a new commit index without waiting for the next append. */
+  /** Whether to send a new commit index without waiting for the next append. */
   commitPushDue = false;
-  /** It waits for what it was not sent: nothing is held back for more. */
+  /** Whether the next flush must send all entries instead of holding them back (spare-followers.ts). */
   isHurried = false;
-  /** The highest read round it has confirmed. */
+  /** The highest read round that the follower has confirmed. */
   readRoundConfirmed = 0;
-  /** The tick of this leader's latest lease offer that it keeps to; 0 for none. */
+  /** The tick of the latest lease offer that the follower accepted, or 0. */
   promisedTick = 0;
-  /** `matchIndex` when it last answered a heartbeat: if it has not moved since, something may have been lost. */
+  /** `matchIndex` at the last heartbeat response. If it has not advanced by the next one, an append may have been lost. */
   matchAtHeartbeat: Index = -1;
-  /** The leader's tick count when it was last heard. */
+  /** The leader's tick count when it last heard from the follower. */
   heardAtTick: number;
 
   #replicating = false;
@@ -79,7 +79,7 @@ export class Progress {
     this.inflights.clear();
   }
 
-  /** Nothing is sent before the follower shows itself. */
+  /** Suspends probing until the follower responds. */
   waitForSignOfLife(): void {
     this.probeInFlight = true;
     this.probeOverdue = true;

@@ -4,10 +4,9 @@
  */
 import type { Configuration, Index, NodeId } from "./types.ts";
 
-/** How an election stands. */
 export type VoteOutcome = "won" | "lost" | "pending";
 
-/** Voters that make a majority of `count`. */
+/** The size of a majority of `count` voters. */
 export function majorityOf(count: number): number {
   return Math.floor(count / 2) + 1;
 }
@@ -31,7 +30,7 @@ export function majorityIndex(
   return sorted[majorityOf(voters.length) - 1] ?? 0;
 }
 
-/** The largest value that the configuration as a whole has reached: what may be committed, or counts as confirmed. */
+/** The largest value that a quorum has reached, such as a match index or a read round. */
 export function quorumIndex(
   configuration: Configuration,
   reachedBy: (voter: NodeId) => Index,
@@ -43,12 +42,12 @@ export function quorumIndex(
   return Math.min(incoming, majorityIndex(configuration.votersOutgoing, reachedBy));
 }
 
-/** Do those for whom `holds` is true make a quorum? */
+/** Whether the voters for which `holds` is true form a quorum. */
 export function isQuorum(configuration: Configuration, holds: (voter: NodeId) => boolean): boolean {
   return quorumIndex(configuration, (voter) => (holds(voter) ? 1 : 0)) === 1;
 }
 
-/** `votes` has true for granted and false for refused; who is not in it has not answered. */
+/** `votes` maps a voter to true if it granted its vote and false if it refused. Absent voters have not responded. */
 export function voteOutcome(
   configuration: Configuration,
   votes: ReadonlyMap<NodeId, boolean>,
@@ -56,7 +55,7 @@ export function voteOutcome(
   if (isQuorum(configuration, (voter) => votes.get(voter) === true)) {
     return "won";
   }
-  // Still winnable when everyone who is silent would say yes.
+  // The election can still be won if the outstanding votes would complete a quorum.
   return isQuorum(configuration, (voter) => votes.get(voter) !== false) ? "pending" : "lost";
 }
 
@@ -73,7 +72,7 @@ export function allVoters(configuration: Configuration): readonly NodeId[] {
   return [...new Set([...configuration.voters, ...configuration.votersOutgoing])];
 }
 
-/** Everyone the leader replicates to: voters of both halves and learners, once each. */
+/** All voters of both halves and all learners, once each. */
 export function allMembers(configuration: Configuration): readonly NodeId[] {
   return [
     ...new Set([

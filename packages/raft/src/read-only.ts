@@ -1,11 +1,10 @@
 /**
- * Reads without the log (thesis, section 6.4). The leader notes its commit index, and answers with it once a quorum
- * has confirmed, by answering a heartbeat sent afterwards, that it still leads. Requests that come together share a
- * round; the answer to one round confirms all earlier ones too.
+ * ReadIndex (thesis, section 6.4). The leader records its commit index, and returns it once a quorum has confirmed its leadership by
+ * responding to a later heartbeat. Concurrent requests share a round, and confirming a round also confirms all earlier ones.
  */
 import type { Index, NodeId } from "./types.ts";
 
-/** Rounds on their way at once; requests beyond wait for the next. */
+/** The most unconfirmed rounds. Further requests wait and share the next round. */
 export const readRoundsInFlightMax: number = 8;
 
 export interface ReadRequest {
@@ -20,13 +19,12 @@ interface Round {
 }
 
 export class ReadOnly {
-  /** Not in a round yet. */
+  /** Requests that are not in a round yet. */
   #waiting: ReadRequest[] = [];
-  /** Waiting for a quorum, oldest first. */
+  /** Rounds that wait for a quorum, oldest first. */
   #rounds: Round[] = [];
   #lastRound = 0;
 
-  /** The newest round that was begun. */
   get lastRound(): number {
     return this.#lastRound;
   }
@@ -39,7 +37,7 @@ export class ReadOnly {
     return this.#waiting.length > 0 && this.#rounds.length < readRoundsInFlightMax;
   }
 
-  /** Puts all that wait into a new round that will be answered with `commitIndex`. */
+  /** Moves all waiting requests into a new round whose read index is `commitIndex`. */
   begin(commitIndex: Index): void {
     this.#lastRound += 1;
     this.#rounds.push({ round: this.#lastRound, index: commitIndex, requests: this.#waiting });
@@ -51,7 +49,7 @@ export class ReadOnly {
     return this.#rounds.at(-1)?.round ?? 0;
   }
 
-  /** A quorum has confirmed `round`: `answer` is called for every request of it and of those before. */
+  /** Called when a quorum has confirmed `round`. Calls `answer` for every request in it and in earlier rounds. */
   confirm(round: number, answer: (request: ReadRequest, index: Index) => void): void {
     let done = 0;
     for (const candidate of this.#rounds) {
@@ -68,7 +66,7 @@ export class ReadOnly {
     }
   }
 
-  /** Leadership ends: everything that has no answer yet, oldest first. */
+  /** Removes and returns all pending requests, oldest first. Called when leadership ends. */
   drain(): readonly ReadRequest[] {
     const requests = [...this.#rounds.flatMap((round) => round.requests), ...this.#waiting];
     this.#rounds = [];

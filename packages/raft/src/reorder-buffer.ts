@@ -1,26 +1,25 @@
 /**
- * Appends that arrived before the ones they follow. To a leader whose appends were accepted up to here, a gap means that
- * something was lost or overtaken. Refusing at once would have it send everything again from the gap on, once per append
- * that comes too early: on a network that reorders, a backlog of small appends grew to a storm. Keeping a few of them until
- * the gap closes is as if they had taken longer on their way, which any message may.
+ * Buffers appends that arrive out of order. Once a leader's appends have matched, a gap means that a message was lost or reordered.
+ * Rejecting each early append would make the leader resend everything after the gap each time, which floods a network that reorders.
+ * Buffering is safe because it is equivalent to a network delay.
  *
  *   log: 1 .. 7 | 8 is missing | 9, 10, 11 are kept
  *
- * A gap that stays is told: by the refusal of an append without entries when nothing has come since the last heartbeat (the
- * leader sends one when it hears of no progress), and of those for which there is no room.
+ * A lasting gap is reported by rejecting an append that does not fit into the buffer, or an empty append if the log has not grown since
+ * the last heartbeat. The leader sends an empty append when it sees no progress.
  */
 import type { RaftState } from "./state.ts";
 import type { AppendRequest, Index, NodeId, Term } from "./types.ts";
 
-/** Of the window, the part that is kept behind a gap. When more has come, what is missing is rather lost than late. */
+/** The fraction of the in-flight window that is buffered. If more arrives, the missing append is probably lost, not late. */
 const KEPT_SHARE = 0.75;
 
 export class ReorderBuffer {
   readonly #state: RaftState;
-  /** By the place where they begin, lowest first. */
+  /** Sorted by ascending `previousIndex`. */
   #kept: AppendRequest[] = [];
   #keptBytes = 0;
-  /** Whose appends fit, and in which term: only for this leader a gap is a matter of order. */
+  /** The leader and term whose appends have matched. Only their appends are buffered. */
   #leader: NodeId | null = null;
   #term: Term = 0;
   #lastIndexAtHeartbeat: Index = 0;
@@ -29,7 +28,7 @@ export class ReorderBuffer {
     this.#state = state;
   }
 
-  /** An append of this leader was accepted: the logs agree up to here. */
+  /** Records that an append was accepted, so this leader's log is known to match. */
   fits(request: AppendRequest): void {
     if (this.#leader !== request.from || this.#term !== request.term) {
       this.clear();
@@ -38,7 +37,7 @@ export class ReorderBuffer {
     }
   }
 
-  /** True when the append waits for others, or has nothing to say before they have come: it is not answered now. */
+  /** Returns true if the append gets no response now: it is buffered, or it is empty and the gap may still close. */
   takes(request: AppendRequest): boolean {
     const { log } = this.#state;
     const isEarly = request.previousIndex > log.lastIndex;
@@ -51,7 +50,7 @@ export class ReorderBuffer {
     return this.#keep(request);
   }
 
-  /** One that waits no more; null when there is none. */
+  /** Removes and returns the first buffered append if its gap has closed. Otherwise returns null. */
   next(): AppendRequest | null {
     const first = this.#kept[0];
     if (first === undefined || first.previousIndex > this.#state.log.lastIndex) {
@@ -62,7 +61,7 @@ export class ReorderBuffer {
     return first;
   }
 
-  /** What has come until the next one may still close a gap. */
+  /** Records the end of the log, so that `takes` can detect progress since the last heartbeat. */
   heartbeat(): void {
     this.#lastIndexAtHeartbeat = this.#state.log.lastIndex;
   }

@@ -1,4 +1,4 @@
-/** Brings the leader's log to the other members: the sender's half of AppendEntries (paper, figure 2). */
+/** Replicates the leader's log to the other members: the sender's side of AppendEntries (paper, figure 2). */
 import { invariant } from "./errors.ts";
 import { Progress } from "./progress.ts";
 import { allMembers } from "./quorum.ts";
@@ -17,16 +17,16 @@ import type {
   SnapshotSource,
 } from "./types.ts";
 
-/** Entry bytes that a probe carries at most; with a larger first entry it carries none. */
+/** The most entry bytes in a probe. If the first entry is larger, the probe is empty. */
 export const probeBytesMax: number = 64 * 1024;
 
 export class Replicator {
   readonly #state: RaftState;
   readonly #peers: Map<NodeId, Progress> = new Map<NodeId, Progress>();
   #now = 0;
-  /** Something changed that may let an append go: looked at once per Ready, so that proposals share messages. */
+  /** Set when an append may have become possible. It is checked once per Ready, so that proposals share messages. */
   #due = true;
-  /** The commit index when overdue news of it was last looked for. */
+  /** The commit index at the last call of `pushOverdueCommit`. */
   #commitSeen: Index = 0;
   readonly spare: SpareFollowers;
 
@@ -44,7 +44,7 @@ export class Replicator {
     return this.#peers.values();
   }
 
-  /** Another configuration is in force: followers come and go. */
+  /** Adds and removes peers to match the current configuration. */
   syncMembers(): void {
     const members = new Set(allMembers(this.#state.configuration));
     for (const known of this.#peers.keys()) {
@@ -89,12 +89,12 @@ export class Replicator {
     return this.#now - progress.heardAtTick < this.#state.options.electionTimeoutTicks;
   }
 
-  /** There is no other member. */
+  /** Whether this node is the only member. */
   get isAlone(): boolean {
     return this.#peers.size === 0;
   }
 
-  /** The tick from now at which a follower may count as silent, or is to be sent more of a snapshot. */
+  /** The ticks until a follower may become inactive, or until held-back entries or a snapshot transfer need a tick. */
   ticksUntilDue(): number {
     if (this.spare.firstIndex < Infinity) {
       return 1;
@@ -112,7 +112,7 @@ export class Replicator {
     return dueTicks;
   }
 
-  /** Has everybody all there is, and said something within so many ticks? */
+  /** Whether every follower has the full log and the commit index, and was heard from within `withinTicks`. */
   isAtRest(withinTicks: number): boolean {
     const { commitIndex, log } = this.#state;
     for (const progress of this.#peers.values()) {
@@ -125,7 +125,7 @@ export class Replicator {
     return true;
   }
 
-  /** Is there somebody who can be told of a newer commit index? */
+  /** Whether any follower in the replicate state has not been sent the current commit index. */
   owesCommit(): boolean {
     for (const progress of this.#peers.values()) {
       if (progress.state === "replicate" && progress.commitTold < this.#state.commitIndex) {
@@ -135,7 +135,7 @@ export class Replicator {
     return false;
   }
 
-  /** How far `voter` is known to have the log on disk. The own log counts by what the disk has confirmed. */
+  /** The highest index that `voter` is known to have on disk. For the leader itself, this is its durable index. */
   matchOf(voter: NodeId): Index {
     if (voter === this.#state.id) {
       return this.#state.durability.durableIndex;
@@ -147,7 +147,7 @@ export class Replicator {
     this.#due = true;
   }
 
-  /** Somebody waits for what `peer` was not sent yet. */
+  /** Sends `peer` its held-back entries at the next flush. */
   hurry(peer: NodeId): void {
     const progress = this.#peers.get(peer);
     if (progress !== undefined) {
@@ -192,7 +192,7 @@ export class Replicator {
     }
   }
 
-  /** True when the follower is known to have more than before. */
+  /** Returns true if the follower's match index advanced. */
   appendAnswered(progress: Progress, response: AppendResponse): boolean {
     this.#due = true;
     if (response.success) {
@@ -207,9 +207,9 @@ export class Replicator {
   }
 
   /**
-   * A sign of life. Heartbeats are answered without the disk, appends with it: an answer is only missed when it has
-   * not come by the second one. Then a probe goes again; and when nothing has arrived of a pipeline although something
-   * is missing, its tail may be lost, and an empty append behind it finds out.
+   * Detects lost appends. An append response waits for the disk and a heartbeat response does not, so an append counts as lost only at
+   * the second heartbeat response. A probe is then resent. If a pipeline has made no progress although the follower is behind, its tail
+   * may be lost, and an empty append tests that.
    */
   heartbeatAnswered(progress: Progress): void {
     progress.snapshot?.heard();
@@ -226,7 +226,7 @@ export class Replicator {
     progress.matchAtHeartbeat = progress.matchIndex;
   }
 
-  /** The link broke: what was on its way is lost. The next sign of life lets the probe go. */
+  /** The link broke, so in-flight messages are lost. The next probe waits until the follower responds again. */
   unreachable(peer: NodeId): void {
     const progress = this.#peers.get(peer);
     if (progress === undefined) {
@@ -268,7 +268,7 @@ export class Replicator {
     this.#peers.get(to)?.snapshot?.unavailable();
   }
 
-  /** True when the follower is known to have more than before. */
+  /** Returns true if the follower's match index advanced. */
   snapshotAnswered(progress: Progress, response: SnapshotResponse): boolean {
     if (!response.installed) {
       progress.snapshot?.answered(response);
@@ -321,8 +321,8 @@ export class Replicator {
   }
 
   /**
-   * Damage took entries that the follower had acknowledged (R42, R58). What was committed by counting them stays
-   * committed: the follower votes for nobody without them. Counting less from now on is safe, whatever comes late.
+   * The follower lost acknowledged entries to corruption (R42, R58). Entries committed with those acknowledgements stay committed,
+   * because the follower votes for no candidate that lacks them. Lowering the match index is safe whatever messages arrive late.
    */
   #lowerMatch(progress: Progress, matchIndex: Index): void {
     progress.matchIndex = matchIndex;
@@ -331,14 +331,14 @@ export class Replicator {
     }
   }
 
-  /** Only a refusal of what is now assumed counts; answers to older appends are late. */
+  /** Handles a rejected append. Rejections of appends that predate the current progress are stale and ignored. */
   #refused(progress: Progress, response: AppendResponse): void {
     const { rejectedIndex, hintIndex, hintTerm } = response;
     if (rejectedIndex <= progress.matchIndex || progress.state === "snapshot") {
       return;
     }
     if (progress.state === "replicate") {
-      // An append of the pipeline was lost or overtaken: go back to what is certain.
+      // A pipelined append was lost or reordered, so probe from the last known match.
       progress.becomeProbe(progress.matchIndex + 1);
       return;
     }
@@ -349,7 +349,7 @@ export class Replicator {
     const agreeing =
       log.lastIndexOfTermAtMost(hintIndex, hintTerm) ??
       forgotten.lastIndexOfTermAtMost(hintIndex, hintTerm);
-    // Null: the logs part before all that is known. So is the entry before `oldestIndex`, and a snapshot follows.
+    // Null means that the logs diverge before all known terms. The term before `oldestIndex` is unknown too, so a snapshot follows.
     const nextIndex = agreeing === null ? forgotten.oldestIndex : agreeing + 1;
     progress.becomeProbe(Math.min(rejectedIndex, nextIndex));
   }
@@ -390,7 +390,7 @@ export class Replicator {
     }
   }
 
-  /** A probe may miss, and is sent again when its answer takes long: what is large waits until it is known to fit. */
+  /** A probe may be rejected or resent, so large entries wait until the logs are known to match. */
   #probeEntriesFor(progress: Progress): readonly Entry[] {
     const entries = this.#entriesFor(
       progress,
@@ -434,7 +434,7 @@ export class Replicator {
     }
   }
 
-  /** Snapshots are large: nobody prepares one for a follower that is not there. */
+  /** Snapshots are expensive, so the leader prepares none for an inactive follower. */
   #beginSnapshot(progress: Progress): void {
     if (this.isActive(progress)) {
       progress.becomeSnapshot(new SnapshotTransfer(this.#state, progress));

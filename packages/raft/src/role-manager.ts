@@ -1,4 +1,4 @@
-/** Who this node is at the moment: holds the role, changes it, and compares the terms of what arrives. */
+/** Holds the current role, performs role changes, and checks the term of each incoming message. */
 import { Candidate } from "./candidate.ts";
 import { Follower } from "./follower.ts";
 import { invariant } from "./errors.ts";
@@ -28,7 +28,7 @@ export class RoleManager implements Transitions {
     return this.#holder;
   }
 
-  /** The leader's own operations; null unless this node leads. */
+  /** Null unless this node is the leader. */
   get leader(): Leader | null {
     return this.#leader;
   }
@@ -37,7 +37,7 @@ export class RoleManager implements Transitions {
     const state = this.#state;
     const wasFollower = this.#holder === this.#follower;
     const isNews = term !== state.term || leader !== state.leader || !wasFollower;
-    // Answers that are still owed go out under the term they belong to.
+    // Leave the role before the term changes, so that its pending responses carry the old term.
     if (isNews) {
       this.#holder.leave();
     }
@@ -52,7 +52,7 @@ export class RoleManager implements Transitions {
     } else {
       state.clock.forgetLeader();
       if (!wasFollower) {
-        // A follower that only learns of a later term keeps its timer, or a flood of terms could keep it silent.
+        // A follower that only learns of a later term keeps its timer. Otherwise a stream of new terms could stop it from campaigning.
         state.clock.restart();
       }
     }
@@ -91,7 +91,7 @@ export class RoleManager implements Transitions {
     outbox.officeIs({ role: this.#holder.role, term, leader });
   }
 
-  /** Takes a message: first the terms are compared (paper, section 5.1), then the role acts on it. */
+  /** Compares terms (paper, section 5.1), and then passes the message to the current role. */
   step(message: Message): void {
     if (message.to !== this.#state.id) {
       return;
@@ -123,10 +123,10 @@ export class RoleManager implements Transitions {
     }
   }
 
-  /** False when the message must not move this node's term, and is to be dropped. */
+  /** Handles a message with a later term. Returns false if the message must be dropped without changing this node's term. */
   #enterTermOf(message: Message): boolean {
     if (message.kind === "preVoteResponse" && message.granted) {
-      // It names the term that was asked about; the role knows whether it still asks.
+      // A granted pre-vote carries the proposed term, which must not be entered yet. The role checks whether the grant is current.
       return true;
     }
     if (message.kind === "voteRequest" && isLoyal(this.#state, this.#holder.role, message)) {
@@ -137,7 +137,7 @@ export class RoleManager implements Transitions {
     return true;
   }
 
-  /** A candidate that hears from the leader of its term gives way (paper, section 5.2). */
+  /** A candidate that hears from the leader of its term becomes a follower (paper, section 5.2). */
   #acceptLeader(message: Message): void {
     if (!isFromLeader(message) || this.#holder === this.#follower) {
       return;
@@ -150,7 +150,7 @@ export class RoleManager implements Transitions {
     if (message.kind === "voteRequest") {
       refuseOutdated(this.#state, message);
     } else if (isFromLeader(message)) {
-      // A deposed leader that does not know: the term in any answer tells it to step down.
+      // The sender is a deposed leader. The newer term in this response makes it step down.
       const { outbox, id, term } = this.#state;
       outbox.send({
         kind: "appendResponse",

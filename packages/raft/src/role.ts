@@ -1,20 +1,20 @@
-/** What the coordinator may ask of a role, and what a role may ask of the coordinator. */
+/** The interfaces between the role manager and the roles. */
 import type { ProposeResult } from "./core-api.ts";
 import type { EntryKind, Message, NodeId, Role, Term } from "./types.ts";
 
 /**
- * How an election is begun: asking first whether it could be won (pre-vote, section 9.6 of the thesis), in earnest
- * after that, or at once because the leader itself asked for it (transfer, section 3.10).
+ * How a campaign starts: with a pre-vote (thesis, section 9.6), as the real election after a successful pre-vote, or immediately at the
+ * leader's request (leadership transfer, section 3.10).
  */
 export type CampaignKind = "preVote" | "election" | "transfer";
 
-/** Changes of role. After one of these the role that called it is over. */
+/** Role changes. A role that triggers one has been replaced when the call returns. */
 export interface Transitions {
-  /** Follow in `term`, which is the current one or a later one. */
+  /** Becomes a follower in `term`, which is the current term or a later one. */
   becomeFollower(term: Term, leader: NodeId | null): void;
   campaign(kind: CampaignKind): void;
   becomeLeader(): void;
-  /** Tell the outside when role, term or leader are different now. */
+  /** Reports the role, term and leader in the next Ready if any of them has changed. */
   announce(): void;
 }
 
@@ -23,17 +23,17 @@ export interface RoleBehaviour {
   tick(): void;
   /** See `RaftCoreApi.ticksUntilDue`. */
   ticksUntilDue(): number;
-  /** A message of the current term, or one whose term does not matter. */
+  /** Handles a message of the current term, or one whose term is irrelevant. */
   step(message: Message): void;
   propose(data: Uint8Array, kind: EntryKind): ProposeResult;
   readIndex(requestId: number): void;
   peerUnreachable(peer: NodeId): void;
-  /** More of this node's log is on disk. */
+  /** Called when the durable index has advanced. */
   durableAdvanced(): void;
-  /** Is there something that `flush` would put into the outbox? */
+  /** Whether `flush` may have anything to put into the outbox. */
   hasWork(): boolean;
-  /** Called once per Ready: what is better decided for a whole batch than for each input. */
+  /** Called once per Ready, for work that is cheaper per batch than per input. */
   flush(): void;
-  /** The role ends: what it still owes is refused. */
+  /** Called when the role ends. Fails its pending requests. */
   leave(): void;
 }

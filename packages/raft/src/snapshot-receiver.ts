@@ -1,7 +1,6 @@
 /**
- * The follower's side of a snapshot. Chunks go to the driver in order and without gaps; once the last one is handed
- * over the log is about to be replaced, and nothing may be appended until it has been: the driver would throw away
- * entries that this node has acknowledged.
+ * The follower's side of a snapshot transfer. Chunks go to the driver in order and without gaps. After the last one, nothing may be
+ * appended until the log has been replaced, or the driver would discard entries that this node has acknowledged.
  *
  *      0 ......... storedBytes ......... passedBytes ......... meta.sizeBytes
  *        on disk               at the driver          still wanted
@@ -13,7 +12,7 @@ import type { NodeId, SnapshotChunk, SnapshotMeta, SnapshotSource, Term } from "
 export class SnapshotReceiver {
   readonly #state: RaftState;
   #meta: SnapshotMeta | null = null;
-  /** The leader's term when its first chunk came, and whose file it was. */
+  /** The leader's term and the snapshot's source, as of the first chunk. */
   #term: Term = 0;
   #source: SnapshotSource | null = null;
   #passedBytes = 0;
@@ -24,14 +23,14 @@ export class SnapshotReceiver {
     this.#state = state;
   }
 
-  /** The driver has the whole snapshot and replaces state machine and log: the core must stand still meanwhile. */
+  /** Whether the driver has all chunks and is replacing the state machine and the log. The log must not change meanwhile. */
   isInstalling(): boolean {
     return this.#wholePassed;
   }
 
   receive(chunk: SnapshotChunk): void {
     if (this.#wholePassed) {
-      // A chunk again, or another snapshot: the answer comes when this one is installed.
+      // Chunks are ignored during an installation. The leader gets a response when it completes.
       return;
     }
     if (this.#isKnownAlready(chunk.meta)) {
@@ -44,7 +43,7 @@ export class SnapshotReceiver {
     }
     this.#beginIfNew(chunk);
     if (chunk.offsetBytes < this.#passedBytes) {
-      // Seen before. If it is stored the answer was lost; if not the answer will come.
+      // The chunk is a duplicate. If it is stored, its response was lost; otherwise that response is still to come.
       this.#answerStored(chunk.from, chunk.meta);
       return;
     }
@@ -57,10 +56,10 @@ export class SnapshotReceiver {
     this.#state.outbox.passSnapshotChunk(chunk);
   }
 
-  /** The driver has written everything before `nextOffsetBytes`. Not more than before: it wants to begin there again. */
+  /** Records that the driver has stored the bytes before `nextOffsetBytes`. An offset that does not advance rewinds the transfer. */
   chunkStored(meta: SnapshotMeta, nextOffsetBytes: number): void {
     if (this.#meta?.index !== meta.index || nextOffsetBytes > this.#passedBytes) {
-      // Of a transfer that was given up for another one since.
+      // The report belongs to an abandoned transfer.
       return;
     }
     if (nextOffsetBytes <= this.#storedBytes) {
@@ -73,7 +72,7 @@ export class SnapshotReceiver {
     }
   }
 
-  /** State machine, log and snapshot on disk are replaced. */
+  /** Called when the driver has replaced the state machine, the log and the snapshot on disk. */
   installed(meta: SnapshotMeta): void {
     invariant(
       this.#wholePassed && this.#meta?.index === meta.index,
@@ -89,8 +88,8 @@ export class SnapshotReceiver {
   }
 
   /**
-   * Nothing new in it: committed already, or in the log, which then agrees with the snapshot up to there. Replacing
-   * the log could drop entries behind it that were acknowledged.
+   * A snapshot is redundant if its position is already committed or in the log, which then matches it up to there. Installing it could
+   * drop later entries that were acknowledged.
    */
   #isKnownAlready(meta: SnapshotMeta): boolean {
     if (meta.index > this.#state.commitIndex && this.#state.log.matches(meta.index, meta.term)) {
@@ -99,13 +98,13 @@ export class SnapshotReceiver {
     return meta.index <= this.#state.commitIndex;
   }
 
-  /** One leader only goes on to newer snapshots, so a chunk of an older one is late. */
+  /** A leader only moves on to newer snapshots, so a chunk of an older one in the same term is stale. */
   #isOvertaken(chunk: SnapshotChunk): boolean {
     return this.#meta !== null && this.#term === chunk.term && chunk.meta.index < this.#meta.index;
   }
 
   #beginIfNew(chunk: SnapshotChunk): void {
-    // Another node's snapshot of the same position need not have the same bytes: its chunks do not continue these.
+    // Two nodes' snapshots at the same index can differ in their bytes, so their chunks must not be mixed.
     const same =
       this.#term === chunk.term &&
       isSameSource(this.#source, chunk.source ?? null) &&

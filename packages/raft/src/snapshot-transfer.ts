@@ -1,22 +1,22 @@
 /**
- * One snapshot on its way from the leader to one follower: a window of chunks, resumed where the follower wants it.
+ * The leader's side of a snapshot transfer to one follower: a window of chunks that resumes at the offset the follower requests.
  *
  *      0 ......... acceptedBytes ......... sentBytes ......... meta.sizeBytes
- *        the follower has it      on its way       to be sent
+ *        the follower has it      in flight        to be sent
  *
- * The driver is asked for a snapshot once per need, and again, with growing pauses, when it has none.
+ * The transfer requests a snapshot from the driver once, and retries with exponential back-off if none is available.
  */
 import type { RaftState } from "./state.ts";
 import type { Index, NodeId, SnapshotMeta, SnapshotResponse, SnapshotSource } from "./types.ts";
 
-/** Chunks on their way at once. */
+/** The most unacknowledged chunks per follower. */
 export const snapshotChunksInFlightMax: number = 4;
 /** Longest pause before the driver is asked again, in election timeouts. */
 const RETRY_ELECTION_TIMEOUTS_MAX = 8;
 
 const NO_DATA: Uint8Array = new Uint8Array(0);
 
-/** Whom it is for, and what is known of it beyond this transfer. */
+/** The receiving follower, with the state that outlives a single transfer. */
 export interface SnapshotTarget {
   readonly id: NodeId;
   snapshotIndexOffered: Index;
@@ -30,7 +30,7 @@ export class SnapshotTransfer {
   #acceptedBytes = 0;
   #sentBytes = 0;
   #lastChunkSent = false;
-  /** No progress for a while: then, and only then, an answer may take the transfer backwards. */
+  /** Set after a period without progress. Only then may a response rewind the transfer. */
   #stalled = false;
   #idleTicks = 0;
   #retryInTicks = 0;
@@ -43,7 +43,7 @@ export class SnapshotTransfer {
     this.#ask();
   }
 
-  /** The driver has a snapshot, or another node does. One older than the log's beginning is useless by now, unless what follows it is on the disk. */
+  /** Starts sending a snapshot, which may be another node's. It is refused if the entries after it are neither in memory nor on disk. */
   available(meta: SnapshotMeta, source: SnapshotSource | null): void {
     if (this.#meta !== null) {
       return;
@@ -61,10 +61,10 @@ export class SnapshotTransfer {
     this.#fill();
   }
 
-  /** The driver has none, or can not read the one it offered. */
+  /** Called when the driver has no snapshot, or cannot read the one it offered. */
   unavailable(): void {
     if (this.#retryInTicks > 0) {
-      // Told once per chunk that could not be read; it is one refusal.
+      // The driver reports each unreadable chunk, but the back-off counts them as one failure.
       return;
     }
     this.#meta = null;
@@ -73,7 +73,7 @@ export class SnapshotTransfer {
     this.#refusals += 1;
   }
 
-  /** The follower answered a chunk (not with `installed`: that ends the transfer). */
+  /** Handles a response to a chunk. A response with `installed` ends the transfer and does not arrive here. */
   answered(response: SnapshotResponse): void {
     if (this.#meta === null || response.index !== this.#meta.index) {
       return;
@@ -86,18 +86,18 @@ export class SnapshotTransfer {
       this.#stalled = false;
       this.#idleTicks = 0;
     } else if (wanted < this.#acceptedBytes && this.#stalled) {
-      // It has less than it said before: it was restarted. A late answer looks the same, hence the condition.
+      // The follower has less than it reported, so it has restarted. A stale response looks the same, hence the stall condition.
       this.#restartAt(wanted);
     }
     this.#fill();
   }
 
-  /** The link broke, or nothing came for long: what was on its way may be lost. */
+  /** Called when in-flight chunks may have been lost. */
   stall(): void {
     this.#stalled = true;
   }
 
-  /** The follower shows that it is alive. */
+  /** Called on each heartbeat response from the follower. */
   heard(): void {
     if (this.#stalled && this.#idleTicks > this.#state.options.heartbeatIntervalTicks) {
       this.#resend();
@@ -130,14 +130,14 @@ export class SnapshotTransfer {
     this.#state.outbox.wantSnapshot({ to: this.#target.id, minimumIndex: this.#minimumIndex });
   }
 
-  /** Sends again from what is known to have arrived; at least the last chunk, whose answer tells of the end. */
+  /** Resends from the acknowledged offset. The last chunk is always resent, because its response reports completion. */
   #resend(): void {
     if (this.#meta === null) {
       return;
     }
     const { snapshotChunkBytes } = this.#state.options;
     const { sizeBytes } = this.#meta;
-    // Only a whole one is repeated in part: what continues a part must begin exactly where that ends.
+    // Only a fully acknowledged snapshot steps back by a chunk. A partial one must resume exactly at the acknowledged offset.
     const whole = this.#acceptedBytes >= sizeBytes;
     this.#sentBytes = whole ? Math.max(0, sizeBytes - snapshotChunkBytes) : this.#acceptedBytes;
     this.#lastChunkSent = false;

@@ -1,8 +1,8 @@
 /**
- * Whom the leader lets wait for more entries. An append costs a follower nearly the same however few entries are in it: its disk, its
- * answer, the threads that wake up for them. A follower without whom there is a majority is sent several at a time.
+ * Batches appends to spare followers, meaning those that the quorum does not need. An append costs a follower nearly the same however
+ * few entries it holds (a disk write, a response, thread wake-ups), so the leader holds entries back and sends several at once.
  *
- * The majority is those voters whose logs have come furthest, so that one which becomes slow or silent changes places with one that waits.
+ * The quorum consists of the voters with the highest match indices, so a slow or silent voter swaps roles with a spare one.
  */
 import { isJoint } from "./configuration.ts";
 import { priorityOf } from "./priorities.ts";
@@ -11,14 +11,14 @@ import { majorityOf } from "./quorum.ts";
 import type { RaftState } from "./state.ts";
 import type { Index, NodeId } from "./types.ts";
 
-/** More bytes than these wait for nothing: what an append costs is spread over enough by then. */
+/** The most bytes that are held back. At this size, the fixed cost of an append is already amortised. */
 export const waitingBytesMax: number = 64 * 1024;
 
 export class SpareFollowers {
   readonly #state: RaftState;
   readonly #followers: ReadonlyMap<NodeId, Progress>;
   readonly #isActive: (follower: Progress) => boolean;
-  /** Where the log ended at the last tick, and at the one before: entries up to there have waited for long enough. */
+  /** The last index at the latest tick and at the tick before it. Entries up to the second have waited long enough. */
   #endAtTick: Index = 0;
   #overdueIndex: Index = 0;
 
@@ -34,19 +34,19 @@ export class SpareFollowers {
 
   tick(): void {
     const { lastIndex } = this.#state.log;
-    // After a pause all logs are equal and do not show who is slow, so the next entry goes to all followers at once.
+    // After an idle period, equal logs do not show which follower is slow, so the next entry goes to all followers at once.
     this.#overdueIndex = lastIndex === this.#endAtTick ? lastIndex + 1 : this.#endAtTick;
     this.#endAtTick = lastIndex;
   }
 
-  /** Are there entries that it was not sent, and is it to wait for more? */
+  /** Whether the follower has unsent entries that should still be held back. */
   waits(follower: Progress): boolean {
     return (
       !follower.isHurried && follower.nextIndex > this.#overdueIndex && this.#mayWait(follower)
     );
   }
 
-  /** The first entry that somebody waits for; Infinity: nobody does. */
+  /** The lowest index that is held back from any follower, or Infinity if there is none. */
   get firstIndex(): Index {
     let first = Infinity;
     for (const follower of this.#followers.values()) {
@@ -76,7 +76,7 @@ export class SpareFollowers {
     const state = this.#state;
     const { id } = follower;
     const { voters } = state.configuration;
-    // Learners are to catch up, and who should rather lead is handed the office only when it has.
+    // Learners must catch up, and so must a higher-priority voter before leadership can be transferred to it.
     if (!voters.includes(id) || priorityOf(state, id) > priorityOf(state, state.id)) {
       return false;
     }

@@ -1,6 +1,6 @@
 /**
- * What every role shares (paper, figure 2: persistent and volatile state on all servers), with the moves that must
- * keep several parts of it in step. Roles change it only through these methods, except for plain fields.
+ * The state that all roles share (paper, figure 2: persistent and volatile state on all servers). Except for the plain fields, roles
+ * change it only through these methods, which keep its parts consistent.
  */
 import { ConfigurationHistory } from "./configuration-history.ts";
 import { decodeConfiguration } from "./configuration.ts";
@@ -26,36 +26,36 @@ import type {
 import type { RaftOptions } from "./core-api.ts";
 import type { LogPosition } from "./damage-floor.ts";
 
-/** Entries told as committed in one Ready: after a restart with a long log the rest follows in the next ones. */
+/** The most committed entries in one Ready. A longer backlog, as after a restart, is spread over several. */
 export const committedEntriesPerReadyMax: number = 1024;
 
 export class RaftState {
   readonly id: NodeId;
-  /** Without what was restored: those entries are to go when the log forgets them. */
+  /** Omits `restored`, so that its entries can be garbage-collected once the log is compacted. */
   readonly options: Omit<RaftOptions, "restored">;
   readonly log: RaftLog;
-  /** Ends where the log begins. */
+  /** The terms of compacted entries, up to the start of the log. */
   forgotten: ForgottenTerms;
   readonly configurations: ConfigurationHistory;
   readonly durability: Durability;
   readonly clock: ElectionClock;
   readonly outbox: Outbox = new Outbox();
 
-  /** The leader of the current term, as far as it is known. */
+  /** The leader of the current term, if known. */
   leader: NodeId | null = null;
-  /** Who leads rather; who is not in it has the default (priorities.ts). */
+  /** Election priorities. Unlisted nodes have the default (priorities.ts). */
   priorities: ReadonlyMap<NodeId, number> = new Map();
   /** Leader only: the members that may be serving reads under a part of its lease (lease.ts). */
   readonly leaseHolders: Set<NodeId> = new Set();
   /** Ticks since the start. */
   ticks = 0;
-  /** How often in a row leadership was handed over for a priority's sake, and when last (preferred-leader.ts). */
+  /** The number of consecutive priority-driven leadership transfers, and the tick of the last (preferred-leader.ts). */
   yields: { readonly count: number; readonly atTick: number } = { count: 0, atTick: 0 };
 
   #term: Term;
   #vote: NodeId | null;
   #commitIndex: Index;
-  /** Up to here entries were told as committed; between applied and commit. */
+  /** The last index delivered in `Ready.committed`. It lies between the applied index and the commit index. */
   #toldIndex: Index;
   #appliedIndex: Index;
   #hardStateTold: HardState;
@@ -85,7 +85,7 @@ export class RaftState {
       "restoredStateInconsistent",
       "the disk has lost entries that it says are committed",
     );
-    // A snapshot is made durable beside the log, and so may be ahead of the hard state. No vote was given in its term.
+    // A snapshot is persisted separately from the log, so its term may be ahead of the hard state. No vote was cast in that term.
     this.#term = Math.max(hardState.term, snapshot.term);
     this.#vote = this.#term === hardState.term ? hardState.vote : null;
     invariant(
@@ -119,14 +119,14 @@ export class RaftState {
     return this.configurations.current();
   }
 
-  /** Where the log ended before it was damaged; null when the durable log is that far (again). */
+  /** The end of the log before it was corrupted. Null once the durable log has reached that position. */
   get floor(): LogPosition | null {
     return this.#floor;
   }
 
   /**
-   * May a candidate whose log ends there be voted for (paper, section 5.4.1)? Entries that damage took were perhaps
-   * acknowledged, so the end that the log once had counts like the one it has.
+   * The election restriction (paper, section 5.4.1). Entries lost to corruption may have been acknowledged, so the candidate's log must
+   * reach the floor as well as the end of this node's log.
    */
   isUpToDate(lastIndex: Index, lastTerm: Term): boolean {
     return (
@@ -135,7 +135,7 @@ export class RaftState {
     );
   }
 
-  /** The disk has confirmed a batch. True when more of the log is durable than before. */
+  /** Records that a batch is on disk. Returns true if the durable index advanced. */
   persisted(position: LogPosition): boolean {
     const advanced = this.durability.persisted(position);
     if (advanced) {
@@ -148,7 +148,7 @@ export class RaftState {
     return isVoter(this.configuration, this.id);
   }
 
-  /** Enters a later term, in which no vote has been given yet. */
+  /** Enters a later term, with no vote and no known leader. */
   enterTerm(term: Term): void {
     invariant(term > this.#term, "termBackwards", "a term was entered that is not a later one");
     this.#term = term;
@@ -166,7 +166,7 @@ export class RaftState {
     this.#vote = candidate;
   }
 
-  /** Appends one entry; a configuration in it is in force from here on. True when it was one. */
+  /** Appends one entry. Returns true if it is a configuration, which takes effect immediately. */
   append(entry: Entry): boolean {
     this.log.append(entry);
     if (entry.kind !== EntryKind.Configuration) {
@@ -176,7 +176,7 @@ export class RaftState {
     return true;
   }
 
-  /** Cuts the log from `index` on, and takes back a configuration that goes with it. */
+  /** Truncates the log from `index` on, and reverts any configuration in the removed entries. */
   cutFrom(index: Index): void {
     invariant(index > this.#commitIndex, "committedEntryCut", "a committed entry would be cut");
     this.log.cutFrom(index);
@@ -210,7 +210,7 @@ export class RaftState {
     this.configurations.compactTo(index);
   }
 
-  /** The state machine and the disk now begin behind this snapshot. */
+  /** Called after the driver has replaced the state machine and the stored log with this snapshot. */
   installSnapshot(meta: SnapshotMeta): void {
     invariant(meta.index > this.#commitIndex, "snapshotBehindCommit", "a snapshot went backwards");
     this.log.reset(meta.index, meta.term);
@@ -234,14 +234,14 @@ export class RaftState {
     return this.log.slice(from, to);
   }
 
-  /** A term or vote that is not on its way to the disk yet. */
+  /** Whether the term or vote has changed since it was last handed to the driver. */
   mustWriteHardState(): boolean {
     return this.#term !== this.#hardStateTold.term || this.#vote !== this.#hardStateTold.vote;
   }
 
   /**
-   * The hard state to write, or null. A new commit index alone is no reason to write: it travels with the next
-   * entries. It never passes what is durable here, so a restored commit beyond the log proves that entries were lost.
+   * Returns the hard state to write, or null. A new commit index alone causes no write; it is written with the next entries. The
+   * written value never exceeds the durable index, so a restored commit index beyond the log proves that entries were lost.
    */
   takeHardState(withEntries: boolean): HardState | null {
     const commit = Math.max(
@@ -256,7 +256,7 @@ export class RaftState {
     return this.#hardStateTold;
   }
 
-  /** See `RaftCoreApi.ownEntryCommitted`: an entry of an earlier term says nothing about what the floor's leader appended. */
+  /** See `RaftCoreApi.ownEntryCommitted`. An entry of an earlier term proves nothing about the log of the floor's leader. */
   lowerFloor(index: Index): void {
     const floor = this.#floor;
     if (floor === null || index >= floor.index || this.log.termAt(index) !== floor.term) return;
@@ -264,7 +264,7 @@ export class RaftState {
     this.#leaveFloorWhenWhole();
   }
 
-  /** Only what is on disk counts: a crash must not bring back a node that forgot both the entries and the floor. */
+  /** Only durable entries count. Otherwise a crash could leave the node with neither the entries nor the floor. */
   #leaveFloorWhenWhole(): void {
     const index = this.durability.durableIndex;
     const end = { index, term: this.log.termAt(index) ?? 0 };

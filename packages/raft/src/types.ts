@@ -1,29 +1,29 @@
 /**
- * The words of the protocol: what is stored, what travels, what is agreed.
+ * The protocol's types: persistent state, configurations and messages.
  * Names are those of the Raft paper (Ongaro, Ousterhout 2014) and of Ongaro's thesis.
  */
 
 /** A voter's identity: a UUID made together with its disk. A name or an address is never an identity. */
 export type NodeId = string;
 
-/** A term of office; grows by one with every election. */
+/** A Raft term. Each election increments it. */
 export type Term = number;
 
 /** A position in the log; the first entry has index 1, 0 means "before the log". */
 export type Index = number;
 
-/** What an entry carries. Numbers, because they are written to disk and wire as one byte. */
+/** The kinds are numbers because they are encoded as one byte on disk and on the wire. */
 export const EntryKind = {
   /** Bytes for the state machine. */
   Normal: 0,
-  /** Appended by every new leader to commit what earlier terms left (section 8 of the paper). */
+  /** Appended by every new leader to commit the entries of earlier terms (paper, section 8). */
   NoOp: 1,
-  /** A new configuration, encoded by `encodeConfiguration`; in force as soon as it is appended. */
+  /** A new configuration, encoded by `encodeConfiguration`. It takes effect as soon as it is appended. */
   Configuration: 2,
 } as const;
 export type EntryKind = (typeof EntryKind)[keyof typeof EntryKind];
 
-/** One position of the replicated log. `data` is not copied on its way and must never be changed after it is handed in. */
+/** A log entry. `data` is shared, not copied, and must never be modified after it is passed to the core. */
 export interface Entry {
   readonly index: Index;
   readonly term: Term;
@@ -31,18 +31,18 @@ export interface Entry {
   readonly data: Uint8Array;
 }
 
-/** What must survive a crash besides the log (paper, figure 2, "persistent state"). */
+/** The state that must survive a crash, besides the log (paper, figure 2, "persistent state"). */
 export interface HardState {
   readonly term: Term;
-  /** Whom this node voted for in `term`, or null. */
+  /** The candidate that this node voted for in `term`, or null. */
   readonly vote: NodeId | null;
   /** A hint that shortens recovery; the only field that may be lost without harm. */
   readonly commit: Index;
 }
 
 /**
- * Who counts. While `votersOutgoing` is not empty the configuration is joint: a decision needs a majority of
- * `voters` and a majority of `votersOutgoing` (thesis, section 4.3).
+ * The cluster membership. While `votersOutgoing` is not empty, the configuration is joint: a decision needs a majority of `voters` and
+ * a majority of `votersOutgoing` (thesis, section 4.3).
  */
 export interface Configuration {
   readonly voters: readonly NodeId[];
@@ -52,7 +52,7 @@ export interface Configuration {
   readonly learnersNext: readonly NodeId[];
 }
 
-/** Names one snapshot: the state after applying `index`, whose entry had `term`. */
+/** Identifies a snapshot of the state after applying the entry at `index`, which has `term`. */
 export interface SnapshotMeta {
   readonly index: Index;
   readonly term: Term;
@@ -73,7 +73,7 @@ export interface VoteRequest extends Envelope {
   readonly kind: "voteRequest" | "preVoteRequest";
   readonly lastIndex: Index;
   readonly lastTerm: Term;
-  /** Set after TimeoutNow: the leader itself asked for this election, so stickiness does not apply. */
+  /** Set after TimeoutNow. The leader asked for this election, so leader stickiness does not apply. */
   readonly transfer: boolean;
 }
 
@@ -96,22 +96,22 @@ export interface AppendResponse extends Envelope {
   /** On success: the highest index known to match and to be durable at the follower. */
   readonly matchIndex: Index;
   /**
-   * Only on refusal: the follower's log was damaged and ends at `matchIndex` on disk, whatever it acknowledged before.
-   * The leader lowers what it knows of the follower and sends the rest again.
+   * Set only on a rejection: the follower lost entries to corruption, and its durable log ends at `matchIndex` regardless of earlier
+   * acknowledgements. The leader lowers its match index and resends the rest.
    */
   readonly lowersMatch?: true;
-  /** On refusal: the `previousIndex` that did not fit. */
+  /** On rejection: the `previousIndex` that did not match. */
   readonly rejectedIndex: Index;
-  /** On refusal: the largest (index, term) of the follower's log that may still match (fast back-off). */
+  /** On rejection: the largest (index, term) of the follower's log that may still match (fast back-off). */
   readonly hintIndex: Index;
   readonly hintTerm: Term;
 }
 
-/** The leader asks for a promise (lease.ts). */
+/** The leader's request for a promise not to vote, on which its lease is based (lease.ts). */
 export interface LeaseOffer {
-  /** When it asked, in ticks of its own; above 0. */
+  /** The leader's tick count when it sent the request. Always above 0. */
   readonly tick: number;
-  /** For how many ticks of the follower's it wants the promise. */
+  /** The requested duration of the promise, in the follower's ticks. */
   readonly promiseTicks: number;
 }
 
@@ -121,36 +121,36 @@ export interface Heartbeat extends Envelope {
   readonly commit: Index;
   /** Highest read round the leader wants confirmed; 0 when there is none. */
   readonly readRound: number;
-  /** Missing as long as nobody reads by lease. */
+  /** Absent while there are no lease reads. */
   readonly lease?: LeaseOffer;
 }
 
 export interface HeartbeatResponse extends Envelope {
   readonly kind: "heartbeatResponse";
   readonly readRound: number;
-  /** The tick of the offer that this node promises to keep to; missing when it promises nothing. */
+  /** The tick of the lease offer that this node accepts. Absent if it makes no promise. */
   readonly leaseTick?: number;
 }
 
 /**
- * Another node's file, whose bytes the receiver gets from there. Two nodes' files of one position need not have the same
- * bytes, nor those of one node before and after a restart.
+ * The node that serves a snapshot in place of the leader. Snapshot files for the same index can differ between nodes, and on one node
+ * across a restart.
  */
 export interface SnapshotSource {
   readonly node: NodeId;
-  /** Which of its lives: higher at every start. */
+  /** Increases with every start of that node. */
   readonly incarnation: number;
 }
 
 /**
- * A part of a snapshot. The core fills in everything but `data`, which it leaves empty: the driver reads
- * `lengthBytes` bytes at `offsetBytes` of the snapshot `meta` names and puts them in before it sends. With a `source`
- * the driver sends it without them, and the receiver's driver gets them there before it steps the core.
+ * A chunk of a snapshot. The core leaves `data` empty, and the driver fills it with `lengthBytes` bytes from `offsetBytes` of the
+ * snapshot before sending. With a `source`, the chunk is sent empty, and the receiver's driver fetches the bytes from the source before
+ * it steps the core.
  */
 export interface SnapshotChunk extends Envelope {
   readonly kind: "snapshotChunk";
   readonly meta: SnapshotMeta;
-  /** Null or missing: the sender's own file. */
+  /** Null or absent if the sender serves its own file. */
   readonly source?: SnapshotSource | null;
   readonly offsetBytes: number;
   readonly lengthBytes: number;
@@ -160,11 +160,11 @@ export interface SnapshotChunk extends Envelope {
 
 export interface SnapshotResponse extends Envelope {
   readonly kind: "snapshotResponse";
-  /** Which snapshot (meta.index). */
+  /** The snapshot's `meta.index`. */
   readonly index: Index;
-  /** Where the receiver wants the next chunk; equal to sizeBytes when it has all. */
+  /** The offset of the next chunk that the receiver needs, or `sizeBytes` if it has them all. */
   readonly nextOffsetBytes: number;
-  /** True once the receiver has installed it and its log begins behind `index`. */
+  /** True once the receiver has installed the snapshot and its log starts after `index`. */
   readonly installed: boolean;
 }
 
@@ -182,7 +182,7 @@ export interface ReadIndexRequest extends Envelope {
 export interface ReadIndexResponse extends Envelope {
   readonly kind: "readIndexResponse";
   readonly requestId: number;
-  /** 0 when the leader could not confirm it: the asker must ask again. */
+  /** 0 if the leader could not confirm its leadership. The requester must then retry. */
   readonly index: Index;
 }
 

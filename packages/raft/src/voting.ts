@@ -9,8 +9,8 @@ function answer(state: RaftState, request: VoteRequest, given: Answer): VoteResp
 }
 
 /**
- * Is this node loyal to a live leader? Then it neither votes nor lets its term be raised by a vote request, or a node
- * that was cut off could depose a healthy leader (thesis, section 4.2.3). A transfer is the leader's own wish.
+ * Leader stickiness. A node with a live leader neither votes nor raises its term for a vote request, so that a partitioned node cannot
+ * depose a healthy leader (thesis, section 4.2.3). A leadership transfer is exempt, because the leader requested it.
  */
 export function isLoyal(state: RaftState, role: Role, request: VoteRequest): boolean {
   if (request.transfer) {
@@ -19,11 +19,11 @@ export function isLoyal(state: RaftState, role: Role, request: VoteRequest): boo
   if (state.clock.hasPromised) {
     return true;
   }
-  // A leader that has not stepped down heard a majority within the election timeout.
+  // A leader that has not stepped down has heard from a quorum within the election timeout.
   return role === "leader" || (state.leader !== null && state.clock.leaderIsLive());
 }
 
-/** Would this node vote for the sender? Promises nothing and changes nothing but the own timer. */
+/** Replies whether this node would vote for the sender. The reply is not binding, and changes only the election timer. */
 export function answerPreVote(state: RaftState, role: Role, request: VoteRequest): void {
   const granted =
     request.term > state.term &&
@@ -43,8 +43,8 @@ export function answerPreVote(state: RaftState, role: Role, request: VoteRequest
 }
 
 /**
- * Two nodes that campaign at the same moment with equal logs would split the votes. The order of ids decides between
- * them; the first in that order is refused by nobody for this reason, so an electable majority still elects.
+ * Breaks the tie between two simultaneous pre-candidates with equal logs, which would split the vote. The lowest ID is never rejected
+ * for this reason, so the rule cannot prevent an election.
  */
 function precedes(state: RaftState, request: VoteRequest): boolean {
   const equalLogs =
@@ -52,9 +52,9 @@ function precedes(state: RaftState, request: VoteRequest): boolean {
   return equalLogs && state.id < request.from;
 }
 
-/** A vote request of the current term. The answer that grants waits until the vote is on disk. */
+/** Handles a vote request of the current term. A grant is sent only after the vote is durable. */
 export function answerVote(state: RaftState, request: VoteRequest): void {
-  // A promise outlasts the term it was given in.
+  // A lease promise stays binding in later terms.
   const bound = state.clock.hasPromised && !request.transfer;
   const free = state.vote === null && state.leader === null && !bound;
   const granted =
@@ -69,7 +69,7 @@ export function answerVote(state: RaftState, request: VoteRequest): void {
   state.outbox.sendAfterPersist(response);
 }
 
-/** A request from an earlier term: refused, with the term that makes the sender catch up. */
+/** Rejects a request from an earlier term. The response carries the current term, so that the sender catches up. */
 export function refuseOutdated(state: RaftState, request: VoteRequest): void {
   const kind = request.kind === "voteRequest" ? "voteResponse" : "preVoteResponse";
   state.outbox.send(answer(state, request, { kind, granted: false, term: state.term }));
